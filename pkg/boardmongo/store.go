@@ -73,6 +73,9 @@ func Connect(ctx context.Context, p Params) (*Store, error) {
 		SetReadConcern(readconcern.Majority()).SetWriteConcern(durable()).SetReadPreference(readpref.Primary()).
 		SetServerSelectionTimeout(p.Timeout).SetConnectTimeout(p.Timeout).
 		SetBSONOptions(&options.BSONOptions{UseJSONStructTags: true, OmitZeroStruct: true})
+	if opts.HeartbeatInterval == nil {
+		opts.SetHeartbeatInterval(heartbeatFor(p.Timeout))
+	}
 	s := &Store{hosts: strings.Join(opts.Hosts, ","), timeout: p.Timeout, clock: clock{machine: time.Now}}
 	s.tables = tables{s}
 	opts.SetMonitor(s.observed(p.Monitor))
@@ -92,6 +95,14 @@ func Connect(ctx context.Context, p Params) (*Store, error) {
 		return nil, fmt.Errorf("MongoDB at %s does not answer: %s", s.hosts, withoutCredentials(p.URI, err.Error()))
 	}
 	return s, nil
+}
+
+// heartbeatFor returns how often the driver checks the servers: twice within an operation's timeout.
+// An operation that waits for a server can miss the news of it, and then waits for the next check: the
+// driver's Topology.Subscribe reads the topology before it subscribes (v2.10 and v2.11).
+func heartbeatFor(timeout time.Duration) time.Duration {
+	const driverMin, driverDefault = 500 * time.Millisecond, 10 * time.Second
+	return min(max(timeout/2, driverMin), driverDefault)
 }
 
 // durable returns the write concern: a majority has the write in its journal. The journal
