@@ -72,8 +72,11 @@ func newProjectTest(t *testing.T, random *rand.Rand) *projectTest {
 	p.repo = p.gh.Repo("octo/hello")
 	p.plan = p.gh.Project("octo", "Plan", "Todo", "Ready", "Done")
 	p.first = p.open()
+	late := sync.OnceFunc(func() { time.Sleep(1100 * time.Millisecond) })
 	p.gh.Intercept(func(r githubtest.Request) *githubtest.Answer {
 		switch r.Operation {
+		case "orgs/list-webhooks":
+			late() // the first connect ends without a webhook
 		case "issues/remove-label":
 			p.reached(atLabel, p.worker)
 		case "issues/create-comment":
@@ -111,16 +114,21 @@ func newProjectTest(t *testing.T, random *rand.Rand) *projectTest {
 		p.fleet.Start(t, nil)
 	}
 	p.fleet.Env = append(p.fleet.Env, "GH_ENTERPRISE_TOKEN="+githubtest.Token, "TRIGGERD_SERVER="+balancer.URL, "TRIGGERD_TOKEN="+token)
-	out, errOut, code := chaos.Run(t, p.fleet.Env, "github", "connect", p.plan.URL, "--tenant", "acme", "--board", "plan")
-	require.NotContains(t, out+errOut, githubtest.Token)
-	if code != 0 { // GitHub's first answer was slow; it is connected, and the check has to pass
-		require.Contains(t, out, "no answer within 1s", errOut)
+	// If GitHub's answer is too late for the fleet's short timeout, the command says to try again.
+	// Only connect makes the webhook, check does not.
+	for _, args := range [][]string{{"connect", p.plan.URL, "--board", "plan"}, {"check"}} {
+		chaos.Eventually(t, "github "+args[0]+" to pass", func() bool {
+			out, errOut, code := chaos.Run(t, p.fleet.Env, slices.Concat([]string{"github"}, args, []string{"--tenant", "acme"})...)
+			require.NotContains(t, out+errOut, githubtest.Token)
+			if code != 0 {
+				t.Log(out, errOut)
+			}
+			if code != 0 && args[0] == "connect" {
+				require.Contains(t, out, "no answer within 1s")
+			}
+			return code == 0
+		})
 	}
-	chaos.Eventually(t, "the check of the connection to pass", func() bool {
-		out, errOut, code = chaos.Run(t, p.fleet.Env, "github", "check", "--tenant", "acme")
-		require.NotContains(t, out+errOut, githubtest.Token)
-		return code == 0
-	})
 	return p
 }
 

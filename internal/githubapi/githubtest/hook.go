@@ -218,8 +218,10 @@ func sign(algorithm func() hash.Hash, secret string, body []byte) string {
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// Request returns the delivery as a request, for a handler without a server.
-func (d *Delivery) Request() *http.Request {
+// request returns the delivery as a request to the hook's present address.
+func (d *Delivery) request() *http.Request {
+	d.hook.gh.mu.Lock()
+	defer d.hook.gh.mu.Unlock()
 	r, err := http.NewRequestWithContext(d.hook.gh.ctx, http.MethodPost, d.hook.url, bytes.NewReader(d.Body))
 	if err != nil {
 		panic(err)
@@ -233,7 +235,7 @@ func (d *Delivery) Request() *http.Request {
 func (d *Delivery) Send() (status int) {
 	gh, start := d.hook.gh, time.Now()
 	a := &attempt{Delivery: d, status: "failed to connect to host", redeliver: d.again}
-	answer, err := gh.client.Do(d.Request())
+	answer, err := gh.client.Do(d.request())
 	if err == nil {
 		body, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10))
 		_ = answer.Body.Close()
