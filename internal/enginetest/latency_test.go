@@ -77,3 +77,35 @@ func TestLatency_AnEventThatIsBeingWritten(t *testing.T) {
 		}
 	})
 }
+
+// headWrites counts the writes of heads.
+type headWrites struct {
+	shiftedStore
+	n atomic.Int64
+}
+
+func (s *headWrites) HeadUpdate(ctx context.Context, was, next *trigger.Head, wait time.Duration) (bool, error) {
+	s.n.Add(1)
+	return s.Store.HeadUpdate(ctx, was, next, wait)
+}
+
+// A hole costs few writes, also if a primary whose clock was ahead has noted it.
+func TestT3_AHoleIsLookedAtLessAndLess(t *testing.T) {
+	t.Parallel()
+	for _, ahead := range []time.Duration{0, time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &headWrites{shiftedStore: shiftedStore{Store: boardmem.New()}}
+			r := newReplica(s, "r1", nil)
+			r.card(t, tenant, "c")
+			r.drain(t, tenant)
+			_, err := s.SeqAllocate(t.Context(), tenant, 1, false)
+			require.NoError(t, err)
+			s.ahead.Store(int64(ahead))
+			r.drain(t, tenant)
+			s.ahead.Store(0)
+			r.start(t)
+			pass(2 * time.Minute)
+			require.Less(t, s.n.Load(), int64(30), "%s ahead", ahead)
+		})
+	}
+}

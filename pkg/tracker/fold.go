@@ -22,7 +22,7 @@ func Fold(s string) string {
 	return norm.NFC.String(cases.Fold().String(strings.Map(lowerCherokee, norm.NFC.String(s))))
 }
 
-// lowerCherokee returns a Cherokee letter in lower case. Of these, a Caser swaps the cases.
+// lowerCherokee returns a Cherokee letter in lower case. cases.Fold alone would swap their case.
 func lowerCherokee(r rune) rune {
 	if r >= 0x13a0 && r <= 0x13f5 {
 		return unicode.ToLower(r)
@@ -41,6 +41,15 @@ func isASCII(s string) bool {
 
 // ContainsFold reports whether the list has an entry that equals s under Fold.
 func ContainsFold(list []string, s string) bool { return indexFold(list, s) >= 0 }
+
+// InFold returns ContainsFold for one list, which it folds once. Use it to look up many entries.
+func InFold(list []string) func(s string) bool {
+	set := make(map[string]bool, len(list))
+	for _, s := range list {
+		set[Fold(s)] = true
+	}
+	return func(s string) bool { return len(set) > 0 && set[Fold(s)] }
+}
 
 func indexFold(list []string, s string) int {
 	f := Fold(s)

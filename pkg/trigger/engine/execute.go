@@ -239,8 +239,8 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 	started := !row.DeliveryStartedAt.IsZero()
 	if s.FailingSince = row.FailingSince; s.FailingSince.IsZero() || row.Attempts <= 1 && !ev.Uncounted {
 		s.FailingSince = s.At
-	} else if idle := w.idle(row); idle > idleMin {
-		s.FailingSince = s.FailingSince.Add(idle)
+	} else if down := w.downSinceFailure(row); down >= downtimeMin {
+		s.FailingSince = s.FailingSince.Add(down)
 	}
 	switch {
 	case ev.Uncounted && started:
@@ -259,22 +259,6 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 	default:
 		s.To, s.NotBefore = trigger.StatePending, s.At.Add(max(wait, min(le.RetryAfter, retryAfterMax)))
 	}
-}
-
-// idleMin is the shortest time without attempts that doesn't count as failing (W5, retries).
-const idleMin = time.Hour
-
-// idle returns for how long after the row's latest failure triggerd was stopped or the bot was paused.
-func (w *EffectWorker) idle(row *trigger.Effect) time.Duration {
-	run, n := w.running.Load(), len(row.Errors)
-	if run == nil || n == 0 {
-		return 0
-	}
-	pauses := run.pauses.Load()
-	if pauses == nil {
-		return 0
-	}
-	return pauses.idle(laneKey{row.TenantID, row.Lane}).Sub(row.Errors[n-1].At)
 }
 
 // afterSettle logs an applied settle, and wakes the rows and loops that waited for it. They

@@ -39,7 +39,7 @@ func (t *Tail) hole(ctx context.Context, head *trigger.Head) (Drained, error) {
 	}
 	age := now.Sub(head.HoleSince)
 	if left := wait - age; left > 0 {
-		return Drained{Retry: min(left, max(look, age))}, nil
+		return Drained{Retry: min(left, max(look, age.Abs()))}, nil // negative if the database's clock went back
 	}
 	for after := head.Cursor; after < head.HoleUpTo; after += closePage {
 		upTo := min(after+closePage, head.HoleUpTo)

@@ -18,8 +18,9 @@ import (
 // outranked reports whether the row has to wait for one of the event's rows. It does not
 // wait for a pending row whose subscription was stopped, because that row won't launch.
 func outranked(ctx context.Context, subs trigger.Table[trigger.Subscription], row *trigger.Effect, rows []trigger.Effect) bool {
+	wanted := tracker.InFold(row.Consume)
 	return slices.ContainsFunc(rows, func(o trigger.Effect) bool {
-		if !o.State.Live() || !RanksBefore(&o, row) || !slices.ContainsFunc(o.Consume, func(l string) bool { return tracker.ContainsFold(row.Consume, l) }) {
+		if !o.State.Live() || !RanksBefore(&o, row) || !slices.ContainsFunc(o.Consume, wanted) {
 			return false
 		}
 		if o.State == trigger.StateClaimed {

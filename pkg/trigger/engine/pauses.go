@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"maps"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -20,26 +19,9 @@ const (
 type pauseSet struct {
 	pauses []trigger.Pause
 	read   time.Time
-	// began is when the worker first read them, and over has the pauses that ended since, by id.
-	began time.Time
-	over  map[string]endedPause
-}
-
-type endedPause struct {
-	trigger.Pause
-	at time.Time
-}
-
-// idle returns when the lane's effects were last taken up again, after triggerd was stopped or the bot
-// was paused.
-func (s *pauseSet) idle(lane laneKey) time.Time {
-	until := s.began
-	for _, p := range s.over {
-		if p.at.After(until) && p.Covers(lane.tenant, lane.lane) {
-			until = p.at
-		}
-	}
-	return until
+	// at is the database's time of the reading.
+	at        time.Time
+	downtimes []downtime
 }
 
 func (s pauseSet) covers(lane laneKey, now time.Time) bool {
@@ -82,26 +64,15 @@ type pauseWatch struct {
 
 func (w *pauseWatch) load(ctx context.Context, store trigger.Table[trigger.Pause], clock trigger.Clock) (pauseSet, error) {
 	now := time.Now()
-	if now.Before(w.next) {
+	if now.Before(w.next) && clock.Now().Sub(w.set.at) < downtimeMin { // a sleeping machine stops its own clock
 		return w.set, nil
 	}
 	pauses, err := store.List(ctx, "")
 	if err != nil {
 		return pauseSet{}, err
 	}
-	set := pauseSet{pauses: pauses, read: now, began: w.set.began, over: maps.Clone(w.set.over)}
-	if set.began.IsZero() {
-		set.began, set.over = clock.Now(), make(map[string]endedPause)
-	}
-	there := make(map[string]bool, len(pauses))
-	for i := range pauses {
-		there[trigger.KeyOf(&pauses[i]).ID] = pauses[i].Until.IsZero()
-	}
-	for _, p := range w.set.pauses {
-		if id := trigger.KeyOf(&p).ID; p.Until.IsZero() && !there[id] { // with an end, it is triggerd's own, and the bot is still tried
-			set.over[id] = endedPause{p, clock.Now()}
-		}
-	}
+	at := clock.Now()
+	set := pauseSet{pauses: pauses, read: now, at: at, downtimes: w.set.downtimesAt(at, pauses)}
 	w.set, w.next = set, now.Add(pausesEvery)
 	return w.set, nil
 }

@@ -163,10 +163,11 @@ func (m *Matcher) describeState(v *Verdict, f *Facts) {
 	labels := list(is.s.Labels, "no labels")
 	var lacks, extra, lacksAny []string
 	if known && !m.holdsAll(is) {
-		lacks = slices.DeleteFunc(slices.Clone(cond.LabelsAll), is.s.HasLabel)
+		lacks = slices.DeleteFunc(slices.Clone(cond.LabelsAll), tracker.InFold(is.s.Labels))
 	}
 	if known && !m.holdsNone(is) {
-		extra = slices.DeleteFunc(slices.Clone(is.s.Labels), func(l string) bool { return !tracker.ContainsFold(cond.LabelsNone, l) })
+		unwanted := tracker.InFold(cond.LabelsNone)
+		extra = slices.DeleteFunc(slices.Clone(is.s.Labels), func(l string) bool { return !unwanted(l) })
 	}
 	if known && !m.holdsAny(is) {
 		lacksAny = cond.LabelsAny

@@ -364,10 +364,8 @@ func (q *question) taker(ctx context.Context, row *trigger.Effect, took func(*tr
 		if o.ID == row.ID || !took(o) {
 			continue
 		}
-		for _, label := range row.Consume {
-			if tracker.ContainsFold(o.Consume, label) {
-				return newTaker(o.ID, label), nil
-			}
+		if label := sharedLabel(o, row); label != "" {
+			return newTaker(o.ID, label), nil
 		}
 	}
 	return nil, nil

@@ -258,7 +258,7 @@ func (r *fired) losesLabels(before []*fired) {
 			continue
 		}
 		lost := r.Spends[0]
-		r.Spends = slices.DeleteFunc(r.Spends, func(l string) bool { return tracker.ContainsFold(o.Spends, l) })
+		r.Spends = slices.DeleteFunc(r.Spends, tracker.InFold(o.Spends))
 		if len(r.Spends) == 0 {
 			r.never(AnswerOneShotSpent, fmt.Sprintf("%s takes %s first", o.Subscription, lost))
 		}
@@ -267,10 +267,8 @@ func (r *fired) losesLabels(before []*fired) {
 
 // sharedLabel returns a one-shot label that both rows name; "" if there is none.
 func sharedLabel(a, b *trigger.Effect) string {
-	for _, l := range b.Consume {
-		if tracker.ContainsFold(a.Consume, l) {
-			return l
-		}
+	if i := slices.IndexFunc(b.Consume, tracker.InFold(a.Consume)); i >= 0 {
+		return b.Consume[i]
 	}
 	return ""
 }

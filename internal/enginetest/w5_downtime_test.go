@@ -1,0 +1,122 @@
+package enginetest
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// After hours in which triggerd was stopped or the bot was paused, a launch that failed before is
+// still tried for as long as the bot wants.
+func TestW5_TimeWithoutAttemptsDoesNotCount(t *testing.T) {
+	for name, idle := range map[string]func(t *testing.T, r *replica, stop func()){
+		"stopped": func(t *testing.T, r *replica, stop func()) {
+			t.Helper()
+			stop()
+			pass(6 * time.Hour)
+			r.start(t)
+		},
+		"paused": func(t *testing.T, r *replica, _ func()) {
+			t.Helper()
+			resume := r.paused(t, "") // all bots
+			pass(6 * time.Hour)
+			resume()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var back atomic.Bool
+			var attempts atomic.Int64
+			virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+				attempts.Add(1)
+				if !back.Load() {
+					return trigger.Launched{}, &trigger.LaunchError{Message: "connection refused"}
+				}
+				return trigger.Launched{}, nil
+			}, func(t *testing.T, r *replica) {
+				r.retrying(t)
+				r.subscribe(t, tenant, "s1", "bot", "bug")
+				stop := r.start(t)
+				r.card(t, tenant, "c", "bug")
+				pass(time.Hour)
+				before := attempts.Load()
+				require.GreaterOrEqual(t, before, int64(trigger.AttemptsMin))
+				idle(t, r, stop)
+				pass(time.Hour)
+				require.Greater(t, attempts.Load(), before+2, "it is tried again and again")
+				back.Store(true)
+				pass(time.Hour)
+				require.Equal(t, trigger.StateDone, r.rows(t, tenant)[0].State)
+			})
+		})
+	}
+}
+
+// retrying saves a bot whose launches are tried for three hours.
+func (r *replica) retrying(t *testing.T) {
+	t.Helper()
+	require.NoError(t, r.store.Bots().Save(t.Context(), &trigger.Bot{TenantID: tenant, ID: "bot", BotSpec: trigger.BotSpec{URL: "http://bot.invalid", RetryFor: "3h"}, Secret: "s", Revision: 1}))
+}
+
+// A bot that fails, and is busy for hours in between, has its launches for three hours and not much longer.
+func TestW5_TheWaitsOfABusyBotCount(t *testing.T) {
+	var n atomic.Int64
+	virtual(t, func(_ context.Context, l trigger.LaunchRequest) (trigger.Launched, error) {
+		switch {
+		case l.SubscriptionID != "bad":
+			return trigger.Launched{}, nil
+		case n.Add(1)%2 == 0:
+			return trigger.Launched{}, &trigger.LaunchError{Message: "429", Status: 429, Busy: true, Definite: true, RetryAfter: 2 * time.Hour}
+		}
+		return trigger.Launched{}, &trigger.LaunchError{Message: "bot.example answered 500", Status: 500, Definite: true}
+	}, func(t *testing.T, r *replica) {
+		r.retrying(t)
+		r.subscribe(t, tenant, "bad", "bot", "bug")
+		r.subscribe(t, tenant, "good", "bot", "idea")
+		r.start(t)
+		r.card(t, tenant, "c", "bug")
+		for i := range 12 {
+			r.card(t, tenant, fmt.Sprint("g", i), "idea")
+			pass(time.Hour)
+		}
+		require.Equal(t, trigger.ReasonExhausted, r.rows(t, tenant)[0].Reason)
+	})
+}
+
+// shiftedStore is a store whose clock a test moves.
+type shiftedStore struct {
+	trigger.Store
+	ahead atomic.Int64
+}
+
+func (s *shiftedStore) Now() time.Time { return s.Store.Now().Add(time.Duration(s.ahead.Load())) }
+
+// A machine sleeps for longer than retry_for, and wakes before its network does.
+func TestW5_ASleepingMachineUsesUpNoRetries(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := &shiftedStore{Store: boardmem.New()}
+		r := newReplica(s, "r1", func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+			return trigger.Launched{}, &trigger.LaunchError{Message: "connection refused"}
+		})
+		r.Worker.Poll, r.Tail.Poll = 5*time.Second, time.Minute
+		r.retrying(t)
+		r.subscribe(t, tenant, "s1", "bot", "bug")
+		r.start(t)
+		r.card(t, tenant, "c", "bug")
+		pass(10 * time.Minute)
+		before := r.rows(t, tenant)[0].Attempts
+		s.ahead.Store(int64(6 * time.Hour))
+		pass(5 * time.Minute)
+		row := r.rows(t, tenant)[0]
+		require.Greater(t, row.Attempts, before)
+		require.Equal(t, trigger.StatePending, row.State)
+	})
+}
