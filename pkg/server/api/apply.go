@@ -49,7 +49,7 @@ func (a *API) registerApply(api huma.API) {
 			return nil, a.fail(err)
 		}
 		return &one[apply.Exported]{*out}, nil
-	}, named("export-tenant", "Export the tenant as a triggers.yaml, without secrets. Applying it again changes nothing."))
+	}, named("export-tenant", "Export the tenant as a triggers.yaml, without secrets. Applying it again changes nothing."), newCallLimit(2, false).apply)
 }
 
 func (a *API) apply(ctx context.Context, tenant string, body *ApplyBody) (*one[apply.Result], error) {

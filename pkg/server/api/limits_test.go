@@ -248,3 +248,25 @@ func TestSlowBodiesOfDryRunsHoldUpNoExplanation(t *testing.T) {
 	calls.Wait()
 	require.Equal(t, http.StatusOK, a.Status, a.Body)
 }
+
+// Many calls read all subscriptions of a tenant, so their size has a limit. A tenant beyond it can
+// still disable and shorten them.
+func TestHowLargeATenantsSubscriptionsMayBe(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	editor := b.role(t, trigger.RoleEditor, "acme", "e")
+	spec := func(name, arg string) string {
+		return fmt.Sprintf(`{"name":%q,"bot":"implementer","on":{"kinds":["card.created"]},"args":{"a":%q}}`, name, arg)
+	}
+	require.Equal(t, 201, b.ask(t, editor, "POST", subs, spec("one", "xx"), "").Status)
+	full := trigger.Subscription{TenantID: "acme", ID: "full", Revision: 1}
+	full.Args = map[string]string{"a": strings.Repeat("x", 2<<20)}
+	require.NoError(t, b.Mem.Subscriptions().Save(t.Context(), &full))
+
+	a := b.ask(t, editor, "POST", subs, spec("two", "x"), "")
+	requireRefused(t, a, 422)
+	require.Contains(t, a.problem(t).Errors[0].Message, "together have more than 2 MiB")
+	requireRefused(t, b.ask(t, editor, "PUT", subs+"/one", spec("one", "xxx"), "*"), 422)
+	require.Equal(t, 200, b.ask(t, editor, "PUT", subs+"/one", spec("one", "x"), "*").Status)
+	require.Equal(t, 200, b.ask(t, editor, "POST", subs+"/one/disable", "", "*").Status)
+}

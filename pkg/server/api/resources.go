@@ -291,10 +291,10 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	return out, nil
 }
 
-// roomFor returns an error if the tenant has no room for the expressions of next. was is nil if it is new.
+// roomFor returns an error if the tenant has no room for next. was is nil if it is new.
 func (k *resource[T, V]) roomFor(all []T, was, next *T) error {
-	left := k.kind.ExpressionsLeft(all)
-	if found := k.kind.TakeExpressions(&left, was, next); len(found) > 0 {
+	total := k.kind.SizeOf(all...)
+	if found := k.kind.Grow(&total, was, next); len(found) > 0 {
 		return &found[0]
 	}
 	return nil
@@ -335,7 +335,7 @@ func (k *resource[T, V]) edit(ctx context.Context, in *ResourceInput, m *MatchIn
 			out = &tagged[V]{resourceTag(was), k.show(refs, was)}
 			return nil
 		}
-		if k.kind.Expressions != nil && k.kind.Expressions(&next) > k.kind.Expressions(was) {
+		if k.kind.SizeOf(next).Exceeds(k.kind.SizeOf(*was)) {
 			all, err := k.table().List(ctx, in.Tenant)
 			if err == nil {
 				err = k.roomFor(all, was, &next)

@@ -150,7 +150,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			}
 		}
 	}
-	room, expressions := k.Max-len(stored), k.ExpressionsLeft(stored)
+	room, total := k.Max-len(stored), k.SizeOf(stored...)
 	for _, it := range items {
 		path := it.path
 		was, next := old[it.name], k.New(t.spec.ID, tracker.NewID(it.name, uuid.NewString()))
@@ -164,8 +164,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		if was != nil {
 			details = diff(k, was, next)
 		}
+		t.refuse(path, k.Grow(&total, was, next))
 		if k.Compile != nil && (was == nil || len(details) > 0) {
-			t.refuse(path, append(k.TakeExpressions(&expressions, was, next), compile(t.checked, path, k, next)...))
+			t.refuse(path, compile(t.checked, path, k, next))
 		}
 		if k.Secret != nil {
 			details = append(details, t.planSecret(path, it.secret, k.Secret(next), was == nil)...)

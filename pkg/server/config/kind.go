@@ -4,6 +4,7 @@ package config
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"time"
 
@@ -49,31 +50,49 @@ type Kind[T any] struct {
 // ExpressionFields are the fields that have expressions.
 const ExpressionFields = "when, args, body, answer"
 
-// ExpressionsLeft returns how much a tenant's expressions may still grow, given all that is stored.
-func (k *Kind[T]) ExpressionsLeft(stored []T) int {
-	left := match.ExpressionsOfTenantMax
-	for i := range stored {
-		left -= k.expressions(&stored[i])
+// specsMaxBytes limits the specs of all resources of one kind in a tenant, as JSON. Many calls read all
+// of them.
+const specsMaxBytes = 2 << 20
+
+// Size is what resources count towards their tenant's limits, in bytes.
+type Size struct{ specs, expressions int }
+
+// SizeOf returns the size of the resources together.
+func (k *Kind[T]) SizeOf(all ...T) (s Size) {
+	for _, v := range all {
+		if k.Switch != nil {
+			*k.Switch(&v).Disabled = false // a tenant without room can still disable it
+		}
+		text, _ := json.Marshal(k.Spec(&v)) // specs come from JSON
+		s.specs += len(text)
+		if k.Expressions != nil {
+			s.expressions += k.Expressions(&v)
+		}
 	}
-	return left
+	return s
 }
 
-// TakeExpressions takes the room for the expressions of an edit, and returns an error if there is too
-// little. was is nil if next is new. An edit that needs no more than before is always accepted.
-func (k *Kind[T]) TakeExpressions(left *int, was, next *T) []tracker.FieldError {
-	more := k.expressions(next) - k.expressions(was)
-	if *left -= more; more <= 0 || *left >= 0 {
-		return nil
-	}
-	return []tracker.FieldError{{Field: ExpressionFields, Want: fmt.Sprintf(
-		"the expressions of all %s together count more than %d bytes: shorten some", k.Path, match.ExpressionsOfTenantMax)}}
-}
+// Exceeds reports whether s is larger than o in any respect.
+func (s Size) Exceeds(o Size) bool { return s.specs > o.specs || s.expressions > o.expressions }
 
-func (k *Kind[T]) expressions(v *T) int {
-	if v == nil || k.Expressions == nil {
-		return 0
+// Grow adds an edit to the size of a tenant's resources, and returns an error if they get too large. was
+// is nil if next is new. An edit that needs no more than before is always accepted.
+func (k *Kind[T]) Grow(total *Size, was, next *T) []tracker.FieldError {
+	before, after := Size{}, k.SizeOf(*next)
+	if was != nil {
+		before = k.SizeOf(*was)
 	}
-	return k.Expressions(v)
+	total.specs += after.specs - before.specs
+	total.expressions += after.expressions - before.expressions
+	switch {
+	case after.expressions > before.expressions && total.expressions > match.ExpressionsOfTenantMax:
+		return []tracker.FieldError{{Field: ExpressionFields, Want: fmt.Sprintf(
+			"the expressions of all %s together count more than %d bytes: shorten some", k.Path, match.ExpressionsOfTenantMax)}}
+	case after.specs > before.specs && total.specs > specsMaxBytes:
+		return []tracker.FieldError{{Field: k.Path, Want: fmt.Sprintf(
+			"all %s of the tenant together have more than %d MiB: shorten or delete some", k.Path, specsMaxBytes>>20)}}
+	}
+	return nil
 }
 
 // Switch enables a subscription or a projection.
