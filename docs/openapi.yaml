@@ -433,6 +433,9 @@ components:
           type: array
         name:
           type: string
+        partial:
+          description: "with text: the search ended early, and more cards may match"
+          type: boolean
         seq:
           description: the latest event in the log when the board was read; stream-events after it tells what changed since
           format: int64

@@ -67,16 +67,17 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 	label, text := Fold(p.Label), Fold(p.Text)
 	n, room := 0, PageBytes
 	var last *CardKey
+	listed := make(map[string]bool) // a card that moves meanwhile can be read twice
 	for c, err := range read {
 		if err != nil {
 			return CardPage{}, err
 		}
-		if (label == "" || c.HasLabel(label)) && (text == "" || strings.Contains(Fold(c.Title), text)) {
+		if !listed[c.ID] && (label == "" || c.HasLabel(label)) && (text == "" || strings.Contains(Fold(c.Title), text)) {
 			if len(page.Cards) == p.Limit || room <= 0 {
 				page.Next = last
 				return page, nil
 			}
-			page.Cards = append(page.Cards, c)
+			page.Cards, listed[c.ID] = append(page.Cards, c), true
 			room -= c.ListedBytes()
 		}
 		n, last = n+1, c.Key()

@@ -154,3 +154,15 @@ func TestE6_EventIsBounded(t *testing.T) {
 	card := tracker.Card{Title: "t", External: &tracker.External{URL: long}}
 	require.ErrorContains(t, card.Validate(), "external")
 }
+
+// A store that reads in steps meets a card again that has moved down meanwhile.
+func TestAPageHasACardOnce(t *testing.T) {
+	t.Parallel()
+	page, err := (&tracker.CardListParams{Limit: 10}).Page(func(yield func(tracker.Card, error) bool) {
+		for _, id := range []string{"a", "b", "a"} {
+			yield(tracker.Card{ID: id}, nil)
+		}
+	})
+	require.NoError(t, err)
+	require.Len(t, page.Cards, 2)
+}

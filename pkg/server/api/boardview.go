@@ -18,6 +18,7 @@ type BoardView struct {
 	Triggers []BoardTrigger `json:"triggers" doc:"the enabled subscriptions that cards of the board can fire, by name"`
 	Seq      int64          `json:"seq" doc:"the latest event in the log when the board was read; stream-events after it tells what changed since"`
 	Sums     ops.BoardSums  `json:"sums" doc:"launches for cards of the board, at most 500 of each kind"`
+	Partial  bool           `json:"partial,omitempty" doc:"with text: the search ended early, and more cards may match"`
 }
 
 // BoardColumn is a column with its cards.
@@ -85,7 +86,7 @@ func (a *API) registerChanges(api huma.API) {
 }
 
 func newBoardView(v *ops.BoardView) BoardView {
-	out := BoardView{Name: v.Board.Name(), Columns: make([]BoardColumn, len(v.Columns)), Triggers: []BoardTrigger{}, Seq: v.Seq, Sums: v.Sums}
+	out := BoardView{Name: v.Board.Name(), Columns: make([]BoardColumn, len(v.Columns)), Triggers: []BoardTrigger{}, Seq: v.Seq, Sums: v.Sums, Partial: v.Partial}
 	for _, t := range v.Triggers {
 		spec := config.Shown(t.SubscriptionSpec)
 		spec.Args = nil

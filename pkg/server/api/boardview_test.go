@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -89,6 +90,19 @@ func TestBoardViewIsBounded(t *testing.T) {
 	require.Len(t, v.Columns[0].Cards, 168, "4 MB")
 	v = as[BoardView](t, 200, b.get(t, viewer, acme+"/boards/issues/view?text=card"))
 	require.Len(t, v.Columns[0].Cards, 168, "4 MB")
+	require.True(t, v.Partial)
+	require.False(t, as[BoardView](t, 200, b.get(t, viewer, acme+"/boards/issues/view?text=nothing")).Partial)
+
+	// The column that is asked for has its cards, however large those before it are.
+	for i := range 5 {
+		b.newCard(t, fmt.Sprint("a", i), func(c *tracker.Card) {
+			c.Position, c.BotArgs = "01", map[string]string{"a": strings.Repeat("x", 1<<20)}
+		})
+	}
+	second := v.Columns[1].ID
+	b.newCard(t, "small", func(c *tracker.Card) { c.ColumnID = second })
+	require.Empty(t, as[BoardView](t, 200, b.get(t, viewer, acme+"/boards/issues/view")).Columns[1].Cards)
+	require.Len(t, as[BoardView](t, 200, b.get(t, viewer, acme+"/boards/issues/view?long="+second)).Columns[1].Cards, 1)
 }
 
 // A board reports what needs a person.

@@ -52,6 +52,8 @@ type boardPage struct {
 	Open string
 
 	words vocabulary
+	// spends reports whether a launch would spend a label.
+	spends func(label string) bool
 	// severalRepos says that cards are of issues in more than one repository.
 	severalRepos bool
 }
@@ -84,6 +86,11 @@ func (c *call) board(name string, query url.Values) (*boardPage, error) {
 	}
 	b.words.Boards = []api.Board{{BoardSpec: tracker.BoardSpec{Columns: columns}}}
 	b.words.Boards[0].Name = b.Name
+	var spent []string
+	for i := range b.Triggers {
+		spent = append(spent, b.Triggers[i].Consume...)
+	}
+	b.spends = tracker.InFold(spent)
 	var err error
 	b.Boards, err = c.boards()
 	return b, err
@@ -182,8 +189,8 @@ type cardFace struct {
 	Open    bool
 	// Number is "#12", or "hello#12" if the board has issues of several repositories.
 	Number string
-	// Armed are the labels that a launch would spend.
-	Armed []string
+
+	spends func(label string) bool
 }
 
 // To returns the address of a page of the card.
@@ -192,16 +199,22 @@ func (f cardFace) To(segments ...string) string {
 }
 
 // Spends reports whether a launch would spend the label.
-func (f cardFace) Spends(label string) bool { return tracker.ContainsFold(f.Armed, label) }
+func (f cardFace) Spends(label string) bool { return f.spends(label) }
+
+// faceNames is how many labels a card shows on a board, and how many people. Its own page has all.
+const faceNames = 8
+
+// Few returns the first of the card's labels or people.
+func (cardFace) Few(names []string) []string { return names[:min(len(names), faceNames)] }
+
+// Rest returns how many names Few leaves out.
+func (cardFace) Rest(names []string) int { return max(len(names)-faceNames, 0) }
 
 // Face returns a card as the board shows it.
 func (b *boardPage) Face(card *api.BoardCard) cardFace {
-	f := cardFace{BoardCard: card, Tenant: b.Tenant, CanEdit: b.CanEdit, Open: card.ID == b.Open, Number: cardNumber(card.Name)}
+	f := cardFace{BoardCard: card, Tenant: b.Tenant, CanEdit: b.CanEdit, Open: card.ID == b.Open, Number: cardNumber(card.Name), spends: b.spends}
 	if b.severalRepos {
 		f.Number = card.Name[strings.LastIndexByte(card.Name, '/')+1:]
-	}
-	for i := range b.Triggers {
-		f.Armed = append(f.Armed, b.Triggers[i].Consume...)
 	}
 	return f
 }

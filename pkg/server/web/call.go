@@ -67,17 +67,23 @@ func (c *call) boards() ([]api.Board, error) { return all[api.Board](c, "boards"
 // bots returns the workspace's bots.
 func (c *call) bots() ([]api.Bot, error) { return all[api.Bot](c, "bots") }
 
-// all reads a whole list.
-func all[T any](c *call, list string) (items []T, err error) {
-	for after := ""; ; {
+// all reads a whole list of the workspace.
+func all[T any](c *call, list string) ([]T, error) {
+	return allAt[T](c, c.path(list), url.Values{"limit": {"100"}})
+}
+
+// allAt reads all pages at a path of the API.
+func allAt[T any](c *call, path string, query url.Values) (items []T, err error) {
+	for {
 		var page api.Page[T]
-		if _, err := c.api.Get(c.Context(), c.path(list), url.Values{"limit": {"100"}, "after": {after}}, &page); err != nil {
+		if _, err := c.api.Get(c.Context(), path, query, &page); err != nil {
 			return nil, err
 		}
 		items = append(items, page.Items...)
-		if after = page.Next; after == "" {
+		if page.Next == "" {
 			return items, nil
 		}
+		query.Set("after", page.Next)
 	}
 }
 

@@ -51,6 +51,7 @@ type cardPage struct {
 
 	words    *vocabulary
 	triggers []api.Subscription
+	spends   func(label string) bool
 }
 
 // Column returns the name of the card's column.
@@ -67,9 +68,7 @@ func (d *cardPage) Column() string {
 func (d *cardPage) Text() template.HTML { return markdown(d.Body) }
 
 // Armed reports whether a launch would spend the label.
-func (d *cardPage) Armed(label string) bool {
-	return slices.ContainsFunc(d.triggers, func(s api.Subscription) bool { return !s.Disabled && tracker.ContainsFold(s.Consume, label) })
-}
+func (d *cardPage) Armed(label string) bool { return d.spends(label) }
 
 // WhyTitle asks the question that the triggers answer.
 func (d *cardPage) WhyTitle() string {
@@ -113,6 +112,13 @@ func (d *cardPage) readBoard(c *call) (err error) {
 	if d.triggers, err = all[api.Subscription](c, "subscriptions"); err != nil {
 		return err
 	}
+	var spent []string
+	for i := range d.triggers {
+		if s := &d.triggers[i]; !s.Disabled {
+			spent = append(spent, s.Consume...)
+		}
+	}
+	d.spends = tracker.InFold(spent)
 	d.Under, err = c.board(d.Board, url.Values{})
 	if isStatus(err, http.StatusNotFound) {
 		return nil // the board was deleted

@@ -3,6 +3,7 @@ package web
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"os"
 	"regexp"
@@ -215,4 +216,24 @@ func TestImportedCard(t *testing.T) {
 	e := &api.TimelineEntry{}
 	e.Kind = tracker.KindImported
 	require.EqualValues(t, "Imported from GitHub", (&told{cardPage: &cardPage{}}).entry(e).Did)
+}
+
+// A card's page has what the board and the first page of explanations leave out.
+func TestCardWithManyLabelsAndTriggers(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	s.Subscribe(t)
+	for i := range 100 {
+		sub := trigger.Subscription{TenantID: "acme", ID: fmt.Sprintf("a%03d", i), Revision: 1}
+		sub.On.BoardID = "elsewhere"
+		require.NoError(t, s.Mem.Subscriptions().Save(t.Context(), &sub))
+	}
+	id := s.cardIn(t, s.token(t, trigger.RoleEditor), "Many", "todo", "l1", "l2", "l3", "l4", "l5", "l6", "l7", "l8", "l9")
+	v := s.as(t, trigger.RoleViewer)
+	board := v.get(t, "/w/acme/boards/issues").Body
+	require.Contains(t, board, ">l8</span><span>+1<")
+	require.NotContains(t, board, ">l9<")
+	card := v.get(t, "/w/acme/cards/"+id).Body
+	require.Contains(t, card, ">l9<")
+	require.Regexp(t, "Triggers for this card|Why didn’t it start", card)
 }

@@ -141,7 +141,7 @@ func openTrigger(q *whyNot) []fix {
 // launches the bot by hand.
 func again(q *whyNot) []fix {
 	labels := slices.Concat(q.s.If.LabelsAll, q.s.If.LabelsAny)
-	i := slices.IndexFunc(labels, func(l string) bool { return tracker.ContainsFold(q.d.Labels, l) })
+	i := slices.IndexFunc(labels, tracker.InFold(q.d.Labels))
 	if i < 0 || !q.holds() {
 		return runNow(q)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"html/template"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -46,13 +47,13 @@ type fix struct {
 
 // readWhys asks why each trigger of the card's board did or did not start.
 func (d *cardPage) readWhys(c *call) error {
-	var all api.Page[ops.Explanation]
-	if _, err := c.api.Get(c.Context(), c.cardPath("explain"), nil, &all); err != nil {
+	explained, err := allAt[ops.Explanation](c, c.cardPath("explain"), url.Values{})
+	if err != nil {
 		return err
 	}
 	previews := make(map[string]*ops.Preview)
-	for i := range all.Items {
-		x := &all.Items[i]
+	for i := range explained {
+		x := &explained[i]
 		at := slices.IndexFunc(d.triggers, func(s api.Subscription) bool { return s.Name == x.Subscription })
 		if at < 0 || !d.concerns(&d.triggers[at], x) {
 			continue
@@ -170,7 +171,7 @@ func (q *whyNot) mend() ([]fix, error) {
 	var change api.PreviewBody
 	out := fix{To: q.d.At + "/labels", Main: true}
 	var texts []string
-	has := func(l string) bool { return tracker.ContainsFold(card.Labels, l) }
+	has := tracker.InFold(card.Labels)
 	add := func(l string) {
 		change.Add, texts = append(change.Add, api.NameText(l)), append(texts, "Add "+l)
 		out.Name, out.Value = "add", l
@@ -280,8 +281,9 @@ func (q *whyNot) wants(v *match.Verdict) (out []want) {
 		case "if.columns":
 			add(c.Held, string(q.t.column(strings.TrimPrefix(found, "in the column "))), "The card is in ", join(columnNames(q.t, q.s.If.Columns), "or"))
 		case "if.labels_all":
+			lacking := tracker.InFold(c.Lacks)
 			for j, l := range q.t.labels(q.s.If.LabelsAll) {
-				lacks := !c.Held && (len(c.Lacks) == 0 || tracker.ContainsFold(c.Lacks, q.s.If.LabelsAll[j]))
+				lacks := !c.Held && (len(c.Lacks) == 0 || lacking(q.s.If.LabelsAll[j]))
 				if lacks && found != "no labels" {
 					add(false, "only "+found, "It has the label ", l)
 					continue
@@ -291,8 +293,9 @@ func (q *whyNot) wants(v *match.Verdict) (out []want) {
 		case "if.labels_any":
 			add(c.Held, found, "It has the label ", join(q.t.labels(q.s.If.LabelsAny), "or"))
 		case "if.labels_none":
+			extra := tracker.InFold(c.Extra)
 			for j, l := range q.t.labels(q.s.If.LabelsNone) {
-				if name := q.s.If.LabelsNone[j]; tracker.ContainsFold(c.Extra, name) {
+				if name := q.s.If.LabelsNone[j]; extra(name) {
 					add(false, name, "It has no label ", l)
 				} else {
 					add(true, "none", "It has no label ", l)

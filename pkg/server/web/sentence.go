@@ -353,9 +353,9 @@ func (t teller) column(id string) strong {
 }
 
 func (t teller) labels(list []string) []phrase {
-	out := make([]phrase, len(list))
+	out, spent := make([]phrase, len(list)), tracker.InFold(t.s.Consume)
 	for i, l := range list {
-		out[i] = phrase{label{l, slices.ContainsFunc(t.s.Consume, func(c string) bool { return tracker.Fold(c) == tracker.Fold(l) })}}
+		out[i] = phrase{label{l, spent(l)}}
 	}
 	return out
 }

@@ -34,6 +34,8 @@ type BoardView struct {
 	// Triggers are the enabled subscriptions that cards of the board may fire, by name.
 	Triggers []BoardTrigger
 	Sums     BoardSums
+	// Partial is set if the search for a text ended before the last card.
+	Partial bool
 	// since is the time from which on all runs are known.
 	since time.Time
 }
@@ -148,7 +150,7 @@ func (x *Explainer) BoardView(ctx context.Context, p BoardViewParams) (*BoardVie
 func (x *Explainer) fill(ctx context.Context, board *tracker.Board, c *ColumnView, long bool, room *int) error {
 	limit := viewCards
 	if long {
-		limit = viewCardsMax
+		limit, room = viewCardsMax, new(viewBytes) // its own room: earlier columns may have left none
 	}
 	p, more := tracker.CardListParams{TenantID: board.TenantID, BoardID: board.ID, ColumnID: c.ID, Backward: c.Terminal}, true
 	for more && len(c.Cards) < limit && *room > 0 {
@@ -187,6 +189,7 @@ func (x *Explainer) find(ctx context.Context, v *BoardView, text string) error {
 			room -= page.Cards[i].ListedBytes()
 			v.put(page.Cards[i])
 		}
+		v.Partial = page.Next != nil
 		if p.Limit -= len(page.Cards); page.Next == nil || p.Limit <= 0 || room <= 0 {
 			break
 		}
