@@ -32,7 +32,7 @@ func (c *fsckCmd) Run(ctx context.Context, std streams) error {
 		return err
 	}
 	if !c.forPeople() {
-		err = printJSON(std.out, report)
+		err = c.outputFlag.print(std.out, report)
 	} else {
 		err = c.print(std, report)
 	}
@@ -48,7 +48,19 @@ func (c *fsckCmd) open(ctx context.Context) (trigger.Store, func(), error) {
 		return nil, nil, errors.New("--mongo-uri (TRIGGERD_MONGO_URI) and --data (TRIGGERD_DATA) are both set: unset one of them")
 	case c.MongoURI != "":
 		store, err := requiredMongo(c.mongoFlags).connect(ctx)
-		return store, func() { closeStore(store) }, err
+		if err != nil {
+			return nil, nil, err
+		}
+		// MongoDB reads a database that does not exist as an empty one.
+		names, err := store.Database().ListCollectionNames(ctx, map[string]any{})
+		if err == nil && len(names) == 0 {
+			err = fmt.Errorf("MongoDB at %s has no database %q: check --database", store.Hosts(), store.Database().Name())
+		}
+		if err != nil {
+			closeStore(store)
+			return nil, nil, err
+		}
+		return store, func() { closeStore(store) }, nil
 	}
 	store, err := boardmem.Read(cmp.Or(c.Data, dataDefault))
 	if errors.Is(err, boardmem.ErrInUse) {

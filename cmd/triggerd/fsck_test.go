@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -29,6 +30,7 @@ func TestFsckOfAFile(t *testing.T) {
 	require.Zero(t, got.code, got.err)
 	require.Equal(t, "nothing is wrong with what is stored\n", got.out)
 	require.Contains(t, got.err, "No replica runs")
+	require.Contains(t, command(t, "fsck", "--data", path, "-o", "yaml").out, "findings:")
 
 	// An event fired a subscription, and was passed without an effect.
 	store, err = boardmem.Open(path)
@@ -68,4 +70,11 @@ func TestFsckOfAFile(t *testing.T) {
 	require.Contains(t, got.out, "acme: a secret of the bot greeter is stored in clear.")
 	require.Contains(t, got.out, "all tenants: the API token ci is stored in clear.")
 	require.NotContains(t, got.out+got.err, "hunter2")
+}
+
+func TestFsckOfAMisspeltDatabase(t *testing.T) {
+	t.Parallel()
+	got := command(t, "fsck", "--mongo-uri", testdb.URI(t), "--database", "tirggerd")
+	require.Equal(t, exitFailed, got.code)
+	require.Contains(t, got.err, `has no database "tirggerd"`)
 }
