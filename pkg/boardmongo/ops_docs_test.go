@@ -236,7 +236,7 @@ func TestRestoreSkipsNumbersAndNoEvents(t *testing.T) {
 	t.Parallel()
 	queries := documentedQueries(t, "../../docs/ops/backup-and-restore.md")
 	require.Len(t, queries, 2)
-	skip, before := strings.TrimSpace(queries[0].text), strings.TrimSpace(queries[1].text)
+	before, skip := strings.TrimSpace(queries[0].text), strings.TrimSpace(queries[1].text)
 	for name, c := range map[string]struct {
 		updates string
 		cursor  int64 // of the tenant whose events had all been read
