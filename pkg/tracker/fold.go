@@ -1,8 +1,10 @@
 package tracker
 
 import (
+	"hash/maphash"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"unicode"
 
 	"golang.org/x/text/cases"
@@ -17,6 +19,29 @@ func Fold(s string) string {
 	if isASCII(s) {
 		return strings.ToLower(s) // the same result, much faster
 	}
+	if len(s) > LabelMaxBytes {
+		return foldUnicode(s)
+	}
+	slot := &folds[maphash.String(foldSeed, s)%uint64(len(folds))]
+	f := slot.Load()
+	if f == nil || f.from != s {
+		s = strings.Clone(s) // it may be part of a large text
+		f = &folded{s, foldUnicode(s)}
+		slot.Store(f)
+	}
+	return f.to
+}
+
+type folded struct{ from, to string }
+
+// folds caches Fold for labels that are not ASCII, in a few MiB at most. To fold such a label can take
+// 0.2 ms, and a comparison of two lists folds each label up to a hundred times.
+var (
+	folds    [8192]atomic.Pointer[folded]
+	foldSeed = maphash.MakeSeed()
+)
+
+func foldUnicode(s string) string {
 	// A Caser is not safe for concurrent use, so each call makes its own. Case folding
 	// can decompose characters, hence the second NFC.
 	return norm.NFC.String(cases.Fold().String(strings.Map(lowerCherokee, norm.NFC.String(s))))

@@ -80,7 +80,11 @@ func (w *EffectWorker) wakeOutranked(ctx context.Context, row *trigger.Effect) {
 // WantedLabels returns those of the row's one-shot labels that were on the card at its
 // event.
 func WantedLabels(e *trigger.Effect) []string {
-	return slices.DeleteFunc(slices.Clone(e.Consume), func(l string) bool { return e.Event.After == nil || !e.Event.After.HasLabel(l) })
+	if len(e.Consume) == 0 || e.Event.After == nil {
+		return nil
+	}
+	had := tracker.InFold(e.Event.After.Labels)
+	return slices.DeleteFunc(slices.Clone(e.Consume), func(l string) bool { return !had(l) })
 }
 
 // LabelingOf returns the labeling of a wanted label at the row's event: when it was set,
