@@ -120,3 +120,27 @@ func TestW5_ASleepingMachineUsesUpNoRetries(t *testing.T) {
 		require.Equal(t, trigger.StatePending, row.State)
 	})
 }
+
+// The attempt ends before the worker's loop has noticed the sleep.
+func TestW5_ASleepDuringAnAttempt(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := &shiftedStore{Store: boardmem.New()}
+		var n atomic.Int64
+		r := newReplica(s, "r1", func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+			if n.Add(1) == 3 {
+				time.Sleep(100 * time.Millisecond)
+				s.ahead.Store(int64(6 * time.Hour))
+			}
+			return trigger.Launched{}, &trigger.LaunchError{Message: "connection reset"}
+		})
+		r.Worker.Poll, r.Tail.Poll = time.Second, time.Minute
+		r.retrying(t)
+		r.subscribe(t, tenant, "s1", "bot", "bug")
+		r.start(t)
+		r.card(t, tenant, "c", "bug")
+		pass(15 * time.Minute)
+		row := r.rows(t, tenant)[0]
+		require.Equal(t, trigger.StatePending, row.State, "%s after %d attempts", row.Reason, row.Attempts)
+	})
+}

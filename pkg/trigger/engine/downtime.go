@@ -63,5 +63,9 @@ func (w *EffectWorker) downSinceFailure(row *trigger.Effect) time.Duration {
 	if run == nil || run.pauses.Load() == nil || n == 0 {
 		return 0
 	}
-	return run.pauses.Load().downSince(laneKey{row.TenantID, row.Lane}, row.Errors[n-1].At)
+	s := *run.pauses.Load()
+	if now := w.Clock.Now(); now.Sub(s.at) >= downtimeMin { // the loop has not noticed it yet
+		s.downtimes, s.at = s.downtimesAt(now, s.pauses), now
+	}
+	return s.downSince(laneKey{row.TenantID, row.Lane}, row.Errors[n-1].At)
 }
