@@ -48,6 +48,8 @@ type boardPage struct {
 	Boards []api.Board
 	// Text is what the visitor looks for.
 	Text string
+	// Long is the column that shows as many cards as it can.
+	Long string
 	// Open is the id of the card that is open over the board.
 	Open string
 
@@ -70,7 +72,7 @@ func (p *Pages) board(c *call) (*page, error) {
 
 // board reads a board as its page shows it. The page of a card shows it too, under the card.
 func (c *call) board(name string, query url.Values) (*boardPage, error) {
-	b := &boardPage{Tenant: c.Tenant, CanEdit: c.canEdit(), Text: query.Get("text")}
+	b := &boardPage{Tenant: c.Tenant, CanEdit: c.canEdit(), Text: query.Get("text"), Long: query.Get("long")}
 	if _, err := c.api.Get(c.Context(), c.path("boards", name, "view"), query, &b.BoardView); err != nil {
 		return nil, err
 	}
@@ -201,14 +203,27 @@ func (f cardFace) To(segments ...string) string {
 // Spends reports whether a launch would spend the label.
 func (f cardFace) Spends(label string) bool { return f.spends(label) }
 
-// faceNames is how many labels a card shows on a board, and how many people. Its own page has all.
-const faceNames = 8
+// faceLabels is how many labels a card shows on a board. Its own page has all.
+const faceLabels = 8
 
-// Few returns the first of the card's labels or people.
-func (cardFace) Few(names []string) []string { return names[:min(len(names), faceNames)] }
+// ShownLabels returns the labels on the card's face. If there are too many, armed ones come first.
+func (f cardFace) ShownLabels() []string {
+	if len(f.Labels) <= faceLabels {
+		return f.Labels
+	}
+	var armed, others []string
+	for _, l := range f.Labels {
+		if f.spends(l) {
+			armed = append(armed, l)
+		} else {
+			others = append(others, l)
+		}
+	}
+	return append(armed, others...)[:faceLabels]
+}
 
-// Rest returns how many names Few leaves out.
-func (cardFace) Rest(names []string) int { return max(len(names)-faceNames, 0) }
+// HiddenLabels returns how many labels ShownLabels leaves out.
+func (f cardFace) HiddenLabels() int { return max(len(f.Labels)-faceLabels, 0) }
 
 // Face returns a card as the board shows it.
 func (b *boardPage) Face(card *api.BoardCard) cardFace {

@@ -228,12 +228,15 @@ func TestCardWithManyLabelsAndTriggers(t *testing.T) {
 		sub.On.BoardID = "elsewhere"
 		require.NoError(t, s.Mem.Subscriptions().Save(t.Context(), &sub))
 	}
-	id := s.cardIn(t, s.token(t, trigger.RoleEditor), "Many", "todo", "l1", "l2", "l3", "l4", "l5", "l6", "l7", "l8", "l9")
+	editor := s.token(t, trigger.RoleEditor)
+	s.do(t, editor, "POST", "/subscriptions", `{"name":"z","bot":"implementer","on":{"board":"issues","to":"done"},"if":{"labels_all":["l9"]},"consume":["l9"]}`, nil)
+	id := s.cardIn(t, editor, "Many", "todo", "l1", "l2", "l3", "l4", "l5", "l6", "l7", "l8", "l9")
 	v := s.as(t, trigger.RoleViewer)
 	board := v.get(t, "/w/acme/boards/issues").Body
-	require.Contains(t, board, ">l8</span><span>+1<")
-	require.NotContains(t, board, ">l9<")
+	require.Contains(t, board, `armed">l9</span><span class="label">l1<`)
+	require.Contains(t, board, ">l7</span><span>+1<")
+	require.NotContains(t, board, ">l8<")
 	card := v.get(t, "/w/acme/cards/"+id).Body
-	require.Contains(t, card, ">l9<")
+	require.Contains(t, card, ">l8<")
 	require.Regexp(t, "Triggers for this card|Why didn’t it start", card)
 }
