@@ -1,0 +1,54 @@
+package enginetest
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// beforeSpending calls a function when a worker has read its card, and looks for rows that rank better.
+type beforeSpending struct {
+	trigger.Store
+	do func()
+}
+
+func (s *beforeSpending) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
+	if q.EventID == trigger.EventID(tenant, 1) {
+		s.do()
+	}
+	return s.Store.EffectList(ctx, q)
+}
+
+// A card is deleted and made again between a worker's read of it and the write that spends its label.
+func TestE4_ACardMadeAgainDuringAnAttemptKeepsItsLabel(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		reached, madeAgain := make(chan struct{}), make(chan struct{})
+		r := newReplica(&beforeSpending{boardmem.New(), sync.OnceFunc(func() {
+			close(reached)
+			<-madeAgain
+		})}, "r1", (&launchCounts{}).bots)
+		r.bot(t, tenant, "bot")
+		r.subscribe(t, tenant, "s1", "bot", shipIt, spendsLabel)
+		r.start(t)
+		r.card(t, tenant, "c", shipIt)
+		<-reached
+		resume := r.paused(t, "bot") // so that the new card's row is not faster
+		pass(2 * time.Second)
+		_, err := r.Board.Delete(t.Context(), tenant, "c", mona)
+		require.NoError(t, err)
+		r.card(t, tenant, "c", shipIt)
+		close(madeAgain)
+		pass(time.Second)
+		resume()
+		pass(time.Minute)
+		require.Equal(t, []trigger.Outcome{trigger.OutcomeCardGone, trigger.OutcomeLaunched}, r.outcomes(t)["s1"])
+	})
+}
