@@ -51,6 +51,8 @@ func (c *fsckCmd) open(ctx context.Context) (trigger.Store, func(), error) {
 		if err != nil {
 			return nil, nil, err
 		}
+		ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.StoreTimeout, trigger.StoreTimeoutDefault))
+		defer cancel()
 		// MongoDB reads a database that does not exist as an empty one.
 		names, err := store.Database().ListCollectionNames(ctx, map[string]any{})
 		if err == nil && len(names) == 0 {
