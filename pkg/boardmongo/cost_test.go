@@ -386,7 +386,7 @@ func TestT6_PausesAreInNoCommandOfTheFleetsNumbers(t *testing.T) {
 	t.Parallel()
 	mon := newCommands()
 	store := openStore(t, mon)
-	sizes := make([]int, 2)
+	var sent [2][]command
 	for i, n := range []int{1, 1000} {
 		pauses := make([]trigger.Pause, n)
 		for j := range pauses {
@@ -395,9 +395,8 @@ func TestT6_PausesAreInNoCommandOfTheFleetsNumbers(t *testing.T) {
 		mon.reset()
 		_, err := store.FleetCount(t.Context(), time.Unix(1e9, 0), pauses, 1000)
 		require.NoError(t, err)
-		for _, c := range mon.finds() {
-			sizes[i] += len(fmt.Sprint(c.body))
-		}
+		sent[i] = mon.finds()
 	}
-	require.Equal(t, sizes[0], sizes[1])
+	require.NotEmpty(t, sent[0])
+	require.Equal(t, sent[0], sent[1])
 }

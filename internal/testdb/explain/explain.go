@@ -13,8 +13,8 @@ import (
 )
 
 // Body returns a command that finds the same documents as e, to be explained. For a
-// read that is the command itself. For a write it is a find with the filter of the first
-// write of the batch.
+// read that is the command itself, without the driver's fields. For a write it is a find with
+// the filter of the first write of the batch.
 // Body returns nil for commands that find nothing.
 func Body(e *event.CommandStartedEvent) (body bson.D) {
 	find := func(filter bson.RawValue) bson.D {
@@ -25,6 +25,7 @@ func Body(e *event.CommandStartedEvent) (body bson.D) {
 	switch e.CommandName {
 	case "find", "aggregate":
 		_ = bson.Unmarshal(slices.Clone(e.Command), &body)
+		body = slices.DeleteFunc(body, fromDriver)
 	case "findAndModify":
 		body = find(e.Command.Lookup("query"))
 	case "update":
@@ -33,6 +34,13 @@ func Body(e *event.CommandStartedEvent) (body bson.D) {
 		body = find(e.Command.Lookup("deletes", "0", "q"))
 	}
 	return body
+}
+
+// fromDriver reports whether the driver adds the field to commands. Some of these fields, such as
+// $clusterTime, differ each time that a command is sent.
+func fromDriver(field bson.E) bool {
+	return strings.HasPrefix(field.Key, "$") ||
+		slices.Contains([]string{"lsid", "txnNumber", "maxTimeMS", "readConcern", "writeConcern"}, field.Key)
 }
 
 // Plan is how a server would find the documents of a command.
@@ -53,10 +61,6 @@ func (p Plan) String() string {
 
 // Command has the server execute a command, usually one from Body, and returns its plan.
 func Command(ctx context.Context, db *mongo.Database, body bson.D) (p Plan, err error) {
-	body = slices.DeleteFunc(slices.Clone(body), func(e bson.E) bool {
-		// The driver has added these fields, and adds them to explain itself.
-		return strings.HasPrefix(e.Key, "$") || slices.Contains([]string{"lsid", "txnNumber", "readConcern", "writeConcern"}, e.Key)
-	})
 	var answer bson.D
 	err = db.RunCommand(ctx, bson.D{{Key: "explain", Value: body}, {Key: "verbosity", Value: "executionStats"}}).Decode(&answer)
 	if err != nil {
