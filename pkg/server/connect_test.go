@@ -94,8 +94,14 @@ func TestAProjectComesToTheBoardOfItsRepository(t *testing.T) {
 		}, servertest.Wait, servertest.Tick)
 		return step
 	}
+	awaitCard := func(query string) {
+		require.Eventually(t, func() bool {
+			return len(as[api.Page[api.ListedCard]](t, 200, b.get(t, admin, "/v1/tenants/acme/cards?"+query)).Items) == 1
+		}, servertest.Wait, servertest.Tick, query)
+	}
 	repository := connected("", gh.URL+"/octo/hello")
 	imported(repository, connect.OK)
+	awaitCard("board=hello") // an issue as new as the hook gets its card after the import
 	project := connected("", gh.URL+"/orgs/octo/projects/1")
 	require.NotEqual(t, repository, project)
 	require.Contains(t, imported(project, connect.Failed).Text, "1 issue of the project is on the board hello")
@@ -103,10 +109,7 @@ func TestAProjectComesToTheBoardOfItsRepository(t *testing.T) {
 	t.Log("what the step says works")
 	require.Equal(t, repository, connected(`"board":"hello",`, gh.URL+"/orgs/octo/projects/1"))
 	require.Equal(t, 200, b.send(t, admin, "DELETE", "/v1/tenants/acme/hooks/"+project, "", "").Status)
-	require.Eventually(t, func() bool {
-		cards := as[api.Page[api.ListedCard]](t, 200, b.get(t, admin, "/v1/tenants/acme/cards?board=hello&column=ready")).Items
-		return len(cards) == 1
-	}, servertest.Wait, servertest.Tick)
+	awaitCard("board=hello&column=ready")
 	imported(repository, connect.OK)
 }
 
