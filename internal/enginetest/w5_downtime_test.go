@@ -142,5 +142,30 @@ func TestW5_ASleepDuringAnAttempt(t *testing.T) {
 		pass(15 * time.Minute)
 		row := r.rows(t, tenant)[0]
 		require.Equal(t, trigger.StatePending, row.State, "%s after %d attempts", row.Reason, row.Attempts)
+		require.GreaterOrEqual(t, row.Attempts, trigger.AttemptsMin)
+	})
+}
+
+// A bot is paused while a replica's machine sleeps. The replica's own timers don't count the sleep.
+func TestW9_PausesAreReadAgainAfterASleep(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := &shiftedStore{Store: boardmem.New()}
+		var attempts atomic.Int64
+		r := newReplica(s, "r1", func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+			attempts.Add(1)
+			return trigger.Launched{}, &trigger.LaunchError{Message: "connection refused"}
+		})
+		r.retrying(t)
+		r.subscribe(t, tenant, "s1", "bot", "bug")
+		r.start(t)
+		r.card(t, tenant, "c", "bug")
+		pass(400 * time.Millisecond)
+		before := attempts.Load()
+		require.Positive(t, before)
+		require.NoError(t, s.Pauses().Save(t.Context(), &trigger.Pause{TenantID: tenant, BotID: "bot", Revision: 1, At: s.Now()}))
+		s.ahead.Store(int64(10 * time.Minute))
+		pass(time.Minute)
+		require.Equal(t, before, attempts.Load())
 	})
 }

@@ -64,7 +64,7 @@ type pauseWatch struct {
 
 func (w *pauseWatch) load(ctx context.Context, store trigger.Table[trigger.Pause], clock trigger.Clock) (pauseSet, error) {
 	now := time.Now()
-	if now.Before(w.next) {
+	if now.Before(w.next) && clock.Now().Sub(w.set.at) < pausesMaxAge { // a sleeping machine stops its own clock
 		return w.set, nil
 	}
 	pauses, err := store.List(ctx, "")
