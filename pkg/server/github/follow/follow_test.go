@@ -64,7 +64,9 @@ func newMem() trigger.Store { return boardmem.New() }
 
 func newWorld(t *testing.T, store trigger.Store) *world {
 	t.Helper()
-	w := &world{GitHub: githubtest.New(t), t: t, store: store, at: time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)}
+	// The date is recent, because MongoDB deletes a hook's state after 30 days by its own clock.
+	at := time.Now().UTC().AddDate(0, 0, -15).Truncate(24 * time.Hour).Add(9 * time.Hour)
+	w := &world{GitHub: githubtest.New(t), t: t, store: store, at: at}
 	w.Clock(w.now)
 	require.NoError(t, store.Boards().Save(t.Context(), &tracker.Board{TenantID: tenant, ID: "b~1", Revision: 1, BoardSpec: tracker.BoardSpec{
 		Columns: []tracker.Column{{ID: "open"}, {ID: "done"}},
