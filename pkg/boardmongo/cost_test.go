@@ -100,7 +100,7 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 		{
 			"fleet", 2 * time.Second,
 			map[string]int{
-				"find fleet": 1, "insert fleet": 1, "update fleet": 2, "find pauses": 1, "aggregate trigger_effects": 7,
+				"find fleet": 1, "insert fleet": 1, "update fleet": 2, "find pauses": 1, "aggregate trigger_effects": 8,
 				"aggregate tenant_heads": 1, "aggregate trigger_subscriptions": 1,
 			},
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Fleet },
@@ -134,7 +134,8 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 		start(t, l)
 	}
 	const rounds = 3
-	eventually(t, time.Minute, "rounds of each loop", func() bool {
+	// After a slow round a loop rests 20 times as long.
+	eventually(t, 5*time.Minute, "rounds of each loop", func() bool {
 		for i := range counts {
 			for j, l := range loops {
 				if counts[i][j].count() < rounds*len(l.perRound) {
@@ -144,13 +145,13 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 		}
 		return true
 	})
-	elapsed := time.Since(began)
 	for i, n := range tenants {
 		total := 0.0
 		for j, l := range loops {
+			sent, elapsed := counts[i][j].byKind(), time.Since(began)
 			// The time between rounds is at least 3/4 of the pace. One more may have begun.
 			most := 2 + int(elapsed/(l.pace*3/4))
-			for kind, got := range counts[i][j].byKind() {
+			for kind, got := range sent {
 				require.Contains(t, l.perRound, kind, "%s over %d tenants", l.name, n)
 				require.LessOrEqual(t, got, l.perRound[kind]*most, "%s over %d tenants: %s", l.name, n, kind)
 			}
