@@ -4935,7 +4935,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -4982,7 +4982,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       responses:
         "200":
@@ -5017,7 +5017,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: the ETag that you read, or several; * accepts any revision
           in: header
@@ -5064,7 +5064,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -5100,7 +5100,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -5147,7 +5147,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -5203,7 +5203,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -5248,7 +5248,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5291,7 +5291,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5333,7 +5333,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5388,7 +5388,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5461,7 +5461,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       responses:
         "200":
@@ -5492,7 +5492,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -5549,7 +5549,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -5594,7 +5594,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5637,7 +5637,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5680,7 +5680,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5735,7 +5735,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5779,7 +5779,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5818,7 +5818,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5857,7 +5857,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5889,7 +5889,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5931,7 +5931,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -5985,7 +5985,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -6025,7 +6025,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -6065,7 +6065,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -6107,7 +6107,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -6143,7 +6143,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -6179,7 +6179,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: only cards of this board
           explode: false
@@ -6278,7 +6278,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -6323,7 +6323,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6363,7 +6363,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6407,7 +6407,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6463,7 +6463,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6519,7 +6519,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6567,7 +6567,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6630,7 +6630,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6686,7 +6686,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6732,7 +6732,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6788,7 +6788,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6844,7 +6844,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6901,7 +6901,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -6957,7 +6957,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -7013,7 +7013,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -7058,7 +7058,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -7114,7 +7114,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
           in: path
@@ -7170,7 +7170,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: only effects in this state
           explode: false
@@ -7306,7 +7306,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -7351,7 +7351,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -7388,7 +7388,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: bulk
@@ -7426,7 +7426,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: bulk
@@ -7469,7 +7469,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: bulk
@@ -7506,7 +7506,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: only this cause
           explode: false
@@ -7582,7 +7582,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       responses:
         "200":
@@ -7613,7 +7613,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
           in: path
@@ -7654,7 +7654,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
           in: path
@@ -7698,7 +7698,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
           in: path
@@ -7742,7 +7742,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
           in: path
@@ -7786,7 +7786,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
           in: path
@@ -7830,7 +7830,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
           in: path
@@ -7875,7 +7875,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
           in: path
@@ -7919,7 +7919,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: desc begins with the newest
           explode: false
@@ -7981,7 +7981,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: begin after this event (seq); without it, with the next one
           explode: false
@@ -8029,7 +8029,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: seq
@@ -8068,7 +8068,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       responses:
         "200":
@@ -8099,7 +8099,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -8135,7 +8135,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -8191,7 +8191,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -8236,7 +8236,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8279,7 +8279,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8321,7 +8321,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8376,7 +8376,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8424,7 +8424,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8469,7 +8469,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8507,7 +8507,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8561,7 +8561,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8601,7 +8601,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8641,7 +8641,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       responses:
         "200":
@@ -8672,7 +8672,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       responses:
         "204":
@@ -8697,7 +8697,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -8732,7 +8732,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       responses:
         "200":
@@ -8763,7 +8763,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -8798,7 +8798,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -8854,7 +8854,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -8899,7 +8899,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8942,7 +8942,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -8984,7 +8984,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9039,7 +9039,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9093,7 +9093,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9147,7 +9147,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -9196,7 +9196,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       responses:
         "200":
@@ -9227,7 +9227,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: the field next of the previous page
           explode: false
@@ -9283,7 +9283,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
       requestBody:
         content:
@@ -9328,7 +9328,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - description: "only events of this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"
           explode: false
@@ -9404,7 +9404,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9447,7 +9447,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9489,7 +9489,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9544,7 +9544,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9598,7 +9598,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9680,7 +9680,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9734,7 +9734,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9789,7 +9789,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9831,7 +9831,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
@@ -9881,7 +9881,7 @@ paths:
           required: true
           schema:
             maxLength: 63
-            pattern: ^[a-z0-9][a-z0-9-]{0,62}$
+            pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
         - in: path
           name: name
