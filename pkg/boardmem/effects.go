@@ -170,6 +170,7 @@ func (s *Store) EffectList(_ context.Context, q trigger.EffectQuery) ([]trigger.
 	if err := q.Check(); err != nil {
 		return nil, err
 	}
+	defer s.lock()()
 	rows := s.list(func(row *trigger.Effect) bool { return selects(&q, row) })
 	if q.Newest {
 		slices.Reverse(rows)
@@ -177,7 +178,16 @@ func (s *Store) EffectList(_ context.Context, q trigger.EffectQuery) ([]trigger.
 	if q.Limit > 0 {
 		rows = rows[:min(len(rows), q.Limit)]
 	}
-	return rows, nil
+	var out []trigger.Effect
+	for _, row := range rows {
+		bare := *row
+		bare.Plan, bare.Rendered, bare.Event.Before = nil, "", nil
+		if bare.Event.After != nil {
+			bare.Event.After = &tracker.Snapshot{Title: row.Event.After.Title}
+		}
+		out = append(out, clone.Of(bare))
+	}
+	return out, nil
 }
 
 // selects reports whether the query selects the row.
@@ -191,26 +201,20 @@ func selects(q *trigger.EffectQuery, row *trigger.Effect) bool {
 		(q.AfterID == "" || row.ID > q.AfterID != q.Newest && row.ID != q.AfterID)
 }
 
-// list returns rows by id, as EffectList does.
-func (s *Store) list(want func(*trigger.Effect) bool) []trigger.Effect {
-	defer s.lock()()
-	var out []trigger.Effect
+// list returns the stored rows themselves, by id. The caller holds the lock.
+func (s *Store) list(want func(*trigger.Effect) bool) (rows []*trigger.Effect) {
 	for _, row := range s.effects.all {
 		if want(row) {
-			bare := *row
-			bare.Plan, bare.Rendered, bare.Event.Before = nil, "", nil
-			if bare.Event.After != nil {
-				bare.Event.After = &tracker.Snapshot{Title: row.Event.After.Title}
-			}
-			out = append(out, clone.Of(bare))
+			rows = append(rows, row)
 		}
 	}
-	slices.SortFunc(out, func(a, b trigger.Effect) int { return cmp.Compare(a.ID, b.ID) })
-	return out
+	slices.SortFunc(rows, func(a, b *trigger.Effect) int { return cmp.Compare(a.ID, b.ID) })
+	return rows
 }
 
 // EffectsHeld implements trigger.EffectOutbox.
 func (s *Store) EffectsHeld(context.Context) ([]trigger.SubscriptionKey, error) {
+	defer s.lock()()
 	found := make(map[trigger.SubscriptionKey]bool)
 	for _, row := range s.list(heldForPause) {
 		found[trigger.SubscriptionKey{TenantID: row.TenantID, SubscriptionID: row.SubscriptionID}] = true
@@ -256,6 +260,7 @@ func (s *Store) effectMaxSeq(tenantID string) int64 {
 
 // EffectsOver implements trigger.EffectOutbox.
 func (s *Store) EffectsOver(_ context.Context, tenantID, afterID string, below int64, limit int) ([]trigger.EffectSeq, error) {
+	defer s.lock()()
 	var out []trigger.EffectSeq
 	for _, row := range s.list(func(row *trigger.Effect) bool {
 		return row.TenantID == tenantID && row.Kind.Known() && row.State.Over() && row.ID > afterID && row.EventSeq < below
