@@ -71,7 +71,11 @@ func (p *Page) findings(rules string) []finding {
 	require.NoError(p.t, err)
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
 	defer cancel()
-	require.NoError(p.t, chromedp.Do(ctx, chromedp.Evaluate[chromedp.Void](source)))
+	loaded, err := chromedp.Run(ctx, chromedp.Evaluate[bool](`'axe' in window`))
+	require.NoError(p.t, err)
+	if !loaded {
+		require.NoError(p.t, chromedp.Do(ctx, chromedp.Evaluate[chromedp.Void](source)))
+	}
 	found, err := chromedp.Run(ctx, chromedp.Evaluate[[]finding](runAxe+rules, chromedp.EvalAwaitPromise))
 	require.NoError(p.t, err)
 	return found

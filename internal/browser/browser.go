@@ -33,11 +33,13 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// EnvPath is the environment variable with the path of the browser. Without it, Chromium
-// or Chrome is looked for on PATH.
+// EnvPath is the environment variable with the path of the browser. Without it, the first
+// Chromium or Chrome that is installed is taken.
 const EnvPath = "TRIGGERD_TEST_CHROMIUM"
 
 var names = []string{
+	// Debian's headless shell opens pages faster. Its script on PATH would not pass a kill on.
+	"/usr/lib/chromium/chromium-headless-shell",
 	"chromium", "chromium-browser", "google-chrome", "google-chrome-stable",
 	"/Applications/Chromium.app/Contents/MacOS/Chromium",
 	"/Applications/Google Chrome.app/Contents/MacOS/Google Chrome",

@@ -113,6 +113,6 @@ func TestFaultsAreFound(t *testing.T) {
 func TestMissingBrowser(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	t.Setenv(EnvPath, "")
-	_, err := find(names[:1])
+	_, err := find([]string{"chromium", "google-chrome"})
 	require.ErrorContains(t, err, "apt-get install chromium")
 }
