@@ -50,6 +50,9 @@ func Open(path string) (*Store, error) {
 
 // Read returns a copy of the store in a file, in memory. The file stays as it is.
 func Read(path string) (*Store, error) {
+	if info, err := os.Stat(path); err == nil && info.Size() == 0 { // bbolt would try to write its first pages
+		return nil, fmt.Errorf("open %s: the file is empty: choose a file that triggerd made, or restore a backup", path)
+	}
 	s, err := openWith(path, bbolt.Options{ReadOnly: true})
 	if err != nil {
 		return nil, err

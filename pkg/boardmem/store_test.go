@@ -103,3 +103,11 @@ func TestCutOffFile(t *testing.T) {
 		}
 	}
 }
+
+func TestReadSaysThatAFileIsEmpty(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "triggerd.db")
+	require.NoError(t, os.WriteFile(path, nil, 0o600))
+	_, err := Read(path)
+	require.ErrorContains(t, err, "the file is empty")
+}
