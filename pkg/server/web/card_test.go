@@ -240,3 +240,15 @@ func TestCardWithManyLabelsAndTriggers(t *testing.T) {
 	require.Contains(t, card, ">l8<")
 	require.Regexp(t, "Triggers for this card|Why didn’t it start", card)
 }
+
+// A card on the board has room for one avatar, and counts the other assignees.
+func TestCardWithSeveralAssignees(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	editor := s.token(t, trigger.RoleEditor)
+	s.do(t, editor, "POST", "/cards", `{"board":"issues","column":"todo","title":"One","assignees":["a"]}`, nil)
+	s.do(t, editor, "POST", "/cards", `{"board":"issues","column":"todo","title":"Three","assignees":["a","b","c"]}`, nil)
+	board := s.as(t, trigger.RoleViewer).get(t, "/w/acme/boards/issues").Body
+	require.Contains(t, board, "+2 assignees")
+	require.NotContains(t, board, "+0 assignees")
+}
