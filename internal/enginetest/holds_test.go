@@ -147,7 +147,7 @@ func TestStorm_ReplayAfterADiscardLaunches(t *testing.T) {
 	virtual(t, bot.Launch, func(t *testing.T, r *replica) {
 		r.bot(t, tenant, "bot")
 		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.start(t)
+		r.patient().start(t)
 		r.card(t, tenant, "c1", "bug")
 		pass(24 * time.Hour)
 		row := r.rows(t, tenant)[0]
