@@ -103,6 +103,9 @@ func (s *Server) Start(ctx context.Context) error {
 	cmd := exec.Command(s.args[0], s.args[1:]...) // it outlives the context
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = append(os.Environ(), "DATA="+s.dir)
+	// MongoDB yields the processor many times for each write, and then waits behind all busy tests.
+	// Linux gives a process in a session of its own a separate share (autogroup).
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if s.tie, err = cmd.StdinPipe(); err != nil {
 		return err
 	}
