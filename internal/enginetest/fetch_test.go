@@ -364,6 +364,23 @@ func TestW9_APausedBotFetchesNothing(t *testing.T) {
 	})
 }
 
+// The worker reads the pauses in its rounds. Fetches go on while those fail or are held up.
+func TestW9_AFetchDoesNotTrustOldPauses(t *testing.T) {
+	virtual(t, nil, func(t *testing.T, r *replica) {
+		r.Worker.Poll = time.Hour
+		r.reporting(t, "bot", pulls)
+		r.subscribe(t, tenant, "s1", "bot", "bug")
+		r.start(t)
+		r.card(t, tenant, "c1", "bug")
+		pass(2 * time.Second)
+		resume := r.paused(t, "bot")
+		pass(5 * time.Second)
+		require.Empty(t, r.fetch(t, "one", "f1"))
+		resume()
+		require.Len(t, r.fetch(t, "one", "f2"), 1)
+	})
+}
+
 // After a failover nothing is claimed before the worker knows of it: the database's time may be another.
 func TestW11_NothingIsFetchedBeforeAFailoverIsKnown(t *testing.T) {
 	t.Parallel()

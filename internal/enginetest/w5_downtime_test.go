@@ -165,6 +165,7 @@ func TestW9_PausesAreReadAgainAfterASleep(t *testing.T) {
 		require.Positive(t, before)
 		require.NoError(t, s.Pauses().Save(t.Context(), &trigger.Pause{TenantID: tenant, BotID: "bot", Revision: 1, At: s.Now()}))
 		s.ahead.Store(int64(10 * time.Minute))
+		r.card(t, tenant, "new", "bug") // its row could be inserted as claimed
 		pass(time.Minute)
 		require.Equal(t, before, attempts.Load())
 	})

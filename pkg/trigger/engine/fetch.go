@@ -132,10 +132,10 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	if w.Epochs.Epoch() != run.epoch.Load() { // (W11, clocks)
 		return nil, nil
 	}
-	if pauses := run.pauses.Load(); pauses == nil || pauses.covers(key, p.Now) {
-		return nil, nil
-	}
 	if due, ok, err := w.Outbox.EffectNextDue(ctx, bot.TenantID, lane.Lane); err != nil || !repeated && (!ok || due.After(p.Now)) {
+		return nil, err
+	}
+	if paused, err := w.isPaused(ctx, run, key, p.Now); err != nil || paused {
 		return nil, err
 	}
 	holders, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID, Fields: append(slices.Clone(slotFields), "card_id")})

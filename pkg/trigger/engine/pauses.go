@@ -10,8 +10,8 @@ import (
 const (
 	// pausesEvery is how often a worker reads the pauses.
 	pausesEvery = time.Second
-	// pausesMaxAge is how old the pauses may be for preclaims. They get old if the worker's
-	// rounds fail.
+	// pausesMaxAge is how old the pauses may be for a claim. They get old if the worker's
+	// rounds fail, if it has no free slot, or if its machine sleeps.
 	pausesMaxAge = 3 * pausesEvery
 )
 
@@ -22,6 +22,12 @@ type pauseSet struct {
 	// at is the database's time of the reading.
 	at        time.Time
 	downtimes []downtime
+}
+
+// stale reports whether the pauses are too old for a claim, by this machine's clock or by the
+// database's. A sleeping machine stops its own.
+func (s pauseSet) stale(now time.Time) bool {
+	return max(time.Since(s.read), now.Sub(s.at)) > pausesMaxAge
 }
 
 func (s pauseSet) covers(lane laneKey, now time.Time) bool {
@@ -56,6 +62,19 @@ func (s pauseSet) own(lane laneKey) *trigger.Pause {
 	return nil
 }
 
+// isPaused reports whether a lane is paused. It reads the pauses if the loop has not done so lately.
+func (w *EffectWorker) isPaused(ctx context.Context, run *workerRun, lane laneKey, now time.Time) (bool, error) {
+	s := run.pauses.Load()
+	if s == nil {
+		return true, nil // nothing is claimed before the first round
+	}
+	if !s.stale(now) {
+		return s.covers(lane, now), nil
+	}
+	pauses, err := w.Pauses.List(ctx, "")
+	return pauseSet{pauses: pauses}.covers(lane, now), err
+}
+
 // pauseWatch caches the pauses for one loop.
 type pauseWatch struct {
 	set  pauseSet
@@ -64,7 +83,7 @@ type pauseWatch struct {
 
 func (w *pauseWatch) load(ctx context.Context, store trigger.Table[trigger.Pause], clock trigger.Clock) (pauseSet, error) {
 	now := time.Now()
-	if now.Before(w.next) && clock.Now().Sub(w.set.at) < pausesMaxAge { // a sleeping machine stops its own clock
+	if now.Before(w.next) && !w.set.stale(clock.Now()) {
 		return w.set, nil
 	}
 	pauses, err := store.List(ctx, "")

@@ -79,7 +79,7 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect) (*pr
 // without recent knowledge of the pauses. Rows that write to GitHub are not among them: the
 // insert waits for room in each lane, so a slow GitHub would hold up launches.
 func preclaimable(rows []trigger.Effect, now time.Time, pauses *pauseSet) (lanes []*laneRows) {
-	if pauses == nil || time.Since(pauses.read) > pausesMaxAge {
+	if pauses == nil || pauses.stale(now) {
 		return nil
 	}
 	byLane := make(map[laneKey]*laneRows)

@@ -23,7 +23,7 @@ func TestW10_AStopDoesNotWaitForRoom(t *testing.T) {
 		_, err := w.bots.get(lane, func() (*trigger.Bot, error) { return &trigger.Bot{}, nil }) // no limit
 		require.NoError(t, err)
 		run := &workerRun{loop: loop, attempts: t.Context()}
-		run.pauses.Store(&pauseSet{read: time.Now()})
+		run.pauses.Store(&pauseSet{read: time.Now(), at: time.Now()})
 		w.running.Store(run)
 		rows := rowsOf(lane, 100)
 		for i := range rows {
