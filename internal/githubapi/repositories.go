@@ -27,10 +27,11 @@ type actor struct {
 	DatabaseID int64
 }
 
+// actorFragment mentions no field of Organization: a classic token would need the scope read:org for that.
 const actorFragment = `
 fragment who on Actor {
   __typename login
-  ... on User { databaseId } ... on Bot { databaseId } ... on Mannequin { databaseId } ... on Organization { databaseId }
+  ... on User { databaseId } ... on Bot { databaseId } ... on Mannequin { databaseId }
 }`
 
 // account returns the zero Account for nil: the account is deleted.

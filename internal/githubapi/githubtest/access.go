@@ -26,6 +26,7 @@ var scopes = map[string]map[string]string{
 	},
 	"admin:repo_hook": {"repository_hooks": "write"},
 	"admin:org_hook":  {"organization_hooks": "write"},
+	"read:org":        {"members": "read"},
 	"project":         {"organization_projects": "write"},
 	"read:project":    {"organization_projects": "read"},
 }
@@ -128,8 +129,9 @@ func (c *call) allowed() *Answer {
 	return refuse(http.StatusForbidden, "Resource not accessible by personal access token")
 }
 
-// Grant gives somebody a role in the repository: read, triage, write or admin. Without it everybody
-// is an admin.
+// Grant gives somebody a role in the repository: none, read, triage, write, maintain or admin. Without it
+// everybody is an admin and a MEMBER. With a role they are a COLLABORATOR, but NONE if they may do no more
+// than the public.
 func (r *Repo) Grant(login, role string) {
 	r.gh.mu.Lock()
 	defer r.gh.mu.Unlock()
@@ -141,8 +143,7 @@ var rolesFrom = []string{"read", "triage", "write", "maintain", "admin"}
 
 // is reports whether somebody has a role in the repository, or a higher one.
 func (r *Repo) is(a *account, role string) bool {
-	has, limited := r.roles[a]
-	return !limited || slices.Index(rolesFrom, has) >= slices.Index(rolesFrom, role)
+	return slices.Index(rolesFrom, r.role(a)) >= slices.Index(rolesFrom, role)
 }
 
 // needs stops the request if the token's account does not have a role.

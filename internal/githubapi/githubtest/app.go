@@ -137,7 +137,7 @@ func (in *Installation) emit(action string) {
 	repos := []object{}
 	for _, r := range in.app.gh.repos {
 		if in.sees(r) {
-			repos = append(repos, object{"id": r.ID, "node_id": r.NodeID, "name": r.short(), "full_name": r.Name, "private": false})
+			repos = append(repos, object{"id": r.ID, "node_id": r.NodeID, "name": r.short(), "full_name": r.Name, "private": r.private})
 		}
 	}
 	in.app.gh.deliver("installation", action, object{

@@ -104,6 +104,9 @@ func (c *call) lostName() string {
 
 // graphQL answers a query or carries out a mutation.
 func (c *call) graphQL() Answer {
+	if errs := c.scopeErrors(c.query.SelectionSet); errs != nil {
+		return ok(object{"errors": errs})
+	}
 	root := node{"Query", c.queries()}
 	if c.query.Operation == ast.Mutation {
 		root = node{"Mutation", c.mutations()}

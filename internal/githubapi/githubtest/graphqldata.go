@@ -45,10 +45,10 @@ func (c *call) queries() object {
 		"repository": func(a args) any {
 			a.get("followRenames")
 			name := a.text("owner") + "/" + a.text("name")
-			if r := gh.repo(name); r != nil {
+			if r := gh.repo(name); r != nil && c.seesRepo(r) {
 				return r
 			}
-			if r := gh.renamed[strings.ToLower(name)]; r != nil {
+			if r := gh.renamed[strings.ToLower(name)]; r != nil && c.seesRepo(r) {
 				return r
 			}
 			return notFound("a Repository", "name", name)
@@ -66,7 +66,12 @@ func (c *call) byID(id string) any {
 	v := c.gh.nodes[id]
 	switch there := v.(type) {
 	case *Issue:
-		if there.gone {
+		if !there.gone {
+			return c.readable(there)
+		}
+		v = nil
+	case *Repo:
+		if !c.seesRepo(there) {
 			v = nil
 		}
 	case *Project:
@@ -161,7 +166,8 @@ func (c *call) node(v any) node {
 	case *Comment:
 		return node{"IssueComment", object{
 			"id": v.nodeID, "databaseId": v.ID, "fullDatabaseId": strconv.FormatInt(v.ID, 10), "body": v.Text, "author": c.gh.account(v.By),
-			"createdAt": v.createdAt, "updatedAt": v.updatedAt, "url": fmt.Sprintf("%s#issuecomment-%d", v.issue.webURL(), v.ID),
+			"authorAssociation": v.issue.Repo.association(c.gh.account(v.By)),
+			"createdAt":         v.createdAt, "updatedAt": v.updatedAt, "url": fmt.Sprintf("%s#issuecomment-%d", v.issue.webURL(), v.ID),
 		}}
 	case *past:
 		return v.node()
@@ -269,20 +275,24 @@ func (c *call) repoNode(v *Repo) node {
 					slices.Reverse(out)
 				}
 			}
-			return connection(c, a, out)
+			page := connection(c, a, out)
+			if !c.reads(v, pulls) {
+				return c.unseen("repository")
+			}
+			return page
 		}
 	}
 	one := func(wanted func(*Issue) bool) func(a args) any {
 		return func(a args) any {
 			if n := a.number("number"); n > 0 && n <= len(v.issues) && !v.issues[n-1].gone && wanted(v.issues[n-1]) {
-				return v.issues[n-1]
+				return c.readable(v.issues[n-1])
 			}
 			return notFound("an issue or pull request", "number of", strconv.Itoa(a.number("number")))
 		}
 	}
 	return node{"Repository", object{
 		"id": v.NodeID, "databaseId": v.ID, "name": v.short(), "nameWithOwner": v.Name, "owner": v.owner, "url": v.web(""),
-		"isArchived": v.archived, "hasIssuesEnabled": true, "isPrivate": false, "createdAt": v.createdAt,
+		"isArchived": v.archived, "hasIssuesEnabled": true, "isPrivate": v.private, "createdAt": v.createdAt,
 		"issues": list(false), "pullRequests": list(true),
 		"issue":              one(func(i *Issue) bool { return i.pull == nil }),
 		"pullRequest":        one(func(i *Issue) bool { return i.pull != nil }),
@@ -307,6 +317,7 @@ func (c *call) issueNode(v *Issue) node {
 		"id": v.NodeID, "databaseId": v.ID, "fullDatabaseId": strconv.FormatInt(v.ID, 10), "number": v.Number, "title": v.title, "body": v.body,
 		"state": v.stateName(), "closed": v.closed, "closedAt": orNull(v.closedAt), "createdAt": v.createdAt, "updatedAt": v.updatedAt,
 		"url": v.webURL(), "author": v.author, "repository": v.Repo,
+		"authorAssociation": v.Repo.association(v.author), "editor": v.editor, "lastEditedAt": orNull(v.editedAt),
 		"labels":    func(a args) any { a.get("orderBy"); return connection(c, a, v.labels) },
 		"assignees": func(a args) any { return connection(c, a, v.assignees) },
 		"comments":  func(a args) any { a.get("orderBy"); return connection(c, a, v.comments) },
@@ -324,7 +335,8 @@ func (c *call) issueNode(v *Issue) node {
 			since, _ := time.Parse(time.RFC3339, a.text("since"))
 			types, _ := a.get("itemTypes").([]any)
 			list := slices.DeleteFunc(slices.Clone(v.history), func(p *past) bool {
-				return p.at.Before(since) || types != nil && !slices.ContainsFunc(types, func(t any) bool { return typeOf(t.(string)) == p.kind })
+				return p.at.Before(since) || p.late && p.at.After(c.gh.now()) ||
+					types != nil && !slices.ContainsFunc(types, func(t any) bool { return typeOf(t.(string)) == p.kind })
 			})
 			return connection(c, a, list)
 		},
@@ -408,6 +420,9 @@ func (c *call) itemNode(v *item) node {
 	switch {
 	case v.issue == nil:
 		o["type"], o["content"] = "DRAFT_ISSUE", node{"DraftIssue", object{"id": v.draftID, "title": "A draft"}}
+	case !c.reads(v.issue.Repo, v.issue.pull != nil):
+		o["type"] = "REDACTED"
+		o["content"] = c.unseen("content")
 	case v.issue.pull != nil:
 		o["type"], o["content"] = "PULL_REQUEST", v.issue
 	default:

@@ -28,6 +28,7 @@ type Issue struct {
 
 	title, body string
 	author      *account
+	editor      *account // of the body; nil if it was never edited
 	closed      bool
 	closedBy    *account
 	labels      []*label
@@ -38,7 +39,7 @@ type Issue struct {
 	moved       *Issue // where it was transferred to
 	pull        *pull  // nil for an issue
 
-	createdAt, updatedAt, closedAt time.Time
+	createdAt, updatedAt, closedAt, editedAt time.Time
 }
 
 // Comment is a comment on an issue.
@@ -58,6 +59,7 @@ type past struct {
 	kind     string // the type in GraphQL, such as LabeledEvent
 	nodeID   string
 	at       time.Time
+	late     bool // it is not shown before its time
 	by       *account
 	issue    *Issue
 	label    *label
@@ -81,6 +83,11 @@ func (r *Repo) open(by string, spec IssueSpec, pull bool) *Issue {
 // assignee that it has.
 func (i *Issue) opened() {
 	i.emit(i.author, "opened", nil)
+	i.announce()
+}
+
+// announce reports the labels and assignees of a new issue.
+func (i *Issue) announce() {
 	for _, l := range i.labels {
 		i.remember(&past{kind: "LabeledEvent", by: i.author, label: l})
 		i.emit(i.author, "labeled", object{"label": l.json()})
@@ -223,6 +230,8 @@ func (i *Issue) edit(by *account, title, body string) {
 	}
 	if body != i.body {
 		changes["body"] = object{"from": i.body}
+		i.editor = by
+		i.editedAt = i.Repo.gh.now()
 	}
 	if len(changes) > 0 {
 		i.title, i.body = title, body
@@ -309,13 +318,6 @@ func (i *Issue) Transfer(by string, to *Repo) (moved *Issue) {
 // touch notes that the issue changed now.
 func (i *Issue) touch() { i.updatedAt = i.Repo.gh.now() }
 
-// remember adds to the history.
-func (i *Issue) remember(p *past) {
-	p.issue, p.at = i, i.Repo.gh.now()
-	p.nodeID = i.Repo.gh.nodeID("EV", p, i.Repo.ID, i.Repo.gh.newID())
-	i.history = append(i.history, p)
-}
-
 // emit sends the webhooks of a change, with the issue as it is now.
 func (i *Issue) emit(by *account, action string, more object) {
 	event := "issues"
@@ -401,7 +403,7 @@ func (i *Issue) object() object {
 	at := i.Repo.api(fmt.Sprintf("issues/%d", i.Number))
 	o := object{
 		"id": i.ID, "node_id": i.NodeID, "number": i.Number, "title": i.title, "body": orNull(i.body),
-		"state": i.state(), "state_reason": nil, "user": i.author.json(), "author_association": "MEMBER",
+		"state": i.state(), "state_reason": nil, "user": i.author.json(), "author_association": i.Repo.association(i.author),
 		"url": at, "repository_url": i.Repo.api(""), "html_url": i.webURL(), "labels_url": at + "/labels{/name}",
 		"comments_url": at + "/comments", "events_url": at + "/events", "timeline_url": at + "/timeline",
 		"labels": forms(i.labels), "assignee": nil, "assignees": forms(i.assignees), "milestone": nil,
@@ -437,7 +439,7 @@ func (c *Comment) object() object {
 	return object{
 		"id": c.ID, "node_id": c.nodeID, "url": at, "html_url": fmt.Sprintf("%s#issuecomment-%d", c.issue.webURL(), c.ID),
 		"issue_url": c.issue.Repo.api(fmt.Sprintf("issues/%d", c.issue.Number)), "user": c.issue.Repo.gh.account(c.By).json(),
-		"body": c.Text, "created_at": c.createdAt, "updated_at": c.updatedAt, "author_association": "MEMBER",
+		"body": c.Text, "created_at": c.createdAt, "updated_at": c.updatedAt, "author_association": c.issue.Repo.association(c.issue.Repo.gh.account(c.By)),
 		"performed_via_github_app": nil, "reactions": reactions(at),
 	}
 }

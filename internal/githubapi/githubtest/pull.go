@@ -63,7 +63,7 @@ func (i *Issue) Review(by, state, text string) {
 		i.Repo.emit("pull_request_review", "submitted", by, func() object {
 			return object{"pull_request": i.pullObject(), "review": object{
 				"id": id, "node_id": i.Repo.gh.nodeID("PRR", i, i.Repo.ID, id), "user": by.json(), "body": orNull(text), "state": state,
-				"commit_id": i.pull.head, "html_url": web, "pull_request_url": at, "author_association": "MEMBER", "submitted_at": i.updatedAt,
+				"commit_id": i.pull.head, "html_url": web, "pull_request_url": at, "author_association": i.Repo.association(by), "submitted_at": i.updatedAt,
 				"_links": object{"html": object{"href": web}, "pull_request": object{"href": at}},
 			}}
 		})

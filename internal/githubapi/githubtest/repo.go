@@ -14,15 +14,17 @@ type Repo struct {
 	ID     int64
 	NodeID string
 
-	gh        *GitHub
-	owner     *account
-	archived  bool
-	roles     map[*account]string
-	createdAt time.Time
-	issues    []*Issue // by number: the first is #1
-	labels    []*label
-	workflows []*Workflow
-	runs      []*Run
+	gh           *GitHub
+	owner        *account
+	archived     bool
+	private      bool
+	roles        map[*account]string
+	associations map[*account]string
+	createdAt    time.Time
+	issues       []*Issue // by number: the first is #1
+	labels       []*label
+	workflows    []*Workflow
+	runs         []*Run
 }
 
 type label struct {
@@ -44,6 +46,7 @@ func (gh *GitHub) Repo(name string) *Repo {
 	}
 	owner, _, _ := strings.Cut(name, "/")
 	repo := &Repo{Name: name, gh: gh, ID: gh.newID(), owner: gh.accountOf(owner, "Organization"), createdAt: gh.now(), roles: map[*account]string{}}
+	repo.associations = map[*account]string{}
 	repo.NodeID = gh.nodeID("R", repo, repo.ID)
 	gh.repos = append(gh.repos, repo)
 	return repo
@@ -166,7 +169,8 @@ func (r *Repo) object() object {
 	}
 	o := object{
 		"id": r.ID, "node_id": r.NodeID, "name": r.short(), "full_name": r.Name, "owner": r.owner.json(),
-		"private": false, "visibility": "public", "html_url": r.web(""), "url": r.api(""), "description": nil, "fork": false,
+		"private": r.private, "visibility": map[bool]string{false: "public", true: "private"}[r.private],
+		"html_url": r.web(""), "url": r.api(""), "description": nil, "fork": false,
 		"git_url": "git://" + strings.TrimPrefix(r.web(""), "http://") + ".git", "ssh_url": "git@" + strings.TrimPrefix(r.web(""), "http://") + ".git", "clone_url": r.web("") + ".git",
 		"svn_url": r.web(""), "mirror_url": nil, "homepage": nil, "language": nil, "license": nil, "topics": []string{},
 		"default_branch": "main", "size": 1, "archived": r.archived, "disabled": false, "is_template": false,

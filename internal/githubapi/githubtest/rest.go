@@ -36,13 +36,14 @@ func init() {
 		"checks/update":       (*call).updateCheck,
 		"checks/list-for-ref": (*call).listChecks,
 
-		"repos/get":                         func(c *call) Answer { return ok(c.repoObject(c.repo())) },
-		"repos/list-for-org":                (*call).listRepos,
-		"repos/list-for-user":               (*call).listRepos,
-		"repos/list-for-authenticated-user": (*call).listRepos,
-		"users/get-authenticated":           (*call).getMe,
-		"users/get-by-username":             (*call).getUser,
-		"rate-limit/get":                    (*call).rateLimit,
+		"repos/get": func(c *call) Answer { return ok(c.repoObject(c.repo())) },
+		"repos/get-collaborator-permission-level": (*call).getPermission,
+		"repos/list-for-org":                      (*call).listRepos,
+		"repos/list-for-user":                     (*call).listRepos,
+		"repos/list-for-authenticated-user":       (*call).listRepos,
+		"users/get-authenticated":                 (*call).getMe,
+		"users/get-by-username":                   (*call).getUser,
+		"rate-limit/get":                          (*call).rateLimit,
 	} {
 		operations[name] = f
 	}
@@ -71,7 +72,7 @@ func (c *call) repo() *Repo {
 		_, rest, _ := strings.Cut(c.http.URL.Path, name)
 		panic(c.elsewhere(fmt.Sprintf("repositories/%d%s", now.ID, rest)))
 	}
-	if r == nil || c.by.installation != nil && !c.by.installation.sees(r) {
+	if r == nil || !c.seesRepo(r) || c.by.installation != nil && !c.by.installation.sees(r) {
 		panic(problem(http.StatusNotFound, "Not Found"))
 	}
 	return r
@@ -255,7 +256,7 @@ func (c *call) listRepos() Answer {
 	owner := c.Path["org"] + c.Path["username"]
 	var list []*Repo
 	for _, r := range c.gh.repos {
-		if owner == "" || strings.EqualFold(r.owner.login, owner) {
+		if c.seesRepo(r) && (owner == "" || strings.EqualFold(r.owner.login, owner)) {
 			list = append(list, r)
 		}
 	}

@@ -68,6 +68,9 @@ type GitHub struct {
 	// manifests are of Apps that are not made yet, by their code.
 	manifests map[string]*manifest
 
+	omitted      []string // kinds of history entries
+	historyDelay time.Duration
+
 	faults
 	outbox
 }

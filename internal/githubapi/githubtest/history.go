@@ -1,0 +1,53 @@
+package githubtest
+
+import (
+	"slices"
+	"time"
+)
+
+// StatusChanged is the kind of history entry for a move on a project.
+const StatusChanged = "ProjectV2ItemStatusChangedEvent"
+
+// OmitFromHistory leaves entries of these kinds, such as LabeledEvent, out of the issues' histories from
+// now on. Without kinds, all are written again.
+func (gh *GitHub) OmitFromHistory(kinds ...string) {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	gh.omitted = kinds
+}
+
+// DelayHistory dates new history entries this much later than their change. They appear only then.
+func (gh *GitHub) DelayHistory(d time.Duration) {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	gh.historyDelay = d
+}
+
+// remember adds to the history.
+func (i *Issue) remember(p *past) {
+	gh := i.Repo.gh
+	if slices.Contains(gh.omitted, p.kind) {
+		return
+	}
+	p.issue = i
+	p.at = gh.now().Add(gh.historyDelay)
+	p.late = gh.historyDelay > 0
+	p.nodeID = gh.nodeID("EV", p, i.Repo.ID, gh.newID())
+	i.history = append(i.history, p)
+}
+
+// OpenFromForm opens an issue whose form sets labels and assignees, in the name of an author who needs no
+// role for that. The issue has them at once. Their own webhooks and history entries follow when the test
+// calls finish, with the time of that call. Open does both at the same time.
+func (r *Repo) OpenFromForm(by string, spec IssueSpec) (issue *Issue, finish func()) {
+	r.gh.mu.Lock()
+	defer r.gh.mu.Unlock()
+	issue = r.add(r.gh.account(by), spec, false)
+	issue.emit(issue.author, "opened", nil)
+	return issue, func() {
+		issue.locked(by, func(*account) {
+			issue.touch()
+			issue.announce()
+		})
+	}
+}

@@ -1,0 +1,154 @@
+package githubtest
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/vektah/gqlparser/v2/ast"
+)
+
+// MakePrivate makes the repository private. Only accounts with a role see it, and their tokens need the
+// permission for each kind of content.
+func (r *Repo) MakePrivate() *Repo {
+	r.gh.mu.Lock()
+	defer r.gh.mu.Unlock()
+	r.private = true
+	return r
+}
+
+// Associate overrides the author_association of a user. GitHub reports CONTRIBUTOR or NONE for members
+// whose membership is private.
+func (r *Repo) Associate(login, association string) {
+	r.gh.mu.Lock()
+	defer r.gh.mu.Unlock()
+	r.associations[r.gh.account(login)] = association
+}
+
+// role returns an account's role. Everybody may read a public repository.
+func (r *Repo) role(a *account) string {
+	role := cmp.Or(r.roles[a], "admin")
+	if role == "none" && !r.private {
+		return "read"
+	}
+	return role
+}
+
+// association returns the author_association of an account.
+func (r *Repo) association(a *account) string {
+	_, granted := r.roles[a]
+	switch {
+	case r.associations[a] != "":
+		return r.associations[a]
+	case a == r.owner:
+		return "OWNER"
+	case a.kind == "Bot", r.role(a) == "none", r.role(a) == "read" && !r.private:
+		return "NONE"
+	case granted:
+		return "COLLABORATOR"
+	}
+	return "MEMBER"
+}
+
+// getPermission responds with a user's role. An App needs only Metadata for it; a user needs push access.
+func (c *call) getPermission() Answer {
+	r := c.repo()
+	if c.by.installation == nil && !r.is(c.by.account, "write") {
+		return problem(http.StatusForbidden, "Must have push access to view collaborator permission.")
+	}
+	user := c.gh.accounts[strings.ToLower(c.Path["username"])]
+	if user == nil || user.kind == "Organization" {
+		return problem(http.StatusNotFound, c.Path["username"]+" is not a user")
+	}
+	role := r.role(user)
+	if user.kind == "Bot" {
+		role = "none"
+	}
+	name := role
+	if role == "none" {
+		name = ""
+	}
+	has := func(least string) bool { return slices.Index(rolesFrom, role) >= slices.Index(rolesFrom, least) }
+	o := user.object()
+	o["role_name"] = name
+	o["permissions"] = object{"pull": has("read"), "triage": has("triage"), "push": has("write"), "maintain": has("maintain"), "admin": has("admin")}
+	// The field "permission" has only the older roles.
+	legacy := cmp.Or(map[string]string{"triage": "read", "maintain": "write"}[role], role)
+	return ok(object{"permission": legacy, "role_name": name, "user": o})
+}
+
+// seesRepo reports whether the token can see that a repository exists.
+func (c *call) seesRepo(r *Repo) bool {
+	switch {
+	case !r.private:
+		return true
+	case c.by.installation != nil:
+		return c.by.installation.sees(r)
+	case c.by.scopes != nil && !slices.Contains(c.by.scopes, "repo"):
+		return false
+	}
+	return r.is(c.by.account, "read")
+}
+
+// reads reports whether the token may read the issues of a repository, or its pull requests.
+func (c *call) reads(r *Repo, pulls bool) bool {
+	name := "issues"
+	if pulls {
+		name = "pull_requests"
+	}
+	return !r.private || c.seesRepo(r) && c.by.may(name, false)
+}
+
+// readable returns the issue, or the error that the token gets in its place.
+func (c *call) readable(i *Issue) any {
+	switch {
+	case !c.seesRepo(i.Repo):
+		return notFound("a node", "global id of", i.NodeID)
+	case !c.reads(i.Repo, i.pull != nil):
+		return c.unseen("node")
+	}
+	return i
+}
+
+// scopesFor returns the scopes of which a classic token needs one to mention a field; nil if it needs none.
+func scopesFor(f *ast.Field) []string {
+	switch owner := f.ObjectDefinition.Name; {
+	case f.Name == "__typename":
+	case owner == "Mutation" && strings.Contains(f.Name, "ProjectV2"):
+		return []string{"project"}
+	case owner == "Organization", owner == "Team":
+		return []string{"read:org"}
+	case owner == "User" && f.Name == "email":
+		return []string{"read:user"}
+	case strings.HasPrefix(owner, "ProjectV2"):
+		return []string{"read:project", "project"}
+	}
+	return nil
+}
+
+// scopeErrors returns an error for each field that a classic token may not mention. GitHub checks the
+// query's text before it runs any of it, so a branch that never applies counts, too.
+func (c *call) scopeErrors(set ast.SelectionSet) (errs []object) {
+	if c.by.scopes == nil {
+		return nil
+	}
+	for _, s := range set {
+		switch s := s.(type) {
+		case *ast.Field:
+			needs := scopesFor(s)
+			if needs != nil && !slices.ContainsFunc(needs, func(scope string) bool { return slices.Contains(c.by.scopes, scope) }) {
+				errs = append(errs, object{"type": "INSUFFICIENT_SCOPES", "message": fmt.Sprintf(
+					"Your token has not been granted the required scopes to execute this query. The '%s' field requires one of the following scopes: ['%s'].",
+					s.Name, needs[0])})
+			}
+			errs = append(errs, c.scopeErrors(s.SelectionSet)...)
+		case *ast.InlineFragment:
+			errs = append(errs, c.scopeErrors(s.SelectionSet)...)
+		case *ast.FragmentSpread:
+			errs = append(errs, c.scopeErrors(s.Definition.SelectionSet)...)
+		}
+	}
+	return errs
+}
