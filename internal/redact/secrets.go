@@ -1,0 +1,200 @@
+package redact
+
+import (
+	"encoding/base64"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Mask replaces a secret.
+const Mask = "***"
+
+// knownMinBytes is the length of the shortest known value that is masked. A shorter one would
+// match too much ordinary text.
+const knownMinBytes = 4
+
+// tokenPrefixes begin the tokens of triggerd and of well-known services.
+const tokenPrefixes = `trg_|whsec_|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|xapp-|sk-|[sr]k_live_|npm_|AIza`
+
+// shapes match secrets by their form. The first group is the secret. Each is a separate expression,
+// because an alternation of all would rescan the text after every match.
+var shapes = []struct {
+	*regexp.Regexp
+	// random requires a secret that is not made of words, unlike the name trg_users_updated_at.
+	random bool
+}{
+	{regexp.MustCompile(`\b((?:` + tokenPrefixes + `)[\w-]{16,})`), true},
+	{regexp.MustCompile(`(trg_[\w-]{43,})`), true}, // also in the middle of a word
+	{regexp.MustCompile(`(whsec_[A-Za-z0-9+/]{16,}=*)`), false},
+	{regexp.MustCompile(`/r/[^/\s]+/\d+/[^/\s]+/\d+/([\w-]{16,})`), false}, // trigger.ReportLinks
+	{regexp.MustCompile(`/sign-in/([A-Z2-7]{26})`), false},
+	{regexp.MustCompile(`\b(A[KS]IA[0-9A-Z]{16})\b`), false},
+	{regexp.MustCompile(`(eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)`), false}, // a JSON Web Token
+	{regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY(?s:.*?)(?:-----END [A-Z ]*-----|$))`), false},
+	{regexp.MustCompile(`hooks\.slack\.com/[a-z]+/([\w/]{20,})`), false},
+	{regexp.MustCompile(`/webhooks/\d+/([\w-]{40,})`), false}, // Discord
+	{regexp.MustCompile(`(?i)authorization["']?[:=] *["']?(?:bearer|basic|token) +([\w.~+/=-]{8,})`), false},
+	{regexp.MustCompile(`(?i)(?:bearer |(?:api[_-]?key|secret_?access_?key)["']? ?[:=] *["']?)([\w.~+/=-]{16,})`), true},
+	{regexp.MustCompile(`://([^\s/?#"@:]*:[^\s/?#"]+|[\w-]{20,})@`), false},
+	{regexp.MustCompile(`[?&](?:(?:access_|private_)?token|(?:client_)?secret|password|api_?key)=([\w.~+/=%-]+)`), false},
+}
+
+// Secrets returns the text with Mask in place of each secret, and otherwise unchanged. Secrets are:
+//
+//   - the known values, also in base64, or decoded from it;
+//   - triggerd's credentials: API tokens, signing secrets, and the codes in report URLs and
+//     sign-in links;
+//   - tokens of well-known services, private keys, authorization headers, and credentials in URLs.
+//
+// They are also found if they are escaped for JSON or a URL, or interrupted by terminal colours.
+// Mask a text before you cut it: a part of a secret may not be recognized. The time is linear in
+// the length of the text.
+func Secrets(text string, known ...string) string {
+	var values []string
+	for _, secret := range known {
+		values = append(values, encodings(secret)...)
+	}
+	hidden := make([]bool, len(text))
+	hide := func(from, to int) {
+		for i := from; i < to; i++ {
+			hidden[i] = true
+		}
+	}
+	find(text, values, hide)
+	if plain, offsets := unescape(text); plain != text {
+		find(plain, values, func(from, to int) { hide(offsets[from], offsets[to]) })
+	}
+	var out strings.Builder
+	for i := range len(text) {
+		switch {
+		case !hidden[i]:
+			out.WriteByte(text[i])
+		case i == 0 || !hidden[i-1]:
+			out.WriteString(Mask)
+		}
+	}
+	return out.String()
+}
+
+// find calls found with the position of each value and of each match of a shape.
+func find(text string, values []string, found func(from, to int)) {
+	for _, value := range values {
+		for at := 0; ; {
+			i := strings.Index(text[at:], value)
+			if i < 0 {
+				break
+			}
+			at += i + len(value)
+			found(at-len(value), at)
+		}
+	}
+	for _, shape := range shapes {
+		for _, m := range shape.FindAllStringSubmatchIndex(text, -1) {
+			if !shape.random || isRandom(text[m[2]:m[3]]) {
+				found(m[2], m[3])
+			}
+		}
+	}
+}
+
+// encodings returns the forms in which a program may repeat a secret. A secret in base64 may be a
+// key, or a user name and password.
+func encodings(secret string) []string {
+	if len(secret) < knownMinBytes {
+		return nil
+	}
+	key := strings.TrimPrefix(secret, "whsec_")
+	plain, _ := unescape(key)
+	forms := []string{secret, key, plain, url.QueryEscape(key)}
+	for _, encoding := range []*base64.Encoding{base64.StdEncoding, base64.RawStdEncoding, base64.RawURLEncoding} {
+		forms = append(forms, encoding.EncodeToString([]byte(secret)))
+	}
+	if decoded, err := base64.StdEncoding.DecodeString(key); err == nil {
+		_, password, _ := strings.Cut(string(decoded), ":")
+		forms = append(forms, string(decoded), password)
+	}
+	slices.Sort(forms)
+	return slices.DeleteFunc(slices.Compact(forms), func(form string) bool { return len(form) < knownMinBytes })
+}
+
+// escape matches an escaped character of JSON at any depth of nesting, one of a URL, or a colour.
+var escape = regexp.MustCompile(`\\+(?:u[0-9a-fA-F]{4}|[ -~])?|%[0-9a-fA-F]{2}|\x1b\[[0-9;]*[mK]`)
+
+var controls = map[string]string{"n": "\n", "r": "\r", "t": "\t", "b": "\b", "f": "\f"}
+
+// unescape returns the text without escapes, and for each byte of that, and for its end, the
+// offset in the text.
+func unescape(text string) (plain string, offsets []int) {
+	var out strings.Builder
+	at := 0
+	copyTo := func(end int) {
+		for ; at < end; at++ {
+			out.WriteByte(text[at])
+			offsets = append(offsets, at)
+		}
+	}
+	for _, m := range escape.FindAllStringIndex(text, -1) {
+		copyTo(m[0])
+		value := escapeValue(text[m[0]:m[1]])
+		out.WriteString(value)
+		for range len(value) {
+			offsets = append(offsets, at)
+		}
+		at = m[1]
+	}
+	copyTo(len(text))
+	return out.String(), append(offsets, len(text))
+}
+
+// escapeValue returns what a match of escape stands for.
+func escapeValue(match string) string {
+	switch match[0] {
+	case '%':
+		value, _ := url.PathUnescape(match)
+		return value
+	case '\x1b':
+		return ""
+	}
+	value := strings.TrimLeft(match, `\`)
+	if len(value) > 1 {
+		n, _ := strconv.ParseUint(value[1:], 16, 16)
+		return string(rune(n))
+	}
+	if control, ok := controls[value]; ok {
+		return control
+	}
+	return value
+}
+
+var (
+	alphanumeric = regexp.MustCompile(`[A-Za-z0-9]{8,}`)
+	// name matches what people write: a word, words in camel case, or a number.
+	name = regexp.MustCompile(`^(?:[A-Z]?[a-z]{1,15}(?:[A-Z][a-z]{2,15})*\d{0,2}|[A-Z]{1,15}|\d+)$`)
+)
+
+// isRandom reports whether a text has a run of eight or more letters and digits that is no name.
+func isRandom(text string) bool {
+	return slices.ContainsFunc(alphanumeric.FindAllString(text, -1), func(run string) bool { return !name.MatchString(run) })
+}
+
+// suspects match words that may be tokens, more widely than shapes do.
+var suspects = []*regexp.Regexp{
+	regexp.MustCompile(`\b(?:` + tokenPrefixes + `|eyJ|AKIA)[\w-]{8,}`),
+	regexp.MustCompile(`[\w+/=]{24,}`),
+}
+
+// MayHoldToken reports whether a setting has a word that looks like a token. It is for rejecting
+// input, where a false alarm costs less than in output.
+func MayHoldToken(text string) bool {
+	for _, suspect := range suspects {
+		for _, word := range suspect.FindAllString(text, -1) {
+			if strings.ContainsAny(word, "0123456789") && strings.Trim(word, "0123456789") != "" {
+				return true
+			}
+		}
+	}
+	return false
+}
