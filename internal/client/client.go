@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/internal/urlpath"
 )
 
 // TimeoutDefault bounds one request: more than the ten seconds that the longest
@@ -42,7 +44,7 @@ const (
 
 // Params say whose API is called: URL and Token, or Handler.
 type Params struct {
-	// URL is the server's, without a path: https://triggerd.example.
+	// URL is the server's public URL, without /v1: https://triggerd.example.
 	URL string
 	// Token is sent to that server alone, and shows in no error.
 	Token string
@@ -108,7 +110,7 @@ func Path(segments ...string) string {
 	b.WriteString("/v1")
 	for _, s := range segments {
 		b.WriteByte('/')
-		b.WriteString(url.PathEscape(s))
+		b.WriteString(urlpath.Segment(s))
 	}
 	return b.String()
 }
@@ -147,6 +149,10 @@ func (c *Client) Do(ctx context.Context, r Request, out any) (http.Header, error
 	}
 	for try := 1; ; try++ {
 		header, err := c.once(ctx, r, key, body, out)
+		if refused, ok := errors.AsType[*Error](err); ok && refused.needsSlashes {
+			r.Path = urlpath.Slashes(r.Path)
+			header, err = c.once(ctx, r, key, body, out)
+		}
 		after, again := r.again(err)
 		if !again || try == c.tries {
 			return header, err
@@ -225,7 +231,10 @@ func (c *Client) once(ctx context.Context, r Request, key string, body []byte, o
 	case len(text) > answerMaxBytes:
 		return nil, fmt.Errorf("%s: the answer is longer than %d bytes", c.base.Host, answerMaxBytes)
 	case resp.StatusCode >= 300:
-		return nil, newError(resp, text)
+		refused := newError(resp, text)
+		unknown := refused.Status == http.StatusNotFound || refused.Status == http.StatusUnprocessableEntity
+		refused.needsSlashes = refused.Problem && unknown && strings.Contains(r.Path, ",") && resp.Header.Get(urlpath.CommaHeader) == ""
+		return nil, refused
 	case out == nil || len(text) == 0:
 		return resp.Header, nil
 	}

@@ -39,7 +39,7 @@ func TestCalls(t *testing.T) {
 	t.Parallel()
 	for name, c := range both(t, func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.EscapedPath() + "?" + r.URL.RawQuery {
-		case "/v1/tenants/acme/effects/acme%2F0%7Cx?":
+		case "/v1/tenants/acme/effects/acme,0%7Cx?":
 			w.Header().Set("ETag", `"7"`)
 			_, _ = w.Write([]byte(`{"a":1}`))
 		default:

@@ -27,6 +27,8 @@ type Error struct {
 	Location string
 	// Host is who answered.
 	Host string
+	// needsSlashes is set if an older server rejected a path with a comma for a slash (urlpath.Segment).
+	needsSlashes bool
 }
 
 // Field is one field that is wrong.

@@ -204,6 +204,7 @@ func New(p Params) (*Server, error) {
 	}
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer, GitHub: connector,
+		PublicURL: s.base,
 	})
 	s.webhooks = webhook.New(hooks)
 	requests, cut := context.WithCancel(context.Background())

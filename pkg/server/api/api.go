@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/triggerd/triggerd/internal/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
@@ -38,6 +39,8 @@ type Params struct {
 	// As, if set, is the caller of every call, and no token is required. The command
 	// line sets it when it works on a database without a server.
 	As *trigger.Token
+	// PublicURL, if it has a path, makes all routes available below that path too.
+	PublicURL string
 }
 
 // API serves /v1 from a store. It starts no goroutines, so a command can use it
@@ -45,6 +48,7 @@ type Params struct {
 type API struct {
 	Params
 	mux     *http.ServeMux
+	public  urlpath.Public
 	lookups lookups
 	// explainer has compiled subscriptions, so there is one for all calls.
 	explainer *ops.Explainer
@@ -69,6 +73,7 @@ func New(p Params) *API {
 		p.GitHub = &connect.Connector{Store: p.Store, Sealer: p.Sealer, Access: access.New(p.Store, p.Sealer, offline{}, p.Logger), Transport: offline{}}
 	}
 	a := &API{Params: p, mux: http.NewServeMux(), lookups: lookups{known: make(map[string]struct{})}, explainer: ops.NewExplainer(p.Store)}
+	a.public = urlpath.ParsePublic(p.PublicURL)
 	a.badTokens = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})
 	a.refused = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})
 	a.routes()
@@ -83,7 +88,9 @@ func (offline) RoundTrip(*http.Request) (*http.Response, error) {
 }
 
 // ServeHTTP implements http.Handler.
-func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) { problems(a.mux).ServeHTTP(w, r) }
+func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	problems(a.mux).ServeHTTP(a.unproxy(w, r))
+}
 
 // Handle adds a route outside the API. Call it before the first request.
 func (a *API) Handle(pattern string, h http.HandlerFunc) { a.mux.HandleFunc(pattern, h) }

@@ -123,7 +123,7 @@ func TestAttention(t *testing.T) {
 	panel = v.post(t, ask, "digest", digest, "rate", "one", "first", failed[0], "note", "it is back")
 	require.Equal(t, trigger.StatePending, s.state(t, failed[0]))
 	require.Equal(t, trigger.StateFailed, s.state(t, failed[1]))
-	require.Contains(t, panel.Body, "Queued</span> <a href=\"/w/acme/runs/1%2Fgreet\">Card &lt;1&gt;</a>")
+	require.Contains(t, panel.Body, "Queued</span> <a href=\"/w/acme/runs/1,greet\">Card &lt;1&gt;</a>")
 	require.Contains(t, panel.Body, "Launch implementer again for 4 cards")
 
 	t.Log("what has changed meanwhile is shown again")
@@ -264,7 +264,7 @@ func TestRuns(t *testing.T) {
 	got = v.get(t, "/w/acme/runs"+older[1])
 	require.Contains(t, got.Body, "Refused the connection, 5 attempts")
 	require.Contains(t, got.Body, "Writing a test")
-	require.Contains(t, got.Body, `href="/w/acme/runs/1%2Fgreet"`)
+	require.Contains(t, got.Body, `href="/w/acme/runs/1,greet"`)
 	require.NotContains(t, v.get(t, "/w/acme/runs?state=failed").Body, "Writing a test")
 	require.Contains(t, v.get(t, "/w/acme/runs?card=card-2").Body, "Writing a test")
 	require.Contains(t, v.get(t, "/w/acme/runs?state=asks").Body, "No such runs")
@@ -272,7 +272,7 @@ func TestRuns(t *testing.T) {
 
 	got = v.get(t, "/w/acme/runs/2%2Fgreet")
 	require.Contains(t, got.Body, "Running")
-	require.Contains(t, got.Body, `formaction="/w/acme/runs/2%2Fgreet/stop"`)
+	require.Contains(t, got.Body, `formaction="/w/acme/runs/2,greet/stop"`)
 	require.Contains(t, got.Body, "<b>mona</b> made it")
 	v.post(t, "/w/acme/runs/2%2Fgreet/stop")
 	got = v.get(t, "/w/acme/runs/2%2Fgreet")

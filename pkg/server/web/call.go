@@ -6,9 +6,12 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"path"
 	"strings"
+	"unicode"
 
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -16,7 +19,8 @@ import (
 // call is one request for a page.
 type call struct {
 	*http.Request
-	w http.ResponseWriter
+	w      http.ResponseWriter
+	public urlpath.Public
 	// api calls the API as the visitor.
 	api *client.Client
 	// Me is who is signed in; nil on pages for everyone.
@@ -31,7 +35,7 @@ type call struct {
 }
 
 func (p *Pages) newCall(w http.ResponseWriter, r *http.Request) *call {
-	return &call{Request: r, w: w, Tenant: r.PathValue("tenant")}
+	return &call{Request: r, w: w, public: p.public, Tenant: r.PathValue("tenant")}
 }
 
 // client returns a client of the API with a visitor's token.
@@ -56,7 +60,7 @@ func pageURL(tenant string, segments ...string) string {
 	var b strings.Builder
 	b.WriteString("/w/" + url.PathEscape(tenant))
 	for _, s := range segments {
-		b.WriteString("/" + url.PathEscape(s))
+		b.WriteString("/" + urlpath.Segment(s))
 	}
 	return b.String()
 }
@@ -172,7 +176,8 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 	fromScript := c.Header.Get("Accept") == "application/json"
 	switch {
 	case err == nil && fromScript:
-		api.WriteJSON(c.w, http.StatusOK, outcome{said: c.said, Next: next})
+		c.said.Link = p.public.Add(c.said.Link)
+		api.WriteJSON(c.w, http.StatusOK, outcome{said: c.said, Next: p.public.Add(next)})
 	case err == nil && c.answer != nil:
 		p.respond(c, c.answer)
 	case err == nil:
@@ -197,24 +202,48 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 	}
 }
 
-// back returns the page from which the form was sent.
+// here returns the address of the requested page, without %2F in its path.
+func (c *call) here() string { return pageAddress(c.URL.EscapedPath(), c.URL.RawQuery) }
+
+func pageAddress(escapedPath, query string) string {
+	if query == "" {
+		return urlpath.Commas(escapedPath)
+	}
+	return urlpath.Commas(escapedPath) + "?" + query
+}
+
+// back returns the page from which the form was sent. The referrer's host is ignored: a proxy may have
+// replaced the Host header, and other sites can't send forms.
 func (c *call) back() string {
 	from, err := url.Parse(c.Referer())
-	if err != nil || from.Host != c.Host || !isPage(from.RequestURI()) {
+	if err != nil {
 		return "/"
 	}
-	return from.RequestURI()
+	return pageOrRoot(pageAddress(c.public.Strip(from.EscapedPath()), from.RawQuery))
 }
 
 // redirect sends the browser to a page of this server.
 func (c *call) redirect(to string) {
-	http.Redirect(c.w, c.Request, to, http.StatusSeeOther) //nolint:gosec // made here, or checked by isPage
+	http.Redirect(c.w, c.Request, pageOrRoot(to), http.StatusSeeOther) //nolint:gosec // checked by isPage
 }
 
-// isPage reports whether an address is a page of this server.
+// pageOrRoot returns the address if it is a page of this server, and otherwise the first page.
+func pageOrRoot(address string) string {
+	if isPage(address) {
+		return address
+	}
+	return "/"
+}
+
+// isPage reports whether an address is a page of this server. It accepts only what neither http.Redirect
+// nor a browser would normalize, so the address that is checked is the one that is opened.
 func isPage(address string) bool {
+	if !strings.HasPrefix(address, "/") || strings.Contains(address, `\`) || strings.ContainsFunc(address, unicode.IsControl) {
+		return false
+	}
 	u, err := url.Parse(address)
-	return err == nil && u.Scheme == "" && u.Host == "" && strings.HasPrefix(address, "/") && !strings.HasPrefix(address, "//") && !strings.Contains(address, `\`)
+	beforeQuery, _, _ := strings.Cut(address, "?") // http.Redirect cleans this, including a fragment
+	return err == nil && path.Clean(beforeQuery) == beforeQuery && path.Clean(u.Path) == u.Path
 }
 
 // Form is a form that was sent and refused.
@@ -278,8 +307,9 @@ func (p *Pages) keepSaid(c *call) {
 		return
 	}
 	text, err := json.Marshal(c.said)
-	if err == nil && len(text) < 3000 {
-		p.setCookie(c.w, p.hostCookie(saidCookie), url.QueryEscape(string(text)), 60)
+	// nginx accepts 4 KiB of response headers by default.
+	if value := url.QueryEscape(string(text)); err == nil && len(value) < 3000 {
+		p.setCookie(c.w, p.hostCookie(saidCookie), value, 60)
 	}
 }
 

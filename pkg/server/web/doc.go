@@ -18,4 +18,8 @@
 // at their fields (the names of inputs are those of the API's fields, without "body."), and other
 // pages say what is wrong in a toast. Both work without JavaScript. A script that posts with
 // "Accept: application/json" gets an outcome in place of the redirect.
+//
+// Write paths as if the server were at the root, and build them with call.to or view.To. The sub-path of
+// the public URL is added to redirects, and to the attributes in linkAttributes. Scripts read addresses
+// from those attributes.
 package web

@@ -64,7 +64,7 @@ func (p *Pages) signInByLink(w http.ResponseWriter, r *http.Request) {
 	})
 	next := "/"
 	if token != "" {
-		p.startSession(w, r, token)
+		p.startSession(w, r, token, sessionAge)
 		if first, err := firstPage(r.Context(), p.client(r, token)); err != nil {
 			p.Logger.Warn().Err(err).Msg("the practice board could not be made; the start page offers it")
 		} else {
@@ -76,7 +76,7 @@ func (p *Pages) signInByLink(w http.ResponseWriter, r *http.Request) {
 		p.Logger.Error().Err(err).Msg("a sign-in link failed") // without its path, which signs in
 		p.respond(p.newCall(w, r), errorPage(http.StatusServiceUnavailable, "open the link again in a moment"))
 	case ok || p.session(r) != "":
-		http.Redirect(w, r, next, http.StatusSeeOther) //nolint:gosec // to a page of this server
+		p.newCall(w, r).redirect(next)
 	default:
 		p.respond(p.newCall(w, r), errorPage(http.StatusGone, "a sign-in link works once, within ten minutes. Restart triggerd to get a new one, or sign in with a token"))
 	}

@@ -208,11 +208,9 @@ func (p *Pages) boardParts(c *call, board string, cards []string, columns, sums 
 		return nil, err
 	}
 	render := func(part livePart, name string, data any) {
-		var html bytes.Buffer
 		if err == nil {
-			err = templates["board"].ExecuteTemplate(&html, name, data)
+			part.HTML, err = p.render("board", name, data)
 		}
-		part.HTML = html.String()
 		parts = append(parts, part)
 	}
 	gone := make(map[string]bool)

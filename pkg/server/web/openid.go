@@ -199,11 +199,8 @@ func (p *Pages) openIDEnd(w http.ResponseWriter, r *http.Request) {
 		p.openIDRefuse(w, r, http.StatusServiceUnavailable, "the database does not answer; try again", err)
 		return
 	}
-	p.startSession(w, r, token)
-	if !isPage(try.To) {
-		try.To = "/"
-	}
-	http.Redirect(w, r, try.To, http.StatusSeeOther)
+	p.startSession(w, r, token, openIDSession)
+	p.newCall(w, r).redirect(try.To)
 }
 
 // person is what an ID token says of somebody.

@@ -1,12 +1,12 @@
 package web
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
 	"html/template"
+	"io"
 	"io/fs"
 	"net/http"
 	"path"
@@ -65,7 +65,7 @@ func (p *Pages) respond(c *call, pg *page) {
 	if pg.Class == "" && pg.Main == "" {
 		pg.Main = "page"
 	}
-	v := &view{page: pg, Me: c.Me, Tenant: c.Tenant, CanEdit: c.canEdit(), Here: c.URL.RequestURI(), Said: c.said, Form: c.form}
+	v := &view{page: pg, Me: c.Me, Tenant: c.Tenant, CanEdit: c.canEdit(), Here: c.here(), Said: c.said, Form: c.form}
 	if cookie, err := c.Cookie(themeCookie); err == nil && (cookie.Value == "light" || cookie.Value == "dark") {
 		v.Theme = cookie.Value
 	}
@@ -74,27 +74,55 @@ func (p *Pages) respond(c *call, pg *page) {
 	if pg.Status == 0 && c.form.Values != nil {
 		status = http.StatusUnprocessableEntity
 	}
-	var out bytes.Buffer
-	if err := templates[pg.Template].ExecuteTemplate(&out, "layout", v); err != nil {
+	html, err := p.render(pg.Template, "layout", v)
+	if err != nil {
 		p.Logger.Error().Err(err).Str("template", pg.Template).Msg("a page failed")
 		http.Error(c.w, "this page has an error; the server's log has more", http.StatusInternalServerError)
 		return
 	}
 	c.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	c.w.WriteHeader(status)
-	_, _ = out.WriteTo(c.w)
+	_, _ = io.WriteString(c.w, html) //nolint:gosec // escaped by html/template
 }
 
 // fragment answers with one template of a page, for a script that puts it into the page.
 func (p *Pages) fragment(c *call, file, name string, data any) {
-	var out bytes.Buffer
-	if err := templates[file].ExecuteTemplate(&out, name, data); err != nil {
+	html, err := p.render(file, name, data)
+	if err != nil {
 		p.Logger.Error().Err(err).Str("template", file+": "+name).Msg("a page failed")
 		http.Error(c.w, "error", http.StatusInternalServerError)
 		return
 	}
 	c.w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, _ = out.WriteTo(c.w)
+	_, _ = io.WriteString(c.w, html) //nolint:gosec // escaped by html/template
+}
+
+// render executes a template of a page. All HTML is made here, so handlers and templates write paths
+// as if the server were at the root.
+func (p *Pages) render(file, name string, data any) (string, error) {
+	var out strings.Builder
+	if err := templates[file].ExecuteTemplate(&out, name, data); err != nil {
+		return "", err
+	}
+	if p.public.Prefix == "" {
+		return out.String(), nil
+	}
+	return p.links.Replace(out.String()), nil
+}
+
+// linkAttributes are the HTML attributes that may contain a path of this server.
+var linkAttributes = []string{"href", "src", "action", "formaction", "data-root", "data-stream", "data-at", "data-from", "data-preview"}
+
+// linkReplacer adds a prefix to the paths in linkAttributes. Users' text never matches, because its
+// quotation marks are escaped.
+func linkReplacer(prefix string) *strings.Replacer {
+	var pairs []string
+	for _, name := range linkAttributes {
+		start := " " + name + `="`
+		pairs = append(pairs, start+"//", start+"//") // another host
+		pairs = append(pairs, start+"/", start+template.HTMLEscapeString(prefix)+"/")
+	}
+	return strings.NewReplacer(pairs...)
 }
 
 // attention returns the number in the top bar; "" for none.

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"strings"
@@ -14,18 +15,22 @@ import (
 // immediately, on every replica. Who signs in with a token of his own uses that. For others (by
 // a link of the command line, or by OpenID Connect) triggerd makes a token that expires.
 
-// sessionAge is how long a browser keeps the cookie.
+// sessionAge is how long a session lasts, unless it began with OpenID Connect.
 const sessionAge = 30 * 24 * time.Hour
 
 func (p *Pages) sessionCookie() string { return p.hostCookie("triggerd") }
 
-// hostCookie returns the name of a cookie. With the prefix, a browser takes it only over https, from
-// this host alone.
+// hostCookie returns the name of a cookie. Browsers accept either prefix only over https. __Host- also
+// excludes other hosts, but requires the path /, which would send the session to every application
+// beside a sub-path.
 func (p *Pages) hostCookie(name string) string {
-	if p.Secure {
-		return "__Host-" + name
+	switch {
+	case !p.Secure:
+		return name
+	case p.public.Prefix != "":
+		return "__Secure-" + name
 	}
-	return name
+	return "__Host-" + name
 }
 
 // session returns the token of the visitor's session; "" if there is none.
@@ -37,12 +42,12 @@ func (p *Pages) session(r *http.Request) string {
 	return cookie.Value
 }
 
-// startSession signs the visitor in with a token that is valid. It ends the session before.
-func (p *Pages) startSession(w http.ResponseWriter, r *http.Request, token string) {
+// startSession signs the visitor in with a valid token, for at most age. It ends the session before.
+func (p *Pages) startSession(w http.ResponseWriter, r *http.Request, token string, age time.Duration) {
 	if old := p.session(r); old != token {
 		p.endToken(r, old)
 	}
-	p.setCookie(w, p.sessionCookie(), token, int(sessionAge/time.Second))
+	p.setCookie(w, p.sessionCookie(), token, int(age/time.Second))
 }
 
 // endToken revokes a token that was made for a session, if it is valid.
@@ -62,7 +67,7 @@ func (p *Pages) endSession(w http.ResponseWriter) { p.setCookie(w, p.sessionCook
 
 func (p *Pages) setCookie(w http.ResponseWriter, name, value string, maxAge int) {
 	http.SetCookie(w, &http.Cookie{ //nolint:gosec // Secure is set where people come by https
-		Name: name, Value: value, Path: "/", MaxAge: maxAge, HttpOnly: true, Secure: p.Secure, SameSite: http.SameSiteLaxMode,
+		Name: name, Value: value, Path: cmp.Or(p.public.Prefix, "/"), MaxAge: maxAge, HttpOnly: true, Secure: p.Secure, SameSite: http.SameSiteLaxMode,
 	})
 }
 
@@ -71,7 +76,7 @@ func (p *Pages) askToSignIn(c *call) {
 	p.endSession(c.w)
 	to := "/sign-in"
 	if c.Method == http.MethodGet && c.URL.Path != "/" && !strings.HasPrefix(c.URL.Path, "/sign-") {
-		to += "?to=" + url.QueryEscape(c.URL.RequestURI())
+		to += "?to=" + url.QueryEscape(c.here())
 	}
 	if c.Header.Get("Accept") == "application/json" {
 		c.w.WriteHeader(http.StatusUnauthorized)

@@ -40,6 +40,12 @@ func setup(t *testing.T) *site {
 // setupWith is setup with an identity provider, unless that is nil.
 func setupWith(t *testing.T, provider *OpenID) *site {
 	t.Helper()
+	return setupAt(t, "", provider)
+}
+
+// setupAt is setupWith for a server with a public URL.
+func setupAt(t *testing.T, publicURL string, provider *OpenID) *site {
+	t.Helper()
 	s := &site{Bundle: servertest.New(t)}
 	log := zerolog.New(s.Logs)
 	s.engine = engine.New(engine.Params{
@@ -54,10 +60,11 @@ func setupWith(t *testing.T, provider *OpenID) *site {
 	connector := &connect.Connector{Store: s.Store, Sealer: s.Sealer, Access: access.New(s.Store, s.Sealer, toGitHub, log), Transport: toGitHub}
 	s.api = api.New(api.Params{
 		GitHub: connector, Store: s.Store, Sealer: s.Sealer, Logger: log, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams,
+		PublicURL: publicURL,
 	})
 	s.pages = New(Params{API: s.api, Logger: log, NewToken: func(r *http.Request, p api.TokenParams) (string, error) {
 		return api.SessionStart(r.Context(), s.Store, p, r.RemoteAddr)
-	}, EndToken: func(ctx context.Context, token string) error { return api.SessionEnd(ctx, s.Store, token) }, OpenID: provider})
+	}, EndToken: func(ctx context.Context, token string) error { return api.SessionEnd(ctx, s.Store, token) }, OpenID: provider, PublicURL: publicURL})
 	for _, prefix := range Prefixes {
 		s.api.Handle(prefix, s.pages.ServeHTTP)
 	}

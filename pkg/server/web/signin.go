@@ -38,7 +38,7 @@ type signInPage struct {
 func (p *Pages) signOut(w http.ResponseWriter, r *http.Request) {
 	p.endToken(r, p.session(r))
 	p.endSession(w)
-	http.Redirect(w, r, "/sign-in", http.StatusSeeOther)
+	p.newCall(w, r).redirect("/sign-in")
 }
 
 // signInByToken signs in with the token that was typed.
@@ -58,11 +58,8 @@ func (p *Pages) signInByToken(c *call) (string, error) {
 	case me.Role == trigger.RoleBot:
 		return refuse("is a bot's, and bots have no pages")
 	}
-	p.startSession(c.w, c.Request, token)
-	if to := c.PostForm.Get("to"); isPage(to) {
-		return to, nil
-	}
-	return "/", nil
+	p.startSession(c.w, c.Request, token, sessionAge)
+	return pageOrRoot(c.PostForm.Get("to")), nil
 }
 
 const themeCookie = "theme"

@@ -3,11 +3,13 @@ package web
 import (
 	"context"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/klauspost/compress/gzhttp"
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
@@ -18,7 +20,8 @@ type Params struct {
 	Logger zerolog.Logger
 	// Secure says that people reach the pages by https.
 	Secure bool
-	// PublicURL is where GitHub reaches this server; "" if it is where visitors do.
+	// PublicURL is where GitHub and visitors reach this server; "" if that is unknown. If it has a path,
+	// links begin with it, and the API that routes to the pages needs the same api.Params.PublicURL.
 	PublicURL string
 	// NewToken makes a token for a visitor who signs in without one.
 	NewToken func(*http.Request, api.TokenParams) (string, error)
@@ -38,6 +41,9 @@ type Pages struct {
 	link    signInLink
 	openID  *openID // nil without Params.OpenID
 	live    liveCache
+	public  urlpath.Public
+	// links adds the public prefix to the addresses in HTML.
+	links *strings.Replacer
 }
 
 // Prefixes are the paths below which Pages serves, as patterns of http.ServeMux.
@@ -46,6 +52,8 @@ var Prefixes = []string{"/{$}", "/sign-in", "/sign-in/", "/sign-out", "/theme", 
 // New returns the pages.
 func New(p Params) *Pages {
 	s := &Pages{Params: p, mux: http.NewServeMux(), refused: p.Logger.Sample(&zerolog.BurstSampler{Burst: 5, Period: time.Second})}
+	s.public = urlpath.ParsePublic(p.PublicURL)
+	s.links = linkReplacer(s.public.Prefix)
 	s.mux.HandleFunc("GET /assets/{version}/{name}", serveAsset)
 	s.signInRoutes()
 	s.openIDRoutes()
@@ -64,8 +72,11 @@ func New(p Params) *Pages {
 	s.mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		s.respond(s.newCall(w, r), errorPage(http.StatusNotFound, api.NotFound))
 	})
+	origins := http.NewCrossOriginProtection()
+	// A proxy may replace the Host header. The only error is an empty origin, which trusts nobody.
+	_ = origins.AddTrustedOrigin(s.public.Origin)
 	// No page contains a secret beside text that others choose, so compression leaks nothing.
-	s.handler = gzhttp.GzipHandler(http.NewCrossOriginProtection().Handler(s.mux))
+	s.handler = gzhttp.GzipHandler(origins.Handler(s.mux))
 	return s
 }
 

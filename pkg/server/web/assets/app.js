@@ -1,6 +1,9 @@
 // What every page needs of a script. Pages read and post as plain HTML without it.
 'use strict'
 
+// root is the path of the first page: "/", or the sub-path of the public URL.
+const root = document.documentElement.dataset.root
+
 // Times, in the reader's zone. Keep the formats in step with helpers.go.
 const days = (a, b) => (new Date(a.getFullYear(), a.getMonth(), a.getDate()) - new Date(b.getFullYear(), b.getMonth(), b.getDate())) / 864e5
 function clock(t, now = new Date()) {
@@ -17,8 +20,8 @@ function took(ms) {
   if (s < 172800) return Math.floor(s / 3600) + ' h'
   return Math.floor(s / 86400) + ' days'
 }
-function times(root = document) {
-  for (const e of root.querySelectorAll('time[datetime]')) {
+function times(within = document) {
+  for (const e of within.querySelectorAll('time[datetime]')) {
     const t = new Date(e.dateTime)
     e.textContent = 'since' in e.dataset ? took(Date.now() - t) : clock(t)
     e.title = t.toLocaleString('en-GB')
@@ -40,7 +43,10 @@ async function send(action, values) {
   let out
   try {
     const answer = await fetch(action, { method: 'POST', body: new URLSearchParams(values), headers: { Accept: 'application/json' } })
-    if (answer.status === 401) { location.href = '/sign-in?to=' + encodeURIComponent(location.pathname + location.search); return { bad: true } }
+    if (answer.status === 401) {
+      location.href = root + 'sign-in?to=' + encodeURIComponent(location.pathname.replace(root, '/') + location.search)
+      return { bad: true }
+    }
     out = await answer.json()
   } catch {
     out = { text: 'The server did not answer. Nothing was changed, or it will show soon.', bad: true }

@@ -72,7 +72,7 @@
   // the panel alone.
   async function read(only) {
     const answer = await fetch(location.href)
-    if (new URL(answer.url).pathname === '/sign-in') return location.assign(answer.url)
+    if (new URL(answer.url).pathname === root + 'sign-in') return location.assign(answer.url)
     if (!answer.ok) throw new Error(answer.status)
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
     for (const fresh of page.querySelectorAll(only ?? '#attention, #panel, [data-live][id]')) {
