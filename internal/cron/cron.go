@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	_ "time/tzdata" // a container may have no time zones
 
 	robfig "github.com/robfig/cron/v3"
 )
@@ -35,11 +34,11 @@ var fields = []struct {
 	{"hour", "0 to 23", 23},
 	{"day of the month", "1 to 31", 31},
 	{"month", "1 to 12 or jan to dec", 12},
-	{"weekday", "0 to 6 or sun to sat", 6},
+	{"weekday", "0 to 7 or sun to sat", 6},
 }
 
 var (
-	errFields = errors.New(`must have five fields, minute, hour, day of the month, month and weekday, such as "0 9 * * 1-5"; seconds, @daily, @every and TZ= are not allowed`)
+	errFields = errors.New(`must have five fields, minute, hour, day of the month, month and weekday, such as "0 9 * * 1-5", or be one of @hourly, @daily, @weekly, @monthly and @yearly; seconds, @every and TZ= are not allowed`)
 	errNever  = errors.New("must name a date that exists: this one never comes")
 )
 
@@ -51,6 +50,7 @@ var (
 
 // Parse reads a schedule. Its errors say what is allowed, and don't repeat the text.
 func Parse(text string, zone *time.Location) (*Schedule, error) {
+	text = Canonical(text)
 	parts := strings.Fields(text)
 	if len(parts) != len(fields) || strings.ContainsAny(text, "@=") {
 		return nil, errFields
@@ -194,16 +194,4 @@ func (s *Schedule) Last(due, upTo time.Time) time.Time {
 		return due
 	}
 	return ago(n)
-}
-
-var zoneForm = regexp.MustCompile(`^[A-Z][A-Za-z0-9_+/-]*$`)
-
-// Zone returns a time zone by its name in the IANA database.
-func Zone(name string) (*time.Location, error) {
-	if zoneForm.MatchString(name) && name != "Local" {
-		if zone, err := time.LoadLocation(name); err == nil {
-			return zone, nil
-		}
-	}
-	return nil, errors.New("must be the name of a time zone, such as Europe/Berlin, America/New_York or UTC")
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/internal/githubaddr"
 )
 
 // Name returns what people call the card: "octo/hello#12" if it is the card of an issue,
@@ -53,7 +55,6 @@ var (
 	numberForm  = regexp.MustCompile(`^(?i)[a-z0-9][a-z0-9-]{0,62}-([1-9][0-9]{0,14})$`)
 	repoForm    = regexp.MustCompile(`^[A-Za-z0-9_-]+/[A-Za-z0-9._-]+$`)
 	addressForm = regexp.MustCompile(`^[A-Za-z0-9_-]+/[A-Za-z0-9._-]+#[1-9][0-9]{0,14}$`)
-	issueForm   = regexp.MustCompile(`^/([^/]+/[^/]+)/(?:issues|pull)/([0-9]+)$`)
 )
 
 const (
@@ -80,12 +81,9 @@ func ParseCard(text string) (id string, name CardName, ok bool) {
 	if len(text) > CardTextMaxBytes {
 		return "", name, false
 	}
-	if u, err := url.Parse(text); err == nil && (u.Scheme == "https" || u.Scheme == "http") {
-		issue := issueForm.FindStringSubmatch(u.Path)
-		if issue == nil {
-			return "", name, false
-		}
-		text, name.Host = issue[1]+"#"+issue[2], strings.ToLower(u.Host)
+	if a, err := githubaddr.Parse(text); err == nil && a.Server != "" && a.Issue != "" {
+		text = a.Repository() + "#" + a.Issue
+		_, name.Host, _ = strings.Cut(strings.ToLower(a.Server), "://")
 	}
 	if addressForm.MatchString(text) {
 		name.Address = strings.ToLower(text)

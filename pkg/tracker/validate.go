@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 )
 
@@ -88,9 +87,9 @@ func (b *Board) Validate() error {
 			return Fieldf(at+".id", "must match %s", namePattern)
 		case seen[c.ID]:
 			return Fieldf(at+".id", "is used by another column")
-		case len(c.Name) > NameMaxBytes || !utf8.ValidString(c.Name):
-			return Fieldf(at+".name", "at most %d bytes of UTF-8", NameMaxBytes)
-		case strings.TrimSpace(c.Name) != c.Name || strings.ContainsFunc(c.Name, func(r rune) bool { return !unicode.IsPrint(r) }):
+		case utf8.RuneCountInString(c.Name) > columnNameMax || !utf8.ValidString(c.Name):
+			return Fieldf(at+".name", "at most %d characters of UTF-8", columnNameMax)
+		case strings.TrimSpace(c.Name) != c.Name || strings.ContainsFunc(c.Name, func(r rune) bool { return !IsText(r) }):
 			return Fieldf(at+".name", "must be printable, without space around it")
 		}
 		seen[c.ID] = true
