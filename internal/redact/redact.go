@@ -30,12 +30,7 @@ func OneLine(text string) string {
 // Line returns a text as one short line without control characters, and with *** for the
 // secrets and for what looks like one.
 func Line(text string, secrets ...string) string {
-	text = OneLine(text)
-	for _, secret := range secrets {
-		if secret != "" {
-			text = strings.ReplaceAll(text, secret, "***")
-		}
-	}
+	text = Secrets(OneLine(text), secrets...)
 	text = word.ReplaceAllStringFunc(text, func(word string) string {
 		if isToken(word) {
 			return "***"

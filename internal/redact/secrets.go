@@ -180,21 +180,23 @@ func isRandom(text string) bool {
 	return slices.ContainsFunc(alphanumeric.FindAllString(text, -1), func(run string) bool { return !name.MatchString(run) })
 }
 
-// suspects match words that may be tokens, more widely than shapes do.
-var suspects = []*regexp.Regexp{
-	regexp.MustCompile(`\b(?:` + tokenPrefixes + `|eyJ|AKIA)[\w-]{8,}`),
-	regexp.MustCompile(`[\w+/=]{24,}`),
+// mixesDigits reports whether a word has both digits and other characters.
+func mixesDigits(word string) bool {
+	return strings.ContainsAny(word, "0123456789") && strings.Trim(word, "0123456789") != ""
 }
 
-// MayHoldToken reports whether a setting has a word that looks like a token. It is for rejecting
-// input, where a false alarm costs less than in output.
+var (
+	prefixedWord = regexp.MustCompile(`\b(?:` + tokenPrefixes + `|eyJ|AKIA)[\w-]{8,}`)
+	longWord     = regexp.MustCompile(`[\w+/=]{24,}`)
+)
+
+// HasKnownToken reports whether a setting has a word that begins like the tokens of triggerd or of
+// a well-known service. Unlike Secrets, it ignores URLs and headers, which a template may spell out.
+func HasKnownToken(text string) bool {
+	return slices.ContainsFunc(prefixedWord.FindAllString(text, -1), func(word string) bool { return mixesDigits(word) && isRandom(word) })
+}
+
+// MayHoldToken is HasKnownToken for a short setting, in which any long word with digits is suspect.
 func MayHoldToken(text string) bool {
-	for _, suspect := range suspects {
-		for _, word := range suspect.FindAllString(text, -1) {
-			if strings.ContainsAny(word, "0123456789") && strings.Trim(word, "0123456789") != "" {
-				return true
-			}
-		}
-	}
-	return false
+	return HasKnownToken(text) || slices.ContainsFunc(longWord.FindAllString(text, -1), mixesDigits)
 }

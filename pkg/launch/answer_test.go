@@ -1,9 +1,11 @@
 package launch
 
 import (
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -91,4 +93,50 @@ func TestOwnBodies(t *testing.T) {
 	r.Bot.Body, r.Secret = "", nil
 	_, err = h.Launch(t.Context(), r)
 	require.ErrorContains(t, err, "the bot has no secret")
+}
+
+// A token in the bot's URL is as secret in a response that accepts the launch as in a refusal.
+func TestNoRunHasATokenOfTheURL(t *testing.T) {
+	t.Parallel()
+	const token = "k7Qx9mZp2Lw4Rt8"
+	answer := []byte(`{"run_id":"of-` + token + `","url":"https://x.example/hook/` + token + `","state":"running","text":"at ` + token + `"}`)
+	for _, bot := range []trigger.BotSpec{
+		{URL: "https://x.example/hook/" + token},
+		{URL: "https://x.example/" + token + "?k=${secret}"},
+		{URL: "https://x.example/hook?k=" + token, Headers: map[string]string{"Authorization": "Bearer ${secret}"}},
+		{URL: "https://x.example/hook", StopURL: "https://x.example/stop/" + token},
+	} {
+		r := &trigger.LaunchRequest{Bot: bot, Secret: testSecret}
+		_, run, err := judge(http.StatusOK, answer, r)
+		require.NoError(t, err)
+		require.Equal(t, trigger.Launched{State: trigger.RunGoing, Text: "at ***"}, run, bot.URL)
+		require.Equal(t, "no hook ***", Excerpt("no hook "+token, r), bot.URL)
+	}
+	const page = "https://x.example/acme/conversations/12"
+	r := &trigger.LaunchRequest{Bot: trigger.BotSpec{URL: "https://x.example/conversations?team=acme"}}
+	_, run, err := judge(http.StatusOK, []byte(`{"url":"`+page+`"}`), r)
+	require.NoError(t, err)
+	require.Equal(t, page, run.URL, "words of the URL are no tokens")
+}
+
+// A service may repeat a long prompt in its response.
+func TestLongResponsesAreRead(t *testing.T) {
+	t.Parallel()
+	for size, wantErr := range map[int]string{1 << 20: "", successMaxBytes: "only the first 2 MiB of the response are read"} {
+		s := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(w, `{"prompt":"`+strings.Repeat("x", size)+`","run_id":"r1"}`)
+		})
+		r := request(s.URL)
+		r.Judge = func(_ int, body []byte) (bool, trigger.Launched, error) {
+			err := json.Unmarshal(body, &struct{}{})
+			return err == nil, trigger.Launched{}, err
+		}
+		got, err := newHTTP(t, HTTPParams{}).Launch(t.Context(), r)
+		if wantErr != "" {
+			require.ErrorContains(t, err, wantErr)
+			continue
+		}
+		require.NoError(t, err)
+		require.Equal(t, "r1", got.RunID)
+	}
 }

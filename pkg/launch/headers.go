@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -22,9 +23,6 @@ var (
 	setHeaders = regexp.MustCompile(`(?i)^(webhook-.*|triggerd-.*|proxy-.*|idempotency-key|traceparent|user-agent|host|content-length|transfer-encoding|accept-encoding|connection|keep-alive|te|trailer|upgrade|expect)$`)
 	// credentialHeaders are names whose values are credentials.
 	credentialHeaders = regexp.MustCompile(`(?i)(authorization|cookie|token|secret|password|(api|auth|access)[_-]?key)$`)
-	// knownToken matches what begins as the tokens of well-known services do.
-	knownToken = regexp.MustCompile(`\b(sk-|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|whsec_|eyJ|AKIA|AIza)[A-Za-z0-9_-]{8,}`)
-	longWord   = regexp.MustCompile(`[A-Za-z0-9+/=_]{24,}`)
 )
 
 // isCredential reports whether a header's value may be a credential in clear.
@@ -33,14 +31,7 @@ func isCredential(name, value string) bool {
 	if credentialHeaders.MatchString(name) {
 		return rest == value
 	}
-	return hasToken(knownToken, rest) || hasToken(longWord, rest)
-}
-
-// hasToken reports whether a word that matches has both digits and other characters.
-func hasToken(words *regexp.Regexp, text string) bool {
-	return slices.ContainsFunc(words.FindAllString(text, -1), func(word string) bool {
-		return strings.ContainsAny(word, "0123456789") && strings.Trim(word, "0123456789") != ""
-	})
+	return redact.MayHoldToken(rest)
 }
 
 // checkHeaders returns what is wrong with a bot's own headers. The errors contain no value, and

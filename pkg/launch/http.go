@@ -16,12 +16,10 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -31,8 +29,11 @@ const (
 	HTTPTimeoutDefault = 30 * time.Second
 	// userAgentDefault is the User-Agent of launches.
 	userAgentDefault = "triggerd"
-	// answerMaxBytes is how much of an answer's body is read. The rest is ignored.
+	// answerMaxBytes is how much of a refusal's body is read. The rest is ignored.
 	answerMaxBytes = 64 << 10
+	// successMaxBytes is how much of a 2xx is read. A service may repeat the request, which has up
+	// to 1 MiB.
+	successMaxBytes = 2 << 20
 
 	connectTimeout = 10 * time.Second
 	// drainTimeout limits how long the body of a refusal is read. A connection can be
@@ -154,17 +155,22 @@ func (h *HTTP) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Lau
 		return trigger.Launched{}, failed
 	}
 	defer func() { _ = resp.Body.Close() }()
+	limit := int64(successMaxBytes)
 	if resp.StatusCode/100 != 2 {
+		limit = answerMaxBytes
 		// The connection can only be reused once the body was read.
 		defer time.AfterFunc(drainTimeout, cancel).Stop()
 	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, answerMaxBytes))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, limit))
 	if err != nil {
 		body = nil
 	}
 	accepted, run, unclear := judge(resp.StatusCode, body, &r)
 	if accepted {
 		return run, nil
+	}
+	if unclear != nil && len(body) == successMaxBytes {
+		unclear = fmt.Errorf("only the first %d MiB of the response are read, and %w", successMaxBytes>>20, unclear)
 	}
 	refused := h.answerError(req.URL.Host, resp, unclear)
 	refused.Said = said(resp.Header, body, &r)
@@ -276,17 +282,6 @@ func judge(status int, body []byte, r *trigger.LaunchRequest) (accepted bool, ru
 	}
 	told.RunID, told.URL = cmp.Or(run.RunID, told.RunID), cmp.Or(run.URL, told.URL)
 	return accepted, withoutSecrets(told, r), err
-}
-
-// withoutSecrets leaves out texts of an answer that repeat the bot's secret.
-func withoutSecrets(told trigger.Report, r *trigger.LaunchRequest) trigger.Report {
-	for _, text := range []*string{&told.RunID, &told.URL, &told.Text} {
-		shown := redact.OneLine(*text) // a colour in the middle of a secret would hide it
-		if slices.ContainsFunc(ownSecrets(r), func(secret string) bool { return strings.Contains(*text, secret) || strings.Contains(shown, secret) }) {
-			*text = ""
-		}
-	}
-	return told
 }
 
 // answerError returns the error for an answer that does not accept the launch (W5, retries). Of

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -86,7 +87,7 @@ func checkHTTP(s *trigger.BotSpec) []error {
 	if s.StopURL != "" && CheckURL(s.StopURL) != nil {
 		found = append(found, tracker.Fieldf("stop_url", "must be an http:// or https:// URL, as url"))
 	}
-	if hasToken(knownToken, string(s.Body)) {
+	if redact.HasKnownToken(string(s.Body)) {
 		found = append(found, tracker.Fieldf("body", "a credential does not belong here, where it is shown: make it the bot's secret, and write %s in a header or the url", secretMark))
 	}
 	if hasSecret(s.StopURL) && !sends(s) {

@@ -2,14 +2,11 @@ package launch
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/json"
 	"mime"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/redact"
@@ -34,71 +31,34 @@ func said(header http.Header, body []byte, r *trigger.LaunchRequest) string {
 // one. An answer can have them escaped, as JSON does, and JSON can stand in a text of JSON.
 func Excerpt(text string, r *trigger.LaunchRequest) string {
 	secrets := secretsOf(r)
-	for i := range secrets {
-		secrets[i] = unescaped(secrets[i])
-	}
-	return redact.Line(unescaped(text), slices.DeleteFunc(secrets, tooShort)...)
-}
-
-func unescaped(text string) string {
-	for range 4 {
-		text = escaped.ReplaceAllStringFunc(text, unescape)
-	}
-	return text
-}
-
-// escaped matches what a text of JSON may have for a character.
-var escaped = regexp.MustCompile(`\\(u[0-9a-fA-F]{4}|[^u])`)
-
-func unescape(s string) string {
-	switch s[1] {
-	case 'u':
-		n, _ := strconv.ParseUint(s[2:], 16, 16)
-		return string(rune(n))
-	case 'n', 'r', 't', 'b', 'f':
-		return " "
-	}
-	return s[1:]
-}
-
-// ownSecrets returns the bot's secrets in the forms in which it may repeat them: as they are, and as
-// the base64 of a key or of a name and password.
-func ownSecrets(r *trigger.LaunchRequest) (parts []string) {
-	for _, secret := range [][]byte{r.Secret, r.NextSecret} {
-		text := strings.TrimPrefix(string(secret), secretPrefix)
-		parts = append(parts, string(secret), text, url.QueryEscape(text), url.PathEscape(text), base64.StdEncoding.EncodeToString(secret))
-		if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
-			_, password, _ := strings.Cut(string(plain), ":")
-			parts = append(parts, string(plain), password)
+	if u, err := url.Parse(r.Bot.URL); err == nil && !sends(&r.Bot) {
+		// The URL is the only credential, so even a word in it may be one. An excerpt can do without.
+		secrets = append(secrets, u.RawQuery)
+		secrets = append(secrets, slices.DeleteFunc(strings.Split(u.Path, "/"), func(segment string) bool { return len(segment) < 8 })...)
+		for _, values := range u.Query() {
+			secrets = append(secrets, values...)
 		}
 	}
-	return slices.DeleteFunc(parts, tooShort)
+	return redact.Line(text[:min(len(text), answerMaxBytes)], secrets...)
 }
 
-// secretsOf returns the bot's secrets, and what may be one in its URL. If the URL or a header has
-// the secret, nothing else in the URL is one.
+// secretsOf returns the bot's secrets, and the tokens in its URLs.
 func secretsOf(r *trigger.LaunchRequest) []string {
-	parts := ownSecrets(r)
-	u, err := url.Parse(r.Bot.URL)
-	if err != nil || sends(&r.Bot) {
-		return parts
-	}
-	parts = append(parts, u.RawQuery)
-	for part := range strings.SplitSeq(u.Path, "/") {
-		if len(part) >= 8 {
-			parts = append(parts, part, url.PathEscape(part))
-		}
-	}
-	for _, values := range u.Query() {
-		for _, value := range values {
-			parts = append(parts, value, url.QueryEscape(value))
-		}
-	}
-	return slices.DeleteFunc(parts, tooShort)
+	return slices.Concat([]string{string(r.Secret), string(r.NextSecret)}, redact.InURL(r.Bot.URL), redact.InURL(r.Bot.StopURL))
 }
 
-// tooShort reports whether a text would be masked in too many places.
-func tooShort(part string) bool { return len(part) < 4 }
+// withoutSecrets removes secrets from what a bot's response says about its run. An id or a URL that
+// has one is dropped, because it would not work when masked.
+func withoutSecrets(run trigger.Report, r *trigger.LaunchRequest) trigger.Report {
+	secrets := secretsOf(r)
+	for _, field := range []*string{&run.RunID, &run.URL} {
+		if redact.Secrets(*field, secrets...) != *field {
+			*field = ""
+		}
+	}
+	run.Text = redact.Secrets(redact.OneLine(run.Text[:min(len(run.Text), answerMaxBytes)]), secrets...)
+	return run
+}
 
 // reasonFields are where JSON errors have their text, in the order in which they are tried:
 // RFC 9457 has detail and title, most APIs message or error.

@@ -71,7 +71,7 @@ const (
 // BotSpec is what people set of a bot (docs/bots.md).
 type BotSpec struct {
 	Kind   BotKind     `json:"kind,omitempty" zero:"http" enum:"http,slack,github,pull,echo" doc:"how the bot is launched. http: by a POST; slack: it is a channel that gets a message; github: it is a workflow of GitHub Actions; pull: it fetches its launches, and needs no address; echo: it is for practice, and says hello"`
-	URL    string      `json:"url,omitempty" maxLength:"2048" private:"true" doc:"http or https. ${secret} in it stands for the bot's secret. Without that, a query or a long path may contain a token and is shown as /***; send that back to keep it"`
+	URL    string      `json:"url,omitempty" maxLength:"2048" private:"true" doc:"http or https. ${secret} in it stands for the bot's secret. A path or query that may contain a token is shown as /***; send that back to keep it"`
 	Replay ReplayClass `json:"replay,omitempty" zero:"safe" enum:"safe,unsafe" doc:"safe: the bot ignores a second launch with the same idempotency key; unsafe: it would start twice, as bots of the kind github always do"`
 	// Headers have only ASCII letters, digits, - and _ in their names, so that a store can have
 	// these as the names of fields.

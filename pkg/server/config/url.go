@@ -3,6 +3,7 @@ package config
 import (
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -11,18 +12,19 @@ import (
 // shown: people put tokens there (docs/bots.md).
 const hiddenRest = "/***"
 
-// pathShownBytes is the longest path that is shown. No token is that short.
+// pathShownBytes is the longest path that is shown if the URL may be the bot's only credential.
 const pathShownBytes = 16
 
-// ShowURL returns a bot's URL without what may be secret in it. With ${secret} in it, nothing
-// else is.
+// ShowURL returns a bot's URL without what may be secret in it. A URL with a token is never shown
+// whole. Without ${secret} in it, neither is one with a query or a long path.
 func ShowURL(url string) string {
-	if strings.Contains(url, "${secret}") {
-		return url
-	}
 	scheme, rest, _ := strings.Cut(url, "://")
 	at := strings.IndexAny(rest, "/?")
-	if at < 0 || len(rest)-at <= pathShownBytes && !strings.Contains(rest, "?") {
+	if at < 0 {
+		return url
+	}
+	short := len(rest)-at <= pathShownBytes && !strings.Contains(rest, "?")
+	if (short || strings.Contains(url, "${secret}")) && len(redact.InURL(url)) == 0 {
 		return url
 	}
 	return scheme + "://" + rest[:at] + hiddenRest
