@@ -48,7 +48,7 @@ func (h *HTTP) failure(ctx, requestCtx context.Context, err error) string {
 	case isTimeout(err):
 		return fmt.Sprintf("no connection within %s", min(connectTimeout, h.timeout))
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return "TLS: the certificate is signed by an unknown authority"
+		return "TLS: the certificate is signed by an unknown authority; for a private CA, start triggerd with SSL_CERT_FILE set to its PEM file"
 	case errors.As(err, new(x509.HostnameError)):
 		return "TLS: the certificate is not for this host"
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:

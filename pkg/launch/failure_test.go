@@ -52,7 +52,7 @@ func TestFailuresAreRetryableAndKeepTheURL(t *testing.T) {
 		"malformed":          {raw("http", say("URL what?\r\n\r\n")), "no valid HTTP answer"},
 		"malformed status":   {raw("http", say("HTTP/1.1 URL\r\n\r\n")), "no valid HTTP answer"},
 		"malformed header":   {raw("http", say("HTTP/1.1 200 OK\r\nURL\r\n\r\n")), "no valid HTTP answer"},
-		"unknown authority":  {badTLS, "TLS: the certificate is signed by an unknown authority"},
+		"unknown authority":  {badTLS, "TLS: the certificate is signed by an unknown authority; for a private CA, start triggerd with SSL_CERT_FILE set to its PEM file"},
 		"http for https":     {raw("https", func(c net.Conn) { _, _ = io.WriteString(c, "HTTP/1.1 400 Bad\r\n\r\n"); hang(c) }), "TLS: the server did not answer with TLS"},
 		"TLS alert":          {raw("https", func(c net.Conn) { _, _ = c.Write([]byte{21, 3, 3, 0, 2, 2, 40}); hang(c) }), "TLS: the handshake failed"},
 	} {

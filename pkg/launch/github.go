@@ -13,6 +13,21 @@ import (
 // payloadMaxBytes is the largest client_payload that GitHub accepts.
 const payloadMaxBytes = 65535
 
+// workflowInputsMax is how many inputs GitHub accepts for a workflow.
+const workflowInputsMax = 25
+
+// CheckArgs returns a *tracker.FieldError if the bot can't be launched with a subscription's args.
+func CheckArgs(s *trigger.BotSpec, args map[string]string) error {
+	inputs := len(args)
+	if _, isArg := args[s.GitHub.IDInput]; s.GitHub.IDInput != "" && !isArg {
+		inputs++
+	}
+	if s.GitHub.Workflow != "" && inputs > workflowInputsMax {
+		return tracker.Fieldf("args", "a GitHub workflow takes at most %d inputs, including the bot's github.id_input: these are %d", workflowInputsMax, inputs)
+	}
+	return nil
+}
+
 // gitHub starts workflows of GitHub Actions, with the bot's secret as the token.
 //
 // GitHub starts a second run for a second request, so these bots are always unsafe.

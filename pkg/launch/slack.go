@@ -94,7 +94,13 @@ func slackMessage(body *trigger.LaunchBody) string {
 			return slackReport(body.Event.Kind, &report, card)
 		}
 	}
+	if body.Event.Kind == trigger.KindScheduleDue {
+		return "The trigger *" + slackLine(body.Subscription.Name) + "* is due, by its schedule."
+	}
 	line := happened(&body.Event.Event)
+	if body.Event.Kind == trigger.KindSubscriptionRun {
+		line = "The trigger *" + body.Subscription.Name + "* was run manually"
+	}
 	if who := body.Event.Actor.Name; who != "" || body.Event.Actor.ID != "" {
 		if who == "" {
 			who = tracker.NameOf(body.Event.Actor.ID)

@@ -132,3 +132,14 @@ func TestSlackRefuses(t *testing.T) {
 	require.Len(t, found, 4)
 	require.ErrorContains(t, CheckSecret(&trigger.BotSpec{Kind: trigger.BotSlack, URL: "https://hooks.slack.com/services/x"}, "x"), "write ${secret} where it stands in the url")
 }
+
+func TestSlackNamesTheTriggerOfASchedule(t *testing.T) {
+	t.Parallel()
+	body := &trigger.LaunchBody{Subscription: trigger.LaunchSubscription{Name: "nightly"}}
+	body.Event.Kind = trigger.KindScheduleDue
+	body.Event.Actor = tracker.Actor{Kind: tracker.ActorSystem, ID: "schedule"}
+	require.Equal(t, "The trigger *nightly* is due, by its schedule.", sendSlack(t, body))
+	body.Event.Kind = trigger.KindSubscriptionRun
+	body.Event.Actor = tracker.Actor{Kind: tracker.ActorHuman, Name: "admin"}
+	require.Equal(t, "The trigger *nightly* was run manually (admin)", sendSlack(t, body))
+}

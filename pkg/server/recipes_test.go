@@ -119,9 +119,9 @@ func services() map[string]service {
 				} `json:"initial_message"`
 				SelectedRepository string `json:"selected_repository"`
 			}{},
-			status: 200, answer: `{"id":"550e8400","status":"WORKING","app_conversation_id":"660e8400","sandbox_id":"sandbox-abc123","created_at":"2025-01-15T10:30:00Z"}`,
+			status: 200, answer: `{"id":"550e8400","status":"WORKING","app_conversation_id":null,"sandbox_id":"sandbox-abc123","created_at":"2025-01-15T10:30:00Z"}`,
 			want:  `{"initial_message":{"content":[{"text":"` + recipePrompt + `","type":"text"}]},"selected_repository":"Codertocat/Hello-World"}`,
-			runID: "550e8400", url: "https://app.all-hands.dev/conversations/660e8400",
+			runID: "550e8400", url: "https://app.all-hands.dev/conversations/task-550e8400",
 		},
 		"openclaw": {
 			path: "/hooks/agent", headers: bearer,
@@ -144,7 +144,7 @@ func services() map[string]service {
 			runID: "r-1",
 		},
 		"discord": {
-			path: "/api/webhooks/" + recipeSecret + "?wait=true", headers: map[string]string{"Content-Type": "application/json"},
+			path: "/api/v10/webhooks/" + recipeSecret + "?wait=true", headers: map[string]string{"Content-Type": "application/json"},
 			accepts: &struct {
 				Content, Username string
 				AvatarURL         string `json:"avatar_url"`

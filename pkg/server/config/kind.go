@@ -173,8 +173,14 @@ var (
 		New: func(tenantID, id string) *trigger.Subscription {
 			return &trigger.Subscription{TenantID: tenantID, ID: id}
 		},
-		Spec:    func(s *trigger.Subscription) any { return &s.SubscriptionSpec },
-		Check:   func(refs *References, _, s *trigger.Subscription) []tracker.FieldError { return refs.checkColumns(s) },
+		Spec: func(s *trigger.Subscription) any { return &s.SubscriptionSpec },
+		Check: func(refs *References, _, s *trigger.Subscription) []tracker.FieldError {
+			found := refs.checkColumns(s)
+			if bot := refs.Bots[tracker.NameOf(s.BotID)]; bot != nil && s.Mode != trigger.ModePromote {
+				found = append(found, faults(launch.CheckArgs(&bot.BotSpec, s.Args))...)
+			}
+			return found
+		},
 		Compile: match.Faults, Expressions: match.ExpressionBytes,
 		Edited: func(s *trigger.Subscription, now time.Time) {
 			s.Failing, s.FailingSince = "", time.Time{} // the edit may solve it
