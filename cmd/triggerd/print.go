@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"strings"
 	"time"
-	"unicode"
 
 	"go.yaml.in/yaml/v3"
 
@@ -36,7 +35,7 @@ func (s streams) note(format string, args ...any) {
 // text, become spaces.
 func plain(text string) string {
 	return strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
+		if !tracker.IsText(r) {
 			return ' '
 		}
 		return r

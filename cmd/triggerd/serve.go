@@ -147,7 +147,7 @@ func (c *serveCmd) Run(ctx context.Context, std streams) error {
 		case err = <-replica.Failed():
 		}
 	}
-	log.Info().Msg("stopping")
+	log.Info().AnErr("cause", context.Cause(ctx)).Msg("stopping")
 	stopBy = time.Now().Add(c.Grace)
 	replica.Stop()
 	return err
