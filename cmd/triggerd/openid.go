@@ -19,7 +19,7 @@ type openIDFlags struct {
 	OIDCClientSecretFile string   `name:"oidc-client-secret-file" help:"File with the secret that goes with it, instead of TRIGGERD_OIDC_CLIENT_SECRET." placeholder:"FILE"`
 	OIDCScopes           []string `name:"oidc-scopes" help:"Scopes to ask for." default:"openid,email,profile"`
 	OIDCGroupsClaim      string   `name:"oidc-groups-claim" help:"The claim that has a person's groups." default:"groups"`
-	OIDCAccess           []string `name:"oidc-access" sep:";" help:"Who may sign in, and with which role; separated by ;. The first match counts." placeholder:"GROUP=ROLE:TENANT"`
+	OIDCAccess           []string `name:"oidc-access" sep:";" help:"Who may sign in, and with which role; separated by ;. The first match counts. email:ADDRESS or domain:DOMAIN in place of GROUP matches a verified address." placeholder:"GROUP=ROLE:TENANT"`
 }
 
 // openID returns the identity provider; nil if there is none.

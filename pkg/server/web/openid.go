@@ -17,8 +17,10 @@ import (
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/rs/zerolog"
 	"golang.org/x/oauth2"
 
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -31,7 +33,7 @@ type OpenID struct {
 	ClientID     string
 	ClientSecret string
 	Scopes       []string
-	// GroupsClaim is the claim of the ID token that lists the person's groups.
+	// GroupsClaim is the claim that lists the person's groups.
 	GroupsClaim string
 	// Access says who may sign in, and as what: the first that fits. Others may not.
 	Access []Access
@@ -41,6 +43,7 @@ type OpenID struct {
 
 // Access gives the members of a group a role, and a workspace unless they are admins.
 type Access struct {
+	// Group is a group's name. email:ADDRESS and domain:DOMAIN match a verified email address instead.
 	Group  string
 	Role   trigger.Role
 	Tenant string
@@ -57,7 +60,7 @@ func ParseAccess(text string) (a Access, err error) {
 	if a.Role == trigger.RoleAdmin && a.Tenant == "" || person && tracker.ValidName(a.Tenant) {
 		return a, nil
 	}
-	return Access{}, tracker.Fieldf("--oidc-access", "must be GROUP=admin, GROUP=editor:TENANT or GROUP=viewer:TENANT")
+	return Access{}, tracker.Fieldf("--oidc-access", "must be GROUP=admin, GROUP=editor:TENANT or GROUP=viewer:TENANT; email:ADDRESS or domain:DOMAIN can replace GROUP")
 }
 
 // Check returns an error that names the flag that is missing or wrong.
@@ -124,6 +127,9 @@ func (o *openID) config(ctx context.Context) (*oauth2.Config, *oidc.Provider, er
 	defer o.mu.Unlock()
 	if o.provider == nil {
 		p, err := oidc.NewProvider(ctx, o.Issuer)
+		if other, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok && strings.TrimSuffix(other.Discovered, "/") == strings.TrimSuffix(o.Issuer, "/") {
+			p, err = oidc.NewProvider(ctx, other.Discovered)
+		}
 		if err != nil {
 			return nil, nil, err
 		}
@@ -148,6 +154,10 @@ func (p *Pages) openIDBegin(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), openIDCall)
 	defer cancel()
 	config, _, err := p.openID.config(ctx)
+	if _, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok {
+		p.openIDRefuse(w, r, http.StatusBadGateway, "the identity provider has another issuer URL than --oidc-issuer; the server’s log has both", err)
+		return
+	}
 	if err != nil {
 		p.openIDRefuse(w, r, http.StatusBadGateway, "the identity provider does not answer; try again", err)
 		return
@@ -175,7 +185,9 @@ func (p *Pages) openIDEnd(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.FormValue("code") == "" {
-		p.openIDRefuse(w, r, http.StatusForbidden, "the identity provider did not let you in", nil)
+		// The state has shown that this text comes from the provider.
+		reason := redact.Line(strings.Trim(r.FormValue("error")+": "+r.FormValue("error_description"), ": "))
+		p.openIDRefuse(w, r, http.StatusForbidden, "the identity provider did not let you in ("+cmp.Or(reason, "no reason given")+")", nil)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), openIDCall)
@@ -187,10 +199,10 @@ func (p *Pages) openIDEnd(w http.ResponseWriter, r *http.Request) {
 	}
 	access, why := p.openID.access(who)
 	if why != "" {
-		p.openIDRefuse(w, r, http.StatusForbidden, why, nil)
+		p.openIDFail(w, r, http.StatusForbidden, why, p.openID.describe(p.refused.Warn(), who))
 		return
 	}
-	token, err := p.NewToken(r.WithContext(ctx), api.TokenParams{Name: who.Email, Role: access.Role, TenantID: access.Tenant, TTL: openIDSession})
+	token, err := p.NewToken(r.WithContext(ctx), api.TokenParams{Name: who.name(), Role: access.Role, TenantID: access.Tenant, TTL: openIDSession})
 	if errors.Is(err, tracker.ErrNotFound) {
 		p.openIDRefuse(w, r, http.StatusForbidden, "there is no workspace "+access.Tenant, nil)
 		return
@@ -203,15 +215,8 @@ func (p *Pages) openIDEnd(w http.ResponseWriter, r *http.Request) {
 	p.newCall(w, r).redirect(try.To)
 }
 
-// person is what an ID token says of somebody.
-type person struct {
-	Email    string `json:"email"`
-	Verified *bool  `json:"email_verified"`
-	groups   []string
-}
-
-// identify exchanges the code for an ID token, and returns whose it is.
-func (o *openID) identify(ctx context.Context, code string, try *openIDTry) (*person, error) {
+// identify exchanges the code for an ID token, and returns its claims, completed from UserInfo.
+func (o *openID) identify(ctx context.Context, code string, try *openIDTry) (claims, error) {
 	config, provider, err := o.config(ctx)
 	if err != nil {
 		return nil, err
@@ -232,37 +237,33 @@ func (o *openID) identify(ctx context.Context, code string, try *openIDTry) (*pe
 	if subtle.ConstantTimeCompare([]byte(token.Nonce), []byte(try.Nonce)) != 1 {
 		return nil, errors.New("the ID token is for another sign-in")
 	}
-	var who person
-	claims := make(map[string]json.RawMessage)
-	if err := errors.Join(token.Claims(&who), token.Claims(&claims)); err != nil {
+	var who claims
+	if err := token.Claims(&who); err != nil {
 		return nil, err
 	}
-	if text := claims[o.GroupsClaim]; json.Unmarshal(text, &who.groups) != nil { // some providers send one as a text
-		who.groups = make([]string, 1)
-		_ = json.Unmarshal(text, &who.groups[0])
+	if token.Subject == "" {
+		return nil, errors.New("the ID token has no sub")
 	}
-	return &who, nil
-}
-
-// access returns what somebody may do, or why he may not sign in.
-func (o *openID) access(who *person) (a Access, why string) {
-	switch {
-	case who.Email == "":
-		return a, "the identity provider gave no e-mail address; the scope email may be missing"
-	case who.Verified != nil && !*who.Verified:
-		return a, "your e-mail address is not verified at the identity provider"
+	if provider.UserInfoEndpoint() == "" || o.canDecide(who) && who.text("email") != "" {
+		return who, nil
 	}
-	for _, a := range o.Access {
-		if slices.Contains(who.groups, a.Group) {
-			return a, ""
-		}
+	more, err := userInfo(ctx, provider, answer, token.Subject)
+	if err == nil {
+		who.complete(more)
+	} else if !o.canDecide(who) { // otherwise only a name is missing
+		return nil, err
 	}
-	return a, "none of your groups may sign in here; ask the server’s administrator"
+	return who, nil
 }
 
 // openIDRefuse shows the sign-in page again.
 func (p *Pages) openIDRefuse(w http.ResponseWriter, r *http.Request, status int, why string, err error) {
-	p.refused.Warn().Err(err).Int("status", status).Str("why", why).Msg("a sign-in by OpenID Connect failed")
+	p.openIDFail(w, r, status, why, p.refused.Warn().Err(err))
+}
+
+// openIDFail is openIDRefuse with a log line that has more fields.
+func (p *Pages) openIDFail(w http.ResponseWriter, r *http.Request, status int, why string, line *zerolog.Event) {
+	line.Int("status", status).Str("why", why).Msg("a sign-in by OpenID Connect failed")
 	c := p.newCall(w, r)
 	c.form.Problem = sentence(why)
 	page, _ := p.signIn(c)

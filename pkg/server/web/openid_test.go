@@ -28,6 +28,8 @@ type issuer struct {
 	key *rsa.PrivateKey
 	// claims are added to those of the ID token.
 	claims map[string]any
+	// userInfo, if set, is the response of the UserInfo endpoint, which otherwise has only sub.
+	userInfo map[string]any
 	// refuses makes it refuse the user, and answers its status for a code, if not 0.
 	refuses bool
 	status  int
@@ -44,7 +46,7 @@ func newIssuer(t *testing.T) *issuer {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
 		api.WriteJSON(w, http.StatusOK, map[string]any{
-			"issuer": i.URL, "authorization_endpoint": i.URL + "/auth", "token_endpoint": i.URL + "/token", "jwks_uri": i.URL + "/keys",
+			"issuer": i.URL, "authorization_endpoint": i.URL + "/auth", "token_endpoint": i.URL + "/token", "jwks_uri": i.URL + "/keys", "userinfo_endpoint": i.URL + "/me",
 			"id_token_signing_alg_values_supported": []string{"RS256"},
 		})
 	})
@@ -57,9 +59,18 @@ func newIssuer(t *testing.T) *issuer {
 		i.asked = r.URL.Query()
 		back := url.Values{"state": {i.asked.Get("state")}, "code": {"code-1"}}
 		if i.refuses {
-			back = url.Values{"state": {i.asked.Get("state")}, "error": {"access_denied"}}
+			back = url.Values{"state": {i.asked.Get("state")}, "error": {"access_denied"}, "error_description": {"scope <groups> is not allowed"}}
 		}
 		http.Redirect(w, r, i.asked.Get("redirect_uri")+"?"+back.Encode(), http.StatusSeeOther)
+	})
+	mux.HandleFunc("GET /me", func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer s3cret" || i.userInfo["error"] != nil {
+			http.Error(w, "bad token "+r.Header.Get("Authorization"), http.StatusUnauthorized)
+			return
+		}
+		info := map[string]any{"sub": "1"}
+		maps.Copy(info, i.userInfo)
+		api.WriteJSON(w, http.StatusOK, info)
 	})
 	mux.HandleFunc("POST /token", i.token)
 	i.Server = httptest.NewServer(mux)
@@ -139,8 +150,7 @@ func TestOpenIDRefuses(t *testing.T) {
 		"nobody of these groups":   {func(i *issuer) { i.claims = map[string]any{"groups": []string{"sales", "DEVS"}} }, 403, "None of your groups"},
 		"no groups":                {func(i *issuer) { i.claims = map[string]any{"groups": nil} }, 403, "None of your groups"},
 		"a workspace that is gone": {func(i *issuer) { i.claims = map[string]any{"groups": "guests"} }, 403, "no workspace gone"},
-		"no address":               {func(i *issuer) { i.claims = map[string]any{"email": ""} }, 403, "no e-mail address"},
-		"an address of others":     {func(i *issuer) { i.claims = map[string]any{"email_verified": false} }, 403, "not verified"},
+		"no subject":               {func(i *issuer) { i.claims = map[string]any{"sub": ""} }, 502, "did not confirm"},
 		"a refusal":                {func(i *issuer) { i.refuses = true }, 403, "did not let you in"},
 		"a code that is not good":  {func(i *issuer) { i.status = 400 }, 502, "did not confirm"},
 		"an issuer in trouble":     {func(i *issuer) { i.status = 500 }, 502, "did not confirm"},
