@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -27,12 +28,12 @@ type Address struct {
 
 var (
 	ownerForm = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,38}$`)
-	// sshForm matches git@host:path and ssh://git@host:22/path.
-	sshForm = regexp.MustCompile(`^(?:ssh://(?:[\w.-]+@)?([\w.-]+)(?::\d+)?/|[\w.-]+@([\w.-]+):)(.*)$`)
+	// sshForm matches git@host:path, ssh://git@host:22/path and git://host/path.
+	sshForm = regexp.MustCompile(`^(?:(?:ssh|git)://(?:[\w.-]+@)?([\w.-]+)(?::\d+)?/|[\w.-]+@([\w.-]+):)(.*)$`)
 	// hostForm matches an address without a scheme. An owner has no dot in its name.
 	hostForm    = regexp.MustCompile(`^[\w-]+(\.[\w-]+)+(:\d+)?/`)
 	projectForm = regexp.MustCompile(`^(?:orgs|users)/[^/]+/projects/\d+\b`)
-	issueForm   = regexp.MustCompile(`^[^/]+/[^/]+/(?:issues|pull)/(\d+)(?:/|$)`)
+	issueForm   = regexp.MustCompile(`^[^/]+/[^/]+/(?:issues|pull)/(\d+)(?:/(?:files|changes|commits|checks))?$`)
 	listForm    = regexp.MustCompile(`^[^/]+/[^/]+/projects$`)
 
 	errNotGitHub   = errors.New("is not an address of GitHub")
@@ -50,7 +51,7 @@ func Parse(text string) (a Address, err error) {
 		text = "https://" + text
 	}
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "" && u.Host == "" {
+	if err != nil || (u.Scheme == "") != (u.Host == "") || !slices.Contains([]string{"", "https", "http"}, u.Scheme) {
 		return Address{}, errNotGitHub
 	}
 	path := strings.Trim(u.Path, "/")
@@ -62,7 +63,7 @@ func Parse(text string) (a Address, err error) {
 	case host == "api.github.com":
 		a.Server = DotCom
 		path = strings.TrimPrefix(path, "repos/")
-	case strings.HasSuffix(host, ".github.com"), u.Scheme != "https" && u.Scheme != "http":
+	case strings.HasSuffix(host, ".github.com"):
 		return Address{}, errNotGitHub
 	default:
 		a.Server = u.Scheme + "://" + u.Host
