@@ -40,7 +40,7 @@ linters:
         tracker:
           files: ["**/pkg/tracker/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, github.com/google/uuid, golang.org/x/text]
+          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/githubaddr]
           deny:
             - {pkg: net/http, desc: the board does no I/O}
             - {pkg: os, desc: the board does no I/O}
@@ -50,6 +50,7 @@ linters:
           allow:
             - $gostd
             - github.com/triggerd/triggerd/internal/cron
+            - github.com/triggerd/triggerd/internal/duration
             - github.com/triggerd/triggerd/internal/redact
             - github.com/triggerd/triggerd/internal/retry
             - github.com/triggerd/triggerd/pkg/tracker
@@ -115,6 +116,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/clone
+            - github.com/triggerd/triggerd/internal/storeformat
             - go.etcd.io/bbolt
             - go.mongodb.org/mongo-driver/v2/bson
         boardmongo:
@@ -124,6 +126,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
+            - github.com/triggerd/triggerd/internal/storeformat
             - go.mongodb.org/mongo-driver/v2
             - golang.org/x
             - github.com/google/uuid

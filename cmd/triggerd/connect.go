@@ -14,8 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -37,7 +35,7 @@ type apiFlags struct {
 
 	Data         string        `group:"where" help:"In place of --server: file of a server that does not run; triggerd.db in the working directory, if it is there, by default." placeholder:"FILE"`
 	MongoURI     string        `name:"mongo-uri" group:"where" help:"In place of --server: MongoDB connection string." placeholder:"URI"`
-	Database     string        `group:"where" help:"Database name." default:"triggerd"`
+	Database     string        `group:"where" help:"Database name; by default that of the URI, or triggerd." placeholder:"NAME"`
 	StoreTimeout time.Duration `group:"where" help:"Timeout of one database operation." default:"10s"`
 	sealFlags    `group:"where"`
 }
@@ -118,7 +116,7 @@ func (c *apiFlags) open(ctx context.Context, std streams, schema bool) (*apiClie
 	var closeFn func()
 	var err error
 	if c.MongoURI != "" {
-		store, sealer, closeFn, err = c.database(ctx, schema)
+		store, sealer, closeFn, err = c.database(ctx, std, schema)
 	} else {
 		store, sealer, closeFn, err = c.file(std)
 	}
@@ -134,17 +132,17 @@ func (c *apiFlags) open(ctx context.Context, std streams, schema bool) (*apiClie
 	return a, nil
 }
 
-func (c *apiFlags) database(ctx context.Context, schema bool) (trigger.Store, trigger.Sealer, func(), error) {
+func (c *apiFlags) database(ctx context.Context, std streams, schema bool) (trigger.Store, trigger.Sealer, func(), error) {
 	sealer, err := c.sealer()
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	mongo := requiredMongo{c.MongoURI, c.Database, c.StoreTimeout}
 	if schema {
-		store, closeFn, err := mongo.open(ctx, zerolog.Nop())
+		store, closeFn, err := mongo.open(ctx, warnings(std))
 		return store, sealer, closeFn, err
 	}
-	store, err := mongo.connect(ctx)
+	store, err := mongo.connect(ctx, warnings(std))
 	return store, sealer, func() { closeStore(store) }, err
 }
 
@@ -165,9 +163,8 @@ func (c *apiFlags) file(std streams) (trigger.Store, trigger.Sealer, func(), err
 
 // inProcess is the API of a store, as an admin of that name calls it.
 func inProcess(store trigger.Store, sealer trigger.Sealer, by string, std streams) (*apiClient, error) {
-	log := zerolog.New(zerolog.ConsoleWriter{Out: std.err, TimeFormat: time.TimeOnly, NoColor: true}).Level(zerolog.WarnLevel)
 	handler := api.New(api.Params{
-		Store: store, Sealer: sealer, Logger: log, As: &trigger.Token{Name: by, Role: trigger.RoleAdmin},
+		Store: store, Sealer: sealer, Logger: warnings(std), As: &trigger.Token{Name: by, Role: trigger.RoleAdmin},
 	})
 	c, err := client.New(client.Params{Handler: handler})
 	if err != nil {

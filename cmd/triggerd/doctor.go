@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 
+	"github.com/rs/zerolog"
+
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
 
@@ -21,7 +23,7 @@ func (c *doctorCmd) Run(ctx context.Context, std streams) error {
 	if c.MongoURI == "" {
 		return std.say("Without --mongo-uri there is no database to check. `triggerd fsck` checks a file.")
 	}
-	store, err := requiredMongo(c.mongoFlags).connect(ctx)
+	store, err := requiredMongo(c.mongoFlags).connect(ctx, zerolog.Nop()) // the diagnosis has the warnings
 	if err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ type fsckCmd struct {
 
 // Run checks the store and writes nothing to it.
 func (c *fsckCmd) Run(ctx context.Context, std streams) error {
-	store, closeFn, err := c.open(ctx)
+	store, closeFn, err := c.open(ctx, std)
 	if err != nil {
 		return err
 	}
@@ -42,12 +42,12 @@ func (c *fsckCmd) Run(ctx context.Context, std streams) error {
 	return err
 }
 
-func (c *fsckCmd) open(ctx context.Context) (trigger.Store, func(), error) {
+func (c *fsckCmd) open(ctx context.Context, std streams) (trigger.Store, func(), error) {
 	switch {
 	case c.MongoURI != "" && c.Data != "":
 		return nil, nil, errors.New("--mongo-uri (TRIGGERD_MONGO_URI) and --data (TRIGGERD_DATA) are both set: unset one of them")
 	case c.MongoURI != "":
-		store, err := requiredMongo(c.mongoFlags).connect(ctx)
+		store, err := requiredMongo(c.mongoFlags).connect(ctx, warnings(std))
 		if err != nil {
 			return nil, nil, err
 		}

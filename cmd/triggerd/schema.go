@@ -20,7 +20,7 @@ type schemaCheckCmd struct {
 
 // Run checks the indexes, and writes nothing to the database.
 func (c *schemaCheckCmd) Run(ctx context.Context, std streams) error {
-	store, err := c.connect(ctx)
+	store, err := c.connect(ctx, warnings(std))
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (c *schemaCheckCmd) Run(ctx context.Context, std streams) error {
 	case wrong > 0:
 		err = printTable(std.out, rows)
 	default:
-		_, err = fmt.Fprintf(std.out, "database %s: all %d indexes are ready\n", c.Database, len(indexes))
+		_, err = fmt.Fprintf(std.out, "database %s: all %d indexes are ready\n", store.Database().Name(), len(indexes))
 	}
 	if err == nil && wrong > 0 {
 		err = errors.New("indexes are missing or not ready: run `triggerd schema apply`, which also waits for those that are being built")
@@ -54,7 +54,7 @@ type schemaApplyCmd struct{ requiredMongo }
 
 // Run applies the schema.
 func (c *schemaApplyCmd) Run(ctx context.Context, std streams) error {
-	store, err := c.connect(ctx)
+	store, err := c.connect(ctx, warnings(std))
 	if err != nil {
 		return err
 	}
@@ -62,6 +62,6 @@ func (c *schemaApplyCmd) Run(ctx context.Context, std streams) error {
 	if err := store.SchemaApply(ctx, func(text string) { fmt.Fprintln(std.out, text) }); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(std.out, "schema of database %s is applied\n", c.Database)
+	_, err = fmt.Fprintf(std.out, "schema of database %s is applied\n", store.Database().Name())
 	return err
 }

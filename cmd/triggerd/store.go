@@ -23,7 +23,7 @@ import (
 // mongoFlags choose the database.
 type mongoFlags struct {
 	MongoURI     string        `name:"mongo-uri" help:"MongoDB connection string." placeholder:"URI"`
-	Database     string        `help:"Database name." default:"triggerd"`
+	Database     string        `help:"Database name; by default that of the URI, or triggerd." placeholder:"NAME"`
 	StoreTimeout time.Duration `help:"Timeout of one database operation." default:"10s"`
 }
 
@@ -102,20 +102,29 @@ func openFile(path string, f sealFlags, ifInUse string) (trigger.Store, trigger.
 // with the process.
 type requiredMongo struct {
 	MongoURI     string        `name:"mongo-uri" help:"MongoDB connection string." placeholder:"URI" required:""`
-	Database     string        `help:"Database name." default:"triggerd"`
+	Database     string        `help:"Database name; by default that of the URI, or triggerd." placeholder:"NAME"`
 	StoreTimeout time.Duration `help:"Timeout of one database operation." default:"10s"`
 }
 
-func (f requiredMongo) connect(ctx context.Context) (*boardmongo.Store, error) {
+// connect opens the database without writing to it, and logs the store's warnings.
+func (f requiredMongo) connect(ctx context.Context, log zerolog.Logger) (*boardmongo.Store, error) {
 	if f.MongoURI == "" {
 		return nil, tracker.Fieldf("--mongo-uri", "must not be empty")
 	}
-	return boardmongo.Connect(ctx, boardmongo.Params{URI: f.MongoURI, Database: f.Database, Timeout: f.StoreTimeout})
+	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: f.MongoURI, Database: f.Database, Timeout: f.StoreTimeout})
+	if err != nil {
+		return nil, err
+	}
+	log.Info().Msg("database: using " + store.Database().Name() + " at " + store.Hosts())
+	for _, w := range store.Warnings() {
+		log.Warn().Msg("database: " + w.What + " " + w.Do)
+	}
+	return store, nil
 }
 
 // open opens the database, with its schema applied, and returns how to close it.
 func (f requiredMongo) open(ctx context.Context, log zerolog.Logger) (trigger.Store, func(), error) {
-	store, err := f.connect(ctx)
+	store, err := f.connect(ctx, log)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -187,6 +196,11 @@ func (f logFlags) logger(w io.Writer) zerolog.Logger {
 		w = zerolog.ConsoleWriter{Out: w, TimeFormat: time.TimeOnly, NoColor: true}
 	}
 	return zerolog.New(zerolog.SyncWriter(w)).Level(level).With().Timestamp().Logger()
+}
+
+// warnings returns the log of a command that is not a server.
+func warnings(std streams) zerolog.Logger {
+	return zerolog.New(zerolog.ConsoleWriter{Out: std.err, TimeFormat: time.TimeOnly, NoColor: true}).Level(zerolog.WarnLevel)
 }
 
 // terminal reports whether somebody watches what is written.

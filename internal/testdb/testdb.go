@@ -17,6 +17,8 @@ import (
 
 	"github.com/google/uuid"
 	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
@@ -65,14 +67,18 @@ func Name(tb testing.TB) string {
 func newName() string { return "t_" + strings.ReplaceAll(uuid.NewString(), "-", "")[:20] }
 
 func drop(uri string, names ...string) error {
+	if len(names) == 0 {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
+	client, err := mongo.Connect(options.Client().ApplyURI(uri)) // a store would reject some formats
+	if err != nil {
+		return err
+	}
+	defer func() { _ = client.Disconnect(ctx) }()
 	for _, name := range names {
-		store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: uri, Database: name})
-		if err == nil {
-			err = errors.Join(store.Database().Drop(ctx), store.Close(ctx))
-		}
-		if err != nil {
+		if err := client.Database(name).Drop(ctx); err != nil {
 			return fmt.Errorf("drop test database %s: %w", name, err)
 		}
 	}
@@ -154,11 +160,11 @@ func closeStore(tb testing.TB, store *boardmongo.Store) {
 	}
 }
 
-// empty removes all documents.
+// empty removes all documents but the format marker.
 func empty(store *boardmongo.Store) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	names, err := store.Database().ListCollectionNames(ctx, bson.D{})
+	names, err := store.Database().ListCollectionNames(ctx, bson.D{{Key: "name", Value: bson.D{{Key: "$ne", Value: "schema"}}}})
 	for _, coll := range names {
 		_, derr := store.Database().Collection(coll).DeleteMany(ctx, bson.D{})
 		err = errors.Join(err, derr)

@@ -86,6 +86,7 @@ func openWith(path string, options bbolt.Options) (s *Store, err error) {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
 	s = New()
+	marked := false
 	err = db.View(func(tx *bbolt.Tx) error { // bbolt reads what was cut off of a page as zeros
 		file, err := os.Open(db.Path()) //nolint:gosec // the operator chooses the path
 		if err != nil {
@@ -98,10 +99,18 @@ func openWith(path string, options bbolt.Options) (s *Store, err error) {
 		if err := checkPages(tx, file, db.Info().PageSize); err != nil {
 			return err
 		}
+		if marked, err = checkFormat(tx); err != nil {
+			return err
+		}
 		return s.load(tx)
 	})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("read %s: %w", path, err), db.Close())
+	}
+	if !marked && !options.ReadOnly {
+		if err := db.Update(markFormat); err != nil {
+			return nil, errors.Join(fmt.Errorf("write the format marker to %s: %w", path, err), db.Close())
+		}
 	}
 	s.db = db
 	return s, nil

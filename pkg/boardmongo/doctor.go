@@ -36,7 +36,7 @@ func (s *Store) Diagnose(ctx context.Context) (*Diagnosis, error) {
 	if err != nil {
 		return nil, fmt.Errorf("diagnose the database: %w", err)
 	}
-	return &Diagnosis{Server: f.String(), WriteMillis: f.write.Milliseconds(), Problems: f.problems()}, nil
+	return &Diagnosis{Server: f.String(), WriteMillis: f.write.Milliseconds(), Problems: append(f.problems(), s.warnings...)}, nil
 }
 
 // findings are what Diagnose has measured.
@@ -180,8 +180,7 @@ func (f *findings) problems() []Problem {
 			fmt.Sprintf("Update it to %d.%d.%d or newer.", mended[0], mended[1], mended[2]))
 	}
 	if f.partial != nil {
-		add(severe, true, "The server refuses an index that triggerd needs: "+f.partial.Error(),
-			"Grant the user the role readWrite. After an update from MongoDB 5, run db.adminCommand({setFeatureCompatibilityVersion: '6.0'}).")
+		add(severe, true, "The server refuses an index that triggerd needs: "+f.partial.Error(), indexAdvice(f.partial))
 	}
 	var missing []string
 	for _, ix := range f.indexes {

@@ -96,3 +96,8 @@ func (c *Clock) Correct(t, before time.Time) (jumped bool) { return c.c.correct(
 
 // Now returns the database's time.
 func (c *Clock) Now() time.Time { return c.c.now() }
+
+// ChooseDatabase exports chooseDatabase.
+func (s *Store) ChooseDatabase(ctx context.Context, uri, fallback string) (string, error) {
+	return s.chooseDatabase(ctx, uri, fallback)
+}

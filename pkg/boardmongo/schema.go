@@ -34,6 +34,7 @@ const (
 	collAudit         = "audit"
 	collReplicas      = "replicas"
 	collFleet         = "fleet"
+	collSchema        = "schema"
 )
 
 // schema has the indexes that an apply creates and drops.

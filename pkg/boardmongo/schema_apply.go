@@ -33,10 +33,10 @@ type SchemaIndex struct {
 	Status     SchemaStatus `json:"status"`
 }
 
-// SchemaApply creates the indexes that are missing, waits until all of them are
-// ready, and drops those that no version uses any more (ADR 45). Any number of
-// replicas of any version may call it concurrently. tell, if given, receives
-// progress messages.
+// SchemaApply writes the format marker, creates the indexes that are missing, waits
+// until all of them are ready, and drops those that no version uses any more (ADR 45).
+// Any number of replicas of any version may call it concurrently. tell, if given,
+// receives progress messages.
 func (s *Store) SchemaApply(ctx context.Context, tell ...func(string)) error {
 	err := s.schemaApply(ctx, currentSchema(), func(text string) {
 		for _, f := range tell {
@@ -50,6 +50,9 @@ func (s *Store) SchemaApply(ctx context.Context, tell ...func(string)) error {
 }
 
 func (s *Store) schemaApply(ctx context.Context, sc schema, tell func(string)) error {
+	if err := s.markFormat(ctx); err != nil {
+		return err
+	}
 	there, err := s.indexNames(ctx, sc)
 	if err != nil {
 		return err
@@ -119,10 +122,15 @@ func (s *Store) indexDrop(ctx context.Context, ix index) error {
 // Error codes of a server.
 const (
 	codeBadValue              = 2
+	codeUnauthorized          = 13
+	codeAuthenticationFailed  = 18
 	codeIndexNotFound         = 27
 	codeCannotCreateIndex     = 67
 	codeIndexOptionsConflict  = 85
 	codeIndexKeySpecsConflict = 86
+	codeCommandNotSupported   = 115
+	codeFeatureNotSupported   = 303  // of Amazon DocumentDB
+	codeAtlasError            = 8000 // of Atlas's shared tiers, for failed authentication and missing roles
 )
 
 func hasCode(err error, code int) bool {
@@ -135,10 +143,20 @@ func withAdvice(err error) error {
 	switch {
 	case hasCode(err, codeIndexOptionsConflict), hasCode(err, codeIndexKeySpecsConflict):
 		return fmt.Errorf("%w; drop the index that is in the way, and apply the schema again", err)
-	case hasCode(err, codeCannotCreateIndex):
-		return fmt.Errorf("%w; MongoDB's feature compatibility version must be 6.0 or newer (setFeatureCompatibilityVersion)", err)
+	case hasCode(err, codeUnauthorized), hasCode(err, codeCannotCreateIndex), hasCode(err, codeBadValue),
+		hasCode(err, codeCommandNotSupported), hasCode(err, codeFeatureNotSupported):
+		return fmt.Errorf("%w. %s", err, indexAdvice(err))
 	}
 	return err
+}
+
+// indexAdvice returns the next step after a server rejected an index.
+func indexAdvice(err error) string {
+	if hasCode(err, codeUnauthorized) {
+		return "Grant the user the role readWrite."
+	}
+	return "triggerd needs MongoDB 6.0 or newer: Amazon DocumentDB and Azure Cosmos DB are not supported. " +
+		"After an upgrade from MongoDB 5, run db.adminCommand({setFeatureCompatibilityVersion: '6.0'})."
 }
 
 // SchemaCheck returns the state of each index that this version uses. It only

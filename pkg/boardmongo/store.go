@@ -1,4 +1,4 @@
-// Package boardmongo is the store on MongoDB, or on a compatible server. It needs neither
+// Package boardmongo is the store on MongoDB 6.0 or newer. It needs neither
 // transactions nor change streams. Reads and writes use majority concern, and every command
 // has a timeout. If the answer to a write is lost, a read finds out whether it was applied.
 package boardmongo
@@ -27,13 +27,12 @@ import (
 // timeoutDefault is the default timeout of a database operation (docs/configuration.md).
 const timeoutDefault = trigger.StoreTimeoutDefault
 
-// databaseDefault is the database used when none is named.
-const databaseDefault = "triggerd"
-
 // Params says which database to use and how.
 type Params struct {
-	URI      string
-	Database string        // "triggerd" if empty
+	URI string
+	// Database defaults to the URI's database. It defaults to "triggerd" if the URI names none, or
+	// admin, or if "triggerd" has an installation and the URI's database has none.
+	Database string
 	Timeout  time.Duration // of one operation; trigger.StoreTimeoutDefault if 0
 	// Monitor, if set, receives the events of every command.
 	Monitor *event.CommandMonitor
@@ -47,6 +46,8 @@ type Store struct {
 	timeout time.Duration
 	clock   clock
 	epoch   primaryWatch
+	// warnings are set by Connect alone.
+	warnings []Problem
 	// replicaSet is set if the server belongs to a replica set.
 	replicaSet atomic.Bool
 	observer   atomic.Pointer[func(name string, took time.Duration, ok bool)]
@@ -57,17 +58,15 @@ type Store struct {
 var _ trigger.Store = (*Store)(nil)
 
 // Connect opens a store and waits until the database answers, at most for the timeout of
-// one operation. Its errors never contain credentials.
+// one operation. It rejects a database of an unsupported format, and writes nothing. Its errors
+// never contain credentials.
 func Connect(ctx context.Context, p Params) (*Store, error) {
-	if p.Database == "" {
-		p.Database = databaseDefault
-	}
 	if p.Timeout == 0 {
 		p.Timeout = timeoutDefault
 	}
 	opts := options.Client().ApplyURI(p.URI)
 	if err := opts.Validate(); err != nil {
-		return nil, fmt.Errorf("the MongoDB URI is not valid: %s", withoutCredentials(p.URI, err.Error()))
+		return nil, uriError(p.URI, err)
 	}
 	opts.SetAppName("triggerd").
 		SetReadConcern(readconcern.Majority()).SetWriteConcern(durable()).SetReadPreference(readpref.Primary()).
@@ -82,20 +81,26 @@ func Connect(ctx context.Context, p Params) (*Store, error) {
 	opts.SetServerMonitor(&event.ServerMonitor{TopologyDescriptionChanged: s.epoch.changed})
 	client, err := mongo.Connect(opts)
 	if err != nil {
-		return nil, fmt.Errorf("the MongoDB URI is not valid: %s", withoutCredentials(p.URI, err.Error()))
+		return nil, uriError(p.URI, err)
 	}
-	s.client, s.db = client, client.Database(p.Database)
-	if err := s.ClockSync(ctx); err != nil {
+	s.client = client
+	s.db = client.Database(databaseDefault) // for hello, which needs no role
+	if err = s.ClockSync(ctx); err != nil {
+		err = s.connectError(p.URI, opts.Auth, err)
+	} else {
+		err = s.openDatabase(ctx, p)
+	}
+	if err != nil {
 		cctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
 		_ = client.Disconnect(cctx)
-		if strings.Contains(err.Error(), "Authentication failed") {
-			return nil, fmt.Errorf("MongoDB at %s refuses the user or the password in the URI", s.hosts)
-		}
-		return nil, fmt.Errorf("MongoDB at %s does not answer: %s", s.hosts, withoutCredentials(p.URI, err.Error()))
+		return nil, err
 	}
 	return s, nil
 }
+
+// Warnings returns what Connect noticed about the database that an operator should know.
+func (s *Store) Warnings() []Problem { return s.warnings }
 
 // heartbeatFor returns how often the driver checks the servers: twice within an operation's timeout.
 // An operation that waits for a server can miss the news of it, and then waits for the next check: the

@@ -1,0 +1,88 @@
+package boardmongo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/triggerd/triggerd/internal/storeformat"
+)
+
+// The documents of the collection `schema`. A database with neither has format 2.
+const (
+	formatKey = "format" // {_id: "format", format: 2}
+	// format1Key is a document that only versions with format 1 wrote.
+	format1Key = "indexes"
+)
+
+type formatMarker struct {
+	Key    string `bson:"_id"`
+	Format int    `bson:"format"`
+}
+
+// currentKeys matches the tenants of format 2. Those of format 1 have no leading slash.
+var currentKeys = idsAfter("", "")
+
+// checkFormat rejects a database whose format this version does not support. It only reads.
+func (s *Store) checkFormat(ctx context.Context) error {
+	ctx, cancel := s.op(ctx)
+	defer cancel()
+	cursor, err := s.db.Collection(collSchema).Find(ctx, bson.D{{Key: "_id", Value: in([]string{formatKey, format1Key})}})
+	if err != nil {
+		return err
+	}
+	var markers []formatMarker
+	if err := cursor.All(ctx, &markers); err != nil {
+		return fmt.Errorf("read the format marker: %w", err)
+	}
+	hasFormat1 := false
+	for _, m := range markers {
+		if m.Key == format1Key {
+			hasFormat1 = true
+		} else if err := storeformat.Check(m.Format); err != nil {
+			return err
+		}
+	}
+	if !hasFormat1 {
+		return nil
+	}
+	mixed, err := s.contains(ctx, s.db, collTenants, currentKeys)
+	if err != nil {
+		return err
+	}
+	if !mixed {
+		return storeformat.Check(1)
+	}
+	s.warnings = append(s.warnings, Problem{
+		What: fmt.Sprintf("The database %s also has data of format 1, which this version does not show or launch.", s.db.Name()),
+		Do:   "Keep a backup of it, and do not use its webhooks or tokens (docs/ops/upgrade.md).",
+	})
+	return nil
+}
+
+// markFormat writes the format marker if the database has none.
+func (s *Store) markFormat(ctx context.Context) error {
+	ctx, cancel := s.op(ctx)
+	defer cancel()
+	_, err := s.db.Collection(collSchema).UpdateOne(ctx, bson.D{{Key: "_id", Value: formatKey}},
+		bson.D{{Key: "$setOnInsert", Value: bson.D{{Key: "format", Value: storeformat.Current}}}}, options.UpdateOne().SetUpsert(true))
+	if err != nil && !mongo.IsDuplicateKeyError(err) { // another replica wrote it
+		return fmt.Errorf("write the format marker: %w", err)
+	}
+	return nil
+}
+
+// contains reports whether a document of the collection matches the filter.
+func (s *Store) contains(ctx context.Context, db *mongo.Database, coll string, filter bson.D) (bool, error) {
+	ctx, cancel := s.op(ctx)
+	defer cancel()
+	err := db.Collection(coll).FindOne(ctx, filter, options.FindOne().SetProjection(asc("_id"))).Err()
+	if errors.Is(err, mongo.ErrNoDocuments) {
+		return false, nil
+	}
+	return err == nil, err
+}

@@ -1,0 +1,136 @@
+package boardmongo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+)
+
+// databaseDefault is the database used when none is named.
+const databaseDefault = "triggerd"
+
+// systemDatabases are MongoDB's own. A URI names one only to authenticate there.
+var systemDatabases = []string{"admin", "local", "config", "$external"}
+
+// uriDatabase returns the database that a valid URI names for data, or "".
+func uriDatabase(uri string) string {
+	_, rest, _ := strings.Cut(uri, "://")
+	if _, hosts, ok := strings.Cut(rest, "@"); ok {
+		rest = hosts
+	}
+	rest, _, _ = strings.Cut(rest, "?")
+	_, path, _ := strings.Cut(rest, "/")
+	name, err := url.QueryUnescape(path) // as the driver does
+	if err != nil || slices.Contains(systemDatabases, strings.ToLower(name)) {
+		return ""
+	}
+	return name
+}
+
+// finding is the result of looking for something in a database.
+type finding int
+
+const (
+	absent finding = iota
+	present
+	denied // the user may not read the database
+)
+
+// chooseDatabase returns the database to use if the caller names none. That is the URI's, unless
+// this is an installation of a version that ignored the URI's database and used the fallback.
+func (s *Store) chooseDatabase(ctx context.Context, uri, fallback string) (string, error) {
+	name := uriDatabase(uri)
+	if name == "" || name == fallback {
+		return fallback, nil
+	}
+	marker, err := asFinding(s.contains(ctx, s.client.Database(name), collSchema, bson.D{{Key: "_id", Value: formatKey}}))
+	if err != nil || marker == present {
+		return name, err
+	}
+	installation, err := asFinding(s.hasInstallation(ctx, s.client.Database(fallback)))
+	if err != nil || !staysInFallback(marker, installation) {
+		return name, err
+	}
+	s.warnings = append(s.warnings, Problem{
+		What: fmt.Sprintf("The MongoDB URI names the database %s, but this installation stays in the database %s.", name, fallback),
+		Do:   fmt.Sprintf("Set --database %s (TRIGGERD_DATABASE) to confirm that, or --database %s for a separate installation.", fallback, name),
+	})
+	return fallback, nil
+}
+
+// staysInFallback decides by the format marker of the URI's database, and by the installation in
+// the fallback. A user who may read only the fallback names the other database to authenticate there.
+func staysInFallback(marker, installation finding) bool {
+	return marker == absent && installation == present || marker == denied && installation != denied
+}
+
+func asFinding(found bool, err error) (finding, error) {
+	switch {
+	case isDenied(err):
+		return denied, nil
+	case found:
+		return present, nil
+	}
+	return absent, err
+}
+
+// isDenied reports whether the user lacks a role for a command.
+func isDenied(err error) bool { return hasCode(err, codeUnauthorized) || hasCode(err, codeAtlasError) }
+
+// hasInstallation reports whether a database has a tenant or a token, of any format.
+func (s *Store) hasInstallation(ctx context.Context, db *mongo.Database) (bool, error) {
+	for _, coll := range []string{collTenants, collTokens} {
+		if found, err := s.contains(ctx, db, coll, bson.D{}); found || err != nil {
+			return found, err
+		}
+	}
+	return false, nil
+}
+
+// uriError describes why the driver rejected a URI. It resolves mongodb+srv:// names while parsing.
+func uriError(uri string, err error) error {
+	if dns, ok := errors.AsType[*net.DNSError](err); ok {
+		return fmt.Errorf("the DNS lookup of the host in the MongoDB URI failed: %s. Check the name and the network", withoutCredentials(uri, dns.Error()))
+	}
+	return fmt.Errorf("the MongoDB URI is not valid: %s", withoutCredentials(uri, err.Error()))
+}
+
+// connectError describes why the first command to a server failed.
+func (s *Store) connectError(uri string, auth *options.Credential, err error) error {
+	if !hasCode(err, codeAuthenticationFailed) && !hasCode(err, codeAtlasError) {
+		return fmt.Errorf("MongoDB at %s does not answer: %s", s.hosts, withoutCredentials(uri, err.Error()))
+	}
+	advice := ""
+	if auth != nil && auth.AuthSource == uriDatabase(uri) {
+		advice = fmt.Sprintf(". The user was looked up in the database %s: if it is defined in admin, add authSource=admin to the URI", auth.AuthSource)
+	}
+	return fmt.Errorf("MongoDB at %s refuses the user or the password in the URI%s", s.hosts, advice)
+}
+
+// openDatabase selects the database and checks its format.
+func (s *Store) openDatabase(ctx context.Context, p Params) error {
+	name := p.Database
+	var err error
+	if name == "" {
+		name, err = s.chooseDatabase(ctx, p.URI, databaseDefault)
+	}
+	if err == nil {
+		s.db = s.client.Database(name)
+		err = s.checkFormat(ctx)
+	}
+	if isDenied(err) {
+		return fmt.Errorf("MongoDB at %s denies access to the database %s. Put a user with the role readWrite on it into the URI, or choose another with --database: %w", s.hosts, name, err)
+	}
+	if err != nil {
+		return fmt.Errorf("open the database %s at %s: %w", name, s.hosts, err)
+	}
+	return nil
+}
