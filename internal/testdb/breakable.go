@@ -3,6 +3,7 @@ package testdb
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"net/url"
 	"strings"
@@ -27,11 +28,11 @@ type Breakable struct {
 // connections, but not whether acknowledged writes survive a crash.
 func Crashing(tb testing.TB) *Breakable {
 	tb.Helper()
-	if program, err := mongod(tb.Context()); err == nil && program == "" {
+	server, err := StartServer(tb.Context(), "")
+	if errors.Is(err, ErrNoMongod) {
 		tb.Logf("there is no mongod to crash: connections are cut instead")
 		return Cut(tb)
 	}
-	server, err := StartServer(tb.Context(), "")
 	if err != nil {
 		tb.Fatalf("start a test database to crash: %v", err)
 	}

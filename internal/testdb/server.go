@@ -19,7 +19,6 @@ import (
 )
 
 const (
-	image        = "mongo:8"
 	replicaSet   = "test"
 	startTimeout = time.Minute // on a busy machine
 )
@@ -36,14 +35,21 @@ type Server struct {
 	proc   *os.Process
 }
 
-// StartServer starts a server on a port of 127.0.0.1; "" picks one. The program is, in this
-// order:
-//
-//   - mongod from the PATH
-//   - conda-forge's, which is installed in the user's cache if micromamba, mamba or conda is there
-//   - mongo:8 in Docker
+// Args are the arguments of each mongod for tests.
+var Args = []string{
+	"--replSet", replicaSet,
+	"--wiredTigerCacheSizeGB", "1",
+	"--setParameter", "diagnosticDataCollectionEnabled=false",
+	"--setParameter", "shutdownTimeoutMillisForSignaledShutdown=100", // End waits for no secondary, of which there is none
+	"--syncdelay", "0", // no checkpoints: with the many collections of tests, each would hold up all others for seconds
+}
+
+// ErrNoMongod means that there is neither a mongod nor a program that installs it.
+var ErrNoMongod = errors.New("there is no mongod in the PATH, and no micromamba, mamba or conda to install it")
+
+// StartServer starts Mongod on a port of 127.0.0.1; "" picks one.
 func StartServer(ctx context.Context, port string) (*Server, error) {
-	program, err := mongod(ctx)
+	program, err := Mongod(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -57,14 +63,8 @@ func StartServer(ctx context.Context, port string) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{URI: "mongodb://127.0.0.1:" + port + "/?directConnection=true", port: port, dir: dir}
-	if program == "" {
-		s.args = []string{"docker", "run", "--rm", "--init", "--interactive", "--publish", "127.0.0.1:" + port + ":" + port, image, "sh", "-c", tied, "mongod", "--bind_ip_all"}
-	} else {
-		s.args = []string{"sh", "-c", tied, program, "--bind_ip", "127.0.0.1", "--dbpath", dir}
-	}
-	s.args = append(s.args, "--port", port, "--nounixsocket", "--replSet", replicaSet, "--wiredTigerCacheSizeGB", "1", "--setParameter", "diagnosticDataCollectionEnabled=false",
-		"--setParameter", "shutdownTimeoutMillisForSignaledShutdown=100", // End waits for no secondary, of which there is none
-		"--syncdelay", "0") // no checkpoints: with the many collections of tests, each would hold up all others for seconds
+	s.args = []string{"sh", "-c", tied, program, "--bind_ip", "127.0.0.1", "--dbpath", dir, "--port", port, "--nounixsocket"}
+	s.args = append(s.args, Args...)
 	if err := s.Start(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -121,7 +121,7 @@ func (s *Server) Start(ctx context.Context) error {
 		cancel()
 		close(exited)
 	}()
-	if err := s.ready(ctx); err != nil {
+	if err := Initiate(ctx, s.URI, "127.0.0.1:"+s.port); err != nil {
 		s.Kill()
 		text, _ := os.ReadFile(log.Name())
 		return fmt.Errorf("start %s: %w\n%s", s.args, err, text[max(0, len(text)-4000):])
@@ -129,15 +129,16 @@ func (s *Server) Start(ctx context.Context) error {
 	return nil
 }
 
-// ready waits until the server accepts writes. At the first start it makes it a replica set.
-func (s *Server) ready(ctx context.Context) error {
-	client, err := mongo.Connect(options.Client().ApplyURI(s.URI))
+// Initiate waits until a server accepts writes. At its first start it makes it a replica set, whose
+// one member is host, the address at which the server reaches itself.
+func Initiate(ctx context.Context, uri, host string) error {
+	client, err := mongo.Connect(options.Client().ApplyURI(uri))
 	if err != nil {
 		return err
 	}
 	defer func() { _ = client.Disconnect(context.WithoutCancel(ctx)) }()
 	admin := client.Database("admin")
-	member := bson.D{{Key: "_id", Value: 0}, {Key: "host", Value: "127.0.0.1:" + s.port}}
+	member := bson.D{{Key: "_id", Value: 0}, {Key: "host", Value: host}}
 	initiate := bson.D{{Key: "replSetInitiate", Value: bson.D{{Key: "_id", Value: replicaSet}, {Key: "members", Value: bson.A{member}}}}}
 	for {
 		var hello struct{ IsWritablePrimary bool }
@@ -154,7 +155,7 @@ func (s *Server) ready(ctx context.Context) error {
 	}
 }
 
-// Kill ends the server as a crash does. Its data stays, but not in Docker.
+// Kill ends the server as a crash does. Its data stays.
 func (s *Server) Kill() {
 	if s.exited != nil {
 		_ = s.tie.Close() // an error says that the server has ended
@@ -162,7 +163,7 @@ func (s *Server) Kill() {
 	}
 }
 
-// End asks the server to end (SIGTERM), and waits until it has. Its data stays, but not in Docker.
+// End asks the server to end (SIGTERM), and waits until it has. Its data stays.
 func (s *Server) End() error {
 	if err := s.proc.Signal(syscall.SIGTERM); err != nil {
 		return err
@@ -177,8 +178,9 @@ func (s *Server) Close() error {
 	return os.RemoveAll(s.dir)
 }
 
-// mongod returns the path of the program, or "" if it is to run in Docker.
-func mongod(ctx context.Context) (string, error) {
+// Mongod returns the path of mongod: the one in the PATH, or conda-forge's, which it installs in
+// the user's cache.
+func Mongod(ctx context.Context) (string, error) {
 	if path, err := exec.LookPath("mongod"); err == nil {
 		return path, nil
 	}
@@ -202,10 +204,7 @@ func mongod(ctx context.Context) (string, error) {
 		}
 		return path, nil
 	}
-	if exec.CommandContext(ctx, "docker", "info").Run() == nil {
-		return "", nil
-	}
-	return "", fmt.Errorf("there is no mongod in the PATH, no micromamba, mamba or conda to install it, and no Docker: install MongoDB, or set %s", EnvURI)
+	return "", ErrNoMongod
 }
 
 // freePort returns a port that is free now.
