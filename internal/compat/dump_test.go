@@ -1,0 +1,58 @@
+package compat_test
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const tenant = "acme"
+
+// dump reads everything that the fixtures have through the ports of a store, and returns it as JSON.
+// The baselines *.dump.json.gz are its result in the release, so it must not change.
+func dump(t *testing.T, s trigger.Store) []byte {
+	t.Helper()
+	ctx := t.Context()
+	all := make(map[string]any)
+	read := func(name string) func(any, error) {
+		return func(v any, err error) {
+			require.NoError(t, err, name)
+			require.NotEmpty(t, v, name)
+			all[name] = v
+		}
+	}
+	read("tenants")(s.Tenants().List(ctx, ""))
+	read("tokens")(s.Tokens().List(ctx, ""))
+	read("pauses")(s.Pauses().List(ctx, ""))
+	read("fleet audit")(s.Audit().List(ctx, ""))
+	read("audit")(s.Audit().List(ctx, tenant))
+	read("boards")(s.Boards().List(ctx, tenant))
+	read("bots")(s.Bots().List(ctx, tenant))
+	read("hooks")(s.Hooks().List(ctx, tenant))
+	read("subscriptions")(s.Subscriptions().List(ctx, tenant))
+	read("enabled subscriptions")(s.SubscriptionRefs(ctx, tenant))
+	read("projections")(s.Projections().List(ctx, tenant))
+	read("bulks")(s.Bulks().List(ctx, tenant))
+	read("bulk rows")(s.BulkRows().List(ctx, tenant))
+	read("receipts")(s.Receipts().List(ctx, tenant))
+	read("usage")(s.Usage().List(ctx, tenant))
+	read("instances")(s.Instances().List(ctx, tenant))
+	read("hook states")(s.HookStates().List(ctx, tenant))
+	read("head")(s.HeadGet(ctx, tenant))
+	read("events")(s.EventList(ctx, tenant, 0, 1000))
+	read("effects")(s.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, Limit: 1000}))
+	page, err := s.CardList(ctx, tracker.CardListParams{TenantID: tenant, Limit: 100})
+	require.NoError(t, err)
+	for _, card := range page.Cards {
+		read("card " + card.ID)(tracker.CardGet(ctx, s, tenant, card.ID))
+		all["comments of "+card.ID], err = s.CardComments(ctx, tenant, card.ID)
+		require.NoError(t, err)
+	}
+	text, err := json.MarshalIndent(all, "", " ")
+	require.NoError(t, err)
+	return text
+}

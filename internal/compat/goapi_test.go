@@ -1,0 +1,24 @@
+package compat_test
+
+import (
+	"bytes"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// baseline returns the path of a file that was recorded from the release.
+func baseline(name string) string { return filepath.Join("testdata", "d13e297", name) }
+
+func TestCompat_GoAPI(t *testing.T) {
+	t.Parallel()
+	cmd := exec.CommandContext(t.Context(), "go", "tool", "-modfile", "apidiff/go.mod", "apidiff",
+		"-m", "-incompatible", baseline("go-api.zip"), "github.com/triggerd/triggerd/pkg")
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	breaks, err := cmd.Output()
+	require.NoError(t, err, stderr.String())
+	require.Empty(t, string(breaks), "Go programs written for the release would no longer compile")
+}
