@@ -114,6 +114,7 @@ var unlaunched = map[trigger.Outcome]string{
 	trigger.OutcomeCardGone:             "the card was deleted",
 	trigger.OutcomeBotGone:              "the bot was deleted",
 	trigger.OutcomeLoopCut:              "cut, to end a loop",
+	trigger.OutcomeOutsiderIgnored:      "an outsider caused it, and is ignored",
 	trigger.OutcomeWritten:              "wrote to GitHub",
 	trigger.OutcomeUpToDate:             "GitHub is up to date",
 	trigger.OutcomeHookChanged:          "the hook no longer writes to GitHub",
@@ -130,6 +131,9 @@ var whyHeld = map[trigger.Reason]string{
 
 	trigger.ReasonApproval:  "it needs a person's yes",
 	trigger.ReasonCardLimit: "it has launched for the card too often (max_per_card)",
+
+	trigger.ReasonOutsider:     "an outsider caused it: read the card before you release it",
+	trigger.ReasonOutsiderEdit: "an outsider has edited the card since: read it before you release it",
 }
 
 // errorText returns the error of an attempt, with the reason that the bot gave.

@@ -297,6 +297,7 @@ type subscriptionFlags struct {
 	PerMinute *int              `field:"max_per_minute" env:"-" name:"max-per-minute" help:"More matches within a minute pause it; 0: never."`
 	PerCard   *int              `field:"max_per_card" env:"-" name:"max-per-card" help:"More launches for a card within 24 hours are held, and a person is asked; 0: never."`
 	Approve   *bool             `field:"approve" env:"-" negatable:"" help:"Ask a person before each launch."`
+	Outsiders string            `field:"outsiders" env:"-" help:"What an event of someone without triage access on the tracker does: hold, allow or ignore. By default the launch is held if a label or an assignee is required." placeholder:"POLICY"`
 	Arg       map[string]string `field:"args" env:"-" mapsep:"none" help:"Sent to the bot." placeholder:"NAME=TEXT"`
 }
 

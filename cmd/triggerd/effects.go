@@ -41,7 +41,7 @@ type filterFlags struct {
 	State        string `env:"-" help:"Only effects in this state: ${enum}." enum:"any,pending,claimed,running,done,failed,reconcile,held,discarded" default:"any"`
 	Subscription string `env:"-" help:"Only effects of this subscription." placeholder:"SUBSCRIPTION"`
 	Bot          string `env:"-" help:"Only effects of this bot." placeholder:"BOT"`
-	Reason       string `env:"-" help:"Only effects that failed, or are held, for this reason: ${enum}." enum:"any,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,approval,card_limit" default:"any"`
+	Reason       string `env:"-" help:"Only effects that failed, or are held, for this reason: ${enum}." enum:"any,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,approval,card_limit,outsider,outsider_edit" default:"any"`
 	OlderThan    age    `env:"-" help:"Only effects that did not change for this long: 90m, 7d."`
 	NewerThan    age    `env:"-" help:"Only effects that changed within this time: 90m, 7d."`
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -228,6 +229,12 @@ func printDryRun(w io.Writer, dry *ops.DryRun, wide bool) error {
 		switch {
 		case v.LoopCut:
 			fires, why = "cut", "it fires, and is cut to end a loop"
+		case v.Outsider == trigger.OutsidersHold:
+			fires = "held"
+			why = whyHeld[trigger.ReasonOutsider]
+		case v.Outsider == trigger.OutsidersIgnore:
+			fires = "ignored"
+			why = "an outsider caused it"
 		case v.Fires:
 			fires = "yes"
 		case v.Error != "":

@@ -2,6 +2,7 @@ package githubapi
 
 import (
 	"context"
+	"slices"
 	"time"
 )
 
@@ -22,12 +23,12 @@ type Recent struct {
 const recentQuery = `query($ids: [ID!]!, $since: DateTime) {
   nodes(ids: $ids) {
     ... on Issue {
-      number repository { nameWithOwner }
+      number repository { nameWithOwner } lastEditedAt editor { ...who }
       history: timelineItems(first: 100, since: $since, itemTypes: [` + historyTypes + `]) { pageInfo { hasNextPage } nodes { ...past } }
       projectItems(first: 20) { nodes { ...item } } # project
     }
     ... on PullRequest {
-      number repository { nameWithOwner }
+      number repository { nameWithOwner } lastEditedAt editor { ...who }
       history: timelineItems(first: 100, since: $since, itemTypes: [` + historyTypes + `]) { pageInfo { hasNextPage } nodes { ...past } }
       projectItems(first: 20) { nodes { ...item } } # project
     }
@@ -42,6 +43,8 @@ func (c *Client) Recent(ctx context.Context, nodeIDs []string, projectID string,
 	type issue struct {
 		Number       int64
 		Repository   struct{ NameWithOwner string }
+		LastEditedAt time.Time
+		Editor       *actor
 		History      history
 		ProjectItems struct{ Nodes [20]*projectItem }
 	}
@@ -64,6 +67,11 @@ func (c *Client) Recent(ctx context.Context, nodeIDs []string, projectID string,
 			if r.History, err = c.History(ctx, is.Repository.NameWithOwner, is.Number, projectID, since); err != nil {
 				return nil, err
 			}
+		}
+		if by := is.Editor.account(); !is.LastEditedAt.Before(since.Truncate(time.Second)) && !is.LastEditedAt.IsZero() && fits(by.Login) {
+			// The timeline has no edits of the body.
+			r.History = append(r.History, Past{Action: "edited", By: by, At: is.LastEditedAt})
+			slices.SortStableFunc(r.History, func(a, b Past) int { return a.At.Compare(b.At) })
 		}
 		if changes += len(r.History); changes > changesMax {
 			return nil, errEndless

@@ -180,18 +180,20 @@ func New(p Params) (*Server, error) {
 		s.reports = &trigger.ReportLinks{Base: s.base, Signer: signer}
 	}
 	var outward trigger.Outward
+	var trust trigger.TrustChecker
 	if p.GitHub != nil {
 		s.access = access.New(p.Store, p.Sealer, p.GitHub, p.Logger)
+		trust = s.access
 		outward = &writeback.Writer{Store: p.Store, Board: engine.NewBoard(p.Store, p.Logger), Access: s.access, Base: s.base}
 	}
 	s.engine = engine.New(engine.Params{
-		Store: p.Store, Launcher: p.Launcher, Outward: outward, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
+		Store: p.Store, Launcher: p.Launcher, Outward: outward, Trust: trust, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
 		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled,
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake
 	hooks := webhook.Params{
-		Cards: webhook.Cards{Store: p.Store, Board: s.engine.Board}, Runs: s.engine.Runs, Sealer: p.Sealer, Logger: p.Logger, Tracer: p.Tracer,
+		Cards: webhook.Cards{Store: p.Store, Board: s.engine.Board}, Runs: s.engine.Runs, Trust: trust, Sealer: p.Sealer, Logger: p.Logger, Tracer: p.Tracer,
 	}
 	var connector *connect.Connector
 	if p.GitHub != nil {

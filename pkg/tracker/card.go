@@ -56,6 +56,10 @@ type Card struct {
 	Number int64 `json:"number,omitempty"`
 	// Upstream is the state of the card's issue on GitHub.
 	Upstream Upstream `json:"upstream,omitempty,omitzero"`
+	// Author is the author of the card's issue, if that may be an outsider, and AuthorEdit their
+	// latest edit of its text (W15, outsiders).
+	Author     Account  `json:"author,omitempty,omitzero"`
+	AuthorEdit TextEdit `json:"author_edit,omitempty,omitzero"`
 	// BotID and BotArgs are the bot that a subscription with `mode: promote` has put on
 	// the card, and its arguments.
 	BotID   string            `json:"bot_id,omitempty"`

@@ -138,6 +138,11 @@ type BoardEvent struct {
 	Kind  Kind      `json:"kind"`
 	At    time.Time `json:"at"` // database time, milliseconds
 	Actor Actor     `json:"actor"`
+	// Account is set if the person who caused the event may be an outsider (W15, outsiders).
+	Account Account `json:"account,omitempty,omitzero"`
+	// TrackerAt is when the change was made, by the external tracker's clock. It is set if it may
+	// have to be compared with Card.AuthorEdit.
+	TrackerAt time.Time `json:"tracker_at,omitempty,omitzero"`
 
 	BoardID string `json:"board_id,omitempty"`
 	CardID  string `json:"card_id,omitempty"`

@@ -67,6 +67,9 @@ type Decision struct {
 	// SeenAt, if set, is the row's UpdatedAt as the operator saw it. The decision is
 	// refused if the row was written since.
 	SeenAt time.Time
+	// CardRev is the revision of the row's card that the operator saw. An approval covers the text
+	// of that revision (W15, outsiders).
+	CardRev int64
 }
 
 // HistoryEntry is a past decision about a row.
@@ -76,6 +79,8 @@ type HistoryEntry struct {
 	By     string    `json:"by"`
 	Note   string    `json:"note,omitempty"`
 	At     time.Time `json:"at"`
+	// CardRev is set if the decision approved the launch: the card's revision whose text it covers.
+	CardRev int64 `json:"card_rev,omitempty"`
 	// From is the state of the row before the decision. The fields below are also
 	// from before.
 	From      State     `json:"from"`
@@ -173,6 +178,9 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 		ID: d.ID, Action: d.Action, By: d.By, Note: d.Note, At: d.At, From: row.State,
 		Outcome: row.Outcome, Reason: row.Reason, RunID: row.RunID, Attempts: row.Attempts, StartedAt: row.DeliveryStartedAt,
 	})
+	if d.approves(row) {
+		history[len(history)-1].CardRev = d.CardRev
+	}
 	set := map[string]any{
 		"history": history[max(0, len(history)-HistoryKept):], "updated_at": d.At,
 		"announce_at": time.Time{}, // the operator knows of it already

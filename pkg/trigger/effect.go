@@ -104,13 +104,15 @@ const (
 	OutcomeCardGone             Outcome = "card_gone"
 	OutcomeBotGone              Outcome = "bot_gone"
 	OutcomeLoopCut              Outcome = "loop_cut"
+	// OutcomeOutsiderIgnored: an outsider caused the event, and the subscription ignores outsiders.
+	OutcomeOutsiderIgnored Outcome = "outsider_ignored"
 )
 
 // Outcomes lists them.
 func Outcomes() []Outcome {
 	return []Outcome{
 		OutcomeLaunched, OutcomeSucceeded, OutcomeStopped, OutcomePromoted, OutcomeProjected, OutcomeWritten, OutcomeUpToDate, OutcomeHookChanged, OutcomeNoComments, OutcomeMatched, OutcomeOneShotSpent, OutcomeLabelTakenOff,
-		OutcomeSubscriptionGone, OutcomeSubscriptionDisabled, OutcomeNoLongerMatches, OutcomeCardGone, OutcomeBotGone, OutcomeLoopCut,
+		OutcomeSubscriptionGone, OutcomeSubscriptionDisabled, OutcomeNoLongerMatches, OutcomeCardGone, OutcomeBotGone, OutcomeLoopCut, OutcomeOutsiderIgnored,
 	}
 }
 
@@ -148,6 +150,10 @@ const (
 	ReasonApproval Reason = "approval"
 	// ReasonCardLimit: the subscription has launched for the card too often (W13, limits).
 	ReasonCardLimit Reason = "card_limit"
+	// ReasonOutsider: an outsider caused the event. ReasonOutsiderEdit: an outsider edited the card's
+	// title or body after the decision to launch (W15, outsiders).
+	ReasonOutsider     Reason = "outsider"
+	ReasonOutsiderEdit Reason = "outsider_edit"
 )
 
 // FailureReasons lists the reasons of failed rows.
@@ -160,7 +166,9 @@ func (r Reason) ofRun() bool { return r == ReasonRunFailed || r == ReasonRunLost
 
 // AsksPerson reports whether rows that are held for this reason ask a person: may the bot be
 // launched? An event tells of them (KindEffectHeld).
-func (r Reason) AsksPerson() bool { return r == ReasonApproval || r == ReasonCardLimit }
+func (r Reason) AsksPerson() bool {
+	return r == ReasonApproval || r == ReasonCardLimit || r == ReasonOutsider || r == ReasonOutsiderEdit
+}
 
 // PauseReasons lists the reasons of held rows that a resume releases.
 func PauseReasons() []Reason { return []Reason{ReasonPaused, ReasonStorm} }

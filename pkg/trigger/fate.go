@@ -36,7 +36,7 @@ func (e *Effect) Fate(s *Subscription) Fate {
 		return Fate{State: StateHeld, Reason: ReasonStorm}
 	case s.Paused:
 		return Fate{State: StateHeld, Reason: ReasonPaused}
-	case s.Approve:
+	case s.Approve && !e.Screening(s):
 		return Fate{State: StateHeld, Reason: ReasonApproval}
 	}
 	return Fate{State: StatePending}

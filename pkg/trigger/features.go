@@ -15,6 +15,7 @@ const (
 	featureEffects     = "effects"
 	featureLimits      = "limits" // approve and max_per_card
 	featureSchedule    = "schedule"
+	featureOutsiders   = "outsiders"
 )
 
 // FeatureGitHub is required by events and rows that older versions would take for something else:
@@ -22,7 +23,7 @@ const (
 const FeatureGitHub = "github"
 
 // knownFeatures are the event and subscription features of this version.
-var knownFeatures = map[string]bool{featureWhen: true, featureExpressions: true, featureEffects: true, featureLimits: true, featureSchedule: true, FeatureGitHub: true}
+var knownFeatures = map[string]bool{featureWhen: true, featureExpressions: true, featureEffects: true, featureLimits: true, featureSchedule: true, featureOutsiders: true, FeatureGitHub: true}
 
 // UnknownFeatureError says that an event or a subscription needs a newer version.
 // The replica then leaves the tenant to others; the event does not count as failed.
@@ -59,6 +60,9 @@ func (s *Subscription) features() (list []string) {
 	}
 	if s.On.Schedule != "" {
 		list = append(list, featureSchedule)
+	}
+	if s.Outsiders != "" {
+		list = append(list, featureOutsiders)
 	}
 	texts := slices.Collect(maps.Values(s.Args))
 	expression := func(text string) bool { return strings.Contains(text, "${") }

@@ -12,7 +12,8 @@ import (
 const LaneEvents = "events"
 
 // LanePromotions is the lane of rows that write a bot onto their card (ModePromote). They launch
-// nothing, so they wait neither for a slot of the bot nor for the end of its pause.
+// nothing, so they wait neither for a slot of the bot nor for the end of its pause. Launches that have
+// to be checked for outsiders pass through it for the same reason (Effect.Screening).
 const LanePromotions = "promotions"
 
 const (

@@ -60,6 +60,8 @@ type SubscriptionSpec struct {
 	Approve    bool    `json:"approve,omitempty" doc:"ask a person before each launch"`
 	Missed     Missed  `json:"missed,omitempty" zero:"once" enum:"once,skip" doc:"times of the schedule that were missed. once: the latest is launched late; skip: none is"`
 	Overlap    Overlap `json:"overlap,omitempty" zero:"skip" enum:"skip,queue" doc:"a time of the schedule at which an earlier launch is still going on. skip: nothing is launched; queue: the launch waits"`
+	// Outsiders has no fixed default: see Matcher.Outsiders in package match.
+	Outsiders Outsiders `json:"outsiders,omitempty" enum:"hold,allow,ignore" doc:"what an event does if its actor lacks triage access on the tracker. By default the launch is held if the subscription requires a label or an assignee"`
 	// Args are sent to the bot. Expressions in ${…} are evaluated first.
 	Args map[string]string `json:"args,omitempty" maxProperties:"50" private:"true" doc:"texts that are sent to the bot"`
 }

@@ -98,7 +98,7 @@ type FilterInput struct {
 	State        string `query:"state" enum:"pending,claimed,running,done,failed,reconcile,held,discarded" doc:"only effects in this state"`
 	Subscription string `query:"subscription" maxLength:"70" pattern:"^[a-z0-9~-]*$" doc:"only effects of this subscription"`
 	Bot          string `query:"bot" maxLength:"70" pattern:"^[a-z0-9~-]*$" doc:"only effects of this bot"`
-	Reason       string `query:"reason" enum:"exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,approval,card_limit" doc:"only effects that failed or are held for this reason"`
+	Reason       string `query:"reason" enum:"exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,approval,card_limit,outsider,outsider_edit" doc:"only effects that failed or are held for this reason"`
 	OlderThan    string `query:"older_than" maxLength:"20" doc:"only effects that did not change for this long, such as 90m or 24h"`
 	NewerThan    string `query:"newer_than" maxLength:"20" doc:"only effects that changed within this time, such as 90m or 24h"`
 }
@@ -333,7 +333,6 @@ func (a *API) registerEffects(api huma.API) {
 		trigger.ActionReplay:  "Try a failed effect again, with the same idempotency key.",
 		trigger.ActionRerun:   "Launch a done or failed effect again, with a new idempotency key and a new body.",
 		trigger.ActionDiscard: "Cancel an effect that has not launched, or give a run up: pending, running, failed, reconcile or held.",
-		trigger.ActionRelease: "Launch a held effect, even if its subscription is paused, disabled or deleted.",
 	} {
 		huma.Post(api, "/v1/tenants/{tenant}/effects/{effect}/"+string(action), func(ctx context.Context, in *struct {
 			EffectInput
@@ -343,6 +342,15 @@ func (a *API) registerEffects(api huma.API) {
 			return a.decide(ctx, &in.EffectInput, trigger.Decision{Action: action, Note: in.Body.note()})
 		}, named(string(action)+"-effect", summary), smallBody)
 	}
+
+	huma.Post(api, "/v1/tenants/{tenant}/effects/{effect}/release", func(ctx context.Context, in *struct {
+		EffectInput
+		CardRev int64 `query:"card_rev" minimum:"0" doc:"the revision of the card whose text you have read; an outsider's later edit holds the effect again"`
+		Body    *NoteBody
+	},
+	) (*one[EffectDetail], error) {
+		return a.decide(ctx, &in.EffectInput, trigger.Decision{Action: trigger.ActionRelease, Note: in.Body.note(), CardRev: in.CardRev})
+	}, named("release-effect", "Launch a held effect, even if its subscription is paused, disabled or deleted."), smallBody)
 
 	huma.Post(api, "/v1/tenants/{tenant}/effects/{effect}/stop", func(ctx context.Context, in *struct {
 		EffectInput

@@ -86,6 +86,8 @@ type IssueDelivery struct {
 	at time.Time
 	// asked is when GitHub was asked for the issue; zero if a webhook brought it.
 	asked time.Time
+	// edits is what the issue's history says about its text; zero if a webhook brought it.
+	edits edits
 }
 
 // status is the status of an issue on a project.
@@ -100,9 +102,14 @@ type status struct {
 func (d *IssueDelivery) ByBot() bool { return d.Sender.isBot() }
 
 // ByAuthor reports whether everything that a new issue has can count as set by its
-// author. This is so if the author sent the delivery, or if both are people, because
-// triggers don't distinguish between people.
+// author. This is so if the author sent the delivery, or if both are people and the author is
+// no outsider, because triggers don't distinguish between those.
 func (d *IssueDelivery) ByAuthor() bool {
+	return d.Sender.ID == d.Issue.User.ID || d.likeAuthor() && associated(d.Issue.Association)
+}
+
+// likeAuthor reports whether the author sent the delivery, or both are people.
+func (d *IssueDelivery) likeAuthor() bool {
 	return d.Sender.ID == d.Issue.User.ID || !d.Sender.isBot() && !d.Issue.User.isBot()
 }
 
@@ -125,6 +132,8 @@ type Issue struct {
 	CreatedAt time.Time          `json:"created_at"`
 	UpdatedAt time.Time          `json:"updated_at"`
 	ClosedAt  time.Time          `json:"closed_at"`
+	// Association is how the author, not the sender, is related to the repository.
+	Association string `json:"author_association"`
 	// PullRequest is set if it is one.
 	PullRequest *struct{} `json:"pull_request"`
 }
@@ -180,6 +189,7 @@ type Repository struct {
 	ID       int64  `json:"id"`
 	FullName string `json:"full_name"`
 	HTMLURL  string `json:"html_url"`
+	Private  bool   `json:"private"`
 }
 
 // Changes has the old texts of an `edited` delivery. OldIssue is set if the issue was

@@ -59,6 +59,7 @@ func Merge(m Mapping, deliveryID string, d *IssueDelivery) tracker.Changer {
 			return nil, nil, ErrNoCard
 		case card == nil:
 			event := g.create()
+			g.attribute(nil, event)
 			return g.card, event, nil
 		case d.Gone() && card.BoardID != m.BoardID:
 			return nil, nil, nil // only a hook of the card's own board deletes it
@@ -68,6 +69,7 @@ func Merge(m Mapping, deliveryID string, d *IssueDelivery) tracker.Changer {
 		}
 		was := card.Clone()
 		event := g.update()
+		g.attribute(was, event)
 		switch {
 		case event == nil && reflect.DeepEqual(was, card):
 			return nil, nil, nil
@@ -99,7 +101,7 @@ type merge struct {
 // For a new issue the event is its creation by its author. For an older issue it is the
 // delivery's action: the labels that the issue had before must not fire triggers.
 func (g *merge) create() *tracker.BoardEvent {
-	i, byAuthor, isNew := g.d.Issue, g.d.ByAuthor(), g.isNew()
+	i, byAuthor, isNew := g.d.Issue, g.d.likeAuthor(), g.isNew()
 	g.card = &tracker.Card{
 		BoardID: g.BoardID, ColumnID: g.column("", ""), Title: i.Title, Body: i.Body, External: g.d.external(),
 		Upstream: tracker.Upstream{Since: g.DeletedSince, Facts: make(map[string]tracker.Fact)},
@@ -132,7 +134,7 @@ func (g *merge) create() *tracker.BoardEvent {
 		}
 	}
 	created := &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: g.actor(i.User)}
-	if isNew && !byAuthor {
+	if isNew && !g.d.ByAuthor() {
 		created.ToColumn = g.card.ColumnID
 		return created
 	}

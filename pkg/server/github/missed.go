@@ -46,7 +46,7 @@ func (f *Found) CardID(tenantID string) string {
 // report returns a delivery with what GitHub says now. It fails if no card can have that.
 func (f *Found) report(m *Mapping) (*IssueDelivery, error) {
 	r := &f.Repository
-	d := &IssueDelivery{Issue: f.Issue, Repository: &Repository{ID: r.ID, FullName: r.FullName, HTMLURL: r.HTMLURL}, asked: f.At}
+	d := &IssueDelivery{Issue: f.Issue, Repository: &Repository{ID: r.ID, FullName: r.FullName, HTMLURL: r.HTMLURL}, asked: f.At, edits: f.edits()}
 	if f.Issue == nil {
 		d.Issue, d.partial = &Issue{Number: f.Item.Number, UpdatedAt: f.Item.UpdatedAt}, true
 	} else if err := d.fits(); err != nil {

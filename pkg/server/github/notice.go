@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -27,8 +26,12 @@ type Notice struct {
 	// RunID is the id of a workflow run.
 	RunID string
 
-	repository *Repository
-	pulls      []int64
+	// Verdict is a review's result if its author is trusted. An outsider's Result is "commented".
+	Verdict string
+
+	association string // of a review's author
+	repository  *Repository
+	pulls       []int64
 }
 
 // ByBot reports whether a bot caused it.
@@ -46,6 +49,29 @@ func (n *Notice) CardIDs(tenantID string) (ids []string) {
 func (n *Notice) Actor(hookID string) tracker.Actor {
 	return (&Mapping{HookID: hookID}).actor(n.Sender)
 }
+
+// Account returns the sender's account if that may be an outsider: a reviewer, or the author of the
+// card's pull request, whose push started a check.
+func (n *Notice) Account(hookID string, card *tracker.Card) tracker.Account {
+	switch {
+	case n.Kind == tracker.KindReview:
+		return account(hookID, n.Sender, n.association, n.repository)
+	case n.Sender.Login == card.Author.Login:
+		return card.Author
+	}
+	return tracker.Account{}
+}
+
+// SetTrust sets a review's result by its author's trust. On a public repository, anybody can approve.
+func (n *Notice) SetTrust(t tracker.Trust) {
+	n.Result = n.Verdict
+	if t == tracker.Outsider {
+		n.Result = ReviewCommented
+	}
+}
+
+// ReviewCommented is the result of a review that neither approves nor requests changes.
+const ReviewCommented = "commented"
 
 // pullRequest is a pull request to which a check belongs.
 type pullRequest struct {
@@ -116,9 +142,7 @@ func ParseNotice(body []byte) (*Notice, error) {
 	case b.Action == "submitted" && review != nil && b.Pull != nil:
 		n.Kind, n.ID = tracker.KindReview, strconv.FormatInt(review.ID, 10)
 		n.Notice = tracker.Notice{Result: strings.ToLower(review.State), URL: review.HTMLURL}
-		if !slices.Contains([]string{"OWNER", "MEMBER", "COLLABORATOR"}, review.By) { // on a public repository, anybody can approve
-			n.Result = "commented"
-		}
+		n.association = cmp.Or(review.By, "NONE")
 		pulls = append(pulls, *b.Pull)
 	default:
 		return nil, ErrUnused
@@ -133,6 +157,10 @@ func ParseNotice(body []byte) (*Notice, error) {
 	}
 	for _, s := range []*string{&n.Name, &n.Result, &n.URL} {
 		*s = tracker.Clip(redact.OneLine(*s), tracker.LabelMaxBytes)
+	}
+	if n.Kind == tracker.KindReview {
+		n.Verdict = n.Result
+		n.SetTrust(presume(n.association, b.Repository))
 	}
 	for _, p := range pulls {
 		// A check in a fork also belongs to pull requests of the repository that was forked.

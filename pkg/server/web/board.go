@@ -239,6 +239,10 @@ func (f cardFace) About() template.HTML {
 	words := phrase{f.Run.Bot}
 	took := tookOf(f.Run)
 	switch {
+	case f.Run.State == trigger.StateHeld && f.Run.Reason == trigger.ReasonOutsider:
+		words = append(words, ", started by an outsider")
+	case f.Run.State == trigger.StateHeld && f.Run.Reason == trigger.ReasonOutsiderEdit:
+		words = append(words, ", edited by an outsider")
 	case f.Run.State == trigger.StateFailed && f.Run.Attempts > 1:
 		words = append(words, ", "+count(f.Run.Attempts, "attempt"))
 	case took != "":

@@ -32,6 +32,10 @@ type builder struct {
 	here string
 	// Wrong has the errors of fields.
 	Wrong map[string]string
+	// Outsiders is the visitor's choice for Spec.Outsiders. If there is none, a new trigger gets a value
+	// that suits its bot.
+	Outsiders trigger.Outsiders
+	isNew     bool
 	// base is the trigger as it was before the visitor changed it.
 	base trigger.SubscriptionSpec
 }
@@ -92,6 +96,7 @@ func (b *builder) ByPeople() bool {
 func (b *builder) read(form url.Values) (wrong []client.Field) {
 	bound(&b.Spec)
 	b.base = b.Spec
+	b.Outsiders = b.Spec.Outsiders
 	b.Event, b.Spend, b.Add, b.here = eventOf(&b.Spec), spendOf(&b.Spec), form.Get("add"), form.Get("here")
 	if len(form) == 0 {
 		return nil
@@ -102,6 +107,7 @@ func (b *builder) read(form url.Values) (wrong []client.Field) {
 	bound(&b.Spec)
 	b.become(form.Get("event"))
 	b.spend(form)
+	b.fillOutsiders(form)
 	return wrong
 }
 
@@ -327,7 +333,7 @@ func (b *builder) values() url.Values {
 	s := &b.Spec
 	v := url.Values{
 		"shaped": {b.Event}, "when": {s.When}, "on.actors": {strings.Join(s.On.Actors, ", ")}, "rank": {strconv.Itoa(s.Rank)},
-		"missed": {string(s.Missed)}, "overlap": {string(s.Overlap)}, "arg": {}, "value": {},
+		"missed": {string(s.Missed)}, "overlap": {string(s.Overlap)}, "outsiders": {string(s.Outsiders)}, "arg": {}, "value": {},
 	}
 	for _, l := range b.lines() {
 		for _, p := range l.Parts {

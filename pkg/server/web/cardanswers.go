@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -35,13 +36,15 @@ var answers = map[ops.Answer]answer{
 	ops.AnswerRunFailed: {"failed", "", "Failed", func(q *whyNot) phrase {
 		return phrase{"started at ", at(q.x.Row.CreatedAt), ", and failed"}
 	}, effectFixes("replay", "Launch again")},
-	ops.AnswerPending:   {"queued", "", waitsStill, text("starts in a moment"), nil},
-	ops.AnswerClaimed:   {"queued", "", waitsStill, text("starts in a moment"), nil},
-	ops.AnswerNotRead:   {"queued", "", waitsStill, text("starts in a moment"), nil},
-	ops.AnswerRetrying:  {"queued", "", waitsStill, func(q *whyNot) phrase { return q.ofEffect("tries again soon") }, nil},
-	ops.AnswerWaits:     {"queued", "", waitsStill, text("waits for its turn"), nil},
-	ops.AnswerApproval:  {"asks", "", waitsStill, text("asks you first"), effectFixes("release", "Launch", "discard", "Drop")},
-	ops.AnswerCardLimit: {"held", "", "On hold", text("on hold: it has started for this card too often today"), effectFixes("release", "Launch anyway", "discard", "Drop")},
+	ops.AnswerPending:      {"queued", "", waitsStill, text("starts in a moment"), nil},
+	ops.AnswerClaimed:      {"queued", "", waitsStill, text("starts in a moment"), nil},
+	ops.AnswerNotRead:      {"queued", "", waitsStill, text("starts in a moment"), nil},
+	ops.AnswerRetrying:     {"queued", "", waitsStill, func(q *whyNot) phrase { return q.ofEffect("tries again soon") }, nil},
+	ops.AnswerWaits:        {"queued", "", waitsStill, text("waits for its turn"), nil},
+	ops.AnswerApproval:     {"asks", "", waitsStill, text("asks you first"), approveFixes},
+	ops.AnswerCardLimit:    {"held", "", "On hold", text("on hold: it has started for this card too often today"), effectFixes("release", "Launch anyway", "discard", "Drop")},
+	ops.AnswerOutsider:     {"held", "", "On hold", text("on hold: an outsider started it"), approveFixes},
+	ops.AnswerOutsiderEdit: {"held", "", "On hold", text("on hold: an outsider has edited the text"), approveFixes},
 	ops.AnswerLaunchesPaused: {"held", "", "On hold", func(q *whyNot) phrase { return phrase{"on hold: " + q.tail("it waits: ")} }, func(q *whyNot) []fix {
 		return []fix{{Text: "Open " + q.s.BotID, To: q.to("bots", q.s.BotID), Link: true}}
 	}},
@@ -123,6 +126,15 @@ func effectFixes(pairs ...string) func(*whyNot) []fix {
 		}
 		return out
 	}
+}
+
+// approveFixes returns buttons that release or discard the launch. The release covers the text that the
+// page shows.
+func approveFixes(q *whyNot) []fix {
+	out := effectFixes("release", "Launch", "discard", "Drop")(q)
+	out[0].Name = "card_rev"
+	out[0].Value = strconv.FormatInt(q.d.Rev, 10)
+	return out
 }
 
 // runNow launches whatever the conditions say.

@@ -301,7 +301,11 @@ func (p *Pages) runAct(c *call) (string, error) {
 		}
 	default:
 		var row api.Effect
-		if err := c.api.Post(c.Context(), path, api.NoteBody{Note: c.PostForm.Get("note")}, &row); err != nil {
+		request := client.Request{Method: http.MethodPost, Path: path, Body: api.NoteBody{Note: c.PostForm.Get("note")}}
+		if rev := c.PostForm.Get("card_rev"); rev != "" && action == "release" {
+			request.Query = url.Values{"card_rev": {rev}}
+		}
+		if _, err := c.api.Do(c.Context(), request, &row); err != nil {
 			return "", err
 		}
 		if row.Hook != "" && action == "replay" {

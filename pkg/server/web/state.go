@@ -54,13 +54,15 @@ func stateOf(e *api.Effect) state {
 
 // heldWords says why effects are on hold, after the name of their trigger.
 var heldWords = map[trigger.Reason]string{
-	trigger.ReasonPaused:    "is paused",
-	trigger.ReasonStorm:     "fired too often, so it was paused",
-	trigger.ReasonApproval:  "asks you before each launch",
-	trigger.ReasonCardLimit: "has started too often for the same card",
-	trigger.ReasonDisabled:  "was switched off after it had spent the label",
-	trigger.ReasonDeleted:   "was deleted after it had spent the label",
-	trigger.ReasonChanged:   "no longer matches, and the label is spent",
+	trigger.ReasonPaused:       "is paused",
+	trigger.ReasonStorm:        "fired too often, so it was paused",
+	trigger.ReasonApproval:     "asks you before each launch",
+	trigger.ReasonCardLimit:    "has started too often for the same card",
+	trigger.ReasonOutsider:     "was fired by an outsider",
+	trigger.ReasonOutsiderEdit: "waits for you, because an outsider edited the text",
+	trigger.ReasonDisabled:     "was switched off after it had spent the label",
+	trigger.ReasonDeleted:      "was deleted after it had spent the label",
+	trigger.ReasonChanged:      "no longer matches, and the label is spent",
 }
 
 // whyHeld says why a trigger's effects are on hold.
@@ -100,6 +102,7 @@ var endWords = map[trigger.Outcome]string{
 	trigger.OutcomeCardGone:             "the card was deleted",
 	trigger.OutcomeBotGone:              "the bot was deleted",
 	trigger.OutcomeLoopCut:              "stopped: it would have gone round in a circle",
+	trigger.OutcomeOutsiderIgnored:      "an outsider did this, and the trigger ignores outsiders",
 }
 
 // atHost begins the errors of attempts to launch a bot at an address.

@@ -79,7 +79,7 @@ func (p *Pages) trigger(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &triggerPage{builder: &builder{vocabulary: words}, Name: c.PathValue("name")}
+	d := &triggerPage{builder: &builder{vocabulary: words, isNew: c.PathValue("name") == ""}, Name: c.PathValue("name")}
 	d.At = c.to("triggers", cmp.Or(d.Name, "new"))
 	if d.Name != "" {
 		d.Stored = &api.Subscription{}
@@ -208,7 +208,7 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	b := &builder{vocabulary: words}
+	b := &builder{vocabulary: words, isNew: c.PathValue("name") == ""}
 	if b.Spec, err = baseOf(c.PostForm); err != nil {
 		return "", err
 	}
@@ -360,6 +360,9 @@ func (c *call) would(d *triggerPage, broken bool) (w would, err error) {
 			card.Link = c.to("cards", name)
 		}
 		switch missing := slices.DeleteFunc(v.Conditions, func(c match.Condition) bool { return c.Held }); {
+		case v.Outsider != "" && !v.LoopCut:
+			card.Why = "An outsider did this: " + strings.ToLower(outsidersWords[v.Outsider])
+			w.Fires = append(w.Fires, card)
 		case v.Fires && v.LoopCut:
 			card.Why = "It would be stopped, because it goes round in a circle"
 			fallthrough

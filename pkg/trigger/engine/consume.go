@@ -41,7 +41,9 @@ func (v *Evaluator) markConsumed(ctx context.Context, row *trigger.Effect) error
 //  2. take the labels off the card, on condition that it is unchanged since the plan was made;
 //  3. mark the row as consumed;
 //  4. launch by the plan.
-func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot) Evaluation {
+//
+// screened is the author's latest edit that the attempt has checked (W15, outsiders).
+func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, screened tracker.TextEdit) Evaluation {
 	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)})
 	switch {
 	case err != nil:
@@ -63,6 +65,9 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 		if outcome != "" || card.UsedBy(row.ID) {
 			return nil, nil, nil
 		}
+		if card.AuthorEdit.Rev != screened.Rev {
+			return nil, nil, errEdited
+		}
 		plan, err := v.newPlan(row, sub, bot, card)
 		if err != nil {
 			return nil, nil, err
@@ -74,6 +79,10 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 		event := consumeFrom(card, row, bot)
 		return card, event, nil
 	})
+	if errors.Is(err, errEdited) {
+		v.uncountForDay(ctx, row)
+		return Evaluation{Wait: time.Millisecond}
+	}
 	if le := (*trigger.LaunchError)(nil); errors.As(err, &le) {
 		v.uncountForDay(ctx, row)
 		return Evaluation{Err: le} // no plan could be made, and no label was used

@@ -18,6 +18,8 @@ type Params struct {
 	Sealer   trigger.Sealer
 	// Outward writes to where cards come from. Without it, the rows for that wait.
 	Outward trigger.Outward
+	// Trust asks trackers about people's access. Without it, tracker.Account.Presumed applies.
+	Trust trigger.TrustChecker
 	// Reports, if set, makes the URLs to which bots report.
 	Reports *trigger.ReportLinks
 	Logger  zerolog.Logger
@@ -78,7 +80,7 @@ func New(p Params) *Engine {
 	e.loops(log)
 	e.Worker = &EffectWorker{
 		Outbox: s, Lanes: s, Pauses: s.Pauses(), Clock: s, Epochs: s, Logger: log, Name: p.Name,
-		Evaluator: &Evaluator{Board: board, Outbox: s, Config: s, Launcher: p.Launcher, Outward: p.Outward, Sealer: p.Sealer, Reports: p.Reports, Logger: log, Tail: e.Tail},
+		Evaluator: &Evaluator{Board: board, Outbox: s, Config: s, Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, Reports: p.Reports, Logger: log, Tail: e.Tail},
 		Slots:     t.Slots, Lease: t.Lease, AttemptDeadline: t.AttemptDeadline, RetryBase: t.RetryBase, RetryCap: t.RetryCap,
 		Poll: t.Poll, Grace: t.Grace, StoreTimeout: t.StoreTimeout, Meters: p.Meters, Settled: e.settled(p.Settled), Parked: e.Announcer.Wake,
 	}

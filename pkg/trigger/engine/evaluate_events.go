@@ -166,6 +166,9 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 			t.poison(out, e, fmt.Errorf(evaluationOf+"%s: %w", s.ID, err))
 			return
 		}
+		if err == nil {
+			t.screenEarly(&row, m.Matcher)
+		}
 		if hook != nil && hook.Writes.Tells() {
 			row.HookID = hook.ID
 			if !row.State.Over() {

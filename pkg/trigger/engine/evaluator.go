@@ -85,7 +85,9 @@ type Evaluator struct {
 	// Outward carries out the rows that write to where cards come from. Without it, they are put
 	// off.
 	Outward trigger.Outward
-	Sealer  trigger.Sealer
+	// Trust asks trackers about people's access. Without it, tracker.Account.Presumed applies.
+	Trust  trigger.TrustChecker
+	Sealer trigger.Sealer
 	// Reports, if set, makes the URLs to which bots report.
 	Reports *trigger.ReportLinks
 	Logger  zerolog.Logger
@@ -233,6 +235,9 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	case outcome != "":
 		return v.close(ctx, row, Evaluation{Outcome: outcome})
 	}
+	if ev := v.screen(ctx, row, sub, bot, card); ev != nil {
+		return *ev
+	}
 	if !row.ConsumeMarked {
 		switch over, err := OverCardLimit(ctx, v.Outbox, row, sub); {
 		case err != nil:
@@ -245,7 +250,7 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	case row.ConsumeMarked:
 		return v.launchByPlan(ctx, row, bot)
 	case len(WantedLabels(row)) > 0:
-		return v.consume(ctx, row, sub, bot)
+		return v.consume(ctx, row, sub, bot, card.AuthorEdit)
 	case sub.Mode == trigger.ModePromote:
 		p, err := v.promotion(row, sub)
 		if err != nil {

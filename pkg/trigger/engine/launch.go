@@ -128,6 +128,9 @@ func (v *Evaluator) renderLaunch(row *trigger.Effect, s *trigger.Subscription, b
 	}
 	event := row.Event
 	event.TraceParent = "" // it is sent in a header
+	// A bot could mistake the presumed trust for the verified one.
+	event.Account = tracker.Account{}
+	event.TrackerAt = time.Time{}
 	body := trigger.LaunchBody{
 		Type: "launch", ReportURL: v.Reports.Mark(row), EffectID: row.ID, TenantID: row.TenantID,
 		Event:        trigger.LaunchEvent{ID: row.Event.ID(), Event: event},

@@ -71,6 +71,9 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 	if m := s.MaxPerMinute; m != nil && (*m < 0 || *m > trigger.MaxPerMinuteMax) {
 		f.add("max_per_minute", "must be 0 to %d; 0 turns the storm guard off", trigger.MaxPerMinuteMax)
 	}
+	if !slices.Contains([]trigger.Outsiders{"", trigger.OutsidersHold, trigger.OutsidersAllow, trigger.OutsidersIgnore}, s.Outsiders) {
+		f.add("outsiders", "must be %s, %s or %s", trigger.OutsidersHold, trigger.OutsidersAllow, trigger.OutsidersIgnore)
+	}
 	f.checkFilters(s)
 	f.checkSchedule(s)
 	f.checkLists(s)

@@ -50,6 +50,8 @@ type expression struct {
 	// constant is set if the expression does not use the card or the event. card is set if
 	// it uses the card, after the event or before it.
 	constant, card bool
+	// triage is set if the expression reads labels or assignees.
+	triage bool
 }
 
 // exprError is an error in an expression. Line and column count from 1.
@@ -164,6 +166,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 			x.card = x.card || e.AsIdent() == "card"
 		case ast.SelectKind:
 			x.card = x.card || e.AsSelect().FieldName() == "before"
+			x.triage = x.triage || slices.Contains([]string{"labels", "assignees", "added", "removed"}, e.AsSelect().FieldName())
 		}
 		if t := a.GetType(e.ID()); t == nil || t.Kind() != types.StructKind {
 			continue

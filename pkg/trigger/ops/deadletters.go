@@ -116,6 +116,9 @@ func (dl *DeadLetters) decide(ctx context.Context, d trigger.Decision) (*trigger
 	if d.At.IsZero() {
 		d.At = dl.Clock.Now()
 	}
+	if err := dl.setCardRev(ctx, &d); err != nil {
+		return nil, err
+	}
 	row, err := trigger.Decide(ctx, dl.Outbox, d)
 	if err != nil {
 		return nil, err
@@ -139,6 +142,35 @@ func (dl *DeadLetters) decide(ctx context.Context, d trigger.Decision) (*trigger
 		}
 	}
 	return row, nil
+}
+
+// setCardRev sets which text of the card a decision covers, if it does not say so itself. That is the
+// current text, except for an approval that was requested before an outsider's edit: the person who
+// gives it was not told about the edit.
+func (dl *DeadLetters) setCardRev(ctx context.Context, d *trigger.Decision) error {
+	if d.Action != trigger.ActionRelease && d.Action != trigger.ActionRerun {
+		return nil
+	}
+	row, err := dl.Outbox.EffectGet(ctx, d.TenantID, d.EffectID)
+	if err != nil || row.CardID == "" {
+		return err
+	}
+	card, err := dl.Board.CardGet(ctx, row.TenantID, row.CardID)
+	if err != nil {
+		return ignoreNotFound(err)
+	}
+	switch {
+	case d.CardRev > 0:
+		d.CardRev = min(d.CardRev, card.Rev)
+	case row.State == trigger.StateHeld && (row.Reason == trigger.ReasonApproval || row.Reason == trigger.ReasonCardLimit):
+		d.CardRev = row.CardRev
+		if earlier := row.Approval(); earlier != nil {
+			d.CardRev = max(d.CardRev, earlier.CardRev)
+		}
+	default:
+		d.CardRev = card.Rev
+	}
+	return nil
 }
 
 func orNew(v string, made func() string) string {

@@ -62,6 +62,8 @@ type DryRunVerdict struct {
 	Actor     tracker.Actor `json:"actor"`
 	// LoopCut is set if the launch would be cut to end a loop.
 	LoopCut bool `json:"loop_cut,omitempty"`
+	// Outsider goes by what the tracker reported with the event. A dry run does not ask it.
+	Outsider trigger.Outsiders `json:"outsider,omitempty" enum:"hold,ignore" doc:"set if the event was reported as an outsider's: the launch would be held, or the event ignored"`
 }
 
 // DryRun evaluates a subscription, stored or draft, on past events. It writes nothing,
@@ -95,6 +97,12 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	sim, err := newSimulator(&draft)
 	if err != nil {
 		return nil, err
+	}
+	sim.outsiders = sim.m.Outsiders("")
+	if bot, err := x.store.Bots().Get(ctx, tenantID, draft.BotID); err == nil {
+		sim.outsiders = sim.m.Outsiders(bot.Kind)
+	} else if ignoreNotFound(err) != nil {
+		return nil, wrap(err)
 	}
 	until := time.Now().Add(x.Time)
 	head, err := x.head(ctx, tenantID)

@@ -3,9 +3,11 @@ package ops
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -119,6 +121,18 @@ func verdictOn(sim simulator, e *trigger.Event) DryRunVerdict {
 	}
 	if v.Fires {
 		v.LoopCut = engine.ChainEnds(e.Cause, sim.m.Subscription().ID, e.CardID)
+	}
+	if v.Fires && !e.Account.IsZero() && sim.outsiders != trigger.OutsidersAllow {
+		result := "the launch would be held"
+		if sim.outsiders == trigger.OutsidersIgnore {
+			result = "the event would be ignored"
+		}
+		if e.Account.Presumed == tracker.Outsider {
+			v.Outsider = sim.outsiders
+			v.Summary += fmt.Sprintf(" But %s was reported as an outsider, so %s.", e.Account.Login, result)
+		} else {
+			v.Summary += fmt.Sprintf(" If %s lacks triage access, %s.", e.Account.Login, result)
+		}
 	}
 	return v
 }

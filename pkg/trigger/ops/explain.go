@@ -58,6 +58,8 @@ const (
 	AnswerWaits          Answer = "waits"
 	AnswerApproval       Answer = "needs_approval"
 	AnswerCardLimit      Answer = "card_limit"
+	AnswerOutsider       Answer = "outsider"
+	AnswerOutsiderEdit   Answer = "outsider_edit"
 	AnswerLaunchesPaused Answer = "launches_paused"
 	AnswerHeldByPause    Answer = "held_by_pause"
 	AnswerHeldByGuard    Answer = "held_by_storm_guard"

@@ -71,6 +71,11 @@ func (e *LogEntry) story(row *trigger.Effect, sub *trigger.Subscription, pauses 
 			return AnswerApproval, ", and it waits for a yes: the subscription asks a person before each launch."
 		case row.Reason == trigger.ReasonCardLimit:
 			return AnswerCardLimit, fmt.Sprintf(", but it is held: the subscription has launched for this card %d times within a day (max_per_card). A person can launch it.", sub.PerCard())
+		case row.Reason == trigger.ReasonOutsider:
+			return AnswerOutsider, fmt.Sprintf(", but it is held: %s is an outsider, without triage access to %s. Read the card, then release or discard the launch.",
+				row.Event.Account.Login, row.Event.Account.Repo)
+		case row.Reason == trigger.ReasonOutsiderEdit:
+			return AnswerOutsiderEdit, ", but it is held: an outsider has edited the title or body since. Read the card, then release or discard the launch."
 		case !sub.Paused:
 			return AnswerHeldByPause, ", and it was held. The subscription is no longer paused, so it launches within seconds."
 		case sub.PausedBy == trigger.StormGuard:
@@ -121,6 +126,8 @@ func (e *LogEntry) ending(row *trigger.Effect) (Answer, string) {
 		return AnswerNotLaunched, ", but the hook no longer writes to GitHub."
 	case trigger.OutcomeNoComments:
 		return AnswerNotLaunched, ", but GitHub takes no comments on this issue: it is locked, or its author has blocked triggerd's account."
+	case trigger.OutcomeOutsiderIgnored:
+		return AnswerNotLaunched, fmt.Sprintf(", but %s is an outsider, and the subscription ignores outsiders.", row.Event.Account.Login)
 	case trigger.OutcomeOneShotSpent:
 		return AnswerOneShotSpent, fmt.Sprintf(", but the label %s went to another subscription, which came first.", quotedLabels(row.Consume))
 	case trigger.OutcomeLoopCut:

@@ -13,6 +13,8 @@ type simulator struct {
 	m *match.Matcher
 	// loose is the same subscription, but accepts events of all actors.
 	loose *match.Matcher
+	// outsiders is what the subscription does with an outsider's event. Only a dry run sets it.
+	outsiders trigger.Outsiders
 }
 
 // newSimulator makes a simulator of a draft. The error is a *tracker.FieldError.

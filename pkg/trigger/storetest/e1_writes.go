@@ -17,6 +17,7 @@ func (b *suite) TestE1_WriteIsOfTheWholeCard(t *testing.T) {
 		Labels: []string{"bug"}, Assignees: []string{"mona"}, External: &tracker.External{Provider: "github", Repo: "r", Number: 1},
 		BotID: "bot1", BotArgs: map[string]string{"k": "v"}, PromotedBy: "e", PromotedSeq: 7,
 		MirrorOf: &tracker.Mirror{BoardID: "b2", CardID: "c2"}, ColumnBy: tracker.ColumnBy{EID: "e", Seq: 7},
+		Author: tracker.Account{Login: "eve", HookID: "h1", Repo: "r", Presumed: tracker.Outsider}, AuthorEdit: tracker.TextEdit{Rev: 1, At: at},
 		Position: "V", CommentCount: 1, CommentBytes: 2, Number: 3,
 		Labelings: []tracker.Labeling{{Label: "bug", Rev: 1, At: at}},
 		Upstream:  tracker.Upstream{Seen: at, Facts: map[string]tracker.Fact{"label/1": {Value: "bug", At: at, Delivery: "d", Quiet: true}}}, Deleted: true,

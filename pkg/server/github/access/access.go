@@ -34,6 +34,7 @@ type Access struct {
 
 	mu    sync.Mutex
 	hooks map[string]*signIn // by the id of the tenant and the hook
+	trust map[trustKey]cachedTrust
 }
 
 // signIn is how a revision of a hook signs in: with a token, or as an App.

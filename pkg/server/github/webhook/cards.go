@@ -91,6 +91,10 @@ func (c *Cards) apply(ctx context.Context, tenantID string, m github.Mapping, de
 		changed, err = change()
 		changed.Event = cmp.Or(changed.Event, created)
 	}
+	if card := changed.Card; changed.Written && card.AuthorEdit.Rev == card.Rev && card.Author.Presumed == tracker.Outsider {
+		// After an error, the launches are held at their next attempt instead.
+		_ = engine.Rescreen(ctx, c.Store, card)
+	}
 	return changed, err
 }
 

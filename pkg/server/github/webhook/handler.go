@@ -62,6 +62,8 @@ type Params struct {
 	// GitHub returns a client for a hook and an owner of repositories. Without it, changes on
 	// projects are refused.
 	GitHub func(ctx context.Context, hook *trigger.Hook, owner string) (*githubapi.Client, error)
+	// Trust, if set, looks up the access of reviewers.
+	Trust trigger.TrustChecker
 	// Columns, if set, gives the hook's board a column for each status of its project.
 	Columns func(ctx context.Context, hook *trigger.Hook) (*trigger.HookFollow, error)
 	// Tracer, if set, makes a span for each signed delivery.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -38,6 +39,9 @@ func (h *Handler) notice(ctx context.Context, d *delivery) (*Answer, error) {
 		if card.Deleted {
 			continue
 		}
+		if err := h.checkReviewer(ctx, d.hook, n, card); err != nil {
+			return nil, err
+		}
 		e, err := h.noticeEvent(ctx, d.hook, n, card)
 		if err != nil {
 			return nil, d.notStored(err)
@@ -58,12 +62,30 @@ func (h *Handler) notice(ctx context.Context, d *delivery) (*Answer, error) {
 	return answer, nil
 }
 
+// checkReviewer sets a review's result by its author's access, because author_association hides
+// private members. If the look-up fails, a review that would lose its result is rejected, so that it
+// can be redelivered.
+func (h *Handler) checkReviewer(ctx context.Context, hook *trigger.Hook, n *github.Notice, card *tracker.Card) error {
+	reviewer := n.Account(hook.ID, card)
+	if h.Trust == nil || n.Kind != tracker.KindReview || n.Verdict == github.ReviewCommented || reviewer.IsZero() {
+		return nil
+	}
+	trust, err := h.Trust.Trust(ctx, hook.TenantID, reviewer)
+	switch {
+	case err == nil:
+		n.SetTrust(trust)
+	case reviewer.Presumed == tracker.Outsider:
+		return &refusal{status: http.StatusServiceUnavailable, why: "the reviewer's access could not be looked up: " + err.Error() + ". Redeliver the review"}
+	}
+	return nil
+}
+
 // noticeEvent returns the event for a card. Its id is the same whenever it is delivered.
 func (h *Handler) noticeEvent(ctx context.Context, hook *trigger.Hook, n *github.Notice, card *tracker.Card) (e trigger.Event, err error) {
 	now, is := h.Store.Now(), card.Snapshot()
 	e = trigger.Event{TenantID: hook.TenantID, Source: trigger.SourceCustom, Requires: []string{trigger.FeatureGitHub}, BoardEvent: tracker.BoardEvent{
 		EID:  fmt.Sprintf("%s:%s:%s:%s", trigger.SourceCustom, n.Kind, card.ID, n.ID),
-		Kind: n.Kind, At: now, Actor: n.Actor(hook.ID), Notice: &n.Notice,
+		Kind: n.Kind, At: now, Actor: n.Actor(hook.ID), Account: n.Account(hook.ID, card), Notice: &n.Notice,
 		BoardID: card.BoardID, CardID: card.ID, Card: card.Name(), CardRev: card.Rev, Before: is, After: is,
 		TraceParent: tracker.TraceParentOf(ctx),
 	}}

@@ -1,0 +1,55 @@
+package web
+
+import (
+	"net/url"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// outsidersWords says what a trigger does with an outsider's event.
+var outsidersWords = map[trigger.Outsiders]string{
+	trigger.OutsidersHold:   "Hold the launch",
+	trigger.OutsidersAllow:  "Launch",
+	trigger.OutsidersIgnore: "Ignore it",
+}
+
+// fillOutsiders reads the choice for outsiders. Without one, a new trigger that people fire holds
+// their launches, unless it only notifies.
+func (b *builder) fillOutsiders(form url.Values) {
+	if form.Has("outsiders") {
+		b.Outsiders = trigger.Outsiders(form.Get("outsiders"))
+	}
+	b.Spec.Outsiders = b.Outsiders
+	if b.Outsiders != "" || !b.isNew || b.Event == eventSchedule || !b.ByPeople() {
+		return
+	}
+	b.Spec.Outsiders = trigger.OutsidersHold
+	if b.isChannel(b.Spec.BotID) {
+		b.Spec.Outsiders = trigger.OutsidersAllow
+	}
+}
+
+// OutsidersWords says what the trigger does with an outsider's event.
+func (b *builder) OutsidersWords() string {
+	kind := trigger.BotHTTP
+	if b.isChannel(b.Spec.BotID) {
+		kind = trigger.BotSlack
+	}
+	return outsidersWords[match.Stored(&trigger.Subscription{SubscriptionSpec: b.Spec}).Outsiders(kind)]
+}
+
+// outsidersChoice is a radio button.
+type outsidersChoice struct {
+	Value trigger.Outsiders
+	Text  string
+}
+
+// OutsidersMenu returns the choices for outsiders.
+func (b *builder) OutsidersMenu() []outsidersChoice {
+	out := []outsidersChoice{{"", "Automatic"}}
+	for _, o := range []trigger.Outsiders{trigger.OutsidersHold, trigger.OutsidersIgnore, trigger.OutsidersAllow} {
+		out = append(out, outsidersChoice{o, outsidersWords[o]})
+	}
+	return out
+}

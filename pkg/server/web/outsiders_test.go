@@ -1,0 +1,79 @@
+package web
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/servertest"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	s.run(t)
+	editor := s.as(t, trigger.RoleEditor)
+	sentence := []string{"shaped", "is", "event", "is", "if.labels_all", "agent", "bot", servertest.BotID, "name", "ship"}
+	editor.post(t, "/w/acme/triggers/new", sentence...)
+	eve := tracker.Account{Login: "eve", Repo: "octo/hello", Presumed: tracker.Outsider}
+	change := func(f tracker.Changer) {
+		_, err := s.engine.Board.ChangeMany(t.Context(), "acme", []string{"c1"}, f)
+		require.NoError(t, err)
+	}
+	change(func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		card := &tracker.Card{BoardID: "issues", ColumnID: "todo", Title: "A form", Labels: []string{"agent"}, Author: eve}
+		return card, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "eve"}, Account: eve}, nil
+	})
+	held := servertest.Recv(t, s.Settled)
+	require.Equal(t, trigger.ReasonOutsider, held.Reason)
+	require.Contains(t, editor.get(t, "/w/acme/boards/issues").Body, "started by an outsider")
+	require.Contains(t, editor.get(t, "/w/acme/attention").Body, "ship was fired by an outsider")
+	require.Contains(t, editor.post(t, "/w/acme/triggers/new/preview", sentence...).Body, "An outsider did this: hold the launch")
+	page := editor.get(t, "/w/acme/cards/c1")
+	require.Contains(t, page.Body, "on hold: an outsider started it")
+
+	change(func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		card.Body = "second text"
+		card.AuthorEdit = tracker.TextEdit{Rev: card.Rev + 1, At: now}
+		return card, nil, nil
+	})
+	release := "/w/acme/runs/1,ship/release"
+	editor.post(t, release, "card_rev", page.hidden(t, "card_rev"))
+	for held.Reason != trigger.ReasonOutsiderEdit {
+		held = servertest.Recv(t, s.Settled)
+		require.Empty(t, s.Launched, "the page showed the first text")
+	}
+	page = editor.get(t, "/w/acme/cards/c1")
+	require.Contains(t, page.Body, "on hold: an outsider has edited the text")
+	editor.post(t, release, "card_rev", page.hidden(t, "card_rev"))
+	require.Contains(t, servertest.Recv(t, s.Launched).Body, "second text")
+}
+
+func TestTheBuilderWritesOutsiders(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	editor := s.as(t, trigger.RoleEditor)
+	require.NoError(t, s.Mem.Bots().Save(t.Context(), &trigger.Bot{TenantID: "acme", ID: "slack", Revision: 1, BotSpec: trigger.BotSpec{Kind: trigger.BotSlack}}))
+	stored := func(name string) trigger.Outsiders {
+		sub, err := s.Mem.Subscriptions().Get(t.Context(), "acme", name)
+		require.NoError(t, err)
+		return sub.Outsiders
+	}
+	for want, choice := range map[trigger.Outsiders][]string{
+		trigger.OutsidersHold:   {"bot", servertest.BotID, "outsiders", ""},
+		trigger.OutsidersAllow:  {"bot", "slack", "outsiders", ""},
+		trigger.OutsidersIgnore: {"bot", servertest.BotID, "outsiders", "ignore"},
+	} {
+		editor.post(t, "/w/acme/triggers/new", append(choice, "shaped", "created", "event", "created", "name", string(want))...)
+		require.Equal(t, want, stored(string(want)))
+	}
+
+	s.Subscribe(t)
+	page := editor.get(t, "/w/acme/triggers/greet")
+	saved := editor.post(t, "/w/acme/triggers/greet", "shaped", "created", "event", "created", "outsiders", "", "base", page.hidden(t, "base"), "etag", page.hidden(t, "etag"))
+	require.Contains(t, saved.Body, "Saved greet.")
+	require.Empty(t, stored("greet"), "saving a trigger does not change what it does")
+}

@@ -1,0 +1,136 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// screenEarly has a new row screened before it enters its bot's lane, if a hold is likely or would
+// show late: a pull bot's rows get no attempt until it fetches them, and an approval would be requested
+// first. It only affects when the hold shows, because every attempt screens its row.
+func (t *Tail) screenEarly(row *trigger.Effect, m *match.Matcher) {
+	account := row.Event.Account
+	if account.IsZero() || row.State.Over() || t.Worker == nil {
+		return
+	}
+	bot := t.Worker.bots.of(context.Background(), t.Worker.Evaluator, laneKey{row.TenantID, row.Lane})
+	if bot == nil || m.Outsiders(bot.Kind) == trigger.OutsidersAllow {
+		return
+	}
+	if account.Presumed == tracker.Outsider || bot.Kind == trigger.BotPull || m.Subscription().Approve {
+		row.Lane = trigger.LanePromotions
+		row.AnnounceAt = time.Time{}
+		setFate(row, m.Subscription())
+	}
+}
+
+// screen holds or ends a row that an outsider caused, or whose card an outsider has edited since
+// the decision to launch (W15, outsiders). It returns nil if the attempt may continue.
+func (v *Evaluator) screen(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) *Evaluation {
+	fate, err := v.outsiderFate(ctx, row, sub, bot, card)
+	if err != nil {
+		return &Evaluation{Err: lookup(err)}
+	}
+	if fate.State == trigger.StatePending && row.Screening(sub) {
+		row.Lane = trigger.LaneBot(bot.ID)
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("lane", row.Lane, trigger.StateClaimed)); err != nil {
+			row.Lane = trigger.LanePromotions
+			return &Evaluation{Err: lookup(err)}
+		}
+		// An approval is requested only now, so that nobody is asked about an ignored event.
+		if fate = row.Fate(sub); fate.State == trigger.StatePending {
+			return &Evaluation{Wait: time.Millisecond}
+		}
+	}
+	if fate.State == trigger.StatePending {
+		return nil
+	}
+	return new(v.close(ctx, row, notLaunched(fate)))
+}
+
+// outsiderFate applies the subscription's policy to the row's event and to its card, which may be
+// nil.
+func (v *Evaluator) outsiderFate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.Fate, error) {
+	policy := v.matcher(sub).Outsiders(bot.Kind)
+	if policy != trigger.OutsidersAllow && row.Approval() == nil {
+		switch outsider, err := v.isOutsider(ctx, row.TenantID, row.Event.Account); {
+		case err != nil:
+			return trigger.Fate{}, err
+		case outsider && policy == trigger.OutsidersIgnore && !row.ConsumeMarked:
+			return trigger.Fate{State: trigger.StateDone, Outcome: trigger.OutcomeOutsiderIgnored}, nil
+		case outsider:
+			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsider}, nil
+		}
+	}
+	if card == nil || !editedSinceDecision(row, card) || policy == trigger.OutsidersAllow && allowsEdits(row, sub, bot, card) {
+		return trigger.Fate{State: trigger.StatePending}, nil
+	}
+	if outsider, err := v.isOutsider(ctx, row.TenantID, card.Author); outsider || err != nil {
+		return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsiderEdit}, err
+	}
+	return trigger.Fate{State: trigger.StatePending}, nil
+}
+
+// editedSinceDecision reports whether the card's author has edited it after the row's event, or
+// after a person approved the row. An event that asks for an approval is no decision: its
+// notification must not be held in turn.
+func editedSinceDecision(row *trigger.Effect, card *tracker.Card) bool {
+	if approval := row.Approval(); approval != nil {
+		return card.AuthorEdit.Rev > max(approval.CardRev, row.CardRev)
+	}
+	return row.Event.Kind != trigger.KindEffectHeld && card.AuthorEdit.Follows(&row.Event.BoardEvent)
+}
+
+// allowsEdits reports whether a subscription that allows outsiders' events also allows their
+// edits. If it allows them only by default, a maintainer's decision, such as a move, still covers
+// only the text that the maintainer saw.
+func allowsEdits(row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) bool {
+	return sub.Outsiders == trigger.OutsidersAllow || bot.Kind == trigger.BotSlack || row.Event.Account.Login == card.Author.Login
+}
+
+func (v *Evaluator) isOutsider(ctx context.Context, tenantID string, a tracker.Account) (bool, error) {
+	checker := v.root().Trust
+	if a.IsZero() || checker == nil {
+		return a.Presumed == tracker.Outsider, nil
+	}
+	trust, err := checker.Trust(ctx, tenantID, a)
+	if err != nil {
+		// Not wrapped: the tracker's *trigger.LaunchError would count against the bot.
+		return false, fmt.Errorf("look up the access of %s: %s", a.Login, err.Error())
+	}
+	return trust == tracker.Outsider, nil
+}
+
+// errEdited says that the card's author edited it during an attempt.
+var errEdited = errors.New("the card was edited during the attempt")
+
+// rescreenMax is how many of a card's newest rows Rescreen looks at.
+const rescreenMax = 100
+
+// Rescreen has workers check the card's pending launches now, after an outsider's edit. Every
+// attempt checks them anyway, but a launch that waits for its bot would not show the hold before.
+func Rescreen(ctx context.Context, store trigger.Store, card *tracker.Card) error {
+	rows, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: card.TenantID, CardIDs: []string{card.ID}, Newest: true, Limit: rescreenMax})
+	if err != nil {
+		return err
+	}
+	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool {
+		return !row.Kind.Launches() || row.State != trigger.StatePending || row.Slot != "" || !editedSinceDecision(&row, card)
+	})
+	if len(rows) == 0 {
+		return nil
+	}
+	marks := LaneMarks{}
+	for i := range rows {
+		marks.at(card.TenantID, trigger.LanePromotions, rows[i].NotBefore)
+	}
+	_, err = store.EffectUpdateMany(ctx, rows, trigger.SetField("lane", trigger.LanePromotions, trigger.StatePending))
+	return errors.Join(err, markLanes(ctx, store, marks.List()))
+}

@@ -1,0 +1,29 @@
+package match
+
+import (
+	"slices"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Outsiders returns what the subscription does with an outsider's event, given the kind of its
+// bot. By default it holds the launch if it requires a label or an assignee, because an issue form
+// sets those for anyone.
+func (m *Matcher) Outsiders(bot trigger.BotKind) trigger.Outsiders {
+	switch {
+	case m.sub.Outsiders != "":
+		return m.sub.Outsiders
+	case bot != trigger.BotSlack && m.requiresTriage():
+		return trigger.OutsidersHold
+	}
+	return trigger.OutsidersAllow
+}
+
+// requiresTriage reports whether the subscription requires a label or an assignee.
+func (m *Matcher) requiresTriage() bool {
+	otherKind := func(k tracker.Kind) bool { return k != tracker.KindLabeled && k != tracker.KindAssigned }
+	return len(m.labelsAll)+len(m.labelsAny)+len(m.assignees) > 0 ||
+		m.when != nil && m.when.triage ||
+		len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, otherKind)
+}
