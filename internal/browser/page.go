@@ -125,7 +125,7 @@ func (p *Page) Go(address string) {
 	require.NoError(p.t, chromedp.Do(ctx, chromedp.Navigate(address)), address)
 }
 
-// At waits until the address of the page begins with the path.
+// At waits until the address of the page begins with the path, below the page's data-root if it has one.
 func (p *Page) At(path string) {
 	p.t.Helper()
 	until(p, func(here string) bool { return strings.HasPrefix(here, path) }, "here")

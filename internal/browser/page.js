@@ -18,7 +18,7 @@
   }
 
   return {
-    here: () => document.readyState === 'complete' ? location.pathname + location.search : '',
+    here: () => document.readyState === 'complete' ? location.pathname.replace(document.documentElement.dataset.root ?? '/', '/') + location.search : '',
     sees: (selector, text) => !!find(selector, text),
     text: selector => words(document.querySelector(selector)?.innerText),
     count: selector => [...document.querySelectorAll(selector)].filter(visible).length,

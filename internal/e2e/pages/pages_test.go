@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/chaos"
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/sample/workspace"
+	"github.com/triggerd/triggerd/internal/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -41,9 +42,12 @@ func start(t *testing.T) *site {
 	return startAt(t, freeAddress(t), "--in-memory")
 }
 
+// publicURL returns the URL of the server that will listen at an address. The soak tests put a proxy there.
+var publicURL = func(_ *testing.T, address string) string { return "http://" + address }
+
 func startAt(t *testing.T, address string, args ...string) *site {
 	t.Helper()
-	s := &site{URL: "http://" + address}
+	s := &site{URL: publicURL(t, address)}
 	s.Replica = chaos.Serve(t, nil, "pages", append(args, "--sign-in-link", "--listen", address, "--public-url", s.URL)...)
 	return s
 }
@@ -121,7 +125,7 @@ func (s *site) failed(t *testing.T) (name string) {
 func to(segments ...string) string {
 	path := []string{"/w", workspace.Tenant}
 	for _, s := range segments {
-		path = append(path, url.PathEscape(s))
+		path = append(path, urlpath.Segment(s))
 	}
 	return strings.Join(path, "/")
 }
