@@ -147,12 +147,12 @@ func TestStreams_AChangeShowsSoon(t *testing.T) {
 // on average. Without streams it makes none.
 func TestStreams_ReadsAreBounded(t *testing.T) {
 	streamed(t, nil, func(t *testing.T, here, there *replica, reads *atomic.Int64) {
+		require.NoError(t, here.store.Tokens().Save(t.Context(), &trigger.Token{ID: "t1", Revision: 1}))
 		all := make([]*news, 50)
 		for i := range all {
 			all[i] = follow(t, here.Streams, "t1")
 			pass(10 * time.Millisecond)
 		}
-		require.NoError(t, here.store.Tokens().Save(t.Context(), &trigger.Token{ID: "t1", Revision: 1}))
 		pass(10 * time.Second)
 		began := reads.Load()
 		require.LessOrEqual(t, began, int64(30))
@@ -264,6 +264,35 @@ func TestStreams_EndWithTheirToken(t *testing.T) {
 		require.NoError(t, ended(expired))
 		pass(30 * time.Minute)
 		require.ErrorIs(t, ended(expired), engine.ErrStreamEnded)
+	})
+}
+
+// A stream gets nothing that happens after its token has become invalid, on whichever replica.
+func TestStreams_NothingFollowsARevocation(t *testing.T) {
+	streamed(t, nil, func(t *testing.T, here, there *replica, _ *atomic.Int64) {
+		token := &trigger.Token{ID: "t1", Revision: 1}
+		require.NoError(t, here.store.Tokens().Save(t.Context(), token))
+		require.NoError(t, here.store.Tokens().Save(t.Context(), &trigger.Token{ID: "t2", Hash: "x", Revision: 1, ExpiresAt: here.store.Now().Add(3 * time.Second)}))
+		require.NoError(t, here.store.Tokens().Save(t.Context(), &trigger.Token{ID: "t3", Hash: "y", Revision: 1}))
+		var streams []*news
+		for _, id := range []string{"t1", "t2", "t3"} {
+			streams = append(streams, follow(t, here.Streams, id))
+			pass(0)
+		}
+		here.change(t, tenant, "c1", retitle("for all"))
+		pass(time.Second)
+		token.RevokedAt = here.store.Now()
+		token.Revision++
+		require.NoError(t, there.store.Tokens().Save(t.Context(), token))
+		here.change(t, tenant, "c1", retitle("after the revocation"))
+		pass(2100 * time.Millisecond)
+		there.change(t, tenant, "c1", retitle("after the expiry"))
+		pass(2 * time.Second)
+		for i, stream := range streams {
+			changes, _, err := stream.all()
+			require.Len(t, changes, i+1)
+			require.Equal(t, i < 2, errors.Is(err, engine.ErrStreamEnded))
+		}
 	})
 }
 

@@ -111,3 +111,23 @@ func TestStreamOutlivesTimeouts(t *testing.T) {
 	require.Equal(t, "accepted", b.deliver(t, delivery{body: servertest.Payload(t, "issues.opened")}).hook(t).Status)
 	require.Equal(t, "1", servertest.Recv(t, all).id)
 }
+
+func TestStreamsOfATokenAreLimited(t *testing.T) {
+	t.Parallel()
+	b := start(t)
+	viewer := b.token(t, "acme")
+	for range 50 {
+		b.stream(t, viewer, "", "")
+	}
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, b.URL+"/v1/tenants/acme/events/stream", http.NoBody)
+	require.NoError(t, err)
+	req.Header.Set("Authorization", "Bearer "+viewer)
+	resp, err := b.Client.Do(req)
+	require.NoError(t, err)
+	defer func() { _ = resp.Body.Close() }()
+	require.Equal(t, http.StatusTooManyRequests, resp.StatusCode)
+	require.Equal(t, "1", resp.Header.Get("Retry-After"))
+	var problem struct{ Detail string }
+	require.NoError(t, json.NewDecoder(resp.Body).Decode(&problem))
+	require.Contains(t, problem.Detail, "at most 50")
+}

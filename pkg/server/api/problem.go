@@ -45,8 +45,11 @@ const retryAfter = "5"
 
 // GetHeaders implements huma.HeadersError.
 func (p *Problem) GetHeaders() http.Header {
-	if p.Status == http.StatusServiceUnavailable {
+	switch p.Status {
+	case http.StatusServiceUnavailable:
 		return http.Header{"Retry-After": {retryAfter}}
+	case http.StatusTooManyRequests:
+		return http.Header{"Retry-After": {"1"}}
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func (a *API) registerStream(api huma.API) {
 		}
 		token := caller(ctx).ID
 		if !each.enter(ctx, token) {
-			return nil, huma.Error429TooManyRequests("the token has too many streams")
+			return nil, huma.Error429TooManyRequests(fmt.Sprintf("too many streams for the token: at most %d on a replica; close one", streamsOfToken))
 		}
 		stream, err := a.Streams.Open(ctx, in.Tenant, token, after)
 		if err != nil && !errors.Is(err, engine.ErrStreamEnded) {

@@ -2,7 +2,6 @@ package web
 
 import (
 	"bytes"
-	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -13,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -103,7 +103,11 @@ func (w *liveWriter) Write(text []byte) (int, error) {
 		// All visitors who look at a board get the same.
 		key := liveKey{w.call.Tenant, w.board, w.call.canEdit(), sha256.Sum256(text)}
 		var err error
-		if out, err = w.pages.live.get(key, func() ([]byte, error) { return w.pages.news(w.call, w.board, text) }); err != nil {
+		out, err = w.pages.live.get(key, func() ([]byte, error) { return w.pages.news(w.call, w.board, text) })
+		if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusUnauthorized {
+			return 0, err // ends the stream
+		}
+		if err != nil {
 			w.pages.Logger.Warn().Err(err).Str("tenant", w.call.Tenant).Msg("a change could not be shown: pages read it again")
 			out = []byte("event: reload\ndata:\n\n")
 		}
@@ -140,7 +144,7 @@ func (l *liveCache) get(key liveKey, produce func() ([]byte, error)) ([]byte, er
 	}
 	l.mu.Unlock()
 	out, err := once()
-	if ok && errors.Is(err, context.Canceled) { // only the first visitor has gone
+	if ok && err != nil { // it may be the first visitor's alone, who has left or was signed out
 		return produce()
 	}
 	return out, err

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/browser"
+	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -95,6 +96,17 @@ func TestLive(t *testing.T) {
 
 	require.Equal(t, "/sign-in", s.visit(t).get(t, "/w/acme/stream").Path)
 	require.Equal(t, http.StatusNotFound, editor.get(t, "/w/other/stream").Status)
+}
+
+// Streams share what was rendered, but not one visitor's error.
+func TestLiveCacheSharesNoError(t *testing.T) {
+	t.Parallel()
+	var cache liveCache
+	_, err := cache.get(liveKey{}, func() ([]byte, error) { return nil, &client.Error{Status: http.StatusUnauthorized} })
+	require.Error(t, err)
+	out, err := cache.get(liveKey{}, func() ([]byte, error) { return []byte("card"), nil })
+	require.NoError(t, err)
+	require.Equal(t, "card", string(out))
 }
 
 // Two readers see each other's moves, and keep what they are doing.

@@ -280,7 +280,7 @@ func (h *hub) readLog(ctx context.Context) (time.Duration, error) {
 	if !hole {
 		seq = max(seq, min(upTo, h.passed)) // the rest was removed
 	}
-	h.publish(changes, seq)
+	h.publish(ctx, changes, seq)
 	h.follow(changes)
 	switch {
 	case hole && h.hole == seq:
@@ -318,7 +318,16 @@ func (h *hub) follow(changes []Change) {
 }
 
 // publish adds changes to the list. The log has no further events up to seq.
-func (h *hub) publish(changes []Change, seq int64) {
+//
+// It first checks the tokens of all streams, with one read. The changes were read before that, so
+// no stream gets one that was made after its token was revoked.
+func (h *hub) publish(ctx context.Context, changes []Change, seq int64) {
+	if len(changes) > 0 {
+		if _, err := h.readTokens(ctx); err != nil {
+			h.end(func(s *Stream) bool { return s.tokenID != "" }, "its token could not be checked")
+		}
+		h.reads.tokens.due = time.Now().Add(tokensEvery)
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.seq = seq
@@ -359,7 +368,7 @@ func (h *hub) readRecent(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	h.publishRows(rows)
+	h.publishRows(ctx, rows)
 	h.rowAfter = ""
 	if len(rows) == rowsRead {
 		h.rowAfter = rows[rowsRead-1].ID
@@ -402,7 +411,7 @@ func (h *hub) readOpen(ctx context.Context) (time.Duration, error) {
 		h.mu.Unlock()
 		return 0, err
 	}
-	h.publishRows(rows)
+	h.publishRows(ctx, rows)
 	for _, id := range open {
 		if !slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.ID == id }) {
 			delete(h.rows, id) // it was removed
@@ -424,7 +433,7 @@ func (h *hub) readStates(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	h.publishRows(rows)
+	h.publishRows(ctx, rows)
 	if h.state++; h.state < statesFirst {
 		return 0, nil
 	}
@@ -432,7 +441,7 @@ func (h *hub) readStates(ctx context.Context) (time.Duration, error) {
 }
 
 // publishRows publishes those of the rows that have changed.
-func (h *hub) publishRows(rows []trigger.Effect) {
+func (h *hub) publishRows(ctx context.Context, rows []trigger.Effect) {
 	var changes []Change
 	for i := range rows {
 		row := &rows[i]
@@ -442,7 +451,7 @@ func (h *hub) publishRows(rows []trigger.Effect) {
 		}
 		h.rows[row.ID] = is
 	}
-	h.publish(changes, h.seq)
+	h.publish(ctx, changes, h.seq)
 }
 
 // readTokens ends the streams whose tokens are no longer valid.

@@ -113,8 +113,9 @@ func (s *Streams) hub(tenantID string) *hub {
 	return s.hubs[tenantID]
 }
 
-// Open returns a stream of the events after a seq, and of what changes in rows from now on. The
-// stream ends soon after the token has become invalid; an empty tokenID means that there is none.
+// Open returns a stream of the events after a seq, and of what changes in rows from now on. It gets
+// no change that is made after the token has become invalid, and ends; an empty tokenID means that
+// there is none.
 // Close it in the end.
 func (s *Streams) Open(ctx context.Context, tenantID, tokenID string, after int64) (*Stream, error) {
 	s.mu.Lock()
