@@ -17,6 +17,8 @@ import (
 	_ "time/tzdata" // for machines and containers without zone files
 
 	"github.com/alecthomas/kong"
+
+	"github.com/triggerd/triggerd/internal/redact"
 )
 
 // version is set by the build. If `go install` built it, it is the module's.
@@ -146,12 +148,12 @@ func runContext(ctx context.Context, args []string, std streams) int {
 		if wrong, ok := errors.AsType[*kong.ParseError](err); ok && wrong.Context.Selected() != nil {
 			command = strings.TrimSuffix(aliases.ReplaceAllString(wrong.Context.Selected().FullPath(), ""), " ")
 		}
-		fmt.Fprintf(std.err, "triggerd: %s\nRun `%s --help` for what it takes.\n", plainLines(credentials.ReplaceAllString(err.Error(), "//***@")), command)
+		fmt.Fprintf(std.err, "triggerd: %s\nRun `%s --help` for what it takes.\n", plainLines(redact.Secrets(credentials.ReplaceAllString(err.Error(), "//***@"))), command)
 		return exitUsage
 	}
 	err = kctx.Run()
 	if err != nil && !errors.Is(err, errSilent) && !errors.Is(err, errDiffers) && !errors.Is(err, errTroubles) {
-		fmt.Fprintln(std.err, "triggerd:", plainLines(strings.TrimSpace(advice(flagged(err, kctx.Flags())))))
+		fmt.Fprintln(std.err, "triggerd:", plainLines(redact.Secrets(strings.TrimSpace(advice(flagged(err, kctx.Flags()))))))
 	}
 	return exitCode(err)
 }

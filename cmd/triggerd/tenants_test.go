@@ -111,6 +111,9 @@ func TestTokensAreRevokedByTheirNames(t *testing.T) {
 		require.Equal(t, "token bob is revoked\n", o.ok(t, "tokens", "revoke", "bob"))
 	}
 	require.Contains(t, o.missing(t, "tokens", "revoke", "bop"), "Did you mean bob?")
+	token := "trg_" + strings.Repeat("k7Qx9mZp", 6)
+	require.Contains(t, o.refused(t, "tokens", "revoke", token), "give the token's name or id, not the token itself")
+	require.NotContains(t, o.run(t, "tokens", "revoke", "bob", token).err, token)
 	says := o.refused(t, "tokens", "revoke", "ci")
 	require.Contains(t, says, "2 tokens are called ci")
 	o.ok(t, "tokens", "revoke", find(t, says, `([0-9a-f-]{36})\n`))

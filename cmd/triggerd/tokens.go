@@ -3,11 +3,13 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -118,6 +120,8 @@ func (a *apiClient) tokenID(ctx context.Context, text string) (string, error) {
 		return named[0], nil
 	case len(named) == 0 && revoked != "":
 		return revoked, nil // to revoke it again changes nothing
+	case len(named) == 0 && strings.HasPrefix(text, api.TokenPrefix):
+		return "", errors.New("nothing was revoked: give the token's name or id, not the token itself; `triggerd tokens ls` lists them")
 	case len(named) == 0:
 		return "", &missingError{what: fmt.Sprintf("there is no token %s: `triggerd tokens ls` lists them", text), name: text, list: list}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -64,6 +66,11 @@ func (a *API) auditEntry(ctx huma.Context) trigger.AuditEntry {
 	}
 	if len(e.Path) > auditMaxPath { // the call will be refused
 		e.Path, e.Truncated = e.Path[:auditMaxPath], true
+	}
+	// A caller may have written a token where an id belongs.
+	e.Path = redact.Secrets(e.Path)
+	if !tracker.ValidName(e.TenantID) {
+		e.TenantID = redact.Secrets(e.TenantID)
 	}
 	if op.Metadata["fleet_audit"] == true {
 		e.TenantID = "" // the entry must outlive the tenant

@@ -224,3 +224,18 @@ func TestAuditOfALongPath(t *testing.T) {
 	require.True(t, e.Truncated)
 	require.True(t, strings.HasPrefix(long, e.Path))
 }
+
+func TestAuditStoresNoTokenFromAPath(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	admin := b.token(t, "")
+	for _, text := range []string{admin, strings.ReplaceAll(admin, "_", "%5F")} {
+		require.Equal(t, 422, b.write(t, admin, call{method: http.MethodPost, path: "/v1/tokens/" + text + "/revoke"}).Status)
+		require.Equal(t, 422, b.write(t, admin, call{method: http.MethodDelete, path: "/v1/tenants/" + text + "/cards/c1"}).Status)
+	}
+	for tenant, path := range map[string]string{"": "/v1/tokens/***/revoke", "***": "/v1/tenants/***/cards/c1"} {
+		for _, e := range b.entries(t, tenant, 2) {
+			require.Equal(t, path, e.Path)
+		}
+	}
+}

@@ -68,7 +68,7 @@ func rolesOf(op *huma.Operation) []trigger.Role {
 	if mayRead(op, op.Method) {
 		out = append(out, trigger.RoleViewer)
 	}
-	if op.Metadata["bot"] != nil {
+	if op.Metadata["bot"] != nil || op.Metadata["everyone"] == true {
 		out = append(out, trigger.RoleBot)
 	}
 	return out

@@ -12,6 +12,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -31,7 +32,7 @@ func TraceCall(r *http.Request, tracer trace.TracerProvider, method, route strin
 		return tracker.WithTraceParent(r.Context(), parent), func(int) {}
 	}
 	ctx, span := tracer.Tracer(TraceScope).Start(RemoteTrace(r.Context(), parent), method+" "+route, trace.WithSpanKind(trace.SpanKindServer),
-		trace.WithAttributes(semconv.HTTPRequestMethodKey.String(method), semconv.HTTPRoute(route), semconv.URLPath(r.URL.Path), semconv.ClientAddress(hostOf(r.RemoteAddr))))
+		trace.WithAttributes(semconv.HTTPRequestMethodKey.String(method), semconv.HTTPRoute(route), semconv.URLPath(redact.Secrets(r.URL.Path)), semconv.ClientAddress(hostOf(r.RemoteAddr))))
 	return tracker.WithTraceParent(ctx, TraceParent(span.SpanContext())), func(status int) {
 		span.SetAttributes(semconv.HTTPResponseStatusCode(status))
 		if status >= http.StatusInternalServerError {
