@@ -85,14 +85,12 @@ func (c *serveCmd) Run(ctx context.Context, std streams) error {
 	name := replicaName(c.Name)
 	logger := c.logger(std.err) // to which the replica adds its name itself
 	log := logger.With().Str("replica", name).Logger()
-	tracer, err := tracing.Start(ctx, tracing.Params{Version: version, Instance: name, Logger: log})
-	if err != nil {
-		return err
-	}
+	tracer := tracing.Start(ctx, tracing.Params{Version: version, Instance: name, Logger: log})
 	stopBy := time.Now()
 	defer func() { tracer.Stop(stopBy) }() // after the replica, whose last spans it sends
 	var file *triggersFile
 	if c.Apply != "" {
+		var err error
 		if file, err = readTriggers(c.Apply); err != nil {
 			return err
 		}

@@ -212,18 +212,25 @@ func TestTerminal(t *testing.T) {
 	require.True(t, terminal(device), "as a terminal is, it is a character device")
 }
 
-// Not parallel, as it is the process's environment. What tracing can't do as
-// asked is refused before a database is looked for.
-func TestTracingIsCheckedAtTheDoor(t *testing.T) {
+// Not parallel, as it is the process's environment. Variables that are meant for another program
+// cause a warning, and serve continues.
+func TestUnsupportedTracingIsOnlyAWarning(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "http://127.0.0.1:1")
-	t.Setenv("OTEL_EXPORTER_OTLP_PROTOCOL", "grpc")
-	r := command(t, "serve", "--mongo-uri", nobody)
-	require.Equal(t, exitFailed, r.code)
-	require.Regexp(t, `^triggerd: OTEL_EXPORTER_OTLP_PROTOCOL: must be http/protobuf`, r.err)
-	t.Setenv("OTEL_EXPORTER_OTLP_PROTOCOL", "")
-	r = command(t, "serve", "--mongo-uri", "mongodb://127.0.0.1:1/?serverSelectionTimeoutMS=10", "--store-timeout", "100ms")
-	require.Equal(t, exitFailed, r.code)
-	require.Contains(t, r.err, "127.0.0.1:1", "it goes on to the database, and stops what it began")
+	for name, value := range map[string]string{
+		"OTEL_EXPORTER_OTLP_PROTOCOL": "grpc", "OTEL_TRACES_SAMPLER": "xray", "OTEL_TRACES_EXPORTER": "otlp,console", "OTEL_EXPORTER_OTLP_TIMEOUT": "0",
+		"OTEL_SERVICE_NAME": "boards",
+	} {
+		t.Setenv(name, value)
+		r := command(t, "serve", "--mongo-uri", "mongodb://127.0.0.1:1/?serverSelectionTimeoutMS=10", "--store-timeout", "100ms")
+		require.Equal(t, exitFailed, r.code)
+		require.Contains(t, r.err, "127.0.0.1:1", "it goes on to the database, and stops what it began")
+		if name == "OTEL_SERVICE_NAME" {
+			require.NotContains(t, r.err, "tracing: disabled")
+		} else {
+			require.Regexp(t, name+`: must be .*tracing: disabled`, r.err)
+		}
+		t.Setenv(name, "")
+	}
 }
 
 // All lines of a replica say whose they are, those too that are before it starts

@@ -50,9 +50,18 @@ type Tracing struct {
 }
 
 // Start begins to trace, if the environment names a collector; else it returns
-// nil, and nothing runs. What the environment says and can't be done is an
-// error, which names the variable and never repeats its value.
-func Start(ctx context.Context, p Params) (*Tracing, error) {
+// nil, and nothing runs. It also returns nil, after a warning, if a variable has
+// an unsupported value: other programs share these variables.
+func Start(ctx context.Context, p Params) *Tracing {
+	t, err := start(ctx, p)
+	if err != nil {
+		p.Logger.Warn().Err(err).Msg("tracing: disabled, because a variable has an unsupported value")
+	}
+	return t
+}
+
+// start is Start. Its error names the variable and never repeats its value.
+func start(ctx context.Context, p Params) (*Tracing, error) {
 	if on, err := environment(os.Getenv).check(); err != nil || !on {
 		return nil, err
 	}

@@ -79,8 +79,7 @@ func TestCheck(t *testing.T) {
 
 // Not parallel, as it is the process's environment.
 func TestStart(t *testing.T) {
-	off, err := Start(t.Context(), Params{})
-	require.NoError(t, err)
+	off := Start(t.Context(), Params{})
 	require.Nil(t, off)
 	require.Nil(t, off.Provider())
 	off.Stop(time.Now())
@@ -91,9 +90,7 @@ func TestStart(t *testing.T) {
 	t.Setenv("OTEL_RESOURCE_ATTRIBUTES", "deployment.environment.name=test,service.version=9")
 	var log syncBuffer
 	begin := func() *Tracing {
-		on, err := Start(t.Context(), Params{Version: "1.2.3", Instance: "replica-1", Logger: zerolog.New(&log)})
-		require.NoError(t, err)
-		return on
+		return Start(t.Context(), Params{Version: "1.2.3", Instance: "replica-1", Logger: zerolog.New(&log)})
 	}
 	emit := func(on *Tracing, name string) {
 		_, span := on.Provider().Tracer("test").Start(t.Context(), name)
@@ -126,7 +123,7 @@ func TestStart(t *testing.T) {
 	require.Empty(t, log.String())
 
 	t.Setenv("OTEL_RESOURCE_ATTRIBUTES", "s3cret")
-	_, err = Start(t.Context(), Params{})
+	_, err := start(t.Context(), Params{})
 	require.ErrorContains(t, err, "OTEL_RESOURCE_ATTRIBUTES: ")
 	require.NotContains(t, err.Error(), "s3cret")
 	t.Setenv("OTEL_RESOURCE_ATTRIBUTES", "")
