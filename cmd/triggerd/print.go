@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/yamltext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -75,25 +76,52 @@ func printJSON(w io.Writer, v any) error {
 
 // printYAML writes as YAML what printJSON writes, in the same order.
 func printYAML(w io.Writer, v any) error {
-	var text bytes.Buffer
-	if err := printJSON(&text, v); err != nil {
+	text, err := json.Marshal(v)
+	if err != nil {
 		return err
 	}
-	var doc yaml.Node
-	if err := yaml.Unmarshal(text.Bytes(), &doc); err != nil { // JSON is YAML
+	dec := json.NewDecoder(bytes.NewReader(text))
+	dec.UseNumber()
+	doc, err := yamlNode(dec)
+	if err != nil {
 		return err
 	}
-	blockStyle(&doc)
 	enc := yaml.NewEncoder(w)
 	enc.SetIndent(2)
-	return errors.Join(enc.Encode(&doc), enc.Close())
+	return errors.Join(enc.Encode(doc), enc.Close())
 }
 
-func blockStyle(n *yaml.Node) {
-	n.Style = 0
-	for _, c := range n.Content {
-		blockStyle(c)
+// yamlNode converts the next JSON value. A YAML parser can't do that: it rejects characters that
+// JSON allows.
+func yamlNode(dec *json.Decoder) (*yaml.Node, error) {
+	token, err := dec.Token()
+	if err != nil {
+		return nil, err
 	}
+	switch token := token.(type) {
+	case string:
+		return yamltext.Node(token), nil
+	case nil:
+		return &yaml.Node{Kind: yaml.ScalarNode, Value: "null"}, nil
+	case json.Number, bool:
+		return &yaml.Node{Kind: yaml.ScalarNode, Value: fmt.Sprint(token)}, nil
+	}
+	n := &yaml.Node{Kind: yaml.SequenceNode}
+	if token == json.Delim('{') {
+		n.Kind = yaml.MappingNode
+	}
+	for dec.More() {
+		child, err := yamlNode(dec)
+		if err != nil {
+			return nil, err
+		}
+		if isKey := n.Kind == yaml.MappingNode && len(n.Content)%2 == 0; isKey && child.Value == "on" {
+			child.Style = 0 // as in triggers.yaml
+		}
+		n.Content = append(n.Content, child)
+	}
+	_, err = dec.Token()
+	return n, err
 }
 
 // outputFlag is the form of what is printed.

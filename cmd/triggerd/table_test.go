@@ -1,11 +1,13 @@
 package main
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
 )
 
 // Long texts are shortened to fit, never names and ids. Columns that are empty are left out.
@@ -53,5 +55,19 @@ func TestPrintYAML(t *testing.T) {
 		A []string `json:"a"`
 		N int      `json:"n"`
 	}{"true", []string{"x: y", "two\nlines"}, 7}))
-	require.Equal(t, "z: \"true\"\na:\n  - 'x: y'\n  - |-\n    two\n    lines\nn: 7\n", out.String())
+	require.Equal(t, "z: \"true\"\na:\n  - 'x: y'\n  - |-\n    two\n    lines\n\"n\": 7\n", out.String())
+}
+
+func TestPrintYAMLKeepsEveryString(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"a\uffffb", "\ufffe", "\ufeffa", "a\u0085\u2028b", "\x00\x7f", "😀", "", " a\nb", "\n\na", "a\n\n b\n", "a\n\n", "\ta\nb", "~", "1e3", "<<", strings.Repeat("k", 2000)} {
+		var out strings.Builder
+		require.NoError(t, printYAML(&out, map[string]string{text: text}), "%q", text)
+		var got map[string]string
+		require.NoError(t, yaml.Unmarshal([]byte(out.String()), &got), "%q", text)
+		require.Equal(t, map[string]string{text: text}, got)
+	}
+	var out strings.Builder
+	require.NoError(t, printYAML(&out, json.RawMessage(`["yes", "Off", "12:30", "\ud83d\ude00 a", 9007199254740993, true, null, {}, []]`)))
+	require.Equal(t, "- \"yes\"\n- \"Off\"\n- \"12:30\"\n- \"\\U0001F600 a\"\n- 9007199254740993\n- true\n- null\n- {}\n- []\n", out.String())
 }

@@ -7,13 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/yamltext"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -202,30 +201,11 @@ func toYAML(dec *json.Decoder, key string) *yaml.Node {
 		}
 		_, _ = dec.Token()
 	case string:
-		n.Kind, n.Tag, n.Value, n.Style = yaml.ScalarNode, "!!str", tok, textStyle(tok)
+		return yamltext.Node(tok)
 	case nil:
 		n.Kind, n.Value = yaml.ScalarNode, "null"
 	default:
 		n.Kind, n.Value = yaml.ScalarNode, fmt.Sprint(tok)
 	}
 	return n
-}
-
-// oldBool is what YAML 1.1 takes for true or false.
-var oldBool = regexp.MustCompile(`^(?i:y|n|yes|no|on|off)$`)
-
-// textStyle returns a style that keeps the text. The encoder's own choice would lose some, and
-// other readers take some for true or false.
-func textStyle(text string) yaml.Style {
-	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-	odd := slices.ContainsFunc(lines, func(line string) bool {
-		return line == "" || strings.TrimSpace(line) != line && len(lines) == 1 || strings.TrimRight(line, " ") != line || strings.ContainsFunc(line, func(r rune) bool { return !unicode.IsPrint(r) })
-	})
-	switch {
-	case odd || lines[0][0] == ' ' || oldBool.MatchString(text) || len(lines) == 1 && strings.HasSuffix(text, "\n"):
-		return yaml.DoubleQuotedStyle
-	case len(lines) > 1:
-		return yaml.LiteralStyle
-	}
-	return 0
 }
