@@ -93,6 +93,9 @@ func (c *statusCmd) trouble(w io.Writer, t *ops.Trouble) error {
 	case t.Since != nil:
 		details = append(details, ago(*t.Since))
 	}
+	if t.Until != nil {
+		details = append(details, "ends "+ago(*t.Until))
+	}
 	switch {
 	case t.Card != "" && t.Count > 1:
 		details = append(details, "latest "+t.Card)

@@ -42,6 +42,17 @@ $`, r.out)
 	require.Contains(t, atServer(t, trigger.RoleViewer).refused(t, "status"), "--tenant: is required, because the token is not an admin's")
 }
 
+func TestStatusSaysWhenAPauseEnds(t *testing.T) {
+	t.Parallel()
+	o := newOps(t)
+	until := o.store.Now().Add(150 * time.Minute)
+	pause := &trigger.Pause{TenantID: "acme", BotID: "fixer", By: trigger.PausedByTriggerd, Note: "it is busy", At: o.store.Now(), Until: until, Revision: 1}
+	require.NoError(t, o.store.Pauses().Save(t.Context(), pause))
+	require.Regexp(t, `launches of fixer are paused \([^)]+, ends in 2 h\)`, o.run(t, "status", "--tenant", "acme").out)
+	troubles := parsed[ops.HealthReport](t, o.run(t, "status", "-o", "json").out).Troubles
+	require.WithinDuration(t, until, *troubles[len(troubles)-1].Until, time.Second)
+}
+
 // What was deleted is named, with the edit that puts it right.
 func TestStatusOfReferences(t *testing.T) {
 	t.Parallel()

@@ -72,6 +72,7 @@ type Trouble struct {
 	// AtLeast says that there may be more than Count.
 	AtLeast bool       `json:"at_least,omitempty"`
 	Since   *time.Time `json:"since,omitempty"`
+	Until   *time.Time `json:"until,omitempty" doc:"when a pause ends by itself"`
 	Effect  string     `json:"effect,omitempty" doc:"the latest of the effects"`
 	Card    string     `json:"card,omitempty" doc:"the name of its card"`
 }
@@ -139,9 +140,11 @@ func (h *health) look(ctx context.Context, tenantID string) error {
 		if tenantID != "" && p.TenantID != "" && p.TenantID != tenantID {
 			continue
 		}
-		h.out.Troubles = append(h.out.Troubles, Trouble{
-			Kind: TroublePaused, Tenant: p.TenantID, Bot: tracker.NameOf(p.BotID), Cause: "by " + who(p.By) + colon(p.Note), Since: &p.At,
-		})
+		paused := Trouble{Kind: TroublePaused, Tenant: p.TenantID, Bot: tracker.NameOf(p.BotID), Cause: "by " + who(p.By) + colon(p.Note), Since: &p.At}
+		if !p.Until.IsZero() {
+			paused.Until = &p.Until
+		}
+		h.out.Troubles = append(h.out.Troubles, paused)
 	}
 	for _, id := range tenants {
 		err := h.tenant(ctx, id)
