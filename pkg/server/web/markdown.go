@@ -16,7 +16,7 @@ import (
 )
 
 // markdown shows a text from a card: paragraphs, lists, code, tables and links to the web. Anybody
-// may have written it, so HTML in it is left out, and pictures are links. A text that could take long
+// may have written it, so HTML in it is reduced to its text, and pictures are links. A text that could take long
 // to convert is shown as it was written.
 func markdown(text string) template.HTML {
 	var out bytes.Buffer
@@ -69,9 +69,8 @@ type quietRenderer struct{}
 
 // RegisterFuncs implements renderer.NodeRenderer.
 func (quietRenderer) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
-	nothing := func(util.BufWriter, []byte, ast.Node, bool) (ast.WalkStatus, error) { return ast.WalkSkipChildren, nil }
-	r.Register(ast.KindHTMLBlock, nothing)
-	r.Register(ast.KindRawHTML, nothing)
+	r.Register(ast.KindHTMLBlock, renderHTMLBlock)
+	r.Register(ast.KindRawHTML, renderInlineHTML)
 	r.Register(ast.KindHeading, around("<p><b>", "</b></p>\n"))
 	r.Register(ast.KindLink, func(w util.BufWriter, _ []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
 		return link(w, n.(*ast.Link).Destination, entering)
@@ -118,6 +117,9 @@ func link(w util.BufWriter, to []byte, entering bool) (ast.WalkStatus, error) {
 	if !onTheWeb.Match(to) {
 		return ast.WalkContinue, nil
 	}
-	before := `<a href="` + string(util.EscapeHTML(util.URLEscape(to, true))) + `" rel="nofollow noopener">`
-	return around(before, "</a>")(w, nil, nil, entering)
+	return around(linkTag(to), "</a>")(w, nil, nil, entering)
+}
+
+func linkTag(to []byte) string {
+	return `<a href="` + string(util.EscapeHTML(util.URLEscape(to, true))) + `" rel="nofollow noopener">`
 }
