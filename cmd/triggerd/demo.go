@@ -137,11 +137,13 @@ func (d *demo) configure(ctx context.Context) error {
       - name: greet-new-issues
         on: {kinds: [card.created], board: issues}
         bot: implementer
+        outsiders: allow
       - name: fix-bugs-once
         on: {board: issues}
-        if: {columns: [open], labels_all: [bug]}
+        if: {columns: [open], labels_all: [ship-it]}
         bot: implementer
-        consume: [bug]
+        consume: [ship-it]
+        outsiders: hold
 `, d.tenant, d.bot.url)
 	d.say("A board, a bot, a webhook and two subscriptions, as triggerd apply takes them:\n")
 	d.say("%s", indent(text))
@@ -164,6 +166,8 @@ func (d *demo) play(ctx context.Context) error {
 	}
 	byName := make(map[string]github.Payload)
 	for _, p := range payloads {
+		// The recorded issue has a label that issue forms set, which should not start an agent.
+		p.Body = bytes.ReplaceAll(p.Body, []byte(`"name": "bug"`), []byte(`"name": "ship-it"`))
 		byName[p.Name] = p
 	}
 	for _, name := range demoOrder {

@@ -15,7 +15,7 @@ func TestDemo(t *testing.T) {
 	for _, says := range []string{
 		"GitHub sends issues.opened: Codertocat/Hello-World#1, Spelling error in the README file\n  event 1 ",
 		"again, as after a lost answer: duplicate\n",
-		"-bug by implementer\n",
+		"-ship-it by implementer\n",
 		"$ triggerd effects ls\nEFFECT ",
 		"fix-bugs-once     Event 1 (card.created by Codertocat) fired it",
 		"\n2 of 2 launches reached the bot exactly once.\n",

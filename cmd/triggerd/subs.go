@@ -83,7 +83,7 @@ func firedColumn(latest *client.Page) ([]column, error) {
 func (subsCmd) Help() string {
 	return `Examples:
 
-    triggerd subs create ship --bot implementer --board work --to ready --label ship-it
+    triggerd subs create ship --bot implementer --board work --to ready --label ship-it --outsiders hold
     triggerd subs create standup --bot reporter --schedule '0 9 * * 1-5' --zone Europe/Berlin
     triggerd subs run ship --card octo/hello#12
     triggerd subs explain --card octo/hello#12

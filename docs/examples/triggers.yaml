@@ -10,4 +10,4 @@ tenants:
     hooks:
       - {name: github, provider: github, board: issues, columns: {open: open, closed: done}, secret: {env: GITHUB_WEBHOOK_SECRET}}
     subscriptions:
-      - {name: fix-bugs-once, on: {board: issues}, if: {columns: [open], labels_all: [bug]}, bot: implementer, consume: [bug]}
+      - {name: fix-bugs-once, on: {board: issues}, if: {columns: [open], labels_all: [ship-it]}, bot: implementer, consume: [ship-it], outsiders: hold}

@@ -134,6 +134,12 @@ func slackReport(kind tracker.Kind, r *trigger.EffectReport, card string) string
 		if r.Reason == trigger.ReasonCardLimit {
 			line = fmt.Sprintf("May %s start for %s once more? The trigger %s has done so many times today.", name(r.Bot), card, name(r.Subscription))
 		}
+		if r.Reason == trigger.ReasonOutsider {
+			line = fmt.Sprintf("May %s start for %s? An outsider fired the trigger %s.", name(r.Bot), card, name(r.Subscription))
+		}
+		if r.Reason == trigger.ReasonOutsiderEdit {
+			line = fmt.Sprintf("May %s start for %s? An outsider edited it after the trigger %s fired.", name(r.Bot), card, name(r.Subscription))
+		}
 		id := slackLine(trigger.ShortID(r.Effect))
 		more = "Yes: `triggerd effects release " + id + "`. No: `triggerd effects discard " + id + "`"
 	case kind == trigger.KindBotPaused:

@@ -46,14 +46,14 @@ var matchingSubs = []matchingSub{
 		},
 	}},
 	{name: "fix", says: "State alone, with `when`: `card.title.startsWith(\"Fix\")`", sub: trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{When: `card.title.startsWith("Fix")`}}},
-	{name: "added", says: "On `card.labeled`, with any of the labels `ship-it`, `bug`", sub: trigger.Subscription{
+	{name: "added", says: "On `card.labeled`, with any of the labels `ship-it`, `urgent`", sub: trigger.Subscription{
 		SubscriptionSpec: trigger.SubscriptionSpec{
-			On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindLabeled}}, If: trigger.Conditions{LabelsAny: []string{"ship-it", "bug"}},
+			On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindLabeled}}, If: trigger.Conditions{LabelsAny: []string{"ship-it", "urgent"}},
 		},
 	}},
-	{name: "both", says: "On `card.labeled`, with both labels `ship-it` and `bug`", sub: trigger.Subscription{
+	{name: "both", says: "On `card.labeled`, with both labels `ship-it` and `urgent`", sub: trigger.Subscription{
 		SubscriptionSpec: trigger.SubscriptionSpec{
-			On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindLabeled}}, If: trigger.Conditions{LabelsAll: []string{"ship-it", "bug"}},
+			On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindLabeled}}, If: trigger.Conditions{LabelsAll: []string{"ship-it", "urgent"}},
 		},
 	}},
 	{name: "into", says: "On a move from *Open* to *Ready*, labelled `ship-it`", sub: trigger.Subscription{
@@ -84,9 +84,9 @@ var matchingCases = []matchingCase{
 	{sub: "ready", when: steps(made("open"), atOnce("moved to *Ready* and labelled `ship-it`, in one bulk call", "ready", "ship-it")), fires: []int{2}, why: "one change, one event"},
 	{sub: "ready", when: steps(made("ready", "ship-it"), unlabel("ship-it"), label("ship-it")), fires: []int{1, 3}, why: "it stopped being so in between"},
 	{sub: "ready", when: steps(made("ready", "ship-it"), move("open"), move("ready")), fires: []int{1, 3}, why: "it stopped being so in between"},
-	{sub: "ready", when: steps(made("ready"), label("ship-it", "bug")), fires: []int{2}, why: ""},
-	{sub: "ready", when: steps(made("ready"), label("bug", "ship-it")), fires: []int{2}, why: "in either order"},
-	{sub: "ready", when: steps(made("ready", "ship-it"), label("bug")), fires: []int{1}, why: "another label changes nothing"},
+	{sub: "ready", when: steps(made("ready"), label("ship-it", "urgent")), fires: []int{2}, why: ""},
+	{sub: "ready", when: steps(made("ready"), label("urgent", "ship-it")), fires: []int{2}, why: "in either order"},
+	{sub: "ready", when: steps(made("ready", "ship-it"), label("urgent")), fires: []int{1}, why: "another label changes nothing"},
 	{sub: "ready", when: steps(made("ready", "ship-it"), reorder()), fires: []int{1}, why: ""},
 	{sub: "ready", when: steps(made("ready", "ship-it"), commented()), fires: []int{1}, why: ""},
 	{sub: "ready", when: steps(made("ready", "ship-it"), title("another title")), fires: []int{1}, why: "an unrelated edit changes nothing"},
@@ -103,14 +103,14 @@ var matchingCases = []matchingCase{
 	{sub: "ready", when: steps(firstSeen("ready", "ship-it"), unlabel("ship-it"), label("ship-it")), fires: []int{3}, why: ""},
 	{sub: "ready", when: steps(firstSeen("open", "ship-it"), move("ready")), fires: []int{2}, why: ""},
 	{sub: "fix", when: steps(made("open"), title("Fix it"), title("Fix it now"), title("Done"), title("Fix it")), fires: []int{2, 5}, why: "`when` is a condition like the others"},
-	{sub: "added", when: steps(made("open"), label("ship-it"), label("bug")), fires: []int{2, 3}, why: "each time that one of them is added"},
+	{sub: "added", when: steps(made("open"), label("ship-it"), label("urgent")), fires: []int{2, 3}, why: "each time that one of them is added"},
 	{sub: "added", when: steps(made("open", "ship-it")), fires: nil, why: "a card made with the label is a `card.created`"},
 	{sub: "added", when: steps(made("open", "ship-it"), label("docs")), fires: nil, why: "the label was there, it was not added"},
-	{sub: "added", when: steps(made("open"), label("docs", "bug")), fires: []int{2}, why: "two labels at once are one event"},
-	{sub: "added", when: steps(made("open"), label("bug", "ship-it")), fires: []int{2}, why: "two labels at once are one event"},
-	{sub: "added", when: steps(made("open"), label("bug"), unlabel("bug"), label("bug")), fires: []int{2, 4}, why: ""},
-	{sub: "both", when: steps(made("open"), label("ship-it"), label("bug")), fires: []int{3}, why: "both must be there, one must be new"},
-	{sub: "both", when: steps(made("open"), label("bug"), label("ship-it"), label("docs")), fires: []int{3}, why: "both must be there, one must be new"},
+	{sub: "added", when: steps(made("open"), label("docs", "urgent")), fires: []int{2}, why: "two labels at once are one event"},
+	{sub: "added", when: steps(made("open"), label("urgent", "ship-it")), fires: []int{2}, why: "two labels at once are one event"},
+	{sub: "added", when: steps(made("open"), label("urgent"), unlabel("urgent"), label("urgent")), fires: []int{2, 4}, why: ""},
+	{sub: "both", when: steps(made("open"), label("ship-it"), label("urgent")), fires: []int{3}, why: "both must be there, one must be new"},
+	{sub: "both", when: steps(made("open"), label("urgent"), label("ship-it"), label("docs")), fires: []int{3}, why: "both must be there, one must be new"},
 	{sub: "into", when: steps(made("open", "ship-it"), move("ready"), move("open"), move("ready")), fires: []int{2, 4}, why: "every move, though the label was there all along"},
 	{sub: "into", when: steps(made("open", "ship-it"), move("done"), move("ready")), fires: nil, why: "from another column"},
 	{sub: "into", when: steps(made("open"), move("ready"), label("ship-it")), fires: nil, why: "the label came too late"},

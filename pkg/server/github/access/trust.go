@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -46,7 +47,7 @@ func (a *Access) Trust(ctx context.Context, tenantID string, account tracker.Acc
 	}
 	trust, err := a.lookUp(ctx, hook, account)
 	if denied, ok := errors.AsType[*trigger.LaunchError](err); ok && denied.Permanent {
-		a.log.Warn().Err(err).Str("tenant", tenantID).Str("hook", hook.Name()).Str("repository", account.Repo).
+		a.log.Warn().Err(fmt.Errorf("%s: %w", account.Repo, err)).Str("tenant", tenantID).Str("hook", hook.Name()).
 			Msg("github: the look-up of a person's access was denied; author_association decides instead")
 		trust = account.Presumed
 	} else if err != nil {

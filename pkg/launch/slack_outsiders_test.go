@@ -1,0 +1,19 @@
+package launch
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestSlackSaysThatAnOutsiderCausedAHold(t *testing.T) {
+	t.Parallel()
+	for reason, want := range map[trigger.Reason]string{trigger.ReasonOutsider: "An outsider fired", trigger.ReasonOutsiderEdit: "An outsider edited"} {
+		report := &trigger.EffectReport{Effect: "acme/000000000007|ship", Bot: "coder", Subscription: "ship", Reason: reason}
+		text := slackReport(trigger.KindEffectHeld, report, "#12")
+		require.Contains(t, text, want)
+		require.Contains(t, text, "triggerd effects release 7/ship")
+	}
+}
