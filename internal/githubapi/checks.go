@@ -63,14 +63,14 @@ func (c *Client) CreateCheck(ctx context.Context, repo string, check Check) (id 
 	return made.ID, err
 }
 
-// UpdateCheck changes a check run.
-func (c *Client) UpdateCheck(ctx context.Context, repo string, id int64, check Check) error {
-	_, _, err := do[struct{}](ctx, c, listMaxBytes, http.MethodPatch, fmt.Sprintf("repos/%s/check-runs/%d", repo, id), check.run())
-	return unlessAccepted(err)
+// UpdateCheck changes a check run, and reports whether it is completed. GitHub never reopens a completed one.
+func (c *Client) UpdateCheck(ctx context.Context, repo string, id int64, check Check) (completed bool, err error) {
+	run, _, err := do[struct{ Status string }](ctx, c, listMaxBytes, http.MethodPatch, fmt.Sprintf("repos/%s/check-runs/%d", repo, id), check.run())
+	return run.Status == "completed", unlessAccepted(err)
 }
 
-// FindCheck returns the id of the check run of a commit that has a name and an external id; 0 if there
-// is none.
+// FindCheck returns the id of the newest check run of a commit that has a name and an external id; 0 if
+// there is none.
 func (c *Client) FindCheck(ctx context.Context, repo, sha, name, externalID string) (id int64, err error) {
 	type list struct {
 		Runs [100]*struct {
@@ -82,8 +82,7 @@ func (c *Client) FindCheck(ctx context.Context, repo, sha, name, externalID stri
 	err = each(ctx, c, listMaxBytes, "repos/"+repo+"/commits/"+sha+"/check-runs", query, func(page *list) bool {
 		for _, run := range page.Runs {
 			if run != nil && run.ExternalID == externalID {
-				id = run.ID
-				return false
+				id = max(id, run.ID)
 			}
 		}
 		return true

@@ -6,6 +6,7 @@
 package githubapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,6 +132,9 @@ func options(transport http.RoundTripper, server string) []github.ClientOptionsF
 		}),
 		github.WithDisableRateLimitCheck(),
 	}
+	if host := trigger.HostOf(server); strings.HasSuffix(host, ".ghe.com") && !strings.HasPrefix(host, "api.") {
+		server = "https://api." + host // GitHub Enterprise Cloud with data residency
+	}
 	if server != "" {
 		options = append(options, github.WithEnterpriseURLs(server, server))
 	}
@@ -198,19 +202,26 @@ var errEndless = &trigger.LaunchError{Message: "GitHub's list does not end", Per
 
 // each reads a list page by page, until f returns false.
 func each[T any](ctx context.Context, c *Client, maxBytes int64, path string, query url.Values, f func(*T) bool) error {
+	_, err := eachPartial(ctx, c, maxBytes, path, query, f)
+	return err
+}
+
+// eachPartial is each. It also reports if the list omits organizations that require single sign-on.
+func eachPartial[T any](ctx context.Context, c *Client, maxBytes int64, path string, query url.Values, f func(*T) bool) (sso *SSOError, _ error) {
 	query.Set("per_page", "100")
 	next := query.Encode()
 	for range pagesMax {
 		page, header, err := do[T](ctx, c, maxBytes, http.MethodGet, path+"?"+next, nil)
 		if err != nil {
-			return err
+			return nil, err
 		}
+		sso = cmp.Or(sso, c.ssoError(header))
 		next = nextPage(header)
 		if !f(&page) || next == "" {
-			return nil
+			return sso, nil
 		}
 	}
-	return errEndless
+	return nil, errEndless
 }
 
 // elementMax is how long the texts are together that are kept of an element of a list. GitHub's are
@@ -370,6 +381,11 @@ func (e *exchange) failure(err error) *trigger.LaunchError {
 	}
 	if code/100 == 3 {
 		f.Message += ": the repository has another name now, or the issue is in another one"
+	}
+	if sso := e.client.ssoError(e.answer.Header); sso != nil && code == http.StatusForbidden {
+		f.Message += ": " + sso.Error()
+		f.Cause = sso
+		return f
 	}
 	said := ""
 	switch {

@@ -15,6 +15,10 @@ var aboutProjects = regexp.MustCompile(`(?m)^.*# project$\n`)
 // access to projects, GitHub refuses all of a query that mentions them.
 func withoutProjects(text string) string { return aboutProjects.ReplaceAllString(text, "") }
 
+// statusEvents matches the lines about moves in an issue's history, which GitHub Enterprise Server has only
+// since 3.20.
+var statusEvents = regexp.MustCompile(`(?m)^.*# status event.*\n`)
+
 // readsOnly marks the context of a GraphQL query that changes nothing.
 type readsOnly struct{}
 
@@ -22,6 +26,9 @@ type readsOnly struct{}
 // and no error.
 func query[T any](ctx context.Context, c *Client, text string, variables map[string]any) (T, error) {
 	data, _, err := ask[T](ctx, c, text, variables)
+	if hasStatus(err, http.StatusUnprocessableEntity) && statusEvents.MatchString(text) {
+		data, _, err = ask[T](ctx, c, statusEvents.ReplaceAllString(text, ""), variables)
+	}
 	return data, err
 }
 
@@ -79,7 +86,7 @@ func (s *step) UnmarshalJSON(text []byte) error {
 func (e *queryError) Error() string { return e.Message }
 
 // ofElement reports whether the token can't see an element of a list, or what is in its place: the issue
-// of a project's item, or a label.
+// of a project's item, a label, or the issues or pull requests of one of several repositories.
 func (e *queryError) ofElement() bool {
 	if e.Type != "NOT_FOUND" && e.Type != "FORBIDDEN" {
 		return false
@@ -88,7 +95,7 @@ func (e *queryError) ofElement() bool {
 	for _, step := range e.Path {
 		switch step {
 		case "":
-		case `"content"`, `"label"`:
+		case `"content"`, `"label"`, `"issues"`, `"pullRequests"`:
 			return element
 		default:
 			element = step[0] != '"'

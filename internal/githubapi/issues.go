@@ -100,12 +100,12 @@ fragment past on Node {
   ... on AssignedEvent { createdAt actor { ...who } assignee { ...who } }
   ... on UnassignedEvent { createdAt actor { ...who } assignee { ...who } }
   ... on RenamedTitleEvent { createdAt actor { ...who } currentTitle previousTitle }
-  ... on ProjectV2ItemStatusChangedEvent { createdAt actor { ...who } status previousStatus project { id } } # project
+  ... on ProjectV2ItemStatusChangedEvent { createdAt actor { ...who } status previousStatus project { id } } # status event # project
 }` + actorFragment
 
 const historyTypes = `
   LABELED_EVENT, UNLABELED_EVENT, CLOSED_EVENT, REOPENED_EVENT, ASSIGNED_EVENT, UNASSIGNED_EVENT, RENAMED_TITLE_EVENT
-  PROJECT_V2_ITEM_STATUS_CHANGED_EVENT # project
+  PROJECT_V2_ITEM_STATUS_CHANGED_EVENT # status event # project
 `
 
 // pastEvent is a Past as GitHub has it.
@@ -264,9 +264,11 @@ func (c *Client) RemoveLabel(ctx context.Context, repo string, number int64, lab
 	return answeredAt(header), nil
 }
 
-func isNotFound(err error) bool {
+func isNotFound(err error) bool { return hasStatus(err, http.StatusNotFound) }
+
+func hasStatus(err error, status int) bool {
 	var e *trigger.LaunchError
-	return errors.As(err, &e) && e.Status == http.StatusNotFound
+	return errors.As(err, &e) && e.Status == status
 }
 
 // comment has what is needed of a comment.

@@ -89,20 +89,22 @@ type Item struct {
 	ContentID  string
 	Repository string
 	// RepositoryID and Number are those of webhooks. GitHub has two forms of the other ids.
-	RepositoryID     int64
-	RepositoryNodeID string
-	Number           int64
-	PullRequest      bool
+	RepositoryID      int64
+	RepositoryNodeID  string
+	RepositoryPrivate bool
+	Number            int64
+	PullRequest       bool
 	// StatusID is "" if it has no status.
 	StatusID  string
 	StatusAt  time.Time
+	CreatedAt time.Time
 	UpdatedAt time.Time
 	Archived  bool
 }
 
 const itemFragment = `
 fragment item on ProjectV2Item {
-  id updatedAt isArchived project { id }
+  id createdAt updatedAt isArchived project { id }
   status: fieldValueByName(name: "Status") { ... on ProjectV2ItemFieldSingleSelectValue { optionId updatedAt } }
   content { ...content }
 }` + contentFragment
@@ -110,13 +112,14 @@ fragment item on ProjectV2Item {
 const contentFragment = `
 fragment content on Node {
   __typename
-  ... on Issue { id number repository { id databaseId nameWithOwner } }
-  ... on PullRequest { id number repository { id databaseId nameWithOwner } }
+  ... on Issue { id number repository { id databaseId nameWithOwner isPrivate } }
+  ... on PullRequest { id number repository { id databaseId nameWithOwner isPrivate } }
 }`
 
 // projectItem is an Item as GitHub has it.
 type projectItem struct {
 	ID         string
+	CreatedAt  time.Time
 	UpdatedAt  time.Time
 	IsArchived bool
 	Project    struct{ ID string }
@@ -136,6 +139,7 @@ type content struct {
 		ID            string
 		DatabaseID    int64
 		NameWithOwner string
+		IsPrivate     bool
 	}
 }
 
@@ -151,6 +155,7 @@ func (c *content) item() *Item {
 	return &Item{
 		ContentID: c.ID, Repository: c.Repository.NameWithOwner, RepositoryID: c.Repository.DatabaseID,
 		RepositoryNodeID: c.Repository.ID, Number: c.Number, PullRequest: c.Type == "PullRequest",
+		RepositoryPrivate: c.Repository.IsPrivate,
 	}
 }
 
@@ -166,6 +171,7 @@ func (i *projectItem) item() *Item {
 	if item != nil {
 		item.ID, item.ProjectID, item.UpdatedAt, item.Archived = i.ID, i.Project.ID, i.UpdatedAt, i.IsArchived
 		item.StatusID, item.StatusAt = i.Status.OptionID, i.Status.UpdatedAt
+		item.CreatedAt = i.CreatedAt
 	}
 	return item
 }
@@ -232,7 +238,8 @@ const itemOfQuery = `query($owner: String!, $name: String!, $number: Int!) {
   } }
 }` + itemFragment
 
-// ItemOf returns what stands for an issue on a project; nil if it is not on the project.
+// ItemOf returns what stands for an issue on a project; nil if it is not on the project. It is also nil if
+// the project and the issue have different owners: GitHub then omits the item.
 func (c *Client) ItemOf(ctx context.Context, projectID, repo string, number int64) (*Item, error) {
 	item, _, err := c.itemOf(ctx, projectID, repo, number)
 	return item, err
@@ -258,16 +265,27 @@ func (c *Client) itemOf(ctx context.Context, projectID, repo string, number int6
 	return item, issue.ID, err
 }
 
-// AddToProject puts an issue on a project, unless it is there.
+const addItem = `mutation($project: ID!, $content: ID!) {
+  added: addProjectV2ItemById(input: {projectId: $project, contentId: $content}) { item { ...item } }
+}` + itemFragment
+
+// AddToProject puts an issue on a project, unless it is there, and returns its item.
 func (c *Client) AddToProject(ctx context.Context, projectID, repo string, number int64) (*Item, error) {
 	item, issueID, err := c.itemOf(ctx, projectID, repo, number)
 	if item != nil || err != nil {
 		return item, err
 	}
-	got, err := query[struct{ Added struct{ Item *projectItem } }](ctx, c, `mutation($project: ID!, $content: ID!) {
-  added: addProjectV2ItemById(input: {projectId: $project, contentId: $content}) { item { ...item } }
-}`+itemFragment, map[string]any{"project": projectID, "content": issueID})
-	return got.Added.Item.item(), err
+	type result struct{ Added struct{ Item *projectItem } }
+	variables := map[string]any{"project": projectID, "content": issueID}
+	got, err := query[result](ctx, c, addItem, variables)
+	if hasStatus(err, http.StatusUnprocessableEntity) {
+		// GitHub rejects the loser of two simultaneous additions. A later one returns the existing item.
+		got, err = query[result](ctx, c, addItem, variables)
+	}
+	if item = got.Added.Item.item(); item == nil && err == nil {
+		err = notFound("GitHub does not show the issue's item on the project")
+	}
+	return item, err
 }
 
 const (

@@ -3,6 +3,7 @@ package githubapi
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -53,11 +54,14 @@ type Repository struct {
 	NodeID    string `json:"node_id"`
 	FullName  string `json:"full_name"`
 	Archived  bool   `json:"archived"`
+	Private   bool   `json:"private"`
 	HasIssues bool   `json:"has_issues"`
 	// OpenIssues counts pull requests, too.
 	OpenIssues int `json:"open_issues_count"`
 	// HTMLURL is its address on the client's server, which can't name another one.
 	HTMLURL string `json:"-"`
+	// PullsDenied is set by Changed if the token may not read the pull requests.
+	PullsDenied bool `json:"-"`
 }
 
 // at returns a repository with a name, and its address.
@@ -106,7 +110,10 @@ func (c *Client) Repositories(ctx context.Context, of string) ([]Repository, err
 		return len(all) < RepositoriesMax
 	}
 	if !c.app {
-		err := each(ctx, c, listMaxBytes, "user/repos", url.Values{}, add)
+		sso, err := eachPartial(ctx, c, listMaxBytes, "user/repos", url.Values{}, add)
+		if err == nil && len(all) == 0 && sso != nil {
+			err = &trigger.LaunchError{Message: sso.Error(), Permanent: true, Definite: true, Status: http.StatusForbidden, Cause: sso}
+		}
 		return all, err
 	}
 	type list struct{ Repositories [100]*Repository }
@@ -114,9 +121,18 @@ func (c *Client) Repositories(ctx context.Context, of string) ([]Repository, err
 	return all, err
 }
 
-// Repository returns a repository.
+// Repository returns a repository. It follows a rename, but not a transfer to another owner.
 func (c *Client) Repository(ctx context.Context, repo string) (Repository, error) {
 	r, err := get[Repository](ctx, c, "repos/"+repo)
+	if hasStatus(err, http.StatusMovedPermanently) {
+		now, failed := c.RepositoryOnceNamed(ctx, repo)
+		if failed != nil {
+			return Repository{}, failed
+		}
+		if strings.EqualFold(owner(now.FullName), owner(repo)) {
+			r, err = get[Repository](ctx, c, "repos/"+now.FullName)
+		}
+	}
 	if err == nil && !fits(r.NodeID, r.FullName) {
 		return Repository{}, errTooLong
 	}
@@ -138,23 +154,29 @@ func (c *Client) RepositoryOnceNamed(ctx context.Context, name string) (Reposito
 	return Repository{}, cmp.Or(err, error(errTooLong))
 }
 
+// changedQuery lists the repositories twice. Pull requests need a permission of their own, and an error
+// about them makes the whole entry null.
 const changedQuery = `query($ids: [ID!]!) {
   nodes(ids: $ids) { ... on Repository {
-    nameWithOwner
+    nameWithOwner isPrivate
     issues(first: 1, orderBy: {field: UPDATED_AT, direction: DESC}) { nodes { updatedAt } }
+  } }
+  pulls: nodes(ids: $ids) { ... on Repository {
     pullRequests(first: 1, orderBy: {field: UPDATED_AT, direction: DESC}) { nodes { updatedAt } }
   } }
 }`
 
 // Changed returns the repositories with an issue or pull request that was updated at a time or later.
-// They have their present names. Repositories that the token no longer sees are among them, so that
-// the next request for one tells why. It sends a request for each 100 repositories.
-func (c *Client) Changed(ctx context.Context, repos []Repository, since time.Time) (changed []Repository, err error) {
+// They have their present names. Repositories whose issues the token can't read are among them, so that
+// the next request for one tells why. So are those whose pull requests it can't read, if needPulls is set.
+// It sends a request for each 100 repositories.
+func (c *Client) Changed(ctx context.Context, repos []Repository, needPulls bool, since time.Time) (changed []Repository, err error) {
 	type latest struct {
 		Nodes [1]struct{ UpdatedAt time.Time }
 	}
 	type repository struct {
 		NameWithOwner        string
+		IsPrivate            bool
 		Issues, PullRequests latest
 	}
 	since = since.Truncate(time.Second)
@@ -165,7 +187,7 @@ func (c *Client) Changed(ctx context.Context, repos []Repository, since time.Tim
 		for i := range some {
 			ids[i] = some[i].NodeID
 		}
-		got, err := query[struct{ Nodes [100]*repository }](ctx, c, changedQuery, map[string]any{"ids": ids})
+		got, err := query[struct{ Nodes, Pulls [100]*repository }](ctx, c, changedQuery, map[string]any{"ids": ids})
 		if err != nil {
 			return nil, err
 		}
@@ -173,8 +195,11 @@ func (c *Client) Changed(ctx context.Context, repos []Repository, since time.Tim
 			is := got.Nodes[i]
 			if is != nil && fits(is.NameWithOwner) {
 				r = c.at(r, is.NameWithOwner)
+				r.Private = is.IsPrivate
 			}
-			if is == nil || !is.Issues.Nodes[0].UpdatedAt.Before(since) || !is.PullRequests.Nodes[0].UpdatedAt.Before(since) {
+			pulls := got.Pulls[i]
+			r.PullsDenied = needPulls && is != nil && pulls == nil
+			if is == nil || r.PullsDenied || !is.Issues.Nodes[0].UpdatedAt.Before(since) || pulls != nil && !pulls.PullRequests.Nodes[0].UpdatedAt.Before(since) {
 				changed = append(changed, r)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 type AppInfo struct {
 	Name string `json:"name"`
 	URL  string `json:"html_url"`
-	// Webhook is where its webhooks are sent.
+	// Webhook is where its webhooks are sent; "" if it has no webhook.
 	Webhook string `json:"-"`
 }
 
@@ -20,6 +20,9 @@ func (a *App) Info(ctx context.Context) (*AppInfo, error) {
 		return nil, err
 	}
 	config, err := get[webhookConfig](ctx, a.self, "app/hook/config")
+	if isNotFound(err) {
+		return &info, nil
+	}
 	info.Webhook = config.URL
 	return &info, err
 }

@@ -241,16 +241,16 @@ func TestRepositories(t *testing.T) {
 	require.Equal(t, repo.ID, one.ID)
 	require.Equal(t, 1, one.OpenIssues)
 
-	changed, err := c.Changed(ctx, repos, time.Now().Add(-time.Minute))
+	changed, err := c.Changed(ctx, repos, true, time.Now().Add(-time.Minute))
 	require.NoError(t, err)
 	require.Equal(t, []string{"octo/hello"}, names(changed))
-	changed, err = c.Changed(ctx, repos, began)
+	changed, err = c.Changed(ctx, repos, true, began)
 	require.NoError(t, err)
 	require.Len(t, changed, 2)
 
 	// A renamed repository has its new name. One that is gone is not left out.
 	repo.Rename("mona", "greeting")
-	changed, err = c.Changed(ctx, []githubapi.Repository{one, {FullName: "octo/gone", NodeID: "R_gone"}}, time.Now().Add(-time.Minute))
+	changed, err = c.Changed(ctx, []githubapi.Repository{one, {FullName: "octo/gone", NodeID: "R_gone"}}, true, time.Now().Add(-time.Minute))
 	require.NoError(t, err)
 	require.Equal(t, []string{"octo/greeting", "octo/gone"}, names(changed))
 
@@ -292,7 +292,7 @@ func TestProjects(t *testing.T) {
 	item := items[0]
 	require.Equal(t, githubapi.Item{
 		ID: item.ID, ProjectID: p.ID, ContentID: issue.NodeID, Repository: "octo/hello", RepositoryID: repo.ID, RepositoryNodeID: repo.NodeID,
-		Number: int64(issue.Number), UpdatedAt: item.UpdatedAt,
+		Number: int64(issue.Number), CreatedAt: item.UpdatedAt, UpdatedAt: item.UpdatedAt,
 	}, item)
 
 	at, err := c.SetStatus(ctx, p.ID, p.StatusFieldID, item.ID, p.Statuses[1].ID)
@@ -415,7 +415,9 @@ func TestApp(t *testing.T) {
 	require.NoError(t, err)
 	require.Zero(t, found)
 	check.Conclusion = "success"
-	require.NoError(t, c.UpdateCheck(ctx, "octo/hello", id, check))
+	completed, err := c.UpdateCheck(ctx, "octo/hello", id, check)
+	require.NoError(t, err)
+	require.True(t, completed)
 	require.Equal(t, "success", pull.Checks()[0].Conclusion)
 	require.Equal(t, 1, gh.Count("apps/create-installation-access-token"), "the token is used again")
 

@@ -3,6 +3,7 @@ package trigger
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -84,6 +85,19 @@ type HookFollow struct {
 	AskedAt time.Time `json:"asked_at,omitempty,omitzero"`
 	// Problem says in words why the hook can't follow GitHub, or a part of it.
 	Problem string `json:"problem,omitempty"`
+}
+
+// Lists reports whether a hook lists a repository, perhaps by an earlier name with the same owner. id and
+// name are those that the repository has now. f may be nil.
+func (f *HookFollow) Lists(hook *HookSpec, id int64, name string) bool {
+	if hook.Follows(name) {
+		return true
+	}
+	owner, _, _ := strings.Cut(name, "/")
+	return f != nil && slices.ContainsFunc(f.Named, func(r HookRepository) bool {
+		was, _, _ := strings.Cut(r.Name, "/")
+		return r.ID == id && strings.EqualFold(was, owner) && hook.Follows(r.Name)
+	})
 }
 
 // HookImport is how far issues are imported.

@@ -25,11 +25,14 @@ type faults struct {
 	one       sync.Mutex // held while intercept runs
 	intercept func(Request) *Answer
 	lose      []string
+	mustLose  bool
+	lost      int
 	down      bool
 	usedUp    time.Time // the hourly limit is used up until then
 	slow      time.Time // a secondary limit counts until then
 	counts    map[string]int
 	refused   int
+	points    int
 	quotas    map[*account]*quota
 }
 
@@ -67,8 +70,17 @@ func (gh *GitHub) Intercept(f func(r Request) *Answer) {
 }
 
 // LoseAnswer breaks the connection of the next such request after it was carried out. The
-// operation is that of the REST API, such as issues/update, or the name of a mutation.
+// operation is that of the REST API, such as issues/update, or the name of a mutation. The test fails if no
+// answer is lost by its end.
 func (gh *GitHub) LoseAnswer(operation string) {
+	gh.MayLoseAnswer(operation)
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	gh.mustLose = true
+}
+
+// MayLoseAnswer is LoseAnswer for a random history, in which no such request may follow.
+func (gh *GitHub) MayLoseAnswer(operation string) {
 	gh.mu.Lock()
 	defer gh.mu.Unlock()
 	gh.lose = append(gh.lose, operation)
@@ -101,6 +113,13 @@ func (gh *GitHub) Count(operation string) int {
 	gh.mu.Lock()
 	defer gh.mu.Unlock()
 	return gh.counts[operation]
+}
+
+// Points returns how much of the hourly limits all requests have used, of REST and GraphQL together.
+func (gh *GitHub) Points() int {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	return gh.points
 }
 
 // Refused returns how many requests were refused because of a limit. A client that waits as it is
@@ -182,6 +201,7 @@ func (c *call) refusal() *Answer {
 		return &a
 	}
 	h.used += cost
+	gh.points += cost
 	c.limits(resource, h.used, h.reset)
 	return nil
 }

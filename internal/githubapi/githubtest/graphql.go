@@ -107,6 +107,10 @@ func (c *call) graphQL() Answer {
 	if errs := c.scopeErrors(c.query.SelectionSet); errs != nil {
 		return ok(object{"errors": errs})
 	}
+	text, _ := c.Body["query"].(string)
+	if c.gh.noStatusEvents && (strings.Contains(text, StatusChanged) || strings.Contains(text, "PROJECT_V2_ITEM_STATUS_CHANGED_EVENT")) {
+		return ok(object{"errors": []object{{"extensions": object{"code": "undefinedType"}, "message": "No such type " + StatusChanged}}})
+	}
 	root := node{"Query", c.queries()}
 	if c.query.Operation == ast.Mutation {
 		root = node{"Mutation", c.mutations()}

@@ -325,7 +325,7 @@ func (c *call) issueNode(v *Issue) node {
 			archived := a.get("includeArchived") != false
 			var list []*item
 			for _, p := range c.gh.projects {
-				if it := p.item(v); it != nil && c.sees(p) && (archived || it.archived.IsZero()) {
+				if it := p.item(v); it != nil && c.sees(p) && p.owner == v.Repo.owner && (archived || it.archived.IsZero()) {
 					list = append(list, it)
 				}
 			}

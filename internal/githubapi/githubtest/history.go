@@ -16,6 +16,14 @@ func (gh *GitHub) OmitFromHistory(kinds ...string) {
 	gh.omitted = kinds
 }
 
+// WithoutStatusEvents makes this an Enterprise Server before 3.20, whose schema lacks StatusChanged.
+func (gh *GitHub) WithoutStatusEvents() {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	gh.noStatusEvents = true
+	gh.omitted = append(gh.omitted, StatusChanged)
+}
+
 // DelayHistory dates new history entries this much later than their change. They appear only then.
 func (gh *GitHub) DelayHistory(d time.Duration) {
 	gh.mu.Lock()
@@ -44,10 +52,11 @@ func (r *Repo) OpenFromForm(by string, spec IssueSpec) (issue *Issue, finish fun
 	defer r.gh.mu.Unlock()
 	issue = r.add(r.gh.account(by), spec, false)
 	issue.emit(issue.author, "opened", nil)
+	labels, assignees := issue.labels, issue.assignees
 	return issue, func() {
 		issue.locked(by, func(*account) {
 			issue.touch()
-			issue.announce()
+			issue.announce(labels, assignees)
 		})
 	}
 }

@@ -83,16 +83,16 @@ func (r *Repo) open(by string, spec IssueSpec, pull bool) *Issue {
 // assignee that it has.
 func (i *Issue) opened() {
 	i.emit(i.author, "opened", nil)
-	i.announce()
+	i.announce(i.labels, i.assignees)
 }
 
 // announce reports the labels and assignees of a new issue.
-func (i *Issue) announce() {
-	for _, l := range i.labels {
+func (i *Issue) announce(labels []*label, assignees []*account) {
+	for _, l := range labels {
 		i.remember(&past{kind: "LabeledEvent", by: i.author, label: l})
 		i.emit(i.author, "labeled", object{"label": l.json()})
 	}
-	for _, a := range i.assignees {
+	for _, a := range assignees {
 		i.remember(&past{kind: "AssignedEvent", by: i.author, assignee: a})
 		i.emit(i.author, "assigned", object{"assignee": a.json()})
 	}

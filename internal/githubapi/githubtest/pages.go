@@ -62,6 +62,9 @@ func (gh *GitHub) newAppPage(w http.ResponseWriter, r *http.Request, owner, text
 		http.Error(w, "Invalid GitHub App configuration", http.StatusUnprocessableEntity)
 		return
 	}
+	if m.Hook.URL == "" && len(m.Events) > 0 {
+		gh.t.Errorf("githubtest: the manifest of an App has events, but no webhook: %s", text)
+	}
 	if m.owner = owner; owner == "" {
 		m.owner = Me
 	}
@@ -117,9 +120,12 @@ func (c *call) convertManifest() Answer {
 	}
 	a := c.gh.newApp(&App{
 		Slug:  strings.Trim(notInSlug.ReplaceAllString(strings.ToLower(m.Name), "-"), "-"),
-		owner: c.gh.accountOf(m.owner, "Organization"), Permissions: m.Permissions, Events: m.Events, setupURL: m.SetupURL,
+		owner: c.gh.accountOf(m.owner, "Organization"), Permissions: m.Permissions, Events: append([]string{}, m.Events...), setupURL: m.SetupURL,
 	}, address, secret)
 	o := a.object()
 	o["client_secret"], o["webhook_secret"], o["pem"] = fmt.Sprintf("%040x", a.ID), secret, string(a.Key)
+	if m.Hook.URL == "" {
+		o["webhook_secret"] = nil
+	}
 	return created(o)
 }

@@ -79,6 +79,25 @@ func (c *call) getPermission() Answer {
 	return ok(object{"permission": legacy, "role_name": name, "user": o})
 }
 
+// RequireSSO makes an organization require SAML single sign-on, for which no classic token is authorized.
+func (gh *GitHub) RequireSSO(organization string) {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	gh.sso = map[*account]bool{gh.accountOf(organization, "Organization"): true}
+}
+
+// lacksSSO reports whether the token is not authorized for an owner, and says so in the response's header.
+func (c *call) lacksSSO(owner *account, list bool) bool {
+	if !c.gh.sso[owner] || c.by.scopes == nil {
+		return false
+	}
+	c.header["X-GitHub-SSO"] = "required; url=" + c.gh.web("orgs/"+owner.login+"/sso?authorization_request=A0B1C2D3E4F5G6H7I8J9")
+	if list {
+		c.header["X-GitHub-SSO"] = fmt.Sprint("partial-results; organizations=", owner.id)
+	}
+	return true
+}
+
 // seesRepo reports whether the token can see that a repository exists.
 func (c *call) seesRepo(r *Repo) bool {
 	switch {

@@ -75,6 +75,9 @@ func (c *call) repo() *Repo {
 	if r == nil || !c.seesRepo(r) || c.by.installation != nil && !c.by.installation.sees(r) {
 		panic(problem(http.StatusNotFound, "Not Found"))
 	}
+	if c.lacksSSO(r.owner, false) {
+		panic(problem(http.StatusForbidden, "Resource protected by organization SAML enforcement."))
+	}
 	return r
 }
 
@@ -256,7 +259,7 @@ func (c *call) listRepos() Answer {
 	owner := c.Path["org"] + c.Path["username"]
 	var list []*Repo
 	for _, r := range c.gh.repos {
-		if c.seesRepo(r) && (owner == "" || strings.EqualFold(r.owner.login, owner)) {
+		if c.seesRepo(r) && !c.lacksSSO(r.owner, true) && (owner == "" || strings.EqualFold(r.owner.login, owner)) {
 			list = append(list, r)
 		}
 	}

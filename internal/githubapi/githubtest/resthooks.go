@@ -26,7 +26,7 @@ func (c *call) hooks() (hooks []*Hook) {
 // hook returns the webhook that the path names, or that of the App.
 func (c *call) hook() *Hook {
 	hooks := c.gh.hooks
-	isIt := func(h *Hook) bool { return h.app != nil && h.app == c.by.app }
+	isIt := func(h *Hook) bool { return h.app != nil && h.app == c.by.app && h.url != "" }
 	if c.by.app == nil {
 		id := c.number("hook_id")
 		hooks, isIt = c.hooks(), func(h *Hook) bool { return h.ID == id }

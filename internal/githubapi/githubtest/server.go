@@ -136,6 +136,7 @@ func (c *call) answer() Answer {
 	a := c.perform()
 	if lost := slices.Index(gh.lose, c.lostName()); lost >= 0 {
 		gh.lose = slices.Delete(gh.lose, lost, lost+1)
+		gh.lost++
 		a = Answer{Lost: true}
 	}
 	return a

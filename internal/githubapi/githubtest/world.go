@@ -68,8 +68,10 @@ type GitHub struct {
 	// manifests are of Apps that are not made yet, by their code.
 	manifests map[string]*manifest
 
-	omitted      []string // kinds of history entries
-	historyDelay time.Duration
+	omitted        []string // kinds of history entries
+	historyDelay   time.Duration
+	noStatusEvents bool              // the schema lacks them
+	sso            map[*account]bool // organizations for which no classic token is authorized
 
 	faults
 	outbox
@@ -95,6 +97,9 @@ func New(t testing.TB) *GitHub {
 		gh.stopSending()
 		gh.server.Close()
 		gh.client.CloseIdleConnections()
+		if gh.mustLose && gh.lost == 0 {
+			t.Errorf("githubtest: LoseAnswer injected nothing: there was no request for %v", gh.lose)
+		}
 	})
 	return gh
 }

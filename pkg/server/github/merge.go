@@ -13,8 +13,8 @@ import (
 const (
 	// newFor is how long after its creation an issue counts as new, if it has no card yet.
 	newFor = 10 * time.Minute
-	// skew is how much GitHub's times for one change can differ: that of the delivery, that in the
-	// issue's history, and that in the answer to a request.
+	// skew is how much GitHub's times for one change usually differ: that of the delivery, that in the
+	// issue's history, and that in the answer to a request. late.go handles larger differences.
 	skew = 2 * time.Second
 )
 
@@ -290,7 +290,7 @@ func (g *merge) actionTime() time.Time {
 func (g *merge) applyAction(key string, c change) {
 	up, at, value, f := &g.card.Upstream, g.actionTime(), c.to, g.fact(key)
 	sent := findSent(up, writeOf(key, c.from, value), at, false)
-	if sent != nil && !sent.Until.IsZero() {
+	if sent != nil && !sent.Until.IsZero() || g.isRemovedSince(key, value, at) {
 		return // the mirror has it, or something later
 	}
 	exact, laterID := f.Delivery != "" && g.id != "", isLater(g.id, f.Delivery)
@@ -304,6 +304,7 @@ func (g *merge) applyAction(key string, c change) {
 	} else {
 		covered = !at.After(f.At.Add(skew))
 	}
+	covered = covered || same && g.isLateWebhook(key, f, at)
 	if !same && (at.Before(g.seen(key)) || at.Before(f.At) || covered && exact) {
 		return // undone since
 	}

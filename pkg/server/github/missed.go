@@ -28,6 +28,9 @@ type Found struct {
 	// Until is the time after which changes are left to their webhooks, unless an earlier one is missing,
 	// too; zero if none are.
 	Until time.Time
+	// InferMove says that the history has had time to record the item's status. A status that was set since
+	// Since is then a move even without an entry, by an unknown person.
+	InferMove bool
 }
 
 // Number returns the number of the issue.
@@ -46,7 +49,7 @@ func (f *Found) CardID(tenantID string) string {
 // report returns a delivery with what GitHub says now. It fails if no card can have that.
 func (f *Found) report(m *Mapping) (*IssueDelivery, error) {
 	r := &f.Repository
-	d := &IssueDelivery{Issue: f.Issue, Repository: &Repository{ID: r.ID, FullName: r.FullName, HTMLURL: r.HTMLURL}, asked: f.At, edits: f.edits()}
+	d := &IssueDelivery{Issue: f.Issue, Repository: &Repository{ID: r.ID, FullName: r.FullName, HTMLURL: r.HTMLURL, Private: r.Private}, asked: f.At, edits: f.edits()}
 	if f.Issue == nil {
 		d.Issue, d.partial = &Issue{Number: f.Item.Number, UpdatedAt: f.Item.UpdatedAt}, true
 	} else if err := d.fits(); err != nil {
@@ -159,6 +162,10 @@ func Missed(m Mapping, card *tracker.Card, f *Found) (out []*IssueDelivery, err 
 		}
 		actions = slices.Insert(actions, 0, first)
 	}
+	moved := slices.ContainsFunc(actions, func(d *IssueDelivery) bool { return d.Action == actionStatus })
+	if card != nil && !moved && !f.Until.IsZero() && f.hasNewStatus(&m, card) {
+		now.status = nil // the comparison of the project's items reports it
+	}
 	if now.status != nil {
 		// By itself, because an event that is about something else would hide the move.
 		only := new(*now)
@@ -189,7 +196,7 @@ func (d *IssueDelivery) changedAt() time.Time {
 func (f *Found) actions(m *Mapping, card *tracker.Card, now *IssueDelivery) []*IssueDelivery {
 	latest, known := make(map[string]*IssueDelivery), labelsOf(card, now.Issue)
 	since := f.Since.Truncate(time.Second).Add(-skew) // what a webhook has told is not told again
-	for _, p := range f.History {
+	for _, p := range f.history(m, card) {
 		if p.At.Before(since) || f.Issue == nil && p.Action != actionStatus || card != nil && p.At.Before(card.Upstream.Since) {
 			continue
 		}
@@ -201,7 +208,10 @@ func (f *Found) actions(m *Mapping, card *tracker.Card, now *IssueDelivery) []*I
 		if d.at.After(now.Issue.UpdatedAt) {
 			d.at = now.Issue.UpdatedAt
 		}
-		if key := d.take(m, card, known, &p); key != "" {
+		if p.Action == actionStatus && statusOf(f.Item).id != "" && p.At.After(f.Item.StatusAt) {
+			p.At = f.Item.StatusAt // the entry can be dated late
+		}
+		if key := d.take(m, card, known, &p); key != "" && !f.isLateEntry(card, key, &p) {
 			latest[key] = d
 		}
 	}

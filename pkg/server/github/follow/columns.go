@@ -19,6 +19,9 @@ import (
 // readProject reads the hook's project. If GitHub does not show it, or a person has to mend it, the
 // repositories are followed all the same.
 func (t *turn) readProject(ctx context.Context) error {
+	if t.polling && t.pollItems(ctx) {
+		return nil
+	}
 	err := t.columns(ctx)
 	if err == nil {
 		err = t.readItems(ctx)

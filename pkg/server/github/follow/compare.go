@@ -127,7 +127,10 @@ func (t *turn) changed(ctx context.Context, to time.Time) (changed []*repository
 		}
 		for i := range some {
 			r := t.repository(some[i].ID)
-			r.FullName = some[i].FullName // it may have been renamed
+			r.Repository = some[i] // it may have been renamed, or made public
+			if r.PullsDenied {
+				t.note(r.FullName, errors.New("the token may not read its pull requests: add the permission Pull requests"))
+			}
 			changed = append(changed, r)
 		}
 	}
@@ -137,7 +140,7 @@ func (t *turn) changed(ctx context.Context, to time.Time) (changed []*repository
 // updated returns those of some repositories that have changed issues. One about which GitHub fails to tell is
 // among them, and does not hide the others.
 func (t *turn) updated(ctx context.Context, c *githubapi.Client, repos []githubapi.Repository) ([]githubapi.Repository, error) {
-	all, err := c.Changed(ctx, repos, t.SeenAt.Add(-overlap))
+	all, err := c.Changed(ctx, repos, t.hook.PullRequests, t.SeenAt.Add(-overlap))
 	if len(repos) == 1 || !unanswered(ctx, err) {
 		return all, err
 	}

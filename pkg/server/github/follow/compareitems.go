@@ -56,7 +56,7 @@ func (t *turn) compareSome(ctx context.Context, r *repository, items []*githubap
 	var found []*github.Found
 	for _, item := range items {
 		if !item.StatusAt.After(to) && !t.skips(r.ID, item.Number) {
-			found = append(found, &github.Found{Repository: r.Repository, Item: item, At: t.itemsAt, Since: t.recent(t.ItemsSeenAt)})
+			found = append(found, &github.Found{Repository: r.Repository, Item: item, At: t.itemsAt, Since: t.recent(t.ItemsSeenAt), InferMove: true})
 		}
 	}
 	cards, err := t.cardsOf(ctx, found)

@@ -74,6 +74,8 @@ type Params struct {
 	Prefers func(task string) bool
 	// Every is EveryDefault if 0.
 	Every time.Duration
+	// Poll replaces Every for hooks that get no webhooks. If it is 0, Every applies to them, too.
+	Poll time.Duration
 }
 
 // Follower follows GitHub for all hooks with a token, from Start to Stop.
@@ -247,7 +249,10 @@ type turn struct {
 	state *trigger.HookState
 	*trigger.HookFollow
 	*lists
-	began    time.Time
+	began time.Time
+	// polling says that the hook gets no webhooks. Then settle is shorter than the Follower's.
+	polling  bool
+	settle   time.Duration
 	problems []string
 	// tenantHooks are the tenant's hooks, once they are needed.
 	tenantHooks []trigger.Hook
@@ -286,6 +291,13 @@ func (f *Follower) begin(ctx context.Context, ref trigger.HookRef, h *followed) 
 		return nil, due, nil
 	}
 	t := &turn{Follower: f, hook: hook, state: state, HookFollow: state.Follow, lists: &h.lists, began: now, failed: make(map[int64]bool)}
+	if t.polling, err = f.polls(ctx, hook); err != nil {
+		return nil, now, err
+	}
+	t.settle = f.settle
+	if t.polling {
+		t.settle = pollSettle
+	}
 	// If this replica dies, another one goes on when the lease is over.
 	t.NextAt, t.Revision = now, hook.Revision
 	err = t.save(ctx)
@@ -373,6 +385,9 @@ func (t *turn) end(ctx context.Context, err error) time.Time {
 			log.Warn().Str("why", problem).Msg("github: a hook can't follow GitHub")
 		}
 		t.Problem = problem
+		if t.polling {
+			time.AfterFunc(wait, t.Wake) // the loop's own period would delay each poll
+		}
 	}
 	t.By, t.Until = "", time.Time{}
 	if err := t.write(ctx, now); err != nil {

@@ -39,7 +39,9 @@ type lists struct {
 
 // itemList has the items of the hook's project.
 type itemList struct {
-	itemsAt time.Time // when they began to be read
+	itemsAt time.Time // when they began to be read, or were last found to be unchanged
+	fullAt  time.Time // when they began to be read
+	cursors []string  // where each page ends
 	items   map[int64]map[int64]*githubapi.Item
 	// unchecked are the items whose status was not compared with the card yet, by repository.
 	unchecked []*githubapi.Item
@@ -52,7 +54,6 @@ type itemList struct {
 	reading   []githubapi.Item
 	readingAt time.Time
 	after     string
-	pages     int
 }
 
 // answer has the repositories of an owner, or a single one, or says why GitHub does not show them.
@@ -224,6 +225,7 @@ func (t *turn) addItems() {
 		for _, item := range t.items[id] { // all have the same repository
 			more = append(more, repository{Repository: githubapi.Repository{
 				ID: id, NodeID: item.RepositoryNodeID, FullName: item.Repository, HTMLURL: t.hook.ServerURL() + "/" + item.Repository,
+				Private: item.RepositoryPrivate,
 			}})
 			break
 		}
@@ -322,10 +324,11 @@ func (t *turn) readItems(ctx context.Context) error {
 		return nil
 	}
 	if t.after == "" {
-		if t.items != nil && t.revision == t.hook.Revision && t.began.Sub(t.itemsAt) < time.Duration(t.itemCount()/100)*itemsEvery {
+		if !t.polling && t.items != nil && t.revision == t.hook.Revision && t.began.Sub(t.itemsAt) < time.Duration(t.itemCount()/100)*itemsEvery {
 			return nil
 		}
-		t.readingAt, t.reading, t.pages = t.began, nil, 0
+		t.readingAt, t.reading, t.cursors = t.began, nil, nil
+		t.fullAt = time.Time{} // until the cursors are complete
 	}
 	c, err := t.client(ctx, t.hook.Project)
 	if err != nil {
@@ -351,13 +354,14 @@ func (t *turn) readItems(ctx context.Context) error {
 		}
 	}
 	t.itemsAt, t.items = t.readingAt, make(map[int64]map[int64]*githubapi.Item)
+	t.fullAt = t.readingAt
 	t.unchecked, t.elsewhere, t.others = nil, nil, 0
 	for i := range t.reading {
 		item := &t.reading[i]
 		if item.PullRequest && !t.hook.PullRequests {
 			continue
 		}
-		if !t.hook.Owns(item.Repository) {
+		if !t.hook.Owns(item.Repository) && !t.Lists(&t.hook.HookSpec, item.RepositoryID, item.Repository) {
 			t.others++
 			continue
 		}
@@ -375,7 +379,8 @@ func (t *turn) readItems(ctx context.Context) error {
 // keep adds a page to the items that were read. It returns an error if they are too many.
 func (t *turn) keep(page []githubapi.Item, next string) error {
 	t.reading, t.after = append(t.reading, page...), next
-	if t.pages++; next != "" && t.pages > itemsMax/100 {
+	t.cursors = append(t.cursors, next)
+	if next != "" && len(t.cursors) > itemsMax/100 {
 		return &projectError{"the list of the project's items does not end"}
 	}
 	return t.room()

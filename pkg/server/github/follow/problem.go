@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -24,10 +25,16 @@ const limited = "GitHub allows no more requests for now: it goes on by itself"
 func (t *turn) outcome(err error) (problem string, wait time.Duration) {
 	var failed *trigger.LaunchError
 	wait = t.every
+	retry := t.retry
+	if t.polling {
+		retry = t.pollWait()
+	}
 	if skipped := t.skipped(); skipped != "" {
 		t.problems = append(t.problems, "GitHub fails to tell about "+skipped+": the others go on, and these are asked for again")
 	}
 	switch isLaunch := errors.As(err, &failed); {
+	case err == nil && t.polling:
+		wait = t.pollWait()
 	case err == nil:
 	case isLaunch && failed.Busy:
 		wait = max(failed.RetryAfter, time.Second)
@@ -37,7 +44,7 @@ func (t *turn) outcome(err error) (problem string, wait time.Duration) {
 	case isLaunch && failed.Permanent:
 		t.note("", err)
 	case errors.Is(err, context.DeadlineExceeded), isLaunch:
-		t.problems, wait = append(t.problems, "GitHub does not answer as it should, and is asked again: "+short(err)), t.retry
+		t.problems, wait = append(t.problems, "GitHub does not answer as it should, and is asked again: "+short(err)), retry
 	default:
 		t.problems = append(t.problems, short(err))
 	}
@@ -51,7 +58,7 @@ func (t *turn) note(what string, err error) {
 	}
 	text := short(err)
 	var failed *trigger.LaunchError
-	if errors.As(err, &failed) {
+	if errors.As(err, &failed) && !errors.As(err, new(*githubapi.SSOError)) {
 		switch failed.Status {
 		case http.StatusUnauthorized:
 			text = "GitHub no longer accepts the token: give the hook a new one"

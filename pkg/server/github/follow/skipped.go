@@ -96,7 +96,7 @@ func (t *turn) compareOne(ctx context.Context, r *repository, is trigger.HookIss
 		return err
 	}
 	gaps, err := t.behind(ctx, []*github.Found{{
-		Repository: r.Repository, Issue: &issue, Item: t.items[r.ID][is.Number], At: at, Since: t.recent(is.Since),
+		Repository: r.Repository, Issue: &issue, Item: t.items[r.ID][is.Number], At: at, Since: t.recent(is.Since), InferMove: true,
 	}})
 	if err != nil || len(gaps) == 0 {
 		return err

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -21,12 +22,15 @@ func (h *Handler) issue(ctx context.Context, d *delivery) (*Answer, error) {
 	if err != nil {
 		return nil, d.notStored(err)
 	}
-	noCard := whyNoCard(d.hook, change)
-	if noCard == "" {
-		if noCard, err = h.takenOver(ctx, d.hook, change.Repository); err != nil {
+	var follow *trigger.HookFollow
+	if d.hook.AppID != 0 || d.hook.Token != "" && !d.hook.Follows(change.Repository.FullName) {
+		state, err := trigger.HookStateOf(ctx, h.Store, d.hook.TenantID, trigger.HookFollowID(d.hook.ID))
+		if err != nil {
 			return nil, d.notStored(err)
 		}
+		follow = state.Follow
 	}
+	noCard := cmp.Or(whyNoCard(d.hook, follow, change), takenOver(d.hook, follow, change.Repository))
 	m.OnlyExisting = noCard != ""
 	return h.change(ctx, d, m, change, noCard)
 }
@@ -34,9 +38,9 @@ func (h *Handler) issue(ctx context.Context, d *delivery) (*Answer, error) {
 const noPullRequests = "the hook makes no cards of pull requests: set pull_requests if it should"
 
 // whyNoCard says why an issue that has no card gets none; "" if it gets one.
-func whyNoCard(hook *trigger.Hook, d *github.IssueDelivery) string {
+func whyNoCard(hook *trigger.Hook, follow *trigger.HookFollow, d *github.IssueDelivery) string {
 	repository := d.Repository.FullName
-	follows, listed := hook.Follows(repository), len(hook.Repositories) > 0
+	follows, listed := follow.Lists(&hook.HookSpec, d.Repository.ID, repository), len(hook.Repositories) > 0
 	switch {
 	case d.Issue.PullRequest != nil && !hook.PullRequests:
 		return noPullRequests
@@ -52,20 +56,16 @@ func whyNoCard(hook *trigger.Hook, d *github.IssueDelivery) string {
 
 // takenOver says that another repository has taken over a name on the hook's list; "" if it is the same. Its
 // owner may have installed the GitHub App, too.
-func (h *Handler) takenOver(ctx context.Context, hook *trigger.Hook, r *github.Repository) (string, error) {
-	if hook.AppID == 0 { // others don't know the webhook's secret
-		return "", nil
+func takenOver(hook *trigger.Hook, follow *trigger.HookFollow, r *github.Repository) string {
+	if hook.AppID == 0 || follow == nil { // others don't know the webhook's secret
+		return ""
 	}
-	state, err := trigger.HookStateOf(ctx, h.Store, hook.TenantID, trigger.HookFollowID(hook.ID))
-	if err != nil || state.Follow == nil {
-		return "", err
-	}
-	for _, named := range state.Follow.Named {
+	for _, named := range follow.Named {
 		if named.ID != r.ID && strings.EqualFold(named.Name, r.FullName) {
-			return r.FullName + " is another repository than before: if that is right, take it off the hook's list, and add it again", nil
+			return r.FullName + " is another repository than before: if that is right, take it off the hook's list, and add it again"
 		}
 	}
-	return "", nil
+	return ""
 }
 
 // unusable answers a delivery that can't be used as it is.

@@ -42,7 +42,7 @@ func (h *Handler) item(ctx context.Context, d *delivery) (*Answer, error) {
 	switch {
 	case item.PullRequest && !d.hook.PullRequests:
 		noCard = noPullRequests
-	case !d.hook.Owns(item.Repository):
+	case !d.hook.Owns(item.Repository) && !m.Project.Lists(&d.hook.HookSpec, item.RepositoryID, item.Repository):
 		noCard = "the issue is not of the project's owner: add " + item.Repository + " to the hook's repositories if it should have a card"
 	}
 	m.OnlyExisting = noCard != ""

@@ -117,7 +117,7 @@ func (s *story) step() {
 		}
 	case 6:
 		if s.IntN(3) == 0 {
-			s.gh.LoseAnswer([]string{"issues/add-labels", "issues/remove-label", "issues/update", "updateProjectV2ItemFieldValue"}[s.IntN(4)])
+			s.gh.MayLoseAnswer([]string{"issues/add-labels", "issues/remove-label", "issues/update", "updateProjectV2ItemFieldValue"}[s.IntN(4)])
 		}
 		s.write()
 	}

@@ -172,8 +172,33 @@ func (r *report) check() part {
 			check.HeadSHA = posted.Head
 			return r.client.CreateCheck(ctx, repo, check)
 		},
-		edit: func(ctx context.Context) error { return r.client.UpdateCheck(ctx, repo, posted.Check.ID, check) },
+		edit: func(ctx context.Context) error {
+			completed, err := r.client.UpdateCheck(ctx, repo, posted.Check.ID, check)
+			if err != nil || !completed || check.Conclusion != "" {
+				return err
+			}
+			return r.replaceCheck(ctx, check)
+		},
 	}
+}
+
+// replaceCheck creates another check run for a launch that runs again, because the completed one can't be
+// reopened.
+func (r *report) replaceCheck(ctx context.Context, check githubapi.Check) error {
+	repo, posted := r.external.Repo, &r.row.Posted
+	id, err := r.client.FindCheck(ctx, repo, posted.Head, check.Name, check.ExternalID)
+	switch {
+	case err != nil:
+	case id > posted.Check.ID: // an earlier attempt created it, and lost the response
+		_, err = r.client.UpdateCheck(ctx, repo, id, check)
+	default:
+		check.HeadSHA = posted.Head
+		id, err = r.client.CreateCheck(ctx, repo, check)
+	}
+	if err == nil {
+		posted.Check.ID = id
+	}
+	return err
 }
 
 // Times after which a row looks at its launch again. Changes of the launch's state wake it.

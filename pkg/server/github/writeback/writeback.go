@@ -33,6 +33,7 @@ type attempt struct {
 	hook     *trigger.Hook
 	client   *githubapi.Client
 	external *tracker.External // the issue
+	renamed  bool              // the hook lists its repository by an earlier name
 }
 
 // Write implements trigger.Outward.
@@ -56,22 +57,25 @@ func (w *Writer) Write(ctx context.Context, row, launch *trigger.Effect) (trigge
 	default:
 		return trigger.OutcomeCardGone, 0, nil
 	}
-	if !hook.IsOn(a.external.URL) || card == nil && !hook.Serves(a.external) {
+	if a.renamed, err = a.isRenamed(ctx); err != nil {
+		return "", 0, err
+	}
+	if !hook.IsOn(a.external.URL) || card == nil && !a.served() {
 		return trigger.OutcomeHookChanged, 0, nil
 	}
 	owner, _, _ := strings.Cut(a.external.Repo, "/")
 	a.client, err = w.Access.Client(ctx, hook, owner)
 	switch {
-	case errors.Is(err, access.ErrNone), isPermanent(err) && !hook.Serves(a.external): // perhaps an App that is not installed there
+	case errors.Is(err, access.ErrNone), isPermanent(err) && !a.served(): // perhaps an App that is not installed there
 		return trigger.OutcomeHookChanged, 0, nil
 	case err != nil:
 		return "", 0, err
 	}
-	if !hook.Serves(a.external) {
+	if !a.served() {
 		if _, err := a.rename(ctx); err != nil && !isPermanent(err) {
 			return "", 0, err
 		}
-		if !hook.Serves(a.external) {
+		if !a.served() {
 			return trigger.OutcomeHookChanged, 0, nil
 		}
 	}
@@ -82,6 +86,25 @@ func (w *Writer) Write(ctx context.Context, row, launch *trigger.Effect) (trigge
 		}
 	}
 	return outcome, again, err
+}
+
+// served reports whether the hook may write to the issue.
+func (a *attempt) served() bool { return a.renamed || a.hook.Serves(a.external) }
+
+// isRenamed reports whether the issue is in a repository that the hook lists by an earlier name. The card's
+// id is derived from the repository's.
+func (a *attempt) isRenamed(ctx context.Context) (bool, error) {
+	if a.hook.Serves(a.external) {
+		return false, nil
+	}
+	state, err := trigger.HookStateOf(ctx, a.Store, a.hook.TenantID, trigger.HookFollowID(a.hook.ID))
+	if err != nil || state.Follow == nil {
+		return false, err
+	}
+	return slices.ContainsFunc(state.Follow.Named, func(r trigger.HookRepository) bool {
+		found := github.Found{Repository: githubapi.Repository{ID: r.ID, HTMLURL: a.external.URL}, Issue: &github.Issue{Number: a.external.Number}}
+		return found.CardID(a.row.TenantID) == a.row.CardID && state.Follow.Lists(&a.hook.HookSpec, r.ID, a.external.Repo)
+	}), nil
 }
 
 func isPermanent(err error) bool {
@@ -301,17 +324,18 @@ func (a *attempt) setStatus(ctx context.Context, m github.Mapping, card *tracker
 	if err != nil {
 		return time.Time{}, err
 	}
-	item, err := client.ItemOf(ctx, project.ProjectID, repo, number)
+	find := client.AddToProject // it also finds an item that the issue does not list
+	if status == "" {
+		find = client.ItemOf
+	}
+	item, err := find(ctx, project.ProjectID, repo, number)
 	switch {
 	case err != nil:
 		return time.Time{}, err
-	case item == nil && status == "":
-		return time.Time{}, errMoved
 	case item == nil:
-		if _, err = client.AddToProject(ctx, project.ProjectID, repo, number); err == nil {
-			err = &trigger.LaunchError{Message: "the issue has just been put on the project", Busy: true, RetryAfter: workflowWait}
-		}
-		return time.Time{}, err
+		return time.Time{}, errMoved
+	case item.StatusID == "" && status != "" && a.Access.Now(a.hook).Sub(item.CreatedAt) < workflowWait:
+		return time.Time{}, &trigger.LaunchError{Message: "the issue has just been put on the project", Busy: true, RetryAfter: workflowWait}
 	case item.Archived:
 		return time.Time{}, &trigger.LaunchError{Message: "the issue is in the project's archive: restore it there first", Permanent: true, Definite: true}
 	case item.StatusID == status: // perhaps for long, but the card may know of a later change
@@ -325,9 +349,11 @@ func (a *attempt) setStatus(ctx context.Context, m github.Mapping, card *tracker
 	return client.SetStatus(ctx, project.ProjectID, project.StatusFieldID, item.ID, status)
 }
 
-// movedBy returns who has given an item its status; nobody if the issue's history does not tell.
+// movedBy returns who has given an item its status. If the issue's history does not tell, a status that
+// came with the item counts as set by GitHub's workflow for new items, and any other as set by a person.
 func (a *attempt) movedBy(ctx context.Context, client *githubapi.Client, project *trigger.HookFollow, item *githubapi.Item) (by githubapi.Account, err error) {
 	past, err := client.History(ctx, item.Repository, item.Number, project.ProjectID, cmp.Or(item.StatusAt, item.UpdatedAt))
+	by.Bot = item.StatusID != "" && item.StatusAt.Sub(item.CreatedAt) <= workflowWait
 	for _, p := range past {
 		if p.Project == project.ProjectID {
 			by = p.By
