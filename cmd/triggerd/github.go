@@ -46,7 +46,7 @@ type githubConnectCmd struct {
 
 // Help implements kong.HelpProvider.
 func (githubConnectCmd) Help() string {
-	return `The token for github.com is in GITHUB_TOKEN, and that for a GitHub Enterprise Server in GH_ENTERPRISE_TOKEN. If it is not there, you are asked for it. Without one, triggerd only gets webhooks, and you add the webhook on GitHub yourself. docs/github.md lists the permissions that a token needs.
+	return `The token for github.com is in GITHUB_TOKEN, and that for a GitHub Enterprise Server in GH_ENTERPRISE_TOKEN. If it is not there, you are asked for it. With a token the server needs no public address: it then polls GitHub. Without a token, triggerd only gets webhooks, and you add the webhook on GitHub yourself. docs/github.md lists the permissions that a token needs.
 
 Run it again at any time: it changes nothing that is right, and mends the rest.`
 }

@@ -3,6 +3,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -72,11 +73,13 @@ type Timing struct {
 	HTTPTimeout time.Duration
 	// GitHubEvery is how often GitHub is asked for what it did not deliver.
 	GitHubEvery time.Duration
+	// GitHubPoll replaces GitHubEvery for hooks that get no webhooks. If it is 0, GitHubEvery applies to all.
+	GitHubPoll time.Duration
 }
 
 // TimingDefault returns the default Timing.
 func TimingDefault() Timing {
-	return Timing{engine.TimingDefault(), launch.HTTPTimeoutDefault, follow.EveryDefault}
+	return Timing{engine.TimingDefault(), launch.HTTPTimeoutDefault, follow.EveryDefault, 0}
 }
 
 // Validate returns an error if a value is invalid, or if several of them together would
@@ -104,6 +107,8 @@ func (t Timing) Validate() error {
 	switch {
 	case t.GitHubEvery < time.Second:
 		return tracker.Fieldf("--github-every", "must be at least 1s")
+	case t.GitHubPoll != 0 && t.GitHubPoll < time.Second:
+		return tracker.Fieldf("GitHubPoll", "must be 0, or at least 1s")
 	case t.HTTPTimeout >= t.AttemptDeadline:
 		return tracker.Fieldf("--http-timeout", "must be shorter than --attempt-deadline (%s)", t.AttemptDeadline)
 	case t.AttemptDeadline >= t.Lease:
@@ -199,10 +204,11 @@ func New(p Params) (*Server, error) {
 	if p.GitHub != nil {
 		s.follower = follow.New(follow.Params{
 			Store: p.Store, Board: s.engine.Board, Client: s.access.Background, Apply: hooks.Apply, Gone: hooks.Gone, Logger: p.Logger, Name: p.Name,
-			Prefers: s.engine.Members.Prefers, Every: p.Timing.GitHubEvery,
+			Prefers: s.engine.Members.Prefers, Every: p.Timing.GitHubEvery, Poll: p.Timing.GitHubPoll,
 		})
 		hooks.GitHub, hooks.Columns = s.access.Client, s.follower.Columns
 		connector = &connect.Connector{Store: p.Store, Sealer: p.Sealer, Access: s.access, Transport: p.GitHub, PublicURL: s.base}
+		connector.PollEvery = cmp.Or(p.Timing.GitHubPoll, p.Timing.GitHubEvery)
 	}
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer, GitHub: connector,

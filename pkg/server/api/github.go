@@ -127,6 +127,10 @@ func (a *API) connectGitHub(ctx context.Context, tenant string, in *ConnectBody)
 			return nil, err
 		}
 	}
+	adopted, err := a.adoptStatuses(ctx, have)
+	if err != nil {
+		return nil, a.fail(err)
+	}
 	board, err := a.boardFor(ctx, tenant, name, project, in.Columns)
 	if err != nil {
 		return nil, err
@@ -136,8 +140,11 @@ func (a *API) connectGitHub(ctx context.Context, tenant string, in *ConnectBody)
 		closed = len(board.Columns) - 1
 	}
 	spec := trigger.HookSpec{Provider: github.Provider, BoardID: board.Name, Columns: trigger.HookColumns{Open: board.Columns[0].ID, Closed: board.Columns[closed].ID}}
-	if have != nil {
+	if columns := spec.Columns; have != nil {
 		spec = config.Shown(have.HookSpec)
+		if adopted {
+			spec.Columns = columns
+		}
 	}
 	for _, r := range follow.Repositories {
 		if !slices.ContainsFunc(spec.Repositories, func(s string) bool { return strings.EqualFold(s, r) }) {
@@ -266,9 +273,12 @@ func (a *API) projectOf(ctx context.Context, have *trigger.Hook, follow *connect
 // that.
 func fieldRefused(field, want string, err error) error {
 	refused, ok := errors.AsType[*trigger.LaunchError](err)
+	sso, needsSSO := errors.AsType[*githubapi.SSOError](err)
 	switch {
 	case !ok:
 		return err
+	case needsSSO:
+		return tracker.Fieldf("token", "is not authorized for the organization's SAML single sign-on: authorize it at %s", sso.URL)
 	case refused.Permanent && refused.Said != "":
 		want += " (" + refused.Said + ")"
 	case !refused.Permanent:
@@ -426,6 +436,9 @@ func (a *API) gitHubApp(ctx context.Context, in *ResourceInput, body *AppBody) (
 		}
 		if _, err := config.Hooks.Token(&was, next).Set(a.Sealer, app.Key); err != nil {
 			return false, err
+		}
+		if app.WebhookSecret == "" { // the App has no webhook
+			return true, nil
 		}
 		// GitHub makes the secret of an App's webhooks.
 		next.NextSecret, next.RotatingSince = "", time.Time{}

@@ -177,7 +177,7 @@ func TestTheProjectOfAPersonNeedsNoWebhook(t *testing.T) {
 	in := ConnectBody{Follow: []string{plain(gh.Project("mona", "Mine", "Todo", "Done").URL)}, Token: token}
 	steps := b.connectTo(t, b.role(t, trigger.RoleEditor, "acme", "e"), in).Steps
 	require.Equal(t, []string{"token ok", "permissions ok", "project ok", "webhook ok", "import waits"}, states(steps))
-	require.Contains(t, steps[3].Text, "looks every five minutes")
+	require.Contains(t, steps[3].Text, "polls GitHub every 5 minutes")
 }
 
 // Viewers can't use up the requests that GitHub allows the token.
@@ -348,7 +348,7 @@ func TestCheckTellsOfRefusedWrites(t *testing.T) {
 	look := func() []connect.Step {
 		return body[Checked](t, b.ask(t, viewer, "GET", "acme/hooks/"+servertest.HookID+"/check?lately=true", "", ""), 200).Steps
 	}
-	require.Equal(t, []string{"deliveries waits", "import waits"}, states(look()))
+	require.Equal(t, []string{"import waits"}, states(look()), "github.com can't reach this server, so no webhook is awaited")
 	for i, of := range []string{servertest.HookID, servertest.HookID, "another"} {
 		b.rowIn(t, int64(i+1), trigger.StateFailed, func(e *trigger.Effect) {
 			e.ID = trigger.HookEffectID(trigger.EventID("acme", e.EventSeq), of, "")
@@ -357,10 +357,10 @@ func TestCheckTellsOfRefusedWrites(t *testing.T) {
 		})
 	}
 	steps := look()
-	require.Equal(t, []string{"deliveries waits", "import waits", "writes failed"}, states(steps))
-	require.Contains(t, steps[2].Text, "2 changes")
-	require.Contains(t, steps[2].Text, "Resource not accessible by personal access token (it needs issues=write)")
-	require.Contains(t, steps[2].Do, "triggerd effects replay")
+	require.Equal(t, []string{"import waits", "writes failed"}, states(steps))
+	require.Contains(t, steps[1].Text, "2 changes")
+	require.Contains(t, steps[1].Text, "Resource not accessible by personal access token (it needs issues=write)")
+	require.Contains(t, steps[1].Do, "triggerd effects replay")
 }
 
 // appCode makes an App at GitHub, as a person does with the page's form, and returns the code.

@@ -94,6 +94,12 @@ func (p *Pages) connectSave(c *call) (string, error) {
 		if field, ok := errors.AsType[*tracker.FieldError](err); ok {
 			return "", wrong("follow", field.Want)
 		}
+		if strings.Contains(parsed.Project, "/users/") {
+			return "", wrong("follow", "is the project of a person, which GitHub Apps can’t read: sign in with a classic token that has the scope project")
+		}
+		if parsed.Project != "" {
+			body.Columns = connect.PendingColumns()
+		}
 		body.Board = cmp.Or(body.Board, tracker.NameFor(cmp.Or(parsed.Title(), parsed.Owner())))
 	case "token":
 		if body.Follow, body.Token = follow, strings.TrimSpace(f.Get("token")); body.Token == "" {
@@ -169,9 +175,13 @@ func (p *Pages) appForm(c *call, hook *api.Hook, follow []string) (*page, error)
 	// This page alone may send a form to GitHub, and only to this address.
 	c.w.Header().Set("Content-Security-Policy", strings.Replace(policy, "form-action 'self'", "form-action 'self' "+at, 1))
 	base := p.server(c)
+	manifest, local := connect.Manifest, !connect.Reaches(parsed.Server, base, p.PublicURL != "")
+	if local {
+		manifest = connect.ManifestWithoutWebhook
+	}
 	return &page{Template: "connect-app", Title: "Create a GitHub App", Main: "page narrow", Data: map[string]any{
-		"Action": at + "?state=" + try.State, "Owner": owner, "Local": parsed.Server == "" && connect.Unreachable(base) != "", "Address": base,
-		"Manifest": connect.Manifest(&trigger.Hook{TenantID: c.Tenant, ID: hook.Name, HookSpec: spec}, owner, base, base+try.Page),
+		"Action": at + "?state=" + try.State, "Owner": owner, "Local": local, "Address": base,
+		"Manifest": manifest(&trigger.Hook{TenantID: c.Tenant, ID: hook.Name, HookSpec: spec}, owner, base, base+try.Page),
 	}}, nil
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi/githubtest"
 	"github.com/triggerd/triggerd/internal/servertest"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -160,4 +161,52 @@ func TestALinkChangesNoWebhooks(t *testing.T) {
 	before := gh.Count("orgs/update-webhook")
 	require.Equal(t, 200, v.get(t, "/w/acme/connect/github?setup_action=install").Status)
 	require.Equal(t, before, gh.Count("orgs/update-webhook"))
+}
+
+// makeApp creates and installs an App through the pages, and returns its manifest and the last page.
+func (v *visitor) makeApp(t *testing.T, follow string) (text, last string) {
+	t.Helper()
+	back := func(request *http.Request) string {
+		answer, err := http.DefaultTransport.RoundTrip(request)
+		require.NoError(t, err)
+		require.NoError(t, answer.Body.Close())
+		to, err := answer.Location()
+		require.NoError(t, err)
+		return v.get(t, to.RequestURI()).Body
+	}
+	page := v.post(t, "/w/acme/connect", "how", "app", "follow", follow, "board", "b", "columns", "Backlog, Ready, In progress, Done").Body
+	text = html.UnescapeString(manifest.FindStringSubmatch(page)[1])
+	page = back(v.formTo(t, html.UnescapeString(formAction.FindStringSubmatch(page)[1]), "manifest", text))
+	return text, back(v.formTo(t, regexp.MustCompile(`href="([^"]+/installations/new)"`).FindStringSubmatch(page)[1]))
+}
+
+func TestAnAppOnALaptopFollowsAProject(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	gh := githubtest.New(t)
+	plan := gh.Project("octo", "Plan", "Todo", "Ready", "Shipped")
+	text, page := s.as(t, trigger.RoleEditor).makeApp(t, plan.URL)
+	require.NotContains(t, text, "hook_attributes")
+	require.NotContains(t, text, "default_events")
+	require.Contains(t, page, "triggerd polls GitHub every 5 minutes, because the App has no webhook")
+	require.NotContains(t, page, `class="failed"`)
+	require.NotContains(t, page, "Add the webhook on GitHub")
+
+	board, err := s.Mem.Boards().Get(t.Context(), "acme", "b")
+	require.NoError(t, err)
+	require.Equal(t, []tracker.Column{{ID: "todo", Name: "Todo"}, {ID: "ready", Name: "Ready"}, {ID: "shipped", Name: "Shipped", Terminal: true}}, board.Columns)
+	hook, err := s.Mem.Hooks().Get(t.Context(), "acme", "github")
+	require.NoError(t, err)
+	require.Equal(t, trigger.HookColumns{Open: "todo", Closed: "shipped"}, hook.Columns)
+	require.NotEmpty(t, hook.Secret)
+}
+
+func TestNoAppIsBegunForAPersonsProject(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	got := s.as(t, trigger.RoleEditor).post(t, "/w/acme/connect", "how", "app", "follow", "https://github.com/users/mona/projects/1")
+	require.Equal(t, http.StatusUnprocessableEntity, got.Status)
+	require.Contains(t, got.Body, "which GitHub Apps can’t read")
+	_, err := s.Mem.Hooks().Get(t.Context(), "acme", "github")
+	require.ErrorIs(t, err, tracker.ErrNotFound)
 }

@@ -72,6 +72,9 @@ func (k *check) app(ctx context.Context) bool {
 		return false
 	}
 	need, events := permissionsFor(&k.hook.HookSpec), eventsFor(&k.hook.HookSpec, true)
+	if info.Webhook == "" {
+		events = nil // only an App with a webhook can have them
+	}
 	ready := true
 	for i, owner := range k.hook.Owners() {
 		if i == lookedAt {
@@ -101,6 +104,14 @@ func (k *check) app(ctx context.Context) bool {
 		} else {
 			k.add("permissions", OK, "The App has the permissions and events that it needs", "", "")
 		}
+	}
+	if info.Webhook == "" {
+		do := ""
+		if !k.noAddress() {
+			do = "For webhooks, activate the webhook in the App’s settings, with " + k.byHand(eventsFor(&k.hook.HookSpec, true))
+		}
+		k.polls("the App has no webhook", do)
+		return ready
 	}
 	last, err := app.LatestDelivery(ctx)
 	if err != nil { // then the import tells of what is lacking

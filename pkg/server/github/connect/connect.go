@@ -29,6 +29,8 @@ type Connector struct {
 	// PublicURL is where GitHub reaches this server; "" if that is not known. Webhooks are sent nowhere
 	// else, because whoever connects GitHub may use a token that another person has stored.
 	PublicURL string
+	// PollEvery is how often GitHub is polled for a hook that gets no webhooks; 5 minutes if 0.
+	PollEvery time.Duration
 
 	mu    sync.Mutex
 	looks map[trigger.HookRef]*look // the latest one at each hook, by its ref without the revision
@@ -85,8 +87,10 @@ type check struct {
 	hook *trigger.Hook
 	// address is where GitHub has to send the hook's webhooks.
 	address string
-	mend    bool
-	steps   []Step
+	// base is the address of this server as the caller knows it; "" unless it connects.
+	base  string
+	mend  bool
+	steps []Step
 	// requests counts those to GitHub, roughly.
 	requests int
 	// pingedAt is when GitHub was asked to send a webhook.
@@ -145,7 +149,7 @@ func (c *Connector) forget(hook *trigger.Hook) {
 // Connect makes or mends the hook's webhooks on GitHub, if its token may, and checks all the rest. Without
 // a PublicURL it says what to do by hand instead: base is the address of this server, as the caller knows it.
 func (c *Connector) Connect(ctx context.Context, hook *trigger.Hook, base string) ([]Step, error) {
-	k := &check{Connector: c, hook: hook, address: c.Address(hook, base), mend: true}
+	k := &check{Connector: c, hook: hook, address: c.Address(hook, base), base: base, mend: true}
 	k.ask(ctx)
 	k.forget(hook)
 	k.awaitPing(ctx)
@@ -170,7 +174,12 @@ func (k *check) ask(ctx context.Context) {
 		return
 	}
 	if sendsNothing(&k.hook.HookSpec) {
-		k.add("webhook", OK, "GitHub has no webhooks for the project of a person, so triggerd looks every five minutes for what has changed", "", "")
+		k.polls("GitHub has no webhooks for the project of a person", "")
+		return
+	}
+	if k.onlyPolls(ctx) {
+		k.pollsWithoutAddress()
+		return
 	}
 	for i, place := range places(&k.hook.HookSpec) {
 		if i == lookedAt && !k.mend {
@@ -194,7 +203,10 @@ func (k *check) add(name string, state State, text, do, link string) {
 // refused adds what came of a request that failed. text and do are for a refusal by GitHub.
 func (k *check) refused(name string, err error, text, do, link string) {
 	refusal, ok := errors.AsType[*trigger.LaunchError](err)
+	sso, needsSSO := errors.AsType[*githubapi.SSOError](err)
 	switch {
+	case needsSSO:
+		k.add(name, Failed, text+", because the organization requires SAML single sign-on", "Authorize the token for the organization", sso.URL)
 	case !ok:
 		k.add(name, Failed, "This could not be checked: "+err.Error(), "Try again", "")
 	case refusal.Busy:

@@ -65,6 +65,8 @@ func (k *check) lately(ctx context.Context) error {
 		k.add("deliveries", Waits, "No webhook was accepted yet. "+arrived(d)+", and was refused: "+d.Why, mend(d), "")
 	case accepted == nil && sendsNothing(&k.hook.HookSpec):
 		// Only repositories of that person could have one.
+	case accepted == nil && k.hook.Token != "" && k.noAddress():
+		// The hook works by polling.
 	case accepted == nil:
 		k.add("deliveries", Waits, "No webhook has arrived yet. GitHub sends a first one within seconds", "If none comes, "+unreached, "")
 	default:
@@ -83,7 +85,7 @@ func (k *check) lately(ctx context.Context) error {
 	if f := state.Follow; f != nil && f.Revision != k.hook.Revision { // the edit may have solved it
 		f.Problem = ""
 	}
-	k.imports(now, state.Follow)
+	k.imports(now, state.Follow, accepted != nil && !sendsNothing(&k.hook.HookSpec))
 	if err := k.writes(ctx); err != nil {
 		return err
 	}
@@ -106,8 +108,8 @@ func (k *check) lately(ctx context.Context) error {
 	return nil
 }
 
-// imports adds how far the cards follow GitHub.
-func (k *check) imports(now time.Time, f *trigger.HookFollow) {
+// imports adds how far the cards follow GitHub. Without webhooks, no change counts as undelivered.
+func (k *check) imports(now time.Time, f *trigger.HookFollow, webhooks bool) {
 	switch {
 	case f == nil || f.Import.BeganAt.IsZero() && f.Problem == "":
 		k.add("import", Waits, "The import of the issues begins soon", "", "")
@@ -130,7 +132,7 @@ func (k *check) imports(now time.Time, f *trigger.HookFollow) {
 		if !f.AskedAt.IsZero() {
 			text += fmt.Sprintf(". %s ago they were compared with GitHub", ago(now, f.AskedAt))
 		}
-		if f.Missed > 0 {
+		if f.Missed > 0 && webhooks {
 			text += "; that has found " + plural(int(f.Missed), "change that was not delivered", "changes that were not delivered")
 		}
 		k.add("import", OK, text, do, "")

@@ -109,17 +109,34 @@ func lacking(need, have map[string]string) (out []string) {
 	return out
 }
 
+// PendingColumns returns the columns of a new board for a project that can't be read yet, because its App
+// is still to be created. The project's statuses replace them.
+func PendingColumns() []string { return []string{"No status", "Done"} }
+
 // Manifest is the manifest by which GitHub makes an App for a hook. base is the address of this server,
 // and page that of its page about the hook.
 func Manifest(hook *trigger.Hook, owner, base, page string) string {
+	return manifest(hook, owner, base, page, true)
+}
+
+// ManifestWithoutWebhook is Manifest for a server that GitHub can't reach. GitHub rejects a manifest with a
+// local webhook address, even if the webhook is not active.
+func ManifestWithoutWebhook(hook *trigger.Hook, owner, base, page string) string {
+	return manifest(hook, owner, base, page, false)
+}
+
+func manifest(hook *trigger.Hook, owner, base, page string, webhook bool) string {
 	name := "triggerd " + owner
-	text, err := json.Marshal(map[string]any{
+	fields := map[string]any{
 		"name": name[:min(len(name), 34)], // GitHub's limit
 		"url":  base, "description": "Cards of triggerd follow the issues here.", "public": false,
-		"hook_attributes": map[string]any{"url": base + pathOf(hook), "active": true},
-		"redirect_url":    page + "/app", "setup_url": page,
-		"default_permissions": permissionsFor(&hook.HookSpec), "default_events": eventsFor(&hook.HookSpec, true),
-	})
+		"redirect_url": page + "/app", "setup_url": page, "default_permissions": permissionsFor(&hook.HookSpec),
+	}
+	if webhook {
+		fields["hook_attributes"] = map[string]any{"url": base + pathOf(hook), "active": true}
+		fields["default_events"] = eventsFor(&hook.HookSpec, true)
+	}
+	text, err := json.Marshal(fields)
 	if err != nil {
 		panic(err) // it has only texts
 	}

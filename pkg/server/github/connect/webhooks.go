@@ -177,13 +177,9 @@ func (k *check) shown(address string) string {
 
 // moveApp has an App send its webhooks here. It has one address: that of another hook stays.
 func (k *check) moveApp(ctx context.Context, app *githubapi.App, from string) {
-	to := "nobody"
-	if from != "" {
-		to = k.shown(from)
-	}
-	wrong := fmt.Sprintf("The App sends its webhooks to %s, and not to %s", to, k.address)
+	wrong := fmt.Sprintf("The App sends its webhooks to %s, and not to %s", k.shown(from), k.address)
 	switch {
-	case k.PublicURL == "" || from != "" && !k.isOurs(from):
+	case k.PublicURL == "" || !k.isOurs(from):
 		k.add("webhook", Failed, wrong, "Change the webhook URL in the App’s settings. If another hook or another triggerd uses that App, make one for this hook: an App has only one such address", "")
 	case !k.mend:
 		k.add("webhook", Failed, wrong, "Run "+k.again(), "")

@@ -1,0 +1,69 @@
+package api
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/githubapi/githubtest"
+	"github.com/triggerd/triggerd/pkg/server/github/connect"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestConnectWithoutAPublicAddress(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.api.GitHub.PublicURL = ""
+	b.api.GitHub.PollEvery = 15 * time.Second
+	editor := b.role(t, trigger.RoleEditor, "acme", "e")
+	gh := githubtest.New(t)
+	gh.Repo("octo/hello").MakePrivate()
+	token := gh.NewToken("mona", "repo")
+	b.Hidden = append(b.Hidden, token)
+	made := b.connectTo(t, editor, ConnectBody{Follow: []string{gh.URL + "/octo/hello"}, Token: token, Address: "http://localhost:8080"})
+	checked := body[Checked](t, b.ask(t, editor, "GET", "acme/hooks/github/check", "", ""), 200)
+	for _, steps := range [][]connect.Step{made.Steps, checked.Steps} {
+		require.Equal(t, []string{"token ok", "permissions ok", "repositories ok", "webhook ok", "import waits"}, states(steps))
+		require.Contains(t, steps[3].Text, "polls GitHub every 15 seconds")
+	}
+	require.Zero(t, gh.Count("repos/list-webhooks"))
+}
+
+func TestWhichAddressesGitHubReaches(t *testing.T) {
+	t.Parallel()
+	const enterprise = "https://github.example.com"
+	for _, c := range []struct {
+		server, address string
+		public, want    bool
+	}{
+		{"", "https://triggerd.example.com", false, true},
+		{"", "http://localhost:8080", true, false},
+		{"", "https://10.0.0.1", true, false},
+		{"https://octo.ghe.com", "https://10.0.0.1", true, false},
+		{enterprise, "http://10.0.0.1", false, true},
+		{enterprise, "http://[::1]:8080", false, false},
+		{enterprise, "http://127.0.0.1:8080", true, true},
+		{enterprise, "", false, false},
+	} {
+		require.Equal(t, c.want, connect.Reaches(c.server, c.address, c.public), c)
+	}
+}
+
+func TestConnectNamesSingleSignOn(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	editor := b.role(t, trigger.RoleEditor, "acme", "e")
+	gh := githubtest.New(t)
+	gh.Repo("octo/hello")
+	gh.RequireSSO("octo")
+	b.Hidden = append(b.Hidden, githubtest.Token)
+	got := b.ask(t, editor, "POST", "acme/github", `{"follow":["`+gh.URL+`/octo/hello"],"token":"`+githubtest.Token+`"}`, "")
+	requireRefused(t, got, 422, "body.token")
+	require.Contains(t, got.Body, gh.URL+"/orgs/octo/sso?authorization_request=")
+
+	step := b.connectTo(t, editor, ConnectBody{Follow: []string{gh.URL + "/octo"}, Token: githubtest.Token}).Steps[2]
+	require.Equal(t, connect.Failed, step.State)
+	require.Contains(t, step.Text, "requires SAML single sign-on")
+	require.Equal(t, gh.URL+"/settings/tokens", step.Link)
+}
