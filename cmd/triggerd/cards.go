@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
-	"unicode"
 
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -41,25 +39,13 @@ func (cardsCmd) Help() string {
     triggerd cards comment work-7 --body 'Looks good'`
 }
 
-// columnID is the id of a column. People also write its name, such as "In progress", from which the id was made.
-type columnID string
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (c *columnID) UnmarshalText(text []byte) error { //nolint:unparam // an interface
-	*c = columnID(text)
-	if strings.ContainsFunc(string(text), func(r rune) bool { return r == ' ' || unicode.IsUpper(r) }) {
-		*c = columnID(cmp.Or(tracker.NameFor(string(text)), string(text)))
-	}
-	return nil
-}
-
 type cardsLsCmd struct {
 	tenantFlag
-	Board  string   `env:"-" help:"Only cards of this board." placeholder:"BOARD"`
-	Column columnID `env:"-" help:"Only cards of this column of the board." placeholder:"COLUMN"`
-	Bot    string   `env:"-" help:"Only cards that were promoted to this bot." placeholder:"BOT"`
-	Label  string   `env:"-" help:"Only cards with this label." placeholder:"LABEL"`
-	Text   string   `env:"-" help:"Only cards with this text in the title." placeholder:"TEXT"`
+	Board  string `env:"-" help:"Only cards of this board." placeholder:"BOARD"`
+	Column string `env:"-" help:"Only cards of this column of the board." placeholder:"COLUMN"`
+	Bot    string `env:"-" help:"Only cards that were promoted to this bot." placeholder:"BOT"`
+	Label  string `env:"-" help:"Only cards with this label." placeholder:"LABEL"`
+	Text   string `env:"-" help:"Only cards with this text in the title." placeholder:"TEXT"`
 	listFlags
 	apiFlags
 }
@@ -204,10 +190,10 @@ func (f *textFlags) set(body item) error {
 type cardsCreateCmd struct {
 	Title string `arg:"" help:"The card's title."`
 	tenantFlag
-	Board    string   `env:"-" required:"" help:"Its board." placeholder:"BOARD"`
-	Column   columnID `env:"-" required:"" help:"Its column, such as ready." placeholder:"COLUMN"`
-	Label    names    `env:"-" help:"Its labels." placeholder:"LABEL"`
-	Assignee names    `env:"-" help:"Who is assigned." placeholder:"ID"`
+	Board    string `env:"-" required:"" help:"Its board." placeholder:"BOARD"`
+	Column   string `env:"-" required:"" help:"Its column, such as ready." placeholder:"COLUMN"`
+	Label    names  `env:"-" help:"Its labels." placeholder:"LABEL"`
+	Assignee names  `env:"-" help:"Who is assigned." placeholder:"ID"`
 	textFlags
 	outputFlag
 	apiFlags
@@ -230,7 +216,7 @@ func (c *cardsCreateCmd) Run(ctx context.Context, std streams) error {
 		if err != nil {
 			return err
 		}
-		return c.done(a, text, "card %s is created in %s", cardName(card), c.Column)
+		return c.done(a, text, "card %s is created in %s", cardName(card), card.str("column"))
 	})
 }
 
@@ -317,7 +303,7 @@ func (c *manyFlags) one() *cardFlags { return &cardFlags{c.IDs[0], c.tenantFlag}
 
 type cardsMoveCmd struct {
 	manyFlags
-	To columnID `env:"-" required:"" help:"The column of the cards' board, such as ready." placeholder:"COLUMN"`
+	To string `env:"-" required:"" help:"The column of the cards' board, such as ready." placeholder:"COLUMN"`
 	placeFlags
 	outputFlag
 	apiFlags

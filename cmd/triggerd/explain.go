@@ -13,8 +13,6 @@ import (
 	"strconv"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -179,7 +177,7 @@ func (c *subsDryRunCmd) Run(ctx context.Context, std streams) error {
 	}
 	call := client.Request{Method: http.MethodPost, Path: c.path("subscriptions", "dry-run"), Reads: true, Query: url.Values{"last": {strconv.Itoa(c.Last)}}}
 	if c.File != "" {
-		draft, err := readDraft(c.File)
+		draft, err := subscriptionResource.bodyOf(c.File)
 		if err != nil {
 			return err
 		}
@@ -215,6 +213,9 @@ func (c *subsDryRunCmd) Run(ctx context.Context, std streams) error {
 		}
 		if !c.forPeople() {
 			return c.print(a.out, dry)
+		}
+		for _, w := range dry.Warnings {
+			a.note("warning: %s", w)
 		}
 		return printDryRun(a.out, &dry, c.Output == "wide")
 	})
@@ -266,23 +267,6 @@ func printDryRun(w io.Writer, dry *ops.DryRun, wide bool) error {
 		_, err = fmt.Fprintf(w, "Earlier events: --before %d\n", dry.Next)
 	}
 	return err
-}
-
-// readDraft reads a draft as JSON, which is YAML, too.
-func readDraft(path string) (json.RawMessage, error) {
-	text, err := readFile(path)
-	if err != nil {
-		return nil, err
-	}
-	var fields map[string]any
-	if err := yaml.Unmarshal(text, &fields); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	asJSON, err := json.Marshal(fields)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return asJSON, nil
 }
 
 type subsLogCmd struct {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,8 +11,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/triggerd/triggerd/internal/client"
 )
@@ -162,7 +159,7 @@ type createCmd[K kind, F any, P setter[F]] struct {
 func (c *createCmd[K, F, P]) Run(ctx context.Context, std streams) error {
 	var k K
 	r := k.resource()
-	body, err := bodyOf(c.File)
+	body, err := r.bodyOf(c.File)
 	if err != nil {
 		return err
 	}
@@ -207,7 +204,7 @@ const editTries = 5
 // Run edits one: what no flag and no file names stays as it is.
 func (c *editCmd[K, F, P]) Run(ctx context.Context, std streams) error {
 	var k K
-	change, err := bodyOf(c.File)
+	change, err := k.resource().bodyOf(c.File)
 	if err != nil {
 		return err
 	}
@@ -263,7 +260,7 @@ type replaceCmd[K kind] struct {
 // Run replaces one. Fields that the file lacks get their defaults, and a secret stays.
 func (c *replaceCmd[K]) Run(ctx context.Context, std streams) error {
 	var k K
-	body, err := bodyOf(c.File)
+	body, err := k.resource().bodyOf(c.File)
 	if err != nil {
 		return err
 	}
@@ -338,29 +335,6 @@ func mapping(v any) item {
 
 // bodyMaxBytes is the largest file with fields that is read.
 const bodyMaxBytes = 256 << 10
-
-// bodyOf reads fields from a file; none if that is not given.
-func bodyOf(path string) (item, error) {
-	body := item{}
-	if path == "" {
-		return body, nil
-	}
-	text, err := readFile(path)
-	if err != nil {
-		return nil, err
-	}
-	docs := yaml.NewDecoder(bytes.NewReader(text))
-	if err := docs.Decode(&body); err != nil && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	if body == nil { // the document is null
-		body = item{}
-	}
-	if !errors.Is(docs.Decode(&yaml.Node{}), io.EOF) {
-		return nil, fmt.Errorf("%s: has more than one document: give each a call of its own, or use `triggerd apply`", path)
-	}
-	return body, nil
-}
 
 // readFile reads a small file, or standard input if the path is -.
 func readFile(path string) ([]byte, error) {

@@ -17,7 +17,7 @@ func TestAnEditKeepsWhatItDoesNotName(t *testing.T) {
 	fields := func(text string) item {
 		path := filepath.Join(t.TempDir(), "f.yaml")
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-		body, err := bodyOf(path)
+		body, err := subscriptionResource.bodyOf(path)
 		require.NoError(t, err)
 		return body
 	}

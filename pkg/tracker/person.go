@@ -8,14 +8,13 @@ import (
 )
 
 // ParsePerson returns the login in a mention ("@octocat") or in the address of a profile on
-// github.com. Other texts are only trimmed.
+// github.com. It returns other texts as they are.
 func ParsePerson(text string) string {
-	text = strings.TrimSpace(text)
 	if a, err := githubaddr.Parse(text); err == nil && a.Server == githubaddr.DotCom && a.Name == "" && a.Project == "" {
 		return a.Owner
 	}
-	if login := strings.TrimLeft(text, "@ "); login != "" {
-		return login
+	if login := strings.TrimLeft(text, "@ "); login != "" && strings.HasPrefix(strings.TrimSpace(text), "@") {
+		return strings.TrimSpace(login)
 	}
 	return text
 }

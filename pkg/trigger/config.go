@@ -3,10 +3,10 @@ package trigger
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -79,10 +79,10 @@ type BotSpec struct {
 	Body    Template          `json:"body,omitempty" private:"true" doc:"the request's body, for services that want another one than triggerd's: JSON, or a text. Expressions in ${…} are evaluated"`
 	Answer  BotAnswer         `json:"answer,omitempty,omitzero" doc:"how to read the answers of a service"`
 	// RetryFor is a number and a unit. Go's durations have no days.
-	RetryFor string `json:"retry_for,omitempty" zero:"24h" pattern:"^(0|[1-9][0-9]{0,2}[mhd])$" patternDescription:"0, or a number of minutes, hours or days: 90m, 24h, 7d" doc:"how long a launch that fails is tried again, but at least five times"`
+	RetryFor string `json:"retry_for,omitempty" zero:"24h" maxLength:"40" doc:"how long a launch that fails is tried again, but at least five times"`
 
 	Reports     bool   `json:"reports,omitempty" doc:"the bot reports how its runs go and end, so that a silent one is found"`
-	SilentAfter string `json:"silent_after,omitempty" zero:"30m" pattern:"^[1-9][0-9]{0,2}[mhd]$" patternDescription:"a number of minutes, hours or days: 30m, 2h" doc:"with reports, or a GitHub workflow: how long a run may be silent before it counts as lost"`
+	SilentAfter string `json:"silent_after,omitempty" zero:"30m" maxLength:"40" doc:"with reports, or a GitHub workflow: how long a run may be silent before it counts as lost"`
 	RunningMax  int    `json:"max_running,omitempty" zero:"10" minimum:"1" maximum:"1000" doc:"with reports, or a GitHub workflow: how many runs go on at once; other launches wait"`
 	StopURL     string `json:"stop_url,omitempty" maxLength:"2048" private:"true" doc:"with reports: gets a signed POST when a person stops a run"`
 
@@ -91,7 +91,7 @@ type BotSpec struct {
 
 // GitHubSpec says which workflow of GitHub Actions a bot is.
 type GitHubSpec struct {
-	Repository string `json:"repository" maxLength:"140" pattern:"^[A-Za-z0-9_-]+/[A-Za-z0-9._-]+$" patternDescription:"OWNER/NAME, such as octo/hello" doc:"the repository, such as octo/hello"`
+	Repository string `json:"repository" maxLength:"255" doc:"the repository, such as octo/hello, or its address"`
 	Workflow   string `json:"workflow,omitempty" maxLength:"255" pattern:"^[A-Za-z0-9._-]+\\.ya?ml$" patternDescription:"the name of a file in .github/workflows, such as implement.yml" doc:"the file of a workflow with workflow_dispatch, such as implement.yml. Its inputs are the subscription's args"`
 	Ref        string `json:"ref,omitempty" maxLength:"255" doc:"the branch or tag on which the workflow runs, such as main"`
 	IDInput    string `json:"id_input,omitempty" maxLength:"255" doc:"the workflow's input that gets the launch's id. With the id in its run-name, triggerd finds the run if GitHub's answer is lost"`
@@ -120,14 +120,13 @@ func (s *BotSpec) RetriesFor() time.Duration {
 	return Duration(s.RetryFor, retryForDefault)
 }
 
-// Duration parses a number and a unit: m, h or d. Patterns have checked the text.
+// Duration parses a duration that was validated when it was saved. An invalid one is 0.
 func Duration(text string, byDefault time.Duration) time.Duration {
 	if text == "" {
 		return byDefault
 	}
-	last := len(text) - 1
-	n, _ := strconv.Atoi(text[:last])
-	return time.Duration(n) * map[byte]time.Duration{'m': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour}[text[last]]
+	d, _ := duration.Parse(text)
+	return d
 }
 
 // The defaults of BotSpec.SilentAfter and RunningMax.
@@ -196,7 +195,7 @@ type HookSpec struct {
 
 	Repositories []string   `json:"repositories,omitempty" maxItems:"1000" doc:"the repositories whose issues become cards, such as octo/hello, or octo/* for all of an owner. By default all that send webhooks here; with a project, only the issues on it"`
 	PullRequests bool       `json:"pull_requests,omitempty" doc:"pull requests become cards, too"`
-	Project      string     `json:"project,omitempty" maxLength:"255" pattern:"^https?://[^/]+/(orgs|users)/[A-Za-z0-9-]+/projects/[0-9]+$" patternDescription:"the address of a project, such as https://github.com/orgs/octo/projects/5" doc:"a GitHub project that the board follows: its statuses are the columns. It needs a token"`
+	Project      string     `json:"project,omitempty" maxLength:"255" doc:"the address of a GitHub project that the board follows: its statuses are the columns. It needs a token"`
 	AppID        int64      `json:"app_id,omitempty" minimum:"1" doc:"the id of a GitHub App, whose private key is the token"`
 	Server       string     `json:"server,omitempty" zero:"https://github.com" maxLength:"2048" doc:"the address of a GitHub Enterprise Server"`
 	Writes       HookWrites `json:"writes,omitempty,omitzero" doc:"what triggerd writes to GitHub, if it has a token"`

@@ -100,11 +100,11 @@ type EventFilter struct {
 	To      string         `json:"to,omitempty" doc:"the column that the card enters"`
 	Sources []Source       `json:"sources,omitempty" maxItems:"100" doc:"the event is from one of these sources"`
 	// Schedule has five fields, as a crontab (package cron).
-	Schedule string `json:"schedule,omitempty" maxLength:"200" doc:"when it fires by the clock: minute, hour, day of the month, month and weekday, such as 0 9 * * 1-5"`
+	Schedule string `json:"schedule,omitempty" maxLength:"200" format:"multiline" doc:"when it fires by the clock: minute, hour, day of the month, month and weekday, such as 0 9 * * 1-5"`
 	Zone     string `json:"zone,omitempty" zero:"UTC" maxLength:"63" doc:"the time zone of the schedule, such as Europe/Berlin"`
 	// Actors are ids of people or bots, compared with tracker.Fold. A bot's changes
 	// fire only subscriptions that name the bot.
-	Actors []string `json:"actors,omitempty" maxItems:"100" maxLength:"255" ref:"actor" doc:"who made the change: logins of people, or bots, such as bot:fixer"`
+	Actors []string `json:"actors,omitempty" maxItems:"100" maxLength:"255" ref:"actor" doc:"who made the change: GitHub logins, names of people as the web UI shows them, or bots, such as bot:fixer"`
 }
 
 // Conditions are conditions on the card's state. All must hold.

@@ -26,7 +26,7 @@ type BulkCards struct {
 type BulkMoveBody struct {
 	BulkCards
 	Board  string `json:"board" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"the board that all of the cards are on"`
-	Column string `json:"column" minLength:"1" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$"`
+	Column string `json:"column" minLength:"1" maxLength:"63" doc:"the column's id or name"`
 	At     string `json:"at,omitempty" enum:"top,bottom" doc:"the end of the column that gets the cards, in their order in the request. By default cards that are in the column keep their places, and the others go to the bottom"`
 }
 
@@ -60,10 +60,11 @@ func (a *API) registerBulkCards(api huma.API) {
 		wctx, cancel := context.WithTimeout(ctx, bulkWait)
 		defer cancel()
 		b := &in.Body
-		boardID, err := a.column(wctx, in.Tenant, b.Board, b.Column)
+		boardID, columnID, err := a.column(wctx, in.Tenant, b.Board, b.Column)
 		if err != nil {
 			return nil, a.fail(inBody(err))
 		}
+		b.Column = columnID
 		ids, err := a.ids(wctx, in.Tenant, &b.BulkCards)
 		if err != nil {
 			return nil, a.fail(inBody(err))

@@ -113,7 +113,7 @@ func (a *API) place(ctx context.Context, tenantID string, p *PlaceBody) (place e
 
 // MoveBody is the column and the place that a card moves to.
 type MoveBody struct {
-	Column string `json:"column" minLength:"1" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"a column of the card's board"`
+	Column string `json:"column" minLength:"1" maxLength:"63" doc:"a column of the card's board, by id or name"`
 	PlaceBody
 }
 
@@ -163,15 +163,15 @@ func (a *API) registerCardChanges(api huma.API) {
 		if err != nil {
 			return nil, a.fail(inBody(err))
 		}
-		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, move(in.Body.Column, func(ctx context.Context, card *tracker.Card, now time.Time) (string, error) {
-			if _, err := a.column(ctx, in.Tenant, card.BoardID, in.Body.Column); err != nil {
-				return "", err
+		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, func(ctx context.Context, card *tracker.Card, now time.Time) (*tracker.BoardEvent, error) {
+			_, columnID, err := a.column(ctx, in.Tenant, card.BoardID, in.Body.Column)
+			if err != nil || none && card.ColumnID == columnID {
+				return nil, err
 			}
-			if none && card.ColumnID == in.Body.Column {
-				return card.Position, nil
-			}
-			return a.Board.Position(ctx, card, in.Body.Column, place, now)
-		}))
+			return move(columnID, func(ctx context.Context, card *tracker.Card, now time.Time) (string, error) {
+				return a.Board.Position(ctx, card, columnID, place, now)
+			})(ctx, card, now)
+		})
 	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody)
 
 	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/reorder", func(ctx context.Context, in *struct {
@@ -295,8 +295,9 @@ func (b *NamesBody) label(_ context.Context, card *tracker.Card, _ time.Time) (*
 // assign adds and removes assignees, as label does with labels.
 func (b *NamesBody) assign(_ context.Context, card *tracker.Card, _ time.Time) (*tracker.BoardEvent, error) {
 	event := &tracker.BoardEvent{Kind: tracker.KindUnassigned}
-	event.Removed = card.RemoveAssignees(texts[string](b.Remove))
-	event.Added = card.AddAssignees(texts[string](b.Add))
+	remove := texts[string](b.Remove) // earlier versions stored "@mona" as it was typed
+	event.Removed = card.RemoveAssignees(append(remove, tracker.ParsePeople(remove)...))
+	event.Added = card.AddAssignees(tracker.ParsePeople(texts[string](b.Add)))
 	if len(event.Added) > 0 {
 		event.Kind = tracker.KindAssigned
 	}

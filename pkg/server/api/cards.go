@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -87,7 +88,7 @@ type ListedCard struct {
 // CardBody is a card to create.
 type CardBody struct {
 	Board     string     `json:"board" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$"`
-	Column    string     `json:"column" minLength:"1" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$"`
+	Column    string     `json:"column" minLength:"1" maxLength:"63" doc:"the column's id or name"`
 	Title     string     `json:"title" minLength:"1" maxLength:"1024" doc:"at most 1024 bytes"`
 	Body      string     `json:"body,omitempty" maxLength:"262144" format:"multiline" doc:"at most 256 KiB"`
 	Labels    []NameText `json:"labels,omitempty" maxItems:"100"`
@@ -110,7 +111,7 @@ func cardBody(o *huma.Operation) { o.MaxBodyBytes = 2 << 20 }
 // CardFilterInput selects cards.
 type CardFilterInput struct {
 	Board  string `query:"board" maxLength:"70" pattern:"^[a-z0-9~-]*$" doc:"only cards of this board"`
-	Column string `query:"column" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"only cards of this column; requires board"`
+	Column string `query:"column" maxLength:"63" doc:"only cards of this column, by id or name; requires board"`
 	Bot    string `query:"bot" maxLength:"70" pattern:"^[a-z0-9~-]*$" doc:"only cards onto which a subscription wrote this bot"`
 	Label  string `query:"label" maxLength:"255" doc:"only cards with this label; case is ignored"`
 	Text   string `query:"text" maxLength:"255" doc:"only cards with this text in the title; case is ignored"`
@@ -155,6 +156,14 @@ func (a *API) registerCards(api huma.API) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
+		var unknown *tracker.FieldError
+		if in.Column != "" {
+			_, id, err := a.column(ctx, in.Tenant, p.BoardID, in.Column)
+			if err != nil && !errors.As(err, &unknown) {
+				return nil, a.fail(err)
+			}
+			p.ColumnID = cmp.Or(id, in.Column)
+		}
 		got, err := a.Store.CardList(ctx, p)
 		if err != nil {
 			return nil, a.fail(err)
@@ -168,8 +177,8 @@ func (a *API) registerCards(api huma.API) {
 			page.Items = append(page.Items, ListedCard{newCardHead(&got.Cards[i]), gone(&got.Cards[i])})
 		}
 		// A column that was deleted can still have cards.
-		if in.Column != "" && in.After == "" && len(got.Cards) == 0 && got.Next == nil && gone(&tracker.Card{BoardID: p.BoardID, ColumnID: p.ColumnID}) {
-			return nil, a.fail(tracker.Fieldf("query.column", "column not found on this board"))
+		if unknown != nil && in.After == "" && len(got.Cards) == 0 && got.Next == nil {
+			return nil, a.fail(tracker.Fieldf("query.column", "%s", unknown.Want))
 		}
 		if got.Next != nil {
 			key, err := json.Marshal(got.Next)
@@ -229,19 +238,21 @@ func (a *API) columnsGone(ctx context.Context, tenantID string) (func(*tracker.C
 	}, nil
 }
 
-// column returns the id of a board. It returns an error if the board or its column does not
-// exist.
-func (a *API) column(ctx context.Context, tenantID, name, column string) (boardID string, err error) {
+// column returns the ids of a board and of the column that a text names. The error is a
+// *tracker.FieldError if either does not exist.
+func (a *API) column(ctx context.Context, tenantID, name, text string) (boardID, columnID string, err error) {
 	board, err := a.Store.Boards().Get(ctx, tenantID, name)
-	switch {
-	case errors.Is(err, tracker.ErrNotFound):
-		return "", tracker.Fieldf("board", "board not found")
-	case err != nil:
-		return "", err
-	case board.Column(column) == nil:
-		return "", tracker.Fieldf("column", "column not found on this board")
+	if errors.Is(err, tracker.ErrNotFound) {
+		return "", "", tracker.Fieldf("board", "board not found")
 	}
-	return board.ID, nil
+	if err != nil {
+		return "", "", err
+	}
+	column, err := board.FindColumn("column", text)
+	if err != nil {
+		return "", "", err
+	}
+	return board.ID, column.ID, nil
 }
 
 func cardPath(tenantID, id string) string { return "/v1/tenants/" + tenantID + "/cards/" + id }
@@ -267,7 +278,7 @@ func (a *API) cardMake(ctx context.Context, tenantID, id string, again bool, bod
 	}
 	wctx, cancel := context.WithTimeout(ctx, storeWait)
 	defer cancel()
-	boardID, err := a.column(wctx, tenantID, body.Board, body.Column)
+	boardID, columnID, err := a.column(wctx, tenantID, body.Board, body.Column)
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}
@@ -276,10 +287,10 @@ func (a *API) cardMake(ctx context.Context, tenantID, id string, again bool, bod
 			return nil, nil, nil // a concurrent call with the same key has created it
 		}
 		card = &tracker.Card{
-			BoardID: boardID, ColumnID: body.Column, Title: body.Title, Body: body.Body,
-			Labels: tracker.UniqueFold(texts[string](body.Labels)), Assignees: tracker.UniqueFold(texts[string](body.Assignees)),
+			BoardID: boardID, ColumnID: columnID, Title: body.Title, Body: body.Body,
+			Labels: tracker.UniqueFold(texts[string](body.Labels)), Assignees: tracker.UniqueFold(tracker.ParsePeople(texts[string](body.Assignees))),
 		}
-		event := &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: actor(ctx), ToColumn: body.Column}
+		event := &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: actor(ctx), ToColumn: columnID}
 		return card, event, nil
 	})
 	if err != nil {

@@ -125,7 +125,7 @@ func boardBadParameters() (out []badParameter) {
 		badParameter{"get-event", "seq", acme + "/events/" + at, "path.seq"},
 		badParameter{"get-comment", "comment", acme + "/cards/x/comments/" + at, "path.comment"},
 		badParameter{"list-cards", "board", acme + "/cards?board=" + in, "query.board"},
-		badParameter{"list-cards", "column", acme + "/cards?board=x&column=" + in, "query.column"},
+		badParameter{"list-cards", "column", acme + "/cards?board=issues&column=" + in, "query.column"},
 		badParameter{"list-cards", "label", acme + "/cards?label=" + in + url.QueryEscape(longText), "query.label"},
 		badParameter{"list-cards", "text", acme + "/cards?text=" + in + url.QueryEscape(longText), "query.text"},
 	)

@@ -19,22 +19,27 @@ type DryRunInput struct {
 	Card   string `query:"card" maxLength:"255" doc:"only events of this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"`
 	Last   int    `query:"last" minimum:"1" maximum:"1000" default:"50" doc:"the number of events, beginning with the newest; with since the number of cards"`
 	Before int64  `query:"before" minimum:"0" maximum:"999999999999" doc:"only events before this number: the field next of the previous page"`
-	Since  string `query:"since" maxLength:"4" pattern:"^([1-9][0-9]{0,2}[mhd])?$" patternDescription:"a number of minutes, hours or days: 90m, 24h, 7d" doc:"look at all events of this last time, such as 7d, and give each card one answer: the newest event that fires, or else the nearest miss"`
+	Since  string `query:"since" maxLength:"20" doc:"look at all events of this last time, such as 7d, and give each card one answer: the newest event that fires, or else the nearest miss"`
 }
 
-func (a *API) dryRun(ctx context.Context, tenantID string, s *trigger.Subscription, in *DryRunInput) (*one[ops.DryRun], error) {
-	dry, err := a.explainer.DryRun(ctx, tenantID, s, ops.DryRunParams{CardID: in.Card, Last: in.Last, BeforeSeq: in.Before, Since: trigger.Duration(in.Since, 0)})
+func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Subscription, in *DryRunInput) (*one[ops.DryRun], error) {
+	since, err := positiveDuration("query.since", in.Since)
+	if err != nil {
+		return nil, a.fail(err)
+	}
+	dry, err := a.explainer.DryRun(ctx, s.TenantID, s, ops.DryRunParams{CardID: in.Card, Last: in.Last, BeforeSeq: in.Before, Since: since})
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}
 	if in.Card != "" && in.Before == 0 && len(dry.Verdicts) == 0 {
 		// A deleted card still has events in the log.
-		if _, err := a.Board.CardGet(ctx, tenantID, in.Card); errors.Is(err, tracker.ErrNotFound) {
+		if _, err := a.Board.CardGet(ctx, s.TenantID, in.Card); errors.Is(err, tracker.ErrNotFound) {
 			return nil, a.fail(tracker.Fieldf("query.card", "card not found"))
 		} else if err != nil {
 			return nil, a.fail(err)
 		}
 	}
+	dry.Warnings = refs.Warnings(s)
 	return &one[ops.DryRun]{*dry}, nil
 }
 
@@ -54,7 +59,7 @@ func (a *API) registerExplain(api huma.API) {
 		if found := append(config.Set(refs, &config.Subscriptions, draft, &in.Body.SubscriptionSpec), match.Faults(draft)...); len(found) > 0 {
 			return nil, a.refuse(faults(found))
 		}
-		return a.dryRun(ctx, in.Tenant, draft, &in.DryRunInput)
+		return a.dryRun(ctx, refs, draft, &in.DryRunInput)
 	}, named("dry-run-draft", "Show which stored events a draft of a subscription would match. Changes nothing."), readsOnly, few.apply,
 		func(o *huma.Operation) { o.MaxBodyBytes = resourceMaxBytes })
 
@@ -68,7 +73,11 @@ func (a *API) registerExplain(api huma.API) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		return a.dryRun(ctx, in.Tenant, sub, &in.DryRunInput)
+		refs, err := config.ReadReferences(ctx, a.Store, in.Tenant)
+		if err != nil {
+			return nil, a.fail(err)
+		}
+		return a.dryRun(ctx, refs, sub, &in.DryRunInput)
 	}, named("dry-run-subscription", "Show which stored events the subscription matches as it is now. Changes nothing."), readsOnly, smallBody, few.apply)
 
 	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/explain", func(ctx context.Context, in *struct {

@@ -13,7 +13,7 @@ import (
 // PreviewBody is a change of a card: a column, or labels. Without both it stands for a move to each
 // column of the board.
 type PreviewBody struct {
-	Column string `json:"column,omitempty" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"a column of the card's board; its own stands for another place in it"`
+	Column string `json:"column,omitempty" maxLength:"63" doc:"a column of the card's board, by id or name; its own stands for another place in it"`
 	NamesBody
 }
 
@@ -56,18 +56,21 @@ func (a *API) previewed(ctx context.Context, card *tracker.Card, body *PreviewBo
 	case labels:
 		return []edit{body.label}, body.check()
 	}
-	columns := []string{body.Column}
+	var columns []string
 	if body.Column == "" {
 		board, err := a.Store.Boards().Get(ctx, card.TenantID, card.BoardID)
 		if err != nil {
 			return nil, err
 		}
-		columns = columns[:0]
 		for _, c := range board.Columns {
 			columns = append(columns, c.ID)
 		}
-	} else if _, err := a.column(ctx, card.TenantID, card.BoardID, body.Column); err != nil {
-		return nil, err
+	} else {
+		_, id, err := a.column(ctx, card.TenantID, card.BoardID, body.Column)
+		if err != nil {
+			return nil, err
+		}
+		columns = []string{id}
 	}
 	edits := make([]edit, len(columns))
 	for i, id := range columns {

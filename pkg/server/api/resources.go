@@ -60,6 +60,8 @@ type resource[T, V any] struct {
 	// The summaries of the operations that change one.
 	create, replace, delete string
 	show                    func(refs *config.References, v *T) V
+	// listed, if set, replaces show in lists, and leaves out what is slow.
+	listed func(refs *config.References, v *T) V
 	// parts returns what callers set; secret is nil if the kind has none.
 	parts func(body *V) (name string, spec any, secret *string)
 	// token returns the token that a body has, if the kind has any (config.Kind).
@@ -211,7 +213,11 @@ func (k *resource[T, V]) list(ctx context.Context, in *ListInput) (*one[Page[V]]
 	if err != nil {
 		return nil, k.fail(err)
 	}
-	return pageOf(ctx, k.API, k.kind.Path, k.table(), in.Tenant, in.After, in.Limit, func(v *T) V { return k.show(refs, v) })
+	show := k.show
+	if k.listed != nil {
+		show = k.listed
+	}
+	return pageOf(ctx, k.API, k.kind.Path, k.table(), in.Tenant, in.After, in.Limit, func(v *T) V { return show(refs, v) })
 }
 
 // post creates a resource.

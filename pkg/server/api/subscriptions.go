@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -33,6 +34,7 @@ type SubscriptionStatus struct {
 	Next     []time.Time     `json:"next,omitempty" doc:"the next five times of its schedule"`
 	Skipped  trigger.Skipped `json:"skipped,omitempty,omitzero" doc:"the times of its schedule that were skipped last"`
 	Requires []string        `json:"requires,omitempty" doc:"features that a replica must support to serve it"`
+	Warnings []match.Warning `json:"warnings,omitempty" doc:"conditions that can't hold; not in lists"`
 }
 
 // showSubscription is newSubscription with the times of the schedule.
@@ -72,7 +74,12 @@ func (a *API) registerStats(api huma.API) {
 
 func subscriptionResource(a *API) *resource[trigger.Subscription, Subscription] {
 	return &resource[trigger.Subscription, Subscription]{
-		API: a, kind: &config.Subscriptions, show: a.showSubscription,
+		API: a, kind: &config.Subscriptions, listed: a.showSubscription,
+		show: func(refs *config.References, s *trigger.Subscription) Subscription {
+			out := a.showSubscription(refs, s)
+			out.Warnings = refs.Warnings(s)
+			return out
+		},
 		create: "Create a subscription.", replace: "Replace the subscription's fields. A pause stays; an error in failing is cleared.",
 		delete: "Delete the subscription. Its remaining effects end with the outcome subscription_gone.",
 		parts:  func(s *Subscription) (string, any, *string) { return s.Name, &s.SubscriptionSpec, nil },

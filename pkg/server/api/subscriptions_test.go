@@ -412,7 +412,7 @@ func TestDryRunByTime(t *testing.T) {
 	require.Equal(t, 1, dry.Fired)
 	require.Equal(t, tracker.KindCreated, dry.Verdicts[0].EventKind)
 	require.NotEmpty(t, dry.Verdicts[0].Title)
-	for _, bad := range []string{"7", "0d", "1w"} {
+	for _, bad := range []string{"7", "0d", "1y"} {
 		refusedField(t, b.post(t, viewer, "/v1/tenants/acme/subscriptions/greet/dry-run?since="+bad, ""), "query.since")
 	}
 }

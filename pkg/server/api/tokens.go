@@ -18,6 +18,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/duration"
 	"github.com/triggerd/triggerd/internal/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -57,7 +58,7 @@ type NewTokenBody struct {
 	Role   string `json:"role" enum:"admin,editor,viewer,bot"`
 	Tenant string `json:"tenant,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"the token's tenant; required except for admins"`
 	Bot    string `json:"bot,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"the token's bot; required for the role bot"`
-	TTL    string `json:"ttl,omitempty" maxLength:"20" doc:"how long the token is valid, such as 720h; by default it does not expire"`
+	TTL    string `json:"ttl,omitempty" maxLength:"20" doc:"how long the token is valid, such as 30d; by default it does not expire"`
 }
 
 // MadeToken is a new token, including the token itself.
@@ -117,15 +118,21 @@ func (a *API) tokenRevoke(ctx context.Context, id string) (*one[Token], error) {
 	return &one[Token]{out}, nil
 }
 
-func (a *API) tokenCreate(ctx context.Context, body *NewTokenBody) (*made[MadeToken], error) {
-	p := TokenParams{Name: body.Name, Role: trigger.Role(body.Role), TenantID: body.Tenant, BotID: body.Bot}
-	if body.TTL != "" {
-		d, err := time.ParseDuration(body.TTL)
-		if err != nil || d <= 0 {
-			return nil, a.fail(tracker.Fieldf("body.ttl", "must be a positive duration, such as 720h"))
-		}
-		p.TTL = d
+// positiveDuration parses a field with a duration. It returns 0 if the field is empty.
+func positiveDuration(field, text string) (time.Duration, error) {
+	d, err := duration.Parse(text)
+	if text != "" && (err != nil || d <= 0) {
+		return 0, tracker.Fieldf(field, "must be a positive duration, such as 90m, 24h or 30d")
 	}
+	return d, nil
+}
+
+func (a *API) tokenCreate(ctx context.Context, body *NewTokenBody) (*made[MadeToken], error) {
+	ttl, err := positiveDuration("body.ttl", body.TTL)
+	if err != nil {
+		return nil, a.fail(err)
+	}
+	p := TokenParams{Name: body.Name, Role: trigger.Role(body.Role), TenantID: body.Tenant, BotID: body.Bot, TTL: ttl}
 	id, again := newID(ctx)
 	if again {
 		switch _, err := a.Store.Tokens().Get(ctx, "", id); {
@@ -171,8 +178,8 @@ var roles = []trigger.Role{trigger.RoleAdmin, trigger.RoleEditor, trigger.RoleVi
 // itself as the second result.
 func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trigger.Token, string, error) {
 	switch {
-	case p.Name == "" || len(p.Name) > 100:
-		return nil, "", tracker.Fieldf("name", "must have 1 to 100 bytes")
+	case p.Name == "" || utf8.RuneCountInString(p.Name) > 100:
+		return nil, "", tracker.Fieldf("name", "must have 1 to 100 characters")
 	case !utf8.ValidString(p.Name) || strings.ContainsFunc(p.Name, unicode.IsControl):
 		return nil, "", tracker.Fieldf("name", "must be valid text without control characters")
 	case !slices.Contains(roles, p.Role):

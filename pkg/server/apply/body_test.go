@@ -64,7 +64,7 @@ func TestBodiesThatAreRefused(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ from, to, want string }{
 		{"card.title}.", "card.titel}.", "11: tenants[0].bots[0].body.prompt.text: line 1, column 11: undefined field 'titel'"},
-		{`"2026-03-10", {}`, `2026-03-10, {}`, `15: tenants[0].bots[0].body.on[5]: must be a text: quote it`},
+		{`"2026-03-10", {}`, `! urgent, {}`, `15: tenants[0].bots[0].body.on[5]: must be a text: quote it`},
 		{`secret: "x"`, `secret: *x`, "an alias"},
 		{`secret: "x"`, `auto: "x"`, "16: tenants[0].bots[0].body.columns.auto: given twice"},
 		{"answer.ok == true", "answer.ok ==", "18: tenants[0].bots[0].answer.accepted: line 1, column 13: Syntax error"},

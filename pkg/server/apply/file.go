@@ -1,18 +1,14 @@
 package apply
 
 import (
-	"bytes"
-	"errors"
 	"fmt"
-	"io"
 	"iter"
-	"regexp"
 	"slices"
-	"sort"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -159,53 +155,12 @@ func (p *parser) document(data []byte) *yaml.Node {
 		p.errorf(1, "", "the file has %d bytes, at most %d are allowed", len(data), fileMaxBytes)
 		return nil
 	}
-	docs, err := decode(data)
-	switch {
-	case err != nil:
-		p.syntaxError(data, err)
-		return nil
-	case len(docs) == 0:
+	root, errs := yamlinput.Read(data, schemas, format)
+	for _, e := range errs {
+		p.errorf(e.Line, e.Path, "%s", e.Message)
+	}
+	if root == nil && len(errs) == 0 {
 		p.errorf(1, "", "the file is empty: tenants is required")
-		return nil
-	case len(docs) > 1:
-		p.errorf(docs[1].Line, "", "a second document: a file is one document")
 	}
-	return docs[0].Content[0]
-}
-
-// decode returns the documents, two at the most.
-func decode(data []byte) (docs []yaml.Node, err error) {
-	dec := yaml.NewDecoder(bytes.NewReader(data))
-	for len(docs) < 2 {
-		var doc yaml.Node
-		switch err := dec.Decode(&doc); {
-		case errors.Is(err, io.EOF):
-			return docs, nil
-		case err != nil:
-			return nil, err
-		}
-		docs = append(docs, doc)
-	}
-	return docs, nil
-}
-
-var syntaxLine = regexp.MustCompile(`^yaml: (line \d+: )?`)
-
-// syntaxError reports what the YAML parser says, but not where it says so: it
-// names the line before the beginning of the block, often far from the fault,
-// or none. The fault is on the first line that makes the error what it is: all
-// shorter beginnings of the file are read otherwise.
-func (p *parser) syntaxError(data []byte, err error) {
-	lines := bytes.SplitAfter(data, []byte("\n"))
-	line := 1 + sort.Search(len(lines)-1, func(i int) bool {
-		_, shorter := decode(bytes.Join(lines[:i+1], nil))
-		return shorter != nil && shorter.Error() == err.Error()
-	})
-	msg := syntaxLine.ReplaceAllString(err.Error(), "not YAML: ")
-	if strings.Contains(msg, "unknown anchor") {
-		// The one message that repeats a value, which could be a secret that
-		// begins with an asterisk.
-		msg = aliasMessage
-	}
-	p.errorf(line, "", "%s", msg)
+	return root
 }

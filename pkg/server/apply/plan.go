@@ -159,6 +159,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		} else if room--; room == -1 {
 			t.errorf(path, "at most %d %s are allowed in a tenant, with those that only the store has", k.Max, k.Path)
 		}
+		if t.checked.expressions > match.ExpressionsMaxBytes && k.Name == config.Subscriptions.Name {
+			continue // the file is rejected, and Set would parse more expressions
+		}
 		t.refuse(path, config.Set(t.refs, k, next, it.spec))
 		var details []string
 		if was != nil {
@@ -189,6 +192,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		case *trigger.Subscription:
 			if c.Action != Unchanged {
 				c.Next = v.On.Next(t.now, config.NextTimes)
+			}
+			if len(t.errs) == 0 {
+				c.Warnings = t.refs.Warnings(v)
 			}
 		case *trigger.Projection:
 			t.refs.Projections = append(t.refs.Projections, *v)

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -36,6 +36,8 @@ type Change struct {
 	Details []string `json:"details,omitempty"`
 	// Next has the next times of a subscription's schedule that was created or updated.
 	Next []time.Time `json:"next,omitempty"`
+	// Warnings has the conditions of a subscription that can't hold.
+	Warnings []match.Warning `json:"warnings,omitempty"`
 	// Before and After are what was and is stored, a *trigger.Bot for a bot
 	// and so on; nil if there was or is none. They hold sealed secrets.
 	Before any `json:"-"`
@@ -109,6 +111,9 @@ func (r Result) String() string {
 	for _, c := range r.Changes {
 		count[c.Action]++
 		b.WriteString(c.String() + "\n")
+		for _, w := range c.Warnings {
+			b.WriteString("  warning: " + w.String() + "\n")
+		}
 	}
 	switch {
 	case !r.Changed():
@@ -225,7 +230,7 @@ func showValue(v reflect.Value, tag reflect.StructTag) string {
 // show quotes what would be misread in a line of details, or could move a
 // terminal's cursor.
 func show(s string) string {
-	odd := func(r rune) bool { return !unicode.IsPrint(r) || strings.ContainsRune(`"[],;→`, r) }
+	odd := func(r rune) bool { return !tracker.IsText(r) || strings.ContainsRune(`"[],;→`, r) }
 	if s == "" || strings.TrimSpace(s) != s || strings.ContainsFunc(s, odd) {
 		return strconv.Quote(s)
 	}

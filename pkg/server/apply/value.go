@@ -14,14 +14,13 @@ import (
 	"github.com/danielgtaylor/huma/v2/validation"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/yamlinput"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
-
-const aliasMessage = "an alias (*name): aliases are not part of this format; quote a text that begins with an asterisk"
 
 const twoPlaces = "must be {env: NAME} or {file: path}"
 
@@ -112,8 +111,9 @@ func (p *parser) value(n *yaml.Node, s *huma.Schema, path string) (any, bool) {
 	}
 	tag, want := tags[s.Type][0], tags[s.Type][1]
 	switch {
+	case path != "" && p.failed[path]: // yamlinput has reported it
 	case n.Kind == yaml.AliasNode:
-		p.errorf(n.Line, path, aliasMessage)
+		p.errorf(n.Line, path, yamlinput.AliasMessage)
 	case n.ShortTag() == "!!null":
 		p.errorf(n.Line, path, "has no value: must be %s", want)
 	case isSecret && n.Kind == yaml.ScalarNode:
@@ -200,6 +200,9 @@ func (p *parser) names() {
 		taken := make(map[string]int)
 		for _, it := range t.items(path) {
 			unique(taken, it.path+".name", it.kind+" "+it.name, it.name)
+			for _, fe := range config.Normalize(it.spec) {
+				p.add(p.file.errorf(it.path+"."+fe.Field, "%s", fe.Want))
+			}
 			var found []error
 			switch spec := it.spec.(type) {
 			case *tracker.BoardSpec:

@@ -77,6 +77,7 @@ func (r *References) id(kind, name string) string {
 func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.FieldError) {
 	was, next := *v, reflect.ValueOf(k.Spec(v)).Elem()
 	next.Set(reflect.ValueOf(spec).Elem())
+	found = Normalize(k.Spec(v))
 	dropDefaults(next)
 	eachRef(next, "", func(field, kind, name string) string {
 		id := refs.id(kind, name)
@@ -86,36 +87,7 @@ func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.F
 		}
 		return id
 	})
-	refs.columnIDs(v)
-	return append(found, k.Check(refs, &was, v)...)
-}
-
-// columnIDs replaces the names of columns in a hook or a subscription by their ids.
-func (r *References) columnIDs(v any) {
-	var board *tracker.Board
-	id := func(column *string) {
-		if board == nil || *column == "" || board.Column(*column) != nil {
-			return
-		}
-		if i := slices.IndexFunc(board.Columns, func(c tracker.Column) bool { return strings.EqualFold(c.Name, *column) }); i >= 0 {
-			*column = board.Columns[i].ID
-		}
-	}
-	switch v := v.(type) {
-	case *trigger.Hook:
-		board = r.Board(v.BoardID)
-		id(&v.Columns.Open)
-		id(&v.Columns.Closed)
-	case *trigger.Subscription:
-		board = r.Board(v.On.BoardID)
-		id(&v.On.From)
-		id(&v.On.To)
-		id(&v.ToColumn)
-		v.If.Columns = slices.Clone(v.If.Columns) // other copies of the spec share the list
-		for i := range v.If.Columns {
-			id(&v.If.Columns[i])
-		}
-	}
+	return slices.Concat(found, refs.columnIDs(v), k.Check(refs, &was, v))
 }
 
 // WithoutDefaults returns a spec as it is stored: fields that have their default are empty.
@@ -215,11 +187,8 @@ func (r *References) checkColumns(v any) (found []tracker.FieldError) {
 		case c.BoardID == "":
 			return []tracker.FieldError{{Field: "on.board", Want: "is required with on.from, on.to, if.columns and to_column: it says whose columns those are"}}
 		case b != nil && b.Column(c.Column) == nil:
-			ids := make([]string, len(b.Columns))
-			for i, c := range b.Columns {
-				ids[i] = c.ID
-			}
-			found = append(found, tracker.FieldError{Field: c.Field, Want: fmt.Sprintf("the board %s has no such column, only [%s]", b.Name(), strings.Join(ids, ", "))})
+			_, err := b.FindColumn(c.Field, c.Column)
+			found = append(found, faults(err)...)
 		}
 	}
 	return found

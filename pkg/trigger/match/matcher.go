@@ -2,6 +2,7 @@ package match
 
 import (
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -43,9 +44,9 @@ func (m *Matcher) Broken() error { return m.broken }
 // can't compile its `when`, Match returns the error for each event that gets that far.
 func Stored(s *trigger.Subscription) *Matcher {
 	m := &Matcher{
-		sub: s, onEvent: FiresOnEvent(s), Kinds: KindsOf(s), actors: foldAll(s.On.Actors),
+		sub: s, onEvent: FiresOnEvent(s), Kinds: KindsOf(s), actors: foldPeople(s.On.Actors),
 		labelsAll: foldAll(s.If.LabelsAll), labelsAny: foldAll(s.If.LabelsAny), labelsNone: foldAll(s.If.LabelsNone),
-		assignees: foldAll(s.If.Assignees),
+		assignees: foldPeople(s.If.Assignees),
 		args: sync.OnceValues(func() (map[string]template, error) {
 			t, found := compileArgs(s.Args)
 			if len(found) > 0 {
@@ -156,7 +157,21 @@ func (m *Matcher) acceptsActor(f *Facts) bool {
 	if len(m.actors) == 0 {
 		return !byBot(f.e)
 	}
-	return slices.Contains(m.actors, f.foldedActor())
+	if slices.Contains(m.actors, f.foldedActor()) {
+		return true
+	}
+	// A caller of the API has an id such as "token:admin", and is shown as "admin".
+	_, name, ok := strings.Cut(f.foldedActor(), ":")
+	return ok && f.e.Actor.Kind == tracker.ActorHuman && tracker.NameOf(name) == name && slices.Contains(m.actors, name)
+}
+
+// foldPeople returns the folded logins of people, each also as a mention. Earlier versions
+// stored "@mona" as it was typed, in subscriptions and on cards.
+func foldPeople(people []string) (out []string) {
+	for _, login := range foldAll(tracker.ParsePeople(people)) {
+		out = append(out, login, "@"+login)
+	}
+	return append(out, foldAll(people)...)
 }
 
 // byBot reports whether a bot changed the card. Other sources are always machines, and

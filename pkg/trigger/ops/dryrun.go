@@ -49,6 +49,8 @@ type DryRun struct {
 	// the log has gaps.
 	Next  int64    `json:"next,omitempty"`
 	Notes []string `json:"notes"`
+	// Warnings has the conditions that can't hold. The API sets it.
+	Warnings []match.Warning `json:"warnings,omitempty"`
 }
 
 // DryRunVerdict is what the subscription makes of one event.

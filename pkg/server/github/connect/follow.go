@@ -1,11 +1,10 @@
 package connect
 
 import (
-	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -19,53 +18,38 @@ type Follow struct {
 	Project      string
 }
 
-var (
-	ownerForm   = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,38}$`)
-	projectPath = regexp.MustCompile(`^/(orgs|users)/[A-Za-z0-9_-]+/projects/[0-9]+`)
-)
-
 // ParseFollow reads what people write: octo/hello, octo or octo/* for all of an owner, or the address of
 // a repository, an owner or a project. The error is a *tracker.FieldError for "follow".
 func ParseFollow(what []string) (f Follow, err error) {
 	for i, text := range what {
-		text = strings.TrimSpace(text)
 		fault := func(want string) error {
 			return tracker.Fieldf("follow["+strconv.Itoa(i)+"]", "%s", want)
 		}
-		if strings.Contains(text, "://") {
-			u, err := url.Parse(text)
-			if err != nil || u.Host == "" {
-				return Follow{}, fault("is not an address of GitHub")
-			}
-			server := u.Scheme + "://" + u.Host
-			if strings.EqualFold(u.Host, "github.com") {
+		a, err := githubaddr.Parse(text)
+		if err != nil {
+			return Follow{}, fault(err.Error())
+		}
+		if a.Server != "" {
+			server := a.Server
+			if server == githubaddr.DotCom {
 				server = ""
 			}
-			if f.HasAddress && server != f.Server {
+			if f.HasAddress && !strings.EqualFold(server, f.Server) {
 				return Follow{}, fault("is on another server than what is before it: connect that one by itself")
 			}
-			f.Server, f.HasAddress = server, true
-			if project := projectPath.FindString(u.Path); project != "" {
-				if f.Project != "" {
-					return Follow{}, fault("is a second project: a board follows one")
-				}
-				f.Project = u.Scheme + "://" + u.Host + project
-				continue
-			}
-			if strings.HasSuffix(strings.TrimRight(u.Path, "/"), "/projects") {
-				return Follow{}, fault("is a list of projects: open one, and copy its address, which ends with a number")
-			}
-			text = strings.TrimPrefix(strings.Trim(u.Path, "/"), "orgs/")
+			f.Server = server
+			f.HasAddress = true
 		}
-		owner, name, _ := strings.Cut(text, "/")
-		name, _, _ = strings.Cut(name, "/")
-		if !ownerForm.MatchString(owner) {
-			return Follow{}, fault("must be a repository such as octo/hello, an owner such as octo, or the address of a project")
+		switch {
+		case a.Project == "":
+			f.Repositories = append(f.Repositories, a.Repository())
+		case f.Project != "":
+			return Follow{}, fault("is a second project: a board follows one")
+		case a.Server == "":
+			return Follow{}, fault("must be the whole address of the project, such as https://github.com/orgs/octo/projects/5")
+		default:
+			f.Project = a.Server + a.Project
 		}
-		if name == "" {
-			name = "*"
-		}
-		f.Repositories = append(f.Repositories, owner+"/"+strings.TrimSuffix(name, ".git"))
 	}
 	return f, nil
 }
