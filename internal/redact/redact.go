@@ -4,7 +4,6 @@ package redact
 import (
 	"regexp"
 	"strings"
-	"unicode"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -17,15 +16,6 @@ var word = regexp.MustCompile(`[A-Za-z0-9+/=_.~-]{16,}`)
 
 // isToken reports whether a word may be a secret.
 func isToken(word string) bool { return len(word) >= 32 || strings.ContainsAny(word, "0123456789") }
-
-// colour is a sequence that sets a terminal's colour.
-var colour = regexp.MustCompile(`\x1b\[[0-9;]*m`)
-
-// OneLine returns a text on one line, without control characters.
-func OneLine(text string) string {
-	text = colour.ReplaceAllString(strings.ToValidUTF8(text, ""), "")
-	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) }), " ")
-}
 
 // Line returns a text as one short line without control characters, and with *** for the
 // secrets and for what looks like one.

@@ -1,0 +1,30 @@
+package redact
+
+import (
+	"regexp"
+	"strings"
+)
+
+// secretName matches the names of environment variables that usually hold a secret.
+var secretName = regexp.MustCompile(`(?i)SECRET|PASSW(OR)?D|PASSPHRASE|CREDENTIAL|(TOKEN|APIKEY)($|_)|(^|_)(KEY|PASS|PAT|AUTH|COOKIE|DSN|WEBHOOK|WEBHOOK_URL)(_?\d*|_B(ASE)?64)$|_KEY_|_PWD$`)
+
+// environMinBytes is the length of the shortest value that is masked. Shorter ones, such as "false",
+// are settings.
+const environMinBytes = 6
+
+// EnvironSecrets returns the values of secret-looking variables, for Secrets. environ is as from
+// os.Environ. Each line of a value is a secret of its own.
+func EnvironSecrets(environ []string) (secrets []string) {
+	for _, variable := range environ {
+		name, value, _ := strings.Cut(variable, "=")
+		if !secretName.MatchString(name) {
+			continue
+		}
+		for line := range strings.Lines(value) {
+			if line = strings.TrimSpace(line); len(line) >= environMinBytes {
+				secrets = append(secrets, line)
+			}
+		}
+	}
+	return secrets
+}
