@@ -145,7 +145,7 @@ func (c *serveCmd) Run(ctx context.Context, std streams) error {
 		case err = <-replica.Failed():
 		}
 	}
-	log.Info().AnErr("cause", context.Cause(ctx)).Msg("stopping")
+	log.Info().AnErr("why", context.Cause(ctx)).Msg("stopping")
 	stopBy = time.Now().Add(c.Grace)
 	replica.Stop()
 	return err

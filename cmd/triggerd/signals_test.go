@@ -40,7 +40,7 @@ func TestNohup(t *testing.T) {
 	require.NoError(t, serve.Process.Signal(syscall.SIGHUP))
 	require.NoError(t, serve.Process.Signal(syscall.SIGTERM))
 	require.NoError(t, serve.Wait(), out)
-	require.Contains(t, out.String(), `"cause":"terminated`)
+	require.Contains(t, out.String(), `"why":"terminated`)
 }
 
 func TestPlainKeepsJoiners(t *testing.T) {
