@@ -277,6 +277,7 @@ func (s *Store) EffectRemoveMany(_ context.Context, tenantID string, ids []strin
 		k := key{tenantID, id}
 		if row, ok := s.effects.all[k]; ok && row.Kind.Known() && row.State.Over() && row.UpdatedAt.Before(before) {
 			s.effects.delete(k)
+			s.outputs.delete(k)
 		}
 	}
 	return nil

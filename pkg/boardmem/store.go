@@ -25,6 +25,7 @@ type Store struct {
 	events   *docs[trigger.Event]
 	heads    *docs[trigger.Head]
 	effects  *docs[trigger.Effect]
+	outputs  *docs[trigger.RunOutput]
 	lanes    *docs[trigger.Lane]
 	tables
 
@@ -58,6 +59,7 @@ func New() *Store {
 	s.events = newDocs(s, "board_events", s.indexEvent)
 	s.heads = newDocs[trigger.Head](s, "tenant_heads", nil)
 	s.effects = newDocs(s, "trigger_effects", s.indexEffect)
+	s.outputs = newDocs[trigger.RunOutput](s, "run_outputs", nil)
 	s.lanes = newDocs(s, "lanes", s.indexLane)
 	s.tables = newTables(s)
 	return s

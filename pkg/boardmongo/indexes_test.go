@@ -38,6 +38,7 @@ func TestIndexesAreUsed(t *testing.T) {
 		rows[i] = trigger.EffectID(events[i], "s01")
 		eids[i] = fmt.Sprintf("board:%s-%d", tenant, i+1)
 	}
+	require.NoError(t, store.RunOutputPut(ctx, &trigger.RunOutput{TenantID: tenant, EffectID: rows[0]}))
 	claim := trigger.ClaimParams{TenantID: tenant, Lane: lane, ClaimID: "c", Worker: "w", Now: now, LeaseEnd: now.Add(time.Minute), Limit: 8}
 	fence := trigger.Fence{TenantID: tenant, EffectID: rows[0], ClaimID: "x"}
 	list := func(f trigger.EffectFilter) ([]trigger.Effect, error) {
@@ -309,6 +310,7 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.Len(t, found, 500)
 			return err
 		}},
+		{"RunOutputGet", "run_outputs", []string{"_id_"}, func() error { _, err := store.RunOutputGet(ctx, tenant, rows[0]); return err }},
 		{"TokenByHash", "api_tokens", []string{"hash"}, func() error { _, err := store.TokenByHash(ctx, "hash-00077"); return err }},
 	} {
 		mon.reset()

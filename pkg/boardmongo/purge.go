@@ -10,7 +10,7 @@ import (
 
 // purged are the collections with documents of tenants, in the order of TenantPurge.
 var purged = []string{
-	collHooks, collCards, collEvents, collEffects, collLanes, collBulks, collBulkRows, collReceipts, collUsage, collInstances, collHookStates, collSubscriptions, collProjections, collBots,
+	collHooks, collCards, collEvents, collEffects, collOutputs, collLanes, collBulks, collBulkRows, collReceipts, collUsage, collInstances, collHookStates, collSubscriptions, collProjections, collBots,
 	collBoards, collTokens, collAudit, collHeads,
 }
 

@@ -30,16 +30,19 @@ func (s *Store) EffectsOver(ctx context.Context, tenantID, afterID string, below
 
 // EffectRemoveMany implements trigger.EffectOutbox.
 func (s *Store) EffectRemoveMany(ctx context.Context, tenantID string, ids []string, before time.Time) error {
-	ctx, cancel := s.op(ctx)
-	defer cancel()
-	_, err := s.db.Collection(collEffects).DeleteMany(ctx, bson.D{
+	rows := bson.D{
 		{Key: "_id", Value: in(ids)},
 		{Key: "tenant_id", Value: tenantID},
 		{Key: "state", Value: in(overStates)},
 		{Key: "kind", Value: knownKinds},
 		{Key: "updated_at", Value: bson.D{{Key: "$lt", Value: before}}},
-	})
-	if err != nil {
+	}
+	if err := s.removeOutputs(ctx, rows); err != nil { // first, so that a crash leaves none without its row
+		return fmt.Errorf("remove the outputs of %d rows of %s: %w", len(ids), tenantID, err)
+	}
+	ctx, cancel := s.op(ctx)
+	defer cancel()
+	if _, err := s.db.Collection(collEffects).DeleteMany(ctx, rows); err != nil {
 		return fmt.Errorf("remove %d rows of %s: %w", len(ids), tenantID, err)
 	}
 	return nil

@@ -1,0 +1,26 @@
+package boardmem
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// RunOutputPut implements trigger.RunOutputs.
+func (s *Store) RunOutputPut(_ context.Context, output *trigger.RunOutput) error {
+	defer s.lock()()
+	s.outputs.put(key{output.TenantID, output.EffectID}, *output)
+	return nil
+}
+
+// RunOutputGet implements trigger.RunOutputs.
+func (s *Store) RunOutputGet(_ context.Context, tenantID, effectID string) (*trigger.RunOutput, error) {
+	defer s.lock()()
+	output, ok := s.outputs.all[key{tenantID, effectID}]
+	if !ok {
+		return nil, fmt.Errorf("output of %s: %w", effectID, tracker.ErrNotFound)
+	}
+	return new(*output), nil
+}
