@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/redact"
@@ -106,7 +107,10 @@ func (r *Run) next(report *Report, runID string, generation int, at time.Time) *
 		next = *r
 	}
 	if cmp.Or(report.State, next.State).goes() && report.Text != "" && report.Text != next.Text {
-		next.Progress = append(slices.Clone(next.Progress), RunLine{at, tracker.Clip(report.Text, runLineMaxBytes)})
+		next.Progress = slices.Clone(next.Progress)
+		for line := range strings.Lines(report.Earlier + report.Text) {
+			next.Progress = append(next.Progress, RunLine{at, tracker.Clip(strings.TrimSpace(line), runLineMaxBytes)})
+		}
 		next.Progress = next.Progress[max(0, len(next.Progress)-RunLinesKept):]
 	}
 	next.Text, next.URL = cmp.Or(report.Text, next.Text), cmp.Or(report.URL, next.URL)
@@ -179,6 +183,8 @@ type Report struct {
 	State RunState `json:"state,omitempty"`
 	// Text is one line: what the bot does, or why the run failed.
 	Text string `json:"text,omitempty"`
+	// Earlier has the lines of progress that came before Text and were not reported yet.
+	Earlier string `json:"earlier,omitempty"`
 	// URL is a page about the run.
 	URL   string `json:"url,omitempty"`
 	RunID string `json:"run_id,omitempty"`
@@ -198,14 +204,22 @@ const (
 var webPage = regexp.MustCompile(`(?i)^https?://[^/?#@\\\s]+([/?#]\S*)?$`)
 
 // Clean returns the report as it may be stored and shown: what it says can come from anybody's
-// server. A long text is cut. A URL or a run id that can't be used is left out, because the rest of
-// the report matters more.
+// server. Secrets are masked, and a long text is cut. A URL or a run id that can't be used or holds a
+// secret is left out, because the rest of the report matters more.
 func (r Report) Clean() Report {
-	r.Text = tracker.Clip(redact.OneLine(r.Text), reportTextMaxBytes)
-	if len(r.URL) > reportURLMaxBytes || redact.OneLine(r.URL) != r.URL || !webPage.MatchString(r.URL) {
+	clean := func(text string) string { return redact.Secrets(redact.OneLine(text)) }
+	r.Text = tracker.Clip(clean(r.Text), reportTextMaxBytes)
+	var earlier []string
+	for line := range strings.Lines(redact.Secrets(redact.Terminal(r.Earlier))) {
+		if line = redact.OneLine(line); line != "" {
+			earlier = append(earlier, tracker.Clip(line, runLineMaxBytes)+"\n")
+		}
+	}
+	r.Earlier = strings.Join(earlier[max(0, len(earlier)-RunLinesKept):], "")
+	if len(r.URL) > reportURLMaxBytes || clean(r.URL) != r.URL || !webPage.MatchString(r.URL) {
 		r.URL = ""
 	}
-	if len(r.RunID) > RunIDMaxBytes || redact.OneLine(r.RunID) != r.RunID {
+	if len(r.RunID) > RunIDMaxBytes || clean(r.RunID) != r.RunID {
 		r.RunID = ""
 	}
 	return r
@@ -258,10 +272,25 @@ func (e *Effect) told(state RunState, bot *BotSpec) RunState {
 	return RunGoing
 }
 
+// gaveUp reports whether a bot that says "stopped" did so because it could not report for too long.
+// Nobody asked for that end, so it is a failure.
+func (e *Effect) gaveUp(bot *BotSpec, at time.Time) bool {
+	run := e.LatestRun()
+	if !run.StopAt.IsZero() || bot.Followed() {
+		return false
+	}
+	reportsRegularly := run.State == RunGoing || run.State == RunNeedsInput && bot.Kind == BotPull
+	return run.State == RunLost || reportsRegularly && at.Sub(run.HeardAt) > bot.SilentFor()
+}
+
 // Hear returns the change that a report of the row's bot makes.
 func (e *Effect) Hear(report *Report, bot *BotSpec, at time.Time) Heard {
 	r := report.Clean()
 	r.State = e.told(r.State, bot)
+	if r.State == RunStopped && e.gaveUp(bot, at) {
+		r.State = RunFailed
+		r.Text = fmt.Sprintf("the bot ended the run after it could not reach triggerd for %.0f min", at.Sub(e.Run.HeardAt).Minutes())
+	}
 	h := Heard{RunID: cmp.Or(r.RunID, e.RunID), told: e.Told}
 	h.Run = e.Run.next(&r, h.RunID, e.Generation, at)
 	h.Run.Followed = bot.Followed()

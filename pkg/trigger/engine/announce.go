@@ -56,6 +56,11 @@ type Announcer struct {
 	announced atomic.Int64
 	asking    sync.WaitGroup // for runs of bots that don't report
 	asks      asks
+
+	mu sync.Mutex
+	// readAt is when a round last reached the store. backAt is the first such time after the start or
+	// after a gap of awayMin: before it, bots may have been unable to report.
+	readAt, backAt time.Time
 }
 
 // Announced counts the rows that this announcer has announced.
@@ -69,11 +74,35 @@ func (a *Announcer) round(ctx context.Context) error {
 	if a.Prefers != nil && !a.Prefers(fmt.Sprint("announce ", due.Unix()/60)) {
 		due = due.Add(-announceStepIn)
 	}
-	return a.Announce(ctx, due)
+	return a.announce(ctx, due, a.noteRead)
+}
+
+// noteRead records that a round has reached the store.
+func (a *Announcer) noteRead() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	now := a.Clock.Now()
+	if now.Sub(a.readAt) > awayMin+a.Interval {
+		a.backAt = now
+	}
+	a.readAt = now
+}
+
+// wasAway reports whether triggerd may be the cause of a run's silence, so that the run gets more time.
+func (a *Announcer) wasAway(row *trigger.Effect) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	overdue := a.Clock.Now().Sub(row.NotBefore) > awayMin
+	return overdue || row.LatestRun().HeardAt.Before(a.backAt) && row.NotBefore.Before(a.backAt.Add(reportAgain))
 }
 
 // Announce announces the rows that were marked at due or before. It may be called at any time.
 func (a *Announcer) Announce(ctx context.Context, due time.Time) error {
+	return a.announce(ctx, due, func() {})
+}
+
+// announce is Announce. It calls reached after each successful read.
+func (a *Announcer) announce(ctx context.Context, due time.Time, reached func()) error {
 	var errs []error
 	for range announcePages {
 		read := wallTime()
@@ -81,6 +110,7 @@ func (a *Announcer) Announce(ctx context.Context, due time.Time) error {
 		if err != nil {
 			return errors.Join(append(errs, err)...)
 		}
+		reached()
 		slices.SortFunc(rows, func(x, y trigger.Effect) int {
 			return cmp.Or(cmp.Compare(x.TenantID, y.TenantID), x.AnnounceAt.Compare(y.AnnounceAt), cmp.Compare(x.ID, y.ID))
 		})
@@ -238,7 +268,7 @@ func (a *Announcer) endSilent(ctx context.Context, rows []trigger.Effect) (out [
 		case len(row.News()) > 0: // they are announced first
 		case row.Asked():
 			wait = !a.ask(ctx, *row)
-		case a.silent(row) && a.Clock.Now().Sub(row.NotBefore) > awayMin:
+		case a.silent(row) && a.wasAway(row):
 			back, wait = append(back, *row), true
 		case a.silent(row):
 			lost, failed := a.Runs.Lose(ctx, row)

@@ -135,6 +135,9 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	if due, ok, err := w.Outbox.EffectNextDue(ctx, bot.TenantID, lane.Lane); err != nil || !repeated && (!ok || due.After(p.Now)) {
 		return nil, err
 	}
+	if w.slots.isHeld(key, began) { // the pauses that were last read may not say so yet
+		return nil, nil
+	}
 	if paused, err := w.isPaused(ctx, run, key, p.Now); err != nil || paused {
 		return nil, err
 	}

@@ -28,6 +28,7 @@ func (w *EffectWorker) recordAnswer(run *workerRun, lane laneKey, ev Evaluation,
 	var le *trigger.LaunchError
 	botID, isBot := trigger.BotOf(lane.lane) // only bots are put off for all replicas
 	switch errors.As(ev.Err, &le); {
+	case ev.Outcome == trigger.OutcomeLaunched && w.recordRun(lane, ev.runStart()): // acceptance proves nothing while the runs fail
 	case ev.Outcome == trigger.OutcomeLaunched, ev.Outcome == trigger.OutcomeWritten, ev.Again > 0:
 		w.slots.recordAnswer(lane, accepted, true, 0, time.Now())
 		if pauses := run.pauses.Load(); pauses != nil && pauses.own(lane) != nil {

@@ -32,6 +32,7 @@ type Runs struct {
 	// Wake, if set, wakes the worker of this process, and Announce its announcer.
 	Wake, Announce func()
 
+	worker  *EffectWorker // has the bots' breakers; nil outside an engine
 	endings endings
 }
 
@@ -76,13 +77,23 @@ func (r *Runs) Report(ctx context.Context, tenantID, effectID string, generation
 				r.endings.addRow(&next)
 			}
 			r.after(ctx, row, &next)
-			if row.LatestRun().State == "" { // it proves that the bot accepts launches
-				endPutOff(context.WithoutCancel(ctx), r.Config.Pauses(), tenantID, row.BotID)
+			if row.LatestRun().State == "" || next.Run.State == trigger.RunSucceeded || next.Run.State == trigger.RunFailed {
+				r.record(context.WithoutCancel(ctx), &next)
 			}
 			return &next, nil
 		}
 	}
 	return nil, fail(tracker.ErrConflict)
+}
+
+// record updates the breaker of a bot whose run has started or ended. That proves that the bot
+// accepts launches, which ends its automatic pause unless its runs keep failing.
+func (r *Runs) record(ctx context.Context, row *trigger.Effect) {
+	report := trigger.Report{State: row.Run.State, Text: row.Run.Text}
+	failing := r.worker != nil && r.worker.recordRun(laneKey{row.TenantID, row.Lane}, report)
+	if !failing && report.State != trigger.RunFailed {
+		endPutOff(ctx, r.Config.Pauses(), row.TenantID, row.BotID)
+	}
 }
 
 // bot returns the row's bot, without its spec if it was deleted.

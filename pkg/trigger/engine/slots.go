@@ -40,7 +40,8 @@ type slots struct {
 
 	paces            map[laneKey]*pace
 	breakers         map[laneKey]*breaker
-	openMin, openMax time.Duration // how long a breaker stays open
+	failedRuns       map[laneKey]int // in a row
+	openMin, openMax time.Duration   // how long a breaker stays open
 }
 
 const (
@@ -58,7 +59,7 @@ func newSlots(size int, openMin, openMax time.Duration) *slots {
 	s := &slots{
 		size: size, openMin: max(openMin, time.Millisecond), openMax: max(openMax, time.Millisecond),
 		lanes: make(map[laneKey]int), breakers: make(map[laneKey]*breaker), paces: make(map[laneKey]*pace),
-		tenants: make(map[string]int), claims: make(map[laneKey][]time.Time),
+		tenants: make(map[string]int), claims: make(map[laneKey][]time.Time), failedRuns: make(map[laneKey]int),
 	}
 	s.freed = sync.NewCond(&s.mu)
 	return s
