@@ -52,7 +52,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	key := r.Header.Get(launch.HeaderWebhookID)
-	run, err := newRun(key, body, cmp.Or(h.SilentAfter, silentDefault), h.Beat)
+	run, err := newRun(key, body, cmp.Or(h.SilentAfter, silentDefault), h.Beat, string(h.secret))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -41,6 +42,9 @@ const (
 	fetchPauseMax = 30 * time.Second
 	// beginWithin is how long a launch may take from its fetch to its first report.
 	beginWithin = 90 * time.Second
+	// brokenPause is the pause after ErrBroken. It doubles brokenDoublings times.
+	brokenPause     = 30 * time.Second
+	brokenDoublings = 6
 )
 
 // fetched is the answer to a fetch.
@@ -62,6 +66,7 @@ func (p *Puller) Run(ctx context.Context, work Work) error {
 	defer api.Close()
 	var runs sync.WaitGroup
 	defer runs.Wait()
+	var broken atomic.Int64 // runs in a row that ended with ErrBroken
 	free := make(chan struct{}, max(1, p.Parallel))
 	id, pause, reached := uuid.NewString(), fetchPause, false
 	for {
@@ -81,9 +86,8 @@ func (p *Puller) Run(ctx context.Context, work Work) error {
 				return err
 			}
 			p.failed(nil, err)
-			select { // then the same fetch again: it gets what the lost answer had
-			case <-time.After(pause):
-			case <-ctx.Done():
+			api.Close()             // its connections may be broken
+			if !sleep(ctx, pause) { // then the same fetch again: it gets what the lost answer had
 				return nil
 			}
 			pause = min(2*pause, fetchPauseMax)
@@ -97,13 +101,18 @@ func (p *Puller) Run(ctx context.Context, work Work) error {
 		for _, l := range got.Launches { // one, since Max is not given
 			runs.Go(func() {
 				defer func() { <-free }()
-				run, err := newRun(l.Key, l.Body, time.Duration(got.SilentAfter)*time.Second, p.Beat)
+				run, err := newRun(l.Key, l.Body, time.Duration(got.SilentAfter)*time.Second, p.Beat, p.Token)
 				if err == nil {
 					run.ReportURL = p.reportURL(run.ReportURL)
 					err = run.begin(ctx, work)
 				}
 				if err != nil {
 					p.failed(run, err)
+				}
+				if errors.Is(err, ErrBroken) { // keep the place, so that no launch is fetched for it
+					sleep(ctx, brokenPause<<min(broken.Add(1)-1, brokenDoublings))
+				} else {
+					broken.Store(0)
 				}
 			})
 		}
@@ -136,7 +145,11 @@ func (r *Run) begin(ctx context.Context, work Work) error {
 	if r.ReportURL == "" {
 		return errors.New("the launch has no report_url: the server needs a seal key")
 	}
-	stop, err := r.insist(ctx, trigger.Report{State: trigger.RunGoing}, beginWithin)
+	var stop bool
+	err := retry(ctx, beginWithin, func(ctx context.Context) (err error) {
+		stop, err = r.report(ctx, trigger.Report{State: trigger.RunGoing})
+		return err
+	})
 	if err != nil || stop {
 		return err
 	}

@@ -3,7 +3,6 @@
 package botkit
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -11,23 +10,33 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"runtime/debug"
-	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Work does the work of one launch. It returns nil if that succeeded. The text of an error is
-// shown beside the card. ctx ends when the run should stop (ErrStopped).
+// shown beside the card. ctx ends when the run should stop (ErrStopped, ErrUnreachable), or when the
+// process shuts down. Only after ErrStopped is an error not a failure.
 type Work func(ctx context.Context, run *Run) error
 
 // ErrStopped is the cause with which a run's context ends: a person stopped the run, or triggerd
 // has given it up.
 var ErrStopped = errors.New("the run was stopped")
 
+// ErrUnreachable is wrapped by the cause with which a run's context ends if no report reached triggerd
+// for the bot's silent_after. The run then counts as lost, and another one may take its place.
+var ErrUnreachable = errors.New("triggerd could not be reached")
+
 // ErrGoesOn is what Work returns if somebody else will report the end of the run.
 var ErrGoesOn = errors.New("the run goes on elsewhere")
+
+// ErrBroken is wrapped by an error of Work if no launch can succeed at present. The run fails, and a
+// Puller waits before it fetches the next launch: 30 seconds at first, and up to 32 minutes.
+var ErrBroken = errors.New("the bot can't work")
 
 const (
 	// BeatDefault is how often a run reports although there is no news. By the answer it learns that
@@ -39,9 +48,16 @@ const (
 	reportTimeout = 10 * time.Second
 	// silentDefault is BotSpec.SilentAfter's default.
 	silentDefault = 30 * time.Minute
+	// endPatience is how long the end of a run is retried at least, and shutdownPatience how long if
+	// the process is shutting down.
+	endPatience      = time.Hour
+	shutdownPatience = 30 * time.Second
 )
 
 // Run is a launch that is being worked on. It is safe for concurrent use.
+//
+// Secrets are masked in all that it sends: its report URL, the bot's token or secret, the values of
+// environment variables with names such as API_KEY, and tokens of well-known services.
 type Run struct {
 	trigger.LaunchBody
 	// Key is the same in every attempt of a launch.
@@ -49,97 +65,38 @@ type Run struct {
 	// Raw is the body as it came.
 	Raw []byte
 
-	client *http.Client
-	silent time.Duration // a run that can't report for so long has to stop
-	every  time.Duration // between reports without news
+	client  *http.Client
+	silent  time.Duration // a run that can't report for so long has to stop
+	every   time.Duration // between reports without news
+	secrets []string
 
-	mu     sync.Mutex
-	latest trigger.Report
-	news   chan struct{}
+	news   *news
+	output *output
 }
 
-func newRun(key string, raw []byte, silent, every time.Duration) (*Run, error) {
-	r := &Run{Key: key, Raw: raw, client: http.DefaultClient, silent: silent, every: cmp.Or(every, BeatDefault), latest: trigger.Report{State: trigger.RunGoing}, news: make(chan struct{}, 1)}
+func newRun(key string, raw []byte, silent, every time.Duration, secret string) (*Run, error) {
+	r := &Run{
+		Key: key, Raw: raw, client: http.DefaultClient, silent: silent, every: cmp.Or(every, BeatDefault),
+		news: &news{added: make(chan struct{}, 1)}, output: &output{},
+	}
 	if err := json.Unmarshal(raw, &r.LaunchBody); err != nil {
 		return nil, fmt.Errorf("the launch %s is no JSON: %w", key, err)
 	}
+	r.secrets = append(redact.EnvironSecrets(os.Environ()), secret, signature(r.ReportURL))
 	return r, nil
 }
 
 // Say shows a line of text beside the card.
-func (r *Run) Say(text string) {
-	r.tell(func(l *trigger.Report) { l.State, l.Text = trigger.RunGoing, text })
-}
+func (r *Run) Say(text string) { r.news.add(trigger.RunGoing, text) }
 
 // Ask says that the run waits for a person. The next Say ends that.
-func (r *Run) Ask(text string) {
-	r.tell(func(l *trigger.Report) { l.State, l.Text = trigger.RunNeedsInput, text })
-}
+func (r *Run) Ask(text string) { r.news.add(trigger.RunNeedsInput, text) }
 
 // Link shows the URL of a page about the run.
-func (r *Run) Link(url string) { r.tell(func(l *trigger.Report) { l.URL = url }) }
+func (r *Run) Link(url string) { r.news.link(url) }
 
-func (r *Run) tell(change func(*trigger.Report)) {
-	r.mu.Lock()
-	change(&r.latest)
-	r.mu.Unlock()
-	select {
-	case r.news <- struct{}{}:
-	default:
-	}
-}
-
-// report sends a report once. stop is what triggerd wants.
-func (r *Run) report(ctx context.Context, report trigger.Report) (stop bool, err error) {
-	if r.ReportURL == "" {
-		return false, nil
-	}
-	body, err := json.Marshal(report)
-	if err != nil {
-		return false, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, r.ReportURL, bytes.NewReader(body)) //nolint:gosec // triggerd, whose launches are signed or fetched, names the URL
-	if err != nil {
-		return false, err
-	}
-	req.Header.Set("Content-Type", "application/json")
-	resp, err := r.client.Do(req) //nolint:gosec // as above
-	if err != nil {
-		return false, err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
-	var answer struct{ Stop bool }
-	switch {
-	case err != nil:
-		return false, err
-	case resp.StatusCode/100 == 2 && json.Unmarshal(text, &answer) == nil:
-		return answer.Stop, nil
-	case resp.StatusCode/100 == 4: // to repeat it would not help
-		return false, fmt.Errorf("triggerd refuses the report: %s %s: %w", resp.Status, text, errRefused)
-	}
-	return false, fmt.Errorf("triggerd can't take the report now: %s", resp.Status)
-}
-
-var errRefused = errors.New("the report is refused")
-
-// insist sends a report until there is an answer, for at most the given time.
-func (r *Run) insist(ctx context.Context, report trigger.Report, most time.Duration) (stop bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, most)
-	defer cancel()
-	for wait := 100 * time.Millisecond; ; wait = min(2*wait, 10*time.Second) {
-		if stop, err = r.report(ctx, report); err == nil || errors.Is(err, errRefused) {
-			return stop, err
-		}
-		select {
-		case <-ctx.Done():
-			return false, err
-		case <-time.After(wait):
-		}
-	}
-}
+// Output returns the writer for the run's log. Its last 64 KiB are shown on the run's page.
+func (r *Run) Output() io.Writer { return r.output }
 
 // do works on the launch, reports while it does, and then reports the end.
 func (r *Run) do(ctx context.Context, work Work) error {
@@ -150,63 +107,105 @@ func (r *Run) do(ctx context.Context, work Work) error {
 		r.beat(running, stop)
 	}()
 	err := safely(func() error { return work(running, r) })
-	stopped := errors.Is(context.Cause(running), ErrStopped)
+	cause := context.Cause(running)
 	stop(nil)
 	<-beats
 	if errors.Is(err, ErrGoesOn) {
 		return nil
 	}
-	r.mu.Lock()
-	end := r.latest
-	r.mu.Unlock()
+	end := r.news.last()
+	end.State = trigger.RunFailed
 	switch {
 	case err == nil:
 		end.State = trigger.RunSucceeded
-	case stopped:
-		end.State, end.Text = trigger.RunStopped, err.Error()
-	default:
-		end.State, end.Text = trigger.RunFailed, err.Error()
+	case errors.Is(cause, ErrStopped):
+		end.State = trigger.RunStopped
+	case errors.Is(cause, ErrUnreachable):
+		err = cause
+	case cause != nil:
+		err = fmt.Errorf("the bot's process was shut down during the run: %w", err)
 	}
-	most := r.silent
-	if ctx.Err() != nil { // the process is to end
-		most = min(most, 3*reportTimeout)
+	if err != nil {
+		end.Text = err.Error()
 	}
-	_, reported := r.insist(context.WithoutCancel(ctx), end, most)
-	return errors.Join(err, reported)
+	return errors.Join(err, r.finish(ctx, end))
+}
+
+// finish sends the remaining news, the output and the end of the run. It outlasts an outage, and
+// continues for shutdownPatience after ctx has ended.
+func (r *Run) finish(ctx context.Context, end trigger.Report) error {
+	patient, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		sleep(patient, shutdownPatience)
+		cancel()
+	})()
+	r.output.close()
+	var outputErr error
+	err := retry(patient, max(r.silent, endPatience), func(ctx context.Context) error {
+		if _, err := r.sendNews(ctx, r.news.take()); err != nil {
+			return err
+		}
+		outputErr = r.sendOutput(ctx) // before the end, so that whoever sees the end finds it
+		_, err := r.report(ctx, end)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("report the end of the run: %w", err)
+	}
+	if outputErr != nil { // only briefly: a proxy may never let it pass
+		_ = retry(patient, reportTimeout, r.sendOutput)
+	}
+	return nil
 }
 
 // beat reports news, and that the run goes on, until ctx ends. It stops the run if triggerd wants
 // that, or if nothing could be reported for so long that triggerd has given the run up.
 func (r *Run) beat(ctx context.Context, stop context.CancelCauseFunc) {
-	heard, news := time.Now(), false
+	heard := time.Now()
+	var outputSent time.Time
 	wait := min(r.every, r.silent/4)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-r.news:
-			news = true
+		case <-r.news.added:
 		case <-time.After(wait):
 		}
-		var report trigger.Report // an empty one keeps what others have said, such as a script by itself
-		if news {
-			r.mu.Lock()
-			report = r.latest
-			r.mu.Unlock()
+		var stopped bool
+		var err error
+		if updates := r.news.take(); len(updates) > 0 {
+			stopped, err = r.sendNews(ctx, updates)
+		} else { // an empty report keeps what others have said, such as a script by itself
+			stopped, err = r.report(ctx, trigger.Report{})
 		}
-		stopped, err := r.report(ctx, report)
-		if err == nil {
-			heard, news = time.Now(), false
-		}
-		if stopped || time.Since(heard) > r.silent {
+		switch {
+		case stopped:
 			stop(ErrStopped)
 			return
-		}
-		select { // not more often, however much a bot says
-		case <-ctx.Done():
+		case err == nil:
+			heard = time.Now()
+		case time.Since(heard) > r.silent:
+			stop(fmt.Errorf("%w for %.0f min, so the run was ended: %w", ErrUnreachable, r.silent.Minutes(), err))
 			return
-		case <-time.After(min(newsEvery, wait)):
 		}
+		if err == nil && time.Since(outputSent) >= wait {
+			outputSent = time.Now()
+			_ = r.sendOutput(ctx) // the next beat retries
+		}
+		if !sleep(ctx, min(newsEvery, wait)) { // not more often, however much a bot says
+			return
+		}
+	}
+}
+
+// sleep waits, and returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
 	}
 }
 

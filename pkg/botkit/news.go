@@ -1,0 +1,87 @@
+package botkit
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// updatesMax bounds the updates that wait for triggerd. Beyond it, the oldest are dropped.
+const updatesMax = 2 * trigger.RunStepsKept
+
+// update is a report that has yet to be sent. Without a state it only carries the run's link.
+type update struct {
+	state trigger.RunState
+	lines []string
+}
+
+// news queues what a run has said. Lines of progress share an update, and each question has its own,
+// so that a later line never replaces a question.
+type news struct {
+	added chan struct{}
+
+	mu      sync.Mutex
+	pending []update
+	latest  trigger.Report
+}
+
+func (n *news) add(state trigger.RunState, text string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if state == trigger.RunNeedsInput && n.latest.State == state {
+		if text == n.latest.Text {
+			return
+		}
+		n.pending = append(n.pending, update{state: trigger.RunGoing}) // only a change of state makes an event
+	}
+	if i := len(n.pending) - 1; i >= 0 && state == trigger.RunGoing && n.pending[i].state == state {
+		u := &n.pending[i]
+		u.lines = append(u.lines[max(0, len(u.lines)+1-trigger.RunLinesKept):], text)
+	} else {
+		n.pending = append(n.pending[max(0, len(n.pending)+1-updatesMax):], update{state, []string{text}})
+	}
+	n.latest.State = state
+	n.latest.Text = text
+	n.signal()
+}
+
+func (n *news) link(url string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.latest.URL = url
+	if len(n.pending) == 0 {
+		n.pending = []update{{}}
+	}
+	n.signal()
+}
+
+// take removes the pending updates and returns them.
+func (n *news) take() []update {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	pending := n.pending
+	n.pending = nil
+	return pending
+}
+
+// putBack queues updates again that could not be sent.
+func (n *news) putBack(unsent []update) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.pending = slices.Concat(unsent, n.pending)
+}
+
+// last returns the latest text and link.
+func (n *news) last() trigger.Report {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.latest
+}
+
+func (n *news) signal() {
+	select {
+	case n.added <- struct{}{}:
+	default:
+	}
+}

@@ -1,0 +1,141 @@
+package botkit
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+var (
+	// errRefused is triggerd's own rejection of a request. Only this error is final.
+	errRefused = errors.New("triggerd rejects the report")
+	// errBlocked is a 4xx of something in between, such as a proxy that has no route during a restart.
+	errBlocked = errors.New("a proxy rejects the report")
+)
+
+// refusals are the statuses with which triggerd rejects a request to a report URL.
+var refusals = []int{http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}
+
+// signature returns the part of a report URL that makes it a credential.
+func signature(reportURL string) string {
+	path, _, _ := strings.Cut(reportURL, "?")
+	if !strings.Contains(path, trigger.ReportPath) {
+		return ""
+	}
+	return path[strings.LastIndexByte(path, '/')+1:]
+}
+
+// sendNews sends updates in their order. After a temporary error the rest is queued again.
+func (r *Run) sendNews(ctx context.Context, updates []update) (stop bool, err error) {
+	for i, u := range updates {
+		report := trigger.Report{State: u.state, URL: r.news.last().URL}
+		for _, line := range u.lines {
+			report.Earlier += report.Text + "\n"
+			report.Text = r.mask(line)
+		}
+		stop, err = r.report(ctx, report)
+		if err != nil && !errors.Is(err, errRefused) {
+			r.news.putBack(updates[i:])
+			break
+		}
+	}
+	return stop, err
+}
+
+// mask returns a text on one line, without secrets.
+func (r *Run) mask(text string) string {
+	return redact.OneLine(redact.Secrets(redact.Terminal(text), r.secrets...))
+}
+
+// report sends a report once. stop is what triggerd wants. If a proxy rejects the report but lets an
+// empty one pass, only the state is sent: a text must not cost the run its heartbeat or its end.
+func (r *Run) report(ctx context.Context, report trigger.Report) (stop bool, err error) {
+	if r.ReportURL == "" {
+		return false, nil
+	}
+	report.Text = r.mask(report.Text)
+	if r.mask(report.URL) != report.URL {
+		report.URL = ""
+	}
+	report = report.Clean()
+	bare := trigger.Report{State: report.State}
+	if stop, err = r.post(ctx, report); !errors.Is(err, errBlocked) || report == bare {
+		return stop, err
+	}
+	if _, err := r.post(ctx, trigger.Report{}); err != nil {
+		return false, err
+	}
+	if stop, err = r.post(ctx, report); !errors.Is(err, errBlocked) { // the proxy has just recovered
+		return stop, err
+	}
+	return r.post(ctx, bare)
+}
+
+func (r *Run) post(ctx context.Context, report trigger.Report) (stop bool, err error) {
+	body, err := json.Marshal(report)
+	if err != nil {
+		return false, err
+	}
+	text, err := r.request(ctx, http.MethodPost, "application/json", body)
+	if err != nil {
+		return false, err
+	}
+	var answer struct{ Stop *bool }
+	if json.Unmarshal(text, &answer) != nil || answer.Stop == nil {
+		return false, errors.New("the response to the report is not triggerd's")
+	}
+	return *answer.Stop, nil
+}
+
+// request sends a request to the report URL and returns the body of a 2xx response. Its errors don't
+// contain the URL.
+func (r *Run) request(ctx context.Context, method, contentType string, body []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, method, r.ReportURL, bytes.NewReader(body)) //nolint:gosec // triggerd, whose launches are signed or fetched, names the URL
+	if err != nil {
+		return nil, fmt.Errorf("%w: report_url is not a URL", errRefused)
+	}
+	req.Header.Set("Content-Type", contentType)
+	resp, err := r.client.Do(req) //nolint:gosec // as above
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
+		err = withURL.Err
+	}
+	if err != nil {
+		r.client.CloseIdleConnections() // HTTP/2 would keep using a connection that a network change has broken
+		return nil, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
+	switch {
+	case err != nil, resp.StatusCode/100 == 2:
+		return text, err
+	case slices.Contains(refusals, resp.StatusCode) && resp.Header.Get("Content-Type") == "application/problem+json":
+		return nil, fmt.Errorf("%w: %s %s", errRefused, resp.Status, r.mask(string(text)))
+	case resp.StatusCode/100 == 4:
+		return nil, fmt.Errorf("%w: %s", errBlocked, resp.Status)
+	}
+	return nil, fmt.Errorf("triggerd can't take the report now: %s", resp.Status)
+}
+
+// retry calls send until it succeeds or triggerd rejects it, for at most the given time.
+func retry(ctx context.Context, most time.Duration, send func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, most)
+	defer cancel()
+	for wait := 100 * time.Millisecond; ; wait = min(2*wait, BeatDefault) {
+		if err := send(ctx); err == nil || errors.Is(err, errRefused) || !sleep(ctx, wait) {
+			return err
+		}
+	}
+}
