@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -126,6 +127,11 @@ func showEffect(w io.Writer, row item) error {
 	}
 	if err := printTexts(w, rows); err != nil {
 		return err
+	}
+	if output, _ := row["output"].(string); output != "" {
+		if _, err := fmt.Fprintf(w, "\nOutput:\n%s\n", redact.Terminal(strings.TrimRight(output, "\n"))); err != nil {
+			return err
+		}
 	}
 	var next [][2]string
 	command := func(what, verb string) { next = append(next, [2]string{what, "triggerd effects " + verb}) }

@@ -13,8 +13,14 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// reportMaxBytes is the largest report that is read.
-const reportMaxBytes = 64 << 10
+const (
+	// reportMaxBytes is the largest report that is read.
+	reportMaxBytes = 64 << 10
+	// outputMaxBytes is the largest output that is read. Only its end is kept.
+	outputMaxBytes = 1 << 20
+
+	notAReportURL = "this is no URL for reports that triggerd made: use the launch's report_url as it is"
+)
 
 // reportAnswer is the answer to a bot's report about its run.
 type reportAnswer struct {
@@ -29,7 +35,7 @@ const reportTimeout = 8 * time.Second
 func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 	tenantID, effectID, generation, ok := s.reports.Run(r.PathValue("run"))
 	if !ok {
-		api.WriteProblem(w, http.StatusNotFound, "this is no URL for reports that triggerd made: use the launch's report_url as it is")
+		api.WriteProblem(w, http.StatusNotFound, notAReportURL)
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, reportMaxBytes))
@@ -58,5 +64,33 @@ func (s *Server) report(w http.ResponseWriter, r *http.Request) {
 		api.WriteProblem(w, http.StatusServiceUnavailable, "the report could not be stored: repeat it")
 	default:
 		api.WriteJSON(w, http.StatusOK, reportAnswer{Stop: !row.LatestRun().StopAt.IsZero()})
+	}
+}
+
+// output replaces the output of a run with the request's body. The URL is that of the run's reports.
+func (s *Server) output(w http.ResponseWriter, r *http.Request) {
+	tenantID, effectID, generation, ok := s.reports.Run(r.PathValue("run"))
+	if !ok {
+		api.WriteProblem(w, http.StatusNotFound, notAReportURL)
+		return
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, outputMaxBytes))
+	if err != nil {
+		api.WriteProblem(w, http.StatusRequestEntityTooLarge, "the output may have at most 1 MiB: send only its end")
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), reportTimeout)
+	defer cancel()
+	output := trigger.RunOutput{TenantID: tenantID, EffectID: effectID, Generation: generation, Text: string(body)}
+	switch err := s.engine.Runs.SaveOutput(ctx, output, r.URL.Query().Get("claim")); {
+	case errors.Is(err, trigger.ErrStop):
+		api.WriteProblem(w, http.StatusGone, "the run is over, and its output can no longer be replaced")
+	case errors.Is(err, errors.ErrUnsupported):
+		api.WriteProblem(w, http.StatusMethodNotAllowed, "this server's store does not keep the output of runs")
+	case err != nil:
+		s.log.Warn().Err(err).Str("tenant", tenantID).Str("effect", effectID).Msg("report: it could not be stored")
+		api.WriteProblem(w, http.StatusServiceUnavailable, "the output could not be stored: retry")
+	default:
+		w.WriteHeader(http.StatusNoContent)
 	}
 }

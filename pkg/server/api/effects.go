@@ -83,6 +83,7 @@ type EffectDetail struct {
 	Event   trigger.Event          `json:"event"`
 	Waits   string                 `json:"waits,omitempty" doc:"what an effect that is due waits for, and who can change it"`
 	Request *SentRequest           `json:"request,omitempty" doc:"the latest request to the bot, without its secrets; given by get-effect alone"`
+	Output  string                 `json:"output,omitempty" doc:"the last 64 KiB that the run printed, without secrets; given by get-effect alone"`
 }
 
 // newEffectDetail returns a row with all details.
@@ -324,6 +325,9 @@ func (a *API) registerEffects(api huma.API) {
 			return nil, a.fail(err)
 		}
 		if out.Request, err = a.sentRequest(ctx, row); err != nil {
+			return nil, a.fail(err)
+		}
+		if out.Output, err = a.runOutput(ctx, row); err != nil {
 			return nil, a.fail(err)
 		}
 		return &one[EffectDetail]{out}, nil

@@ -1,0 +1,25 @@
+package api
+
+import (
+	"context"
+	"errors"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// runOutput returns the output of the row's current run; "" if there is none.
+func (a *API) runOutput(ctx context.Context, row *trigger.Effect) (string, error) {
+	outputs, ok := a.Store.(trigger.RunOutputs)
+	if !ok || !row.Kind.Launches() {
+		return "", nil
+	}
+	output, err := outputs.RunOutputGet(ctx, row.TenantID, row.ID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return "", nil
+	}
+	if err != nil || output.Generation != row.Generation {
+		return "", err
+	}
+	return output.Text, nil
+}
