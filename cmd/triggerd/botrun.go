@@ -1,21 +1,13 @@
 package main
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"os"
-	"os/exec"
-	"slices"
 	"strings"
-	"sync"
-	"syscall"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
@@ -38,7 +30,7 @@ type botRunCmd struct {
 
 // Help implements kong.HelpProvider.
 func (botRunCmd) Help() string {
-	return `The command gets the launch as JSON, and these variables: LAUNCH_CARD (the card's name; empty if a schedule launched it), LAUNCH_TITLE, LAUNCH_KEY and LAUNCH_REPORT_URL. It does not get your TRIGGERD_ variables, such as the token. If a person stops the run, it gets a SIGTERM.
+	return `The command gets the launch as JSON, and these variables: LAUNCH_CARD (the card's name; empty if a schedule launched it), LAUNCH_TITLE, LAUNCH_KEY and LAUNCH_REPORT_URL. It does not get your TRIGGERD_ variables, such as the token. It has no terminal. If a person stops the run, or this command ends, it gets a SIGTERM, and ten seconds later a SIGKILL. The last 64 KiB of its output are kept with the run.
 
     triggerd bot run --bot me --exec ./agent.sh
     triggerd bot run --bot me --forward http://localhost:9000`
@@ -78,6 +70,9 @@ func (c *botRunCmd) Run(ctx context.Context, std streams) error {
 				return
 			}
 			std.note("%s: failed: %s", name(run), err)
+			if errors.Is(err, botkit.ErrBroken) {
+				std.note("The shell could not start a command. Check --exec. Other launches wait, and are tried less and less often.")
+			}
 		},
 	}
 	std.note("%s waits for launches. Ctrl-C ends it.", c.Bot)
@@ -99,12 +94,24 @@ func name(run *botkit.Run) string {
 	return run.Card.Name
 }
 
-// silentAfter is how long a bot may be silent that reports every few seconds.
-const silentAfter = "2m"
+const (
+	// silentAfter is the silent_after of a bot that this command creates. It bounds the outage that a
+	// run survives.
+	silentAfter = "15m"
+	// formerSilentAfter is what earlier versions of this command set.
+	formerSilentAfter = "2m"
+)
 
 // make creates the bot if it is not there.
 func (c *botRunCmd) make(ctx context.Context, a *apiClient) error {
-	_, err := a.Get(ctx, tenantPath(c.Tenant, "bots", c.Bot), nil, nil)
+	var bot struct {
+		trigger.BotSpec
+		Status struct{ Revision int64 } `json:"status"`
+	}
+	_, err := a.Get(ctx, tenantPath(c.Tenant, "bots", c.Bot), nil, &bot)
+	if err == nil && bot.Kind == trigger.BotPull && bot.SilentAfter == formerSilentAfter && bot.Status.Revision == 1 {
+		c.raiseSilentAfter(ctx, a)
+	}
 	if !isStatus(err, http.StatusNotFound) {
 		return err
 	}
@@ -116,9 +123,23 @@ func (c *botRunCmd) make(ctx context.Context, a *apiClient) error {
 	return nil
 }
 
+// raiseSilentAfter updates a bot that an earlier version created, and that nobody has edited since.
+func (c *botRunCmd) raiseSilentAfter(ctx context.Context, a *apiClient) {
+	_, err := replace(ctx, a, tenantPath(c.Tenant, "bots", c.Bot), func(was item) item {
+		delete(was, "status")
+		was["silent_after"] = silentAfter
+		return was
+	})
+	if err != nil { // a bot's own token may not edit it
+		a.note("A run of %s ends if the server is unreachable for %s. To survive longer outages: triggerd bots edit %s --silent-after %s", c.Bot, formerSilentAfter, c.Bot, silentAfter)
+		return
+	}
+	a.note("silent_after of %s was raised from %s to %s, so that its runs survive an outage of the server.", c.Bot, formerSilentAfter, silentAfter)
+}
+
 func (c *botRunCmd) work(std streams) (botkit.Work, error) {
 	if c.Exec != "" {
-		return func(ctx context.Context, run *botkit.Run) error { return execute(ctx, c.Exec, run, std.err) }, nil
+		return scriptWork(c.Exec, std.err)
 	}
 	if err := launch.CheckURL(c.Forward); err != nil {
 		return nil, tracker.Fieldf("--forward", "must be a URL, such as http://localhost:9000")
@@ -186,94 +207,6 @@ func forward(ctx context.Context, to *launch.HTTP, url string, secret []byte, ru
 	}
 	run.Say(got.Text)
 	return nil
-}
-
-// killAfter is how long a command that was asked to end may take.
-const killAfter = 10 * time.Second
-
-// execute runs a command for a launch.
-func execute(ctx context.Context, command string, run *botkit.Run, terminal io.Writer) error {
-	cmd := exec.CommandContext(ctx, "sh", "-c", command) //nolint:gosec // it is the user's own command
-	cmd.Stdin = bytes.NewReader(run.Raw)
-	card := cmp.Or(run.Card, &trigger.LaunchCard{})
-	// So that an agent that works on the texts of strangers does not come across triggerd's token.
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "TRIGGERD_") })
-	cmd.Env = append(cmd.Env, "LAUNCH_CARD="+card.Name, "LAUNCH_TITLE="+card.Title, "LAUNCH_KEY="+run.Key, "LAUNCH_REPORT_URL="+run.ReportURL)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that a stop reaches all that it started
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
-	cmd.WaitDelay = killAfter
-	out := &scriptOutput{run: run, terminal: terminal}
-	cmd.Stdout, cmd.Stderr = out, out
-	err := cmd.Run()
-	if errors.Is(err, exec.ErrWaitDelay) { // it has succeeded, and left a process that holds its output
-		err = nil
-	}
-	if cmd.Process != nil {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // what is left of it
-	}
-	switch last := out.end(); {
-	case err != nil && errors.Is(context.Cause(ctx), botkit.ErrStopped):
-		return botkit.ErrStopped
-	case err != nil && last != "":
-		return fmt.Errorf("%w: %s", err, last)
-	}
-	return err
-}
-
-// scriptOutput passes each line of a command on: to the terminal, and to the card. A line that is a JSON
-// object may have a state, a text and a url. Without a text, it is not shown.
-type scriptOutput struct {
-	run      *botkit.Run
-	terminal io.Writer
-
-	mu   sync.Mutex
-	rest []byte
-	last string
-}
-
-func (o *scriptOutput) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.rest = append(o.rest, p...)
-	for {
-		line, rest, ok := bytes.Cut(o.rest, []byte("\n"))
-		if !ok && len(o.rest) < bufio.MaxScanTokenSize {
-			return len(p), nil
-		}
-		o.line(string(line))
-		o.rest = rest
-	}
-}
-
-func (o *scriptOutput) line(text string) {
-	fmt.Fprintf(o.terminal, "  %s\n", plain(text))
-	var said trigger.Report
-	if json.Unmarshal([]byte(text), &said) == nil {
-		text = said.Text
-		if said.URL != "" {
-			o.run.Link(said.URL)
-		}
-	}
-	switch text = strings.TrimSpace(text); {
-	case text == "":
-		return
-	case said.State == trigger.RunNeedsInput:
-		o.run.Ask(text)
-	default:
-		o.run.Say(text)
-	}
-	o.last = text
-}
-
-// end handles a last line without an end, and returns the last text.
-func (o *scriptOutput) end() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if len(o.rest) > 0 {
-		o.line(string(o.rest))
-		o.rest = nil
-	}
-	return o.last
 }
 
 type botWhoCmd struct {

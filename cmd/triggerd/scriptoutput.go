@@ -1,0 +1,129 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	// lineMaxBytes is the length of the longest line that is read for progress. Longer ones are only logged.
+	lineMaxBytes = 1 << 20
+	// reasonLines is how many of the last lines are searched for the reason of a failure.
+	reasonLines = 30
+)
+
+// errorLine matches the beginning of the lines in which common tools name an error.
+var errorLine = regexp.MustCompile(`^(--- )?([\w.]*(Error|Exception)|(?i:error|fatal|panic|fail|failed))\b`)
+
+// scriptOutput passes what a command prints to the terminal and to the run's log, and each line to the
+// card. It is not safe for concurrent use.
+type scriptOutput struct {
+	run interface {
+		Say(text string)
+		Ask(text string)
+		Link(url string)
+	}
+	log, terminal io.Writer
+
+	rest     []byte   // the incomplete last line
+	overlong bool     // the beginning of that line has been dropped
+	last     []string // the last reasonLines lines
+	failed   error    // set if the command has said that the run failed
+}
+
+// scriptLine is a line that is a JSON object.
+type scriptLine struct {
+	State trigger.RunState `json:"state"`
+	Text  string           `json:"text"`
+	URL   string           `json:"url"`
+	// Agents' command-line tools put their message into one of these.
+	Result  string          `json:"result"`
+	Message string          `json:"message"`
+	Error   json.RawMessage `json:"error"`
+}
+
+// message returns the line's text for people; "" if it has none.
+func (l *scriptLine) message() string {
+	var text string
+	var nested struct{ Message string }
+	_ = json.Unmarshal(l.Error, &text)
+	_ = json.Unmarshal(l.Error, &nested)
+	return cmp.Or(l.Text, text, nested.Message, l.Result, l.Message)
+}
+
+// Write implements io.Writer.
+func (o *scriptOutput) Write(p []byte) (int, error) {
+	for part := range bytes.Lines(p) {
+		o.rest = append(o.rest, part...)
+		if bytes.HasSuffix(part, []byte("\n")) {
+			o.flush()
+		} else if len(o.rest) > lineMaxBytes {
+			o.overlong = true
+			o.flush()
+			o.overlong = true
+		}
+	}
+	return o.log.Write(p)
+}
+
+// flush handles the last line, complete or not.
+func (o *scriptOutput) flush() {
+	if len(o.rest) == 0 {
+		return
+	}
+	line := redact.Terminal(strings.TrimSuffix(string(o.rest), "\n"))
+	fmt.Fprintf(o.terminal, "  %s\n", line)
+	if line = strings.TrimSpace(line); line != "" && !o.overlong {
+		o.line(line)
+	}
+	o.rest = nil
+	o.overlong = false
+}
+
+// line reports a line. Of a JSON object only the text is shown as progress.
+func (o *scriptOutput) line(line string) {
+	said := scriptLine{Text: line}
+	if strings.HasPrefix(line, "{") && json.Valid([]byte(line)) {
+		said = scriptLine{}
+		_ = json.Unmarshal([]byte(line), &said) // a field of another type stays empty
+	}
+	o.last = append(o.last[max(0, len(o.last)+1-reasonLines):], cmp.Or(said.message(), line))
+	if said.URL != "" {
+		o.run.Link(said.URL)
+	}
+	if said.State == trigger.RunFailed && o.failed == nil {
+		o.failed = errors.New(cmp.Or(said.message(), "the script says that the run failed"))
+	}
+	switch text := strings.TrimSpace(said.Text); {
+	case text == "":
+	case said.State == trigger.RunNeedsInput:
+		o.run.Ask(text)
+	default:
+		o.run.Say(text)
+	}
+}
+
+// reason returns the last line. If an error is named shortly before it, as above a stack trace or a
+// summary, that line comes first.
+func (o *scriptOutput) reason() string {
+	if len(o.last) == 0 {
+		return ""
+	}
+	final := o.last[len(o.last)-1]
+	for _, line := range slices.Backward(o.last) {
+		if errorLine.MatchString(line) {
+			return strings.Join(slices.Compact([]string{line, final}), " … ")
+		}
+	}
+	return final
+}
