@@ -29,6 +29,7 @@ type providerConfig struct {
 
 // People sign in with a browser at a third-party OpenID provider, the npm package oidc-provider.
 func TestSoakOpenIDProvider(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata/provider")))
 	install := exec.Command(program(t, "npm", "npm"), "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")

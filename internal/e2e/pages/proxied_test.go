@@ -64,6 +64,7 @@ func testSessionEnds(t *testing.T) {
 
 // Commands and pages name issues and effects, and a script fetches a launch and reports, behind each proxy.
 func TestSoakCommandsBehindProxy(t *testing.T) {
+	t.Parallel()
 	for name, f := range fronts {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -109,8 +110,9 @@ func TestSoakCommandsBehindProxy(t *testing.T) {
 			p.Go(s.URL) // without a slash at its end
 			p.See(".brand", "triggerd")
 			tenant := "/v1/tenants/" + workspace.Tenant
-			require.Equal(t, http.StatusOK, s.request(t, http.MethodGet, tenant+"/cards/"+url.PathEscape(issue), nil).StatusCode, "older clients send %2F")
-			large := s.request(t, http.MethodPost, tenant+"/hooks/github", bytes.NewReader(make([]byte, 2<<20)))
+			escaped := s.request(t, http.MethodGet, tenant+"/cards/"+url.PathEscape(issue), nil) //nolint:bodyclose // closed by request
+			require.Equal(t, http.StatusOK, escaped.StatusCode, "older clients send %2F")
+			large := s.request(t, http.MethodPost, tenant+"/hooks/github", bytes.NewReader(make([]byte, 2<<20))) //nolint:bodyclose // closed by request
 			require.Equal(t, "application/problem+json", large.Header.Get("Content-Type"), "a large webhook reaches triggerd")
 		})
 	}
@@ -168,6 +170,7 @@ func TestSoakIdleConnectionsBehindProxy(t *testing.T) {
 
 // An open page catches up after the server behind a proxy has restarted.
 func TestSoakRestartBehindProxy(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"nginx-sub-path", "apache-sub-path"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/servertest"
+	"github.com/triggerd/triggerd/internal/urlpath"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -176,7 +177,7 @@ func TestCallsOfTheExplainDocs(t *testing.T) {
 	require.NoError(t, err)
 	b := history(t)
 	viewer, calls := b.token(t, "acme"), 0
-	fill := strings.NewReplacer("=ship", "=greet", "/ship/", "/greet/", "octo%2Fhello%2312", url.QueryEscape(issueName), "fixer", servertest.BotID)
+	fill := strings.NewReplacer("=ship", "=greet", "/ship/", "/greet/", "octo%2Fhello%2312", url.QueryEscape(issueName), "octo,hello%2312", urlpath.Segment(issueName), "fixer", servertest.BotID)
 	for line := range strings.Lines(string(text)) {
 		if line = strings.TrimSpace(line); !strings.HasPrefix(line, "curl ") {
 			continue

@@ -82,7 +82,7 @@ func (p *Pages) respond(c *call, pg *page) {
 	}
 	c.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	c.w.WriteHeader(status)
-	_, _ = io.WriteString(c.w, html) //nolint:gosec // escaped by html/template
+	_, _ = io.WriteString(c.w, html)
 }
 
 // fragment answers with one template of a page, for a script that puts it into the page.

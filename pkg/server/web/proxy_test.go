@@ -277,7 +277,7 @@ func TestNothingBypassesThePrefix(t *testing.T) {
 	}
 	each(os.DirFS("."), "*.go", func(name, text string) {
 		if name != "page.go" && !strings.HasSuffix(filepath.Base(name), "_test.go") {
-			require.False(t, strings.Contains(text, "ExecuteTemplate"), "%s: use Pages.render", name)
+			require.NotContains(t, text, "ExecuteTemplate", "%s: use Pages.render", name)
 		}
 	})
 }
