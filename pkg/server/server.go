@@ -245,6 +245,7 @@ func (s *Server) handler() http.Handler {
 	s.api.Handle("POST "+webhook.Route, s.webhooks.ServeHTTP)
 	if s.reports != nil {
 		s.api.Handle("POST "+trigger.ReportPath+"{run...}", s.report)
+		s.api.Handle("PUT "+trigger.ReportPath+"{run...}", s.output)
 	}
 	s.pages = web.New(web.Params{
 		API: s.api, Logger: s.p.Logger, Secure: s.p.TLSCert != "" || strings.HasPrefix(strings.ToLower(s.p.PublicURL), "https:"),

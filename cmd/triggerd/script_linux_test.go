@@ -1,0 +1,103 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// scriptSite is a server whose trigger launches the pull bot "me" for each new card.
+type scriptSite struct {
+	*operator
+	t *testing.T
+}
+
+func newScriptSite(t *testing.T, botFlags ...string) *scriptSite {
+	t.Helper()
+	serve := begin(t, "serve", "--in-memory", "--listen", "127.0.0.1:0")
+	t.Cleanup(func() { serve.end(t) })
+	serve.out.await(t, "admin token")
+	serve.err.await(t, `"ready"`)
+	token := filepath.Join(t.TempDir(), "token")
+	require.NoError(t, os.WriteFile(token, []byte(find(t, serve.out.String(), `(trg_\S+)`)), 0o600))
+	s := &scriptSite{&operator{flags: []string{"--server", "http://" + find(t, serve.err.String(), `"listen":"([^"]+)"`), "--token-file", token}}, t}
+	s.ok(t, "tenants", "create", "acme")
+	s.flags = append(s.flags, "--tenant", "acme")
+	s.ok(t, "boards", "create", "work", "--column", "ready")
+	s.ok(t, append([]string{"bots", "create", "me", "--kind", "pull"}, botFlags...)...)
+	s.ok(t, "subs", "create", "ship", "--bot", "me", "--board", "work", "--to", "ready")
+	return s
+}
+
+func (s *scriptSite) card(title string) {
+	s.ok(s.t, "cards", "create", title, "--board", "work", "--column", "ready")
+}
+
+func (s *scriptSite) runner(script string) []string {
+	return append([]string{"bots", "run", "--bot", "me", "--exec", script}, s.flags...)
+}
+
+// failure waits until the first run has failed, and returns what `runs show` prints.
+func (s *scriptSite) failure() (shown string) {
+	require.Eventually(s.t, func() bool {
+		shown = s.ok(s.t, "runs", "show", "1/ship")
+		return strings.Contains(shown, "try again:")
+	}, wait, 100*time.Millisecond)
+	return shown
+}
+
+func TestBotRun_OutputAndFailure(t *testing.T) {
+	t.Parallel()
+	s := newScriptSite(t, "--silent-after", "2m")
+	s.card("Fix")
+	bot := begin(t, s.runner(`echo "to $LAUNCH_REPORT_URL"; echo '  indented' >&2; echo '{"state":"failed","text":"2 tests fail"}'; echo bye`)...)
+	bot.err.await(t, "work-1: failed: 2 tests fail")
+	require.Regexp(t, `(?s)run failed [^\n]*: 2 tests fail\n.*\nOutput:\nto \S+/0/\*\*\*\?claim=\S+\n  indented\n.*\nbye\n`, s.failure())
+	require.Contains(t, s.ok(t, "bots", "show", "me", "-o", "json"), `"silent_after": "15m"`, "an earlier version's default is raised")
+	bot.interrupt()
+	bot.end(t)
+
+	s.ok(t, "bots", "edit", "me", "--silent-after", "2m")
+	s.card("Typo")
+	s.card("Waits")
+	bot = begin(t, s.runner("./agnet.sh")...)
+	bot.err.await(t, "Check --exec")
+	require.Contains(t, s.ok(t, "bots", "show", "me", "-o", "json"), `"silent_after": "2m"`, "a person's choice stays")
+	require.Regexp(t, `(?s)work-3 +pending.*work-2 +failed`, s.ok(t, "effects", "ls"))
+	bot.interrupt()
+	bot.end(t)
+}
+
+// The script has time to clean up, also if it does not hold the runner's pipe.
+func TestBotRun_Interrupted(t *testing.T) {
+	t.Parallel()
+	s := newScriptSite(t)
+	s.card("Fix")
+	cleaned := filepath.Join(t.TempDir(), "cleaned")
+	bot := begin(t, s.runner(`sh -c 'trap "sleep 0.3; echo x > `+cleaned+`; exit 0" TERM; sleep 60 & echo started >&4; exec 4>&-; wait' 4>&1 >/dev/null 2>&1; true`)...)
+	bot.err.await(t, "  started")
+	bot.interrupt()
+	bot.end(t)
+	require.FileExists(t, cleaned)
+	require.Contains(t, s.failure(), "the bot's process was shut down")
+}
+
+func TestBotRun_TheScriptEndsWithItsRunner(t *testing.T) {
+	t.Parallel()
+	s := newScriptSite(t)
+	s.card("Fix")
+	runner, out := spawn(t, "", s.runner(`trap "" TERM; timeout 60 sh -c 'trap "" TERM; echo "session $0 started"; sleep 60' $$; true`)...)
+	out.await(t, "started")
+	session, err := strconv.Atoi(find(t, out.String(), `session (\d+) started`))
+	require.NoError(t, err)
+	require.Len(t, processGroups(session), 2, "the script leads a session, which has no terminal, and timeout has its own group")
+	require.NoError(t, runner.Process.Signal(syscall.SIGKILL))
+	require.Contains(t, s.failure(), "was killed or crashed")
+	require.Eventually(t, func() bool { return len(processGroups(session)) == 0 }, time.Second, 10*time.Millisecond)
+}
