@@ -267,7 +267,7 @@ func TestW15_WhoIsAnOutsider(t *testing.T) {
 		"the same, by polling":       {communityParams{private: true, polling: true}, nil, "outsider", 1},
 		"private member with triage": {communityParams{}, privateMember, "launched", 1},
 		"denied":                     {communityParams{}, func(c *community) { privateMember(c); deny(c) }, "outsider", 1},
-		"denied, private":            {communityParams{private: true}, func(c *community) { c.repo.Associate("eve", "NONE"); deny(c) }, "launched", 1},
+		"denied, private":            {communityParams{private: true, polling: true}, func(c *community) { c.repo.Associate("eve", "NONE"); deny(c) }, "launched", 1},
 		"the history lacks the form": {communityParams{polling: true}, func(c *community) { c.gh.OmitFromHistory("LabeledEvent") }, "outsider", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -285,6 +285,34 @@ func TestW15_WhoIsAnOutsider(t *testing.T) {
 			require.Equal(t, tc.lookUps, c.gh.Count(permissionLookUp))
 		})
 	}
+}
+
+func TestW15_AnInstalledBotIsNoOutsider(t *testing.T) {
+	t.Parallel()
+	spec := oneShot()
+	spec.On.Actors = []string{"planner[bot]"}
+	c := newCommunity(t, communityParams{spec: spec})
+	c.open("planner[bot]", "agent") // its author_association is NONE
+	c.is("launched")
+}
+
+// An import fires nothing, and later events of the author are an outsider's.
+func TestW15_AnImportedIssueIsReopened(t *testing.T) {
+	t.Parallel()
+	spec := oneShot()
+	spec.If.Columns = []string{"todo"}
+	c := newCommunity(t, communityParams{spec: spec, polling: true})
+	issue := c.repo.Fill(1, func(int) githubtest.IssueSpec {
+		return githubtest.IssueSpec{Title: "Old", By: "eve", Labels: []string{"agent"}}
+	})[0]
+	c.poll(issue)
+	require.Equal(t, []tracker.Kind{tracker.KindImported}, c.Kinds(t))
+	for _, change := range []func(by string){issue.Close, issue.Reopen} {
+		change("eve")
+		c.tick()
+		c.poll(issue)
+	}
+	c.is("outsider")
 }
 
 func TestW15_AFailedLookUpIsRetried(t *testing.T) {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -34,6 +35,7 @@ func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
 	require.Contains(t, editor.post(t, "/w/acme/triggers/new/preview", sentence...).Body, "An outsider did this: hold the launch")
 	page := editor.get(t, "/w/acme/cards/c1")
 	require.Contains(t, page.Body, "on hold: an outsider started it")
+	require.Equal(t, 2, strings.Count(page.Body, `name="card_rev" value="1"`), "beside the trigger, and in the timeline")
 
 	change(func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		card.Body = "second text"
