@@ -112,11 +112,11 @@ func randomField(r *rand.Rand, least, most int) string {
 // is due in between, and what is due each day is due within 49 hours.
 func TestT10_NextIsLaterWhateverTheZone(t *testing.T) {
 	t.Parallel()
-	long, r := random.Longer(3*time.Second), rand.New(rand.NewPCG(random.Seed(t), 0))
-	began, checked := time.Now(), 0
+	checks, r := random.Longer(20_000), rand.New(rand.NewPCG(random.Seed(t), 0))
+	checked := 0
 	defer func() { t.Logf("%d schedules", checked) }()
 	first, last := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2035, 12, 31, 0, 0, 0, 0, time.UTC)
-	for time.Since(began) < long {
+	for checked < checks {
 		zone, err := cron.Zone(zones[r.IntN(len(zones))])
 		require.NoError(t, err)
 		daily := r.IntN(2) == 0

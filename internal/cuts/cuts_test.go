@@ -337,4 +337,7 @@ func TestCuts(t *testing.T) {
 		}
 	})
 	t.Logf("%d cuts; in %d of them the command did not come", len(jobs), len(jobs)-int(hits.Load()))
+	// A few commands depend on timing, and do not come in every run.
+	require.NotEmpty(t, jobs, "no cut has such a name")
+	require.GreaterOrEqual(t, int(hits.Load())*10, len(jobs)*8, "too few cuts were injected")
 }

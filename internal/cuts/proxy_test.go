@@ -67,7 +67,7 @@ func newProxy(t *testing.T, target string) *proxy {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	p := &proxy{target: target, listener: listener, conns: make(map[net.Conn]bool), restless: make(chan struct{}, 1)}
+	p := &proxy{target: target, listener: listener, conns: make(map[net.Conn]bool), restless: make(chan struct{}, 1), seen: make(map[string]int)}
 	p.running.Go(func() {
 		for {
 			client, err := listener.Accept()

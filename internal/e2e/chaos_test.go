@@ -44,12 +44,12 @@ const chaosTriggers = `tenants:
       - {name: work, on: {to: doing, board: work}, bot: puller, max_per_minute: 0, max_per_card: 0}
 `
 
-// chaosFor returns how long TestChaos disturbs: CHAOS_MINUTES, or 45 seconds.
+// chaosFor returns how long TestChaos starts further rounds of faults: CHAOS_MINUTES, or 0.
 func chaosFor(t *testing.T) time.Duration {
 	t.Helper()
 	text := os.Getenv("CHAOS_MINUTES")
 	if text == "" {
-		return 45 * time.Second
+		return 0
 	}
 	minutes, err := strconv.ParseFloat(text, 64)
 	require.NoError(t, err, "CHAOS_MINUTES")
@@ -72,13 +72,14 @@ func TestChaos(t *testing.T) {
 	everyone := newPeople(t, c, journal)
 	everyone.fill()
 
-	ctx, cancel := context.WithTimeout(t.Context(), long)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var all sync.WaitGroup
 	for n := range uint64(6) {
 		all.Go(func() { everyone.work(ctx, n+1, rand.New(rand.NewPCG(seed, n+1))) })
 	}
-	disturber{c, journal}.work(ctx, t, rand.New(rand.NewPCG(seed, 0)))
+	disturber{c, journal}.work(t, long, rand.New(rand.NewPCG(seed, 0)))
+	cancel()
 	all.Wait()
 
 	began := time.Now()

@@ -22,11 +22,12 @@ type disturber struct {
 // The disturber does each of these things once in a round, in any order.
 var troubles = []string{"kill", "stop", "freeze", "freeze", "cut off", "stall", "kill database", "stop database", "step down"}
 
-func (d disturber) work(ctx context.Context, t *testing.T, random *rand.Rand) {
+// work runs whole rounds until the time is over, and at least one.
+func (d disturber) work(t *testing.T, long time.Duration, random *rand.Rand) {
 	t.Helper()
 	var later sync.WaitGroup
 	defer later.Wait()
-	for ctx.Err() == nil {
+	for began, rounds := time.Now(), 0; rounds == 0 || time.Since(began) < long; rounds++ {
 		for _, i := range random.Perm(len(troubles)) {
 			r, held := d.fleet.Pick(random), time.Duration(random.Int64N(int64(chaos.Lease)))
 			time.Sleep(time.Duration(random.Int64N(int64(time.Second))))
@@ -34,7 +35,8 @@ func (d disturber) work(ctx context.Context, t *testing.T, random *rand.Rand) {
 			for range 10 {
 				select {
 				case <-d.journal.answered:
-				case <-ctx.Done():
+				case <-time.After(2 * time.Minute):
+					t.Errorf("no request succeeded for two minutes, before %q", troubles[i])
 					return
 				}
 			}

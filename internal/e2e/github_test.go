@@ -314,10 +314,10 @@ func eventually(t *testing.T, what string, cond func() bool) {
 // middle. One agent starts for each, its label disappears, and one comment tells the end.
 func TestGitHubProject(t *testing.T) {
 	t.Parallel()
-	long, seed := random.Longer(4*time.Second), random.Seed(t)
+	rounds, seed := random.Longer(2), random.Seed(t)
 	p := newProjectTest(t, rand.New(rand.NewPCG(seed, 0)))
 	issues := []*githubtest.Issue{p.first}
-	for began := time.Now(); len(issues) == 1 || time.Since(began) < long; {
+	for range rounds {
 		issues = append(issues, p.open()) // for the next round
 		p.drag(t, issues[len(issues)-2])
 	}

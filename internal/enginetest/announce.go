@@ -82,7 +82,7 @@ func (b *bundle) TestAnnounce_CrashAtEveryStep(t *testing.T) {
 		row := b.claimedOf(t, card)
 		s := b.settleTo(row, trigger.StateFailed)
 		seen := 0
-		b.setCut(dieAt(n, &seen))
+		b.setCut(dieAt(t, n, &seen))
 		_, err := b.EffectSettleMany(ctx, []trigger.Settle{s})
 		if err == nil {
 			a := b.announcer()

@@ -35,7 +35,7 @@ func (b *bundle) TestBulk_GoesOnAfterACrashAnywhere(t *testing.T) {
 		bulk := b.bulk(t, trigger.ActionDiscard, trigger.StateFailed)
 		require.Equal(t, n, bulk.Count)
 		seen := 0
-		b.setCut(dieAt(cut, &seen))
+		b.setCut(dieAt(t, cut, &seen))
 		_, err := b.dead().BulkRun(t.Context(), tenant, bulk.ID, bulk.Digest, 0)
 		b.setCut(nil)
 		if seen <= cut {

@@ -58,7 +58,7 @@ func (b *bundle) TestBulkChange_LostAnswersAndConflicts(t *testing.T) {
 	}
 	for n, point := range []string{"CardsWrite:before", "CardsWrite:after"} {
 		to := fmt.Sprint("col", n)
-		b.setCut(failOnce(point))
+		b.setCut(failOnce(t, point))
 		out, err := b.board.ChangeMany(ctx, tenant, ids, moveTo(to))
 		b.setCut(nil)
 		require.NoError(t, err)

@@ -72,7 +72,7 @@ func (b *bundle) decide(t *testing.T, row trigger.Effect, action trigger.Action)
 
 func (b *bundle) TestDecide_CrashBetweenRowAndLane(t *testing.T) {
 	row := b.in(t, 1, trigger.StateFailed)
-	b.setCut(failMark())
+	b.setCut(failMark(t))
 	var log bytes.Buffer
 	dead := b.dead()
 	dead.Logger = zerolog.New(&log)
@@ -86,7 +86,7 @@ func (b *bundle) TestDecide_CrashBetweenRowAndLane(t *testing.T) {
 	// A resume likewise.
 	b.subscribe(t, "s1", "bug", func(s *trigger.Subscription) { s.Paused = true })
 	b.in(t, 2, trigger.StateHeld, func(e *trigger.Effect) { e.Lane = "bot:held" })
-	b.setCut(failMark())
+	b.setCut(failMark(t))
 	_, n, err := b.dead().SubscriptionResume(t.Context(), tenant, "s1", "cli:mona")
 	require.NoError(t, err)
 	require.Equal(t, 1, n)

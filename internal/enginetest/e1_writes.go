@@ -100,7 +100,7 @@ func (b *bundle) TestE1_LateWriteIsNotMadeAgain(t *testing.T) {
 func (b *bundle) TestE1_LostAnswerOfADeletionThatIsBuried(t *testing.T) {
 	b.create(t, "c1", "open")
 	plain := &engine.Relay{Cards: b.real, Log: b.real, Heads: b.real}
-	fail := failOnce("CardsWrite:after")
+	fail := failOnce(t, "CardsWrite:after")
 	b.setCut(func(point string) error {
 		err := fail(point)
 		if err != nil {
@@ -183,11 +183,11 @@ func (b *bundle) TestE1_LostAnswerIsResolvedByReading(t *testing.T) {
 	for _, relayedMeanwhile := range []bool{false, true} {
 		id := fmt.Sprintf("c-%v", relayedMeanwhile)
 		b.create(t, id, "open")
-		b.setCut(failOnce("CardsWrite:after"))
+		fail := failOnce(t, "CardsWrite:after")
+		b.setCut(fail)
 		if relayedMeanwhile {
 			// Between the lost answer and the read, others write the card and
 			// relay its events: the log is then the only witness.
-			fail := failOnce("CardsWrite:after")
 			b.setCut(func(point string) error {
 				err := fail(point)
 				if err != nil {
@@ -218,7 +218,7 @@ func (b *bundle) TestE1_LostAnswerIsResolvedByReading(t *testing.T) {
 	}
 
 	// A write that never arrived is made again, under a fresh eid.
-	b.setCut(failOnce("CardsWrite:before"))
+	b.setCut(failOnce(t, "CardsWrite:before"))
 	b.eids = nil
 	b.change(t, "c-false", retitle("newer"))
 	require.Len(t, b.eids, 2)

@@ -164,7 +164,7 @@ func (b *bundle) TestE2_FailedInsertLeavesNoHole(t *testing.T) {
 	for _, point := range []string{"EventInsertMany:before", "EventInsertMany:after"} {
 		id := strings.ReplaceAll(point, ":", "-")
 		b.create(t, id, "open")
-		b.setCut(failOnce(point))
+		b.setCut(failOnce(t, point))
 		_, err := b.relay.Card(t.Context(), tenant, id)
 		require.ErrorIs(t, err, errCut)
 		contiguous(t, b)
@@ -194,7 +194,7 @@ func (b *bundle) TestE2_FillOutlivesItsCaller(t *testing.T) {
 			cancel()
 		}
 	})
-	b.setCut(failOnce("EventInsertMany:before"))
+	b.setCut(failOnce(t, "EventInsertMany:before"))
 	_, err := b.relay.Card(ctx, tenant, "c1")
 	require.ErrorIs(t, err, errCut)
 	b.setHook(nil)

@@ -44,7 +44,7 @@ func (b *bundle) TestE4_CrashAtEveryStepOfADeletion(t *testing.T) {
 		b.create(t, id, "open")
 		b.relayed(t, id)
 		seen := 0
-		b.setCut(dieAt(n, &seen))
+		b.setCut(dieAt(t, n, &seen))
 		_, err := b.board.Delete(ctx, tenant, id, human)
 		if err == nil {
 			_, err = b.relay.Card(ctx, tenant, id)

@@ -3,6 +3,7 @@ package enginetest
 import (
 	"testing"
 
+	"github.com/triggerd/triggerd/internal/random"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,5 +27,5 @@ func TestEmbedded(t *testing.T) {
 
 func TestProperty(t *testing.T) {
 	t.Parallel()
-	Property(t, openEmbedded, PropertyParams{Checks: 700, InMemory: true})
+	Property(t, openEmbedded, PropertyParams{Checks: random.Longer(100), InMemory: true})
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"testing"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/enginetest/intercept"
@@ -101,25 +103,59 @@ func (f *faults) write(op string, do func() error) error {
 	return f.at(op + ":after")
 }
 
+// mustInject fails the test at its end if the cut never failed a call.
+func mustInject(t *testing.T, what string, cut func(string) error) func(string) error {
+	t.Helper()
+	var injected atomic.Bool
+	t.Cleanup(func() {
+		if !injected.Load() {
+			t.Errorf("no fault was injected at %s", what)
+		}
+	})
+	return func(point string) error {
+		err := cut(point)
+		if err != nil {
+			injected.Store(true)
+		}
+		return err
+	}
+}
+
 // failOnce fails one point once.
-func failOnce(point string) func(string) error { return failTimes(point, 1) }
+func failOnce(t *testing.T, point string) func(string) error {
+	t.Helper()
+	return failTimes(t, point, 1)
+}
 
 // failMark has the marks of one write fail: the first attempt, and the second one.
-func failMark() func(string) error { return failTimes("LaneMarkMany:before", 2) }
+func failMark(t *testing.T) func(string) error {
+	t.Helper()
+	return failTimes(t, "LaneMarkMany:before", 2)
+}
 
-func failTimes(point string, n int) func(string) error {
-	return func(p string) error {
+func failTimes(t *testing.T, point string, n int) func(string) error {
+	t.Helper()
+	return mustInject(t, point, func(p string) error {
 		if p != point || n == 0 {
 			return nil
 		}
 		n--
 		return errCut
-	}
+	})
 }
 
 // dieAt lets n points pass and fails every one from then on: the process's
-// view ends, the store's stays. It counts the points in *seen.
-func dieAt(n int, seen *int) func(string) error {
+// view ends, the store's stays. It counts the points in *seen. Callers raise n until it is past
+// the last point, so only the first point must exist.
+func dieAt(t *testing.T, n int, seen *int) func(string) error {
+	t.Helper()
+	if n == 0 {
+		return mustInject(t, "the first step", failAfter(n, seen))
+	}
+	return failAfter(n, seen)
+}
+
+func failAfter(n int, seen *int) func(string) error {
 	return func(string) error {
 		*seen++
 		if *seen > n {

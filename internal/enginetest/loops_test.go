@@ -234,7 +234,7 @@ func TestLoops_BotsAnswerInheritsItsCause(t *testing.T) {
 	b.pass(2 * time.Minute)
 	require.Empty(t, b.inherited(t, "c1"))
 	// Not being able to tell is no permission.
-	b.setCut(failOnce("EffectList launches:before"))
+	b.setCut(failOnce(t, "EffectList launches:before"))
 	_, err := engine.InheritedCause(t.Context(), b.faults, tenant, "b1", "c1", b.Now())
 	require.ErrorIs(t, err, errCut)
 }

@@ -147,7 +147,7 @@ func (b *bundle) TestOutward_CrashAtEveryStep(t *testing.T) {
 			return p
 		}
 		first := process()
-		seen := first.dieAt(n)
+		seen := first.dieAt(t, n)
 		first.run(t, 3) // the launch, what tells about it, and the move
 		later += takenOver
 		for live := true; live; {

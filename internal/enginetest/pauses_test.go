@@ -118,7 +118,7 @@ func TestSubscriptionResume_ReleasesHeldRows(t *testing.T) {
 	var log bytes.Buffer
 	dead := b.dead()
 	dead.Logger = zerolog.New(&log)
-	b.setCut(failOnce("EffectUpdateMany release:before"))
+	b.setCut(failOnce(t, "EffectUpdateMany release:before"))
 	_, released, err = dead.SubscriptionResume(ctx, tenant, "s1", "cli:mona")
 	require.NoError(t, err)
 	require.Zero(t, released)
@@ -241,7 +241,7 @@ func TestW9_ResumeMarksTheLanesOfItsScope(t *testing.T) {
 	require.Len(t, b.lateLanes(t), 1, "a pause holds up launches, not projections")
 	// Trouble with the lanes does not undo the resume.
 	b.in(t, 9, trigger.StatePending, func(e *trigger.Effect) { e.Lane = "bot:late" })
-	b.setCut(failMark())
+	b.setCut(failMark(t))
 	var log bytes.Buffer
 	dead.Logger = zerolog.New(&log)
 	_, err = dead.Resume(ctx, tenant, "")

@@ -80,16 +80,17 @@ func (l cutLauncher) Launch(ctx context.Context, r trigger.LaunchRequest) (got t
 
 // dieAt ends the process's view at its nth write, counted in halves: before it
 // and after it. It returns how many there were.
-func (p *process) dieAt(n int) (seen func() int) {
+func (p *process) dieAt(t *testing.T, n int) (seen func() int) {
+	t.Helper()
 	count := 0
 	var once sync.Once
-	p.setCut(func(string) error {
-		count++
-		if count <= n {
-			return nil
+	cut := dieAt(t, n, &count)
+	p.setCut(func(point string) error {
+		err := cut(point)
+		if err != nil {
+			once.Do(func() { close(p.died) })
 		}
-		once.Do(func() { close(p.died) })
-		return errCut
+		return err
 	})
 	return func() int {
 		p.mu.Lock()

@@ -211,7 +211,7 @@ func (b *bundle) TestProjection_CrashAtEveryStep(t *testing.T) {
 				row = b.person(t, card, to)
 			}
 			claimed := b.take(t, row.ID)
-			b.setCut(dieAt(n, &seen))
+			b.setCut(dieAt(t, n, &seen))
 			ev := b.evaluator().Evaluate(t.Context(), &claimed)
 			b.setCut(nil)
 			total, seen = total+seen, 0

@@ -488,7 +488,7 @@ func (m *moves) executeOne(t *testing.T, like func(*trigger.Effect) bool) {
 	row := m.take(t, rows[m.rng.IntN(len(rows))].ID)
 	if m.rng.IntN(4) == 0 {
 		seen := 0
-		m.setCut(dieAt(m.rng.IntN(12), &seen))
+		m.setCut(failAfter(m.rng.IntN(12), &seen))
 	}
 	if at := m.rng.IntN(4); at < 2 {
 		m.setHook(func(op string) {

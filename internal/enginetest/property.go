@@ -45,21 +45,25 @@ func Property(t *testing.T, open func(t *testing.T) trigger.Store, p PropertyPar
 	if !p.InMemory {
 		store = open(t)
 	}
-	runs := 0
+	runs, injected := 0, 0
 	rapid.Check(t, func(rt *rapid.T) {
 		runs++
 		var err error
-		var trace []string
+		var w *world
 		if p.InMemory {
-			rapid.SyncTest(rt, func(rt *rapid.T) { trace, err = interleave(rt, open(t), tenant, true) })
+			rapid.SyncTest(rt, func(rt *rapid.T) { w, err = interleave(rt, open(t), tenant, true) })
 		} else {
-			trace, err = interleave(rt, store, fmt.Sprintf("%s-%d", tenant, runs), false)
+			w, err = interleave(rt, store, fmt.Sprintf("%s-%d", tenant, runs), false)
 		}
 		if err != nil {
-			rt.Log(strings.Join(trace, "\n"))
+			rt.Log(strings.Join(w.trace, "\n"))
 			rt.Fatal(err)
 		}
+		injected += w.injected
 	})
+	if injected == 0 {
+		t.Errorf("no fault was injected in %d runs", runs)
+	}
 }
 
 // flagDefault sets a flag of rapid's that neither the command line nor the
@@ -147,12 +151,12 @@ func (w *world) newTail() *engine.Tail {
 }
 
 // interleave makes one run, and returns what happened in it.
-func interleave(rt *rapid.T, store trigger.Store, tenantID string, bubbled bool) ([]string, error) {
+func interleave(rt *rapid.T, store trigger.Store, tenantID string, bubbled bool) (*world, error) {
 	patience := rapid.SampledFrom(patiences).Draw(rt, "patience")
 	w := newWorld(rt.Context(), store, tenantID, patience, bubbled)
 	for _, s := range subscriptions(tenantID) {
 		if err := store.Subscriptions().Save(w.ctx, s); err != nil {
-			return nil, err
+			return w, err
 		}
 	}
 	defer w.crash() // whatever happens, no actor is left behind
@@ -176,7 +180,7 @@ func interleave(rt *rapid.T, store trigger.Store, tenantID string, bubbled bool)
 	if w.panics != "" {
 		err = fmt.Errorf("%s", w.panics)
 	}
-	return w.trace, err
+	return w, err
 }
 
 // crash kills whoever is under way.

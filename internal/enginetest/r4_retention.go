@@ -22,7 +22,7 @@ func (b *bundle) TestR4_WhatTellsOfARowStaysUntilTheRowIsMarked(t *testing.T) {
 	b.subscribe(t, "a", "bug")
 	row := b.claimedOf(t, "c1")
 	require.True(t, b.settle(t, b.settleTo(row, trigger.StateFailed)))
-	b.setCut(failOnce("EffectUpdateMany told:before"))
+	b.setCut(failOnce(t, "EffectUpdateMany told:before"))
 	require.ErrorIs(t, b.announcer().Announce(t.Context(), b.Now()), errCut)
 	b.drain(t)
 	b.pass(engine.EventRetentionDefault + time.Hour)

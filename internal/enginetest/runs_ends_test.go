@@ -99,7 +99,7 @@ func TestW14_TheEndInAnAnswerIsNotLost(t *testing.T) {
 				panic(err)
 			}
 			time.Sleep(time.Second)
-			cut.setCut(failOnce("EffectUpdateMany release:before"))
+			cut.setCut(failOnce(t, "EffectUpdateMany release:before"))
 			return trigger.Launched{State: trigger.RunSucceeded, Text: "2 of 2"}, nil
 		})
 		r.reporting(t, "bot")

@@ -92,6 +92,9 @@ type lateWrite struct {
 
 // schedule runs actors one at a time, step by step.
 type schedule struct {
+	// injected counts the writes that were delayed or lost their answer.
+	injected int
+
 	ctx    context.Context
 	actors []*actor // under way, oldest first
 	late   []*lateWrite
@@ -224,10 +227,12 @@ func (s *schedule) writeParts(ctx context.Context, name string, ordered bool, pa
 		}
 		if v == delayed {
 			s.late = append(s.late, &lateWrite{name: a.name + " " + name, parts: parts[i:], ordered: ordered})
+			s.injected++
 			return errInjected
 		}
 		err := part()
 		if v == lost {
+			s.injected++
 			return errInjected
 		}
 		errs = append(errs, err)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/enginetest/intercept"
@@ -24,6 +25,8 @@ type gate struct {
 	// one is held while a call takes effect.
 	one  sync.Mutex
 	late []*lateWrite
+	// injected counts the calls that failed on purpose.
+	injected atomic.Int64
 	// saved is when each subscription was last changed.
 	saved map[string]time.Time
 }
@@ -160,6 +163,7 @@ func (v *view) answer(ctx context.Context, name string, writes bool, takes time.
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case said == failed:
+		v.injected.Add(1)
 		return errInjected
 	case said == delayed:
 		v.mu.Lock()
@@ -170,6 +174,7 @@ func (v *view) answer(ctx context.Context, name string, writes bool, takes time.
 			}
 			return do()
 		}}})
+		v.injected.Add(1)
 		return errInjected
 	}
 	v.one.Lock()
@@ -178,6 +183,7 @@ func (v *view) answer(ctx context.Context, name string, writes bool, takes time.
 		return err
 	}
 	if said == lost {
+		v.injected.Add(1)
 		return errInjected
 	}
 	return nil

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -112,10 +111,14 @@ func ruleOf(err error) string {
 // do what they want, and people go on working. In the end each guarantee holds.
 func TestSimulation(t *testing.T) {
 	t.Parallel()
-	seed, n := random.Seed(t), 0
-	for ends := time.Now().Add(random.Longer(30 * time.Second)); time.Now().Before(ends); seed++ {
+	first := random.Seed(t)
+	histories := random.Longer(uint64(100))
+	var injected int64
+	done := make(map[string]bool)
+	for seed := first; seed < first+histories; seed++ {
 		h := drawHistory(seed)
-		if _, err := simulate(t, h); err != nil {
+		s, err := simulate(t, h)
+		if err != nil {
 			h, broken := shrink(t, h, err)
 			s, _ := simulate(t, h)
 			if testing.Verbose() {
@@ -123,9 +126,16 @@ func TestSimulation(t *testing.T) {
 			}
 			t.Fatalf("TRIGGERD_TEST_SEED=%d breaks a guarantee: %v\nThese steps suffice:\n%s\n%v", seed, err, strings.Join(s.said, "\n"), broken)
 		}
-		n++
+		injected += s.gate.injected.Load()
+		for i, said := range s.said {
+			done[h.steps[i].do] = done[h.steps[i].do] || said != ""
+		}
 	}
-	t.Logf("%d histories", n)
+	t.Logf("%d histories, %d injected faults", histories, injected)
+	require.GreaterOrEqual(t, uint64(injected), histories, "too few faults were injected")
+	for _, kind := range simKinds {
+		require.True(t, done[kind.name], "the step %q never had an effect", kind.name)
+	}
 }
 
 // A seed repeats its history, call by call.

@@ -119,7 +119,7 @@ func stormCrash(t *testing.T, b *bundle, batch int) {
 		first := newBundle(t, b.real)
 		first.tail.Batch = batch
 		seen := 0
-		first.setCut(dieAt(cuts, &seen))
+		first.setCut(dieAt(t, cuts, &seen))
 		for {
 			d, err := first.tail.Drain(t.Context(), tenant)
 			if err != nil || !d.Moved && !d.More {
@@ -166,7 +166,7 @@ func (b *bundle) stormed(t *testing.T) {
 // The process that discards dies on the way: the sweep goes on discarding.
 func (b *bundle) TestStorm_DiscardGoesOnAfterACrash(t *testing.T) {
 	b.stormed(t)
-	b.setCut(failOnce("EffectUpdateMany release:before"))
+	b.setCut(failOnce(t, "EffectUpdateMany release:before"))
 	_, n, err := b.dead().SubscriptionDiscard(t.Context(), tenant, "s1", "cli:mona")
 	require.NoError(t, err)
 	require.Zero(t, n)

@@ -98,7 +98,7 @@ func TestT10_CrashAtEveryStep(t *testing.T) {
 			first.schedule(t, "minutely", "bot", "* * * * *")
 			pass(time.Minute)
 			seen := 0
-			first.store.(*faults).setCut(dieAt(n, &seen))
+			first.store.(*faults).setCut(dieAt(t, n, &seen))
 			stop := first.startScheduler(t)
 			synctest.Wait()
 			stop()

@@ -51,7 +51,7 @@ func (b *bundle) TestT1_EveryCrashPointRepeats(t *testing.T) {
 	for _, point := range []string{
 		"EffectMaterialize:before", "EffectMaterialize:after", "LaneMarkMany:before", "LaneMarkMany:after", "HeadAdvance:before",
 	} {
-		b.setCut(failOnce(point))
+		b.setCut(failOnce(t, point))
 		d, err := b.tail.Drain(ctx, tenant)
 		require.ErrorIs(t, err, errCut, point)
 		require.False(t, d.Moved)
@@ -77,7 +77,7 @@ func (b *bundle) TestT1_LanesOfRowsAlreadyThereAreMarked(t *testing.T) {
 	sub := b.subscribe(t, "s1", "bug")
 	b.create(t, "c1", "open", "bug")
 	b.relayed(t, "c1")
-	b.setCut(failOnce("LaneMarkMany:before"))
+	b.setCut(failOnce(t, "LaneMarkMany:before"))
 	_, err := b.tail.Drain(ctx, tenant)
 	require.ErrorIs(t, err, errCut)
 	// Meanwhile the subscription moves to another bot: the row that is there

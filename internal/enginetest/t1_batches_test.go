@@ -17,7 +17,7 @@ func TestT2_TransientErrorAbortsTheBatch(t *testing.T) {
 	b.subscribe(t, "s1", "bug")
 	b.create(t, "c1", "open", "bug")
 	b.relayed(t, "c1")
-	b.setCut(failOnce("EffectMaterialize:before"))
+	b.setCut(failOnce(t, "EffectMaterialize:before"))
 	b.tail.Serve(ctx, tenant)
 	head, err := b.real.HeadGet(ctx, tenant)
 	require.NoError(t, err)
@@ -65,7 +65,7 @@ func TestT2_EventWithoutSnapshot(t *testing.T) {
 	require.EqualValues(t, 1, head.Cursor)
 	require.Empty(t, b.rows(t))
 	// When only the query of all cards fails, they are read singly.
-	b.setCut(failOnce("CardsGet:before"))
+	b.setCut(failOnce(t, "CardsGet:before"))
 	b.drain(t)
 	rows := b.rows(t)
 	require.Len(t, rows, 1, "the event of a card that is gone is skipped, the other fires")

@@ -70,7 +70,7 @@ func TestT5_ReplayedPoisonEventIsMatched(t *testing.T) {
 	before := len(b.rows(t))
 	for _, point := range []string{"EffectMaterialize:before", "LaneMarkMany:before"} {
 		claimed = b.take(t, poison.ID)
-		b.setCut(failOnce(point))
+		b.setCut(failOnce(t, point))
 		ev = b.evaluator().Evaluate(ctx, &claimed)
 		b.setCut(nil)
 		require.ErrorIs(t, ev.Err, errCut)

@@ -125,10 +125,10 @@ func (c *crashing) run(t *testing.T, meanwhile func(t *testing.T, c *crashing, c
 			for _, seq := range c.relayed(t, card) {
 				id = trigger.EffectID(trigger.EventID(tenant, seq), c.sub.ID)
 			}
-			first.preclaim(t, id, func() { seen = first.dieAt(n) })
+			first.preclaim(t, id, func() { seen = first.dieAt(t, n) })
 		} else {
 			id = c.fired(t, card).ID
-			seen = first.dieAt(n)
+			seen = first.dieAt(t, n)
 			first.run(t, 1)
 		}
 		c.closeHoles(t)

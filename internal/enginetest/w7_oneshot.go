@@ -123,7 +123,7 @@ func crashEverywhere(t *testing.T, b *bundle, meanwhile func(card string), check
 		card := fmt.Sprint("card", n)
 		id := b.fired(t, card).ID
 		seen := 0
-		b.setCut(dieAt(n, &seen))
+		b.setCut(dieAt(t, n, &seen))
 		_, err := b.attempt(t, id)
 		b.setCut(nil)
 		if err != nil {

@@ -350,7 +350,7 @@ func TestW7_ALaunchThatHasSpentItsLabelWaitsForNobody(t *testing.T) {
 	b.fresh(t, "c1", "ship-it")
 	b.drain(t)
 	taker := trigger.EffectID(trigger.EventID(tenant, 1), "second")
-	b.setCut(failOnce("EffectUpdate consume_marked:before"))
+	b.setCut(failOnce(t, "EffectUpdate consume_marked:before"))
 	_, err = b.attemptOnly(t, taker)
 	require.ErrorIs(t, err, errCut)
 	row := b.row(t, taker)

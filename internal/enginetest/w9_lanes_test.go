@@ -54,7 +54,7 @@ func TestLanes_OfBornRowsAreDueWhenTheirLeaseEnds(t *testing.T) {
 func TestLanes_AMarkThatFailsIsRepeated(t *testing.T) {
 	b := embedded(t)
 	row := b.in(t, 1, trigger.StateFailed)
-	b.setCut(failOnce("LaneMarkMany:before"))
+	b.setCut(failOnce(t, "LaneMarkMany:before"))
 	b.decide(t, row, trigger.ActionReplay)
 	require.Equal(t, []string{tenant + " " + lane}, b.dueLanes(t), "it does not wait for the lane sweeper")
 }
@@ -69,7 +69,7 @@ func TestLanes_EarliestDueOfABatchIsMarked(t *testing.T) {
 	}
 	// The rows are there and their lane was never marked; two of them are to
 	// be tried again later.
-	b.setCut(failOnce("LaneMarkMany:before"))
+	b.setCut(failOnce(t, "LaneMarkMany:before"))
 	_, err := b.tail.Drain(ctx, tenant)
 	require.ErrorIs(t, err, errCut)
 	rows, err := b.real.EffectClaim(ctx, b.claimParams(lane, 3, time.Minute))

@@ -65,7 +65,7 @@ func TestWhen_FailingSubscriptionIsFlaggedOnce(t *testing.T) {
 		b.fresh(t, fmt.Sprint("c", i))
 	}
 	// A batch that is repeated counts once.
-	b.setCut(failOnce("HeadAdvance:before"))
+	b.setCut(failOnce(t, "HeadAdvance:before"))
 	_, err := b.tail.Drain(ctx, tenant)
 	require.ErrorIs(t, err, errCut)
 	require.Empty(t, flagged().Failing)

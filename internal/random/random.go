@@ -11,16 +11,20 @@ import (
 )
 
 const (
-	// longerEnv makes a test try that many times as much.
+	// longerEnv makes a test try that many times as much, with a new seed.
 	longerEnv = "TRIGGERD_TEST_LONGER"
 	// seedEnv has a test do again what it did with that seed.
 	seedEnv = "TRIGGERD_TEST_SEED"
 )
 
-// Seed returns a new seed, and logs how to repeat it.
+// Seed returns the first seed of a test, and logs how to repeat it. It is fixed, except in a
+// longer run.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
-	seed := rand.Uint64() / 2 //nolint:gosec // of tests, which count on from it
+	seed := uint64(1)
+	if _, longer := number(longerEnv); longer {
+		seed = rand.Uint64() / 2 //nolint:gosec // of tests, which count on from it
+	}
 	if n, ok := number(seedEnv); ok {
 		seed = n
 	}

@@ -10,9 +10,11 @@ import (
 func TestARunIsRepeated(t *testing.T) {
 	t.Setenv(seedEnv, "")
 	t.Setenv(longerEnv, "")
+	require.EqualValues(t, 1, Seed(t))
+	require.Equal(t, 3, Longer(3))
+	t.Setenv(longerEnv, "1")
 	first := Seed(t)
 	require.NotEqual(t, first, Seed(t))
-	require.Equal(t, 3, Longer(3))
 	t.Setenv(seedEnv, "7")
 	t.Setenv(longerEnv, "100")
 	require.EqualValues(t, 7, Seed(t))

@@ -83,6 +83,7 @@ func New(t *testing.T) *Bundle {
 	}
 	t.Cleanup(func() {
 		b.Client.CloseIdleConnections()
+		b.Store.checkInjected(t)
 		b.CheckHidden(t, "the log", b.Logs.String())
 	})
 	key, err := seal.ParseKey(seal.NewKey())

@@ -6,8 +6,10 @@ package servertest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
+	"testing"
 
 	"github.com/triggerd/triggerd/internal/enginetest/intercept"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -26,12 +28,40 @@ type Store struct {
 	mu     sync.Mutex
 	before map[string]func(context.Context) error
 	after  map[string]func(context.Context) error
+	// unused has the calls of Fail and Lose that have not failed a call of the store yet.
+	unused map[string]bool
 }
 
 // Fail makes calls of the operations fail before they reach the store, until Heal.
 func (f *Store) Fail(ops ...string) {
+	fault := f.fault(fmt.Sprintf("Fail(%q)", ops))
 	for _, op := range ops {
-		f.On(op, func(context.Context) error { return ErrFault })
+		f.On(op, fault)
+	}
+}
+
+// fault returns a function that fails a call. The test fails if it is never called.
+func (f *Store) fault(name string) func(context.Context) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.unused == nil {
+		f.unused = make(map[string]bool)
+	}
+	f.unused[name] = true
+	return func(context.Context) error {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		delete(f.unused, name)
+		return ErrFault
+	}
+}
+
+func (f *Store) checkInjected(t *testing.T) {
+	t.Helper()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for name := range f.unused {
+		t.Errorf("%s injected no fault", name)
 	}
 }
 
@@ -48,12 +78,13 @@ func (f *Store) On(op string, do func(context.Context) error) {
 
 // Lose makes each call of the operation take effect and then return an error.
 func (f *Store) Lose(op string) {
+	fault := f.fault(fmt.Sprintf("Lose(%q)", op))
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.after == nil {
 		f.after = make(map[string]func(context.Context) error)
 	}
-	f.after[op] = func(context.Context) error { return ErrFault }
+	f.after[op] = fault
 }
 
 // Heal ends all faults.
@@ -246,12 +277,13 @@ func (f *Store) LoseOnce(op string) {
 	f.Lose(op)
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	lose := f.after[op]
 	lost := false
-	f.after[op] = func(context.Context) error {
+	f.after[op] = func(ctx context.Context) error {
 		if lost {
 			return nil
 		}
 		lost = true
-		return ErrFault
+		return lose(ctx)
 	}
 }

@@ -28,14 +28,14 @@ import (
 // What a change starts is exactly what its preview said: random cards are moved and labelled on
 // random boards with random subscriptions, while the engine runs.
 func TestPreviewSaysWhatStarts(t *testing.T) {
-	length, seed := random.Longer(5*time.Second), random.Seed(t)
+	length, seed := random.Longer(10), random.Seed(t)
 	seen, boards := make(map[ops.Answer]int), 0
 	defer func() {
 		if t.Failed() {
 			t.Logf("TRIGGERD_TEST_SEED=%d", seed)
 		}
 	}()
-	for until := time.Now().Add(length); boards < 3 || time.Now().Before(until); seed++ {
+	for ; boards < length; seed++ {
 		boards++
 		synctest.Test(t, func(t *testing.T) {
 			w := newPreviewed(t, rand.New(rand.NewPCG(seed, 0)), seen)
