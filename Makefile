@@ -10,8 +10,12 @@ LDFLAGS := -X main.version=$(VERSION)
 LINTER_VERSION := 2.12.2
 LINTER := bin/golangci-lint-$(LINTER_VERSION)/bin/golangci-lint
 
-# A real database for the command that follows.
-TESTDB := CGO_ENABLED=0 go build -o bin/testdb ./internal/testdb/start && bin/testdb
+# Everything is compiled as for a release, so that builds, tests and the linter share the build cache.
+export CGO_ENABLED := 0
+export GOFLAGS := $(shell go env GOFLAGS) -trimpath
+
+# -count=1: the test cache does not know the programs that tests build and run.
+GO_TEST := go test -vet=off -count=1 -timeout 10m
 
 .PHONY: help
 help: ## List the targets
@@ -20,7 +24,7 @@ help: ## List the targets
 .PHONY: build
 build: ## Build bin/triggerd
 	@mkdir -p bin
-	CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)' -o bin/triggerd ./cmd/triggerd
+	go build -ldflags '$(LDFLAGS)' -o bin/triggerd ./cmd/triggerd
 
 .PHONY: start
 start: build ## Serve on this machine, and print a link to sign in
@@ -30,15 +34,36 @@ start: build ## Serve on this machine, and print a link to sign in
 demo: build ## Watch real GitHub deliveries fire two triggers (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
+# The tests whose subject is concurrency run with the race detector. `make soak` has it everywhere.
+RACE_PACKAGES := ./internal/startstop ./pkg/boardmem ./pkg/trigger/engine
+RACE_SCENARIOS := ^Test(E1|W1|W2|W4|W10|Streams)_|^TestEmbedded$$/^Test(E1|E2|W1|W2|W4|W10|Streams)_
+BROWSER_PACKAGES := ./internal/e2e/pages
+
 .PHONY: test
-test: ## All tests: unit, both stores, end to end; with the race detector (`make lint` runs vet)
-	$(TESTDB) go test -race -vet=off -timeout 15m $$(go list ./... | grep -v /e2e/pages)
-	go test -race -vet=off -timeout 15m ./internal/e2e/pages # by itself: a browser keeps the processors busy
+test: export RAPID_SEED ?= 1
+test: tools bin/testdb ## All suites, the random ones with fixed seeds; installs what they need
+	bin/testdb $(GO_TEST) -p 3 -parallel 4 $$(go list ./... | grep -vxF "$$(go list $(RACE_PACKAGES) $(BROWSER_PACKAGES))")
+	$(GO_TEST) $(BROWSER_PACKAGES) # by itself: a browser keeps the processors busy
+	CGO_ENABLED=1 $(GO_TEST) -race $(RACE_PACKAGES)
+	CGO_ENABLED=1 $(GO_TEST) -race -run '$(RACE_SCENARIOS)' ./internal/enginetest
+
+.PHONY: soak
+soak: tools bin/testdb ## The long tests, within an hour (PARTS="cuts chaos" runs some; PARTS=list names all)
+	@scripts/soak $(PARTS)
+
+.PHONY: tools
+tools:
+	@scripts/install-tools cc=build-essential chromium-headless-shell
+
+# bin/testdb runs a command with a real MongoDB.
+.PHONY: bin/testdb
+bin/testdb:
+	go build -o $@ ./internal/testdb/start
 
 .PHONY: chaos
 chaos: export CHAOS_MINUTES ?= 3
 chaos: ## Break replicas and a database for 3 minutes (CHAOS_MINUTES=20), while people and bots work
-	go test -race -vet=off -count 1 -timeout 0 -v -run 'TestChaos$$' ./internal/e2e
+	CGO_ENABLED=1 $(GO_TEST) -race -timeout 0 -v -run 'TestChaos$$' ./internal/e2e
 
 FUZZTIME ?= 30s
 
@@ -54,12 +79,12 @@ fuzz: ## Run each fuzz target for FUZZTIME, 30s by default; `make test` runs the
 
 .PHONY: cuts
 cuts: export TRIGGERD_TEST_CUTS = $(CUTS)
-cuts: ## Have each command to the database fail once, from a change to a launch (CUTS="one-shot update")
-	$(TESTDB) go test -vet=off -count 1 -timeout 1h -v -run TestCuts ./internal/cuts | grep -v '^ *=== '
+cuts: bin/testdb ## Have each command to the database fail once, from a change to a launch (CUTS="one-shot update")
+	bin/testdb $(GO_TEST) -timeout 1h -v -run TestCuts ./internal/cuts | grep -v '^ *=== '
 
 .PHONY: testdb
-testdb: ## Run a database for `go test`, until Ctrl-C
-	@$(TESTDB)
+testdb: bin/testdb ## Run a database for `go test`, until Ctrl-C
+	@bin/testdb
 
 .PHONY: screenshots
 screenshots: ## Take the pictures in docs/ again
@@ -71,16 +96,16 @@ release: ## Archives for Linux and macOS in dist/, with checksums (PLATFORMS="li
 	@go run ./internal/release -version $(VERSION) $(if $(PLATFORMS),-platforms "$(PLATFORMS)")
 
 .PHONY: ablate
-ablate: ## Take out the guards of docs/guards.md, one at a time: a test must fail (GUARDS="W2 W7")
-	$(TESTDB) go run ./internal/ablate $(GUARDS)
+ablate: bin/testdb ## Take out the guards of docs/guards.md, one at a time: a test must fail (GUARDS="W2 W7")
+	bin/testdb go run ./internal/ablate $(GUARDS)
 
 .PHONY: bench-growth
-bench-growth: build ## What a million rows, a backlog and 10,000 tenants cost (GROWTH=flags)
-	$(TESTDB) sh -c 'TRIGGERD_MONGO_URI=$$TRIGGERD_TEST_MONGO_URI exec bin/triggerd bench-growth $(GROWTH)'
+bench-growth: build bin/testdb ## What a million rows, a backlog and 10,000 tenants cost (GROWTH=flags)
+	bin/testdb sh -c 'TRIGGERD_MONGO_URI=$$TRIGGERD_TEST_MONGO_URI exec bin/triggerd bench-growth $(GROWTH)'
 
 .PHONY: lint
 lint: $(LINTER) ## Lint, and hold the import direction
-	CGO_ENABLED=0 $(LINTER) run --allow-parallel-runners ./...
+	$(LINTER) run --allow-parallel-runners --build-tags soak ./...
 
 .PHONY: fmt
 fmt: $(LINTER) ## Format
@@ -96,5 +121,5 @@ $(LINTER):
 	if command -v micromamba >/dev/null; then \
 		exec micromamba create --yes --quiet --prefix bin/golangci-lint-$(LINTER_VERSION) --override-channels --channel conda-forge golangci-lint=$(LINTER_VERSION); \
 	else \
-		GOBIN=$(CURDIR)/$(@D) CGO_ENABLED=0 exec go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINTER_VERSION); \
+		GOBIN=$(CURDIR)/$(@D) exec go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$(LINTER_VERSION); \
 	fi

@@ -2,6 +2,7 @@ package testdb
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -9,8 +10,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
+	"testing"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -47,8 +50,8 @@ var Args = []string{
 // ErrNoMongod means that there is neither a mongod nor a program that installs it.
 var ErrNoMongod = errors.New("there is no mongod in the PATH, and no micromamba, mamba or conda to install it")
 
-// StartServer starts Mongod on a port of 127.0.0.1; "" picks one.
-func StartServer(ctx context.Context, port string) (*Server, error) {
+// StartServer starts Mongod on a port of 127.0.0.1; "" picks one. args are added to Args.
+func StartServer(ctx context.Context, port string, args ...string) (*Server, error) {
 	program, err := Mongod(ctx)
 	if err != nil {
 		return nil, err
@@ -64,11 +67,27 @@ func StartServer(ctx context.Context, port string) (*Server, error) {
 	}
 	s := &Server{URI: "mongodb://127.0.0.1:" + port + "/?directConnection=true", port: port, dir: dir}
 	s.args = []string{"sh", "-c", tied, program, "--bind_ip", "127.0.0.1", "--dbpath", dir, "--port", port, "--nounixsocket"}
-	s.args = append(s.args, Args...)
+	s.args = slices.Concat(s.args, Args, args)
 	if err := s.Start(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
+}
+
+// WithAuth starts a server for this test alone that checks roles. It has no users yet, so it lets
+// anyone on this machine create the first one.
+func WithAuth(tb testing.TB) *Server {
+	tb.Helper()
+	keyFile := filepath.Join(tb.TempDir(), "key")
+	if err := os.WriteFile(keyFile, []byte(rand.Text()), 0o600); err != nil {
+		tb.Fatalf("%v", err)
+	}
+	server, err := StartServer(tb.Context(), "", "--keyFile", keyFile)
+	if err != nil {
+		tb.Fatalf("start a test database with roles: %v", err)
+	}
+	tb.Cleanup(func() { _ = server.Close() })
+	return server
 }
 
 // memory returns a directory in memory, where a server is never late because of a busy disk;

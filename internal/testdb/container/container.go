@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
 	"github.com/testcontainers/testcontainers-go/modules/mongodb"
+	"github.com/testcontainers/testcontainers-go/wait"
 
 	"github.com/triggerd/triggerd/internal/testdb"
 )
@@ -54,7 +55,8 @@ func Start(ctx context.Context, port string) (*Server, error) {
 	onLoopback := testcontainers.WithHostConfigModifier(func(c *docker.HostConfig) { // the server has no password
 		c.PortBindings = network.PortMap{network.MustParsePort("27017/tcp"): {{HostIP: netip.MustParseAddr("127.0.0.1"), HostPort: port}}}
 	})
-	started, err := mongodb.Run(ctx, cmp.Or(os.Getenv(imageEnv), imageDefault), testcontainers.WithCmd(command...), onLoopback)
+	ready := testcontainers.WithWaitStrategy(wait.ForLog("Waiting for connections")) // the default needs a shell in the image
+	started, err := mongodb.Run(ctx, cmp.Or(os.Getenv(imageEnv), imageDefault), testcontainers.WithCmd(command...), onLoopback, ready)
 	s := &Server{container: started}
 	if err == nil {
 		s.URI, err = started.ConnectionString(ctx)
