@@ -192,7 +192,9 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 			}
 			return what, append(commands, "effects replay --all --state failed --reason "+string(t.Reason))
 		}
-		if t.Status == http.StatusUnauthorized || t.Status == http.StatusForbidden { // it refuses the signature
+		if t.BotKind == trigger.BotGitHub && t.Status == http.StatusForbidden { // GitHub knows the token
+			t.Cause += ". Give the bot's token that access on GitHub, then replay"
+		} else if t.Status == http.StatusUnauthorized || t.Status == http.StatusForbidden { // it refuses the signature
 			t.Cause += ". Give triggerd the bot's secret, then replay"
 			commands = append(commands, "bots rotate "+t.Bot+" --secret-file FILE")
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -61,6 +62,8 @@ type Trouble struct {
 	Subscription string `json:"subscription,omitempty"`
 	Projection   string `json:"projection,omitempty"`
 	Hook         string `json:"hook,omitempty"`
+	// BotKind is set if the bot has rejected launches with 403, whose remedy depends on it.
+	BotKind trigger.BotKind `json:"bot_kind,omitempty"`
 	// Reason is that of failed and held effects.
 	Reason trigger.Reason `json:"reason,omitempty"`
 	// Cause is the latest error, or who paused it and why.
@@ -258,7 +261,16 @@ func (h *health) effects(ctx context.Context, tenantID string) (out []Trouble, e
 		return nil, err
 	}
 	for i := range list {
-		out = append(out, troubleOf(tenantID, &list[i]))
+		t := troubleOf(tenantID, &list[i])
+		if t.Bot != "" && t.Status == http.StatusForbidden {
+			bot, err := h.Bots().Get(ctx, tenantID, t.Bot)
+			if err == nil {
+				t.BotKind = bot.Kind
+			} else if !errors.Is(err, tracker.ErrNotFound) {
+				return nil, err
+			}
+		}
+		out = append(out, t)
 	}
 	late, err := h.late(ctx, tenantID)
 	return append(out, late...), err
