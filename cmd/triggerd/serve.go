@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/alecthomas/kong"
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/seal"
@@ -29,7 +30,7 @@ type timingFlags struct {
 	Grace           time.Duration `help:"How long a stop waits for what is in flight." default:"30s"`
 	Poll            time.Duration `help:"How often to look for work without a notification, with jitter." default:"200ms"`
 	HoleWait        time.Duration `help:"How long the tail waits for the event of a seq before it gives the seq up." default:"3s"`
-	GitHubEvery     time.Duration `name:"github-every" help:"How often to ask GitHub for changes that it did not deliver." default:"5m"`
+	GitHubEvery     time.Duration `name:"github-every" help:"How often to ask GitHub for changes that it did not deliver. Unless it is given, hooks that get no webhooks are polled every 15s." default:"5m"`
 	EventRetention  time.Duration `help:"How long events are kept, at least." default:"168h"`
 	RowRetention    time.Duration `help:"How long done effects are kept, at least." default:"168h"`
 	Slots           int           `help:"Effects executing at once." default:"64"`
@@ -74,8 +75,9 @@ func (c *serveCmd) check() error {
 }
 
 // Run serves until the context ends.
-func (c *serveCmd) Run(ctx context.Context, std streams) error {
+func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) error {
 	timing := c.timing(c.StoreTimeout)
+	timing.GitHubPoll = gitHubPoll(parsed)
 	if err := timing.Validate(); err != nil {
 		return err
 	}

@@ -107,3 +107,22 @@ func TestARepositoryThatHasTakenOverANameGetsNoCards(t *testing.T) {
 	require.Contains(t, opened(999).Reason, "is another repository than before")
 	require.Equal(t, "accepted", opened(186853002).Status)
 }
+
+func TestARenamedRepositoryStillGetsCards(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.editHook(t, func(h *trigger.Hook) {
+		h.Token = "sealed"
+		h.Repositories = []string{"codertocat/before"}
+	})
+	require.NoError(t, b.Mem.HookStates().Save(t.Context(), &trigger.HookState{
+		TenantID: "acme", ID: trigger.HookFollowID(servertest.HookID), Revision: 1, At: b.Mem.Now(),
+		Follow: &trigger.HookFollow{Named: []trigger.HookRepository{{Name: "codertocat/before", ID: 7}}},
+	}))
+	opened := func(id int, name string) webhook.Answer {
+		return b.deliver(t, delivery{body: servertest.Changed(t, "issues.opened", map[string]any{"repository.id": id, "repository.full_name": name})}).hook(t)
+	}
+	require.Contains(t, opened(8, "Codertocat/after").Reason, "don't include", "another repository")
+	require.Contains(t, opened(7, "stranger/after").Reason, "don't include", "another owner")
+	require.Equal(t, "accepted", opened(7, "Codertocat/after").Status)
+}
