@@ -66,7 +66,7 @@ const (
 // CardInput is the card in a path.
 type CardInput struct {
 	TenantInput
-	Card string `path:"card" maxLength:"255" doc:"an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded"`
+	Card string `path:"card" maxLength:"255" doc:"an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash"`
 }
 
 // CardDetail is a card with its latest effects.

@@ -132,7 +132,7 @@ func (a *API) effectFilter(ctx context.Context, tenantID string, f *FilterInput,
 // EffectInput is the effect in a path.
 type EffectInput struct {
 	TenantInput
-	Effect string `path:"effect" maxLength:"200" pattern:"^([a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*|[0-9]{1,12}(/[a-z0-9:-]+)?)$" doc:"the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"`
+	Effect string `path:"effect" maxLength:"200" pattern:"^([a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*|[0-9]{1,12}(/[a-z0-9:-]+)?)$" doc:"the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"`
 }
 
 // effectID returns the id of the effect that a path names.

@@ -152,8 +152,8 @@ func (o *openID) access(who claims) (a Access, why string) {
 const groupsLogged = 200
 
 // describe adds to a log line what an administrator needs to write a rule for the person.
-func (o *openID) describe(line *zerolog.Event, who claims) *zerolog.Event {
+func (o *openID) describe(line *zerolog.Event, who claims) {
 	groups := who.list(o.GroupsClaim)
-	return line.Str("person", who.name()).Bool("email_verified", who.verified()).
+	line.Str("person", who.name()).Bool("email_verified", who.verified()).
 		Strs("groups", groups[:min(len(groups), groupsLogged)]).Strs("claims", slices.Sorted(maps.Keys(who)))
 }

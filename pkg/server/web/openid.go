@@ -199,7 +199,7 @@ func (p *Pages) openIDEnd(w http.ResponseWriter, r *http.Request) {
 	}
 	access, why := p.openID.access(who)
 	if why != "" {
-		p.openIDFail(w, r, http.StatusForbidden, why, p.openID.describe(p.refused.Warn(), who))
+		p.openIDFail(w, r, http.StatusForbidden, why, func(line *zerolog.Event) { p.openID.describe(line, who) })
 		return
 	}
 	token, err := p.NewToken(r.WithContext(ctx), api.TokenParams{Name: who.name(), Role: access.Role, TenantID: access.Tenant, TTL: openIDSession})
@@ -258,12 +258,12 @@ func (o *openID) identify(ctx context.Context, code string, try *openIDTry) (cla
 
 // openIDRefuse shows the sign-in page again.
 func (p *Pages) openIDRefuse(w http.ResponseWriter, r *http.Request, status int, why string, err error) {
-	p.openIDFail(w, r, status, why, p.refused.Warn().Err(err))
+	p.openIDFail(w, r, status, why, func(line *zerolog.Event) { line.Err(err) })
 }
 
-// openIDFail is openIDRefuse with a log line that has more fields.
-func (p *Pages) openIDFail(w http.ResponseWriter, r *http.Request, status int, why string, line *zerolog.Event) {
-	line.Int("status", status).Str("why", why).Msg("a sign-in by OpenID Connect failed")
+// openIDFail is openIDRefuse with other fields in the log line.
+func (p *Pages) openIDFail(w http.ResponseWriter, r *http.Request, status int, why string, fields func(*zerolog.Event)) {
+	p.refused.Warn().Func(fields).Int("status", status).Str("why", why).Msg("a sign-in by OpenID Connect failed")
 	c := p.newCall(w, r)
 	c.form.Problem = sentence(why)
 	page, _ := p.signIn(c)
