@@ -214,6 +214,6 @@ func TestCommandsOfTheExplainDocs(t *testing.T) {
 	draft, _, _ = strings.Cut(draft, "```")
 	path := filepath.Join(t.TempDir(), "draft.yaml")
 	require.NoError(t, os.WriteFile(path, []byte(draft), 0o600))
-	_, err = readDraft(path)
+	_, err = subscriptionResource.bodyOf(path)
 	require.NoError(t, err)
 }
