@@ -29,6 +29,8 @@ type CardListParams struct {
 	Label    string // compared under Fold
 	// Text is a part of the title, compared under Fold.
 	Text string
+	// Search is a part of one of the card's SearchTexts, compared under Fold.
+	Search string
 	// After is Next of the previous page, or nil for the first page.
 	After *CardKey
 	// Backward lists a column upwards, from After or from the bottom.
@@ -55,7 +57,7 @@ type CardPage struct {
 
 // ReadLimit returns how many cards a store has to read for the page.
 func (p *CardListParams) ReadLimit() int {
-	if p.Label == "" && p.Text == "" {
+	if p.Label == "" && p.Text == "" && p.Search == "" {
 		return p.Limit + 1
 	}
 	return max(CardScanMax, p.Limit+1)
@@ -65,6 +67,8 @@ func (p *CardListParams) ReadLimit() int {
 // ReadLimit. It reads no further than it has to.
 func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err error) {
 	label, text := Fold(p.Label), Fold(p.Text)
+	search := Fold(p.Search)
+	hasSearch := func(text string) bool { return strings.Contains(Fold(text), search) }
 	n, room := 0, PageBytes
 	var last *CardKey
 	listed := make(map[string]bool) // a card that moves meanwhile can be read twice
@@ -72,7 +76,8 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 		if err != nil {
 			return CardPage{}, err
 		}
-		if !listed[c.ID] && (label == "" || c.HasLabel(label)) && (text == "" || strings.Contains(Fold(c.Title), text)) {
+		found := search == "" || slices.ContainsFunc(c.SearchTexts(), hasSearch)
+		if found && !listed[c.ID] && (label == "" || c.HasLabel(label)) && (text == "" || strings.Contains(Fold(c.Title), text)) {
 			if len(page.Cards) == p.Limit || room <= 0 {
 				page.Next = last
 				return page, nil
@@ -86,6 +91,11 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 		page.Next = last
 	}
 	return page, nil
+}
+
+// SearchTexts returns the texts by which people find a card: its title, name, labels and assignees.
+func (c *Card) SearchTexts() []string {
+	return slices.Concat([]string{c.Title, c.Name()}, c.Labels, c.Assignees)
 }
 
 // Key returns the card's place in lists.

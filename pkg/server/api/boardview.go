@@ -47,13 +47,14 @@ type BoardCard struct {
 func (a *API) registerBoardView(api huma.API) {
 	huma.Get(api, "/v1/tenants/{tenant}/boards/{name}/view", func(ctx context.Context, in *struct {
 		ResourceInput
-		Cards []string `query:"cards" maxItems:"100" doc:"the ids of the only cards that are shown; then launches are counted only with sums"`
-		Sums  bool     `query:"sums" doc:"with cards: count the board's launches too"`
-		Text  string   `query:"text" maxLength:"255" doc:"only cards with this text in the title, up to 200; case is ignored"`
-		Long  string   `query:"long" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"a column of which up to 1000 cards are shown, and not 100"`
+		Cards  []string `query:"cards" maxItems:"100" doc:"the ids of the only cards that are shown; then launches are counted only with sums"`
+		Sums   bool     `query:"sums" doc:"with cards: count the board's launches too"`
+		Text   string   `query:"text" maxLength:"255" doc:"only cards with this text in the title, up to 200; case is ignored"`
+		Search string   `query:"search" maxLength:"255" doc:"only cards with this text in the title, the name, a label or an assignee, up to 200; case is ignored"`
+		Long   string   `query:"long" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"a column of which up to 1000 cards are shown, and not 100"`
 	},
 	) (*one[BoardView], error) {
-		v, err := a.explainer.BoardView(ctx, ops.BoardViewParams{TenantID: in.Tenant, BoardID: in.Name, Text: in.Text, Long: in.Long, CardIDs: in.Cards, Sums: in.Sums})
+		v, err := a.explainer.BoardView(ctx, ops.BoardViewParams{TenantID: in.Tenant, BoardID: in.Name, Text: in.Text, Search: in.Search, Long: in.Long, CardIDs: in.Cards, Sums: in.Sums})
 		if err != nil {
 			return nil, a.fail(err)
 		}

@@ -62,7 +62,7 @@ type boardPage struct {
 
 func (p *Pages) board(c *call) (*page, error) {
 	q := c.URL.Query()
-	b, err := c.board(c.PathValue("board"), url.Values{"text": {strings.TrimSpace(q.Get("text"))}, "long": {q.Get("long")}})
+	b, err := c.board(c.PathValue("board"), url.Values{"search": {strings.TrimSpace(q.Get("text"))}, "long": {q.Get("long")}})
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (p *Pages) board(c *call) (*page, error) {
 
 // board reads a board as its page shows it. The page of a card shows it too, under the card.
 func (c *call) board(name string, query url.Values) (*boardPage, error) {
-	b := &boardPage{Tenant: c.Tenant, CanEdit: c.canEdit(), Text: query.Get("text"), Long: query.Get("long")}
+	b := &boardPage{Tenant: c.Tenant, CanEdit: c.canEdit(), Text: query.Get("search"), Long: query.Get("long")}
 	if _, err := c.api.Get(c.Context(), c.path("boards", name, "view"), query, &b.BoardView); err != nil {
 		return nil, err
 	}
@@ -232,6 +232,12 @@ func (b *boardPage) Face(card *api.BoardCard) cardFace {
 		f.Number = card.Name[strings.LastIndexByte(card.Name, '/')+1:]
 	}
 	return f
+}
+
+// Search returns the texts that Find cards searches while somebody types, one on a line. They are
+// those of tracker.Card.SearchTexts, which it searches after Enter.
+func (f cardFace) Search() string {
+	return strings.Join(slices.Concat([]string{f.Title, f.Name}, f.Labels, f.Assignees), "\n")
 }
 
 // About says what the card's run does, after its state.

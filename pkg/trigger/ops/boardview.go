@@ -81,6 +81,8 @@ type BoardViewParams struct {
 	TenantID, BoardID string
 	// Text shows only cards with this text in their title.
 	Text string
+	// Search shows only cards with this text in their title, name, labels or assignees.
+	Search string
 	// Long is a column of which up to viewCardsMax cards are shown.
 	Long string
 	// CardIDs, if set, are the only cards that are shown. Launches are then counted only with Sums.
@@ -113,7 +115,7 @@ func (x *Explainer) BoardView(ctx context.Context, p BoardViewParams) (*BoardVie
 				c.Triggers = append(c.Triggers, t)
 			}
 		}
-		if p.Text == "" && p.CardIDs == nil {
+		if p.Text == "" && p.Search == "" && p.CardIDs == nil {
 			if err := x.fill(ctx, board, c, c.ID == p.Long, &room); err != nil {
 				return nil, wrap(err)
 			}
@@ -133,8 +135,8 @@ func (x *Explainer) BoardView(ctx context.Context, p BoardViewParams) (*BoardVie
 				v.Columns[i].Count, err = x.store.CardCount(ctx, p.TenantID, board.ID, v.Columns[i].ID)
 			}
 		}
-	case p.Text != "":
-		err = x.find(ctx, v, p.Text)
+	case p.Text != "" || p.Search != "":
+		err = x.find(ctx, v, p.Text, p.Search)
 	}
 	if err == nil {
 		err = x.addRuns(ctx, v, p.CardIDs, p.Sums)
@@ -178,8 +180,8 @@ func (x *Explainer) fill(ctx context.Context, board *tracker.Board, c *ColumnVie
 }
 
 // find adds the cards that have a text in their title.
-func (x *Explainer) find(ctx context.Context, v *BoardView, text string) error {
-	p, room := tracker.CardListParams{TenantID: v.Board.TenantID, BoardID: v.Board.ID, Text: text, Limit: viewFound}, viewBytes
+func (x *Explainer) find(ctx context.Context, v *BoardView, text, search string) error {
+	p, room := tracker.CardListParams{TenantID: v.Board.TenantID, BoardID: v.Board.ID, Text: text, Search: search, Limit: viewFound}, viewBytes
 	for range viewReads {
 		page, err := x.store.CardList(ctx, p)
 		if err != nil {

@@ -170,8 +170,9 @@ function keys() {
 // While one types, only the cards that match stay. Enter looks for all cards of the board.
 function finding() {
   document.querySelector('.bar .find input')?.addEventListener('input', e => {
-    const text = e.target.value.trim().toLowerCase()
-    for (const card of board.querySelectorAll('.card')) card.hidden = !card.textContent.toLowerCase().includes(text)
+    const fold = text => text.normalize().toLowerCase()
+    const text = fold(e.target.value.trim())
+    for (const card of board.querySelectorAll('.card')) card.hidden = !fold(card.dataset.search).includes(text)
   })
 }
 
