@@ -230,7 +230,9 @@ func TestAuditStoresNoTokenFromAPath(t *testing.T) {
 	b := setup(t)
 	admin := b.token(t, "")
 	for _, text := range []string{admin, strings.ReplaceAll(admin, "_", "%5F")} {
-		require.Equal(t, 422, b.write(t, admin, call{method: http.MethodPost, path: "/v1/tokens/" + text + "/revoke"}).Status)
+		got := b.write(t, admin, call{method: http.MethodPost, path: "/v1/tokens/" + text + "/revoke"})
+		require.Equal(t, 422, got.Status)
+		require.Contains(t, got.Body, "not the token itself")
 		require.Equal(t, 422, b.write(t, admin, call{method: http.MethodDelete, path: "/v1/tenants/" + text + "/cards/c1"}).Status)
 	}
 	for tenant, path := range map[string]string{"": "/v1/tokens/***/revoke", "***": "/v1/tenants/***/cards/c1"} {

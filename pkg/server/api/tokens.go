@@ -69,7 +69,7 @@ type MadeToken struct {
 
 // TokenInput is the token in a path.
 type TokenInput struct {
-	Token string `path:"token" maxLength:"64" pattern:"^[A-Za-z0-9-]+$" doc:"the token's id"`
+	Token string `path:"token" maxLength:"64" pattern:"^[A-Za-z0-9-]+$" patternDescription:"the token's id, not the token itself" doc:"the token's id"`
 }
 
 func (a *API) registerTokens(api huma.API) {
