@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -83,6 +84,25 @@ func TestW12_PlanKeepsWhatWasRendered(t *testing.T) {
 	_, bodies := b.launchesOf(id)
 	require.Len(t, bodies, 1, "what was rendered is kept")
 	require.Empty(t, b.row(t, id).Rendered, "the row has the body once")
+}
+
+// Args get the card's name and body when the launch is rendered. The event does not hold the body.
+func TestW12_ArgsHaveTheBodyOfTheCard(t *testing.T) {
+	b := embedded(t)
+	b.bot(t, "bot1")
+	b.subscribe(t, "s1", "bug", func(s *trigger.Subscription) { s.Args = map[string]string{"prompt": "${card.name}: ${card.body}"} })
+	id := b.fired(t, "c1").ID
+	name := ""
+	b.change(t, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		name = card.Name()
+		card.Body = "the steps"
+		return card, &tracker.BoardEvent{Kind: tracker.KindEdited, Actor: mona}, nil
+	})
+	row := b.take(t, id)
+	require.NoError(t, b.evaluator().Evaluate(t.Context(), &row).Err)
+	_, bodies := b.launchesOf(id)
+	require.Len(t, bodies, 1)
+	require.Contains(t, bodies[0], `"prompt":"`+name+`: the steps"`)
 }
 
 // A bot's own body is rendered once. A new template is for new launches.

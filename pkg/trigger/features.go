@@ -3,6 +3,7 @@ package trigger
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -15,6 +16,7 @@ const (
 	featureEffects     = "effects"
 	featureLimits      = "limits" // approve and max_per_card
 	featureSchedule    = "schedule"
+	featureCardInArgs  = "card_in_args" // card.name, card.body and card.url
 	featureOutsiders   = "outsiders"
 )
 
@@ -23,7 +25,7 @@ const (
 const FeatureGitHub = "github"
 
 // knownFeatures are the event and subscription features of this version.
-var knownFeatures = map[string]bool{featureWhen: true, featureExpressions: true, featureEffects: true, featureLimits: true, featureSchedule: true, featureOutsiders: true, FeatureGitHub: true}
+var knownFeatures = map[string]bool{featureWhen: true, featureExpressions: true, featureEffects: true, featureLimits: true, featureSchedule: true, featureOutsiders: true, featureCardInArgs: true, FeatureGitHub: true}
 
 // UnknownFeatureError says that an event or a subscription needs a newer version.
 // The replica then leaves the tenant to others; the event does not count as failed.
@@ -43,6 +45,9 @@ func CheckFeatures(what string, requires []string) error {
 	}
 	return nil
 }
+
+// cardInArgs matches an arg that names one of the fields of featureCardInArgs after a ${.
+var cardInArgs = regexp.MustCompile(`(?s)(^|[^$])\$\{.*\bcard[\s)]*\.\s*(name|body|url)\b`)
 
 // features returns the features that the subscription uses. Those of a newer version
 // stay, since a save keeps their fields.
@@ -68,6 +73,9 @@ func (s *Subscription) features() (list []string) {
 	expression := func(text string) bool { return strings.Contains(text, "${") }
 	if slices.ContainsFunc(texts, expression) {
 		list = append(list, featureExpressions)
+	}
+	if slices.ContainsFunc(texts, cardInArgs.MatchString) {
+		list = append(list, featureCardInArgs)
 	}
 	// Any text with the word "effect" counts as a use. A false positive does no harm: it
 	// only makes replicas of older versions leave the subscription to others.

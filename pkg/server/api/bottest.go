@@ -149,7 +149,7 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 			break
 		}
 	}
-	args, err := match.Stored(sub).Args(&event)
+	args, err := match.Stored(sub).LaunchArgs(&event, card)
 	if err != nil {
 		return nil, &trigger.RefusedError{Why: "the args of the subscription " + sub.Name() + " can't be worked out for a made-up card: " + err.Error()}
 	}

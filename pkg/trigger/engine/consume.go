@@ -107,7 +107,7 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 // launch the bot with a body.
 func (v *Evaluator) newPlan(row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.LaunchPlan, error) {
 	if sub.Mode == trigger.ModePromote {
-		p, err := v.promotion(row, sub)
+		p, err := v.promotion(row, sub, card)
 		return trigger.LaunchPlan{BotID: bot.ID, Promote: &p}, err
 	}
 	body, err := v.renderLaunch(row, sub, bot, card)

@@ -252,7 +252,7 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	case len(WantedLabels(row)) > 0:
 		return v.consume(ctx, row, sub, bot, card.AuthorEdit)
 	case sub.Mode == trigger.ModePromote:
-		p, err := v.promotion(row, sub)
+		p, err := v.promotion(row, sub, card)
 		if err != nil {
 			return Evaluation{Err: err}
 		}

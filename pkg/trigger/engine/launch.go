@@ -104,9 +104,9 @@ func openSecrets(sealer trigger.Sealer, bot *trigger.Bot) (secret, next []byte, 
 	return secret, next, err
 }
 
-// args returns the subscription's args for the row's event.
-func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription) (map[string]string, error) {
-	args, err := v.matcher(s).Args(&row.Event)
+// args returns the subscription's args for the row's event and its card, which may be nil.
+func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (map[string]string, error) {
+	args, err := v.matcher(s).LaunchArgs(&row.Event, card)
 	if err != nil {
 		return nil, permanentError("%v", err)
 	}
@@ -115,7 +115,7 @@ func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription) (map[stri
 
 // renderLaunch returns the body of the launch. card is nil if the event has none.
 func (v *Evaluator) renderLaunch(row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (string, error) {
-	args, err := v.args(row, s)
+	args, err := v.args(row, s, card)
 	if err != nil {
 		return "", err
 	}

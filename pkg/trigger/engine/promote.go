@@ -11,8 +11,8 @@ import (
 )
 
 // promotion renders what a subscription with the mode promote writes to the card.
-func (v *Evaluator) promotion(row *trigger.Effect, s *trigger.Subscription) (trigger.Promotion, error) {
-	args, err := v.args(row, s)
+func (v *Evaluator) promotion(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (trigger.Promotion, error) {
+	args, err := v.args(row, s, card)
 	return trigger.Promotion{Args: args, ToColumn: s.ToColumn}, err
 }
 

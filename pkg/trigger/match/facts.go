@@ -28,7 +28,7 @@ type Facts struct {
 // cardFacts is the card before or after the event. s is never nil.
 type cardFacts struct {
 	s *tracker.Snapshot
-	// now is the card at the launch, for a bot's request body.
+	// now is the card at the launch, for args and a bot's request body.
 	now                      *tracker.Card
 	labels, assignees        lazyTexts
 	labelsList, assigneeList lazyList

@@ -35,8 +35,8 @@ type Launch struct {
 // bodyTemplate is a compiled template: a JSON value with a template for each text.
 type bodyTemplate struct {
 	value any
-	// text says that the value is a text, and is sent as it is.
-	text bool
+	// escape, if set, is applied to the values of a text's expressions.
+	escape func(string) string
 }
 
 // Bot has the compiled expressions of a bot. Safe for concurrent use.
@@ -52,6 +52,7 @@ func StoredBot(s *trigger.BotSpec) *Bot {
 	b := &Bot{}
 	if s.Body != "" {
 		compiled, found := compileBody(s.Body)
+		compiled.escape = escaperFor(s.Headers)
 		if b.body = compiled; len(found) > 0 {
 			b.brokenBody = &found[0]
 		}
@@ -85,7 +86,6 @@ func compileBody(t trigger.Template) (out bodyTemplate, found faults) {
 		return out, found
 	}
 	if text, ok := value.(string); ok {
-		out.text = true
 		if first := strings.TrimSpace(text); first == "" || first[0] == '{' {
 			found.add("body", "must be a text or valid JSON: write JSON without quotes around it")
 		}
@@ -103,6 +103,13 @@ func compileTexts(value any, path string, depth int, count *int, found *faults) 
 	}
 	switch value := value.(type) {
 	case string:
+		if m := typedSyntax.FindStringSubmatch(value); m != nil && depth > 0 {
+			typed, err := compileTyped(m[1], m[2], count)
+			if err != nil {
+				found.add(path, "%s", err.Error())
+			}
+			return typed
+		}
 		t, err := compileTemplate(envOfLaunch, value, count)
 		if err != nil {
 			found.add(path, "%s", err.Error())
@@ -126,13 +133,13 @@ func (t *bodyTemplate) render(l *Launch) (string, error) {
 	if l.Card == nil {
 		f.after.now = &tracker.Card{}
 	}
+	if text, ok := t.value.(template); ok {
+		return t.renderText(text, f)
+	}
 	room := bodyMax
 	value, err := renderTexts(t.value, "body", f, &room)
 	if err != nil {
 		return "", err
-	}
-	if t.text {
-		return value.(string), nil //nolint:forcetypeassert // compileBody made it
 	}
 	text, err := trigger.EncodeJSON(value)
 	if err == nil && len(text) > 2*bodyMax {
@@ -141,12 +148,40 @@ func (t *bodyTemplate) render(l *Launch) (string, error) {
 	return text, err
 }
 
+// renderText renders a body that is one text. If that is a single expression, its value is the whole
+// document, and is not escaped.
+func (t *bodyTemplate) renderText(text template, f *Facts) (string, error) {
+	escape := t.escape
+	if len(text) == 3 && text[0].text == "" && text[2].text == "" {
+		escape = nil
+	}
+	limit := bodyMax
+	if escape != nil {
+		limit = 2 * bodyMax // as for JSON
+	}
+	out, err := text.render(f, limit, escape)
+	if err != nil {
+		return "", fmt.Errorf("body: %w", err)
+	}
+	return out, nil
+}
+
 // renderTexts returns a copy of a compiled JSON value, with its templates evaluated. room is how
 // many bytes they may still come to.
 func renderTexts(value any, path string, f *Facts, room *int) (any, error) {
 	switch value := value.(type) {
+	case typedValue:
+		v, err := value.x.value(f, &f.after)
+		var native any
+		if err == nil {
+			native, err = nativeValue(v, room)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		return native, nil
 	case template:
-		text, err := value.render(f, *room)
+		text, err := value.render(f, *room, nil)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}

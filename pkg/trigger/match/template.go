@@ -47,7 +47,7 @@ func compileArgs(args map[string]string) (map[string]template, []tracker.FieldEr
 		if !strings.Contains(args[name], "${") {
 			continue
 		}
-		t, err := compileTemplate(whenOfEvent, args[name], &count)
+		t, err := compileTemplate(envOfArgs, args[name], &count)
 		if err != nil {
 			found.add(FieldPath("args", name), "%s", err.Error())
 			continue
@@ -79,14 +79,11 @@ func compileTemplate(env func() (*cel.Env, error), value string, count *int) (te
 		if end < 0 {
 			return nil, (&exprError{1, 1, "${ has no } that ends it; write $${ for the text ${"}).after(value[:at])
 		}
-		if *count++; *count > templateExprsMax {
-			return nil, &exprError{message: fmt.Sprintf("at most %d expressions in all texts", templateExprsMax)}
-		}
-		x, err := compileExpression(env, value[at+2:end], argMaxBytes)
+		x, err := compileCounted(env, value[at+2:end], count)
 		if err != nil {
 			return nil, err.after(value[:at+2])
 		}
-		if !slices.ContainsFunc([]*types.Type{cel.StringType, cel.IntType, cel.DoubleType, cel.BoolType}, x.out.IsExactType) {
+		if !slices.ContainsFunc(scalarTypes, x.out.IsExactType) {
 			return nil, (&exprError{1, 1, fmt.Sprintf("must yield a text, a number, true or false, not %s", x.out)}).after(value[:at+2])
 		}
 		t = append(t, templatePart{text: text.String()}, templatePart{x: x})
@@ -94,6 +91,22 @@ func compileTemplate(env func() (*cel.Env, error), value string, count *int) (te
 		pos = end + 1
 	}
 	return append(t, templatePart{text: text.String()}), nil
+}
+
+// compileCounted compiles one expression of a template, and adds it to count.
+func compileCounted(env func() (*cel.Env, error), source string, count *int) (*expression, *exprError) {
+	if *count++; *count > templateExprsMax {
+		return nil, &exprError{message: fmt.Sprintf("at most %d expressions in all texts", templateExprsMax)}
+	}
+	if strings.HasPrefix(strings.TrimSpace(source), "json(") {
+		return nil, &exprError{1, 1, "${json(…)} must be a whole value in a bot's JSON body"}
+	}
+	return compileExpression(env, source, argMaxBytes)
+}
+
+// readsBody reports whether the template uses card.body.
+func (t template) readsBody() bool {
+	return slices.ContainsFunc(t, func(p templatePart) bool { return p.x != nil && p.x.body })
 }
 
 // after corrects the position of an error for the text before the expression.
@@ -152,32 +165,48 @@ func textEnd(s string, i int, raw bool) int {
 	return i
 }
 
-// Args returns the subscription's args for an event, with the expressions in ${…} evaluated.
-// An error names the field; it is permanent.
-func (m *Matcher) Args(e *trigger.Event) (map[string]string, error) {
+// Args is LaunchArgs without the card: card.name, card.body and card.url are empty.
+func (m *Matcher) Args(e *trigger.Event) (map[string]string, error) { return m.LaunchArgs(e, nil) }
+
+// LaunchArgs returns the subscription's args for an event, with the expressions in ${…} evaluated.
+// card is the event's card as it is now, or nil. It supplies what events don't hold (ADR 7); all
+// other fields are the event's. An error names the field; it is permanent.
+func (m *Matcher) LaunchArgs(e *trigger.Event, card *tracker.Card) (map[string]string, error) {
 	templates, err := m.args()
 	if err != nil {
 		return nil, err
 	}
 	f := NewFacts(e)
-	total := 0
+	var now tracker.Card
+	if card != nil {
+		now = *card
+	}
+	now.Title = f.after.s.Title
+	f.after.now = &now
+	total, totalMax := 0, templateTotalMax
 	out := make(map[string]string, len(m.sub.Args))
 	maps.Copy(out, m.sub.Args)
 	for _, name := range slices.Sorted(maps.Keys(templates)) {
-		text, err := templates[name].render(f, templateValueMax)
+		valueMax := templateValueMax
+		if templates[name].readsBody() { // the longest body fits, once
+			valueMax += len(now.Body)
+			totalMax = templateTotalMax + len(now.Body)
+		}
+		text, err := templates[name].render(f, valueMax, nil)
 		if err != nil {
 			return nil, fmt.Errorf("args.%s: %w", name, err)
 		}
-		if total += len(text); total > templateTotalMax {
-			return nil, fmt.Errorf("args.%s: all args come to more than %d bytes", name, templateTotalMax)
+		if total += len(text); total > totalMax {
+			return nil, fmt.Errorf("args.%s: all args come to more than %d bytes", name, totalMax)
 		}
 		out[name] = text
 	}
 	return out, nil
 }
 
-// render returns the text, which has at most limit bytes.
-func (t template) render(f *Facts, limit int) (string, error) {
+// render returns the text, which has at most limit bytes. escape, if set, is applied to the value of
+// each expression.
+func (t template) render(f *Facts, limit int, escape func(string) string) (string, error) {
 	var out strings.Builder
 	for _, p := range t {
 		text := p.text
@@ -188,6 +217,9 @@ func (t template) render(f *Facts, limit int) (string, error) {
 			}
 			if text, err = valueText(v); err != nil {
 				return "", err
+			}
+			if escape != nil {
+				text = escape(text)
 			}
 		}
 		if out.Len()+len(text) > limit {

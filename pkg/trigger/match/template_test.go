@@ -36,7 +36,7 @@ func TestArgsAreCheckedWhenSaved(t *testing.T) {
 		"${card}":                   "is an object: name one of its fields",
 		"${card.external}":          "is an object",
 		"${null}":                   "must yield a text",
-		"${card.body}":              "undefined field 'body'",
+		"${event.before.body}":      "undefined field 'body'",
 		strings.Repeat("${1}", 101): "at most 100 expressions",
 		"${card.labels.map(a, card.labels.map(b, a + b + card.title)).size()}": "costs too much",
 	} {

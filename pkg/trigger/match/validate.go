@@ -174,8 +174,13 @@ func (f *faults) checkExpressions(s *trigger.Subscription) {
 		f.add("args", "all that hold expressions count %d bytes, at most %d are allowed", n, ExpressionsMaxBytes)
 		return
 	}
-	_, found := compileArgs(s.Args)
+	templates, found := compileArgs(s.Args)
 	*f = append(*f, found...)
+	for _, name := range slices.Sorted(maps.Keys(templates)) {
+		if s.Mode == trigger.ModePromote && templates[name].readsBody() {
+			f.add(FieldPath("args", name), "can't use card.body in the mode %s, which stores the args on the card itself", trigger.ModePromote)
+		}
+	}
 }
 
 // ExpressionBytes returns how much there is to compile in a subscription: the length of

@@ -52,6 +52,10 @@ type expression struct {
 	constant, card bool
 	// triage is set if the expression reads labels or assignees.
 	triage bool
+	// body is set if the expression reads card.body.
+	body bool
+	// computedKey is set if a key or an index in the expression is no literal, and so may be a card's text.
+	computedKey bool
 }
 
 // exprError is an error in an expression. Line and column count from 1.
@@ -91,6 +95,7 @@ func compileWhen(source string, onEvent bool) (*expression, error) {
 var (
 	whenOfCard  = exprEnv(map[string]*cel.Type{"card": cardType})
 	whenOfEvent = exprEnv(map[string]*cel.Type{"card": cardType, "event": eventType, "actor": actorType})
+	envOfArgs   = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event": eventType, "actor": actorType})
 	envOfLaunch = exprEnv(map[string]*cel.Type{
 		"card": launchedCardType, "event": eventType, "actor": actorType, "args": cel.MapType(cel.StringType, cel.StringType), "key": cel.StringType, "report_url": cel.StringType,
 	})
@@ -164,7 +169,11 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 				x.constant = false
 			}
 			x.card = x.card || e.AsIdent() == "card"
+		case ast.CallKind:
+			call := e.AsCall()
+			x.computedKey = x.computedKey || call.FunctionName() == operators.Index && call.Args()[1].Kind() != ast.LiteralKind
 		case ast.SelectKind:
+			x.body = x.body || e.AsSelect().FieldName() == "body"
 			x.card = x.card || e.AsSelect().FieldName() == "before"
 			x.triage = x.triage || slices.Contains([]string{"labels", "assignees", "added", "removed"}, e.AsSelect().FieldName())
 		}
@@ -231,20 +240,25 @@ func (x *expression) eval(vars any) (out ref.Val, err error) {
 	}()
 	if !x.loops {
 		v, _, err := x.program.Eval(vars)
-		return v, plainError(err)
+		return v, x.plainError(err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), whenTimeMax)
 	defer cancel()
 	v, _, err := x.program.ContextEval(ctx, vars)
-	return v, plainError(err)
+	return v, x.plainError(err)
 }
 
-// plainError shortens the error of an evaluation.
-func plainError(err error) error {
+// plainError shortens the error of an evaluation. CEL appends a missing key to its message, after a
+// colon. A computed one is cut off, because errors are logged and the text of cards must not be.
+func (x *expression) plainError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return errors.New(tracker.Clip(err.Error(), WhenErrorMax))
+	message := err.Error()
+	if x.computedKey {
+		message, _, _ = strings.Cut(message, ": ")
+	}
+	return errors.New(tracker.Clip(message, WhenErrorMax))
 }
 
 // exprVars are the variables of one evaluation.

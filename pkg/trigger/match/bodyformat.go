@@ -1,0 +1,108 @@
+package match
+
+import (
+	"encoding/xml"
+	"fmt"
+	"mime"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+	"cel.dev/cel-go/common/types/traits"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// escaperFor returns the function that escapes values in a text body with these headers, or nil if
+// its Content-Type has no escapes that triggerd knows.
+func escaperFor(headers map[string]string) func(string) string {
+	var media string
+	for name, value := range headers {
+		if strings.EqualFold(name, "Content-Type") {
+			media, _, _ = mime.ParseMediaType(value)
+		}
+	}
+	switch {
+	case media == "application/x-www-form-urlencoded":
+		return escapeForm
+	case strings.HasSuffix(media, "/json"), strings.HasSuffix(media, "+json"):
+		return escapeJSON
+	case strings.HasSuffix(media, "/xml"), strings.HasSuffix(media, "+xml"), media == "text/html":
+		return escapeXML
+	}
+	return nil
+}
+
+// escapeForm percent-encodes a value. A colon needs no escape, and must stay: it is part of the mark
+// that stands for the report URL until the body is sent.
+func escapeForm(value string) string {
+	var out strings.Builder
+	for _, c := range []byte(value) {
+		if 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || strings.IndexByte("-_.~:", c) >= 0 {
+			out.WriteByte(c)
+		} else {
+			fmt.Fprintf(&out, "%%%02X", c)
+		}
+	}
+	return out.String()
+}
+
+func escapeJSON(value string) string {
+	quoted, _ := trigger.EncodeJSON(value) // a string always encodes
+	return quoted[1 : len(quoted)-1]
+}
+
+func escapeXML(value string) string {
+	var out strings.Builder
+	_ = xml.EscapeText(&out, []byte(value)) // a Builder never fails
+	return out.String()
+}
+
+// typedValue is a string of a JSON body that is only ${json(EXPRESSION)}. It is replaced by the
+// expression's value, which keeps its type.
+type typedValue struct{ x *expression }
+
+var typedSyntax = regexp.MustCompile(`(?s)^(\$\{\s*json\()(.*)\)\s*\}$`)
+
+// scalarTypes are the types that can be written as text.
+var scalarTypes = []*types.Type{cel.StringType, cel.IntType, cel.DoubleType, cel.BoolType}
+
+// compileTyped compiles the expression in ${json(…)}. before is the text that precedes it.
+func compileTyped(before, source string, count *int) (typedValue, *exprError) {
+	x, err := compileCounted(envOfLaunch, source, count)
+	if err != nil {
+		return typedValue{}, err.after(before)
+	}
+	scalar := x.out
+	if x.out.Kind() == types.ListKind {
+		scalar = x.out.Parameters()[0]
+	}
+	if !slices.ContainsFunc(scalarTypes, scalar.IsExactType) {
+		return typedValue{}, &exprError{message: fmt.Sprintf("json() takes a text, a number, true or false, or a list of one of these, not %s", x.out)}
+	}
+	return typedValue{x}, nil
+}
+
+// nativeValue converts a scalar or a list of scalars, and subtracts its size from room.
+func nativeValue(v ref.Val, room *int) (any, error) {
+	list, isList := v.(traits.Lister)
+	if !isList {
+		text, err := valueText(v)
+		if *room -= len(text); *room < 0 {
+			return nil, fmt.Errorf("comes to more than %d bytes", bodyMax)
+		}
+		return v.Value(), err
+	}
+	items := []any{}
+	for it := list.Iterator(); it.HasNext() == types.True; {
+		item, err := nativeValue(it.Next(), room)
+		if err != nil {
+			return nil, err
+		}
+		items = append(items, item)
+	}
+	return items, nil
+}
