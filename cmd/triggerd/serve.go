@@ -52,7 +52,7 @@ type serveCmd struct {
 	SignInLink bool   `help:"Print a link that signs you in as an admin, once and within ten minutes. Not with --mongo-uri."`
 	Name       string `help:"Name of this replica, on the rows that it claims; made up if empty." placeholder:"NAME"`
 	// BotNetworks are in addition to public addresses.
-	PublicURL   string         `name:"public-url" help:"Where GitHub and bots reach this server; http://localhost:PORT if empty." placeholder:"URL"`
+	PublicURL   string         `name:"public-url" help:"Where people, GitHub and bots reach this server, with its sub-path if it has one; http://localhost:PORT if empty." placeholder:"URL"`
 	BotNetworks []netip.Prefix `help:"Networks that bots may be in besides public addresses: 10.1.0.0/16,127.0.0.0/8." placeholder:"CIDR"`
 	openIDFlags
 	storeFlags
