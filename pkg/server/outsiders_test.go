@@ -66,6 +66,7 @@ func newCommunity(t *testing.T, p communityParams) *community {
 		params.Launcher = nil
 		params.Settled = nil
 		params.Timing.Poll = 20 * time.Millisecond
+		params.Timing.RetryBase = 10 * time.Millisecond
 		if p.launch != nil {
 			params.Launcher = p.launch
 		}
