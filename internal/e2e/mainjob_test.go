@@ -98,7 +98,7 @@ func (l *laptop) createApp(follow string) {
 func (l *laptop) startRunner() (started func() []string) {
 	l.Helper()
 	log, script := filepath.Join(l.dir, "started"), filepath.Join(l.dir, "agent.sh")
-	require.NoError(l, os.WriteFile(script, []byte("#!/bin/sh\necho \"$LAUNCH_CARD\" >> '"+log+"'\n"), 0o700)) //nolint:gosec // it is run
+	require.NoError(l, os.WriteFile(script, []byte("#!/bin/sh\necho \"$LAUNCH_CARD\" >> '"+log+"'\n"), 0o700))
 	runner := exec.Command(chaos.Binary, "bots", "run", "--bot", "agent", "--exec", script)
 	runner.Dir = l.dir
 	runner.Env = append(os.Environ(), l.env...)

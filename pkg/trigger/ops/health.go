@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -254,6 +253,9 @@ func (h *health) tenant(ctx context.Context, id string) error {
 	return nil
 }
 
+// statusForbidden is HTTP's 403. This package does not import net/http.
+const statusForbidden = 403
+
 // effects groups the tenant's effects that wait, by their causes.
 func (h *health) effects(ctx context.Context, tenantID string) (out []Trouble, err error) {
 	list, err := causes(ctx, h.Store, &CausesParams{TenantID: tenantID, Effects: 1}, causeRows)
@@ -262,7 +264,7 @@ func (h *health) effects(ctx context.Context, tenantID string) (out []Trouble, e
 	}
 	for i := range list {
 		t := troubleOf(tenantID, &list[i])
-		if t.Bot != "" && t.Status == http.StatusForbidden {
+		if t.Bot != "" && t.Status == statusForbidden {
 			bot, err := h.Bots().Get(ctx, tenantID, t.Bot)
 			if err == nil {
 				t.BotKind = bot.Kind

@@ -50,11 +50,12 @@ func (t *turn) pollWait() time.Duration {
 // pollItems reports whether this poll can keep the project's items as they were last read. An error makes
 // it report false, so that the full read runs into it and explains it.
 func (t *turn) pollItems(ctx context.Context) (keep bool) {
-	pages, age := time.Duration(len(t.cursors)), t.began.Sub(t.fullAt)
+	pages := len(t.cursors)
+	age := t.began.Sub(t.fullAt)
 	switch {
-	case t.items == nil || !t.ItemsImported || t.after != "" || t.revision != t.hook.Revision || age >= max(t.every, pages*itemsEvery):
+	case t.items == nil || !t.ItemsImported || t.after != "" || t.revision != t.hook.Revision || age >= max(t.every, time.Duration(pages)*itemsEvery):
 		return false
-	case age < pages*pageGap:
+	case age < time.Duration(pages)*pageGap:
 		return true
 	}
 	c, err := t.client(ctx, t.hook.Project)
