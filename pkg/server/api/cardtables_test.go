@@ -120,6 +120,7 @@ func boardBadParameters() (out []badParameter) {
 		badParameter{"view-board", "sums", acme + "/boards/x/view?sums=" + in, "query.sums"},
 		badParameter{"view-board", "long", acme + "/boards/x/view?long=" + in, "query.long"},
 		badParameter{"view-board", "text", acme + "/boards/x/view?text=" + in + url.QueryEscape(longText), "query.text"},
+		badParameter{"view-board", "search", acme + "/boards/x/view?search=" + in + url.QueryEscape(longText), "query.search"},
 		badParameter{"view-board", "cards", acme + "/boards/x/view?cards=" + strings.Repeat("x,", 100) + "x", "query.cards"},
 		badParameter{"get-change", "rev", acme + "/cards/x/changes/" + at, "path.rev"},
 		badParameter{"get-event", "seq", acme + "/events/" + at, "path.seq"},
