@@ -191,6 +191,7 @@ func progress(e *api.EffectDetail) (out []happened) {
 	if e.Run.StopBy != "" {
 		out = append(out, happened{"stopped", phrase{strong(who(e.Run.StopBy)), " asked it to stop"}, e.Run.StopAt})
 	}
+	slices.Reverse(out) // lines of one report have the same time
 	slices.SortStableFunc(out, func(a, b happened) int { return b.At.Compare(a.At) })
 	if len(out) > 0 && e.State == trigger.StateRunning && out[0].Class == "done" {
 		out[0].Class = "running"
