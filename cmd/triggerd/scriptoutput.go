@@ -25,6 +25,9 @@ const (
 // errorLine matches the beginning of the lines in which common tools name an error.
 var errorLine = regexp.MustCompile(`^(--- )?([\w.]*(Error|Exception)|(?i:error|fatal|panic|fail|failed))\b`)
 
+// keyLine matches a line inside a private key. By itself, such a line is not recognizable as a secret.
+var keyLine = regexp.MustCompile(`^[A-Za-z0-9+/=]+$`)
+
 // scriptOutput passes what a command prints to the terminal and to the run's log, and each line to the
 // card. It is not safe for concurrent use.
 type scriptOutput struct {
@@ -37,6 +40,7 @@ type scriptOutput struct {
 
 	rest     []byte   // the incomplete last line
 	overlong bool     // the beginning of that line has been dropped
+	inKey    bool     // the previous line was the beginning or a part of a private key
 	last     []string // the last reasonLines lines
 	failed   error    // set if the command has said that the run failed
 }
@@ -92,6 +96,10 @@ func (o *scriptOutput) flush() {
 
 // line reports a line. Of a JSON object only the text is shown as progress.
 func (o *scriptOutput) line(line string) {
+	if o.inKey && keyLine.MatchString(line) {
+		return
+	}
+	o.inKey = strings.Contains(line, "-----BEGIN ")
 	said := scriptLine{Text: line}
 	if strings.HasPrefix(line, "{") && json.Valid([]byte(line)) {
 		said = scriptLine{}

@@ -31,6 +31,7 @@ func TestScriptOutput(t *testing.T) {
 		{`{"message":{"role":"assistant"},"error":"overloaded"}`, "overloaded", nil},
 		{`{"code":7}`, `{"code":7}`, nil},
 		{`{"state":"needs_input","text":"Which?","url":"https://a.example"}` + "\n{oops\n", "{oops", said{"link: https://a.example", "ask: Which?", "{oops"}},
+		{"-----BEGIN KEY-----\nMIIE+v/Q\nAB==\n-----END KEY-----\nend", "end", said{"-----BEGIN KEY-----", "-----END KEY-----", "end"}},
 		{long + "\nend", "end", said{"end"}},
 		{"start\n" + strings.Repeat("x", lineMaxBytes+5000) + "\n", "start", said{"start"}},
 	} {

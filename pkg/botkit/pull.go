@@ -86,8 +86,9 @@ func (p *Puller) Run(ctx context.Context, work Work) error {
 				return err
 			}
 			p.failed(nil, err)
-			api.Close()             // its connections may be broken
-			if !sleep(ctx, pause) { // then the same fetch again: it gets what the lost answer had
+			api.Close() // its connections may be broken
+			// Then the same fetch again: it gets what the lost answer had.
+			if !sleep(ctx, pause) {
 				return nil
 			}
 			pause = min(2*pause, fetchPauseMax)
