@@ -17,7 +17,7 @@ const Mask = "***"
 const knownMinBytes = 4
 
 // tokenPrefixes begin the tokens of triggerd and of well-known services.
-const tokenPrefixes = `trg_|whsec_|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|xapp-|sk-|[sr]k_live_|npm_|AIza`
+const tokenPrefixes = `trg_|whsec_|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|xapp-|sk-|[sr]k_live_|npm_|AIza` //nolint:gosec // only prefixes
 
 // shapes match secrets by their form. The first group is the secret. Each is a separate expression,
 // because an alternation of all would rescan the text after every match.

@@ -58,10 +58,10 @@ func htmlAsText(source []byte) string {
 			return out.String() + raw
 		}
 		token := tokens.Token()
-		switch {
-		case kind == html.TextToken:
+		switch kind {
+		case html.TextToken:
 			out.WriteString(html.EscapeString(token.Data))
-		case kind == html.CommentToken, kind == html.DoctypeToken:
+		case html.CommentToken, html.DoctypeToken:
 			out.WriteString(raw)
 		default:
 			out.WriteString(tagAsText(token, raw))
