@@ -72,19 +72,10 @@ func (c *cardsLsCmd) Run(ctx context.Context, std streams) error {
 		err := c.list(ctx, a, c.path("cards"), query, cardColumns)
 		err = a.unknown(ctx, err, c.Tenant, map[*resource]string{&boardResource: c.Board, &botResource: c.Bot})
 		if refused, ok := errors.AsType[*client.Error](err); ok && len(refused.Fields) == 1 && refused.Fields[0].Field == "query.column" {
-			return c.noColumn(ctx, a)
+			return &missingError{what: refused.Fields[0].Message}
 		}
 		return noTenant(c.Tenant, err)
 	})
-}
-
-// noColumn says which columns the board has instead.
-func (c *cardsLsCmd) noColumn(ctx context.Context, a *apiClient) error {
-	var board item
-	if _, err := a.Get(ctx, c.path("boards", c.Board), nil, &board); err != nil {
-		return err
-	}
-	return &missingError{what: fmt.Sprintf("the board %s has no column %s. Its columns: %s", c.Board, c.Column, columnIDs(board))}
 }
 
 // cardFlags name a card.
@@ -126,7 +117,7 @@ func (c *cardFlags) change(ctx context.Context, f *apiFlags, out outputFlag, std
 		}, &text); err != nil {
 			return c.missing(err)
 		}
-		card, err := decodeItem(text)
+		card, err := decodeItem(out.nameColumns(ctx, a, c.path())(text))
 		if err != nil {
 			return err
 		}
@@ -160,7 +151,7 @@ func (c *cardsShowCmd) Run(ctx context.Context, std streams) error {
 		if !c.forPeople() {
 			return c.print(a.out, text)
 		}
-		card, err := decodeItem(text)
+		card, err := decodeItem(c.nameColumns(ctx, a, c.path())(text))
 		if err != nil {
 			return err
 		}
@@ -191,7 +182,7 @@ type cardsCreateCmd struct {
 	Title string `arg:"" help:"The card's title."`
 	tenantFlag
 	Board    string `env:"-" required:"" help:"Its board." placeholder:"BOARD"`
-	Column   string `env:"-" required:"" help:"Its column, such as ready." placeholder:"COLUMN"`
+	Column   string `env:"-" required:"" help:"Its column, by name or id." placeholder:"COLUMN"`
 	Label    names  `env:"-" help:"Its labels." placeholder:"LABEL"`
 	Assignee names  `env:"-" help:"Who is assigned." placeholder:"ID"`
 	textFlags
@@ -212,7 +203,7 @@ func (c *cardsCreateCmd) Run(ctx context.Context, std streams) error {
 		if err := a.Create(ctx, c.path("cards"), body, &text); err != nil {
 			return noTenant(c.Tenant, err)
 		}
-		card, err := decodeItem(text)
+		card, err := decodeItem(c.nameColumns(ctx, a, c.path())(text))
 		if err != nil {
 			return err
 		}
@@ -303,7 +294,7 @@ func (c *manyFlags) one() *cardFlags { return &cardFlags{c.IDs[0], c.tenantFlag}
 
 type cardsMoveCmd struct {
 	manyFlags
-	To string `env:"-" required:"" help:"The column of the cards' board, such as ready." placeholder:"COLUMN"`
+	To string `env:"-" required:"" help:"The column of the cards' board, by name or id." placeholder:"COLUMN"`
 	placeFlags
 	outputFlag
 	apiFlags

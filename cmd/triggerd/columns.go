@@ -15,7 +15,7 @@ import (
 // The columns of the tables, and the words in them.
 
 var (
-	boardColumns = []column{{head: "BOARD", path: "name"}, {head: "COLUMNS", show: columnIDs, cut: true}, {head: "CHANGED", path: "status.updated_at"}}
+	boardColumns = []column{{head: "BOARD", path: "name"}, {head: "COLUMNS", show: columnTitles, cut: true}, {head: "IDS", show: columnIDs, wide: true}, {head: "CHANGED", path: "status.updated_at"}}
 	botColumns   = []column{
 		{head: "BOT", path: "name"},
 		{head: "KIND", path: "kind"},

@@ -71,15 +71,3 @@ func TestCompletionOfAHostileName(t *testing.T) {
 		require.True(t, completable.MatchString(name), name)
 	}
 }
-
-func TestAges(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]string{"30d": "720h0m0s", "1d12h": "36h0m0s", "90m": "1h30m0s"} {
-		var f filterFlags
-		require.NoError(t, f.NewerThan.UnmarshalText([]byte(text)))
-		require.Equal(t, want, f.body().NewerThan)
-	}
-	for _, bad := range []string{"", "d", "30", "1dx", "x"} {
-		require.Error(t, new(age).UnmarshalText([]byte(bad)), bad)
-	}
-}

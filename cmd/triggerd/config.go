@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/pkg/launch"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -58,11 +59,8 @@ var (
 
 func columnIDs(i item) string {
 	var ids []string
-	list, _ := i["columns"].([]any)
-	for _, c := range list {
-		if m, ok := c.(map[string]any); ok {
-			ids = append(ids, item(m).str("id"))
-		}
+	for _, c := range columnsOf(i) {
+		ids = append(ids, c.ID)
 	}
 	return strings.Join(ids, ", ")
 }
@@ -109,15 +107,21 @@ type boardsCmd struct {
 }
 
 type boardFlags struct {
-	Column names `env:"-" help:"A column, left to right: ID, ID:Name, or ID:Name:terminal. An edit adds it or renames it; replace removes columns." placeholder:"ID:NAME"`
+	Column names `env:"-" help:"A column, left to right: Name, ID or ID:Name, then :terminal if its cards are finished. An edit adds it or renames it; replace removes columns." placeholder:"NAME"`
 }
 
 func (f *boardFlags) set(body item) error { //nolint:unparam // as the other kinds' flags
 	var cols []any
 	for _, text := range f.Column {
-		id, rest, _ := strings.Cut(text, ":")
-		name, terminal := strings.CutSuffix(rest, ":terminal")
-		col := item{"id": id}
+		text, terminal := strings.CutSuffix(text, ":terminal")
+		id, name, hasID := strings.Cut(text, ":")
+		if !tracker.ValidName(id) && (!hasID || strings.HasPrefix(name, " ")) { // "In Progress", "Step 1: Plan"
+			id = "" // addColumnIDs sets it
+			name = text
+		}
+		name = strings.TrimSpace(name)
+		col := item{}
+		given(col, "id", id, id != "")
 		given(col, "name", name, name != "")
 		given(col, "terminal", true, terminal)
 		cols = append(cols, col)
@@ -245,7 +249,7 @@ type projectionsCmd struct {
 type projectionFlags struct {
 	From string            `field:"from" env:"-" help:"The board that is mirrored." placeholder:"BOARD"`
 	To   string            `field:"to" env:"-" help:"The board that mirrors it." placeholder:"BOARD"`
-	Map  map[string]string `field:"columns" env:"-" mapsep:"none" help:"A column of --from and the one of --to that shows it (ids)." placeholder:"FROM=TO"`
+	Map  map[string]string `field:"columns" env:"-" mapsep:"none" help:"A column of --from and the one of --to that shows it." placeholder:"FROM=TO"`
 }
 
 func (f *projectionFlags) set(body item) error {

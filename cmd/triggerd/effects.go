@@ -18,7 +18,7 @@ import (
 type effectsCmd struct {
 	Ls      effectsLsCmd      `cmd:"" help:"List what was launched, newest first: of which card, what came of it, and why."`
 	Show    effectsShowCmd    `cmd:"" help:"Show one effect, and the commands that can follow."`
-	Replay  effectsReplayCmd  `cmd:"" help:"Try failed launches again. The idempotency key stays, so that a bot can tell."`
+	Replay  effectsReplayCmd  `cmd:"" aliases:"retry" help:"Try failed launches again. The idempotency key stays, so that a bot can tell."`
 	Rerun   effectsRerunCmd   `cmd:"" help:"Launch again what is done or failed. The idempotency key and the body are new."`
 	Discard effectsDiscardCmd `cmd:"" aliases:"cancel" help:"Cancel launches that wait, and give up failed or held ones."`
 	Release effectsReleaseCmd `cmd:"" help:"Launch what is held, even if its subscription is paused."`
@@ -38,16 +38,16 @@ func (effectsCmd) Help() string {
 
 // filterFlags choose rows.
 type filterFlags struct {
-	State        string `env:"-" help:"Only effects in this state: ${enum}." enum:"any,pending,claimed,running,done,failed,reconcile,held,discarded" default:"any"`
-	Subscription string `env:"-" help:"Only effects of this subscription." placeholder:"SUBSCRIPTION"`
-	Bot          string `env:"-" help:"Only effects of this bot." placeholder:"BOT"`
-	Reason       string `env:"-" help:"Only effects that failed, or are held, for this reason: ${enum}." enum:"any,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,approval,card_limit,outsider,outsider_edit" default:"any"`
-	OlderThan    age    `env:"-" help:"Only effects that did not change for this long: 90m, 7d."`
-	NewerThan    age    `env:"-" help:"Only effects that changed within this time: 90m, 7d."`
+	State        string        `env:"-" help:"Only effects in this state: ${enum}." enum:"any,pending,claimed,running,done,failed,reconcile,held,discarded" default:"any"`
+	Subscription string        `env:"-" help:"Only effects of this subscription." placeholder:"SUBSCRIPTION"`
+	Bot          string        `env:"-" help:"Only effects of this bot." placeholder:"BOT"`
+	Reason       string        `env:"-" help:"Only effects that failed, or are held, for this reason: ${enum}." enum:"any,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,approval,card_limit,outsider,outsider_edit" default:"any"`
+	OlderThan    time.Duration `env:"-" help:"Only effects that did not change for this long: 90m, 7d."`
+	NewerThan    time.Duration `env:"-" help:"Only effects that changed within this time: 90m, 7d."`
 }
 
 func (f *filterFlags) check() error {
-	for flag, d := range map[string]age{"--older-than": f.OlderThan, "--newer-than": f.NewerThan} {
+	for flag, d := range map[string]time.Duration{"--older-than": f.OlderThan, "--newer-than": f.NewerThan} {
 		if d < 0 {
 			return tracker.Fieldf(flag, "must be positive, such as 90m or 7d")
 		}
@@ -101,11 +101,11 @@ func (f *filterFlags) body() api.BulkFilter {
 		}
 		return v
 	}
-	ago := func(a age) string {
+	ago := func(a time.Duration) string {
 		if a == 0 {
 			return ""
 		}
-		return time.Duration(a).String()
+		return a.String()
 	}
 	return api.BulkFilter{
 		State: set(f.State), Subscription: f.Subscription, Bot: f.Bot, Reason: set(f.Reason), OlderThan: ago(f.OlderThan), NewerThan: ago(f.NewerThan),
@@ -181,7 +181,7 @@ func (c *effectsShowCmd) Run(ctx context.Context, std streams) error {
 		if !c.forPeople() {
 			return c.print(a.out, text)
 		}
-		row, err := decodeItem(text)
+		row, err := decodeItem(c.nameColumns(ctx, a, path)(text))
 		if err != nil {
 			return err
 		}

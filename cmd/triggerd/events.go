@@ -43,6 +43,6 @@ func (c *eventsShowCmd) Run(ctx context.Context, std streams) error {
 		if _, err := a.Get(ctx, c.path("events", strconv.FormatInt(c.Seq, 10)), nil, &text); err != nil {
 			return missing(err, "there is no event %d of tenant %s, or it is no longer kept", c.Seq, c.Tenant)
 		}
-		return c.show(a.out, text, append(slices.Clone(eventColumns), columns("TITLE:after.title", "COLUMN:after.column_id", "LABELS:after.labels", "ASSIGNED:after.assignees")...)...)
+		return c.show(a.out, c.nameColumns(ctx, a, c.path())(text), append(slices.Clone(eventColumns), columns("TITLE:after.title", "COLUMN:after.column_id", "LABELS:after.labels", "ASSIGNED:after.assignees")...)...)
 	})
 }

@@ -147,7 +147,7 @@ func TestSubsDryRun(t *testing.T) {
 	dry := parsed[ops.DryRun](t, o.ok(t, "subs", "dry-run", "ship", "--tenant", "acme", "--card", "c2", "-o", "json"))
 	require.Len(t, dry.Verdicts, 1)
 	require.Regexp(t, `\d of \d cards fire it`, o.ok(t, "subs", "dry-run", "ship", "--tenant", "acme", "--since", "7d"))
-	require.Contains(t, o.refused(t, "subs", "dry-run", "ship", "--tenant", "acme", "--since", "1w"), "must be a number of minutes, hours or days")
+	require.Contains(t, o.refused(t, "subs", "dry-run", "ship", "--tenant", "acme", "--since", "1y"), "--since: must be a positive duration")
 	table = o.ok(t, "subs", "dry-run", "ship", "--tenant", "acme", "--last", "1")
 	require.Contains(t, table, "Earlier events: --before 3")
 	require.Contains(t, o.ok(t, "subs", "dry-run", "ship", "--tenant", "acme", "--last", "1", "--before", "2"), "\n1 ")
@@ -158,7 +158,7 @@ func TestSubsDryRun(t *testing.T) {
 		"labels_al: unknown field": "name: x\nbot: fixer\nif: {labels_al: [x]}\n",
 		"bot: is required":         "name: x\nif: {labels_all: [x]}\n",
 		"on, if":                   "name: x\nbot: fixer\n",
-		"name: must be a text":     "name: 7\n",
+		"name: must be a text":     "name: [7]\n",
 		"at most 262144 bytes":     "name: " + strings.Repeat("x", bodyMaxBytes) + "\n",
 		"bad.yaml":                 "name: [\n",
 	} {

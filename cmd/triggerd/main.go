@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 	_ "time/tzdata" // for machines and containers without zone files
 
 	"github.com/alecthomas/kong"
@@ -47,13 +48,13 @@ type cli struct {
 
 	Boards boardsCmd `cmd:"" group:"use" help:"Manage boards."`
 	Bots   botsCmd   `cmd:"" group:"use" aliases:"bot" help:"Manage bots and their secrets, or be one."`
-	Subs   subsCmd   `cmd:"" group:"use" help:"Manage subscriptions: what launches which bot. Say why a card did or did not fire."`
+	Subs   subsCmd   `cmd:"" group:"use" aliases:"triggers" help:"Manage subscriptions: what launches which bot. Say why a card did or did not fire."`
 	Cards  cardsCmd  `cmd:"" group:"use" help:"Create, move, label, assign and comment on cards."`
 	GitHub githubCmd `cmd:"" name:"github" group:"use" help:"Connect GitHub, whose issues become cards, and see what is wrong."`
 	Hooks  hooksCmd  `cmd:"" group:"use" help:"Manage webhooks, by which issues become cards."`
 
 	Status  statusCmd  `cmd:"" group:"watch" help:"Say whether all is well, and if not, what to do."`
-	Effects effectsCmd `cmd:"" group:"watch" help:"See what was launched. Replay, cancel or release it."`
+	Effects effectsCmd `cmd:"" group:"watch" aliases:"launches" help:"See what was launched. Replay, cancel or release it."`
 	Runs    runsCmd    `cmd:"" group:"watch" help:"See what bots are doing, and stop them."`
 	Events  eventsCmd  `cmd:"" group:"watch" help:"See what happened to cards."`
 	Pause   pauseCmd   `cmd:"" group:"watch" help:"Pause the launches of a bot, a tenant or everything."`
@@ -175,6 +176,7 @@ func newParser(c *cli, args []string, options ...kong.Option) (*kong.Kong, error
 	}
 	return kong.New(c, append(options,
 		kong.Name("triggerd"), kong.Description(description), kong.DefaultEnvars("TRIGGERD"), kong.ExplicitGroups(groups),
+		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decodeDuration)),
 		kong.PostBuild(func(k *kong.Kong) error {
 			for _, c := range k.Model.Children { // which would be under the title of their group
 				for _, c := range c.Children {

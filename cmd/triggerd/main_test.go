@@ -167,7 +167,7 @@ func TestWrongCalls(t *testing.T) {
 		"no effect":                  {[]string{"effects", "show", "--mongo-uri", nobody}, []string{"<id>"}},
 		"schema without a database":  {[]string{"schema", "apply"}, []string{"--mongo-uri"}},
 		"a URI in the wrong place":   {[]string{"serve", nobody}, []string{"unexpected argument mongodb://***@127.0.0.1:1/"}},
-		"a URI for a duration":       {[]string{"serve", "--store-timeout", nobody}, []string{"--store-timeout", "mongodb://***@127.0.0.1:1/"}},
+		"a URI for a duration":       {[]string{"serve", "--store-timeout", nobody}, []string{"--store-timeout: must be a duration, such as 90m, 24h, 30d or 1w\n"}},
 		"a URI with an odd password": {[]string{"serve", "mongodb://u:s3cret@s3cret@h/"}, []string{"mongodb://***@h/"}},
 	} {
 		r := command(t, c.args...)

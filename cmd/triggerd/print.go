@@ -161,12 +161,21 @@ func (f outputFlag) made(a *apiClient, answer json.RawMessage, what string) erro
 	if next := nextTimes(i); next != "" {
 		what += ". Next: " + next
 	}
+	warn(a, i)
 	secret := i.str("secret")
 	if secret != "" {
 		a.note("Keep the secret, it is not shown again.")
 		what += ". Its secret: " + secret
 	}
 	return f.done(a, answer, "%s", what)
+}
+
+// warn prints the warnings of a subscription to standard error.
+func warn(a *apiClient, i item) {
+	warnings, _ := mapping(i["status"])["warnings"].([]any)
+	for _, w := range warnings {
+		a.note("warning: %s: %s", mapping(w).str("field"), mapping(w).str("message"))
+	}
 }
 
 // item is a thing as the API shows it.
@@ -270,6 +279,10 @@ func (f *listFlags) list(ctx context.Context, a *apiClient, path string, query u
 	}
 	if err != nil {
 		return err
+	}
+	named := f.nameColumns(ctx, a, path)
+	for i, text := range page.Items {
+		page.Items[i] = named(text)
 	}
 	if err := f.printItems(a, cols, page); err != nil {
 		return err

@@ -102,12 +102,14 @@ func (c *showCmd[K]) Run(ctx context.Context, std streams) error {
 			if _, err := a.Get(ctx, path, nil, &text); err != nil {
 				return err
 			}
+			text = c.nameColumns(ctx, a, path)(text)
 			i, err := decodeItem(text)
 			if err != nil {
 				return err
 			}
 			var k K
 			cols := slices.Concat(k.resource().cols, k.resource().more)
+			warn(a, i)
 			return c.show(a.out, text, append(cols, otherFields(i, cols)...)...)
 		})
 	})
@@ -172,6 +174,7 @@ func (c *createCmd[K, F, P]) Run(ctx context.Context, std streams) error {
 	if err := P(&c.Flags).set(body); err != nil {
 		return err
 	}
+	addColumnIDs(body, nil)
 	return c.of(ctx, &c.apiFlags, std, func(a *apiClient) error {
 		var text json.RawMessage
 		err := a.Create(ctx, c.path(r.path), body, &text)
@@ -218,6 +221,7 @@ func (c *editCmd[K, F, P]) Run(ctx context.Context, std streams) error {
 		return thing[K](c.Tenant, c.Name, func(path string) error {
 			text, err := replace(ctx, a, path, func(was item) item {
 				delete(was, "status")
+				addColumnIDs(change, was)
 				was.merge(change)
 				return was
 			})
@@ -273,7 +277,10 @@ func (c *replaceCmd[K]) Run(ctx context.Context, std streams) error {
 	}
 	return c.of(ctx, &c.apiFlags, std, func(a *apiClient) error {
 		return thing[K](c.Tenant, name, func(path string) error {
-			text, err := replace(ctx, a, path, func(item) item { return body })
+			text, err := replace(ctx, a, path, func(was item) item {
+				addColumnIDs(body, was)
+				return body
+			})
 			if err != nil {
 				return err
 			}

@@ -61,8 +61,8 @@ func TestCommandsOfAllKinds(t *testing.T) {
 				return parsed[struct{ ID string }](t, do(append(args, "-o", "json")...)).ID
 			}
 			do("boards", "create", "issues", "--column", "open:Open", "--column", "ready", "--column", "done:Done:terminal")
-			require.Regexp(t, `(?m)^issues +open, ready, done`, do("boards", "ls"))
-			require.Regexp(t, `(?m)^columns +open, ready, done$`, do("boards", "show", "issues"))
+			require.Regexp(t, `(?m)^issues +Open, ready, Done`, do("boards", "ls"))
+			require.Regexp(t, `(?m)^columns +Open, ready, Done$`, do("boards", "show", "issues"))
 			do("boards", "create", "roadmap", "--column", "later")
 			do("boards", "edit", "roadmap", "--column", "soon:Soon:terminal")
 			do("boards", "edit", "roadmap", "--column", "soon:Next")
@@ -107,7 +107,7 @@ func TestCommandsOfAllKinds(t *testing.T) {
 
 			require.Contains(t, do("hooks", "create", "github", "--board", "issues", "--open", "open", "--closed", "done"), "It takes deliveries at /v1/tenants/acme/hooks/github")
 			do("hooks", "edit", "github", "--closed", "ready")
-			require.Regexp(t, `(?m)^open issues +open$`, do("hooks", "show", "github"))
+			require.Regexp(t, `(?m)^open issues +Open$`, do("hooks", "show", "github"))
 			require.Regexp(t, `(?m)^closed issues +ready$`, do("hooks", "show", "github"))
 			do("projections", "create", "plan", "--from", "issues", "--to", "roadmap", "--map", "ready=soon")
 			do("projections", "disable", "plan")
@@ -191,17 +191,17 @@ func TestFlagsOfCommands(t *testing.T) {
 	o.ok(t, in("subs", "create", "ship", "--bot", "fixer", "--board", "work", "--to", "b")...)
 	card := parsed[struct{ ID string }](t, o.ok(t, in("cards", "create", "one", "--board", "work", "--column", "a", "-o", "json")...)).ID
 	for says, args := range map[string][]string{
-		"one of --top, --bottom":             {"cards", "reorder", card, "--top", "--bottom"},
-		"one of --top, --bottom, --above":    {"cards", "move", card, "--to", "b", "--top", "--below", card},
-		"say where: --top":                   {"cards", "reorder", card},
-		"either --body or --body-file":       {"cards", "edit", card, "--body", "x", "--body-file", os.DevNull},
-		"--url: must be an absolute":         {"bots", "create", "other", "--url", "ftp://x"},
-		"--url: is required":                 {"bots", "create", "other"},
-		"--bot: is required":                 {"subs", "create", "other", "--board", "work", "--to", "b"},
-		"--to: column not found":             {"cards", "move", card, "--to", "nowhere"},
-		"--column: column not found":         {"cards", "create", "x", "--board", "work", "--column", "nowhere"},
-		"--board: board not found":           {"cards", "create", "x", "--board", "nobody", "--column", "a"},
-		"name: must be a name of lower case": {"bots", "create", "Bad Name", "--url", "http://127.0.0.1:9/"},
+		"one of --top, --bottom":                  {"cards", "reorder", card, "--top", "--bottom"},
+		"one of --top, --bottom, --above":         {"cards", "move", card, "--to", "b", "--top", "--below", card},
+		"say where: --top":                        {"cards", "reorder", card},
+		"either --body or --body-file":            {"cards", "edit", card, "--body", "x", "--body-file", os.DevNull},
+		"--url: must be an absolute":              {"bots", "create", "other", "--url", "ftp://x"},
+		"--url: is required":                      {"bots", "create", "other"},
+		"--bot: is required":                      {"subs", "create", "other", "--board", "work", "--to", "b"},
+		"--to: the board work has no such column": {"cards", "move", card, "--to", "nowhere"},
+		"--column: the board work has no such":    {"cards", "create", "x", "--board", "work", "--column", "nowhere"},
+		"--board: board not found":                {"cards", "create", "x", "--board", "nobody", "--column", "a"},
+		"name: must be a name of lower case":      {"bots", "create", "Bad Name", "--url", "http://127.0.0.1:9/"},
 	} {
 		require.Contains(t, o.refused(t, in(args...)...), says)
 	}
@@ -213,12 +213,12 @@ func TestFlagsOfCommands(t *testing.T) {
 	}
 	require.Equal(t, "triggerd: --column needs --board\n", o.refused(t, in("cards", "ls", "--column", "a")...))
 	for says, args := range map[string][]string{
-		"Did you mean fixer?":                               {"effects", "ls", "--bot", "fixr"},
-		"Did you mean ship?":                                {"effects", "ls", "--subscription", "shp"},
-		"there is no bot fixr":                              {"effects", "discard", "--all", "--state", "failed", "--bot", "fixr"},
-		"there is no bot nobody":                            {"cards", "ls", "--bot", "nobody"},
-		"Did you mean work?":                                {"cards", "ls", "--board", "wrk", "--column", "a"},
-		"the board work has no column c. Its columns: a, b": {"cards", "ls", "--board", "work", "--column", "c"},
+		"Did you mean fixer?":                            {"effects", "ls", "--bot", "fixr"},
+		"Did you mean ship?":                             {"effects", "ls", "--subscription", "shp"},
+		"there is no bot fixr":                           {"effects", "discard", "--all", "--state", "failed", "--bot", "fixr"},
+		"there is no bot nobody":                         {"cards", "ls", "--bot", "nobody"},
+		"Did you mean work?":                             {"cards", "ls", "--board", "wrk", "--column", "a"},
+		"the board work has no such column, only [a, b]": {"cards", "ls", "--board", "work", "--column", "c"},
 	} {
 		require.Contains(t, o.missing(t, in(args...)...), says)
 	}

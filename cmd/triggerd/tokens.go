@@ -22,11 +22,11 @@ type tokensCmd struct {
 const adminOnly = "an admin's token is required to manage tokens"
 
 type tokenCreateCmd struct {
-	Name   string `arg:"" help:"What the token is for."`
-	Role   string `help:"What it may do: ${enum}. An admin reads and acts in every tenant, an editor in one, a viewer reads one, a bot reads what is its own." enum:"admin,editor,viewer,bot" default:"viewer"`
-	Tenant string `help:"The only tenant that the token is for; an admin's token has none." placeholder:"ID"`
-	Bot    string `env:"-" help:"With --role bot: the bot that uses the token." placeholder:"BOT"`
-	TTL    age    `help:"How long it is valid, such as 30d or 12h; for ever if 0." default:"0s" placeholder:"DURATION"`
+	Name   string        `arg:"" help:"What the token is for."`
+	Role   string        `help:"What it may do: ${enum}. An admin reads and acts in every tenant, an editor in one, a viewer reads one, a bot reads what is its own." enum:"admin,editor,viewer,bot" default:"viewer"`
+	Tenant string        `help:"The only tenant that the token is for; an admin's token has none." placeholder:"ID"`
+	Bot    string        `env:"-" help:"With --role bot: the bot that uses the token." placeholder:"BOT"`
+	TTL    time.Duration `help:"How long it is valid, such as 30d or 12h; for ever if 0." default:"0s" placeholder:"DURATION"`
 	apiFlags
 }
 
@@ -44,7 +44,7 @@ func (c *tokenCreateCmd) Run(ctx context.Context, std streams) error {
 	defer a.Close()
 	body := item{"name": c.Name, "role": c.Role}
 	given(body, "tenant", c.Tenant, c.Tenant != "")
-	given(body, "ttl", time.Duration(c.TTL).String(), c.TTL != 0)
+	given(body, "ttl", c.TTL.String(), c.TTL != 0)
 	given(body, "bot", c.Bot, c.Bot != "")
 	var made struct {
 		ID    string `json:"id"`

@@ -1,8 +1,8 @@
 package main
 
 import (
+	"reflect"
 	"strings"
-	"time"
 
 	"github.com/alecthomas/kong"
 
@@ -31,12 +31,13 @@ func (n *names) Decode(ctx *kong.DecodeContext) error {
 	return nil
 }
 
-// age is a duration of a flag that is sent to the API.
-type age time.Duration
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (a *age) UnmarshalText(text []byte) error {
-	d, err := duration.Parse(string(text))
-	*a = age(d)
+// decodeDuration reads every flag and variable that is a time.Duration.
+func decodeDuration(ctx *kong.DecodeContext, target reflect.Value) error {
+	var text string
+	if err := ctx.Scan.PopValueInto("duration", &text); err != nil {
+		return err
+	}
+	d, err := duration.Parse(text)
+	target.SetInt(int64(d))
 	return err
 }

@@ -28,6 +28,8 @@ type readOnly struct {
 
 func (r readOnly) Now() time.Time { return r.from.Now() }
 
+func (r readOnly) Boards() trigger.Table[tracker.Board] { return r.from.Boards() }
+
 func (r readOnly) Bots() trigger.Table[trigger.Bot] { return r.from.Bots() }
 
 func (r readOnly) Tenants() trigger.Table[trigger.Tenant] { return r.from.Tenants() }

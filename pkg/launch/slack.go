@@ -97,7 +97,7 @@ func slackMessage(body *trigger.LaunchBody) string {
 	if body.Event.Kind == trigger.KindScheduleDue {
 		return "The trigger *" + slackLine(body.Subscription.Name) + "* is due, by its schedule."
 	}
-	line := happened(&body.Event.Event)
+	line := happened(body)
 	if body.Event.Kind == trigger.KindSubscriptionRun {
 		line = "The trigger *" + body.Subscription.Name + "* was run manually"
 	}
@@ -164,13 +164,15 @@ func slackReport(kind tracker.Kind, r *trigger.EffectReport, card string) string
 }
 
 // happened says what an event did to its card.
-func happened(e *trigger.Event) string {
+func happened(body *trigger.LaunchBody) string {
+	e := &body.Event.Event
+	column := func(id string) string { return cmp.Or(body.ColumnNames[id], id) }
 	list := func(names []string) string { return strings.Join(names, ", ") }
 	switch e.Kind {
 	case tracker.KindCreated:
-		return "was created in " + e.ToColumn
+		return "was created in " + column(e.ToColumn)
 	case tracker.KindMoved:
-		return "moved from " + e.FromColumn + " to " + e.ToColumn
+		return "moved from " + column(e.FromColumn) + " to " + column(e.ToColumn)
 	case tracker.KindLabeled:
 		return "got the label " + list(e.Added)
 	case tracker.KindUnlabeled:

@@ -11,6 +11,15 @@ import (
 // Title returns what people call the column: its name, or else its id.
 func (c *Column) Title() string { return cmp.Or(c.Name, c.ID) }
 
+// ColumnTitle returns the Title of the column with an id. It returns the id if the board is nil
+// or has no such column.
+func (b *Board) ColumnTitle(id string) string {
+	if b == nil || b.Column(id) == nil {
+		return id
+	}
+	return b.Column(id).Title()
+}
+
 // FindColumn returns the column that a text names. An id wins over a name, and an exact name
 // over one that differs in case, spacing or emoji. The error is a *FieldError for the field if
 // no column matches, or several match equally well.

@@ -79,10 +79,10 @@ type BotSpec struct {
 	Body    Template          `json:"body,omitempty" private:"true" doc:"the request's body, for services that want another one than triggerd's: JSON, or a text. Expressions in ${…} are evaluated"`
 	Answer  BotAnswer         `json:"answer,omitempty,omitzero" doc:"how to read the answers of a service"`
 	// RetryFor is a number and a unit. Go's durations have no days.
-	RetryFor string `json:"retry_for,omitempty" zero:"24h" maxLength:"40" doc:"how long a launch that fails is tried again, but at least five times"`
+	RetryFor string `json:"retry_for,omitempty" zero:"24h" doc:"how long a launch that fails is tried again, but at least five times"`
 
 	Reports     bool   `json:"reports,omitempty" doc:"the bot reports how its runs go and end, so that a silent one is found"`
-	SilentAfter string `json:"silent_after,omitempty" zero:"30m" maxLength:"40" doc:"with reports, or a GitHub workflow: how long a run may be silent before it counts as lost"`
+	SilentAfter string `json:"silent_after,omitempty" zero:"30m" doc:"with reports, or a GitHub workflow: how long a run may be silent before it counts as lost"`
 	RunningMax  int    `json:"max_running,omitempty" zero:"10" minimum:"1" maximum:"1000" doc:"with reports, or a GitHub workflow: how many runs go on at once; other launches wait"`
 	StopURL     string `json:"stop_url,omitempty" maxLength:"2048" private:"true" doc:"with reports: gets a signed POST when a person stops a run"`
 

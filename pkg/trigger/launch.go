@@ -110,6 +110,8 @@ type LaunchBody struct {
 	Subscription LaunchSubscription `json:"subscription"`
 	Bot          LaunchBot          `json:"bot"`
 	Args         map[string]string  `json:"args"`
+	// ColumnNames has the names of the event's columns, by id. Only bots of the kind slack get it.
+	ColumnNames map[string]string `json:"column_names,omitempty"`
 }
 
 // About returns what people call the launch: the card's name and title, or the subscription's

@@ -120,9 +120,9 @@ func (a *API) effectFilter(ctx context.Context, tenantID string, f *FilterInput,
 		if age.text == "" {
 			continue
 		}
-		d, err := time.ParseDuration(age.text)
-		if err != nil || d <= 0 {
-			return out, tracker.Fieldf(at+"."+age.name, "must be a positive duration, such as 90m or 24h")
+		d, err := positiveDuration(at+"."+age.name, age.text)
+		if err != nil {
+			return out, err
 		}
 		*age.time = a.Store.Now().Add(-d)
 	}

@@ -259,7 +259,7 @@ func TestBadParametersAreNotRepeated(t *testing.T) {
 	}
 	for _, query := range []string{
 		"limit=0", "limit=101", "limit=-1", "limit=1e3", "limit=s3cret", "state=parked", "state=PENDING", "reason=bored",
-		"older_than=1", "older_than=-1h", "older_than=0s", "newer_than=7d", "bot=a/b",
+		"older_than=1", "older_than=-1h", "older_than=0s", "newer_than=7y", "bot=a/b",
 	} {
 		a := b.get(t, admin, "/v1/tenants/acme/effects?"+query)
 		require.Equal(t, http.StatusUnprocessableEntity, a.Status, query)

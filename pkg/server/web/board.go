@@ -319,7 +319,7 @@ func (p *Pages) boardNew(*call) (*page, error) {
 
 func (p *Pages) boardCreate(c *call) (string, error) {
 	body := api.Board{}
-	body.Name = c.PostForm.Get("name")
+	body.Name = typedName(c.PostForm.Get("name"))
 	body.Columns = tracker.ColumnsFor(strings.Split(c.PostForm.Get("columns"), ","))
 	if n := len(body.Columns); n > 1 {
 		body.Columns[n-1].Terminal = true

@@ -109,7 +109,7 @@ func TestMoveWithoutAScript(t *testing.T) {
 	require.Contains(t, got.Body, "Nothing starts.")
 	got = v.post(t, "/w/acme/cards/"+card.Name()+"/move", "column", "elsewhere")
 	require.Equal(t, 422, got.Status)
-	require.Contains(t, got.Body, "It can’t move there: column not found on this board.")
+	require.Contains(t, got.Body, "It can’t move there: the board work has no such column, only [backlog, ready, doing (In progress), done].")
 	require.Equal(t, 403, s.as(t, trigger.RoleViewer).script(t, "/w/acme/cards/"+card.Name()+"/move", "column", "done").Status)
 }
 
@@ -150,9 +150,9 @@ func TestNewCardAndNewBoard(t *testing.T) {
 	s := setup(t)
 	s.run(t)
 	v := s.as(t, trigger.RoleEditor)
-	got := v.post(t, "/w/acme/new-board", "name", "My Board", "columns", "To do, Done")
+	got := v.post(t, "/w/acme/new-board", "name", "Доска", "columns", "To do, Done")
 	require.Equal(t, 422, got.Status)
-	require.Contains(t, got.Body, `value="My Board"`)
+	require.Contains(t, got.Body, `value="Доска"`)
 	got = v.post(t, "/w/acme/new-board", "name", "plan", "columns", "To do, In progress, Done")
 	require.Equal(t, "/w/acme/boards/plan", got.Path, got.Body)
 	require.Contains(t, got.Body, "No cards yet")

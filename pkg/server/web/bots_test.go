@@ -113,7 +113,7 @@ func TestEditBot(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "2d", next.RetryFor)
 	require.Equal(t, []any{bot.Body, bot.Answer, bot.Secret}, []any{next.Body, next.Answer, next.Secret})
-	require.Contains(t, v.post(t, path+"/edit", "kind", "http", "url", "http://127.0.0.1:1/launch", "retry_for", "soon").Body, `id="wrong-retry_for"`)
+	require.Contains(t, v.post(t, path+"/edit", "kind", "http", "url", "http://127.0.0.1:1/launch", "retry_for", "soon", "etag", "*").Body, `id="wrong-retry_for"`)
 
 	got = v.post(t, path+"/secret")
 	secret := shownSecret.FindStringSubmatch(got.Body)

@@ -78,7 +78,7 @@ func list(text string) []string {
 func (p *Pages) connectSave(c *call) (string, error) {
 	f := c.PostForm
 	how, follow := f.Get("how"), list(f.Get("follow"))
-	body := api.ConnectBody{PullRequests: f.Has("pull_requests"), Board: f.Get("board"), Address: p.server(c)}
+	body := api.ConnectBody{PullRequests: f.Has("pull_requests"), Board: typedName(f.Get("board")), Address: p.server(c)}
 	for _, name := range strings.Split(f.Get("columns"), ",") {
 		if name = strings.TrimSpace(name); name != "" {
 			body.Columns = append(body.Columns, name)

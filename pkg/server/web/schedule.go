@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/cron"
 )
 
 // Forms of schedules that people can read.
@@ -20,15 +22,21 @@ var (
 
 // scheduleWords says when a schedule is due: "Every weekday at 07:00 in Berlin".
 func scheduleWords(schedule, zone string) phrase {
-	text := strings.Join(strings.Fields(schedule), " ")
+	text := strings.Join(strings.Fields(cron.Canonical(schedule)), " ")
 	in := phrase{" UTC"}
 	if zone != "" && zone != "UTC" {
 		in = phrase{" in " + zoneName(zone)}
 	}
 	if m := everyMinutes.FindStringSubmatch(text); m != nil {
+		if minutes := unevenSteps(m[1], 60); minutes != nil {
+			return phrase{"Every ", strong("hour"), " at minutes " + strings.Join(minutes, ", "), in}
+		}
 		return phrase{"Every ", strong(m[1] + " minutes")}
 	}
 	if m := hourly.FindStringSubmatch(text); m != nil {
+		if hours := unevenSteps(m[2], 24); hours != nil {
+			return scheduleWords(m[1]+" "+strings.Join(hours, ",")+" * * *", zone)
+		}
 		every := "hour"
 		if m[2] != "" && m[2] != "1" {
 			every = m[2] + " hours"
@@ -48,6 +56,16 @@ func scheduleWords(schedule, zone string) phrase {
 		}
 	}
 	return phrase{"At the times ", code(schedule), in}
+}
+
+// unevenSteps returns the values of */step if the step does not divide the field's range, so
+// that they are not equally far apart. Otherwise it returns nil.
+func unevenSteps(step string, size int) (values []string) {
+	n, _ := strconv.Atoi(step)
+	for v := 0; n > 0 && size%n != 0 && v < size; v += n {
+		values = append(values, strconv.Itoa(v))
+	}
+	return values
 }
 
 func timeOfDay(hour, minute string) string {
@@ -87,10 +105,8 @@ func dayWords(field string) string {
 }
 
 func weekday(text string) string {
-	for i, day := range weekdays {
-		if text == strconv.Itoa(i) || strings.EqualFold(text, day[:3]) {
-			return day
-		}
+	if day := cron.Weekday(text); day >= 0 {
+		return weekdays[day%len(weekdays)]
 	}
 	return ""
 }
@@ -122,7 +138,7 @@ func timesOf(schedule string) (days, at string) {
 
 // scheduleOf is the reverse of timesOf.
 func scheduleOf(days, at string) (schedule string, ok bool) {
-	t, err := time.Parse("15:04", at)
+	t, err := parseTimeOfDay(at)
 	if err != nil || !slices.ContainsFunc(dayMenu, func(o option) bool { return o.Value == days }) {
 		return "", false
 	}
@@ -130,4 +146,15 @@ func scheduleOf(days, at string) (schedule string, ok bool) {
 		return fmt.Sprintf("%d * * * *", t.Minute()), true
 	}
 	return fmt.Sprintf("%d %d * * %s", t.Minute(), t.Hour(), days), true
+}
+
+// parseTimeOfDay reads 09:30, 9.30, 9, 9am and 9:30 PM.
+func parseTimeOfDay(text string) (t time.Time, err error) {
+	text = strings.NewReplacer("a.m.", "am", "p.m.", "pm", ".", ":").Replace(strings.ToLower(strings.Join(strings.Fields(text), "")))
+	for _, layout := range []string{"15:04", "15", "3:04pm", "3pm"} {
+		if t, err = time.Parse(layout, text); err == nil {
+			break
+		}
+	}
+	return t, err
 }

@@ -119,7 +119,7 @@ func (p *Pages) trigger(c *call) (*page, error) {
 		return nil, err
 	}
 	d.Lines, d.Kept, d.Args = d.lines(), d.kept(), d.args()
-	named := config.Named{Name: cmp.Or(d.Name, d.Typed("name"), d.Suggested)}
+	named := config.Named{Name: cmp.Or(d.Name, typedName(d.Typed("name")), d.Suggested)}
 	if d.YAML, err = (apply.Subscription{Named: named, SubscriptionSpec: d.Spec}).YAML(); err != nil {
 		return nil, err
 	}
@@ -223,7 +223,8 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 	if c.PostForm.Get("anyway") != "" {
 		match = "*"
 	}
-	_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.path("subscriptions", body.Name), Body: body, IfMatch: match}, nil)
+	var saved api.Subscription
+	_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: c.path("subscriptions", body.Name), Body: body, IfMatch: match}, &saved)
 	err = plainly(err)
 	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusPreconditionFailed {
 		who, _, _ := strings.Cut(refused.Detail, ":")
@@ -232,19 +233,30 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	c.say("Saved " + body.Name + ".")
-	return c.to("triggers"), nil
+	return c.triggerSaved(&saved, "Saved "+body.Name+"."), nil
+}
+
+// triggerSaved confirms a save, and returns the next page: the list, or the trigger's own page if
+// that has warnings to show.
+func (c *call) triggerSaved(s *api.Subscription, message string) string {
+	if len(s.Warnings) > 0 {
+		c.say("Saved " + s.Name + ", but it may never fire. See the warning.")
+		return c.to("triggers", s.Name)
+	}
+	c.say(message)
+	return c.to("triggers")
 }
 
 // triggerCreate creates a trigger. Without a name it gets one that is free.
 func (p *Pages) triggerCreate(c *call, s *api.Subscription, suggested string) (string, error) {
-	typed := strings.TrimSpace(c.PostForm.Get("name"))
+	typed := typedName(c.PostForm.Get("name"))
 	s.Name = cmp.Or(typed, suggested)
 	if s.Name == "new" {
 		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Fields: []client.Field{{Field: "name", Message: "can’t be new, which is the address of this page"}}}
 	}
 	for i := 2; ; i++ {
-		err := c.api.Create(c.Context(), c.path("subscriptions"), s, nil)
+		var saved api.Subscription
+		err := c.api.Create(c.Context(), c.path("subscriptions"), s, &saved)
 		if typed == "" && isStatus(err, http.StatusConflict) && i < 10 {
 			s.Name = fmt.Sprintf("%s-%d", suggested, i)
 			continue
@@ -252,8 +264,7 @@ func (p *Pages) triggerCreate(c *call, s *api.Subscription, suggested string) (s
 		if err != nil {
 			return "", plainly(err)
 		}
-		c.say("Created " + s.Name + ". It fires for changes from now on.")
-		return c.to("triggers"), nil
+		return c.triggerSaved(&saved, "Created "+s.Name+". It fires for changes from now on."), nil
 	}
 }
 
@@ -271,6 +282,8 @@ type would struct {
 	// Hint is set if there is no answer yet.
 	Hint  string
 	Fired int
+	// Warnings has the conditions that can't hold.
+	Warnings []match.Warning
 	// Since is set if the answer is not about the whole seven days.
 	Since       time.Time
 	Fires, Near []wouldCard
@@ -346,6 +359,7 @@ func (c *call) would(d *triggerPage, broken bool) (w would, err error) {
 	if err != nil {
 		return w, err
 	}
+	w.Warnings = dry.Warnings
 	if d.Event == eventSchedule {
 		return w, c.times(d, &w)
 	}
@@ -369,7 +383,7 @@ func (c *call) would(d *triggerPage, broken bool) (w would, err error) {
 		case v.Fires:
 			w.Fires = append(w.Fires, card)
 		case len(missing) == 1 && len(w.Near) < dry.Near:
-			card.Why = d.missing(s.On.BoardID, &missing[0])
+			card.Why = strings.TrimSuffix(sentence(missing[0].Short), ".")
 			w.Near = append(w.Near, card)
 		}
 	}
@@ -399,15 +413,4 @@ func (c *call) times(d *triggerPage, w *would) error {
 	}
 	slices.SortStableFunc(w.Last, func(a, b lastTime) int { return b.At.Compare(a.At) })
 	return err
-}
-
-// missing says in a few words why a condition did not hold: "It is in Backlog".
-func (v *vocabulary) missing(board string, c *match.Condition) string {
-	words := c.Short
-	if strings.HasPrefix(c.Name, "on.") || c.Name == "if.columns" { // they end with a column
-		i := strings.LastIndex(words, " ") + 1
-		t := teller{v, &trigger.SubscriptionSpec{On: trigger.EventFilter{BoardID: board}}}
-		words = words[:i] + string(t.column(words[i:]))
-	}
-	return strings.TrimSuffix(sentence(words), ".")
 }

@@ -1,10 +1,13 @@
 package web
 
 import (
+	"cmp"
 	"net/url"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -45,12 +48,19 @@ func (p *Pages) workspaces(c *call) (*page, error) {
 }
 
 func (p *Pages) workspaceCreate(c *call) (string, error) {
-	id, name := c.PostForm.Get("id"), c.PostForm.Get("name")
-	if name == "" {
-		name = id
-	}
+	id := typedName(c.PostForm.Get("id"))
+	name := cmp.Or(c.PostForm.Get("name"), strings.TrimSpace(c.PostForm.Get("id")))
 	if err := c.api.Create(c.Context(), client.Path("tenants"), api.NewTenantBody{ID: id, Name: name}, nil); err != nil {
 		return "", err
 	}
 	return pageURL(id), nil
+}
+
+// typedName returns the name for what was typed into a form: web-app for "Web App". If no name
+// can be made of the text, the API rejects it.
+func typedName(text string) string {
+	if text = strings.TrimSpace(text); tracker.ValidName(text) {
+		return text
+	}
+	return cmp.Or(tracker.NameFor(text), text)
 }

@@ -68,7 +68,7 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 		if card.AuthorEdit.Rev != screened.Rev {
 			return nil, nil, errEdited
 		}
-		plan, err := v.newPlan(row, sub, bot, card)
+		plan, err := v.newPlan(ctx, row, sub, bot, card)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -105,12 +105,12 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 
 // newPlan returns what the row will do once its labels are used: promote the card, or
 // launch the bot with a body.
-func (v *Evaluator) newPlan(row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.LaunchPlan, error) {
+func (v *Evaluator) newPlan(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.LaunchPlan, error) {
 	if sub.Mode == trigger.ModePromote {
 		p, err := v.promotion(row, sub, card)
 		return trigger.LaunchPlan{BotID: bot.ID, Promote: &p}, err
 	}
-	body, err := v.renderLaunch(row, sub, bot, card)
+	body, err := v.renderLaunch(ctx, row, sub, bot, card)
 	return trigger.LaunchPlan{BotID: bot.ID, Body: body}, err
 }
 

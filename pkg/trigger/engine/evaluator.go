@@ -260,7 +260,7 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	case row.Rendered != "":
 		return v.launch(ctx, row, bot, row.Rendered)
 	}
-	body, err := v.renderLaunch(row, sub, bot, card)
+	body, err := v.renderLaunch(ctx, row, sub, bot, card)
 	if err != nil {
 		return Evaluation{Err: err}
 	}

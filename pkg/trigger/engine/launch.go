@@ -114,7 +114,7 @@ func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tra
 }
 
 // renderLaunch returns the body of the launch. card is nil if the event has none.
-func (v *Evaluator) renderLaunch(row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (string, error) {
+func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (string, error) {
 	args, err := v.args(row, s, card)
 	if err != nil {
 		return "", err
@@ -140,6 +140,16 @@ func (v *Evaluator) renderLaunch(row *trigger.Effect, s *trigger.Subscription, b
 	}
 	if card != nil {
 		body.Card = &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Rev: card.Rev, Title: card.Title, Body: card.Body, External: card.External}
+	}
+	if b.Kind == trigger.BotSlack && event.ToColumn != "" {
+		board, err := v.Config.Boards().Get(ctx, row.TenantID, event.BoardID)
+		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
+			return "", lookup(err)
+		}
+		body.ColumnNames = map[string]string{event.ToColumn: board.ColumnTitle(event.ToColumn)}
+		if event.FromColumn != "" {
+			body.ColumnNames[event.FromColumn] = board.ColumnTitle(event.FromColumn)
+		}
 	}
 	out, err := json.Marshal(body)
 	if err != nil {

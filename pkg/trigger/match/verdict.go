@@ -32,8 +32,8 @@ type Condition struct {
 	Wanted string `json:"wanted"`
 	Found  string `json:"found"`
 	Held   bool   `json:"held"`
-	// Short says in a few words why it did not hold: "it has no ship-it". It names columns by
-	// their ids.
+	// Short says in a few words why it did not hold: "it has no ship-it". It names columns as
+	// Wanted and Found do.
 	Short string `json:"short,omitempty"`
 	// Lacks has the labels that the card would need. For if.labels_any, one of them is enough.
 	Lacks []string `json:"lacks,omitempty"`
@@ -46,7 +46,10 @@ const textMax = 500
 
 // Verdict explains Match, condition by condition. The event fires the subscription if
 // and only if all conditions held.
-func (m *Matcher) Verdict(e *trigger.Event) Verdict {
+func (m *Matcher) Verdict(e *trigger.Event) Verdict { return m.VerdictOn(nil, e) }
+
+// VerdictOn is Verdict with the names of columns for their ids. boards is indexed by id.
+func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) Verdict {
 	f := NewFacts(e)
 	fires, err := m.Fires(f)
 	v := Verdict{EventID: e.ID(), EventSeq: e.Seq, SubscriptionID: m.sub.ID, Fires: fires}
@@ -58,8 +61,8 @@ func (m *Matcher) Verdict(e *trigger.Event) Verdict {
 		v.Summary = v.summary(true)
 		return v
 	}
-	m.describeFilters(&v, f)
-	m.describeState(&v, f)
+	m.describeFilters(&v, f, boards)
+	m.describeState(&v, f, boards)
 	m.describeAdded(&v, f)
 	m.describeWhen(&v, f)
 	if !m.onEvent {
@@ -96,7 +99,7 @@ func (v *Verdict) summary(onEvent bool) string {
 }
 
 // describeFilters adds the conditions on the event.
-func (m *Matcher) describeFilters(v *Verdict, f *Facts) {
+func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*tracker.Board) {
 	e, on := f.e, &m.sub.On
 	if e.Source == trigger.SourceVoid {
 		v.add("snapshot", false, "an event", "a number without an event", "nothing happened")
@@ -115,10 +118,12 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts) {
 		v.add("on.kinds", m.acceptsKind(e), orNone(eitherOf("", kinds), "a change of the card"), orNone(string(e.Kind), "no kind"), "it was "+kindWord(e.Kind)+", not "+orNone(eitherOf("", kindWords(m.Kinds)), "changed"))
 	}
 	if on.From != "" {
-		v.add("on.from", m.acceptsFrom(e), "a move from the column "+quote(on.From), column(e.FromColumn, "no move from a column", "from "), moveWords("it came from ", e.FromColumn))
+		from := boards[e.BoardID].ColumnTitle(e.FromColumn)
+		v.add("on.from", m.acceptsFrom(e), "a move from the column "+quote(boards[on.BoardID].ColumnTitle(on.From)), column(from, "no move from a column", "from "), moveWords("it came from ", from))
 	}
 	if on.To != "" {
-		v.add("on.to", m.acceptsTo(e), "a move to the column "+quote(on.To), column(e.ToColumn, "no move to a column", "to "), moveWords("it went to ", e.ToColumn))
+		to := boards[e.BoardID].ColumnTitle(e.ToColumn)
+		v.add("on.to", m.acceptsTo(e), "a move to the column "+quote(boards[on.BoardID].ColumnTitle(on.To)), column(to, "no move to a column", "to "), moveWords("it went to ", to))
 	}
 	if on.BoardID != "" {
 		v.add("on.board", m.acceptsBoard(e), "the board "+quote(tracker.NameOf(on.BoardID)), column(tracker.NameOf(e.BoardID), "no board", "the board "), "it is on the board "+tracker.NameOf(e.BoardID))
@@ -146,7 +151,7 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts) {
 }
 
 // describeState adds the conditions on the card, except `when`.
-func (m *Matcher) describeState(v *Verdict, f *Facts) {
+func (m *Matcher) describeState(v *Verdict, f *Facts, boards map[string]*tracker.Board) {
 	is, cond := &f.after, &m.sub.If
 	known := f.e.After != nil
 	add := func(name string, set []string, held bool, wanted, found, short string) *Condition {
@@ -172,7 +177,12 @@ func (m *Matcher) describeState(v *Verdict, f *Facts) {
 	if known && !m.holdsAny(is) {
 		lacksAny = cond.LabelsAny
 	}
-	add("if.columns", cond.Columns, m.holdsColumns(is), "in the column "+eitherOf("", quoted(cond.Columns)), column(is.s.ColumnID, "in no column", "in the column "), "it is in "+orNone(is.s.ColumnID, "no column"))
+	in := boards[is.s.BoardID].ColumnTitle(is.s.ColumnID)
+	columns := make([]string, len(cond.Columns))
+	for i, id := range cond.Columns {
+		columns[i] = boards[m.sub.On.BoardID].ColumnTitle(id)
+	}
+	add("if.columns", columns, m.holdsColumns(is), "in the column "+eitherOf("", quoted(columns)), column(in, "in no column", "in the column "), "it is in "+orNone(in, "no column"))
 	add("if.labels_all", cond.LabelsAll, m.holdsAll(is), "all of the labels "+list(cond.LabelsAll, ""), labels, "it has no "+strings.Join(lacks, " and no ")).Lacks = lacks
 	add("if.labels_none", cond.LabelsNone, m.holdsNone(is), "none of the labels "+list(cond.LabelsNone, ""), labels, "it has "+strings.Join(extra, " and ")).Extra = extra
 	add("if.labels_any", cond.LabelsAny, m.holdsAny(is), "one of the labels "+list(cond.LabelsAny, ""), labels, "it has no "+eitherOf("", cond.LabelsAny)).Lacks = lacksAny
@@ -271,13 +281,16 @@ func quote(s string) string {
 	if s == "" {
 		return ""
 	}
-	return fmt.Sprintf("%q", s)
+	if strings.ContainsFunc(s, func(r rune) bool { return r == '"' || !tracker.IsText(r) }) {
+		return fmt.Sprintf("%q", s)
+	}
+	return `"` + s + `"` // %q would escape joiners and wide spaces
 }
 
 func quoted(list []string) []string {
 	out := make([]string, len(list))
 	for i, s := range list {
-		out[i] = fmt.Sprintf("%q", s)
+		out[i] = quote(s)
 	}
 	return out
 }

@@ -347,7 +347,7 @@ func lacksHere(card *tracker.Card, triggers []BoardTrigger) *Lacking {
 		if t.OnHold {
 			continue
 		}
-		if c := onlyFailed(t.matcher, e); c != nil && (len(c.Lacks) > 0 || len(c.Extra) > 0) {
+		if c := onlyFailed(t.matcher, nil, e); c != nil && (len(c.Lacks) > 0 || len(c.Extra) > 0) {
 			return &Lacking{Subscription: t.Name(), Bot: tracker.NameOf(t.BotID), Condition: *c}
 		}
 	}

@@ -106,6 +106,9 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	} else if ignoreNotFound(err) != nil {
 		return nil, wrap(err)
 	}
+	if sim.boards, err = x.boards(ctx, tenantID); err != nil {
+		return nil, wrap(err)
+	}
 	until := time.Now().Add(x.Time)
 	head, err := x.head(ctx, tenantID)
 	if err != nil {

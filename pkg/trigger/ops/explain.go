@@ -146,6 +146,7 @@ type cardHistory struct {
 	events []trigger.Event
 	more   bool // there are older events
 	pauses []trigger.Pause
+	boards map[string]*tracker.Board
 }
 
 // Explain explains a card for one subscription. It returns tracker.ErrNotFound if
@@ -223,6 +224,9 @@ func (x *Explainer) history(ctx context.Context, tenantID, cardID string) (*card
 		return nil, err
 	}
 	if h.pauses, err = trigger.ReadPauses(ctx, x.store.Pauses(), x.store.Now()); err != nil {
+		return nil, err
+	}
+	if h.boards, err = x.boards(ctx, tenantID); err != nil {
 		return nil, err
 	}
 	var logged []trigger.Event

@@ -41,6 +41,7 @@ func (q *question) answer(ctx context.Context) error {
 		q.say(AnswerEvaluation, "The subscription can't be evaluated: %s.", err)
 		return nil
 	}
+	q.sim.boards = q.h.boards
 	if q.sub.Paused {
 		q.note("The subscription is paused, by %s. Its launches are held until it is resumed.", who(q.sub.PausedBy))
 	}

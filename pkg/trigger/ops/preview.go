@@ -64,6 +64,9 @@ func (x *Explainer) Preview(ctx context.Context, card *tracker.Card, events []*t
 	if f.pauses, err = trigger.ReadPauses(ctx, x.store.Pauses(), x.store.Now()); err != nil {
 		return nil, wrap(err)
 	}
+	if f.boardsByID, err = x.boards(ctx, card.TenantID); err != nil {
+		return nil, wrap(err)
+	}
 	if f.left, err = x.launchesLeft(ctx, card.TenantID); err != nil {
 		return nil, wrap(err)
 	}
@@ -109,9 +112,10 @@ func (x *Explainer) enabled(ctx context.Context, tenantID, boardID string) ([]co
 // forecast is what the answers of one Preview share.
 type forecast struct {
 	*Explainer
-	matchers []compiled
-	pauses   []trigger.Pause
-	bots     map[string]*botRoom
+	matchers   []compiled
+	pauses     []trigger.Pause
+	bots       map[string]*botRoom
+	boardsByID map[string]*tracker.Board
 	// left is how many launches the tenant has left today.
 	left int
 }
@@ -139,7 +143,7 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 		s := m.sub
 		fires, err := recovered(func() (bool, error) { return m.Fires(facts) })
 		if err == nil && !fires {
-			if c := onlyFailed(m.Matcher, e); c != nil {
+			if c := onlyFailed(m.Matcher, f.boardsByID, e); c != nil {
 				p.Lacks = append(p.Lacks, Lacking{Subscription: s.Name(), Bot: tracker.NameOf(s.BotID), Condition: *c})
 			}
 			continue
@@ -174,12 +178,12 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 
 // onlyFailed returns the only condition that keeps a subscription from firing, if somebody could mend
 // it: it is not that the change is of another kind, or comes too late.
-func onlyFailed(m *match.Matcher, e *trigger.Event) *match.Condition {
+func onlyFailed(m *match.Matcher, boards map[string]*tracker.Board, e *trigger.Event) *match.Condition {
 	s := m.Subscription()
 	if e.Kind != tracker.KindLabeled && e.Kind != tracker.KindUnlabeled && !names(s, e.BoardID, e.After.ColumnID) {
 		return nil
 	}
-	v, err := recovered(func() (match.Verdict, error) { return m.Verdict(e), nil })
+	v, err := recovered(func() (match.Verdict, error) { return m.VerdictOn(boards, e), nil })
 	if err != nil {
 		return nil
 	}

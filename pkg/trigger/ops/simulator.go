@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -13,8 +14,20 @@ type simulator struct {
 	m *match.Matcher
 	// loose is the same subscription, but accepts events of all actors.
 	loose *match.Matcher
+	// boards, by id, has the names of columns for verdicts.
+	boards map[string]*tracker.Board
 	// outsiders is what the subscription does with an outsider's event. Only a dry run sets it.
 	outsiders trigger.Outsiders
+}
+
+// boards returns a tenant's boards by id.
+func (x *Explainer) boards(ctx context.Context, tenantID string) (map[string]*tracker.Board, error) {
+	list, err := x.store.Boards().List(ctx, tenantID)
+	boards := make(map[string]*tracker.Board, len(list))
+	for i := range list {
+		boards[list[i].ID] = &list[i]
+	}
+	return boards, err
 }
 
 // newSimulator makes a simulator of a draft. The error is a *tracker.FieldError.
@@ -47,7 +60,7 @@ func simulatorOf(s *trigger.Subscription, compile, compileLoose func(*trigger.Su
 func (sim simulator) verdict(e *trigger.Event) match.Verdict {
 	why := e.Undecodable
 	if why == "" {
-		v, err := recovered(func() (match.Verdict, error) { return sim.m.Verdict(e), nil })
+		v, err := recovered(func() (match.Verdict, error) { return sim.m.VerdictOn(sim.boards, e), nil })
 		if err == nil {
 			if v.Conditions == nil {
 				v.Conditions = []match.Condition{} // a JSON list in every answer

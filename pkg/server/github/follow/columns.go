@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/redact"
@@ -196,21 +195,14 @@ func columnsFor(have []trigger.HookStatus, statuses []githubapi.Status, columns 
 
 // columnID makes the id of a column from the name of a status, such as in-progress.
 func columnID(s githubapi.Status) string {
-	id := words(s.Name)
+	id := tracker.NameFor(s.Name)
 	if id == "" { // in another script
-		id = strings.TrimRight("status-"+words(s.ID), "-")
+		id = strings.TrimRight("status-"+tracker.NameFor(s.ID), "-")
 	}
 	return strings.TrimRight(id[:min(len(id), 50)], "-")
 }
 
 // columnName returns the name of a status as a column can have it.
 func columnName(s githubapi.Status) string {
-	return strings.TrimSpace(tracker.Clip(redact.OneLine(s.Name), tracker.NameMaxBytes))
-}
-
-// words returns the words of a text, in lower case and with dashes between them.
-func words(text string) string {
-	return strings.Join(strings.FieldsFunc(strings.ToLower(text), func(r rune) bool {
-		return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r)
-	}), "-")
+	return tracker.NewColumn(redact.OneLine(s.Name), nil).Name
 }
