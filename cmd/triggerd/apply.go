@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -109,7 +110,7 @@ func readTriggers(path string) (*triggersFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &triggersFile{path, string(data), file}, nil
+	return &triggersFile{path, string(yamlinput.UTF8(data)), file}, nil
 }
 
 // apply applies the file to a store and shows what that changes.

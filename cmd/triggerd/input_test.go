@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding/unicode"
 
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -72,6 +73,12 @@ func TestInput_FilesAndWarnings(t *testing.T) {
 	for _, command := range []string{"create", "edit", "replace"} {
 		require.Contains(t, o.refused(t, "subs", command, "b", "-f", file("bot: me\nwhen: ! card.external.pull_request\n")), "f:2: when: must be a text: quote it")
 	}
+
+	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String("tenants: [{id: other, name: Café}]\r\n")
+	require.NoError(t, err)
+	admin := &operator{flags: o.flags[:len(o.flags)-2]} // without --tenant
+	admin.ok(t, "apply", "-f", file(utf16))
+	require.Contains(t, admin.ok(t, "export", "--tenant", "other"), "name: Café\n")
 
 	never := file("name: c\nbot: me\nwhen: card.column == 'Shipped'\n")
 	for _, args := range [][]string{{"dry-run", "-f", never}, {"create", "-f", never}, {"edit", "c", "--rank", "1"}, {"show", "c"}} {

@@ -18,6 +18,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"go.yaml.in/yaml/v3"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -34,7 +36,7 @@ type Error struct {
 // Read returns the top node of a file, adapted to the schema. It is nil if the file is empty or
 // has a syntax error. The caller still has to validate the values.
 func Read(data []byte, schemas huma.Registry, schema *huma.Schema) (*yaml.Node, []Error) {
-	data = fromJSON(bytes.TrimPrefix(data, []byte("\ufeff")))
+	data = fromJSON(UTF8(data))
 	docs, err := decode(data)
 	if err != nil {
 		return nil, []Error{syntaxError(data, err)}
@@ -54,6 +56,15 @@ func Read(data []byte, schemas huma.Registry, schema *huma.Schema) (*yaml.Node, 
 	}
 	r.adapt(docs[0].Content[0], schema, "")
 	return docs[0].Content[0], r.errs
+}
+
+// UTF8 removes a byte order mark, and converts the UTF-16 that Windows PowerShell writes.
+func UTF8(data []byte) []byte {
+	out, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	if err != nil {
+		return data // YAML reports what is wrong with it
+	}
+	return out
 }
 
 var (
@@ -94,8 +105,9 @@ func decode(data []byte) (docs []yaml.Node, err error) {
 }
 
 var (
-	syntaxLine = regexp.MustCompile(`^yaml: (line \d+: )?`)
-	tabIndent  = regexp.MustCompile(`^[ -]*\t`)
+	syntaxLine   = regexp.MustCompile(`^yaml: (line \d+: )?`)
+	tabIndent    = regexp.MustCompile(`^[ -]*\t`)
+	slashComment = regexp.MustCompile(`(?m)^\s*//`)
 	// needsQuotes matches a value that begins with an indicator, continues after its closing
 	// quote, has a second colon, or has an expression inside of {…} or […].
 	needsQuotes = regexp.MustCompile("(^\\s*-|[:,\\[])\\s*[*!&@%`]|: +\"[^\"]*\" *[^\\s,#}\\]]|: [^{\\[]*: |[{\\[][^\"']*\\$\\{")
@@ -111,6 +123,7 @@ func syntaxError(data []byte, err error) Error {
 		_, shorter := decode(bytes.Join(lines[:i+1], nil))
 		return shorter != nil && shorter.Error() == err.Error()
 	})
+	upTo := bytes.Join(lines[:at+1], nil)
 	msg := syntaxLine.ReplaceAllString(err.Error(), "not YAML: ")
 	switch {
 	case strings.Contains(msg, "unknown anchor"):
@@ -119,6 +132,12 @@ func syntaxError(data []byte, err error) Error {
 		msg = AliasMessage
 	case tabIndent.Match(lines[at]):
 		msg = "not YAML: the line is indented with a tab: use spaces"
+	case bytes.HasPrefix(bytes.TrimSpace(lines[at]), []byte("```")):
+		msg = "not YAML: remove the lines with ```, which are Markdown"
+	case bytes.Contains(upTo, []byte(":\u00a0")) || bytes.Contains(upTo, []byte("\n\u00a0")):
+		msg += "; this line or an earlier one has a no-break space (U+00A0), as text copied from a web page does: use ordinary spaces"
+	case slashComment.Match(upTo):
+		msg += "; a comment begins with #, not with //"
 	case needsQuotes.Match(lines[at]):
 		msg += `; if a text begins with one of * ! & @ % " or contains ": " or ${…}, quote it: '…'`
 	}
@@ -135,6 +154,12 @@ type reader struct {
 
 // booleans are the words of YAML 1.1, which many people and programs still write.
 var booleans = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}
+
+var (
+	decimal = regexp.MustCompile(`^(0|-?[1-9][0-9]{0,17})$`)
+	// issueNumber matches a comment that is the rest of a text such as "Fix #12".
+	issueNumber = regexp.MustCompile(`^#[0-9$]`)
+)
 
 // adapt changes a node and its children to the types of the schema. A schema without a type
 // allows any JSON value. Unknown fields are left to the caller.
@@ -154,6 +179,8 @@ func (r *reader) adapt(n *yaml.Node, s *huma.Schema, path string) {
 	case s.Type == huma.TypeBoolean && plain && booleans[strings.ToLower(n.Value)] != "":
 		n.Tag = "!!bool"
 		n.Value = booleans[strings.ToLower(n.Value)]
+	case s.Type == huma.TypeInteger && scalar && n.Style&yaml.TaggedStyle == 0 && decimal.MatchString(n.Value):
+		n.Tag = "!!int"
 	case s.Type == huma.TypeArray && scalar && s.Items.Type == huma.TypeString && n.Value != "":
 		if strings.Contains(n.Value, ",") { // one entry or several?
 			r.errs = append(r.errs, Error{n.Line, path, "must be a list, such as [a, b]"})
@@ -176,8 +203,11 @@ func (r *reader) adapt(n *yaml.Node, s *huma.Schema, path string) {
 			if s.Type == "" {
 				rest = s
 			}
-			if field := cmp.Or(s.Properties[key], rest); field != nil {
-				r.adapt(n.Content[i+1], field, match.FieldPath(path, key))
+			value := n.Content[i+1]
+			if rest != nil && value.Style == 0 && issueNumber.MatchString(value.LineComment) {
+				r.errs = append(r.errs, Error{value.Line, match.FieldPath(path, key), "must be a text: quote it, because # begins a comment"})
+			} else if field := cmp.Or(s.Properties[key], rest); field != nil {
+				r.adapt(value, field, match.FieldPath(path, key))
 			}
 		}
 	}

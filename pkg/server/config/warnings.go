@@ -34,6 +34,11 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	if len(s.If.LabelsAny) > 0 && !slices.ContainsFunc(s.If.LabelsAny, func(l string) bool { return !unwanted(l) }) {
 		w.add("if.labels_none", "never holds: it excludes every label of if.labels_any")
 	}
+	for _, label := range slices.Concat(s.If.LabelsAll, s.If.LabelsAny, s.If.LabelsNone) {
+		if strings.ContainsAny(strings.TrimSpace(label), "\u00a0\u200b\u202f\ufeff") {
+			w.add("if", "the label %q has a no-break or zero-width space, so it differs from the label as people type it", label)
+		}
+	}
 	switch {
 	case s.On.From != "" && s.On.From == s.On.To:
 		w.add("on.to", "never holds: it is the same column as on.from")
