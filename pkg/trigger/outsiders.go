@@ -46,7 +46,7 @@ func (d *Decision) approves(row *Effect) bool {
 }
 
 // Screening reports whether the row has yet to be checked for outsiders before it enters its
-// bot's lane.
+// bot's lane. s is nil if the subscription was deleted.
 func (e *Effect) Screening(s *Subscription) bool {
-	return e.Lane == LanePromotions && s.Mode != ModePromote
+	return e.Lane == LanePromotions && s != nil && s.Mode != ModePromote
 }

@@ -58,7 +58,13 @@ func (v *Evaluator) screen(ctx context.Context, row *trigger.Effect, sub *trigge
 // outsiderFate applies the subscription's policy to the row's event and to its card, which may be
 // nil.
 func (v *Evaluator) outsiderFate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.Fate, error) {
-	policy := v.matcher(sub).Outsiders(bot.Kind)
+	var policy trigger.Outsiders
+	if sub == nil { // it was deleted after the row had passed this check and consumed its label
+		sub = &trigger.Subscription{}
+		policy = trigger.OutsidersAllow
+	} else {
+		policy = v.matcher(sub).Outsiders(bot.Kind)
+	}
 	if policy != trigger.OutsidersAllow && row.Approval() == nil {
 		switch outsider, err := v.isOutsider(ctx, row.TenantID, row.Event.Account); {
 		case err != nil:
