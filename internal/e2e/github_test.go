@@ -71,7 +71,12 @@ func newProjectTest(t *testing.T, random *rand.Rand) *projectTest {
 	p := &projectTest{gh: githubtest.New(t), random: random, killed: make(chan *chaos.Replica, 1)}
 	p.repo = p.gh.Repo("octo/hello")
 	p.plan = p.gh.Project("octo", "Plan", "Todo", "Ready", "Done")
-	p.first = p.open()
+	// It is a day old: a label from the last seconds before connecting would count as a change.
+	old := p.repo.Fill(1, func(int) githubtest.IssueSpec {
+		return githubtest.IssueSpec{Title: "A bug", By: "mona", Labels: []string{"ship-it"}}
+	})
+	p.plan.Fill(old, func(int) string { return "Todo" })
+	p.first = old[0]
 	late := sync.OnceFunc(func() { time.Sleep(1100 * time.Millisecond) })
 	p.gh.Intercept(func(r githubtest.Request) *githubtest.Answer {
 		switch r.Operation {
