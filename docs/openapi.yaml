@@ -1,6 +1,18 @@
 # Written by `make docs` from the operations of pkg/server/api.
 components:
   schemas:
+    Account:
+      additionalProperties: false
+      properties:
+        hook_id:
+          type: string
+        login:
+          type: string
+        presumed:
+          type: string
+        repo:
+          type: string
+      type: object
     Actor:
       additionalProperties: false
       properties:
@@ -400,6 +412,13 @@ components:
         on_hold:
           description: its launches wait, because it or its bot is paused
           type: boolean
+        outsiders:
+          description: what an event does if its actor lacks triage access on the tracker. By default the launch is held if the subscription requires a label or an assignee
+          enum:
+            - hold
+            - allow
+            - ignore
+          type: string
         overlap:
           description: "a time of the schedule at which an earlier launch is still going on. skip: nothing is launched; queue: the launch waits"
           enum:
@@ -506,8 +525,6 @@ components:
         retry_for:
           description: how long a launch that fails is tried again, but at least five times
           maxLength: 1000
-          pattern: ^(0|[1-9][0-9]{0,2}[mhd])$
-          patternDescription: "0, or a number of minutes, hours or days: 90m, 24h, 7d"
           type: string
         secret:
           description: the secret. Without it a new one is generated and shown once, and a stored one stays
@@ -516,8 +533,6 @@ components:
         silent_after:
           description: "with reports, or a GitHub workflow: how long a run may be silent before it counts as lost"
           maxLength: 1000
-          pattern: ^[1-9][0-9]{0,2}[mhd]$
-          patternDescription: "a number of minutes, hours or days: 30m, 2h"
           type: string
         status:
           $ref: "#/components/schemas/BotStatus"
@@ -527,7 +542,7 @@ components:
           maxLength: 2048
           type: string
         url:
-          description: http or https. ${secret} in it stands for the bot's secret. Without that, a query or a long path may contain a token and is shown as /***; send that back to keep it
+          description: http or https. ${secret} in it stands for the bot's secret. A path or query that may contain a token is shown as /***; send that back to keep it
           maxLength: 2048
           type: string
       required:
@@ -847,6 +862,8 @@ components:
             - changed
             - approval
             - card_limit
+            - outsider
+            - outsider_edit
           type: string
         state:
           enum:
@@ -937,9 +954,9 @@ components:
           minItems: 1
           type: array
         column:
+          description: the column's id or name
           maxLength: 63
           minLength: 1
-          pattern: ^[a-z0-9][a-z0-9-]*$
           type: string
       required:
         - board
@@ -1030,9 +1047,9 @@ components:
           maxLength: 262144
           type: string
         column:
+          description: the column's id or name
           maxLength: 63
           minLength: 1
-          pattern: ^[a-z0-9][a-z0-9-]*$
           type: string
         labels:
           items:
@@ -1244,6 +1261,10 @@ components:
           type: array
         tenant:
           type: string
+        warnings:
+          items:
+            $ref: "#/components/schemas/Warning"
+          type: array
       required:
         - tenant
         - kind
@@ -1531,6 +1552,10 @@ components:
           items:
             $ref: "#/components/schemas/DryRunVerdict"
           type: array
+        warnings:
+          items:
+            $ref: "#/components/schemas/Warning"
+          type: array
       required:
         - verdicts
         - fired
@@ -1565,6 +1590,12 @@ components:
           type: boolean
         loop_cut:
           type: boolean
+        outsider:
+          description: "set if the event was reported as an outsider's: the launch would be held, or the event ignored"
+          enum:
+            - hold
+            - ignore
+          type: string
         subscription_id:
           type: string
         summary:
@@ -1827,6 +1858,9 @@ components:
           type: string
         outcome:
           type: string
+        output:
+          description: the last 64 KiB that the run printed, without secrets; given by get-effect alone
+          type: string
         projection:
           type: string
         reason:
@@ -1892,6 +1926,8 @@ components:
     Event:
       additionalProperties: false
       properties:
+        account:
+          $ref: "#/components/schemas/Account"
         actor:
           $ref: "#/components/schemas/Actor"
         added:
@@ -1957,6 +1993,9 @@ components:
           type: string
         traceparent:
           type: string
+        tracker_at:
+          format: date-time
+          type: string
       required:
         - tenant_id
         - seq
@@ -1989,7 +2028,7 @@ components:
       additionalProperties: false
       properties:
         actors:
-          description: "who made the change: logins of people, or bots, such as bot:fixer"
+          description: "who made the change: GitHub logins, names of people as the web UI shows them, or bots, such as bot:fixer"
           items:
             maxLength: 255
             type: string
@@ -2012,6 +2051,7 @@ components:
           type: array
         schedule:
           description: "when it fires by the clock: minute, hour, day of the month, month and weekday, such as 0 9 * * 1-5"
+          format: multiline
           maxLength: 200
           type: string
         sources:
@@ -2252,10 +2292,8 @@ components:
           maxLength: 255
           type: string
         repository:
-          description: the repository, such as octo/hello
-          maxLength: 140
-          pattern: ^[A-Za-z0-9_-]+/[A-Za-z0-9._-]+$
-          patternDescription: OWNER/NAME, such as octo/hello
+          description: the repository, such as octo/hello, or its address
+          maxLength: 255
           type: string
         workflow:
           description: the file of a workflow with workflow_dispatch, such as implement.yml. Its inputs are the subscription's args
@@ -2306,6 +2344,9 @@ components:
           type: integer
         by:
           type: string
+        card_rev:
+          format: int64
+          type: integer
         from:
           type: string
         id:
@@ -2350,10 +2391,8 @@ components:
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           type: string
         project:
-          description: "a GitHub project that the board follows: its statuses are the columns. It needs a token"
+          description: "the address of a GitHub project that the board follows: its statuses are the columns. It needs a token"
           maxLength: 255
-          pattern: ^https?://[^/]+/(orgs|users)/[A-Za-z0-9-]+/projects/[0-9]+$
-          patternDescription: the address of a project, such as https://github.com/orgs/octo/projects/5
           type: string
         provider:
           description: "where the webhooks come from: github"
@@ -2862,10 +2901,9 @@ components:
           maxLength: 255
           type: string
         column:
-          description: a column of the card's board
+          description: a column of the card's board, by id or name
           maxLength: 63
           minLength: 1
-          pattern: ^[a-z0-9][a-z0-9-]*$
           type: string
       required:
         - column
@@ -2930,7 +2968,7 @@ components:
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           type: string
         ttl:
-          description: how long the token is valid, such as 720h; by default it does not expire
+          description: how long the token is valid, such as 30d; by default it does not expire
           maxLength: 20
           type: string
       required:
@@ -3394,9 +3432,8 @@ components:
           maxItems: 100
           type: array
         column:
-          description: a column of the card's board; its own stands for another place in it
+          description: a column of the card's board, by id or name; its own stands for another place in it
           maxLength: 63
-          pattern: ^[a-z0-9-]*$
           type: string
         remove:
           items:
@@ -3983,6 +4020,13 @@ components:
         "on":
           $ref: "#/components/schemas/EventFilter"
           description: the events that can fire it
+        outsiders:
+          description: what an event does if its actor lacks triage access on the tracker. By default the launch is held if the subscription requires a label or an assignee
+          enum:
+            - hold
+            - allow
+            - ignore
+          type: string
         overlap:
           description: "a time of the schedule at which an earlier launch is still going on. skip: nothing is launched; queue: the launch waits"
           enum:
@@ -4140,6 +4184,12 @@ components:
           format: date-time
           maxLength: 1000
           type: string
+        warnings:
+          description: conditions that can't hold; not in lists
+          items:
+            $ref: "#/components/schemas/Warning"
+          maxItems: 1000
+          type: array
       required:
         - paused
         - active_from_seq
@@ -4492,6 +4542,8 @@ components:
           type: boolean
         bot:
           type: string
+        bot_kind:
+          type: string
         card:
           description: the name of its card
           type: string
@@ -4537,6 +4589,10 @@ components:
         subscription:
           type: string
         tenant:
+          type: string
+        until:
+          description: when a pause ends by itself
+          format: date-time
           type: string
       required:
         - kind
@@ -4599,6 +4655,19 @@ components:
         - id
         - attempts
         - at
+      type: object
+    Warning:
+      additionalProperties: false
+      properties:
+        field:
+          maxLength: 1000
+          type: string
+        message:
+          maxLength: 1000
+          type: string
+      required:
+        - field
+        - message
       type: object
   securitySchemes:
     token:
@@ -4700,6 +4769,7 @@ paths:
         - admin
         - editor
         - viewer
+        - bot
   /v1/pause:
     delete:
       operationId: resume-fleet
@@ -5421,6 +5491,14 @@ paths:
           name: text
           schema:
             description: only cards with this text in the title, up to 200; case is ignored
+            maxLength: 255
+            type: string
+        - description: only cards with this text in the title, the name, a label or an assignee, up to 200; case is ignored
+          explode: false
+          in: query
+          name: search
+          schema:
+            description: only cards with this text in the title, the name, a label or an assignee, up to 200; case is ignored
             maxLength: 255
             type: string
         - description: a column of which up to 1000 cards are shown, and not 100
@@ -6190,14 +6268,13 @@ paths:
             maxLength: 70
             pattern: ^[a-z0-9~-]*$
             type: string
-        - description: only cards of this column; requires board
+        - description: only cards of this column, by id or name; requires board
           explode: false
           in: query
           name: column
           schema:
-            description: only cards of this column; requires board
+            description: only cards of this column, by id or name; requires board
             maxLength: 63
-            pattern: ^[a-z0-9-]*$
             type: string
         - description: only cards onto which a subscription wrote this bot
           explode: false
@@ -6325,12 +6402,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -6365,12 +6442,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
       responses:
@@ -6409,12 +6486,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -6465,12 +6542,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -6521,12 +6598,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the card's revision after the change, as the change was answered
@@ -6569,12 +6646,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the field next of the previous page
@@ -6632,12 +6709,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -6688,12 +6765,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - in: path
@@ -6734,12 +6811,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the field next of the previous page
@@ -6790,12 +6867,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the field next of the previous page
@@ -6846,12 +6923,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: explain only this subscription
@@ -6903,12 +6980,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -6959,12 +7036,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -7015,12 +7092,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
       requestBody:
@@ -7060,12 +7137,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the ETag that you read, or several; * accepts any revision
@@ -7116,12 +7193,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
           in: path
           name: card
           required: true
           schema:
-            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may stand for each slash
             maxLength: 255
             type: string
         - description: the field next of the previous page
@@ -7226,6 +7303,8 @@ paths:
               - changed
               - approval
               - card_limit
+              - outsider
+              - outsider_edit
             type: string
         - description: only effects that did not change for this long, such as 90m or 24h
           explode: false
@@ -7615,12 +7694,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
           in: path
           name: effect
           required: true
           schema:
-            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
             maxLength: 200
             pattern: ^([a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
@@ -7656,12 +7735,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
           in: path
           name: effect
           required: true
           schema:
-            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
             maxLength: 200
             pattern: ^([a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
@@ -7700,15 +7779,24 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
           in: path
           name: effect
           required: true
           schema:
-            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
             maxLength: 200
             pattern: ^([a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
+        - description: the revision of the card whose text you have read; an outsider's later edit holds the effect again
+          explode: false
+          in: query
+          name: card_rev
+          schema:
+            description: the revision of the card whose text you have read; an outsider's later edit holds the effect again
+            format: int64
+            minimum: 0
+            type: integer
       requestBody:
         content:
           application/json:
@@ -7744,12 +7832,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
           in: path
           name: effect
           required: true
           schema:
-            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
             maxLength: 200
             pattern: ^([a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
@@ -7788,12 +7876,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
           in: path
           name: effect
           required: true
           schema:
-            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
             maxLength: 200
             pattern: ^([a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
@@ -7832,12 +7920,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
           in: path
           name: effect
           required: true
           schema:
-            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
             maxLength: 200
             pattern: ^([a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
@@ -7877,12 +7965,12 @@ paths:
             maxLength: 63
             pattern: ^[a-z0-9][a-z0-9-]*$
             type: string
-        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+        - description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
           in: path
           name: effect
           required: true
           schema:
-            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded"
+            description: "the effect's id or its short form (event 12 and the subscription ship: 12/ship), percent-encoded; a comma may stand for the slash"
             maxLength: 200
             pattern: ^([a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*|[0-9]{1,12}(/[a-z0-9:-]+)?)$
             type: string
@@ -9365,9 +9453,7 @@ paths:
           name: since
           schema:
             description: "look at all events of this last time, such as 7d, and give each card one answer: the newest event that fires, or else the nearest miss"
-            maxLength: 4
-            pattern: ^([1-9][0-9]{0,2}[mhd])?$
-            patternDescription: "a number of minutes, hours or days: 90m, 24h, 7d"
+            maxLength: 20
             type: string
       requestBody:
         content:
@@ -9642,9 +9728,7 @@ paths:
           name: since
           schema:
             description: "look at all events of this last time, such as 7d, and give each card one answer: the newest event that fires, or else the nearest miss"
-            maxLength: 4
-            pattern: ^([1-9][0-9]{0,2}[mhd])?$
-            patternDescription: "a number of minutes, hours or days: 90m, 24h, 7d"
+            maxLength: 20
             type: string
       requestBody:
         content:
@@ -10010,6 +10094,7 @@ paths:
             description: the token's id
             maxLength: 64
             pattern: ^[A-Za-z0-9-]+$
+            patternDescription: the token's id, not the token itself
             type: string
       responses:
         "200":
@@ -10041,6 +10126,7 @@ paths:
             description: the token's id
             maxLength: 64
             pattern: ^[A-Za-z0-9-]+$
+            patternDescription: the token's id, not the token itself
             type: string
       responses:
         "200":
