@@ -40,6 +40,20 @@ func TestRuns_AShortOutage(t *testing.T) {
 	}
 }
 
+func TestRuns_RestartsDoNotKeepASilentRunAlive(t *testing.T) {
+	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
+		r.reporting(t, "bot", silentAfterAMinute)
+		r.subscribe(t, tenant, "s1", "bot", "bug")
+		r.card(t, tenant, "c1", "bug")
+		for range 10 {
+			stop := newReplica(r.store, "restarted", acceptsAll).startAll(t)
+			pass(45 * time.Second)
+			stop()
+		}
+		require.Equal(t, trigger.ReasonRunLost, r.rows(t, tenant)[0].Reason)
+	})
+}
+
 // A bot that says "stopped" because it could not report has failed, unless a person asked for the stop.
 func TestRuns_AStopThatNobodyAskedFor(t *testing.T) {
 	virtual(t, acceptsAll, func(t *testing.T, r *replica) {

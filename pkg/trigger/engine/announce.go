@@ -89,11 +89,20 @@ func (a *Announcer) noteRead() {
 }
 
 // wasAway reports whether triggerd may be the cause of a run's silence, so that the run gets more time.
-func (a *Announcer) wasAway(row *trigger.Effect) bool {
+func (a *Announcer) wasAway(ctx context.Context, row *trigger.Effect) bool {
+	if a.Clock.Now().Sub(row.NotBefore) > awayMin {
+		return true
+	}
 	a.mu.Lock()
-	defer a.mu.Unlock()
-	overdue := a.Clock.Now().Sub(row.NotBefore) > awayMin
-	return overdue || row.LatestRun().HeardAt.Before(a.backAt) && row.NotBefore.Before(a.backAt.Add(reportAgain))
+	backAt := a.backAt
+	a.mu.Unlock()
+	heardAt := row.LatestRun().HeardAt
+	if !heardAt.Before(backAt) || row.NotBefore.Sub(backAt) >= reportAgain {
+		return false
+	}
+	// Only once for each silence. Otherwise replicas that keep restarting would never give a run up.
+	bot, err := a.Runs.bot(ctx, row)
+	return err == nil && row.NotBefore.Sub(heardAt) <= bot.SilentFor()
 }
 
 // Announce announces the rows that were marked at due or before. It may be called at any time.
@@ -268,7 +277,7 @@ func (a *Announcer) endSilent(ctx context.Context, rows []trigger.Effect) (out [
 		case len(row.News()) > 0: // they are announced first
 		case row.Asked():
 			wait = !a.ask(ctx, *row)
-		case a.silent(row) && a.wasAway(row):
+		case a.silent(row) && a.wasAway(ctx, row):
 			back, wait = append(back, *row), true
 		case a.silent(row):
 			lost, failed := a.Runs.Lose(ctx, row)
