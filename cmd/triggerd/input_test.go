@@ -29,8 +29,13 @@ func TestInput_ColumnsByName(t *testing.T) {
 	o := atWorkBoard(t)
 	o.ok(t, "boards", "edit", "work", "--column", "In Progress,👩‍💻 レビュー　待ち")
 	require.Equal(t, []tracker.Column{
-		{ID: "to-do", Name: "To Do"}, {ID: "doing", Name: "In Progress"}, {ID: "qa", Name: "Готово к QA"}, {ID: "qa-2", Name: "QA"},
-		{ID: "step-1-plan", Name: "Step 1: Plan"}, {ID: "column", Name: "Готово", Terminal: true}, {ID: "column-2", Name: "👩‍💻 レビュー　待ち"},
+		{ID: "to-do", Name: "To Do"},
+		{ID: "doing", Name: "In Progress"},
+		{ID: "qa", Name: "Готово к QA"},
+		{ID: "qa-2", Name: "QA"},
+		{ID: "step-1-plan", Name: "Step 1: Plan"},
+		{ID: "column", Name: "Готово", Terminal: true},
+		{ID: "column-2", Name: "👩‍💻 レビュー　待ち"},
 	}, parsed[tracker.BoardSpec](t, o.ok(t, "boards", "show", "work", "-o", "json")).Columns)
 	o.ok(t, "triggers", "create", "ship", "--bot", "me", "--board", "work", "--to", "レビュー 待ち")
 

@@ -16,8 +16,17 @@ func boardOf(columns ...tracker.Column) *tracker.Board {
 func TestFindColumn(t *testing.T) {
 	t.Parallel()
 	board := boardOf([]tracker.Column{
-		{ID: "todo"}, {ID: "doing", Name: "👩‍💻 In Progress"}, {ID: "qa", Name: "Готово к QA"}, {ID: "qa-2", Name: "QA"}, {ID: "column", Name: "Готово"},
-		{ID: "wait", Name: "レビュー　待ち"}, {ID: "q-a"}, {ID: "c", Name: "C#"}, {ID: "a", Name: "Review"}, {ID: "b", Name: "review"}, {ID: "won-t"},
+		{ID: "todo"},
+		{ID: "doing", Name: "👩‍💻 In Progress"},
+		{ID: "qa", Name: "Готово к QA"},
+		{ID: "qa-2", Name: "QA"},
+		{ID: "column", Name: "Готово"},
+		{ID: "wait", Name: "レビュー　待ち"},
+		{ID: "q-a"},
+		{ID: "c", Name: "C#"},
+		{ID: "a", Name: "Review"},
+		{ID: "b", Name: "review"},
+		{ID: "won-t"},
 	}...)
 	for text, want := range map[string]string{
 		"todo": "todo", "To Do": "todo", " TODO ": "todo", "In progress": "doing", "in-progress": "doing", "👩‍💻 in progress": "doing", "Doing": "doing",
@@ -38,7 +47,7 @@ func TestFindColumn(t *testing.T) {
 
 func TestColumnsFor_AnyScript(t *testing.T) {
 	t.Parallel()
-	titles := []string{"Готово к QA", "QA", "Überprüfung", "👩‍💻 In progress", "レビュー　待ち", "Ожидает подтверждения от заказчика", "می‌روم", strings.Repeat("ы", 63)}
+	titles := []string{"Готово к QA", "QA", "Überprüfung", "👩‍💻 In progress", "レビュー　待ち", "Ожидает подтверждения от заказчика", "می\u200cروم", strings.Repeat("ы", 63)}
 	board := boardOf(tracker.ColumnsFor(titles)...)
 	require.NoError(t, board.Validate())
 	for i, id := range []string{"column", "qa", "uberprufung", "in-progress", "column-2", "column-3", "column-4", "column-5"} {
