@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -206,7 +207,7 @@ func TestRun_KeepsEachQuestionAndTheLastLines(t *testing.T) {
 			sleep(ctx, 10*time.Second)
 			run.Ask("Which tag?")
 			for i := range 12 {
-				run.Say(fmt.Sprint(i + 1))
+				run.Say(strconv.Itoa(i + 1))
 			}
 			return nil
 		})
