@@ -98,3 +98,10 @@ func (a Address) Repository() string {
 	}
 	return a.Owner + "/" + a.Name
 }
+
+// IsUserProject reports whether a text is the address of a project that belongs to a person, and
+// not to an organization. GitHub sends no webhooks for it, and Apps can't read it.
+func IsUserProject(text string) bool {
+	a, err := Parse(text)
+	return err == nil && strings.HasPrefix(a.Project, "/users/")
+}

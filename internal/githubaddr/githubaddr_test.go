@@ -46,3 +46,16 @@ func TestParse(t *testing.T) {
 		require.ErrorContains(t, err, want, text)
 	}
 }
+
+func TestIsUserProject(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]bool{
+		"https://github.com/users/mona/projects/5":      true,
+		"https://git.example.com/users/orgs/projects/5": true,
+		"https://git.example.com/orgs/users/projects/5": false,
+		"https://github.com/users/mona":                 false,
+		"":                                              false,
+	} {
+		require.Equal(t, want, githubaddr.IsUserProject(text), text)
+	}
+}

@@ -3,11 +3,12 @@ package githubapi
 import (
 	"context"
 	"net/http"
-	"net/url"
+	"path"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -41,14 +42,8 @@ func notFound(message string) error {
 // Project returns the project at an address such as https://github.com/orgs/octo/projects/5. An App or
 // a fine-grained token can't see a person's project.
 func (c *Client) Project(ctx context.Context, address string) (*Project, error) {
-	var owner string
-	var number int
-	if u, err := url.Parse(address); err == nil {
-		if parts := strings.Split(u.Path, "/"); len(parts) >= 5 {
-			owner = parts[2]
-			number, _ = strconv.Atoi(parts[4])
-		}
-	}
+	a, _ := githubaddr.Parse(address) // GitHub reports an invalid one as not found
+	number, _ := strconv.Atoi(path.Base(a.Project))
 	got, err := query[struct {
 		Owner struct {
 			Project *struct {
@@ -59,7 +54,7 @@ func (c *Client) Project(ctx context.Context, address string) (*Project, error) 
 				}
 			}
 		}
-	}](ctx, c, projectQuery, map[string]any{"owner": owner, "number": number})
+	}](ctx, c, projectQuery, map[string]any{"owner": a.Owner, "number": number})
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -53,7 +54,7 @@ func checkHook(s *trigger.HookSpec) (found []tracker.FieldError) {
 		if begin := at.Scheme + "://" + at.Host + "/"; len(s.Project) < len(begin) || !strings.EqualFold(s.Project[:len(begin)], begin) {
 			fault("project", "must be on the same server as the hook: its address begins with %s", begin)
 		}
-		if s.AppID != 0 && strings.Contains(s.Project, "/users/") {
+		if s.AppID != 0 && githubaddr.IsUserProject(s.Project) {
 			fault("project", "GitHub Apps can't read the projects of a person: take an organization's project, or a classic token with the scope project in place of app_id")
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -94,7 +95,7 @@ func (p *Pages) connectSave(c *call) (string, error) {
 		if field, ok := errors.AsType[*tracker.FieldError](err); ok {
 			return "", wrong("follow", field.Want)
 		}
-		if strings.Contains(parsed.Project, "/users/") {
+		if githubaddr.IsUserProject(parsed.Project) {
 			return "", wrong("follow", "is the project of a person, which GitHub Apps can’t read: sign in with a classic token that has the scope project")
 		}
 		if parsed.Project != "" {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -15,7 +16,9 @@ func pathOf(hook *trigger.Hook) string {
 }
 
 // ofOrganization reports whether the hook's project belongs to an organization, and not to a person.
-func ofOrganization(s *trigger.HookSpec) bool { return strings.Contains(s.Project, "/orgs/") }
+func ofOrganization(s *trigger.HookSpec) bool {
+	return s.Project != "" && !githubaddr.IsUserProject(s.Project)
+}
 
 // sendsNothing reports whether GitHub has no webhooks for what the hook follows: a person's project.
 func sendsNothing(s *trigger.HookSpec) bool { return s.Project != "" && len(places(s)) == 0 }

@@ -3,9 +3,9 @@ package follow
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -30,7 +30,7 @@ func (f *Follower) polls(ctx context.Context, hook *trigger.Hook) (bool, error) 
 	if f.Poll == 0 {
 		return false, nil
 	}
-	if hook.Project != "" && !strings.Contains(hook.Project, "/orgs/") {
+	if githubaddr.IsUserProject(hook.Project) {
 		return true, nil
 	}
 	state, err := trigger.HookStateOf(ctx, f.Store, hook.TenantID, trigger.HookDeliveriesID(hook.ID))
