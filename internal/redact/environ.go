@@ -1,12 +1,6 @@
 package redact
 
-import (
-	"regexp"
-	"strings"
-)
-
-// secretName matches the names of environment variables that usually hold a secret.
-var secretName = regexp.MustCompile(`(?i)SECRET|PASSW(OR)?D|PASSPHRASE|CREDENTIAL|(TOKEN|APIKEY)($|_)|(^|_)(KEY|PASS|PAT|AUTH|COOKIE|DSN|WEBHOOK|WEBHOOK_URL)(_?\d*|_B(ASE)?64)$|_KEY_|_PWD$`)
+import "strings"
 
 // environMinBytes is the length of the shortest value that is masked. Shorter ones, such as "false",
 // are settings.
@@ -17,7 +11,7 @@ const environMinBytes = 6
 func EnvironSecrets(environ []string) (secrets []string) {
 	for _, variable := range environ {
 		name, value, _ := strings.Cut(variable, "=")
-		if !secretName.MatchString(name) {
+		if !secretVariable.MatchString(name) {
 			continue
 		}
 		for line := range strings.Lines(value) {

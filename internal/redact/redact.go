@@ -1,4 +1,5 @@
-// Package redact makes what other servers say fit to be stored and shown.
+// Package redact defines what is secret. It masks secrets in text that is stored or shown, and
+// recognizes them in settings, where they don't belong.
 package redact
 
 import (
@@ -23,7 +24,7 @@ func Line(text string, secrets ...string) string {
 	text = Secrets(OneLine(text), secrets...)
 	text = word.ReplaceAllStringFunc(text, func(word string) string {
 		if isToken(word) {
-			return "***"
+			return Mask
 		}
 		return word
 	})

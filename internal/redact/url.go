@@ -2,21 +2,17 @@ package redact
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
 )
 
-// placeholder stands for a bot's secret in its URL. It is no secret itself.
-const placeholder = "${secret}"
-
-// credentialName matches the names of query parameters whose values are credentials.
-var credentialName = regexp.MustCompile(`(?i)(token|secret|password|signature|api_?key)$|^(key|sig|code|auth)$`)
+// Placeholder stands for a bot's secret in its URL and headers. It is no secret itself.
+const Placeholder = "${secret}"
 
 // InURL returns the parts of a configured URL that may be tokens: path segments and query
 // parameters that are not made of words and numbers, and the values of parameters such as token.
 // The URL is a secret if there are any. Pass them to Secrets as known values.
 func InURL(raw string) (tokens []string) {
-	u, err := url.Parse(strings.ReplaceAll(raw, placeholder, ""))
+	u, err := url.Parse(strings.ReplaceAll(raw, Placeholder, ""))
 	if err != nil {
 		return []string{raw}
 	}
@@ -30,7 +26,7 @@ func InURL(raw string) (tokens []string) {
 		if !hasName {
 			value = name
 		}
-		if value != "" && (credentialName.MatchString(name) || mayBeToken(value)) {
+		if value != "" && (secretParameter.MatchString(name) || mayBeToken(value)) {
 			tokens = append(tokens, value)
 		}
 	}

@@ -21,14 +21,12 @@ var (
 	// setHeaders are the names that triggerd or its HTTP client sets. Accept and Content-Type
 	// are not among them, because services want their own.
 	setHeaders = regexp.MustCompile(`(?i)^(webhook-.*|triggerd-.*|proxy-.*|idempotency-key|traceparent|user-agent|host|content-length|transfer-encoding|accept-encoding|connection|keep-alive|te|trailer|upgrade|expect)$`)
-	// credentialHeaders are names whose values are credentials.
-	credentialHeaders = regexp.MustCompile(`(?i)(authorization|cookie|token|secret|password|(api|auth|access)[_-]?key)$`)
 )
 
 // isCredential reports whether a header's value may be a credential in clear.
 func isCredential(name, value string) bool {
 	rest := strings.ReplaceAll(value, secretMark, "")
-	if credentialHeaders.MatchString(name) {
+	if redact.IsSecretHeader(name) {
 		return rest == value
 	}
 	return redact.MayHoldToken(rest)

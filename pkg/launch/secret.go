@@ -4,13 +4,14 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // secretMark stands for the bot's secret in its URL and headers. It is replaced when a request
 // is sent.
-const secretMark = "${secret}"
+const secretMark = redact.Placeholder
 
 // SecretUse says what a bot's secret is for.
 type SecretUse int

@@ -24,7 +24,7 @@ func ShowURL(url string) string {
 		return url
 	}
 	short := len(rest)-at <= pathShownBytes && !strings.Contains(rest, "?")
-	if (short || strings.Contains(url, "${secret}")) && len(redact.InURL(url)) == 0 {
+	if (short || strings.Contains(url, redact.Placeholder)) && len(redact.InURL(url)) == 0 {
 		return url
 	}
 	return scheme + "://" + rest[:at] + hiddenRest
