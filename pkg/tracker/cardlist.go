@@ -29,7 +29,7 @@ type CardListParams struct {
 	Label    string // compared under Fold
 	// Text is a part of the title, compared under Fold.
 	Text string
-	// Search is a part of one of the card's SearchTexts, compared under Fold.
+	// Search is a part of the card's title, name, labels or assignees, compared under Fold.
 	Search string
 	// After is Next of the previous page, or nil for the first page.
 	After *CardKey
@@ -76,7 +76,7 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 		if err != nil {
 			return CardPage{}, err
 		}
-		found := search == "" || slices.ContainsFunc(c.SearchTexts(), hasSearch)
+		found := search == "" || slices.ContainsFunc(c.searchTexts(), hasSearch)
 		if found && !listed[c.ID] && (label == "" || c.HasLabel(label)) && (text == "" || strings.Contains(Fold(c.Title), text)) {
 			if len(page.Cards) == p.Limit || room <= 0 {
 				page.Next = last
@@ -93,8 +93,8 @@ func (p *CardListParams) Page(read iter.Seq2[Card, error]) (page CardPage, err e
 	return page, nil
 }
 
-// SearchTexts returns the texts by which people find a card: its title, name, labels and assignees.
-func (c *Card) SearchTexts() []string {
+// searchTexts returns the texts by which people find a card: its title, name, labels and assignees.
+func (c *Card) searchTexts() []string {
 	return slices.Concat([]string{c.Title, c.Name()}, c.Labels, c.Assignees)
 }
 

@@ -26,9 +26,7 @@ type Notice struct {
 	// RunID is the id of a workflow run.
 	RunID string
 
-	// Verdict is a review's result if its author is trusted. An outsider's Result is "commented".
-	Verdict string
-
+	verdict     string // a review's result if its author is trusted
 	association string // of a review's author
 	repository  *Repository
 	pulls       []int64
@@ -62,16 +60,22 @@ func (n *Notice) Account(hookID string, card *tracker.Card) tracker.Account {
 	return tracker.Account{}
 }
 
+// HasVerdict reports whether the notice is a review that is more than a comment, so that its result
+// depends on its author's trust.
+func (n *Notice) HasVerdict() bool {
+	return n.Kind == tracker.KindReview && n.verdict != reviewCommented
+}
+
 // SetTrust sets a review's result by its author's trust. On a public repository, anybody can approve.
 func (n *Notice) SetTrust(t tracker.Trust) {
-	n.Result = n.Verdict
+	n.Result = n.verdict
 	if t == tracker.Outsider {
-		n.Result = ReviewCommented
+		n.Result = reviewCommented
 	}
 }
 
-// ReviewCommented is the result of a review that neither approves nor requests changes.
-const ReviewCommented = "commented"
+// reviewCommented is the result of a review that neither approves nor requests changes.
+const reviewCommented = "commented"
 
 // pullRequest is a pull request to which a check belongs.
 type pullRequest struct {
@@ -159,7 +163,7 @@ func ParseNotice(body []byte) (*Notice, error) {
 		*s = tracker.Clip(redact.OneLine(*s), tracker.LabelMaxBytes)
 	}
 	if n.Kind == tracker.KindReview {
-		n.Verdict = n.Result
+		n.verdict = n.Result
 		n.SetTrust(presume(n.association, b.Repository))
 	}
 	for _, p := range pulls {

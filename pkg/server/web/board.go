@@ -235,7 +235,7 @@ func (b *boardPage) Face(card *api.BoardCard) cardFace {
 }
 
 // Search returns the texts that Find cards searches while somebody types, one on a line. They are
-// those of tracker.Card.SearchTexts, which it searches after Enter.
+// those that tracker.CardListParams.Search covers after Enter.
 func (f cardFace) Search() string {
 	return strings.Join(slices.Concat([]string{f.Title, f.Name}, f.Labels, f.Assignees), "\n")
 }

@@ -67,7 +67,7 @@ func (h *Handler) notice(ctx context.Context, d *delivery) (*Answer, error) {
 // can be redelivered.
 func (h *Handler) checkReviewer(ctx context.Context, hook *trigger.Hook, n *github.Notice, card *tracker.Card) error {
 	reviewer := n.Account(hook.ID, card)
-	if h.Trust == nil || n.Kind != tracker.KindReview || n.Verdict == github.ReviewCommented || reviewer.IsZero() {
+	if h.Trust == nil || !n.HasVerdict() || reviewer.IsZero() {
 		return nil
 	}
 	trust, err := h.Trust.Trust(ctx, hook.TenantID, reviewer)
