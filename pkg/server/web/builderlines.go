@@ -185,7 +185,7 @@ func (b *builder) columnMenu(none string) []option {
 	for i := range b.Boards {
 		if board := &b.Boards[i]; board.Name == b.Spec.On.BoardID || len(b.Boards) == 1 {
 			for _, c := range board.Columns {
-				out = append(out, option{c.ID, cmp.Or(c.Name, c.ID)})
+				out = append(out, option{c.ID, c.Title()})
 			}
 		}
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -66,7 +65,7 @@ func (c *call) moves() (*movesPage, error) {
 	}
 	for i := range board.Columns {
 		column := &board.Columns[i]
-		move := cardMove{ID: column.ID, Name: columnName(column), Here: column.ID == m.Card.Column}
+		move := cardMove{ID: column.ID, Name: column.Title(), Here: column.ID == m.Card.Column}
 		if j := slices.IndexFunc(found.Items, func(p ops.Preview) bool { return p.Column == column.ID }); j >= 0 {
 			move.Preview = &found.Items[j]
 		}
@@ -107,11 +106,4 @@ func (c *call) change(how string, body any) (*api.Card, error) {
 		c.sayWhatStarted("", &after)
 	}
 	return &after, nil
-}
-
-func columnName(c *tracker.Column) string {
-	if c.Name == "" {
-		return c.ID
-	}
-	return c.Name
 }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"fmt"
 	"html/template"
 	"slices"
@@ -345,7 +344,7 @@ func (t teller) column(id string) strong {
 	for i := range t.Boards {
 		for _, c := range t.Boards[i].Columns {
 			if t.Boards[i].Name == t.s.On.BoardID && c.ID == id {
-				return strong(cmp.Or(c.Name, id))
+				return strong(c.Title())
 			}
 		}
 	}
