@@ -164,14 +164,18 @@ func (g *merge) update() *tracker.BoardEvent {
 		up.Facts = make(map[string]tracker.Fact)
 	}
 	fields, own := g.fields()
+	complete := !g.d.partial
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
-		if c, ok := own[key]; ok {
+		switch c, ok := own[key]; {
+		case ok:
 			g.applyAction(key, c)
-		} else {
+		case g.mayBeFromForm(key, fields[key]):
+			complete = false
+		default:
 			g.applySnapshot(key, fields[key])
 		}
 	}
-	if !g.d.partial && !at.Before(up.Seen) {
+	if complete && !at.Before(up.Seen) {
 		up.Seen, g.card.External = at, g.d.external() // the repository may have been renamed
 		for key, f := range up.Facts {
 			if !g.d.asked.IsZero() && !isStatus(key) && f.Delivery == "" && f.At.Before(at) {

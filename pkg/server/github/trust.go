@@ -64,6 +64,15 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 	}
 }
 
+// mayBeFromForm reports whether another person's delivery shows a new label or assignee that an
+// outsider's form may have set. It is left to its own delivery, because this one's event would
+// attribute it to the sender. A bot's delivery reports no such change anyway.
+func (g *merge) mayBeFromForm(key, value string) bool {
+	author, sender := g.card.Author, g.d.Sender
+	return author.Presumed == tracker.Outsider && sender.Login != "" && sender.Login != author.Login && !g.d.ByBot() &&
+		isListed(key) && value != "" && g.fact(key).Value == "" && g.card.Upstream.Seen.Before(g.d.Issue.CreatedAt.Add(formDelay))
+}
+
 // noteEdit records the author's latest edit on the card, and reports whether the delivery brought
 // its text. An edit by an unknown person counts as the author's.
 func (g *merge) noteEdit(was *tracker.Card) bool {

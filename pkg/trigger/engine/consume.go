@@ -129,11 +129,13 @@ func consumeFrom(card *tracker.Card, row *trigger.Effect, bot *trigger.Bot) *tra
 	if len(removed) == 0 {
 		return nil
 	}
-	return &tracker.BoardEvent{
+	event := &tracker.BoardEvent{
 		Kind: tracker.KindUnlabeled, Removed: removed,
 		Actor: tracker.Actor{Kind: tracker.ActorBot, ID: bot.ID, Name: bot.Name()},
 		Cause: row.Event.Cause.Then(row.SubscriptionID, row.CardID),
 	}
+	inheritAccount(event, row)
+	return event
 }
 
 // close ends or holds a row that may not launch, and returns ev for it. If the row has a

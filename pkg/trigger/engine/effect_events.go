@@ -110,12 +110,16 @@ func rowEvent(row *trigger.Effect, kind tracker.Kind, eid string, at time.Time, 
 	if by != "" {
 		cause = cause.Then(by, row.CardID)
 	}
-	return trigger.Event{
+	e = trigger.Event{
 		TenantID: row.TenantID, Source: trigger.SourceCustom, Payload: string(payload),
 		BoardEvent: tracker.BoardEvent{
 			EID: eid, Kind: kind, At: at, Actor: tracker.Actor{Kind: tracker.ActorSystem, ID: announcer},
 			BoardID: row.Event.BoardID, CardID: row.CardID, Card: row.Event.Card, CardRev: row.CardRev,
 			Before: row.Event.After, After: row.Event.After, Bulk: row.Event.Bulk, Cause: cause, TraceParent: row.Event.TraceParent,
 		},
-	}, true
+	}
+	if kind != trigger.KindEffectHeld { // the notification of a hold must not be held in turn
+		inheritAccount(&e.BoardEvent, row)
+	}
+	return e, true
 }

@@ -114,6 +114,16 @@ func (v *Evaluator) isOutsider(ctx context.Context, tenantID string, a tracker.A
 	return trust == tracker.Outsider, nil
 }
 
+// inheritAccount attributes an event that a row causes to the person who caused the row, unless
+// somebody has approved the row. A subscription that allows outsiders does not vouch for them to the
+// next one.
+func inheritAccount(e *tracker.BoardEvent, row *trigger.Effect) {
+	if row.Approval() == nil {
+		e.Account = row.Event.Account
+		e.TrackerAt = row.Event.TrackerAt
+	}
+}
+
 // errEdited says that the card's author edited it during an attempt.
 var errEdited = errors.New("the card was edited during the attempt")
 

@@ -36,6 +36,7 @@ func (v *Evaluator) promote(ctx context.Context, row *trigger.Effect, bot *trigg
 			Kind: tracker.KindPromoted, Actor: tracker.Actor{Kind: tracker.ActorBot, ID: bot.ID, Name: bot.Name()},
 			Cause: row.Event.Cause.Then(row.SubscriptionID, row.CardID),
 		}
+		inheritAccount(event, row)
 		if p.ToColumn != "" && p.ToColumn != card.ColumnID {
 			if err := v.hasColumn(ctx, row.TenantID, card.BoardID, p.ToColumn); err != nil {
 				return nil, nil, err
