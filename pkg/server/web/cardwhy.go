@@ -24,9 +24,12 @@ type why struct {
 	Wants []want
 	// Waits says what a launch waits for.
 	Waits string
-	Fixes []fix
-	Open  bool
-	far   int // such as missesOne
+	// Source is the card's body without rendering, if a person has to approve an outsider's text.
+	// Markdown can hide text that a bot reads.
+	Source string
+	Fixes  []fix
+	Open   bool
+	far    int // such as missesOne
 }
 
 // want is a condition of a trigger, and what was found.
@@ -128,6 +131,9 @@ func (q *whyNot) why() (why, error) {
 	w.state = state{a.class, a.word}
 	w.Icon = cmp.Or(a.icon, a.class)
 	w.Words = a.words(q).html()
+	if q.x.Answer == ops.AnswerOutsider || q.x.Answer == ops.AnswerOutsiderEdit {
+		w.Source = q.d.Body
+	}
 	if a.fixes != nil {
 		w.Fixes = a.fixes(q)
 	}

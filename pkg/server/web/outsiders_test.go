@@ -38,7 +38,7 @@ func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
 	require.Equal(t, 2, strings.Count(page.Body, `name="card_rev" value="1"`), "beside the trigger, and in the timeline")
 
 	change(func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		card.Body = "second text"
+		card.Body = "second text\n\n[//]: # (not <b>rendered</b>)"
 		card.AuthorEdit = tracker.TextEdit{Rev: card.Rev + 1, At: now}
 		return card, nil, nil
 	})
@@ -50,6 +50,7 @@ func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
 	}
 	page = editor.get(t, "/w/acme/cards/c1")
 	require.Contains(t, page.Body, "on hold: an outsider has edited the text")
+	require.Contains(t, page.Body, "[//]: # (not &lt;b&gt;rendered&lt;/b&gt;)", "the bot gets what Markdown hides")
 	editor.post(t, release, "card_rev", page.hidden(t, "card_rev"))
 	require.Contains(t, servertest.Recv(t, s.Launched).Body, "second text")
 }
