@@ -270,6 +270,17 @@ func (p *Page) Count(n int, selector string) {
 	until(p, func(have int) bool { return have == n }, "count", selector)
 }
 
+// CheckWidth fails the test if the page scrolls sideways on a desktop or a phone.
+func (p *Page) CheckWidth() {
+	p.t.Helper()
+	for _, look := range []Look{Phone, Light} {
+		p.Look(look)
+		overflow, err := ask[int](p, "overflow")
+		require.NoError(p.t, err)
+		require.Zero(p.t, overflow, "the page is too wide (%s)", look.Name)
+	}
+}
+
 type point struct{ X, Y float64 }
 
 // point waits until the element stands still and nothing covers it.

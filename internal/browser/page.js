@@ -22,6 +22,7 @@
     sees: (selector, text) => !!find(selector, text),
     text: selector => words(document.querySelector(selector)?.innerText),
     count: selector => [...document.querySelectorAll(selector)].filter(visible).length,
+    overflow: () => document.documentElement.scrollWidth - document.documentElement.clientWidth,
     point: (selector, text) => point(find(selector, text)),
     focused: (selector, text) => {
       const e = document.activeElement
