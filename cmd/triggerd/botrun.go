@@ -74,6 +74,13 @@ func (c *botRunCmd) Run(ctx context.Context, std streams) error {
 				std.note("The shell could not start a command. Check --exec. Other launches wait, and are tried less and less often.")
 			}
 		},
+		Outage: func(run *botkit.Run, err error) {
+			if err == nil {
+				std.note("%s: reports reach the server again", name(run))
+				return
+			}
+			std.note("%s: reports don't reach the server: %s. They are retried, so keep this command running.", name(run), err)
+		},
 	}
 	std.note("%s waits for launches. Ctrl-C ends it.", c.Bot)
 	return p.Run(ctx, func(ctx context.Context, run *botkit.Run) error {

@@ -1,15 +1,22 @@
 package main
 
 import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // scriptSite is a server whose trigger launches the pull bot "me" for each new card.
@@ -100,4 +107,45 @@ func TestBotRun_TheScriptEndsWithItsRunner(t *testing.T) {
 	require.NoError(t, runner.Process.Signal(syscall.SIGKILL))
 	require.Contains(t, s.failure(), "was killed or crashed")
 	require.Eventually(t, func() bool { return len(processGroups(session)) == 0 }, time.Second, 10*time.Millisecond)
+}
+
+// Python buffers what it prints to a pipe, and loses it when the script is stopped.
+func TestBotRun_PythonIsUnbuffered(t *testing.T) {
+	t.Parallel()
+	for setup, want := range map[string]string{"unset PYTHONUNBUFFERED": "[1]", "export PYTHONUNBUFFERED=": "[]"} {
+		s := newScriptSite(t)
+		runner, out := spawn(t, setup, s.runner(`echo "unbuffered [$PYTHONUNBUFFERED]"`)...)
+		s.card("Fix")
+		out.await(t, ": done")
+		require.Contains(t, out.String(), "unbuffered "+want, setup)
+		require.NoError(t, runner.Process.Signal(syscall.SIGTERM))
+		require.NoError(t, runner.Wait())
+	}
+}
+
+func TestBotRun_SaysThatTheServerIsUnreachable(t *testing.T) {
+	t.Parallel()
+	s := newScriptSite(t)
+	s.card("Fix")
+	server, err := url.Parse(s.flags[1])
+	require.NoError(t, err)
+	forward := httputil.NewSingleHostReverseProxy(server)
+	var reports atomic.Int64
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, trigger.ReportPath) {
+			if n := reports.Add(1); n == 2 || n == 3 { // the first one begins the run
+				w.WriteHeader(http.StatusBadGateway)
+				return
+			}
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+
+	bot := begin(t, append(s.runner("true"), "--server", proxy.URL)...)
+	bot.err.await(t, "work-1: reports reach the server again")
+	bot.interrupt()
+	bot.end(t)
+	require.Equal(t, 1, strings.Count(bot.err.String(), "work-1: reports don't reach the server"))
+	require.Contains(t, bot.err.String(), "502 Bad Gateway")
 }

@@ -57,8 +57,10 @@ func scriptWork(command string, terminal io.Writer) (botkit.Work, error) {
 // first, the error is the cause.
 func execute(ctx context.Context, command string, run *botkit.Run, out io.Writer) error {
 	card := cmp.Or(run.Card, &trigger.LaunchCard{})
+	// Python would buffer what it prints to a pipe, and lose it at a signal. The user's own value wins.
+	env := append([]string{"PYTHONUNBUFFERED=1"}, os.Environ()...)
 	// So that an agent that works on the texts of strangers does not come across triggerd's token.
-	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "TRIGGERD_") })
+	env = slices.DeleteFunc(env, func(v string) bool { return strings.HasPrefix(v, "TRIGGERD_") })
 	env = append(env, "LAUNCH_CARD="+card.Name, "LAUNCH_TITLE="+card.Title, "LAUNCH_KEY="+run.Key, "LAUNCH_REPORT_URL="+run.ReportURL)
 	watchdog, dismiss, err := startWatchdog(env)
 	if err != nil {

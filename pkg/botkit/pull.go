@@ -30,6 +30,9 @@ type Puller struct {
 	Parallel int
 	// Failed, if set, is called with the errors of runs (run is set) and of fetches.
 	Failed func(run *Run, err error)
+	// Outage, if set, is called with the error when a run's reports stop reaching triggerd, and with
+	// nil when they reach it again. The run continues meanwhile.
+	Outage func(run *Run, err error)
 	// Beat is how often runs report although there is no news; BeatDefault if 0.
 	Beat time.Duration
 }
@@ -105,6 +108,7 @@ func (p *Puller) Run(ctx context.Context, work Work) error {
 				run, err := newRun(l.Key, l.Body, time.Duration(got.SilentAfter)*time.Second, p.Beat, p.Token)
 				if err == nil {
 					run.ReportURL = p.reportURL(run.ReportURL)
+					run.outage = p.Outage
 					err = run.begin(ctx, work)
 				}
 				if err != nil {

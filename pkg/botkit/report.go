@@ -64,6 +64,7 @@ func (r *Run) report(ctx context.Context, report trigger.Report) (stop bool, err
 	if r.ReportURL == "" {
 		return false, nil
 	}
+	defer func() { r.trackOutage(ctx, err) }()
 	report.Text = r.mask(report.Text)
 	if r.mask(report.URL) != report.URL {
 		report.URL = ""
@@ -80,6 +81,15 @@ func (r *Run) report(ctx context.Context, report trigger.Report) (stop bool, err
 		return stop, err
 	}
 	return r.post(ctx, bare)
+}
+
+// trackOutage tells the run's observer if the result of a report begins or ends an outage.
+func (r *Run) trackOutage(ctx context.Context, err error) {
+	if r.outage == nil || ctx.Err() != nil || errors.Is(err, errRefused) || r.inOutage == (err != nil) {
+		return
+	}
+	r.inOutage = err != nil
+	r.outage(r, err)
 }
 
 func (r *Run) post(ctx context.Context, report trigger.Report) (stop bool, err error) {

@@ -72,6 +72,9 @@ type Run struct {
 
 	news   *news
 	output *output
+
+	outage   func(*Run, error) // may be nil
+	inOutage bool              // a run sends one report at a time, so this needs no lock
 }
 
 func newRun(key string, raw []byte, silent, every time.Duration, secret string) (*Run, error) {
