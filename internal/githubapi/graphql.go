@@ -86,7 +86,8 @@ func (s *step) UnmarshalJSON(text []byte) error {
 func (e *queryError) Error() string { return e.Message }
 
 // ofElement reports whether the token can't see an element of a list, or what is in its place: the issue
-// of a project's item, a label, or the issues or pull requests of one of several repositories.
+// of a project's item, a label, the project of a history entry, or the issues or pull requests of one of
+// several repositories.
 func (e *queryError) ofElement() bool {
 	if e.Type != "NOT_FOUND" && e.Type != "FORBIDDEN" {
 		return false
@@ -97,6 +98,10 @@ func (e *queryError) ofElement() bool {
 		case "":
 		case `"content"`, `"label"`, `"issues"`, `"pullRequests"`:
 			return element
+		case `"project"`: // also the root of some queries
+			if element {
+				return true
+			}
 		default:
 			element = step[0] != '"'
 		}

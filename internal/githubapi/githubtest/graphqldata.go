@@ -170,7 +170,11 @@ func (c *call) node(v any) node {
 			"createdAt":         v.createdAt, "updatedAt": v.updatedAt, "url": fmt.Sprintf("%s#issuecomment-%d", v.issue.webURL(), v.ID),
 		}}
 	case *past:
-		return v.node()
+		n := v.node()
+		if v.project != nil && !c.sees(v.project) {
+			n.fields["project"] = c.unseen("project")
+		}
+		return n
 	case *Project:
 		return c.projectNode(v)
 	case *item:
@@ -399,7 +403,8 @@ func (c *call) projectNode(v *Project) node {
 				if it.archived.IsZero() {
 					state = "NOT_ARCHIVED"
 				}
-				return !slices.Contains(states, any(state))
+				unlisted := c.gh.itemDelay > 0 && c.gh.now().Sub(it.createdAt) < c.gh.itemDelay
+				return unlisted || !slices.Contains(states, any(state))
 			})
 			return connection(c, a, list)
 		},

@@ -31,6 +31,13 @@ func (gh *GitHub) DelayHistory(d time.Duration) {
 	gh.historyDelay = d
 }
 
+// DelayItems makes a project list an item only this long after it was added. Its issue shows it at once.
+func (gh *GitHub) DelayItems(d time.Duration) {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	gh.itemDelay = d
+}
+
 // remember adds to the history.
 func (i *Issue) remember(p *past) {
 	gh := i.Repo.gh

@@ -70,6 +70,7 @@ type GitHub struct {
 
 	omitted        []string // kinds of history entries
 	historyDelay   time.Duration
+	itemDelay      time.Duration
 	noStatusEvents bool              // the schema lacks them
 	sso            map[*account]bool // organizations for which no classic token is authorized
 

@@ -85,5 +85,11 @@ func (f *Found) history(m *Mapping, card *tracker.Card) []githubapi.Past {
 			move.Was = s.Name
 		}
 	}
-	return append([]githubapi.Past{move}, f.History...)
+	history := append([]githubapi.Past{move}, f.History...)
+	if card == nil {
+		return history
+	}
+	// An entry from before the last reported move is about an earlier move to the same status.
+	told := card.Upstream.Facts[m.statusKey()].ToldAt
+	return slices.DeleteFunc(history, func(p githubapi.Past) bool { return p.Action == actionStatus && p.At.Before(told) })
 }

@@ -24,6 +24,15 @@ const overlap = time.Minute
 // look older than that.
 func second(t time.Time) time.Time { return t.Truncate(time.Second) }
 
+// settled returns the time up to which a list that was requested at a time is complete. Polls leave only
+// seconds for that, so they allow for a clock that is ahead of GitHub's.
+func (t *turn) settled(at time.Time) time.Time {
+	if t.polling && t.GitHubNow != nil {
+		at = at.Add(min(0, t.GitHubNow(t.hook).Sub(t.Store.Now())))
+	}
+	return second(at.Add(-t.settle))
+}
+
 // oldest is how old a change may be that still starts bots. The log keeps events for as long, so it is
 // known which cards were deleted since.
 const oldest = 7 * 24 * time.Hour
@@ -72,7 +81,7 @@ func (t *turn) keepPlace(id int64) {
 // that. Changes that GitHub may still deliver are left for the next time.
 func (t *turn) compareIssues(ctx context.Context) error {
 	if t.ComparingTo.IsZero() {
-		t.ComparingTo = second(t.began.Add(-t.settle))
+		t.ComparingTo = t.settled(t.began)
 	}
 	to := t.ComparingTo
 	if to.After(t.SeenAt) {

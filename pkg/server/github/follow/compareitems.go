@@ -9,13 +9,16 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/github"
 )
 
+// listLag is how long after its addition an item may still be missing from the project's list.
+const listLag = 5 * time.Minute
+
 // compareItems looks for items of the project whose status the card does not have, and for issues that
 // were put on the project and have no card.
 func (t *turn) compareItems(ctx context.Context) error {
 	if t.items == nil {
 		return nil
 	}
-	settled := second(t.itemsAt.Add(-t.settle))
+	settled := t.settled(t.itemsAt)
 	for len(t.unchecked) > 0 {
 		// They are sorted by repository, and one request is about one repository.
 		some := t.unchecked[:min(githubapi.RecentMax, len(t.unchecked))]
@@ -41,11 +44,18 @@ func (t *turn) compareItems(ctx context.Context) error {
 	}
 	for id := range t.items {
 		if t.failed[id] {
-			return nil // the next look compares them
+			t.fullAt = time.Time{}
+			return nil // the next look reads and compares them
 		}
 	}
 	if settled.After(t.ItemsSeenAt) { // the second list has what the first one may lack
-		t.ItemsSeenAt, t.ItemsImported = settled, true
+		t.ItemsImported = true
+	}
+	if t.settle < overlap { // too short a wait for the list, so the same moves are compared again
+		settled = second(t.fullAt.Add(-listLag))
+	}
+	if settled.After(t.ItemsSeenAt) {
+		t.ItemsSeenAt = settled
 	}
 	return nil
 }

@@ -76,6 +76,10 @@ type Params struct {
 	Every time.Duration
 	// Poll replaces Every for hooks that get no webhooks. If it is 0, Every applies to them, too.
 	Poll time.Duration
+	// NoAddress, if set, reports whether the server has no known address for a hook's webhooks.
+	NoAddress func(hook *trigger.Hook) bool
+	// GitHubNow, if set, returns the time on the clock of a hook's GitHub.
+	GitHubNow func(hook *trigger.Hook) time.Time
 }
 
 // Follower follows GitHub for all hooks with a token, from Start to Stop.
@@ -291,7 +295,7 @@ func (f *Follower) begin(ctx context.Context, ref trigger.HookRef, h *followed) 
 		return nil, due, nil
 	}
 	t := &turn{Follower: f, hook: hook, state: state, HookFollow: state.Follow, lists: &h.lists, began: now, failed: make(map[int64]bool)}
-	if t.polling, err = f.polls(ctx, hook); err != nil {
+	if t.polling, err = f.polls(ctx, hook, state.Follow, h.since); err != nil {
 		return nil, now, err
 	}
 	t.settle = f.settle
@@ -375,6 +379,9 @@ func (t *turn) end(ctx context.Context, err error) time.Time {
 		}
 		log.Warn().Err(err).Msg("github: how far a hook is followed could not be read or stored; it is tried again")
 		return now.Add(t.retry)
+	}
+	if t.Poll != 0 && !t.MissedAt.Before(t.began) {
+		t.polling = true // this turn has found that webhooks are lost
 	}
 	problem, wait := t.outcome(err)
 	switch {

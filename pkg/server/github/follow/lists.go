@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// listEvery is how often the repositories are listed, unless the hook was edited.
+	// listEvery is how often the repositories are listed, unless the hook was edited or is polled.
 	listEvery = time.Hour
 	// itemsEvery is how much time passes for each 100 items of a project before they are read again.
 	itemsEvery = time.Minute
@@ -87,7 +87,11 @@ const reposMax = githubapi.RepositoriesMax
 // listRepositories finds out which repositories the hook follows: those on its list, and those whose issues
 // are on the project.
 func (t *turn) listRepositories(ctx context.Context) error {
-	if t.revision != t.hook.Revision || t.began.Sub(t.reposAt) >= listEvery {
+	every := listEvery
+	if t.polling { // no webhook reports the issues of a new repository
+		every = t.every
+	}
+	if t.revision != t.hook.Revision || t.began.Sub(t.reposAt) >= every {
 		t.revision, t.reposAt, t.answers = t.hook.Revision, t.began, make(map[string]answer)
 	}
 	listing := t.answers != nil

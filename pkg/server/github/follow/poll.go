@@ -24,9 +24,10 @@ const (
 	pageGap = 2 * time.Second
 )
 
-// polls reports whether polling is the only way to learn of a hook's changes: it has not accepted a
-// webhook, or it follows a person's project, for which GitHub sends none.
-func (f *Follower) polls(ctx context.Context, hook *trigger.Hook) (bool, error) {
+// polls reports whether polling is the only way to learn of a hook's changes: it follows a person's
+// project, for which GitHub sends no webhooks, or it has accepted none since the latest missed change.
+// Without a public address, webhooks from before this replica started don't count either.
+func (f *Follower) polls(ctx context.Context, hook *trigger.Hook, follow *trigger.HookFollow, started time.Time) (bool, error) {
 	if f.Poll == 0 {
 		return false, nil
 	}
@@ -37,7 +38,13 @@ func (f *Follower) polls(ctx context.Context, hook *trigger.Hook) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	return !slices.ContainsFunc(state.Deliveries, func(d trigger.HookDelivery) bool { return d.Status != trigger.DeliveryRefused }), nil
+	since := follow.MissedAt
+	if f.NoAddress != nil && f.NoAddress(hook) && started.After(since) {
+		since = started
+	}
+	return !slices.ContainsFunc(state.Deliveries, func(d trigger.HookDelivery) bool {
+		return d.Status != trigger.DeliveryRefused && !d.At.Before(since)
+	}), nil
 }
 
 // pollWait returns the time until the next poll. It grows for hooks that follow very much.
@@ -62,7 +69,7 @@ func (t *turn) pollItems(ctx context.Context) (keep bool) {
 	if err != nil {
 		return false
 	}
-	changed, err := c.ProjectChanged(ctx, t.ProjectID, t.cursors, t.ItemsSeenAt.Add(-overlap))
+	changed, err := c.ProjectChanged(ctx, t.ProjectID, t.cursors, t.settled(t.itemsAt).Add(-overlap))
 	if changed || err != nil {
 		return false
 	}
