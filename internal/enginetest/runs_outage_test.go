@@ -3,6 +3,7 @@ package enginetest
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -101,7 +102,7 @@ func TestRuns_FailedRunsOpenTheBreaker(t *testing.T) {
 				work := func(length time.Duration, end trigger.RunState) (ended int) {
 					for until := time.Now().Add(length); time.Now().Before(until); pass(100 * time.Millisecond) {
 						if fetches++; name == "pull" {
-							r.fetch(t, "one", fmt.Sprint(fetches))
+							r.fetch(t, "one", strconv.Itoa(fetches))
 						}
 						for _, row := range r.rows(t, tenant) {
 							if row.State != trigger.StateRunning && row.State != trigger.StateClaimed {

@@ -126,7 +126,7 @@ func TestSimulation(t *testing.T) {
 			}
 			t.Fatalf("TRIGGERD_TEST_SEED=%d breaks a guarantee: %v\nThese steps suffice:\n%s\n%v", seed, err, strings.Join(s.said, "\n"), broken)
 		}
-		injected += s.gate.injected.Load()
+		injected += s.injected.Load()
 		for i, said := range s.said {
 			done[h.steps[i].do] = done[h.steps[i].do] || said != ""
 		}
