@@ -166,7 +166,7 @@ func slackReport(kind tracker.Kind, r *trigger.EffectReport, card string) string
 // happened says what an event did to its card.
 func happened(body *trigger.LaunchBody) string {
 	e := &body.Event.Event
-	column := func(id string) string { return cmp.Or(body.ColumnNames[id], id) }
+	column := func(id string) string { return cmp.Or(body.Event.ColumnNames[id], id) }
 	list := func(names []string) string { return strings.Join(names, ", ") }
 	switch e.Kind {
 	case tracker.KindCreated:

@@ -27,6 +27,6 @@ func TestSlackGetsColumnNames(t *testing.T) {
 		c.is("launched")
 		var body trigger.LaunchBody
 		require.NoError(t, json.Unmarshal([]byte(<-bodies), &body))
-		require.Equal(t, want, body.ColumnNames)
+		require.Equal(t, want, body.Event.ColumnNames)
 	}
 }

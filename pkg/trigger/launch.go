@@ -110,8 +110,6 @@ type LaunchBody struct {
 	Subscription LaunchSubscription `json:"subscription"`
 	Bot          LaunchBot          `json:"bot"`
 	Args         map[string]string  `json:"args"`
-	// ColumnNames has the names of the event's columns, by id. Only bots of the kind slack get it.
-	ColumnNames map[string]string `json:"column_names,omitempty"`
 }
 
 // About returns what people call the launch: the card's name and title, or the subscription's
@@ -127,6 +125,8 @@ func (b *LaunchBody) About() string {
 type LaunchEvent struct {
 	ID string `json:"id"`
 	Event
+	// ColumnNames has the names of the event's columns, by id. Only bots of the kind slack get it.
+	ColumnNames map[string]string `json:"column_names,omitempty"`
 }
 
 // LaunchCard is the card's text at the time of the launch. The event's snapshots

@@ -146,9 +146,9 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 			return "", lookup(err)
 		}
-		body.ColumnNames = map[string]string{event.ToColumn: board.ColumnTitle(event.ToColumn)}
+		body.Event.ColumnNames = map[string]string{event.ToColumn: board.ColumnTitle(event.ToColumn)}
 		if event.FromColumn != "" {
-			body.ColumnNames[event.FromColumn] = board.ColumnTitle(event.FromColumn)
+			body.Event.ColumnNames[event.FromColumn] = board.ColumnTitle(event.FromColumn)
 		}
 	}
 	out, err := json.Marshal(body)
