@@ -46,7 +46,7 @@ func TestGuaranteesHaveOneName(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^### ([ETRW]\d+)\n\n\*(.+)\*$`).FindAllStringSubmatch(string(text), -1) {
 		names[m[1]] = strings.ToLower(m[2][:1]) + m[2][1:]
 	}
-	require.Len(t, names, 34)
+	require.Len(t, names, 35)
 	cited := regexp.MustCompile(`\(([ETRW]\d+),\s(?:// )?([a-z][^();]+)[);]`)
 	require.NoError(t, filepath.WalkDir("../..", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") {

@@ -1,9 +1,11 @@
 package match
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -281,7 +283,7 @@ func quote(s string) string {
 	if s == "" {
 		return ""
 	}
-	if strings.ContainsFunc(s, func(r rune) bool { return r == '"' || !tracker.IsText(r) }) {
+	if !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return r == '"' || !tracker.IsText(r) }) {
 		return fmt.Sprintf("%q", s)
 	}
 	return `"` + s + `"` // %q would escape joiners and wide spaces
@@ -290,7 +292,7 @@ func quote(s string) string {
 func quoted(list []string) []string {
 	out := make([]string, len(list))
 	for i, s := range list {
-		out[i] = quote(s)
+		out[i] = cmp.Or(quote(s), `""`)
 	}
 	return out
 }

@@ -255,7 +255,7 @@ func (x *expression) plainError(err error) error {
 		return nil
 	}
 	message := err.Error()
-	if x.computedKey {
+	if x.computedKey && !strings.HasPrefix(message, "index out of bounds") { // the index of a list is a number
 		message, _, _ = strings.Cut(message, ": ")
 	}
 	return errors.New(tracker.Clip(message, WhenErrorMax))
