@@ -1,6 +1,12 @@
 package redact
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
+
+// connectionString matches a value that contains a password, whatever its variable is called.
+var connectionString = regexp.MustCompile(`(?i)(^|[; ])(password|accountkey|sharedaccesskey)=`)
 
 // environMinBytes is the length of the shortest value that is masked. Shorter ones, such as "false",
 // are settings.
@@ -11,7 +17,7 @@ const environMinBytes = 6
 func EnvironSecrets(environ []string) (secrets []string) {
 	for _, variable := range environ {
 		name, value, _ := strings.Cut(variable, "=")
-		if !secretVariable.MatchString(name) {
+		if !secretVariable.MatchString(name) && !connectionString.MatchString(value) {
 			continue
 		}
 		for line := range strings.Lines(value) {
