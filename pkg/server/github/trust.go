@@ -59,6 +59,8 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 		e.TrackerAt = g.actionTime()
 	case edited:
 		e.Account = author
+	case was != nil && was.Upstream.Facts[fieldState].Value != g.card.Upstream.Facts[fieldState].Value:
+		e.Account = author // nothing says who closed or reopened it, and the author can do both
 	case len(e.Added) > 0 && was != nil && was.Upstream.Seen.Before(d.Issue.CreatedAt.Add(formDelay)):
 		e.Account = author // nothing says who added them, and it may have been the issue's form
 	}
