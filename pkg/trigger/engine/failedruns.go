@@ -63,5 +63,8 @@ func (ev *Evaluation) runStart() trigger.Report {
 	if ev.Said == nil || ev.Said.State == "" && !ev.Bot.KnowsRuns() {
 		return trigger.Report{State: trigger.RunSucceeded}
 	}
+	if ev.Bot.Reports && ev.Said.State == trigger.RunFailed { // it counts when hearEnd reports it
+		return trigger.Report{State: trigger.RunGoing}
+	}
 	return *ev.Said
 }

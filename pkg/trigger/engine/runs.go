@@ -76,10 +76,11 @@ func (r *Runs) Report(ctx context.Context, tenantID, effectID string, generation
 			if row.State != next.State && !accepted {
 				r.endings.addRow(&next)
 			}
-			r.after(ctx, row, &next)
+			// Before the worker is woken: it would defer the lane to the end of a pause that is about to be deleted.
 			if row.LatestRun().State == "" || next.Run.State == trigger.RunSucceeded || next.Run.State == trigger.RunFailed {
 				r.record(context.WithoutCancel(ctx), &next)
 			}
+			r.after(ctx, row, &next)
 			return &next, nil
 		}
 	}
