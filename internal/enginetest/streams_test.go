@@ -22,8 +22,8 @@ import (
 type countedReads struct {
 	trigger.Store
 	n atomic.Int64
-	// broken makes the log unreadable.
-	broken atomic.Bool
+	// broken makes the log unreadable, and noTokens the tokens.
+	broken, noTokens atomic.Bool
 }
 
 func (s *countedReads) HeadGet(ctx context.Context, id string) (*trigger.Head, error) {
@@ -46,6 +46,9 @@ func (s *countedReads) EffectList(ctx context.Context, q trigger.EffectQuery) ([
 
 func (s *countedReads) TokensGet(ctx context.Context, ids []string) ([]trigger.Token, error) {
 	s.n.Add(1)
+	if s.noTokens.Load() {
+		return nil, errors.New("no answer")
+	}
 	return s.Store.TokensGet(ctx, ids)
 }
 
@@ -293,6 +296,20 @@ func TestStreams_NothingFollowsARevocation(t *testing.T) {
 			require.Len(t, changes, i+1)
 			require.Equal(t, i < 2, errors.Is(err, engine.ErrStreamEnded))
 		}
+	})
+}
+
+func TestStreams_NothingIsSentToAnUncheckedToken(t *testing.T) {
+	streamed(t, nil, func(t *testing.T, here, _ *replica, _ *atomic.Int64) {
+		require.NoError(t, here.store.Tokens().Save(t.Context(), &trigger.Token{ID: "t1", Revision: 1}))
+		n := follow(t, here.Streams, "t1")
+		pass(time.Second)
+		here.Streams.Store.(*countedReads).noTokens.Store(true)
+		here.change(t, tenant, "c1", retitle("x"))
+		pass(time.Second)
+		changes, _, err := n.all()
+		require.ErrorIs(t, err, engine.ErrStreamEnded)
+		require.Empty(t, changes)
 	})
 }
 

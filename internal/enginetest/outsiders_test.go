@@ -1,0 +1,133 @@
+package enginetest
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+var (
+	outsider = tracker.Account{Login: "eve", Presumed: tracker.Outsider}
+	member   = tracker.Account{Login: "max", Presumed: tracker.Trusted}
+)
+
+// openedBy creates an outsider's card with the label "agent", by an event of the account.
+func openedBy(account tracker.Account) tracker.Changer {
+	return func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "First", Labels: []string{"agent"}, Author: outsider},
+			&tracker.BoardEvent{Kind: tracker.KindCreated, Actor: mona, ToColumn: "open", Account: account}, nil
+	}
+}
+
+func authorEdits(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	card.Title += "!"
+	card.AuthorEdit = tracker.TextEdit{Rev: card.Rev + 1, At: now}
+	return card, &tracker.BoardEvent{Kind: tracker.KindEdited, Actor: mona, Account: outsider}, nil
+}
+
+// onLookUp is a trigger.TrustChecker that calls the function, and confirms what was presumed.
+type onLookUp func()
+
+func (f onLookUp) Trust(_ context.Context, _ string, a tracker.Account) (tracker.Trust, error) {
+	f()
+	return a.Presumed, nil
+}
+
+// settled lets the replica work, and returns the first row.
+func (r *replica) settled(t *testing.T) trigger.Effect {
+	t.Helper()
+	pass(time.Second)
+	return r.rows(t, tenant)[0]
+}
+
+func (r *replica) releaseAt(t *testing.T, row trigger.Effect, cardRev int64) {
+	t.Helper()
+	_, err := r.Dead.Decide(t.Context(), trigger.Decision{
+		TenantID: tenant, EffectID: row.ID, Action: trigger.ActionRelease, By: "mona", CardRev: cardRev,
+	})
+	require.NoError(t, err)
+}
+
+func TestW15_AnEditDuringAnAttemptKeepsTheLabel(t *testing.T) {
+	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
+		r.reporting(t, "bot", silentAfterAMinute)
+		r.subscribe(t, tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Consume = []string{"agent"} })
+		r.Worker.Evaluator.Trust = onLookUp(sync.OnceFunc(func() { r.change(t, tenant, "c1", authorEdits) }))
+		r.start(t)
+		r.change(t, tenant, "c1", openedBy(member))
+		row := r.settled(t)
+		require.Equal(t, trigger.ReasonOutsiderEdit, row.Reason)
+		require.False(t, row.ConsumeMarked)
+	})
+}
+
+// Also for a pull bot, whose lane no worker serves.
+func TestW15_ApprovalIsRequestedAfterScreening(t *testing.T) {
+	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
+		r.reporting(t, "bot", pulls)
+		r.subscribe(t, tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Approve = true })
+		r.start(t)
+		r.change(t, tenant, "c1", openedBy(member))
+		require.Equal(t, trigger.ReasonApproval, r.settled(t).Reason)
+	})
+}
+
+func TestW15_TheNotificationOfAHoldIsSent(t *testing.T) {
+	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
+		r.reporting(t, "bot", pulls)
+		r.reporting(t, "chat", silentAfterAMinute)
+		r.subscribe(t, tenant, "s1", "bot", "agent")
+		r.subscribe(t, tenant, "s2", "chat", "agent", func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{trigger.KindEffectHeld} })
+		r.start(t)
+		r.change(t, tenant, "c1", openedBy(tracker.Account{}))
+		pass(time.Second)
+		require.NoError(t, engine.Rescreen(t.Context(), r.store, r.change(t, tenant, "c1", authorEdits).Card))
+		require.Equal(t, trigger.ReasonOutsiderEdit, r.settled(t).Reason)
+		require.NoError(t, r.Announcer.Announce(t.Context(), r.store.Now()))
+		pass(time.Second)
+		rows := r.rows(t, tenant)
+		require.Len(t, rows, 2)
+		require.Equal(t, trigger.StateRunning, rows[1].State)
+	})
+}
+
+func TestW15_AReleaseCoversNoFutureRevision(t *testing.T) {
+	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
+		r.reporting(t, "bot", pulls)
+		r.subscribe(t, tenant, "s1", "bot", "agent")
+		r.start(t)
+		r.change(t, tenant, "c1", openedBy(outsider))
+		r.releaseAt(t, r.settled(t), 1000)
+		require.Equal(t, trigger.StatePending, r.settled(t).State)
+		r.change(t, tenant, "c1", authorEdits)
+		require.Empty(t, r.fetch(t, "one", "1"))
+		require.Equal(t, trigger.ReasonOutsiderEdit, r.settled(t).Reason)
+	})
+}
+
+func TestW15_ABulkRerunApprovesNothing(t *testing.T) {
+	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
+		r.reporting(t, "bot", silentAfterAMinute)
+		r.subscribe(t, tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Outsiders = trigger.OutsidersIgnore })
+		r.start(t)
+		r.change(t, tenant, "c1", openedBy(outsider))
+		require.Equal(t, trigger.OutcomeOutsiderIgnored, r.settled(t).Outcome)
+		bulk, err := r.Dead.BulkPrepare(t.Context(), ops.BulkParams{
+			TenantID: tenant, Action: trigger.ActionRerun, Filter: trigger.EffectFilter{State: trigger.StateDone}, By: "mona",
+		})
+		require.NoError(t, err)
+		_, err = r.Dead.BulkRun(t.Context(), tenant, bulk.ID, bulk.Digest, time.Minute)
+		require.NoError(t, err)
+		row := r.settled(t)
+		require.Equal(t, 1, row.Generation)
+		require.Equal(t, trigger.OutcomeOutsiderIgnored, row.Outcome)
+	})
+}
