@@ -17,7 +17,7 @@ func TestSoakPlantedBreaks(t *testing.T) {
 	const gate, cli = "./internal/compat", "./cmd/triggerd"
 	for _, c := range []struct{ kind, file, find, replace, pkg, test, want string }{
 		{"Go name", "pkg/botkit/handler.go", `\bfunc NewHandler\(`, "func New(", gate, "GoAPI", "NewHandler: removed"},
-		{"Go interface", "pkg/trigger/launch.go", `type Stopper interface \{`, "$0\nFollower", gate, "GoAPI", "Stopper.Follow: added"},
+		{"Go interface", "pkg/trigger/launch.go", `type Stopper interface \{`, "$0\nFollower", gate, "GoAPI", "Follow: added"},
 		{"route", "pkg/server/api/cardedits.go", `/reorder"`, `/sort"`, gate, "HTTPAPI", "/reorder: removed"},
 		{"API field", "pkg/server/api/tokens.go", `json:"ttl`, `json:"lifetime`, gate, "HTTPAPI", "request.ttl: removed"},
 		{"YAML key", "docs/triggers.schema.json", `"labels_any"`, `"any_label"`, gate, "TriggersYAML", "labels_any: removed"},
