@@ -194,7 +194,7 @@ linters:
         linters: [tparallel] # the runner calls t.Parallel
 
 formatters:
-  enable: [gofumpt, goimports]
+  enable: [gofumpt, gci]
   settings:
-    goimports:
-      local-prefixes: [github.com/triggerd/triggerd]
+    gci:
+      sections: [standard, default, localmodule]

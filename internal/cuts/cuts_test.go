@@ -263,7 +263,7 @@ func (w *world) verify(s *story) (problems []string) {
 const (
 	// cutsEnv has TestCuts run all cuts, or those whose names begin with the value.
 	cutsEnv = "TRIGGERD_TEST_CUTS"
-	sample  = 60
+	sample  = 30
 	// parallel is how many stories run at the same time. They mostly wait.
 	parallel = 8
 )

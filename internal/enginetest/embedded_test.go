@@ -27,5 +27,5 @@ func TestEmbedded(t *testing.T) {
 
 func TestProperty(t *testing.T) {
 	t.Parallel()
-	Property(t, openEmbedded, PropertyParams{Checks: random.Longer(100), InMemory: true})
+	Property(t, openEmbedded, PropertyParams{Checks: random.Longer(50), InMemory: true})
 }

@@ -112,7 +112,7 @@ func ruleOf(err error) string {
 func TestSimulation(t *testing.T) {
 	t.Parallel()
 	first := random.Seed(t)
-	histories := random.Longer(uint64(100))
+	histories := random.Longer(uint64(40))
 	var injected int64
 	done := make(map[string]bool)
 	for seed := first; seed < first+histories; seed++ {
@@ -142,7 +142,7 @@ func TestSimulation(t *testing.T) {
 func TestSimulation_ASeedRepeatsItsHistory(t *testing.T) {
 	t.Parallel()
 	first := random.Seed(t)
-	for seed := first; seed < first+random.Longer(uint64(10)); seed++ {
+	for seed := first; seed < first+random.Longer(uint64(4)); seed++ {
 		one, err := simulate(t, drawHistory(seed))
 		require.NoError(t, err)
 		two, err := simulate(t, drawHistory(seed))

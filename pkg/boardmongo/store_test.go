@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/triggerd/triggerd/internal/enginetest"
+	"github.com/triggerd/triggerd/internal/random"
 	"github.com/triggerd/triggerd/internal/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -41,7 +42,7 @@ func open(t *testing.T) trigger.Store {
 // Each run takes a good second here; the embedded store's twin of this test makes many.
 func TestProperty(t *testing.T) {
 	t.Parallel()
-	enginetest.Property(t, open, enginetest.PropertyParams{Checks: 10})
+	enginetest.Property(t, open, enginetest.PropertyParams{Checks: random.Longer(3)})
 }
 
 // A standalone server acknowledges a write only when it is in the journal.

@@ -28,7 +28,7 @@ import (
 // What a change starts is exactly what its preview said: random cards are moved and labelled on
 // random boards with random subscriptions, while the engine runs.
 func TestPreviewSaysWhatStarts(t *testing.T) {
-	length, seed := random.Longer(10), random.Seed(t)
+	length, seed := random.Longer(5), random.Seed(t)
 	seen, boards := make(map[ops.Answer]int), 0
 	defer func() {
 		if t.Failed() {

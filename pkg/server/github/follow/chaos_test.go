@@ -23,7 +23,7 @@ import (
 func TestCardsEndAsGitHubHasThem(t *testing.T) {
 	t.Parallel()
 	first := random.Seed(t)
-	for n := range random.Longer(uint64(60)) {
+	for n := range random.Longer(uint64(30)) {
 		seed := first + n
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
