@@ -63,6 +63,8 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 		e.Account = author // nothing says who closed or reopened it, and the author can do both
 	case len(e.Added) > 0 && was != nil && was.Upstream.Seen.Before(d.Issue.CreatedAt.Add(formDelay)):
 		e.Account = author // nothing says who added them, and it may have been the issue's form
+	case e.ToColumn != "" && g.actionTime().Before(d.Issue.CreatedAt.Add(formDelay)):
+		e.Account = author // nothing says who moved the new issue, and it may have been a project's workflow
 	}
 }
 

@@ -136,3 +136,33 @@ func TestLateEntriesRepeatNothing(t *testing.T) {
 	issue.Label("mona", "again")
 	require.Equal(t, []string{"card.labeled by mona +again"}, catchUp())
 }
+
+// A project's workflow gives a new issue its first status. Without a history entry that looks like a
+// maintainer's move, which would start triggers on the labels of an outsider's form.
+func TestW15_AnAnonymousMoveOfANewIssueIsTheAuthors(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, newMem())
+	w.OmitFromHistory(githubtest.StatusChanged)
+	r, p, known, last := w.polled()
+	known.Repo.Grant("guest", "read")
+	accountsOfMoves := func() (logins []string) {
+		events, err := w.store.EventList(t.Context(), tenant, last, last+100)
+		require.NoError(t, err)
+		for _, e := range events {
+			last = e.Seq
+			if e.ToColumn == "todo" || e.ToColumn == "ready" {
+				logins = append(logins, e.Account.Login)
+			}
+		}
+		return logins
+	}
+	issue := known.Repo.Open("guest", githubtest.IssueSpec{Labels: []string{"agent"}})
+	w.pass(2 * time.Second)
+	p.Move("github-project-automation[bot]", issue, "Todo")
+	r.run(2 * time.Minute)
+	require.Equal(t, []string{"guest"}, accountsOfMoves())
+
+	p.Move("mona", issue, "Ready")
+	r.run(time.Minute)
+	require.Equal(t, []string{""}, accountsOfMoves(), "a later move needs access")
+}
