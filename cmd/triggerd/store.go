@@ -200,7 +200,7 @@ func (f logFlags) logger(w io.Writer) zerolog.Logger {
 
 // warnings returns the log of a command that is not a server.
 func warnings(std streams) zerolog.Logger {
-	return zerolog.New(zerolog.ConsoleWriter{Out: std.err, TimeFormat: time.TimeOnly, NoColor: true}).Level(zerolog.WarnLevel)
+	return zerolog.New(zerolog.ConsoleWriter{Out: std.err, PartsExclude: []string{zerolog.TimestampFieldName}, NoColor: true}).Level(zerolog.WarnLevel)
 }
 
 // terminal reports whether somebody watches what is written.

@@ -58,7 +58,7 @@ func (s *Store) checkFormat(ctx context.Context) error {
 		return storeformat.Check(1)
 	}
 	s.warnings = append(s.warnings, Problem{
-		What: fmt.Sprintf("The database %s also has data of format 1, which this version does not show or launch.", s.db.Name()),
+		What: fmt.Sprintf("The database %s also has data of format 1, whose boards are not shown and whose triggers do not fire.", s.db.Name()),
 		Do:   "Keep a backup of it, and do not use its webhooks or tokens (docs/ops/upgrade.md).",
 	})
 	return nil
