@@ -35,8 +35,9 @@ demo: build ## Watch real GitHub deliveries fire two triggers (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
 # The tests whose subject is concurrency run with the race detector. `make soak` has it everywhere.
+# They need a build of their own, which is faster without inlining.
 RACE_PACKAGES := ./internal/enginetest ./internal/startstop ./pkg/boardmem ./pkg/trigger/engine
-RACE_SUBJECTS := (E1|E2|W1|W2|W4|W9|W10|W13|Streams)_
+RACE_SUBJECTS := (E1|E2|W1|W2|W4|W10|Streams)_
 RACE_TESTS := ^Test$(RACE_SUBJECTS)|^Test(Embedded|FileStore)$$/^Test$(RACE_SUBJECTS)|^Test(StartStop|StopWaits|Loop|Preclaims|NoWrite)
 
 .PHONY: test
@@ -44,7 +45,7 @@ test: export RAPID_SEED ?= 1
 test: tools bin/testdb ## All suites, the random ones with fixed seeds; installs what they need
 	bin/testdb $(GO_TEST) -p 3 -parallel 4 $$(go list ./... | grep -v '/internal/e2e/pages$$\|/internal/models/')
 	$(GO_TEST) -parallel 3 ./internal/e2e/pages # by itself: a browser keeps the processors busy
-	CGO_ENABLED=1 $(GO_TEST) -race -parallel 4 -run '$(RACE_TESTS)' $(RACE_PACKAGES)
+	CGO_ENABLED=1 $(GO_TEST) -race -gcflags=all=-l -parallel 4 -run '$(RACE_TESTS)' $(RACE_PACKAGES)
 
 .PHONY: soak
 soak: tools bin/testdb ## The long tests, within an hour (PARTS="cuts chaos" runs some; PARTS=list names all)
