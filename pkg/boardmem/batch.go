@@ -78,7 +78,7 @@ func (s *Store) depend(b *batch) {
 }
 
 // enqueue records for the file that a document has changed, or was deleted if r has none.
-func (d *docs[T]) enqueue(r *record) {
+func (d *docs[T]) enqueue(k key, r *record[T]) {
 	s := d.s
 	if s.db == nil || d.name == "" {
 		return
@@ -87,17 +87,17 @@ func (d *docs[T]) enqueue(r *record) {
 		s.latest = &batch{number: s.latest.number + 1, changes: make(map[fileKey]*change)}
 	}
 	b := s.latest
-	c := &change{doc: r.doc}
+	c := &change{}
+	if r.doc != nil {
+		c.doc = r.doc
+	}
 	c.written = func() {
-		if r.batch != b {
-			return // it has changed again
-		}
 		r.batch = nil
-		if d.indexed != nil && r.doc != nil {
-			d.cache(r, c.size)
+		if d.indexed != nil && d.records[k] == r { // unless it has changed again
+			d.cache(k, r, c.size)
 		}
 	}
-	b.changes[fileKey{d.name, r.key}] = c
+	b.changes[fileKey{d.name, k}] = c
 	r.batch = b
 	d.latest = b
 	s.depend(b)

@@ -1,6 +1,7 @@
 package boardmem
 
 import (
+	"container/list"
 	"errors"
 	"fmt"
 	"reflect"
@@ -12,51 +13,51 @@ import (
 // cacheBytes is about how much memory the cached documents take.
 const cacheBytes = 8 << 20
 
-// cache has the documents that were last read from the file or written to it, oldest first.
+// cache lists the documents that were last read from the file or written to it, oldest first.
 type cache struct {
 	limit, size int
-	queue       []cached
+	queue       list.List // of *cached
 }
 
 type cached struct {
-	record *record
-	size   int
+	docs interface{ evict(key) }
+	key  key
+	size int
 }
 
-func (r *record) evict() {
-	r.queued--
-	if r.batch == nil && r.queued == 0 {
-		r.doc = nil
+// evict takes a document out of memory.
+func (d *docs[T]) evict(k key) {
+	if r := d.records[k]; r != nil && r.cached != nil {
+		d.s.cache.size -= d.s.cache.queue.Remove(r.cached).(*cached).size
 	}
+	delete(d.records, k)
 }
 
 // cache adds a document of size bytes in the file to the cache, and evicts the oldest ones.
-func (d *docs[T]) cache(r *record, size int) {
+func (d *docs[T]) cache(k key, r *record[T], size int) {
 	c := &d.s.cache
 	size += int(reflect.TypeFor[T]().Size())
-	c.queue = append(c.queue, cached{r, size})
+	r.cached = c.queue.PushBack(&cached{d, k, size})
 	c.size += size
-	r.queued++
 	for c.size > c.limit {
-		c.queue[0].record.evict()
-		c.size -= c.queue[0].size
-		c.queue = c.queue[1:]
+		oldest := c.queue.Front().Value.(*cached)
+		oldest.docs.evict(oldest.key)
 	}
 }
 
-// read returns the document of a record.
-func (d *docs[T]) read(r *record) *T { return d.readFields(r, nil) }
+// read returns a document that exists.
+func (d *docs[T]) read(k key) *T { return d.readFields(k, nil) }
 
 // readFields returns a document with at least some of its fields, or with all if fields is nil.
 // Only whole documents are cached.
-func (d *docs[T]) readFields(r *record, fields fieldSet) *T {
-	if r.doc != nil {
-		return r.doc.(*T)
+func (d *docs[T]) readFields(k key, fields fieldSet) *T {
+	if r := d.records[k]; r != nil {
+		return r.doc
 	}
 	doc, size := new(T), 0
 	err := d.s.db.View(func(tx *bbolt.Tx) error {
 		d.s.touch(tx)
-		raw := tx.Bucket([]byte(d.name)).Get([]byte(r.key.String()))
+		raw := tx.Bucket([]byte(d.name)).Get([]byte(k.String()))
 		size = len(raw)
 		return decode(raw, fields, doc)
 	})
@@ -65,11 +66,11 @@ func (d *docs[T]) readFields(r *record, fields fieldSet) *T {
 		select {} // Close was called
 	}
 	if err != nil {
-		d.s.exit(fmt.Sprintf("read %s: %s %q: %v (%v). Exiting.", d.s.db.Path(), d.name, r.key, ErrDamaged, err))
+		d.s.exit(fmt.Sprintf("read %s: %s %q: %v (%v). Exiting.", d.s.db.Path(), d.name, k, ErrDamaged, err))
 	}
 	if fields == nil {
-		r.doc = doc
-		d.cache(r, size)
+		d.records[k] = &record[T]{doc: doc}
+		d.cache(k, d.records[k], size)
 	}
 	return doc
 }

@@ -80,8 +80,8 @@ func (s *Store) CardsLinked(_ context.Context, tenantID, key string) ([]string, 
 func (s *Store) cardIDs(ix *index[tracker.Card], tenantID string, values ...string) (ids []string) {
 	defer s.lock()()
 	for _, value := range values {
-		for r := range ix.records(ofTenant(tenantID, value), false) {
-			ids = append(ids, r.key.id)
+		for k := range ix.keys(ofTenant(tenantID, value), false) {
+			ids = append(ids, k.id)
 		}
 	}
 	slices.Sort(ids)

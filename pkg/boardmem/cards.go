@@ -167,11 +167,11 @@ func (s *Store) CardList(_ context.Context, p tracker.CardListParams) (tracker.C
 	defer s.lock()()
 	places := placeSpan(p.TenantID, p.BotID, p.BoardID, p.ColumnID)
 	if p.After != nil {
-		places = places.past(place{placeTerm(p.TenantID, p.BotID, p.After), key{p.TenantID, p.After.ID}}, p.Backward)
+		places = places.past(entry(placeTerm(p.TenantID, p.BotID, p.After), key{p.TenantID, p.After.ID}), p.Backward)
 	}
 	return p.Page(func(yield func(tracker.Card, error) bool) {
-		for _, r := range take(s.cards.byPlace.records(places, p.Backward), p.ReadLimit()) {
-			if !yield(s.cards.read(r).Listed(), nil) {
+		for _, k := range take(s.cards.byPlace.keys(places, p.Backward), p.ReadLimit()) {
+			if !yield(s.cards.read(k).Listed(), nil) {
 				return
 			}
 		}
@@ -188,7 +188,7 @@ func (s *Store) CardCount(_ context.Context, tenantID, boardID, columnID string)
 func (s *Store) CardComments(_ context.Context, tenantID, cardID string) ([]tracker.Comment, error) {
 	defer s.lock()()
 	k := key{tenantID, cardID}
-	if s.cards.lookup(k) == nil {
+	if !s.cards.has(k) {
 		return nil, fmt.Errorf("comments of card %s/%s: %w", tenantID, cardID, tracker.ErrNotFound)
 	}
 	return s.commentsOf(k), nil

@@ -1,6 +1,7 @@
 package boardmem
 
 import (
+	"container/list"
 	"fmt"
 	"iter"
 	"math"
@@ -24,16 +25,13 @@ func (k key) compare(other key) int {
 	return strings.Compare(k.id, other.id)
 }
 
-// record is the part of a document that is always in memory.
-type record struct {
-	key key
-	// doc points to the document, which is replaced, never changed. It is nil if the document is only in
-	// the file. With a type parameter, the B-tree would be compiled once for each collection.
-	doc any
+// record is a document in memory.
+type record[T any] struct {
+	doc *T // is replaced, never changed
 	// batch has the latest change of the document, until that is in the file.
 	batch *batch
-	// queued is the number of its entries in the cache's queue. Only the last one evicts it.
-	queued int
+	// cached is its place in the cache, if it may leave memory.
+	cached *list.Element
 }
 
 // docs is a collection of documents. The store's lock guards it.
@@ -46,13 +44,15 @@ type docs[T any] struct {
 	// byKey has all documents, under the empty term.
 	byKey   *index[T]
 	indexes []*index[T]
+	// records has the documents that are in memory.
+	records map[key]*record[T]
 	// latest is the latest batch that has changed the collection.
 	latest *batch
 }
 
 func newDocs[T any](s *Store, name string) *docs[T] {
-	d := &docs[T]{s: s, name: name}
-	d.byKey = newIndex(d, nil)
+	d := &docs[T]{s: s, name: name, records: make(map[key]*record[T])}
+	d.byKey = &index[T]{docs: d}
 	if name != "" {
 		s.stored = append(s.stored, d)
 	}
@@ -67,27 +67,29 @@ func (d *docs[T]) onDemand(indexedFields ...string) *docs[T] {
 
 // index adds an index to the empty collection.
 func (d *docs[T]) index(terms func(*T) []string) *index[T] {
-	ix := newIndex(d, terms)
+	ix := &index[T]{docs: d, terms: terms}
 	d.indexes = append(d.indexes, ix)
 	return ix
 }
 
-// lookup returns the record of a document, or nil.
-func (d *docs[T]) lookup(k key) *record {
+// has reports whether a document exists.
+func (d *docs[T]) has(k key) bool {
 	d.s.visited++
-	e, ok := d.byKey.tree.Get(pivot(place{key: k}))
-	if !ok {
-		d.s.depend(d.latest) // it may have been deleted just now
-		return nil
+	if r := d.records[k]; r != nil {
+		d.s.depend(r.batch)
+		return true
 	}
-	d.s.depend(e.batch)
-	return e.record
+	if d.indexed != nil && d.byKey.entries.has(entry("", k)) {
+		return true
+	}
+	d.s.depend(d.latest) // it may have been deleted just now
+	return false
 }
 
 // get returns a document, which must not be changed, or nil.
 func (d *docs[T]) get(k key) *T {
-	if r := d.lookup(k); r != nil {
-		return d.read(r)
+	if d.has(k) {
+		return d.read(k)
 	}
 	return nil
 }
@@ -98,46 +100,41 @@ func (d *docs[T]) all(tenantID string) iter.Seq[*T] { return d.byKey.scan(ofTena
 // put stores a copy of doc, and returns it.
 func (d *docs[T]) put(k key, doc T) *T {
 	stored := new(clone.Of(doc))
-	r := d.lookup(k)
-	if r == nil {
-		r = d.insert(k, stored)
-	} else {
-		d.reindex(r, d.read(r), stored)
-	}
-	r.doc = stored
-	d.enqueue(r)
+	d.reindex(k, d.get(k), stored)
+	d.evict(k)
+	r := &record[T]{doc: stored}
+	d.records[k] = r
+	d.enqueue(k, r)
 	return stored
 }
 
-func (d *docs[T]) insert(k key, doc *T) *record {
-	r := &record{key: k}
-	d.byKey.tree.Set(entry{record: r})
-	d.reindex(r, nil, doc)
-	return r
-}
-
-func (d *docs[T]) reindex(r *record, was, is *T) {
+// reindex replaces the entries of a document in all indexes. was is nil if it is new, is if it was deleted.
+func (d *docs[T]) reindex(k key, was, is *T) {
+	switch {
+	case was == nil:
+		d.byKey.entries.add(entry("", k))
+	case is == nil:
+		d.byKey.entries.remove(entry("", k))
+	}
 	for _, ix := range d.indexes {
-		ix.update(r, was, is)
+		ix.update(k, was, is)
 	}
 }
 
 func (d *docs[T]) delete(k key) {
-	r := d.lookup(k)
-	if r == nil {
+	if !d.has(k) {
 		return
 	}
-	d.reindex(r, d.readFields(r, d.indexed), nil)
-	d.byKey.tree.Delete(entry{record: r})
-	r.doc = nil
-	d.enqueue(r)
+	d.reindex(k, d.readFields(k, d.indexed), nil)
+	d.evict(k)
+	d.enqueue(k, &record[T]{})
 }
 
 // deleteFirst deletes up to limit documents of a span, and returns how many.
 func (ix *index[T]) deleteFirst(s span, limit int) int {
-	found := take(ix.records(s, false), limit)
-	for _, r := range found {
-		ix.docs.delete(r.key)
+	found := take(ix.keys(s, false), limit)
+	for _, k := range found {
+		ix.docs.delete(k)
 	}
 	return len(found)
 }
@@ -170,8 +167,9 @@ func (d *docs[T]) load(tx *bbolt.Tx, whole bool) error {
 			return fmt.Errorf("%s %q: %w (%w)", d.name, k, ErrDamaged, err)
 		}
 		tenant, id, _ := strings.Cut(string(k), "/")
-		if r := d.insert(key{tenant, id}, doc); whole {
-			r.doc = doc
+		d.reindex(key{tenant, id}, nil, doc)
+		if whole {
+			d.records[key{tenant, id}] = &record[T]{doc: doc}
 		}
 		return nil
 	})

@@ -21,8 +21,8 @@ func (s *Store) EffectList(_ context.Context, q trigger.EffectQuery) (out []trig
 		fields = newFieldSet(slices.Concat(effectFields, q.Fields)...)
 	}
 	defer s.lock()()
-	for r := range s.effects.candidates(&q) {
-		row := s.effects.readFields(r, fields)
+	for k := range s.effects.candidates(&q) {
+		row := s.effects.readFields(k, fields)
 		if !q.Accepts(row) {
 			continue
 		}
@@ -40,20 +40,20 @@ func (s *Store) EffectList(_ context.Context, q trigger.EffectQuery) (out []trig
 
 // candidates returns the rows that an index finds for a query, in its order. They may include
 // rows that its filter rejects.
-func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[*record] {
-	scan := func(ix *index[trigger.Effect], fields ...string) iter.Seq[*record] {
+func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[key] {
+	scan := func(ix *index[trigger.Effect], fields ...string) iter.Seq[key] {
 		s := ofTenant(q.TenantID, fields...)
 		if q.AfterID != "" {
-			s = s.past(place{s.from.term, key{q.TenantID, q.AfterID}}, q.Newest)
+			s = s.pastID(q.AfterID, q.Newest)
 		}
-		return ix.records(s, q.Newest)
+		return ix.keys(s, q.Newest)
 	}
-	var found []*record
+	var found []key
 	switch {
 	case q.IDs != nil:
 		for _, id := range q.IDs {
-			if r := d.lookup(key{q.TenantID, id}); r != nil {
-				found = append(found, r)
+			if k := (key{q.TenantID, id}); d.has(k) {
+				found = append(found, k)
 			}
 		}
 	case q.CardIDs != nil:
@@ -65,11 +65,10 @@ func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[*record] {
 			found = append(found, take(scan(byCard, id), q.Limit)...)
 		}
 	case q.SlotsOf != "":
-		prefix := trigger.SlotPrefix(q.TenantID, q.SlotsOf)
-		found = slices.Collect(d.bySlot.records(span{place{term: prefix}, place{term: prefix + "\xff"}}, false))
-		found = slices.DeleteFunc(found, func(r *record) bool { return r.key.tenant != q.TenantID })
+		found = slices.Collect(d.bySlot.keys(beginning(trigger.SlotPrefix(q.TenantID, q.SlotsOf)), false))
+		found = slices.DeleteFunc(found, func(k key) bool { return k.tenant != q.TenantID })
 	case q.EventID != "":
-		return d.byKey.records(span{place{key: key{q.TenantID, q.EventID + "|"}}, place{key: key{q.TenantID, q.EventID + "|\xff"}}}, q.Newest)
+		return d.byKey.keys(beginning(q.EventID+"|", q.TenantID), q.Newest)
 	case q.HeldForPause:
 		return scan(d.held, q.SubscriptionID)
 	case q.State != "":
@@ -81,7 +80,7 @@ func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[*record] {
 	default:
 		return scan(d.byKey)
 	}
-	slices.SortFunc(found, func(a, b *record) int { return a.key.compare(b.key) })
+	slices.SortFunc(found, key.compare)
 	if q.Newest {
 		slices.Reverse(found)
 	}

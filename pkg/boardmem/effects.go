@@ -183,8 +183,8 @@ func (s *Store) EffectsOver(_ context.Context, tenantID, afterID string, below i
 	defer s.lock()()
 	var out []trigger.EffectSeq
 	fields := newFieldSet("id", "event_seq", "updated_at", "event.logged_at")
-	for _, r := range take(s.effects.over.records(ofTenant(tenantID).after(afterID).before(trigger.EventID(tenantID, below)), false), limit) {
-		row := s.effects.readFields(r, fields)
+	for _, k := range take(s.effects.over.keys(ofTenant(tenantID).after(afterID).before(trigger.EventID(tenantID, below)), false), limit) {
+		row := s.effects.readFields(k, fields)
 		out = append(out, trigger.EffectSeq{ID: row.ID, EventSeq: row.EventSeq, UpdatedAt: row.UpdatedAt, LoggedAt: row.Event.LoggedAt})
 	}
 	return out, nil

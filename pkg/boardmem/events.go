@@ -42,7 +42,7 @@ func (s *Store) EventInsertMany(_ context.Context, tenantID string, events []tri
 
 // insertEvent sets LoggedAt and stores the event. It reports false, and does nothing, if the event's seq or EID is taken.
 func (s *Store) insertEvent(e *trigger.Event) bool {
-	if s.events.lookup(eventKey(e.TenantID, e.Seq)) != nil || s.events.byEID.first(ofTenant(e.TenantID, e.EID)) != nil {
+	if s.events.has(eventKey(e.TenantID, e.Seq)) || s.events.byEID.first(ofTenant(e.TenantID, e.EID)) != nil {
 		return false
 	}
 	e.LoggedAt = s.Now()
@@ -64,8 +64,8 @@ func (s *Store) EventRefs(_ context.Context, tenantID string, after, upTo int64,
 	defer s.lock()()
 	var out []trigger.EventRef
 	fields := newFieldSet("seq", "eid", "logged_at")
-	for _, r := range take(s.events.byKey.records(seqSpan(tenantID, after, upTo), false), limit) {
-		e := s.events.readFields(r, fields)
+	for _, k := range take(s.events.byKey.keys(seqSpan(tenantID, after, upTo), false), limit) {
+		e := s.events.readFields(k, fields)
 		out = append(out, trigger.EventRef{Seq: e.Seq, EID: e.EID, LoggedAt: e.LoggedAt})
 	}
 	return out, nil

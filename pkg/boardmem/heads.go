@@ -82,7 +82,7 @@ func (s *Store) HeadsDirty(_ context.Context, now time.Time, limit int) ([]trigg
 // HeadList implements trigger.Heads.
 func (s *Store) HeadList(_ context.Context, afterTenantID string, limit int) ([]trigger.Head, error) {
 	defer s.lock()()
-	return copies(s.heads.byKey.list(everything.past(place{key: headKey(afterTenantID)}, false), limit)), nil
+	return copies(s.heads.byKey.list(everything.past(entry("", headKey(afterTenantID)), false), limit)), nil
 }
 
 // HeadUpdate implements trigger.Heads.

@@ -6,57 +6,57 @@ import (
 	"encoding/hex"
 	"iter"
 	"slices"
-	"sort"
 	"strings"
 	"time"
-
-	"github.com/tidwall/btree"
 )
 
 // index orders the documents of a collection by term, and by key within a term. It is kept in
 // memory and rebuilt when the file is opened, so it adds no writes and is never stale.
 type index[T any] struct {
 	docs *docs[T]
-	// terms returns the terms under which a document is found, if any.
-	terms func(*T) []string
-	tree  *btree.BTreeG[entry]
+	// terms returns the terms under which a document is found, if any. The fields of one term must not be
+	// the first fields of another.
+	terms   func(*T) []string
+	entries sortedSet
 }
 
-type entry struct {
-	term string
-	*record
+// entry returns what an index has for a document under a term: the term, with the key as two more fields.
+func entry(t string, k key) string { return t + escape(k.tenant) + "\x00" + escape(k.id) + "\x00" }
+
+// keyIn returns the key in an entry.
+func keyIn(entry string) key {
+	end := len(entry) - 1
+	id := strings.LastIndexByte(entry[:end], 0) + 1
+	tenant := strings.LastIndexByte(entry[:id-1], 0) + 1
+	return key{unescape(entry[tenant : id-1]), unescape(entry[id:end])}
 }
 
-// place is a position in an index.
-type place struct {
-	term string
-	key  key
-}
+var (
+	escaper   = strings.NewReplacer("\x00", "\x01\x01", "\x01", "\x01\x02")
+	unescaper = strings.NewReplacer("\x01\x01", "\x00", "\x01\x02", "\x01")
+)
 
-func (p place) compare(q place) int {
-	if c := strings.Compare(p.term, q.term); c != 0 {
-		return c
+// escape returns a field without zero bytes that sorts as the given one does.
+func escape(field string) string {
+	if strings.IndexByte(field, 0) < 0 && strings.IndexByte(field, 1) < 0 {
+		return field
 	}
-	return p.key.compare(q.key)
+	return escaper.Replace(field)
 }
 
-func (e entry) place() place { return place{e.term, e.key} }
-
-func pivot(p place) entry { return entry{p.term, &record{key: p.key}} }
-
-func newIndex[T any](d *docs[T], terms func(*T) []string) *index[T] {
-	less := func(a, b entry) bool { return a.place().compare(b.place()) < 0 }
-	return &index[T]{d, terms, btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})}
+func unescape(field string) string {
+	if strings.IndexByte(field, 1) < 0 {
+		return field
+	}
+	return unescaper.Replace(field)
 }
-
-var escaper = strings.NewReplacer("\x00", "\x01\x01", "\x01", "\x01\x02")
 
 // term joins fields so that terms sort as their fields do, and the term of the first fields is a
 // prefix of the whole.
 func term(fields ...string) string {
 	b := make([]byte, 0, 128)
 	for _, field := range fields {
-		b = append(append(b, escaper.Replace(field)...), 0)
+		b = append(append(b, escape(field)...), 0)
 	}
 	return string(b)
 }
@@ -77,52 +77,59 @@ func number(n int64) string {
 // instant returns a field that sorts as t does.
 func instant(t time.Time) string { return number(t.UnixMilli()) }
 
-// span is a part of an index. It includes from and excludes to.
-type span struct{ from, to place }
+// span is a part of an index. It includes the entry from, and excludes to.
+type span struct{ from, to string }
 
 // everything is a whole index.
-var everything = span{to: place{term: "\xff"}}
+var everything = span{to: "\xff"}
 
 // prefixed returns the span of the terms that begin with the fields.
 func prefixed(fields ...string) span {
 	from := term(fields...)
-	return span{place{term: from}, place{term: from[:len(from)-1] + "\x01"}}
+	return span{from, from[:len(from)-1] + "\x01"}
 }
 
 // ofTenant returns the span of a tenant's documents that have exactly this term.
 func ofTenant(tenantID string, fields ...string) span {
-	t := term(fields...)
-	return span{place{t, key{tenant: tenantID}}, place{t, key{tenant: tenantID + "\x00"}}}
+	return prefixed(append(slices.Clip(fields), tenantID)...)
 }
 
 // upTo returns the span of the terms that begin with the fields, followed by a time up to t.
 func upTo(t time.Time, fields ...string) span {
-	return span{place{term: term(fields...)}, prefixed(append(slices.Clip(fields), instant(t))...).to}
+	return span{term(fields...), prefixed(append(slices.Clip(fields), instant(t))...).to}
 }
 
-// past returns the part of the span that follows p in the direction of a scan.
-func (s span) past(p place, backward bool) span {
+// beginning returns the span of the terms that have the fields, followed by one that begins with text.
+func beginning(text string, fields ...string) span {
+	from := term(fields...) + escape(text)
+	return span{from, from + "\xff"}
+}
+
+// past returns the part of the span that follows an entry in the direction of a scan.
+func (s span) past(entry string, backward bool) span {
 	if backward {
-		s.to = slices.MinFunc([]place{s.to, p}, place.compare)
-		return s
+		return span{s.from, min(s.to, entry)}
 	}
-	p.key.id += "\x00"
-	s.from = slices.MaxFunc([]place{s.from, p}, place.compare)
-	return s
+	return span{max(s.from, entry+"\x00"), s.to}
+}
+
+// pastID is past for a span from ofTenant, which may have been narrowed by before or after.
+func (s span) pastID(id string, backward bool) span {
+	prefix := s.from[:strings.LastIndexByte(s.from, 0)+1]
+	if backward {
+		return span{s.from, min(s.to, prefix+escape(id))}
+	}
+	return span{max(s.from, prefix+escape(id)+"\x01"), s.to}
 }
 
 // after narrows a span from ofTenant to the ids above id.
-func (s span) after(id string) span {
-	return s.past(place{s.from.term, key{s.from.key.tenant, id}}, false)
-}
+func (s span) after(id string) span { return s.pastID(id, false) }
 
 // before narrows a span from ofTenant to the ids below id.
-func (s span) before(id string) span {
-	return s.past(place{s.from.term, key{s.from.key.tenant, id}}, true)
-}
+func (s span) before(id string) span { return s.pastID(id, true) }
 
 // update replaces the entries of a document. was is nil if it is new, is if it was deleted.
-func (ix *index[T]) update(r *record, was, is *T) {
+func (ix *index[T]) update(k key, was, is *T) {
 	var old, next []string
 	if was != nil {
 		old = ix.terms(was)
@@ -132,31 +139,29 @@ func (ix *index[T]) update(r *record, was, is *T) {
 	}
 	for _, t := range old {
 		if !slices.Contains(next, t) {
-			ix.tree.Delete(entry{t, r})
+			ix.entries.remove(entry(t, k))
 		}
 	}
 	for _, t := range next {
 		if !slices.Contains(old, t) {
-			ix.tree.Set(entry{t, r})
+			ix.entries.add(entry(t, k))
 		}
 	}
 }
 
-// records scans a span without reading documents. The collection must not change during a scan.
-func (ix *index[T]) records(s span, backward bool) iter.Seq[*record] {
-	return func(yield func(*record) bool) {
+// keys scans a span without reading documents. The collection must not change during a scan.
+func (ix *index[T]) keys(s span, backward bool) iter.Seq[key] {
+	return func(yield func(key) bool) {
 		ix.docs.s.depend(ix.docs.latest)
-		visit := func(e entry) bool {
-			ix.docs.s.visited++
-			if e.place().compare(s.to) >= 0 {
-				return backward // Descend includes its pivot
-			}
-			return e.place().compare(s.from) >= 0 && yield(e.record)
-		}
+		entries := ix.entries.ascend(s)
 		if backward {
-			ix.tree.Descend(pivot(s.to), visit)
-		} else {
-			ix.tree.Ascend(pivot(s.from), visit)
+			entries = ix.entries.descend(s)
+		}
+		for e := range entries {
+			ix.docs.s.visited++
+			if !yield(keyIn(e)) {
+				return
+			}
 		}
 	}
 }
@@ -164,8 +169,8 @@ func (ix *index[T]) records(s span, backward bool) iter.Seq[*record] {
 // scan returns the documents of a span. They must not be changed.
 func (ix *index[T]) scan(s span, backward bool) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
-		for r := range ix.records(s, backward) {
-			if !yield(ix.docs.read(r)) {
+		for k := range ix.keys(s, backward) {
+			if !yield(ix.docs.read(k)) {
 				return
 			}
 		}
@@ -192,16 +197,10 @@ func (ix *index[T]) firsts(group func(*T) span) iter.Seq[*T] {
 	}
 }
 
-// count returns the number of entries in a span, in logarithmic time.
+// count returns the number of entries in a span, without visiting them.
 func (ix *index[T]) count(s span) int {
 	ix.docs.s.depend(ix.docs.latest)
-	rank := func(p place) int {
-		return sort.Search(ix.tree.Len(), func(i int) bool {
-			e, _ := ix.tree.GetAt(i)
-			return e.place().compare(p) >= 0
-		})
-	}
-	return rank(s.to) - rank(s.from)
+	return ix.entries.count(s)
 }
 
 // take returns the first limit values.

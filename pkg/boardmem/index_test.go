@@ -148,6 +148,7 @@ func calls(now time.Time) map[string][][]any {
 		"FleetCount":         {{now, []trigger.Pause(nil), 10_000}},
 		"RunOutputGet":       {{tenant, card}},
 		"RunOutputPut":       {{&trigger.RunOutput{TenantID: tenant, EffectID: card}}},
+		"LaunchesCount":      {{tenant, "b", time.Time{}.Add(-time.Hour), now}},
 		"ClockSync":          {{}},
 	}
 }
@@ -217,21 +218,15 @@ func TestTermsSortAsTheirFields(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := fields.Draw(t, "a"), fields.Draw(t, "b")
 		require.Equal(t, slices.Compare(a, b), strings.Compare(term(a...), term(b...)))
-		s, at := prefixed(a...), place{term: term(b...)}
-		require.Equal(t, len(a) <= len(b) && slices.Equal(a, b[:len(a)]), s.from.compare(at) <= 0 && at.compare(s.to) < 0)
+		s, at := prefixed(a...), term(b...)
+		require.Equal(t, len(a) <= len(b) && slices.Equal(a, b[:len(a)]), s.from <= at && at < s.to)
+		require.Equal(t, key{a[0], b[0]}, keyIn(entry(term(a[1:]...), key{a[0], b[0]})))
 		m, n := rapid.Int64().Draw(t, "m"), rapid.Int64().Draw(t, "n")
 		require.Equal(t, m < n, number(m) < number(n))
 	})
 }
 
-func inMemory[T any](d *docs[T]) (n int) {
-	for _, e := range d.byKey.tree.Items() {
-		if e.doc != nil {
-			n++
-		}
-	}
-	return n
-}
+func inMemory[T any](d *docs[T]) int { return len(d.records) }
 
 func openTemp(t *testing.T) *Store {
 	t.Helper()

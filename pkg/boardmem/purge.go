@@ -23,9 +23,9 @@ func (s *Store) tokenPurge(tenantID string, limit int) int {
 
 // cardPurge deletes up to limit cards of a tenant, with their comments.
 func (s *Store) cardPurge(tenantID string, limit int) int {
-	found := take(s.cards.byKey.records(ofTenant(tenantID), false), limit)
-	for _, r := range found {
-		s.cardDelete(r.key)
+	found := take(s.cards.byKey.keys(ofTenant(tenantID), false), limit)
+	for _, k := range found {
+		s.cardDelete(k)
 	}
 	return len(found)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,11 +19,7 @@ import (
 func content[T any](d *docs[T]) any {
 	all := []any{d.name, copies(d.byKey.list(everything, unlimited))}
 	for _, ix := range d.indexes {
-		var places []place
-		for _, e := range ix.tree.Items() {
-			places = append(places, e.place())
-		}
-		all = append(all, places)
+		all = append(all, slices.Collect(ix.entries.ascend(everything)))
 	}
 	return all
 }

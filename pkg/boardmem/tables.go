@@ -77,7 +77,7 @@ func (t *table[T]) Save(_ context.Context, v *T) error {
 		return fmt.Errorf("save %T %s/%s at revision %d: %w", have, next.TenantID, next.ID, next.Revision, tracker.ErrConflict)
 	}
 	t.put(k, *v)
-	if t.byKey.tree.Len() >= sweepFrom {
+	if t.byKey.entries.len >= sweepFrom {
 		t.byExpiry.deleteFirst(upTo(t.s.Now()), sweepStep)
 	}
 	return nil
