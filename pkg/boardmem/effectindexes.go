@@ -22,11 +22,14 @@ type effectDocs struct {
 	// over has the rows that the janitor may delete, parked those that wait for an operator, and held
 	// those that wait for the end of a pause.
 	over, parked, held *index[trigger.Effect]
+	// counted has the rows that LaunchesCount counts.
+	counted *index[trigger.Effect]
 }
 
 // effectFields are the fields that indexes and filters use.
 var effectFields = []string{
 	"id", "tenant_id", "kind", "lane", "state", "not_before", "subscription_id", "bot_id", "card_id", "slot", "reason", "made_good_by", "updated_at", "announce_at", "order_key",
+	"created_at", "outcome", "done_at", "run.started_at",
 }
 
 func newEffectDocs(s *Store) effectDocs {
@@ -61,6 +64,7 @@ func newEffectDocs(s *Store) effectDocs {
 		over:    d.index(func(e *row) []string { return termIf(e.State.Over() && e.Kind.Known()) }),
 		parked:  d.index(func(e *row) []string { return termIf(e.State.Parked() || e.State == trigger.StateHeld) }),
 		held:    d.index(func(e *row) []string { return termIf(heldForPause(e), e.SubscriptionID) }),
+		counted: d.index(countedTerms),
 	}
 }
 

@@ -2,6 +2,7 @@ package ops
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -11,12 +12,16 @@ import (
 const (
 	activityRows  = 1000 // in one read
 	activityReads = 10   // for the latest launches
+	activityDone  = 100  // of each bot, if the store counts launches
 )
 
 // activity is what a tenant's launches do now, and did lately. It is counted from the rows, by a
 // limited number of reads.
 type activity struct {
-	now time.Time
+	tenantID string
+	now      time.Time
+	// counter is the store, if it counts launches. Then latest has only a few rows of each bot.
+	counter trigger.LaunchCounter
 	// waiting has the rows of each state that has not ended, at most activityRows.
 	waiting map[trigger.State][]trigger.Effect
 	// latest has the rows since a time, newest first, and complete says that these are all.
@@ -28,7 +33,7 @@ type activity struct {
 type recentRow struct {
 	botID                            string
 	createdAt, claimedAt, acceptedAt time.Time
-	launches, failed, needsRetry     bool
+	counts                           trigger.LaunchCount
 }
 
 // activityFields are the fields of rows that are read.
@@ -37,9 +42,9 @@ var activityFields = []string{
 }
 
 // readActivity reads a tenant's rows: those that have not ended, and the latest ones that are not
-// older than span.
-func readActivity(ctx context.Context, store trigger.Store, tenantID string, span time.Duration) (*activity, error) {
-	a := &activity{now: store.Now(), waiting: make(map[trigger.State][]trigger.Effect)}
+// older than span, at least of the given bots.
+func readActivity(ctx context.Context, store trigger.Store, tenantID string, span time.Duration, bots []trigger.Bot) (*activity, error) {
+	a := &activity{tenantID: tenantID, now: store.Now(), waiting: make(map[trigger.State][]trigger.Effect)}
 	for _, state := range []trigger.State{
 		trigger.StatePending, trigger.StateClaimed, trigger.StateRunning, trigger.StateHeld, trigger.StateFailed, trigger.StateReconcile,
 	} {
@@ -49,19 +54,34 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 		}
 		a.waiting[state] = rows
 	}
+	keep := func(row *trigger.Effect) bool {
+		recent := !row.CreatedAt.Before(a.now.Add(-span))
+		if recent {
+			a.latest = append(a.latest, recentRow{row.BotID, row.CreatedAt, row.ClaimedAt, row.AcceptedAt(), row.Counts()})
+		}
+		return recent
+	}
 	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows, Fields: append([]string{"id"}, activityFields...)}
 	var err error
-	a.complete, err = visitNewest(ctx, store, q, activityReads, func(row *trigger.Effect) bool {
-		if row.CreatedAt.Before(a.now.Add(-span)) {
-			return false
+	if a.counter, a.complete = store.(trigger.LaunchCounter); a.counter == nil {
+		a.complete, err = visitNewest(ctx, store, q, activityReads, keep)
+		return a, err
+	}
+	q.State = trigger.StateDone
+	q.Limit = activityDone
+	for i := range bots {
+		q.BotID = bots[i].ID
+		if _, err := visitNewest(ctx, store, q, 1, keep); err != nil {
+			return nil, err
 		}
-		a.latest = append(a.latest, recentRow{
-			botID: row.BotID, createdAt: row.CreatedAt, claimedAt: row.ClaimedAt, acceptedAt: row.AcceptedAt(),
-			launches: row.Kind.Launches(), failed: row.State == trigger.StateFailed, needsRetry: row.NeedsRetry(),
-		})
-		return true
-	})
-	return a, err
+	}
+	for _, rows := range a.waiting {
+		for i := range rows {
+			keep(&rows[i])
+		}
+	}
+	slices.SortStableFunc(a.latest, func(x, y recentRow) int { return y.createdAt.Compare(x.createdAt) })
+	return a, nil
 }
 
 // countedFrom returns the time of the oldest launch in latest; nil if none is missing.
@@ -100,24 +120,31 @@ type Period struct {
 }
 
 // periods counts the launches of the last n periods, the latest last: those of a bot, or all if botID is empty.
-func (a *activity) periods(n int, each time.Duration, botID string) []Period {
+func (a *activity) periods(ctx context.Context, n int, each time.Duration, botID string) ([]Period, error) {
 	out := make([]Period, n)
 	for i := range out {
-		out[i].From = a.now.Add(-each * time.Duration(n-i))
+		from := a.now.Add(-each * time.Duration(n-i))
+		c, err := a.launches(ctx, botID, from, from.Add(each))
+		if err != nil {
+			return nil, err
+		}
+		out[i] = Period{from, c.Launches, c.Failed}
 	}
-	for _, row := range a.latest {
-		at := n - 1 - int(a.now.Sub(row.createdAt)/each)
-		if at < 0 || at >= n || !row.launches || botID != "" && row.botID != botID {
-			continue
-		}
-		if row.failed || !row.acceptedAt.IsZero() {
-			out[at].Launches++
-		}
-		if row.needsRetry {
-			out[at].Failed++
+	return out, nil
+}
+
+// launches counts as a trigger.LaunchCounter does.
+func (a *activity) launches(ctx context.Context, botID string, after, until time.Time) (c trigger.LaunchCount, err error) {
+	if a.counter != nil {
+		return a.counter.LaunchesCount(ctx, a.tenantID, botID, after, until)
+	}
+	for i := range a.latest {
+		if row := &a.latest[i]; (botID == "" || row.botID == botID) && row.createdAt.After(after) && !row.createdAt.After(until) {
+			c.Launches += row.counts.Launches
+			c.Failed += row.counts.Failed
 		}
 	}
-	return out
+	return c, nil
 }
 
 // overviewHours is how many hours an Overview has.
@@ -140,7 +167,7 @@ type Overview struct {
 
 // ReadOverview returns the overview of a tenant.
 func ReadOverview(ctx context.Context, store trigger.Store, tenantID string) (*Overview, error) {
-	a, err := readActivity(ctx, store, tenantID, overviewHours*time.Hour)
+	a, err := readActivity(ctx, store, tenantID, overviewHours*time.Hour, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +183,6 @@ func ReadOverview(ctx context.Context, store trigger.Store, tenantID string) (*O
 		Waiting: a.count(waits, trigger.StatePending),
 		Running: a.count(all, trigger.StateClaimed, trigger.StateRunning), Held: a.count(all, trigger.StateHeld),
 		Failed: a.count(all, trigger.StateFailed), Reconcile: a.count(all, trigger.StateReconcile),
-		Hours: a.periods(overviewHours, time.Hour, ""),
 	}
 	for i := range a.waiting[trigger.StatePending] {
 		row := &a.waiting[trigger.StatePending][i]
@@ -165,5 +191,6 @@ func ReadOverview(ctx context.Context, store trigger.Store, tenantID string) (*O
 		}
 	}
 	o.CountedFrom = a.countedFrom()
-	return o, nil
+	o.Hours, err = a.periods(ctx, overviewHours, time.Hour, "")
+	return o, err
 }

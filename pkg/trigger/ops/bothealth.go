@@ -53,7 +53,7 @@ type BotHealth struct {
 
 // ReadBotHealth returns the health of a tenant's bots, in their order.
 func ReadBotHealth(ctx context.Context, store trigger.Store, tenantID string, bots []trigger.Bot) ([]BotHealth, error) {
-	a, err := readActivity(ctx, store, tenantID, botDays*24*time.Hour)
+	a, err := readActivity(ctx, store, tenantID, botDays*24*time.Hour, bots)
 	if err != nil {
 		return nil, err
 	}
@@ -70,6 +70,9 @@ func ReadBotHealth(ctx context.Context, store trigger.Store, tenantID string, bo
 	out := make([]BotHealth, len(bots))
 	for i := range bots {
 		out[i] = a.bot(&bots[i])
+		if out[i].Days, err = a.periods(ctx, botDays, 24*time.Hour, bots[i].ID); err != nil {
+			return nil, err
+		}
 		if bots[i].Kind == trigger.BotPull {
 			out[i].fetched(bots[i].ID, instances, a.now)
 		}
@@ -86,7 +89,6 @@ func (a *activity) bot(b *trigger.Bot) BotHealth {
 	h := BotHealth{
 		Bot: b.Name(), State: BotUnknown, MaxRun: b.MaxRunning(), Waiting: a.count(own, trigger.StatePending),
 		Running: a.count(own, trigger.StateClaimed, trigger.StateRunning), Reconcile: a.count(own, trigger.StateReconcile),
-		Days: a.periods(botDays, 24*time.Hour, b.ID),
 	}
 	h.CountedFrom = a.countedFrom()
 	var accepted time.Time

@@ -1,0 +1,37 @@
+package boardmem
+
+import (
+	"context"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The counts of a trigger.LaunchCount, in terms of the index counted.
+const (
+	countLaunches = "l"
+	countFailed   = "f"
+)
+
+// countedTerms returns a row's terms in counted: one for its bot and one for all bots, in each count.
+func countedTerms(e *trigger.Effect) (terms []string) {
+	add := func(count string, n int) {
+		if n > 0 {
+			at := instant(e.CreatedAt)
+			terms = append(terms, term(e.TenantID, count, "", at), term(e.TenantID, count, e.BotID, at))
+		}
+	}
+	counts := e.Counts()
+	add(countLaunches, counts.Launches)
+	add(countFailed, counts.Failed)
+	return terms
+}
+
+// LaunchesCount implements trigger.LaunchCounter.
+func (s *Store) LaunchesCount(_ context.Context, tenantID, botID string, after, until time.Time) (trigger.LaunchCount, error) {
+	defer s.lock()()
+	count := func(count string) int {
+		return s.effects.counted.count(span{upTo(after, tenantID, count, botID).to, upTo(until, tenantID, count, botID).to})
+	}
+	return trigger.LaunchCount{Launches: count(countLaunches), Failed: count(countFailed)}, nil
+}
