@@ -18,46 +18,55 @@ const (
 	maxGuesses = 10_000
 )
 
-// seqGuess is a head's seq after this store's latest allocation.
+// seqGuess is what a store knows of a head's seq from its own allocations.
 type seqGuess struct {
-	seq    int64
-	streak int // allocations since another store made one
+	seq      int64 // the highest result
+	inFlight int64 // the seqs that are being allocated
+	streak   int   // allocations since one had an unexpected result
 }
 
 // seqGuesses has a guess for each tenant. A wrong or missing guess only costs time.
 type seqGuesses struct {
 	mu       sync.Mutex
-	byTenant map[string]seqGuess
+	byTenant map[string]*seqGuess
 }
 
-// take removes a tenant's guess, so that no concurrent call uses it.
-func (g *seqGuesses) take(tenantID string) seqGuess {
+// begin returns the seq that an allocation of n will find after those in flight, and whether that is likely.
+// end must be called with the new seq, or with 0 after an error.
+func (g *seqGuesses) begin(tenantID string, n int64) (before int64, likely bool, end func(seq int64)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	guess := g.byTenant[tenantID]
-	delete(g.byTenant, tenantID)
-	return guess
-}
-
-func (g *seqGuesses) put(tenantID string, guess seqGuess) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.byTenant == nil || len(g.byTenant) >= maxGuesses {
-		g.byTenant = make(map[string]seqGuess)
+	if guess == nil {
+		if g.byTenant == nil || len(g.byTenant) >= maxGuesses {
+			g.byTenant = make(map[string]*seqGuess)
+		}
+		guess = &seqGuess{}
+		g.byTenant[tenantID] = guess
 	}
-	g.byTenant[tenantID] = guess
+	before = guess.seq + guess.inFlight
+	guess.inFlight += n
+	return before, guess.streak >= guessAfter, func(seq int64) {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		guess.inFlight -= n
+		if seq != before+n {
+			*guess = seqGuess{seq: seq, inFlight: guess.inFlight}
+		}
+		guess.seq = max(guess.seq, seq)
+		guess.streak++
+	}
 }
 
 // advanceSeq applies set, which adds n to a head's seq, and returns the new seq. findAndModify can't share
 // a command. A compare-and-swap can, so it is tried first while no other replica allocates.
-func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bson.D) (int64, error) {
-	guess := s.seqs.take(tenantID)
-	next := seqGuess{guess.seq + n, guess.streak + 1}
-	if guess.streak >= guessAfter && s.hasBulkWrite.Load() {
-		applied, err := s.updateHead(ctx, tenantID, "seq_write", bson.D{{Key: "seq", Value: guess.seq}}, set)
+func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bson.D) (seq int64, err error) {
+	before, likely, end := s.seqs.begin(tenantID, n)
+	defer func() { end(seq) }()
+	if likely && s.hasBulkWrite.Load() {
+		applied, err := s.updateHead(ctx, tenantID, "seq_write", bson.D{{Key: "seq", Value: before}}, set)
 		if applied {
-			s.seqs.put(tenantID, next)
-			return next.seq, nil
+			return before + n, nil
 		}
 		if err != nil && !errors.Is(err, errUnconfirmed) { // that leaves a hole at worst (T3)
 			return 0, err
@@ -67,10 +76,6 @@ func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bs
 	if err != nil {
 		return 0, err
 	}
-	if head.Seq != next.seq {
-		next = seqGuess{head.Seq, 1}
-	}
-	s.seqs.put(tenantID, next)
 	return head.Seq, nil
 }
 

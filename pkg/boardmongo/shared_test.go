@@ -428,6 +428,27 @@ func TestE5_WrongGuessOfASeqIsHarmless(t *testing.T) {
 	}
 }
 
+// Under load, a tenant's allocations overlap. A findAndModify for each would add to that load.
+func TestOverlappingAllocationsShareCommands(t *testing.T) {
+	t.Parallel()
+	s := newSharing(t)
+	s.needBulkWrite()
+	s.untilShared(func(prefix string) bool {
+		tenant := s.tenant(prefix)
+		firsts := make([]int64, 3)
+		allocate := func(i int) func() {
+			return func() {
+				var err error
+				firsts[i], err = s.SeqAllocate(t.Context(), tenant, 2, false)
+				assert.NoError(t, err)
+			}
+		}
+		s.together(allocate(0), allocate(1), allocate(2))()
+		require.ElementsMatch(t, []int64{4, 6, 8}, firsts)
+		return s.sent(2, "ops") && len(s.latest) == 2
+	})
+}
+
 func TestCardWriteSendsOnlyChangedFields(t *testing.T) {
 	t.Parallel()
 	s, ctx := newSharing(t), t.Context()
