@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -16,16 +17,15 @@ import (
 // keeps those of a newer one. Structs are edited field by field, lists and maps as a
 // whole.
 func edit(v any, leftOut ...string) (set bson.D, unset []string, err error) {
-	raw, err := bsondoc.Marshal(v)
+	values, err := valuesOf(v)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, path := range fieldPaths(reflect.Indirect(reflect.ValueOf(v)).Type()) {
+	for _, path := range knownPaths(reflect.Indirect(reflect.ValueOf(v)).Type()) {
 		if slices.Contains(leftOut, path) {
 			continue
 		}
-		value, err := bson.Raw(raw).LookupErr(strings.Split(path, ".")...)
-		if err == nil {
+		if value := values.at(path); !value.IsZero() {
 			set = append(set, bson.E{Key: path, Value: value})
 		} else {
 			unset = append(unset, path)
@@ -36,16 +36,44 @@ func edit(v any, leftOut ...string) (set bson.D, unset []string, err error) {
 
 // withoutUnchanged returns an edit without the fields that are already the same in prev.
 func withoutUnchanged(prev any, set bson.D, unset []string) (bson.D, []string, error) {
-	raw, err := bsondoc.Marshal(prev)
+	was, err := valuesOf(prev)
 	if err != nil {
 		return nil, nil, err
 	}
-	was := func(path string) bson.RawValue { return bson.Raw(raw).Lookup(strings.Split(path, ".")...) }
 	set = slices.DeleteFunc(set, func(e bson.E) bool {
 		value, ok := e.Value.(bson.RawValue)
-		return ok && value.Equal(was(e.Key))
+		return ok && value.Equal(was.at(e.Key))
 	})
-	return set, slices.DeleteFunc(unset, func(path string) bool { return was(path).IsZero() }), nil
+	return set, slices.DeleteFunc(unset, func(path string) bool { return was.at(path).IsZero() }), nil
+}
+
+// fieldValues has the encoded fields of a document, by name.
+type fieldValues map[string]bson.RawValue
+
+func valuesOf(v any) (fieldValues, error) {
+	raw, err := bsondoc.Marshal(v)
+	if err != nil {
+		return nil, err
+	}
+	elements, err := bson.Raw(raw).Elements()
+	values := make(fieldValues, len(elements))
+	for _, e := range elements {
+		values[e.Key()] = e.Value()
+	}
+	return values, err
+}
+
+// at returns the value at a path, or the zero value.
+func (f fieldValues) at(path string) bson.RawValue {
+	name, rest, nested := strings.Cut(path, ".")
+	if !nested {
+		return f[name]
+	}
+	inner, ok := f[name].DocumentOK()
+	if !ok {
+		return bson.RawValue{}
+	}
+	return inner.Lookup(strings.Split(rest, ".")...)
 }
 
 // setUnset returns the update that sets and unsets fields. It leaves out an empty
@@ -58,6 +86,17 @@ func setUnset(set bson.D, unset []string) (update bson.D) {
 		update = append(update, bson.E{Key: "$unset", Value: asc(unset...)})
 	}
 	return update
+}
+
+var pathsByType sync.Map
+
+// knownPaths is fieldPaths, computed once for each type.
+func knownPaths(t reflect.Type) []string {
+	paths, ok := pathsByType.Load(t)
+	if !ok {
+		paths, _ = pathsByType.LoadOrStore(t, fieldPaths(t))
+	}
+	return paths.([]string)
 }
 
 // fieldPaths returns the paths of all fields of a struct, also of those within others.
