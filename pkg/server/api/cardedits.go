@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -30,7 +31,7 @@ func (a *API) changer(ctx context.Context, tenantID, cardID string, match *Match
 		}
 		*before = card.Clone()
 		event, err := f(ctx, card, now)
-		if err != nil || event == nil {
+		if err = cmp.Or(awaitAudit(ctx), err); err != nil || event == nil {
 			return nil, nil, err
 		}
 		event.Actor = actor(ctx)
@@ -183,7 +184,7 @@ func (a *API) registerCardChanges(api huma.API) {
 			}
 			return a.moveTo(ctx, card, columnID, place, now)
 		})
-	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody)
+	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody, readsDuringAudit)
 
 	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/reorder", func(ctx context.Context, in *struct {
 		CardInput
@@ -218,7 +219,7 @@ func (a *API) registerCardChanges(api huma.API) {
 			}
 		}
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, in.Body.label())
-	}, named("label-card", "Add labels to a card and remove others, in one change."), labelsBody)
+	}, named("label-card", "Add labels to a card and remove others, in one change."), labelsBody, readsDuringAudit)
 
 	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/assignees", func(ctx context.Context, in *struct {
 		CardInput
@@ -230,7 +231,7 @@ func (a *API) registerCardChanges(api huma.API) {
 			return nil, a.fail(inBody(err))
 		}
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, editing(tracker.Edit{Assign: texts[string](in.Body.Add), Unassign: texts[string](in.Body.Remove)}))
-	}, named("assign-card", "Add assignees to a card and remove others, in one change."), labelsBody)
+	}, named("assign-card", "Add assignees to a card and remove others, in one change."), labelsBody, readsDuringAudit)
 
 	huma.Delete(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct {
 		CardInput
@@ -253,6 +254,9 @@ func labelsBody(o *huma.Operation) { o.MaxBodyBytes = 256 << 10 }
 
 // moveTo moves a card to a place in a column of its board.
 func (a *API) moveTo(ctx context.Context, card *tracker.Card, columnID string, place board.Place, now time.Time) (*tracker.BoardEvent, error) {
+	if err := awaitAudit(ctx); err != nil { // Position may move other cards
+		return nil, err
+	}
 	position, err := a.Board.Position(ctx, card, columnID, place, now)
 	if err != nil {
 		return nil, err
