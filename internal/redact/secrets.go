@@ -25,21 +25,24 @@ var shapes = []struct {
 	*regexp.Regexp
 	// random requires a secret that is not made of words, unlike the name trg_users_updated_at.
 	random bool
+	// anyOf has characters of which each match has one. It saves trying an expression without a fixed
+	// beginning at each position of a text.
+	anyOf string
 }{
-	{regexp.MustCompile(`\b((?:` + tokenPrefixes + `)[\w-]{16,})`), true},
-	{regexp.MustCompile(`(trg_[\w-]{43,})`), true}, // also in the middle of a word
-	{regexp.MustCompile(`(whsec_[A-Za-z0-9+/]{16,}=*)`), false},
-	{regexp.MustCompile(`/r/[^/\s]+/\d+/[^/\s]+/\d+/([\w-]{16,})`), false}, // trigger.ReportLinks
-	{regexp.MustCompile(`/sign-in/([A-Z2-7]{26})`), false},
-	{regexp.MustCompile(`\b(A[KS]IA[0-9A-Z]{16})\b`), false},
-	{regexp.MustCompile(`(eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)`), false}, // a JSON Web Token
-	{regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY(?s:.*?)(?:-----END [A-Z ]*-----|$))`), false},
-	{regexp.MustCompile(`hooks\.slack\.com/[a-z]+/([\w/]{20,})`), false},
-	{regexp.MustCompile(`/webhooks/\d+/([\w-]{40,})`), false}, // Discord
-	{regexp.MustCompile(`(?i)authorization["']?[:=] *["']?(?:bearer|basic|token) +([\w.~+/=-]{8,})`), false},
-	{regexp.MustCompile(`(?i)(?:bearer |(?:api[_-]?key|secret_?access_?key)["']? ?[:=] *["']?)([\w.~+/=-]{16,})`), true},
-	{regexp.MustCompile(`://([^\s/?#"@:]*:[^\s/?#"]+|[\w-]{20,})@`), false},
-	{regexp.MustCompile(`[?&](?:(?:access_|private_)?token|(?:client_)?secret|password|api_?key)=([\w.~+/=%-]+)`), false},
+	{regexp.MustCompile(`\b((?:` + tokenPrefixes + `)[\w-]{16,})`), true, ""},
+	{regexp.MustCompile(`(trg_[\w-]{43,})`), true, ""}, // also in the middle of a word
+	{regexp.MustCompile(`(whsec_[A-Za-z0-9+/]{16,}=*)`), false, ""},
+	{regexp.MustCompile(`/r/[^/\s]+/\d+/[^/\s]+/\d+/([\w-]{16,})`), false, ""}, // trigger.ReportLinks
+	{regexp.MustCompile(`/sign-in/([A-Z2-7]{26})`), false, ""},
+	{regexp.MustCompile(`\b(A[KS]IA[0-9A-Z]{16})\b`), false, "A"},
+	{regexp.MustCompile(`(eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)`), false, ""}, // a JSON Web Token
+	{regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY(?s:.*?)(?:-----END [A-Z ]*-----|$))`), false, ""},
+	{regexp.MustCompile(`hooks\.slack\.com/[a-z]+/([\w/]{20,})`), false, ""},
+	{regexp.MustCompile(`/webhooks/\d+/([\w-]{40,})`), false, ""}, // Discord
+	{regexp.MustCompile(`(?i)authorization["']?[:=] *["']?(?:bearer|basic|token) +([\w.~+/=-]{8,})`), false, " "},
+	{regexp.MustCompile(`(?i)(?:bearer |(?:api[_-]?key|secret_?access_?key)["']? ?[:=] *["']?)([\w.~+/=-]{16,})`), true, " :="},
+	{regexp.MustCompile(`://([^\s/?#"@:]*:[^\s/?#"]+|[\w-]{20,})@`), false, ""},
+	{regexp.MustCompile(`[?&](?:(?:access_|private_)?token|(?:client_)?secret|password|api_?key)=([\w.~+/=%-]+)`), false, "="},
 }
 
 // Secrets returns the text with Mask in place of each secret, and otherwise unchanged. Secrets are:
@@ -67,7 +70,8 @@ func Secrets(text string, known ...string) string {
 		}
 	}
 	find(text, values, hide)
-	if plain, offsets := unescape(text); plain != text {
+	if strings.ContainsAny(text, "\\%\x1b") { // an escape begins with one of these
+		plain, offsets := unescape(text)
 		find(plain, values, func(from, to int) { hide(offsets[from], offsets[to]) })
 	}
 	var out strings.Builder
@@ -95,6 +99,9 @@ func find(text string, values []string, found func(from, to int)) {
 		}
 	}
 	for _, shape := range shapes {
+		if shape.anyOf != "" && !strings.ContainsAny(text, shape.anyOf) {
+			continue
+		}
 		for _, m := range shape.FindAllStringSubmatchIndex(text, -1) {
 			if !shape.random || isRandom(text[m[2]:m[3]]) {
 				found(m[2], m[3])
