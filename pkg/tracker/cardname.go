@@ -66,6 +66,8 @@ const (
 	CardNameHelp = "an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id"
 	// CardTextMaxBytes is the length of the longest text that ParseCard accepts.
 	CardTextMaxBytes = 255
+
+	uuidLength = 36
 )
 
 // IsRepo reports whether the text is an owner and a repository, such as octo/hello.
@@ -85,6 +87,9 @@ func ParseCard(text string) (id string, name CardName, ok bool) {
 	if len(text) > CardTextMaxBytes {
 		return "", name, false
 	}
+	if len(text) == uuidLength && uuid.Validate(text) == nil { // its end may look like a card's number
+		return text, name, true
+	}
 	if a, err := githubaddr.Parse(text); err == nil && a.Server != "" && a.Issue != "" {
 		text = a.Repository() + "#" + a.Issue
 		_, name.Host, _ = strings.Cut(strings.ToLower(a.Server), "://")
@@ -93,8 +98,7 @@ func ParseCard(text string) (id string, name CardName, ok bool) {
 		name.Address = strings.ToLower(text)
 		return "", name, true
 	}
-	// The end of a UUID can be a number, too.
-	if n := numberForm.FindStringSubmatch(text); n != nil && uuid.Validate(text) != nil {
+	if n := numberForm.FindStringSubmatch(text); n != nil {
 		name.Number, _ = strconv.ParseInt(n[1], 10, 64) // the form has no larger number
 		return "", name, true
 	}
