@@ -17,6 +17,8 @@ type sortedSet struct {
 	// blocks has each block under a string that is at most its first one, and above all earlier ones.
 	blocks btree.Map[string, *block]
 	len    int
+	// current and below are reused by seek.
+	current, below []byte
 }
 
 // block has, for each of its strings in order: the length of the prefix that the string shares with the one
@@ -54,15 +56,16 @@ type position struct {
 	below  []byte // the last of them
 }
 
-func (b *block) seek(s string) position {
-	const usual = 192
-	buffer := make([]byte, 2*usual)
-	p := position{reader: reader{data: b.data, current: buffer[:0:usual]}, below: buffer[usual:usual]}
+// seek returns the position of s in a block. It is valid until the next call.
+func (t *sortedSet) seek(b *block, s string) position {
+	p := position{reader: reader{data: b.data, current: t.current[:0]}, below: t.below[:0]}
 	for p.more = p.next(); p.more && string(p.current) < s; p.more = p.next() {
 		p.below = append(p.below[:0], p.current...)
 		p.rank++
 	}
 	p.found = p.more && string(p.current) == s
+	t.current = p.current
+	t.below = p.below
 	return p
 }
 
@@ -93,12 +96,12 @@ func (t *sortedSet) blockOf(s string) (from string, b *block) {
 
 func (t *sortedSet) has(s string) bool {
 	_, b := t.blockOf(s)
-	return b.seek(s).found
+	return t.seek(b, s).found
 }
 
 func (t *sortedSet) add(s string) {
 	_, b := t.blockOf(s)
-	p := b.seek(s)
+	p := t.seek(b, s)
 	if p.found {
 		return
 	}
@@ -127,7 +130,7 @@ func (t *sortedSet) split(b *block) {
 
 func (t *sortedSet) remove(s string) {
 	from, b := t.blockOf(s)
-	p := b.seek(s)
+	p := t.seek(b, s)
 	if !p.found {
 		return
 	}
@@ -149,11 +152,16 @@ func (t *sortedSet) ascend(s span) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		first, _ := t.blockOf(s.from)
 		t.blocks.Ascend(first, func(_ string, b *block) bool {
-			p := b.seek(s.from)
+			p := t.seek(b, s.from)
 			for more := p.more; more; more = p.next() {
-				if string(p.current) >= s.to || !yield(string(p.current)) {
+				if string(p.current) >= s.to {
 					return false
 				}
+				found := string(p.current)
+				if !yield(found) {
+					return false
+				}
+				p.current = append(p.current[:0], found...) // the caller may have called seek
 			}
 			return true
 		})
@@ -182,7 +190,7 @@ func (t *sortedSet) count(s span) int {
 		return 0
 	}
 	first, b := t.blockOf(s.from)
-	n := -b.seek(s.from).rank
+	n := -t.seek(b, s.from).rank
 	last, b := t.blockOf(s.to)
 	t.blocks.Ascend(first, func(from string, b *block) bool {
 		if from < last {
@@ -190,5 +198,5 @@ func (t *sortedSet) count(s span) int {
 		}
 		return from < last
 	})
-	return n + b.seek(s.to).rank
+	return n + t.seek(b, s.to).rank
 }

@@ -39,6 +39,12 @@ func TestSortedSetIsLikeASortedSlice(t *testing.T) {
 				want := slices.DeleteFunc(slices.Sorted(maps.Keys(model)), func(m string) bool { return m < s.from || m >= s.to })
 				require.Equal(t, len(want), set.count(s))
 				require.True(t, slices.Equal(want, slices.Collect(set.ascend(s))))
+				var checked []string
+				for found := range set.ascend(s) {
+					require.False(t, set.has("other"))
+					checked = append(checked, found)
+				}
+				require.True(t, slices.Equal(want, checked), "with reads during the scan")
 				slices.Reverse(want)
 				require.True(t, slices.Equal(want, slices.Collect(set.descend(s))))
 			}
