@@ -76,7 +76,7 @@ func (c *serveCmd) check() error {
 	return errors.Join(c.listenFlags.check(), c.storeFlags.check(), c.checkDebug())
 }
 
-// ballastBytes is allocated and never touched. On MongoDB the live heap is so small that without it the
+// ballastBytes is allocated and never touched. The live heap is so small that without it the
 // garbage collector would run many times a second, and take a tenth of the CPU time.
 const ballastBytes = 32 << 20
 
@@ -103,9 +103,7 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 			return err
 		}
 	}
-	if c.MongoURI != "" {
-		defer runtime.KeepAlive(make([]byte, ballastBytes))
-	}
+	defer runtime.KeepAlive(make([]byte, ballastBytes))
 	store, sealer, closeFn, err := c.open(ctx, std, log)
 	if err != nil {
 		return err
