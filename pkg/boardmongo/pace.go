@@ -17,6 +17,6 @@ func (s *Store) pace() {
 	s.writes.Delay = delay(0.25, 6*time.Millisecond)
 	// The callers that one write has served read at almost the same time.
 	s.reads.Delay = delay(0.05, 1200*time.Microsecond)
-	// Requests arrive one by one, and each reads its token once.
-	s.tokenReads.Delay = delay(0.5, 12*time.Millisecond)
+	// Requests arrive one by one. Those that share the read of their tokens share their next reads too.
+	s.tokenReads.Delay = delay(1, 30*time.Millisecond)
 }
