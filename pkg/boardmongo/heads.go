@@ -70,8 +70,9 @@ func (s *Store) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait t
 	if next.Cursor < have.Cursor {
 		return false, nil
 	}
-	filter := bson.D{
-		{Key: "cursor", Value: have.Cursor}, {Key: "seq", Value: bson.D{{Key: "$gte", Value: next.Cursor}}},
+	conditions := []bson.D{
+		numberIs("cursor", have.Cursor),
+		{{Key: "$gte", Value: bson.A{"$seq", next.Cursor}}},
 	}
 	set := bson.D{
 		{Key: "cursor", Value: next.Cursor},
@@ -79,20 +80,12 @@ func (s *Store) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait t
 		{Key: "drain_after", Value: bson.D{{Key: "$add", Value: bson.A{"$$NOW", wait.Milliseconds()}}}},
 	}
 	if next.HoleUpTo != have.HoleUpTo {
-		filter = append(filter, bson.E{Key: "hole_up_to", Value: stored(have.HoleUpTo)})
+		conditions = append(conditions, numberIs("hole_up_to", have.HoleUpTo))
 		set = append(set, bson.E{Key: "hole_up_to", Value: next.HoleUpTo}, bson.E{Key: "hole_since", Value: next.HoleSince})
 	}
 	if next.Poison != have.Poison {
-		filter = append(filter, bson.E{Key: "poison.seq", Value: stored(have.Poison.Seq)}, bson.E{Key: "poison.tries", Value: stored(int64(have.Poison.Tries))})
+		conditions = append(conditions, numberIs("poison.seq", have.Poison.Seq), numberIs("poison.tries", int64(have.Poison.Tries)))
 		set = append(set, bson.E{Key: "poison", Value: literal(next.Poison)})
 	}
-	return s.updateHead(ctx, have.TenantID, "cursor_write", filter, set)
-}
-
-// stored returns the value by which a filter finds a number: zeros are not stored.
-func stored(n int64) any {
-	if n == 0 {
-		return nil
-	}
-	return n
+	return s.updateHead(ctx, have.TenantID, "cursor_write", set, conditions...)
 }

@@ -64,7 +64,7 @@ func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bs
 	before, likely, end := s.seqs.begin(tenantID, n)
 	defer func() { end(seq) }()
 	if likely && s.hasBulkWrite.Load() {
-		applied, err := s.updateHead(ctx, tenantID, "seq_write", bson.D{{Key: "seq", Value: before}}, set)
+		applied, err := s.updateHead(ctx, tenantID, "seq_write", set, numberIs("seq", before))
 		if applied {
 			return before + n, nil
 		}
@@ -81,9 +81,9 @@ func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bs
 
 // updateHead sets fields of a head to expressions, if it meets the conditions. As the proof of the write, it
 // stores a random number in the field mark.
-func (s *Store) updateHead(ctx context.Context, tenantID, mark string, conditions, set bson.D) (bool, error) {
+func (s *Store) updateHead(ctx context.Context, tenantID, mark string, set bson.D, conditions ...bson.D) (bool, error) {
 	proof := bson.D{{Key: mark, Value: rand.Int64()}} //nolint:gosec // no secret
-	w := write{tenantID: tenantID, coll: collHeads, keys: []string{tenantID}, conditions: conditions, proof: proof}
-	w.update = mongo.Pipeline{{{Key: "$set", Value: slices.Concat(set, proof)}}}
+	w := write{tenantID: tenantID, coll: collHeads, keys: []string{tenantID}, proof: proof}
+	w.update = replaceIf(bson.D{{Key: "$mergeObjects", Value: bson.A{"$$ROOT", slices.Concat(set, proof)}}}, conditions...)
 	return s.write(ctx, w)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/bsondoc"
 )
 
-// write is a conditional update of one document, or some inserts. If its shared command fails, it is
+// write is a conditional update that changes one document, or some inserts. If its shared command fails, it is
 // sent again. So a second application, even a late one, must be impossible or harmless.
 type write struct {
 	tenantID, coll string
@@ -23,7 +23,7 @@ type write struct {
 	keys           []string
 	docs           []bson.Raw // to insert, one for each key
 	unordered      bool       // an insert that fails does not stop the later ones
-	conditions     bson.D     // of the update, apart from the key
+	conditions     bson.D     // of the update, apart from the key and those in replaceIf
 	update         any        // a document or a pipeline, which refers to none of the caller's memory
 	proof          bson.D     // matches a document only if this write was applied to it
 }
@@ -31,7 +31,7 @@ type write struct {
 var (
 	// errNotSent marks the calls of a shared command from the first one with a rejected statement.
 	errNotSent = errors.New("the shared command stopped before this write was complete")
-	// errUnconfirmed says that a resent update matched nothing, possibly because of its first attempt.
+	// errUnconfirmed says that a resent update changed nothing, possibly because of its first attempt.
 	errUnconfirmed = errors.New("the outcome of the write is unknown")
 )
 
@@ -58,6 +58,18 @@ func (s *Store) updateShared(ctx context.Context, w write, update bson.D) (bool,
 	}
 	w.update = bson.Raw(raw)
 	return s.write(ctx, w)
+}
+
+// replaceIf returns an update that replaces a document by an expression if all conditions are true. With
+// the conditions in the filter, the server would plan a query, which is a third of its work.
+func replaceIf(next any, conditions ...bson.D) mongo.Pipeline {
+	choice := bson.A{bson.D{{Key: "$and", Value: conditions}}, next, "$$ROOT"}
+	return mongo.Pipeline{{{Key: "$replaceWith", Value: bson.D{{Key: "$cond", Value: choice}}}}}
+}
+
+// numberIs returns the condition that a field has a value. A zero may not be stored.
+func numberIs(path string, n int64) bson.D {
+	return bson.D{{Key: "$eq", Value: bson.A{bson.D{{Key: "$ifNull", Value: bson.A{"$" + path, 0}}}, n}}}
 }
 
 // write sends w, and reports whether it was applied.
@@ -88,7 +100,11 @@ func (s *Store) sendWrites(ctx context.Context, calls []*batch.Call[write, bool]
 
 func (s *Store) writeAlone(ctx context.Context, w write) (bool, error) {
 	if w.update != nil {
-		return s.updateOne(ctx, w.coll, s.filterOf(w), w.update)
+		res, err := s.bulkWrite(ctx, w.coll, []mongo.WriteModel{&mongo.UpdateOneModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}})
+		if err != nil {
+			return false, fmt.Errorf("%s: %w", w.coll, err)
+		}
+		return res.ModifiedCount > 0, nil
 	}
 	_, err := s.db.Collection(w.coll).InsertMany(ctx, w.docs, options.InsertMany().SetOrdered(!w.unordered))
 	return err == nil, err
@@ -136,7 +152,7 @@ func (s *Store) writeTogether(ctx context.Context, calls []*batch.Call[write, bo
 			c.Err = errNotSent
 			continue
 		}
-		c.Out = c.In.update == nil || res.UpdateResults[end-1].MatchedCount > 0
+		c.Out = c.In.update == nil || res.UpdateResults[end-1].ModifiedCount > 0
 	}
 	return nil
 }
@@ -175,11 +191,19 @@ func (s *Store) modelsOf(w write) []mongo.ClientWriteModel {
 		}
 		return models
 	case s.router.Load():
-		return []mongo.ClientWriteModel{&mongo.ClientUpdateOneModel{Filter: s.filterOf(w), Update: w.update, Hint: indexID}}
+		return []mongo.ClientWriteModel{&mongo.ClientUpdateOneModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}}
 	}
 	// The filter matches one document. As updateMany the command is not a retryable write, whose records
 	// make each statement more expensive. writeAgain takes the place of the driver's retry.
-	return []mongo.ClientWriteModel{&mongo.ClientUpdateManyModel{Filter: s.filterOf(w), Update: w.update, Hint: indexID}}
+	return []mongo.ClientWriteModel{&mongo.ClientUpdateManyModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}}
+}
+
+// hint returns the index for an update. A filter with only the key needs none, and is slower with one.
+func (w write) hint() any {
+	if len(w.conditions) == 0 {
+		return nil
+	}
+	return indexID
 }
 
 func (s *Store) filterOf(w write) bson.D {

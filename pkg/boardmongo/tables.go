@@ -10,6 +10,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/bsondoc"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -77,9 +78,12 @@ func (t table[T]) Save(ctx context.Context, v *T) error {
 	// Two writers of one name may block each other. The server then aborts one of them,
 	// and the next attempt finds the name taken.
 	for {
-		if k.Revision == 1 {
-			err = insertShared(ctx, t.s, w, saved[T]{key, k.ExpireAt, *v})
-		} else {
+		switch doc := (saved[T]{key, k.ExpireAt, *v}); {
+		case k.Revision == 1:
+			err = insertShared(ctx, t.s, w, doc)
+		case t.coll == collAudit:
+			err = t.replace(ctx, w, &doc)
+		default:
 			err = t.update(ctx, w, key, v)
 		}
 		if !contended(err) || ctx.Err() != nil {
@@ -109,8 +113,24 @@ func (t table[T]) update(ctx context.Context, w write, key string, v *T) error {
 	w.keys = []string{key}
 	w.conditions = t.filter(k.TenantID, k.ID)[1:]
 	w.conditions = append(w.conditions, bson.E{Key: "revision", Value: k.Revision - 1})
-	w.proof = set
 	applied, err := t.s.updateShared(ctx, w, setUnset(set, unset))
+	if err == nil && !applied {
+		return tracker.ErrConflict
+	}
+	return err
+}
+
+// replace is update for a document that only its creator saves again, so that it has no fields of a newer version.
+func (t table[T]) replace(ctx context.Context, w write, doc *saved[T]) error {
+	raw, err := bsondoc.Marshal(doc)
+	if err != nil {
+		return err
+	}
+	next := literal(bson.Raw(raw))
+	w.keys = []string{doc.Key}
+	w.update = replaceIf(next, numberIs("revision", trigger.KeyOf(&doc.V).Revision-1))
+	w.proof = bson.D{{Key: "$expr", Value: bson.D{{Key: "$eq", Value: bson.A{"$$ROOT", next}}}}}
+	applied, err := t.s.write(ctx, w)
 	if err == nil && !applied {
 		return tracker.ErrConflict
 	}
