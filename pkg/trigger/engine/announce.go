@@ -334,6 +334,7 @@ func (a *Announcer) told(ctx context.Context, rows []trigger.Effect) error {
 		discard bool
 	}
 	alike := make(map[next][]trigger.Effect)
+	var order []next
 	for _, row := range rows {
 		n := next{told: row.Told}
 		if news := row.News(); len(news) > 0 {
@@ -354,14 +355,17 @@ func (a *Announcer) told(ctx context.Context, rows []trigger.Effect) error {
 		case row.RunFailed():
 			n.at = old
 		}
+		if alike[n] == nil {
+			order = append(order, n)
+		}
 		alike[n] = append(alike[n], row)
 	}
-	for n, rows := range alike {
+	for _, n := range order {
 		step := trigger.Step{From: trigger.States(), Set: map[string]any{"told": n.told, "announce_at": n.at}}
 		if now := a.Clock.Now(); n.discard {
 			step.Set["state"], step.Set["updated_at"], step.Set["done_at"] = trigger.StateDiscarded, now, now
 		}
-		if _, err := a.Outbox.EffectUpdateMany(ctx, rows, step); err != nil {
+		if _, err := a.Outbox.EffectUpdateMany(ctx, alike[n], step); err != nil {
 			return err
 		}
 	}
