@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -40,16 +40,18 @@ type gated struct {
 	until   time.Time // when a slow one may go on
 	verdict chan verdict
 	turn    int // in which it came
-	// by is the number of the goroutine that reads. Of those that one goroutine starts, the first has
-	// the lowest.
-	by int
+	// by is the number of the goroutine that reads, and parent that of the one that started it. Of those
+	// that one goroutine starts, the first has the lowest.
+	parent, by int
 }
 
-// goroutine returns the number of the calling goroutine.
-func goroutine() (n int) {
-	var stack [32]byte
-	_, _ = fmt.Sscanf(string(stack[:runtime.Stack(stack[:], false)]), "goroutine %d", &n)
-	return n
+// goroutine returns the numbers of the calling goroutine's parent and of itself.
+func goroutine() (parent, n int) {
+	const createdIn = " in goroutine "
+	stack := string(debug.Stack())
+	_, _ = fmt.Sscanf(stack, "goroutine %d", &n)
+	_, _ = fmt.Sscanf(stack[max(0, strings.LastIndex(stack, createdIn)):], createdIn+"%d", &parent)
+	return parent, n
 }
 
 // polls reports whether the call begins a round of a loop. Loops make no pauses in a simulation, but
@@ -83,7 +85,8 @@ func (g *gate) waiting(selects func(c *gated) bool) []*gated {
 		}
 	}
 	slices.SortStableFunc(out, func(a, b *gated) int {
-		return cmp.Or(strings.Compare(a.of.name, b.of.name), strings.Compare(a.name, b.name), cmp.Compare(a.turn, b.turn), cmp.Compare(a.by, b.by))
+		return cmp.Or(strings.Compare(a.of.name, b.of.name), strings.Compare(a.name, b.name), cmp.Compare(a.turn, b.turn),
+			cmp.Compare(a.parent, b.parent), cmp.Compare(a.by, b.by))
 	})
 	return out
 }
@@ -153,7 +156,7 @@ func (v *view) answer(ctx context.Context, name string, writes bool, takes time.
 	}
 	c := &gated{of: v, name: name, writes: writes, since: time.Now(), until: time.Now().Add(takes), verdict: make(chan verdict, 1)}
 	if !writes && !ok && !c.polls() {
-		c.by = goroutine()
+		c.parent, c.by = goroutine()
 	}
 	v.mu.Lock()
 	c.turn = v.turn
