@@ -16,7 +16,10 @@ func (s *Store) HooksConnected(ctx context.Context) (refs []trigger.HookRef, err
 	ref := bson.D{{Key: "$project", Value: append(asc("tenant_id", "id", "revision"), bson.E{Key: "_id", Value: 0})}}
 	// A nested pipeline takes no hint: the condition on provider selects its index.
 	others := bson.D{{Key: "$match", Value: bson.D{{Key: "provider", Value: bson.D{{Key: "$gt", Value: ""}}}, {Key: "credential", Value: exists}}}}
-	ctx, cancel := s.op(ctx)
+	ctx, cancel, err := s.readOp(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list the connected hooks: %w", err)
+	}
 	defer cancel()
 	cur, err := s.db.Collection(collHooks).Aggregate(ctx, mongo.Pipeline{
 		{{Key: "$match", Value: bson.D{{Key: "token", Value: exists}}}},
