@@ -50,8 +50,9 @@ func (h *Handler) Defer(ctx context.Context, d *Request, cardID string) (*Answer
 	if err != nil {
 		return nil, d.NotStored(err)
 	}
-	// After an error, the lane sweep marks the lane.
-	_ = h.Store.LaneMarkMany(ctx, []trigger.LaneMark{{TenantID: hook.TenantID, Lane: row.Lane, Due: now}})
+	if err := h.Store.LaneMarkMany(ctx, []trigger.LaneMark{{TenantID: hook.TenantID, Lane: row.Lane, Due: now}}); err != nil {
+		d.Log.Warn().Err(err).Msg("hook: the lane of a look-up could not be marked; the lane sweeper will mark it")
+	}
 	h.Wake()
 	return &Answer{Status: trigger.DeliveryAccepted, CardID: cardID, Effect: row.ID}, nil
 }
