@@ -1,0 +1,115 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// callsAwaitingAudit returns the number of goroutines that wait in awaitAudit. It reads their stacks,
+// because sync.Once blocks on a mutex, which synctest.Wait doesn't count as blocked.
+func callsAwaitingAudit() (n int) {
+	stacks := make([]byte, 8<<20)
+	for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
+		if strings.Contains(stack, "api.awaitAudit(") && strings.Contains(stack, "sync.(*Once).doSlow(") {
+			n++
+		}
+	}
+	return n
+}
+
+// A call that reads during its audit write changes no card until that write has succeeded.
+//
+//nolint:paralleltest // callsAwaitingAudit would see the calls of other tests
+func TestNoCardIsWrittenBeforeItsAuditEntry(t *testing.T) {
+	for _, c := range []struct {
+		name, path, body string
+		makesRoom        bool
+	}{
+		{"move after", "/move", `{"column":"done","after":"first"}`, true},
+		{"move before", "/move", `{"column":"done","before":"second"}`, true},
+		{"move to the top", "/move", `{"column":"done","at":"top"}`, true},
+		{"plain move", "/move", `{"column":"done"}`, false},
+		{"label", "/labels", `{"add":["new"]}`, false},
+		{"assign", "/assignees", `{"add":["new"]}`, false},
+	} {
+		for outcome, auditErr := range map[string]error{"fails": servertest.ErrFault, "succeeds": nil} {
+			t.Run(c.name+"/audit "+outcome, func(t *testing.T) {
+				b := setup(t)
+				editor := b.role(t, trigger.RoleEditor, "acme", "e")
+				b.newCard(t, "c1")
+				// Cards without a position leave no room above or between them.
+				for _, id := range []string{"first", "second"} {
+					b.newCard(t, id, func(card *tracker.Card) { card.ColumnID = "done" })
+					card := b.card2(t, id)
+					next := card.Clone()
+					next.Position = ""
+					next.Rev++
+					write := tracker.CardWrite{Prev: card, Next: next, PrevIncarnation: card.Incarnation, PrevRev: card.Rev}
+					require.NoError(t, b.Mem.CardsWrite(t.Context(), write)[0])
+				}
+				revs := func() []int64 {
+					return []int64{b.card2(t, "c1").Rev, b.card2(t, "first").Rev, b.card2(t, "second").Rev}
+				}
+				before := revs()
+
+				released := make(chan struct{})
+				release := sync.OnceFunc(func() { close(released) })
+				b.Store.On("AuditSave", func(context.Context) error {
+					<-released
+					return auditErr
+				})
+				var wrote, returned atomic.Bool
+				b.Store.On("CardsWrite", func(context.Context) error {
+					wrote.Store(true)
+					return nil
+				})
+				req := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/tenants/acme/cards/c1"+c.path, strings.NewReader(c.body))
+				req.Header.Set("Authorization", "Bearer "+editor)
+				req.Header.Set("Content-Type", "application/json")
+				response := httptest.NewRecorder()
+				var call sync.WaitGroup
+				defer call.Wait()
+				defer release()
+				call.Go(func() {
+					defer returned.Store(true)
+					b.api.ServeHTTP(response, req)
+				})
+
+				ctx, cancel := context.WithTimeout(t.Context(), servertest.Wait)
+				defer cancel()
+				for !wrote.Load() && !returned.Load() && callsAwaitingAudit() == 0 {
+					require.NoError(t, ctx.Err(), "the call did not reach awaitAudit")
+					runtime.Gosched()
+				}
+				require.False(t, wrote.Load(), "a card was written while the audit write was pending")
+				release()
+				call.Wait()
+
+				if auditErr != nil {
+					require.Equal(t, http.StatusServiceUnavailable, response.Code, response.Body)
+					require.Equal(t, retryAfter, response.Header().Get("Retry-After"))
+					require.False(t, wrote.Load(), "a card was written although the audit write failed")
+					require.Equal(t, before, revs())
+					return
+				}
+				require.Equal(t, http.StatusOK, response.Code, response.Body)
+				after := revs()
+				require.Greater(t, after[0], before[0])
+				require.Equal(t, c.makesRoom, !slices.Equal(before[1:], after[1:]), "whether other cards were moved")
+			})
+		}
+	}
+}
