@@ -87,5 +87,5 @@ func (s *Store) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait t
 		conditions = append(conditions, numberIs("poison.seq", have.Poison.Seq), numberIs("poison.tries", int64(have.Poison.Tries)))
 		set = append(set, bson.E{Key: "poison", Value: literal(next.Poison)})
 	}
-	return s.updateHead(ctx, have.TenantID, "cursor_write", set, conditions...)
+	return s.updateHead(ctx, have.TenantID, set, conditions...)
 }

@@ -16,6 +16,8 @@ const (
 	guessAfter = 3
 	// maxGuesses is the most tenants for which a store keeps a guess.
 	maxGuesses = 10_000
+	// headWritesKept is how many writes of a head can be proven. Others may follow one before it is resent.
+	headWritesKept = 12
 )
 
 // seqGuess is what a store knows of a head's seq from its own allocations.
@@ -64,7 +66,7 @@ func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bs
 	before, likely, end := s.seqs.begin(tenantID, n)
 	defer func() { end(seq) }()
 	if likely && s.hasBulkWrite.Load() {
-		applied, err := s.updateHead(ctx, tenantID, "seq_write", set, numberIs("seq", before))
+		applied, err := s.updateHead(ctx, tenantID, set, numberIs("seq", before))
 		if applied {
 			return before + n, nil
 		}
@@ -80,10 +82,13 @@ func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bs
 }
 
 // updateHead sets fields of a head to expressions, if it meets the conditions. As the proof of the write, it
-// stores a random number in the field mark.
-func (s *Store) updateHead(ctx context.Context, tenantID, mark string, set bson.D, conditions ...bson.D) (bool, error) {
-	proof := bson.D{{Key: mark, Value: rand.Int64()}} //nolint:gosec // no secret
-	w := write{tenantID: tenantID, coll: collHeads, keys: []string{tenantID}, proof: proof}
-	w.update = replaceIf(bson.D{{Key: "$mergeObjects", Value: bson.A{"$$ROOT", slices.Concat(set, proof)}}}, conditions...)
-	return s.write(ctx, w)
+// adds a random number to the head's last_writes.
+func (s *Store) updateHead(ctx context.Context, tenantID string, set bson.D, conditions ...bson.D) (bool, error) {
+	id := rand.Int64() //nolint:gosec // no secret
+	ids := bson.D{{Key: "$concatArrays", Value: bson.A{bson.A{id}, bson.D{{Key: "$ifNull", Value: bson.A{"$last_writes", bson.A{}}}}}}}
+	set = append(slices.Clip(set), bson.E{Key: "last_writes", Value: bson.D{{Key: "$slice", Value: bson.A{ids, headWritesKept}}}})
+	return s.write(ctx, write{
+		tenantID: tenantID, coll: collHeads, keys: []string{tenantID}, proof: bson.D{{Key: "last_writes", Value: id}},
+		update: replaceIf(bson.D{{Key: "$mergeObjects", Value: bson.A{"$$ROOT", set}}}, conditions...),
+	})
 }

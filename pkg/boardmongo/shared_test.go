@@ -449,6 +449,38 @@ func TestOverlappingAllocationsShareCommands(t *testing.T) {
 	})
 }
 
+// Both allocations are applied before another tenant's locked head stalls their command.
+func TestT6_ResentAllocationsLeaveNoHole(t *testing.T) {
+	t.Parallel()
+	s := newSharing(t)
+	s.needBulkWrite()
+	s.untilShared(func(prefix string) bool {
+		locked, tenant := s.tenant(prefix+"locked"), s.tenant(prefix)
+		session, err := s.Database().Client().StartSession()
+		require.NoError(t, err)
+		defer session.EndSession(t.Context())
+		require.NoError(t, session.StartTransaction())
+		_, err = s.Database().Collection("tenant_heads").UpdateByID(mongo.NewSessionContext(t.Context(), session), locked, bson.M{"$set": bson.M{"lock": 1}})
+		require.NoError(t, err)
+
+		firsts := make([]int64, 2)
+		allocate := func(i int) func() {
+			return func() {
+				var err error
+				firsts[i], err = s.SeqAllocate(t.Context(), tenant, 1, false)
+				assert.NoError(t, err)
+			}
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		var blocked sync.WaitGroup
+		s.together(s.anyWrite, allocate(0), allocate(1), func() { blocked.Go(func() { _, _ = s.moveCursor(ctx, locked, 0) }) })()
+		cancel()
+		blocked.Wait()
+		require.ElementsMatch(t, []int64{4, 5}, firsts)
+		return s.sent(3, "ops")
+	})
+}
+
 func TestCardWriteSendsOnlyChangedFields(t *testing.T) {
 	t.Parallel()
 	s, ctx := newSharing(t), t.Context()
