@@ -10,7 +10,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
@@ -28,6 +30,43 @@ func callsAwaitingAudit() (n int) {
 		}
 	}
 	return n
+}
+
+// stoppedClock gives all changes the same time.
+type stoppedClock struct {
+	trigger.Clock
+	now time.Time
+}
+
+func (c stoppedClock) Now() time.Time { return c.now }
+
+// A position that was chosen before the audit write would be chosen by each call that waits for one.
+//
+//nolint:paralleltest // callsAwaitingAudit would see the calls of other tests
+func TestAMoveChoosesItsPositionAfterTheAuditWrite(t *testing.T) {
+	b := setup(t)
+	editor := b.role(t, trigger.RoleEditor, "acme", "e")
+	b.newCard(t, "slow")
+	b.newCard(t, "fast")
+	b.engine.Board.Clock = stoppedClock{b.Mem, b.Mem.Now().Add(time.Second)}
+	move := func(id string) { b.post(t, editor, "/v1/tenants/acme/cards/"+id+"/move", `{"column":"done"}`) }
+	started, released := make(chan struct{}), make(chan struct{})
+	var saves atomic.Int64
+	b.Store.On("AuditSave", func(context.Context) error {
+		if saves.Add(1) == 1 {
+			close(started)
+			<-released
+		}
+		return nil
+	})
+	var slow sync.WaitGroup
+	slow.Go(func() { move("slow") })
+	<-started
+	assert.Eventually(t, func() bool { return callsAwaitingAudit() == 1 }, servertest.Wait, time.Millisecond)
+	move("fast")
+	close(released)
+	slow.Wait()
+	require.Greater(t, b.card2(t, "slow").Position, b.card2(t, "fast").Position)
 }
 
 // A call that reads during its audit write changes no card until that write has succeeded.

@@ -179,6 +179,9 @@ func (a *API) registerCardChanges(api huma.API) {
 			if err != nil || none && card.ColumnID == columnID {
 				return nil, err
 			}
+			if err := awaitAudit(ctx); err != nil { // first, because positions go stale and moveTo may move other cards
+				return nil, err
+			}
 			if none {
 				return tracker.Edit{Column: columnID, Position: a.Board.Bottom(card, columnID, now)}.Apply(card)
 			}
@@ -254,9 +257,6 @@ func labelsBody(o *huma.Operation) { o.MaxBodyBytes = 256 << 10 }
 
 // moveTo moves a card to a place in a column of its board.
 func (a *API) moveTo(ctx context.Context, card *tracker.Card, columnID string, place board.Place, now time.Time) (*tracker.BoardEvent, error) {
-	if err := awaitAudit(ctx); err != nil { // Position may move other cards
-		return nil, err
-	}
 	position, err := a.Board.Position(ctx, card, columnID, place, now)
 	if err != nil {
 		return nil, err
