@@ -12,7 +12,7 @@ import (
 const (
 	activityRows  = 1000 // in one read
 	activityReads = 10   // for the latest launches
-	activityDone  = 100  // of each bot, if the store counts launches
+	activityDone  = 100  // in one read of a bot's finished rows
 )
 
 // activity is what a tenant's launches do now, and did lately. It is counted from the rows, by a
@@ -71,7 +71,12 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 	q.Limit = activityDone
 	for i := range bots {
 		q.BotID = bots[i].ID
-		if _, err := visitNewest(ctx, store, q, 1, keep); err != nil {
+		accepted := 0
+		_, err := visitNewest(ctx, store, q, activityReads*activityRows/activityDone, func(row *trigger.Effect) bool {
+			accepted += row.Counts().Launches
+			return keep(row) && accepted < botTimes
+		})
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -24,8 +24,8 @@ type counting struct {
 	trigger.LaunchCounter
 }
 
-// storeLaunches stores n rows at intervals, the last one now. They take turns at two
-// bots and several results.
+// storeLaunches stores n rows at intervals, the last one now. They take turns at two bots and several
+// results.
 func storeLaunches(t *testing.T, n int, apart time.Duration) counting {
 	t.Helper()
 	store := boardmem.New()
@@ -76,6 +76,23 @@ func TestALaunchCounterAgreesWithTheRows(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, wantBots, gotBots)
 	require.Positive(t, gotBots[0].TookMS)
+}
+
+func TestBotHealthLooksPastLaunchesThatWereNotSent(t *testing.T) {
+	t.Parallel()
+	store := storeLaunches(t, 1, 0)
+	unsent := make([]trigger.Effect, 250)
+	for i := range unsent {
+		unsent[i] = trigger.Effect{
+			ID: trigger.EffectID(trigger.EventID("acme", int64(i+2)), "s"), TenantID: "acme", Kind: trigger.KindLaunch, BotID: "a",
+			State: trigger.StateDone, Outcome: trigger.OutcomeCardGone, CreatedAt: store.now,
+		}
+	}
+	_, err := store.EffectMaterialize(t.Context(), "acme", unsent)
+	require.NoError(t, err)
+	health, err := ops.ReadBotHealth(t.Context(), store, "acme", []trigger.Bot{{TenantID: "acme", ID: "a"}})
+	require.NoError(t, err)
+	require.Equal(t, ops.BotAnswers, health[0].State)
 }
 
 func TestALaunchCounterHasNoLimit(t *testing.T) {
