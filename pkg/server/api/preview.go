@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -73,7 +74,9 @@ func (a *API) previewed(ctx context.Context, card *tracker.Card, body *PreviewBo
 	}
 	edits := make([]edit, len(columns))
 	for i, id := range columns {
-		edits[i] = editing(tracker.Edit{Column: id})
+		edits[i] = func(_ context.Context, card *tracker.Card, now time.Time) (*tracker.BoardEvent, error) {
+			return tracker.Edit{Column: id, Position: a.Board.Bottom(card, id, now)}.Apply(card)
+		}
 	}
 	return edits, nil
 }

@@ -51,6 +51,27 @@ func TestPreviewSaysWhatStarts(t *testing.T) {
 	require.NotZero(t, seen[""], "nothing started")
 }
 
+func TestPreviewOfTheCurrentColumnIsAReorder(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := startPreviewed(t, rand.New(rand.NewPCG(1, 0)), nil, func(w *previewed) {
+			require.NoError(t, w.store.Bots().Save(t.Context(), &trigger.Bot{TenantID: "acme", ID: "b", Revision: 1, BotSpec: trigger.BotSpec{URL: "http://bot.invalid"}}))
+			require.NoError(t, w.store.Subscriptions().Save(t.Context(), &trigger.Subscription{
+				TenantID: "acme", ID: "s", Revision: 1,
+				SubscriptionSpec: trigger.SubscriptionSpec{BotID: "b", On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindReordered}}},
+			}))
+		})
+		card, err := tracker.CardGet(t.Context(), w.store, "acme", w.cards[0])
+		require.NoError(t, err)
+		var said Page[ops.Preview]
+		w.call(t, client.Path("tenants", "acme", "cards", card.ID, "preview"), PreviewBody{}, &said)
+		require.Len(t, said.Items, len(w.columns))
+		for _, p := range said.Items {
+			require.Equal(t, p.Column == card.ColumnID, len(p.Starts) == 1, p.Column)
+		}
+	})
+}
+
 // previewed is a tenant with a board whose columns, cards, bots and subscriptions are random.
 type previewed struct {
 	*rand.Rand
@@ -309,6 +330,6 @@ func (w *previewed) compare(t *testing.T, cardID string, rev int64, said *ops.Pr
 		delete(of, f.Subscription)
 	}
 	for id, row := range of {
-		require.Fail(t, "no word of it", "%s became %s %s %s\n%+v", id, row.State, row.Reason, row.Outcome, said)
+		require.Fail(t, "no word of it", "%s became %s %s %s after %s\n%+v", id, row.State, row.Reason, row.Outcome, events[at].Kind, said)
 	}
 }
