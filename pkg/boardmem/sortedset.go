@@ -42,7 +42,7 @@ func (r *reader) next() bool {
 	}
 	shared, n := binary.Uvarint(r.data[r.start:])
 	size, m := binary.Uvarint(r.data[r.start+n:])
-	r.end = r.start + n + m + int(size) //nolint:gosec // a length
+	r.end = r.start + n + m + int(size)
 	r.current = append(r.current[:shared], r.data[r.start+n+m:r.end]...)
 	return true
 }
@@ -76,7 +76,7 @@ func appendAfter(out, previous, s []byte) []byte {
 		shared++
 	}
 	out = binary.AppendUvarint(out, uint64(shared))
-	out = binary.AppendUvarint(out, uint64(len(s)-shared)) //nolint:gosec // a length
+	out = binary.AppendUvarint(out, uint64(len(s)-shared))
 	return append(out, s[shared:]...)
 }
 
