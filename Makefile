@@ -73,12 +73,15 @@ chaos: npm-packages ## Break replicas and a database for 3 minutes (CHAOS_MINUTE
 
 FUZZTIME ?= 30s
 
+# Go's fuzzer sometimes reports the end of its own time as a failure, without an input. That target runs again.
 .PHONY: fuzz
 fuzz: npm-packages ## Run each fuzz target for FUZZTIME, 30s by default; `make test` runs their seeds
-	@failed=; \
+	@failed=; log=$$(mktemp); trap 'rm -f "$$log"' EXIT; \
+	fuzz() { go test -vet=off -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x "$$(dirname "$$file")" 2>&1 | tee "$$log"; }; \
+	ran_out() { grep -qx ' *context deadline exceeded' "$$log" && ! grep -q 'Failing input' "$$log"; }; \
 	for file in $$(grep -rl --include='*_test.go' '^func Fuzz' .); do \
 		for target in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9]*\)(.*/\1/p' "$$file"); do \
-			go test -vet=off -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 100x "$$(dirname "$$file")" || failed="$$failed $$target"; \
+			fuzz || { ran_out && fuzz; } || failed="$$failed $$target"; \
 		done; \
 	done; \
 	if [ -n "$$failed" ]; then echo "failed:$$failed"; exit 1; fi
