@@ -4,7 +4,6 @@ package brokertest
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +14,8 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 )
 
 // Both brokers have this user, and these queues on the default exchange.
@@ -52,15 +53,15 @@ type RabbitMQ struct {
 func StartRabbitMQ(tb testing.TB) *RabbitMQ {
 	tb.Helper()
 	dir := tb.TempDir()
-	r := &RabbitMQ{port: freePort(tb), log: filepath.Join(dir, "output")}
+	r := &RabbitMQ{port: freeport.Port(tb), log: filepath.Join(dir, "output")}
 	config := fmt.Sprintf("listeners.tcp.1 = 127.0.0.1:%d\ndistribution.listener.interface = 127.0.0.1\ndefault_user = %s\n", r.port, User)
 	require.NoError(tb, os.WriteFile(filepath.Join(dir, "rabbitmq.conf"), []byte(config), 0o600))
 	advanced := fmt.Sprintf("[{rabbit, [{default_pass, <<%q>>}]}].\n", Password)
 	require.NoError(tb, os.WriteFile(filepath.Join(dir, "advanced.config"), []byte(advanced), 0o600))
 	r.env = []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "LANG=C.UTF-8",
-		"ERL_EPMD_ADDRESS=127.0.0.1", "ERL_EPMD_PORT=" + strconv.Itoa(freePort(tb)),
-		"RABBITMQ_NODENAME=test@localhost", "RABBITMQ_DIST_PORT=" + strconv.Itoa(freePort(tb)),
+		"ERL_EPMD_ADDRESS=127.0.0.1", "ERL_EPMD_PORT=" + strconv.Itoa(freeport.Port(tb)),
+		"RABBITMQ_NODENAME=test@localhost", "RABBITMQ_DIST_PORT=" + strconv.Itoa(freeport.Port(tb)),
 		"RABBITMQ_CONFIG_FILE=" + filepath.Join(dir, "rabbitmq.conf"), "RABBITMQ_ADVANCED_CONFIG_FILE=" + filepath.Join(dir, "advanced.config"),
 		"RABBITMQ_MNESIA_BASE=" + dir, "RABBITMQ_LOG_BASE=" + dir, "RABBITMQ_ENABLED_PLUGINS_FILE=" + filepath.Join(dir, "plugins"),
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none +sbwtdcpu none +sbwtdio none",
@@ -147,12 +148,4 @@ func (r *RabbitMQ) withChannel(tb testing.TB, do func(*amqp.Channel)) {
 	ch, err := conn.Channel()
 	require.NoError(tb, err)
 	do(ch)
-}
-
-func freePort(tb testing.TB) int {
-	tb.Helper()
-	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(tb, err)
-	defer func() { _ = l.Close() }()
-	return l.Addr().(*net.TCPAddr).Port
 }

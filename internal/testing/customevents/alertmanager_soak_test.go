@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -31,10 +32,7 @@ func startAlertmanager(t *testing.T, triggerd string) string {
 	).Replace(recipe(t, "alertmanager.yml"))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "alertmanager.yml"), []byte(config), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "triggerd-secret"), []byte(secret+"\n"), 0o600))
-	free, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, free.Close())
-	address := free.Addr().String()
+	address := freeport.Address(t)
 
 	cmd := exec.CommandContext(t.Context(), "prometheus-alertmanager",
 		"--config.file=alertmanager.yml", "--storage.path=data", "--web.listen-address="+address, "--cluster.listen-address=")

@@ -3,7 +3,6 @@
 package e2e_test
 
 import (
-	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	triggerd "github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/story"
@@ -75,12 +75,10 @@ func startOnGitea(t *testing.T, gitea *giteatest.Server, public bool, token stri
 	admin, errOut, code := chaos.Run(t, g.env, append([]string{"tokens", "create", "mona", "--role", "admin"}, store...)...)
 	require.Zero(t, code, errOut)
 	admin = strings.TrimSpace(admin)
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, listener.Close())
-	url := "http://" + listener.Addr().String()
+	address := freeport.Address(t)
+	url := "http://" + address
 	g.flags = slices.Concat(store, []string{
-		"--listen", listener.Addr().String(), "--public-url", map[bool]string{true: url}[public], "--hole-wait", "500ms",
+		"--listen", address, "--public-url", map[bool]string{true: url}[public], "--hole-wait", "500ms",
 		"--lease", "12s", "--attempt-deadline", "10s", "--http-timeout", "8s", "--retry-base", "50ms", "--retry-cap", "1s",
 	})
 	g.pollEvery(t, "1h") // a short interval also gives each poll little time, and a slow one would fail connect

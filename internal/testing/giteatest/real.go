@@ -18,6 +18,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 )
 
 const password = "of-a-test-on-loopback" //nolint:gosec // of a temporary server
@@ -63,10 +65,7 @@ func StartGitea(tb testing.TB) *Server {
 	require.NoError(tb, err)
 	tb.Cleanup(func() { _ = os.RemoveAll(home) })
 	account, credential := runAs(tb)
-	listener, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(tb, err)
-	address := listener.Addr().(*net.TCPAddr)
-	require.NoError(tb, listener.Close())
+	address := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: freeport.Port(tb)}
 	config := filepath.Join(home, "app.ini")
 	require.NoError(tb, os.WriteFile(config, fmt.Appendf(nil, settings, account, address.Port), 0o600))
 	if credential != nil {

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 )
 
@@ -38,13 +40,13 @@ func write(t *testing.T, name, text string) string {
 func startAPIServer(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()
-	etcd := "http://127.0.0.1:" + freePort(t)
-	peer := "http://127.0.0.1:" + freePort(t)
+	etcd := "http://" + freeport.Address(t)
+	peer := "http://" + freeport.Address(t)
 	daemon(t, "etcd", "--data-dir", dir+"/etcd", "--listen-client-urls", etcd, "--advertise-client-urls", etcd,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
 	key := dir + "/accounts.key"
 	run(t, "openssl", "genrsa", "-out", key, "2048")
-	port := freePort(t)
+	port := strconv.Itoa(freeport.Port(t))
 	daemon(t, "kube-apiserver", "--etcd-servers", etcd, "--bind-address", "127.0.0.1", "--advertise-address", "127.0.0.1", "--secure-port", port,
 		"--endpoint-reconciler-type", "none", "--cert-dir", dir, "--token-auth-file", write(t, "tokens", "token,admin,1,system:masters\n"),
 		"--service-account-key-file", key, "--service-account-signing-key-file", key, "--service-account-issuer", "test",

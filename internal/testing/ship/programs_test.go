@@ -3,10 +3,8 @@
 package ship
 
 import (
-	"net"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -52,12 +50,4 @@ func daemon(t *testing.T, name string, args ...string) {
 			t.Logf("%s: %s", name, said[max(0, len(said)-2000):])
 		}
 	})
-}
-
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer func() { _ = l.Close() }()
-	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 }

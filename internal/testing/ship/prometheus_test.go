@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 )
 
@@ -51,9 +52,9 @@ func TestSoakDashboard(t *testing.T) {
 		return run(t, "env", slices.Concat([]string{"-i", "TRIGGERD_SEAL_KEY=" + strings.Repeat("ab", 32), triggerd}, args, store)...)
 	}
 	command("apply", "--file", write(t, "triggers.yaml", dashboardTenant))
-	replica := "127.0.0.1:" + freePort(t)
+	replica := freeport.Address(t)
 	daemon(t, "env", slices.Concat([]string{"-i", "TRIGGERD_SEAL_KEY=" + strings.Repeat("ab", 32), triggerd, "serve", "--listen", replica}, store)...)
-	prometheus := "127.0.0.1:" + freePort(t)
+	prometheus := freeport.Address(t)
 	config := fmt.Sprintf("scrape_configs: [{job_name: boards, scrape_interval: 1s, static_configs: [{targets: [%q]}]}]", replica)
 	daemon(t, "prometheus", "--config.file", write(t, "prometheus.yaml", config), "--storage.tsdb.path", dir+"/data", "--web.listen-address", prometheus)
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/testing/browser"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
@@ -103,7 +104,7 @@ func TestTwoBrowsers(t *testing.T) {
 // is back.
 func TestReplicaIsKilled(t *testing.T) {
 	t.Parallel()
-	address, data := freeAddress(t), filepath.Join(t.TempDir(), "triggerd.db")
+	address, data := freeport.Address(t), filepath.Join(t.TempDir(), "triggerd.db")
 	s := startAt(t, address, "--data", data)
 	s.practice(t)
 	token := s.token(t)

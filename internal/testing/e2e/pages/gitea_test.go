@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 )
 
@@ -12,7 +13,7 @@ func TestConnectGitea(t *testing.T) {
 	t.Parallel()
 	repo := giteatest.StandIn(t, time.Now).Repo(t)
 	repo.Open(t, giteatest.Owner, "The bell is silent").Label(t, giteatest.Owner, "status/Ready")
-	s := startAt(t, freeAddress(t), "--in-memory", "--bot-networks", "127.0.0.0/8")
+	s := startAt(t, freeport.Address(t), "--in-memory", "--bot-networks", "127.0.0.0/8")
 	s.practice(t)
 	p := s.open(t, "/w/home/connect")
 	p.Click("a", "Gitea")

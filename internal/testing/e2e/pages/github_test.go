@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/triggerd/triggerd/internal/testing/browser"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 )
 
@@ -12,7 +13,7 @@ func TestConnectGitHub(t *testing.T) {
 	t.Parallel()
 	gh := githubtest.New(t)
 	gh.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "The bell is silent"})
-	s := startAt(t, freeAddress(t), "--in-memory", "--bot-networks", "127.0.0.0/8")
+	s := startAt(t, freeport.Address(t), "--in-memory", "--bot-networks", "127.0.0.0/8")
 	s.practice(t)
 	p := s.open(t, "/w/home/connect")
 	p.Fill("What should become cards?", gh.URL+"/octo/hello")
@@ -36,7 +37,7 @@ func TestConnectGitHubWithoutScript(t *testing.T) {
 	t.Parallel()
 	gh := githubtest.New(t)
 	gh.Repo("octo/hello")
-	s := startAt(t, freeAddress(t), "--in-memory", "--bot-networks", "127.0.0.0/8")
+	s := startAt(t, freeport.Address(t), "--in-memory", "--bot-networks", "127.0.0.0/8")
 	s.practice(t)
 	p := browser.OpenWithoutScript(t, s.URL+"/w/home/connect", s.session(t))
 	p.Fill("What should become cards?", gh.URL+"/octo/hello")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/browser"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 )
 
 type values = map[string]any
@@ -63,9 +64,9 @@ func TestSoakOpenIDProvider(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			listen := freeAddress(t)
+			listen := freeport.Address(t)
 			s := &site{URL: publicURL(t, listen)}
-			providerAddress := freeAddress(t)
+			providerAddress := freeport.Address(t)
 			config := providerConfig{
 				Issuer: "http://" + strings.Replace(providerAddress, "127.0.0.1", "localhost", 1), // another site, as in production
 				Client: values{"client_id": "triggerd", "client_secret": "se+cr/et", "redirect_uris": []string{s.URL + "/sign-in/openid/done"}},

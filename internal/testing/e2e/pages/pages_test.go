@@ -2,7 +2,6 @@
 package pages_test
 
 import (
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -16,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/testing/browser"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/sample/workspace"
 	"github.com/triggerd/triggerd/internal/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -39,7 +39,7 @@ type site struct {
 
 func start(t *testing.T) *site {
 	t.Helper()
-	return startAt(t, freeAddress(t), "--in-memory")
+	return startAt(t, freeport.Address(t), "--in-memory")
 }
 
 // publicURL returns the URL of the server that will listen at an address. The soak tests put a proxy there.
@@ -56,14 +56,6 @@ func startAt(t *testing.T, address string, args ...string) *site {
 func (s *site) link(t *testing.T) string {
 	t.Helper()
 	return s.Printed(t, `(http://\S+/sign-in/\S+)\n`)
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	ln, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, ln.Close())
-	return ln.Addr().String()
 }
 
 // api returns a client of the API with the admin's token.

@@ -22,6 +22,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/sample/workspace"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -174,7 +175,7 @@ func TestSoakRestartBehindProxy(t *testing.T) {
 	for _, name := range []string{"nginx-sub-path", "apache-sub-path"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			address := freeAddress(t)
+			address := freeport.Address(t)
 			data := filepath.Join(t.TempDir(), "triggerd.db")
 			s := startAt(t, address, "--data", data)
 			s.practice(t)

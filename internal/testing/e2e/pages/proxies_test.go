@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 )
 
 // front is a real reverse proxy with one configuration.
@@ -75,7 +77,7 @@ func (f front) start(t *testing.T, backend string) string {
 		config = strings.Replace(config, "\nlocation / ", "\nlocation "+f.prefix+"/ ", 1)
 		config = strings.Replace(config, "\nProxyPass / http://127.0.0.1:8080/ ", "\nProxyPass "+f.prefix+" http://127.0.0.1:8080"+f.prefix+" ", 1)
 	}
-	address := freeAddress(t)
+	address := freeport.Address(t)
 	serve(t, address, f.command(t, t.TempDir(), address, strings.ReplaceAll(config, "127.0.0.1:8080", backend)))
 	return "http://" + address + f.prefix
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/browser"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/story"
 )
 
@@ -14,7 +15,7 @@ import (
 func startStory(t *testing.T, signIn func(s *site)) *story.Story {
 	t.Helper()
 	home := t.TempDir()
-	address := freeAddress(t)
+	address := freeport.Address(t)
 	s := &site{URL: "http://" + address}
 	s.Replica = chaos.Serve(t, []string{"HOME=" + home}, "story",
 		"--data", filepath.Join(home, "triggerd.db"), "--sign-in-link", "--listen", address, "--public-url", s.URL)
