@@ -9,12 +9,14 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -23,6 +25,7 @@ type applyCmd struct {
 	File   string `short:"f" required:"" help:"The triggers.yaml; paths in it are relative to its directory." placeholder:"FILE"`
 	DryRun bool   `help:"Show what would change, without changing anything."`
 	Check  bool   `env:"-" help:"Like --dry-run, but exit with 2 if anything would change."`
+	Tenant string `help:"The tenant for a file with top-level lists; by default that of the login or the token, or the only one." placeholder:"ID"`
 	outputFlag
 	apiFlags
 }
@@ -38,6 +41,9 @@ func (c *applyCmd) Run(ctx context.Context, std streams) error {
 	if err != nil {
 		return err
 	}
+	if err := c.resolveTenant(ctx, file.file); err != nil {
+		return err
+	}
 	body := api.ApplyBody{File: file.text, DryRun: c.DryRun || c.Check}
 	for ref, text := range secrets {
 		body.Secrets = append(body.Secrets, api.ApplySecret{Env: ref.Env, File: ref.File, Text: text})
@@ -47,7 +53,7 @@ func (c *applyCmd) Run(ctx context.Context, std streams) error {
 		return err
 	}
 	defer a.Close()
-	result, err := file.post(ctx, a, body)
+	result, err := file.post(ctx, a, c.Tenant, body)
 	if err != nil {
 		return file.place(err)
 	}
@@ -62,9 +68,29 @@ func (c *applyCmd) Run(ctx context.Context, std streams) error {
 	return err
 }
 
-// post has the API apply the file: as an admin, or else as an editor of the one
-// tenant that it describes.
-func (f *triggersFile) post(ctx context.Context, a *apiClient, body api.ApplyBody) (result apply.Result, err error) {
+// resolveTenant finds the tenant for top-level lists. A file that names its tenants takes precedence
+// over the defaults, but must not contradict the flag.
+func (c *applyCmd) resolveTenant(ctx context.Context, file *apply.File) (err error) {
+	if !file.IsTopLevel() {
+		if c.Tenant != "" && c.Tenant != os.Getenv("TRIGGERD_TENANT") && !slices.Equal(file.Tenants(), []string{c.Tenant}) {
+			return tracker.Fieldf("--tenant", "differs from the tenants that the file names: omit the flag, or move the file's lists to its top level")
+		}
+		return nil
+	}
+	if c.Tenant == "" {
+		c.Tenant, err = c.defaultTenant(ctx)
+		return err
+	}
+	return checkTenant(c.Tenant)
+}
+
+// post has the API apply the file. Top-level lists go to the given tenant. Other files are applied
+// as an admin, or else as an editor of the one tenant that they describe.
+func (f *triggersFile) post(ctx context.Context, a *apiClient, tenant string, body api.ApplyBody) (result apply.Result, err error) {
+	if f.file.IsTopLevel() {
+		err = a.Post(ctx, tenantPath(tenant, "apply"), body, &result)
+		return result, noTenant(tenant, err)
+	}
 	err = a.Post(ctx, client.Path("apply"), body, &result)
 	if !isStatus(err, http.StatusNotFound) && !isStatus(err, http.StatusForbidden) {
 		return result, err

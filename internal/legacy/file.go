@@ -15,18 +15,24 @@ import (
 // actor. It returns errs, which are those of yamlinput.Read, updated accordingly.
 func TranslateFile(root *yaml.Node, errs []yamlinput.Error) []yamlinput.Error {
 	for i, tenant := range entries(root, "tenants") {
-		for _, kind := range []string{subscriptions, projections} {
-			for j, item := range entries(tenant, kind) {
-				path := fmt.Sprintf("tenants[%d].%s[%d]", i, kind, j)
-				if line, problem := translateEnabled(item); problem != "" {
-					errs = append(errs, yamlinput.Error{Line: line, Path: path + ".enabled", Message: problem})
-				}
-				for k, actor := range entries(valueOf(item, "on"), "actors") {
-					if bot := valueOf(actor, "bot"); bot != nil && len(actor.Content) == 2 && bot.Kind == yaml.ScalarNode {
-						*actor = yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: "bot:" + bot.Value, Line: actor.Line}
-						at := fmt.Sprintf("%s.on.actors[%d]", path, k)
-						errs = slices.DeleteFunc(errs, func(e yamlinput.Error) bool { return e.Path == at })
-					}
+		errs = translateLists(tenant, fmt.Sprintf("tenants[%d].", i), errs)
+	}
+	return translateLists(root, "", errs)
+}
+
+// translateLists is TranslateFile for the lists in one mapping, whose paths begin with prefix.
+func translateLists(parent *yaml.Node, prefix string, errs []yamlinput.Error) []yamlinput.Error {
+	for _, kind := range []string{subscriptions, projections} {
+		for j, item := range entries(parent, kind) {
+			path := fmt.Sprintf("%s%s[%d]", prefix, kind, j)
+			if line, problem := translateEnabled(item); problem != "" {
+				errs = append(errs, yamlinput.Error{Line: line, Path: path + ".enabled", Message: problem})
+			}
+			for k, actor := range entries(valueOf(item, "on"), "actors") {
+				if bot := valueOf(actor, "bot"); bot != nil && len(actor.Content) == 2 && bot.Kind == yaml.ScalarNode {
+					*actor = yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: "bot:" + bot.Value, Line: actor.Line}
+					at := fmt.Sprintf("%s.on.actors[%d]", path, k)
+					errs = slices.DeleteFunc(errs, func(e yamlinput.Error) bool { return e.Path == at })
 				}
 			}
 		}

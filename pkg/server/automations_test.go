@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -108,6 +109,7 @@ func startAutomation(t *testing.T, examples map[string]string) *automation {
 		p.Settled = nil
 	})
 	a.admin = a.token(t, "")
+	require.NoError(t, a.store.Tenants().Save(t.Context(), &trigger.Tenant{ID: "home", Name: "home", Revision: 1}))
 	return a
 }
 
@@ -115,7 +117,7 @@ func (a *automation) apply(text string) {
 	text = strings.NewReplacer("https://ci.example.com", a.service, "https://hooks.slack.com", a.service).Replace(text)
 	file, err := apply.Parse("triggers.yaml", []byte(text))
 	require.NoError(a.t, err)
-	_, err = apply.Apply(a.t.Context(), file, apply.Params{Store: a.store, Sealer: a.Sealer, Clock: a.store, Getenv: func(name string) (string, bool) {
+	_, err = apply.Apply(a.t.Context(), file, apply.Params{Store: a.store, Sealer: a.Sealer, Clock: a.store, Tenant: "home", Getenv: func(name string) (string, bool) {
 		if name == "GITHUB_TOKEN" {
 			return githubtest.Token, true
 		}
@@ -198,7 +200,7 @@ func (a *automation) agent() (runs <-chan *botkit.Run, results chan<- error) {
 func (a *automation) connect() (*githubtest.GitHub, *githubtest.Repo) {
 	gh := githubtest.New(a.t)
 	repo := gh.Repo("octo/hello")
-	a.apply(strings.Replace(a.examples[followGitHub], "provider: github", "provider: github\n        server: "+gh.URL, 1))
+	a.apply(regexp.MustCompile(`( +)provider: github`).ReplaceAllString(a.examples[followGitHub], "$0\n${1}server: "+gh.URL))
 	a.server.api.GitHub.PublicURL = a.URL
 	a.post("github", `{"board":"team"}`)
 	return gh, repo

@@ -190,15 +190,15 @@ func (s *service) serve(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, s.answer)
 }
 
-var recipe = regexp.MustCompile("(?s)```yaml\ntenants:\n  - id: home\n(    bots:\n      - name: ([a-z]+)\n        url: (https?://[^/]+)/.*?)```")
+var recipe = regexp.MustCompile("(?s)```yaml\n(?:tenants:\n  - id: home\n)?( *bots:\n +- name: ([a-z]+)\n +url: (https?://[^/]+)/.*?)```")
 
 // Each recipe of docs/recipes.md starts its service.
 func TestRecipes(t *testing.T) {
 	t.Parallel()
 	page := manual.Read(t, "docs/recipes.md")
-	_, subscription, ok := strings.Cut(page.Section(t, "Add a trigger"), "```yaml\ntenants:\n  - id: home\n")
+	_, subscription, ok := strings.Cut(page.Section(t, "Add a trigger"), "```yaml\n")
 	require.True(t, ok)
-	subscription, _, _ = strings.Cut(subscription, "```")
+	subscription, _, _ = strings.Cut(strings.TrimPrefix(subscription, "tenants:\n  - id: home\n"), "```")
 	all := services()
 	for _, m := range recipe.FindAllStringSubmatch(page.Text, -1) {
 		bots, name, host := m[1], m[2], m[3]
@@ -214,11 +214,11 @@ func TestRecipes(t *testing.T) {
 			b := start(t, withLaunch(launcher.Launch))
 			b.Hidden = append(b.Hidden, recipeSecret)
 
-			file := "tenants:\n  - id: acme\n" + strings.Replace(bots, host, srv.URL, 1) + strings.Replace(subscription, "bot: claude", "bot: "+name, 1)
+			file := strings.Replace(bots, host, srv.URL, 1) + strings.Replace(subscription, "bot: claude", "bot: "+name, 1)
 			parsed, err := apply.Parse("triggers.yaml", []byte(file))
 			require.NoError(t, err, file)
 			_, err = apply.Apply(t.Context(), parsed, apply.Params{
-				Store: b.Store, Sealer: b.Sealer, Clock: b.Store, Getenv: func(string) (string, bool) { return recipeSecret, true },
+				Store: b.Store, Sealer: b.Sealer, Clock: b.Store, Tenant: "acme", Getenv: func(string) (string, bool) { return recipeSecret, true },
 			})
 			require.NoError(t, err)
 			issue := map[string]any{"issue.title": `Say "hi" & <b>`, "issue.body": "line 1\n\tline \"2\"", "issue.labels": []any{map[string]any{"name": "ship-it"}}}

@@ -35,14 +35,14 @@ func (a *API) registerApply(api huma.API) {
 	bounded := func(o *huma.Operation) { o.MaxBodyBytes = applyBodyMaxBytes; single.apply(o) }
 	huma.Post(api, "/v1/apply", func(ctx context.Context, in *struct{ Body ApplyBody }) (*one[apply.Result], error) {
 		return a.apply(ctx, "", &in.Body)
-	}, named("apply-fleet", "Apply a triggers.yaml to all tenants that it describes. For admins."), bounded, forAdmins)
+	}, named("apply-fleet", "Apply a triggers.yaml to all tenants that it describes, or its top-level lists to the only tenant. For admins."), bounded, forAdmins)
 	huma.Post(api, "/v1/tenants/{tenant}/apply", func(ctx context.Context, in *struct {
 		TenantInput
 		Body ApplyBody
 	},
 	) (*one[apply.Result], error) {
 		return a.apply(ctx, in.Tenant, &in.Body)
-	}, named("apply-tenant", "Apply a triggers.yaml that describes only this tenant."), bounded)
+	}, named("apply-tenant", "Apply a triggers.yaml that has top-level lists, or describes only this tenant."), bounded)
 	huma.Get(api, "/v1/tenants/{tenant}/export", func(ctx context.Context, in *struct{ TenantInput }) (*one[apply.Exported], error) {
 		out, err := apply.Export(ctx, in.Tenant, a.Store)
 		if err != nil {

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -19,29 +18,26 @@ const (
 	practiceTrigger = "say-hello"
 )
 
-// practiceFile describes what the practice board needs, for a tenant and its name.
-const practiceFile = `tenants:
-  - id: %s
-    name: %q
-    boards:
-      - name: ` + PracticeBoard + `
-        columns:
-          - {id: backlog, name: Backlog}
-          - {id: ready, name: Ready}
-          - {id: in-progress, name: In progress}
-          - {id: review, name: Review}
-          - {id: done, name: Done, terminal: true}
-    bots: [{name: echo, kind: echo}]
-    subscriptions:
-      - name: ` + practiceTrigger + `
-        on: {board: ` + PracticeBoard + `, to: ready}
-        bot: echo
-        args: {question: "Who should I say hello to?"}
-        on_leave: stop
-        outsiders: hold
-        then:
-          started: {move: in-progress}
-          succeeded: {move: review, comment: "Ready for review: ${run.text}"}
+// practiceFile describes what the practice board needs.
+const practiceFile = `boards:
+  - name: ` + PracticeBoard + `
+    columns:
+      - {id: backlog, name: Backlog}
+      - {id: ready, name: Ready}
+      - {id: in-progress, name: In progress}
+      - {id: review, name: Review}
+      - {id: done, name: Done, terminal: true}
+bots: [{name: echo, kind: echo}]
+subscriptions:
+  - name: ` + practiceTrigger + `
+    on: {board: ` + PracticeBoard + `, to: ready}
+    bot: echo
+    args: {question: "Who should I say hello to?"}
+    on_leave: stop
+    outsiders: hold
+    then:
+      started: {move: in-progress}
+      succeeded: {move: review, comment: "Ready for review: ${run.text}"}
 `
 
 // Practice is a board to practise on.
@@ -72,11 +68,7 @@ func (a *API) practice(ctx context.Context, tenantID string) (*one[Practice], er
 		return nil, a.fail(err)
 	}
 	if sub == nil || board == nil || sub.On.BoardID != board.ID {
-		tenant, err := a.Store.Tenants().Get(ctx, "", tenantID)
-		if err != nil {
-			return nil, a.fail(err)
-		}
-		body := &ApplyBody{File: fmt.Sprintf(practiceFile, tenantID, tenant.Name), DryRun: true}
+		body := &ApplyBody{File: practiceFile, DryRun: true}
 		plan, err := a.apply(ctx, tenantID, body)
 		if err != nil {
 			return nil, err

@@ -18,6 +18,7 @@ func TestPractice(t *testing.T) {
 	acme, err := b.Mem.Tenants().Get(t.Context(), "", "acme")
 	require.NoError(t, err)
 	acme.Name, acme.Revision = `Ac"me: ü`, acme.Revision+1
+	acme.LaunchesPerDay = 20
 	require.NoError(t, b.Mem.Tenants().Save(t.Context(), acme))
 	editor := b.role(t, trigger.RoleEditor, "acme", "e")
 	first := body[Practice](t, b.post(t, editor, "/v1/tenants/acme/practice", ""), http.StatusOK)

@@ -38,7 +38,8 @@ type Params struct {
 	// Secrets, if not nil, has the texts instead: the command line read them.
 	Secrets map[SecretRef]string
 	// Tenant, if set, is the one tenant that the file may describe. It must be
-	// there, and keeps its name.
+	// there, and keeps its name. A file's top-level lists apply to it, or else
+	// to the store's only tenant.
 	Tenant string
 	// DryRun checks everything and says what would be changed.
 	DryRun bool

@@ -51,12 +51,12 @@ func TestParseErrors(t *testing.T) {
 		want           []fault
 	}{
 		{"unknown field", "kinds:", "kindz:", []fault{{23, sub + ".on.kindz", "unknown field (allowed: actors, board, command, from, kinds, schedule, sources, to, zone)"}}},
-		{"unknown at the top", "tenants:", "version: 1\ntenants:", []fault{{1, "version", "unknown field (allowed: tenants)"}}},
+		{"unknown at the top", "tenants:", "version: 1\ntenants:", []fault{{1, "version", "unknown field (allowed: boards, bots, hooks, projections, subscriptions, tenants)"}}},
 		{"unknown with an odd name", "rank:", `"ra\nnk":`, []fault{{27, sub + `["ra\nnk"]`, "unknown field"}}},
 		{"merge key", "rank: 10", "<<: {rank: 10}", []fault{{27, sub + `["<<"]`, "unknown field"}}},
 		{"when in the wrong place", "if: {", "if: {when: 'true', ", []fault{{24, sub + ".if.when", "unknown field (allowed: assignees, columns,"}}},
 		{"max_per_minute", "rank: 10", "max_per_minute: many", []fault{{27, sub + ".max_per_minute", "whole number"}}},
-		{"projections outside a tenant", "tenants:", "projections: []\ntenants:", []fault{{1, "projections", "unknown field (allowed: tenants)"}}},
+		{"projections outside a tenant", "tenants:", "projections: []\ntenants:", []fault{{1, "projections", "can't be combined with tenants"}}},
 		{"schedules", "    boards:", "    schedules: []\n    boards:", []fault{{4, tenant + ".schedules", "unknown field"}}},
 		{"duplicate key", "rank: 10", "rank: 10\n        rank: 11", []fault{{28, sub + ".rank", "given twice, first on line 27"}}},
 		{"duplicate argument", "{model: large}", "{model: large, model: x}", []fault{{28, sub + ".args.model", "given twice, first on line 28"}}},

@@ -130,7 +130,7 @@ func (x *Exported) write(t *Tenant, hidden bool) error {
 	for _, l := range x.LeftOut {
 		fmt.Fprintf(&b, "# omitted: %s %s: %s\n", l.Kind, l.Name, l.Why)
 	}
-	if err := writeYAML(&b, content{[]Tenant{*t}}); err != nil {
+	if err := writeYAML(&b, content{Tenants: []Tenant{*t}}); err != nil {
 		return err
 	}
 	if b.Len() > fileMaxBytes {

@@ -13,10 +13,13 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // fileMaxBytes is the maximum size of a file.
 const fileMaxBytes = 1 << 20
+
+const emptyFile = "the file is empty: tenants is required, or a list such as boards, bots or subscriptions"
 
 // TenantsMax is the maximum number of tenants in a file.
 const TenantsMax = 100
@@ -25,8 +28,11 @@ const TenantsMax = 100
 // refers to exists is for Apply to see. It is never changed once made, so
 // that any number of goroutines may use it.
 type File struct {
-	name    string
-	content content
+	name string
+	// tenants has the entries of the list tenants.
+	tenants []Tenant
+	// topLevel has the lists of a file without tenants, and is otherwise nil.
+	topLevel *Tenant
 	// lines has the line of each field that was read, by path.
 	lines map[string]int
 }
@@ -35,7 +41,13 @@ type File struct {
 // secrets are. The schema of these types checks a file, and helps editors (JSONSchema).
 type (
 	content struct {
-		Tenants []Tenant `json:"tenants" maxItems:"100"`
+		Tenants []Tenant `json:"tenants,omitempty" maxItems:"100" doc:"tenants with their settings and resources; without it, the other lists apply to the current tenant"`
+
+		Boards        []Board        `json:"boards,omitempty" maxItems:"100"`
+		Bots          []Bot          `json:"bots,omitempty" maxItems:"100"`
+		Hooks         []Hook         `json:"hooks,omitempty" maxItems:"100"`
+		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"1000"`
+		Projections   []Projection   `json:"projections,omitempty" maxItems:"100"`
 	}
 	// Tenant is a tenant with its resources.
 	Tenant struct {
@@ -83,6 +95,25 @@ type (
 	}
 )
 
+// IsTopLevel reports whether the file has its lists at the top level. Such a file names no tenant:
+// see Params.Tenant.
+func (f *File) IsTopLevel() bool { return f.topLevel != nil }
+
+// sections returns each tenant's part of the file, by its path. That of top-level lists is empty.
+func (f *File) sections() iter.Seq2[string, *Tenant] {
+	return func(yield func(string, *Tenant) bool) {
+		if f.IsTopLevel() {
+			yield("", f.topLevel)
+			return
+		}
+		for i := range f.tenants {
+			if !yield(fmt.Sprintf("tenants[%d]", i), &f.tenants[i]) {
+				return
+			}
+		}
+	}
+}
+
 // item is a resource in a file.
 type item struct {
 	kind, path string
@@ -114,7 +145,7 @@ func each[T, S any](path string, k *config.Kind[S], list []T, f func(*T) item) [
 	out := make([]item, len(list))
 	for i := range list {
 		out[i] = f(&list[i])
-		out[i].kind, out[i].path = k.Name, fmt.Sprintf("%s.%s[%d]", path, k.Path, i)
+		out[i].kind, out[i].path = k.Name, fmt.Sprintf("%s[%d]", match.FieldPath(path, k.Path), i)
 	}
 	return out
 }
@@ -162,7 +193,7 @@ func (p *parser) document(data []byte) *yaml.Node {
 		p.errorf(e.Line, e.Path, "%s", e.Message)
 	}
 	if root == nil && len(errs) == 0 {
-		p.errorf(1, "", "the file is empty: tenants is required")
+		p.errorf(1, "", emptyFile)
 	}
 	return root
 }

@@ -145,7 +145,7 @@ func TestExpressionsAreCompiledOnce(t *testing.T) { // not parallel: testing.All
 	f, err := Parse("triggers.yaml", []byte(text))
 	require.NoError(t, err)
 	once := n * testing.AllocsPerRun(1, func() {
-		_, err := match.New(&trigger.Subscription{ID: "s", SubscriptionSpec: f.content.Tenants[0].Subscriptions[0].SubscriptionSpec})
+		_, err := match.New(&trigger.Subscription{ID: "s", SubscriptionSpec: f.tenants[0].Subscriptions[0].SubscriptionSpec})
 		require.NoError(t, err)
 	})
 	apply := func() float64 {
@@ -262,7 +262,7 @@ func TestAColumnIsRemovedAfterWhatNamedIt(t *testing.T) {
 
 // A file is refused with the lines that are wrong, or means the same when it is written anew.
 func FuzzParse(f *testing.F) {
-	for _, s := range []string{fullFile, oneSubscription, renamedColumn, "", "tenants: [", "a: &b [*b]", "tenants:\n- id: !!str 5"} {
+	for _, s := range []string{fullFile, topLevelFile, oneSubscription, renamedColumn, "", "tenants: [", "a: &b [*b]", "tenants:\n- id: !!str 5"} {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -277,13 +277,18 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
+		tenants := file.tenants
+		if file.IsTopLevel() {
+			tenants = []Tenant{*file.topLevel}
+			tenants[0].ID = "home"
+		}
 		var text strings.Builder
-		require.NoError(t, writeYAML(&text, file.content))
+		require.NoError(t, writeYAML(&text, map[string][]Tenant{"tenants": tenants}))
 		again, err := Parse("f", []byte(text.String()))
 		require.NoError(t, err, text.String())
-		want, err := json.Marshal(file.content)
+		want, err := json.Marshal(tenants)
 		require.NoError(t, err)
-		got, err := json.Marshal(again.content)
+		got, err := json.Marshal(again.tenants)
 		require.NoError(t, err)
 		require.JSONEq(t, string(want), string(got))
 	})

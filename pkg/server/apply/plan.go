@@ -39,8 +39,16 @@ type step struct {
 // the store's.
 func newPlan(ctx context.Context, f *File, p Params, c *checked) (*plan, error) {
 	pl := &plan{Params: p, file: f, now: p.Clock.Now(), checked: c}
-	for i := range f.content.Tenants {
-		t := &tenantPlan{plan: pl, spec: &f.content.Tenants[i], path: fmt.Sprintf("tenants[%d]", i)}
+	for path, spec := range f.sections() {
+		if f.IsTopLevel() {
+			id, err := pl.currentTenant(ctx)
+			if err != nil {
+				return nil, err
+			}
+			spec = new(*spec)
+			spec.ID = id
+		}
+		t := &tenantPlan{plan: pl, spec: spec, path: path}
 		if p.Tenant != "" && t.spec.ID != p.Tenant {
 			// Nothing is read: the caller must not learn what another tenant has.
 			t.errorf(t.path+".id", "must be the tenant that the file is applied to, and no other")
@@ -54,6 +62,23 @@ func newPlan(ctx context.Context, f *File, p Params, c *checked) (*plan, error) 
 		return nil, err
 	}
 	return pl, nil
+}
+
+// currentTenant returns the tenant to which top-level lists apply.
+func (pl *plan) currentTenant(ctx context.Context) (string, error) {
+	if pl.Tenant != "" {
+		return pl.Tenant, nil
+	}
+	tenants, err := pl.Store.Tenants().Page(ctx, "", "", 2)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("apply %s: list the tenants: %w", pl.file.name, err)
+	case len(tenants) == 0:
+		return "", Errors{pl.file.errorf("", "the file names no tenant, and there is no tenant yet: create one, or move the lists into an entry of tenants")}
+	case len(tenants) > 1:
+		return "", Errors{pl.file.errorf("", "the file names no tenant, and there are several tenants: apply it to one, or move the lists into an entry of tenants")}
+	}
+	return tenants[0].ID, nil
 }
 
 func (pl *plan) errorf(path, format string, args ...any) {
@@ -76,13 +101,17 @@ type tenantPlan struct {
 
 func (t *tenantPlan) planAll(ctx context.Context) error {
 	stored, err := t.Store.Tenants().Get(ctx, "", t.spec.ID)
-	if err != nil && !errors.Is(err, tracker.ErrNotFound) || err != nil && t.Tenant != "" {
+	if err != nil && !errors.Is(err, tracker.ErrNotFound) || err != nil && (t.Tenant != "" || t.file.IsTopLevel()) {
 		return err
 	}
 	if err != nil {
 		stored = nil
 	}
-	t.planTenant(stored)
+	if t.file.IsTopLevel() {
+		t.keepTenant(stored)
+	} else {
+		t.planTenant(stored)
+	}
 	if t.refs, err = config.ReadReferences(ctx, t.Store, t.spec.ID); err != nil {
 		return err
 	}
@@ -99,13 +128,23 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 	return err
 }
 
+const beingDeleted = "the tenant is being deleted: apply again when it is gone"
+
+// keepTenant lists the tenant as unchanged, so that the result shows where top-level lists went.
+func (t *tenantPlan) keepTenant(stored *trigger.Tenant) {
+	if !stored.DeletingAt.IsZero() {
+		t.errorf("", beingDeleted)
+	}
+	note(t.change("tenant", stored.ID, stored.ID, false, nil), stored, stored)
+}
+
 func (t *tenantPlan) planTenant(was *trigger.Tenant) {
 	next := trigger.Tenant{ID: t.spec.ID}
 	var details []string
 	if was != nil {
 		next = *was
 		if !next.DeletingAt.IsZero() {
-			t.errorf(t.path+".id", "the tenant is being deleted: apply again when it is gone")
+			t.errorf(t.path+".id", beingDeleted)
 		}
 	}
 	name := t.spec.Name

@@ -22,12 +22,11 @@ func JSONSchema() []byte {
 		"$schema": "https://json-schema.org/draft/2020-12/schema", "$id": schemaURL,
 		"title": "triggers.yaml", "description": "The tenants of triggerd and their configuration: docs/reference/triggers-yaml.md.",
 		"$defs": published.Map(),
+		// A file has either tenants or top-level lists.
+		"minProperties": 1, "dependentSchemas": map[string]any{"tenants": map[string]int{"maxProperties": 1}},
 	}
-	root, err := json.Marshal(format)
 	var fields map[string]any
-	if err == nil {
-		err = json.Unmarshal(root, &fields)
-	}
+	err := convert(format, &fields)
 	maps.Copy(out, fields)
 	text, merr := json.MarshalIndent(out, "", "  ")
 	if err != nil || merr != nil {

@@ -134,17 +134,17 @@ func (f *File) Secrets(getenv func(string) (string, bool), readFile func(string)
 }
 
 func (f *File) items() (out []item) {
-	for i := range f.content.Tenants {
-		out = append(out, f.content.Tenants[i].items(fmt.Sprintf("tenants[%d]", i))...)
+	for path, t := range f.sections() {
+		out = append(out, t.items(path)...)
 	}
 	return out
 }
 
-// Tenants returns the ids of the tenants that the file describes.
+// Tenants returns the ids of the tenants that the file names.
 func (f *File) Tenants() []string {
-	ids := make([]string, len(f.content.Tenants))
-	for i := range f.content.Tenants {
-		ids[i] = f.content.Tenants[i].ID
+	ids := make([]string, len(f.tenants))
+	for i := range f.tenants {
+		ids[i] = f.tenants[i].ID
 	}
 	return ids
 }

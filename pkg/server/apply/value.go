@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -56,6 +58,16 @@ func (p *parser) read(root *yaml.Node) {
 	if !ok {
 		return
 	}
+	fields, _ := value.(map[string]any)
+	_, hasTenants := fields["tenants"]
+	if len(root.Content) == 0 {
+		p.errorf(root.Line, "", emptyFile)
+	}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if hasTenants && name != "tenants" {
+			p.add(p.file.errorf(name, "can't be combined with tenants: move it into a tenant, or into a file of its own"))
+		}
+	}
 	var found huma.ValidateResult
 	huma.Validate(schemas, format, huma.NewPathBuffer(nil, 0), huma.ModeWriteToServer, value, &found)
 	for _, err := range found.Errors {
@@ -69,14 +81,25 @@ func (p *parser) read(root *yaml.Node) {
 	if len(p.errs) > 0 {
 		return
 	}
-	text, err := json.Marshal(value)
-	if err == nil {
-		err = json.Unmarshal(text, &p.file.content)
+	var err error
+	if hasTenants {
+		err = convert(fields["tenants"], &p.file.tenants)
+	} else {
+		err = convert(fields, &p.file.topLevel)
 	}
 	if err != nil {
 		p.errorf(root.Line, "", "can't be read") // the error would repeat the value
 	}
 	p.names()
+}
+
+// convert stores a value in another type with the same JSON.
+func convert(from, to any) error {
+	text, err := json.Marshal(from)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, to)
 }
 
 // tags are the tags of YAML for the types of the schema, and what an error calls these.
@@ -192,9 +215,7 @@ func (p *parser) names() {
 		taken[key] = p.file.lineOf(path)
 	}
 	tenants := make(map[string]int)
-	for i := range p.file.content.Tenants {
-		t := &p.file.content.Tenants[i]
-		path := fmt.Sprintf("tenants[%d]", i)
+	for path, t := range p.file.sections() {
 		unique(tenants, path+".id", t.ID, t.ID)
 		taken := make(map[string]int)
 		for _, it := range t.items(path) {
