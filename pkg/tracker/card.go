@@ -66,6 +66,8 @@ type Card struct {
 	// latest edit of its text (W15, outsiders).
 	Author     Account  `json:"author,omitempty,omitzero"`
 	AuthorEdit TextEdit `json:"author_edit,omitempty,omitzero"`
+	// OpenedBy is the login of the author of the card's issue, whatever their trust.
+	OpenedBy string `json:"opened_by,omitempty"`
 	// BotID and BotArgs are the bot that a subscription with `mode: promote` has put on
 	// the card, and its arguments.
 	BotID   string            `json:"bot_id,omitempty"`
@@ -90,9 +92,10 @@ type Card struct {
 	// not read and written with it.
 	CommentCount int `json:"comment_count,omitempty"`
 	CommentBytes int `json:"comment_bytes,omitempty"`
-	// Overflow has excerpts of the latest comments that did not fit (TakeComment). It is replaced,
-	// never changed in place.
+	// Overflow has excerpts of comments that did not fit. Only earlier releases write it.
 	Overflow []Comment `json:"overflow,omitempty"`
+	// Dropped records the comments that made room for others (MakeRoom).
+	Dropped DroppedComments `json:"dropped_comments,omitempty,omitzero"`
 
 	// Pending are the events of this card that are not in the log yet, in order (E2,
 	// once in the log; E3, nothing is lost). PendingAt is the sweeper's mark: the

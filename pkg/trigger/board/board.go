@@ -151,6 +151,9 @@ func (b *Board) write(
 		if w == nil {
 			return nil, tracker.Changed{Card: card}, nil
 		}
+		if len(w.KeepComments) > 0 && b.Log.Epoch() != epoch {
+			continue // the comments may have been read from an older state than the card
+		}
 		if w.Event != nil && card != nil && len(card.Pending) >= tracker.PendingMax {
 			if _, err := b.Relay.Card(ctx, tenantID, cardID); err != nil {
 				return nil, tracker.Changed{}, wrap(errors.Join(tracker.ErrPendingFull, err))
@@ -265,7 +268,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 			}
 		}
 	}
-	return w, nil
+	return w, b.makeRoom(ctx, w)
 }
 
 // numbers are those that one call has taken for new cards. What is left of them is lost.

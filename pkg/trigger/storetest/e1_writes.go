@@ -22,6 +22,7 @@ func (b *suite) TestE1_WriteIsOfTheWholeCard(t *testing.T) {
 		Moves:       []tracker.Move{{Column: "doing", Rev: 1, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}, ByPerson: true}},
 		MirrorOf:    &tracker.Mirror{BoardID: "b2", CardID: "c2"}, ColumnBy: tracker.ColumnBy{EID: "e", Seq: 7},
 		Author: tracker.Account{Login: "eve", HookID: "h1", Repo: "r", Presumed: tracker.Outsider}, AuthorEdit: tracker.TextEdit{Rev: 1, At: at},
+		OpenedBy: "eve", Dropped: tracker.DroppedComments{Trusted: tracker.DropRecord{Latest: []tracker.DroppedComment{{ID: "github-2", At: at}}, Until: at}},
 		Position: "V", CommentCount: 1, CommentBytes: 2, Number: 3,
 		Labelings: []tracker.Labeling{{Label: "bug", Rev: 1, At: at}},
 		Upstream:  tracker.Upstream{Seen: at, Facts: map[string]tracker.Fact{"label/1": {Value: "bug", At: at, Delivery: "d", Quiet: true}}}, Deleted: true,
