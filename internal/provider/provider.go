@@ -60,6 +60,17 @@ type Info struct {
 	// StatusIsLabel is set if an issue is opened and closed independently of its status. A closed issue
 	// is then in the hook's closed column, and an open one without a status in its open column.
 	StatusIsLabel bool
+	// Outsiders says what people without access can do.
+	Outsiders OutsiderRights
+}
+
+// OutsiderRights says what a tracker lets outsiders do, besides opening issues with labels and assignees,
+// changing their own, and commenting.
+type OutsiderRights struct {
+	// ChooseColumn is set if they can choose the status of an issue, for example in its form.
+	ChooseColumn bool
+	// ChangeOthers is set if they can change other people's issues. Otherwise such a change proves access.
+	ChangeOthers bool
 }
 
 // Envelope is what the headers of a request say.

@@ -62,10 +62,12 @@ type Card struct {
 	Number int64 `json:"number,omitempty"`
 	// Upstream is the state of the card's issue on GitHub.
 	Upstream Upstream `json:"upstream,omitempty,omitzero"`
-	// Author is the author of the card's issue, if that may be an outsider, and AuthorEdit their
-	// latest edit of its text (W15, outsiders).
+	// Author is the author of the card's issue, if that may be an outsider, and AuthorEdit the latest
+	// edit of its text by a possible outsider (W15, outsiders).
 	Author     Account  `json:"author,omitempty,omitzero"`
 	AuthorEdit TextEdit `json:"author_edit,omitempty,omitzero"`
+	// Approvals are the latest approvals of a possible outsider's text, oldest first.
+	Approvals []Approval `json:"approvals,omitempty"`
 	// OpenedBy is the login of the author of the card's issue, whatever their trust.
 	OpenedBy string `json:"opened_by,omitempty"`
 	// BotID and BotArgs are the bot that a subscription with `mode: promote` has put on
@@ -245,6 +247,7 @@ func (c *Card) Clone() *Card {
 	out.Pending = slices.Clone(c.Pending)
 	out.ActionMarks = slices.Clone(c.ActionMarks)
 	out.Moves = slices.Clone(c.Moves)
+	out.Approvals = slices.Clone(c.Approvals)
 	out.BlockedBy = slices.Clone(c.BlockedBy)
 	out.Links = slices.Clone(c.Links)
 	out.BotArgs = maps.Clone(c.BotArgs)

@@ -183,6 +183,8 @@ type BoardEvent struct {
 	// ProjectedSeq is set if a projection made the change. It is the seq of the event
 	// that began the chain of projections.
 	ProjectedSeq int64 `json:"projected_seq,omitempty"`
+	// MirrorsDecision is set if that event was a trusted person's (Decides).
+	MirrorsDecision bool `json:"mirrors_decision,omitempty"`
 	// TraceParent is the trace to which the change belongs (W3C Trace Context, version
 	// 00): that of the caller, or of the effect that made the change.
 	TraceParent string `json:"traceparent,omitempty"`

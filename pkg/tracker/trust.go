@@ -22,17 +22,21 @@ type Account struct {
 	// Presumed is what the tracker reported together with the change. It applies if the tracker
 	// can't be asked.
 	Presumed Trust `json:"presumed,omitempty"`
+	// ChoosesColumn is set if the tracker lets outsiders choose the column of an issue.
+	ChoosesColumn bool `json:"chooses_column,omitempty"`
 }
 
 // IsZero reports whether nobody's access is in question.
 func (a Account) IsZero() bool { return a.Login == "" }
 
-// TextEdit is the latest edit of a card's title or body by Card.Author.
+// TextEdit is the latest edit of a card's title or body by a possible outsider.
 type TextEdit struct {
 	// Rev is the card's revision that received the text. It is 0 if the card was created with it.
 	Rev int64 `json:"rev,omitempty"`
 	// At is when the edit was made, by the tracker's clock.
 	At time.Time `json:"at,omitempty,omitzero"`
+	// By is the latest editor other than Card.Author, on a tracker that lets outsiders edit others' issues.
+	By Account `json:"by,omitempty,omitzero"`
 }
 
 // Follows reports whether the edit was made after the event. The tracker's times decide, because

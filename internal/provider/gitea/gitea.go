@@ -37,7 +37,7 @@ var (
 
 // Info implements provider.Provider.
 func (p Provider) Info() provider.Info {
-	return provider.Info{Name: string(p), StatusIsLabel: true}
+	return provider.Info{Name: string(p), StatusIsLabel: true, Outsiders: provider.OutsiderRights{ChooseColumn: true}}
 }
 
 // Guide implements provider.Guided.

@@ -39,7 +39,10 @@ var _ provider.Translator = Provider{}
 
 // Info implements provider.Provider.
 func (Provider) Info() provider.Info {
-	return provider.Info{Name: "jira", Accepted: http.StatusOK, Keys: true}
+	return provider.Info{
+		Name: "jira", Accepted: http.StatusOK, Keys: true,
+		Outsiders: provider.OutsiderRights{ChooseColumn: true, ChangeOthers: true},
+	}
 }
 
 // Guide implements provider.Guided.

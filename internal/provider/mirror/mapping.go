@@ -18,6 +18,8 @@ type Mapping struct {
 	Project *trigger.HookFollow
 	// StatusIsLabel and Trash are as in provider.Info.
 	StatusIsLabel, Trash bool
+	// Outsiders is as in provider.Info.
+	Outsiders provider.OutsiderRights
 	// OnlyExisting says that issues without a card get none.
 	OnlyExisting bool
 	// DeletedSince is when the issue's card was deleted on the board; zero if it was not.
@@ -31,7 +33,7 @@ type Mapping struct {
 func NewMapping(hook *trigger.Hook, info provider.Info, follow *trigger.HookFollow) Mapping {
 	return Mapping{
 		HookID: hook.ID, BoardID: hook.BoardID, OpenColumn: hook.Columns.Open, ClosedColumn: hook.Columns.Closed,
-		Project: cmp.Or(follow, &trigger.HookFollow{}), StatusIsLabel: info.StatusIsLabel, Trash: info.Trash,
+		Project: cmp.Or(follow, &trigger.HookFollow{}), StatusIsLabel: info.StatusIsLabel, Trash: info.Trash, Outsiders: info.Outsiders,
 	}
 }
 

@@ -18,6 +18,7 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 	d := g.d
 	if d.Issue.Author.Login != "" { // a project's delivery has no author
 		g.card.Author = d.Issue.Author.Account(g.HookID, d.Issue.Repo)
+		g.card.OpenedBy = tracker.Clip(d.Issue.Author.Login, tracker.AssigneeMaxBytes)
 	}
 	author := g.card.Author
 	if author.IsZero() {

@@ -254,6 +254,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 		if live != nil && event.Before == nil { // f may have set it
 			event.Before = live.Snapshot()
 		}
+		next.TrackApprovals(event)
 		if event.NewComment != nil {
 			comment := *event.NewComment
 			if comment.URL == "" {
