@@ -82,6 +82,11 @@ type HookFollow struct {
 
 	// Cursors replaces the fields above for other trackers, except Statuses, Import and CommentsSince.
 	Cursors []HookCursor `json:"cursors,omitempty"`
+	// Unread has the issues of other trackers whose changes could not be read or applied. Polls retry them
+	// in this order.
+	Unread []tracker.External `json:"unread,omitempty"`
+	// StatusLabels has the id of the status for each label that stands for one, by the label's id.
+	StatusLabels map[string]string `json:"status_labels,omitempty"`
 	// BlockersAfter is the card after which the comparison of blockers continues.
 	BlockersAfter *tracker.CardKey `json:"blockers_after,omitempty"`
 
