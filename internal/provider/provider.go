@@ -137,6 +137,10 @@ type Custom struct {
 	Actor tracker.Actor
 	// Comment, if set, is also added to the event's card.
 	Comment string
+	// Each, if set, is sent in place of Event: the request has an event for each item of a list.
+	Each []trigger.CustomEvent
+	// Invalid is the error of an item that is missing in Each. It rejects the request after Each was sent.
+	Invalid error
 }
 
 // Client calls a tracker's API for one hook. Its errors are *trigger.LaunchError values, as Conn.Do
