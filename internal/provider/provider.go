@@ -153,7 +153,8 @@ type Client interface {
 	// Changed returns the next page of what has changed in one of the hook's repositories.
 	Changed(ctx context.Context, q Query) (Page, error)
 	// Read returns an issue or pull request, with its history and comments from since on. The report is
-	// nil if there is no such issue.
+	// nil if there is no such issue. It is returned with an error if it lacks an optional part, such as
+	// the blockers.
 	Read(ctx context.Context, issue *tracker.External, since time.Time) (*Report, error)
 	// Blockers returns Report.Blockers for each issue. It is polled, because a new blocker neither sends a
 	// webhook nor counts as a change.
@@ -177,6 +178,8 @@ type Query struct {
 type Page struct {
 	// Reports have snapshots with their histories. Read the snapshot first.
 	Reports []Report
+	// LookUp lists the changed issues that could not be read with the page. Read is called for each.
+	LookUp []tracker.External
 	// Cursor is stored once the reports are applied. It must not be empty.
 	Cursor string
 	// More is set if the next page can be read at once.
