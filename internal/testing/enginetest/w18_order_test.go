@@ -182,8 +182,8 @@ func TestW18_Order(t *testing.T) {
 	ordered(t, "an unconfirmed launch", trigger.OrderTrigger, func(t *testing.T, w *orderWorld) {
 		w.editBot(func(s *trigger.BotSpec) { s.Replay = trigger.ReplayUnsafe })
 		w.fails(errUnclear, 1)
+		w.fire(3) // before the start, so that effect.reconcile takes none of their seqs
 		w.startAll(t)
-		w.fire(3)
 		pass(time.Hour)
 		require.Empty(t, w.sent())
 		w.decide(0, trigger.ActionConfirm)
