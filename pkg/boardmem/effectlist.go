@@ -16,26 +16,35 @@ func (s *Store) EffectList(_ context.Context, q trigger.EffectQuery) (out []trig
 	if err := q.Check(); err != nil {
 		return nil, err
 	}
-	var fields fieldSet
-	if q.Fields != nil {
-		fields = newFieldSet(slices.Concat(effectFields, q.Fields)...)
+	var read, returned fieldSet
+	if fields := q.Projection(); fields != nil {
+		read = newFieldSet(slices.Concat(effectFields, fields)...)
+		returned = newFieldSet(fields...)
 	}
 	defer s.lock()()
 	for k := range s.effects.candidates(&q) {
-		row := s.effects.readFields(k, fields)
+		row := s.effects.readFields(k, read)
 		if !q.Accepts(row) {
 			continue
 		}
-		bare := *row
-		bare.Plan, bare.Rendered, bare.Event.Before = nil, "", nil
-		if bare.Event.After != nil {
-			bare.Event.After = &tracker.Snapshot{Title: row.Event.After.Title}
-		}
-		if out = append(out, clone.Of(bare)); len(out) == q.Limit {
+		if out = append(out, listed(row, returned)); len(out) == q.Limit {
 			break
 		}
 	}
 	return out, nil
+}
+
+// listed returns a copy of a row with only some fields, or without its bodies and snapshots if fields is nil.
+func listed(row *trigger.Effect, fields fieldSet) trigger.Effect {
+	if fields != nil {
+		return partial(row, fields)
+	}
+	bare := *row
+	bare.Plan, bare.Rendered, bare.Event.Before = nil, "", nil
+	if bare.Event.After != nil {
+		bare.Event.After = &tracker.Snapshot{Title: row.Event.After.Title}
+	}
+	return clone.Of(bare)
 }
 
 // candidates returns the rows that an index finds for a query, in its order. They may include

@@ -113,6 +113,9 @@ func (s *Store) EffectUpdate(_ context.Context, f trigger.Fence, step trigger.St
 
 // EffectUpdateMany implements trigger.EffectOutbox.
 func (s *Store) EffectUpdateMany(_ context.Context, rows []trigger.Effect, step trigger.Step) (n int, err error) {
+	if err := trigger.CheckUpdates(rows); err != nil {
+		return 0, err
+	}
 	defer s.lock()()
 	for i := range rows {
 		read := &rows[i]

@@ -74,9 +74,12 @@ func (s *Store) HeadGet(_ context.Context, tenantID string) (*trigger.Head, erro
 }
 
 // HeadsDirty implements trigger.Heads.
-func (s *Store) HeadsDirty(_ context.Context, now time.Time, limit int) ([]trigger.Head, error) {
+func (s *Store) HeadsDirty(_ context.Context, now time.Time, limit int) (out []trigger.Head, err error) {
 	defer s.lock()()
-	return copies(s.dirtyHeads.list(upTo(now), limit)), nil
+	for _, head := range s.dirtyHeads.list(upTo(now), limit) {
+		out = append(out, trigger.Head{TenantID: head.TenantID, DrainAfter: head.DrainAfter})
+	}
+	return out, nil
 }
 
 // HeadList implements trigger.Heads.

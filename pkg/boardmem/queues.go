@@ -3,15 +3,17 @@ package boardmem
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/clone"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
+
+// lineFields are the fields that trigger.QueueIndex promises.
+var lineFields = newFieldSet("id", "tenant_id", "state", "reason", "lane", "claim_id", "updated_at", "announce_at")
 
 // EffectsInLine implements trigger.QueueIndex.
 func (s *Store) EffectsInLine(_ context.Context, tenantID, orderKey string, limit int) (out []trigger.Effect, err error) {
 	defer s.lock()()
 	for _, row := range s.effects.inLine.list(ofTenant(tenantID, orderKey), limit) {
-		out = append(out, clone.Of(*row))
+		out = append(out, partial(row, lineFields))
 	}
 	return out, nil
 }

@@ -55,7 +55,17 @@ type Store struct {
 	touched atomic.Int64
 }
 
-var _ trigger.Store = (*Store)(nil)
+var (
+	_ trigger.Store = (*Store)(nil)
+
+	// The optional interfaces. Their users detect them at run time, and would not notice a wrong method.
+	_ trigger.BlockerIndex   = (*Store)(nil)
+	_ trigger.ConnectedHooks = (*Store)(nil)
+	_ trigger.LaunchCounter  = (*Store)(nil)
+	_ trigger.LinkIndex      = (*Store)(nil)
+	_ trigger.QueueIndex     = (*Store)(nil)
+	_ trigger.RunOutputs     = (*Store)(nil)
+)
 
 // New returns an empty store in memory.
 func New() *Store {

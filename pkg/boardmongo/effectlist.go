@@ -61,8 +61,8 @@ func (s *Store) findSlotted(ctx context.Context, filter bson.D, opts *options.Fi
 
 func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 	opts := options.Find().SetProjection(withoutSnapshots).SetLimit(int64(q.Limit))
-	if q.Fields != nil {
-		opts.SetProjection(asc(q.Fields...))
+	if fields := q.Projection(); fields != nil {
+		opts.SetProjection(asc(fields...))
 	}
 	filter := append(bson.D{{Key: "tenant_id", Value: q.TenantID}}, filterBy(q.EffectFilter)...)
 	if q.HeldForPause {

@@ -259,6 +259,9 @@ func (s *Store) EffectReclaim(ctx context.Context, p trigger.ClaimParams) (*trig
 	return &rows[0], nil
 }
 
+// unsent is the condition of trigger.Step.Unsent.
+var unsent = bson.E{Key: "delivery_started_at", Value: bson.D{{Key: "$exists", Value: false}}}
+
 // fenceFilter matches the row only while the claim is held and allows the step (W2).
 func fenceFilter(f trigger.Fence, step trigger.Step) bson.D {
 	filter := bson.D{
@@ -268,7 +271,7 @@ func fenceFilter(f trigger.Fence, step trigger.Step) bson.D {
 		{Key: "state", Value: in(step.From)},
 	}
 	if step.Unsent {
-		filter = append(filter, bson.E{Key: "delivery_started_at", Value: bson.D{{Key: "$exists", Value: false}}})
+		filter = append(filter, unsent)
 	}
 	return filter
 }
@@ -292,6 +295,9 @@ func (s *Store) EffectUpdate(ctx context.Context, f trigger.Fence, step trigger.
 // a batch of events, are alike and share a statement. All replicas write in one order,
 // as in LaneMarkMany.
 func (s *Store) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, step trigger.Step) (int, error) {
+	if err := trigger.CheckUpdates(rows); err != nil {
+		return 0, err
+	}
 	rows = slices.DeleteFunc(slices.Clone(rows), func(row trigger.Effect) bool { return !step.Allows(&row) })
 	if len(rows) == 0 {
 		return 0, nil
@@ -307,14 +313,18 @@ func (s *Store) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, ste
 		for len(left) > 0 && alike(row, left[0]) == 0 {
 			ids, left = append(ids, left[0].ID), left[1:]
 		}
-		models = append(models, mongo.NewUpdateManyModel().SetUpdate(update(step)).SetFilter(bson.D{
+		filter := bson.D{
 			{Key: "_id", Value: in(ids)},
 			{Key: "tenant_id", Value: row.TenantID},
 			{Key: "state", Value: row.State},
 			{Key: "claim_id", Value: claimAsRead(row.ClaimID)},
 			{Key: "updated_at", Value: timeAsRead(row.UpdatedAt)},
 			{Key: "announce_at", Value: timeAsRead(row.AnnounceAt)},
-		}))
+		}
+		if step.Unsent {
+			filter = append(filter, unsent)
+		}
+		models = append(models, mongo.NewUpdateManyModel().SetUpdate(update(step)).SetFilter(filter))
 	}
 	res, err := s.bulkWrite(ctx, collEffects, models)
 	if onlyDuplicates(err) {

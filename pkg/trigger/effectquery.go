@@ -66,8 +66,27 @@ type EffectQuery struct {
 	// event's, which is lower than those of its rows.
 	AfterID string
 	Limit   int
-	// Fields, if set, has the JSON names of the only fields that the caller reads.
+	// Fields, if set, has the JSON names of the only fields that the caller reads, or paths such as
+	// "run.started_at". A store returns those of Projection, and no others.
 	Fields []string
+}
+
+// Projection returns the fields that a store returns for the query, or nil for all: Fields, and
+// always id, tenant_id and key. None of them repeats or lies within another.
+func (q EffectQuery) Projection() []string {
+	if len(q.Fields) == 0 {
+		return nil
+	}
+	sorted := slices.Concat(q.Fields, []string{"id", "tenant_id", "key"})
+	slices.Sort(sorted)
+	// A path sorts directly after the field that contains it, because "." is lower than any character of a name.
+	var paths []string
+	for _, path := range slices.Compact(sorted) {
+		if len(paths) == 0 || !strings.HasPrefix(path, paths[len(paths)-1]+".") {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 // indexed has the fields that a query may set together, in the order of EffectQuery, and

@@ -238,12 +238,13 @@ type EffectOutbox interface {
 	// EffectUpdateMany applies the step to rows that were read before, and returns how
 	// many it changed. It skips each row whose state, claim id, UpdatedAt or AnnounceAt
 	// has changed since, and each that the step does not allow. It returns ErrSlotTaken if the
-	// step gives a slot that another row has.
+	// step gives a slot that another row has. It writes nothing if CheckUpdates returns an error.
 	EffectUpdateMany(ctx context.Context, rows []Effect, step Step) (int, error)
 	// EffectGet returns the row, or tracker.ErrNotFound.
 	EffectGet(ctx context.Context, tenantID, effectID string) (*Effect, error)
 	// EffectList returns the rows that the query selects, without the bodies. Of the events'
-	// snapshots they have only the title in After. It returns the error of EffectQuery.Check.
+	// snapshots they have only the title in After. If the query has Fields, they have exactly
+	// its Projection instead. It returns the error of EffectQuery.Check.
 	EffectList(ctx context.Context, q EffectQuery) ([]Effect, error)
 	// EffectsHeld returns the subscriptions of all tenants that have rows held for a
 	// pause (PauseReasons), in any order. It must be fast also if they have many rows.

@@ -212,3 +212,17 @@ func CheckSettles(settles []Settle) error {
 	}
 	return nil
 }
+
+// CheckUpdates returns an error if a row for EffectUpdateMany has no id or no tenant: it would match
+// nothing, like a row that has changed. A store calls it before it writes anything.
+func CheckUpdates(rows []Effect) error {
+	for i := range rows {
+		switch row := &rows[i]; {
+		case row.ID == "":
+			return fmt.Errorf("update a row of %q: the row has no id", row.TenantID)
+		case row.TenantID == "":
+			return fmt.Errorf("update %q: the row has no tenant_id", row.ID)
+		}
+	}
+	return nil
+}
