@@ -159,12 +159,12 @@ func (s *Store) newCardDoc(w tracker.CardWrite) cardDoc {
 	return cardDoc{docKey(card.TenantID, card.ID), card, card.Address(), comments(w)}
 }
 
-// comments returns the comments of a card that the write creates.
+// comments returns all comments of a card that the write creates, or whose comments it replaces.
 func comments(w tracker.CardWrite) []tracker.Comment {
 	if w.Comment == nil {
-		return nil
+		return w.KeepComments
 	}
-	return []tracker.Comment{*w.Comment}
+	return append(slices.Clone(w.KeepComments), *w.Comment)
 }
 
 // cardUpdate returns the conditional update of an existing card.
@@ -187,7 +187,7 @@ func cardUpdate(w tracker.CardWrite) (conditions, update bson.D, err error) {
 	switch made := w.Next.Incarnation != w.PrevIncarnation; {
 	case made && w.Comment == nil:
 		unset = append(unset, "comments") // those of the deleted card
-	case made:
+	case made, len(w.KeepComments) > 0:
 		set = append(set, bson.E{Key: "comments", Value: comments(w)})
 	case w.Comment != nil:
 		push = append(push, bson.E{Key: "comments", Value: w.Comment})
