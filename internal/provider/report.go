@@ -41,6 +41,16 @@ type Issue struct {
 	Labels, Assignees    []Named
 	Author               Person
 	CreatedAt, UpdatedAt time.Time
+	Omitted              Omitted
+}
+
+// Omitted names what a snapshot does not say in full. That is unknown, so the card keeps what it has.
+type Omitted struct {
+	Body bool
+	// Labels and Assignees are set if the issue may have more than the snapshot lists.
+	Labels, Assignees bool
+	// Author is set if Issue.Author is only a best guess, for a card that does not know its author.
+	Author bool
 }
 
 // Named is a label, an assignee or a status. If its ID survives renaming, so does its identity on cards.
@@ -53,7 +63,7 @@ type Status struct {
 	Terminal bool
 }
 
-// Person is an account on a tracker.
+// Person is an account on a tracker. Without a Login, it is an unknown person.
 type Person struct {
 	ID, Login string
 	Bot       bool
@@ -96,7 +106,7 @@ const (
 	Unassigned Kind = "unassigned"
 	Closed     Kind = "closed"
 	Reopened   Kind = "reopened"
-	Moved      Kind = "status"  // Value is the new status, or zero; From is the id of the old one
+	Moved      Kind = "status"  // Value is the new status, or zero; From is the id of the old one, or "" for none
 	Renamed    Kind = "renamed" // Value.Name is the new title, and From the old one
 	Edited     Kind = "edited"  // the body
 	Deleted    Kind = "deleted" // the report may be Partial

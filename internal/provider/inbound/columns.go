@@ -59,11 +59,26 @@ func (c *Cards) learn(ctx context.Context, hook *trigger.Hook, follow *trigger.H
 	for _, s := range follow.Statuses {
 		all = append(all, provider.Status{Named: provider.Named{ID: s.ID, Name: s.Name}})
 	}
+	lacks := func(id string) bool {
+		return id != "" && !slices.ContainsFunc(all, func(s provider.Status) bool { return s.ID == id })
+	}
 	for i := range reports {
-		issue := &reports[i].Issue
-		known := slices.ContainsFunc(all, func(s provider.Status) bool { return s.ID == issue.Status.ID })
-		if !known && issue.Status.ID != "" && hook.Follows(issue.Repo) {
-			all = append(all, issue.Status)
+		r := &reports[i]
+		if !hook.Follows(r.Issue.Repo) {
+			continue
+		}
+		for _, a := range r.Actions {
+			if a.Kind != provider.Moved || hook.HasToken() || !lacks(a.From) {
+				continue
+			}
+			former, err := c.formerStatus(ctx, hook, follow, a.From)
+			if err != nil {
+				return false, err
+			}
+			all = append(all, former...)
+		}
+		if lacks(r.Issue.Status.ID) {
+			all = append(all, r.Issue.Status)
 		}
 	}
 	if len(all) == len(follow.Statuses) {
@@ -78,6 +93,23 @@ func (c *Cards) learn(ctx context.Context, hook *trigger.Hook, follow *trigger.H
 	}
 	follow.Statuses = statuses
 	return true, nil
+}
+
+// formerStatus returns the status that an issue has left, if its id is the name of a column that has none.
+// It gets no new column, because a move does not say whether the old status is terminal.
+func (c *Cards) formerStatus(ctx context.Context, hook *trigger.Hook, follow *trigger.HookFollow, id string) ([]provider.Status, error) {
+	board, err := c.Store.Boards().Get(ctx, hook.TenantID, hook.BoardID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		err = ErrNoBoard
+	}
+	if err != nil {
+		return nil, err
+	}
+	column, _ := board.FindColumn("", id) // nil if there is none
+	if column == nil || slices.ContainsFunc(follow.Statuses, func(s trigger.HookStatus) bool { return s.Column == column.ID }) {
+		return nil, nil
+	}
+	return []provider.Status{{Named: provider.Named{ID: id, Name: column.Title()}}}, nil
 }
 
 // followOf returns what is known of a hook's tracker, with a column for the status of each report.

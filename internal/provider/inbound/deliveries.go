@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -99,10 +100,10 @@ func needsTrust(c provider.Comment) bool {
 
 // applyDelivered applies a webhook's reports, and describes the last card that they concern.
 func (h *Handler) applyDelivered(ctx context.Context, d *Request, reports []provider.Report) (*Answer, error) {
-	answer := &Answer{Status: "ignored", Reason: "it concerns no card, and the hook creates none for it: check the hook's repositories and server"}
 	if len(reports) == 0 {
-		return answer, nil
+		return Ignored(notFollowed)
 	}
+	answer := &Answer{Status: "ignored", Reason: whyNoCard(d.Hook, &reports[0])}
 	follow, err := h.followOf(ctx, d.Hook, reports)
 	for i := 0; err == nil && i < len(reports); i++ {
 		a := h.newApplier(d.Hook, follow, &reports[i])
@@ -117,6 +118,27 @@ func (h *Handler) applyDelivered(ctx context.Context, d *Request, reports []prov
 		return nil, d.NotStored(err)
 	}
 	return answer, nil
+}
+
+const notFollowed = "it concerns no card, and the hook creates none for it: check the hook's repositories and server"
+
+// whyNoCard says why a report would concern no card.
+func whyNoCard(hook *trigger.Hook, r *provider.Report) string {
+	x := &r.Issue.External
+	name := tracker.Clip(redact.OneLine((&tracker.Card{External: x}).Name()), tracker.LabelMaxBytes)
+	switch {
+	case !hook.Follows(x.Repo) || x.URL != "" && !hook.IsOn(x.URL):
+		return notFollowed
+	case r.Pull != nil && !hook.LinkPullRequests:
+		return "the hook does not link pull requests"
+	case r.Pull != nil:
+		return "the pull request is linked to no card"
+	case deletion(r) != nil:
+		return name + " was deleted, and had no card"
+	case r.Partial:
+		return name + " has no card yet, and the webhook of a comment can't create one: change the issue, then comment again"
+	}
+	return name + " has no card, because it is closed or was deleted, or its card was deleted after this change"
 }
 
 // resume applies the deferred part of a delivery, which is its body.

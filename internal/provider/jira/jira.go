@@ -1,5 +1,5 @@
-// Package jira translates the webhooks of Jira Cloud. It calls no API, so nothing is imported or written
-// back. A hook's repositories are the keys of projects, and their statuses are the columns.
+// Package jira translates the webhooks of Jira Cloud and Data Center. It calls no API, so nothing is imported
+// or written back. A hook's repositories are the keys of projects, and their statuses are the columns.
 package jira
 
 import (
@@ -72,15 +72,16 @@ func (Provider) Check(spec *trigger.HookSpec) []tracker.FieldError {
 
 // payload is the body of a webhook.
 type payload struct {
+	// User is absent if an anonymous user has made the change.
 	User  user
 	Issue struct {
 		ID, Key string
 		// A comment's webhook has only a few of the fields, and not the time of the last update.
 		Fields struct {
 			Summary                     string
-			Description                 text
-			Labels                      []string
-			Assignee, Creator, Reporter user
+			Description                 field[text]
+			Labels                      field[[]string]
+			Assignee, Creator, Reporter field[user]
 			Created, Updated            timestamp
 			Status                      struct {
 				ID, Name       string
@@ -90,18 +91,30 @@ type payload struct {
 	}
 	Changelog struct{ Items []item }
 	Comment   struct {
-		ID         string
-		Body       text
-		Author     user
-		Created    timestamp
-		Visibility *struct{}
+		ID               string
+		Body             text
+		Author           user
+		Created, Updated timestamp
+		Visibility       *struct{}
 	}
 }
 
 // item is the change of one field.
 type item struct{ Field, FieldType, From, To, FromString, ToString string }
 
-type user struct{ AccountID, AccountType, DisplayName string }
+// field tells a field that is null, and so empty, from one that is absent, and so unknown.
+type field[T any] struct {
+	present bool
+	value   T
+}
+
+func (f *field[T]) UnmarshalJSON(data []byte) error {
+	f.present = true
+	return json.Unmarshal(data, &f.value)
+}
+
+// user has an account in Jira Cloud, and a key and a name in Data Center.
+type user struct{ AccountID, AccountType, Key, Name, DisplayName string }
 
 // timestamp is a time whose zone may lack the colon, such as +0100.
 type timestamp struct{ at time.Time }
@@ -114,14 +127,21 @@ func (t *timestamp) UnmarshalJSON(data []byte) (err error) {
 	return err
 }
 
-// person translates a user. Jira has no logins, so the display name is used. Customers and anonymous
-// users are the outsiders.
-func (u user) person() provider.Person {
-	name := cmp.Or(u.DisplayName, u.AccountID, "anonymous")
-	if u.AccountType == "customer" || u.AccountID == "" {
-		return provider.SelfNamed(u.AccountID, "customer", name)
+// named returns a user's id and login. Jira Cloud has no logins, so the display name is used.
+func (u user) named() provider.Named {
+	if u.AccountID != "" {
+		return provider.Named{ID: u.AccountID, Name: cmp.Or(u.DisplayName, u.AccountID)}
 	}
-	return provider.Person{ID: u.AccountID, Login: name, Bot: u.AccountType == "app"}
+	return provider.Named{ID: cmp.Or(u.Key, u.Name), Name: cmp.Or(u.Name, u.DisplayName, u.Key, "anonymous")}
+}
+
+// person translates a user. Customers and anonymous users are the outsiders.
+func (u user) person() provider.Person {
+	n := u.named()
+	if u.AccountType == "customer" || n.ID == "" {
+		return provider.SelfNamed(n.ID, "customer", n.Name)
+	}
+	return provider.Person{ID: n.ID, Login: n.Name, Bot: u.AccountType == "app"}
 }
 
 // Parse implements provider.Translator.
@@ -137,6 +157,10 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, _ time.Tim
 	}
 	var p payload
 	err := json.Unmarshal(body, &p)
+	if err == nil && d.Event == eventComment && p.Comment.ID != "" && p.Issue.ID == "" {
+		d.Ignored = "the webhook names no issue. Jira Data Center also sends the comment with the event Issue updated, which is used"
+		return d, nil
+	}
 	key := issueKey.FindStringSubmatch(p.Issue.Key)
 	if err != nil || key == nil || p.Issue.ID == "" {
 		return nil, errors.New("the body lacks the issue's id or key, or a field has an unexpected type")
@@ -153,7 +177,7 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, _ time.Tim
 		d.Ignored = "the comment is restricted to a role or group"
 		return d, nil
 	case d.Event == eventComment:
-		r.Comments = []provider.Comment{{ID: c.ID, Body: string(c.Body), URL: x.URL + "?focusedCommentId=" + c.ID, By: c.Author.person(), At: c.Created.at}}
+		r.Comments = p.comments(x)
 	case fields.Updated.at.IsZero() || fields.Status.Name == "":
 		return nil, errors.New("the body lacks the issue's fields updated or status")
 	default:
@@ -163,17 +187,36 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, _ time.Tim
 	return d, nil
 }
 
+func (p *payload) comments(x tracker.External) []provider.Comment {
+	c := &p.Comment
+	return []provider.Comment{{ID: c.ID, Body: string(c.Body), URL: x.URL + "?focusedCommentId=" + c.ID, By: c.Author.person(), At: c.Created.at}}
+}
+
+// author returns who wrote the issue. An app or an agent may have entered a customer's text.
+func (p *payload) author(event string) provider.Person {
+	creator, reporter := p.Issue.Fields.Creator, p.Issue.Fields.Reporter
+	switch {
+	case reporter.value.AccountType == "customer":
+		return reporter.value.person()
+	case creator.present || reporter.present:
+		return cmp.Or(creator.value, reporter.value).person()
+	case event == eventCreated:
+		return p.User.person()
+	}
+	return provider.Person{}
+}
+
 func (p *payload) report(x tracker.External, event string) provider.Report {
 	f := &p.Issue.Fields
 	i := provider.Issue{
-		External: x, Title: f.Summary, Body: tracker.ClipWithin(string(f.Description), tracker.BodyMaxBytes), Closed: f.Status.StatusCategory.Key == "done",
-		Labels: labels(f.Labels), Assignees: assignee(f.Assignee.AccountID, f.Assignee.DisplayName),
-		Author: cmp.Or(f.Creator, f.Reporter).person(), CreatedAt: f.Created.at, UpdatedAt: f.Updated.at,
+		External: x, Title: f.Summary, Body: tracker.ClipWithin(string(f.Description.value), tracker.BodyMaxBytes), Closed: f.Status.StatusCategory.Key == "done",
+		Labels: labels(f.Labels.value), Assignees: assignee(f.Assignee.value.named()),
+		Author: p.author(event), CreatedAt: f.Created.at, UpdatedAt: f.Updated.at,
+		Omitted: provider.Omitted{
+			Body: !f.Description.present, Labels: !f.Labels.present, Assignees: !f.Assignee.present, Author: !f.Creator.present || !f.Reporter.present,
+		},
 	}
 	i.Status = provider.Status{Named: status(f.Status.Name), Terminal: i.Closed}
-	if f.Reporter.AccountType == "customer" { // an app or an agent may have entered the customer's text
-		i.Author = f.Reporter.person()
-	}
 	if event == eventCreated {
 		return provider.Report{Issue: i, Actions: []provider.Action{{Kind: provider.Opened, By: i.Author}}}
 	}
@@ -186,11 +229,18 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 		case "summary":
 			actions = append(actions, provider.Action{Kind: provider.Renamed, Value: provider.Named{Name: c.ToString}, From: c.FromString})
 		case "description":
-			actions = append(actions, provider.Action{Kind: provider.Edited, From: fromWiki(c.FromString)})
+			if i.Omitted.Body {
+				i.Body = tracker.ClipWithin(fromWiki(c.ToString), tracker.BodyMaxBytes)
+			}
+			actions = append(actions, provider.Action{Kind: provider.Edited, From: tracker.ClipWithin(fromWiki(c.FromString), tracker.BodyMaxBytes)})
 		case "labels": // a label has no spaces
 			actions = append(actions, provider.Difference(labels(strings.Fields(c.FromString)), labels(strings.Fields(c.ToString)), provider.Unlabeled, provider.Labeled)...)
 		case "assignee":
-			actions = append(actions, provider.Difference(assignee(c.From, c.FromString), assignee(c.To, c.ToString), provider.Unassigned, provider.Assigned)...)
+			from, to := provider.Named{ID: c.From, Name: c.FromString}, provider.Named{ID: c.To, Name: c.ToString}
+			if u := f.Assignee.value; c.To != "" && slices.Contains([]string{u.AccountID, u.Key, u.Name}, c.To) {
+				to = u.named() // the item may have another of the user's ids, and never has the login
+			}
+			actions = append(actions, provider.Difference(assignee(from), assignee(to), provider.Unassigned, provider.Assigned)...)
 		case "status":
 			if c.To == f.Status.ID { // the two names may be in different languages
 				c.ToString = f.Status.Name
@@ -204,7 +254,11 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 	for n := range actions {
 		actions[n].By = p.User.person()
 	}
-	return provider.Report{Issue: i, Actions: actions}
+	r := provider.Report{Issue: i, Actions: actions}
+	if c := &p.Comment; c.ID != "" && !c.Created.at.IsZero() && c.Visibility == nil && !c.Updated.at.After(c.Created.at) {
+		r.Comments = p.comments(x) // Data Center has a new or edited comment here
+	}
+	return r
 }
 
 // status identifies a status by its name, so that projects share their columns.
@@ -217,9 +271,9 @@ func labels(names []string) (all []provider.Named) {
 	return all
 }
 
-func assignee(accountID, name string) []provider.Named {
-	if accountID == "" {
+func assignee(n provider.Named) []provider.Named {
+	if n.ID == "" {
 		return nil
 	}
-	return []provider.Named{{ID: accountID, Name: cmp.Or(name, accountID)}}
+	return []provider.Named{{ID: n.ID, Name: cmp.Or(n.Name, n.ID)}}
 }

@@ -55,8 +55,8 @@ const (
       labels(first: 100) { nodes { id name } }
       history(first: 20) {
         nodes {
-          createdAt updatedAt actor { ...user } botActor { type name }
-          fromState { ...state } toState { ...state } addedLabelIds removedLabelIds fromAssigneeId toAssigneeId
+          createdAt updatedAt actorId actor { ...user } botActor { type name }
+          fromStateId fromState { ...state } toState { ...state } addedLabelIds removedLabelIds fromAssigneeId toAssigneeId
           fromTitle toTitle updatedDescription trashed
         }
       }
@@ -93,7 +93,7 @@ const (
 	queryTarget = `query Target($issue: ID!) {
   issues(first: 1, includeArchived: true, filter: {id: {eq: $issue}}) {
     nodes {
-      id updatedAt state { ...state } assignee { ...user } labels(first: 100) { nodes { id name } }
+      id updatedAt state { ...state } assignee { ...user } labels(first: 100) { nodes { id name parent { id } } }
       team { id key states(first: 100) { nodes { ...state } } }
     }
   }
@@ -101,7 +101,7 @@ const (
 
 	queryLabel = `query Label($name: String!, $team: ID!) {
   issueLabels(first: 1, filter: {name: {eqIgnoreCase: $name}, isGroup: {eq: false}, or: [{team: {id: {eq: $team}}}, {team: {null: true}}]}) {
-    nodes { id name }
+    nodes { id name parent { id } }
   }
 }`
 

@@ -81,8 +81,11 @@ type issue struct {
 	State                                   state
 	Labels                                  list[provider.Named]
 	Assignee, Creator, ExternalUserCreator  user
-	ExternalUserCreatorID                   string
 	BotActor                                bot
+
+	// Only webhooks have these. They may omit the objects.
+	LabelIDs                                     []string
+	AssigneeID, CreatorID, ExternalUserCreatorID string
 
 	// Only responses have these.
 	History          list[entry]
@@ -98,18 +101,19 @@ type entry struct {
 	BotActor                       bot
 	FromState, ToState             state
 	AddedLabelIDs, RemovedLabelIDs []string
+	ActorID, FromStateID           string
 	FromAssigneeID, ToAssigneeID   string
 	FromTitle, ToTitle             string
 	UpdatedDescription, Trashed    bool
 }
 
 type comment struct {
-	ID, Body, URL       string
-	CreatedAt, EditedAt time.Time
-	User, ExternalUser  user
-	ExternalUserID      string
-	BotActor            bot
-	Issue               issue
+	ID, Body, URL          string
+	CreatedAt, EditedAt    time.Time
+	User, ExternalUser     user
+	UserID, ExternalUserID string
+	BotActor               bot
+	Issue                  issue
 }
 
 type relation struct {
@@ -126,18 +130,20 @@ type attachment struct {
 	IssueID, CreatorID    string
 }
 
-// login returns a member's user name. Webhooks have it only as the end of the profile's URL.
+// login returns a member's user name; "" if only the id is known. Webhooks have it only as the end of the
+// profile's URL.
 func (u user) login() string {
 	_, name, _ := strings.Cut(u.URL, "/profiles/")
 	name, _ = url.PathUnescape(name)
-	return cmp.Or(name, u.Name, u.ID)
+	return cmp.Or(name, u.Name)
 }
 
 func (u user) named() provider.Named { return provider.Named{ID: u.ID, Name: u.login()} }
 
 // person returns who did something: an external user, or else a member, or else a bot. Members include
 // guests, who may change the issues that they see. External users write through Slack, email, a support
-// tool or a synced GitHub issue, and are the outsiders.
+// tool or a synced GitHub issue, and are the outsiders. A comment or a history entry without any is an
+// automation's, as the schema says.
 func person(external, member user, b bot) provider.Person {
 	switch {
 	case external.ID != "":
@@ -178,15 +184,16 @@ func (i *issue) external() tracker.External {
 }
 
 func (i *issue) author() provider.Person {
-	external := i.ExternalUserCreator
-	external.ID = cmp.Or(external.ID, i.ExternalUserCreatorID)
-	return person(external, i.Creator, i.BotActor)
+	if i.ExternalUserCreator.ID == "" && i.Creator.ID == "" && i.BotActor.Type == "" {
+		return provider.Person{}
+	}
+	return person(i.ExternalUserCreator, i.Creator, i.BotActor)
 }
 
 // editor returns who is responsible for an edit of the text. An integration may relay the edit of an
-// external author.
+// external author. Another external user is responsible for their own.
 func (i *issue) editor(by provider.Person) provider.Person {
-	if author := i.author(); author.Presumed == tracker.Outsider && (by.Bot || by.Presumed == tracker.Outsider) {
+	if author := i.author(); author.Presumed == tracker.Outsider && (by.Bot || by.Login == "") {
 		return author
 	}
 	return by
@@ -198,9 +205,11 @@ func (i *issue) snapshot(hook *trigger.Hook) provider.Issue {
 		Status: i.State.status(hook), Labels: i.Labels.Nodes, Author: i.author(), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
 	}
 	out.Closed = out.Status.Terminal
-	if i.Assignee.ID != "" {
+	if i.Assignee.login() != "" {
 		out.Assignees = []provider.Named{i.Assignee.named()}
 	}
+	out.Omitted.Labels = len(i.LabelIDs) > len(out.Labels)
+	out.Omitted.Assignees = i.Assignee.ID != "" && out.Assignees == nil
 	return out
 }
 
@@ -218,6 +227,7 @@ func (i *issue) report(hook *trigger.Hook) provider.Report {
 	var trashedBy provider.Person
 	slices.SortFunc(i.History.Nodes, func(a, b entry) int { return a.CreatedAt.Compare(b.CreatedAt) })
 	for _, e := range i.History.Nodes {
+		e.Actor.ID = cmp.Or(e.Actor.ID, e.ActorID)
 		by := person(user{}, e.Actor, e.BotActor)
 		if e.Trashed {
 			trashedBy = by
@@ -256,7 +266,7 @@ func (e *entry) changes(hook *trigger.Hook) []provider.Action {
 		provider.Difference(byID(e.FromAssigneeID), byID(e.ToAssigneeID), provider.Unassigned, provider.Assigned),
 	)
 	if from, to := e.FromState.status(hook), e.ToState.status(hook); to.ID != "" && to.ID != from.ID {
-		actions = append(actions, provider.Action{Kind: provider.Moved, Value: to.Named, From: from.ID})
+		actions = append(actions, provider.Action{Kind: provider.Moved, Value: to.Named, From: cmp.Or(from.ID, e.FromStateID)})
 	}
 	return actions
 }
@@ -272,9 +282,7 @@ func byID(ids ...string) (all []provider.Named) {
 }
 
 func (c *comment) translate() provider.Comment {
-	external := c.ExternalUser
-	external.ID = cmp.Or(external.ID, c.ExternalUserID)
-	return provider.Comment{ID: c.ID, Body: c.Body, URL: c.URL, By: person(external, c.User, c.BotActor), At: c.CreatedAt, Edited: !c.EditedAt.IsZero()}
+	return provider.Comment{ID: c.ID, Body: c.Body, URL: c.URL, By: person(c.ExternalUser, c.User, c.BotActor), At: c.CreatedAt, Edited: !c.EditedAt.IsZero()}
 }
 
 // pull returns the pull request of an attachment; nil if it has none. Linear does not say who merged it.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,8 @@ const (
 const (
 	actionCreate = "create"
 	actionRemove = "remove"
+	// typeExternalUser is a type of actors, in lower case.
+	typeExternalUser = "externaluser"
 	// tolerance is how far a webhook's timestamp may be from the clock. Linear's last retry comes after seven
 	// hours, and may have the first attempt's timestamp. A replay until then is like any repeat.
 	tolerance = 8 * time.Hour
@@ -86,15 +89,36 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, now time.T
 	return d, err
 }
 
+// sender returns the actor, who is unknown if the webhook has none.
 func (p *payload) sender() provider.Person {
 	switch a := p.Actor; strings.ToLower(a.Type) {
+	case "":
+		return provider.Person{ID: a.ID, Login: a.login()}
 	case "user":
 		return person(user{}, a.user, bot{})
-	case "externaluser":
+	case typeExternalUser:
 		return person(a.user, user{}, bot{})
 	default:
 		return person(user{}, user{}, bot{Type: cmp.Or(a.Service, a.Type), Name: a.Name})
 	}
+}
+
+// member returns a user whose object a webhook may omit beside the id. The name is then known only if
+// that is the actor.
+func (p *payload) member(object user, id string) user {
+	if object.ID == "" && id != "" && id == p.Actor.ID {
+		return p.Actor.user
+	}
+	return cmp.Or(object, user{ID: id})
+}
+
+// externalUser is member for an external user. It also notes if that is the actor.
+func (p *payload) externalUser(object user, id string) user {
+	u := p.member(object, id)
+	if u.ID != "" && u.ID == p.Actor.ID {
+		p.Actor.Type = typeExternalUser
+	}
+	return u
 }
 
 func (p *payload) parseIssue(hook *trigger.Hook, d *provider.Delivery) error {
@@ -103,6 +127,9 @@ func (p *payload) parseIssue(hook *trigger.Hook, d *provider.Delivery) error {
 		return errPayload
 	}
 	i.URL = cmp.Or(i.URL, p.URL)
+	i.Assignee = p.member(i.Assignee, i.AssigneeID)
+	i.Creator = p.member(i.Creator, i.CreatorID)
+	i.ExternalUserCreator = p.externalUser(i.ExternalUserCreator, i.ExternalUserCreatorID)
 	if i.Trashed || p.Action == actionRemove && i.ArchivedAt.IsZero() { // an issue that is only archived keeps its card
 		d.Reports = []provider.Report{i.deleted(p.sender())}
 		return nil
@@ -111,10 +138,14 @@ func (p *payload) parseIssue(hook *trigger.Hook, d *provider.Delivery) error {
 		return errPayload
 	}
 	r := provider.Report{Issue: i.snapshot(hook), Actions: p.changes(hook, &i)}
+	r.Issue.Omitted.Author = i.ExternalUserCreator.Name == ""
+	if omitted := r.Issue.Omitted; omitted.Labels || omitted.Assignees {
+		d.LookUp = []tracker.External{i.external()}
+	}
 	if p.Action == actionCreate {
 		// The author is responsible for all of it, also if an integration has created it for an external user.
 		by := r.Issue.Author
-		if sender := p.sender(); by.Presumed == "" && (sender.Bot || sender.Presumed == tracker.Outsider) {
+		if sender := p.sender(); by.Presumed == "" && (by.Login == "" || sender.Bot || sender.Presumed == tracker.Outsider) {
 			by = sender
 		}
 		r.Issue.Author = by
@@ -134,18 +165,28 @@ func (p *payload) changes(hook *trigger.Hook, i *issue) (actions []provider.Acti
 		actions = append(actions, provider.Action{Kind: provider.Edited, From: tracker.ClipWithin(was.Description.value, tracker.BodyMaxBytes), By: i.editor(sender)})
 	}
 	if was.LabelIDs.changed {
-		actions = append(actions, provider.Difference(byID(was.LabelIDs.value...), now.Labels, provider.Unlabeled, provider.Labeled)...)
+		actions = append(actions, provider.Difference(byID(was.LabelIDs.value...), withIDs(now.Labels, i.LabelIDs...), provider.Unlabeled, provider.Labeled)...)
 	}
 	if was.AssigneeID.changed {
-		actions = append(actions, provider.Difference(byID(was.AssigneeID.value), now.Assignees, provider.Unassigned, provider.Assigned)...)
+		actions = append(actions, provider.Difference(byID(was.AssigneeID.value), withIDs(now.Assignees, i.Assignee.ID), provider.Unassigned, provider.Assigned)...)
 	}
 	if was.StateID.changed {
-		actions = append(actions, provider.Action{Kind: provider.Moved, Value: now.Status.Named, From: state{ID: was.StateID.value}.status(hook).ID})
+		actions = append(actions, provider.Action{Kind: provider.Moved, Value: now.Status.Named, From: was.StateID.value})
 	}
 	for n := range actions {
 		actions[n].By = cmp.Or(actions[n].By, sender)
 	}
-	return actions
+	// What is added without a name has to wait for a snapshot that has it.
+	return slices.DeleteFunc(actions, func(a provider.Action) bool {
+		return (a.Kind == provider.Labeled || a.Kind == provider.Assigned) && a.Value.Name == ""
+	})
+}
+
+// withIDs returns labels or assignees, and in addition those that are only known by their ids.
+func withIDs(named []provider.Named, ids ...string) []provider.Named {
+	return slices.Concat(named, slices.DeleteFunc(byID(ids...), func(n provider.Named) bool {
+		return slices.ContainsFunc(named, func(o provider.Named) bool { return o.ID == n.ID })
+	}))
 }
 
 func (p *payload) parseComment(hook *trigger.Hook, d *provider.Delivery) error {
@@ -158,6 +199,8 @@ func (p *payload) parseComment(hook *trigger.Hook, d *provider.Delivery) error {
 	}
 	data.Issue.ID = cmp.Or(data.Issue.ID, data.IssueID)
 	data.URL = p.URL
+	data.User = p.member(data.User, data.UserID)
+	data.ExternalUser = p.externalUser(data.ExternalUser, data.ExternalUserID)
 	switch {
 	case p.Action != actionCreate:
 		d.Ignored = "only new comments are used"

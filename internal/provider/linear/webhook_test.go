@@ -57,7 +57,7 @@ func TestParseFindsOutsidersAndBots(t *testing.T) {
 		`"type": "Issue", "action": "update", ` + bySlack + `, "data": {` + anIssue + `, ` + external + `}, "updatedFrom": {"description": "x"}`: stranger,
 		`"type": "Issue", "action": "update", ` + byAlice + `, "data": {` + anIssue + `, ` + external + `}, "updatedFrom": {"description": "x"}`: alice,
 		`"type": "Issue", "action": "update", ` + bySlack + `, "data": {` + anIssue + `}, "updatedFrom": {"stateId": "s1"}`:                      {ID: "slack", Login: "slack", Bot: true},
-		`"type": "Issue", "action": "update", "actor": null, "data": {` + anIssue + `}, "updatedFrom": {"stateId": "s1"}`:                        {ID: "linear", Login: "linear", Bot: true},
+		`"type": "Issue", "action": "update", "actor": null, "data": {` + anIssue + `}, "updatedFrom": {"stateId": "s1"}`:                        {},
 
 		comment + `"externalUser": {"id": "e", "name": "alice"}}, ` + bySlack:             stranger,
 		comment + `"user": {"id": "a", "name": "app", "email": "a@oauthapp.linear.app"}}`: {ID: "a", Login: "app", Bot: true},

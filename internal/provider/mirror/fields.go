@@ -60,7 +60,10 @@ func (g *merge) snapshotFields() map[string]string {
 	if g.d.Partial {
 		return fields
 	}
-	fields[fieldTitle], fields[fieldBody] = digest(i.Title), digest(i.Body)
+	fields[fieldTitle] = digest(i.Title)
+	if !i.Omitted.Body {
+		fields[fieldBody] = digest(i.Body)
+	}
 	if i.Closed {
 		fields[fieldState] = stateClosed
 	} else if !g.d.NoState {
@@ -82,9 +85,9 @@ func (g *merge) snapshotLists(key string) bool {
 		return false
 	}
 	if isLabel(key) {
-		return g.d.Issue.Labels != nil
+		return g.d.Issue.Labels != nil && !g.d.Issue.Omitted.Labels
 	}
-	return isListed(key) && g.d.Issue.Assignees != nil
+	return isListed(key) && g.d.Issue.Assignees != nil && !g.d.Issue.Omitted.Assignees
 }
 
 // actionFields returns the fields that the action is about.

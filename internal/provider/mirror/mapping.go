@@ -60,6 +60,9 @@ func (m *Mapping) statusColumn(id string) string {
 	return ""
 }
 
+// lacksColumn reports whether id names a status for which no column stands.
+func (m *Mapping) lacksColumn(id string) bool { return id != "" && m.statusColumn(id) == "" }
+
 // follows reports whether the card's column follows the hook's project. Another board has other
 // columns, and may follow another project.
 func (m *Mapping) follows(card *tracker.Card) bool {

@@ -49,7 +49,7 @@ var (
 // Change.ByAuthor).
 func Merge(m Mapping, d *Change) tracker.Changer {
 	return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		g := &merge{Mapping: m, d: d, card: card, now: now}
+		g := &merge{Mapping: m, d: d.withAuthorOf(card), card: card, now: now}
 		switch {
 		case card == nil && (d.Gone() || m.OnlyExisting), d.Partial && d.Status != nil && m.Project == nil:
 			return nil, nil, nil
@@ -83,6 +83,21 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 		}
 		return card, event, nil
 	}
+}
+
+// withAuthorOf returns the change with the author that the card knows, if the delivery only guesses. An
+// edit that no other person has made is then that author's, because an integration may relay it.
+func (d *Change) withAuthorOf(card *tracker.Card) *Change {
+	if card == nil || card.Author.IsZero() || !d.Issue.Omitted.Author {
+		return d
+	}
+	out := *d
+	out.Issue.Author = provider.Person{ID: d.Issue.Author.ID, Login: card.Author.Login, Presumed: card.Author.Presumed}
+	byGuess := d.Sender == d.Issue.Author && d.Sender.Presumed == tracker.Outsider
+	if d.Action == provider.Edited && (byGuess || d.ByBot() || d.Sender.Login == "") {
+		out.Sender = out.Issue.Author
+	}
+	return &out
 }
 
 // merge is one delivery that is being applied to one card.
@@ -336,6 +351,10 @@ func (g *merge) applyAction(key string, c change) {
 			from = c.from
 		}
 		g.setField(g.before, key, value, from)
+	}
+	// An old status without a column only falls back on one, so it is unknown where the issue came from.
+	if isStatus(key) && g.lacksColumn(c.from) && (same || g.statusColumn(f.Value) == "") && g.hasValue(g.before, key, c.from) {
+		g.before.ColumnID = ""
 	}
 	if key == fieldState && value == "" && !g.d.ByBot() && g.card.ColumnID != g.before.ColumnID {
 		// A person has reopened the issue. That event shows all labels to the triggers,

@@ -22,20 +22,22 @@ func (i linearIssue) Merge(url string) { i.Attach(url, "closes", "merged") }
 
 var _ providertest.Related = linearIssue{}
 
+func linearWebhooks(s *lineartest.Server) (all []providertest.Webhook) {
+	s.Flush(providertest.Secret, func(header http.Header, body []byte) {
+		all = append(all, providertest.Webhook{Header: header, Body: body})
+	})
+	return all
+}
+
 func TestLinearConforms(t *testing.T) {
 	t.Parallel()
 	providertest.Run(t, func(t *testing.T) providertest.Subject {
 		s := lineartest.New(t)
 		return providertest.Subject{
-			Spec:  trigger.HookSpec{Provider: "linear", Server: s.URL, Repositories: []string{"ENG"}, Blockers: true, LinkPullRequests: true},
-			Token: lineartest.Token,
-			Open:  func(title string) providertest.Issue { return linearIssue{s.Open("ENG", title)} },
-			Webhooks: func() (all []providertest.Webhook) {
-				s.Flush(providertest.Secret, func(header http.Header, body []byte) {
-					all = append(all, providertest.Webhook{Header: header, Body: body})
-				})
-				return all
-			},
+			Spec:     trigger.HookSpec{Provider: "linear", Server: s.URL, Repositories: []string{"ENG"}, Blockers: true, LinkPullRequests: true},
+			Token:    lineartest.Token,
+			Open:     func(title string) providertest.Issue { return linearIssue{s.Open("ENG", title)} },
+			Webhooks: func() []providertest.Webhook { return linearWebhooks(s) },
 		}
 	})
 }

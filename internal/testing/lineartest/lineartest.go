@@ -1,12 +1,9 @@
-// Package lineartest is a stand-in for Linear, written from its schema and documentation. It has the teams
-// ENG and OPS, and records webhooks without sending them.
+// Package lineartest is a stand-in for Linear. Its API follows the schema, and its webhooks, which it records
+// without sending them, the shape of captured ones. It has the teams ENG and OPS, and the labels agent, seen,
+// working and agent-failed. The last two are in one group.
 package lineartest
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -58,9 +55,14 @@ func New(t *testing.T) *Server {
 		s.teams = append(s.teams, Object{"id": "team-" + key, "key": key, "name": "Team " + key, "states": states})
 	}
 	for _, name := range []string{"alice", "bob"} {
-		s.users = append(s.users, Object{"id": "user-" + name, "name": "Ms " + name, "displayName": name, "url": s.URL + "/acme/profiles/" + name})
+		s.users = append(s.users, Object{"id": "user-" + name, "name": "Ms " + name, "displayName": name, "email": name + "@example.com", "url": s.URL + "/acme/profiles/" + name})
 	}
 	s.labels = []Object{{"id": "label-agent", "name": "agent", "isGroup": false}, {"id": "label-seen", "name": "seen", "isGroup": false, "team": s.teams[0]}}
+	group := Object{"id": "label-stage", "name": "stage", "isGroup": true}
+	s.labels = append(s.labels, group)
+	for _, name := range []string{"working", "agent-failed"} {
+		s.labels = append(s.labels, Object{"id": "label-" + name, "name": name, "isGroup": false, "parent": group})
+	}
 	return s
 }
 
@@ -89,6 +91,8 @@ func pick(value any, fields ...string) Object {
 	}
 	return out
 }
+
+func idOf(value any) any { return pick(value, "id")["id"] }
 
 func add(o Object, field string, entry Object) { o[field] = append(o[field].([]Object), entry) }
 
@@ -141,7 +145,8 @@ func (s *Server) resolve(mutation bool, name string, args Object) (any, *Failure
 	return done, nil
 }
 
-func labelIDs(issue Object) (ids []any) {
+func labelIDs(issue Object) []any {
+	ids := []any{}
 	for _, l := range issue["labels"].([]Object) {
 		ids = append(ids, l["id"])
 	}
@@ -150,36 +155,28 @@ func labelIDs(issue Object) (ids []any) {
 
 func (s *Server) update(issue, input Object) *Failure {
 	now, team := s.now(), issue["team"].(Object)
-	entry := Object{"id": uuid.NewString(), "createdAt": now, "updatedAt": now, "actor": s.users[0]}
+	entry := Object{"id": uuid.NewString(), "createdAt": now, "updatedAt": now, "actor": s.users[0], "actorId": s.users[0]["id"]}
 	from := Object{"updatedAt": issue["updatedAt"]}
+	if input["addedLabelIds"] != nil || input["removedLabelIds"] != nil {
+		from["labelIds"] = labelIDs(issue)
+		if failure := s.relabel(issue, input); failure != nil {
+			return failure
+		}
+		maps.Copy(entry, pick(input, "addedLabelIds", "removedLabelIds"))
+	}
 	if id, ok := input["stateId"]; ok {
 		state := find(team["states"].([]Object), "id", id)
 		if state == nil {
 			return invalid("the state is of another team")
 		}
 		from["stateId"] = issue["state"].(Object)["id"]
-		maps.Copy(entry, Object{"fromState": issue["state"], "toState": state})
+		maps.Copy(entry, Object{"fromState": issue["state"], "fromStateId": from["stateId"], "toState": state})
 		issue["state"] = state
 	}
 	if id, ok := input["assigneeId"]; ok {
-		from["assigneeId"] = pick(issue["assignee"], "id")["id"]
+		from["assigneeId"] = idOf(issue["assignee"])
 		maps.Copy(entry, Object{"fromAssigneeId": from["assigneeId"], "toAssigneeId": id})
 		issue["assignee"] = find(s.users, "id", id)
-	}
-	for _, field := range []string{"addedLabelIds", "removedLabelIds"} {
-		ids, _ := input[field].([]any)
-		for _, id := range ids {
-			label := find(s.labels, "id", id)
-			if owner := pick(label["team"], "id"); label == nil || owner != nil && owner["id"] != team["id"] {
-				return invalid("the label is of another team")
-			}
-			from["labelIds"] = labelIDs(issue)
-			entry[field] = ids
-			issue["labels"] = slices.DeleteFunc(issue["labels"].([]Object), func(l Object) bool { return l["id"] == id })
-			if field == "addedLabelIds" {
-				add(issue, "labels", label)
-			}
-		}
 	}
 	if issue["updatedAt"] = now; now.Sub(issue["createdAt"].(time.Time)) > 3*time.Minute {
 		add(issue, "history", entry)
@@ -188,50 +185,33 @@ func (s *Server) update(issue, input Object) *Failure {
 	return nil
 }
 
+// relabel adds and removes labels. An issue can have only one label of a group.
+func (s *Server) relabel(issue, input Object) *Failure {
+	added, _ := input["addedLabelIds"].([]any)
+	removed, _ := input["removedLabelIds"].([]any)
+	labels := slices.DeleteFunc(slices.Clone(issue["labels"].([]Object)), func(l Object) bool {
+		return slices.Contains(removed, l["id"]) || slices.Contains(added, l["id"])
+	})
+	for _, id := range added {
+		label := find(s.labels, "id", id)
+		if owner := idOf(label["team"]); label == nil || owner != nil && owner != idOf(issue["team"]) {
+			return invalid("the label is of another team")
+		}
+		if group := idOf(label["parent"]); group != nil && slices.ContainsFunc(labels, func(l Object) bool { return idOf(l["parent"]) == group }) {
+			return invalid("the issue has another label of that group")
+		}
+		labels = append(labels, label)
+	}
+	issue["labels"] = labels
+	return nil
+}
+
 // comment does not update the issue, because nothing promises that.
 func (s *Server) comment(issue Object, id, body any) {
 	comment := Object{"id": id, "body": body, "createdAt": s.now(), "user": s.users[0], "url": fmt.Sprint(issue["url"], "#comment-", id)}
 	s.comments = append(s.comments, comment)
 	add(issue, "comments", comment)
-	data := pick(comment, "id", "body", "createdAt")
-	maps.Copy(data, Object{"issueId": issue["id"], "user": pick(s.users[0], "id", "name", "url"), "issue": pick(issueData(issue), "id", "identifier", "team", "title", "url")})
-	s.notify("Comment", "create", data, nil)
-}
-
-func issueData(issue Object) Object {
-	data := pick(issue, "id", "identifier", "number", "url", "title", "createdAt", "updatedAt", "archivedAt", "trashed")
-	labels := []Object{}
-	for _, l := range issue["labels"].([]Object) {
-		labels = append(labels, pick(l, "id", "name"))
-	}
-	maps.Copy(data, Object{
-		"labels": labels, "team": pick(issue["team"], "id", "key", "name"), "state": pick(issue["state"], "id", "name", "type"),
-		"assignee": pick(issue["assignee"], "id", "name", "url"), "creator": pick(issue["creator"], "id", "name", "url"),
-	})
-	return data
-}
-
-func (s *Server) notify(kind, action string, data, from Object) {
-	actor := pick(s.users[0], "id", "name", "url")
-	actor["type"] = "user"
-	s.outbox = append(s.outbox, Object{"type": kind, "action": action, "data": data, "updatedFrom": from, "actor": actor, "url": data["url"]})
-}
-
-// Flush passes the signed webhooks since its previous call to a function.
-func (s *Server) Flush(secret string, each func(header http.Header, body []byte)) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, payload := range s.outbox {
-		payload["webhookTimestamp"] = time.Now().UnixMilli()
-		body, _ := json.Marshal(payload)
-		mac := hmac.New(sha256.New, []byte(secret))
-		mac.Write(body)
-		each(http.Header{
-			"Content-Type": {"application/json; charset=utf-8"}, "Linear-Delivery": {uuid.NewString()},
-			"Linear-Event": {fmt.Sprint(payload["type"])}, "Linear-Signature": {hex.EncodeToString(mac.Sum(nil))},
-		}, body)
-	}
-	s.outbox = nil
+	s.notify("Comment", "create", commentData(issue, comment), nil)
 }
 
 // Issue is an issue of the stand-in. Its methods act as alice.
@@ -271,9 +251,14 @@ func (i *Issue) update(input Object) {
 	}
 }
 
-// Label adds the label agent or seen.
+// Label adds a label.
 func (i *Issue) Label(name string) {
 	i.locked(func() { i.update(Object{"addedLabelIds": []any{"label-" + name}}) })
+}
+
+// Assign sets the assignee, alice or bob.
+func (i *Issue) Assign(name string) {
+	i.locked(func() { i.update(Object{"assigneeId": "user-" + name}) })
 }
 
 // Move sets the status.
@@ -311,12 +296,12 @@ func (i *Issue) Attach(url, linkKind, status string) {
 	i.locked(func() {
 		a := find(i.o["attachments"].([]Object), "url", url)
 		if a == nil {
-			a = Object{"id": uuid.NewString(), "url": url, "title": "Fix it", "issue": i.o, "issueId": i.ID}
+			a = Object{"id": uuid.NewString(), "url": url, "title": "Fix it", "issue": i.o, "issueId": i.ID, "createdAt": i.s.now(), "sourceType": "github"}
 			add(i.o, "attachments", a)
 			i.s.attachments = append(i.s.attachments, a)
 		}
 		maps.Copy(a, Object{"updatedAt": i.s.now(), "metadata": Object{"status": status, "linkKind": linkKind, "userLogin": "octo", "mergedAt": nil}})
-		i.s.notify("Attachment", "update", pick(a, "id", "url", "title", "issueId", "updatedAt", "metadata"), nil)
+		i.s.notify("Attachment", "update", pick(a, "id", "url", "title", "issueId", "createdAt", "updatedAt", "sourceType", "metadata"), nil)
 	})
 }
 
