@@ -17,6 +17,8 @@ type Report struct {
 	Issue Issue
 	// Partial is set if Issue has only its External, and is no snapshot.
 	Partial bool
+	// NoStatus is set if the issue's status is unknown. Issue.Status is then zero, and the card keeps its status.
+	NoStatus bool
 	// Actions are the changes that a webhook reports, or the issue's history, oldest first. They may be
 	// incomplete: a difference that only the snapshot shows is an unknown person's change.
 	Actions []Action

@@ -283,7 +283,7 @@ func (g *merge) applySnapshot(key, value string) {
 		noteFact(up, key, tracker.Fact{Value: value, At: at})
 		return
 	}
-	if isStatus(key) && g.writesStatus {
+	if isStatus(key) && g.writesStatus && (!g.d.Status.Inline || g.d.ByBot()) {
 		return // The tracker's own workflow may have set it
 	}
 	// The snapshot does not say who made this change. If a bot sent the delivery, the
@@ -309,7 +309,8 @@ func (g *merge) applyAction(key string, c change) {
 	if sent != nil && !sent.Until.IsZero() || g.isRemovedSince(key, value, at) {
 		return // the mirror has it, or something later
 	}
-	exact, laterID := f.Delivery != "" && g.d.ID != "", g.d.follows(f)
+	// The history is read before each write of a status, so an entry that is new is later than that write.
+	exact, laterID := f.Delivery != "" && g.d.ID != "", g.d.follows(f) || isStatus(key) && g.d.Seq > f.Seq
 	// A label or assignee with another name is the same one, renamed.
 	same := f.Value == value || isListed(key) && f.Value != "" && value != ""
 	// covered: the mirror's value is as new as the action.
