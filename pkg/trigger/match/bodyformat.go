@@ -3,7 +3,6 @@ package match
 import (
 	"encoding/xml"
 	"fmt"
-	"mime"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,17 +15,22 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// escaperFor returns the function that escapes values in a text body with these headers, or nil if
-// its Content-Type has no escapes that triggerd knows.
-func escaperFor(headers map[string]string) func(string) string {
-	var media string
+// mediaType returns the Content-Type among a bot's headers, in lower case and without parameters.
+func mediaType(headers map[string]string) string {
 	for name, value := range headers {
 		if strings.EqualFold(name, "Content-Type") {
-			media, _, _ = mime.ParseMediaType(value)
+			media, _, _ := strings.Cut(value, ";")
+			return strings.ToLower(strings.TrimSpace(media))
 		}
 	}
+	return ""
+}
+
+// escaperFor returns the function that escapes values in a text body of a media type, or nil if the
+// type has no escapes that triggerd knows.
+func escaperFor(media string) func(string) string {
 	switch {
-	case media == "application/x-www-form-urlencoded":
+	case media == mediaForm:
 		return escapeForm
 	case strings.HasSuffix(media, "/json"), strings.HasSuffix(media, "+json"):
 		return escapeJSON

@@ -37,8 +37,8 @@ type Launch struct {
 // bodyTemplate is a compiled template: a JSON value with a template for each text.
 type bodyTemplate struct {
 	value any
-	// escape, if set, is applied to the values of a text's expressions.
-	escape func(string) string
+	// media is the type that the bot's headers give the body, if any.
+	media string
 }
 
 // Bot has the compiled expressions of a bot. Safe for concurrent use.
@@ -53,8 +53,7 @@ type Bot struct {
 func StoredBot(s *trigger.BotSpec) *Bot {
 	b := &Bot{}
 	if s.Body != "" {
-		compiled, found := compileBody(s.Body)
-		compiled.escape = escaperFor(s.Headers)
+		compiled, found := compileBody(s.Body, mediaType(s.Headers))
 		if b.body = compiled; len(found) > 0 {
 			b.brokenBody = &found[0]
 		}
@@ -77,7 +76,7 @@ func (b *Bot) Body(l *Launch) (string, error) {
 	return b.body.render(l)
 }
 
-func compileBody(t trigger.Template) (out bodyTemplate, found faults) {
+func compileBody(t trigger.Template, media string) (out bodyTemplate, found faults) {
 	if len(t) > bodyTemplateMax {
 		found.add("body", "at most %d bytes", bodyTemplateMax)
 		return out, found
@@ -94,6 +93,14 @@ func compileBody(t trigger.Template) (out bodyTemplate, found faults) {
 	}
 	count := 0
 	out.value = compileTexts(value, "body", 0, &count, &found)
+	out.media = media
+	switch _, isText := value.(string); {
+	case isText:
+	case media == mediaForm:
+		checkForm(out.value, &found)
+	case media == mediaMultipart:
+		found.add("body", "can't be encoded as %s: use the Content-Type %s, or write the body as a string", mediaMultipart, mediaForm)
+	}
 	return out, found
 }
 
@@ -144,6 +151,9 @@ func (t *bodyTemplate) render(l *Launch) (string, error) {
 		return "", err
 	}
 	text, err := trigger.EncodeJSON(value)
+	if err == nil && t.media == mediaForm {
+		return encodeForm(text)
+	}
 	if err == nil && len(text) > 2*bodyMax {
 		err = fmt.Errorf("body: exceeds %d bytes", 2*bodyMax)
 	}
@@ -153,7 +163,7 @@ func (t *bodyTemplate) render(l *Launch) (string, error) {
 // renderText renders a body that is one text. If that is a single expression, its value is the whole
 // document, and is not escaped.
 func (t *bodyTemplate) renderText(text template, f *Facts) (string, error) {
-	escape := t.escape
+	escape := escaperFor(t.media)
 	if len(text) == 3 && text[0].text == "" && text[2].text == "" {
 		escape = nil
 	}
@@ -315,7 +325,7 @@ func plainNumbers(value any) any {
 // BotFaults returns what is wrong with the expressions of a bot.
 func BotFaults(b *trigger.Bot) (found []tracker.FieldError) {
 	if b.Body != "" {
-		_, wrong := compileBody(b.Body)
+		_, wrong := compileBody(b.Body, mediaType(b.Headers))
 		found = append(found, wrong...)
 	}
 	_, wrong := compileAnswer(&b.Answer)
