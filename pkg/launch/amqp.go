@@ -41,8 +41,10 @@ func (b *broker) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.L
 		p, err = b.connect(limited, login)
 	}
 	sent := err == nil
+	var blocking *amqp.Blocking
 	if sent {
 		err = p.publish(limited, r.Bot.AMQP, amqpMessage(&r))
+		blocking = p.blocking.Load()
 		b.idle.put(login, p)
 	}
 	if err == nil {
@@ -63,6 +65,9 @@ func (b *broker) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.L
 			failed.Definite = true
 			failed.Permanent = true
 		}
+	case blocking != nil && blocking.Active: // it may still read the message when the alarm ends
+		failed.Message = "it has blocked publishers, and did not confirm the message"
+		failed.Said = Excerpt(blocking.Reason, &r)
 	default:
 		failed.Message = b.failure(ctx, limited, err, sent)
 	}

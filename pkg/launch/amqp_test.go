@@ -77,6 +77,18 @@ func testBroker(t *testing.T, b brokertest.Broker) {
 		require.Equal(t, "application/json", m.ContentType)
 		require.JSONEq(t, `{"type":"launch"}`, string(m.Body))
 	}
+
+	b.RaiseMemoryAlarm(t)
+	l.http.timeout = 200 * time.Millisecond
+	var blocked *trigger.LaunchError
+	require.Eventually(t, func() bool { // a busy machine may time out before the broker says why
+		_, err := l.Launch(t.Context(), amqpRequest(b, toQueue))
+		blocked, _ = errors.AsType[*trigger.LaunchError](err)
+		return blocked != nil && blocked.Said == "low on memory"
+	}, 20*time.Second, time.Millisecond)
+	require.Contains(t, blocked.Message, "it has blocked publishers")
+	require.False(t, blocked.Definite, "the broker may read the message after the alarm")
+	require.False(t, blocked.Permanent)
 }
 
 func TestAMQP_AnUnconfirmedMessageMayHaveArrived(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
@@ -36,6 +37,8 @@ type publisher struct {
 	returned chan amqp.Return
 	closed   chan *amqp.Error
 	expiry   *time.Timer // while it is idle
+	// blocking is the broker's latest connection.blocked or connection.unblocked, if any.
+	blocking atomic.Pointer[amqp.Blocking]
 }
 
 // connect opens a publisher, if the broker is in an allowed network.
@@ -64,12 +67,20 @@ func (b *broker) connect(ctx context.Context, login amqpLogin) (_ *publisher, er
 	if err != nil {
 		return nil, err
 	}
+	go p.watchBlocking(p.conn.NotifyBlocked(make(chan amqp.Blocking)))
 	if p.channel, err = p.conn.Channel(); err != nil {
 		return nil, err
 	}
 	p.returned = p.channel.NotifyReturn(make(chan amqp.Return, 1))
 	p.closed = p.channel.NotifyClose(make(chan *amqp.Error, 1))
 	return p, p.channel.Confirm(false)
+}
+
+// watchBlocking records the notifications until the connection ends.
+func (p *publisher) watchBlocking(notifications <-chan amqp.Blocking) {
+	for blocking := range notifications {
+		p.blocking.Store(&blocking)
+	}
 }
 
 // publish sends a message, and waits for its confirmation.

@@ -36,6 +36,8 @@ type Broker interface {
 	// Stop ends the broker and its connections. Start starts it again, with its messages.
 	Stop(tb testing.TB)
 	Start(tb testing.TB)
+	// RaiseMemoryAlarm makes the broker block every connection that publishes, from now on.
+	RaiseMemoryAlarm(tb testing.TB)
 }
 
 // debianServer is the script behind Debian's rabbitmq-server, which would switch to the user rabbitmq.
@@ -46,6 +48,7 @@ type RabbitMQ struct {
 	port   int
 	env    []string
 	log    string
+	config string
 	server *exec.Cmd
 }
 
@@ -53,16 +56,16 @@ type RabbitMQ struct {
 func StartRabbitMQ(tb testing.TB) *RabbitMQ {
 	tb.Helper()
 	dir := tb.TempDir()
-	r := &RabbitMQ{port: freeport.Port(tb), log: filepath.Join(dir, "output")}
+	r := &RabbitMQ{port: freeport.Port(tb), log: filepath.Join(dir, "output"), config: filepath.Join(dir, "rabbitmq.conf")}
 	config := fmt.Sprintf("listeners.tcp.1 = 127.0.0.1:%d\ndistribution.listener.interface = 127.0.0.1\ndefault_user = %s\n", r.port, User)
-	require.NoError(tb, os.WriteFile(filepath.Join(dir, "rabbitmq.conf"), []byte(config), 0o600))
+	require.NoError(tb, os.WriteFile(r.config, []byte(config), 0o600))
 	advanced := fmt.Sprintf("[{rabbit, [{default_pass, <<%q>>}]}].\n", Password)
 	require.NoError(tb, os.WriteFile(filepath.Join(dir, "advanced.config"), []byte(advanced), 0o600))
 	r.env = []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "LANG=C.UTF-8",
 		"ERL_EPMD_ADDRESS=127.0.0.1", "ERL_EPMD_PORT=" + strconv.Itoa(freeport.Port(tb)),
 		"RABBITMQ_NODENAME=test@localhost", "RABBITMQ_DIST_PORT=" + strconv.Itoa(freeport.Port(tb)),
-		"RABBITMQ_CONFIG_FILE=" + filepath.Join(dir, "rabbitmq.conf"), "RABBITMQ_ADVANCED_CONFIG_FILE=" + filepath.Join(dir, "advanced.config"),
+		"RABBITMQ_CONFIG_FILE=" + r.config, "RABBITMQ_ADVANCED_CONFIG_FILE=" + filepath.Join(dir, "advanced.config"),
 		"RABBITMQ_MNESIA_BASE=" + dir, "RABBITMQ_LOG_BASE=" + dir, "RABBITMQ_ENABLED_PLUGINS_FILE=" + filepath.Join(dir, "plugins"),
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none +sbwtdcpu none +sbwtdio none",
 	}
@@ -118,6 +121,16 @@ func (r *RabbitMQ) Stop(tb testing.TB) {
 	_ = r.server.Process.Signal(syscall.SIGTERM)
 	_ = r.server.Wait()
 	r.server = nil
+}
+
+// RaiseMemoryAlarm implements Broker, by a restart with a limit that is always exceeded.
+func (r *RabbitMQ) RaiseMemoryAlarm(tb testing.TB) {
+	tb.Helper()
+	r.Stop(tb)
+	config, err := os.ReadFile(r.config)
+	require.NoError(tb, err)
+	require.NoError(tb, os.WriteFile(r.config, append(config, "vm_memory_high_watermark.absolute = 1MB\n"...), 0o600))
+	r.Start(tb)
 }
 
 // Take implements Broker.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	amqp "github.com/rabbitmq/amqp091-go"
@@ -25,6 +26,7 @@ const (
 	connectionTune    method = 10<<16 | 30
 	connectionOpen    method = 10<<16 | 40
 	connectionClose   method = 10<<16 | 50
+	connectionBlocked method = 10<<16 | 60
 	channelOpen       method = 20<<16 | 10
 	channelClose      method = 20<<16 | 40
 	basicPublish      method = 60<<16 | 40
@@ -45,6 +47,7 @@ const (
 type StandIn struct {
 	address string
 	stop    func()
+	alarm   atomic.Bool
 
 	mu       sync.Mutex
 	messages []amqp.Delivery
@@ -86,6 +89,9 @@ func (s *StandIn) Start(tb testing.TB) {
 // Stop implements Broker.
 func (s *StandIn) Stop(testing.TB) { s.stop() }
 
+// RaiseMemoryAlarm implements Broker.
+func (s *StandIn) RaiseMemoryAlarm(testing.TB) { s.alarm.Store(true) }
+
 // Take implements Broker. Of the properties it has the content type, the delivery mode and the id.
 func (s *StandIn) Take(testing.TB) []amqp.Delivery {
 	s.mu.Lock()
@@ -125,6 +131,11 @@ func (s *StandIn) serve(p peer) {
 			p.send(0, m+1)
 			return
 		case basicPublish:
+			if s.alarm.Load() {
+				p.send(0, connectionBlocked, short("low on memory"))
+				_, _ = io.Copy(io.Discard, p) // a blocked connection gets no more responses
+				return
+			}
 			tag++
 			s.publish(p, args, binary.BigEndian.AppendUint64(nil, tag))
 		}
