@@ -72,7 +72,10 @@ func (r *Run) Label(ctx context.Context, add, remove []string) error {
 	body := struct {
 		Add    []string `json:"add,omitempty"`
 		Remove []string `json:"remove,omitempty"`
-	}{add, remove}
+	}{Remove: remove}
+	for _, label := range add {
+		body.Add = append(body.Add, redact.Secrets(label, r.secrets...))
+	}
 	return r.callCard(ctx, client.Request{Method: http.MethodPost, Path: "/labels", Body: body}, nil)
 }
 
