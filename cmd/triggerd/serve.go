@@ -30,6 +30,7 @@ type timingFlags struct {
 	RetryBase       time.Duration `help:"First back-off after a failed attempt; it doubles, with full jitter." default:"15s"`
 	RetryCap        time.Duration `help:"Maximum back-off." default:"10m"`
 	Grace           time.Duration `help:"How long a shutdown waits for work in flight." default:"30s"`
+	ShutdownDelay   time.Duration `help:"How long a shutdown keeps serving after /readyz fails, so that a load balancer can remove the replica. --grace follows." default:"0s"`
 	Poll            time.Duration `help:"How often to look for work without a notification, with jitter." default:"200ms"`
 	HoleWait        time.Duration `help:"How long the tail waits for the event of a seq before it skips that seq." default:"3s"`
 	GitHubEvery     time.Duration `name:"github-every" help:"How often to poll GitHub for changes that it did not deliver. Unless it is set, hooks that receive no webhooks are polled every 15s." default:"5m"`
@@ -40,7 +41,7 @@ type timingFlags struct {
 }
 
 func (f timingFlags) timing(store time.Duration) server.Timing {
-	return server.Timing{HTTPTimeout: f.HTTPTimeout, GitHubEvery: f.GitHubEvery, Timing: engine.Timing{
+	return server.Timing{HTTPTimeout: f.HTTPTimeout, GitHubEvery: f.GitHubEvery, ShutdownDelay: f.ShutdownDelay, Timing: engine.Timing{
 		Lease: f.Lease, AttemptDeadline: f.AttemptDeadline, RetryBase: f.RetryBase, RetryCap: f.RetryCap,
 		Grace: f.Grace, Poll: f.Poll, HoleWait: f.HoleWait, EventRetention: f.EventRetention, RowRetention: f.RowRetention,
 		Slots: f.Slots, TailBatch: f.TailBatch, StoreTimeout: store,
@@ -166,7 +167,7 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 		}
 	}
 	log.Info().AnErr("why", context.Cause(ctx)).Msg("stopping")
-	stopBy = time.Now().Add(c.Grace)
+	stopBy = time.Now().Add(c.ShutdownDelay + c.Grace)
 	if published != nil {
 		_ = published.Close() // before the port is free for another program
 	}

@@ -78,11 +78,14 @@ type Timing struct {
 	GitHubEvery time.Duration
 	// GitHubPoll replaces GitHubEvery for hooks that get no webhooks. If it is 0, GitHubEvery applies to all.
 	GitHubPoll time.Duration
+	// ShutdownDelay is how long Stop keeps the replica working after /readyz has begun to fail, so
+	// that a load balancer can remove it first. The grace period follows.
+	ShutdownDelay time.Duration
 }
 
 // TimingDefault returns the default Timing.
 func TimingDefault() Timing {
-	return Timing{engine.TimingDefault(), launch.HTTPTimeoutDefault, follow.EveryDefault, 0}
+	return Timing{Timing: engine.TimingDefault(), HTTPTimeout: launch.HTTPTimeoutDefault, GitHubEvery: follow.EveryDefault}
 }
 
 // Validate returns an error if a value is invalid, or if several of them together would
@@ -124,6 +127,8 @@ func (t Timing) Validate() error {
 		return tracker.Fieldf("--event-retention", "must be at least an hour")
 	case t.Grace < 0:
 		return tracker.Fieldf("--grace", "must not be negative")
+	case t.ShutdownDelay < 0:
+		return tracker.Fieldf("--shutdown-delay", "must not be negative")
 	case t.Slots < 2 || t.Slots > 10_000:
 		return tracker.Fieldf("--slots", "must be 2 to 10000")
 	case t.TailBatch < 1 || t.TailBatch > 10_000:
@@ -156,6 +161,8 @@ type Server struct {
 	// cutRequests cancels the contexts of all requests. Closing a connection does not
 	// do that as long as the request's body was not read.
 	cutRequests context.CancelFunc
+	// sleep waits for the shutdown delay. Tests replace it.
+	sleep func(time.Duration)
 
 	mu       sync.Mutex // held by Start and Stop
 	started  bool       // stays true after Stop
@@ -178,7 +185,7 @@ func New(p Params) (*Server, error) {
 	}
 	s := &Server{
 		p: p, log: p.Logger, failed: make(chan error, 1), meters: newMeters(),
-		base: strings.TrimRight(p.PublicURL, "/"),
+		base: strings.TrimRight(p.PublicURL, "/"), sleep: time.Sleep,
 	}
 	if store, ok := p.Store.(interface {
 		ObserveCommands(f func(name string, took time.Duration, ok bool))
@@ -346,17 +353,19 @@ func (s *Server) SignInLink() string { return s.base + s.pages.SignInLink() }
 // Failed returns a channel that receives the error if serving HTTP fails.
 func (s *Server) Failed() <-chan error { return s.failed }
 
-// Stop stops the replica (W10, clean stop). /readyz fails from now on, and nothing more
-// is claimed. Stop returns when everything in flight has ended and its results are
-// stored, or the grace period is over. It may be called any number of times, also
-// concurrently.
+// Stop stops the replica (W10, clean stop). /readyz fails from now on. After the
+// shutdown delay, nothing more is claimed. Stop returns when everything in flight has
+// ended and its results are stored, or the grace period is over. It may be called any
+// number of times, also concurrently.
 func (s *Server) Stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.started {
 		return
 	}
-	s.ready.Store(false)
+	if wasReady := s.ready.Swap(false); wasReady {
+		s.sleep(s.p.Timing.ShutdownDelay)
+	}
 	s.readiness.Stop()
 	// Engine and requests share one grace period. Requests are still answered while the
 	// engine stops.

@@ -19,7 +19,10 @@ sealKey: {existingSecret: triggerd, key: seal-key}
 # Private networks that bots may be in, such as that of the cluster's services.
 botNetworks: []
 
-# How long a shutdown waits for launches and requests in progress.
+# How long a terminating pod keeps serving, while Kubernetes removes it from the service and the ingress.
+# Set 0 for an image older than v0.4.0.
+shutdownDelaySeconds: 10
+# How long a shutdown then waits for launches and requests in progress.
 graceSeconds: 30
 
 # More variables of `triggerd serve`, as in a container's env.

@@ -78,6 +78,8 @@ func TestSoakHelm(t *testing.T) {
 	}
 	require.Contains(t, run(t, "bash", "-euo", "pipefail", "-c", commands), "STATUS: deployed")
 	require.Equal(t, "2", get("deployment/triggerd", ".spec.replicas"))
+	require.Contains(t, get("deployment/triggerd", ".spec.template.spec.containers[0].args[*]"), "--grace 30s --shutdown-delay 10s")
+	require.Equal(t, "100", get("deployment/triggerd", ".spec.template.spec.terminationGracePeriodSeconds"))
 	require.Equal(t, "1", get("poddisruptionbudget/triggerd", ".spec.maxUnavailable"))
 	for _, key := range []string{
 		get("deployment/triggerd", ".spec.template.spec.containers[0].env[0].valueFrom.secretKeyRef.key"),

@@ -19,7 +19,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: {{ add (mul .Values.graceSeconds 2) 30 }}
+      terminationGracePeriodSeconds: {{ add .Values.shutdownDelaySeconds (mul .Values.graceSeconds 2) 30 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -30,7 +30,7 @@ spec:
         - name: triggerd
           image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args: [serve, --listen, ":8080", --insecure-listen, --grace, "{{ .Values.graceSeconds }}s"]
+          args: [serve, --listen, ":8080", --insecure-listen, --grace, "{{ .Values.graceSeconds }}s"{{ with .Values.shutdownDelaySeconds }}, --shutdown-delay, "{{ . }}s"{{ end }}]
           env:
             - name: TRIGGERD_MONGO_URI
               valueFrom:
