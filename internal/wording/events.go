@@ -12,6 +12,14 @@ type Change struct {
 	Card, Actor string
 }
 
+// ChangeOf returns the texts of an event. from is the column that the card has left; "" if that is unknown.
+func ChangeOf(kind tracker.Kind, from string) Change {
+	if kind == tracker.KindMoved && from == "" {
+		return Change{"moved to {to}", "moved it to {to}"}
+	}
+	return Changes[kind]
+}
+
 // Changes has the texts of each kind of event about a card.
 var Changes = map[tracker.Kind]Change{
 	tracker.KindCreated:         {"was created in {to}", "created it in {to}"},

@@ -178,7 +178,7 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 	}
 	parts := map[string]phrase{"from": {string(column(e.FromColumn))}, "to": {column(e.ToColumn)}, "added": names(e.Added), "removed": names(e.Removed)}
 	var out phrase
-	for piece := range strings.SplitSeq(cmp.Or(wording.Changes[e.Kind].Actor, "changed it"), "}") {
+	for piece := range strings.SplitSeq(cmp.Or(wording.ChangeOf(e.Kind, e.FromColumn).Actor, "changed it"), "}") {
 		text, name, _ := strings.Cut(piece, "{")
 		out = append(out, text, parts[name])
 	}
