@@ -47,6 +47,8 @@ type Link struct {
 	// State and Author are those of a pull request, once its tracker has reported it.
 	State  PullState `json:"state,omitempty"`
 	Author Account   `json:"author,omitempty,omitzero"`
+	// EventSeq is set if an action created the card with the link: the seq of the event that fired it.
+	EventSeq int64 `json:"event_seq,omitempty"`
 }
 
 // PullRequest is what a tracker has reported about a pull request.
