@@ -37,8 +37,7 @@ func (t *turn) details(ctx context.Context, c *githubapi.Client, nodeIDs []strin
 	return c.Details(ctx, nodeIDs, githubapi.DetailsQuery{Comments: t.hook.Comments, Blockers: t.hook.Blockers, Since: since})
 }
 
-// importDetails gives imported cards their blockers and latest comments, which fire nothing. If GitHub
-// fails to list them, they follow when the issue changes.
+// importDetails gives imported cards their blockers and latest comments, which fire nothing.
 func (t *turn) importDetails(ctx context.Context, found []*github.Found) error {
 	if !t.hook.Comments && !t.hook.Blockers {
 		return nil
@@ -54,7 +53,7 @@ func (t *turn) importDetails(ctx context.Context, found []*github.Found) error {
 		}
 		at := t.Store.Now()
 		details, err := t.details(ctx, c, ids, at)
-		if err != nil && !unanswered(ctx, err) {
+		if err != nil {
 			return err
 		}
 		for i := range details {
