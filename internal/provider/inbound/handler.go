@@ -137,6 +137,8 @@ type Request struct {
 	Log    zerolog.Logger
 	// MayCall is set if the tracker may be called. Otherwise, leave that to Handler.Defer.
 	MayCall bool
+	// Retry is set if a row has failed before. Its look-ups then do without optional parts that still fail.
+	Retry bool
 	// Action and Repository are shown in the hook's deliveries.
 	Action, Repository string
 
