@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/alecthomas/kong"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -93,16 +94,23 @@ var changedOnPurpose = map[string]string{
 
 func TestCompat_CommandLine(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../internal/testing/compat/testdata/d13e297/command-line.txt")
+	current := commandLine(t)
+	for _, release := range []string{"d13e297", "9640295"} {
+		assert.Empty(t, strings.Join(commandLineBreaks(t, release, current), "\n"), "scripts written for %s would break", release)
+	}
+}
+
+// commandLineBreaks compares the facts of this version with those of a release.
+func commandLineBreaks(t *testing.T, release string, current []string) (breaks []string) {
+	t.Helper()
+	text, err := os.ReadFile("../../internal/testing/compat/testdata/" + release + "/command-line.txt")
 	require.NoError(t, err)
 	released := strings.Split(strings.TrimSpace(string(text)), "\n")
 	require.Greater(t, len(released), 1000, "the baseline was not understood")
-	current := commandLine(t)
 	has := func(facts []string, fact string) bool {
 		_, found := slices.BinarySearch(facts, fact)
 		return found
 	}
-	var breaks []string
 	for _, fact := range released {
 		_, rest, _ := strings.Cut(fact, ": ")
 		if !has(current, fact) && !strings.HasSuffix(fact, requiredFact) && changedOnPurpose[rest] == "" {
@@ -115,5 +123,5 @@ func TestCompat_CommandLine(t *testing.T) {
 			breaks = append(breaks, "new: "+fact)
 		}
 	}
-	require.Empty(t, strings.Join(breaks, "\n"), "scripts written for the release would break")
+	return breaks
 }

@@ -2,6 +2,7 @@ package compat_test
 
 import (
 	"encoding/json"
+	"errors"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,7 +14,7 @@ import (
 const tenant = "acme"
 
 // dump reads everything that the fixtures have through the ports of a store, and returns it as JSON.
-// The baselines *.dump.json.gz are its result in the release, so it must not change.
+// The baselines *.dump.json.gz are its result in the release, so it may only gain entries.
 func dump(t *testing.T, s trigger.Store) []byte {
 	t.Helper()
 	ctx := t.Context()
@@ -45,6 +46,12 @@ func dump(t *testing.T, s trigger.Store) []byte {
 	read("head")(s.HeadGet(ctx, tenant))
 	read("events")(s.EventList(ctx, tenant, 0, 1000))
 	read("effects")(s.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, Limit: 1000}))
+	for _, row := range all["effects"].([]trigger.Effect) {
+		read("effect " + row.ID)(s.EffectGet(ctx, tenant, row.ID))
+		if output, err := s.(trigger.RunOutputs).RunOutputGet(ctx, tenant, row.ID); !errors.Is(err, tracker.ErrNotFound) {
+			read("output of "+row.ID)(output, err)
+		}
+	}
 	page, err := s.CardList(ctx, tracker.CardListParams{TenantID: tenant, Limit: 100})
 	require.NoError(t, err)
 	for _, card := range page.Cards {

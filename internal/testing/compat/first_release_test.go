@@ -2,7 +2,6 @@ package compat_test
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,13 +13,10 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/apply"
 )
 
-// firstRelease returns the path of a file that was recorded from 0.1.0, for baseline and gunzip.
-func firstRelease(name string) string { return filepath.Join("..", "ced786f", name) }
-
 // requireKnown fails for breaks that a file of known conflicts does not list.
 func requireKnown(t *testing.T, file string, breaks []string) {
 	t.Helper()
-	text, err := os.ReadFile(baseline(firstRelease(file)))
+	text, err := os.ReadFile(release010.baseline(file))
 	require.NoError(t, err)
 	known := strings.Split(string(text), "\n")
 	unknown := slices.DeleteFunc(breaks, func(b string) bool { return slices.Contains(known, b) })
@@ -31,7 +27,7 @@ func requireKnown(t *testing.T, file string, breaks []string) {
 func TestCompat_FirstReleaseGoAPI(t *testing.T) {
 	t.Parallel()
 	var names []string
-	for _, line := range goBreaks(t, firstRelease("go-api.zip")) {
+	for _, line := range goBreaks(t, release010) {
 		if change, ok := strings.CutPrefix(line, "- "); ok { // the other lines are apidiff's own warnings
 			name, _, _ := strings.Cut(change, ": ")
 			names = append(names, name)
@@ -49,7 +45,7 @@ func TestCompat_FirstReleaseHTTPAPI(t *testing.T) {
 	t.Parallel()
 	current, err := api.New(api.Params{}).OpenAPIYAML()
 	require.NoError(t, err)
-	d := newDiff(t, gunzip(t, firstRelease("openapi.yaml.gz")), current)
+	d := newDiff(t, release010.gunzip(t, "openapi.yaml.gz"), current)
 	require.Greater(t, len(d.old.Paths), 50, "the baseline was not understood")
 	d.routes()
 	requireKnown(t, "http-conflicts.txt", slices.DeleteFunc(d.breaks, func(b string) bool { return !lostField.MatchString(b) }))
@@ -57,7 +53,7 @@ func TestCompat_FirstReleaseHTTPAPI(t *testing.T) {
 
 func TestCompat_FirstReleaseTriggersYAML(t *testing.T) {
 	t.Parallel()
-	d := newDiff(t, gunzip(t, firstRelease("triggers.schema.json.gz")), apply.JSONSchema())
+	d := newDiff(t, release010.gunzip(t, "triggers.schema.json.gz"), apply.JSONSchema())
 	require.Contains(t, d.old.Root.Properties, "tenants", "the baseline was not understood")
 	d.schema("triggers.yaml", request, &d.old.Root, &d.new.Root)
 	require.Empty(t, slices.DeleteFunc(d.breaks, func(b string) bool { return !lostField.MatchString(b) }))
@@ -80,7 +76,7 @@ func TestDeprecated_ExampleFilesApply(t *testing.T) {
 	var text []byte
 	for _, name := range []string{"example.yaml", "every-field.yaml"} {
 		var err error
-		text, err = os.ReadFile(baseline(firstRelease(name)))
+		text, err = os.ReadFile(release010.baseline(name))
 		require.NoError(t, err)
 		s = newSite(t)
 		s.applyFile(t, string(text))

@@ -11,14 +11,34 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// baseline returns the path of a file that was recorded from the release.
-func baseline(name string) string { return filepath.Join("testdata", "d13e297", name) }
+// release is the commit of a released version, which names its folder in testdata.
+type release string
 
-// goBreaks returns apidiff's report of the changes since a baseline.
-func goBreaks(t *testing.T, name string) []string {
+const (
+	release010 release = "ced786f"
+	release020 release = "d13e297"
+	release030 release = "9640295"
+)
+
+// eachRelease runs a parallel subtest for each release that must keep working without exceptions.
+func eachRelease(t *testing.T, test func(t *testing.T, r release)) {
+	t.Helper()
+	for _, r := range []release{release020, release030} {
+		t.Run(string(r), func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
+	}
+}
+
+// baseline returns the path of a file that was recorded from the release.
+func (r release) baseline(name string) string { return filepath.Join("testdata", string(r), name) }
+
+// goBreaks returns apidiff's report of the changes since a release.
+func goBreaks(t *testing.T, r release) []string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "-modfile", "apidiff/go.mod", "apidiff",
-		"-m", "-incompatible", baseline(name), "github.com/triggerd/triggerd/pkg")
+		"-m", "-incompatible", r.baseline("go-api.zip"), "github.com/triggerd/triggerd/pkg")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	breaks, err := cmd.Output()
@@ -28,6 +48,7 @@ func goBreaks(t *testing.T, name string) []string {
 
 func TestCompat_GoAPI(t *testing.T) {
 	t.Parallel()
-	lines := goBreaks(t, "go-api.zip")
-	require.Empty(t, slices.DeleteFunc(lines, onlyMoved), "Go programs written for the release would no longer compile")
+	eachRelease(t, func(t *testing.T, r release) {
+		require.Empty(t, slices.DeleteFunc(goBreaks(t, r), onlyMoved), "Go programs written for the release would no longer compile")
+	})
 }

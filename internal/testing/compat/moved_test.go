@@ -49,13 +49,15 @@ func members() (lines []string) {
 
 func TestCompat_MovedTypes(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile(baseline("moved-types.txt"))
-	require.NoError(t, err)
-	released := strings.Split(strings.TrimSpace(string(text)), "\n")
-	require.Subset(t, members(), released, "Go programs written for the release would no longer compile")
-	for _, typ := range moved {
-		require.Contains(t, "\n"+string(text), "\n"+typ.Name()+".", "record the release's members of this type")
-	}
+	eachRelease(t, func(t *testing.T, r release) {
+		text, err := os.ReadFile(r.baseline("moved-types.txt"))
+		require.NoError(t, err)
+		released := strings.Split(strings.TrimSpace(string(text)), "\n")
+		require.Subset(t, members(), released, "Go programs written for the release would no longer compile")
+		for _, typ := range moved {
+			require.Contains(t, "\n"+string(text), "\n"+typ.Name()+".", "record the release's members of this type")
+		}
+	})
 }
 
 // typeChange matches apidiff's report of an object whose type has changed.

@@ -23,21 +23,23 @@ func TestCompat_HTTPAPI(t *testing.T) {
 	t.Parallel()
 	current, err := api.New(api.Params{}).OpenAPIYAML()
 	require.NoError(t, err)
-	d := newDiff(t, gunzip(t, "openapi.yaml.gz"), current)
-	require.Greater(t, len(d.old.Paths), 50, "the baseline was not understood")
-	d.routes()
 	// Requests and responses share a trigger's schema, and a trigger with `do` is saved without a bot.
 	// Responses still have the field.
 	sent, err := json.Marshal(api.Subscription{})
 	require.NoError(t, err)
 	require.Contains(t, string(sent), `"bot":""`)
-	d.breaks = slices.DeleteFunc(d.breaks, optionalBot.MatchString)
 	// The same holds for a hook with the provider webhook, which is saved without a board and columns.
 	sent, err = json.Marshal(api.Hook{})
 	require.NoError(t, err)
 	require.Contains(t, string(sent), `"board":"","columns":{"open":"","closed":""}`)
-	d.breaks = slices.DeleteFunc(d.breaks, optionalBoard.MatchString)
-	require.Empty(t, d.result(), "clients written for the release would break")
+	eachRelease(t, func(t *testing.T, r release) {
+		d := newDiff(t, r.gunzip(t, "openapi.yaml.gz"), current)
+		require.Greater(t, len(d.old.Paths), 50, "the baseline was not understood")
+		d.routes()
+		d.breaks = slices.DeleteFunc(d.breaks, optionalBot.MatchString)
+		d.breaks = slices.DeleteFunc(d.breaks, optionalBoard.MatchString)
+		require.Empty(t, d.result(), "clients written for the release would break")
+	})
 }
 
 var optionalBot = regexp.MustCompile(`(/view 200\.triggers|/subscriptions 200\.items)\[\]: the guarantee of the field bot is gone$`)
@@ -48,15 +50,17 @@ func TestCompat_TriggersYAML(t *testing.T) {
 	t.Parallel()
 	current, err := os.ReadFile("../../../docs/triggers.schema.json") // TestSchemaDoc keeps it current
 	require.NoError(t, err)
-	d := newDiff(t, gunzip(t, "triggers.schema.json.gz"), current)
-	require.Contains(t, d.old.Root.Properties, "tenants", "the baseline was not understood")
-	d.schema("triggers.yaml", request, &d.old.Root, &d.new.Root)
-	require.Empty(t, d.result(), "files written for the release would be rejected")
+	eachRelease(t, func(t *testing.T, r release) {
+		d := newDiff(t, r.gunzip(t, "triggers.schema.json.gz"), current)
+		require.Contains(t, d.old.Root.Properties, "tenants", "the baseline was not understood")
+		d.schema("triggers.yaml", request, &d.old.Root, &d.new.Root)
+		require.Empty(t, d.result(), "files written for the release would be rejected")
+	})
 }
 
-func gunzip(t *testing.T, name string) []byte {
+func (r release) gunzip(t *testing.T, name string) []byte {
 	t.Helper()
-	file, err := os.Open(baseline(name))
+	file, err := os.Open(r.baseline(name))
 	require.NoError(t, err)
 	defer func() { _ = file.Close() }()
 	reader, err := gzip.NewReader(file)

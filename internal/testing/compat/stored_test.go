@@ -1,7 +1,6 @@
 package compat_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -21,7 +20,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -37,35 +35,45 @@ type fixture struct {
 	UnreadCard string `json:"unread_card"`
 	// Pending has the bodies of launches that wait for a retry, by idempotency key.
 	Pending map[string]string `json:"pending"`
+	// Cards has the ids of cards, and Keys the idempotency keys of launches, by the name of their case.
+	// 0.2.0 has neither.
+	Cards map[string]string `json:"cards"`
+	Keys  map[string]string `json:"keys"`
 }
 
 // What the release stored opens whole, and what it owed is launched under the same keys.
 func TestCompat_StoredData(t *testing.T) {
 	t.Parallel()
-	for name, open := range map[string]func(*testing.T, time.Duration) trigger.Store{"file": openFile, "mongo": openMongo} {
+	for name, open := range map[string]func(*testing.T, release, time.Duration) trigger.Store{"file": openFile, "mongo": openMongo} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			text, err := os.ReadFile(baseline(name + ".json"))
-			require.NoError(t, err)
-			var f fixture
-			require.NoError(t, json.Unmarshal(text, &f))
-			// All stored times are moved, so that the data is a minute old: nothing has expired, and retries are due.
-			shift := time.Since(f.RecordedAt).Truncate(time.Second) - time.Minute
-			store := open(t, shift)
+			eachRelease(t, func(t *testing.T, r release) {
+				text, err := os.ReadFile(r.baseline(name + ".json"))
+				require.NoError(t, err)
+				var f fixture
+				require.NoError(t, json.Unmarshal(text, &f))
+				// All stored times are moved, so that the data is a minute old: nothing has expired, and retries are due.
+				shift := time.Since(f.RecordedAt).Truncate(time.Second) - time.Minute
+				store := open(t, r, shift)
 
-			var was, is any
-			require.NoError(t, json.Unmarshal(gunzip(t, name+".dump.json.gz"), &was))
-			require.NoError(t, json.Unmarshal(dump(t, store), &is))
-			require.Empty(t, lost("", was, is, shift))
+				var was, is any
+				require.NoError(t, json.Unmarshal(r.gunzip(t, name+".dump.json.gz"), &was))
+				require.NoError(t, json.Unmarshal(dump(t, store), &is))
+				require.Empty(t, lost("", was, is, shift))
 
-			report, err := (&ops.Fsck{Store: store, IsSealed: seal.IsSealed}).Check(t.Context())
-			require.NoError(t, err)
-			require.Empty(t, report.Findings)
+				report, err := (&ops.Fsck{Store: store, IsSealed: seal.IsSealed}).Check(t.Context())
+				require.NoError(t, err)
+				require.Empty(t, report.Findings)
 
-			sealer, err := seal.Load(f.SealKey, "")
-			require.NoError(t, err)
-			f.checkTokens(t, api.New(api.Params{Store: store, Sealer: sealer}))
-			f.checkLaunches(t, store, sealer)
+				sealer, err := seal.Load(f.SealKey, "")
+				require.NoError(t, err)
+				f.checkTokens(t, api.New(api.Params{Store: store, Sealer: sealer}))
+				u := f.start(t, store, sealer)
+				u.checkOwed(t)
+				if r != release020 {
+					u.checkUnfinished(t)
+				}
+			})
 		})
 	}
 }
@@ -110,39 +118,6 @@ func (f *fixture) checkTokens(t *testing.T, handler http.Handler) {
 	}
 }
 
-// launches is a launcher that accepts everything.
-type launches chan trigger.LaunchRequest
-
-func (l launches) Launch(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
-	r.Secret = append([]byte(nil), r.Secret...) // the caller may clear it
-	l <- r
-	return trigger.Launched{}, nil
-}
-
-func (f *fixture) checkLaunches(t *testing.T, store trigger.Store, sealer trigger.Sealer) {
-	t.Helper()
-	launched := make(launches, 100)
-	reports := &trigger.ReportLinks{Base: f.PublicURL, Signer: sealer.(trigger.Signer)}
-	e := engine.New(engine.Params{Store: store, Sealer: sealer, Launcher: launched, Reports: reports, Name: "new"})
-	require.NoError(t, e.Start(t.Context()))
-	defer e.Stop()
-	retried := make(map[string]string)
-	for range len(f.Pending) + 1 {
-		select {
-		case r := <-launched:
-			assert.Equal(t, f.BotSecret, string(r.Secret))
-			var body trigger.LaunchBody
-			require.NoError(t, json.Unmarshal([]byte(r.Body), &body))
-			if body.Card.ID != f.UnreadCard {
-				retried[r.Key] = r.Body
-			}
-		case <-time.After(time.Minute):
-			require.FailNow(t, "a launch that the release owed was not sent", "retried: %v", retried)
-		}
-	}
-	require.Equal(t, f.Pending, retried)
-}
-
 // shifted returns a BSON value with all its times moved.
 func shifted(v any, by time.Duration) any {
 	switch v := v.(type) {
@@ -162,14 +137,17 @@ func shifted(v any, by time.Duration) any {
 	return v
 }
 
-func openFile(t *testing.T, shift time.Duration) trigger.Store {
+func openFile(t *testing.T, r release, shift time.Duration) trigger.Store {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "triggerd.db")
-	require.NoError(t, os.WriteFile(path, gunzip(t, "file.db.gz"), 0o600))
+	require.NoError(t, os.WriteFile(path, r.gunzip(t, "file.db.gz"), 0o600))
 	db, err := bbolt.Open(path, 0o600, nil)
 	require.NoError(t, err)
 	require.NoError(t, db.Update(func(tx *bbolt.Tx) error {
-		return tx.ForEach(func(_ []byte, bucket *bbolt.Bucket) error {
+		return tx.ForEach(func(name []byte, bucket *bbolt.Bucket) error {
+			if string(name) == "schema" { // it has the format number, and no documents
+				return nil
+			}
 			docs := make(map[string]bson.D)
 			require.NoError(t, bucket.ForEach(func(key, raw []byte) error {
 				var doc bson.D
@@ -192,16 +170,19 @@ func openFile(t *testing.T, shift time.Duration) trigger.Store {
 	return store
 }
 
-func openMongo(t *testing.T, shift time.Duration) trigger.Store {
+func openMongo(t *testing.T, r release, shift time.Duration) trigger.Store {
 	t.Helper()
 	var collections map[string][]bson.D
-	require.NoError(t, bson.UnmarshalExtJSON(gunzip(t, "mongo.db.json.gz"), true, &collections))
+	require.NoError(t, bson.UnmarshalExtJSON(r.gunzip(t, "mongo.db.json.gz"), true, &collections))
 	store := testdb.Store(t)
 	for name, docs := range collections {
 		for _, doc := range docs {
 			shifted(doc, shift)
 		}
-		_, err := store.Database().Collection(name).InsertMany(t.Context(), docs)
+		collection := store.Database().Collection(name)
+		_, err := collection.DeleteMany(t.Context(), bson.D{}) // the new store has written its format
+		require.NoError(t, err, name)
+		_, err = collection.InsertMany(t.Context(), docs)
 		require.NoError(t, err, name)
 	}
 	return store

@@ -82,13 +82,13 @@ func TestSoakOldestMongoDB(t *testing.T) {
 	w.run(chaos.Binary, "status")
 }
 
-// released is the commit of the previous release.
-const released = "d13e297"
+// releases are the commits of the releases that can run beside this version, the previous one first.
+var releases = []string{"9640295", "d13e297"}
 
-// buildReleased builds the previous release from the repository's history, unless TRIGGERD_TEST_RELEASED names its binary.
-func buildReleased(t *testing.T) string {
+// buildReleased builds a release from the repository's history. TRIGGERD_TEST_RELEASED may name the binary of the previous one.
+func buildReleased(t *testing.T, released string) string {
 	t.Helper()
-	if binary := os.Getenv("TRIGGERD_TEST_RELEASED"); binary != "" {
+	if binary := os.Getenv("TRIGGERD_TEST_RELEASED"); binary != "" && released == releases[0] {
 		return binary
 	}
 	root, err := testdb.Root()
@@ -109,7 +109,13 @@ func buildReleased(t *testing.T) string {
 
 // A rolling upgrade under load. The bot rejects some first attempts, so each version retries launches of the other.
 func TestSoakBesideThePreviousRelease(t *testing.T) {
-	previous := buildReleased(t)
+	for _, commit := range releases {
+		t.Run(commit, func(t *testing.T) { upgradeUnderLoad(t, buildReleased(t, commit)) })
+	}
+}
+
+func upgradeUnderLoad(t *testing.T, previous string) {
+	t.Helper()
 	rs := testdb.StartReplicaSet(t, testdb.ReplicaSetParams{Members: 1})
 	w := newWorkload(t, previous, rs.User("triggerd"))
 	w.rejectsFirst = true
