@@ -26,6 +26,8 @@ type Report struct {
 	Comments []Comment
 	// Blockers has the External.ID of each issue that blocks this one; nil if they are unknown.
 	Blockers []string
+	// LookUp lists pull requests that only this issue leads to. A poll reads them after Client.Read.
+	LookUp []tracker.External
 	// Pull is set for a pull request, which gets no card. It is linked to the cards in Pull.Closes (see
 	// CardID), and those get its Comments. If its State is empty, only the comments are applied.
 	Pull *tracker.PullRequest
