@@ -194,6 +194,7 @@ type HookDelivery struct {
 	Why        string    `json:"why,omitempty" doc:"why it was ignored or rejected, and what to do"`
 	// BadSignature is set if the delivery was rejected for its signature.
 	BadSignature bool `json:"bad_signature,omitempty"`
+	Signed       bool `json:"signed,omitempty" doc:"it was rejected although its signature was valid"`
 }
 
 // Accepted returns the latest delivery that was not rejected; nil if there is none.
@@ -226,6 +227,51 @@ func (s *HookState) Refused() *HookDelivery {
 		}
 	}
 	return nil
+}
+
+const (
+	// rejectionShown is how long Rejected returns a delivery that nothing else has settled.
+	rejectionShown = 72 * time.Hour
+	// rejectionOutlasts is how many accepted deliveries of other events settle a signed one.
+	rejectionOutlasts = 10
+)
+
+// Rejected returns a rejected delivery that needs attention, preferably the latest signed one; nil if there
+// is none. Those before the hook's latest edit don't count.
+func (s *HookState) Rejected(hook *Hook, now time.Time) (found *HookDelivery) {
+	for i := range s.Deliveries {
+		d, later := &s.Deliveries[i], s.Deliveries[:i]
+		if d.Status != DeliveryRefused || !d.At.After(hook.UpdatedAt) || now.Sub(d.At) > rejectionShown {
+			continue
+		}
+		if d.Signed && !d.settledBy(later, hook.HasToken()) {
+			return d
+		}
+		// Only GitHub's requests can be told from a stranger's without their signature.
+		if found == nil && !hook.IsGitHub() && !slices.ContainsFunc(later, func(o HookDelivery) bool { return o.Status != DeliveryRefused || o.Signed }) {
+			found = d
+		}
+	}
+	if d := s.Refused(); d != nil && d.At.After(hook.UpdatedAt) {
+		return d
+	}
+	return found
+}
+
+// settledBy reports whether later deliveries show that the cause of a signed one's rejection has ended.
+// Any will do if the hook polls, because polling finds what the rejected one had.
+func (d *HookDelivery) settledBy(later []HookDelivery, polls bool) bool {
+	accepted := 0
+	for i := range later {
+		switch o := &later[i]; {
+		case o.Status == DeliveryRefused:
+		case polls, d.ID != "" && o.ID == d.ID, o.Status == DeliveryAccepted && (d.Event == "" || o.Event == d.Event):
+			return true
+		case o.Status == DeliveryAccepted:
+			accepted++
+		}
+	}
+	return accepted >= rejectionOutlasts
 }
 
 // What became of a delivery.

@@ -142,6 +142,7 @@ type Request struct {
 	// Action and Repository are shown in the hook's deliveries.
 	Action, Repository string
 
+	signed   bool   // its signature was found valid
 	accepted int    // the HTTP status of success
 	response []byte // replaces the Answer
 }
@@ -277,6 +278,7 @@ func (h *Handler) take(w http.ResponseWriter, r *http.Request, d *Request) (answ
 		unsigned.Info().Msg("hook: bad signature")
 		return nil, &Rejection{Status: http.StatusUnauthorized, Why: mismatch.Error()}
 	}
+	d.signed = true
 	ctx, end := api.TraceCall(r, h.Tracer, r.Method, Route)
 	defer func() { end(d.status(answer, err)) }()
 	leave, ok := h.signed.Enter(ctx, d.Hook.TenantID)
@@ -378,6 +380,7 @@ func (d *Request) summary(answer *Answer, err error) trigger.HookDelivery {
 	if err != nil {
 		out.Why = tracker.Clip(err.Error(), textMax)
 		out.BadSignature = d.status(nil, err) == http.StatusUnauthorized
+		out.Signed = d.signed
 		return out
 	}
 	if out.Status, out.Why = answer.Status, answer.Reason; answer.Status == "pong" {

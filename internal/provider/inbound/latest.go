@@ -22,7 +22,8 @@ const (
 	// latestTimeout limits the last write.
 	latestTimeout = 3 * time.Second
 	// latestMax is how many deliveries of each status are kept, so that many refused ones don't
-	// hide the others. Strangers don't know the ids of webhooks, so those count by themselves.
+	// hide the others. Strangers don't know the ids of webhooks, so those count by themselves, as do
+	// signed ones.
 	latestMax = 20
 )
 
@@ -93,6 +94,7 @@ func newest(lists ...[]trigger.HookDelivery) []trigger.HookDelivery {
 	type kind struct {
 		status string
 		known  bool // the webhook had an accepted delivery
+		signed bool
 	}
 	seen, count, known := make(map[key]bool), make(map[kind]int), make(map[int64]bool)
 	for _, d := range all {
@@ -104,7 +106,7 @@ func newest(lists ...[]trigger.HookDelivery) []trigger.HookDelivery {
 			return true
 		}
 		seen[k] = true
-		of := kind{d.Status, known[d.Webhook]}
+		of := kind{d.Status, known[d.Webhook], d.Signed}
 		count[of]++
 		return count[of] > latestMax
 	})

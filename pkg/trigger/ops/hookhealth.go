@@ -7,7 +7,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// HookTroubles returns which of a tenant's hooks can't follow GitHub, and which refused their latest
+// HookTroubles returns which of a tenant's hooks can't follow their tracker, and which have rejected a
 // webhook. What was before the latest edit of a hook does not count.
 func HookTroubles(ctx context.Context, store trigger.Store, hooks []trigger.Hook) (out []Trouble, err error) {
 	if len(hooks) == 0 {
@@ -27,7 +27,7 @@ func HookTroubles(ctx context.Context, store trigger.Store, hooks []trigger.Hook
 			out = append(out, Trouble{Kind: TroubleHook, Tenant: h.TenantID, Hook: h.Name(), Cause: s.Follow.Problem})
 		}
 		if s := states[trigger.HookDeliveriesID(h.ID)]; s != nil {
-			if d := s.Refused(); d != nil && d.At.After(h.UpdatedAt) {
+			if d := s.Rejected(h, store.Now()); d != nil {
 				out = append(out, Trouble{Kind: TroubleWebhook, Tenant: h.TenantID, Hook: h.Name(), Cause: d.Why, Since: &d.At})
 			}
 		}
