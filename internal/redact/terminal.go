@@ -3,6 +3,7 @@ package redact
 import (
 	"regexp"
 	"strings"
+	"unicode"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -31,6 +32,15 @@ func Terminal(text string) string {
 		}, line[strings.LastIndexByte(line, '\r')+1:])
 	}
 	return strings.Join(lines, "\n")
+}
+
+// Controls returns a text that the API accepts as a body or a comment. One with control characters other
+// than line breaks and tabs is taken for a program's output, as by Terminal. Any other stays unchanged.
+func Controls(text string) string {
+	if strings.ContainsFunc(text, func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\n\r\t", r) }) {
+		return Terminal(text)
+	}
+	return text
 }
 
 // OneLine returns a text on one line, without control characters.

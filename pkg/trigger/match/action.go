@@ -8,6 +8,7 @@ import (
 
 	"cel.dev/cel-go/cel"
 
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -104,8 +105,8 @@ func (f *faults) checkActions(s *trigger.Subscription) {
 
 // Action returns a copy of one of the subscription's actions with its expressions evaluated. card is
 // the event's card as it is now, or nil. run is nil unless the action is one of `then`. Values are
-// inserted as text, long texts are clipped, titles and list entries become one line, and entries
-// that turn out empty are left out. An error names the field; it is permanent.
+// inserted as text, without escape sequences. Long texts are clipped, titles and list entries become one
+// line, and entries that turn out empty are left out. An error names the field; it is permanent.
 func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.Card, run *trigger.RunFacts) (*trigger.CardAction, error) {
 	templates, err := m.actions()
 	if err != nil {
@@ -127,6 +128,7 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 	for field, text := range a.Texts() {
 		t := templates[*text]
 		if t == nil {
+			*text = redact.Controls(*text)
 			continue
 		}
 		limit := tracker.CommentMaxBytes
@@ -139,11 +141,12 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 			limit = tracker.LabelMaxBytes
 		}
 		clip := func(s string) string { return tracker.ClipWithin(s, limit) }
-		rendered, err := t.render(f, actionTextMax, clip)
+		// Each value is cleaned by itself, so that its carriage returns erase nothing before it.
+		rendered, err := t.render(f, actionTextMax, func(value string) string { return clip(redact.Controls(value)) })
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", field, err)
 		}
-		rendered = strings.TrimSpace(rendered)
+		rendered = strings.TrimSpace(redact.Controls(rendered))
 		if field != "comment" && field != "create.body" {
 			rendered = strings.Join(strings.FieldsFunc(rendered, unicode.IsControl), " ")
 		}
