@@ -18,7 +18,8 @@ const (
 	// KindProjection copies a card's column to another board.
 	KindProjection EffectKind = "projection"
 	// KindEvent stands for an event that could not be matched (T5, poison events).
-	// Such a row is failed from the start. A replay matches the event again.
+	// Such a row is failed from the start. A replay matches the event again. With an OrderKey, it
+	// stands for a custom event that awaits its card instead (LinkOrderKey).
 	KindEvent EffectKind = "event"
 	// KindAction applies an action of a subscription: its `do`, or one of `then`.
 	KindAction EffectKind = "action"
@@ -93,6 +94,8 @@ const (
 	// (Effect.Skipped).
 	OutcomeApplied     Outcome = "applied"
 	OutcomeMoveSkipped Outcome = "move_skipped"
+	// OutcomeCardExists: the action created no card, because an unfinished one has the link that its event names.
+	OutcomeCardExists Outcome = "card_exists"
 	// OutcomeSuperseded: a later action of the same launch, or a later promotion, came first.
 	OutcomeSuperseded Outcome = "superseded"
 	// OutcomeProjected: the other board shows the column of this event or a later one.
@@ -108,7 +111,7 @@ const (
 	OutcomeNoComments Outcome = "no_comments"
 	// OutcomeLookedUp: a webhook that needed a look-up was applied.
 	OutcomeLookedUp Outcome = "looked_up"
-	// OutcomeMatched: a poison event was replayed, and its rows were written.
+	// OutcomeMatched: a poison event was replayed, or an event has waited for its card, and its rows were written.
 	OutcomeMatched Outcome = "matched"
 	// OutcomeOneShotSpent: another row took the one-shot label.
 	OutcomeOneShotSpent Outcome = "one_shot_spent"
@@ -133,7 +136,7 @@ func Outcomes() []Outcome {
 	return []Outcome{
 		OutcomeLaunched, OutcomeSucceeded, OutcomeStopped, OutcomePromoted, OutcomeProjected, OutcomeWritten, OutcomeUpToDate, OutcomeHookChanged, OutcomeNoComments, OutcomeMatched, OutcomeOneShotSpent, OutcomeLabelTakenOff,
 		OutcomeSubscriptionGone, OutcomeSubscriptionDisabled, OutcomeNoLongerMatches, OutcomeCardGone, OutcomeBotGone, OutcomeLoopCut, OutcomeOutsiderIgnored, OutcomeAnswered,
-		OutcomeAlreadyPromoted, OutcomeApplied, OutcomeMoveSkipped, OutcomeSuperseded, OutcomeCardLeft, OutcomeLaunchedSince, OutcomeLookedUp,
+		OutcomeAlreadyPromoted, OutcomeApplied, OutcomeMoveSkipped, OutcomeSuperseded, OutcomeCardLeft, OutcomeLaunchedSince, OutcomeLookedUp, OutcomeCardExists,
 	}
 }
 
@@ -236,7 +239,7 @@ type Effect struct {
 	Timer string `json:"timer,omitempty"`
 	// Blockers names the cards that a blocked row waits for. It is not stored: see ops.NameBlockers.
 	Blockers []string `json:"-"`
-	// OrderKey is Subscription.OrderKey when the row was written.
+	// OrderKey is Subscription.OrderKey when the row was written, or a LinkOrderKey.
 	OrderKey string `json:"order_key,omitempty"`
 	// Behind is the id of the first row in the line of a row that awaits its turn. Like Blockers, it is not stored.
 	Behind string `json:"-"`

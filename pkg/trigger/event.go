@@ -40,6 +40,9 @@ type Event struct {
 	// Data and CardRef are the data and the card of a CustomEvent, as they were sent.
 	Data    json.RawMessage `json:"data,omitempty"`
 	CardRef string          `json:"card_ref,omitempty"`
+	// LateComment is the comment of a custom event that had no card on arrival. It is added once an earlier
+	// event's action has created the card.
+	LateComment string `json:"late_comment,omitempty"`
 	// Undecodable is the error if the stored event can't be read. Then only tenant
 	// and seq are set.
 	Undecodable string `json:"-"`

@@ -3,6 +3,9 @@ package trigger
 import (
 	"context"
 	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // Order says which launches of a subscription are sent in the order of the log (W18, order).
@@ -41,6 +44,19 @@ func (s *Subscription) OrderKey(cardID string) string {
 	return ""
 }
 
+// linkOrderPrefix begins the order keys of links. No subscription's id has a colon.
+const linkOrderPrefix = "link:"
+
+// LinkOrderKey returns the order key of the rows that create a card with a link, and of the events that
+// wait for that card (E8, one card for a link).
+func LinkOrderKey(link string) string { return linkOrderPrefix + tracker.LinkKey(link) }
+
+// CreatesAwaitedCard reports whether the row is an action in the line of a link. Later events wait for
+// it, but it has no turn to wait for.
+func (e *Effect) CreatesAwaitedCard() bool {
+	return e.Kind != KindEvent && strings.HasPrefix(e.OrderKey, linkOrderPrefix)
+}
+
 // LineStates lists the states of rows that may be InLine.
 func LineStates() []State {
 	return []State{StatePending, StateClaimed, StateReconcile, StateHeld, StateWaiting}
@@ -62,7 +78,7 @@ func (e *Effect) AwaitsTurn() bool { return e.State == StateWaiting && e.Reason 
 
 // Ordered reports whether the row may be sent only as the first in its line. It need not be if its
 // subscription has lost its order, or a person has released it from a wait since its last retry or rerun.
-// s may be nil.
+// s is nil for an event that awaits its card, and if it was deleted.
 func (e *Effect) Ordered(s *Subscription) bool {
 	released := false
 	for _, h := range e.History {
@@ -73,5 +89,5 @@ func (e *Effect) Ordered(s *Subscription) bool {
 			released = false
 		}
 	}
-	return e.OrderKey != "" && s != nil && s.Order != "" && !released
+	return e.OrderKey != "" && (e.Kind == KindEvent || s != nil && s.Order != "") && !released
 }

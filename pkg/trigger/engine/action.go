@@ -24,13 +24,7 @@ func (v *Evaluator) act(ctx context.Context, row *trigger.Effect, sub *trigger.S
 		return v.close(ctx, row, Evaluation{Outcome: trigger.OutcomeNoLongerMatches})
 	}
 	if action.Create != nil {
-		ev := v.writeOnce(ctx, row, derivedID(row), func(created *tracker.Card) (cardWrite, error) {
-			if created != nil {
-				return cardWrite{outcome: trigger.OutcomeApplied}, nil
-			}
-			return v.planCreate(ctx, row, sub, action)
-		})
-		if ev.Err != nil || !action.EditsCard() {
+		if ev := v.create(ctx, row, sub, action); ev.Outcome == "" || !action.EditsCard() {
 			return ev
 		}
 	}
@@ -42,6 +36,19 @@ func (v *Evaluator) act(ctx context.Context, row *trigger.Effect, sub *trigger.S
 			return cardWrite{outcome: outcome}, nil
 		}
 		return v.planEdit(ctx, row, sub, action, card)
+	})
+}
+
+// create creates the action's new card, unless it would be a duplicate.
+func (v *Evaluator) create(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction) Evaluation {
+	if ev := v.skipDuplicate(ctx, row, sub); ev != nil {
+		return *ev
+	}
+	return v.writeOnce(ctx, row, derivedID(row), func(created *tracker.Card) (cardWrite, error) {
+		if created != nil {
+			return cardWrite{outcome: trigger.OutcomeApplied}, nil
+		}
+		return v.planCreate(ctx, row, sub, action)
 	})
 }
 
@@ -189,6 +196,9 @@ func (v *Evaluator) planCreate(ctx context.Context, row *trigger.Effect, sub *tr
 	w.card = &tracker.Card{BoardID: board.ID, ColumnID: column.ID, Title: create.Title, Body: create.Body, Labels: tracker.UniqueFold(create.Labels)}
 	if _, err := (tracker.Edit{Links: &create.Links}).Apply(w.card); err != nil {
 		return w, permanentError("the new card can't take its links: %v", err)
+	}
+	for i := range w.card.Links {
+		w.card.Links[i].EventSeq = row.EventSeq
 	}
 	if tables, ok := v.root().Config.(trigger.Tables); ok {
 		if err := ResolveLinks(ctx, tables, row.TenantID, w.card, nil); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 // Events appends custom events to a tenant's log.
@@ -28,12 +29,32 @@ type SendParams struct {
 	Scope string
 	// CardOptional sends the event without a card if Event.Card names none, instead of rejecting it.
 	CardOptional bool
+	// Comment, if set, is added to the event's card under CommentID, once.
+	Comment, CommentID string
 }
 
 // Send appends an event, unless the log has it (E7, custom events count once). It returns a
 // *tracker.FieldError for an invalid event, and trigger.ErrEventIDReused if its id is taken. After
 // any other error, repeat the call.
 func (x Events) Send(ctx context.Context, p SendParams) (*trigger.SentEvent, error) {
+	sent, err := x.append(ctx, &p)
+	// A repeat adds the comment if an earlier attempt ended before that.
+	if err == nil && p.Comment != "" && sent.CardID != "" {
+		err = x.comment(ctx, p.TenantID, sent.CardID, tracker.Comment{ID: p.CommentID, Actor: p.Actor, At: x.Store.Now(), Body: p.Comment})
+	}
+	return sent, err
+}
+
+// comment adds an event's comment to a card, unless the card has it or was deleted.
+func (x Events) comment(ctx context.Context, tenantID, cardID string, comment tracker.Comment) error {
+	_, err := x.Board.AddTrackerComment(ctx, tenantID, cardID, board.TrackerComment{Comment: comment})
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+func (x Events) append(ctx context.Context, p *SendParams) (*trigger.SentEvent, error) {
 	c := &p.Event
 	if err := c.Normalize(); err != nil {
 		return nil, err
@@ -47,19 +68,19 @@ func (x Events) Send(ctx context.Context, p SendParams) (*trigger.SentEvent, err
 	if sent, err := x.earlier(ctx, &e, c); sent != nil || err != nil {
 		return sent, err
 	}
-	card, err := x.findCard(ctx, p.TenantID, c.Card)
+	card, err := x.findCard(ctx, p.TenantID, c.Card, laterSeq)
 	switch {
 	case err != nil:
 		return nil, err
 	case card != nil:
-		e.BoardID = card.BoardID
-		e.CardID = card.ID
-		e.Card = card.Name()
-		e.CardRev = card.Rev
-		e.After = card.Snapshot()
-		e.Before = e.After
+		setCard(&e, card)
 	case c.Card != "" && !p.CardOptional:
-		return nil, tracker.Fieldf("card", "no card has this name, id or link")
+		if expected, err := x.expectsCard(ctx, p.TenantID, c.Card); !expected {
+			return nil, cmp.Or(err, tracker.Fieldf("card", "no card has this name, id or link"))
+		}
+	}
+	if card == nil {
+		e.LateComment = (&tracker.Comment{Body: p.Comment}).Text().Text
 	}
 	seq, inserted, err := x.Board.Relay.AppendNew(ctx, e, read)
 	if err != nil {
@@ -71,6 +92,16 @@ func (x Events) Send(ctx context.Context, p SendParams) (*trigger.SentEvent, err
 		}
 	}
 	return &trigger.SentEvent{Seq: seq, Duplicate: !inserted, CardID: e.CardID, Card: e.Card}, nil
+}
+
+// setCard makes an event one about the card as it is now.
+func setCard(e *trigger.Event, card *tracker.Card) {
+	e.BoardID = card.BoardID
+	e.CardID = card.ID
+	e.Card = card.Name()
+	e.CardRev = card.Rev
+	e.After = card.Snapshot()
+	e.Before = e.After
 }
 
 // earlier returns the result for an event whose id is in the log; nil if it is not.
@@ -92,7 +123,8 @@ func (x Events) earlier(ctx context.Context, e *trigger.Event, c *trigger.Custom
 }
 
 // findCard returns the card with a name or id, or else the newest card with that link; nil if there is none.
-func (x Events) findCard(ctx context.Context, tenantID, text string) (*tracker.Card, error) {
+// It leaves out the cards that were created with the link for the event at seq, or a later one.
+func (x Events) findCard(ctx context.Context, tenantID, text string, seq int64) (*tracker.Card, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -114,7 +146,10 @@ func (x Events) findCard(ctx context.Context, tenantID, text string) (*tracker.C
 		return nil, tracker.Fieldf("card", "no card has this name or id, and this store can't find cards by their links")
 	}
 	cards, err := Links{Store: x.Store, Board: x.Board}.Cards(ctx, tenantID, text)
-	cards = slices.DeleteFunc(cards, func(c *tracker.Card) bool { return c.Deleted })
+	cards = slices.DeleteFunc(cards, func(c *tracker.Card) bool {
+		link := c.Link(text)
+		return c.Deleted || link == nil || link.EventSeq >= seq
+	})
 	if err != nil || len(cards) == 0 {
 		return nil, err
 	}

@@ -104,6 +104,7 @@ func New(p Params) *Engine {
 	e.Lanes.Release, e.Lanes.WakeWorker = releaser.ReleaseAll, e.Worker.Wake
 	w := &waits{store: s, relay: relay, releaser: releaser, matchers: &e.Worker.Evaluator.matchers, wake: e.Announcer.Wake}
 	e.Tail.waits = w
+	e.Tail.events = e.Events
 	e.Announcer.waits = w
 	e.Scheduler.waits = w
 	relay.Inserting = func(tenantID string) func([]trigger.Event, []*tracker.Card) {

@@ -76,9 +76,13 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 		if e.At.IsZero() { // its emitter set no time
 			e.At = e.LoggedAt
 		}
-		if e.Source != trigger.SourceVoid && !normalized[i].Gone {
-			t.matchEvent(&out, e, targets)
+		if e.Source == trigger.SourceVoid || normalized[i].Gone {
+			continue
 		}
+		if targets.cardAwaited = t.awaitsCard(ctx, e, out.rows, targets.subs); targets.cardAwaited {
+			out.rows = append(out.rows, awaitingRow(e, t.Clock.Now()))
+		}
+		t.matchEvent(&out, e, targets)
 	}
 	return out, nil
 }
@@ -93,6 +97,9 @@ type matchTargets struct {
 	disabled map[string]*activeSubscription
 	// keyed says that new rows get a key, because all replicas would send it.
 	keyed bool
+	// cardAwaited leaves out the subscriptions that depend on the event's card, and those whose evaluation
+	// fails. The event's own row matches it again later.
+	cardAwaited bool
 }
 
 // loadTargets reads the tenant's subscriptions and projections. Call it after reading
@@ -168,7 +175,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	f := match.NewFacts(e)
 	targets.forEvent(e, func(m *activeSubscription) {
 		s := m.Subscription()
-		if e.Seq <= s.ActiveFromSeq && e.Kind != trigger.KindSubscriptionRun {
+		if e.Seq <= s.ActiveFromSeq && e.Kind != trigger.KindSubscriptionRun || targets.cardAwaited && m.DependsOnCard(e) {
 			return
 		}
 		t.evals.Add(1)
@@ -181,10 +188,13 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if err == nil && (s.When == "" || f.Whens > whens) {
 			m.health.ok(e.Seq) // not if other conditions decided before `when` was evaluated
 		}
-		if err == nil && !fires {
+		if err == nil && !fires || err != nil && targets.cardAwaited {
 			return
 		}
 		row := NewRow(s, e, t.Clock)
+		if link := m.CreatedLink(e); link != "" && row.OrderKey == "" && t.events.hasLines() {
+			row.OrderKey = trigger.LinkOrderKey(link)
+		}
 		if err != nil {
 			t.evalErrs.Add(1)
 		}

@@ -35,7 +35,7 @@ func ReadLine(ctx context.Context, outbox trigger.EffectOutbox, tenantID, orderK
 
 // joinLine makes a new row that would be pending wait for its turn.
 func joinLine(row *trigger.Effect) {
-	if row.OrderKey != "" && row.State == trigger.StatePending {
+	if row.OrderKey != "" && row.State == trigger.StatePending && !row.CreatesAwaitedCard() {
 		row.State = trigger.StateWaiting
 		row.Reason = trigger.ReasonOrder
 		row.AnnounceAt = row.CreatedAt.Add(lineCheckMin)

@@ -8,10 +8,14 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// rematch matches the event of a replayed poison row again (T5, poison events).
+// rematch matches the event of a replayed poison row again (T5, poison events), or one that has
+// waited for its card.
 func (v *Evaluator) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	if v.Tail == nil {
 		return Evaluation{Err: lookup(fmt.Errorf("match event %s: this replica does not match events", row.Event.ID()))}
+	}
+	if ev := v.awaitTurn(ctx, row, nil); ev != nil {
+		return *ev
 	}
 	return v.Tail.rematch(ctx, row)
 }
@@ -38,6 +42,9 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	e := &events[0]
 	if err := trigger.CheckFeatures("event "+e.ID(), e.Requires); err != nil {
 		return Evaluation{Err: lookup(err)} // newer replicas can match it
+	}
+	if err := t.events.findAgain(ctx, row, e); err != nil {
+		return Evaluation{Err: lookup(err)}
 	}
 	n := NormalizeBoardEvents(ctx, t.Cards, row.TenantID, events)[0]
 	switch {
@@ -68,6 +75,9 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	// it is (R3, no overwrite).
 	if err := t.write(ctx, row.TenantID, out.rows, nil); err != nil {
 		return Evaluation{Err: lookup(err)}
+	}
+	if t.waits != nil {
+		t.waits.releaser.wakeNext(ctx, out.rows)
 	}
 	if len(out.poison) > 0 {
 		return permanent("%s", out.poison[0].Errors[0].Message)

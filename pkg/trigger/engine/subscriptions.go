@@ -25,6 +25,8 @@ type compiledSet struct {
 	subs    map[string]*activeSubscription // by id
 	byKind  map[tracker.Kind][]*activeSubscription
 	anyKind []*activeSubscription // subscriptions that name no kind
+	// createsLinks is set if a subscription creates cards with links.
+	createsLinks bool
 	// unknown is set when a subscription needs a feature of a newer version.
 	unknown error
 }
@@ -54,6 +56,7 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 		if err := trigger.CheckFeatures("trigger "+s.ID, s.Requires); err != nil {
 			c.unknown = err
 		}
+		c.createsLinks = c.createsLinks || m.CreatesLinks()
 		if len(m.Kinds) == 0 {
 			c.anyKind = append(c.anyKind, m)
 		}

@@ -84,6 +84,7 @@ type Tail struct {
 	// keyed, if set, reports whether new rows get a key.
 	keyed   func(ctx context.Context) (bool, error)
 	waits   *waits
+	events  Events
 	service startstop.Service
 	wake    loop.Nudge
 	mu      sync.Mutex

@@ -66,9 +66,12 @@ func (q *question) answer(ctx context.Context) error {
 	case err != nil:
 		return err
 	case row != nil:
-		if slices.ContainsFunc(q.h.events, func(e trigger.Event) bool { return e.Seq == row.EventSeq }) {
+		switch {
+		case slices.ContainsFunc(q.h.events, func(e trigger.Event) bool { return e.Seq == row.EventSeq }):
 			q.note("The trigger has been edited since: that event would not fire it now.")
-		} else {
+		case row.Event.CardRef != "" && q.h.card != nil && !row.Event.At.After(q.h.card.CreatedAt):
+			q.note("The event arrived before the card was created, and waited for it.")
+		default:
 			q.note("The event has expired, but its launch is still stored.")
 		}
 		q.out.Event = briefOf(&row.Event)

@@ -1,0 +1,107 @@
+package enginetest
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+// linkedFaults is a faults that finds cards by their links.
+type linkedFaults struct{ *faults }
+
+func (f linkedFaults) CardsLinked(ctx context.Context, tenantID, key string) ([]string, error) {
+	return read(f.faults, func() ([]string, error) { return f.Store.(trigger.LinkIndex).CardsLinked(ctx, tenantID, key) })
+}
+
+// monitoring returns a replica on which check.down creates a card with a link, and check.up finishes it.
+// Its log has an event for each state.
+func monitoring(t *testing.T, store trigger.Store, states ...string) *replica {
+	t.Helper()
+	r := newReplica(store, "r1", acceptsAll)
+	require.NoError(t, store.Boards().Save(t.Context(), workBoard()))
+	for name, action := range map[string]*trigger.CardAction{
+		"down": {Create: &trigger.NewCard{BoardID: "b1", Title: "${event.data}", Links: []string{"check:web"}}},
+		"up":   {Move: "done"},
+	} {
+		r.subscribe(t, tenant, name, "", "", func(s *trigger.Subscription) {
+			s.If = trigger.Conditions{}
+			s.On.Kinds = []tracker.Kind{tracker.Kind("check." + name)}
+			s.Do = action
+		})
+	}
+	for n, state := range states {
+		event := trigger.CustomEvent{ID: fmt.Sprint(n), Kind: tracker.Kind("check." + state), Card: "check:web", Data: fmt.Append(nil, n)}
+		_, err := r.Events.Send(t.Context(), engine.SendParams{TenantID: tenant, Event: event, Actor: human, CardOptional: true})
+		require.NoError(t, err)
+	}
+	return r
+}
+
+// columnsByTitle returns the column of each card that has the link of monitoring.
+func columnsByTitle(t *testing.T, store trigger.Store) map[string]string {
+	t.Helper()
+	cards, err := engine.Links{Store: store}.Cards(t.Context(), tenant, "check:web")
+	require.NoError(t, err)
+	columns := make(map[string]string)
+	for _, card := range cards {
+		require.NotContains(t, columns, card.Title)
+		columns[card.Title] = card.ColumnID
+	}
+	return columns
+}
+
+// The first event precedes every card, so it must not finish one, however often its batch is repeated.
+func TestE8_CrashAtEveryStep(t *testing.T) {
+	t.Parallel()
+	for n, died := 0, true; died; n++ {
+		synctest.Test(t, func(t *testing.T) {
+			store := boardmem.New()
+			dying := linkedFaults{&faults{Store: store}}
+			r := monitoring(t, dying, "up", "down", "down", "up", "down")
+			seen := 0
+			dying.setCut(dieAt(t, n, &seen))
+			stop := r.startAll(t)
+			pass(10 * time.Second)
+			stop()
+			died = seen > n
+			newReplica(store, "r2", acceptsAll).startAll(t)
+			pass(takenOver)
+			require.Equal(t, map[string]string{"1": "done", "4": "open"}, columnsByTitle(t, store), "step %d", n)
+		})
+	}
+}
+
+// stalledHeads returns the head as it was, like a replica that has stalled since it read it.
+type stalledHeads struct {
+	trigger.Heads
+	head trigger.Head
+}
+
+func (s stalledHeads) HeadGet(context.Context, string) (*trigger.Head, error) { return &s.head, nil }
+
+func TestE8_AStalledTailFindsNoLaterCard(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		store := boardmem.New()
+		r := monitoring(t, store, "up", "down")
+		head, err := store.HeadGet(t.Context(), tenant)
+		require.NoError(t, err)
+		r.startAll(t)
+		pass(time.Minute)
+		stalled := newReplica(store, "r2", acceptsAll)
+		stalled.Tail.Heads = stalledHeads{store, *head}
+		_, err = stalled.Tail.Drain(t.Context(), tenant)
+		require.NoError(t, err)
+		pass(time.Minute)
+		require.Equal(t, map[string]string{"1": "open"}, columnsByTitle(t, store))
+	})
+}
