@@ -13,6 +13,7 @@ type webhookFlags struct {
 	EventKind  string `field:"event.kind" env:"-" help:"The kind of the custom events. It may have expressions." placeholder:"TEXT"`
 	EventID    string `field:"event.id" env:"-" help:"Their id, as a text with expressions." placeholder:"TEXT"`
 	EventCard  string `field:"event.card" env:"-" help:"Their card's name or link, as a text with expressions." placeholder:"TEXT"`
+	EventEach  string `field:"event.each" env:"-" help:"A list in CEL, such as data.alerts; each item becomes an event." placeholder:"CEL"`
 	EventWhen  string `field:"event.when" env:"-" help:"A condition in CEL; other requests are ignored." placeholder:"CEL"`
 }
 

@@ -5,39 +5,122 @@ import (
 	"errors"
 	"net/http"
 
+	"golang.org/x/sync/errgroup"
+
+	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// sendCustom appends a delivery's custom event. It needs no receipt, because the log recognizes a repeat.
+// eventsAtOnce is how many events of one delivery are appended concurrently, so that they share writes.
+const eventsAtOnce = 32
+
+// sendResult is the result of sending one event.
+type sendResult struct {
+	sent *trigger.SentEvent
+	err  error
+}
+
+// The ranks of results. The highest among a delivery's events decides the response, so that the sender
+// repeats the request after a temporary failure.
+const (
+	rankDuplicate = iota
+	rankAccepted
+	rankRejected
+	rankFailed
+)
+
+func (r sendResult) rank() int {
+	_, invalid := errors.AsType[*tracker.FieldError](r.err)
+	switch {
+	case invalid, errors.Is(r.err, trigger.ErrEventIDReused):
+		return rankRejected
+	case r.err != nil:
+		return rankFailed
+	case !r.sent.Duplicate:
+		return rankAccepted
+	}
+	return rankDuplicate
+}
+
+// sendCustom appends a delivery's custom events. It needs no receipt, because the log recognizes a repeat.
 func (h *Handler) sendCustom(ctx context.Context, d *Request, c *provider.Custom) (*Answer, error) {
-	d.ID = c.Event.ID
-	d.Event = string(c.Event.Kind)
-	sent, err := engine.Events{Store: h.Store, Board: h.Board}.Send(ctx, engine.SendParams{
-		TenantID: d.Hook.TenantID, Event: c.Event, Actor: c.Actor, Scope: d.Hook.ID, CardOptional: true,
-	})
+	events := c.Each
+	if events == nil {
+		events = []trigger.CustomEvent{c.Event}
+	}
+	results := h.sendAll(ctx, d.Hook, c, events)
+	decisive := 0
+	for i := range results {
+		if results[i].rank() > results[decisive].rank() {
+			decisive = i
+		}
+	}
+	d.ID = events[decisive].ID
+	d.Event = string(events[decisive].Kind)
+	sent, err := results[decisive].sent, results[decisive].err
 	switch field, invalid := errors.AsType[*tracker.FieldError](err); {
 	case invalid:
+		d.Event = knownKind(events[decisive].Kind)
 		return nil, &Rejection{Status: http.StatusUnprocessableEntity, Why: "the event is not valid", Field: field}
 	case errors.Is(err, trigger.ErrEventIDReused):
 		return nil, &Rejection{Status: http.StatusConflict, Why: err.Error()}
 	case err != nil:
 		return nil, d.NotStored(err)
-	}
-	// A repeat adds the comment if an earlier attempt ended before that.
-	if c.Comment != "" && sent.CardID != "" {
-		comment := tracker.Comment{ID: "webhook-" + digest([]byte(d.Hook.ID + "/" + c.Event.ID))[:24], Actor: c.Actor, At: h.Store.Now(), Body: c.Comment}
-		_, err := h.Board.AddTrackerComment(ctx, d.Hook.TenantID, sent.CardID, board.TrackerComment{Comment: comment})
-		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
-			return nil, d.NotStored(err)
-		}
+	case c.Invalid != nil:
+		d.ID = ""
+		d.Event = ""
+		return nil, c.Invalid
 	}
 	answer := &Answer{Status: trigger.DeliveryAccepted, CardID: sent.CardID, Event: d.Event, Seq: sent.Seq}
 	if sent.Duplicate {
 		answer.Status = "duplicate"
 	}
 	return answer, nil
+}
+
+// knownKind returns a kind if it is valid. No later delivery can be accepted with an invalid one.
+func knownKind(kind tracker.Kind) string {
+	if trigger.IsCustomKind(kind) {
+		return string(kind)
+	}
+	return ""
+}
+
+// sendAll appends the events of a delivery. Those that name the same card keep their order.
+func (h *Handler) sendAll(ctx context.Context, hook *trigger.Hook, c *provider.Custom, events []trigger.CustomEvent) []sendResult {
+	byCard := make(map[string][]int)
+	for i := range events {
+		byCard[events[i].Card] = append(byCard[events[i].Card], i)
+	}
+	results := make([]sendResult, len(events))
+	send := func(i int) (err error) {
+		results[i].sent, err = engine.Events{Store: h.Store, Board: h.Board}.Send(ctx, engine.SendParams{
+			TenantID: hook.TenantID, Event: events[i], Actor: c.Actor, Scope: hook.ID, CardOptional: true,
+			Comment: c.Comment, CommentID: "webhook-" + digest([]byte(hook.ID + "/" + events[i].ID))[:24],
+		})
+		return err
+	}
+	var senders errgroup.Group
+	senders.SetLimit(eventsAtOnce)
+	for i := range events {
+		if ofCard := byCard[events[i].Card]; ofCard[0] == i {
+			senders.Go(func() error {
+				var failed sendResult // a temporary failure, which later events must not overtake
+				for _, j := range ofCard {
+					if results[j] = failed; failed.err == nil {
+						results[j].err = loop.Safely(func() error { return send(j) })
+					}
+					if results[j].rank() == rankFailed {
+						failed = results[j]
+					}
+				}
+				return nil
+			})
+		}
+	}
+	_ = senders.Wait() // the errors are in results
+	return results
 }

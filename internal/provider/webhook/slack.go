@@ -7,9 +7,9 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -35,11 +35,6 @@ type slackRequest struct {
 		Text     string `json:"text"`
 	} `json:"event"`
 }
-
-// leadingMention matches the mention with which a text begins, and the first character after it.
-var leadingMention = regexp.MustCompile(`^<@[^<>]+>[:,]?\s+(\S)`)
-
-var slackUnescaper = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
 
 // parseSlack fills a delivery, whose event has the request's body, with what Slack's request stands for.
 func parseSlack(hook *trigger.Hook, d *provider.Delivery) (err error) {
@@ -89,7 +84,7 @@ func commandReply(text string) []byte {
 	return []byte(`{"response_type":"ephemeral","text":` + string(encode(text)) + `}`)
 }
 
-// slackData returns a form or a JSON object as JSON, without Slack's tokens and with its text unescaped.
+// slackData returns a form or a JSON object as JSON, without Slack's tokens and with its text in Markdown.
 func slackData(body []byte) (json.RawMessage, error) {
 	fields := make(map[string]json.RawMessage)
 	if json.Valid(body) {
@@ -105,24 +100,47 @@ func slackData(body []byte) (json.RawMessage, error) {
 			fields[name] = encode(form.Get(name))
 		}
 	}
-	clean(fields)
+	clean(fields, "")
 	var event map[string]json.RawMessage
 	if json.Unmarshal(fields["event"], &event) == nil {
-		clean(event)
+		clean(event, appUser(fields["authorizations"], event))
 		fields["event"] = encode(event)
 	}
 	return encode(fields), nil
 }
 
-func clean(fields map[string]json.RawMessage) {
+var leadingMention = regexp.MustCompile(`^<@([^<>|]+)`)
+
+// appUser returns the id of the app's own user; "" if it is unknown. If the request does not name it, it
+// is taken to be the user whom the text mentions first.
+func appUser(authorizations json.RawMessage, event map[string]json.RawMessage) string {
+	var installations []struct {
+		UserID string `json:"user_id"`
+		IsBot  bool   `json:"is_bot"`
+	}
+	_ = json.Unmarshal(authorizations, &installations) // there are none if they are missing
+	for _, in := range installations {
+		if in.IsBot {
+			return in.UserID
+		}
+	}
+	var text string
+	_ = json.Unmarshal(event["text"], &text) // not every event has one
+	if m := leadingMention.FindStringSubmatch(text); m != nil && (len(installations) == 0 || string(event["type"]) == `"app_mention"`) {
+		return m[1]
+	}
+	return ""
+}
+
+// clean removes the tokens of an object, converts its text to Markdown, and adds it as plain_text.
+func clean(fields map[string]json.RawMessage, app string) {
 	delete(fields, "token")
 	delete(fields, "bot_access_token")
 	var text string
 	if json.Unmarshal(fields["text"], &text) == nil {
-		if string(fields["type"]) == `"app_mention"` {
-			text = leadingMention.ReplaceAllString(text, "$1")
-		}
-		fields["text"] = encode(slackUnescaper.Replace(text))
+		text = withoutMention(redact.Controls(text), app)
+		fields["text"] = encode(markdown.convert(text))
+		fields["plain_text"] = encode(plain.convert(text))
 	}
 }
 

@@ -2,10 +2,12 @@
 package webhook
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"regexp"
 	"strings"
@@ -47,6 +49,7 @@ func (Provider) Check(s *trigger.HookSpec) []tracker.FieldError {
 		want  string
 	}{
 		{"event.kind", s.Event.Kind == "" && !slack, "is required, such as ci.failed or alert.${data.status}"},
+		{"event.each", s.Event.Each != "" && slack, "can't be combined with auth slack, whose requests have one event"},
 		{"auth_header", s.AuthHeader != "" && s.Auth != trigger.AuthHMAC && s.Auth != trigger.AuthBearer, "needs auth hmac or bearer"},
 		{"auth_header", !headerForm.MatchString(s.AuthHeader), "must be the name of a header, such as X-Signature"},
 		{"comments", s.Comments && !slack, "needs auth slack, whose replies in threads become comments"},
@@ -68,9 +71,8 @@ func (Provider) Check(s *trigger.HookSpec) []tracker.FieldError {
 
 // Parse implements provider.Translator.
 func (Provider) Parse(hook *trigger.Hook, header http.Header, body []byte, _ time.Time) (*provider.Delivery, error) {
-	sum := sha256.Sum256(body)
 	d := &provider.Delivery{Custom: &provider.Custom{
-		Event: trigger.CustomEvent{ID: hex.EncodeToString(sum[:16]), Data: body},
+		Event: trigger.CustomEvent{ID: hash(body), Data: body},
 		Actor: tracker.Actor{Kind: tracker.ActorSystem, ID: hook.ID, Name: hook.Name(), Via: "hook:" + hook.ID},
 	}}
 	switch hook.Auth {
@@ -92,6 +94,9 @@ func (Provider) Parse(hook *trigger.Hook, header http.Header, body []byte, _ tim
 	if len(found) > 0 {
 		return nil, &found[0]
 	}
+	if hook.Event.Each != "" {
+		return d, split(hook, d, expressions, visibleHeaders(hook, header))
+	}
 	wanted, err := expressions.Fill(event, visibleHeaders(hook, header))
 	if !wanted {
 		d.Ignored = "event.when does not hold"
@@ -100,6 +105,37 @@ func (Provider) Parse(hook *trigger.Hook, header http.Header, body []byte, _ tim
 		}
 	}
 	return d, err
+}
+
+// split makes an event of each item that event.each yields. An invalid item does not affect the others.
+func split(hook *trigger.Hook, d *provider.Delivery, expressions *match.HookEvent, headers map[string]string) error {
+	c := d.Custom
+	items, err := expressions.Items(c.Event.Data, headers)
+	for i, item := range items {
+		event := trigger.CustomEvent{ID: hash(item), Data: item}
+		if hook.Auth != trigger.AuthHMAC && hook.Auth != trigger.AuthBearer { // the sender gives each request an id
+			event.ID = fmt.Sprintf("%s/%d", c.Event.ID, i+1)
+		}
+		wanted, invalid := false, errors.New("must be an object")
+		if item != nil {
+			wanted, invalid = expressions.Fill(&event, headers)
+		}
+		if wanted {
+			c.Each = append(c.Each, event)
+		} else if invalid != nil && c.Invalid == nil {
+			c.Invalid = fmt.Errorf("item %d: %w", i+1, invalid)
+		}
+	}
+	if len(c.Each) == 0 {
+		d.Ignored = "event.each yields no item for which event.when holds"
+		return cmp.Or(err, c.Invalid)
+	}
+	return nil
+}
+
+func hash(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:16])
 }
 
 // visibleHeaders returns the headers that expressions can read: all but those with credentials.

@@ -17,18 +17,19 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // startAlertmanager runs the manual's configuration with shorter waits, and returns the program's URL.
-func startAlertmanager(t *testing.T, triggerd string) string {
+func startAlertmanager(t *testing.T, triggerd, groupBy, repeat string) string {
 	t.Helper()
 	dir := t.TempDir()
 	config := strings.NewReplacer(
-		"https://triggerd.example", triggerd, "/etc/alertmanager", dir,
-		"group_wait: 10s", "group_wait: 0s", "group_interval: 1m", "group_interval: 1s, repeat_interval: 1s",
+		"https://triggerd.example", triggerd, "/etc/alertmanager", dir, `["..."]`, groupBy,
+		"group_wait: 10s", "group_wait: 0s", "group_interval: 1m", "group_interval: 1s, repeat_interval: "+repeat,
 	).Replace(recipe(t, "alertmanager.yml"))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "alertmanager.yml"), []byte(config), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "triggerd-secret"), []byte(secret+"\n"), 0o600))
@@ -56,7 +57,7 @@ func await(t *testing.T, what string, holds func() bool) {
 
 func TestSoakAlertmanager(t *testing.T) {
 	r := start(t, boardmem.New(), recipe(t, "alerts.yaml"), "ALERTS_SECRET")
-	manager := &replica{T: t, url: startAlertmanager(t, r.url)}
+	manager := &replica{T: t, url: startAlertmanager(t, r.url, `["..."]`, "1s")}
 	began := time.Now().Add(-time.Minute).Format(time.RFC3339)
 	alert := func(host string, ends time.Time) {
 		status, text := manager.request("POST /api/v2/alerts", fmt.Sprintf(
@@ -87,4 +88,33 @@ func TestSoakAlertmanager(t *testing.T) {
 		require.Contains(t, card.Body, "91% used")
 		require.Equal(t, strings.Contains(card.Body, "db1"), card.Column == "done", card.Body)
 	}
+}
+
+// Two Alertmanagers that share no state report one outage, one of them as a single group.
+func TestSoakAlertmanagersInAnOutage(t *testing.T) {
+	const hosts = 300
+	r := start(t, testdb.Store(t), recipe(t, "alerts.yaml"), "ALERTS_SECRET")
+	managers := []*replica{
+		{T: t, url: startAlertmanager(t, r.url, "[alertname]", "1h")},
+		{T: t, url: startAlertmanager(t, r.another("two").url, `["..."]`, "1h")},
+	}
+	began := time.Now().Add(-time.Minute).Format(time.RFC3339)
+	report := func(from, to int, ends time.Time) {
+		var alerts []string
+		for host := from; host < to; host++ {
+			alerts = append(alerts, fmt.Sprintf(`{"labels":{"alertname":"Down","host":"web%d"},"annotations":{"summary":%q},"startsAt":%q,"endsAt":%q}`,
+				host, strings.Repeat("down ", 80), began, ends.Format(time.RFC3339)))
+		}
+		for _, manager := range managers {
+			status, text := manager.request("POST /api/v2/alerts", "["+strings.Join(alerts, ",")+"]", "Content-Type", "application/json")
+			require.Equal(t, http.StatusOK, status, text)
+		}
+	}
+	report(0, hosts, time.Now().Add(time.Hour))
+	await(t, "each alert has a card", func() bool { return r.columns()["todo"] >= hosts })
+	report(0, 1, time.Now())
+	await(t, "the first card is done", func() bool { return r.columns()["done"] == 1 })
+	report(1, hosts, time.Now())
+	await(t, "all cards are done", func() bool { return r.columns()["todo"] == 0 })
+	require.Equal(t, map[string]int{"done": hosts}, r.columns())
 }

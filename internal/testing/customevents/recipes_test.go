@@ -1,7 +1,6 @@
 package customevents
 
 import (
-	"encoding/hex"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -23,12 +22,20 @@ func recipe(t *testing.T, title string) string {
 	for _, block := range manual.Read(t, "docs/events.md").Blocks {
 		if block.Title == title {
 			require.NotContains(t, block.Text, "boards:", "it would remove the columns of the reader's board")
-			const tenant = "  - id: home\n"
-			return strings.Replace(block.Text, tenant, tenant+"    boards: [{name: work, columns: [{id: todo}, {id: done, terminal: true}]}]\n", 1)
+			if title == "alertmanager.yml" {
+				return block.Text
+			}
+			return inTenant(block.Text)
 		}
 	}
 	require.FailNow(t, "the manual has no "+title)
 	return ""
+}
+
+// inTenant puts the lists of a snippet into the tenant, beside its board.
+func inTenant(snippet string) string {
+	const head = "tenants:\n  - id: home\n    boards: [{name: work, columns: [{id: todo}, {id: done, terminal: true}]}]\n    "
+	return head + strings.ReplaceAll(strings.TrimSpace(snippet), "\n", "\n    ") + "\n"
 }
 
 func TestRecipeFailedJob(t *testing.T) {
@@ -42,32 +49,27 @@ func TestRecipeFailedJob(t *testing.T) {
 	require.Len(t, cards, 1)
 	require.Equal(t, "test failed", cards[0].Title)
 	require.Equal(t, "https://ci.example/7", cards[0].Body)
-
-	r = start(t, boardmem.New(), recipe(t, "builds.yaml"), "BUILDS_SECRET")
-	for status, want := range map[string]string{"failed": "accepted", "passed": "ignored"} {
-		body := `{"build":{"id":7,"status":"` + status + `"}}`
-		require.Contains(t, r.deliver(http.StatusOK, "builds", body, "X-Signature", hex.EncodeToString(mac(secret, body))), want)
-	}
-	cards = r.cards()
-	require.Len(t, cards, 1)
-	require.Equal(t, "Build 7 failed", cards[0].Title)
 }
 
-// TestSoakAlertmanager runs the same recipe against the real program.
-func TestRecipeAlerts(t *testing.T) {
+// GitLab sends all kinds of events to one URL, and a retried pipeline keeps its id.
+func TestRecipeFailedPipeline(t *testing.T) {
 	t.Parallel()
-	r := start(t, boardmem.New(), recipe(t, "alerts.yaml"), "ALERTS_SECRET")
-	notify := func(status, day, summary string) []api.CardDetail {
-		body := fmt.Sprintf(`{"status":%q,"alerts":[{"fingerprint":"ab12","startsAt":"2026-01-%sT09:00:00Z"}],
-			"commonLabels":{"alertname":"DiskFull"},"commonAnnotations":{"summary":%q}}`, status, day, summary)
-		r.deliver(http.StatusOK, "alerts", body, "Authorization", "Bearer "+secret)
-		return r.cards()
+	r := start(t, boardmem.New(), recipe(t, "builds.yaml"), "BUILDS_SECRET")
+	const pipeline = `{"object_kind":"pipeline","object_attributes":{"id":7,"status":%q,"finished_at":"2026-01-05 09:%s:00 UTC"}}`
+	for _, c := range []struct{ body, want string }{
+		{`{"object_kind":"push","ref":"refs/heads/main"}`, "ignored"},
+		{`{"object_kind":"merge_request","object_attributes":{"id":3,"state":"opened"}}`, "ignored"},
+		{`{"object_kind":"pipeline","object_attributes":{"id":7,"status":"running","finished_at":null}}`, "ignored"},
+		{fmt.Sprintf(pipeline, "failed", "10"), "accepted"},
+		{fmt.Sprintf(pipeline, "failed", "10"), "duplicate"},
+		{fmt.Sprintf(pipeline, "failed", "20"), "accepted"},
+		{fmt.Sprintf(pipeline, "success", "30"), "ignored"},
+	} {
+		require.Contains(t, r.deliver(http.StatusOK, "builds", c.body, "X-Gitlab-Token", secret), c.want, c.body)
 	}
-	require.Equal(t, "DiskFull", notify("firing", "01", "91%")[0].Title)
-	require.Len(t, notify("firing", "01", "91%"), 1, "a repeat, which now finds a card")
-	require.Len(t, notify("firing", "01", "95%"), 1)
-	require.Equal(t, "done", notify("resolved", "01", "95%")[0].Column)
-	require.Len(t, notify("firing", "02", "91%"), 2)
+	cards := r.cards()
+	require.Len(t, cards, 2)
+	require.Equal(t, "Pipeline 7 failed", cards[0].Title)
 }
 
 const verificationToken = "verification-token"
@@ -135,7 +137,7 @@ func TestRecipeSlackThread(t *testing.T) {
 		require.Equal(t, "fix the login", cards[0].Title)
 		comments := list[api.Comment](r, "/cards/work-1/comments")
 		require.Len(t, comments, 1)
-		require.Equal(t, "<@UAPP> main & dev", comments[0].Body)
+		require.Equal(t, "main & dev", comments[0].Body)
 		rows, err := store.EffectList(t.Context(), trigger.EffectQuery{TenantID: tenant, Limit: 1, EffectFilter: trigger.EffectFilter{State: trigger.StateRunning}})
 		require.NoError(t, err)
 		require.Equal(t, "Which branch?", rows[0].Reply(comments[0].ID).Question)

@@ -33,6 +33,7 @@ const (
 type replica struct {
 	*testing.T
 	store      trigger.Store
+	sealer     trigger.Sealer
 	url, admin string
 	launched   chan trigger.LaunchRequest
 }
@@ -57,18 +58,7 @@ func start(t *testing.T, store trigger.Store, file string, variables ...string) 
 	t.Helper()
 	sealer, err := seal.New(seal.NewKey())
 	require.NoError(t, err)
-	r := &replica{T: t, store: store, launched: make(chan trigger.LaunchRequest, 100)}
-	s, err := server.New(server.Params{
-		Store: store, Sealer: sealer, Logger: zerolog.Nop(), Listen: "127.0.0.1:0", Name: "one", Timing: server.TimingDefault(),
-		Launcher: servertest.LaunchFunc(func(_ context.Context, request trigger.LaunchRequest) (trigger.Launched, error) {
-			r.launched <- request
-			return trigger.Launched{}, nil
-		}),
-	})
-	require.NoError(t, err)
-	require.NoError(t, s.Start(t.Context()))
-	t.Cleanup(s.Stop)
-	r.url = "http://" + s.Addr()
+	r := (&replica{T: t, store: store, sealer: sealer, launched: make(chan trigger.LaunchRequest, 100)}).another("one")
 	r.admin = r.token(api.TokenParams{Role: trigger.RoleAdmin})
 	body := api.ApplyBody{File: file}
 	for _, name := range variables {
@@ -78,6 +68,24 @@ func start(t *testing.T, store trigger.Store, file string, variables ...string) 
 	require.NoError(t, err)
 	r.call(http.StatusOK, "POST /v1/apply", string(text))
 	return r
+}
+
+// another starts one more replica on the same store.
+func (r *replica) another(name string) *replica {
+	r.Helper()
+	s, err := server.New(server.Params{
+		Store: r.store, Sealer: r.sealer, Logger: zerolog.Nop(), Listen: "127.0.0.1:0", Name: name, Timing: server.TimingDefault(),
+		Launcher: servertest.LaunchFunc(func(_ context.Context, request trigger.LaunchRequest) (trigger.Launched, error) {
+			r.launched <- request
+			return trigger.Launched{}, nil
+		}),
+	})
+	require.NoError(r, err)
+	require.NoError(r, s.Start(r.Context()))
+	r.Cleanup(s.Stop)
+	other := *r
+	other.url = "http://" + s.Addr()
+	return &other
 }
 
 func (r *replica) token(p api.TokenParams) string {
@@ -125,25 +133,36 @@ func list[T any](r *replica, path string) []T {
 	return decode[api.Page[T]](r, r.call(http.StatusOK, "GET "+home+path, "")).Items
 }
 
-// idle waits until every event is matched and every row has been attempted.
+// idle waits until every event is matched, and every row has been attempted or waits for a held one.
 func (r *replica) idle() {
 	r.Helper()
 	for deadline := time.Now().Add(servertest.Wait); ; time.Sleep(servertest.Tick) {
 		require.True(r, time.Now().Before(deadline), "the replica does not become idle")
 		before, err := r.store.HeadGet(r.Context(), tenant)
 		require.NoError(r, err)
-		rows, err := r.store.EffectList(r.Context(), trigger.EffectQuery{TenantID: tenant, Limit: 1000})
+		all := trigger.EffectQuery{TenantID: tenant, Limit: 5000}
+		rows, err := r.store.EffectList(r.Context(), all)
 		require.NoError(r, err)
 		after, err := r.store.HeadGet(r.Context(), tenant)
 		require.NoError(r, err)
-		busy := before.Cursor != after.Seq
-		for i := range rows {
-			busy = busy || rows[i].State == trigger.StatePending || rows[i].State == trigger.StateClaimed
-		}
-		if !busy {
+		again, err := r.store.EffectList(r.Context(), all)
+		require.NoError(r, err)
+		if before.Cursor == after.Seq && len(again) == len(rows) && !busy(rows) {
 			return
 		}
 	}
+}
+
+func busy(rows []trigger.Effect) bool {
+	held := make(map[string]bool) // by order key
+	for i := range rows {
+		row := &rows[i]
+		held[row.OrderKey] = held[row.OrderKey] || row.State == trigger.StateHeld
+		if row.State.Live() || row.AwaitsTurn() && !held[row.OrderKey] {
+			return true
+		}
+	}
+	return false
 }
 
 // cards returns the tenant's cards, once the replica is idle.

@@ -1,12 +1,14 @@
 package match
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/traits"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -16,7 +18,7 @@ var envOfHooks = exprEnv(map[string]*cel.Type{"data": cel.DynType, "headers": ce
 
 // HookEvent has the compiled expressions of a trigger.HookEvent.
 type HookEvent struct {
-	when           *expression
+	each, when     *expression
 	id, kind, card template
 }
 
@@ -41,6 +43,15 @@ func CompileHookEvent(spec *trigger.HookEvent) (*HookEvent, []tracker.FieldError
 	if spec.ID != "" && !HasExpression(spec.ID) {
 		found.add("event.id", "must have an expression, such as ${data.id}: otherwise all events have the same id")
 	}
+	if spec.Each != "" {
+		var err *exprError
+		switch h.each, err = compileExpression(envOfHooks, spec.Each, whenMaxBytes); {
+		case err != nil:
+			found.add("event.each", "%s", err.Error())
+		case h.each.out.Kind() != types.ListKind && !h.each.out.IsExactType(cel.DynType):
+			found.add("event.each", "must be a list: it yields %s", h.each.out)
+		}
+	}
 	if spec.When != "" {
 		var err *exprError
 		switch h.when, err = compileExpression(envOfHooks, spec.When, whenMaxBytes); {
@@ -51,6 +62,29 @@ func CompileHookEvent(spec *trigger.HookEvent) (*HookEvent, []tracker.FieldError
 		}
 	}
 	return h, found
+}
+
+// Items returns the JSON of each item of the list that `each` yields for a request's body; nil for an item
+// that is no object. The hook must have `each`.
+func (h *HookEvent) Items(body []byte, headers map[string]string) (items []json.RawMessage, err error) {
+	f := NewFacts(&trigger.Event{Data: body})
+	f.headers = headers
+	v, err := h.each.value(f, &f.after)
+	if err != nil {
+		return nil, fmt.Errorf("event.each: %w", err)
+	}
+	list, ok := v.(traits.Lister)
+	if !ok {
+		return nil, errors.New("event.each: did not yield a list")
+	}
+	for next := list.Iterator(); next.HasNext() == types.True; {
+		var raw json.RawMessage
+		if object, ok := next.Next().(*jsonObject); ok {
+			raw = object.raw
+		}
+		items = append(items, raw)
+	}
+	return items, nil
 }
 
 // Fill sets the fields of an event for which the hook has a template. It returns false, and sets none,
