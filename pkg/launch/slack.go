@@ -155,5 +155,5 @@ func happened(body *trigger.LaunchBody) string {
 		"{from}", column(e.FromColumn), "{to}", column(e.ToColumn),
 		"{added}", strings.Join(e.Added, ", "), "{removed}", strings.Join(e.Removed, ", "),
 		"{notice}", notice.Name, "{result}", strings.ReplaceAll(notice.Result, "_", " "),
-	).Replace(cmp.Or(wording.Changes[e.Kind].Card, string(e.Kind)))
+	).Replace(cmp.Or(wording.ChangeOf(e.Kind, e.FromColumn).Card, string(e.Kind)))
 }
