@@ -15,11 +15,18 @@ import (
 // closesMax is how many issues a pull request is linked to by its text.
 const closesMax = 50
 
+// These are parts of closing.
+const (
+	emphasis = `(?:[*_~]|</?(?:b|strong|i|em|u|ins)>)*`
+	space    = `[ \t\x{a0}]`
+)
+
 var (
 	// closing matches a closing keyword and the reference after it: #12, GH-12, octo/hello#12, or an
-	// issue's URL, which may be that of a Markdown link.
-	closing = regexp.MustCompile(`(?i)\b(?:close[sd]?|fix(?:e[sd])?|resolve[sd]?)(?::[ \t]*|[ \t]+)` +
-		`(?:(?:([\w.-]+/[\w.-]+)?#|gh-)(\d+)|(?:<|\[[^\]\n]*\]\()?(https?://[^\s/]+/[\w.-]+/[\w.-]+/issues/\d+))\b`)
+	// issue's URL, which may be that of a Markdown link. Either may be emphasized.
+	closing = regexp.MustCompile(`(?i)\b_*(?:close[sd]?|fix(?:e[sd])?|resolve[sd]?)` +
+		emphasis + `(?:` + space + `*:` + emphasis + space + `*|` + space + `+)` + emphasis +
+		`(?:(?:([\w.-]+/[\w.-]+)?#|gh-)(\d+)|(?:<|\[[^\]\n]*\]\()?(https?://[^\s/]+/[\w.-]+/[\w.-]+/issues/\d+))_*\b`)
 	// notProse matches HTML comments and code, where templates have examples of those keywords.
 	notProse = regexp.MustCompile("(?s)<!--.*?(?:-->|$)|```.*?(?:```|$)|~~~.*?(?:~~~|$)|`[^`\n]*`")
 )
