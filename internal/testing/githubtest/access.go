@@ -14,14 +14,14 @@ type identity struct {
 	app          *App              // the App itself, with a signature instead of a token
 	installation *Installation     // the token of an installation
 	expires      time.Time         // zero for tokens of people
-	permissions  map[string]string // nil: all
+	permissions  map[string]string // "read" or "write", by name
 	scopes       []string          // of a classic token
 }
 
 // scopes are what the scopes of classic tokens allow.
 var scopes = map[string]map[string]string{
 	"repo": {
-		"metadata": "read", "issues": "write", "pull_requests": "write", "checks": "read", "actions": "write", "contents": "write",
+		"metadata": "read", "issues": "write", "pull_requests": "write", "checks": "write", "actions": "write", "contents": "write",
 		"repository_hooks": "write",
 	},
 	"admin:repo_hook": {"repository_hooks": "write"},
@@ -32,12 +32,23 @@ var scopes = map[string]map[string]string{
 }
 
 // NewToken returns a token of somebody. With scopes, such as repo, admin:org_hook and project, it is
-// a classic token. Otherwise it is a fine-grained one, with all permissions or with those that are
-// named, such as issues:write.
+// a classic token. Otherwise it is a fine-grained one, with the permissions that are named, such as
+// issues:write, or else with the documented ones.
 func (gh *GitHub) NewToken(login string, may ...string) string {
 	gh.mu.Lock()
 	defer gh.mu.Unlock()
-	by := &identity{account: gh.account(login)}
+	by := gh.newIdentity(login, may...)
+	kind := "github_pat_"
+	if by.scopes != nil {
+		kind = "ghp_"
+	}
+	token := fmt.Sprintf("%s%036d", kind, gh.newID())
+	gh.tokens[token] = by
+	return token
+}
+
+func (gh *GitHub) newIdentity(login string, may ...string) *identity {
+	by := &identity{account: gh.account(login), permissions: tokenPermissions()}
 	if len(may) > 0 {
 		by.permissions = map[string]string{"metadata": "read"}
 	}
@@ -45,6 +56,8 @@ func (gh *GitHub) NewToken(login string, may ...string) string {
 		allows := scopes[name]
 		if permission, access, fine := strings.Cut(name, ":"); allows != nil {
 			by.scopes = append(by.scopes, name)
+		} else if permission == permChecks {
+			gh.t.Errorf("githubtest: a fine-grained token can't have the permission %s", permission)
 		} else if fine {
 			allows = map[string]string{permission: access}
 		} else {
@@ -56,13 +69,7 @@ func (gh *GitHub) NewToken(login string, may ...string) string {
 			}
 		}
 	}
-	kind := "github_pat_"
-	if by.scopes != nil {
-		kind = "ghp_"
-	}
-	token := fmt.Sprintf("%s%036d", kind, gh.newID())
-	gh.tokens[token] = by
-	return token
+	return by
 }
 
 // Revoke makes a token invalid.
@@ -90,19 +97,10 @@ func (gh *GitHub) identify(r *http.Request) *identity {
 
 // may reports whether the token has a permission. Whoever may write may read, too.
 func (by *identity) may(name string, write bool) bool {
-	return by.permissions == nil || by.permissions[name] == "write" || !write && by.permissions[name] == "read"
-}
-
-// permission returns the permission that an operation of the REST API needs.
-func permission(operation string) string {
-	of, name, _ := strings.Cut(operation, "/")
-	switch {
-	case strings.Contains(name, "webhook"):
-		return map[string]string{"repos": "repository_hooks", "orgs": "organization_hooks"}[of]
-	case operation == "repos/create-dispatch-event":
-		return "contents"
+	if name == permIssuesOrPulls {
+		return by.may(permIssues, write) || by.may(permPullRequests, write)
 	}
-	return map[string]string{"issues": "issues", "pulls": "pull_requests", "checks": "checks", "actions": "actions"}[of]
+	return name == permMetadata || by.permissions[name] == "write" || !write && by.permissions[name] == "read"
 }
 
 // allowed returns nil if the token may do what the request asks for.
@@ -115,18 +113,40 @@ func (c *call) allowed() *Answer {
 	case in.Suspended:
 		return refuse(http.StatusForbidden, "This installation has been suspended")
 	}
-	name, write := permission(c.Operation), c.http.Method != http.MethodGet
-	if name == "" || c.by.may(name, write) || name == "issues" && c.by.may("pull_requests", write) {
+	if c.query != nil {
+		return nil // each field has its own permission
+	}
+	name, listed := operationNeeds[c.Operation]
+	if !listed {
+		c.gh.t.Errorf("githubtest: no permission allows %s: add it to operationNeeds", c.Operation)
+	}
+	if c.by.may(name, c.http.Method != http.MethodGet) {
 		return nil
 	}
+	return new(c.denied(name))
+}
+
+// denied is the response to a request for which the token lacks a permission.
+func (c *call) denied(name string) Answer {
 	if c.by.scopes != nil {
-		return refuse(http.StatusNotFound, "Not Found") // as if it were not there
+		return problem(http.StatusNotFound, "Not Found") // as if it were not there
 	}
-	c.header["X-Accepted-GitHub-Permissions"] = name + "=" + map[bool]string{false: "read", true: "write"}[write]
-	if c.by.installation != nil {
-		return refuse(http.StatusForbidden, "Resource not accessible by integration")
+	if name == permIssuesOrPulls {
+		name = permIssues
 	}
-	return refuse(http.StatusForbidden, "Resource not accessible by personal access token")
+	c.header["X-Accepted-GitHub-Permissions"] = name + "=" + map[bool]string{false: "read", true: "write"}[c.http.Method != http.MethodGet]
+	return problem(http.StatusForbidden, c.unseen("").message)
+}
+
+// needsAccess stops the request if the token lacks the permission for the issue's kind.
+func (c *call) needsAccess(i *Issue) {
+	name := permIssues
+	if i.pull != nil {
+		name = permPullRequests
+	}
+	if !c.reads(i.Repo, i.pull != nil) || c.http.Method != http.MethodGet && !c.by.may(name, true) {
+		panic(c.denied(name))
+	}
 }
 
 // Grant gives somebody a role in the repository: none, read, triage, write, maintain or admin. Without it

@@ -60,18 +60,15 @@ var appKey = sync.OnceValue(func() *rsa.PrivateKey {
 	return key
 })
 
-// App makes a GitHub App of the organization "octo" that may do all that triggerd needs. With an
+// App makes a GitHub App of the organization "octo" with the documented permissions. With an
 // address it gets webhooks there.
 func (gh *GitHub) App(slug, address, secret string) *App {
 	gh.mu.Lock()
 	defer gh.mu.Unlock()
 	return gh.newApp(&App{
 		Slug: slug, owner: gh.accountOf("octo", "Organization"),
-		Permissions: map[string]string{
-			"metadata": "read", "issues": "write", "pull_requests": "write", "checks": "write", "actions": "write", "contents": "write",
-			"organization_projects": "write",
-		},
-		Events: []string{"issues", "issue_comment", "pull_request", "pull_request_review", "projects_v2_item", "check_run", "workflow_run", "label", "repository"},
+		Permissions: AppPermissions(),
+		Events:      []string{"issues", "issue_comment", "pull_request", "pull_request_review", "projects_v2_item", "check_run", "workflow_run", "label", "repository"},
 	}, address, secret)
 }
 

@@ -12,6 +12,9 @@ func (c *call) changeAssignees() Answer {
 	add := c.Operation == "issues/add-assignees"
 	logins, _ := field[[]any](c, "assignees")
 	for _, login := range names(logins, "login") {
+		if login == Copilot {
+			c.gh.account(login) // it exists without a first use
+		}
 		switch who := c.gh.accounts[strings.ToLower(login)]; {
 		case who == nil || !i.Repo.is(c.by.account, "write"):
 		case !add:

@@ -22,6 +22,7 @@ type query struct {
 	*ast.OperationDefinition
 	variables map[string]any
 	errors    []object
+	public    bool // the object that is being resolved belongs to a public repository
 }
 
 // documents has the queries that fit GitHub's schema, by their text: the same few come again and again.
@@ -178,6 +179,9 @@ func (c *call) object(definition *ast.Definition, set ast.SelectionSet, n node, 
 			c.gh.t.Errorf("githubtest: the field %s.%s is not there yet", definition.Name, f.Name)
 		}
 		at := append(slices.Clone(path), f.Alias)
+		if !c.mayRead(f, c.query.public) {
+			v = c.unseen(f.Name)
+		}
 		if compute, ok := v.(func(args) any); ok {
 			a := args{f.ArgumentMap(c.query.variables), map[string]bool{}}
 			v = compute(a)
@@ -253,6 +257,13 @@ func (c *call) value(typ *ast.Type, set ast.SelectionSet, v any, path []any) (ou
 			}
 		}
 		return items, true
+	}
+	defer func(outer bool) { c.query.public = outer }(c.query.public)
+	switch v := v.(type) {
+	case *Repo:
+		c.query.public = !v.private
+	case *Issue:
+		c.query.public = !v.Repo.private
 	}
 	definition := graphQLSchema().Types[typ.NamedType]
 	switch definition.Kind {

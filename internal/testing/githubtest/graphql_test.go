@@ -50,14 +50,14 @@ func TestProjects(t *testing.T) {
 	require.Equal(t, "issues.closed projects_v2_item.edited", taken(gh, got))
 
 	data, errs := query(t, gh, `query($login: String!, $number: Int!) {
-		organization(login: $login) { projectV2(number: $number) {
+		organization: repositoryOwner(login: $login) { ... on ProjectV2Owner { projectV2(number: $number) {
 			title field(name: "Status") { __typename ... on ProjectV2SingleSelectField { options { id name } } }
 			items(first: 10) { totalCount pageInfo { hasNextPage } nodes {
 				id isArchived
 				content { ... on Issue { number repository { nameWithOwner } } }
 				status: fieldValueByName(name: "Status") { ... on ProjectV2ItemFieldSingleSelectValue { name updatedAt } }
 			} }
-		} }
+		} } }
 	}`, map[string]any{"login": "octo", "number": 1})
 	require.Empty(t, errs)
 	var read struct {

@@ -279,11 +279,7 @@ func (c *call) repoNode(v *Repo) node {
 					slices.Reverse(out)
 				}
 			}
-			page := connection(c, a, out)
-			if !c.reads(v, pulls) {
-				return c.unseen("repository")
-			}
-			return page
+			return connection(c, a, out)
 		}
 	}
 	one := func(wanted func(*Issue) bool) func(a args) any {
@@ -423,10 +419,13 @@ func (c *call) itemNode(v *item) node {
 		"id": v.nodeID, "databaseId": v.id, "fullDatabaseId": strconv.FormatInt(v.id, 10), "project": v.project, "creator": v.creator,
 		"isArchived": !v.archived.IsZero(), "createdAt": v.createdAt, "updatedAt": v.updatedAt,
 		"fieldValueByName": func(a args) any {
-			if isStatusField(a.text("name")) && v.status != nil {
-				return statusValue{v}
+			switch {
+			case !isStatusField(a.text("name")) || v.status == nil:
+				return nil
+			case v.unreadable:
+				return failure{"SERVICE_UNAVAILABLE", "The field value could not be loaded"}
 			}
-			return nil
+			return statusValue{v}
 		},
 	}
 	switch {

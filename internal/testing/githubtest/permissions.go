@@ -147,17 +147,35 @@ func scopesFor(f *ast.Field) []string {
 	return nil
 }
 
+// fieldPermission returns the permission for a field. It fails the test if the field is not listed.
+func (c *call) fieldPermission(f *ast.Field) string {
+	owner := f.ObjectDefinition.Name
+	if f.Name == "__typename" || owner == "PageInfo" || strings.HasSuffix(owner, "Connection") {
+		return permMetadata
+	}
+	name, listed := fieldNeeds[owner+"."+f.Name]
+	if !listed {
+		c.gh.t.Errorf("githubtest: no permission allows the field %s.%s: add it to fieldNeeds", owner, f.Name)
+	}
+	return name
+}
+
+// mayRead reports whether the token gets a field. The issues and pull requests of a public repository
+// need no permission.
+func (c *call) mayRead(f *ast.Field, public bool) bool {
+	name := c.fieldPermission(f)
+	return c.by.may(name, false) || public && slices.Contains([]string{permIssues, permPullRequests, permIssuesOrPulls}, name)
+}
+
 // scopeErrors returns an error for each field that a classic token may not mention. GitHub checks the
 // query's text before it runs any of it, so a branch that never applies counts, too.
 func (c *call) scopeErrors(set ast.SelectionSet) (errs []object) {
-	if c.by.scopes == nil {
-		return nil
-	}
 	for _, s := range set {
 		switch s := s.(type) {
 		case *ast.Field:
+			c.fieldPermission(s)
 			needs := scopesFor(s)
-			if needs != nil && !slices.ContainsFunc(needs, func(scope string) bool { return slices.Contains(c.by.scopes, scope) }) {
+			if c.by.scopes != nil && needs != nil && !slices.ContainsFunc(needs, func(scope string) bool { return slices.Contains(c.by.scopes, scope) }) {
 				errs = append(errs, object{"type": "INSUFFICIENT_SCOPES", "message": fmt.Sprintf(
 					"Your token has not been granted the required scopes to execute this query. The '%s' field requires one of the following scopes: ['%s'].",
 					s.Name, needs[0])})

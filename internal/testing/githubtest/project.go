@@ -32,6 +32,8 @@ type status struct{ id, name string }
 
 // item is an issue, a pull request or a draft on a project.
 type item struct {
+	unreadable bool // its status is an error
+
 	project   *Project
 	id        int64
 	nodeID    string
@@ -214,6 +216,11 @@ func (p *Project) Remove(by string, issue *Issue) {
 			it.emit(p.gh.account(by), "deleted", nil)
 		}
 	})
+}
+
+// FailStatus begins or ends a failure of the field with the issue's status. The rest of a response is intact.
+func (p *Project) FailStatus(issue *Issue, fails bool) {
+	p.locked(func() { p.item(issue).unreadable = fails })
 }
 
 // Has reports whether an issue is on the project.

@@ -107,6 +107,7 @@ func (c *call) issue() *Issue {
 	if i.gone {
 		panic(problem(http.StatusGone, "This issue was deleted"))
 	}
+	c.needsAccess(i)
 	return i
 }
 
@@ -139,7 +140,7 @@ func (c *call) listIssues() Answer {
 	}
 	var list []*Issue
 	for _, i := range c.repo().issues {
-		if !i.gone && (state == "all" || state == i.state()) && !i.updatedAt.Before(since) && (after == nil || compare(place(i), *after) > 0) {
+		if !i.gone && c.reads(i.Repo, i.pull != nil) && (state == "all" || state == i.state()) && !i.updatedAt.Before(since) && (after == nil || compare(place(i), *after) > 0) {
 			list = append(list, i)
 		}
 	}
@@ -240,6 +241,7 @@ func (c *call) comment() *Comment {
 	for _, i := range c.repo().issues {
 		for _, comment := range i.comments {
 			if comment.ID == id {
+				c.needsAccess(i)
 				return comment
 			}
 		}

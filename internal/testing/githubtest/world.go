@@ -22,10 +22,8 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -37,7 +35,10 @@ import (
 )
 
 const (
-	// Token is the token of Me, which may do everything.
+	// FineToken is a fine-grained token of Me with the documented permissions. Prefer it to Token, whose
+	// scope repo allows much more.
+	FineToken = "github_pat_0123456789abcdefghijABCDEFGHIJ012345"
+	// Token is a classic token of Me with the documented scopes.
 	Token = "ghp_0123456789abcdefghijABCDEFGHIJ012345"
 	// Me is the login of the person to whom Token belongs.
 	Me = "octocat"
@@ -95,7 +96,8 @@ func New(t testing.TB) *GitHub {
 	gh.idle.L = &gh.mu
 	gh.ctx, gh.stop = context.WithCancel(context.Background())
 	gh.start()
-	gh.tokens[Token] = &identity{account: gh.account(Me), scopes: slices.Sorted(maps.Keys(scopes))}
+	gh.tokens[Token] = gh.newIdentity(Me, "admin:org_hook", "admin:repo_hook", "project", "repo")
+	gh.tokens[FineToken] = gh.newIdentity(Me)
 	gh.server = httptest.NewServer(http.HandlerFunc(gh.serve))
 	gh.URL = gh.server.URL
 	t.Cleanup(func() {
@@ -198,10 +200,18 @@ func (a *account) json() json.RawMessage {
 	return a.form
 }
 
+// Copilot is the login by which Copilot's coding agent is assigned. REST responses and webhooks call it
+// "Copilot", and GraphQL omits the suffix.
+const Copilot = "copilot-swe-agent[bot]"
+
 func (a *account) object() object {
+	login := a.login
+	if login == Copilot {
+		login = "Copilot"
+	}
 	at := a.gh.api("users/" + a.login)
 	return object{
-		"login": a.login, "id": a.id, "node_id": a.nodeID, "type": a.kind, "site_admin": false, "user_view_type": "public",
+		"login": login, "id": a.id, "node_id": a.nodeID, "type": a.kind, "site_admin": false, "user_view_type": "public",
 		"avatar_url": a.gh.web(fmt.Sprintf("avatars/u/%d?v=4", a.id)), "gravatar_id": "",
 		"url": at, "html_url": a.gh.web(a.login), "followers_url": at + "/followers",
 		"following_url": at + "/following{/other_user}", "gists_url": at + "/gists{/gist_id}",
