@@ -38,7 +38,9 @@ func (k *check) signIn(ctx context.Context) bool {
 	}
 	k.add("token", OK, "The token belongs to "+who.Login, "", "")
 	if who.Scopes == nil { // a fine-grained one
-		k.add("permissions", Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(permissionsFor(&k.hook.HookSpec), nil), ", "), "", "")
+		need := permissionsFor(&k.hook.HookSpec)
+		delete(need, "checks") // only Apps can have it
+		k.add("permissions", Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(need, nil), ", "), "", "")
 		return true
 	}
 	var missing []string
