@@ -32,14 +32,15 @@ func Written(w Write, at time.Time, labels []githubapi.Label) provider.Written {
 	return out
 }
 
-// sameTime is how much earlier than a move here a move on GitHub may be to win. Its webhook takes a while.
+// sameTime is how much earlier than a move here the first known status on a project may be set to win.
 const sameTime = time.Minute
 
-// MovedThere reports whether the issue may have been moved on GitHub after the card was moved here, or at
-// about the same time, and the card has not been told.
+// MovedThere reports whether the issue has a status on GitHub of which the card has not been told. If the
+// card has never had a status on the project, an older one does not count: it may predate the connection.
 func MovedThere(m Mapping, card *tracker.Card, item *githubapi.Item) bool {
 	at := cmp.Or(item.StatusAt, item.UpdatedAt)
-	if known, _ := mirror.StatusFact(mirror.Mapping(m), card); item.StatusID == known.Value || at.Before(card.ColumnBy.At.Add(-sameTime)) {
+	known, _ := mirror.StatusFact(mirror.Mapping(m), card)
+	if item.StatusID == known.Value || known.At.IsZero() && at.Before(card.ColumnBy.At.Add(-sameTime)) {
 		return false
 	}
 	return !mirror.WasSent(card, provider.Write{Field: WriteStatus, Value: item.StatusID}, at) // triggerd may have moved it, and the answer was lost
