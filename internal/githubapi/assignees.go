@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -19,17 +20,21 @@ func (c *Client) SetAssignee(ctx context.Context, repo string, number int64, log
 		method = http.MethodPost
 		verb = "assign"
 	}
+	sent := login
+	if isAccount(login, githubaddr.Copilot) {
+		sent = githubaddr.CopilotAssignee
+	}
 	issue, header, err := do[struct {
 		Assignees [100]struct {
 			ID    int64
 			Login string
 		}
-	}](ctx, c, listMaxBytes, method, issuePath(repo, number)+"/assignees", map[string][]string{"assignees": {login}})
+	}](ctx, c, listMaxBytes, method, issuePath(repo, number)+"/assignees", map[string][]string{"assignees": {sent}})
 	if err != nil {
 		return 0, at, err
 	}
 	for _, a := range issue.Assignees {
-		if strings.EqualFold(a.Login, login) {
+		if isAccount(a.Login, login) {
 			id = a.ID
 		}
 	}
@@ -39,3 +44,6 @@ func (c *Client) SetAssignee(ctx context.Context, repo string, number int64, log
 	}
 	return id, answeredAt(header), nil
 }
+
+// isAccount reports whether two logins belong to one account.
+func isAccount(a, b string) bool { return strings.EqualFold(githubaddr.Login(a), githubaddr.Login(b)) }

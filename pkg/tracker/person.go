@@ -8,8 +8,10 @@ import (
 )
 
 // ParsePerson returns the login in a mention ("@octocat") or in the address of a profile on
-// github.com. It returns other texts as they are.
-func ParsePerson(text string) string {
+// github.com, and "Copilot" for that account's other logins. It returns other texts as they are.
+func ParsePerson(text string) string { return githubaddr.Login(parseLogin(text)) }
+
+func parseLogin(text string) string {
 	if a, err := githubaddr.Parse(text); err == nil && a.Server == githubaddr.DotCom && a.Name == "" && a.Project == "" {
 		return a.Owner
 	}

@@ -14,7 +14,7 @@ import (
 // newComment translates a comment. It returns false for one that triggerd has posted.
 func newComment(hookID string, r *Repository, c *githubapi.IssueComment) (tracker.Comment, bool) {
 	author := userOf(c.By)
-	author.Login = cmp.Or(tracker.Clip(author.Login, tracker.AssigneeMaxBytes), "ghost") // GitHub's name for deleted accounts
+	author.Login = cmp.Or(tracker.Clip(author.Login, tracker.AssigneeMaxBytes), ghost)
 	url := c.URL
 	if !tracker.IsWebURL(url) || len(url) > tracker.TextMaxBytes {
 		url = r.HTMLURL

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -91,6 +92,10 @@ func (d *IssueDelivery) Change(deliveryID string) *mirror.Change {
 	case d.Assignee != nil && (d.Action == actionAssigned || d.Action == actionUnassigned):
 		c.Value = d.Assignee.named()
 	}
+	if d.Sender.Login == ghost {
+		c.Sender = provider.Person{}
+		return c // without the old texts, an edit is anonymous, and so counts as the author's
+	}
 	if old := d.Changes.Title; old != nil {
 		c.OldTitle = &old.From
 	}
@@ -117,12 +122,15 @@ func (l *Label) named() provider.Named {
 }
 
 func (u *User) named() provider.Named {
-	return provider.Named{ID: strconv.FormatInt(u.ID, 10), Name: u.Login}
+	return provider.Named{ID: strconv.FormatInt(u.ID, 10), Name: githubaddr.Login(u.Login)}
 }
 
 func (u *User) person() provider.Person {
-	return provider.Person{ID: strconv.FormatInt(u.ID, 10), Login: u.Login, Bot: u.isBot()}
+	return provider.Person{ID: strconv.FormatInt(u.ID, 10), Login: githubaddr.Login(u.Login), Bot: u.isBot()}
 }
+
+// ghost is GitHub's login for a deleted account, and for a sender that it can't identify.
+const ghost = "ghost"
 
 const associationOwner = "OWNER"
 
@@ -142,6 +150,9 @@ func presume(association string, r *Repository) tracker.Trust {
 // author returns the author of an issue, a comment or a review.
 func author(u User, association string, r *Repository) provider.Person {
 	p := u.person()
+	if p.Login == "" && association != "" { // a report without an author has neither
+		p.Login = ghost
+	}
 	if association != associationOwner {
 		p.Presumed = presume(association, r)
 	}

@@ -71,6 +71,8 @@ func (f *Found) report(m *Mapping) (*IssueDelivery, *mirror.Found, error) {
 		by.ID = p.By.ID
 		a := provider.Action{Kind: provider.Kind(p.Action), Value: provider.Named{Name: p.Value}, From: p.Was, By: by.person(), At: p.At}
 		switch {
+		case a.Kind == provider.Renamed && by.Login == "":
+			continue // without the entry, the edit counts as the author's
 		case a.Kind == provider.Assigned || a.Kind == provider.Unassigned:
 			a.Value.ID = strconv.FormatInt(p.ValueID, 10)
 		case a.Kind != provider.Moved:
@@ -85,14 +87,15 @@ func (f *Found) report(m *Mapping) (*IssueDelivery, *mirror.Found, error) {
 	return d, found, nil
 }
 
-// statusID returns the id of the project's status with this name, or "".
+// statusID returns the id of the project's status with this name. For one that was renamed or deleted it
+// returns the name, because "" would mean that the issue had no status.
 func statusID(m *Mapping, name string) string {
 	for _, s := range m.Project.Statuses {
 		if s.Name == name {
 			return s.ID
 		}
 	}
-	return ""
+	return name
 }
 
 // Import returns the tracker.Changer that creates the card of an issue, which fires nothing. If the
