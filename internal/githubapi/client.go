@@ -273,6 +273,7 @@ type exchange struct {
 	token    string
 	host     string
 	answer   *http.Response
+	body     *io.LimitedReader // of answer
 	limits   Limits
 	err      error
 
@@ -293,18 +294,20 @@ func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	if e.answer.StatusCode/100 != 2 {
 		e.maxBytes = answerMaxBytes
 	}
-	limit(e.answer, e.maxBytes)
+	e.body = limit(e.answer, e.maxBytes)
 	e.share(r.Context())
 	e.limits, e.answeredAt = limitsOf(e.answer.Header), time.Now()
 	return e.answer, nil
 }
 
 // limit limits how much of an answer is read, and how long its texts are.
-func limit(answer *http.Response, maxBytes int64) {
+func limit(answer *http.Response, maxBytes int64) *io.LimitedReader {
+	body := &io.LimitedReader{R: answer.Body, N: maxBytes}
 	answer.Body = &shortTexts{ReadCloser: struct {
 		io.Reader
 		io.Closer
-	}{io.LimitReader(answer.Body, maxBytes), answer.Body}}
+	}{body, answer.Body}}
+	return body
 }
 
 // share makes the answer's body wait for memory before it is read beyond freeBytes.
@@ -343,6 +346,9 @@ func useOf(r *http.Request) Use {
 // errBuild is the error for a request that could not be sent.
 var errBuild = &trigger.LaunchError{Message: "the request to GitHub can't be built", Permanent: true, Definite: true}
 
+// errTooLarge is the cause of an error for a response that was cut off.
+var errTooLarge = errors.New("the response is too large")
+
 // failure returns the error of a call.
 func (e *exchange) failure(err error) *trigger.LaunchError {
 	var (
@@ -378,6 +384,10 @@ func (e *exchange) failure(err error) *trigger.LaunchError {
 		Permanent: code/100 == 3 || code/100 == 4,
 		Definite:  code/100 == 3 || code/100 == 4 || code == http.StatusServiceUnavailable,
 		Status:    code,
+	}
+	if code/100 == 2 && e.body.N == 0 && e.maxBytes >= listMaxBytes {
+		f.Message = fmt.Sprintf("GitHub at %s sent a response that is larger than %d MiB", e.host, e.maxBytes>>20)
+		f.Cause = errTooLarge
 	}
 	if code/100 == 3 {
 		f.Message += ": the repository was renamed, or the issue was transferred"

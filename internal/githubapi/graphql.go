@@ -52,14 +52,22 @@ func ask[T any](ctx context.Context, c *Client, text string, variables map[strin
 		if answer != nil {
 			header = answer.Header
 		}
+		list, isList := any(&got.Data).(partialList)
 		for i := range got.Errors {
-			if e := &got.Errors[i]; err == nil && e.Message != "" && !e.ofElement() {
+			e := &got.Errors[i]
+			if err == nil && e.Message != "" && !e.ofElement() && (!isList || !list.markFailed(e)) {
 				err = e
 			}
 		}
 		return got.Data, answer, err
 	})
 	return data, header, err
+}
+
+// partialList is a response that is still usable if some of its elements have errors.
+type partialList interface {
+	// markFailed marks the element that an error is about. It returns false if there is none.
+	markFailed(e *queryError) bool
 }
 
 // queryError is an error in an answer whose status is 200.

@@ -37,7 +37,13 @@ func Issues[T any](ctx context.Context, c *Client, repo string, q IssueQuery) (p
 		}
 		q.Next = query.Encode()
 	}
-	found, header, err := do[[100]*T](ctx, c, textsMaxBytes, http.MethodGet, "repos/"+repo+"/issues?"+q.Next, nil)
+	path := "repos/" + repo + "/issues?"
+	found, header, err := do[[100]*T](ctx, c, textsMaxBytes, http.MethodGet, path+q.Next, nil)
+	if errors.Is(err, errTooLarge) { // anybody can open issues with long texts
+		query, _ := url.ParseQuery(q.Next)
+		query.Set("per_page", "20")
+		found, header, err = do[[100]*T](ctx, c, textsMaxBytes, http.MethodGet, path+query.Encode(), nil)
+	}
 	for _, issue := range found {
 		if issue != nil {
 			page = append(page, *issue)

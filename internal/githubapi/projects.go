@@ -1,6 +1,7 @@
 package githubapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"path"
@@ -95,6 +96,16 @@ type Item struct {
 	CreatedAt time.Time
 	UpdatedAt time.Time
 	Archived  bool
+	// Unreadable says that GitHub has returned an error for the item. Any other field may then be missing.
+	Unreadable bool
+}
+
+// Name returns the name of the item's issue, such as octo/hello#1.
+func (i *Item) Name() string {
+	if i.Number == 0 {
+		return "an unnamed item"
+	}
+	return i.Repository + "#" + strconv.FormatInt(i.Number, 10)
 }
 
 const itemFragment = `
@@ -177,6 +188,27 @@ const itemsQuery = `query($project: ID!, $after: String) {
   } } }
 }` + itemFragment
 
+// itemsPage is the response to itemsQuery.
+type itemsPage struct {
+	Project struct {
+		Items struct {
+			PageInfo pageInfo
+			Nodes    [100]*projectItem
+		}
+	}
+	failed [100]bool
+}
+
+// markFailed implements partialList.
+func (p *itemsPage) markFailed(e *queryError) bool {
+	at, err := strconv.Atoi(string(e.Path[3])) // after project, items and nodes
+	if err != nil || at < 0 || at >= len(p.failed) {
+		return false
+	}
+	p.failed[at] = true
+	return true
+}
+
 // ProjectItems returns the issues and pull requests among the next 100 items of a project that are not
 // archived. after is "", or what the previous page returned as next, which is "" at the end.
 func (c *Client) ProjectItems(ctx context.Context, projectID, after string) (page []Item, next string, err error) {
@@ -184,20 +216,18 @@ func (c *Client) ProjectItems(ctx context.Context, projectID, after string) (pag
 	if after != "" {
 		variables["after"] = after
 	}
-	got, err := query[struct {
-		Project struct {
-			Items struct {
-				PageInfo pageInfo
-				Nodes    [100]*projectItem
-			}
-		}
-	}](ctx, c, itemsQuery, variables)
+	got, err := query[itemsPage](ctx, c, itemsQuery, variables)
 	if err != nil {
 		return nil, "", err
 	}
 	items := &got.Project.Items
-	for _, node := range items.Nodes {
-		if i := node.item(); i != nil {
+	for at, node := range items.Nodes {
+		i := node.item()
+		if got.failed[at] {
+			i = cmp.Or(i, &Item{})
+			i.Unreadable = true
+		}
+		if i != nil {
 			page = append(page, *i)
 		}
 	}

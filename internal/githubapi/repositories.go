@@ -3,6 +3,7 @@ package githubapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -157,15 +158,20 @@ func (c *Client) RepositoryOnceNamed(ctx context.Context, name string) (Reposito
 
 // changedQuery lists the repositories twice. Pull requests need a permission of their own, and an error
 // about them makes the whole entry null.
-const changedQuery = `query($ids: [ID!]!) {
+const (
+	changedQuery       = `query($ids: [ID!]!) {` + latestIssues + latestPulls + `}`
+	changedIssuesQuery = `query($ids: [ID!]!) {` + latestIssues + `}`
+
+	latestIssues = `
   nodes(ids: $ids) { ... on Repository {
     nameWithOwner isPrivate
     issues(first: 1, orderBy: {field: UPDATED_AT, direction: DESC}) { nodes { updatedAt } }
-  } }
+  } }`
+	latestPulls = `
   pulls: nodes(ids: $ids) { ... on Repository {
     pullRequests(first: 1, orderBy: {field: UPDATED_AT, direction: DESC}) { nodes { updatedAt } }
-  } }
-}`
+  } }`
+)
 
 // Changed returns the repositories with an issue or pull request that was updated at a time or later.
 // They have their present names. Repositories whose issues the token can't read are among them, so that
@@ -180,13 +186,19 @@ func (c *Client) Changed(ctx context.Context, repos []Repository, needPulls bool
 		IsPrivate            bool
 		Issues, PullRequests latest
 	}
+	type response struct{ Nodes, Pulls [100]*repository }
 	since = since.Truncate(time.Second)
 	for some := range slices.Chunk(repos, 100) {
 		ids := make([]string, len(some))
 		for i := range some {
 			ids[i] = some[i].NodeID
 		}
-		got, err := query[struct{ Nodes, Pulls [100]*repository }](ctx, c, changedQuery, map[string]any{"ids": ids})
+		got, err := query[response](ctx, c, changedQuery, map[string]any{"ids": ids})
+		failure, ok := errors.AsType[*trigger.LaunchError](err)
+		pullsFailed := ok && !failure.Busy
+		if pullsFailed {
+			got, err = query[response](ctx, c, changedIssuesQuery, map[string]any{"ids": ids})
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -197,8 +209,9 @@ func (c *Client) Changed(ctx context.Context, repos []Repository, needPulls bool
 				r.Private = is.IsPrivate
 			}
 			pulls := got.Pulls[i]
-			r.PullsDenied = needPulls && is != nil && pulls == nil
-			if is == nil || r.PullsDenied || !is.Issues.Nodes[0].UpdatedAt.Before(since) || pulls != nil && !pulls.PullRequests.Nodes[0].UpdatedAt.Before(since) {
+			unknown := needPulls && is != nil && pulls == nil
+			r.PullsDenied = unknown && !pullsFailed
+			if is == nil || unknown || !is.Issues.Nodes[0].UpdatedAt.Before(since) || pulls != nil && !pulls.PullRequests.Nodes[0].UpdatedAt.Before(since) {
 				changed = append(changed, r)
 			}
 		}

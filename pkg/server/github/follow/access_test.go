@@ -88,7 +88,7 @@ func TestSingleSignOnIsNamed(t *testing.T) {
 		w.Repo("octo/hello")
 		w.RequireSSO("octo")
 		w.connect(repositories(entry))
-		w.poller().rounds()
+		w.poller().as(githubtest.Token).rounds()
 		require.Contains(t, w.follow().Problem, "requires SAML single sign-on", entry)
 		require.NotContains(t, w.follow().Problem, "authorization_request")
 	}

@@ -33,12 +33,16 @@ func (t *turn) compareBlockers(ctx context.Context) error {
 		if t.sweep.repository >= len(t.repos) {
 			t.sweep = sweep{}
 		}
-		next, err := t.comparePage(ctx, &t.repos[t.sweep.repository])
+		r := &t.repos[t.sweep.repository]
+		next, err := t.comparePage(ctx, r)
 		if t.sweep.after = next; next == "" { // also after an error, so that no repository holds up the others
 			t.sweep.repository++
 		}
-		if err != nil && !isPartial(err) && !unanswered(ctx, err) {
+		if err != nil && !skippable(ctx, err) {
 			return err
+		}
+		if err != nil && !t.failed[r.ID] {
+			t.note("the blockers of "+r.FullName, err)
 		}
 		if t.sweep.repository == len(t.repos) {
 			break

@@ -27,7 +27,9 @@ func (t *turn) readProject(ctx context.Context) error {
 	switch {
 	case isPartial(err):
 		t.itemList = itemList{}
-	case !unanswered(ctx, err) || !t.ItemsImported: // the import is better with them
+	case !unanswered(ctx, err):
+		return err
+	case !t.ItemsImported && t.began.Sub(t.hook.UpdatedAt) < t.retry: // the import is better with them
 		return err
 	}
 	t.note("", err)

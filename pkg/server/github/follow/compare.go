@@ -134,13 +134,22 @@ func (t *turn) changed(ctx context.Context, to time.Time) (changed []*repository
 		if err != nil {
 			return nil, err
 		}
+		for _, r := range repos {
+			t.repository(r.ID).PullsDenied = false
+		}
 		for i := range some {
 			r := t.repository(some[i].ID)
 			r.Repository = some[i] // it may have been renamed, or made public
 			if r.PullsDenied {
 				t.note(r.FullName, errors.New("the token may not read its pull requests: add the permission Pull requests"))
+				t.record(r.ID, anyIssue, t.SeenAt)
 			}
 			changed = append(changed, r)
+		}
+		for i := range repos {
+			if r := t.repository(repos[i].ID); t.rewind(r) && !slices.Contains(changed, r) {
+				changed = append(changed, r)
+			}
 		}
 	}
 	return changed, nil
@@ -189,10 +198,7 @@ func (t *turn) compareRepository(ctx context.Context, r *repository, to time.Tim
 		}
 		var found []*github.Found
 		for i := range page {
-			if t.skips(r.ID, page[i].Number) {
-				continue
-			}
-			f := &github.Found{Repository: r.Repository, Issue: &page[i], At: at, Since: t.recent(place.Since), Until: to}
+			f := &github.Found{Repository: r.Repository, Issue: &page[i], At: at, Since: t.since(r.ID, page[i].Number, place.Since), Until: to}
 			if t.items[r.ID][page[i].Number] == nil && t.knowsItems(r, &page[i]) {
 				f.ItemAt = t.itemsAt
 			}
@@ -211,10 +217,7 @@ func (t *turn) compareRepository(ctx context.Context, r *repository, to time.Tim
 				return err
 			}
 		}
-		if err := t.linkPulls(ctx, c, r, page, t.recent(place.Since)); err != nil {
-			return err
-		}
-		if err := t.linkComments(ctx, c, r, found); err != nil {
+		if err := t.comparePulls(ctx, c, r, found); err != nil {
 			return err
 		}
 		if next == "" || len(page) == 0 {
@@ -293,6 +296,22 @@ type gap struct {
 	cardless bool
 }
 
+func foundOf(gaps []gap) []*github.Found {
+	found := make([]*github.Found, len(gaps))
+	for i, g := range gaps {
+		found[i] = g.Found
+	}
+	return found
+}
+
+func idsOf(gaps []gap) []string {
+	ids := make([]string, len(gaps))
+	for i, g := range gaps {
+		ids[i] = g.id
+	}
+	return ids
+}
+
 // live returns the card, or nil if it is deleted.
 func live(card *tracker.Card) *tracker.Card {
 	if card == nil || card.Deleted {
@@ -332,7 +351,8 @@ func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []gap, e
 	for _, f := range found {
 		r, card := t.repository(f.Repository.ID), cards[f.CardID(t.hook.TenantID)]
 		// A poll leaves GitHub's list little time to show a comment, so issues in the overlap are read again.
-		if t.polling && t.hook.Comments && live(card) != nil || github.Behind(t.mapping(r, f), live(card), f) {
+		again := t.polling && t.hook.Comments || t.skips(r.ID, f.Number())
+		if again && live(card) != nil || github.Behind(t.mapping(r, f), live(card), f) {
 			g, err := t.gapOf(ctx, f, card)
 			if err != nil {
 				return nil, err
@@ -346,17 +366,21 @@ func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []gap, e
 // catchUp changes the cards of some issues of a repository as the missing webhooks would have. If GitHub
 // fails to tell about one of them, only that one is skipped.
 func (t *turn) catchUp(ctx context.Context, r *repository, gaps []gap) error {
-	err := t.tell(ctx, r, gaps)
-	if !unanswered(ctx, err) {
-		return err
-	}
-	if len(gaps) == 1 {
-		return t.skip(r, gaps[0].Found, err)
-	}
-	for i := range gaps {
-		if err := t.catchUp(ctx, r, gaps[i:i+1]); err != nil {
+	for size := len(gaps); len(gaps) > 0; {
+		hurried := t.hurried()
+		if hurried {
+			size = len(gaps)
+		}
+		err := t.tell(ctx, r, gaps[:size])
+		if size > 1 && !hurried && skippable(ctx, err) {
+			t.failures++
+			size = 1
+			continue
+		}
+		if err := t.skip(ctx, "history", err, foundOf(gaps[:size])...); err != nil {
 			return err
 		}
+		gaps = gaps[size:]
 	}
 	return nil
 }
@@ -367,27 +391,24 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []gap) error {
 	if err != nil {
 		return err
 	}
-	ids, since := make([]string, len(gaps)), gaps[0].Since
-	for i, g := range gaps {
-		ids[i] = g.id
-		if g.Since.Before(since) {
-			since = g.Since
-		}
+	since := gaps[0].Since
+	for _, g := range gaps {
+		since = earlier(since, g.Since)
 	}
 	projectID := ""
 	if slices.ContainsFunc(gaps, func(g gap) bool { return g.Item != nil || !g.ItemAt.IsZero() }) {
 		projectID = t.ProjectID // the list lacks an item if others were moved while its pages were read
 	}
 	at := t.Store.Now()
-	recent, err := c.Recent(ctx, ids, projectID, since.Add(-overlap)) // Missed leaves out what is too old
+	recent, err := c.Recent(ctx, idsOf(gaps), projectID, since.Add(-overlap)) // Missed leaves out what is too old
+	if err != nil && projectID != "" && len(gaps) == 1 && gaps[0].Issue != nil {
+		return t.tellWithoutStatus(ctx, r, gaps[0], err)
+	}
 	if err != nil {
 		return err
 	}
-	if compared := t.place(r.ID).Since; compared.Before(since) {
-		since = compared
-	}
-	since = t.recent(since.Add(-overlap))
-	details, err := t.details(ctx, c, ids, since)
+	since = t.recent(earlier(since, t.place(r.ID).Since).Add(-overlap))
+	details, err := t.detailsOf(ctx, c, gaps, since)
 	if err != nil {
 		return err
 	}
@@ -403,7 +424,8 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []gap) error {
 		if g.staysCardless() {
 			continue
 		}
-		if err := t.applyAll(ctx, r, g, &details[i], since, at); err != nil {
+		err := t.applyAll(ctx, r, g, &details[i], since, at)
+		if err := t.skip(ctx, "the access of a comment's author", err, g.Found); err != nil {
 			return err
 		}
 		cards = append(cards, g.CardID(t.hook.TenantID))
@@ -412,6 +434,16 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []gap) error {
 		return &storeError{err} // the changes are saved, and a sweeper relays their events
 	}
 	return nil
+}
+
+// tellWithoutStatus is tell for an issue whose request has failed, perhaps because it was also about the project.
+func (t *turn) tellWithoutStatus(ctx context.Context, r *repository, g gap, failure error) error {
+	if err := t.skip(ctx, "status", failure, g.Found); err != nil {
+		return err
+	}
+	g.Item = nil
+	g.ItemAt = time.Time{}
+	return t.tell(ctx, r, []gap{g})
 }
 
 // apply changes a card as the missing webhooks would have.

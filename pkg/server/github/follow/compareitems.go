@@ -42,6 +42,11 @@ func (t *turn) compareItems(ctx context.Context) error {
 	if err := t.noteElsewhere(ctx); err != nil {
 		return err
 	}
+	if len(t.unreadable) > 0 {
+		t.problems = append(t.problems, "GitHub returns errors for the status of "+listed(t.unreadable)+": other moves continue, and this will be retried")
+		t.fullAt = time.Time{}
+		return nil // ItemsSeenAt stays, so that their moves still count
+	}
 	for id := range t.items {
 		if t.failed[id] {
 			t.fullAt = time.Time{}
@@ -65,8 +70,8 @@ func (t *turn) compareItems(ctx context.Context) error {
 func (t *turn) compareSome(ctx context.Context, r *repository, items []*githubapi.Item, to time.Time) (asked bool, err error) {
 	var found []*github.Found
 	for _, item := range items {
-		if !item.StatusAt.After(to) && !t.skips(r.ID, item.Number) {
-			found = append(found, &github.Found{Repository: r.Repository, Item: item, At: t.itemsAt, Since: t.recent(t.ItemsSeenAt), InferMove: true})
+		if !item.StatusAt.After(to) {
+			found = append(found, &github.Found{Repository: r.Repository, Item: item, At: t.itemsAt, Since: t.since(r.ID, item.Number, t.ItemsSeenAt), InferMove: true})
 		}
 	}
 	cards, err := t.cardsOf(ctx, found)
@@ -93,15 +98,13 @@ func (t *turn) compareSome(ctx context.Context, r *repository, items []*githubap
 		f.At, asked = t.Store.Now(), true
 		issue, err := githubapi.Issue[github.Issue](ctx, c, r.FullName, f.Item.Number)
 		switch {
-		case isPartial(err):
-			continue // it was deleted or transferred
-		case unanswered(ctx, err):
-			if err := t.skip(r, f, err); err != nil {
+		case gone(err):
+			continue
+		case err != nil:
+			if err := t.skip(ctx, "the issue", err, f); err != nil {
 				return asked, err
 			}
 			continue
-		case err != nil:
-			return asked, err
 		}
 		f.Issue = &issue
 		g, err := t.gapOf(ctx, f, card)

@@ -278,6 +278,8 @@ type turn struct {
 	tenantHooks []trigger.Hook
 	failed      map[int64]bool // repositories that GitHub does not show
 	silent      int            // how many of them it gave no answer about
+	failures    int            // requests about issues that have failed
+	whySkipped  string         // the latest of those failures
 }
 
 // begin takes the lease of a hook. It returns nil, and when to look again, if the hook is not due or

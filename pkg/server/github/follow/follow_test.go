@@ -131,7 +131,7 @@ func (w *world) replica(name string, steps int64) *process {
 	p.Follower = New(Params{
 		Store: p, Board: board, Name: name, Logger: zerolog.Nop(),
 		Client: func(context.Context, *trigger.Hook, string) (*githubapi.Client, error) {
-			return githubapi.New(p, w.URL, githubtest.Token), nil
+			return githubapi.New(p, w.URL, githubtest.FineToken), nil
 		},
 		Apply: (&webhook.Cards{Store: p, Board: board}).Apply, Gone: (&webhook.Cards{Store: p, Board: board}).Gone,
 	})

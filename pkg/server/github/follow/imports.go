@@ -85,10 +85,14 @@ func (t *turn) importRepository(ctx context.Context, r *repository) error {
 			return err
 		}
 		t.beginImport()
-		var found []*github.Found
+		var found, open []*github.Found
 		for i := range page {
 			issue := &page[i]
 			item := items[issue.Number]
+			f := &github.Found{Repository: r.Repository, Issue: issue, Item: item, At: at, Since: at}
+			if issue.State != stateClosed {
+				open = append(open, f)
+			}
 			if item == nil && (!r.listed || issue.State == stateClosed) {
 				continue
 			}
@@ -96,14 +100,13 @@ func (t *turn) importRepository(ctx context.Context, r *repository) error {
 				t.Import.Done++
 			}
 			if issue.PullRequest == nil || t.hook.PullRequests {
-				found = append(found, &github.Found{Repository: r.Repository, Issue: issue, Item: item, At: at, Since: at})
+				found = append(found, f)
 			}
 		}
 		if err := t.create(ctx, found); err != nil {
 			return err
 		}
-		open := slices.DeleteFunc(slices.Clone(page), func(i github.Issue) bool { return i.State == stateClosed })
-		if err := t.linkPulls(ctx, c, r, open, at); err != nil || next == "" || len(page) == 0 {
+		if err := t.linkPulls(ctx, c, r, open); err != nil || next == "" || len(page) == 0 {
 			return err
 		}
 		q.Next = next
@@ -141,13 +144,14 @@ func (t *turn) importFew(ctx context.Context, c *githubapi.Client, r *repository
 		}
 		at := t.Store.Now()
 		issue, err := githubapi.Issue[github.Issue](ctx, c, r.FullName, item.Number)
-		if isPartial(err) {
-			continue // it was deleted or transferred meanwhile
+		if gone(err) {
+			continue
 		}
-		f := &github.Found{Repository: r.Repository, Issue: &issue, Item: item, At: at, Since: at}
-		if unanswered(ctx, err) {
-			err = t.skip(r, f, err)
-		} else if err == nil {
+		f := &github.Found{Repository: r.Repository, Item: item, At: at, Since: at}
+		if err != nil {
+			err = t.skip(ctx, "the issue", err, f)
+		} else {
+			f.Issue = &issue
 			err = t.create(ctx, []*github.Found{f})
 		}
 		if err != nil {
@@ -237,5 +241,10 @@ func (t *turn) create(ctx context.Context, found []*github.Found) error {
 			t.cards.Add(1)
 		}
 	}
-	return t.importDetails(ctx, found)
+	for some := range slices.Chunk(found, githubapi.RecentMax) {
+		if err := t.skip(ctx, "comments and blockers", t.importDetails(ctx, some), some...); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -50,6 +50,8 @@ type itemList struct {
 	elsewhere map[string]int
 	// others counts the items that are left out because of their owner.
 	others int
+	// unreadable names the items for which GitHub has returned an error.
+	unreadable []string
 
 	// reading has what was read so far of the next list, which began at readingAt and goes on after a place.
 	reading   []githubapi.Item
@@ -361,8 +363,13 @@ func (t *turn) readItems(ctx context.Context) error {
 	t.itemsAt, t.items = t.readingAt, make(map[int64]map[int64]*githubapi.Item)
 	t.fullAt = t.readingAt
 	t.unchecked, t.elsewhere, t.others = nil, nil, 0
+	t.unreadable = nil
 	for i := range t.reading {
 		item := &t.reading[i]
+		if item.Unreadable {
+			t.unreadable = append(t.unreadable, item.Name())
+			continue
+		}
 		if item.PullRequest && !t.hook.PullRequests {
 			continue
 		}

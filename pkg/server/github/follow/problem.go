@@ -30,7 +30,7 @@ func (t *turn) outcome(err error) (problem string, wait time.Duration) {
 		retry = t.pollWait()
 	}
 	if skipped := t.skipped(); skipped != "" {
-		t.problems = append(t.problems, "GitHub returns errors for "+skipped+": the others continue, and these will be retried")
+		t.problems = append(t.problems, skipped)
 	}
 	switch isLaunch := errors.As(err, &failed); {
 	case err == nil && t.polling:
@@ -90,6 +90,12 @@ func short(err error) string {
 func disabled(err error) bool {
 	var failed *trigger.LaunchError
 	return errors.As(err, &failed) && failed.Status == http.StatusGone
+}
+
+// gone reports whether the issue that was requested is deleted or transferred.
+func gone(err error) bool {
+	failed, ok := errors.AsType[*trigger.LaunchError](err)
+	return ok && (failed.Status == http.StatusNotFound || failed.Status == http.StatusGone || failed.Status == http.StatusMovedPermanently)
 }
 
 // unanswered reports whether GitHub gave no answer, perhaps because of what it was asked for.

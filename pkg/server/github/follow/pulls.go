@@ -3,38 +3,71 @@ package follow
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// linkPulls applies the pull requests on a page of changed issues to the cards that they are linked to.
-// A link is never polled by itself, so it costs nothing while its pull request does not change. Merges
-// before since are no news.
-func (t *turn) linkPulls(ctx context.Context, c *githubapi.Client, r *repository, page []github.Issue, since time.Time) error {
-	page = slices.DeleteFunc(slices.Clone(page), func(i github.Issue) bool { return i.PullRequest == nil })
-	if !t.hook.LinkPullRequests || r.PullsDenied || len(page) == 0 {
-		return nil
-	}
-	ids := make([]string, len(page))
-	for i := range page {
-		ids[i] = page[i].NodeID
-	}
-	pulls, err := c.Pulls(ctx, ids)
-	if err != nil {
+// comparePulls applies the pull requests among some changed issues, and their comments, to linked cards.
+func (t *turn) comparePulls(ctx context.Context, c *githubapi.Client, r *repository, found []*github.Found) error {
+	if err := t.linkPulls(ctx, c, r, found); err != nil {
 		return err
 	}
+	for _, f := range found {
+		var err error
+		if t.hurried() && f.Issue.PullRequest != nil {
+			err = errHurried
+		} else {
+			err = t.linkComments(ctx, c, r, []*github.Found{f})
+		}
+		if err := t.skip(ctx, "comments", err, f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// errHidden is the error for a pull request that is in the list of issues, but null in GraphQL.
+var errHidden = &trigger.LaunchError{Message: "the token may not read the pull request", Permanent: true}
+
+// linkPulls applies the pull requests among some changed issues to the cards that they are linked to.
+// A link is never polled by itself, so it costs nothing while its pull request does not change. A merge
+// before the issue's Since is no news.
+func (t *turn) linkPulls(ctx context.Context, c *githubapi.Client, r *repository, found []*github.Found) error {
+	found = slices.DeleteFunc(slices.Clone(found), func(f *github.Found) bool { return f.Issue.PullRequest == nil })
+	if !t.hook.LinkPullRequests || r.PullsDenied || len(found) == 0 {
+		return nil
+	}
+	ids := make([]string, len(found))
+	for i, f := range found {
+		ids[i] = f.Issue.NodeID
+	}
+	pulls, err := c.Pulls(ctx, r.FullName, ids)
+	if err != nil {
+		return t.skip(ctx, "links", err, found...)
+	}
 	for i, p := range pulls {
-		if p == nil || !p.MergedAt.IsZero() && page[i].State != stateClosed {
-			continue // it is gone, or was merged after the page was read: the next page has its final text
+		if err := t.linkPull(ctx, r, found[i], p); err != nil {
+			return err
 		}
-		pr := github.PolledPull(&r.Repository, &page[i], p).Report(t.hook)
-		pr.Old = !p.MergedAt.IsZero() && p.MergedAt.Before(since.Add(-overlap))
-		if _, err := (engine.Links{Store: t.Store, Board: t.Board, Hook: t.hook}).TrackPull(ctx, t.hook.TenantID, pr); err != nil {
-			return &storeError{err}
-		}
+	}
+	return nil
+}
+
+// linkPull applies one pull request. p is nil if GitHub has not shown it.
+func (t *turn) linkPull(ctx context.Context, r *repository, f *github.Found, p *githubapi.Pull) error {
+	switch {
+	case p == nil:
+		return t.skip(ctx, "links", errHidden, f)
+	case !p.MergedAt.IsZero() && f.Issue.State != stateClosed:
+		return nil // it was merged after the page was read: the next page has its final text
+	}
+	pr := github.PolledPull(&r.Repository, f.Issue, p).Report(t.hook)
+	pr.Old = !p.MergedAt.IsZero() && p.MergedAt.Before(f.Since.Add(-overlap))
+	if _, err := (engine.Links{Store: t.Store, Board: t.Board, Hook: t.hook}).TrackPull(ctx, t.hook.TenantID, pr); err != nil {
+		return &storeError{err}
 	}
 	return nil
 }

@@ -1,20 +1,32 @@
 package follow
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
+// If GitHub fails for an issue or for a part of it, the turn continues and records the issue in Skipped.
+// Until a retry has read all of it, every comparison of that issue goes back to the recorded time.
+
 const (
-	// skippedMax is how many issues are skipped. If GitHub fails to tell about more, it is down.
-	skippedMax = 20
-	// silentMax is the same for the repositories of a turn.
+	// skippedMax is how many issues are recorded one by one. Beyond that, their repository is.
+	skippedMax = 200
+	// anyIssue is the number in Skipped that stands for all issues of a repository.
+	anyIssue = 0
+	// namedMax is how many skipped issues a problem names.
+	namedMax = 5
+	// retriesMax is after how many failed retries a turn stops retrying.
+	retriesMax = 3
+	// silentMax is how many repositories a turn leaves out. If GitHub fails for more, it is down.
 	silentMax = 3
 )
 
@@ -32,51 +44,148 @@ func (t *turn) leave(ctx context.Context, r *repository, err error) bool {
 	return true
 }
 
-// skip goes on without an issue. It returns the error if GitHub fails to tell about too many.
-func (t *turn) skip(r *repository, f *github.Found, err error) error {
-	if len(t.Skipped) >= skippedMax {
+// skippable reports whether an error may concern only what was requested, so that the turn can continue.
+func skippable(ctx context.Context, err error) bool {
+	return !errors.As(err, new(*storeError)) && (unanswered(ctx, err) || isPartial(err))
+}
+
+// skip records some issues for a retry if the request for a part of them has failed. It returns err if that
+// ends the turn.
+func (t *turn) skip(ctx context.Context, part string, err error, found ...*github.Found) error {
+	if !skippable(ctx, err) {
 		return err
 	}
-	t.Skipped = append(t.Skipped, trigger.HookIssue{Repository: r.ID, Number: f.Number(), Since: f.Since})
+	t.failures++
+	t.whySkipped = part + ": " + short(err)
+	if failed, ok := errors.AsType[*trigger.LaunchError](err); ok && failed.Said != "" {
+		t.whySkipped += ": " + failed.Said
+	}
+	for _, f := range found {
+		id, number := f.Repository.ID, f.Number()
+		if !t.skips(id, number) && t.skippedCount() >= skippedMax {
+			number = anyIssue
+			if f.Item != nil {
+				t.failed[id] = true // so that compareItems does not advance
+			}
+		}
+		t.record(id, number, f.Since)
+	}
 	return nil
 }
 
-// skips reports whether an issue is skipped.
-func (t *turn) skips(repository, number int64) bool {
-	return slices.ContainsFunc(t.Skipped, func(i trigger.HookIssue) bool { return i.Repository == repository && i.Number == number })
+// record adds an issue to Skipped, with the time since which its changes may be missing.
+func (t *turn) record(repository, number int64, since time.Time) {
+	since = earlier(since, t.place(repository).Since)
+	if i := t.findSkipped(repository, number); i >= 0 {
+		t.Skipped[i].Since = earlier(t.Skipped[i].Since, since)
+		return
+	}
+	t.Skipped = append(t.Skipped, trigger.HookIssue{Repository: repository, Number: number, Since: since})
 }
 
-// skipped returns the names of the issues that are skipped.
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func (t *turn) findSkipped(repository, number int64) int {
+	return slices.IndexFunc(t.Skipped, func(i trigger.HookIssue) bool { return i.Repository == repository && i.Number == number })
+}
+
+// skips reports whether an issue awaits a retry.
+func (t *turn) skips(repository, number int64) bool { return t.findSkipped(repository, number) >= 0 }
+
+// skippedCount returns how many issues are recorded one by one.
+func (t *turn) skippedCount() (n int) {
+	for _, i := range t.Skipped {
+		if i.Number != anyIssue {
+			n++
+		}
+	}
+	return n
+}
+
+// since returns from when on the changes of an issue count, if those of others count from a time.
+func (t *turn) since(repository, number int64, others time.Time) time.Time {
+	for _, i := range t.Skipped {
+		if i.Repository == repository && (i.Number == number || i.Number == anyIssue) {
+			others = earlier(others, i.Since)
+		}
+	}
+	return t.recent(others)
+}
+
+// hurried reports whether failures, each of which can take long, threaten the turn's time limit.
+func (t *turn) hurried() bool { return t.failures > 0 && t.Store.Now().Sub(t.began) >= t.limit/2 }
+
+// skipped returns the problem that names the skipped issues; "" if there are none.
 func (t *turn) skipped() string {
 	var names []string
 	for _, i := range t.Skipped {
-		if r := t.repository(i.Repository); r != nil {
+		switch r := t.repository(i.Repository); {
+		case r == nil:
+		case i.Number != anyIssue:
 			names = append(names, fmt.Sprint(r.FullName, "#", i.Number))
+		case !r.PullsDenied: // that has its own problem
+			names = append(names, "other issues of "+r.FullName)
 		}
 	}
-	return strings.Join(names, ", ")
+	if len(names) == 0 {
+		return ""
+	}
+	slices.Sort(names) // the retries change the order
+	text := listed(names)
+	if t.whySkipped != "" {
+		text += " (" + t.whySkipped + ")"
+	}
+	return "GitHub returns errors for " + text + ": everything else continues, and this will be retried"
 }
 
-// compareSkipped asks for the skipped issues again, until GitHub fails. The next time it begins with
-// another one, because a failure can take long.
+// listed joins the first names, and counts the rest.
+func listed(names []string) string {
+	if len(names) <= namedMax {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:namedMax], ", "), len(names)-namedMax)
+}
+
+// rewind sets a repository's place back if it was recorded as a whole and the cause is gone. It reports
+// whether it did.
+func (t *turn) rewind(r *repository) bool {
+	i := t.findSkipped(r.ID, anyIssue)
+	if i < 0 || r.PullsDenied || t.skippedCount() > skippedMax/2 {
+		return false
+	}
+	t.setPlace(from(r.ID, t.since(r.ID, anyIssue, t.place(r.ID).Since)))
+	t.Skipped = slices.Delete(t.Skipped, i, i+1)
+	return true
+}
+
+// compareSkipped retries the skipped issues in turn, until a few have failed.
 func (t *turn) compareSkipped(ctx context.Context) error {
-	for range len(t.Skipped) {
-		is := t.Skipped[0]
+	failed := 0
+	for _, is := range slices.Clone(t.Skipped) {
 		r := t.repository(is.Repository)
-		hidden := r == nil || t.failed[r.ID]
-		if !hidden {
-			err := t.compareOne(ctx, r, is)
-			switch {
-			case unanswered(ctx, err):
-				t.Skipped = append(t.Skipped[1:], is)
-				return nil
-			case err != nil && !isPartial(err): // otherwise it was deleted or transferred
-				return err
-			}
+		if is.Number == anyIssue || r == nil || t.failed[r.ID] {
+			continue
 		}
-		if t.Skipped = t.Skipped[1:]; hidden {
-			t.Skipped = append(t.Skipped, is)
+		if failed == retriesMax || failed > 0 && t.Store.Now().Sub(t.began) >= t.turnMax {
+			break
 		}
+		i := t.findSkipped(r.ID, is.Number)
+		t.Skipped = append(slices.Delete(t.Skipped, i, i+1), is)
+		complete, err := t.compareOne(ctx, r, is)
+		if err != nil {
+			return err
+		}
+		if !complete {
+			failed++
+			continue
+		}
+		i = t.findSkipped(r.ID, is.Number)
+		t.Skipped = slices.Delete(t.Skipped, i, i+1)
 		if err := t.pause(ctx); err != nil {
 			return err
 		}
@@ -84,22 +193,63 @@ func (t *turn) compareSkipped(ctx context.Context) error {
 	return nil
 }
 
-// compareOne compares one issue with its card.
-func (t *turn) compareOne(ctx context.Context, r *repository, is trigger.HookIssue) error {
+// compareOne compares a skipped issue with its card, and reports whether nothing of it is missing any more.
+func (t *turn) compareOne(ctx context.Context, r *repository, is trigger.HookIssue) (complete bool, err error) {
+	failures := t.failures
+	f := &github.Found{
+		Repository: r.Repository, Issue: &github.Issue{Number: is.Number}, Item: t.items[r.ID][is.Number],
+		At: t.Store.Now(), Since: t.recent(is.Since), InferMove: true,
+	}
 	c, err := t.client(ctx, r.FullName)
-	if err != nil {
-		return err
+	if err == nil {
+		*f.Issue, err = githubapi.Issue[github.Issue](ctx, c, r.FullName, is.Number)
 	}
-	at := t.Store.Now()
-	issue, err := githubapi.Issue[github.Issue](ctx, c, r.FullName, is.Number)
-	if err != nil {
-		return err
+	switch {
+	case c != nil && gone(err):
+		return true, nil
+	case err != nil:
+		f.Issue.Number = is.Number
+		return false, t.skip(ctx, "the issue", err, f)
+	case f.Issue.UpdatedAt.After(t.SeenAt), f.Item != nil && f.Item.StatusAt.After(t.SeenAt):
+		return false, nil // its history may still be incomplete, and the next comparison has it anyway
 	}
-	gaps, err := t.behind(ctx, []*github.Found{{
-		Repository: r.Repository, Issue: &issue, Item: t.items[r.ID][is.Number], At: at, Since: t.recent(is.Since), InferMove: true,
-	}})
-	if err != nil || len(gaps) == 0 {
-		return err
+	gaps, err := t.behind(ctx, []*github.Found{f})
+	if err == nil {
+		err = t.catchUp(ctx, r, gaps)
 	}
-	return t.tell(ctx, r, gaps)
+	if err == nil {
+		f.Until = t.SeenAt
+		err = t.comparePulls(ctx, c, r, []*github.Found{f})
+	}
+	statusKnown := t.hook.Project == "" || t.items != nil
+	return t.failures == failures && statusKnown, err
+}
+
+// errHurried is why the details of issues are not requested.
+var errHurried = &trigger.LaunchError{Message: "earlier requests took too long"}
+
+// detailsOf reads the details of some issues. For a single issue, it skips the part that GitHub fails to
+// list, and returns the other.
+func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []gap, since time.Time) ([]githubapi.Details, error) {
+	if t.hurried() && (t.hook.Comments || t.hook.Blockers) {
+		return make([]githubapi.Details, len(gaps)), t.skip(ctx, "comments and blockers", errHurried, foundOf(gaps)...)
+	}
+	ids := idsOf(gaps)
+	details, err := t.details(ctx, c, ids, since)
+	if len(gaps) > 1 || !skippable(ctx, err) {
+		return details, err
+	}
+	read := func(part string, q githubapi.DetailsQuery) (githubapi.Details, error) {
+		if !q.Comments && !q.Blockers {
+			return githubapi.Details{}, nil
+		}
+		details, err := c.Details(ctx, ids, q)
+		if err != nil {
+			return githubapi.Details{}, t.skip(ctx, part, err, gaps[0].Found)
+		}
+		return details[0], nil
+	}
+	blockers, blockersErr := read("blockers", githubapi.DetailsQuery{Blockers: t.hook.Blockers})
+	comments, commentsErr := read("comments", githubapi.DetailsQuery{Comments: t.hook.Comments, Since: since})
+	return []githubapi.Details{{Comments: comments.Comments, Blockers: blockers.Blockers}}, cmp.Or(blockersErr, commentsErr)
 }
