@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/google/uuid"
@@ -32,6 +33,8 @@ type Server struct {
 	URL   string
 	token func(tb testing.TB, login string, scopes []string) string
 	all   map[string]string // by login, tokens with all scopes
+
+	intercept *atomic.Pointer[Interceptor] // nil for Gitea
 }
 
 func newServer(tb testing.TB, url string, token func(testing.TB, string, []string) string) *Server {
@@ -128,6 +131,20 @@ func (r *Repo) Label(tb testing.TB, name string) int64 {
 	var l Label
 	r.Do(tb, Owner, http.MethodPost, r.Path("labels"), Object{"name": name, "color": "#00aa00", "exclusive": strings.Contains(name, "/")}, &l)
 	return l.ID
+}
+
+// RenameLabel renames a label.
+func (r *Repo) RenameLabel(tb testing.TB, from, to string) {
+	tb.Helper()
+	r.Do(tb, Owner, http.MethodPatch, r.Path(fmt.Sprint("labels/", r.Label(tb, from))), Object{"name": to}, nil)
+}
+
+// Rename renames the repository.
+func (r *Repo) Rename(tb testing.TB) {
+	tb.Helper()
+	name := "renamed-" + uuid.NewString()[:8]
+	r.Do(tb, Owner, http.MethodPatch, "/repos/"+r.Name, Object{"name": name}, nil)
+	r.Name = Org + "/" + name
 }
 
 // Hook adds a webhook.

@@ -121,7 +121,7 @@ func (s *standIn) open(c *call, list string, pull *merge) any {
 	c.repo.number++
 	c.issue = &issue{
 		ID: s.nextID(), Number: c.repo.number, URL: fmt.Sprint(c.repo.URL, "/", list, "/", c.repo.number), Title: *c.in.Title, Body: *cmp.Or(c.in.Body, new("")),
-		State: "open", User: c.by, CreatedAt: c.now, UpdatedAt: c.now, Repository: c.repo, Pull: pull,
+		Labels: []Label{}, State: "open", User: c.by, CreatedAt: c.now, UpdatedAt: c.now, Repository: c.repo, Pull: pull,
 	}
 	c.repo.issues = slices.Insert(c.repo.issues, 0, c.issue)
 	c.send("issues", "opened", nil)

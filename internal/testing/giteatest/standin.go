@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,10 +37,12 @@ type repository struct {
 	URL       string `json:"html_url"`
 	HasIssues bool   `json:"has_issues"`
 
-	labels []Label
-	hooks  []webhook
-	issues []*issue // newest first
-	number int64
+	collaborators map[string]string // their permissions
+	teams         []*Team
+	labels        []Label
+	hooks         []webhook
+	issues        []*issue // newest first
+	number        int64
 }
 
 type webhook struct {
@@ -68,6 +71,8 @@ type call struct {
 		Assignees                *[]string
 		Events                   []string
 		Config                   map[string]string
+		Permission               string
+		Units                    map[string]string `json:"units_map"`
 	}
 	// webhooks are sent before the response.
 	webhooks []*http.Request
@@ -87,15 +92,29 @@ type standIn struct {
 func StandIn(tb testing.TB, now func() time.Time) *Server {
 	tb.Helper()
 	s := &standIn{mux: http.NewServeMux(), now: now, repos: make(map[string]*repository)}
-	server := httptest.NewServer(s.mux)
+	intercept := new(atomic.Pointer[Interceptor])
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if f := intercept.Load(); f == nil || *f == nil || !(*f)(w, r) {
+			s.mux.ServeHTTP(w, r)
+		}
+	}))
 	tb.Cleanup(server.Close)
 	s.url = server.URL
 	s.repositoryRoutes()
 	s.issueRoutes()
-	return newServer(tb, s.url, func(_ testing.TB, login string, scopes []string) string {
+	s.teamRoutes()
+	out := newServer(tb, s.url, func(_ testing.TB, login string, scopes []string) string {
 		return login + "~" + strings.Join(scopes, ",")
 	})
+	out.intercept = intercept
+	return out
 }
+
+// Interceptor reports whether it has responded to a request.
+type Interceptor func(http.ResponseWriter, *http.Request) bool
+
+// Intercept lets f see each request to a stand-in first. nil ends that.
+func (s *Server) Intercept(f Interceptor) { s.intercept.Store(&f) }
 
 func (s *standIn) nextID() int64 {
 	s.id++
@@ -136,7 +155,8 @@ func (s *standIn) route(method, path, category string, who []string, handle func
 
 func (s *standIn) authorized(c *call, category string, who []string, handle func(*call) any) any {
 	has := func(scope string) bool { return slices.Contains(c.scopes, scope) }
-	c.repo = s.repos[strings.ToLower(c.PathValue("owner")+"/"+c.PathValue("repo"))]
+	name := c.PathValue("owner") + "/" + c.PathValue("repo")
+	c.repo = s.repos[strings.ToLower(name)]
 	if c.repo != nil {
 		c.issue = c.repo.find(c.number("index"))
 	}
@@ -145,6 +165,11 @@ func (s *standIn) authorized(c *call, category string, who []string, handle func
 		return failure(http.StatusUnauthorized)
 	case !has("all") && !has("write:"+category) && (c.Method != http.MethodGet || !has("read:"+category)):
 		return failure(http.StatusForbidden)
+	case c.repo != nil && !strings.EqualFold(c.repo.FullName, name):
+		c.header.Set("Location", strings.Replace(c.URL.Path, name, c.repo.FullName, 1))
+		return failure(http.StatusMovedPermanently)
+	case c.repo != nil && c.issue == nil && (strings.HasSuffix(c.Pattern, "{index}/comments") || strings.HasSuffix(c.Pattern, "{index}/timeline")):
+		return failure(http.StatusInternalServerError)
 	case c.PathValue("repo") != "" && c.repo == nil, c.PathValue("index") != "" && c.issue == nil:
 		return failure(http.StatusNotFound)
 	case who != nil && !slices.Contains(who, c.by.Login):
@@ -181,15 +206,30 @@ func (s *standIn) repositoryRoutes() {
 	nothing := func(*call) any { return nil }
 	s.route("POST", "/orgs/{org}/repos", "organization", admins, func(c *call) any {
 		name := Org + "/" + *c.in.Name
-		s.repos[name] = &repository{FullName: name, URL: s.url + "/" + name, HasIssues: true}
+		s.repos[name] = &repository{FullName: name, URL: s.url + "/" + name, HasIssues: true, collaborators: make(map[string]string)}
 		return nil
 	})
 	s.route("GET", "/orgs/{org}/labels", "organization", nil, func(c *call) any { return page(c, []Label{}) })
-	s.route("PUT", "collaborators/{login}", "repository", admins, nothing)
 	s.route("POST", "contents/{file}", "repository", writers, nothing)
-	s.route("GET", "", "repository", nil, func(c *call) any { return c.repo })
-	s.route("GET", "assignees", "repository", nil, func(*call) any {
-		return []account{accountOf(Owner), accountOf(Writer), accountOf(Robot)}
+	s.route("GET", "", "repository", nil, func(c *call) any {
+		return struct {
+			*repository
+			Permissions Object `json:"permissions"`
+		}{c.repo, Object{"admin": c.repo.isAdmin(c.by.Login)}}
+	})
+	s.route("PATCH", "", "repository", admins, func(c *call) any {
+		was := c.repo.URL
+		c.repo.FullName = Org + "/" + *c.in.Name
+		c.repo.URL = s.url + "/" + c.repo.FullName
+		s.repos[c.repo.FullName] = c.repo // the earlier name redirects
+		for _, i := range c.repo.issues {
+			i.URL = strings.Replace(i.URL, was, c.repo.URL, 1)
+		}
+		return nil
+	})
+	s.route("PATCH", "labels/{id}", "issue", writers, func(c *call) any {
+		c.repo.renameLabel(c.number("id"), *c.in.Name)
+		return nil
 	})
 	s.route("GET", "labels", "issue", nil, func(c *call) any { return page(c, c.repo.labels) })
 	s.route("POST", "labels", "issue", writers, func(c *call) any {
@@ -214,6 +254,26 @@ func (s *standIn) repositoryRoutes() {
 		c.repo.hooks = slices.DeleteFunc(c.repo.hooks, func(w webhook) bool { return w.ID == c.number("id") })
 		return nil
 	})
+}
+
+// renameLabel also changes the label in issues and their timelines, without updating them.
+func (r *repository) renameLabel(id int64, name string) {
+	rename := func(l *Label) {
+		if l != nil && l.ID == id {
+			l.Name = name
+		}
+	}
+	for n := range r.labels {
+		rename(&r.labels[n])
+	}
+	for _, i := range r.issues {
+		for n := range i.Labels {
+			rename(&i.Labels[n])
+		}
+		for _, e := range i.timeline {
+			rename(e.Label)
+		}
+	}
 }
 
 // send queues a webhook about the call's issue. more has further fields.
