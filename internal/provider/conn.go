@@ -1,6 +1,8 @@
 package provider
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,15 +28,29 @@ type Conn struct {
 	Token string
 	// Transport obeys --bot-networks, has a timeout, and follows no redirect.
 	Transport http.RoundTripper
+	// Store is nil if the hook is not stored yet.
+	Store trigger.Tables
+}
+
+// Follow returns what polls have stored about the hook's tracker.
+func (c Conn) Follow(ctx context.Context) (*trigger.HookFollow, error) {
+	if c.Store == nil {
+		return &trigger.HookFollow{}, nil
+	}
+	state, err := trigger.HookStateOf(ctx, c.Store, c.Hook.TenantID, trigger.HookFollowID(c.Hook.ID))
+	if err != nil {
+		return nil, err
+	}
+	return cmp.Or(state.Follow, &trigger.HookFollow{}), nil
 }
 
 // Open returns the client of a hook that has a token.
-func Open(t Tracker, hook *trigger.Hook, sealer trigger.Sealer, transport http.RoundTripper) (Client, error) {
+func Open(t Tracker, hook *trigger.Hook, store trigger.Tables, sealer trigger.Sealer, transport http.RoundTripper) (Client, error) {
 	token, err := sealer.Open(hook.Owner(), hook.Credential)
 	if err != nil {
 		return nil, &trigger.LaunchError{Message: fmt.Sprintf("open the token of hook %s: %s", hook.Name(), err), Definite: true}
 	}
-	return t.Client(Conn{Hook: hook, Token: string(token), Transport: transport}), nil
+	return t.Client(Conn{Hook: hook, Token: string(token), Transport: transport, Store: store}), nil
 }
 
 // Response is a response of a tracker.
@@ -81,6 +97,8 @@ func (c Conn) Do(req *http.Request, into any) (out Response, _ error) {
 			Permanent: rejected && code != http.StatusRequestTimeout, Definite: rejected || code == http.StatusServiceUnavailable,
 			Status: code, Said: redact.Line(said.Message, c.Token),
 		}
+	case len(out.Body) == responseMaxBytes:
+		return out, &trigger.LaunchError{Message: fmt.Sprintf("%s returned more than the limit of %d MiB", where, responseMaxBytes>>20), Status: code}
 	case err != nil, into != nil && json.Unmarshal(out.Body, into) != nil:
 		return out, &trigger.LaunchError{Message: where + " returned an incomplete or unexpected response", Status: code}
 	}

@@ -164,6 +164,18 @@ type Client interface {
 	Writer
 }
 
+// Renamer is an optional interface of a Client whose repositories can be renamed.
+type Renamer interface {
+	// Renamed returns the name to which a repository's earlier name redirects; "" if it does not.
+	Renamed(ctx context.Context, repo string) (string, error)
+}
+
+// LabelMapper is an optional interface of a Client whose statuses are labels.
+type LabelMapper interface {
+	// StatusLabels returns trigger.HookFollow.StatusLabels for the latest result of Statuses.
+	StatusLabels() map[string]string
+}
+
 // Query asks for the changes in one entry of a hook's repositories.
 type Query struct {
 	Repository string
@@ -224,6 +236,8 @@ type Written struct {
 	At time.Time
 	// Added is the label or assignee that was added, as snapshots have it.
 	Added Named
+	// Replaced are the labels that had to make room for Added, because the issue can have only one of them.
+	Replaced []Named
 }
 
 // Post is a comment of triggerd.

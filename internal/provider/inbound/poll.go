@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -14,8 +13,12 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// blockersPage is how many cards a poll compares with their issues' blockers.
-const blockersPage = 25
+const (
+	// blockersPage is how many cards a poll compares with their issues' blockers.
+	blockersPage = 25
+	// blockersFailures is after how many failed issues it leaves the rest of them to the next poll.
+	blockersFailures = 3
+)
 
 // Turn is a hook's turn to be polled, under a lease.
 type Turn struct {
@@ -30,18 +33,24 @@ type Turn struct {
 	Note func(what string, err error)
 	// Imported counts new cards, and Changes events, for the metrics.
 	Imported, Changes int64
+
+	client provider.Client
+	// failures has the errors of the issues that this turn has tried, by their ids.
+	failures map[string]error
 }
 
 // Poll imports a hook's issues, and applies the changes that webhooks have not.
-func (h *Handler) Poll(ctx context.Context, t *Turn) error {
-	t.alignCursors()
-	client, err := h.Client(t.Hook)
-	if err != nil {
+func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
+	if t.client, err = h.Client(t.Hook); err != nil {
+		return err
+	}
+	t.failures = make(map[string]error)
+	if err := t.alignCursors(ctx); err != nil {
 		return err
 	}
 	follow, began := t.Follow, h.Store.Now()
 	if !follow.ListedAt.After(t.Hook.UpdatedAt) || follow.AskedAt.IsZero() || began.Sub(follow.ListedAt) >= t.Every {
-		if err := t.tolerate("the statuses", h.readStatuses(ctx, t, client)); err != nil {
+		if err := h.readStatuses(ctx, t); err != nil {
 			return err
 		}
 	}
@@ -54,10 +63,18 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) error {
 		if cursor.ReadAt.After(follow.AskedAt) {
 			continue // an earlier turn of this round has read it
 		}
-		err := t.tolerate(cursor.Repository, h.readChanges(ctx, t, client, cursor))
-		if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && !failure.Busy && !failure.Permanent && ctx.Err() == nil {
+		err := h.readChanges(ctx, t, cursor)
+		if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && !failure.Permanent && !endsPoll(ctx, err) {
 			failed = err
-		} else if err != nil {
+		} else if err := t.tolerate(ctx, cursor.Repository, err); err != nil {
+			return err
+		}
+	}
+	if err := h.retryUnread(ctx, t); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(follow.Cursors, func(c trigger.HookCursor) bool { return !c.ReadAt.After(follow.AskedAt) }) {
+		if err := ReplayFailed(ctx, h.Store, t.Hook); err != nil {
 			return err
 		}
 	}
@@ -65,68 +82,84 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) error {
 	if follow.Import.EndedAt.IsZero() && !slices.ContainsFunc(follow.Cursors, func(c trigger.HookCursor) bool { return !c.Imported }) {
 		follow.Import.EndedAt = follow.AskedAt
 	}
-	return cmp.Or(t.tolerate("the blockers", h.readBlockers(ctx, t, client)), failed)
+	return cmp.Or(h.readBlockers(ctx, t), failed)
 }
 
-// alignCursors gives each of the hook's repositories a cursor, and drops the others.
-func (t *Turn) alignCursors() {
+// alignCursors gives each of the hook's repositories a cursor, and drops the others. A renamed repository is
+// imported again, which updates the names of its cards, and its changes count since the first connection.
+func (t *Turn) alignCursors(ctx context.Context) error {
 	cursors := make([]trigger.HookCursor, len(t.Hook.Repositories))
 	for i, name := range t.Hook.Repositories {
 		cursors[i] = trigger.HookCursor{Repository: name, Since: t.Hook.UpdatedAt}
-		if at := slices.IndexFunc(t.Follow.Cursors, func(c trigger.HookCursor) bool { return strings.EqualFold(c.Repository, name) }); at >= 0 {
-			cursors[i] = t.Follow.Cursors[at]
+	}
+	index := func(name string) int {
+		return slices.IndexFunc(cursors, func(c trigger.HookCursor) bool { return strings.EqualFold(c.Repository, name) })
+	}
+	renamer, renames := t.client.(provider.Renamer)
+	for _, old := range t.Follow.Cursors {
+		if at := index(old.Repository); at >= 0 {
+			cursors[at] = old
+		} else if renames {
+			name, err := renamer.Renamed(ctx, old.Repository)
+			if endsPoll(ctx, err) {
+				return err
+			}
+			if at := index(name); at >= 0 && cursors[at].Cursor == "" {
+				cursors[at].Since = old.Since
+			}
 		}
 	}
 	if t.Follow.Cursors = cursors; len(cursors) == 0 {
 		t.Note("", errors.New("the hook names no repositories, so nothing is imported or polled: add some"))
 	}
+	return nil
+}
+
+// endsPoll is provider.EndsPoll, also for the errors of applying what was read.
+func endsPoll(ctx context.Context, err error) bool {
+	return provider.EndsPoll(ctx, err) && !errors.Is(err, ErrColumns) && !errors.As(err, new(*tracker.FieldError))
 }
 
 // tolerate notes an error that concerns only a part of what the hook follows, and returns any other.
-func (t *Turn) tolerate(what string, err error) error {
-	failure, ok := errors.AsType[*trigger.LaunchError](err)
-	if ok && failure.Permanent && failure.Status != http.StatusUnauthorized || errors.Is(err, ErrColumns) || errors.As(err, new(*tracker.FieldError)) {
-		t.Note(what, err)
-		return nil
+func (t *Turn) tolerate(ctx context.Context, what string, err error) error {
+	if err == nil || endsPoll(ctx, err) {
+		return err
 	}
-	return err
+	t.Note(what, err)
+	return nil
 }
 
-func (h *Handler) readStatuses(ctx context.Context, t *Turn, client provider.Client) error {
-	found, err := client.Statuses(ctx)
-	if err != nil {
-		return err
+// readStatuses updates the columns. After a failure, issues bring their own statuses.
+func (h *Handler) readStatuses(ctx context.Context, t *Turn) error {
+	part, cancel := provider.Share(ctx)
+	defer cancel()
+	var statuses []trigger.HookStatus
+	found, err := t.client.Statuses(part)
+	if err == nil {
+		statuses, err = h.SetColumns(ctx, t.Hook, t.Follow.Statuses, found)
 	}
-	statuses, err := h.SetColumns(ctx, t.Hook, t.Follow.Statuses, found)
 	if err != nil {
-		return err
+		t.Follow.ListedAt = time.Time{}
+		return t.tolerate(ctx, "the statuses", err)
 	}
 	t.Follow.Statuses = statuses
+	if mapper, ok := t.client.(provider.LabelMapper); ok {
+		t.Follow.StatusLabels = mapper.StatusLabels()
+	}
 	t.Follow.ListedAt = h.Store.Now()
 	return t.Pause(ctx)
 }
 
 // readChanges applies the pages after a cursor. The cursor moves only after its page is applied.
-func (h *Handler) readChanges(ctx context.Context, t *Turn, client provider.Client, cursor *trigger.HookCursor) error {
+func (h *Handler) readChanges(ctx context.Context, t *Turn, cursor *trigger.HookCursor) error {
 	for {
 		asked := h.Store.Now()
-		page, err := client.Changed(ctx, provider.Query{Repository: cursor.Repository, Cursor: cursor.Cursor, Since: cursor.Since.Truncate(time.Second)})
+		page, err := t.client.Changed(ctx, provider.Query{Repository: cursor.Repository, Cursor: cursor.Cursor, Since: cursor.Since.Truncate(time.Second)})
+		if err == nil {
+			err = h.applyPage(ctx, t, &page, asked, !cursor.Imported)
+		}
 		if err != nil {
 			return err
-		}
-		if _, err := h.learn(ctx, t.Hook, t.Follow, page.Reports); err != nil {
-			return err
-		}
-		for i := range page.Reports {
-			a := h.newApplier(t.Hook, t.Follow, &page.Reports[i])
-			err := a.apply(ctx, a.found(asked))
-			t.count(a, asked)
-			if a.created && !cursor.Imported { // pages repeat issues, and also have pull requests
-				t.Follow.Import.Done++
-			}
-			if err := t.tolerate((&tracker.Card{External: &a.report.Issue.External}).Name(), err); err != nil {
-				return err
-			}
 		}
 		cursor.Cursor = page.Cursor
 		if !page.More {
@@ -137,6 +170,34 @@ func (h *Handler) readChanges(ctx context.Context, t *Turn, client provider.Clie
 			return err
 		}
 	}
+}
+
+func (h *Handler) applyPage(ctx context.Context, t *Turn, page *provider.Page, asked time.Time, importing bool) error {
+	learned, err := h.learn(ctx, t.Hook, t.Follow, page.Reports)
+	if learned {
+		t.Follow.ListedAt = time.Time{} // only the list of statuses has their order and their labels
+	}
+	for i := 0; err == nil && i < len(page.Reports); i++ {
+		if r := &page.Reports[i]; t.isUnread(&r.Issue.External) { // the page lacks its earlier history
+			err = h.readIssue(ctx, t, r.Issue.External, importing)
+		} else {
+			err = t.record(ctx, r.Issue.External, h.applyPolled(ctx, t, r, asked, importing))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return h.readIssues(ctx, t, page.LookUp, importing)
+}
+
+func (h *Handler) applyPolled(ctx context.Context, t *Turn, r *provider.Report, asked time.Time, importing bool) error {
+	a := h.newApplier(t.Hook, t.Follow, r)
+	err := a.apply(ctx, a.found(asked))
+	t.count(a, asked)
+	if a.created && importing { // pages repeat issues, and also have pull requests
+		t.Follow.Import.Done++
+	}
+	return err
 }
 
 func (t *Turn) count(a *applier, at time.Time) {
@@ -151,7 +212,7 @@ func (t *Turn) count(a *applier, at time.Time) {
 }
 
 // readBlockers compares the next cards in unfinished columns with their issues' blockers.
-func (h *Handler) readBlockers(ctx context.Context, t *Turn, client provider.Client) error {
+func (h *Handler) readBlockers(ctx context.Context, t *Turn) error {
 	if !t.Hook.Blockers {
 		return nil
 	}
@@ -162,11 +223,34 @@ func (h *Handler) readBlockers(ctx context.Context, t *Turn, client provider.Cli
 	if t.Follow.BlockersAfter = next; len(cards) == 0 { // also before an error, so that no issue holds up the others
 		return nil
 	}
+	if err := h.compareBlockers(ctx, t, cards); err == nil || endsPoll(ctx, err) {
+		return err
+	}
+	failures := 0
+	for i := range cards { // one at a time, to find the issues that fail
+		failure := h.compareBlockers(ctx, t, cards[i:i+1])
+		if err := t.tolerate(ctx, "the blockers of "+cards[i].Name(), failure); err != nil {
+			return err
+		}
+		if failure == nil {
+			continue
+		}
+		if failures++; failures == blockersFailures && i < len(cards)-1 {
+			t.Follow.BlockersAfter = cards[i].Key()
+			break
+		}
+	}
+	return nil
+}
+
+func (h *Handler) compareBlockers(ctx context.Context, t *Turn, cards []tracker.Card) error {
 	issues := make([]*tracker.External, len(cards))
 	for i := range cards {
 		issues[i] = cards[i].External
 	}
-	blockers, err := client.Blockers(ctx, issues)
+	part, cancel := provider.Share(ctx)
+	defer cancel()
+	blockers, err := t.client.Blockers(part, issues)
 	for i := 0; err == nil && i < min(len(cards), len(blockers)); i++ {
 		err = h.setBlockers(ctx, t.Hook, &cards[i], blockers[i])
 	}

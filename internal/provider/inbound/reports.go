@@ -123,6 +123,9 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 	if err != nil && !r.Partial {
 		return err
 	}
+	if r.NoStatus {
+		now.Status = nil
+	}
 	cardID := provider.CardID(a.hook, r.Issue.ID)
 	var deleted time.Time
 	card, err := tracker.CardGet(ctx, a.Store, tenantID, cardID)

@@ -97,7 +97,7 @@ func (h *Handler) Resume(ctx context.Context, row *trigger.Effect) (trigger.Outc
 	}
 	d := &Request{
 		Hook: hook, Envelope: provider.Envelope{Event: row.Event.Notice.Name, ID: row.Event.EID}, Body: []byte(row.Event.Payload),
-		MayCall: true, Log: zerolog.Nop(), // the worker logs failed attempts
+		MayCall: true, Retry: row.Attempts > 1, Log: zerolog.Nop(), // the worker logs failed attempts
 	}
 	if hook.IsGitHub() {
 		var answer *Answer
@@ -124,7 +124,7 @@ func (h *Handler) Client(hook *trigger.Hook) (provider.Client, error) {
 	if !ok || h.Transport == nil {
 		return nil, &trigger.LaunchError{Message: "this replica can't call " + hook.Title(), Definite: true}
 	}
-	return provider.Open(t, hook, h.Sealer, h.Transport)
+	return provider.Open(t, hook, h.Store, h.Sealer, h.Transport)
 }
 
 func digest(parts ...[]byte) string {

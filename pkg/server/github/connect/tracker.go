@@ -18,9 +18,11 @@ func (k *check) askTracker(ctx context.Context) {
 	switch {
 	case !ok:
 		k.add("token", OK, "triggerd only receives webhooks. It imports nothing, and writes nothing back", "", "")
+		k.needsAddress(ctx)
 		return
 	case !k.hook.HasToken():
 		k.add("token", OK, "There is no token: triggerd only receives webhooks. It imports nothing, and writes nothing to "+k.hook.Title(), "", "")
+		k.needsAddress(ctx)
 		return
 	case len(k.hook.Repositories) == 0:
 		k.add("repositories", Failed, "The hook names nothing to follow, so nothing is imported", "Add something: "+k.again()+" "+provider.GuideOf(t).Example, "")
@@ -46,7 +48,7 @@ func (k *check) askTracker(ctx context.Context) {
 }
 
 func (k *check) trackerSteps(ctx context.Context, t provider.Tracker, hook *trigger.Hook) ([]provider.Step, error) {
-	client, err := provider.Open(t, hook, k.Sealer, k.Transport)
+	client, err := provider.Open(t, hook, k.Store, k.Sealer, k.Transport)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,52 @@
+package inbound
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	// replayRows is how many of a tenant's failed rows are searched for a hook's.
+	replayRows = 100
+	// replaysMax is how often a row is replayed without a person.
+	replaysMax = 3
+)
+
+// ReplayFailed retries the rows of a hook that have failed because its connection did: look-ups, and
+// writes whose token was rejected. Call it after a poll has shown that the connection works.
+func ReplayFailed(ctx context.Context, store trigger.Store, hook *trigger.Hook) error {
+	rows, err := store.EffectList(ctx, trigger.EffectQuery{
+		TenantID: hook.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, Newest: true, Limit: replayRows,
+		Fields: []string{"kind", "hook_id", "generation", "errors", "event.kind"},
+	})
+	if err != nil {
+		return err
+	}
+	now := store.Now()
+	for i := range rows {
+		row := &rows[i]
+		rejected := wording.LastError(row.Errors).Status == http.StatusUnauthorized
+		if row.Kind.Launches() || row.HookID != hook.ID || row.Generation >= replaysMax || !row.IsDelivery() && !rejected {
+			continue
+		}
+		_, err := trigger.Decide(ctx, store, trigger.Decision{
+			TenantID: hook.TenantID, EffectID: row.ID, ID: uuid.NewString(), Action: trigger.ActionReplay, By: "poll", At: now,
+		})
+		if errors.As(err, new(*trigger.RefusedError)) { // a person has just decided
+			continue
+		}
+		if err == nil {
+			err = store.LaneMarkMany(ctx, []trigger.LaneMark{{TenantID: hook.TenantID, Lane: trigger.LaneHook(hook.ID), Due: now}})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
