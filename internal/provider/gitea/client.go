@@ -2,6 +2,7 @@ package gitea
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -23,18 +25,29 @@ const (
 	pageMax = 50
 	// pagesMax bounds the requests for one list of labels or webhooks.
 	pagesMax = 40
+	// redirectsMax is how many redirects lead to the name of a repository.
+	redirectsMax = 3
 )
 
 // client implements provider.Client.
 type client struct {
 	provider.Conn
-	// assignable caches the logins that can be assigned, by repository.
-	assignable map[string][]string
+	// access, by repository, and stored are read when they are first needed.
+	access map[string]*access
+	stored *statuses
 }
 
 // Client implements provider.Tracker.
 func (Provider) Client(conn provider.Conn) provider.Client {
-	return &client{Conn: conn, assignable: make(map[string][]string)}
+	return &client{Conn: conn, access: make(map[string]*access)}
+}
+
+// shortening returns a client for requests of issues. The server does not limit their bodies, so one issue
+// could make its whole page too large.
+func (c *client) shortening() *client {
+	short := *c
+	short.Transport = githubapi.ShortTexts{Next: c.Transport}
+	return &short
 }
 
 // call sends a request to the API. body and into may be nil.
@@ -101,20 +114,6 @@ func hasStatus(err error, statuses ...int) bool {
 	return ok && slices.Contains(statuses, failure.Status)
 }
 
-// assignees returns the logins of those who can be assigned in a repository: its owners, collaborators
-// who may write, and teams that may write or review.
-func (c *client) assignees(ctx context.Context, repo string) ([]string, error) {
-	if logins, ok := c.assignable[repo]; ok {
-		return logins, nil
-	}
-	var users []user
-	if err := c.get(ctx, "/repos/"+repo+"/assignees", &users); err != nil {
-		return nil, err
-	}
-	c.assignable[repo] = loginsOf(users)
-	return c.assignable[repo], nil
-}
-
 func loginsOf(users []user) []string {
 	logins := make([]string, len(users))
 	for i, u := range users {
@@ -123,50 +122,18 @@ func loginsOf(users []user) []string {
 	return logins
 }
 
-// Trust implements provider.Client. The endpoint for a person's permission is of no use: it needs an
-// admin's token, and says "read" for a team that may write issues.
-func (c *client) Trust(ctx context.Context, account tracker.Account) (tracker.Trust, error) {
-	logins, err := c.assignees(ctx, account.Repo)
-	switch {
-	case err != nil:
-		return "", err
-	case tracker.ContainsFold(logins, account.Login):
-		return tracker.Trusted, nil
-	}
-	return tracker.Outsider, nil
-}
-
-// labels returns the labels of a repository, and then those of its organization.
-func (c *client) labels(ctx context.Context, repo string) ([]label, error) {
-	own, err := list[label](ctx, c, "/repos/"+repo+"/labels")
-	if err != nil {
-		return nil, err
-	}
-	owner, _, _ := strings.Cut(repo, "/")
-	shared, err := list[label](ctx, c, "/orgs/"+owner+"/labels")
-	if hasStatus(err, http.StatusNotFound, http.StatusForbidden) { // a person's repository, or a missing scope
-		err = nil
-	}
-	return append(own, shared...), err
-}
-
-// Statuses implements provider.Client. Labels have no order, so statuses are in the order of their creation.
-func (c *client) Statuses(ctx context.Context) (all []provider.Status, _ error) {
-	if c.Hook.StatusLabels == "" {
-		return nil, nil
-	}
-	for _, repo := range c.Hook.Repositories {
-		labels, err := c.labels(ctx, repo)
-		if err != nil {
-			return nil, err
+// Renamed implements provider.Renamer. A new owner and a new name take a redirect each.
+func (c *client) Renamed(ctx context.Context, repo string) (name string, _ error) {
+	for range redirectsMax {
+		resp, err := c.call(ctx, http.MethodGet, "/repos/"+cmp.Or(name, repo), nil, nil)
+		if !hasStatus(err, http.StatusMovedPermanently, http.StatusTemporaryRedirect) {
+			return name, err
 		}
-		slices.SortFunc(labels, func(a, b label) int { return int(a.ID - b.ID) })
-		for _, l := range labels {
-			status := statusOf(c.Hook, l)
-			if status.ID != "" && !slices.ContainsFunc(all, func(s provider.Status) bool { return s.ID == status.ID }) {
-				all = append(all, provider.Status{Named: status})
-			}
+		_, next, _ := strings.Cut(resp.Header.Get("Location"), "/api/v1/repos/")
+		if !tracker.IsRepo(next) {
+			break
 		}
+		name = next
 	}
-	return all, nil
+	return name, nil
 }

@@ -32,6 +32,7 @@ func (c *client) Connect(ctx context.Context, setup provider.Setup) (steps []pro
 			return steps
 		}
 		steps = append(steps, c.checkWrites(ctx, repo))
+		steps = append(steps, c.checkTeams(ctx, repo)...)
 		if setup.Address != "" {
 			steps = append(steps, c.checkWebhook(ctx, repo, setup))
 		}
@@ -54,6 +55,9 @@ func (c *client) checkAccess(ctx context.Context, repo string) provider.Step {
 		step.Text = err.Error()
 		return step
 	case err != nil:
+		if name, _ := c.Renamed(ctx, repo); name != "" {
+			return provider.Step{Name: "repositories", State: provider.Failed, Text: repo + " was renamed", Do: "Connect " + c.Hook.ServerURL() + "/" + name}
+		}
 		return provider.Rejected(c.Hook, "repositories", err, c.Hook.Title()+" does not show "+repo, "Give the token's account access to it, or fix its name", "")
 	case !c.Hook.IsOn(r.URL):
 		return provider.Step{Name: "repositories", State: provider.Failed, Text: "The server's own URL of " + repo + " is " + r.URL, Do: "Connect that URL: webhooks and links use it"}
@@ -86,17 +90,21 @@ func (c *client) ConnectStatuses(ctx context.Context, columns []string, create b
 
 func (c *client) checkStatuses(ctx context.Context, repo string, columns []string, create bool) provider.Step {
 	link := c.Hook.ServerURL() + "/" + repo + "/labels"
-	labels, err := c.labels(ctx, repo)
+	var labels []label
+	s, err := c.statuses(ctx)
+	if err == nil {
+		labels, err = c.labels(ctx, repo)
+	}
 	if err != nil {
 		return provider.Rejected(c.Hook, "project", err, c.Hook.Title()+" does not show the labels of "+repo, "", link)
 	}
 	var names []string
 	for _, column := range columns {
-		name := c.Hook.StatusLabels + "/" + column
+		name := s.newLabel(labels, column)
 		names = append(names, name)
 		step := provider.Step{Name: "project", State: provider.Failed, Link: link}
 		switch {
-		case slices.ContainsFunc(labels, func(l label) bool { return statusOf(c.Hook, l).ID == tracker.Fold(column) }):
+		case slices.ContainsFunc(labels, func(l label) bool { return s.standsFor(l, column) }):
 			continue
 		case strings.Contains(column, "/"):
 			step.Text = "No label can stand for the column " + column
@@ -115,7 +123,13 @@ func (c *client) checkStatuses(ctx context.Context, repo string, columns []strin
 		}
 		return step
 	}
-	text := fmt.Sprintf("The labels %s/… of %s stand for columns", c.Hook.StatusLabels, repo)
+	if scopes := s.spellings(labels); len(scopes) > 1 {
+		return provider.Step{
+			Name: "project", State: provider.Failed, Link: link, Do: "Rename the labels, so that all begin with " + scopes[0] + "/",
+			Text: repo + " has the scopes " + strings.Join(scopes, "/ and ") + "/, so an issue can have two statuses",
+		}
+	}
+	text := fmt.Sprintf("The labels %s of %s stand for columns", s.newLabel(labels, "…"), repo)
 	if len(names) > 0 {
 		text += ": " + strings.Join(names, ", ")
 	}

@@ -33,6 +33,8 @@ var contract = map[string]func(*testing.T, *fixture){
 	"first contact": testFirstContact, "lesser tokens": testLesserTokens, "history": testHistory, "polling": testPolling,
 	"closed during the import": testClosedDuringImport, "writes": testWrites, "own comments": testOwnComments,
 	"pull requests": testPullRequests, "webhooks without a token": testWebhooks, "webhooks with a token": testWebhooksWithToken,
+	"teams": testTeams, "spellings of the scope": testScopeSpellings, "plain labels": testPlainLabels, "large bodies": testLargeBodies,
+	"a deleted issue": testDeletedIssue, "a new status label": testNewStatusLabel, "exclusive labels": testExclusiveLabels,
 }
 
 func runContract(t *testing.T, s *giteatest.Server) {

@@ -47,7 +47,7 @@ func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Pa
 	}
 	var issues []issue
 	asked := time.Now()
-	resp, err := c.call(ctx, http.MethodGet, fmt.Sprintf("/repos/%s/issues?%s&limit=%d&page=%d", q.Repository, filter, issuesPerPage, at.Pages+1), nil, &issues)
+	resp, err := c.shortening().call(ctx, http.MethodGet, fmt.Sprintf("/repos/%s/issues?%s&limit=%d&page=%d", q.Repository, filter, issuesPerPage, at.Pages+1), nil, &issues)
 	if err != nil {
 		return out, err
 	}
@@ -58,14 +58,17 @@ func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Pa
 	// Timelines are read from before the poll's own window, for an entry whose issue was updated late.
 	since := duration.Later(q.Since, at.Since.Add(-overlap))
 	for _, i := range slices.Backward(issues) {
-		r, err := c.complete(ctx, q.Repository, &i, since)
-		if hasStatus(err, http.StatusNotFound) {
-			continue // it has just been deleted
-		}
-		if err != nil {
+		part, cancel := provider.Share(ctx)
+		r, err := c.complete(part, q.Repository, &i, since)
+		cancel()
+		switch {
+		case provider.EndsPoll(ctx, err):
 			return provider.Page{}, err
+		case err != nil:
+			out.LookUp = append(out.LookUp, translator{hook: c.Hook, repo: q.Repository}.external(&i))
+		default:
+			out.Reports = append(out.Reports, *r)
 		}
-		out.Reports = append(out.Reports, *r)
 	}
 	at, out.More = at.next(q, resp, len(issues))
 	text, err := json.Marshal(at)
@@ -94,9 +97,9 @@ func (at cursor) next(q provider.Query, resp provider.Response, count int) (_ cu
 // Read implements provider.Client.
 func (c *client) Read(ctx context.Context, x *tracker.External, since time.Time) (*provider.Report, error) {
 	var i issue
-	err := c.get(ctx, issuePath(x), &i)
+	err := c.shortening().get(ctx, issuePath(x), &i)
 	if hasStatus(err, http.StatusNotFound) { // which is also the response if the token has lost its access
-		return nil, c.get(ctx, "/repos/"+x.Repo+"/issues?limit=1&page=1", nil)
+		return nil, c.shortening().get(ctx, "/repos/"+x.Repo+"/issues?limit=1&page=1", nil)
 	}
 	if err != nil {
 		return nil, err
@@ -104,34 +107,46 @@ func (c *client) Read(ctx context.Context, x *tracker.External, since time.Time)
 	return c.complete(ctx, x.Repo, &i, since)
 }
 
-// complete reads what a snapshot lacks, and returns the report.
-func (c *client) complete(ctx context.Context, repo string, i *issue, since time.Time) (*provider.Report, error) {
+// complete reads what a snapshot lacks, and returns the report. That comes with an error if people's access
+// or the blockers are unknown.
+func (c *client) complete(ctx context.Context, repo string, i *issue, since time.Time) (_ *provider.Report, err error) {
 	// The server ignores case, but the names of cards should not depend on how the hook has it.
 	t := translator{hook: c.Hook, repo: cmp.Or(i.Repository.FullName, repo)}
-	var err error
-	if t.trusted, err = c.assignees(ctx, repo); err != nil && !hasStatus(err, http.StatusForbidden) {
+	if t.statuses, err = c.statuses(ctx); err != nil {
 		return nil, err
 	}
 	if i.Pull != nil && i.Pull.Merged {
-		if err := c.get(ctx, fmt.Sprintf("/repos/%s/pulls/%d", repo, i.Number), i.Pull); err != nil {
+		if err := c.shortening().get(ctx, fmt.Sprintf("/repos/%s/pulls/%d", repo, i.Number), i.Pull); err != nil {
 			return nil, err
 		}
 	}
-	r := t.report(i)
+	several := t.hasSeveralStatuses(i)
+	if several {
+		since = time.Time{}
+	}
+	var timeline []entry
 	if !i.UpdatedAt.Before(since.Truncate(time.Second)) {
 		// Without a page number, the response has all entries. Pages would have gaps for those that are hidden.
-		var timeline []entry
-		if err := c.get(ctx, issuePath(&r.Issue.External)+"/timeline?"+sinceParam(since), &timeline); err != nil {
+		if err := c.get(ctx, issuePath(new(t.external(i)))+"/timeline?"+sinceParam(since), &timeline); err != nil {
 			return nil, err
 		}
 		slices.SortFunc(timeline, func(a, b entry) int { return cmp.Compare(a.ID, b.ID) })
-		t.addTimeline(&r, timeline)
+	}
+	people := []string{i.User.Login}
+	for _, e := range timeline {
+		people = append(people, e.User.Login)
+	}
+	var accessErr error
+	t.trusted, accessErr = c.trusted(ctx, repo, people)
+	r := t.report(i)
+	t.addTimeline(&r, timeline)
+	if several {
+		r.Issue.Status.Named = cmp.Or(t.latestStatus(i, timeline), r.Issue.Status.Named)
 	}
 	if c.Hook.Blockers && r.Pull == nil { // so that a launch never starts before its blockers are known
 		r.Blockers, err = c.blockers(ctx, &r.Issue.External)
-		return &r, err
 	}
-	return &r, nil
+	return &r, cmp.Or(accessErr, err)
 }
 
 // Blockers implements provider.Client, with one request for each issue.
@@ -148,9 +163,12 @@ func (c *client) Blockers(ctx context.Context, issues []*tracker.External) (all 
 // blockers returns the ids of the issues that an issue depends on. Pull requests have no cards.
 func (c *client) blockers(ctx context.Context, x *tracker.External) ([]string, error) {
 	var issues []issue
-	err := c.get(ctx, fmt.Sprintf("%s/dependencies?limit=%d&page=1", issuePath(x), tracker.BlockersMax), &issues)
+	err := c.shortening().get(ctx, fmt.Sprintf("%s/dependencies?limit=%d&page=1", issuePath(x), tracker.BlockersMax), &issues)
 	if hasStatus(err, http.StatusNotFound) { // dependencies are turned off, or the issue is gone
 		return nil, nil
+	}
+	if err != nil {
+		return nil, err
 	}
 	ids := []string{}
 	for _, i := range issues {
@@ -158,5 +176,5 @@ func (c *client) blockers(ctx context.Context, x *tracker.External) ([]string, e
 			ids = append(ids, decimal(i.ID))
 		}
 	}
-	return ids, err
+	return ids, nil
 }

@@ -2,8 +2,8 @@ package gitea
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -78,9 +78,10 @@ type entry struct {
 
 // translator translates what one repository reports.
 type translator struct {
-	hook *trigger.Hook
-	repo string
-	// trusted are the logins that are known to have access. In a private repository, that is everybody.
+	hook     *trigger.Hook
+	repo     string
+	statuses *statuses
+	// trusted are the logins that are known to have access. With private, that is everybody.
 	trusted []string
 	private bool
 }
@@ -91,17 +92,6 @@ func (u user) named() provider.Named { return provider.Named{ID: decimal(u.ID), 
 
 func (l label) named() provider.Named { return provider.Named{ID: decimal(l.ID), Name: l.Name} }
 
-// statusOf returns the status that a label stands for, or the zero value. Its id is its folded name, so
-// that repositories share their columns.
-func statusOf(hook *trigger.Hook, l label) provider.Named {
-	at := strings.LastIndex(l.Name, "/")
-	if !l.Exclusive || at <= 0 || tracker.Fold(l.Name[:at]) != tracker.Fold(hook.StatusLabels) {
-		return provider.Named{}
-	}
-	name := strings.TrimSpace(l.Name[at+1:])
-	return provider.Named{ID: tracker.Fold(name), Name: name}
-}
-
 func (t translator) person(u user) provider.Person {
 	p := provider.Person{ID: decimal(u.ID), Login: u.Login, Bot: u.ID == actionsUser, Presumed: tracker.Outsider}
 	if t.private || tracker.ContainsFold(t.trusted, u.Login) {
@@ -111,7 +101,7 @@ func (t translator) person(u user) provider.Person {
 }
 
 func (t translator) author(i *issue) provider.Person {
-	if i.OriginalAuthor != "" {
+	if i.OriginalAuthor != "" || i.User.Login == "" {
 		return t.person(user{ID: -1, Login: "Ghost"}) // as the server shows an account that it does not have
 	}
 	return t.person(i.User)
@@ -134,11 +124,11 @@ func (t translator) report(i *issue) provider.Report {
 		return provider.Report{Issue: provider.Issue{External: t.external(i)}, Partial: true, Pull: t.pull(i)}
 	}
 	out := provider.Issue{
-		External: t.external(i), Title: i.Title, Body: i.Body, Closed: i.State == stateClosed,
+		External: t.external(i), Title: i.Title, Body: tracker.ClipWithin(i.Body, tracker.BodyMaxBytes), Closed: i.State == stateClosed,
 		Author: t.author(i), CreatedAt: i.CreatedAt.UTC(), UpdatedAt: i.UpdatedAt.UTC(),
 	}
 	for _, l := range i.Labels {
-		if status := statusOf(t.hook, l); status.ID != "" {
+		if status := t.statuses.of(l); status.ID != "" {
 			out.Status.Named = status
 		} else {
 			out.Labels = append(out.Labels, l.named())
@@ -203,6 +193,19 @@ func (t translator) addTimeline(r *provider.Report, timeline []entry) {
 	}
 }
 
+// hasSeveralStatuses reports whether an issue has labels of several spellings of the scope.
+func (t translator) hasSeveralStatuses(i *issue) bool { return len(t.statuses.spellings(i.Labels)) > 1 }
+
+// latestStatus returns the status whose label an issue has got last.
+func (t translator) latestStatus(i *issue, timeline []entry) (status provider.Named) {
+	for _, e := range timeline {
+		if a := t.action(&e); a.Kind == provider.Moved && a.Value.ID != "" && slices.Contains(i.Labels, *e.Label) {
+			status = a.Value
+		}
+	}
+	return status
+}
+
 // action translates an entry. The kind is empty if it changes no card. The entry of a label or account
 // that has been deleted does not name it.
 func (t translator) action(e *entry) provider.Action {
@@ -224,7 +227,7 @@ func (t translator) action(e *entry) provider.Action {
 		}
 	case e.Type == "label" && e.Label != nil:
 		added := e.Body == "1"
-		switch status := statusOf(t.hook, *e.Label); {
+		switch status := t.statuses.of(*e.Label); {
 		case status.ID != "" && added:
 			a.Kind = provider.Moved
 			a.Value = status

@@ -80,7 +80,8 @@ func (g Provider) Parse(hook *trigger.Hook, header http.Header, body []byte, _ t
 
 func (p *payload) translator(hook *trigger.Hook) translator {
 	owner, _, _ := strings.Cut(p.Repository.FullName, "/")
-	t := translator{hook: hook, repo: p.Repository.FullName, trusted: []string{owner}, private: p.Repository.Private}
+	t := translator{hook: hook, repo: p.Repository.FullName, statuses: &statuses{scope: hook.StatusLabels}, trusted: []string{owner}}
+	t.private = p.Repository.Private && !hook.HasToken() // a token can tell who may only read
 	switch {
 	case !p.Repository.Permissions.Push:
 	case p.Comment != nil:
@@ -130,6 +131,10 @@ func (p *payload) parseIssue(t translator, d *provider.Delivery) {
 		p.Issue.Labels = nil // it lists those from before
 	}
 	r := t.report(p.Issue)
+	if t.hook.HasToken() { // its label may have been renamed, which only a look-up can tell
+		r.NoStatus = true
+		r.Issue.Status = provider.Status{}
+	}
 	a := provider.Action{Kind: provider.Changed, By: t.person(p.Sender)}
 	switch {
 	case p.Action == "deleted":

@@ -1,6 +1,7 @@
 package gitea
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -9,29 +10,34 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Write implements provider.Writer.
 func (c *client) Write(ctx context.Context, x *tracker.External, w provider.Write) (provider.Written, error) {
 	switch {
 	case w.Field == provider.WriteState:
-		resp, err := c.call(ctx, http.MethodPatch, issuePath(x), map[string]string{"state": w.Value}, nil)
+		resp, err := c.shortening().call(ctx, http.MethodPatch, issuePath(x), map[string]string{"state": w.Value}, nil)
 		return provider.Written{At: resp.At}, err
 	case w.Field == provider.WriteAssignee:
-		return c.assign(ctx, x, w)
+		return c.shortening().assign(ctx, x, w)
 	case w.Field == provider.WriteStatus && c.Hook.StatusLabels == "":
 		return provider.Written{}, rejected("hook %s has no status_labels", c.Hook.Name())
 	}
-	name := w.Value
-	meant := func(l label) bool { return tracker.Fold(l.Name) == tracker.Fold(w.Value) }
-	if w.Field == provider.WriteStatus {
-		name = c.Hook.StatusLabels + "/" + w.Value
-		meant = func(l label) bool {
-			status := statusOf(c.Hook, l).ID
-			return status != "" && (status == w.Value || w.Value == "")
-		}
+	s, err := c.statuses(ctx)
+	if err != nil {
+		return provider.Written{}, err
 	}
-	if w.Off || w.Value == "" {
+	if w.Field == provider.WriteStatus {
+		return c.setStatus(ctx, x, s, w.Value)
+	}
+	return c.setLabel(ctx, x, s, w)
+}
+
+// setLabel adds or removes a label that stands for no status.
+func (c *client) setLabel(ctx context.Context, x *tracker.External, s *statuses, w provider.Write) (provider.Written, error) {
+	meant := func(l label) bool { return tracker.Fold(l.Name) == tracker.Fold(w.Value) && !s.isStatus(l) }
+	if w.Off {
 		return c.removeLabels(ctx, x, meant)
 	}
 	labels, err := c.labels(ctx, x.Repo)
@@ -41,11 +47,54 @@ func (c *client) Write(ctx context.Context, x *tracker.External, w provider.Writ
 	var l label
 	if at := slices.IndexFunc(labels, meant); at >= 0 {
 		l = labels[at]
-	} else if l, err = c.createLabel(ctx, x.Repo, name, w.Field == provider.WriteStatus); err != nil {
+	} else if scope, _ := s.split(w.Value); scope != "" {
+		return provider.Written{}, rejected("labels in the scope %s stand for columns: move the card instead", c.Hook.StatusLabels)
+	} else if l, err = c.createLabel(ctx, x.Repo, w.Value, false); err != nil {
 		return provider.Written{}, err
 	}
-	resp, err := c.call(ctx, http.MethodPost, issuePath(x)+"/labels", map[string][]int64{"labels": {l.ID}}, nil)
-	return provider.Written{At: resp.At, Added: l.named()}, err
+	var before issue
+	if l.Exclusive {
+		if err := c.shortening().get(ctx, issuePath(x), &before); err != nil {
+			return provider.Written{}, err
+		}
+	}
+	out, have, err := c.addLabel(ctx, x, l)
+	for _, o := range before.Labels {
+		if o.Exclusive && !s.isStatus(o) && !slices.Contains(have, o) {
+			out.Replaced = append(out.Replaced, o.named())
+		}
+	}
+	return out, err
+}
+
+// setStatus leaves an issue with the label of one status, or of none if id is empty.
+func (c *client) setStatus(ctx context.Context, x *tracker.External, s *statuses, id string) (provider.Written, error) {
+	if id == "" {
+		return c.removeLabels(ctx, x, s.isStatus)
+	}
+	labels, err := c.labels(ctx, x.Repo)
+	if err != nil {
+		return provider.Written{}, err
+	}
+	name := cmp.Or(s.find(id), &trigger.HookStatus{Name: id}).Name
+	var l label
+	if at := slices.IndexFunc(labels, func(l label) bool { return s.of(l).ID == id }); at >= 0 {
+		l = labels[at]
+	} else if l, err = c.createLabel(ctx, x.Repo, s.newLabel(labels, name), true); err != nil {
+		return provider.Written{}, err
+	}
+	out, have, err := c.addLabel(ctx, x, l)
+	other := func(o label) bool { return s.isStatus(o) && o.ID != l.ID }
+	if err == nil && slices.ContainsFunc(have, other) { // in another spelling of the scope
+		_, err = c.removeLabels(ctx, x, other)
+	}
+	return out, err
+}
+
+// addLabel also returns all labels that the issue has then.
+func (c *client) addLabel(ctx context.Context, x *tracker.External, l label) (_ provider.Written, have []label, _ error) {
+	resp, err := c.call(ctx, http.MethodPost, issuePath(x)+"/labels", map[string][]int64{"labels": {l.ID}}, &have)
+	return provider.Written{At: resp.At, Added: l.named()}, have, err
 }
 
 func (c *client) createLabel(ctx context.Context, repo, name string, exclusive bool) (l label, err error) {
@@ -55,7 +104,7 @@ func (c *client) createLabel(ctx context.Context, repo, name string, exclusive b
 
 func (c *client) removeLabels(ctx context.Context, x *tracker.External, meant func(label) bool) (provider.Written, error) {
 	var i issue
-	resp, err := c.call(ctx, http.MethodGet, issuePath(x), nil, &i)
+	resp, err := c.shortening().call(ctx, http.MethodGet, issuePath(x), nil, &i)
 	for _, l := range i.Labels {
 		if err == nil && meant(l) {
 			resp, err = c.call(ctx, http.MethodDelete, issuePath(x)+"/labels/"+decimal(l.ID), nil, nil)

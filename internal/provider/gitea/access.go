@@ -1,0 +1,166 @@
+package gitea
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// People are trusted if they may write a repository's issues, code or pull requests. No endpoint says who
+// that is. The list of assignees also has teams that may only read pull requests, a person's permission
+// ignores teams with access to single units, and a team shows its members only to them and to owners.
+
+// team is a team with access to a repository.
+type team struct {
+	ID         int64             `json:"id"`
+	Name       string            `json:"name"`
+	Permission string            `json:"permission"`
+	Units      map[string]string `json:"units_map"`
+}
+
+func mayWrite(permission string) bool {
+	return slices.Contains([]string{"write", "admin", "owner"}, permission)
+}
+
+func (t team) writes() bool {
+	return slices.ContainsFunc([]string{t.Permission, t.Units["repo.issues"], t.Units["repo.code"], t.Units["repo.pulls"]}, mayWrite)
+}
+
+// access is what the token can see of who may write in a repository.
+type access struct {
+	assignable []string
+	// readTeams names the teams that may not write. Only if there are any are the other fields set.
+	readTeams []string
+	// writers and readers are the visible members of the two kinds of teams.
+	writers, readers []string
+	// hidden names the teams that may write, and whose members can't be recognized.
+	hidden []string
+	// admin is set if the token may ask for people's permissions, which are cached.
+	admin       bool
+	permissions map[string]string
+
+	err error
+}
+
+// knowsWriters reports whether everybody who may write can be recognized.
+func (a *access) knowsWriters() bool { return a.admin && len(a.hidden) == 0 }
+
+// accessOf reads a repository's access once for each client.
+func (c *client) accessOf(ctx context.Context, repo string) (*access, error) {
+	a := c.access[repo]
+	if a == nil {
+		a = &access{permissions: make(map[string]string)}
+		if a.assignable, a.err = c.assignees(ctx, repo); a.err == nil {
+			a.err = c.readTeams(ctx, repo, a)
+		}
+		c.access[repo] = a
+	}
+	return a, a.err
+}
+
+// assignees returns the logins of those who can be assigned in a repository.
+func (c *client) assignees(ctx context.Context, repo string) ([]string, error) {
+	var users []user
+	err := c.get(ctx, "/repos/"+repo+"/assignees", &users)
+	return loginsOf(users), err
+}
+
+func (c *client) readTeams(ctx context.Context, repo string, a *access) error {
+	var teams []team
+	err := c.get(ctx, "/repos/"+repo+"/teams", &teams)
+	if hasStatus(err, http.StatusMethodNotAllowed) { // a person's repository
+		return nil
+	}
+	if hasStatus(err, http.StatusForbidden, http.StatusNotFound) {
+		a.readTeams = []string{"(the teams are not shown)"}
+		return nil
+	}
+	if err != nil || !slices.ContainsFunc(teams, func(t team) bool { return !t.writes() }) {
+		return err
+	}
+	var r struct{ Permissions struct{ Admin bool } }
+	if err := c.get(ctx, "/repos/"+repo, &r); err != nil {
+		return err
+	}
+	a.admin = r.Permissions.Admin
+	for _, t := range teams {
+		members, err := list[user](ctx, c, "/teams/"+decimal(t.ID)+"/members")
+		switch {
+		case err != nil && !hasStatus(err, http.StatusForbidden, http.StatusNotFound):
+			return err
+		case !t.writes():
+			a.readTeams = append(a.readTeams, t.Name)
+			a.readers = append(a.readers, loginsOf(members)...)
+		case err != nil && !mayWrite(t.Permission): // otherwise its members' permission shows it
+			a.hidden = append(a.hidden, t.Name)
+		default:
+			a.writers = append(a.writers, loginsOf(members)...)
+		}
+	}
+	return nil
+}
+
+// Trust implements provider.Client. Someone who can be assigned is trusted unless the token can see that
+// they may only read.
+func (c *client) Trust(ctx context.Context, account tracker.Account) (tracker.Trust, error) {
+	login := account.Login
+	a, err := c.accessOf(ctx, account.Repo)
+	switch {
+	case err != nil:
+		return "", err
+	case !tracker.ContainsFold(a.assignable, login):
+		return tracker.Outsider, nil
+	case tracker.ContainsFold(a.writers, login), !a.knowsWriters() && !tracker.ContainsFold(a.readers, login):
+		return tracker.Trusted, nil
+	}
+	if a.admin && a.permissions[login] == "" {
+		var r struct{ Permission string }
+		if err := c.get(ctx, "/repos/"+account.Repo+"/collaborators/"+url.PathEscape(login)+"/permission", &r); err != nil {
+			return "", err
+		}
+		a.permissions[login] = r.Permission
+	}
+	if mayWrite(a.permissions[login]) {
+		return tracker.Trusted, nil
+	}
+	return tracker.Outsider, nil
+}
+
+// trusted returns those of some logins that are trusted. After a denial, none is.
+func (c *client) trusted(ctx context.Context, repo string, logins []string) (out []string, _ error) {
+	for _, login := range logins {
+		trust, err := c.Trust(ctx, tracker.Account{Login: login, Repo: repo})
+		if err != nil && !hasStatus(err, http.StatusForbidden) {
+			return out, err
+		}
+		if trust == tracker.Trusted && !slices.Contains(out, login) {
+			out = append(out, login)
+		}
+	}
+	return out, nil
+}
+
+// checkTeams warns if the token can't tell who may only read.
+func (c *client) checkTeams(ctx context.Context, repo string) []provider.Step {
+	a, err := c.accessOf(ctx, repo)
+	if err != nil {
+		return []provider.Step{provider.Rejected(c.Hook, "permissions", err, "The token may not see who has access to "+repo, "It needs the scope read:repository", "")}
+	}
+	if len(a.readTeams) == 0 || a.knowsWriters() {
+		return nil
+	}
+	do := "Give the token the scope read:organization, and make its account an admin of the repository"
+	if len(a.hidden) > 0 {
+		do += " and a member of these teams: " + strings.Join(a.hidden, ", ")
+	}
+	owner, _, _ := strings.Cut(repo, "/")
+	return []provider.Step{{
+		Name: "permissions", State: provider.Waits, Do: do, Link: c.Hook.ServerURL() + "/org/" + owner + "/teams",
+		Text: "Warning: people who may only read " + repo + " may be able to start bots, because the token can't see who may write. Read-only teams: " + strings.Join(a.readTeams, ", "),
+	}}
+}
