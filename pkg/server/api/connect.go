@@ -41,6 +41,9 @@ func (a *API) connectTracker(ctx context.Context, tenant string, in *TrackerBody
 	}
 	in.Token = strings.TrimSpace(in.Token)
 	have, spec, err := trackerSpec(p, hooks, in)
+	if err == nil && a.followRenames(ctx, p, hooks, &spec, in) {
+		have, spec, err = trackerSpec(p, hooks, in)
+	}
 	if err != nil {
 		return nil, a.refuse(err)
 	}
@@ -101,6 +104,44 @@ func trackerSpec(p provider.Translator, hooks []trigger.Hook, in *TrackerBody) (
 		}
 	}
 	return have, next, nil
+}
+
+// followRenames replaces in hooks the earlier names of the repositories in spec, and reports whether there
+// were any. A repository that can't be asked keeps its name.
+func (a *API) followRenames(ctx context.Context, p provider.Translator, hooks []trigger.Hook, spec *trigger.HookSpec, in *TrackerBody) (found bool) {
+	for i := range hooks {
+		h := &hooks[i]
+		elsewhere := h.Provider != spec.Provider || !h.IsOn(spec.ServerURL()) || in.Board != "" && tracker.NameOf(h.BoardID) != in.Board
+		if elsewhere || len(in.Follow) == 0 {
+			continue
+		}
+		renamer := a.renamer(p, h, in.Token)
+		var names []string
+		for n, name := range h.Repositories {
+			if renamer != nil && n < reposMax {
+				if now, _ := renamer.Renamed(ctx, name); tracker.ContainsFold(spec.Repositories, now) {
+					name = now
+					found = true
+				}
+			}
+			names = append(names, name)
+		}
+		h.Repositories = tracker.UniqueFold(names)
+	}
+	return found
+}
+
+// renamer returns a hook's client with a new token, or else with its own; nil if it can't follow renames.
+func (a *API) renamer(p provider.Translator, hook *trigger.Hook, token string) provider.Renamer {
+	var client provider.Client
+	switch t, ok := p.(provider.Tracker); {
+	case ok && token != "":
+		client = t.Client(provider.Conn{Hook: hook, Token: token, Transport: a.GitHub.Transport})
+	case ok && hook.HasToken():
+		client, _ = provider.Open(t, hook, a.Store, a.Sealer, a.GitHub.Transport) // the connection's check reports an error
+	}
+	renamer, _ := client.(provider.Renamer)
+	return renamer
 }
 
 // hookOfAll returns the hook that already follows all that a spec names, or nil.

@@ -65,6 +65,14 @@ func TestConnectTracker(t *testing.T) {
 	require.Equal(t, []string{repo.Name, other.Name}, more.Hook.Repositories)
 	require.Len(t, other.Labels(t), 3)
 
+	for _, board := range []string{"work", ""} {
+		other.Rename(t)
+		renamed := connect(TrackerBody{Provider: "gitea", Follow: []string{other.Page()}, Board: board})
+		require.Equal(t, made.Hook.Name, renamed.Hook.Name)
+		require.Equal(t, []string{repo.Name, other.Name}, renamed.Hook.Repositories)
+		require.NotContains(t, states(renamed.Steps), "repositories failed")
+	}
+
 	// The stored token goes to no other server, and GitHub gets a hook of its own.
 	elsewhere := giteatest.StandIn(t, time.Now).Repo(t)
 	requireRefused(t, b.ask(t, editor, "POST", "acme/connect", text(TrackerBody{Provider: "gitea", Server: elsewhere.URL, Board: "work"}), ""), 422, "body.server")
