@@ -1,15 +1,16 @@
 package connect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // state returns a part of the hook's state; an empty one if there is none.
@@ -32,9 +33,14 @@ func (k *check) lately(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	now, refused, accepted := k.Store.Now(), state.Refused(), state.Accepted()
+	now, accepted := k.Store.Now(), state.Accepted()
+	refused := cmp.Or(state.Refused(), state.Rejected(k.hook, now))
 	arrived := func(d *trigger.HookDelivery) string {
-		text := fmt.Sprintf("The latest webhook arrived %s ago", wording.Span(now.Sub(d.At)))
+		which := "The latest webhook"
+		if d.Status == trigger.DeliveryRefused && d != &state.Deliveries[0] {
+			which = "A webhook"
+		}
+		text := fmt.Sprintf("%s arrived %s ago", which, wording.Span(now.Sub(d.At)))
 		if d.Repository != "" {
 			text += " from " + d.Repository
 		}
@@ -132,30 +138,32 @@ func (k *check) imports(now time.Time, f *trigger.HookFollow, webhooks bool) {
 	}
 }
 
-// failedRows is how many rows that have failed are looked through for the hook's.
-const failedRows = 100
-
-// writes adds what could not be written to GitHub, if there is something.
+// writes adds a step for each cause for which the hook's writes or look-ups have failed.
 func (k *check) writes(ctx context.Context) error {
-	rows, err := k.Store.EffectList(ctx, trigger.EffectQuery{
-		TenantID: k.hook.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, Newest: true, Limit: failedRows,
-		Fields: []string{"kind", "hook_id", "reason", "errors"},
-	})
-	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return row.Kind.Launches() || row.HookID != k.hook.ID })
-	if err != nil || len(rows) == 0 {
+	list, err := ops.Causes(ctx, k.Store, ops.CausesParams{TenantID: k.hook.TenantID, Effects: 1})
+	if err != nil {
 		return err
 	}
-	latest := &rows[0]
-	why := wording.LastError(latest.Errors)
-	do := "To retry the failed writes: triggerd launches retry "
-	if why.Status == http.StatusForbidden {
-		do = "Give the token or the App the permission that it lacks. " + do
+	for _, c := range list.Causes {
+		if c.Hook != k.hook.Name() || c.State != trigger.StateFailed {
+			continue
+		}
+		what := wording.Plural(c.Count, "change") + " not written to " + k.hook.Title()
+		do := "To retry the failed writes: triggerd launches retry "
+		if c.Webhooks {
+			what = wording.Plural(c.Count, "webhook") + " not applied"
+			do = "To retry them: triggerd launches retry "
+		}
+		if c.Status == http.StatusForbidden {
+			do = "Give the token or the App the permission that it lacks. " + do
+		}
+		if c.Count > 1 {
+			do += "--all --state failed --cause " + c.ID
+		} else {
+			do += trigger.ShortID(c.Effects[0].ID)
+		}
+		why := trigger.AttemptError{Message: c.Error, Said: c.Said, Status: c.Status}
+		k.add("writes", Failed, what+": "+why.Text(), do, "")
 	}
-	if len(rows) > 1 {
-		do += "--all --state failed --reason " + string(latest.Reason)
-	} else {
-		do += trigger.ShortID(latest.ID)
-	}
-	k.add("writes", Failed, wording.Plural(len(rows), "change")+" not written to "+k.hook.Title()+": "+why.Text(), do, "")
 	return nil
 }
