@@ -30,7 +30,7 @@ func (o *outward) Write(ctx context.Context, row, launch *trigger.Effect) (trigg
 	case after == nil || after.External == nil || tracker.IsGitHub(after.External.Provider):
 		return (&writeback.Writer{Store: o.p.Store, Board: o.board, Access: o.access, Base: o.base}).Write(ctx, row, launch)
 	}
-	return (&outbound.Attempt{Store: o.p.Store, Board: o.board, Base: o.base, Row: row}).Write(ctx, launch, o.webhooks.Client)
+	return (&outbound.Attempt{Store: o.p.Store, Board: o.board, Base: o.base, Row: row, CatchUp: o.webhooks.CatchUp}).Write(ctx, launch, o.webhooks.Client)
 }
 
 // lookUpTrust asks a hook's tracker for a person's access.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"time"
 
@@ -34,6 +35,8 @@ type Attempt struct {
 	Now func() time.Time
 	// Mapping returns what the hook's columns stand for. known is false until its statuses are read.
 	Mapping func(context.Context) (m mirror.Mapping, known bool, err error)
+	// CatchUp, if set, applies what the card lacks of its issue. Without it, the Writer has to return ErrMoved.
+	CatchUp func(context.Context, *trigger.Hook, *tracker.External) error
 	// Check, if set, returns a check run that shows a launch's progress, too.
 	Check func(Progress) Part
 }
@@ -72,9 +75,11 @@ func (a *Attempt) Write(ctx context.Context, launch *trigger.Effect, open func(*
 	if !a.Hook.HasToken() || !a.Hook.Serves(a.Issue) {
 		return trigger.OutcomeHookChanged, 0, nil
 	}
-	if a.Writer, err = open(a.Hook); err != nil {
+	client, err := open(a.Hook)
+	if err != nil {
 		return "", 0, err
 	}
+	a.Writer = client
 	a.Now = a.Store.Now
 	a.Mapping = func(ctx context.Context) (mirror.Mapping, bool, error) {
 		state, err := trigger.HookStateOf(ctx, a.Store, a.Hook.TenantID, trigger.HookFollowID(a.Hook.ID))
@@ -83,7 +88,22 @@ func (a *Attempt) Write(ctx context.Context, launch *trigger.Effect, open func(*
 		}
 		return mirror.NewMapping(a.Hook, providers.Of(&a.Hook.HookSpec).Info(), state.Follow), state.Follow != nil, nil
 	}
-	return a.CarryOut(ctx, launch)
+	outcome, again, err := a.CarryOut(ctx, launch)
+	if a.isDeleted(ctx, client, err) {
+		return trigger.OutcomeCardGone, 0, nil
+	}
+	return outcome, again, err
+}
+
+// isDeleted reports whether a write has failed because the issue no longer exists. Gitea responds to some
+// such writes with the status 500.
+func (a *Attempt) isDeleted(ctx context.Context, client provider.Client, err error) bool {
+	failure, ok := errors.AsType[*trigger.LaunchError](err)
+	if !ok || failure.Status != http.StatusNotFound && failure.Status != http.StatusInternalServerError {
+		return false
+	}
+	report, err := client.Read(ctx, a.Issue, a.Now())
+	return report == nil && err == nil
 }
 
 // IsPermanent reports whether the tracker has rejected a request for good.
@@ -241,7 +261,7 @@ func (a *Attempt) send(ctx context.Context, m mirror.Mapping, card *tracker.Card
 		return err
 	}
 	a.Card = card
-	written, err := a.Writer.Write(ctx, card.External, w)
+	written, err := a.write(ctx, w)
 	le := (*trigger.LaunchError)(nil)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteTimeout) // also if there was no time left
 	defer cancel()
@@ -254,4 +274,24 @@ func (a *Attempt) send(ctx context.Context, m mirror.Mapping, card *tracker.Card
 		return errors.Join(err, note(ctx, mirror.NotSent(w)))
 	}
 	return err // The tracker may have it: the next attempt finds out
+}
+
+// write sends the request for a change. Before a move, it applies what people have changed on the tracker
+// meanwhile, and returns ErrMoved if that has moved the card. A bot's status does not, because the card
+// notes by now that its own is being written.
+func (a *Attempt) write(ctx context.Context, w provider.Write) (provider.Written, error) {
+	if a.CatchUp != nil && (w.Field == provider.WriteStatus || w.Field == provider.WriteState) {
+		if err := a.CatchUp(ctx, a.Hook, a.Card.External); err != nil {
+			return provider.Written{}, err
+		}
+		m, _, err := a.Mapping(ctx) // the issue may have a new status
+		if err != nil {
+			return provider.Written{}, err
+		}
+		card, err := a.card(ctx)
+		if err != nil || !slices.Contains(mirror.Unsent(m, card), w) {
+			return provider.Written{}, cmp.Or(err, ErrMoved)
+		}
+	}
+	return a.Writer.Write(ctx, a.Card.External, w)
 }

@@ -29,9 +29,10 @@ func TestGiteaConforms(t *testing.T) {
 		t.Cleanup(receiver.Close)
 		repo.Hook(t, receiver.URL, providertest.Secret)
 		return providertest.Subject{
-			Spec:  trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, StatusLabels: "status"},
-			Token: repo.Token(t, giteatest.Robot, giteatest.Scopes...),
-			Open:  func(title string) providertest.Issue { return giteaIssue{t, repo.Open(t, giteatest.Writer, title)} },
+			Spec:   trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, StatusLabels: "status"},
+			Person: giteatest.Writer,
+			Token:  repo.Token(t, giteatest.Robot, giteatest.Scopes...),
+			Open:   func(title string) providertest.Issue { return giteaIssue{t, repo.Open(t, giteatest.Writer, title)} },
 			Webhooks: func() (all []providertest.Webhook) {
 				for len(received) > 0 {
 					all = append(all, <-received)
@@ -50,6 +51,10 @@ type giteaIssue struct {
 func (i giteaIssue) Label(name string)   { i.issue.Label(i.t, giteatest.Writer, name) }
 func (i giteaIssue) Move(status string)  { i.Label("status/" + status) }
 func (i giteaIssue) Comment(text string) { i.issue.Comment(i.t, giteatest.Writer, text) }
+
+func (i giteaIssue) Clear(status string) { i.issue.Unlabel(i.t, giteatest.Writer, "status/"+status) }
+
+func (i giteaIssue) Close() { i.issue.Edit(i.t, giteatest.Writer, giteatest.Object{"state": "closed"}) }
 
 func (i giteaIssue) State() providertest.State {
 	state := providertest.State{Comments: i.issue.Comments(i.t)}

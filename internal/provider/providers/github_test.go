@@ -20,8 +20,9 @@ func TestGitHubConforms(t *testing.T) {
 		gh.Hook("octo", gh.URL+"/unused", providertest.Secret)
 		gh.Held() // the ping
 		return providertest.Subject{
-			Spec:  trigger.HookSpec{Provider: "github", Server: gh.URL, Repositories: []string{"octo/hello"}, Project: project.URL},
-			Token: githubtest.Token,
+			Spec:   trigger.HookSpec{Provider: "github", Server: gh.URL, Repositories: []string{"octo/hello"}, Project: project.URL},
+			Person: "mona",
+			Token:  githubtest.Token,
 			Open: func(title string) providertest.Issue {
 				return gitHubIssue{repo.Open("mona", githubtest.IssueSpec{Title: title}), project}
 			},
@@ -42,6 +43,7 @@ type gitHubIssue struct {
 
 func (i gitHubIssue) Label(name string)   { i.issue.Label("mona", name) }
 func (i gitHubIssue) Move(status string)  { i.project.Move("mona", i.issue, status) }
+func (i gitHubIssue) Clear(string)        { i.Move("") }
 func (i gitHubIssue) Comment(text string) { i.issue.Comment("mona", text) }
 
 func (i gitHubIssue) State() providertest.State {

@@ -32,6 +32,8 @@ type Subject struct {
 	Token string
 	// CommentsNeedCard is set if a comment is lost when it arrives before any other webhook of its issue.
 	CommentsNeedCard bool
+	// Person is the login that makes the changes, if the history of a new issue names it.
+	Person string
 	// Open opens an issue. One trusted person makes all changes. The stand-in's clock must not be behind.
 	Open func(title string) Issue
 	// Webhooks returns the webhooks since its previous call, in order, without sending them.
@@ -69,6 +71,7 @@ func Run(t *testing.T, newSubject func(*testing.T) Subject) {
 		writing:                          (*world).writesBack,
 		"bad deliveries are rejected":    (*world).rejects,
 		"blockers, merges and deletions": (*world).relates,
+		"a person's unseen move wins":    (*world).yields,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -147,7 +147,7 @@ func (a issues) Write(ctx context.Context, issue *tracker.External, w provider.W
 	var labels []githubapi.Label
 	switch {
 	case w.Field == github.WriteState:
-		at, err = a.client.SetClosed(ctx, repo, number, w.Value == "closed")
+		at, err = a.setClosed(ctx, w.Value == "closed")
 	case w.Field == github.WriteStatus:
 		at, err = a.setStatus(ctx, a.columns, a.Card, w.Value)
 	case w.Field == provider.WriteAssignee:
@@ -159,6 +159,29 @@ func (a issues) Write(ctx context.Context, issue *tracker.External, w provider.W
 		labels, at, err = a.client.AddLabels(ctx, repo, number, []string{w.Value})
 	}
 	return github.Written(github.Write(w), at, labels), err
+}
+
+// setClosed closes or reopens the issue, unless a person has done the opposite and the card has not been told.
+func (a *attempt) setClosed(ctx context.Context, closed bool) (time.Time, error) {
+	client, err := a.client.Turn(ctx)
+	if err != nil {
+		return time.Time{}, err
+	}
+	unseen, err := a.unseenState(ctx, client)
+	if err != nil || unseen != nil && (unseen.Kind == provider.Closed) != closed {
+		return time.Time{}, cmp.Or(err, outbound.ErrMoved)
+	}
+	return client.SetClosed(ctx, a.Card.External.Repo, a.Card.External.Number, closed)
+}
+
+// unseenState returns a person's closing or reopening of which the card has not been told, or nil.
+func (a *attempt) unseenState(ctx context.Context, client *githubapi.Client) (*provider.Action, error) {
+	past, err := client.History(ctx, a.Card.External.Repo, a.Card.External.Number, "", mirror.StateKnownAt(a.Card))
+	history := make([]provider.Action, len(past))
+	for i, p := range past {
+		history[i] = provider.Action{Kind: provider.Kind(p.Action), By: provider.Person{Bot: p.By.Bot}, At: p.At}
+	}
+	return mirror.UnseenState(a.Card, history), err
 }
 
 // workflowWait is how long GitHub's own workflow may take to give an issue its first status on the project.
@@ -191,6 +214,10 @@ func (a *attempt) setStatus(ctx context.Context, m github.Mapping, card *tracker
 	case github.MovedThere(m, card, item):
 		// Its webhook is on the way, or the catch-up finds it.
 		if by, err := a.movedBy(ctx, client, project, item); err != nil || !by.Bot {
+			return time.Time{}, cmp.Or(err, outbound.ErrMoved)
+		}
+		// A workflow that follows a person's closing or reopening acts for them.
+		if unseen, err := a.unseenState(ctx, client); err != nil || unseen != nil && !unseen.At.After(item.StatusAt) {
 			return time.Time{}, cmp.Or(err, outbound.ErrMoved)
 		}
 	}
