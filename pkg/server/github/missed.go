@@ -56,8 +56,12 @@ func (f *Found) report(m *Mapping) (*IssueDelivery, *mirror.Found, error) {
 	d := &IssueDelivery{Issue: f.Issue, Repository: repositoryOf(&f.Repository), asked: f.At, formerID: f.formerID}
 	if f.Issue == nil {
 		d.Issue, d.partial = &Issue{Number: f.Item.Number, UpdatedAt: f.Item.UpdatedAt}, true
-	} else if err := d.fits(); err != nil {
-		return nil, nil, err
+	} else {
+		d.Issue = new(*f.Issue)
+		d.Issue.Body = tracker.ClipWithin(d.Issue.Body, tracker.BodyMaxBytes)
+		if err := d.fits(); err != nil {
+			return nil, nil, err
+		}
 	}
 	d.clean()
 	if m.Project != nil {

@@ -97,7 +97,8 @@ type Follower struct {
 	Params
 	timing
 
-	keptMax int // of a tenant's hooks together
+	keptMax    int // of a tenant's hooks together
+	skippedMax int // of a hook
 
 	mu       sync.Mutex
 	listedAt time.Time
@@ -108,7 +109,7 @@ type Follower struct {
 
 // New returns a Follower.
 func New(p Params) *Follower {
-	f := &Follower{Params: p, timing: timingFor(cmp.Or(p.Every, EveryDefault)), keptMax: keptMax, hooks: make(map[trigger.HookRef]*followed)}
+	f := &Follower{Params: p, timing: timingFor(cmp.Or(p.Every, EveryDefault)), keptMax: keptMax, skippedMax: skippedMax, hooks: make(map[trigger.HookRef]*followed)}
 	var rounds []func(context.Context) error
 	for range atOnce {
 		rounds = append(rounds, f.round)

@@ -62,7 +62,7 @@ func (t *turn) skip(ctx context.Context, part string, err error, found ...*githu
 	}
 	for _, f := range found {
 		id, number := f.Repository.ID, f.Number()
-		if !t.skips(id, number) && t.skippedCount() >= skippedMax {
+		if !t.skips(id, number) && t.skippedCount() >= t.skippedMax {
 			number = anyIssue
 			if f.Item != nil {
 				t.failed[id] = true // so that compareItems does not advance
@@ -155,7 +155,7 @@ func listed(names []string) string {
 // whether it did.
 func (t *turn) rewind(r *repository) bool {
 	i := t.findSkipped(r.ID, anyIssue)
-	if i < 0 || r.PullsDenied || t.skippedCount() > skippedMax/2 {
+	if i < 0 || r.PullsDenied || t.skippedCount() > t.skippedMax/2 {
 		return false
 	}
 	t.setPlace(from(r.ID, t.since(r.ID, anyIssue, t.place(r.ID).Since)))

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -203,9 +204,10 @@ func TestOneIssueStopsNoOther(t *testing.T) {
 func TestMoreFailingIssuesThanAreRemembered(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, newMem())
-	issues := w.Repo("octo/hello").Fill(skippedMax+5, blank)
+	issues := w.Repo("octo/hello").Fill(12, blank)
 	w.connect(everything)
 	r := w.poller()
+	r.skippedMax = 8
 	r.run(time.Second)
 	_, last := w.events(0)
 	repair := w.fail(failures["502"], askComments)
@@ -215,7 +217,7 @@ func TestMoreFailingIssuesThanAreRemembered(t *testing.T) {
 	issues[len(issues)-1].Label("mona", "agent")
 	r.wait()
 	require.Equal(t, []string{"card.labeled by mona +agent"}, w.changes(&last))
-	require.Contains(t, w.follow().Problem, "will be retried")
+	require.Contains(t, w.follow().Problem, "and 4 more")
 	repair()
 	r.wait()
 	require.Equal(t, slices.Repeat([]string{"card.commented by lisa"}, len(issues)), w.changes(&last))
@@ -296,6 +298,18 @@ func TestOversizedResponses(t *testing.T) {
 	require.Equal(t, []string{"card.labeled by mona +big", "card.labeled by mona +agent"}, w.changes(&last))
 	require.Contains(t, w.follow().Problem, "octo/hello#1 (comments: ")
 	require.Contains(t, w.follow().Problem, "larger than 8 MiB")
+}
+
+func TestAnOversizedBodyIsClipped(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, newMem())
+	issue := w.Repo("octo/hello").Fill(1, func(int) githubtest.IssueSpec {
+		return githubtest.IssueSpec{Body: strings.Repeat("ä", tracker.BodyMaxBytes/2+1)}
+	})[0]
+	r, last := w.connected("octo/hello")
+	issue.Label("mona", "agent")
+	require.Equal(t, []string{"card.labeled by mona +agent"}, w.looks(r, last))
+	require.True(t, strings.HasSuffix(w.cardOf(issue).Body, "ä…"))
 }
 
 // onPlan connects the repository octo/hello and a project, on which the first two of three issues are.
