@@ -7,7 +7,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/redact"
@@ -154,7 +153,7 @@ func (h *Handler) resume(ctx context.Context, d *Request) error {
 		return err
 	}
 	for i := range later.LookUp {
-		if err := h.lookUp(ctx, d.Hook, &later.LookUp[i]); err != nil {
+		if err := h.read(ctx, d.Hook, &later.LookUp[i], d.Retry); err != nil {
 			if field, ok := errors.AsType[*tracker.FieldError](err); ok {
 				return Unfit(field)
 			}
@@ -162,26 +161,4 @@ func (h *Handler) resume(ctx context.Context, d *Request) error {
 		}
 	}
 	return nil
-}
-
-// lookUp reads an issue with its history, and applies what its card lacks.
-func (h *Handler) lookUp(ctx context.Context, hook *trigger.Hook, issue *tracker.External) error {
-	client, err := h.Client(hook)
-	if err != nil {
-		return err
-	}
-	follow, err := h.followOf(ctx, hook, nil)
-	if err != nil {
-		return err
-	}
-	asked := h.Store.Now()
-	report, err := client.Read(ctx, issue, connectedAt(hook, follow, issue.Repo).Truncate(time.Second))
-	if report == nil || err != nil {
-		return err
-	}
-	if follow, err = h.followOf(ctx, hook, []provider.Report{*report}); err != nil {
-		return err
-	}
-	a := h.newApplier(hook, follow, report)
-	return a.apply(ctx, a.found(asked))
 }
