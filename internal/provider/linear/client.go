@@ -32,13 +32,13 @@ type result struct {
 	Issues            list[issue]
 	Teams             list[team]
 	Users             list[user]
-	IssueLabels       list[provider.Named]
+	IssueLabels       list[label]
 	Comments          list[node]
 	AttachmentsForURL list[attachment]
 	Webhooks          list[webhook]
 
 	IssueUpdate      struct{ Issue issue }
-	IssueLabelCreate struct{ IssueLabel provider.Named }
+	IssueLabelCreate struct{ IssueLabel label }
 
 	// at is the time of the response on Linear's clock.
 	at time.Time

@@ -67,6 +67,12 @@ type state struct {
 	Position       float64
 }
 
+type label struct {
+	provider.Named
+	// Parent is the label's group. It is read only for a write.
+	Parent node
+}
+
 type team struct {
 	ID, Key, Name string
 	States        list[state]
@@ -79,7 +85,7 @@ type issue struct {
 	Trashed                                 bool
 	Team                                    team
 	State                                   state
-	Labels                                  list[provider.Named]
+	Labels                                  list[label]
 	Assignee, Creator, ExternalUserCreator  user
 	BotActor                                bot
 
@@ -202,9 +208,12 @@ func (i *issue) editor(by provider.Person) provider.Person {
 func (i *issue) snapshot(hook *trigger.Hook) provider.Issue {
 	out := provider.Issue{
 		External: i.external(), Title: tracker.ClipWithin(i.Title, tracker.TitleMaxBytes), Body: tracker.ClipWithin(i.Description, tracker.BodyMaxBytes),
-		Status: i.State.status(hook), Labels: i.Labels.Nodes, Author: i.author(), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
+		Status: i.State.status(hook), Author: i.author(), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
 	}
 	out.Closed = out.Status.Terminal
+	for _, l := range i.Labels.Nodes {
+		out.Labels = append(out.Labels, l.Named)
+	}
 	if i.Assignee.login() != "" {
 		out.Assignees = []provider.Named{i.Assignee.named()}
 	}

@@ -27,7 +27,7 @@ func (c *client) Write(ctx context.Context, x *tracker.External, w provider.Writ
 	var change vars
 	switch w.Field {
 	case provider.WriteLabel:
-		change, out.Added, err = c.changeLabel(ctx, i, w)
+		change, out, err = c.changeLabel(ctx, i, w)
 	case provider.WriteAssignee:
 		change, out.Added, err = c.changeAssignee(ctx, i, w)
 	default:
@@ -64,20 +64,22 @@ func (c *client) changeState(i *issue, w provider.Write) (vars, error) {
 	}
 }
 
-func (c *client) changeLabel(ctx context.Context, i *issue, w provider.Write) (_ vars, added provider.Named, _ error) {
+// changeLabel replaces a label of the same group, because an issue can have only one.
+func (c *client) changeLabel(ctx context.Context, i *issue, w provider.Write) (_ vars, out provider.Written, _ error) {
 	var ids []string // labels in different groups can have the same name
 	for _, l := range i.Labels.Nodes {
 		if tracker.Fold(l.Name) == tracker.Fold(w.Value) {
-			added = l
+			out.Added = l.Named
 			ids = append(ids, l.ID)
 		}
 	}
 	switch {
 	case w.Off && ids != nil:
-		return vars{"remove": ids}, provider.Named{}, nil
+		return vars{"remove": ids}, provider.Written{}, nil
 	case w.Off || ids != nil:
-		return nil, added, nil
+		return nil, out, nil
 	}
+	var added label
 	v := vars{"name": w.Value, "team": i.Team.ID}
 	r, err := c.call(ctx, queryLabel, v)
 	if len(r.IssueLabels.Nodes) > 0 {
@@ -86,7 +88,16 @@ func (c *client) changeLabel(ctx context.Context, i *issue, w provider.Write) (_
 		r, err = c.call(ctx, createLabel, v)
 		added = r.IssueLabelCreate.IssueLabel
 	}
-	return vars{"add": []string{added.ID}}, added, err
+	out.Added = added.Named
+	change := vars{"add": []string{added.ID}}
+	for _, l := range i.Labels.Nodes {
+		if l.Parent.ID != "" && l.Parent == added.Parent {
+			out.Replaced = append(out.Replaced, l.Named)
+			ids = append(ids, l.ID)
+			change["remove"] = ids
+		}
+	}
+	return change, out, err
 }
 
 // changeAssignee replaces the assignee, because an issue has only one.

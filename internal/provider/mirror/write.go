@@ -65,7 +65,7 @@ func Unsent(m Mapping, card *tracker.Card) (out []provider.Write) {
 		out = append(out, w)
 	}
 	slices.SortStableFunc(out, func(a, b provider.Write) int {
-		return cmp.Or(-cmp.Compare(a.Field, b.Field), cmp.Compare(a.Value, b.Value))
+		return cmp.Or(-cmp.Compare(a.Field, b.Field), removalsFirst(a, b))
 	})
 	return out
 }
@@ -76,8 +76,19 @@ func UnsentAssignees(card *tracker.Card) []provider.Write {
 		return nil
 	}
 	out := unsentList(card, provider.WriteAssignee, card.Assignees)
-	slices.SortFunc(out, func(a, b provider.Write) int { return cmp.Compare(a.Value, b.Value) })
+	slices.SortFunc(out, removalsFirst)
 	return out
+}
+
+// removalsFirst orders the writes of one list. A tracker may reject an entry while the issue has another.
+func removalsFirst(a, b provider.Write) int {
+	switch {
+	case a.Off == b.Off:
+		return cmp.Compare(a.Value, b.Value)
+	case a.Off:
+		return -1
+	}
+	return 1
 }
 
 func isList(field string) bool {
@@ -217,8 +228,27 @@ func Sent(m Mapping, w provider.Write, result provider.Written) tracker.Changer 
 		if key != "" && !up.Facts[key].At.After(at) {
 			noteFact(up, key, tracker.Fact{Value: value, At: at, Delivery: tracker.OwnWrite})
 		}
-		return card, nil, nil
+		return card, m.dropReplaced(card, up.Sent[i], result.Replaced), nil
 	}
+}
+
+// dropReplaced takes the labels that a write has replaced off the card, and returns the event, if it had any.
+// They count as own writes, because the tracker reports their removal in the name of the token's owner.
+func (m *Mapping) dropReplaced(card *tracker.Card, by tracker.Sent, replaced []provider.Named) *tracker.BoardEvent {
+	before, up := card.Clone(), &card.Upstream
+	for _, l := range replaced {
+		up.Sent = append(up.Sent, tracker.Sent{Field: provider.WriteLabel, Value: l.Name, Off: true, Row: by.Row, At: by.At, Until: by.Until})
+		if key := fieldLabel + l.ID; !up.Facts[key].At.After(by.At) {
+			noteFact(up, key, tracker.Fact{At: by.At, Delivery: tracker.OwnWrite})
+			card.RemoveLabels([]string{l.Name})
+		}
+	}
+	if len(card.Labels) == len(before.Labels) {
+		return nil
+	}
+	event := tracker.EventOfChange(tracker.KindUnlabeled, before, card)
+	event.Actor = provider.Person{Login: card.External.Provider, Bot: true}.Actor(m.HookID)
+	return event
 }
 
 // factOf returns the field of the mirror that the write changes, and its new value. The key is empty
