@@ -14,6 +14,25 @@ fragment user on User { id name url app }`
 	stateFields = `
 fragment state on WorkflowState { id name type position }`
 
+	snapshotFields = `
+fragment snapshot on Issue {
+  id identifier number url title description createdAt updatedAt trashed
+  team { key } state { ...state } assignee { ...user }
+  creator { ...user } externalUserCreator { id name } botActor { type name }
+  labels(first: 100) { nodes { id name } }
+}`
+
+	historyFields = `
+fragment history on Issue {
+  history(first: 20) {
+    nodes {
+      createdAt updatedAt actorId actor { ...user } botActor { type name }
+      fromStateId fromState { ...state } toState { ...state } addedLabelIds removedLabelIds fromAssigneeId toAssigneeId
+      fromTitle toTitle updatedDescription trashed
+    }
+  }
+}`
+
 	commentFields = `
 fragment comments on CommentConnection {
   nodes { id body url createdAt editedAt user { ...user } externalUser { id name } botActor { type name } }
@@ -37,35 +56,37 @@ const (
       {comments: {some: {createdAt: {gte: $since}}}}
       {attachments: {some: {updatedAt: {gte: $since}}}}
     ]
-  }) { nodes { id } pageInfo { hasNextPage endCursor } }
+  }) { nodes { id identifier number } pageInfo { hasNextPage endCursor } }
 }`
 
 	queryOpen = `query Open($team: String!, $closed: [String!]!, $first: Int!, $after: String) {
   issues(first: $first, after: $after, orderBy: createdAt, filter: {team: {key: {eq: $team}}, state: {type: {nin: $closed}}}) {
-    nodes { id } pageInfo { hasNextPage endCursor }
+    nodes { id identifier number } pageInfo { hasNextPage endCursor }
   }
 }`
 
 	queryIssues = `query Issues($ids: [ID!]!, $first: Int!, $since: DateTimeOrDuration!) {
   issues(first: $first, includeArchived: true, filter: {id: {in: $ids}}) {
     nodes {
-      id identifier number url title description createdAt updatedAt trashed
-      team { key } state { ...state } assignee { ...user }
-      creator { ...user } externalUserCreator { id name } botActor { type name }
-      labels(first: 100) { nodes { id name } }
-      history(first: 20) {
-        nodes {
-          createdAt updatedAt actorId actor { ...user } botActor { type name }
-          fromStateId fromState { ...state } toState { ...state } addedLabelIds removedLabelIds fromAssigneeId toAssigneeId
-          fromTitle toTitle updatedDescription trashed
-        }
-      }
+      ...snapshot
+      ...history
       comments(first: 10, filter: {createdAt: {gte: $since}}) { ...comments }
       attachments(first: 50, filter: {updatedAt: {gte: $since}}) { nodes { url } }
       inverseRelations(first: 10) { ...relations }
     }
   }
-}` + userFields + stateFields + commentFields + relationFields
+}` + snapshotFields + historyFields + userFields + stateFields + commentFields + relationFields
+
+	// The following queries read the parts of queryIssues separately.
+	querySnapshot = `query Snapshot($issue: ID!) {
+  issues(first: 1, includeArchived: true, filter: {id: {eq: $issue}}) { nodes { ...snapshot } }
+}` + snapshotFields + userFields + stateFields
+
+	queryHistory = `query History($issue: String!) { issue(id: $issue) { ...history } }` + historyFields + userFields + stateFields
+
+	queryAttachments = `query Attachments($issue: String!, $since: DateTimeOrDuration!) {
+  issue(id: $issue) { attachments(first: 50, filter: {updatedAt: {gte: $since}}) { nodes { url } } }
+}`
 
 	queryComments = `query Comments($issue: String!, $since: DateTimeOrDuration!, $after: String) {
   issue(id: $issue) { comments(first: 100, after: $after, filter: {createdAt: {gte: $since}}) { ...comments } }

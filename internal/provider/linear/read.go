@@ -1,6 +1,7 @@
 package linear
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -52,11 +53,7 @@ func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Pa
 	if at.Began.IsZero() {
 		at.Began = r.at.Add(-time.Since(asked).Truncate(time.Second))
 	}
-	ids := make([]string, len(r.Issues.Nodes))
-	for n := range ids {
-		ids[n] = r.Issues.Nodes[n].ID
-	}
-	if out.Reports, err = c.reports(ctx, ids, duration.Later(q.Since, at.Since), c.Hook.LinkPullRequests); err != nil {
+	if out, err = c.page(ctx, r.Issues.Nodes, duration.Later(q.Since, at.Since)); err != nil {
 		return provider.Page{}, err
 	}
 	out.More = r.Issues.PageInfo.HasNextPage || at.Since.IsZero()
@@ -73,83 +70,148 @@ func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Pa
 	return out, err
 }
 
+// page reads the listed issues, oldest first, and then their pull requests that have changed. What fails is
+// left to Read.
+func (c *client) page(ctx context.Context, listed []issue, since time.Time) (out provider.Page, _ error) {
+	var ids []string
+	for n := range listed {
+		ids = append(ids, listed[n].ID)
+	}
+	if ids == nil {
+		return out, nil
+	}
+	r, err := c.callPart(ctx, queryIssues, vars{"ids": ids, "first": len(ids), "since": since.UTC()})
+	if provider.EndsPoll(ctx, err) {
+		return out, err
+	}
+	if err != nil {
+		for _, i := range slices.Backward(listed) {
+			out.LookUp = append(out.LookUp, i.external())
+		}
+		return out, nil
+	}
+	var pulls []tracker.External
+	add := func(x tracker.External, report *provider.Report, err error) error {
+		switch {
+		case provider.EndsPoll(ctx, err):
+			return err
+		case err != nil:
+			out.LookUp = append(out.LookUp, x)
+		case report != nil:
+			out.Reports = append(out.Reports, *report)
+			pulls = append(pulls, slices.DeleteFunc(slices.Clone(report.LookUp), func(x tracker.External) bool { return slices.Contains(pulls, x) })...)
+		}
+		return nil
+	}
+	for _, i := range slices.Backward(r.Issues.Nodes) {
+		report, err := c.report(ctx, &i, since)
+		if err := add(i.external(), report, err); err != nil {
+			return out, err
+		}
+	}
+	for _, x := range pulls {
+		report, err := c.pull(ctx, x.ID)
+		if err := add(x, report, err); err != nil {
+			return out, err
+		}
+	}
+	return out, nil
+}
+
+// callPart is call for a request whose failure must leave time for others.
+func (c *client) callPart(ctx context.Context, document string, v vars) (result, error) {
+	ctx, cancel := provider.Share(ctx)
+	defer cancel()
+	return c.call(ctx, document, v)
+}
+
 // Read implements provider.Client.
 func (c *client) Read(ctx context.Context, x *tracker.External, since time.Time) (*provider.Report, error) {
-	var reports []provider.Report
-	var err error
 	if x.PullRequest {
-		reports, err = c.pulls(ctx, []string{x.ID})
-	} else {
-		reports, err = c.reports(ctx, []string{x.ID}, since, false)
+		return c.pull(ctx, x.ID)
 	}
-	if len(reports) == 0 {
+	r, err := c.callPart(ctx, queryIssues, vars{"ids": []string{x.ID}, "first": 1, "since": since.UTC()})
+	switch {
+	case provider.EndsPoll(ctx, err), err == nil && len(r.Issues.Nodes) == 0:
 		return nil, err
+	case err != nil:
+		return c.readInParts(ctx, x.ID, since)
 	}
-	return &reports[0], nil
+	return c.report(ctx, &r.Issues.Nodes[0], since)
 }
 
-// reports reads issues, oldest first, and then optionally their pull requests that have changed.
-func (c *client) reports(ctx context.Context, ids []string, since time.Time, withPulls bool) (reports []provider.Report, _ error) {
-	if len(ids) == 0 {
-		return nil, nil
-	}
-	r, err := c.call(ctx, queryIssues, vars{"ids": ids, "first": len(ids), "since": since.UTC()})
-	if err != nil {
+// readInParts reads an issue with a request for each part, because the error of one field takes all data
+// from a response.
+func (c *client) readInParts(ctx context.Context, id string, since time.Time) (*provider.Report, error) {
+	r, err := c.call(ctx, querySnapshot, vars{"issue": id})
+	if len(r.Issues.Nodes) == 0 {
 		return nil, err
 	}
-	var links []string
-	for _, i := range slices.Backward(r.Issues.Nodes) {
-		for more := i.Comments.PageInfo; more.HasNextPage && c.Hook.Comments; {
-			next, err := c.call(ctx, queryComments, vars{"issue": i.ID, "since": since.UTC(), "after": more.EndCursor})
-			if err != nil {
-				return nil, err
-			}
-			i.Comments.Nodes = append(i.Comments.Nodes, next.Issue.Comments.Nodes...)
-			more = next.Issue.Comments.PageInfo
-		}
-		report := i.report(c.Hook)
-		if c.Hook.Blockers {
-			if report.Blockers, err = c.blockers(ctx, &i); err != nil {
-				return nil, err
-			}
-		}
-		reports = append(reports, report)
-		for _, a := range i.Attachments.Nodes {
-			if _, link := tracker.ParsePullURL(a.URL); withPulls && link != "" && !slices.Contains(links, a.URL) {
-				links = append(links, a.URL)
-			}
-		}
+	i := &r.Issues.Nodes[0]
+	history, failed := c.callPart(ctx, queryHistory, vars{"issue": id})
+	if provider.EndsPoll(ctx, failed) {
+		return nil, failed
 	}
-	pulls, err := c.pulls(ctx, links)
-	if err != nil {
-		return nil, err
+	i.History = history.Issue.History
+	if c.Hook.LinkPullRequests {
+		attachments, err := c.callPart(ctx, queryAttachments, vars{"issue": id, "since": since.UTC()})
+		i.Attachments = attachments.Issue.Attachments
+		failed = cmp.Or(err, failed)
 	}
-	return append(reports, pulls...), nil
+	i.Comments.PageInfo.HasNextPage = true
+	i.InverseRelations.PageInfo.HasNextPage = true
+	report, err := c.report(ctx, i, since)
+	return report, cmp.Or(err, failed)
 }
 
-// pulls reads pull requests. Each has an attachment on every issue that it mentions.
-func (c *client) pulls(ctx context.Context, links []string) (reports []provider.Report, _ error) {
-	for _, link := range links {
-		r, err := c.call(ctx, queryPull, vars{"url": link})
-		if err != nil {
-			return nil, err
+// report reads the rest of an issue's comments and relations, and translates it. With an error, the report
+// lacks some of them.
+func (c *client) report(ctx context.Context, i *issue, since time.Time) (_ *provider.Report, failed error) {
+	for more := i.Comments.PageInfo; more.HasNextPage && c.Hook.Comments; {
+		v := vars{"issue": i.ID, "since": since.UTC()}
+		if more.EndCursor != "" {
+			v["after"] = more.EndCursor
 		}
-		var latest *tracker.PullRequest
-		var closes []string
-		slices.SortFunc(r.AttachmentsForURL.Nodes, func(a, b attachment) int { return a.UpdatedAt.Compare(b.UpdatedAt) })
-		for _, a := range r.AttachmentsForURL.Nodes {
-			if pr := a.pull(c.Hook); pr != nil {
-				latest = pr
-				closes = append(closes, pr.Closes...)
-			}
+		var next result
+		if next, failed = c.callPart(ctx, queryComments, v); failed != nil {
+			i.Comments.Nodes = nil // the newest come first, and must not overtake the others
+			break
 		}
-		if latest != nil {
-			slices.Sort(closes)
-			latest.Closes = closes
-			reports = append(reports, pullReport(c.Hook, latest))
+		i.Comments.Nodes = append(i.Comments.Nodes, next.Issue.Comments.Nodes...)
+		more = next.Issue.Comments.PageInfo
+	}
+	report := i.report(c.Hook)
+	for _, a := range i.Attachments.Nodes {
+		if _, link := tracker.ParsePullURL(a.URL); link != "" && c.Hook.LinkPullRequests {
+			report.LookUp = append(report.LookUp, pullOf(c.Hook, a.URL))
 		}
 	}
-	return reports, nil
+	var err error
+	if c.Hook.Blockers {
+		report.Blockers, err = c.blockers(ctx, i)
+	}
+	return &report, cmp.Or(err, failed)
+}
+
+// pull reads a pull request, which has an attachment on every issue that it mentions. The report is nil if
+// there is none.
+func (c *client) pull(ctx context.Context, link string) (*provider.Report, error) {
+	r, err := c.callPart(ctx, queryPull, vars{"url": link})
+	var latest *tracker.PullRequest
+	var closes []string
+	slices.SortFunc(r.AttachmentsForURL.Nodes, func(a, b attachment) int { return a.UpdatedAt.Compare(b.UpdatedAt) })
+	for _, a := range r.AttachmentsForURL.Nodes {
+		if pr := a.pull(c.Hook); pr != nil {
+			latest = pr
+			closes = append(closes, pr.Closes...)
+		}
+	}
+	if latest == nil {
+		return nil, err
+	}
+	slices.Sort(closes)
+	latest.Closes = closes
+	return new(pullReport(c.Hook, latest)), nil
 }
 
 // Blockers implements provider.Client.
@@ -178,7 +240,7 @@ func (c *client) Blockers(ctx context.Context, issues []*tracker.External) ([][]
 // blockers returns the ids of the issues that block an issue, and reads the rest of its relations for that.
 func (c *client) blockers(ctx context.Context, i *issue) ([]string, error) {
 	if i.InverseRelations.PageInfo.HasNextPage {
-		r, err := c.call(ctx, queryRelations, vars{"ids": []string{i.ID}, "first": 1, "each": pageMax})
+		r, err := c.callPart(ctx, queryRelations, vars{"ids": []string{i.ID}, "first": 1, "each": pageMax})
 		if err != nil || len(r.Issues.Nodes) == 0 {
 			return nil, err
 		}

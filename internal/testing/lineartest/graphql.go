@@ -34,6 +34,8 @@ func forbidden(message string) *Failure {
 type request struct {
 	doc  *ast.QueryDocument
 	vars Object
+	// broken is set if the document selects a field that fails. No connection is nullable, so there is no data.
+	broken *bool
 }
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
@@ -63,7 +65,7 @@ func (s *Server) execute(r *http.Request) (Object, *Failure) {
 	case s.Failure != nil:
 		return nil, s.Failure
 	}
-	op, q := doc.Operations[0], request{doc, body.Variables}
+	op, q := doc.Operations[0], request{doc, body.Variables, new(bool)}
 	for _, v := range op.VariableDefinitions {
 		if v.Type.NonNull && q.vars[v.Variable] == nil {
 			s.t.Errorf("%s lacks $%s", op.Name, v.Variable)
@@ -83,7 +85,11 @@ func (s *Server) execute(r *http.Request) (Object, *Failure) {
 	if failure != nil {
 		return nil, failure
 	}
-	return Object{field.Name: q.project(value, field)}, nil
+	data := Object{field.Name: q.project(value, field)}
+	if *q.broken {
+		return nil, &Failure{http.StatusOK, "INTERNAL_SERVER_ERROR", "internal error", "Internal server error"}
+	}
+	return data, nil
 }
 
 func (q request) fields(set ast.SelectionSet) (all []*ast.Field) {
@@ -158,6 +164,7 @@ func (q request) project(value any, f *ast.Field) any {
 	}
 	out := Object{}
 	for _, field := range q.fields(f.SelectionSet) {
+		*q.broken = *q.broken || o["broken"] == field.Name
 		out[field.Name] = q.project(o[field.Name], field)
 	}
 	return out

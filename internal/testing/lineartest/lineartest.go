@@ -269,6 +269,9 @@ func (i *Issue) Move(status string) {
 // Comment adds a comment.
 func (i *Issue) Comment(text string) { i.locked(func() { i.s.comment(i.o, uuid.NewString(), text) }) }
 
+// Break fails each request for a field of the issue, such as comments. "" ends that.
+func (i *Issue) Break(field string) { i.locked(func() { i.o["broken"] = field }) }
+
 // Trash deletes the issue. As in Linear, that does not change its updatedAt.
 func (i *Issue) Trash() {
 	i.locked(func() {
