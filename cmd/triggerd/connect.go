@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/spelling"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -90,7 +91,7 @@ func (a *apiClient) closest(ctx context.Context, gone *missingError) (name strin
 		if err != nil {
 			return ""
 		}
-		if d := distance(gone.name, i.str("name")); d <= best {
+		if d := spelling.Distance(gone.name, i.str("name")); d <= best {
 			name, best = i.str("name"), d-1
 		}
 	}

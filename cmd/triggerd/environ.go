@@ -9,6 +9,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/triggerd/triggerd/internal/seal"
+	"github.com/triggerd/triggerd/internal/spelling"
 )
 
 // foreign matches variables that are for tests, or that Kubernetes sets for a Service
@@ -30,7 +31,7 @@ func checkEnvironment(app *kong.Application, environ []string) error {
 	if name = unknown(known, environ); name == "" {
 		return nil
 	}
-	closest := slices.MinFunc(known, func(a, b string) int { return distance(name, a) - distance(name, b) })
+	closest := slices.MinFunc(known, func(a, b string) int { return spelling.Distance(name, a) - spelling.Distance(name, b) })
 	return fmt.Errorf("the environment variable %s is unknown: did you mean %s? Rename or unset it", name, closest)
 }
 
@@ -54,25 +55,4 @@ func unknown(known, environ []string) string {
 		}
 	}
 	return ""
-}
-
-// distance returns how many letters have to be added, removed or replaced to make b of a.
-func distance(a, b string) int {
-	row := make([]int, len(b)+1) // the distances from the letters of a so far to each beginning of b
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			replaced := diagonal
-			if a[i] != b[j] {
-				replaced++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(replaced, row[j]+1, row[j+1]+1)
-		}
-	}
-	return row[len(b)]
 }

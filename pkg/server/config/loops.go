@@ -26,15 +26,21 @@ func (r *References) warnOfLoops(w *warnings, s *trigger.Subscription) {
 	}
 }
 
-// leadsBack returns another subscription that an action of s may lead to, and whose own action may
-// fire s; nil if there is none.
-func (r *References) leadsBack(s *trigger.Subscription, a *trigger.CardAction) *trigger.Subscription {
+// others returns the other subscriptions of the tenant, by name.
+func (r *References) others(s *trigger.Subscription) map[string]*trigger.Subscription {
 	others := make(map[string]*trigger.Subscription)
 	if r.stored != nil {
 		others = ByName(r.stored())
 	}
 	maps.Copy(others, ByName(r.Planned))
 	delete(others, s.Name())
+	return others
+}
+
+// leadsBack returns another subscription that an action of s may lead to, and whose own action may
+// fire s; nil if there is none.
+func (r *References) leadsBack(s *trigger.Subscription, a *trigger.CardAction) *trigger.Subscription {
+	others := r.others(s)
 	names := slices.Sorted(maps.Keys(others))
 	var reached []*trigger.Subscription
 	follow := func(from *trigger.Subscription, a *trigger.CardAction) {

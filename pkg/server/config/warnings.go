@@ -50,9 +50,11 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	if s.On.BoardID != "" && s.Do != nil && !s.EditsCard() && slices.ContainsFunc(s.On.Kinds, trigger.IsCustomKind) {
 		w.add("on.board", "a custom event without a card is on no board, and does not fire this trigger: to choose the new card's board, use do.create.board")
 	}
+	warnOfKinds(&w, s)
 	r.warnOfPeople(&w, s)
 	r.warnOfWhen(&w, s)
 	r.warnOfLoops(&w, s)
+	r.warnOfActionComments(&w, s)
 	return w
 }
 

@@ -1,0 +1,109 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/spelling"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// What trackers and people call the prefixes and names of built-in kinds. The keys are singular.
+var (
+	prefixSynonyms = map[string]string{
+		"pr": "pull_request", "pull": "pull_request", "mr": "pull_request", "merge_request": "pull_request",
+		"issue": "card", "ticket": "card", "gh": "github",
+	}
+	nameSynonyms = map[string]string{"opened": "created", "updated": "edited", "closed": "moved", "reopened": "moved", "comment": "commented"}
+	// prefixKinds has the prefixes that stand for one kind, whatever name follows.
+	prefixKinds = map[string]tracker.Kind{
+		"comment": tracker.KindCommented, "issue_comment": tracker.KindCommented,
+		"workflow_run": tracker.KindWorkflowRun, "check_run": tracker.KindCheckRun, "pull_request_review": tracker.KindReview,
+	}
+)
+
+// warnOfKinds warns of custom kinds that resemble built-in ones.
+func warnOfKinds(w *warnings, s *trigger.Subscription) {
+	for i, kind := range s.On.Kinds {
+		if meant := builtInLike(kind); meant != "" {
+			w.add(fmt.Sprintf("on.kinds[%d]", i), "%s is a custom kind, which only occurs if another system sends it. Did you mean %s?", kind, meant)
+		}
+	}
+}
+
+// builtInLike returns the built-in kind that a custom one resembles; "" if there is none.
+func builtInLike(kind tracker.Kind) tracker.Kind {
+	if !trigger.IsCustomKind(kind) {
+		return ""
+	}
+	prefix, name, _ := strings.Cut(strings.ReplaceAll(string(kind), "-", "_"), ".")
+	prefix = strings.TrimSuffix(prefix, "s")
+	if own := prefixKinds[prefix]; own != "" {
+		return own
+	}
+	prefix = cmp.Or(prefixSynonyms[prefix], prefix)
+	name = cmp.Or(nameSynonyms[name], name)
+	for _, own := range trigger.KindsWhere(func(i trigger.KindInfo) bool { return i.Selectable }) {
+		if ownPrefix, ownName, _ := strings.Cut(string(own), "."); spelling.IsTypo(prefix, ownPrefix) && spelling.IsTypo(name, ownName) {
+			return own
+		}
+	}
+	return ""
+}
+
+// warnOfActionComments warns if an action's comment may fire another subscription that seems to
+// wait for people's comments. Both subscriptions get the warning, since either may be saved last.
+func (r *References) warnOfActionComments(w *warnings, s *trigger.Subscription) {
+	const advice = `To react only to people, %s when: actor.kind == "human"`
+	comments := false
+	for _, a := range s.Actions() {
+		comments = comments || a.Comment != ""
+	}
+	listens := takesAnyComment(s)
+	if !comments && !listens {
+		return
+	}
+	others := r.others(s)
+	for _, name := range slices.Sorted(maps.Keys(others)) {
+		other := others[name]
+		if other.Disabled {
+			continue
+		}
+		if listens && r.commentFiring(other, s) != "" {
+			w.add("on.kinds", "%s also fires for the comments of the trigger %s. "+advice, tracker.KindCommented, name, "add")
+			listens = false // one example is enough
+		}
+		if path := r.commentFiring(s, other); path != "" && takesAnyComment(other) {
+			w.add(path+".comment", "also fires the trigger %s. "+advice, name, "give that trigger")
+		}
+	}
+}
+
+// commentFiring returns the path of an action of one subscription whose comment may fire s; "" if there is none.
+func (r *References) commentFiring(from, s *trigger.Subscription) string {
+	onComments := *s
+	onComments.On.Kinds = []tracker.Kind{tracker.KindCommented}
+	for path, a := range from.Actions() {
+		if a.Comment != "" && r.mayFire(from, a, &onComments) {
+			return path
+		}
+	}
+	return ""
+}
+
+// takesAnyComment reports whether a subscription fires on comments without selecting them by their
+// text, or telling people from actions.
+func takesAnyComment(s *trigger.Subscription) bool {
+	if !slices.Contains(s.On.Kinds, tracker.KindCommented) || s.On.Command != "" ||
+		strings.Contains(s.When, "event.comment") || strings.Contains(s.When, "event.command") {
+		return false
+	}
+	return !slices.ContainsFunc(match.Literals(s.When, []string{"actor.kind", "actor.id"}), func(l match.Literal) bool {
+		return l.Required || l.Value != string(tracker.ActorBot)
+	})
+}
