@@ -127,6 +127,9 @@ func (c *Card) setLinks(values *[]string) error {
 		}
 	}
 	c.Links = slices.DeleteFunc(c.Links, func(l Link) bool { return !keep[l.Key] && (!l.Closing || l.State != PullMerged) })
+	for range len(c.Links) - linksMax {
+		c.dropLink(Link.byOutsider)
+	}
 	if len(c.Links) > linksMax {
 		return Fieldf("links", "a card can have at most %d links", linksMax)
 	}
@@ -136,12 +139,24 @@ func (c *Card) setLinks(values *[]string) error {
 // provisional reports whether the link rests only on a pull request's text, which anybody can write.
 func (l Link) provisional() bool { return l.Closing && l.State != PullMerged }
 
-// addLink adds a link if there is room. On a full card, it replaces the oldest provisional link, unless
-// it is provisional itself.
+// byOutsider reports whether the link rests only on an outsider's text.
+func (l Link) byOutsider() bool { return l.provisional() && l.Author.Presumed == Outsider }
+
+// dropLink removes the oldest link that meets a condition, if there is one.
+func (c *Card) dropLink(meets func(Link) bool) {
+	if i := slices.IndexFunc(c.Links, meets); i >= 0 {
+		c.Links = slices.Delete(c.Links, i, i+1)
+	}
+}
+
+// addLink adds a link if there is room. On a full card, it replaces the oldest link of an outsider, or
+// else the oldest provisional one, unless it is such a link itself.
 func (c *Card) addLink(l Link) {
 	l.Key = LinkKey(l.Value)
-	if i := slices.IndexFunc(c.Links, Link.provisional); len(c.Links) >= linksMax && i >= 0 && !l.provisional() {
-		c.Links = slices.Delete(c.Links, i, i+1)
+	for _, yields := range []func(Link) bool{Link.byOutsider, Link.provisional} {
+		if len(c.Links) >= linksMax && !yields(l) {
+			c.dropLink(yields)
+		}
 	}
 	if len(c.Links) < linksMax && len(l.Value) <= linkMaxBytes {
 		c.Links = append(c.Links, l)
