@@ -157,7 +157,7 @@ func TestCommands(t *testing.T) {
 	require.NotContains(t, raw, "by a bot")
 
 	b.fill(t, cardID)
-	require.Equal(t, http.StatusUnprocessableEntity, b.Send(t, b.admin, http.MethodPost, "/v1/tenants/acme/cards/issues-1/comments", "", `{"body":"hello"}`).Status)
+	b.comment(t, "hello")
 	b.comment(t, "/fix on a full card")
 	run = b.launched(t)
 	require.Equal(t, "on a full card", run.Event.Command.Text)

@@ -17,9 +17,8 @@ const (
 	// CommentTextMaxBytes is how much of a comment its event carries, for commands and answers.
 	CommentTextMaxBytes = 16 << 10
 
-	// overflowMax and overflowMaxBytes limit Card.Overflow and each of its excerpts.
-	overflowMax      = 50
-	overflowMaxBytes = 500
+	// overflowMax is the length at which earlier releases drop comments from Card.Overflow.
+	overflowMax = 50
 )
 
 // Comment is a comment on a card. It never changes.
@@ -46,12 +45,6 @@ func (c *Comment) ByTrustedPerson() bool { return c.Actor.Kind == ActorHuman && 
 // Text returns the comment as its event carries it.
 func (c *Comment) Text() *CommentText {
 	return &CommentText{Text: ClipWithin(c.Body, CommentTextMaxBytes), URL: c.URL}
-}
-
-// cut shortens the comment to an excerpt of at most n bytes.
-func (c *Comment) cut(n int) {
-	c.Excerpt = c.Excerpt || len(c.Body) > n
-	c.Body = ClipWithin(c.Body, n)
 }
 
 // ClipWithin is Clip, with the ellipsis inside the limit.
@@ -83,7 +76,7 @@ var commandStart = regexp.MustCompile(`^/([\pL\pN][\pL\pM\pN_-]*)[:,.!?]*(?:$|[\
 
 // ParseCommand returns the command with which a text starts; the zero value if there is none.
 func ParseCommand(text string) Command {
-	text = strings.TrimLeftFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+	text = trimInvisible(text)
 	m := commandStart.FindStringSubmatch(text)
 	if m == nil {
 		return Command{}
@@ -91,22 +84,22 @@ func ParseCommand(text string) Command {
 	return Command{Name: Fold(m[1]), Text: strings.TrimSpace(text[len(m[0]):])}
 }
 
+func trimInvisible(text string) string {
+	return strings.TrimLeftFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+}
+
 // CommandName returns a command as people write it in a trigger, such as "/Fix", as Command.Name has it.
 func CommandName(text string) string { return Fold(strings.TrimPrefix(strings.TrimSpace(text), "/")) }
 
-// TakeComment adds a comment whatever the card's limits are, and returns the event that reports it.
-// A long comment is stored as an excerpt. If the card is full, the excerpt goes into Overflow.
+// TakeComment counts a comment of any length, and returns the event that reports it. A long comment is
+// stored as an excerpt.
 func (c *Card) TakeComment(comment Comment) *BoardEvent {
 	e := &BoardEvent{Kind: KindCommented, Actor: comment.Actor, Account: comment.Account, CommentID: comment.ID, Comment: comment.Text()}
-	comment.cut(CommentMaxBytes)
-	if len(c.Overflow) == 0 && c.AddComment(comment.Body) == nil {
-		e.NewComment = &comment
-		return e
-	}
-	comment.cut(overflowMaxBytes)
-	all := append(slices.Clone(c.Overflow), comment)
-	slices.SortStableFunc(all, byTime)
-	c.Overflow = all[max(0, len(all)-overflowMax):]
+	comment.Excerpt = comment.Excerpt || len(comment.Body) > CommentMaxBytes
+	comment.Body = ClipWithin(comment.Body, CommentMaxBytes)
+	c.CommentCount++
+	c.CommentBytes += len(comment.Body)
+	e.NewComment = &comment
 	return e
 }
 
@@ -117,10 +110,13 @@ func (c *Card) Comments(stored []Comment) []Comment {
 	return all
 }
 
-// HasComment reports whether the comment was added before. One that is older than all of a full
-// Overflow counts as added, because it may have been dropped from there.
+// HasComment reports whether the comment was added before, also if it was dropped since. It ignores
+// the author's trust, which may not be verified yet: for an outsider, also check Dropped.Outsiders.Covers.
 func (c *Card) HasComment(stored []Comment, comment *Comment) bool {
-	if len(c.Overflow) == overflowMax && !comment.At.After(c.Overflow[0].At) {
+	switch {
+	case len(c.Overflow) == overflowMax && !comment.At.After(c.Overflow[0].At): // an earlier release may have dropped it
+		return true
+	case c.Dropped.Trusted.lists(comment.ID), c.Dropped.Outsiders.lists(comment.ID), c.Dropped.Trusted.Covers(comment.At):
 		return true
 	}
 	return slices.ContainsFunc(c.Comments(stored), func(have Comment) bool { return have.ID == comment.ID })
@@ -129,7 +125,7 @@ func (c *Card) HasComment(stored []Comment, comment *Comment) bool {
 func byTime(a, b Comment) int { return a.At.Compare(b.At) }
 
 // AddComment updates the card's counts for a new comment, or returns an error if the
-// comment is not allowed.
+// text is not allowed. If the card is full, the board makes room when it writes the comment.
 func (c *Card) AddComment(text string) error {
 	switch {
 	case text == "":
@@ -138,10 +134,6 @@ func (c *Card) AddComment(text string) error {
 		return Fieldf("body", "at most %d bytes", CommentMaxBytes)
 	case !utf8.ValidString(text):
 		return Fieldf("body", "must be UTF-8")
-	case c.CommentCount >= CommentsMax:
-		return Fieldf("body", "the card already has %d comments, which is the maximum", CommentsMax)
-	case c.CommentBytes+len(text) > CommentsMaxBytes:
-		return Fieldf("body", "the card's comments must total at most %d bytes", CommentsMaxBytes)
 	}
 	c.CommentCount++
 	c.CommentBytes += len(text)

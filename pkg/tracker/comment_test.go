@@ -1,10 +1,8 @@
 package tracker
 
 import (
-	"fmt"
 	"strings"
 	"testing"
-	"time"
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
@@ -35,7 +33,7 @@ func TestParseCommand(t *testing.T) {
 	}
 }
 
-func TestTakeComment_BeyondTheLimits(t *testing.T) {
+func TestTakeComment_KeepsAnExcerptOfALongOne(t *testing.T) {
 	t.Parallel()
 	card := &Card{}
 	long := "/fix " + strings.Repeat("ü", CommentTextMaxBytes)
@@ -44,20 +42,4 @@ func TestTakeComment_BeyondTheLimits(t *testing.T) {
 	require.LessOrEqual(t, len(e.NewComment.Body), CommentMaxBytes)
 	require.True(t, utf8.ValidString(e.NewComment.Body))
 	require.InDelta(t, CommentTextMaxBytes-2, len(e.Comment.Text), 2)
-
-	card.CommentCount = CommentsMax
-	comment := func(n int) Comment {
-		return Comment{ID: fmt.Sprint("c", n), At: time.Unix(int64(n), 0), Body: long[:1005]}
-	}
-	for n := range overflowMax + 5 {
-		require.False(t, card.HasComment(nil, new(comment(n))), n)
-		e = card.TakeComment(comment(n))
-		require.Nil(t, e.NewComment)
-		require.Equal(t, long[:1005], e.Comment.Text)
-	}
-	require.Len(t, card.Overflow, overflowMax)
-	require.LessOrEqual(t, len(card.Overflow[0].Body), overflowMaxBytes)
-	for n := range overflowMax + 5 {
-		require.True(t, card.HasComment(nil, new(comment(n))), "comment %d would fire again", n)
-	}
 }

@@ -105,6 +105,4 @@ func (b *bundle) TestCardComments(t *testing.T) {
 	for text, want := range map[string]string{"": "empty", strings.Repeat("x", tracker.CommentMaxBytes+1): "at most", "\xff": "UTF-8"} {
 		require.ErrorContains(t, (&tracker.Card{}).AddComment(text), want)
 	}
-	require.ErrorContains(t, (&tracker.Card{CommentCount: tracker.CommentsMax}).AddComment("x"), "200 comments, which is the maximum")
-	require.ErrorContains(t, (&tracker.Card{CommentBytes: tracker.CommentsMaxBytes}).AddComment("x"), "comments must total at most")
 }

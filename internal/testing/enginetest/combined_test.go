@@ -1,6 +1,8 @@
 package enginetest
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -8,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 // These tests use two features at once.
@@ -50,14 +53,14 @@ func TestW16_AnAnswerDoesNotReopenAFinishedCard(t *testing.T) {
 }
 
 func TestA1_AnActionOnACardFullOfComments(t *testing.T) {
-	inLeaveWorld(t, "the comment is kept as an excerpt", func(t *testing.T, w *leaveWorld) {
-		w.change(t, tenant, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-			card.CommentCount = tracker.CommentsMax
-			return card, nil, nil
-		})
+	inLeaveWorld(t, "the oldest comments make room", func(t *testing.T, w *leaveWorld) {
+		for n := range tracker.CommentsMax {
+			_, err := w.Board.AddTrackerComment(t.Context(), tenant, "c1", board.TrackerComment{Comment: tracker.Comment{ID: fmt.Sprint("k", n), Body: "old"}, Quiet: true})
+			require.NoError(t, err)
+		}
 		w.begins("", flow)
 		w.say(t, w.first(), trigger.RunNeedsInput, "Which?")
-		require.Equal(t, "doing", w.shows(t))
+		require.Equal(t, "doing"+strings.Repeat(", old", tracker.CommentsMax-2)+", started, asks Which?", w.shows(t))
 		events, err := w.store.EventListByCard(t.Context(), tenant, "c1", 1000, 10)
 		require.NoError(t, err)
 		var said []string
@@ -67,10 +70,6 @@ func TestA1_AnActionOnACardFullOfComments(t *testing.T) {
 			}
 		}
 		require.Equal(t, []string{"card.commented asks Which?", "card.moved started"}, said)
-		card, err := w.Board.CardGet(t.Context(), tenant, "c1")
-		require.NoError(t, err)
-		require.Len(t, card.Overflow, 2)
-		require.WithinDuration(t, time.Now(), card.Overflow[0].At, time.Minute)
 	})
 }
 

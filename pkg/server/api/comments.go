@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Comment is a comment as the API shows it.
@@ -32,7 +30,7 @@ func newComment(c tracker.Comment) Comment {
 
 // CommentBody is a comment to create.
 type CommentBody struct {
-	Body string `json:"body" minLength:"1" maxLength:"4096" format:"multiline" doc:"at most 4 KiB; a card can have 200 comments of 256 KiB in total"`
+	Body string `json:"body" minLength:"1" maxLength:"4096" format:"multiline" doc:"at most 4 KiB; a card keeps 200 comments of 256 KiB in total, and drops those of outsiders first, then the oldest"`
 }
 
 // CommentInput is the comment in a path.
@@ -123,16 +121,7 @@ func (a *API) commentCreate(ctx context.Context, in *CardInput, match *MatchInpu
 		text = redact.Secrets(text)
 	}
 	comment, err := a.addComment(ctx, in, match, id, func(ctx context.Context, card *tracker.Card, now time.Time) (*tracker.BoardEvent, error) {
-		comment := tracker.Comment{ID: id, Actor: actor(ctx), At: now, Body: text}
-		event, rejected := tracker.Edit{Comment: &comment}.Apply(card)
-		if rejected == nil || len(text) > tracker.CommentMaxBytes {
-			return event, rejected
-		}
-		// The card is full.
-		if needed, err := a.isCommandOrAnswer(ctx, card, &comment); !needed || err != nil {
-			return nil, cmp.Or(err, rejected)
-		}
-		return card.TakeComment(comment), nil
+		return tracker.Edit{Comment: &tracker.Comment{ID: id, Actor: actor(ctx), At: now, Body: text}}.Apply(card)
 	})
 	switch {
 	case errors.Is(err, tracker.ErrNotFound):
@@ -141,20 +130,6 @@ func (a *API) commentCreate(ctx context.Context, in *CardInput, match *MatchInpu
 		return nil, a.fail(inBody(err))
 	}
 	return &madeComment{http.StatusCreated, cardPath(in.Tenant, in.Card) + "/comments/" + id, newComment(*comment)}, nil
-}
-
-// questionRows is how many of a card's newest effects are searched for an open question.
-const questionRows = 1000
-
-// isCommandOrAnswer reports whether a person's comment starts with a command, or its card has an open question.
-func (a *API) isCommandOrAnswer(ctx context.Context, card *tracker.Card, comment *tracker.Comment) (bool, error) {
-	if !comment.ByTrustedPerson() || tracker.ParseCommand(comment.Body).Name != "" {
-		return comment.ByTrustedPerson(), nil
-	}
-	rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{
-		TenantID: card.TenantID, CardIDs: []string{card.ID}, Newest: true, Limit: questionRows, Fields: []string{"state", "run"},
-	})
-	return slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.Question() != "" }), err
 }
 
 // addComment applies an edit that adds the comment with this id, unless the card has it, and returns the comment.

@@ -53,7 +53,10 @@ func TestCommentsByAPI(t *testing.T) {
 		})
 		require.NoError(t, err)
 	}
-	refusedField(t, b.send(t, e, "POST", path, "", `{"body":"one more"}`), "body.body")
+	last := as[Comment](t, 201, b.send(t, e, "POST", path, "", `{"body":"one more"}`))
+	require.Equal(t, last, as[Comment](t, 200, b.get(t, e, path+"/"+last.ID)))
+	require.Equal(t, 404, b.get(t, e, path+"/"+want[0]).Status, "the oldest has made room")
+	require.Equal(t, tracker.CommentsMax, as[CardDetail](t, 200, b.get(t, e, acme+"/cards/c1")).Comments)
 }
 
 // A call may be overtaken by its own repetition, at any step. There is still only one

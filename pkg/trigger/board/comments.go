@@ -51,15 +51,15 @@ func (b *Board) AddTrackerComment(ctx context.Context, tenantID, cardID string, 
 			c.Account.Presumed = trust
 			c.Trust = nil // a conflict needs no second look-up
 		}
+		if c.ByOutsider() && card.Dropped.Outsiders.Covers(c.At) {
+			return nil, nil, nil
+		}
 		event := card.TakeComment(c.Comment)
 		event.TrackerAt = c.At
 		event.Cause = c.Cause
-		switch {
-		case !c.Quiet:
-			return card, event, nil
-		case event.NewComment == nil:
-			return card, nil, nil
+		if c.Quiet {
+			event = &tracker.BoardEvent{NewComment: event.NewComment}
 		}
-		return card, &tracker.BoardEvent{NewComment: event.NewComment}, nil
+		return card, event, nil
 	})
 }
