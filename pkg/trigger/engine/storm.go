@@ -146,7 +146,14 @@ func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, ro
 
 // counts reports whether the guard counts the row.
 func counts(s *trigger.Subscription, row *trigger.Effect) bool {
-	return row.Outcome != trigger.OutcomeLoopCut && !row.IsThen() && row.EventSeq > s.Guard.FromSeq
+	return row.Outcome != trigger.OutcomeLoopCut && !row.IsThen() && row.EventSeq > s.Guard.FromSeq && !isScreenedComment(s, &row.Event)
+}
+
+// isScreenedComment reports whether the event is an outsider's comment that the subscription holds or
+// ignores. It starts nothing, so it must not pause the subscription for trusted people.
+func isScreenedComment(s *trigger.Subscription, e *trigger.Event) bool {
+	screens := s.Outsiders != trigger.OutsidersAllow && (s.Outsiders != "" || s.On.Command != "")
+	return screens && e.Kind == tracker.KindCommented && e.Actor.Kind == tracker.ActorHuman && e.Account.Presumed == tracker.Outsider
 }
 
 // count counts the rows. It returns the index and the minute of the first row above the
@@ -206,7 +213,8 @@ const (
 func (g *guarding) earlier(ctx context.Context, subscriptionID string, since time.Time) iter.Seq2[*trigger.Effect, error] {
 	q := trigger.EffectQuery{
 		TenantID: g.tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: subscriptionID}, Newest: true, AfterID: trigger.EventID(g.tenantID, g.cursor+1),
-		Limit: stormPage, Fields: []string{"event_seq", "outcome", "event.eid", "event.at", "event.bulk", "event.logged_at"},
+		Limit:  stormPage,
+		Fields: []string{"event_seq", "outcome", "event.eid", "event.at", "event.bulk", "event.logged_at", "event.kind", "event.actor.kind", "event.account.presumed"},
 	}
 	return func(yield func(*trigger.Effect, error) bool) {
 		for {
