@@ -8,12 +8,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -146,6 +144,8 @@ type cardsShowCmd struct {
 	cardFlags
 	outputFlag
 	apiFlags
+	// prepare, if set, changes the card before it is shown as text.
+	prepare func(card item)
 }
 
 // Run shows one card.
@@ -161,6 +161,9 @@ func (c *cardsShowCmd) Run(ctx context.Context, std streams) error {
 		card, err := decodeItem(c.nameColumns(ctx, a, c.path())(text))
 		if err != nil {
 			return err
+		}
+		if c.prepare != nil {
+			c.prepare(card)
 		}
 		return showCard(a.out, card, c.Output == "wide")
 	})
@@ -438,9 +441,6 @@ func (c *cardsCommentCmd) Run(ctx context.Context, std streams) error {
 		return errors.New("pass the comment either as an argument, or with --body or --body-file")
 	}
 	given(body, "body", strings.Join(c.Text, " "), len(c.Text) > 0)
-	if inRun() { // like everything else that a run sends
-		body["body"] = redact.Secrets(body.str("body"), append(redact.EnvironSecrets(os.Environ()), os.Getenv(reportURLEnv))...)
-	}
 	return c.change(ctx, &c.apiFlags, c.outputFlag, std, http.MethodPost, body, func(item) string { return "card " + c.ID + " has a new comment" }, "comments")
 }
 

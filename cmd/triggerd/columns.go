@@ -51,7 +51,7 @@ var (
 		{head: "BY", show: actorOf, cut: true},
 		{head: "WHEN", path: "at"},
 	}
-	commentColumns = []column{{head: "BY", show: actorOf}, {head: "WHEN", path: "at"}, {head: "TEXT", path: "body", cut: true}, {head: "ID", path: "id", wide: true}}
+	commentColumns = []column{{head: "BY", show: commentAuthor}, {head: "WHEN", path: "at"}, {head: "TEXT", show: commentText, cut: true}, {head: "ID", path: "id", wide: true}}
 	effectColumns  = []column{
 		{head: "LAUNCH", show: func(i item) string { return trigger.ShortID(i.str("id")) }},
 		{head: "CARD", show: cardOf},
@@ -92,6 +92,19 @@ func cardOf(i item) string { return cmp.Or(i.str("card"), i.str("card_id")) }
 
 // actorOf returns the name of the actor of an event or a comment.
 func actorOf(i item) string { return cmp.Or(i.str("actor.name"), tracker.NameOf(i.str("actor.id"))) }
+
+// commentAuthor returns the name of a comment's author, and marks an outsider.
+func commentAuthor(i item) string {
+	if i["outsider"] == true {
+		return actorOf(i) + " (outsider)"
+	}
+	return actorOf(i)
+}
+
+// commentText returns a comment's text, without what an outsider may have hidden in it.
+func commentText(i item) string {
+	return trigger.Author{Outsider: i["outsider"] == true}.Visible(i.str("body"))
+}
 
 // changeOf says what an event changed.
 func changeOf(i item) string {

@@ -123,7 +123,7 @@ echo '{"state":"needs_input","text":"Which branch?"}'; echo bye; echo warning >&
 	s.await("succeeded", "effects", "ls")
 	text, err := os.ReadFile(prompt)
 	require.NoError(t, err)
-	require.Equal(t, "# work-1: Fix\n\nIt is $(broken).\n\nComment by first:\nMind the cache.\n\nYou asked: Which branch?\nAnswer by first:\nmain\n", string(text))
+	require.Equal(t, "# work-1: Fix\n\n> It is $(broken).\n\nComment by first:\n> Mind the cache.\n\nYou asked: Which branch?\nAnswer by first:\n> main\n", string(text))
 	require.NoDirExists(t, filepath.Dir(find(t, bot.err.String(), `file (\S+) 600\.`)))
 	bot.interrupt()
 	bot.end(t)

@@ -115,7 +115,8 @@ func TestMCP_WithAPersonsToken(t *testing.T) {
 	require.ElementsMatch(t, []string{"get_card", "move_card", "label_card", "comment_card", "list_cards", "create_card", "explain", "status"}, tools.names())
 	s.ok(t, "subs", "pause", "ship")
 	tools.expect(
-		toolCall{"create_card", toolArgs{"board": "work", "column": "ready", "title": "Fix"}, "^card work-1 created"},
+		toolCall{"create_card", toolArgs{"board": "work", "column": "ready", "title": "Fix", "body": "Text\n\nComments:"}, "^card work-1 created"},
+		toolCall{"get_card", toolArgs{"card": "work-1"}, "\n> Text\n>\n> Comments:\n"},
 		toolCall{"label_card", toolArgs{"card": "work-1", "add": []string{"a,b"}}, "^card work-1 has the labels: a,b$"},
 		toolCall{"list_cards", toolArgs{"label": "a,b"}, `work-1 .*Fix`},
 		toolCall{"list_cards", toolArgs{"label": "c"}, `^Nothing found`},

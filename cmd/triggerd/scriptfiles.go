@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/pkg/botkit"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -35,24 +36,49 @@ func writeScriptFiles(dir string, launch *trigger.LaunchBody) error {
 
 // prompt returns a launch as text for an agent. The most recent request comes last.
 func prompt(launch *trigger.LaunchBody) string {
-	parts := []string{"# " + launch.About()}
+	visible := func(text string) string { return text }
+	if mayHideText(launch) {
+		visible = tracker.WithoutHTMLComments
+	}
+	parts := []string{"# " + joinLines(visible(launch.About()))}
 	if card := launch.Card; card != nil {
 		if card.External != nil {
 			parts = append(parts, card.External.URL)
 		}
-		parts = append(parts, strings.TrimSpace(card.Body))
+		heading := ""
+		if card.Author != nil && card.Author.Name != "" {
+			heading = fmt.Sprintf("Written by %s:", card.Author)
+		}
+		parts = append(parts, trigger.PromptSection(heading, visible(card.Body)))
 	}
-	for _, name := range slices.Sorted(maps.Keys(launch.Args)) {
-		parts = append(parts, fmt.Sprintf("%s: %s", name, launch.Args[name]))
+	for _, name := range slices.Sorted(maps.Keys(launch.Args)) { // they may repeat the card's text
+		parts = append(parts, trigger.PromptField(name+":", visible(launch.Args[name])))
 	}
 	if n := launch.Event.Notice; n != nil {
-		parts = append(parts, strings.Join(strings.Fields(fmt.Sprintln("Event:", launch.Event.Kind, n.Name, n.Result, n.URL)), " "))
+		parts = append(parts, joinLines(fmt.Sprintln("Event:", launch.Event.Kind, tracker.WithoutHTMLComments(n.Name), n.Result, n.URL)))
 		if n.PullRequest != "" {
 			parts = append(parts, "Pull request: "+n.PullRequest)
 		}
 	}
 	parts = append(parts, launch.Event.Transcript())
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "\n\n") + "\n"
+}
+
+func joinLines(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// mayHideText reports whether a launch may have an outsider's text. A server of an earlier release does
+// not say who wrote an issue.
+func mayHideText(launch *trigger.LaunchBody) bool {
+	switch card, by := launch.Card, launch.Event.CommandBy; {
+	case by != nil && by.Outsider:
+		return true
+	case card == nil:
+		return false
+	case card.Author == nil:
+		return card.External != nil
+	default:
+		return card.Author.Outsider
+	}
 }
 
 // commandIn returns the command to run in dir. If it starts with a relative path that exists only in

@@ -17,7 +17,7 @@ func TestThePromptNamesTheReviewOrCheck(t *testing.T) {
 		`{"kind":"github.review","notice":{"result":"changes_requested"}}`:                                                                   "Event: github.review changes_requested\n",
 	} {
 		var launch trigger.LaunchBody
-		require.NoError(t, json.Unmarshal([]byte(`{"event":`+event+`}`), &launch))
+		require.NoError(t, json.Unmarshal([]byte(`{"subscription":{"name":"fix-ci"},"event":`+event+`}`), &launch))
 		require.Equal(t, "# "+launch.About()+"\n\n"+want, prompt(&launch))
 	}
 }

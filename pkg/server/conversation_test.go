@@ -246,7 +246,7 @@ func TestW16_AnUnreadAnswerStartsANewRun(t *testing.T) {
 
 	b.report(t, run, `{"state":"succeeded","keep_question":true,"url":"https://ci.example/7"}`)
 	next := b.launched(t)
-	require.Equal(t, "You asked: Which branch?\nAnswer by test:\nmain", next.Event.Transcript())
+	require.Equal(t, "You asked: Which branch?\nAnswer by test:\n> main", next.Event.Transcript())
 	require.Len(t, next.Event.Comments, 1)
 	require.True(t, b.report(t, run, `{}`).Stop)
 	require.Empty(t, b.report(t, next, `{"after":0}`).Replies)

@@ -20,6 +20,8 @@ const (
 type Conversation struct {
 	// Command is set if the event's comment starts with one.
 	Command tracker.Command `json:"command,omitzero"`
+	// CommandBy is the author of Command, unless that is a trusted person.
+	CommandBy *Author `json:"command_by,omitempty"`
 	// Comments are the card's latest comments by trusted people, oldest first.
 	Comments []LaunchComment `json:"comments,omitempty"`
 	// Answers are the questions that earlier runs of this launch asked, with their answers, oldest first.
@@ -38,6 +40,10 @@ type LaunchComment struct {
 // NewConversation returns the conversation for the row's launch, given its card's comments.
 func NewConversation(row *Effect, comments []tracker.Comment) Conversation {
 	c := Conversation{Command: row.Event.ParseCommand(), Answers: row.Answers()}
+	e := &row.Event
+	if outsider := e.Account.Presumed == tracker.Outsider; c.Command.Name != "" && (outsider || e.Actor.Kind != tracker.ActorHuman) {
+		c.CommandBy = &Author{Name: AuthorName(e.Actor), Outsider: outsider}
+	}
 	room := launchCommentsMaxBytes
 	for _, comment := range slices.Backward(comments) {
 		if !comment.ByTrustedPerson() {
@@ -56,9 +62,13 @@ func NewConversation(row *Effect, comments []tracker.Comment) Conversation {
 func AuthorName(a tracker.Actor) string { return cmp.Or(a.Name, a.ID) }
 
 // ParseCommand returns the command with which the event's comment starts; the zero value if there is none.
+// A machine's comment must start with it literally, so that the texts that it quotes start nothing.
 func (e *Event) ParseCommand() tracker.Command {
-	if e.Comment == nil {
+	switch {
+	case e.Comment == nil:
 		return tracker.Command{}
+	case e.Actor.Kind == tracker.ActorHuman:
+		return tracker.TypedCommand(e.Comment.Text)
 	}
 	return tracker.ParseCommand(e.Comment.Text)
 }
@@ -68,14 +78,18 @@ func (c *Conversation) Transcript() string {
 	var parts []string
 	for _, comment := range c.Comments {
 		if !slices.ContainsFunc(c.Answers, func(a Reply) bool { return a.ID == comment.ID }) {
-			parts = append(parts, fmt.Sprintf("Comment by %s:\n%s", comment.By, comment.Text))
+			parts = append(parts, PromptSection(fmt.Sprintf("Comment by %s:", Author{Name: comment.By}), tracker.WithoutMail(comment.Text)))
 		}
 	}
-	if c.Command.Name != "" {
-		parts = append(parts, strings.TrimSpace(fmt.Sprintf("Command: /%s %s", c.Command.Name, c.Command.Text)))
+	switch command := "/" + c.Command.Name + " " + c.Command.Text; {
+	case c.Command.Name == "":
+	case c.CommandBy == nil:
+		parts = append(parts, PromptField("Command:", command))
+	default:
+		parts = append(parts, PromptField(fmt.Sprintf("Command by %s:", c.CommandBy), c.CommandBy.Visible(command)))
 	}
 	for _, a := range c.Answers {
-		parts = append(parts, fmt.Sprintf("You asked: %s\nAnswer by %s:\n%s", a.Question, a.By, a.Text))
+		parts = append(parts, PromptField("You asked:", a.Question)+"\n"+PromptSection(fmt.Sprintf("Answer by %s:", Author{Name: a.By}), a.Text))
 	}
 	return strings.Join(parts, "\n\n")
 }

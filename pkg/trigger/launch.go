@@ -148,6 +148,8 @@ type LaunchCard struct {
 	Title    string            `json:"title"`
 	Body     string            `json:"body"`
 	External *tracker.External `json:"external,omitempty"`
+	// Author is who wrote the card's issue. Earlier releases don't send it.
+	Author *Author `json:"author,omitempty"`
 }
 
 // LaunchSubscription is the subscription that fired.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,25 +73,26 @@ func (b *matchedBatch) endAnswered(e *trigger.Event, bots []string) {
 // deliver gives an event's comment to the runs of its card, and returns the bots whose question it
 // has answered, now or earlier. A command for other bots is no answer.
 func (r *Runs) deliver(ctx context.Context, e *trigger.Event, commanded []string) (answered []string, err error) {
-	rows, err := r.Outbox.EffectList(ctx, trigger.EffectQuery{
-		TenantID: e.TenantID, CardIDs: []string{e.CardID}, Newest: true, Limit: causeRows, Fields: []string{"state", "run"},
-	})
+	rows, err := r.rowsForReplies(ctx, e)
 	if err != nil {
 		return nil, err
 	}
 	reply := trigger.Reply{ID: e.CommentID, By: trigger.AuthorName(e.Actor), At: e.At, Text: e.Comment.Text}
-	answers := func(row *trigger.Effect, bot *trigger.Bot) (bool, error) {
+	answer := func(row *trigger.Effect, bot *trigger.Bot) (string, error) {
 		if row.State != trigger.StateRunning || row.Damaged != "" || !bot.ReadsReplies() || e.At.Before(row.LatestRun().StartedAt) {
-			return false, errNotForRun
+			return "", errNotForRun
 		}
 		forBot := e.Comment.AnswerTo == "" && (len(commanded) == 0 || slices.Contains(commanded, bot.ID))
-		return forBot && row.Question() != "" && !writtenBefore(e, row.AskedAt()), nil
+		if !forBot || row.Question() == "" || writtenBefore(e, row.AskedAt()) {
+			return "", nil
+		}
+		return cmp.Or(tracker.Typed(reply.Text), reply.Text), nil // a person may answer by quoting an option
 	}
 	for i := range rows {
 		if rows[i].State != trigger.StateRunning && rows[i].Reply(reply.ID) == nil {
 			continue
 		}
-		switch row, err := r.reply(ctx, e.TenantID, rows[i].ID, reply, answers); {
+		switch row, err := r.reply(ctx, e.TenantID, rows[i].ID, reply, answer); {
 		case errors.Is(err, errNotForRun), errors.Is(err, tracker.ErrNotFound):
 		case err != nil:
 			return nil, err
@@ -99,6 +101,22 @@ func (r *Runs) deliver(ctx context.Context, e *trigger.Event, commanded []string
 		}
 	}
 	return answered, nil
+}
+
+// rowsForReplies returns the newest rows of the event's card, and older ones that are running: the rows
+// of outsiders' comments must not hide a run.
+func (r *Runs) rowsForReplies(ctx context.Context, e *trigger.Event) ([]trigger.Effect, error) {
+	q := trigger.EffectQuery{TenantID: e.TenantID, CardIDs: []string{e.CardID}, Newest: true, Limit: causeRows, Fields: []string{"state", "run"}}
+	var rows []trigger.Effect
+	for {
+		page, err := r.Outbox.EffectList(ctx, q)
+		rows = append(rows, page...)
+		if err != nil || len(page) < q.Limit {
+			return rows, err
+		}
+		q.AfterID = page[len(page)-1].ID
+		q.States = []trigger.State{trigger.StateRunning}
+	}
 }
 
 // writtenBefore reports whether the event's comment was written before a time. A tracker may have

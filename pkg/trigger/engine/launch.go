@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -150,6 +151,9 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	}
 	if card != nil {
 		body.Card = &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Rev: card.Rev, Title: card.Title, Body: card.Body, External: card.External}
+		if b.Kind != trigger.BotSlack { // a notification is not worth a look-up
+			body.Card.Author = v.authorOf(ctx, card)
+		}
 	}
 	if b.Kind == trigger.BotSlack && event.ToColumn != "" {
 		board, err := v.Config.Boards().Get(ctx, row.TenantID, event.BoardID)
@@ -169,4 +173,18 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 		return "", fmt.Errorf("render launch %s: %w", row.ID, err)
 	}
 	return string(out), nil
+}
+
+// authorOf returns the author of a card's text, or an outsider who has edited it; nil for a card that was
+// written on the board. If the tracker can't be asked, the trust that it has reported applies.
+func (v *Evaluator) authorOf(ctx context.Context, card *tracker.Card) *trigger.Author {
+	for _, account := range []tracker.Account{card.Author, card.AuthorEdit.By} {
+		if outsider, err := v.isOutsider(ctx, card.TenantID, account); outsider || err != nil && account.Presumed == tracker.Outsider {
+			return &trigger.Author{Name: account.Login, Outsider: true}
+		}
+	}
+	if card.External == nil {
+		return nil
+	}
+	return &trigger.Author{Name: cmp.Or(card.OpenedBy, card.Author.Login)}
 }

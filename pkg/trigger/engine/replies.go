@@ -18,7 +18,7 @@ const replyPoll = time.Second
 // it has to be that question. An answer with the same ID counts once. The error is a
 // *trigger.RefusedError if there is no such question.
 func (r *Runs) Answer(ctx context.Context, tenantID, effectID string, reply trigger.Reply) (*trigger.Effect, error) {
-	return r.reply(ctx, tenantID, effectID, reply, func(row *trigger.Effect, bot *trigger.Bot) (bool, error) {
+	return r.reply(ctx, tenantID, effectID, reply, func(row *trigger.Effect, bot *trigger.Bot) (string, error) {
 		var why string
 		switch {
 		case row.Question() == "":
@@ -28,15 +28,15 @@ func (r *Runs) Answer(ctx context.Context, tenantID, effectID string, reply trig
 		case !bot.ReadsReplies():
 			why = "a GitHub workflow gets no replies: answer on the page of its run"
 		default:
-			return true, nil
+			return reply.Text, nil
 		}
-		return false, &trigger.RefusedError{Op: "answer", ID: effectID, Why: why}
+		return "", &trigger.RefusedError{Op: "answer", ID: effectID, Why: why}
 	})
 }
 
-// reply stores a reply on a row, unless the row has it. answers says whether it answers the row's
-// question, or why it is not stored.
-func (r *Runs) reply(ctx context.Context, tenantID, effectID string, reply trigger.Reply, answers func(*trigger.Effect, *trigger.Bot) (bool, error)) (*trigger.Effect, error) {
+// reply stores a reply on a row, unless the row has it. answer returns the reply's text as an answer
+// to the row's question, "" if it is none, or why it is not stored.
+func (r *Runs) reply(ctx context.Context, tenantID, effectID string, reply trigger.Reply, answer func(*trigger.Effect, *trigger.Bot) (string, error)) (*trigger.Effect, error) {
 	for range retry.Attempts(ctx) {
 		row, err := r.Outbox.EffectGet(ctx, tenantID, effectID)
 		if err != nil || row.Reply(reply.ID) != nil {
@@ -46,15 +46,17 @@ func (r *Runs) reply(ctx context.Context, tenantID, effectID string, reply trigg
 		if err != nil {
 			return nil, err
 		}
-		isAnswer, err := answers(row, bot)
+		text, err := answer(row, bot)
 		if err != nil {
 			return nil, err
 		}
-		reply.Question = ""
-		if isAnswer {
-			reply.Question = row.Question()
+		stored := reply
+		stored.Question = ""
+		if text != "" {
+			stored.Question = row.Question()
+			stored.Text = text
 		}
-		step, err := row.ReplyStep(reply, &bot.BotSpec, r.Clock.Now())
+		step, err := row.ReplyStep(stored, &bot.BotSpec, r.Clock.Now())
 		if err != nil {
 			return nil, err
 		}

@@ -1,0 +1,69 @@
+package trigger
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// Author is who wrote a text of a launch.
+type Author struct {
+	// Name is empty if it is unknown.
+	Name     string `json:"name,omitempty"`
+	Outsider bool   `json:"outsider,omitempty"`
+}
+
+// plainName matches the names that can't be mistaken for the text around them.
+var plainName = regexp.MustCompile(`^[\pL\pM\pN ._@/\[\]-]*$`)
+
+// String returns the author as a prompt names them, on one line.
+func (a Author) String() string {
+	name := a.Name
+	if !plainName.MatchString(name) {
+		name = strconv.Quote(name)
+	}
+	if a.Outsider {
+		return "an outsider, " + name
+	}
+	return name
+}
+
+// Visible returns a text of the author for a prompt. That of an outsider loses its HTML comments,
+// which the person who approved it has not seen.
+func (a Author) Visible(text string) string {
+	if a.Outsider {
+		return tracker.WithoutHTMLComments(text)
+	}
+	return text
+}
+
+var lineBreak = regexp.MustCompile(`\r\n|[\n\r\v\f\x1c-\x1e\x{85}\x{2028}\x{2029}]`)
+
+// PromptSection returns a heading, and below it a text as a Markdown quotation. Either may be empty.
+// Only triggerd's own lines lack the quotation mark, so no text can end its section or start another.
+func PromptSection(heading, text string) string {
+	lines := []string{heading}
+	if text = strings.TrimSpace(text); text != "" {
+		lines = append(lines, quoteLines(lineBreak.Split(text, -1))...)
+	}
+	return strings.TrimPrefix(strings.Join(lines, "\n"), "\n")
+}
+
+// PromptField is PromptSection for a text that is usually short: its first line follows the label.
+func PromptField(label, text string) string {
+	lines := lineBreak.Split(strings.TrimSpace(text), -1)
+	return strings.Join(append([]string{label + " " + lines[0]}, quoteLines(lines[1:])...), "\n")
+}
+
+func quoteLines(lines []string) []string {
+	quoted := make([]string, len(lines))
+	for i, line := range lines {
+		quoted[i] = ">"
+		if line != "" {
+			quoted[i] += " " + line
+		}
+	}
+	return quoted
+}
