@@ -1,8 +1,6 @@
 package jira
 
 import (
-	"encoding/json"
-	"strings"
 	"testing"
 	"time"
 
@@ -46,12 +44,12 @@ func TestParseSplitsAnUpdate(t *testing.T) {
 		{Kind: provider.Labeled, Value: provider.Named{ID: "c", Name: "c"}, By: alice},
 		{Kind: provider.Unassigned, Value: provider.Named{ID: "b", Name: "Bob"}, By: alice},
 		{Kind: provider.Renamed, Value: provider.Named{Name: "New"}, From: "Old", By: alice},
-		{Kind: provider.Edited, From: "Then", By: alice},
+		{Kind: provider.Edited, From: "**Then**", By: alice},
 		{Kind: provider.Moved, Value: provider.Named{ID: "fertig", Name: "Fertig"}, From: "to do", By: alice},
 	}, r.Actions)
 	require.Equal(t, tracker.External{ID: "10", Key: "ENG-1", Repo: "ENG", Number: 1, URL: site + "/browse/ENG-1"}, r.Issue.External)
 	require.Equal(t, time.Date(2026, 1, 2, 3, 4, 5, 678e6, time.UTC), r.Issue.UpdatedAt)
-	require.Equal(t, "Now", r.Issue.Body)
+	require.Equal(t, "**Now**", r.Issue.Body)
 	require.True(t, r.Issue.Status.Terminal)
 }
 
@@ -61,7 +59,7 @@ func TestParseOtherEvents(t *testing.T) {
 	require.Equal(t, provider.Deleted, report(t, `{"webhookEvent": "jira:issue_deleted", `+anIssue+`}`).Actions[0].Kind)
 	r := report(t, aComment+`}}`)
 	require.True(t, r.Partial)
-	require.Equal(t, "/fix it", r.Comments[0].Body)
+	require.Equal(t, "/fix *it*", r.Comments[0].Body)
 	require.True(t, r.Comments[0].By.Bot)
 	for _, body := range []string{aComment + `, "visibility": {"type": "role"}}}`, `{"webhookEvent": "sprint_started", "issue": 1}`} {
 		d, err := parse(body)
@@ -73,36 +71,6 @@ func TestParseOtherEvents(t *testing.T) {
 		_, err := parse(body)
 		require.Error(t, err, body)
 	}
-}
-
-func TestWikiMarkupBecomesText(t *testing.T) {
-	for _, c := range [][2]string{
-		{"h2. Title\r\n*bold*, _soft_ and +under+ {color:#f00}red{color}", "Title\nbold, soft and under red"},
-		{"{code:go}\n*p* = a[0] // _x_\n{code} {{__init__}} {noformat}h1. *x*{noformat}", "*p* = a[0] // _x_ __init__ h1. *x*"},
-		{"[docs|https://e.com/_a_/] [https://e.com|https://e.com|smart-link] *https://e.com/_b_*", "docs (https://e.com/_a_/) https://e.com https://e.com/_b_"},
-		{"* a\n** b\n# c\n||h||i||\n|1|2|", "- a\n  - b\n- c\n|h|i|\n|1|2|"},
-		{`[~accountid:5b:1] !shot 1.png|width=20! \*x\* a\\ b`, "@5b:1 [shot 1.png] *x* a\nb"},
-		{"{{f({a})}} {{ {code:sh}*x* {{y}}", "f({a}) {{ *x* {{y}}"},
-		{"bq. /fix\n{quote}/fix\nit{quote}", "> /fix\n> /fix\n> it"},
-		{"a_b_c 2*3*4 2 * 3 C++ and C++ [x] {y} hi! ho! --flag C:\\dir \x000\x01", "a_b_c 2*3*4 2 * 3 C++ and C++ [x] {y} hi! ho! --flag C:\\dir 0\x01"},
-	} {
-		require.Equal(t, c[1], fromWiki(c[0]))
-	}
-}
-
-func TestDocumentFormatBecomesText(t *testing.T) {
-	var got text
-	require.NoError(t, json.Unmarshal([]byte(`{"type": "doc", "content": [
-		{"type": "paragraph", "content": [{"type": "text", "text": "/fix "}, {"type": "mention", "attrs": {"id": "1", "text": "@Bob"}}, {"type": "hardBreak"},
-			{"type": "text", "text": "docs", "marks": [{"type": "link", "attrs": {"href": "https://e.com"}}]}, {"type": "emoji", "attrs": {"shortName": ":ok:"}},
-			{"type": "date", "attrs": {"timestamp": "86400000"}}]},
-		{"type": "blockCard", "attrs": {"url": "https://e.com/c"}},
-		{"type": "orderedList", "attrs": {"order": 1}, "content": [{"type": "listItem", "content": [{"type": "paragraph", "content": [{"type": "text", "text": "a"}]}]}]},
-		{"type": "blockquote", "content": [{"type": "codeBlock", "content": [{"type": "text", "text": "*x*\ny"}]}]},
-		{"type": "future", "attrs": {"text": {}}, "content": [{"type": "text", "text": "kept"}]}]}`), &got))
-	require.Equal(t, text("/fix @Bob\ndocs (https://e.com):ok:1970-01-02\n\nhttps://e.com/c\n\n1. a\n\n> *x*\n> y\n\nkept"), got)
-	require.NoError(t, json.Unmarshal([]byte(strings.Repeat(`{"content": [`, 1000)+strings.Repeat(`]}`, 1000)), &got))
-	require.Equal(t, text("…"), got)
 }
 
 func TestCheck(t *testing.T) {
