@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -151,7 +152,8 @@ func (c *call) plain(name string) string {
 
 // cardEdit saves the title and the text, unless somebody else has changed them meanwhile.
 func (p *Pages) cardEdit(c *call) (string, error) {
-	title, body := c.PostForm.Get("title"), c.plain("body")
+	// The form sends back the control characters that a tracker's issue may have, and the API rejects them.
+	title, body := c.PostForm.Get("title"), redact.Controls(c.plain("body"))
 	for try := 0; ; try++ {
 		var card api.Card
 		etag, err := c.api.Get(c.Context(), c.cardPath(), nil, &card)
