@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/freeport"
-	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -50,12 +49,17 @@ func startAlertmanager(t *testing.T, triggerd, groupBy, repeat string) string {
 
 func await(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(servertest.Wait); !holds(); time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); !holds(); time.Sleep(250 * time.Millisecond) {
 		require.True(t, time.Now().Before(deadline), "timed out: %s", what)
 	}
 }
 
 func TestSoakAlertmanager(t *testing.T) {
+	t.Run("repeats", repeatedAlerts)
+	t.Run("an outage", alertsOfAnOutage)
+}
+
+func repeatedAlerts(t *testing.T) {
 	r := start(t, boardmem.New(), recipe(t, "alerts.yaml"), "ALERTS_SECRET")
 	manager := &replica{T: t, url: startAlertmanager(t, r.url, `["..."]`, "1s")}
 	began := time.Now().Add(-time.Minute).Format(time.RFC3339)
@@ -91,7 +95,7 @@ func TestSoakAlertmanager(t *testing.T) {
 }
 
 // Two Alertmanagers that share no state report one outage, one of them as a single group.
-func TestSoakAlertmanagersInAnOutage(t *testing.T) {
+func alertsOfAnOutage(t *testing.T) {
 	const hosts = 300
 	r := start(t, testdb.Store(t), recipe(t, "alerts.yaml"), "ALERTS_SECRET")
 	managers := []*replica{
@@ -111,10 +115,10 @@ func TestSoakAlertmanagersInAnOutage(t *testing.T) {
 		}
 	}
 	report(0, hosts, time.Now().Add(time.Hour))
-	await(t, "each alert has a card", func() bool { return r.columns()["todo"] >= hosts })
+	await(t, "each alert has a card", func() bool { return r.columnsNow()["todo"] >= hosts })
 	report(0, 1, time.Now())
-	await(t, "the first card is done", func() bool { return r.columns()["done"] == 1 })
+	await(t, "the first card is done", func() bool { return r.columnsNow()["done"] == 1 })
 	report(1, hosts, time.Now())
-	await(t, "all cards are done", func() bool { return r.columns()["todo"] == 0 })
+	await(t, "all cards are done", func() bool { return r.columnsNow()["todo"] == 0 })
 	require.Equal(t, map[string]int{"done": hosts}, r.columns())
 }

@@ -62,6 +62,11 @@ func (r *replica) notify(manager string, alerts ...string) string {
 func (r *replica) columns() map[string]int {
 	r.Helper()
 	r.idle()
+	return r.columnsNow()
+}
+
+func (r *replica) columnsNow() map[string]int {
+	r.Helper()
 	count := make(map[string]int)
 	for _, column := range []string{"todo", "done"} {
 		page, err := r.store.CardList(r.Context(), tracker.CardListParams{TenantID: tenant, BoardID: r.boardID(), ColumnID: column, Limit: 500})
