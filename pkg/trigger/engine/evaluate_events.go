@@ -175,7 +175,10 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	f := match.NewFacts(e)
 	targets.forEvent(e, func(m *activeSubscription) {
 		s := m.Subscription()
-		if e.Seq <= s.ActiveFromSeq && e.Kind != trigger.KindSubscriptionRun || targets.cardAwaited && m.DependsOnCard(e) {
+		if e.Seq <= s.ActiveFromSeq && e.Kind != trigger.KindSubscriptionRun {
+			return
+		}
+		if targets.cardAwaited && m.DependsOnCard(e) {
 			return
 		}
 		t.evals.Add(1)
