@@ -217,7 +217,7 @@ func (i *issue) snapshot(hook *trigger.Hook) provider.Issue {
 	if i.Assignee.login() != "" {
 		out.Assignees = []provider.Named{i.Assignee.named()}
 	}
-	out.Omitted.Labels = len(i.LabelIDs) > len(out.Labels)
+	out.Omitted.Labels = len(i.LabelIDs) > len(out.Labels) || i.LabelIDs == nil && i.Labels.Nodes == nil
 	out.Omitted.Assignees = i.Assignee.ID != "" && out.Assignees == nil
 	return out
 }

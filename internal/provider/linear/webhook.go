@@ -164,7 +164,7 @@ func (p *payload) changes(hook *trigger.Hook, i *issue) (actions []provider.Acti
 	if was.Description.changed {
 		actions = append(actions, provider.Action{Kind: provider.Edited, From: tracker.ClipWithin(was.Description.value, tracker.BodyMaxBytes), By: i.editor(sender)})
 	}
-	if was.LabelIDs.changed {
+	if was.LabelIDs.changed && (i.LabelIDs != nil || !now.Omitted.Labels) {
 		actions = append(actions, provider.Difference(byID(was.LabelIDs.value...), withIDs(now.Labels, i.LabelIDs...), provider.Unlabeled, provider.Labeled)...)
 	}
 	if was.AssigneeID.changed {

@@ -124,6 +124,8 @@ func TestLinearOmitsAnObjectOfAnIssue(t *testing.T) {
 	r.deliver(nil)
 	issue.Label("seen")
 	require.Empty(t, r.deliver(edits{"data.labels": nil}), "the new label has no name, and the other one stays")
+	issue.Label("seen")
+	require.Empty(t, r.deliver(edits{"data.labels": nil, "data.labelIds": nil}))
 	issue.Assign("alice")
 	require.Equal(t, []string{`assigned by human "alice"`, `labeled by human ""`}, r.deliver(edits{"data.assignee": nil}), "the actor has the assignee's name")
 	require.Equal(t, []string{"alice"}, r.card().Assignees)
