@@ -74,7 +74,7 @@ func newWorld(t *testing.T, with ...func(w *world)) *world {
 	gh := githubtest.New(t)
 	w := &world{gh: gh, repo: gh.Repo("octo/hello"), store: &ahead{Store: boardmem.New()}}
 	gh.Clock(w.store.Now)
-	w.hook = &trigger.Hook{TenantID: tenant, ID: "issues", Revision: 1, Token: trigger.Sealed(githubtest.Token), HookSpec: trigger.HookSpec{
+	w.hook = &trigger.Hook{TenantID: tenant, ID: "issues", Revision: 1, Token: trigger.Sealed(githubtest.FineToken), HookSpec: trigger.HookSpec{
 		Provider: "github", BoardID: "b1", Columns: trigger.HookColumns{Open: "todo", Closed: "done"}, Server: gh.URL,
 	}}
 	for _, f := range with {
@@ -502,7 +502,7 @@ func TestFaults(t *testing.T) {
 					le := (*trigger.LaunchError)(nil)
 					require.ErrorAs(t, err, &le)
 					require.False(t, le.Permanent)
-					require.NotContains(t, err.Error(), githubtest.Token)
+					require.NotContains(t, err.Error(), githubtest.FineToken)
 				}
 			}
 			require.Positive(t, failed)
@@ -603,7 +603,7 @@ func TestARowWritesWhatItsEventChanged(t *testing.T) {
 	issue.Close("mona")
 	w.move(t, issue, "released")
 	w.writeAll(t)
-	w.hook.Token, w.hook.Revision = trigger.Sealed(githubtest.Token), 2
+	w.hook.Token, w.hook.Revision = trigger.Sealed(githubtest.FineToken), 2
 	require.NoError(t, w.store.Hooks().Save(t.Context(), w.hook))
 	w.label(t, issue, "v2")
 	w.writeAll(t)
