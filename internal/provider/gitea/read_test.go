@@ -15,9 +15,11 @@ import (
 
 func testLargeBodies(t *testing.T, f *fixture) {
 	f.Do(t, outsider, http.MethodPost, f.Path("issues"), object{"title": "Large", "body": strings.Repeat("ä", 150<<10)}, nil)
-	f.Do(t, outsider, http.MethodPost, f.Path("issues"), object{"title": "Larger than a response", "body": strings.Repeat("<", 3<<20)}, nil)
+	for range 3 { // together, they exceed the limit of a response
+		f.Do(t, outsider, http.MethodPost, f.Path("issues"), object{"title": "Larger", "body": strings.Repeat("word ", 6<<20/5)}, nil)
+	}
 	found := f.poll(t, &provider.Query{Repository: f.Name, Since: time.Now().Add(time.Hour)}, func() {})
-	require.Len(t, found, 2)
+	require.Len(t, found, 4)
 	for _, r := range found {
 		require.LessOrEqual(t, len(r.Issue.Body), tracker.BodyMaxBytes)
 		require.Greater(t, len(r.Issue.Body), 64<<10)
