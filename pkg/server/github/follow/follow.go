@@ -389,6 +389,12 @@ func (t *turn) work(ctx context.Context) error {
 			return err
 		}
 	}
+	if len(t.problems) > 0 && len(t.failed) >= len(t.repos) {
+		return nil // nothing has shown that the token works
+	}
+	if err := inbound.ReplayFailed(ctx, t.Store, t.hook); err != nil {
+		return &storeError{err}
+	}
 	return nil
 }
 
