@@ -88,13 +88,18 @@ func TestCommentsCountFromWhenTheHookReadsThem(t *testing.T) {
 	require.Empty(t, w.commentsOf(issue))
 
 	w.connect(talking)
+	issue.Comment("mona", "after")
+	r.run(20 * time.Second)
+	require.Equal(t, []string{"card.commented by mona"}, w.changes(&last))
+	require.Equal(t, []string{"mona: before", "mona: after"}, w.commentsOf(issue))
+
 	for i := range tracker.CommentsMax + 10 { // several pages, and more than a card holds
 		w.pass(time.Second)
 		issue.Comment("mona", fmt.Sprint("/fix ", i))
 	}
 	r.run(time.Minute)
 	require.Len(t, w.changes(&last), tracker.CommentsMax+10)
-	require.Equal(t, "mona: before", w.commentsOf(issue)[0])
+	require.Equal(t, "mona: /fix 10", w.commentsOf(issue)[0], "the oldest have made room")
 }
 
 func TestNoCommentIsLostOrRepeatedByACrash(t *testing.T) {
