@@ -98,7 +98,7 @@ func (a *API) registerBulkCards(api huma.API) {
 		if err != nil {
 			return nil, a.fail(inBody(err))
 		}
-		return a.changeCards(ctx, wctx, in.Tenant, ids, in.Body.label())
+		return a.changeCards(ctx, wctx, in.Tenant, ids, a.labeling(&in.Body.NamesBody))
 	}, named("bulk-label-cards", "Add labels to up to 500 cards, and remove others. Each card succeeds or fails on its own."), bulkCards, few.apply)
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -221,7 +222,7 @@ func (a *API) registerCardChanges(api huma.API) {
 				in.Body.Add[i] = NameText(redact.Secrets(string(label)))
 			}
 		}
-		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, in.Body.label())
+		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, a.labeling(&in.Body))
 	}, named("label-card", "Add labels to a card and remove others, in one change."), labelsBody, readsDuringAudit)
 
 	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/assignees", func(ctx context.Context, in *struct {
@@ -271,9 +272,18 @@ func editing(e tracker.Edit) edit {
 	}
 }
 
-// label returns the edit that adds and removes the names as labels.
-func (b *NamesBody) label() edit {
-	return editing(tracker.Edit{AddLabels: texts[string](b.Add), RemoveLabels: texts[string](b.Remove)})
+// labeling returns the edit that adds and removes the names as labels. One that stands for a column moves the card.
+func (a *API) labeling(b *NamesBody) edit {
+	return func(ctx context.Context, card *tracker.Card, _ time.Time) (*tracker.BoardEvent, error) {
+		change, err := engine.LabelsAsMove(ctx, a.Store, card, tracker.Edit{AddLabels: texts[string](b.Add), RemoveLabels: texts[string](b.Remove)})
+		if err != nil {
+			return nil, err
+		}
+		if run := callingRun(ctx); run != nil && change.Column != "" && !run.Bot.Allows(trigger.RightMove) {
+			return nil, huma.Error403Forbidden("the label stands for a column, and " + lacksRight(run, trigger.RightMove))
+		}
+		return change.Apply(card)
+	}
 }
 
 // texts converts a list of strings to another string type.

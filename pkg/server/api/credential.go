@@ -80,7 +80,7 @@ func (a *API) refuseRun(ctx huma.Context, run *engine.Credential) (why string, e
 	case row.CardID == "":
 		return "this run has no card, and may not use another one", nil
 	case !run.Bot.Allows(right):
-		return fmt.Sprintf("runs of the bot %s lack the right %q: add it to the bot's field may", run.Bot.Name(), right), nil
+		return lacksRight(run, right), nil
 	case row.Stopping() && (right == trigger.RightMove || right == trigger.RightLabel):
 		return "the run was asked to stop, and may no longer move or label its card", nil
 	}
@@ -98,4 +98,9 @@ func (a *API) refuseRun(ctx huma.Context, run *engine.Credential) (why string, e
 		return notOwn, nil
 	}
 	return "", err
+}
+
+// lacksRight says that the run's bot lacks a right.
+func lacksRight(run *engine.Credential, right trigger.Right) string {
+	return fmt.Sprintf("runs of the bot %s lack the right %q: add it to the bot's field may", run.Bot.Name(), right)
 }

@@ -54,7 +54,7 @@ func (a *API) previewed(ctx context.Context, card *tracker.Card, body *PreviewBo
 	case labels && body.Column != "":
 		return nil, tracker.Fieldf("column", "can't be combined with add and remove")
 	case labels:
-		return []edit{body.label()}, body.check()
+		return []edit{a.labeling(&body.NamesBody)}, body.check()
 	}
 	var columns []string
 	if body.Column == "" {

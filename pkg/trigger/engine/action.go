@@ -81,8 +81,13 @@ func (v *Evaluator) planEdit(ctx context.Context, row *trigger.Effect, sub *trig
 		return w, err
 	}
 	edit := tracker.Edit{AddLabels: action.AddLabels, RemoveLabels: action.RemoveLabels, Assign: action.Assign, Unassign: action.Unassign}
-	if action.Move != "" {
-		if edit.Column, w.skipped, err = v.planMove(ctx, row, sub, action.Move, card); err != nil {
+	if tables, ok := v.root().Config.(trigger.Tables); ok {
+		if edit, err = LabelsAsMove(ctx, tables, card, edit); err != nil {
+			return w, err
+		}
+	}
+	if to := cmp.Or(action.Move, edit.Column); to != "" {
+		if edit.Column, w.skipped, err = v.planMove(ctx, row, sub, to, card); err != nil {
 			return w, err
 		}
 	}
