@@ -210,7 +210,7 @@ func rowArgs(row *trigger.Effect) []string {
 		"confirmed", confirmed,
 		"labels", `"` + strings.Join(row.Consume, `", "`) + `"`,
 		"login", row.Event.Account.Login,
-		"repo", row.Event.Account.Repo,
+		"outsider", outsider(&row.Event),
 		"loop", loop,
 		"by_blockers", blockers,
 		"behind", behind,
@@ -219,6 +219,15 @@ func rowArgs(row *trigger.Effect) []string {
 		"retry", strconv.Itoa(row.Retries),
 		"failure", failure,
 	}
+}
+
+// outsider says why a launch for the event is held with ReasonOutsider.
+func outsider(e *trigger.Event) string {
+	byAuthor := !e.Account.IsZero() && e.Comment == nil && e.Notice == nil
+	if byAuthor || e.Account.Presumed == tracker.Outsider {
+		return e.Account.Login + " is an outsider, without triage access to " + e.Account.Repo + "."
+	}
+	return "Nobody has approved the outsider's text."
 }
 
 func (e Entry) filled(args []string) Entry {

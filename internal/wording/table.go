@@ -137,7 +137,7 @@ var reasons = map[trigger.Reason]Entry{
 	trigger.ReasonDeleted:      {Held, "held_one_shot", "the trigger was deleted after it consumed the label", "The label is {labels}. " + decide, ""},
 	trigger.ReasonChanged:      {Held, "held_one_shot", "the card no longer matches, and the label is consumed", "The label is {labels}. " + decide, ""},
 	trigger.ReasonApproval:     {NeedsApproval, "needs_approval", "the trigger requires approval for each launch", decide, needsApproval},
-	trigger.ReasonOutsider:     {Held, "outsider", "an outsider fired the trigger", "{login} is an outsider, without triage access to {repo}. " + readFirst, needsApproval},
+	trigger.ReasonOutsider:     {Held, "outsider", "an outsider fired the trigger or wrote the card", "{outsider} " + readFirst, needsApproval},
 	trigger.ReasonOutsiderEdit: {Held, "outsider_edit", "an outsider edited the title or body", readFirst, needsApproval},
 	trigger.ReasonCardLimit: {
 		Held, "card_limit", "the trigger reached its daily limit for this card (max_per_card)", "The limit is {per_card}. " + decide,

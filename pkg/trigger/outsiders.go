@@ -38,6 +38,20 @@ func (e *Effect) Approval() *HistoryEntry {
 	return nil
 }
 
+// TextApproval returns the approval of the card's text that a person has given by firing, running or releasing
+// the row's trigger, if there is one.
+func (e *Effect) TextApproval() (tracker.Approval, bool) {
+	event := &e.Event
+	if !e.Kind.Launches() && e.Kind != KindAction {
+		return tracker.Approval{}, false
+	}
+	if release := e.Approval(); release != nil {
+		return tracker.Approval{Rev: max(release.CardRev, event.CardRev)}, true
+	}
+	manual := event.Kind == KindSubscriptionRun && event.Actor.Kind == tracker.ActorHuman
+	return tracker.Approval{Rev: event.CardRev, At: event.TrackerAt}, manual || event.Decides()
+}
+
 // approves reports whether the decision accepts the row's event and the card's text. Ending a
 // pause does not, nor does retrying a launch or rerunning rows in bulk: nobody was asked about
 // the card.

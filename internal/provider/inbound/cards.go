@@ -70,7 +70,7 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 		changed, err = change()
 		changed.Event = cmp.Or(changed.Event, created)
 	}
-	if card := changed.Card; changed.Written && card.AuthorEdit.Rev == card.Rev && card.Author.Presumed == tracker.Outsider {
+	if card := changed.Card; changed.Written && card.AuthorEdit.Rev == card.Rev && card.TextAuthor().Presumed == tracker.Outsider {
 		// After an error, the launches are held at their next attempt instead.
 		_ = engine.Rescreen(ctx, c.Store, card)
 	}

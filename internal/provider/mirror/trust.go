@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/duration"
@@ -11,26 +12,33 @@ import (
 // formDelay is how long after an issue's creation the tracker may set the labels and assignees of its form.
 const formDelay = time.Minute
 
-// attribute records what the issue's author did, on the card and on the event (W15, outsiders).
-// Nobody else can be an outsider: changing another person's issue requires access. was is the card
-// before the delivery; it and e may be nil.
+// attribute records what possible outsiders did, on the card and on the event (W15, outsiders). was is the
+// card before the delivery; it and e may be nil.
 func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 	d := g.d
 	if d.Issue.Author.Login != "" { // a project's delivery has no author
-		g.card.Author = d.Issue.Author.Account(g.HookID, d.Issue.Repo)
+		g.card.Author = g.account(d.Issue.Author)
 		g.card.OpenedBy = tracker.Clip(d.Issue.Author.Login, tracker.AssigneeMaxBytes)
 	}
 	author := g.card.Author
-	if author.IsZero() {
+	var sender tracker.Account // otherwise, changing another person's issue requires access
+	if g.Outsiders.ChangeOthers {
+		sender = g.account(d.Sender)
+	} else if author.IsZero() {
 		return
 	}
-	edited := g.noteEdit(was)
+	edited := g.noteEdit(was, sender)
 	switch {
 	case e == nil || e.Kind == tracker.KindImported:
-	case e.Actor.ID == author.Login:
+	case e.Actor.ID != "" && e.Actor.ID == author.Login:
 		e.Account = author
 	case e.Actor.ID != "":
+		if e.Actor.ID == d.Sender.Login {
+			e.Account = sender
+		}
 		e.TrackerAt = g.actionTime()
+	case g.Outsiders.ChangeOthers: // nothing says who made the change, and it may have been one of these
+		e.Account = cmp.Or(sender, g.card.TextAuthor())
 	case edited:
 		e.Account = author
 	case was != nil && was.Upstream.Facts[fieldState].Value != g.card.Upstream.Facts[fieldState].Value:
@@ -42,6 +50,13 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 	}
 }
 
+// account returns a person's account; the zero value for one who is never an outsider.
+func (g *merge) account(p provider.Person) tracker.Account {
+	a := p.Account(g.HookID, g.d.Issue.Repo)
+	a.ChoosesColumn = !a.IsZero() && g.Outsiders.ChooseColumn
+	return a
+}
+
 // mayBeFromForm reports whether another person's delivery shows a new label or assignee that an
 // outsider's form may have set. It is left to its own delivery, because this one's event would
 // attribute it to the sender. A bot's delivery reports no such change anyway.
@@ -51,13 +66,19 @@ func (g *merge) mayBeFromForm(key, value string) bool {
 		isListed(key) && value != "" && g.fact(key).Value == "" && g.card.Upstream.Seen.Before(g.d.Issue.CreatedAt.Add(formDelay))
 }
 
-// noteEdit records the author's latest edit on the card, and reports whether the delivery brought
-// its text. An edit by an unknown person counts as the author's.
-func (g *merge) noteEdit(was *tracker.Card) bool {
+// noteEdit records a possible outsider's latest edit on the card, and reports whether the delivery brought
+// its text. An edit by an unknown person counts as that of the sender, if set, or else as the author's.
+func (g *merge) noteEdit(was *tracker.Card, sender tracker.Account) bool {
 	d, edit := g.d, &g.card.AuthorEdit
+	if sender.IsZero() && g.card.TextAuthor().IsZero() {
+		return false
+	}
 	at := d.edits.authorAt
+	if was == nil {
+		at = duration.Later(at, d.edits.unexplainedAt)
+	}
 	byAction := d.Action == provider.Edited && (d.OldTitle != nil || d.OldBody != nil)
-	byAuthor := byAction && d.Sender.Login == g.card.Author.Login
+	byAuthor := byAction && (!sender.IsZero() || d.Sender.Login == g.card.Author.Login)
 	if byAuthor {
 		at = duration.Later(at, g.actionTime())
 	}
@@ -68,8 +89,11 @@ func (g *merge) noteEdit(was *tracker.Card) bool {
 		at = duration.Later(at, d.Issue.UpdatedAt)
 	}
 	brought := unexplained || (title || body) && (byAuthor || !byAction && !at.IsZero())
-	if brought {
+	if brought || byAuthor && was == nil {
 		edit.Rev = g.card.Rev + 1
+	}
+	if (brought || byAuthor) && !sender.IsZero() && sender.Login != g.card.Author.Login {
+		edit.By = sender
 	}
 	// Without new text, a report that is close in time is another report of the same edit.
 	if brought || at.After(edit.At.Add(Skew)) {
@@ -85,6 +109,9 @@ type edits struct {
 	authorAt time.Time
 	// bodyKnown says that the history names the person who last edited the body.
 	bodyKnown bool
+	// unexplainedAt is the time of the issue's latest change, if that may have been an edit of the body which
+	// the history does not list. It matters for a new card, whose body can't be compared with an earlier one.
+	unexplainedAt time.Time
 }
 
 // edits reads the history. The tracker names only the body's last editor, so a bot's edit may hide the author's.
@@ -92,7 +119,12 @@ func (f *Found) edits() (out edits) {
 	if f.Now.Partial {
 		return out
 	}
+	issue := &f.Now.Issue
+	explained := issue.CreatedAt
 	for _, p := range f.History {
+		if p.By.Login != issue.Author.Login {
+			explained = duration.Later(explained, p.At)
+		}
 		known := p.By.Login != "" && !p.By.Bot
 		if p.Kind == provider.Edited {
 			out.bodyKnown = known
@@ -100,6 +132,10 @@ func (f *Found) edits() (out edits) {
 		if p.Kind == provider.Edited && !known || (p.Kind == provider.Edited || p.Kind == provider.Renamed) && p.By.Login == f.Now.Issue.Author.Login {
 			out.authorAt = duration.Later(out.authorAt, p.At.Truncate(time.Second).Add(time.Second-time.Millisecond))
 		}
+	}
+	// Only GitHub, whose status is not inline, reports every edit of a body.
+	if s := f.Now.Status; s != nil && s.Inline && issue.UpdatedAt.Sub(explained) >= time.Second {
+		out.unexplainedAt = issue.UpdatedAt
 	}
 	return out
 }

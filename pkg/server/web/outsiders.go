@@ -43,7 +43,13 @@ func (b *builder) OutsidersWords() string {
 	if b.onComments() {
 		event.Kind = tracker.KindCommented
 	}
-	return outsidersWords[match.Stored(&trigger.Subscription{SubscriptionSpec: b.Spec}).OutsidersFor(&event, kind)]
+	m := match.Stored(&trigger.Subscription{SubscriptionSpec: b.Spec})
+	onGitHub := m.OutsidersFor(&event, kind)
+	event.Account.ChoosesColumn = true
+	if m.OutsidersFor(&event, kind) != onGitHub {
+		return "Launch on GitHub, and hold the launch on other trackers"
+	}
+	return outsidersWords[onGitHub]
 }
 
 // onComments reports whether only comments fire the trigger.

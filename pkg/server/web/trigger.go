@@ -394,7 +394,7 @@ func (c *call) would(d *triggerPage, broken bool) (w would, err error) {
 		}
 		switch missing := v.Unmet(); {
 		case v.Outsider != "" && !v.LoopCut:
-			card.Why = "An outsider did this: " + strings.ToLower(outsidersWords[v.Outsider])
+			card.Why = "An outsider did this or wrote the card: " + strings.ToLower(outsidersWords[v.Outsider])
 			w.Fires = append(w.Fires, card)
 		case v.Fires && v.LoopCut:
 			card.Why = wording.Outcome(trigger.OutcomeLoopCut).Sentences()

@@ -214,6 +214,9 @@ func (v *Evaluator) planCreate(ctx context.Context, row *trigger.Effect, sub *tr
 	attributeAction(w.event, row, source)
 	w.card.Author = w.event.Account                            // for timers, which start without this event
 	w.event.Cause = w.event.Cause.With(row.SubscriptionID, id) // the new card must not fire the same trigger
+	if source != nil {
+		v.newTextCheck(row, v.matcher(sub), source).passOn(w.card)
+	}
 	return w, nil
 }
 

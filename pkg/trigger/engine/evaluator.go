@@ -246,8 +246,9 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	if ev := v.awaitBlockers(ctx, row, sub, card); ev != nil {
 		return *ev
 	}
-	if ev := v.screen(ctx, row, sub, bot, card); ev != nil {
-		return *ev
+	card, screened := v.screen(ctx, row, sub, bot, card)
+	if screened != nil {
+		return *screened
 	}
 	if !row.ConsumeMarked {
 		switch over, err := OverCardLimit(ctx, v.Outbox, row, sub); {

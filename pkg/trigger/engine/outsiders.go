@@ -17,11 +17,13 @@ import (
 // first. It only affects when the hold shows, because every attempt screens its row.
 func (t *Tail) screenEarly(row *trigger.Effect, m *match.Matcher) {
 	account := row.Event.Account
-	if account.IsZero() || row.State.Over() || t.Worker == nil {
+	_, approves := row.TextApproval()
+	textMayHold := !approves && comesFromOutside(row.Event) && m.Subscription().Outsiders != trigger.OutsidersAllow
+	if account.IsZero() && !textMayHold || row.State.Over() || t.Worker == nil {
 		return
 	}
 	bot := t.Worker.bots.of(context.Background(), t.Worker.Evaluator, laneKey{row.TenantID, row.Lane})
-	if bot == nil || m.OutsidersFor(&row.Event, bot.Kind) == trigger.OutsidersAllow {
+	if bot == nil || !textMayHold && m.OutsidersFor(&row.Event, bot.Kind) == trigger.OutsidersAllow {
 		return
 	}
 	if account.Presumed == tracker.Outsider || bot.Kind == trigger.BotPull || m.Subscription().Approve {
@@ -31,13 +33,33 @@ func (t *Tail) screenEarly(row *trigger.Effect, m *match.Matcher) {
 	}
 }
 
-// screen holds or ends a row that an outsider caused, or whose card an outsider has edited since
-// the decision to launch (W15, outsiders). It returns nil if the attempt may continue.
-func (v *Evaluator) screen(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) *Evaluation {
-	fate, err := v.outsiderFate(ctx, row, sub, bot, card)
-	if err != nil {
-		return &Evaluation{Err: lookup(err)}
+// screen holds or ends a row that an outsider caused, or whose card has an outsider's text without an
+// approval (W15, outsiders). If the attempt may continue, it returns the card for that, and nil.
+func (v *Evaluator) screen(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (*tracker.Card, *Evaluation) {
+	var text *textCheck
+	if card != nil {
+		text = v.newTextCheck(row, v.matcherOrNone(sub), card)
 	}
+	fate, err := v.outsiderFate(ctx, row, sub, bot, text)
+	if err == nil && text != nil && fate.State == trigger.StatePending && !onlyNotifies(row, bot) {
+		card, err = text.record(ctx, card)
+	}
+	if err != nil {
+		return nil, &Evaluation{Err: lookup(err)}
+	}
+	return card, v.applyScreening(ctx, row, sub, bot, fate)
+}
+
+// matcherOrNone is matcher for a subscription that may have been deleted.
+func (v *Evaluator) matcherOrNone(sub *trigger.Subscription) *match.Matcher {
+	if sub == nil {
+		return match.Stored(&trigger.Subscription{})
+	}
+	return v.matcher(sub)
+}
+
+// applyScreening ends or holds the row, or moves it into its bot's lane. It returns nil if the attempt may continue.
+func (v *Evaluator) applyScreening(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, fate trigger.Fate) *Evaluation {
 	switch replaced, err := v.replacedWhileHeld(ctx, row); {
 	case err != nil:
 		return &Evaluation{Err: lookup(err)}
@@ -81,18 +103,19 @@ func (v *Evaluator) replacedWhileHeld(ctx context.Context, row *trigger.Effect) 
 	}), err
 }
 
-// outsiderFate applies the subscription's policy to the row's event and to its card, which may be
-// nil.
-func (v *Evaluator) outsiderFate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.Fate, error) {
-	var policy trigger.Outsiders
-	if sub == nil { // it was deleted after the row had passed this check and consumed its label
-		sub = &trigger.Subscription{}
-		policy = trigger.OutsidersAllow
-	} else {
-		policy = v.matcher(sub).OutsidersFor(&row.Event, bot.Kind)
+// outsiderFate applies the subscription's policy to the row's event and to its card's text. text is nil if
+// there is no card, and sub if it was deleted after the row had passed this check and consumed its label.
+func (v *Evaluator) outsiderFate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, text *textCheck) (trigger.Fate, error) {
+	event := row.Event
+	if text != nil && (!row.Kind.Launches() || len(text.approvals) == 0) {
+		event.Account = accountOf(row, text.text)
+	}
+	policy := trigger.OutsidersAllow
+	if sub != nil {
+		policy = v.matcher(sub).OutsidersFor(&event, bot.Kind)
 	}
 	if policy != trigger.OutsidersAllow && row.Approval() == nil {
-		switch outsider, err := v.isOutsider(ctx, row.TenantID, accountOf(row, card)); {
+		switch outsider, err := v.isOutsider(ctx, row.TenantID, event.Account); {
 		case err != nil:
 			return trigger.Fate{}, err
 		case outsider && policy == trigger.OutsidersIgnore && !row.ConsumeMarked:
@@ -101,11 +124,16 @@ func (v *Evaluator) outsiderFate(ctx context.Context, row *trigger.Effect, sub *
 			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsider}, nil
 		}
 	}
-	if card == nil || !editedSinceDecision(row, card) || policy == trigger.OutsidersAllow && allowsEdits(row, sub, bot, card) {
-		return trigger.Fate{State: trigger.StatePending}, nil
-	}
-	if outsider, err := v.isOutsider(ctx, row.TenantID, card.Author); outsider || err != nil {
-		return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsiderEdit}, err
+	switch {
+	case text == nil:
+	case row.Kind.Launches():
+		if reason, err := text.hold(ctx, bot.Kind); reason != "" || err != nil {
+			return trigger.Fate{State: trigger.StateHeld, Reason: reason}, err
+		}
+	case editedSinceDecision(row, text.text) && (policy != trigger.OutsidersAllow || !allowsEdits(row, text.m.Subscription(), bot.Kind, text.text)):
+		if outsider, err := v.isOutsider(ctx, row.TenantID, text.text.TextAuthor()); outsider || err != nil {
+			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsiderEdit}, err
+		}
 	}
 	return trigger.Fate{State: trigger.StatePending}, nil
 }
@@ -119,7 +147,7 @@ func accountOf(row *trigger.Effect, card *tracker.Card) tracker.Account {
 	return row.Event.Account
 }
 
-// editedSinceDecision reports whether the card's author has edited it after the row's event, or
+// editedSinceDecision reports whether a possible outsider has edited the card after the row's event, or
 // after a person approved the row. An event that asks for an approval is no decision: its
 // notification must not be held in turn.
 func editedSinceDecision(row *trigger.Effect, card *tracker.Card) bool {
@@ -132,8 +160,9 @@ func editedSinceDecision(row *trigger.Effect, card *tracker.Card) bool {
 // allowsEdits reports whether a subscription that allows outsiders' events also allows their
 // edits. If it allows them only by default, a maintainer's decision, such as a move, still covers
 // only the text that the maintainer saw.
-func allowsEdits(row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) bool {
-	return sub.Outsiders == trigger.OutsidersAllow || bot.Kind == trigger.BotSlack || row.Event.Account.Login == card.Author.Login
+func allowsEdits(row *trigger.Effect, sub *trigger.Subscription, bot trigger.BotKind, card *tracker.Card) bool {
+	own := !row.Event.Account.IsZero() && row.Event.Account.Login == card.TextAuthor().Login
+	return sub.Outsiders == trigger.OutsidersAllow || bot == trigger.BotSlack || own
 }
 
 func (v *Evaluator) isOutsider(ctx context.Context, tenantID string, a tracker.Account) (bool, error) {
@@ -163,12 +192,13 @@ func inheritAccount(e *tracker.BoardEvent, row *trigger.Effect) {
 // inheritAuthor attributes a change that a row's action or run makes to the author of the row's card,
 // unless a decision covers the card's text (W15, outsiders). It follows inheritAccount. card may be nil.
 func inheritAuthor(e *tracker.BoardEvent, row *trigger.Effect, card *tracker.Card) {
-	if card == nil || card.Author.IsZero() || e.Account.Presumed == tracker.Outsider {
+	if card == nil || card.TextAuthor().IsZero() || e.Account.Presumed == tracker.Outsider {
 		return
 	}
-	undecided := row.Approval() == nil && (row.Event.Kind == trigger.KindEffectHeld || accountOf(row, card) == card.Author)
+	byAuthor := !card.Author.IsZero() && accountOf(row, card).Login == card.Author.Login
+	undecided := row.Approval() == nil && (row.Event.Kind == trigger.KindEffectHeld || byAuthor)
 	if undecided || editedSinceDecision(row, card) {
-		e.Account = card.Author
+		e.Account = card.TextAuthor()
 	}
 }
 

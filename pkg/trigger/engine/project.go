@@ -164,6 +164,7 @@ func (m *mirrorWrite) create(ctx context.Context) (*tracker.Card, *tracker.Board
 		BoardID: m.projection.ToBoardID, ColumnID: column, Title: m.row.Event.After.Title,
 		MirrorOf: &tracker.Mirror{BoardID: m.projection.FromBoardID, CardID: m.row.CardID},
 	}
+	m.newTextCheck(m.row, m.matcherOrNone(nil), m.source).passOn(card)
 	event := m.event(tracker.KindCreated, "", column, seq)
 	event.Cause = cause.Then(m.projection.ID, m.row.CardID)
 	return card, event, nil
@@ -173,6 +174,7 @@ func (m *mirrorWrite) event(kind tracker.Kind, from, to string, seq int64) *trac
 	return &tracker.BoardEvent{
 		Kind: kind, Actor: projectionActor(m.projection), FromColumn: from, ToColumn: to,
 		Cause: m.row.Event.Cause.Then(m.projection.ID, m.row.CardID), ProjectedSeq: seq, Account: m.row.Event.Account, OnBehalfOf: m.row.Event.Person(),
+		MirrorsDecision: to == m.column && m.row.Event.Decides() && !editedSinceDecision(m.row, m.source),
 	}
 }
 

@@ -23,6 +23,7 @@ func (m *Matcher) Outsiders(bot trigger.BotKind) trigger.Outsiders {
 // OutsidersFor is Outsiders for one event. By default an outsider's comment starts nothing, and what
 // an outsider caused through an action or a run is held: it may have moved the card to where maintainers
 // put approved work. So is what an outsider's linked pull request fires: the card may be a maintainer's.
+// And so is a trigger that requires a column, where outsiders can choose that.
 func (m *Matcher) OutsidersFor(e *trigger.Event, bot trigger.BotKind) trigger.Outsiders {
 	switch {
 	case m.sub.Outsiders != "" || bot == trigger.BotSlack && m.sub.On.Command == "":
@@ -30,6 +31,8 @@ func (m *Matcher) OutsidersFor(e *trigger.Event, bot trigger.BotKind) trigger.Ou
 		return trigger.OutsidersHold
 	case e.Kind == tracker.KindCommented:
 		return trigger.OutsidersIgnore
+	case e.Account.ChoosesColumn && m.requiresColumn():
+		return trigger.OutsidersHold
 	}
 	return m.Outsiders(bot)
 }
@@ -40,4 +43,33 @@ func (m *Matcher) requiresTriage() bool {
 	return len(m.labelsAll)+len(m.labelsAny)+len(m.assignees) > 0 ||
 		m.when != nil && m.when.triage ||
 		len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, otherKind)
+}
+
+// requiresColumn reports whether the subscription requires a column.
+func (m *Matcher) requiresColumn() bool {
+	return m.sub.On.To != "" || len(m.sub.If.Columns) > 0 || m.when != nil && m.when.column ||
+		len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, func(k tracker.Kind) bool { return k != tracker.KindMoved })
+}
+
+// Requires reports whether the subscription requires a label, an assignee or a column of the event's card:
+// a condition names it, or `when` holds only with it.
+func (m *Matcher) Requires(e *trigger.Event, s tracker.Setting) bool {
+	switch {
+	case s.Label != "" && (slices.Contains(m.labelsAll, s.Label) || slices.Contains(m.labelsAny, s.Label)),
+		s.Assignee != "" && slices.Contains(m.assignees, s.Assignee),
+		s.Column != "" && (m.sub.On.To == s.Column || slices.Contains(m.sub.If.Columns, s.Column)):
+		return true
+	case m.when == nil || e.After == nil:
+		return false
+	}
+	without := *e.After
+	without.Labels = slices.DeleteFunc(slices.Clone(without.Labels), tracker.InFold([]string{s.Label}))
+	without.Assignees = slices.DeleteFunc(slices.Clone(without.Assignees), tracker.InFold([]string{s.Assignee}))
+	if without.ColumnID == s.Column {
+		without.ColumnID = ""
+	}
+	holds := func(card *tracker.Snapshot) (bool, error) { return m.whenHolds(m.Seen(NewFacts(e)), &cardFacts{s: card}) }
+	with, _ := holds(e.After) // a failed evaluation counts as false
+	still, err := holds(&without)
+	return with && !still && err == nil
 }

@@ -50,8 +50,8 @@ type expression struct {
 	// constant is set if the expression does not use the card or the event. card is set if
 	// it uses the card, after the event or before it.
 	constant, card bool
-	// triage is set if the expression reads labels or assignees.
-	triage bool
+	// triage is set if the expression reads labels or assignees, and column if it reads the card's column.
+	triage, column bool
 	// body is set if the expression reads card.body.
 	body bool
 	// data is set if the expression reads event.data, or a request to a hook. Its size is unknown, so only
@@ -185,6 +185,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 			x.body = x.body || e.AsSelect().FieldName() == "body"
 			x.card = x.card || e.AsSelect().FieldName() == "before"
 			x.triage = x.triage || slices.Contains([]string{"labels", "assignees", "added", "removed"}, e.AsSelect().FieldName())
+			x.column = x.column || slices.Contains([]string{"column", "to"}, e.AsSelect().FieldName())
 		}
 		if t := a.GetType(e.ID()); t == nil || t.Kind() != types.StructKind {
 			continue

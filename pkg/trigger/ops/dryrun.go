@@ -65,7 +65,10 @@ type DryRunVerdict struct {
 	// LoopCut is set if the launch would be cut to end a loop.
 	LoopCut bool `json:"loop_cut,omitempty"`
 	// Outsider goes by what the tracker reported with the event. A dry run does not ask it.
-	Outsider trigger.Outsiders `json:"outsider,omitempty" enum:"hold,ignore" doc:"set if the event was reported as an outsider's: the launch would be held, or the event ignored"`
+	Outsider trigger.Outsiders `json:"outsider,omitempty" enum:"hold,ignore" doc:"set if the event was reported as an outsider's, or the card now has an outsider's text without an approval: the launch would be held, or the event ignored"`
+
+	// event is set until foreseeTextHolds has checked the card.
+	event *trigger.Event
 }
 
 // DryRun evaluates a subscription, stored or draft, on past events. It writes nothing,
@@ -130,6 +133,9 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		simulate = x.simulateCards
 	}
 	if err := simulate(ctx, tenantID, sim, p, until, out); err != nil {
+		return nil, wrap(err)
+	}
+	if err := x.foreseeTextHolds(ctx, tenantID, sim, out.Verdicts); err != nil {
 		return nil, wrap(err)
 	}
 	return out, nil

@@ -116,6 +116,9 @@ func (sim simulator) approach(cards map[string]*nearest, e *trigger.Event) {
 // verdictOn returns what the subscription makes of an event.
 func verdictOn(sim simulator, e *trigger.Event) DryRunVerdict {
 	v := DryRunVerdict{Verdict: sim.verdict(e), EventKind: e.Kind, CardID: e.CardID, Card: e.Card, At: e.At, Actor: e.Actor}
+	if v.Fires && !e.Decides() {
+		v.event = new(*e)
+	}
 	if e.After != nil {
 		v.Title = e.After.Title
 	}
@@ -135,4 +138,29 @@ func verdictOn(sim simulator, e *trigger.Event) DryRunVerdict {
 		}
 	}
 	return v
+}
+
+// foreseeTextHolds marks the verdicts whose launches the text of their card would hold, as it is now.
+func (x *Explainer) foreseeTextHolds(ctx context.Context, tenantID string, sim simulator, verdicts []DryRunVerdict) error {
+	for i := range verdicts {
+		v := &verdicts[i]
+		event := v.event
+		v.event = nil
+		if event == nil || v.CardID == "" || v.Outsider != "" {
+			continue
+		}
+		card, err := tracker.CardGet(ctx, x.store, tenantID, v.CardID)
+		var reason trigger.Reason
+		if err == nil {
+			reason, err = engine.ForeseeTextHold(ctx, x.store, sim.m, sim.bot, event, card)
+		}
+		if ignoreNotFound(err) != nil {
+			return err
+		}
+		if reason != "" {
+			v.Outsider = trigger.OutsidersHold
+			v.Summary += " But nobody has approved an outsider's text on the card, so the launch would be held."
+		}
+	}
+	return nil
 }

@@ -228,6 +228,13 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 	if err != nil {
 		return err
 	}
+	if c.bot != nil {
+		reason, err := engine.ForeseeTextHold(ctx, f.store, f.Explainer.matchers.Of(r.sub), c.bot.Kind, &row.Event, f.card)
+		if reason != "" || err != nil {
+			r.delay(wording.Hold(reason))
+			return err
+		}
+	}
 	q := r.behind(before)
 	w := c.wait(row, q)
 	if w.Code == "" || w.Code == wording.WaitLabel { // a worker claims the row, and may end it

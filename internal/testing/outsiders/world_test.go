@@ -1,0 +1,195 @@
+package outsiders
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/rs/zerolog"
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/pkg/server"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The accounts: a maintainer, an outsider and a bot.
+const (
+	mona    = "mona"
+	eve     = "eve"
+	planner = "planner[bot]"
+)
+
+// What becomes of a launch.
+const (
+	launched   = "succeeded"
+	unapproved = "outsider"
+	edited     = "outsider_edit"
+)
+
+const (
+	tenantID   = "acme"
+	hookSecret = "outsiders-secret-0123456789abcdef" //nolint:gosec // for stand-ins only
+)
+
+// world is a replica with the board work, which follows one issue by webhooks, and the bot agent.
+type world struct {
+	*servertest.Bundle
+	issue
+	t     *testing.T
+	admin string
+	// clock is the tracker's time.
+	clock time.Time
+}
+
+// issue is the issue of a world. Each call returns once its webhooks are applied.
+type issue interface {
+	// Open opens it with a form, which may choose labels and a status.
+	Open(by, status string, labels ...string)
+	Edit(by, title, body string)
+	Label(by, name string)
+	Move(by, status string)
+	Comment(by, text string)
+}
+
+func newWorld(t *testing.T, newIssue func(*world) issue) *world {
+	t.Helper()
+	w := &world{Bundle: servertest.New(t), t: t, clock: time.Now().Add(-5 * time.Minute).Truncate(time.Second)}
+	timing := server.TimingDefault()
+	timing.Poll = 20 * time.Millisecond
+	succeed := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+		return trigger.Launched{State: trigger.RunSucceeded}, nil
+	}
+	replica, err := server.New(server.Params{
+		Store: w.Mem, Sealer: w.Sealer, Launcher: servertest.LaunchFunc(succeed),
+		Logger: zerolog.New(w.Logs).Level(zerolog.WarnLevel), Listen: "127.0.0.1:0", Name: "replica", Timing: timing,
+	})
+	require.NoError(t, err)
+	require.NoError(t, replica.Start(t.Context()))
+	t.Cleanup(replica.Stop)
+	w.URL = "http://" + replica.Addr()
+	w.admin = w.token(api.TokenParams{Name: mona, Role: trigger.RoleAdmin})
+	for _, board := range []string{"work", "mirror"} {
+		w.post("boards", `{"name":%q,"columns":[{"id":"todo"},{"id":"ready"},{"id":"review"},{"id":"done","terminal":true}]}`, board)
+	}
+	w.post("bots", `{"name":"agent","url":"http://bot.invalid/","reports":true}`)
+	w.issue = newIssue(w)
+	return w
+}
+
+func (w *world) token(p api.TokenParams) string {
+	_, text, err := api.TokenCreate(w.t.Context(), w.Mem, p)
+	require.NoError(w.t, err)
+	return text
+}
+
+// connect saves the hook, and returns its address.
+func (w *world) connect(spec trigger.HookSpec) string {
+	board, err := w.Mem.Boards().List(w.t.Context(), tenantID)
+	require.NoError(w.t, err)
+	hook := &trigger.Hook{TenantID: tenantID, ID: "tracker", HookSpec: spec, Revision: 1}
+	hook.BoardID = board[slices.IndexFunc(board, func(b tracker.Board) bool { return b.Name() == "work" })].ID
+	hook.Columns = trigger.HookColumns{Open: "todo", Closed: "done"}
+	hook.Comments = true
+	hook.BotAccounts = []string{planner}
+	hook.LinkPullRequests = spec.Provider != "jira"
+	hook.Secret, err = w.Sealer.Seal(hook.Owner(), []byte(hookSecret))
+	require.NoError(w.t, err)
+	require.NoError(w.t, w.Mem.Hooks().Save(w.t.Context(), hook))
+	return w.URL + "/v1/tenants/acme/hooks/tracker"
+}
+
+// tick lets ten seconds pass on the tracker.
+func (w *world) tick() time.Time {
+	w.clock = w.clock.Add(10 * time.Second)
+	return w.clock
+}
+
+// post makes a call that has to succeed, and waits for its consequences.
+func (w *world) post(path, format string, args ...any) servertest.Answer {
+	w.t.Helper()
+	return w.postAs(w.admin, path, format, args...)
+}
+
+func (w *world) postAs(token, path, format string, args ...any) servertest.Answer {
+	w.t.Helper()
+	got := w.Send(w.t, token, http.MethodPost, "/v1/tenants/acme/"+path, "", fmt.Sprintf(format, args...))
+	require.Less(w.t, got.Status, 300, "%s: %s", path, got.Body)
+	w.settle()
+	return got
+}
+
+func decode[T any](t *testing.T, a servertest.Answer) (v T) {
+	t.Helper()
+	require.NoError(t, json.Unmarshal([]byte(a.Body), &v))
+	return v
+}
+
+// trigger saves a trigger with the given JSON fields.
+func (w *world) trigger(name, fields string) {
+	w.t.Helper()
+	w.post("subscriptions", `{"name":%q,%s}`, name, fields)
+}
+
+// send sends a custom event about the issue's card.
+func (w *world) send(kind string) {
+	w.t.Helper()
+	w.post("events", `{"id":%q,"kind":%q,"card":%q}`, uuid.NewString(), kind, w.card().ID)
+}
+
+// card returns the issue's card.
+func (w *world) card() *tracker.Card {
+	w.t.Helper()
+	events := w.Events(w.t)
+	i := slices.IndexFunc(events, func(e trigger.Event) bool { return e.After != nil && e.After.External != nil })
+	require.GreaterOrEqual(w.t, i, 0, "the issue has no card")
+	card, err := tracker.CardGet(w.t.Context(), w.Mem, tenantID, events[i].CardID)
+	require.NoError(w.t, err)
+	return card
+}
+
+// settle waits until all events are matched and no worker has work, and returns the rows.
+func (w *world) settle() (rows []trigger.Effect) {
+	w.t.Helper()
+	ctx := w.t.Context()
+	require.Eventually(w.t, func() bool {
+		before, _ := w.Mem.HeadGet(ctx, tenantID) // there is none before the first event
+		rows, _ = w.Mem.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, Limit: 1000})
+		after, _ := w.Mem.HeadGet(ctx, tenantID)
+		matched := after == nil || before != nil && before.Cursor == after.Seq
+		return matched && !slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.State.Live() })
+	}, servertest.Wait, servertest.Tick)
+	return rows
+}
+
+// rows returns the rows of a trigger, without those of its then.
+func (w *world) rows(name string) []trigger.Effect {
+	w.t.Helper()
+	return slices.DeleteFunc(w.settle(), func(row trigger.Effect) bool { return tracker.NameOf(row.SubscriptionID) != name || row.IsThen() })
+}
+
+// latest waits until a trigger has a row and the latest one does not wait, and returns that.
+func (w *world) latest(name string) *trigger.Effect {
+	w.t.Helper()
+	for end := time.Now().Add(servertest.Wait); time.Now().Before(end); time.Sleep(10 * servertest.Tick) {
+		if rows := w.rows(name); len(rows) > 0 && rows[len(rows)-1].State != trigger.StateWaiting {
+			return &rows[len(rows)-1]
+		}
+	}
+	require.FailNow(w.t, "the trigger has not fired", "%s: %v", name, w.Kinds(w.t))
+	return nil
+}
+
+// result returns the reason or the outcome of a trigger's latest row.
+func (w *world) result(name string) string {
+	w.t.Helper()
+	row := w.latest(name)
+	return string(row.Reason) + string(row.Outcome)
+}

@@ -1,0 +1,151 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// A launch needs a trusted person's approval of an outsider's text (W15, outsiders). The card records the
+// approvals: the board those that set a label, an assignee or a column, and the worker those that count for
+// all triggers. For what the card lacks, its rows and events are searched.
+
+// textCheck decides whether the text of a card holds a launch.
+type textCheck struct {
+	*Evaluator
+	row *trigger.Effect
+	m   *match.Matcher
+	// text is a copy of the card, with what else is known about its author and their edits.
+	text *tracker.Card
+	// approvals are those that were found so far, and count for the row.
+	approvals []tracker.Approval
+}
+
+func (v *Evaluator) newTextCheck(row *trigger.Effect, m *match.Matcher, card *tracker.Card) *textCheck {
+	c := &textCheck{Evaluator: v, row: row, m: m, text: new(*card)}
+	c.add(card.Approvals...)
+	if own, ok := row.TextApproval(); ok {
+		c.add(own)
+	}
+	if card.Author.IsZero() && !card.AuthorEdit.By.IsZero() { // an outsider has replaced a trusted author's text
+		c.add(tracker.OutdatedApproval())
+	}
+	return c
+}
+
+func (c *textCheck) add(approvals ...tracker.Approval) {
+	for _, a := range approvals {
+		if a.ForAll() || c.m.Requires(&c.row.Event, a.For) {
+			c.approvals = append(c.approvals, a)
+		}
+	}
+}
+
+// approved reports whether one of the approvals covers the current text.
+func (c *textCheck) approved() bool { return slices.ContainsFunc(c.approvals, c.text.Covers) }
+
+// hold returns the reason for which the launch is held; "" if it is not.
+func (c *textCheck) hold(ctx context.Context, bot trigger.BotKind) (trigger.Reason, error) {
+	sub := c.m.Subscription()
+	strict := sub.Outsiders != ""
+	edited := editedSinceDecision(c.row, c.text)
+	switch {
+	case c.approved() || c.m.OutsidersFor(&c.row.Event, bot) == trigger.OutsidersAllow && allowsEdits(c.row, sub, bot, c.text):
+		return "", nil
+	case strict:
+		if err := c.findAuthor(ctx); err != nil {
+			return "", err
+		}
+	case c.row.Event.Kind == trigger.KindEffectHeld && !edited:
+		return "", nil // the notification of a hold must not be held in turn
+	case len(c.approvals) == 0 && c.text.AuthorEdit == tracker.TextEdit{}:
+		return "", nil
+	}
+	if outsider, err := c.isOutsider(ctx, c.row.TenantID, c.text.TextAuthor()); !outsider || err != nil {
+		return "", err
+	}
+	switch err := c.searchHistory(ctx); {
+	case err != nil || c.approved():
+		return "", err
+	case edited || len(c.approvals) > 0:
+		return trigger.ReasonOutsiderEdit, nil
+	case strict:
+		return trigger.ReasonOutsider, nil
+	}
+	return "", nil
+}
+
+// record stores the row's approval on its card for all triggers, because the card outlasts rows and events.
+// It returns the card for the rest of the attempt.
+func (c *textCheck) record(ctx context.Context, card *tracker.Card) (*tracker.Card, error) {
+	if len(c.approvals) == 0 || card.TextAuthor().IsZero() || card.Deleted {
+		return card, nil
+	}
+	approval := c.approvals[max(0, slices.IndexFunc(c.approvals, c.text.Covers))]
+	approval.For = tracker.Setting{}
+	if card.Approved() || !card.Clone().Approve(approval) {
+		return card, nil
+	}
+	changed, err := c.Board.EditFrom(ctx, card, func(now *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		if now == nil || now.Incarnation != card.Incarnation || now.Approved() || !now.Approve(approval) {
+			return nil, nil, nil
+		}
+		return now, nil, nil
+	})
+	if changed.Written && changed.Card.Rev == card.Rev+1 { // otherwise it may have a text that was not checked
+		return changed.Card, nil
+	}
+	return card, err
+}
+
+// passOn gives a new card, which may repeat the text of the checked one, that text's author and approval.
+func (c *textCheck) passOn(created *tracker.Card) {
+	author := c.text.TextAuthor()
+	switch {
+	case author.IsZero() || !created.Author.IsZero() && created.Author.Login != author.Login:
+		return
+	case c.approved():
+		created.Approvals = []tracker.Approval{{Rev: 1}}
+		return
+	case len(c.approvals) > 0:
+		created.Approvals = []tracker.Approval{tracker.OutdatedApproval()}
+	}
+	created.Author = author
+}
+
+// findAuthor finds out who wrote the text of a card that an earlier release has created without saying so.
+func (c *textCheck) findAuthor(ctx context.Context) error {
+	switch card := c.text; {
+	case !card.TextAuthor().IsZero() || card.OpenedBy != "":
+		return nil
+	case card.MirrorOf == nil:
+		return c.findOpener(ctx)
+	}
+	original, err := c.Board.CardGet(ctx, c.text.TenantID, c.text.MirrorOf.CardID)
+	if errors.Is(err, tracker.ErrNotFound) || err == nil && original.Title == c.text.Title && original.Approved() {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	check := &textCheck{Evaluator: c.Evaluator, text: original}
+	err = check.findAuthor(ctx)
+	c.text.Author = original.TextAuthor()
+	return err
+}
+
+// ForeseeTextHold returns the reason for which a card's text would hold a launch for the event; "" if it would
+// not. It writes nothing, and goes by the trust that the tracker has reported.
+func ForeseeTextHold(ctx context.Context, store trigger.Store, m *match.Matcher, bot trigger.BotKind, e *trigger.Event, card *tracker.Card) (trigger.Reason, error) {
+	if m.Subscription().Do != nil {
+		return "", nil
+	}
+	v := &Evaluator{Board: &Board{Cards: store, Log: store}, Outbox: store, Config: store}
+	row := &trigger.Effect{TenantID: card.TenantID, CardID: card.ID, CardRev: e.CardRev, Event: *e}
+	return v.newTextCheck(row, m, card).hold(ctx, bot)
+}
