@@ -48,8 +48,8 @@ func (s *Store) cardWrite(w tracker.CardWrite) error {
 	if ok && have.Incarnation != next.Incarnation {
 		s.comments.delete(k)
 	}
-	if len(w.KeepComments) > 0 {
-		s.comments.put(k, comments{slices.Clone(w.KeepComments)})
+	if w.KeepComments != nil {
+		s.comments.put(k, comments{slices.Clone(*w.KeepComments)})
 	}
 	if w.Comment != nil {
 		s.comments.put(k, comments{append(s.commentsOf(k), *w.Comment)})

@@ -160,11 +160,14 @@ func (s *Store) newCardDoc(w tracker.CardWrite) cardDoc {
 }
 
 // comments returns all comments of a card that the write creates, or whose comments it replaces.
-func comments(w tracker.CardWrite) []tracker.Comment {
-	if w.Comment == nil {
-		return w.KeepComments
+func comments(w tracker.CardWrite) (all []tracker.Comment) {
+	if w.KeepComments != nil {
+		all = slices.Clone(*w.KeepComments)
 	}
-	return append(slices.Clone(w.KeepComments), *w.Comment)
+	if w.Comment != nil {
+		all = append(all, *w.Comment)
+	}
+	return all
 }
 
 // cardUpdate returns the conditional update of an existing card.
@@ -187,7 +190,7 @@ func cardUpdate(w tracker.CardWrite) (conditions, update bson.D, err error) {
 	switch made := w.Next.Incarnation != w.PrevIncarnation; {
 	case made && w.Comment == nil:
 		unset = append(unset, "comments") // those of the deleted card
-	case made, len(w.KeepComments) > 0:
+	case made, w.KeepComments != nil:
 		set = append(set, bson.E{Key: "comments", Value: comments(w)})
 	case w.Comment != nil:
 		push = append(push, bson.E{Key: "comments", Value: w.Comment})

@@ -23,9 +23,9 @@ type CardWrite struct {
 	// Comment, if set, is added to the card's comments in the same write. A new card has
 	// no other comments, also if it replaces a deleted card.
 	Comment *Comment
-	// KeepComments, if not empty, replaces the card's earlier comments in the same write. It is
+	// KeepComments, if set, replaces the card's earlier comments in the same write. It is
 	// set when some of them are dropped to make room for Comment.
-	KeepComments []Comment
+	KeepComments *[]Comment
 }
 
 // CardStore stores cards. A card is found by its tenant and id. All reads return only what

@@ -151,7 +151,7 @@ func (b *Board) write(
 		if w == nil {
 			return nil, tracker.Changed{Card: card}, nil
 		}
-		if len(w.KeepComments) > 0 && b.Log.Epoch() != epoch {
+		if w.KeepComments != nil && b.Log.Epoch() != epoch {
 			continue // the comments may have been read from an older state than the card
 		}
 		if w.Event != nil && card != nil && len(card.Pending) >= tracker.PendingMax {

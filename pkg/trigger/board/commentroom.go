@@ -18,7 +18,7 @@ func (b *Board) makeRoom(ctx context.Context, w *tracker.CardWrite) error {
 		return fmt.Errorf("make room for a comment: %w", err)
 	}
 	if keep, fits := w.Next.MakeRoom(stored, w.Comment); fits {
-		w.KeepComments = keep
+		w.KeepComments = &keep
 	} else {
 		w.Comment = nil
 	}
