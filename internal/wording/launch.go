@@ -117,6 +117,8 @@ func (e Entry) Sentences() string {
 
 func lookUp(row *trigger.Effect) Entry {
 	switch {
+	case row.Kind == trigger.KindEvent && row.AwaitsTurn():
+		return awaitsCard
 	case row.Left == nil:
 	case row.State == trigger.StateRunning && row.Left.Stops:
 		return takenBack

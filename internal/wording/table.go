@@ -71,6 +71,7 @@ var states = map[trigger.State]Entry{
 
 // Variants of a state that have no code of their own.
 var (
+	awaitsCard  = Entry{Waiting, "waits", "the event waits for its card, behind {behind}", "An earlier action has yet to create the card. Resume its trigger if that is paused.", ""}
 	retrying    = Entry{Queued, "retrying", "attempt {attempt} failed: {error}", "The next attempt is due at {due}.", "will start again soon"}
 	applying    = Entry{Starting, "claimed", "the action is being applied", "", ""}
 	unsent      = Entry{Queued, "pending", "{error}", "It is due at {due}.", "will start again soon"}
@@ -94,11 +95,12 @@ var outcomes = map[trigger.Outcome]Entry{
 	trigger.OutcomeWritten:   {Done, "fired", "written to the tracker", "", ""},
 	trigger.OutcomeUpToDate:  {Done, "fired", "the tracker is up to date", "", ""},
 	trigger.OutcomeLookedUp:  {Done, "fired", "the webhook was applied", "", ""},
-	trigger.OutcomeMatched:   {Done, "fired", "the event was processed on retry", "", ""},
+	trigger.OutcomeMatched:   {Done, "fired", "the event was processed", "", ""},
 
 	trigger.OutcomeApplied:         {Done, "fired", "the action was applied", "", ""},
 	trigger.OutcomeMoveSkipped:     {Done, "fired", "{skipped}", "The rest of the action was applied.", ""},
 	trigger.OutcomeSuperseded:      {Skipped, "not_launched", "a later action came first", "", ""},
+	trigger.OutcomeCardExists:      {Skipped, "not_launched", "an unfinished card already has the event's link", "", ""},
 	trigger.OutcomeAlreadyPromoted: {Skipped, "not_launched", "the card already had the bot, so it was not moved", "To move the card each time, use do or then.", ""},
 
 	trigger.OutcomeHookChanged: {Done, "not_launched", "the hook no longer writes to the tracker", "", ""},
