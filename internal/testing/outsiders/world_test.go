@@ -35,7 +35,9 @@ const (
 )
 
 const (
-	tenantID   = "acme"
+	tenantID = "acme"
+	// lasting is the name of a bot whose runs don't end. Those of all others succeed at once.
+	lasting    = "lasting"
 	hookSecret = "outsiders-secret-0123456789abcdef" //nolint:gosec // for stand-ins only
 )
 
@@ -43,8 +45,11 @@ const (
 type world struct {
 	*servertest.Bundle
 	issue
-	t     *testing.T
-	admin string
+	t      *testing.T
+	admin  string
+	cardID string
+	// triggers has the ids of the triggers, by name.
+	triggers map[string]string
 	// clock is the tracker's time.
 	clock time.Time
 }
@@ -61,10 +66,12 @@ type issue interface {
 
 func newWorld(t *testing.T, newIssue func(*world) issue) *world {
 	t.Helper()
-	w := &world{Bundle: servertest.New(t), t: t, clock: time.Now().Add(-5 * time.Minute).Truncate(time.Second)}
+	w := &world{Bundle: servertest.New(t), t: t, triggers: map[string]string{}, clock: time.Now().Add(-5 * time.Minute).Truncate(time.Second)}
 	timing := server.TimingDefault()
-	timing.Poll = 20 * time.Millisecond
-	succeed := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	succeed := func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+		if tracker.NameOf(r.BotID) == lasting {
+			return w.Launch(ctx, r)
+		}
 		return trigger.Launched{State: trigger.RunSucceeded}, nil
 	}
 	replica, err := server.New(server.Params{
@@ -75,7 +82,8 @@ func newWorld(t *testing.T, newIssue func(*world) issue) *world {
 	require.NoError(t, replica.Start(t.Context()))
 	t.Cleanup(replica.Stop)
 	w.URL = "http://" + replica.Addr()
-	w.admin = w.token(api.TokenParams{Name: mona, Role: trigger.RoleAdmin})
+	_, w.admin, err = api.TokenCreate(t.Context(), w.Mem, api.TokenParams{Name: mona, Role: trigger.RoleAdmin})
+	require.NoError(t, err)
 	for _, board := range []string{"work", "mirror"} {
 		w.post("boards", `{"name":%q,"columns":[{"id":"todo"},{"id":"ready"},{"id":"review"},{"id":"done","terminal":true}]}`, board)
 	}
@@ -84,18 +92,12 @@ func newWorld(t *testing.T, newIssue func(*world) issue) *world {
 	return w
 }
 
-func (w *world) token(p api.TokenParams) string {
-	_, text, err := api.TokenCreate(w.t.Context(), w.Mem, p)
-	require.NoError(w.t, err)
-	return text
-}
-
 // connect saves the hook, and returns its address.
 func (w *world) connect(spec trigger.HookSpec) string {
-	board, err := w.Mem.Boards().List(w.t.Context(), tenantID)
+	board, err := w.Mem.Boards().Get(w.t.Context(), tenantID, "work")
 	require.NoError(w.t, err)
 	hook := &trigger.Hook{TenantID: tenantID, ID: "tracker", HookSpec: spec, Revision: 1}
-	hook.BoardID = board[slices.IndexFunc(board, func(b tracker.Board) bool { return b.Name() == "work" })].ID
+	hook.BoardID = board.ID
 	hook.Columns = trigger.HookColumns{Open: "todo", Closed: "done"}
 	hook.Comments = true
 	hook.BotAccounts = []string{planner}
@@ -115,12 +117,7 @@ func (w *world) tick() time.Time {
 // post makes a call that has to succeed, and waits for its consequences.
 func (w *world) post(path, format string, args ...any) servertest.Answer {
 	w.t.Helper()
-	return w.postAs(w.admin, path, format, args...)
-}
-
-func (w *world) postAs(token, path, format string, args ...any) servertest.Answer {
-	w.t.Helper()
-	got := w.Send(w.t, token, http.MethodPost, "/v1/tenants/acme/"+path, "", fmt.Sprintf(format, args...))
+	got := w.Send(w.t, w.admin, http.MethodPost, "/v1/tenants/acme/"+path, "", fmt.Sprintf(format, args...))
 	require.Less(w.t, got.Status, 300, "%s: %s", path, got.Body)
 	w.settle()
 	return got
@@ -136,6 +133,9 @@ func decode[T any](t *testing.T, a servertest.Answer) (v T) {
 func (w *world) trigger(name, fields string) {
 	w.t.Helper()
 	w.post("subscriptions", `{"name":%q,%s}`, name, fields)
+	saved, err := w.Mem.Subscriptions().Get(w.t.Context(), tenantID, name)
+	require.NoError(w.t, err)
+	w.triggers[name] = saved.ID
 }
 
 // send sends a custom event about the issue's card.
@@ -147,32 +147,37 @@ func (w *world) send(kind string) {
 // card returns the issue's card.
 func (w *world) card() *tracker.Card {
 	w.t.Helper()
-	events := w.Events(w.t)
-	i := slices.IndexFunc(events, func(e trigger.Event) bool { return e.After != nil && e.After.External != nil })
-	require.GreaterOrEqual(w.t, i, 0, "the issue has no card")
-	card, err := tracker.CardGet(w.t.Context(), w.Mem, tenantID, events[i].CardID)
+	if w.cardID == "" {
+		w.cardID = w.Events(w.t)[0].CardID
+	}
+	card, err := tracker.CardGet(w.t.Context(), w.Mem, tenantID, w.cardID)
 	require.NoError(w.t, err)
 	return card
 }
 
-// settle waits until all events are matched and no worker has work, and returns the rows.
-func (w *world) settle() (rows []trigger.Effect) {
+// settle waits until all events are matched and no worker has work.
+func (w *world) settle() {
 	w.t.Helper()
 	ctx := w.t.Context()
-	require.Eventually(w.t, func() bool {
+	idle := func() bool {
 		before, _ := w.Mem.HeadGet(ctx, tenantID) // there is none before the first event
-		rows, _ = w.Mem.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, Limit: 1000})
+		rows, err := w.Mem.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, Limit: 1000, Fields: []string{"state"}})
+		live := slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.State.Live() })
 		after, _ := w.Mem.HeadGet(ctx, tenantID)
-		matched := after == nil || before != nil && before.Cursor == after.Seq
-		return matched && !slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.State.Live() })
-	}, servertest.Wait, servertest.Tick)
-	return rows
+		return err == nil && !live && (after == nil || before != nil && before.Cursor == after.Seq)
+	}
+	if !idle() {
+		require.Eventually(w.t, idle, servertest.Wait, servertest.Tick)
+	}
 }
 
-// rows returns the rows of a trigger, without those of its then.
+// rows returns the rows of a trigger, without those of its then; all rows if name is empty.
 func (w *world) rows(name string) []trigger.Effect {
 	w.t.Helper()
-	return slices.DeleteFunc(w.settle(), func(row trigger.Effect) bool { return tracker.NameOf(row.SubscriptionID) != name || row.IsThen() })
+	w.settle()
+	rows, err := w.Mem.EffectList(w.t.Context(), trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: w.triggers[name]}, Limit: 1000})
+	require.NoError(w.t, err)
+	return slices.DeleteFunc(rows, func(row trigger.Effect) bool { return name != "" && row.IsThen() })
 }
 
 // latest waits until a trigger has a row and the latest one does not wait, and returns that.
