@@ -88,6 +88,8 @@ func (e *BoardEvent) Decides() bool {
 	switch {
 	case e.ProjectedSeq != 0:
 		return e.MirrorsDecision
+	case e.Actor.ID == "": // it may have been the tracker's own automation
+		return false
 	case e.Actor.Kind != ActorHuman || !slices.Contains(Kinds(), e.Kind):
 		return false
 	case e.Kind != KindCommented:

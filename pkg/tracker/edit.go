@@ -44,7 +44,9 @@ func (e Edit) Apply(card *Card) (*BoardEvent, error) {
 	if len(card.Labels) > LabelsMax {
 		return nil, Fieldf("add", "a card can have at most %d labels", LabelsMax)
 	}
-	card.RemoveAssignees(slices.Concat(e.Unassign, ParsePeople(e.Unassign))) // earlier versions stored "@mona" as it was typed
+	unassigns := InFold(ParsePeople(e.Unassign))
+	// Earlier versions stored names as they were typed, such as "@mona".
+	card.Assignees = slices.DeleteFunc(card.Assignees, func(have string) bool { return unassigns(ParsePerson(have)) })
 	card.AddAssignees(ParsePeople(e.Assign))
 	if len(card.Assignees) > AssigneesMax {
 		return nil, Fieldf("add", "a card can have at most %d assignees", AssigneesMax)

@@ -42,7 +42,7 @@ type TextEdit struct {
 // Follows reports whether the edit was made after the event. The tracker's times decide, because
 // changes can arrive out of order. If they are equal or unknown, the order of arrival does.
 func (t TextEdit) Follows(e *BoardEvent) bool {
-	if e.TrackerAt.IsZero() || t.At.Equal(e.TrackerAt) {
+	if e.TrackerAt.IsZero() || t.At.IsZero() || t.At.Equal(e.TrackerAt) {
 		return t.Rev > e.CardRev
 	}
 	return t.At.After(e.TrackerAt)
