@@ -97,7 +97,7 @@ func (e *BoardEvent) Decides() bool {
 	case e.Account.Presumed == Outsider: // a commenter's access was looked up on arrival
 		return false
 	}
-	return e.Comment == nil || !e.onLinkedPull() && ParseCommand(e.Comment.Text).Name != ownCommand
+	return e.Comment == nil || !e.onLinkedPull() && TypedCommand(e.Comment.Text).Name != ownCommand
 }
 
 // onLinkedPull reports whether the event's comment was written on a pull request other than the card's own.
