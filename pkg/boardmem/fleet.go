@@ -38,6 +38,7 @@ func (s *Store) effectTotals(now time.Time, pauses []trigger.Pause, most int) (o
 		trigger.FleetFailed:    s.effects.byState.count(prefixed(unresolved...)),
 		trigger.FleetReconcile: s.effects.byState.count(inState(trigger.StateReconcile)),
 		trigger.FleetHeld:      s.effects.byState.count(inState(trigger.StateHeld)),
+		trigger.FleetOrdered:   s.effects.byState.count(prefixed(string(trigger.StateWaiting), "r", string(trigger.ReasonOrder))),
 	}
 	paused := trigger.CoveredBy(pauses)
 	for first := range s.effects.live.firsts(queueSpan) {

@@ -100,6 +100,9 @@ func (s *Store) countRows(ctx context.Context, out *trigger.FleetNumbers, now ti
 		{trigger.FleetFailed, indexParked, bson.D{anyTenant, {Key: "state", Value: trigger.StateFailed}, unresolved}},
 		{trigger.FleetReconcile, indexParked, bson.D{anyTenant, {Key: "state", Value: trigger.StateReconcile}}},
 		{trigger.FleetHeld, indexParked, bson.D{anyTenant, {Key: "state", Value: trigger.StateHeld}}},
+		{trigger.FleetOrdered, indexLine, bson.D{
+			anyTenant, {Key: "order_key", Value: exists}, {Key: "state", Value: trigger.StateWaiting}, {Key: "reason", Value: trigger.ReasonOrder},
+		}},
 	} {
 		out.Effects[c.what] = 0
 		found, err := s.tallies(ctx, collEffects, c.index, c.filter, most, bson.D{{Key: "_id", Value: nil}})

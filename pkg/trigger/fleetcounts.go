@@ -20,6 +20,9 @@ const (
 	FleetFailed    = "failed"
 	FleetReconcile = "reconcile"
 	FleetHeld      = "held"
+	// FleetOrdered rows wait until an earlier launch is sent (ReasonOrder). Rows that wait for time or
+	// for blockers are no backlog, and are in no group.
+	FleetOrdered = "ordered"
 )
 
 // FleetLimited rows are pending and due, but wait for a limit or for a pull bot's fetch. Only the health
@@ -28,7 +31,7 @@ const FleetLimited = "limited"
 
 // FleetStates lists the groups.
 func FleetStates() []string {
-	return []string{FleetReady, FleetPaused, FleetRetrying, FleetInFlight, FleetExpired, FleetRunning, FleetFailed, FleetReconcile, FleetHeld}
+	return []string{FleetReady, FleetPaused, FleetRetrying, FleetInFlight, FleetExpired, FleetRunning, FleetFailed, FleetReconcile, FleetHeld, FleetOrdered}
 }
 
 // Other numbers that can be capped (FleetNumbers.Capped).

@@ -141,7 +141,7 @@ func TestW18_Order(t *testing.T) {
 		late, err := ops.Late(t.Context(), w.store, tenant)
 		require.NoError(t, err)
 		require.Len(t, late, 1)
-		require.Equal(t, 1, late[0].Count, "only the first launch is a problem")
+		require.Equal(t, 20, late[0].Count, "the whole line is the backlog of one problem")
 		w.fails(nil)
 		pass(75 * time.Second) // the circuit breaker is open
 		require.Equal(t, seqsUpTo(20), w.sent())

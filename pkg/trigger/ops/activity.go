@@ -22,7 +22,8 @@ type activity struct {
 	now      time.Time
 	// counter is the store, if it counts launches. Then latest has only a few rows of each bot.
 	counter trigger.LaunchCounter
-	// waiting has the rows of each state that has not ended, at most activityRows.
+	// waiting has the rows of each state that has not ended, at most activityRows. Of those in
+	// StateWaiting it has only the ones that wait for their turn.
 	waiting map[trigger.State][]trigger.Effect
 	// latest has the rows since a time, newest first, and complete says that these are all.
 	latest   []recentRow
@@ -54,6 +55,11 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 		}
 		a.waiting[state] = rows
 	}
+	ordered, err := awaitingTurn(ctx, store, tenantID, activityRows, activityFields...)
+	if err != nil {
+		return nil, err
+	}
+	a.waiting[trigger.StateWaiting] = ordered
 	keep := func(row *trigger.Effect) bool {
 		recent := !row.CreatedAt.Before(a.now.Add(-span))
 		if recent {
@@ -61,8 +67,7 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 		}
 		return recent
 	}
-	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows, Fields: append([]string{"id"}, activityFields...)}
-	var err error
+	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows, Fields: activityFields}
 	if a.counter, a.complete = store.(trigger.LaunchCounter); a.counter == nil {
 		a.complete, err = visitNewest(ctx, store, q, activityReads, keep)
 		return a, err
@@ -185,7 +190,7 @@ func ReadOverview(ctx context.Context, store trigger.Store, tenantID string) (*O
 	waits := func(e *trigger.Effect) bool { return !retries(e) && e.Kind.Launches() }
 	o := &Overview{
 		Unread: max(0, head.Seq-head.Cursor), Retrying: a.count(retries, trigger.StatePending),
-		Waiting: a.count(waits, trigger.StatePending),
+		Waiting: a.count(waits, trigger.StatePending, trigger.StateWaiting),
 		Running: a.count(all, trigger.StateClaimed, trigger.StateRunning), Held: a.count(all, trigger.StateHeld),
 		Failed: a.count(all, trigger.StateFailed), Reconcile: a.count(all, trigger.StateReconcile),
 	}

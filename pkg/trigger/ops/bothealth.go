@@ -87,7 +87,7 @@ func ReadBotHealth(ctx context.Context, store trigger.Store, tenantID string, bo
 func (a *activity) bot(b *trigger.Bot) BotHealth {
 	own := func(e *trigger.Effect) bool { return e.BotID == b.ID }
 	h := BotHealth{
-		Bot: b.Name(), State: BotUnknown, MaxRun: b.MaxRunning(), Waiting: a.count(own, trigger.StatePending),
+		Bot: b.Name(), State: BotUnknown, MaxRun: b.MaxRunning(), Waiting: a.count(own, trigger.StatePending, trigger.StateWaiting),
 		Running: a.count(own, trigger.StateClaimed, trigger.StateRunning), Reconcile: a.count(own, trigger.StateReconcile),
 	}
 	h.CountedFrom = a.countedFrom()

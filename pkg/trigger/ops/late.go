@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,6 +18,7 @@ const failingFor = 10 * time.Minute
 // lateFields are the fields of pending rows that are read.
 var lateFields = []string{
 	"kind", "lane", "bot_id", "subscription_id", "projection_id", "hook_id", "card_id", "event.card", "errors", "failing_since", "not_before", "created_at", "slot", "counted_on", "person",
+	"order_key",
 }
 
 // Late returns the tenant's effects that should have been launched by now, by bot and error.
@@ -49,6 +51,7 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		}
 	}
 	groups := make(map[Trouble]int)
+	ofLine := make(map[string]int) // the trouble of a line's first row, by order key
 	for i := range rows {
 		row := &rows[i]
 		t := lateTrouble(tenantID, row, waits[i], failing[row.Lane])
@@ -74,6 +77,50 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		if out[n].Count++; t.Since.Before(*out[n].Since) {
 			out[n].Since = t.Since
 		}
+		if row.OrderKey != "" {
+			ofLine[row.OrderKey] = n
+		}
+	}
+	return h.addOrdered(ctx, tenantID, out, ofLine)
+}
+
+// addOrdered counts the rows that wait for their turn. They belong to the trouble of their line's first row
+// if that is late, and otherwise to one of their bot or action.
+func (h *health) addOrdered(ctx context.Context, tenantID string, out []Trouble, ofLine map[string]int) ([]Trouble, error) {
+	rows, err := awaitingTurn(ctx, h.Store, tenantID, causeRows, "order_key", "kind", "lane", "bot_id", "subscription_id", "created_at", "due_at", "event.card")
+	if err != nil {
+		return nil, err
+	}
+	paused := trigger.CoveredBy(h.pauses)
+	groups := make(map[Trouble]int)
+	for i := range rows {
+		row := &rows[i]
+		n, found := ofLine[row.OrderKey]
+		if !found {
+			since := cmp.Or(row.DueAt, row.CreatedAt)
+			if !h.running || paused(tenantID, row.Lane) || h.now.Sub(since) <= healthPatience {
+				continue
+			}
+			t := Trouble{
+				Kind: TroubleWaiting, Severity: SeverityInfo, Tenant: tenantID, Bot: tracker.NameOf(row.BotID), Action: row.Kind == trigger.KindAction,
+				Cause: "their trigger has an order, and an earlier launch must be sent first",
+			}
+			if t.Action {
+				t.Subscription = tracker.NameOf(row.SubscriptionID)
+			}
+			if n, found = groups[t]; !found {
+				n = len(out)
+				groups[t] = n
+				t.Effect = row.ID
+				t.Card = row.Event.Card
+				out = append(out, t)
+			}
+			if out[n].Since == nil || since.Before(*out[n].Since) {
+				out[n].Since = &since
+			}
+		}
+		out[n].Count++
+		out[n].AtLeast = out[n].AtLeast || len(rows) == causeRows
 	}
 	return out, nil
 }

@@ -77,7 +77,7 @@ func (x *Explainer) Stats(ctx context.Context, tenantID string, subs []trigger.S
 func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now time.Time, out *SubscriptionStats) error {
 	q := trigger.EffectQuery{
 		TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: s.ID}, Limit: statsPage,
-		Fields: []string{"state", "created_at", "card_id", "event.card"},
+		Fields: []string{"state", "reason", "created_at", "card_id", "event.card"},
 	}
 	complete, err := visitNewest(ctx, x.store, q, statsRowsMax/statsPage, func(row *trigger.Effect) bool {
 		if row.IsThen() {
@@ -95,7 +95,7 @@ func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now 
 		switch {
 		case row.State.Parked():
 			out.DaysFailed[day]++
-		case row.State.Live():
+		case row.State.Live(), row.AwaitsTurn():
 			out.Waiting++
 		}
 		return true

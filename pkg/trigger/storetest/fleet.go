@@ -47,6 +47,11 @@ func (b *suite) TestFleet_CountsRowsOfEachState(t *testing.T) {
 		laneRow(10, trigger.StateDone, lane, ago), laneRow(11, trigger.StateDiscarded, lane, ago), odd,
 		laneRow(13, trigger.StatePending, "projection:p1", now), laneRow(14, trigger.StateRunning, lane, soon),
 	)
+	for i, reason := range []trigger.Reason{trigger.ReasonOrder, trigger.ReasonOrder, trigger.ReasonNotDue, trigger.ReasonBlocked} {
+		row := laneRow(20+i, trigger.StateWaiting, lane, ago)
+		row.Reason, row.OrderKey = reason, "s1"
+		b.materialize(t, row)
+	}
 	madeGood := laneRow(98, trigger.StateFailed, "bot:zz", now)
 	madeGood.MadeGoodBy = "a later row"
 	b.materialize(t, madeGood)
@@ -59,7 +64,7 @@ func (b *suite) TestFleet_CountsRowsOfEachState(t *testing.T) {
 	}
 	want := map[string]int64{
 		trigger.FleetReady: 5, trigger.FleetPaused: 0, trigger.FleetRetrying: 1, trigger.FleetInFlight: 1, trigger.FleetExpired: 1,
-		trigger.FleetRunning: 1, trigger.FleetFailed: 1, trigger.FleetReconcile: 1, trigger.FleetHeld: 1,
+		trigger.FleetRunning: 1, trigger.FleetFailed: 1, trigger.FleetReconcile: 1, trigger.FleetHeld: 1, trigger.FleetOrdered: 2,
 	}
 	got := b.fleet(t, now, 100)
 	require.Equal(t, want, got.Effects)
