@@ -274,8 +274,7 @@ func (a *Announcer) unanswered(ctx context.Context, asked *trigger.Effect) error
 
 // giveTime lets silent runs be heard of again, since triggerd was away.
 func (a *Announcer) giveTime(ctx context.Context, rows ...trigger.Effect) error {
-	_, err := a.Outbox.EffectUpdateMany(ctx, rows, trigger.SetField("not_before", a.Clock.Now().Add(reportAgain), trigger.StateRunning))
-	return err
+	return a.update(ctx, rows, trigger.SetField("not_before", a.Clock.Now().Add(reportAgain), trigger.StateRunning))
 }
 
 // silent reports whether nothing was heard of the row's run in time.
@@ -365,7 +364,7 @@ func (a *Announcer) told(ctx context.Context, rows []trigger.Effect) error {
 		if now := a.Clock.Now(); n.discard {
 			step.Set["state"], step.Set["updated_at"], step.Set["done_at"] = trigger.StateDiscarded, now, now
 		}
-		if _, err := a.Outbox.EffectUpdateMany(ctx, alike[n], step); err != nil {
+		if err := a.update(ctx, alike[n], step); err != nil {
 			return err
 		}
 	}
@@ -374,6 +373,14 @@ func (a *Announcer) told(ctx context.Context, rows []trigger.Effect) error {
 
 // mark puts the announcement of the rows off.
 func (a *Announcer) mark(ctx context.Context, rows []trigger.Effect, until time.Time) error {
-	_, err := a.Outbox.EffectUpdateMany(ctx, rows, trigger.SetField("announce_at", until, trigger.States()...))
-	return err
+	return a.update(ctx, rows, trigger.SetField("announce_at", until, trigger.States()...))
+}
+
+// update applies a step to those of the rows that have not changed since they were read.
+func (a *Announcer) update(ctx context.Context, rows []trigger.Effect, step trigger.Step) error {
+	n, err := a.Outbox.EffectUpdateMany(ctx, rows, step)
+	if err != nil || n == len(rows) {
+		return err
+	}
+	return checkSkipped(ctx, a.Runs.Outbox, rows, step, n)
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -17,11 +19,15 @@ const fullWait = time.Minute
 const slotsPerRound = 4
 
 // slotFields are the fields of rows that say what becomes of their slots.
-var slotFields = []string{"state", "slot", "not_before", "doubt_until", "updated_at", "claim_id", "announce_at", "kind"}
+var slotFields = append([]string{"slot", "not_before", "doubt_until"}, comparedFields...)
 
-// botSlots returns the slots of a bot. It frees those that rows have kept for long enough.
-func botSlots(ctx context.Context, outbox trigger.EffectOutbox, bot *trigger.Bot, now time.Time) (trigger.Slots, error) {
-	for range 3 { // a row may change at the same time
+// freeAttempts is how often botSlots tries to free a slot, whose row may change at the same time.
+const freeAttempts = 3
+
+// botSlots returns the slots of a bot. It frees those that rows have kept for long enough. One that
+// can't be freed stays taken, and the others are used.
+func botSlots(ctx context.Context, outbox trigger.EffectOutbox, log *zerolog.Logger, bot *trigger.Bot, now time.Time) (trigger.Slots, error) {
+	for attempts := 0; ; attempts++ {
 		holders, err := outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID, Fields: slotFields})
 		if err != nil {
 			return trigger.Slots{}, err
@@ -30,17 +36,20 @@ func botSlots(ctx context.Context, outbox trigger.EffectOutbox, bot *trigger.Bot
 		if len(slots.Over) == 0 {
 			return slots, nil
 		}
+		if attempts == freeAttempts {
+			log.Warn().Str("tenant", bot.TenantID).Str("bot", bot.ID).Str("effect", slots.Over[0].ID).Msg("worker: a launch's slot could not be freed; will retry")
+			return slots, nil
+		}
 		if _, err := outbox.EffectUpdateMany(ctx, slots.Over, trigger.FreeSlotStep(now)); err != nil {
 			return trigger.Slots{}, err
 		}
 	}
-	return trigger.Slots{}, nil
 }
 
 // claimSlots claims rows of a bot that runs a limited number of launches. Each row gets a slot
 // (W13, limits). If none is free, it also returns when to look again.
 func (w *EffectWorker) claimSlots(ctx context.Context, p trigger.ClaimParams, bot *trigger.Bot) (rows []trigger.Effect, again time.Time, err error) {
-	slots, err := botSlots(ctx, w.Outbox, bot, p.Now)
+	slots, err := botSlots(ctx, w.Outbox, &w.Logger, bot, p.Now)
 	if err != nil {
 		return nil, time.Time{}, err
 	}

@@ -99,14 +99,25 @@ func (v *Evaluator) uncountForDay(ctx context.Context, row *trigger.Effect) {
 		return
 	}
 	row.CountedOn = ""
+	if err := v.uncountLaunch(ctx, row.TenantID, day); err != nil {
+		v.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: a launch that the bot did not accept still counts towards the daily limit")
+	}
+}
+
+// uncountLaunch subtracts a launch from a tenant's day.
+func (v *Evaluator) uncountLaunch(ctx context.Context, tenantID, day string) error {
 	for range retry.Attempts(ctx) {
-		u, err := v.Config.Usage().Get(ctx, row.TenantID, day)
+		u, err := v.Config.Usage().Get(ctx, tenantID, day)
+		if errors.Is(err, tracker.ErrNotFound) { // the day is past its retention
+			return nil
+		}
 		if err != nil || u.Launches == 0 {
-			return
+			return err
 		}
 		u.Launches, u.Revision = u.Launches-1, u.Revision+1
-		if !errors.Is(v.Config.Usage().Save(ctx, u), tracker.ErrConflict) {
-			return
+		if err := v.Config.Usage().Save(ctx, u); !errors.Is(err, tracker.ErrConflict) {
+			return err
 		}
 	}
+	return tracker.ErrConflict
 }

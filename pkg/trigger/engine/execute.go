@@ -225,7 +225,7 @@ func (w *EffectWorker) yieldSlot(ctx context.Context, row *trigger.Effect, bot *
 	if bot == nil || s.Error == nil || s.To != trigger.StatePending || !s.NotBefore.Before(s.DoubtUntil) || s.At.Sub(s.FailingSince) < slotPatience {
 		return
 	}
-	if slots, err := botSlots(ctx, w.Outbox, bot, s.At); err != nil || len(slots.Free) > 0 {
+	if slots, err := botSlots(ctx, w.Outbox, &w.Logger, bot, s.At); err != nil || len(slots.Free) > 0 {
 		return
 	}
 	if due, ok, err := w.Outbox.EffectNextDue(ctx, row.TenantID, row.Lane); err == nil && ok && !due.After(s.At) {

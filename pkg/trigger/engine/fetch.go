@@ -165,7 +165,7 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	if paused, err := w.isPaused(ctx, run, key, p.Now); err != nil || paused {
 		return nil, err
 	}
-	holders, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID, Fields: append(slices.Clone(slotFields), "card_id")})
+	holders, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID, Fields: []string{"state", "claim_id", "card_id"}})
 	if err != nil {
 		return nil, err
 	}

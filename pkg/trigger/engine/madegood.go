@@ -8,10 +8,9 @@ import (
 )
 
 // madeGoodFields are what markMadeGood reads of rows, and what a conditional write needs.
-var madeGoodFields = []string{
-	"tenant_id", "kind", "state", "outcome", "subscription_id", "card_id", "made_good_by", "run.started_at", "history", "created_at",
-	"claim_id", "updated_at", "announce_at",
-}
+var madeGoodFields = append([]string{
+	"kind", "outcome", "subscription_id", "card_id", "made_good_by", "run.started_at", "history", "created_at",
+}, comparedFields...)
 
 // markMadeGood marks the failed launches that a later run has made good, for the cards of those rows
 // that have just failed or succeeded. Each of the two rows is announced after it was written, so

@@ -93,7 +93,7 @@ func (r *Releaser) Release(ctx context.Context, key trigger.SubscriptionKey) (re
 			if end.ordered {
 				to = trigger.StateWaiting
 			}
-			n, err := r.Outbox.EffectUpdateMany(ctx, ends[end], trigger.ReleaseStep(to, end.tried, now))
+			n, err := updateAsRead(ctx, r.Outbox, ends[end], trigger.ReleaseStep(to, end.tried, now))
 			if err != nil {
 				r.Mark(ctx, marks.List()) // perhaps only the answer is lost
 				return released, err

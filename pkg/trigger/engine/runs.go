@@ -137,7 +137,7 @@ func (r *Runs) apply(ctx context.Context, row *trigger.Effect, step trigger.Step
 	if !needsSlot {
 		return r.Outbox.EffectUpdateMany(ctx, []trigger.Effect{*row}, step)
 	}
-	slots, err := botSlots(ctx, r.Outbox, bot, r.Clock.Now())
+	slots, err := botSlots(ctx, r.Outbox, &r.Logger, bot, r.Clock.Now())
 	if err != nil {
 		return 0, err
 	}
@@ -204,7 +204,7 @@ func (r *Runs) Lose(ctx context.Context, row *trigger.Effect) (*trigger.Effect, 
 	if err != nil {
 		return nil, err
 	}
-	n, err := r.Outbox.EffectUpdateMany(ctx, []trigger.Effect{*row}, step)
+	n, err := updateAsRead(ctx, r.Outbox, []trigger.Effect{*row}, step)
 	if err != nil || n == 0 {
 		return nil, err
 	}

@@ -120,7 +120,7 @@ func (s *Scheduler) serve(ctx context.Context, key trigger.SubscriptionKey, now 
 			to.LastSeq = seqs[event.EID]
 		}
 	}
-	moved, err := s.Store.ScheduleMove(ctx, sub, to)
+	moved, err := moveSchedule(ctx, s.Store, sub, to)
 	if moved && to.Skipped.From != sub.Schedule.Skipped.From { // not again for those that follow
 		s.Logger.Warn().Str("tenant", sub.TenantID).Str("subscription", sub.ID).Time("from", to.Skipped.From).Time("to", to.Skipped.To).
 			Str("why", string(to.Skipped.Why)).Msg("scheduler: scheduled times were skipped")

@@ -30,7 +30,7 @@ func (w *waits) refresh(ctx context.Context, sub *trigger.Subscription) error {
 		if sub.Schedule.Backfill, err = w.backfill(ctx, sub); err != nil {
 			return fmt.Errorf("start the timer for existing cards: %w", err)
 		}
-		if moved, err := w.store.ScheduleMove(ctx, sub, sub.Schedule); !moved {
+		if moved, err := moveSchedule(ctx, w.store, sub, sub.Schedule); !moved {
 			return err
 		}
 	}
@@ -38,7 +38,7 @@ func (w *waits) refresh(ctx context.Context, sub *trigger.Subscription) error {
 		return err
 	}
 	w.wake()
-	_, err := w.store.ScheduleMove(ctx, sub, trigger.ScheduleStatus{Backfill: sub.Schedule.Backfill})
+	_, err := moveSchedule(ctx, w.store, sub, trigger.ScheduleStatus{Backfill: sub.Schedule.Backfill})
 	return err
 }
 

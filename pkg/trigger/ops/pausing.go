@@ -3,6 +3,7 @@ package ops
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 
@@ -88,11 +89,16 @@ func (dl *DeadLetters) Resume(ctx context.Context, tenantID, botID string) (bool
 
 // tryNow makes the bot's oldest launch due that waits for its next attempt.
 func (dl *DeadLetters) tryNow(ctx context.Context, tenantID, botID string) error {
-	rows, err := dl.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StatePending, BotID: botID}, Limit: 1})
-	if err == nil && len(rows) > 0 {
-		_, err = dl.Outbox.EffectUpdateMany(ctx, rows, trigger.SetField("not_before", dl.Clock.Now(), trigger.StatePending))
+	for range retry.Attempts(ctx) {
+		rows, err := dl.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StatePending, BotID: botID}, Limit: 1})
+		if err != nil || len(rows) == 0 || !rows[0].NotBefore.After(dl.Clock.Now()) {
+			return err
+		}
+		if n, err := dl.Outbox.EffectUpdateMany(ctx, rows, trigger.SetField("not_before", dl.Clock.Now(), trigger.StatePending)); n > 0 || err != nil {
+			return err
+		}
 	}
-	return err
+	return fmt.Errorf("retry the oldest launch of %s: %w", botID, tracker.ErrConflict)
 }
 
 // unpause deletes a pause, and reports whether there was one.

@@ -1,0 +1,115 @@
+package enginetest
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// unmatched is a store in which some conditional writes match nothing, although nothing has changed.
+type unmatched struct {
+	*boardmem.Store
+	// field selects the steps: those that set it.
+	field string
+}
+
+func (s unmatched) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, step trigger.Step) (int, error) {
+	if _, sets := step.Set[s.field]; sets {
+		return 0, nil
+	}
+	return s.Store.EffectUpdateMany(ctx, rows, step)
+}
+
+func (s unmatched) ScheduleMove(context.Context, *trigger.Subscription, trigger.ScheduleStatus) (bool, error) {
+	return false, nil
+}
+
+func withUnmatched(t *testing.T, name, field string, launch bots, scenario func(t *testing.T, r *replica)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) { scenario(t, newReplica(unmatched{boardmem.New(), field}, "r1", launch)) })
+	})
+}
+
+// launchFor fires a new trigger of the bot "bot", lets time pass, stops the engine, and returns its log.
+func (r *replica) launchFor(t *testing.T, d time.Duration, with ...func(*trigger.Subscription)) string {
+	t.Helper()
+	r.subscribe(t, tenant, "s", "bot", "go", with...)
+	stop := r.startAll(t)
+	r.card(t, tenant, "c1", "go")
+	pass(d)
+	stop()
+	return r.log.String()
+}
+
+func TestAWriteThatShouldHaveMatchedIsNotSilent(t *testing.T) {
+	t.Parallel()
+	const notWritten = "acme/000000000001|s was not written, although it has not changed"
+	fails := func(err error) bots {
+		return func(_ context.Context, l trigger.LaunchRequest) (trigger.Launched, error) {
+			if l.SubscriptionID != "s" {
+				return trigger.Launched{}, nil
+			}
+			return trigger.Launched{}, err
+		}
+	}
+	withUnmatched(t, "a slot is freed", "slot", fails(errors.New("no response")), func(t *testing.T, r *replica) {
+		r.reporting(t, "bot", func(s *trigger.BotSpec) {
+			s.Replay = trigger.ReplayUnsafe
+			s.SilentAfter = "1m"
+		})
+		r.launchFor(t, 2*time.Minute)
+		r.subscribe(t, tenant, "other", "bot", "next")
+		stop := r.startAll(t)
+		r.card(t, tenant, "c2", "next")
+		pass(time.Second)
+		stop()
+		require.Equal(t, 1, r.in(t, trigger.StateRunning), "the other slots are free")
+		require.Contains(t, r.log.String(), `"effect":"acme/000000000001|s","message":"worker: a launch's slot could not be freed`)
+	})
+	withUnmatched(t, "a failure is announced", "told", fails(&trigger.LaunchError{Permanent: true, Definite: true}), func(t *testing.T, r *replica) {
+		r.bot(t, tenant, "bot")
+		require.Contains(t, r.launchFor(t, time.Minute), notWritten)
+	})
+	withUnmatched(t, "a silent run is lost", "run", acceptsAll, func(t *testing.T, r *replica) {
+		r.reporting(t, "bot", func(s *trigger.BotSpec) { s.SilentAfter = "1m" })
+		require.Contains(t, r.launchFor(t, 10*time.Minute), notWritten)
+	})
+	withUnmatched(t, "a pause ends", "state", acceptsAll, func(t *testing.T, r *replica) {
+		r.bot(t, tenant, "bot")
+		r.launchFor(t, time.Second, func(s *trigger.Subscription) { s.Paused = true })
+		_, _, err := r.Dead.SubscriptionResume(t.Context(), tenant, "s", "cli:mona")
+		stop := r.startAll(t)
+		pass(time.Minute)
+		stop()
+		require.Contains(t, r.log.String(), notWritten, "the resume returned: %v", err)
+	})
+	withUnmatched(t, "a bot is resumed", "not_before", fails(&trigger.LaunchError{Definite: true, RetryAfter: time.Minute}), func(t *testing.T, r *replica) {
+		r.bot(t, tenant, "bot")
+		require.NoError(t, r.store.Tenants().Save(t.Context(), &trigger.Tenant{ID: tenant, Revision: 1}))
+		r.launchFor(t, time.Second)
+		_, err := r.Dead.Resume(t.Context(), tenant, "bot")
+		require.ErrorIs(t, err, tracker.ErrConflict)
+	})
+	withUnmatched(t, "a schedule moves", "", acceptsAll, func(t *testing.T, r *replica) {
+		r.bot(t, tenant, "bot")
+		r.subscribe(t, tenant, "s", "bot", "", func(s *trigger.Subscription) {
+			s.If = trigger.Conditions{}
+			s.On.Schedule = "* * * * *"
+			s.Schedule = trigger.ScheduleStatus{NextAt: time.Now(), DueAt: time.Now()}
+		})
+		require.NoError(t, r.Scheduler.Start(t.Context()))
+		pass(10 * time.Second)
+		r.Scheduler.Stop()
+		require.Contains(t, r.log.String(), "the schedule of s was not written, although it has not changed")
+	})
+}
