@@ -47,6 +47,11 @@ func (w giteaWorld) fail(path string, status int) {
 	})
 }
 
+// addWebhook sends webhooks to the replica, until that is restarted.
+func (w giteaWorld) addWebhook() {
+	w.repo.Hook(w.t, w.request(Webhook{}).URL.String(), Secret)
+}
+
 // pollOnce makes the hook's next poll due, and returns its problem.
 func (w giteaWorld) pollOnce() string {
 	w.t.Helper()
@@ -152,6 +157,15 @@ func TestAnOptionalPartFailsNoPoll(t *testing.T) {
 	}
 }
 
+func TestALookUpDoesWithoutFailingBlockers(t *testing.T) {
+	t.Parallel()
+	w := newGiteaWorld(t, false)
+	w.addWebhook()
+	w.fail("/dependencies", http.StatusInternalServerError)
+	w.repo.Open(t, writer, "one").Label(t, writer, "agent")
+	require.Equal(t, map[string]int{"one: labeled": 1}, w.fired())
+}
+
 func TestOneIssueHidesNoOtherBlockers(t *testing.T) {
 	t.Parallel()
 	w := newGiteaWorld(t, false)
@@ -218,7 +232,7 @@ func TestExclusiveLabelsAreSwapped(t *testing.T) {
 func TestAColumnFollowsItsRenamedLabel(t *testing.T) {
 	t.Parallel()
 	w := newGiteaWorld(t, false)
-	w.repo.Hook(t, "http://"+w.replica.Addr()+"/v1/tenants/"+tenantID+"/hooks/"+hookID, Secret)
+	w.addWebhook()
 	old := w.repo.Open(t, writer, "old")
 	old.Label(t, writer, "status/Ready")
 	w.fired()
@@ -282,7 +296,7 @@ func TestRowsAreRetriedOnceTheTokenWorks(t *testing.T) {
 	w.edit("blocked", tracker.Edit{Column: "done"})
 	unclosed := failed(1)
 
-	w.repo.Hook(t, "http://"+w.replica.Addr()+"/v1/tenants/"+tenantID+"/hooks/"+hookID, Secret)
+	w.addWebhook()
 	w.fail("/", http.StatusUnauthorized)
 	issue.Label(t, writer, "agent")
 	issue.Comment(t, writer, "Thanks")
