@@ -47,7 +47,9 @@ func (c *textCheck) add(approvals ...tracker.Approval) {
 }
 
 // approved reports whether one of the approvals covers the current text.
-func (c *textCheck) approved() bool { return slices.ContainsFunc(c.approvals, c.text.Covers) }
+func (c *textCheck) approved() bool {
+	return slices.ContainsFunc(c.approvals, c.text.Covers)
+}
 
 // hold returns the reason for which the launch is held; "" if it is not.
 func (c *textCheck) hold(ctx context.Context, bot trigger.BotKind) (trigger.Reason, error) {
