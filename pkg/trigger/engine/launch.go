@@ -135,6 +135,9 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	if err != nil {
 		return "", permanentError("%v", err)
 	}
+	if len(vars) == 0 && v.sharedWithOldVersion(row) {
+		vars = nil
+	}
 	event := row.Event
 	event.TraceParent = "" // it is sent in a header
 	// A bot could mistake the presumed trust for the verified one.
