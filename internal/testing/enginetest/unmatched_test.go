@@ -112,4 +112,11 @@ func TestAWriteThatShouldHaveMatchedIsNotSilent(t *testing.T) {
 		r.Scheduler.Stop()
 		require.Contains(t, r.log.String(), "the schedule of s was not written, although it has not changed")
 	})
+	withUnmatched(t, "a timer ends", "due_at", acceptsAll, func(t *testing.T, r *replica) {
+		r.bot(t, tenant, "bot")
+		require.Contains(t, r.launchFor(t, 2*time.Minute, func(s *trigger.Subscription) {
+			s.For = "1m"
+			s.Timer.ID = "timer"
+		}), notWritten)
+	})
 }

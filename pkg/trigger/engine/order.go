@@ -106,7 +106,7 @@ func advanceLines(
 		}
 		// Before the release: after a crash in between, the first row is still looked at.
 		if len(second) > 0 {
-			if _, err := outbox.EffectUpdateMany(ctx, second, *lookStep(now.Add(lineCheckMin))); err != nil {
+			if _, err := updateAsRead(ctx, outbox, second, *lookStep(now.Add(lineCheckMin))); err != nil {
 				return nil, woke, err
 			}
 		}

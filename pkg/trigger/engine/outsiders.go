@@ -225,6 +225,6 @@ func Rescreen(ctx context.Context, store trigger.Store, card *tracker.Card) erro
 	for i := range rows {
 		marks.at(card.TenantID, trigger.LanePromotions, rows[i].NotBefore)
 	}
-	_, err = store.EffectUpdateMany(ctx, rows, trigger.SetField("lane", trigger.LanePromotions, trigger.StatePending))
+	_, err = updateAsRead(ctx, store, rows, trigger.SetField("lane", trigger.LanePromotions, trigger.StatePending))
 	return errors.Join(err, markLanes(ctx, store, marks.List()))
 }

@@ -142,7 +142,7 @@ func (w *waits) decide(ctx context.Context, all []trigger.Effect) (others []trig
 	for _, v := range verdicts {
 		rows := alike[v]
 		step := v.step(view.now)
-		_, failed := w.store.EffectUpdateMany(ctx, rows, step)
+		_, failed := updateAsRead(ctx, w.store, rows, step)
 		err = errors.Join(err, failed)
 		if v.State != trigger.StatePending && v.Reason != trigger.ReasonOrder {
 			changed = append(changed, rows...)
