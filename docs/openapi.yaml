@@ -16,6 +16,8 @@ components:
     Account:
       additionalProperties: false
       properties:
+        chooses_column:
+          type: boolean
         hook_id:
           type: string
         login:
@@ -578,7 +580,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. By default the launch is held if the trigger requires a label or an assignee
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose
           enum:
             - hold
             - allow
@@ -1754,7 +1756,7 @@ components:
       additionalProperties: false
       properties:
         body:
-          description: at most 4 KiB; a card can have 200 comments of 256 KiB in total
+          description: at most 4 KiB; a card keeps 200 comments of 256 KiB in total, and drops those of outsiders first, then the oldest
           format: multiline
           maxLength: 4096
           minLength: 1
@@ -2080,7 +2082,7 @@ components:
         loop_cut:
           type: boolean
         outsider:
-          description: "set if the event was reported as an outsider's: the launch would be held, or the event ignored"
+          description: "set if the event was reported as an outsider's, or the card now has an outsider's text without an approval: the launch would be held, or the event ignored"
           enum:
             - hold
             - ignore
@@ -2584,9 +2586,13 @@ components:
           type: string
         kind:
           type: string
+        late_comment:
+          type: string
         logged_at:
           format: date-time
           type: string
+        mirrors_decision:
+          type: boolean
         notice:
           $ref: "#/components/schemas/Notice"
         on_behalf_of:
@@ -3255,6 +3261,9 @@ components:
           type: string
         repository:
           type: string
+        signed:
+          description: it was rejected although its signature was valid
+          type: boolean
         status:
           enum:
             - accepted
@@ -3278,6 +3287,10 @@ components:
       properties:
         card:
           description: the name, the id or a link of the event's card. If no card has it, the event has no card
+          maxLength: 4096
+          type: string
+        each:
+          description: a list of objects in CEL, such as data.alerts. Each item becomes an event, and is the data that the other fields read
           maxLength: 4096
           type: string
         id:
@@ -5290,7 +5303,7 @@ components:
             - trigger
           type: string
         outsiders:
-          description: what an event does if its actor lacks triage access on the tracker. By default the launch is held if the trigger requires a label or an assignee
+          description: what an event does if its actor lacks triage access on the tracker. hold and ignore also hold a launch while the card has such a person's text without an approval. By default the launch is held if the trigger requires a label, an assignee, or a column that outsiders can choose
           enum:
             - hold
             - allow
@@ -6204,7 +6217,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Apply a triggers.yaml to all tenants that it describes. For admins.
+      summary: Apply a triggers.yaml to all tenants that it describes, or its top-level lists to the only tenant. For admins.
       tags:
         - apply
       x-roles:
@@ -6681,7 +6694,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Apply a triggers.yaml that describes only this tenant.
+      summary: Apply a triggers.yaml that has top-level lists, or describes only this tenant.
       tags:
         - apply
       x-roles:
