@@ -42,7 +42,7 @@ func TestLocalAgentRecipes(t *testing.T) {
 		out.await(t, ": done")
 		stopRunner(t, runner)
 		agent := find(t, out.String(), `called: (\w+)`)
-		require.Regexp(t, regexp.QuoteMeta(agent+" "+want[agent])+" branch=triggerd/coder/work-\\S+ input=# work-\\d: It's `broken`"+`\|\|--yolo \$\(exit 1\)\|\n`, out.String())
+		require.Regexp(t, regexp.QuoteMeta(agent+" "+want[agent])+" branch=triggerd/coder/work-\\S+ input=# work-\\d: It's `broken`"+`\|\|> --yolo \$\(exit 1\)\|\n`, out.String())
 		require.NotContains(t, out.String(), "No tools")
 		delete(want, agent)
 	}
