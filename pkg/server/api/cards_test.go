@@ -320,7 +320,7 @@ func TestMovesAtOnce(t *testing.T) {
 	}
 	done := make(chan error, 2*n)
 	for i := range n {
-		for _, f := range []edit{top, (&NamesBody{Add: []NameText{"x"}}).label()} {
+		for _, f := range []edit{top, b.api.labeling(&NamesBody{Add: []NameText{"x"}})} {
 			go func() {
 				_, err := api.changeCard(ctx, &CardInput{TenantInput{"acme"}, fmt.Sprint("c", i)}, &MatchInput{}, f)
 				done <- err
@@ -494,12 +494,12 @@ func TestBotsChangeHasItsCause(t *testing.T) {
 	b.rowIn(t, 1, trigger.StateDone, func(row *trigger.Effect) { row.CardID, row.ClaimedAt = "c1", b.Mem.Now() })
 	ctx := context.WithValue(t.Context(), tokenKey{}, &trigger.Token{Name: "implementer", Role: trigger.RoleBot, TenantID: "acme", BotID: servertest.BotID})
 	names := &NamesBody{Add: []NameText{"done"}}
-	_, err := b.api.changeCard(ctx, &CardInput{TenantInput{"acme"}, "c1"}, &MatchInput{}, names.label())
+	_, err := b.api.changeCard(ctx, &CardInput{TenantInput{"acme"}, "c1"}, &MatchInput{}, b.api.labeling(names))
 	require.NoError(t, err)
 	event := b.lastEvent(t)
 	require.Equal(t, tracker.Actor{Kind: tracker.ActorBot, ID: servertest.BotID, Name: "implementer"}, event.Actor)
 	require.True(t, event.Cause.Has("greet", "c1"))
 	b.Store.Fail("EffectList")
-	_, err = b.api.changeCard(ctx, &CardInput{TenantInput{"acme"}, "c1"}, &MatchInput{}, (&NamesBody{Add: []NameText{"more"}}).label())
+	_, err = b.api.changeCard(ctx, &CardInput{TenantInput{"acme"}, "c1"}, &MatchInput{}, b.api.labeling(&NamesBody{Add: []NameText{"more"}}))
 	require.Error(t, err, "none is made without its cause")
 }
