@@ -96,8 +96,11 @@ func (e *BoardEvent) Decides() bool {
 		return e.Account.IsZero()
 	case e.Account.Presumed == Outsider: // a commenter's access was looked up on arrival
 		return false
+	case e.Comment == nil:
+		return true
 	}
-	return e.Comment == nil || !e.onLinkedPull() && TypedCommand(e.Comment.Text).Name != ownCommand
+	fromEvent := e.Actor.Via != "" && e.Comment.URL == "" // such as a reply in Slack
+	return !fromEvent && !e.onLinkedPull() && TypedCommand(e.Comment.Text).Name != ownCommand
 }
 
 // onLinkedPull reports whether the event's comment was written on a pull request other than the card's own.

@@ -21,6 +21,7 @@ func TestW15_WhichEventsDecide(t *testing.T) {
 		"an unknown person's move":      {BoardEvent{Kind: KindMoved, Actor: Actor{Kind: ActorHuman}}, false},
 		"the author's label":            {BoardEvent{Kind: KindLabeled, Actor: mona, Account: Account{Login: "mona", Presumed: Trusted}}, false},
 		"a question to triggerd":        {BoardEvent{Kind: KindCommented, Actor: mona, Comment: &CommentText{Text: "`/triggerd why`"}}, false},
+		"a custom event's comment":      {BoardEvent{Kind: KindCommented, Actor: Actor{Kind: ActorHuman, ID: "U1", Via: "hook:slack"}, Comment: &CommentText{Text: "/fix"}}, false},
 		"a comment on the card's own":   {BoardEvent{Kind: KindCommented, Actor: mona, Comment: onPull, After: pull}, true},
 		"a comment on a linked request": {BoardEvent{Kind: KindCommented, Actor: mona, Comment: onPull, After: &Snapshot{}}, false},
 	} {

@@ -68,7 +68,9 @@ func (m *Matcher) Requires(e *trigger.Event, s tracker.Setting) bool {
 	if without.ColumnID == s.Column {
 		without.ColumnID = ""
 	}
-	holds := func(card *tracker.Snapshot) (bool, error) { return m.whenHolds(m.Seen(NewFacts(e)), &cardFacts{s: card}) }
+	holds := func(card *tracker.Snapshot) (bool, error) {
+		return m.whenHolds(m.Seen(NewFacts(e)), &cardFacts{s: card})
+	}
 	with, _ := holds(e.After) // a failed evaluation counts as false
 	still, err := holds(&without)
 	return with && !still && err == nil
