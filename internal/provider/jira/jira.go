@@ -79,9 +79,9 @@ type payload struct {
 		// A comment's webhook has only a few of the fields, and not the time of the last update.
 		Fields struct {
 			Summary                     string
-			Description                 field[text]
-			Labels                      field[[]string]
-			Assignee, Creator, Reporter field[user]
+			Description                 provider.Field[text]
+			Labels                      provider.Field[[]string]
+			Assignee, Creator, Reporter provider.Field[user]
 			Created, Updated            timestamp
 			Status                      struct {
 				ID, Name       string
@@ -101,17 +101,6 @@ type payload struct {
 
 // item is the change of one field.
 type item struct{ Field, FieldType, From, To, FromString, ToString string }
-
-// field tells a field that is null, and so empty, from one that is absent, and so unknown.
-type field[T any] struct {
-	present bool
-	value   T
-}
-
-func (f *field[T]) UnmarshalJSON(data []byte) error {
-	f.present = true
-	return json.Unmarshal(data, &f.value)
-}
 
 // user has an account in Jira Cloud, and a key and a name in Data Center.
 type user struct{ AccountID, AccountType, Key, Name, DisplayName string }
@@ -196,10 +185,10 @@ func (p *payload) comments(x tracker.External) []provider.Comment {
 func (p *payload) author(event string) provider.Person {
 	creator, reporter := p.Issue.Fields.Creator, p.Issue.Fields.Reporter
 	switch {
-	case reporter.value.AccountType == "customer":
-		return reporter.value.person()
-	case creator.present || reporter.present:
-		return cmp.Or(creator.value, reporter.value).person()
+	case reporter.Value.AccountType == "customer":
+		return reporter.Value.person()
+	case creator.Present || reporter.Present:
+		return cmp.Or(creator.Value, reporter.Value).person()
 	case event == eventCreated:
 		return p.User.person()
 	}
@@ -209,11 +198,11 @@ func (p *payload) author(event string) provider.Person {
 func (p *payload) report(x tracker.External, event string) provider.Report {
 	f := &p.Issue.Fields
 	i := provider.Issue{
-		External: x, Title: f.Summary, Body: tracker.ClipWithin(string(f.Description.value), tracker.BodyMaxBytes), Closed: f.Status.StatusCategory.Key == "done",
-		Labels: labels(f.Labels.value), Assignees: assignee(f.Assignee.value.named()),
+		External: x, Title: f.Summary, Body: tracker.ClipWithin(string(f.Description.Value), tracker.BodyMaxBytes), Closed: f.Status.StatusCategory.Key == "done",
+		Labels: labels(f.Labels.Value), Assignees: assignee(f.Assignee.Value.named()),
 		Author: p.author(event), CreatedAt: f.Created.at, UpdatedAt: f.Updated.at,
 		Omitted: provider.Omitted{
-			Body: !f.Description.present, Labels: !f.Labels.present, Assignees: !f.Assignee.present, Author: !f.Creator.present || !f.Reporter.present,
+			Body: !f.Description.Present, Labels: !f.Labels.Present, Assignees: !f.Assignee.Present, Author: !f.Creator.Present || !f.Reporter.Present,
 		},
 	}
 	i.Status = provider.Status{Named: status(f.Status.Name), Terminal: i.Closed}
@@ -237,7 +226,7 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 			actions = append(actions, provider.Difference(labels(strings.Fields(c.FromString)), labels(strings.Fields(c.ToString)), provider.Unlabeled, provider.Labeled)...)
 		case "assignee":
 			from, to := provider.Named{ID: c.From, Name: c.FromString}, provider.Named{ID: c.To, Name: c.ToString}
-			if u := f.Assignee.value; c.To != "" && slices.Contains([]string{u.AccountID, u.Key, u.Name}, c.To) {
+			if u := f.Assignee.Value; c.To != "" && slices.Contains([]string{u.AccountID, u.Key, u.Name}, c.To) {
 				to = u.named() // the item may have another of the user's ids, and never has the login
 			}
 			actions = append(actions, provider.Difference(assignee(from), assignee(to), provider.Unassigned, provider.Assigned)...)

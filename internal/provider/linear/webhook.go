@@ -43,21 +43,10 @@ type payload struct {
 	Data json.RawMessage
 	// UpdatedFrom has the previous value of each field that has changed, which may be null.
 	UpdatedFrom struct {
-		Title, Description, StateID, AssigneeID previous[string]
-		LabelIDs                                previous[[]string]
+		Title, Description, StateID, AssigneeID provider.Field[string]
+		LabelIDs                                provider.Field[[]string]
 	}
 	WebhookTimestamp float64
-}
-
-// previous tells a field that is null from one that is absent.
-type previous[T any] struct {
-	changed bool
-	value   T
-}
-
-func (p *previous[T]) UnmarshalJSON(data []byte) error {
-	p.changed = true
-	return json.Unmarshal(data, &p.value)
 }
 
 // Parse implements provider.Translator.
@@ -158,20 +147,20 @@ func (p *payload) parseIssue(hook *trigger.Hook, d *provider.Delivery) error {
 // changes returns the actions of an update. The move is last, so that its event has the new labels.
 func (p *payload) changes(hook *trigger.Hook, i *issue) (actions []provider.Action) {
 	was, now, sender := &p.UpdatedFrom, i.snapshot(hook), p.sender()
-	if was.Title.changed {
-		actions = append(actions, provider.Action{Kind: provider.Renamed, Value: provider.Named{Name: now.Title}, From: was.Title.value, By: i.editor(sender)})
+	if was.Title.Present {
+		actions = append(actions, provider.Action{Kind: provider.Renamed, Value: provider.Named{Name: now.Title}, From: was.Title.Value, By: i.editor(sender)})
 	}
-	if was.Description.changed {
-		actions = append(actions, provider.Action{Kind: provider.Edited, From: tracker.ClipWithin(was.Description.value, tracker.BodyMaxBytes), By: i.editor(sender)})
+	if was.Description.Present {
+		actions = append(actions, provider.Action{Kind: provider.Edited, From: tracker.ClipWithin(was.Description.Value, tracker.BodyMaxBytes), By: i.editor(sender)})
 	}
-	if was.LabelIDs.changed && (i.LabelIDs != nil || !now.Omitted.Labels) {
-		actions = append(actions, provider.Difference(byID(was.LabelIDs.value...), withIDs(now.Labels, i.LabelIDs...), provider.Unlabeled, provider.Labeled)...)
+	if was.LabelIDs.Present && (i.LabelIDs != nil || !now.Omitted.Labels) {
+		actions = append(actions, provider.Difference(byID(was.LabelIDs.Value...), withIDs(now.Labels, i.LabelIDs...), provider.Unlabeled, provider.Labeled)...)
 	}
-	if was.AssigneeID.changed {
-		actions = append(actions, provider.Difference(byID(was.AssigneeID.value), withIDs(now.Assignees, i.Assignee.ID), provider.Unassigned, provider.Assigned)...)
+	if was.AssigneeID.Present {
+		actions = append(actions, provider.Difference(byID(was.AssigneeID.Value), withIDs(now.Assignees, i.Assignee.ID), provider.Unassigned, provider.Assigned)...)
 	}
-	if was.StateID.changed {
-		actions = append(actions, provider.Action{Kind: provider.Moved, Value: now.Status.Named, From: was.StateID.value})
+	if was.StateID.Present {
+		actions = append(actions, provider.Action{Kind: provider.Moved, Value: now.Status.Named, From: was.StateID.Value})
 	}
 	for n := range actions {
 		actions[n].By = cmp.Or(actions[n].By, sender)
