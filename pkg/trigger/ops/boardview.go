@@ -3,6 +3,7 @@ package ops
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -240,10 +241,10 @@ func (x *Explainer) boardTriggers(ctx context.Context, board *tracker.Board) (ou
 // runsKnown is how long ago a run may have been that a card must show. Older ones may be gone.
 const runsKnown = 24 * time.Hour
 
-// runFields are what a BoardView needs of a row.
+// runFields are what a BoardView needs of a row to count it, and to choose the one that a card shows.
 var runFields = []string{
-	"id", "kind", "lane", "state", "outcome", "reason", "event_seq", "card_id", "subscription_id", "bot_id", "attempts", "not_before", "created_at", "updated_at", "done_at",
-	"run.state", "run.text", "run.url", "run.started_at", "run.heard_at", "event.kind", "event.card", "event.board_id", "made_good_by", "left", "retries", "run.stop_at", "run.stop_by", "order_key",
+	"kind", "lane", "state", "outcome", "reason", "card_id", "subscription_id", "bot_id", "created_at", "done_at", "made_good_by", "left", "event.board_id",
+	"run.state", "run.url", "run.started_at", "run.stop_at",
 }
 
 // addRuns adds the cards' latest runs. Without ids of cards it reads the tenant's newest rows, and
@@ -296,10 +297,31 @@ func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string,
 			c := &v.Columns[i].Cards[j]
 			c.setRun(ofCard[c.Card.ID], bots)
 			c.RunURL = LatestRunURL(ofCard[c.Card.ID])
-			runs = append(runs, c.Run)
+			if c.Run != nil {
+				runs = append(runs, c.Run)
+			}
 		}
 	}
+	if err := readWhole(ctx, x.store, v.Board.TenantID, runs); err != nil {
+		return err
+	}
 	return NameBlockers(ctx, x.store, v.Board.TenantID, runs...)
+}
+
+// readWhole replaces partial rows with those of a list. A row that was deleted meanwhile stays as it is.
+func readWhole(ctx context.Context, store trigger.Store, tenantID string, partial []*trigger.Effect) error {
+	if len(partial) == 0 {
+		return nil
+	}
+	byID := make(map[string]*trigger.Effect, len(partial))
+	for _, row := range partial {
+		byID[row.ID] = row
+	}
+	rows, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: slices.Collect(maps.Keys(byID))})
+	for i := range rows {
+		*byID[rows[i].ID] = rows[i]
+	}
+	return err
 }
 
 func (s *BoardSums) add(row *trigger.Effect) {
