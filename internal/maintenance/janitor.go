@@ -248,7 +248,7 @@ func (j *Janitor) unannounced(ctx context.Context, tenantID string, eids []strin
 	if len(rows) == 0 {
 		return nil, nil
 	}
-	return j.which(ctx, tenantID, rows, (*trigger.Effect).Unannounced, "state", "reason", "announce_at", "run", "told")
+	return j.which(ctx, tenantID, rows, (*trigger.Effect).Unannounced, "state", "reason", "announce_at", "run", "told", "has_then")
 }
 
 // rows removes done and discarded rows whose event is gone and will not be matched
@@ -322,7 +322,7 @@ func (j *Janitor) gone(ctx context.Context, tenantID string, rows []trigger.Effe
 		}
 	}
 	if len(launches) > 0 {
-		if launches, err = j.which(ctx, tenantID, slices.Compact(launches), func(*trigger.Effect) bool { return true }, "state"); err != nil {
+		if launches, err = j.which(ctx, tenantID, slices.Compact(launches), func(*trigger.Effect) bool { return true }, "id"); err != nil {
 			return nil, err
 		}
 	}

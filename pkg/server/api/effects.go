@@ -205,7 +205,7 @@ func (a *API) effectID(ctx context.Context, in *EffectInput) (string, error) {
 		return trigger.PoisonID(event), nil
 	}
 	// The subscription may have been deleted since.
-	rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: in.Tenant, EventID: event, Fields: []string{"id", "subscription_id", "hook_id"}})
+	rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: in.Tenant, EventID: event, Fields: []string{"subscription_id", "hook_id"}})
 	if err != nil {
 		return "", err
 	}

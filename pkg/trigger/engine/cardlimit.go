@@ -30,7 +30,7 @@ func OverCardLimit(ctx context.Context, outbox trigger.EffectOutbox, row *trigge
 	}
 	q := trigger.EffectQuery{
 		TenantID: row.TenantID, CardIDs: []string{row.CardID}, Newest: true, AfterID: row.ID, Limit: cardLimitPage,
-		Fields: []string{"kind", "state", "outcome", "reason", "subscription_id", "created_at"},
+		Fields: []string{"state", "outcome", "reason", "subscription_id", "created_at"},
 	}
 	for launches, read := 0, 0; ; {
 		rows, err := outbox.EffectList(ctx, q)

@@ -9,7 +9,7 @@ import (
 
 // madeGoodFields are what markMadeGood reads of rows, and what a conditional write needs.
 var madeGoodFields = append([]string{
-	"kind", "outcome", "subscription_id", "card_id", "made_good_by", "run.started_at", "history", "created_at",
+	"kind", "outcome", "subscription_id", "card_id", "made_good_by", "run.started_at", "done_at", "history", "created_at",
 }, comparedFields...)
 
 // markMadeGood marks the failed launches that a later run has made good, for the cards of those rows

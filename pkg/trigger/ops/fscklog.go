@@ -183,7 +183,7 @@ func (l *fsckLook) spentLost(ctx context.Context, head *trigger.Head, events []t
 		if len(usedBy) == 0 {
 			continue
 		}
-		rows, err := l.EffectList(ctx, trigger.EffectQuery{TenantID: head.TenantID, IDs: slices.Sorted(maps.Keys(usedBy)), Fields: []string{"state"}})
+		rows, err := l.EffectList(ctx, trigger.EffectQuery{TenantID: head.TenantID, IDs: slices.Sorted(maps.Keys(usedBy)), Fields: []string{"id"}})
 		if err != nil {
 			return err
 		}

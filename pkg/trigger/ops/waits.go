@@ -75,7 +75,7 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 	if bot.MaxRunning() > 0 {
 		c.holders, err = store.EffectList(ctx, trigger.EffectQuery{
 			TenantID: row.TenantID, SlotsOf: bot.ID,
-			Fields: []string{"state", "slot", "not_before", "doubt_until", "updated_at", "card_id", "worker", "claimed_at"},
+			Fields: []string{"state", "slot", "doubt_until", "updated_at", "card_id", "worker", "claimed_at"},
 		})
 		if err != nil {
 			return nil, err

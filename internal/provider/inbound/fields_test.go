@@ -1,0 +1,34 @@
+package inbound
+
+import (
+	"testing"
+
+	"github.com/triggerd/triggerd/internal/testing/partialrows"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestFields_LookUps(t *testing.T) {
+	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
+		h := new(Handler)
+		h.Store = w.Store
+		for i, row := range w.Rows {
+			row.ID += "-webhook"
+			row.EventSeq = int64(i % 2) // a webhook's row has no event
+			_, err := w.Store.EffectMaterialize(t.Context(), partialrows.Tenant, []trigger.Effect{row})
+			see(nil, err)
+		}
+		for _, row := range w.Rows {
+			see(h.awaitEarlier(t.Context(), &row) != nil, nil)
+		}
+	})
+}
+
+func TestFields_ReplayFailed(t *testing.T) {
+	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
+		see(nil, ReplayFailed(t.Context(), w.Store, &trigger.Hook{TenantID: partialrows.Tenant, ID: "tracker"}))
+		rows, err := w.Stored(t.Context())
+		for _, row := range rows {
+			see(row.State, err)
+		}
+	})
+}
