@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -200,7 +199,7 @@ func (a *automation) agent() (runs <-chan *botkit.Run, results chan<- error) {
 func (a *automation) connect() (*githubtest.GitHub, *githubtest.Repo) {
 	gh := githubtest.New(a.t)
 	repo := gh.Repo("octo/hello")
-	a.apply(regexp.MustCompile(`( +)provider: github`).ReplaceAllString(a.examples[followGitHub], "$0\n${1}server: "+gh.URL))
+	a.apply(strings.Replace(a.examples[followGitHub], "provider: github", "provider: github\n    server: "+gh.URL, 1))
 	a.server.api.GitHub.PublicURL = a.URL
 	a.post("github", `{"board":"team"}`)
 	return gh, repo

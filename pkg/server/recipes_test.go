@@ -190,7 +190,7 @@ func (s *service) serve(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, s.answer)
 }
 
-var recipe = regexp.MustCompile("(?s)```yaml\n(?:tenants:\n  - id: home\n)?( *bots:\n +- name: ([a-z]+)\n +url: (https?://[^/]+)/.*?)```")
+var recipe = regexp.MustCompile("(?s)```yaml\n(bots:\n  - name: ([a-z]+)\n    url: (https?://[^/]+)/.*?)```")
 
 // Each recipe of docs/recipes.md starts its service.
 func TestRecipes(t *testing.T) {
@@ -198,7 +198,7 @@ func TestRecipes(t *testing.T) {
 	page := manual.Read(t, "docs/recipes.md")
 	_, subscription, ok := strings.Cut(page.Section(t, "Add a trigger"), "```yaml\n")
 	require.True(t, ok)
-	subscription, _, _ = strings.Cut(strings.TrimPrefix(subscription, "tenants:\n  - id: home\n"), "```")
+	subscription, _, _ = strings.Cut(subscription, "```")
 	all := services()
 	for _, m := range recipe.FindAllStringSubmatch(page.Text, -1) {
 		bots, name, host := m[1], m[2], m[3]

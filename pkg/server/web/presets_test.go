@@ -117,15 +117,9 @@ func manualBots(t *testing.T) (bots []apply.Bot) {
 		require.NoError(t, yaml.Unmarshal([]byte(block.Text), &tree))
 		text, err := json.Marshal(tree)
 		require.NoError(t, err)
-		var file struct {
-			Tenants []struct{ Bots []apply.Bot }
-			Bots    []apply.Bot
-		}
+		var file struct{ Bots []apply.Bot }
 		require.NoError(t, json.Unmarshal(text, &file))
 		bots = append(bots, file.Bots...)
-		for _, tenant := range file.Tenants {
-			bots = append(bots, tenant.Bots...)
-		}
 	}
 	return bots
 }
