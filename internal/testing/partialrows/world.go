@@ -125,7 +125,7 @@ func (d dice) row(seq int64, sub *trigger.Subscription) trigger.Effect {
 		Run:     pick(d, nil, d.run()),
 		Event: trigger.Event{TenantID: Tenant, Seq: seq, Source: trigger.SourceBoard, LoggedAt: d.past(), BoardEvent: tracker.BoardEvent{
 			EID: fmt.Sprint("event", seq), Kind: pick(d, tracker.KindLabeled, tracker.KindCommented), At: d.past(), Bulk: pick(d, "", "bulk"), BoardID: pick(d, Board, Board, Board, "other"),
-			Actor: tracker.Actor{Kind: tracker.ActorHuman}, Account: tracker.Account{Presumed: pick(d, "", tracker.Outsider)},
+			CardRev: seq, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}, Account: tracker.Account{Presumed: pick(d, "", tracker.Outsider)},
 			CardID: cardID, Card: "work-" + cardID, After: &tracker.Snapshot{Title: "Card " + cardID}, Cause: tracker.Cause{}.With(fmt.Sprint("earlier", seq), cardID),
 		}},
 	}

@@ -120,3 +120,14 @@ func TestFields_Runs(t *testing.T) {
 		}
 	})
 }
+
+func TestFields_Approvals(t *testing.T) {
+	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
+		v := engineOf(w).Worker.Evaluator
+		for _, cardID := range partialrows.Cards {
+			check := &textCheck{Evaluator: v, text: &tracker.Card{TenantID: partialrows.Tenant, ID: cardID}}
+			err := check.searchHistory(t.Context())
+			see(check.approvals, err)
+		}
+	})
+}
