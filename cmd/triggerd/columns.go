@@ -46,7 +46,7 @@ var (
 	eventColumns = []column{
 		{head: "EVENT", path: "seq"},
 		{head: "CARD", show: cardOf},
-		{head: "KIND", path: "kind"},
+		{head: "KIND", show: eventKind},
 		{head: "CHANGE", show: changeOf, cut: true},
 		{head: "BY", show: actorOf, cut: true},
 		{head: "WHEN", path: "at"},
@@ -104,6 +104,14 @@ func commentAuthor(i item) string {
 // commentText returns a comment's text, without what an outsider may have hidden in it.
 func commentText(i item) string {
 	return trigger.Author{Outsider: i["outsider"] == true}.Visible(i.str("body"))
+}
+
+// eventKind returns an event's kind. An interrupted write leaves a number without an event.
+func eventKind(i item) string {
+	if i.str("source") == string(trigger.SourceVoid) {
+		return "(unused number)"
+	}
+	return i.str("kind")
 }
 
 // changeOf says what an event changed.

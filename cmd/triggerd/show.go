@@ -164,6 +164,9 @@ func showEffect(w io.Writer, row item) error {
 	if e.Row().Question() != "" && !e.Run.AnswerAtURL {
 		next = append(next, [2]string{"Answer:", "triggerd runs answer " + id + " 'TEXT'"})
 	}
+	if state == trigger.StateHeld && (e.Reason == trigger.ReasonOutsider || e.Reason == trigger.ReasonOutsiderEdit) && cardOf(row) != "" {
+		next = append(next, [2]string{"Read first:", "triggerd cards show " + cardOf(row)})
+	}
 	switch state {
 	case trigger.StateRunning:
 		next = append(next, [2]string{"Stop:", "triggerd launches stop " + id})

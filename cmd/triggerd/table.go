@@ -47,7 +47,10 @@ func (c *column) text(i item, wide bool) string {
 		return c.show(i)
 	}
 	if c.path == "at" || strings.HasSuffix(c.path, "_at") || strings.HasSuffix(c.path, "_since") {
-		if at := i.time(c.path); !at.IsZero() && !wide {
+		switch at := i.time(c.path); {
+		case at.IsZero():
+			return ""
+		case !wide:
 			return wording.Ago(at)
 		}
 	}

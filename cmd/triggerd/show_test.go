@@ -1,0 +1,36 @@
+package main
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// A release approves the card's text, which the launch does not show.
+func TestShowOfAnOutsidersHoldLeadsToTheCard(t *testing.T) {
+	t.Parallel()
+	shown := func(reason trigger.Reason) string {
+		var out strings.Builder
+		require.NoError(t, showEffect(&out, item{"id": "acme/000000000007|" + greetID, "state": "held", "reason": string(reason), "card": "octo/hello#12"}))
+		return out.String()
+	}
+	for _, reason := range []trigger.Reason{trigger.ReasonOutsider, trigger.ReasonOutsiderEdit} {
+		require.Regexp(t, `\nRead first: +triggerd cards show octo/hello#12\nRelease: `, shown(reason))
+	}
+	require.NotContains(t, shown(trigger.ReasonPaused), "cards show")
+}
+
+func TestEventsTableNamesAnUnusedNumber(t *testing.T) {
+	t.Parallel()
+	text, err := json.Marshal(trigger.VoidEvent("acme", 18))
+	require.NoError(t, err)
+	var event item
+	require.NoError(t, json.Unmarshal(text, &event))
+	var out strings.Builder
+	require.NoError(t, printColumns(&out, eventColumns, []item{event}, false))
+	require.Regexp(t, `\n18 +\(unused number\)\s*$`, out.String())
+}
