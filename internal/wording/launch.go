@@ -227,7 +227,7 @@ func rowArgs(row *trigger.Effect) []string {
 func outsider(e *trigger.Event) string {
 	byAuthor := !e.Account.IsZero() && e.Comment == nil && e.Notice == nil
 	if byAuthor || e.Account.Presumed == tracker.Outsider {
-		return e.Account.Login + " is an outsider, without triage access to " + e.Account.Repo + "."
+		return e.Account.Login + " is an outsider in " + e.Account.Repo + "."
 	}
 	return "Nobody has approved the outsider's text."
 }

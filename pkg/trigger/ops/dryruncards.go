@@ -134,7 +134,7 @@ func verdictOn(sim simulator, e *trigger.Event) DryRunVerdict {
 			v.Outsider = outsiders
 			v.Summary += fmt.Sprintf(" But %s was reported as an outsider, so %s.", e.Account.Login, result)
 		} else {
-			v.Summary += fmt.Sprintf(" If %s lacks triage access, %s.", e.Account.Login, result)
+			v.Summary += fmt.Sprintf(" If %s is an outsider, %s.", e.Account.Login, result)
 		}
 	}
 	return v

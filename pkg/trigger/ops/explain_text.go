@@ -57,6 +57,9 @@ func actorText(a tracker.Actor) string {
 		return "the bot " + cmp.Or(a.Name, a.ID)
 	}
 	if a.Kind == tracker.ActorSystem && a.Name != "" && a.Name == tracker.NameOf(a.ID) {
+		if a.Via != "" {
+			return "the hook " + a.Name
+		}
 		return "the trigger " + a.Name
 	}
 	return cmp.Or(a.Name, a.ID, "an unknown actor")
