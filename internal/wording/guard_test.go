@@ -26,6 +26,7 @@ var foreignText = []string{
 	"pkg/trigger/match/when.go",            // the CEL compiler
 	"pkg/launch/failure.go",                // crypto/tls
 	"pkg/server/config/messages.go",        // huma
+	"pkg/tracker/typed.go",                 // what mail programs add to a reply
 }
 
 var (
