@@ -32,6 +32,8 @@ func TypedCommand(comment string) Command {
 
 var (
 	quotation = regexp.MustCompile(`^ {0,3}>($|[^=])`)
+	// quoteSource matches the line that Forgejo puts before the quotation of a quote reply.
+	quoteSource = regexp.MustCompile(`^@\S+ wrote in https?://\S+:\s*$`)
 	// mailDate and mailAddress are the parts of "On 4 May 2026, Mona <m@example.com> wrote:" that all
 	// languages have. GitHub masks addresses with asterisks.
 	mailDate    = regexp.MustCompile(`20\d\d|\d:\d\d|^On \pL+day`)
@@ -60,6 +62,7 @@ func typed(comment string) (text string, byMail bool) {
 		case n > 0: // the author may continue below the quotation
 			byMail = true
 			i += n - 1
+		case quoteSource.MatchString(lines[i].text) && startsQuoted(lines[i+1:]):
 		case !quotation.MatchString(lines[i].text):
 			own = append(own, lines[i])
 		}

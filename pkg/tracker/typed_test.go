@@ -12,6 +12,7 @@ func TestTyped_LeavesOutWhatOthersWrote(t *testing.T) {
 	const footer = "—\nReply to this email directly, view it on GitHub, or unsubscribe.\nYou are receiving this because you commented."
 	for name, comment := range map[string]string{
 		"a quote reply":       "> Which branch?\n> \n> main or dev\n\nmain",
+		"Forgejo's reply":     "@bot wrote in https://git.example.com/octo/hello/issues/7#issuecomment-2041:\n\n> Which branch?\n\nmain",
 		"a quotation below":   "main\n\n> Which branch?",
 		"a marker":            "main\n\n<!-- linear:isThreadRoot -->",
 		"hidden lines":        "<!-- a\n```\nb -->main<!-- c -->\n<!-- to the end\nd",
@@ -43,6 +44,7 @@ func TestTyped_KeepsWhatThePersonWrote(t *testing.T) {
 		"Output:\n\n    > npm test",
 		"Plan\n--\nFirst this.\n\n---\nThen that.\n\n—\nOr not.",
 		"On Monday, Sam wrote:\nuse the cache",
+		"@sam wrote in https://git.example.com/octo/hello/issues/7:\nuse the cache",
 		"Since 2026, ask @mona about lib@1.2:\n- the cache",
 		"From: the main branch\nTo: the release branch",
 		"It fails.\nSent from my phone, the request times out",
