@@ -55,6 +55,7 @@ func TestWikiMarkupBecomesMarkdown(t *testing.T) {
 		"*a* *b* (*_c_*) un{*}bold{*}ed *see {{x}}*":                            "<p><strong>a</strong> <strong>b</strong> (<em><strong>c</strong></em>) un<strong>bold</strong>ed <strong>see <code>x</code></strong></p>",
 
 		"{{__init__.py}} {{f({a})}} {{`a`}} {{{}b{}}} {{\\_c\\_}}":   "<p><code>__init__.py</code> <code>f({a})</code> <code>`a`</code> <code>b</code> <code>_c_</code></p>",
+		"{{${HOME}}} and {{/users/{id}}}":                            "<p><code>${HOME}</code> and <code>/users/{id}</code></p>",
 		"Run{code:python}\nif *p*:\n\n    a[0] # _x_\n{code}then":    "<p>Run</p><pre><code class=\"language-python\">if *p*:\n\n    a[0] # _x_\n</code></pre><p>then</p>",
 		"{code:title=a.go|language=go}\n  x\n{code}":                 "<pre><code class=\"language-go\">  x\n</code></pre>",
 		"{noformat}h1. *x*\n```\n{noformat}\n{code}never {{closed}}": "<pre><code>h1. *x*\n```\n</code></pre><pre><code>never {{closed}}\n</code></pre>",

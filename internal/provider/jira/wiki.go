@@ -18,7 +18,7 @@ var (
 	// monospaced text. An unclosed block lasts to the end, so that no text is searched twice.
 	literal = regexp.MustCompile(`(?s)` + escaped.String() +
 		`|\{code(?::([^{}\n]*))?\} *\n?(.*?)\n?(?:\{code\}|$)|\{noformat(?::[^{}\n]*)?\} *\n?(.*?)\n?(?:\{noformat\}|$)` +
-		`|\{\{\{\}([^{\n]+)\{\}\}\}|\{\{((?:\{?[^{\n])+?)\}\}`)
+		`|\{\{\{\}([^{\n]+)\{\}\}\}|\{\{((?:\{?[^{\n])+?\}*)\}\}`)
 	language   = regexp.MustCompile(`(?:^|\|)(?:language=)?([^=|]+)(?:$|\|)`)
 	mention    = regexp.MustCompile(`\[~(?:accountid:)?([^\]\s\x00]+)\]`)
 	wikiLink   = regexp.MustCompile(`\[(?:([^\[\]|\n]*)\|)?((?:https?://|mailto:)[^\s\]|]+)(?:\|[\w-]+)?\]`)
