@@ -93,3 +93,26 @@ func TestSingleSignOnIsNamed(t *testing.T) {
 		require.NotContains(t, w.follow().Problem, "authorization_request")
 	}
 }
+
+func TestAnEditEndsTheProblemBeforeItsTurnDoes(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, newMem())
+	w.Repo("octo/hello")
+	w.connect(repositories("octo/gone"))
+	r := w.poller().as(githubtest.Token)
+	r.rounds()
+	require.NotEmpty(t, w.follow().Problem)
+
+	w.connect(repositories("octo/hello"))
+	client, during := r.Client, make(chan string, 1)
+	r.Client = func(ctx context.Context, hook *trigger.Hook, owner string) (*githubapi.Client, error) {
+		select {
+		case during <- w.follow().Problem:
+		default:
+		}
+		return client(ctx, hook, owner)
+	}
+	r.rounds()
+	require.Len(t, during, 1)
+	require.Empty(t, <-during)
+}

@@ -322,6 +322,9 @@ func (f *Follower) begin(ctx context.Context, ref trigger.HookRef, h *followed) 
 	if t.polling {
 		t.settle = pollSettle
 	}
+	if t.Revision != hook.Revision { // the edit may have solved it, and this turn may take a while
+		t.Problem = ""
+	}
 	// If this replica dies, another one goes on when the lease is over.
 	t.NextAt, t.Revision = now, hook.Revision
 	err = t.save(ctx)
