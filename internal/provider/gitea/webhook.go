@@ -155,7 +155,9 @@ func (p *payload) parseIssue(t translator, d *provider.Delivery) {
 		a.Kind = provider.Closed
 	case p.Action == "reopened":
 		a.Kind = provider.Reopened
+	case p.Action == "assigned" && len(p.Issue.Assignees) == 1: // so that is the new one
+		r.Actions = []provider.Action{{Kind: provider.Assigned, Value: p.Issue.Assignees[0].named(), By: a.By}}
 	}
-	r.Actions = []provider.Action{a}
+	r.Actions = append(r.Actions, a)
 	d.Reports = []provider.Report{r}
 }

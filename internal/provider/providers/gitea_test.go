@@ -5,8 +5,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/providertest"
@@ -21,26 +24,50 @@ func TestGiteaConforms(t *testing.T) {
 		for _, name := range []string{"agent", "seen", "status/" + providertest.Backlog, "status/" + providertest.Ready, "status/" + providertest.Review} {
 			repo.Label(t, name)
 		}
-		received := make(chan providertest.Webhook, 100)
-		receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-			body, _ := io.ReadAll(r.Body) // an incomplete one fails its signature
-			received <- providertest.Webhook{Header: r.Header, Body: body}
-		}))
-		t.Cleanup(receiver.Close)
-		repo.Hook(t, receiver.URL, providertest.Secret)
 		return providertest.Subject{
-			Spec:   trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, StatusLabels: "status"},
-			Person: giteatest.Writer,
-			Token:  repo.Token(t, giteatest.Robot, giteatest.Scopes...),
-			Open:   func(title string) providertest.Issue { return giteaIssue{t, repo.Open(t, giteatest.Writer, title)} },
-			Webhooks: func() (all []providertest.Webhook) {
-				for len(received) > 0 {
-					all = append(all, <-received)
-				}
-				return all
-			},
+			Spec:     trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, StatusLabels: "status"},
+			Person:   giteatest.Writer,
+			Token:    repo.Token(t, giteatest.Robot, giteatest.Scopes...),
+			Open:     func(title string) providertest.Issue { return giteaIssue{t, repo.Open(t, giteatest.Writer, title)} },
+			Webhooks: giteaWebhooks(t, repo),
 		}
 	})
+}
+
+// giteaWebhooks adds a webhook to a repository. The function returns its new requests.
+func giteaWebhooks(t *testing.T, repo *giteatest.Repo) func() []providertest.Webhook {
+	t.Helper()
+	received := make(chan providertest.Webhook, 100)
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // an incomplete one fails its signature
+		received <- providertest.Webhook{Header: r.Header, Body: body}
+	}))
+	t.Cleanup(receiver.Close)
+	repo.Hook(t, receiver.URL, providertest.Secret)
+	return func() (all []providertest.Webhook) {
+		for len(received) > 0 {
+			all = append(all, <-received)
+		}
+		return all
+	}
+}
+
+func TestGiteaReportsTheFirstAssignmentWithoutAToken(t *testing.T) {
+	t.Parallel()
+	var age atomic.Int64
+	repo := giteatest.StandIn(t, func() time.Time { return time.Now().Add(-time.Duration(age.Load())) }).Repo(t)
+	assign := func(issue *giteatest.Issue, logins ...string) {
+		issue.Edit(t, giteatest.Writer, giteatest.Object{"assignees": logins})
+	}
+	age.Store(int64(time.Hour))
+	free, taken := repo.Open(t, giteatest.Writer, "free"), repo.Open(t, giteatest.Writer, "taken")
+	assign(taken, giteatest.Robot)
+	age.Store(0)
+	r := newReceiver(t, trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}}, giteaWebhooks(t, repo))
+	assign(free, giteatest.Robot)
+	require.Equal(t, []string{`assigned by human "` + giteatest.Writer + `"`}, r.deliver(nil))
+	assign(taken, giteatest.Robot, giteatest.Writer)
+	require.Empty(t, r.deliver(nil), "either of the two may be the new one")
 }
 
 type giteaIssue struct {

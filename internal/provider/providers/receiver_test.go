@@ -2,6 +2,7 @@ package providers_test
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
@@ -15,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/testing/lineartest"
 	"github.com/triggerd/triggerd/internal/testing/providertest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
@@ -27,6 +29,7 @@ import (
 type receiver struct {
 	*servertest.Bundle
 	t       *testing.T
+	spec    trigger.HookSpec
 	handler *inbound.Handler
 	// pending returns the stand-in's new webhooks.
 	pending func() []providertest.Webhook
@@ -35,7 +38,7 @@ type receiver struct {
 
 func newReceiver(t *testing.T, spec trigger.HookSpec, pending func() []providertest.Webhook) *receiver {
 	t.Helper()
-	r := &receiver{Bundle: servertest.New(t), t: t, pending: pending}
+	r := &receiver{Bundle: servertest.New(t), t: t, spec: spec, pending: pending}
 	columns := tracker.ColumnsFor([]string{"To Do", "In Progress", "Done"})
 	require.NoError(t, r.Mem.Boards().Save(t.Context(), &tracker.Board{TenantID: "acme", ID: "work", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: columns}}))
 	hook := &trigger.Hook{TenantID: "acme", ID: "work", HookSpec: spec, Revision: 1}
@@ -95,6 +98,7 @@ func (r *receiver) post(webhook providertest.Webhook, e edits) (status int, answ
 	request := httptest.NewRequestWithContext(r.t.Context(), http.MethodPost, "/", bytes.NewReader(body))
 	request.Header = webhook.Header.Clone()
 	request.Header.Set("Linear-Signature", hex.EncodeToString(mac.Sum(nil)))
+	request.Header.Set("X-Gitea-Signature", hex.EncodeToString(mac.Sum(nil)))
 	request.Header.Set("X-Hub-Signature", "sha256="+hex.EncodeToString(mac.Sum(nil)))
 	request.SetPathValue("tenant", "acme")
 	request.SetPathValue("hook", "work")
@@ -111,7 +115,7 @@ func (r *receiver) deliver(e edits) (events []string) {
 	r.t.Helper()
 	for _, webhook := range r.pending() {
 		status, _ := r.post(webhook, e)
-		require.Equal(r.t, http.StatusOK, status)
+		require.Equal(r.t, cmp.Or(providers.Of(&r.spec).Info().Accepted, http.StatusAccepted), status)
 	}
 	all := r.Events(r.t)
 	for _, e := range all[r.read:] {
