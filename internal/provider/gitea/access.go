@@ -40,6 +40,8 @@ type access struct {
 	writers, readers []string
 	// hidden names the teams that may write, and whose members can't be recognized.
 	hidden []string
+	// shown names the teams that readers are from.
+	shown []string
 	// admin is set if the token may ask for people's permissions, which are cached.
 	admin       bool
 	permissions map[string]string
@@ -96,6 +98,9 @@ func (c *client) readTeams(ctx context.Context, repo string, a *access) error {
 		case !t.writes():
 			a.readTeams = append(a.readTeams, t.Name)
 			a.readers = append(a.readers, loginsOf(members)...)
+			if len(members) > 0 {
+				a.shown = append(a.shown, t.Name)
+			}
 		case err != nil && !mayWrite(t.Permission): // otherwise its members' permission shows it
 			a.hidden = append(a.hidden, t.Name)
 		default:
@@ -159,8 +164,9 @@ func (c *client) checkTeams(ctx context.Context, repo string) []provider.Step {
 		do += " and a member of these teams: " + strings.Join(a.hidden, ", ")
 	}
 	owner, _, _ := strings.Cut(repo, "/")
-	return []provider.Step{{
-		Name: "permissions", State: provider.Waits, Do: do, Link: c.Hook.ServerURL() + "/org/" + owner + "/teams",
-		Text: "Warning: people who may only read " + repo + " may be able to start bots, because the token can't see who may write. Read-only teams: " + strings.Join(a.readTeams, ", "),
-	}}
+	text := "Warning: people who may only read " + repo + " may be able to start bots, because the token can't see who may write. Read-only teams: " + strings.Join(a.readTeams, ", ")
+	if len(a.shown) > 0 {
+		text += ". Members of " + strings.Join(a.shown, ", ") + " can count as outsiders even if they may write"
+	}
+	return []provider.Step{{Name: "permissions", State: provider.Waits, Text: text, Do: do, Link: c.Hook.ServerURL() + "/org/" + owner + "/teams"}}
 }

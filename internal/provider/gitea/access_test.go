@@ -50,6 +50,7 @@ func testTeams(t *testing.T, f *fixture) {
 	check("another team is not", tracker.Trusted, true)
 	f.Join(t, readers, robot)
 	check("the readers are known", tracker.Outsider, true)
+	require.Contains(t, f.client().Connect(t.Context(), provider.Setup{})[2].Text, "Members of "+readers.Name+" can count as outsiders even if they may write")
 }
 
 func TestAWebhookPresumesNoAccess(t *testing.T) {
