@@ -15,6 +15,8 @@ type Guide struct {
 	Follow, Example string
 	// Token completes "Create …", and Webhook "Add a webhook with …".
 	Token, Webhook string
+	// WithoutToken says what else a hook lacks if it only receives webhooks.
+	WithoutToken string
 	// Columns are the tracker's usual statuses, for a new board whose own can't be read.
 	Columns []string
 }
@@ -28,6 +30,13 @@ func GuideOf(p Provider) Guide {
 		return g.Guide()
 	}
 	return Guide{Follow: "Repositories, or the keys of teams or projects", Token: "an API token", Webhook: "the events of issues and comments"} //nolint:gosec // Token is help text
+}
+
+// Warner is an optional interface of a Provider without an API, whose webhooks may not tell outsiders from members.
+type Warner interface {
+	// Warning says what that means for a hook, and what to do. The text is empty if
+	// there is nothing to warn of.
+	Warning(hook *trigger.Hook) (text, do string)
 }
 
 // StatusCreator is an optional interface of a Client whose statuses are labels, which triggerd can create.

@@ -47,6 +47,8 @@ func (Provider) Guide() provider.Guide {
 		Example: "https://git.example.com/octo/hello",
 		Token:   "an access token with the scopes write:issue, write:repository and read:organization",
 		Webhook: "the type Gitea, the method POST, the content type application/json, and all issue and pull request events",
+		WithoutToken: "Webhooks don't say which label has changed, so the first change of an existing issue's labels only creates its card. " +
+			"In a private repository, everybody who may read it can start bots",
 	}
 }
 

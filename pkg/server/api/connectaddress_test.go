@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -31,6 +32,28 @@ func TestConnectWithoutATokenSaysWhichAddressItNeeds(t *testing.T) {
 			require.Equal(t, connect.Waits, made.Steps[at].State)
 			require.Contains(t, made.Steps[at].Text, c.want)
 			require.Contains(t, made.Steps[at].Do, "--public-url")
+		}
+	}
+}
+
+func TestConnectWithoutATokenWarnsOfWhatWebhooksOmit(t *testing.T) {
+	t.Parallel()
+	const customers, labels = "including a service portal's customers", "first change of an existing issue's labels"
+	for _, c := range []struct{ provider, follow, want string }{
+		{"jira", "https://acme.atlassian.net/browse/ENG", ""},
+		{"jira", "https://jira.example.com/browse/ENG", customers},
+		{"gitea", "https://git.example.com/octo/hello", labels},
+		{"linear", "ENG", ""},
+	} {
+		b := setup(t)
+		editor := b.role(t, trigger.RoleEditor, "acme", "e")
+		made := body[Connected](t, b.ask(t, editor, "POST", "acme/connect", fmt.Sprintf(`{"provider": %q, "follow": [%q]}`, c.provider, c.follow), ""), 200)
+		checked := body[Checked](t, b.ask(t, editor, "GET", "acme/hooks/"+made.Hook.Name+"/check", "", ""), 200)
+		for _, steps := range [][]connect.Step{made.Steps, checked.Steps} {
+			for _, warning := range []string{customers, labels} {
+				said := slices.ContainsFunc(steps, func(s connect.Step) bool { return strings.Contains(s.Text+s.Do, warning) })
+				require.Equal(t, warning == c.want, said, "%s: %s", c.follow, warning)
+			}
 		}
 	}
 }

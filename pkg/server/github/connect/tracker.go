@@ -18,10 +18,11 @@ func (k *check) askTracker(ctx context.Context) {
 	switch {
 	case !ok:
 		k.add("token", OK, "triggerd only receives webhooks. It imports nothing, and writes nothing back", "", "")
+		k.warnOfWebhooks()
 		k.needsAddress(ctx)
 		return
 	case !k.hook.HasToken():
-		k.add("token", OK, "There is no token: triggerd only receives webhooks. It imports nothing, and writes nothing to "+k.hook.Title(), "", "")
+		k.add("token", OK, "There is no token: triggerd only receives webhooks. It imports nothing, and writes nothing to "+k.hook.Title(), provider.GuideOf(t).WithoutToken, "")
 		k.needsAddress(ctx)
 		return
 	case len(k.hook.Repositories) == 0:
@@ -44,6 +45,15 @@ func (k *check) askTracker(ctx context.Context) {
 	}
 	if k.noAddress() {
 		k.pollsWithoutAddress()
+	}
+}
+
+// warnOfWebhooks adds a step if a hook's webhooks may not tell outsiders from members.
+func (k *check) warnOfWebhooks() {
+	if w, ok := providers.Of(&k.hook.HookSpec).(provider.Warner); ok {
+		if text, do := w.Warning(k.hook); text != "" {
+			k.add("permissions", Waits, "Warning: "+text, do, "")
+		}
 	}
 }
 
