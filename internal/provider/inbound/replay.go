@@ -16,6 +16,8 @@ const (
 	replayRows = 100
 	// replaysMax is how often a row is replayed without a person.
 	replaysMax = 3
+	// replayedBy is the author of those replays in a row's history.
+	replayedBy = "poll"
 )
 
 // ReplayFailed retries the rows of a hook that have failed because its connection did: look-ups, and
@@ -23,7 +25,7 @@ const (
 func ReplayFailed(ctx context.Context, store trigger.Store, hook *trigger.Hook) error {
 	rows, err := store.EffectList(ctx, trigger.EffectQuery{
 		TenantID: hook.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, Newest: true, Limit: replayRows,
-		Fields: []string{"kind", "hook_id", "generation", "errors", "event.kind"},
+		Fields: []string{"kind", "hook_id", "history", "errors", "event.kind"},
 	})
 	if err != nil {
 		return err
@@ -32,11 +34,11 @@ func ReplayFailed(ctx context.Context, store trigger.Store, hook *trigger.Hook) 
 	for i := range rows {
 		row := &rows[i]
 		rejected := wording.LastError(row.Errors).Status == http.StatusUnauthorized
-		if row.Kind.Launches() || row.HookID != hook.ID || row.Generation >= replaysMax || !row.IsDelivery() && !rejected {
+		if row.Kind.Launches() || row.HookID != hook.ID || replays(row) >= replaysMax || !row.IsDelivery() && !rejected {
 			continue
 		}
 		_, err := trigger.Decide(ctx, store, trigger.Decision{
-			TenantID: hook.TenantID, EffectID: row.ID, ID: uuid.NewString(), Action: trigger.ActionReplay, By: "poll", At: now,
+			TenantID: hook.TenantID, EffectID: row.ID, ID: uuid.NewString(), Action: trigger.ActionReplay, By: replayedBy, At: now,
 		})
 		if errors.As(err, new(*trigger.RefusedError)) { // a person has just decided
 			continue
@@ -49,4 +51,14 @@ func ReplayFailed(ctx context.Context, store trigger.Store, hook *trigger.Hook) 
 		}
 	}
 	return nil
+}
+
+// replays returns how often polls have replayed a row.
+func replays(row *trigger.Effect) (n int) {
+	for i := range row.History {
+		if row.History[i].By == replayedBy {
+			n++
+		}
+	}
+	return n
 }
