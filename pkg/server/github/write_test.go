@@ -143,8 +143,8 @@ func TestUnsent(t *testing.T) {
 		c.RemoveLabels([]string{"Docs"})
 	})
 	state, on, off := Write{Field: WriteState, Value: "closed"}, Write{Field: WriteLabel, Value: "bug"}, Write{Field: WriteLabel, Value: "docs", Off: true}
-	require.Equal(t, []Write{state, on, off}, Unsent(mapping, s.card))
-	for _, w := range []Write{state, on, off} {
+	require.Equal(t, []Write{state, off, on}, Unsent(mapping, s.card))
+	for _, w := range []Write{state, off, on} {
 		require.NoError(t, s.apply("write", Sending(mapping, w, "row", s.now)))
 		require.NoError(t, s.apply("write", Sent(s.m, w, now, []githubapi.Label{{ID: labelID("bug"), Name: "bug"}})))
 	}
