@@ -49,7 +49,7 @@ var (
 // Change.ByAuthor).
 func Merge(m Mapping, d *Change) tracker.Changer {
 	return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		g := &merge{Mapping: m, d: d.withAuthorOf(card), card: card, now: now}
+		g := &merge{Mapping: m, d: d.withAuthorOf(card, m.Outsiders), card: card, now: now}
 		switch {
 		case card == nil && (d.Gone() || m.OnlyExisting), d.Partial && d.Status != nil && m.Project == nil:
 			return nil, nil, nil
@@ -85,16 +85,16 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 	}
 }
 
-// withAuthorOf returns the change with the author that the card knows, if the delivery only guesses. An
-// edit that no other person has made is then that author's, because an integration may relay it.
-func (d *Change) withAuthorOf(card *tracker.Card) *Change {
+// withAuthorOf returns the change with the author that the card knows, if the delivery only guesses. Where
+// outsiders work through integrations, an edit that no other person has made is then that author's.
+func (d *Change) withAuthorOf(card *tracker.Card, outsiders provider.OutsiderRights) *Change {
 	if card == nil || card.Author.IsZero() || !d.Issue.Omitted.Author {
 		return d
 	}
 	out := *d
 	out.Issue.Author = provider.Person{ID: d.Issue.Author.ID, Login: card.Author.Login, Presumed: card.Author.Presumed}
 	byGuess := d.Sender == d.Issue.Author && d.Sender.Presumed == tracker.Outsider
-	if d.Action == provider.Edited && (byGuess || d.ByBot() || d.Sender.Login == "") {
+	if outsiders.ChangeOthers && d.Action == provider.Edited && (byGuess || d.ByBot() || d.Sender.Login == "") {
 		out.Sender = out.Issue.Author
 	}
 	return &out
