@@ -33,13 +33,13 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 	case e.Actor.ID != "" && e.Actor.ID == author.Login:
 		e.Account = author
 	case e.Actor.ID != "":
-		if e.Actor.ID == d.Sender.Login {
+		if e.Actor.ID == d.Sender.Login || was == nil { // a new card already has the sender's change
 			e.Account = sender
 		}
 		e.TrackerAt = g.actionTime()
 	case g.Outsiders.ChangeOthers: // nothing says who made the change, and it may have been one of these
 		e.Account = cmp.Or(sender, g.card.TextAuthor())
-	case edited:
+	case edited, g.isAuthorsEdit():
 		e.Account = author
 	case was != nil && was.Upstream.Facts[fieldState].Value != g.card.Upstream.Facts[fieldState].Value:
 		e.Account = author // nothing says who closed or reopened it, and the author can do both
@@ -48,6 +48,12 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 	case e.ToColumn != "" && g.actionTime().Before(d.Issue.CreatedAt.Add(formDelay)):
 		e.Account = author // nothing says who moved the new issue, and it may have been a project's workflow
 	}
+}
+
+// isAuthorsEdit reports whether the delivery is that of the author's latest edit. Whatever else its snapshot
+// reveals was done before that edit.
+func (g *merge) isAuthorsEdit() bool {
+	return g.d.Sender.Login == g.card.Author.Login && !g.card.AuthorEdit.At.Before(g.actionTime())
 }
 
 // account returns a person's account; the zero value for one who is never an outsider.

@@ -49,9 +49,21 @@ func newGitHub(w *world) issue {
 
 func (i *gitHubIssue) do(change func()) {
 	i.now.Store(new(i.tick()))
+	if i.delayed == nil {
+		change()
+		i.gh.Wait()
+		i.settle()
+		return
+	}
+	i.gh.Hold()
 	change()
-	i.gh.Wait()
-	i.settle()
+	for _, d := range i.gh.Held() {
+		i.delayed = append(i.delayed, func() {
+			require.Less(i.t, d.Send(), 300)
+			i.settle()
+		})
+	}
+	i.gh.Release()
 }
 
 func (i *gitHubIssue) Open(by, _ string, labels ...string) {
@@ -130,9 +142,16 @@ func (s *sender) deliver(event string, payload object) {
 		"X-Gitea-Signature": {signature}, "Linear-Signature": {signature}, "X-Hub-Signature": {"sha256=" + signature},
 		"X-Gitea-Delivery": {id}, "Linear-Delivery": {id}, "X-Atlassian-Webhook-Identifier": {id},
 	}
-	got := s.Do(s.t, request)
-	require.Less(s.t, got.Status, 300, got.Body)
-	s.settle()
+	send := func() {
+		got := s.Do(s.t, request)
+		require.Less(s.t, got.Status, 300, got.Body)
+		s.settle()
+	}
+	if s.delayed != nil {
+		s.delayed = append(s.delayed, send)
+		return
+	}
+	send()
 }
 
 type giteaIssue struct{ sender }
@@ -186,7 +205,7 @@ func (i *giteaIssue) pull(merged bool) object {
 
 func (i *giteaIssue) send(event, by string, payload object) {
 	payload["sender"] = giteaUser(by)
-	payload["repository"] = object{"full_name": "mona/hello", "html_url": giteaRepository}
+	payload["repository"] = object{"full_name": "mona/hello", "html_url": giteaRepository, "permissions": object{"push": by != eve}}
 	i.deliver(event, payload)
 }
 

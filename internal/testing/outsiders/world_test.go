@@ -52,6 +52,8 @@ type world struct {
 	triggers map[string]string
 	// clock is the tracker's time.
 	clock time.Time
+	// delayed, unless it is nil, collects the tracker's webhooks. Each function sends one.
+	delayed []func()
 }
 
 // issue is the issue of a world. Each call returns once its webhooks are applied.
@@ -112,6 +114,19 @@ func (w *world) connect(spec trigger.HookSpec) string {
 func (w *world) tick() time.Time {
 	w.clock = w.clock.Add(10 * time.Second)
 	return w.clock
+}
+
+// delay makes changes on the tracker, and returns a function that sends their webhooks.
+func (w *world) delay(change func()) (send func()) {
+	w.delayed = []func(){}
+	change()
+	webhooks := w.delayed
+	w.delayed = nil
+	return func() {
+		for _, send := range webhooks {
+			send()
+		}
+	}
 }
 
 // post makes a call that has to succeed, and waits for its consequences.

@@ -120,20 +120,28 @@ func (c *textCheck) passOn(created *tracker.Card) {
 	created.Author = author
 }
 
-// findAuthor finds out who wrote the text of a card that an earlier release has created without saying so.
+// findAuthor finds out who wrote the text of a card that an earlier release has created without saying so. A
+// mirror has no such author once its title is approved on the original.
 func (c *textCheck) findAuthor(ctx context.Context) error {
-	switch card := c.text; {
-	case !card.TextAuthor().IsZero() || card.OpenedBy != "":
+	known := !c.text.TextAuthor().IsZero() || c.text.OpenedBy != ""
+	switch {
+	case c.text.MirrorOf != nil:
+	case known:
 		return nil
-	case card.MirrorOf == nil:
+	default:
 		return c.findOpener(ctx)
 	}
 	original, err := c.Board.CardGet(ctx, c.text.TenantID, c.text.MirrorOf.CardID)
-	if errors.Is(err, tracker.ErrNotFound) || err == nil && original.Title == c.text.Title && original.Approved() {
+	switch {
+	case errors.Is(err, tracker.ErrNotFound):
 		return nil
-	}
-	if err != nil {
+	case err != nil:
 		return err
+	case original.Title == c.text.Title && original.Approved():
+		c.text.Author = tracker.Account{}
+		return nil
+	case known:
+		return nil
 	}
 	check := &textCheck{Evaluator: c.Evaluator, text: original}
 	err = check.findAuthor(ctx)

@@ -110,6 +110,9 @@ func (v *Evaluator) outsiderFate(ctx context.Context, row *trigger.Effect, sub *
 	if text != nil && (!row.Kind.Launches() || len(text.approvals) == 0) {
 		event.Account = accountOf(row, text.text)
 	}
+	if text != nil && !event.Account.IsZero() && authorChoosesColumn(text.text) {
+		event.Account.ChoosesColumn = true
+	}
 	policy := trigger.OutsidersAllow
 	if sub != nil {
 		policy = v.matcher(sub).OutsidersFor(&event, bot.Kind)
@@ -145,6 +148,12 @@ func accountOf(row *trigger.Effect, card *tracker.Card) tracker.Account {
 		return card.Author
 	}
 	return row.Event.Account
+}
+
+// authorChoosesColumn reports whether the card's tracker lets outsiders choose the column. Cards and events of
+// 0.3.0 don't record that, and of its trackers only GitHub does not.
+func authorChoosesColumn(card *tracker.Card) bool {
+	return card.Author.ChoosesColumn || card.OpenedBy == "" && card.External != nil && !tracker.IsGitHub(card.External.Provider)
 }
 
 // editedSinceDecision reports whether a possible outsider has edited the card after the row's event, or
