@@ -105,3 +105,48 @@ func TestE8_AStalledTailFindsNoLaterCard(t *testing.T) {
 		require.Equal(t, map[string]string{"1": "open"}, columnsByTitle(t, store))
 	})
 }
+
+// slowCreation is a store that takes a second to write a card.
+type slowCreation struct{ *boardmem.Store }
+
+func (s slowCreation) CardsWrite(ctx context.Context, writes ...tracker.CardWrite) []error {
+	time.Sleep(time.Second)
+	return s.Store.CardsWrite(ctx, writes...)
+}
+
+// No event waits for an action that awaits approval, so several of them can be released together.
+func TestE8_ActionsThatAreReleasedTogetherCreateOneCard(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		store := slowCreation{boardmem.New()}
+		r := monitoring(t, store, "down", "down", "down")
+		r.edit(t, "down", func(s *trigger.Subscription) { s.Approve = true })
+		r.drain(t, tenant)
+		for _, row := range r.rows(t, tenant) {
+			_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: row.ID, Action: trigger.ActionRelease, By: "mona"})
+			require.NoError(t, err)
+		}
+		r.startAll(t)
+		pass(time.Minute)
+		require.Equal(t, map[string]string{"0": "open"}, columnsByTitle(t, store))
+		require.Equal(t, map[trigger.State]int{trigger.StateDone: 3}, r.states(t))
+	})
+}
+
+func TestE8_AReleasedActionWaitsForNoPausedOne(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		store := boardmem.New()
+		r := monitoring(t, store, "down", "down")
+		r.pauseSub(t, "down")
+		r.startAll(t)
+		pass(time.Second)
+		second := trigger.EventID(tenant, 2)
+		r.operate(t, trigger.PoisonID(second), trigger.ActionRelease)
+		r.operate(t, trigger.EffectID(second, "down"), trigger.ActionRelease)
+		require.Equal(t, map[string]string{"1": "open"}, columnsByTitle(t, store))
+		r.resumeSub(t, "down")
+		pass(time.Minute)
+		require.Equal(t, map[string]string{"1": "open"}, columnsByTitle(t, store))
+	})
+}

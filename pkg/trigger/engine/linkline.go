@@ -117,8 +117,15 @@ func (x Events) awaitTail(ctx context.Context, tenantID string) error {
 // the link that its event names. It returns nil if the action may create its card.
 func (v *Evaluator) skipDuplicate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) *Evaluation {
 	// With a plan, an earlier attempt has passed this check.
-	if row.Cue != nil || row.Plan != nil || v.Tail == nil || !v.matcher(sub).CreatesNamedCard(&row.Event) {
+	if row.Cue != nil || row.Plan != nil || v.Tail == nil || !v.Tail.events.hasLines() || !v.matcher(sub).CreatesNamedCard(&row.Event) {
 		return nil
+	}
+	// Actions that had failed or awaited approval may have returned to their line together.
+	switch line, err := ReadLine(ctx, v.Outbox, row.TenantID, trigger.LinkOrderKey(row.Event.CardRef)); {
+	case err != nil:
+		return &Evaluation{Err: lookup(err)}
+	case len(line) > 0 && line[0].State.Live() && line[0].ID < row.Event.ID():
+		return &Evaluation{Wait: turnWait(row, v.Board.Clock.Now())}
 	}
 	boardID := cmp.Or(sub.Do.Create.BoardID, sub.On.BoardID)
 	card, err := v.unfinishedCard(ctx, row, boardID)
