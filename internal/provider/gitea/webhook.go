@@ -92,8 +92,15 @@ func (p *payload) translator(hook *trigger.Hook) translator {
 	return t
 }
 
-func (p *payload) parseComment(t translator, d *provider.Delivery) {
+// report returns the issue's snapshot. Another person's webhook does not tell that its author may write.
+func (p *payload) report(t translator) provider.Report {
 	r := t.report(p.Issue)
+	r.Issue.Omitted.Author = p.Sender.ID != p.Issue.User.ID && r.Issue.Author.Presumed == tracker.Outsider
+	return r
+}
+
+func (p *payload) parseComment(t translator, d *provider.Delivery) {
+	r := p.report(t)
 	switch {
 	case p.Action != "created":
 		d.Ignored = "only new comments are used"
@@ -130,7 +137,7 @@ func (p *payload) parseIssue(t translator, d *provider.Delivery) {
 	if p.Action == "label_cleared" {
 		p.Issue.Labels = nil // it lists those from before
 	}
-	r := t.report(p.Issue)
+	r := p.report(t)
 	if t.hook.HasToken() { // its label may have been renamed, which only a look-up can tell
 		r.NoStatus = true
 		r.Issue.Status = provider.Status{}

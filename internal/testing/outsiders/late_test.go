@@ -66,6 +66,18 @@ func TestW15_AnEditOvertakesItsApproval(t *testing.T) {
 	}
 }
 
+// Without a token, only a webhook that the author has caused tells their access.
+func TestW15_AMemberStaysTrustedOnGitea(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, newGitea)
+	w.trigger("hold", onFailure+`,"outsiders":"hold"`)
+	w.Open("member", "todo")
+	w.Label(mona, "bug")
+	require.Equal(t, launched, w.failure("hold"))
+	w.Comment(eve, "Me too")
+	require.Equal(t, launched, w.failure("hold"))
+}
+
 func TestW15_AMirrorSharesALaterApproval(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
