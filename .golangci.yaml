@@ -65,6 +65,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
+            - github.com/triggerd/triggerd/internal/redact
             - cel.dev/cel-go
           deny:
             - {pkg: net, desc: the engine knows no network}

@@ -17,7 +17,7 @@ import (
 
 // Do makes a call. Inside a run it masks secrets in the texts that it sends, because the server
 // doesn't know the runner's variables.
-func (a *apiClient) Do(ctx context.Context, r client.Request, out any) (http.Header, error) {
+func (a *apiClient) Do(ctx context.Context, r client.Request, out any) (http.Header, error) { //nolint:unparam // it replaces client.Client.Do
 	if inRun() && r.Body != nil {
 		masked, err := maskBody(r, append(redact.EnvironSecrets(os.Environ()), os.Getenv(reportURLEnv)))
 		if err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -27,10 +28,11 @@ triggerd bots create other --url https://bot.example --body 'env=staging'`)...)
 	out.await(t, "work-1: done")
 	stopRunner(t, runner)
 
-	var stored string
+	var outputs []string
 	for _, list := range [][]string{{"events", "ls"}, {"cards", "show", "work-1"}, {"cards", "show", "work-2"}, {"cards", "comments", "work-1"}, {"triggers", "show", "ship"}} {
-		stored += s.ok(t, append(list, "-o", "json")...)
+		outputs = append(outputs, s.ok(t, append(list, "-o", "json")...))
 	}
+	stored := strings.Join(outputs, "")
 	require.NotContains(t, stored, "hunter")
 	for _, want := range []string{"db:***", "a:***", "***:b", "comment ***", "title ***", "body ***", "edited ***", "bulk:***", "link:***", "note ***", "9007199254740993"} {
 		require.Contains(t, stored, want)

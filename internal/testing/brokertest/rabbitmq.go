@@ -129,7 +129,7 @@ func (r *RabbitMQ) RaiseMemoryAlarm(tb testing.TB) {
 	r.Stop(tb)
 	config, err := os.ReadFile(r.config)
 	require.NoError(tb, err)
-	require.NoError(tb, os.WriteFile(r.config, append(config, "vm_memory_high_watermark.absolute = 1MB\n"...), 0o600))
+	require.NoError(tb, os.WriteFile(r.config, append(config, "vm_memory_high_watermark.absolute = 1MB\n"...), 0o600)) //nolint:gosec // the test's own file
 	r.Start(tb)
 }
 

@@ -3,6 +3,7 @@ package enginetest
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -39,7 +40,7 @@ func monitoring(t *testing.T, store trigger.Store, states ...string) *replica {
 		})
 	}
 	for n, state := range states {
-		event := trigger.CustomEvent{ID: fmt.Sprint(n), Kind: tracker.Kind("check." + state), Card: "check:web", Data: fmt.Append(nil, n)}
+		event := trigger.CustomEvent{ID: strconv.Itoa(n), Kind: tracker.Kind("check." + state), Card: "check:web", Data: fmt.Append(nil, n)}
 		_, err := r.Events.Send(t.Context(), engine.SendParams{TenantID: tenant, Event: event, Actor: human, CardOptional: true})
 		require.NoError(t, err)
 	}

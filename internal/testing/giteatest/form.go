@@ -1,11 +1,11 @@
 package giteatest
 
 import (
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -36,7 +36,7 @@ func (r *Repo) SubmitForm(tb testing.TB, by, title, label string) *Issue {
 	}
 	send(http.MethodPost, r.URL+"/user/login", url.Values{"user_name": {by}, "password": {password}})
 	send(http.MethodGet, r.Page()+"/issues/new", nil)
-	send(http.MethodPost, r.Page()+"/issues/new", url.Values{"title": {title}, "label_ids": {fmt.Sprint(r.Label(tb, label))}})
+	send(http.MethodPost, r.Page()+"/issues/new", url.Values{"title": {title}, "label_ids": {strconv.FormatInt(r.Label(tb, label), 10)}})
 	var newest []*Issue
 	r.Do(tb, by, http.MethodGet, r.Path("issues?type=issues&created_by="+by), nil, &newest)
 	require.NotEmpty(tb, newest)

@@ -54,13 +54,14 @@ func (gh *GitHub) newIdentity(login string, may ...string) *identity {
 	}
 	for _, name := range may {
 		allows := scopes[name]
-		if permission, access, fine := strings.Cut(name, ":"); allows != nil {
+		switch permission, access, fine := strings.Cut(name, ":"); {
+		case allows != nil:
 			by.scopes = append(by.scopes, name)
-		} else if permission == permChecks {
+		case permission == permChecks:
 			gh.t.Errorf("githubtest: a fine-grained token can't have the permission %s", permission)
-		} else if fine {
+		case fine:
 			allows = map[string]string{permission: access}
-		} else {
+		default:
 			gh.t.Errorf("githubtest: the scope %s is not there yet", name)
 		}
 		for permission, access := range allows {

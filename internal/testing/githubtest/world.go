@@ -37,7 +37,7 @@ import (
 const (
 	// FineToken is a fine-grained token of Me with the documented permissions. Prefer it to Token, whose
 	// scope repo allows much more.
-	FineToken = "github_pat_0123456789abcdefghijABCDEFGHIJ012345"
+	FineToken = "github_pat_0123456789abcdefghijABCDEFGHIJ012345" //nolint:gosec // made up
 	// Token is a classic token of Me with the documented scopes.
 	Token = "ghp_0123456789abcdefghijABCDEFGHIJ012345"
 	// Me is the login of the person to whom Token belongs.

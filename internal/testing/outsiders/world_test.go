@@ -38,7 +38,7 @@ const (
 	tenantID = "acme"
 	// lasting is the name of a bot whose runs don't end. Those of all others succeed at once.
 	lasting    = "lasting"
-	hookSecret = "outsiders-secret-0123456789abcdef" //nolint:gosec // for stand-ins only
+	hookSecret = "outsiders-secret-0123456789abcdef"
 )
 
 // world is a replica with the board work, which follows one issue by webhooks, and the bot agent.

@@ -3,6 +3,7 @@ package partialrows
 import (
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"testing"
 	"time"
 
@@ -116,7 +117,7 @@ func (d dice) row(seq int64, sub *trigger.Subscription) trigger.Effect {
 		CreatedAt: d.past(), UpdatedAt: d.past(), ClaimedAt: d.maybePast(), DueAt: d.maybePast(), NotBefore: d.anyTime(), AnnounceAt: d.maybePast(),
 		FailingSince: d.maybePast(), DeliveryStartedAt: d.maybePast(), DoubtUntil: pick(d, time.Time{}, d.anyTime()),
 		ClaimID: pick(d, "", "claim1", "claim2"), Worker: pick(d, "w1", "w2"), Person: pick(d, "", "mona"), OrderKey: sub.OrderKey(cardID),
-		Attempts: d.IntN(3), Generation: pick(d, 0, 0, 0, 1, 3), RunID: fmt.Sprint(seq), Told: d.IntN(2), HasThen: d.IntN(2) == 0,
+		Attempts: d.IntN(3), Generation: pick(d, 0, 0, 0, 1, 3), RunID: strconv.FormatInt(seq, 10), Told: d.IntN(2), HasThen: d.IntN(2) == 0,
 		CountedOn: pick(d, "", d.now.Format(time.DateOnly)), Consume: pick(d, nil, []string{"go"}),
 		Slot:    pick(d, "", "", trigger.SlotID(Tenant, sub.BotID, int(seq))),
 		Left:    pick(d, nil, nil, &trigger.Departure{Stops: true}),
