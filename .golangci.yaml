@@ -40,7 +40,7 @@ linters:
         tracker:
           files: ["**/pkg/tracker/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/githubaddr]
+          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/text/githubaddr]
           deny:
             - {pkg: net/http, desc: the board does no I/O}
             - {pkg: os, desc: the board does no I/O}
@@ -49,11 +49,11 @@ linters:
           list-mode: strict
           allow:
             - $gostd
-            - github.com/triggerd/triggerd/internal/cron
-            - github.com/triggerd/triggerd/internal/duration
-            - github.com/triggerd/triggerd/internal/format1
-            - github.com/triggerd/triggerd/internal/redact
-            - github.com/triggerd/triggerd/internal/retry
+            - github.com/triggerd/triggerd/internal/text/cron
+            - github.com/triggerd/triggerd/internal/text/duration
+            - github.com/triggerd/triggerd/internal/text/format1
+            - github.com/triggerd/triggerd/internal/text/redact
+            - github.com/triggerd/triggerd/internal/base/retry
             - github.com/triggerd/triggerd/pkg/tracker
           deny:
             - {pkg: net, desc: the engine knows no network}
@@ -65,24 +65,24 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/redact
+            - github.com/triggerd/triggerd/internal/text/redact
             - cel.dev/cel-go
           deny:
             - {pkg: net, desc: the engine knows no network}
             - {pkg: database/sql, desc: the engine knows no database}
         board:
-          files: ["**/pkg/trigger/board/*.go", "**/internal/{loop,stream,maintenance}/*.go", "!$test"]
+          files: ["**/pkg/trigger/board/*.go", "**/internal/base/loop/*.go", "**/internal/service/{stream,maintenance}/*.go", "!$test"]
           list-mode: strict
           allow:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/board
-            - github.com/triggerd/triggerd/internal/batch
-            - github.com/triggerd/triggerd/internal/clone
-            - github.com/triggerd/triggerd/internal/loop
-            - github.com/triggerd/triggerd/internal/retry
-            - github.com/triggerd/triggerd/internal/startstop
+            - github.com/triggerd/triggerd/internal/base/batch
+            - github.com/triggerd/triggerd/internal/base/clone
+            - github.com/triggerd/triggerd/internal/base/loop
+            - github.com/triggerd/triggerd/internal/base/retry
+            - github.com/triggerd/triggerd/internal/base/startstop
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
@@ -96,13 +96,13 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/board
-            - github.com/triggerd/triggerd/internal/batch
-            - github.com/triggerd/triggerd/internal/format1
-            - github.com/triggerd/triggerd/internal/loop
-            - github.com/triggerd/triggerd/internal/maintenance
-            - github.com/triggerd/triggerd/internal/stream
-            - github.com/triggerd/triggerd/internal/retry
-            - github.com/triggerd/triggerd/internal/startstop
+            - github.com/triggerd/triggerd/internal/base/batch
+            - github.com/triggerd/triggerd/internal/text/format1
+            - github.com/triggerd/triggerd/internal/base/loop
+            - github.com/triggerd/triggerd/internal/service/maintenance
+            - github.com/triggerd/triggerd/internal/service/stream
+            - github.com/triggerd/triggerd/internal/base/retry
+            - github.com/triggerd/triggerd/internal/base/startstop
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
@@ -116,11 +116,11 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording
-            - github.com/triggerd/triggerd/internal/loop
+            - github.com/triggerd/triggerd/internal/base/loop
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/engine
-            - github.com/triggerd/triggerd/internal/retry
+            - github.com/triggerd/triggerd/internal/base/retry
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
@@ -143,11 +143,11 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/legacy/legacystore
-            - github.com/triggerd/triggerd/internal/batch
-            - github.com/triggerd/triggerd/internal/bsondoc
-            - github.com/triggerd/triggerd/internal/clone
-            - github.com/triggerd/triggerd/internal/storeformat
+            - github.com/triggerd/triggerd/internal/compat/legacy/legacystore
+            - github.com/triggerd/triggerd/internal/base/batch
+            - github.com/triggerd/triggerd/internal/store/bsondoc
+            - github.com/triggerd/triggerd/internal/base/clone
+            - github.com/triggerd/triggerd/internal/store/storeformat
             - github.com/tidwall/btree
             - go.etcd.io/bbolt
             - go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore
@@ -159,11 +159,11 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/legacy/legacystore
-            - github.com/triggerd/triggerd/internal/batch
-            - github.com/triggerd/triggerd/internal/bsondoc
-            - github.com/triggerd/triggerd/internal/redact
-            - github.com/triggerd/triggerd/internal/storeformat
+            - github.com/triggerd/triggerd/internal/compat/legacy/legacystore
+            - github.com/triggerd/triggerd/internal/base/batch
+            - github.com/triggerd/triggerd/internal/store/bsondoc
+            - github.com/triggerd/triggerd/internal/text/redact
+            - github.com/triggerd/triggerd/internal/store/storeformat
             - go.mongodb.org/mongo-driver/v2
             - golang.org/x
             - github.com/google/uuid
@@ -175,10 +175,10 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording
-            - github.com/triggerd/triggerd/internal/signature
-            - github.com/triggerd/triggerd/internal/githubapi$
+            - github.com/triggerd/triggerd/internal/secret/signature
+            - github.com/triggerd/triggerd/internal/provider/githubapi$
             - github.com/rabbitmq/amqp091-go
-            - github.com/triggerd/triggerd/internal/redact
+            - github.com/triggerd/triggerd/internal/text/redact
         server:
           files: ["**/pkg/server/**/*.go", "!$test"]
           list-mode: lax
@@ -228,10 +228,10 @@ linters:
     rules:
       - path: _test\.go|storetest/|internal/testing/enginetest/|internal/testing/servertest/|internal/testing/testdb/|internal/testing/chaos/|internal/testing/story/
         linters: [gosec, noctx, unparam]
-      - path: deprecated\.go|internal/legacy/legacystore/
+      - path: deprecated\.go|internal/compat/legacy/legacystore/
         linters: [revive]
         text: exported # their comments name the replacement
-      - path: deprecated(_test)?\.go|internal/legacy/|internal/testing/compat/
+      - path: deprecated(_test)?\.go|internal/compat/legacy/|internal/testing/compat/
         text: SA1019 # they implement and test the deprecated names
       - text: 'SA1019: .*\.Vars is deprecated' # the product still sends them
         linters: [staticcheck]

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/yamlinput"
+	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/tracker"

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/triggerd/triggerd/internal/archive"
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/store/archive"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

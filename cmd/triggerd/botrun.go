@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/retry"
-	"github.com/triggerd/triggerd/internal/worktree"
+	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/worktree"
+	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/pkg/botkit"
 )
 

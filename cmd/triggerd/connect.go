@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/spelling"
+	"github.com/triggerd/triggerd/internal/text/spelling"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -17,7 +17,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/retry"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server"

@@ -8,8 +8,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/triggerd/triggerd/internal/seal"
-	"github.com/triggerd/triggerd/internal/spelling"
+	"github.com/triggerd/triggerd/internal/secret/seal"
+	"github.com/triggerd/triggerd/internal/text/spelling"
 )
 
 // foreign matches variables that are for tests, or that Kubernetes sets for a Service

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/triggerd/triggerd/internal/yamlinput"
+	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/server/config"

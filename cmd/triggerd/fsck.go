@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/seal"
+	"github.com/triggerd/triggerd/internal/secret/seal"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/boardmongo"

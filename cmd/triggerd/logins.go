@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/filelock"
+	"github.com/triggerd/triggerd/internal/base/filelock"
 )
 
 // The files in the configuration directory.

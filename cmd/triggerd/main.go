@@ -20,7 +20,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
 // version is set by the build. If `go install` built it, it is the module's.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/triggerd/triggerd/internal/migrate"
-	"github.com/triggerd/triggerd/internal/storeformat"
+	"github.com/triggerd/triggerd/internal/compat/migrate"
+	"github.com/triggerd/triggerd/internal/store/storeformat"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/yamltext"
+	"github.com/triggerd/triggerd/internal/text/yamltext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/seal"
-	"github.com/triggerd/triggerd/internal/tracing"
+	"github.com/triggerd/triggerd/internal/secret/seal"
+	"github.com/triggerd/triggerd/internal/service/tracing"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server"
 	"github.com/triggerd/triggerd/pkg/server/api"

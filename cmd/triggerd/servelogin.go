@@ -11,8 +11,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/triggerd/triggerd/internal/filelock"
-	"github.com/triggerd/triggerd/internal/retry"
+	"github.com/triggerd/triggerd/internal/base/filelock"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

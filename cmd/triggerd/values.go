@@ -6,7 +6,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/triggerd/triggerd/internal/duration"
+	"github.com/triggerd/triggerd/internal/text/duration"
 )
 
 // names are the values of a flag that takes several: --label bug,docs or --label bug --label

@@ -13,7 +13,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/triggerd/triggerd/internal/retry"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -21,8 +21,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/retry"
-	"github.com/triggerd/triggerd/internal/urlpath"
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/text/urlpath"
 )
 
 // TimeoutDefault bounds one request: more than the ten seconds that the longest

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/urlpath"
+	"github.com/triggerd/triggerd/internal/text/urlpath"
 )
 
 // The client falls back to %2F only for a server that does not read commas.

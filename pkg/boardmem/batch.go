@@ -11,8 +11,8 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	group "github.com/triggerd/triggerd/internal/batch"
-	"github.com/triggerd/triggerd/internal/bsondoc"
+	group "github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/store/bsondoc"
 )
 
 // pace delays batches under load. Much of a transaction's cost does not depend on its size.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/clone"
+	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

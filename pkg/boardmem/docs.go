@@ -9,7 +9,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/triggerd/triggerd/internal/clone"
+	"github.com/triggerd/triggerd/internal/base/clone"
 )
 
 // key finds a document. The tenant is empty for what belongs to the installation.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/clone"
+	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/triggerd/triggerd/internal/clone"
+	"github.com/triggerd/triggerd/internal/base/clone"
 )
 
 // partial returns a copy of a document that has only the fields of the set, as a projection does in

@@ -12,7 +12,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	group "github.com/triggerd/triggerd/internal/batch"
+	group "github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

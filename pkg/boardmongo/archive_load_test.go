@@ -15,8 +15,8 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/archive"
-	"github.com/triggerd/triggerd/internal/seal"
+	"github.com/triggerd/triggerd/internal/secret/seal"
+	"github.com/triggerd/triggerd/internal/store/archive"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"

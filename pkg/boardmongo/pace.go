@@ -3,7 +3,7 @@ package boardmongo
 import (
 	"time"
 
-	"github.com/triggerd/triggerd/internal/batch"
+	"github.com/triggerd/triggerd/internal/base/batch"
 )
 
 // pace makes shared commands wait for more calls while the writes are busy (ADR 31).

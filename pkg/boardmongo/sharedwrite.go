@@ -11,8 +11,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
-	"github.com/triggerd/triggerd/internal/batch"
-	"github.com/triggerd/triggerd/internal/bsondoc"
+	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/store/bsondoc"
 )
 
 // write is a conditional update that changes one document, or some inserts. If its shared command fails, it is

@@ -13,7 +13,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
 // databaseDefault is the database used when none is named.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/signature"
+	"github.com/triggerd/triggerd/internal/secret/signature"
 )
 
 // launchMaxBytes is the largest launch that is read.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

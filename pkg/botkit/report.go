@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -17,7 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/admit"
+	"github.com/triggerd/triggerd/internal/base/admit"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -22,10 +22,10 @@ import (
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/triggerd/triggerd/internal/admit"
+	"github.com/triggerd/triggerd/internal/base/admit"
+	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
-	"github.com/triggerd/triggerd/internal/startstop"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/access"

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/startstop"
+	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 )
 
 // Name returns what people call the card: "octo/hello#12" or "ENG-1" if it is the card of an issue,

@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/triggerd/triggerd/internal/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 )
 
 // Limits of Card.Links.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 )
 
 // ParsePerson returns the login in a mention ("@octocat") or in the address of a profile on

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/duration"
-	"github.com/triggerd/triggerd/internal/format1"
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

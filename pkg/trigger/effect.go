@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/format1"
+	"github.com/triggerd/triggerd/internal/text/format1"
 )
 
 // EffectKind is what a row does. An empty kind means launch.

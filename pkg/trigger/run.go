@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

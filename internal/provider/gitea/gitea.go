@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

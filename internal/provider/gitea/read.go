@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/duration"
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

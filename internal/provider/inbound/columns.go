@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/redact"
-	"github.com/triggerd/triggerd/internal/retry"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

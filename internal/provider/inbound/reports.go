@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/duration"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/providers"
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"

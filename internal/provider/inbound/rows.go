@@ -11,9 +11,9 @@ import (
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
-	"github.com/triggerd/triggerd/internal/duration"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

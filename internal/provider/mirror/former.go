@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/format1"
+	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/duration"
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

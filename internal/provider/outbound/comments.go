@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

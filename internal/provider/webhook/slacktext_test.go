@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
 func TestSlackMarkup(t *testing.T) {

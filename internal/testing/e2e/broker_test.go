@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	api "github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/seal"
+	"github.com/triggerd/triggerd/internal/secret/seal"
 	"github.com/triggerd/triggerd/internal/testing/brokertest"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/testdb"

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	triggerd "github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/seal"
+	"github.com/triggerd/triggerd/internal/secret/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	api "github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/seal"
+	"github.com/triggerd/triggerd/internal/secret/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/random"

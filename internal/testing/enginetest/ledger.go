@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/clone"
+	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

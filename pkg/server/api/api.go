@@ -13,9 +13,9 @@ import (
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/triggerd/triggerd/internal/admit"
-	"github.com/triggerd/triggerd/internal/legacy"
-	"github.com/triggerd/triggerd/internal/urlpath"
+	"github.com/triggerd/triggerd/internal/base/admit"
+	"github.com/triggerd/triggerd/internal/compat/legacy"
+	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"

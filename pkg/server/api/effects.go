@@ -10,7 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/triggerd/triggerd/internal/format1"
+	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"

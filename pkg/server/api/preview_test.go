@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/seal"
+	"github.com/triggerd/triggerd/internal/secret/seal"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/boardmem"

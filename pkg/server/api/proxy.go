@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/urlpath"
+	"github.com/triggerd/triggerd/internal/text/urlpath"
 )
 
 // unproxy translates between public paths and routes, so that no handler knows about proxies. Requests lose

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

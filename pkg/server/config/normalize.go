@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/cron"
-	"github.com/triggerd/triggerd/internal/duration"
-	"github.com/triggerd/triggerd/internal/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/cron"
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/spelling"
+	"github.com/triggerd/triggerd/internal/text/spelling"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"

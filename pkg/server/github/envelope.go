@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"unicode/utf8"
 
-	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/githubapi"
 )
 
 // envelope is what the deliveries of a repository have in common.

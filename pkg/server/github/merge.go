@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

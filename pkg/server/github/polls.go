@@ -3,7 +3,7 @@ package github
 import (
 	"time"
 
-	"github.com/triggerd/triggerd/internal/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -12,7 +12,7 @@ import (
 	"unicode"
 
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/urlpath"
+	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/redact"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )

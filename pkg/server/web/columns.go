@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/retry"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/githubaddr"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/tracker"

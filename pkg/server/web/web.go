@@ -9,7 +9,7 @@ import (
 	"github.com/klauspost/compress/gzhttp"
 	"github.com/rs/zerolog"
 
-	"github.com/triggerd/triggerd/internal/urlpath"
+	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/batch"
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

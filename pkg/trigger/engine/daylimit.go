@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/batch"
-	"github.com/triggerd/triggerd/internal/retry"
+	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/loop"
-	"github.com/triggerd/triggerd/internal/retry"
+	"github.com/triggerd/triggerd/internal/base/loop"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

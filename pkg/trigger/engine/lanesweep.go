@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

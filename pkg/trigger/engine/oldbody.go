@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"github.com/triggerd/triggerd/internal/format1"
+	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/triggerd/triggerd/internal/batch"
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

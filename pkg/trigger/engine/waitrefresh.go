@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"

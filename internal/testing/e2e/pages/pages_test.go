@@ -17,7 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/sample/workspace"
-	"github.com/triggerd/triggerd/internal/urlpath"
+	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

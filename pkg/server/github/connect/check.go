@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

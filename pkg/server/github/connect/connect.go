@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/githubapi"
-	"github.com/triggerd/triggerd/internal/retry"
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

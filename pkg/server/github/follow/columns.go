@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
-	"github.com/triggerd/triggerd/internal/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -21,8 +21,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/triggerd/triggerd/internal/githubapi"
-	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/base/loop"
+	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"

@@ -1,0 +1,231 @@
+// Package batch lets concurrent calls share one database command (group commit).
+package batch
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/loop"
+)
+
+const (
+	// MaxCalls is the most calls that share a command.
+	MaxCalls = 500
+	// MaxWait is how long a command delays the next one at most. After that, both are in flight.
+	MaxWait = 50 * time.Millisecond
+	// StallAfter is the least time after which a shared command is canceled, and its calls are sent
+	// separately. On a slow database it is stallFactor times the usual duration of a command.
+	StallAfter  = 500 * time.Millisecond
+	stallFactor = 20
+	// IsolateFor is how long a tenant shares no command with others after it has stalled one.
+	IsolateFor = time.Minute
+)
+
+// Call is one call of Do. A Send function reads In and sets Out and Err.
+type Call[In, Out any] struct {
+	In  In
+	Out Out
+	Err error
+	// Resent is set if the call was part of a shared command that failed or stalled. That command may
+	// have been applied, or may still be.
+	Resent bool
+
+	ctx    context.Context
+	done   chan struct{}
+	failed bool // its shared command has failed
+}
+
+// Send sends one command for the calls. It returns an error if the command as a whole has failed. If
+// there were several calls, each is then sent again by itself. Send must return when ctx ends.
+type Send[In, Out any] func(ctx context.Context, calls []*Call[In, Out]) error
+
+// Group has one queue for each key. A call that finds its queue idle is sent immediately, on the caller's
+// goroutine. Calls that arrive meanwhile share the next command, so a command never begins before a call
+// that it serves. The zero value is ready to use.
+type Group[In, Out any] struct {
+	// Delay, if set, returns how long a call waits for others before its command begins.
+	Delay func() time.Duration
+	Load  Load
+
+	mu       sync.Mutex
+	flights  map[queue]*flight[In, Out]
+	isolated map[string]int // by tenant: the reasons why it shares no command with others
+
+	successes atomic.Int64 // counts successful commands
+}
+
+// queue identifies a queue. An isolated tenant has its own for each key.
+type queue struct{ key, tenant string }
+
+// flight is the latest command of a queue, with the calls that wait for it.
+type flight[In, Out any] struct {
+	began   time.Time
+	send    Send[In, Out]
+	waiting []*Call[In, Out]
+	timer   *time.Timer // ends the wait; nil while no call waits
+}
+
+// Do sends in, and returns its result. All calls with one key must pass equivalent send functions.
+//
+// If ctx ends first, Do returns its error, and the call may still be sent: the caller must not modify
+// what in refers to.
+func (g *Group[In, Out]) Do(ctx context.Context, key, tenant string, in In, send Send[In, Out]) (Out, error) {
+	var zero Out
+	c := &Call[In, Out]{In: in, ctx: ctx}
+	if q, f := g.join(key, tenant, c, send); f != nil {
+		defer g.finish(q, f)
+		return g.sendAlone(c, send)
+	}
+	select {
+	case <-ctx.Done():
+		return zero, ctx.Err()
+	case <-c.done:
+	}
+	if !c.failed {
+		return c.Out, c.Err
+	}
+	defer g.isolate(tenant)()
+	return g.sendAlone(&Call[In, Out]{In: in, Resent: true, ctx: ctx}, send)
+}
+
+// join adds the call to its queue. If the call need not wait, it returns a new flight for the caller to send.
+func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In, Out]) (queue, *flight[In, Out]) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.flights == nil {
+		g.flights = make(map[queue]*flight[In, Out])
+		g.isolated = make(map[string]int)
+	}
+	q := queue{key: key}
+	if g.isolated[tenant] > 0 {
+		q.tenant = tenant
+	}
+	f := g.flights[q]
+	if f == nil {
+		f = &flight[In, Out]{began: time.Now(), send: send}
+		g.flights[q] = f
+		delay := g.delay()
+		if delay == 0 {
+			return q, f
+		}
+		f.timer = time.AfterFunc(delay, func() { g.next(q, f) })
+	}
+	c.done = make(chan struct{})
+	f.waiting = append(f.waiting, c)
+	if f.timer == nil {
+		f.timer = time.AfterFunc(MaxWait-time.Since(f.began), func() { g.next(q, f) })
+	}
+	return q, nil
+}
+
+// finish sends the calls that wait for f, whose command has ended. The delay lets the callers that it has
+// served join them with their next calls, which would otherwise wait for two commands.
+func (g *Group[In, Out]) finish(q queue, f *flight[In, Out]) {
+	if delay := g.delay(); delay > 0 {
+		time.AfterFunc(delay, func() { g.next(q, f) })
+		return
+	}
+	g.next(q, f)
+}
+
+func (g *Group[In, Out]) delay() time.Duration {
+	if g.Delay == nil {
+		return 0
+	}
+	return g.Delay()
+}
+
+// next sends the calls that wait for f, unless that has happened already.
+func (g *Group[In, Out]) next(q queue, f *flight[In, Out]) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.flights[q] != f {
+		return
+	}
+	delete(g.flights, q)
+	if f.timer != nil {
+		f.timer.Stop()
+	}
+	waiting := slices.DeleteFunc(f.waiting, func(c *Call[In, Out]) bool { return c.ctx.Err() != nil })
+	limit := g.stallLimit()
+	for calls := range slices.Chunk(waiting, MaxCalls) {
+		next := &flight[In, Out]{began: time.Now(), send: f.send}
+		g.flights[q] = next
+		go func() {
+			loop.GrowStack()
+			g.sendWaiting(calls, limit, next.send)
+			g.finish(q, next)
+		}()
+	}
+}
+
+// sendWaiting sends calls that have waited, and wakes their callers. After a panic, each caller resends its
+// own call, so that a panic reaches the goroutine that can recover from it.
+func (g *Group[In, Out]) sendWaiting(calls []*Call[In, Out], limit time.Duration, send Send[In, Out]) {
+	err := loop.Safely(func() error {
+		if c := calls[0]; len(calls) == 1 {
+			c.Out, c.Err = g.sendAlone(c, send)
+			return nil
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), limit)
+		defer cancel()
+		return g.measure(ctx, calls, send)
+	})
+	for _, c := range calls {
+		c.failed = err != nil
+		close(c.done)
+	}
+}
+
+func (g *Group[In, Out]) sendAlone(c *Call[In, Out], send Send[In, Out]) (Out, error) {
+	if err := g.measure(c.ctx, []*Call[In, Out]{c}, send); err != nil {
+		var zero Out
+		return zero, err
+	}
+	return c.Out, c.Err
+}
+
+// measure calls send, and records how long it took.
+func (g *Group[In, Out]) measure(ctx context.Context, calls []*Call[In, Out], send Send[In, Out]) error {
+	began := time.Now()
+	if err := send(ctx, calls); err != nil {
+		return err
+	}
+	g.successes.Add(1)
+	g.Load.Record(len(calls), min(time.Since(began), g.stallLimit()/4)) // one long wait for a lock must not raise the limit much
+	return nil
+}
+
+func (g *Group[In, Out]) stallLimit() time.Duration {
+	return max(StallAfter, stallFactor*g.Load.usual())
+}
+
+// isolate gives a tenant its own queues while one of its calls is resent, until end is called. If that
+// call stalls too while other commands succeed, the tenant is the likely cause, and stays isolated for
+// longer. If the whole database stalls, nobody does: the backlog needs shared commands.
+func (g *Group[In, Out]) isolate(tenant string) (end func()) {
+	add := func(n int) {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.isolated[tenant] += n
+		if g.isolated[tenant] == 0 {
+			delete(g.isolated, tenant)
+		}
+	}
+	add(1)
+	began := time.Now()
+	before := g.successes.Load()
+	var overtaken atomic.Bool
+	check := time.AfterFunc(StallAfter, func() { overtaken.Store(g.successes.Load() > before) })
+	return func() {
+		check.Stop()
+		if time.Since(began) < g.stallLimit() || !overtaken.Load() {
+			add(-1)
+			return
+		}
+		time.AfterFunc(IsolateFor, func() { add(-1) })
+	}
+}
