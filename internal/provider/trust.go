@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -37,8 +37,7 @@ type TrustCache struct {
 	Logger zerolog.Logger
 	LookUp func(context.Context, *trigger.Hook, tracker.Account) (tracker.Trust, error)
 
-	mu    sync.Mutex
-	trust map[trustKey]cachedTrust
+	trust cache.Map[trustKey, cachedTrust]
 }
 
 // Trust implements trigger.TrustChecker.
@@ -51,10 +50,7 @@ func (c *TrustCache) Trust(ctx context.Context, tenantID string, account tracker
 		return "", err
 	}
 	key := trustKey{tenantID, hook.Revision, account}
-	c.mu.Lock()
-	cached := c.trust[key]
-	c.mu.Unlock()
-	if c.Store.Now().Before(cached.until) {
+	if cached, _ := c.trust.Get(key); c.Store.Now().Before(cached.until) {
 		return cached.trust, nil
 	}
 	trust, err := c.LookUp(ctx, hook, account)
@@ -65,11 +61,6 @@ func (c *TrustCache) Trust(ctx context.Context, tenantID string, account tracker
 	} else if err != nil {
 		return "", err
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.trust == nil || len(c.trust) >= trustMax {
-		c.trust = make(map[trustKey]cachedTrust)
-	}
-	c.trust[key] = cachedTrust{trust, c.Store.Now().Add(trustFor)}
+	c.trust.Put(key, cachedTrust{trust, c.Store.Now().Add(trustFor)}, trustMax)
 	return trust, nil
 }

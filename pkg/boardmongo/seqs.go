@@ -9,6 +9,8 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
+
+	"github.com/triggerd/triggerd/internal/base/cache"
 )
 
 const (
@@ -29,8 +31,8 @@ type seqGuess struct {
 
 // seqGuesses has a guess for each tenant. A wrong or missing guess only costs time.
 type seqGuesses struct {
-	mu       sync.Mutex
-	byTenant map[string]*seqGuess
+	mu       sync.Mutex // guards the guesses
+	byTenant cache.Map[string, *seqGuess]
 }
 
 // begin returns the seq that an allocation of n will find after those in flight, and whether that is likely.
@@ -38,14 +40,7 @@ type seqGuesses struct {
 func (g *seqGuesses) begin(tenantID string, n int64) (before int64, likely bool, end func(seq int64)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	guess := g.byTenant[tenantID]
-	if guess == nil {
-		if g.byTenant == nil || len(g.byTenant) >= maxGuesses {
-			g.byTenant = make(map[string]*seqGuess)
-		}
-		guess = &seqGuess{}
-		g.byTenant[tenantID] = guess
-	}
+	guess := g.byTenant.GetOrCreate(tenantID, maxGuesses, func() *seqGuess { return &seqGuess{} })
 	before = guess.seq + guess.inFlight
 	guess.inFlight += n
 	return before, guess.streak >= guessAfter, func(seq int64) {

@@ -15,6 +15,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/store/storeformat"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
@@ -72,13 +73,13 @@ type migration struct {
 	store  *boardmongo.Store
 	db     *mongo.Database
 	writer *writer
-	loaded map[string]*tenant // at most tenantsKept
+	loaded cache.Map[string, *tenant]
 }
 
 // Run migrates the store's database, and reports whether there was anything to migrate. The store
 // must come from boardmongo.ConnectToMigrate.
 func Run(ctx context.Context, store *boardmongo.Store, p Params) (bool, error) {
-	m := &migration{Params: p, store: store, db: store.Database(), loaded: map[string]*tenant{}}
+	m := &migration{Params: p, store: store, db: store.Database()}
 	m.writer = newWriter(m.db, p)
 	n, err := m.db.Collection(collSchema).CountDocuments(ctx, bson.M{"$or": bson.A{format1Marker, bson.M{"unfinished": storeformat.Migrate}}})
 	if err != nil || n == 0 {

@@ -40,11 +40,8 @@ type resource struct {
 
 // tenant returns a tenant, which need not exist.
 func (m *migration) tenant(ctx context.Context, id string) (*tenant, error) {
-	if t, ok := m.loaded[id]; ok {
+	if t, ok := m.loaded.Get(id); ok {
 		return t, nil
-	}
-	if len(m.loaded) == tenantsKept {
-		clear(m.loaded)
 	}
 	t := &tenant{id: id, resources: map[string]resource{}}
 	var head trigger.Head
@@ -64,7 +61,7 @@ func (m *migration) tenant(ctx context.Context, id string) (*tenant, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the hooks of %s: %w", id, err)
 	}
-	m.loaded[id] = t
+	m.loaded.Put(id, t, tenantsKept)
 	return t, nil
 }
 

@@ -79,7 +79,7 @@ func New(p Params) *API {
 	if p.GitHub == nil {
 		p.GitHub = &connect.Connector{Store: p.Store, Sealer: p.Sealer, Access: access.New(p.Store, p.Sealer, offline{}, p.Logger), Transport: offline{}}
 	}
-	a := &API{Params: p, mux: http.NewServeMux(), lookups: lookups{known: make(map[string]knownToken)}, explainer: ops.NewExplainer(p.Store)}
+	a := &API{Params: p, mux: http.NewServeMux(), explainer: ops.NewExplainer(p.Store)}
 	a.public = urlpath.ParsePublic(p.PublicURL)
 	a.badTokens = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})
 	a.refused = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})

@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -29,9 +30,9 @@ const (
 // an attacker who guesses tokens can't overload the store. The limit is not by address,
 // because behind a proxy all callers have the same one. Safe for concurrent use.
 type lookups struct {
-	mu sync.Mutex
-	// known has the tokens that were valid, by hash.
-	known map[string]knownToken
+	// known has the tokens that were valid, by hash. The next look-up of an evicted token adds it again.
+	known cache.Map[string, knownToken]
+	mu    sync.Mutex
 	// next is when the next look-up may begin.
 	next time.Time
 }
@@ -39,11 +40,10 @@ type lookups struct {
 // admit waits until the token may be looked up. It returns false if too many others wait
 // already. A known token never waits.
 func (l *lookups) admit(ctx context.Context, hash string) bool {
-	l.mu.Lock()
-	if _, ok := l.known[hash]; ok {
-		l.mu.Unlock()
+	if _, ok := l.known.Get(hash); ok {
 		return true
 	}
+	l.mu.Lock()
 	now := time.Now()
 	turn := duration.Later(l.next, now.Add(-time.Second)) // allows a burst of one second
 	wait := turn.Sub(now)
@@ -66,9 +66,7 @@ type knownToken struct {
 // share returns the key under which a call with the token is admitted. Bots have a share apart from
 // their tenant's other callers. Unknown tokens have one together, so they can't use up a tenant's.
 func (l *lookups) share(hash, tenantInPath string) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	switch token, ok := l.known[hash]; {
+	switch token, ok := l.known.Get(hash); {
 	case !ok:
 		return "unknown"
 	case token.bot:
@@ -80,16 +78,11 @@ func (l *lookups) share(hash, tenantInPath string) string {
 
 // note records a valid token, or with nil that the token is not valid.
 func (l *lookups) note(hash string, token *trigger.Token) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	if token == nil {
-		delete(l.known, hash)
+		l.known.Delete(hash)
 		return
 	}
-	if len(l.known) >= knownMax {
-		clear(l.known) // the next look-up of each token adds it again
-	}
-	l.known[hash] = knownToken{token.TenantID, token.Role == trigger.RoleBot}
+	l.known.Put(hash, knownToken{token.TenantID, token.Role == trigger.RoleBot}, knownMax)
 }
 
 // longLived marks an operation that mostly waits. It holds a place at the gate only during authentication,

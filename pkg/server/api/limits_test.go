@@ -94,12 +94,12 @@ func TestGuessesHoldUpNoKnownToken(t *testing.T) {
 
 func TestKnownTokensAreBounded(t *testing.T) {
 	t.Parallel()
-	l := lookups{known: make(map[string]knownToken)}
+	var l lookups
 	for i := range 3 * knownMax {
 		l.note(strconv.Itoa(i), &trigger.Token{})
-		require.LessOrEqual(t, len(l.known), knownMax)
+		require.LessOrEqual(t, l.known.Len(), knownMax)
 	}
-	require.Contains(t, l.known, strconv.Itoa(3*knownMax-1))
+	require.Equal(t, "tenant/acme", l.share(strconv.Itoa(3*knownMax-1), "acme"))
 }
 
 // Concurrent calls of expensive operations are limited for each tenant. Other tenants are

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -124,8 +125,7 @@ type liveKey struct {
 
 // liveCache keeps what was made for the first visitor until the others have it too.
 type liveCache struct {
-	mu   sync.Mutex
-	made map[liveKey]func() ([]byte, error)
+	made cache.Map[liveKey, func() ([]byte, error)]
 }
 
 // liveKept is how many changes a liveCache has. Streams that show the same one are at most a
@@ -133,18 +133,12 @@ type liveCache struct {
 const liveKept = 100
 
 func (l *liveCache) get(key liveKey, produce func() ([]byte, error)) ([]byte, error) {
-	l.mu.Lock()
-	once, ok := l.made[key]
-	if !ok {
-		if len(l.made) >= liveKept || l.made == nil {
-			l.made = make(map[liveKey]func() ([]byte, error))
-		}
-		once = sync.OnceValues(produce)
-		l.made[key] = once
-	}
-	l.mu.Unlock()
-	out, err := once()
-	if ok && err != nil { // it may be the first visitor's alone, who has left or was signed out
+	shared := true
+	out, err := l.made.GetOrCreate(key, liveKept, func() func() ([]byte, error) {
+		shared = false
+		return sync.OnceValues(produce)
+	})()
+	if shared && err != nil { // it may be the first visitor's alone, who has left or was signed out
 		return produce()
 	}
 	return out, err

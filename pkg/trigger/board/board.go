@@ -236,7 +236,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 		return nil, err
 	}
 	if live == nil || live.Position != next.Position {
-		b.Relay.bottoms.note(columnKey{tenantID, next.BoardID, next.ColumnID}, next.Position)
+		b.recordPosition(tenantID, next)
 	}
 	if event != nil {
 		if err := event.Validate(); err != nil {

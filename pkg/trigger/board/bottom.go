@@ -1,7 +1,6 @@
 package board
 
 import (
-	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -9,33 +8,19 @@ import (
 
 type columnKey struct{ tenant, board, column string }
 
-// bottoms has the highest position that a board has written in each recent column. Positions follow the
-// clock, but cards that are placed within one millisecond run ahead of it. The zero value is ready.
-type bottoms struct {
-	mu   sync.Mutex
-	last map[columnKey]string
-}
-
-func (b *bottoms) note(key columnKey, position string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.last == nil || len(b.last) >= rememberedMax {
-		b.last = make(map[columnKey]string)
-	}
-	b.last[key] = max(b.last[key], position)
-}
-
-func (b *bottoms) get(key columnKey) string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.last[key]
+// recordPosition records the highest position that was written in the card's column. Positions follow the
+// clock, but cards that are placed within one millisecond run ahead of it.
+func (b *Board) recordPosition(tenantID string, card *tracker.Card) {
+	b.Relay.bottoms.Update(columnKey{tenantID, card.BoardID, card.ColumnID}, rememberedMax, func(last string) string {
+		return max(last, card.Position)
+	})
 }
 
 // Bottom returns a position at the bottom of another column of the card's board. Unlike Position it reads
 // nothing: the card comes after those that this Board has placed there, and after all that were placed by
 // an earlier time.
 func (b *Board) Bottom(card *tracker.Card, columnID string, now time.Time) string {
-	last := b.Relay.bottoms.get(columnKey{card.TenantID, card.BoardID, columnID})
+	last, _ := b.Relay.bottoms.Get(columnKey{card.TenantID, card.BoardID, columnID})
 	free, ok := tracker.PositionsBetween(max(last, tracker.PositionAt(now.Add(-time.Millisecond))), "", 2)
 	switch {
 	case !ok:

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 const (
@@ -19,34 +18,6 @@ const (
 	// rememberedMax bounds each of the maps with which a board saves commands.
 	rememberedMax = 10_000
 )
-
-// loggedEvents has the seqs of the latest card events that a relay has inserted, by eid. The zero value
-// is ready.
-type loggedEvents struct {
-	mu         sync.Mutex
-	seqs, past map[string]int64
-}
-
-func (l *loggedEvents) add(events []trigger.Event) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.seqs == nil || len(l.seqs) >= rememberedMax {
-		l.past = l.seqs
-		l.seqs = make(map[string]int64)
-	}
-	for i := range events {
-		if e := &events[i]; e.Source == trigger.SourceBoard { // other eids are reused after their retention
-			l.seqs[e.EID] = e.Seq
-		}
-	}
-}
-
-// seq returns an event's seq, or 0 if the event is not known to be in the log.
-func (l *loggedEvents) seq(eid string) int64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return max(l.seqs[eid], l.past[eid])
-}
 
 // cleanup removes relayed events from their cards after cleanupDelay, with one call for each tenant. Until
 // then the cards are as a crash after the insert leaves them (E3, nothing is lost). It works only while

@@ -71,7 +71,7 @@ func (r *Relay) insertAll(ctx context.Context, tenantID string, calls []*insertC
 		cards = append(cards, c.In.cards...)
 		c.Out = make([]numbered, len(c.In.events))
 		for i, e := range c.In.events {
-			c.Out[i].seq = r.logged.seq(e.EID)
+			c.Out[i].seq, _ = r.logged.Get(e.EID)
 			if _, twice := index[e.EID]; !twice && c.Out[i].seq == 0 {
 				c.Out[i].own = true
 				index[e.EID] = len(events)
@@ -106,7 +106,11 @@ func (r *Relay) insertAll(ctx context.Context, tenantID string, calls []*insertC
 	if err := r.Log.EventInsertMany(ctx, tenantID, events); err != nil {
 		return r.fill(ctx, tenantID, events, err)
 	}
-	r.logged.add(events)
+	for i := range events {
+		if e := &events[i]; e.Source == trigger.SourceBoard { // other eids are reused after their retention
+			r.logged.Put(e.EID, e.Seq, 2*rememberedMax) // more than a cleanup leaves on cards
+		}
+	}
 	inserted = events
 	return nil
 }
@@ -137,7 +141,10 @@ func (r *Relay) fill(ctx context.Context, tenantID string, events []trigger.Even
 func (r *Relay) relayWritten(ctx context.Context, card *tracker.Card, readAt time.Time) error {
 	p := newProgress()
 	last := len(card.Pending) - 1
-	unknown := func(e tracker.BoardEvent) bool { return r.logged.seq(e.EID) == 0 }
+	unknown := func(e tracker.BoardEvent) bool {
+		_, ok := r.logged.Get(e.EID)
+		return !ok
+	}
 	if !card.Deleted && !slices.ContainsFunc(card.Pending[:last], unknown) {
 		event, cards := logEvent(card.TenantID, &card.Pending[last]), []*tracker.Card{card}
 		got, err := r.insert(ctx, card.TenantID, insertion{events: []trigger.Event{event}, cards: cards, readAt: readAt})

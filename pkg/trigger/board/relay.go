@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -44,14 +44,12 @@ type Relay struct {
 	Inserting func(tenantID string) (done func([]trigger.Event, []*tracker.Card))
 
 	inserts batch.Group[insertion, []numbered]
-	logged  loggedEvents
+	logged  cache.Map[string, int64] // the seqs of the latest card events that this relay has inserted, by eid
+	lifted  cache.Map[string, bool]  // tenants whose heads this relay has lifted
 	cleanup cleanup
 	// These are the state of the relay's Board, which programs may copy and compare.
-	bottoms bottoms
+	bottoms cache.Map[columnKey, string]
 	numbers batch.Group[int, int64]
-
-	mu     sync.Mutex
-	lifted map[string]bool // tenants whose heads this relay has lifted
 }
 
 // Card relays the pending events of a card, in order, and returns the seq of each by its
@@ -234,10 +232,7 @@ const liftedMax = 100_000
 // allocate allocates n seqs and returns the first one. Before the first allocation for a
 // tenant, and if the tenant has no head, it lifts the head (T4, restored heads).
 func (r *Relay) allocate(ctx context.Context, tenantID string, n int, lost bool) (int64, error) {
-	r.mu.Lock()
-	lifted := r.lifted[tenantID]
-	r.mu.Unlock()
-	if lifted {
+	if lifted, _ := r.lifted.Get(tenantID); lifted {
 		first, err := r.Log.SeqAllocate(ctx, tenantID, n, lost)
 		if !errors.Is(err, tracker.ErrNotFound) {
 			return first, err
@@ -246,12 +241,7 @@ func (r *Relay) allocate(ctx context.Context, tenantID string, n int, lost bool)
 	if err := LiftHead(ctx, r.Heads, r.Logger, tenantID); err != nil {
 		return 0, err
 	}
-	r.mu.Lock()
-	if r.lifted == nil || len(r.lifted) >= liftedMax {
-		r.lifted = make(map[string]bool)
-	}
-	r.lifted[tenantID] = true
-	r.mu.Unlock()
+	r.lifted.Put(tenantID, true, liftedMax)
 	return r.Log.SeqAllocate(ctx, tenantID, n, lost)
 }
 

@@ -22,5 +22,5 @@ func TestCompiledOnce(t *testing.T) {
 		edited.ID = string(rune(i))
 		v.bot(&edited)
 	}
-	require.Len(t, v.bots.have, compiledCacheMax)
+	require.Equal(t, compiledCacheMax, v.bots.versions.Len())
 }

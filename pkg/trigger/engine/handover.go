@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -24,8 +25,9 @@ const (
 // and keeps nothing until it is opened.
 type handover struct {
 	mu      sync.Mutex
-	tenants map[string]*tenantHandover // nil while the tail does not run
-	size    int
+	open    bool // the tail runs
+	tenants cache.Map[string, *tenantHandover]
+	size    int // of all tenants' events and cards
 }
 
 type tenantHandover struct {
@@ -55,25 +57,21 @@ func (h *handover) reset(open bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.size = 0
-	h.tenants = nil
-	if open {
-		h.tenants = make(map[string]*tenantHandover)
-	}
+	h.open = open
+	h.tenants = cache.Map[string, *tenantHandover]{}
 }
 
 // begin implements Relay.Inserting. epoch is the present one.
 func (h *handover) begin(tenantID string, epoch int64) func([]trigger.Event, []*tracker.Card) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	t := h.tenants[tenantID]
+	t, _ := h.tenants.Get(tenantID)
 	if t == nil {
 		t = &tenantHandover{}
-		if len(h.tenants) >= recentMax {
-			clear(h.tenants)
-			h.size = 0
-		}
-		if h.tenants != nil {
-			h.tenants[tenantID] = t
+		if h.open {
+			if evicted := h.tenants.Put(tenantID, t, recentMax); evicted != nil {
+				h.size -= len(evicted.events) + len(evicted.cards)
+			}
 		}
 	}
 	t.inserting++
@@ -82,7 +80,7 @@ func (h *handover) begin(tenantID string, epoch int64) func([]trigger.Event, []*
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		t.inserting--
-		if len(events) == 0 || h.tenants[tenantID] != t {
+		if current, _ := h.tenants.Get(tenantID); len(events) == 0 || current != t {
 			return
 		}
 		t.last = max(t.last, events[len(events)-1].Seq)
@@ -117,7 +115,7 @@ func (t *tenantHandover) following(cursor, epoch int64) []trigger.Event {
 func (h *handover) head(tenantID string, epoch int64) *trigger.Head {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	t := h.tenants[tenantID]
+	t, _ := h.tenants.Get(tenantID)
 	if t == nil || t.cursor == 0 || t.last <= t.cursor || time.Since(t.shared) < sharedFor || int64(len(t.following(t.cursor, epoch))) != t.last-t.cursor {
 		return nil
 	}
@@ -129,7 +127,7 @@ func (h *handover) head(tenantID string, epoch int64) *trigger.Head {
 func (h *handover) take(tenantID string, cursor, epoch int64) handed {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	t := h.tenants[tenantID]
+	t, _ := h.tenants.Get(tenantID)
 	if t == nil {
 		return handed{}
 	}
@@ -147,7 +145,7 @@ func (h *handover) take(tenantID string, cursor, epoch int64) handed {
 func (h *handover) moved(tenantID string, cursor int64, read bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if t := h.tenants[tenantID]; t != nil {
+	if t, _ := h.tenants.Get(tenantID); t != nil {
 		t.cursor = cursor
 		if read {
 			t.shared = time.Now()
@@ -159,6 +157,6 @@ func (h *handover) moved(tenantID string, cursor int64, read bool) {
 func (h *handover) inserting(tenantID string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	t := h.tenants[tenantID]
+	t, _ := h.tenants.Get(tenantID)
 	return t != nil && t.inserting > 0
 }

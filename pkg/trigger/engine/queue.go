@@ -55,15 +55,7 @@ func (s *slots) recordDurationLocked(lane laneKey, took time.Duration) {
 
 // paceLocked returns the lane's pace, which the caller may change.
 func (s *slots) paceLocked(lane laneKey) *pace {
-	p := s.paces[lane]
-	if p == nil {
-		if len(s.paces) >= pacesMax {
-			clear(s.paces)
-		}
-		p = &pace{}
-		s.paces[lane] = p
-	}
-	return p
+	return s.paces.GetOrCreate(lane, pacesMax, func() *pace { return &pace{} })
 }
 
 // isFast reports whether the lane's attempts are known to be short.
@@ -74,13 +66,13 @@ func (s *slots) flows() bool { return time.Since(s.quickAt) < preclaimWait }
 
 // takesAtMost reports whether the lane's attempts are known to take d or less.
 func (s *slots) takesAtMost(lane laneKey, d time.Duration) bool {
-	p := s.paces[lane]
+	p, _ := s.paces.Get(lane)
 	return p != nil && p.samples >= paceKnown && p.mean <= d && s.breakers[lane] == nil
 }
 
 // isUnmeasured reports whether the lane's pace is not known yet.
 func (s *slots) isUnmeasured(lane laneKey) bool {
-	p := s.paces[lane]
+	p, _ := s.paces.Get(lane)
 	return (p == nil || p.samples < paceKnown) && s.breakers[lane] == nil
 }
 
@@ -107,7 +99,7 @@ func (s *slots) enqueueLocked(lane laneKey, want int) (n int, full bool) {
 		return 0, false
 	}
 	laneSlots := max(1, min(s.size*3/8, s.size/max(1, len(s.lanes))))
-	finished := int(queueFor/max(s.paces[lane].mean, time.Microsecond)) * laneSlots
+	finished := int(queueFor/max(s.paceLocked(lane).mean, time.Microsecond)) * laneSlots
 	share := min(want, finished, laneQueueMax)
 	n = max(0, min(share, queueMax-s.queued))
 	s.queued += n
@@ -213,7 +205,7 @@ func (s *slots) admitLocked(groups []*laneRows) (enough bool) {
 	enough = true
 	now := time.Now()
 	for _, g := range groups {
-		if p := s.paces[g.lane]; p != nil && p.backlog {
+		if p, _ := s.paces.Get(g.lane); p != nil && p.backlog {
 			continue // the lane's older rows go first
 		}
 		// Prefer the queue: slots would be blocked while the rows are inserted.

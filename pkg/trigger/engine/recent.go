@@ -1,8 +1,9 @@
 package engine
 
 import (
-	"sync"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/base/cache"
 )
 
 const (
@@ -15,8 +16,7 @@ const (
 // recent remembers for a short time what was read: a hint, which somebody else has to check. The
 // zero value is ready.
 type recent[K comparable, T any] struct {
-	mu  sync.Mutex
-	all map[K]remembered[T]
+	all cache.Map[K, remembered[T]]
 }
 
 type remembered[T any] struct {
@@ -26,21 +26,13 @@ type remembered[T any] struct {
 
 // get returns the value of a key, and reads it if it is not remembered.
 func (r *recent[K, T]) get(key K, read func() (*T, error)) (*T, error) {
-	r.mu.Lock()
-	have := r.all[key]
-	r.mu.Unlock()
-	if time.Now().Before(have.until) {
+	if have, _ := r.all.Get(key); time.Now().Before(have.until) {
 		return have.value, nil
 	}
 	value, err := read()
 	if err != nil {
 		return nil, err
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.all == nil || len(r.all) >= recentMax {
-		r.all = make(map[K]remembered[T])
-	}
-	r.all[key] = remembered[T]{value, time.Now().Add(recentFor)}
+	r.all.Put(key, remembered[T]{value, time.Now().Add(recentFor)}, recentMax)
 	return value, nil
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -38,7 +39,7 @@ type slots struct {
 	quickAt time.Time               // when a quick attempt last ended
 	freed   *sync.Cond              // signalled when a slot, a place or room in the queue becomes free
 
-	paces            map[laneKey]*pace
+	paces            cache.Map[laneKey, *pace]
 	breakers         map[laneKey]*breaker
 	failedRuns       map[laneKey]int // in a row
 	openMin, openMax time.Duration   // how long a breaker stays open
@@ -58,7 +59,7 @@ const (
 func newSlots(size int, openMin, openMax time.Duration) *slots {
 	s := &slots{
 		size: size, openMin: max(openMin, time.Millisecond), openMax: max(openMax, time.Millisecond),
-		lanes: make(map[laneKey]int), breakers: make(map[laneKey]*breaker), paces: make(map[laneKey]*pace),
+		lanes: make(map[laneKey]int), breakers: make(map[laneKey]*breaker),
 		tenants: make(map[string]int), claims: make(map[laneKey][]time.Time), failedRuns: make(map[laneKey]int),
 	}
 	s.freed = sync.NewCond(&s.mu)

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -69,8 +69,7 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 
 // subscriptionCache keeps each tenant's compiled subscriptions. The zero value is ready.
 type subscriptionCache struct {
-	mu      sync.Mutex
-	tenants map[string]*compiledSet
+	tenants cache.Map[string, *compiledSet]
 }
 
 type subscriptionReader interface {
@@ -101,9 +100,7 @@ func (c *subscriptionCache) load(ctx context.Context, store subscriptionReader, 
 	if err != nil {
 		return nil, err
 	}
-	c.mu.Lock()
-	have := c.tenants[tenantID]
-	c.mu.Unlock()
+	have, _ := c.tenants.Get(tenantID)
 	if have != nil && have.isCurrent(refs) {
 		return have, nil
 	}
@@ -126,22 +123,11 @@ func (c *subscriptionCache) load(ctx context.Context, store subscriptionReader, 
 		}
 	}
 	set := compile(next)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.tenants == nil {
-		c.tenants = make(map[string]*compiledSet)
-	}
-	delete(c.tenants, tenantID)
 	if len(next) == 0 {
-		return set, nil
+		c.tenants.Delete(tenantID)
+	} else {
+		c.tenants.Put(tenantID, set, compiledMax)
 	}
-	for other := range c.tenants { // any one: compiling again is cheap
-		if len(c.tenants) < compiledMax {
-			break
-		}
-		delete(c.tenants, other)
-	}
-	c.tenants[tenantID] = set
 	return set, nil
 }
 
