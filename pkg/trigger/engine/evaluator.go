@@ -251,11 +251,13 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 		return *screened
 	}
 	if !row.ConsumeMarked {
-		switch over, err := OverCardLimit(ctx, v.Outbox, row, sub); {
+		switch over, undecided, err := checkCardLimit(ctx, v.Outbox, row, sub); {
 		case err != nil:
 			return Evaluation{Err: lookup(err)}
 		case over:
 			return v.close(ctx, row, Evaluation{To: trigger.StateHeld, Reason: trigger.ReasonCardLimit})
+		case undecided:
+			return Evaluation{Wait: cardLimitWait}
 		}
 	}
 	if ev := v.awaitTurn(ctx, row, sub); ev != nil {

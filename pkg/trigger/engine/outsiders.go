@@ -96,10 +96,11 @@ func (v *Evaluator) replacedWhileHeld(ctx context.Context, row *trigger.Effect) 
 		return false, nil
 	}
 	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{
-		TenantID: row.TenantID, CardIDs: []string{row.CardID}, AfterID: row.ID, Limit: causeRows, Fields: []string{"state", "outcome", "reason", "subscription_id"},
+		TenantID: row.TenantID, CardIDs: []string{row.CardID}, AfterID: row.ID, Limit: causeRows,
+		Fields: []string{"state", "outcome", "reason", "subscription_id", "lane", "event.account.presumed"},
 	})
 	return slices.ContainsFunc(rows, func(o trigger.Effect) bool {
-		return o.SubscriptionID == row.SubscriptionID && !o.IsThen() && countsForCard(&o)
+		return o.SubscriptionID == row.SubscriptionID && !o.IsThen() && countsForCard(&o) && !isUnscreened(&o)
 	}), err
 }
 
