@@ -114,7 +114,7 @@ func (s *SubscriptionSpec) Launches() bool { return s.Mode != ModePromote && s.D
 
 // ActionOf returns the action that a row of KindAction applies; nil if the subscription no longer has it.
 func (s *SubscriptionSpec) ActionOf(row *Effect) *CardAction {
-	if row.Cue != nil {
+	if row.Job() == JobThen {
 		return *s.Then.At(row.Cue.Moment)
 	}
 	return s.Do
@@ -158,12 +158,12 @@ func (e *Effect) Since() Since {
 			return Since{Rev: e.CardRev, At: answer.At}
 		case h.Action == ActionRerun && h.CardRev > 0:
 			return Since{Rev: h.CardRev}
-		case h.Action == ActionRerun, e.Kind.Launches() && (h.Action == ActionReplay || h.Action == ActionForce):
+		case h.Action == ActionRerun, e.Job().ForBot() && (h.Action == ActionReplay || h.Action == ActionForce):
 			return Since{Rev: e.CardRev, At: h.At}
 		}
 	}
 	switch {
-	case e.Cue != nil:
+	case e.Job() == JobThen:
 		return e.Cue.Since
 	case e.Timer != "": // it fires when its time is up
 		return Since{Rev: e.CardRev, At: e.DueAt}

@@ -159,7 +159,7 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 	switch {
 	case !ok:
 		return Step{}, tracker.Fieldf("action", "must be one of %v", Actions())
-	case !row.Kind.Known():
+	case row.Job() == JobUnknown:
 		return refuse("the effect is of kind %q, which this version does not support", row.Kind)
 	case row.State == StateClaimed && d.Action == ActionDiscard:
 		return refuse("the launch is claimed: a worker is sending it right now; retry when that attempt has ended")
@@ -171,7 +171,7 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 		return refuse("delivery_started_at is out of date: the latest delivery started at %s", row.DeliveryStartedAt.Format(time.RFC3339Nano))
 	case d.Action == ActionRerun && row.Outcome == OutcomeLoopCut:
 		return refuse("the launch was stopped to end a loop")
-	case d.Action == ActionRerun && row.Kind == KindEvent && row.State == StateFailed:
+	case d.Action == ActionRerun && row.Job() == JobEvent && row.State == StateFailed:
 		return refuse("this is an event that could not be matched, not a launch: retry it")
 	}
 	history := append(slices.Clone(row.History), HistoryEntry{
@@ -213,7 +213,7 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 		set["left"] = (*Departure)(nil)
 		set["made_good_by"] = ""
 		set["maybe_sent"] = !again && d.Action != ActionForce && !row.Unsent()
-		if row.Lane == "" && row.Kind == KindEvent {
+		if row.Lane == "" && row.Job() == JobEvent {
 			set["lane"] = LaneEvents
 		}
 		if d.Action == ActionRerun && d.approves(row) { // a retry, or a rerun in bulk, takes over nobody's launch

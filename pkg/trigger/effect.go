@@ -9,7 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/text/format1"
 )
 
-// EffectKind is what a row does. An empty kind means launch.
+// EffectKind is the stored class of a row; Effect.Job says what it does. An empty kind means launch.
 type EffectKind string
 
 const (
@@ -434,7 +434,7 @@ func HookEffectID(eventID, hookID, subscriptionID string) string {
 
 // ProgressID returns the id of a launch's progress row; "" if there is none.
 func (e *Effect) ProgressID() string {
-	if e.HookID == "" || !e.Kind.Launches() {
+	if e.HookID == "" || !e.Job().ForBot() {
 		return ""
 	}
 	return HookEffectID(EffectEventID(e.ID), e.HookID, e.SubscriptionID)

@@ -67,7 +67,7 @@ type EffectQuery struct {
 	AfterID string
 	Limit   int
 	// Fields, if set, has the JSON names of the only fields that the caller reads, or paths such as
-	// "run.started_at". A store returns those of Projection, and no others.
+	// "run.started_at". A store returns those of Projection, and no others. Select sets them to a View.
 	Fields []string
 }
 

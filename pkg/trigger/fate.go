@@ -22,7 +22,7 @@ func (e *Effect) Fate(s *Subscription) Fate {
 	switch {
 	case s == nil && !spent:
 		return Fate{State: StateDone, Outcome: OutcomeSubscriptionGone}
-	case e.IsThen(): // its launch has passed these checks
+	case e.Job() == JobThen: // its launch has passed these checks
 		return Fate{State: StatePending}
 	case s != nil && s.discards(e):
 		return Fate{State: StateDiscarded}

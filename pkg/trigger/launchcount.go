@@ -15,7 +15,7 @@ type LaunchCount struct {
 
 // Counts returns what the row adds to a count.
 func (e *Effect) Counts() (c LaunchCount) {
-	if e.Kind.Launches() && (e.State == StateFailed || !e.AcceptedAt().IsZero()) {
+	if e.Job().ForBot() && (e.State == StateFailed || !e.AcceptedAt().IsZero()) {
 		c.Launches = 1
 		if e.NeedsRetry() {
 			c.Failed = 1

@@ -8,7 +8,7 @@ func (e *Effect) NeedsRetry() bool { return e.State == StateFailed && e.MadeGood
 // MakesGood reports whether the row's run has succeeded, and started after a failed launch of the same
 // subscription. Both rows must be of one card.
 func (e *Effect) MakesGood(failed *Effect) bool {
-	if e.Outcome != OutcomeSucceeded || !failed.NeedsRetry() || !failed.Kind.Launches() || e.SubscriptionID != failed.SubscriptionID {
+	if e.Outcome != OutcomeSucceeded || !failed.NeedsRetry() || !failed.Job().ForBot() || e.SubscriptionID != failed.SubscriptionID {
 		return false
 	}
 	requested := failed.CreatedAt

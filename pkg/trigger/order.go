@@ -54,7 +54,7 @@ func LinkOrderKey(link string) string { return linkOrderPrefix + tracker.LinkKey
 // CreatesAwaitedCard reports whether the row is an action in the line of a link. Later events wait for
 // it, but it has no turn to wait for.
 func (e *Effect) CreatesAwaitedCard() bool {
-	return e.Kind != KindEvent && strings.HasPrefix(e.OrderKey, linkOrderPrefix)
+	return e.Job() != JobEvent && strings.HasPrefix(e.OrderKey, linkOrderPrefix)
 }
 
 // LineStates lists the states of rows that may be InLine.
@@ -89,5 +89,5 @@ func (e *Effect) Ordered(s *Subscription) bool {
 			released = false
 		}
 	}
-	return e.OrderKey != "" && (e.Kind == KindEvent || s != nil && s.Order != "") && !released
+	return e.OrderKey != "" && (e.Job() == JobEvent || s != nil && s.Order != "") && !released
 }

@@ -42,7 +42,7 @@ func (e *Effect) Approval() *HistoryEntry {
 // the row's trigger, if there is one.
 func (e *Effect) TextApproval() (tracker.Approval, bool) {
 	event := &e.Event
-	if !e.Kind.Launches() && e.Kind != KindAction {
+	if job := e.Job(); !job.ForBot() && !job.IsAction() {
 		return tracker.Approval{}, false
 	}
 	if release := e.Approval(); release != nil {

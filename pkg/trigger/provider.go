@@ -15,9 +15,6 @@ const FeatureTrackers = "trackers"
 // in the log: its seq is 0, and its payload is the webhook.
 const KindDelivery tracker.Kind = "hook.delivery"
 
-// IsDelivery reports whether the row applies a webhook.
-func (e *Effect) IsDelivery() bool { return e.HookID != "" && e.Event.Kind == KindDelivery }
-
 // IsGitHub reports whether the hook's provider is GitHub.
 func (s *HookSpec) IsGitHub() bool { return tracker.IsGitHub(s.Provider) }
 

@@ -121,9 +121,6 @@ func ThenLaunchID(effectID string) string {
 	return ""
 }
 
-// IsThen reports whether the row applies an action of `then`. It needs only the row's id.
-func (e *Effect) IsThen() bool { return ThenLaunchID(e.ID) != "" }
-
 // moment returns the moment that a step reaches, apart from MomentStarted; "" if it reaches none.
 func (s *RunStep) moment() Moment {
 	switch s.State {

@@ -53,8 +53,17 @@ func (s *Step) Apply(row Effect) Effect {
 	return row
 }
 
+// To returns the state that the step sets; "" if it keeps the row's.
+func (s *Step) To() State {
+	to, _ := s.Set["state"].(State)
+	return to
+}
+
+// TakeSlot makes the step give the row a slot of its bot (W13, limits).
+func (s *Step) TakeSlot(slot string) { s.Set["slot"] = slot }
+
 // SetField returns the step that sets one field, by JSON name, of a row in one of the
-// states.
+// states. It checks neither the name nor the type, so prefer a typed constructor.
 func SetField(name string, value any, from ...State) Step {
 	return Step{From: from, Set: map[string]any{name: value}}
 }
@@ -63,6 +72,62 @@ func SetField(name string, value any, from ...State) Step {
 // unsafe bots).
 func StartStep(at time.Time, rendered string) Step {
 	return Step{From: []State{StateClaimed}, Set: map[string]any{"delivery_started_at": at, "rendered": rendered, "replay": ReplayUnsafe}}
+}
+
+// PlanStep stores a claimed row's plan, before its one-shot label is consumed (W7, one-shot labels).
+func PlanStep(plan *LaunchPlan) Step { return SetField("plan", plan, StateClaimed) }
+
+// CardWriteStep stores a claimed row's plan, and why it skips its move, before it writes to its card.
+func CardWriteStep(plan *LaunchPlan, skipped *SkippedMove) Step {
+	return Step{From: []State{StateClaimed}, Set: map[string]any{"plan": plan, "skipped": skipped}}
+}
+
+// ConsumeStep records that a claimed row has consumed its one-shot label.
+func ConsumeStep() Step { return SetField("consume_marked", true, StateClaimed) }
+
+// RenderStep stores a claimed row's request body (W12, same key, same bytes).
+func RenderStep(body string) Step { return SetField("rendered", body, StateClaimed) }
+
+// CountStep records the day on which a claimed row counts against its tenant's limit; "" for none.
+func CountStep(day string) Step { return SetField("counted_on", day, StateClaimed) }
+
+// EnableThenStep records that the subscription of a claimed launch has `then`.
+func EnableThenStep() Step { return SetField("has_then", true, StateClaimed) }
+
+// PostedStep records what a claimed progress row has written to its tracker.
+func PostedStep(posted Posted) Step { return SetField("posted", posted, StateClaimed) }
+
+// TouchStep changes only a claimed row's UpdatedAt, to check that the claim is still held (W2, fencing).
+func TouchStep(at time.Time) Step { return SetField("updated_at", at, StateClaimed) }
+
+// BotLaneStep moves a claimed launch from LanePromotions to its bot's lane.
+func BotLaneStep(botID string) Step { return SetField("lane", LaneBot(botID), StateClaimed) }
+
+// RescreenStep moves a pending launch to LanePromotions, to be checked for outsiders again.
+func RescreenStep() Step { return SetField("lane", LanePromotions, StatePending) }
+
+// DueStep sets the time of a pending row's next attempt.
+func DueStep(at time.Time) Step { return SetField("not_before", at, StatePending) }
+
+// ExtendRunStep sets the time at which a running row's silent run is lost.
+func ExtendRunStep(until time.Time) Step { return SetField("not_before", until, StateRunning) }
+
+// MadeGoodStep records on a failed row the id of the later row whose run has succeeded.
+func MadeGoodStep(byID string) Step { return SetField("made_good_by", byID, StateFailed) }
+
+// AnnounceAtStep sets when the announcer next reads a row; zero for never.
+func AnnounceAtStep(at time.Time) Step { return SetField("announce_at", at, States()...) }
+
+// AnnouncedStep is AnnounceAtStep, and records that events have reported the run up to a RunStep.N.
+func AnnouncedStep(n int, next time.Time) Step {
+	return Step{From: States(), Set: map[string]any{"told": n, "announce_at": next}}
+}
+
+// ExpireStep discards a row whose run failed long ago. n is as for AnnouncedStep.
+func ExpireStep(n int, at time.Time) Step {
+	return Step{From: []State{StateFailed}, Set: map[string]any{
+		"state": StateDiscarded, "told": n, "announce_at": time.Time{}, "updated_at": at, "done_at": at,
+	}}
 }
 
 // ReleaseStep returns the step for a held row whose pause is over: it is discarded, or
@@ -101,7 +166,7 @@ func (p *ClaimParams) Claim() Step {
 		"state": StateClaimed, "claim_id": p.ClaimID, "worker": p.Worker, "claimed_at": p.Now, "not_before": p.LeaseEnd, "updated_at": p.Now,
 	}}
 	if p.Slot != "" {
-		step.Set["slot"] = p.Slot
+		step.TakeSlot(p.Slot)
 	}
 	return step
 }

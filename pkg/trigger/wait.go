@@ -142,3 +142,40 @@ func (e *Effect) WaitFate(s *Subscription) Fate {
 	}
 	return fate
 }
+
+// WaitResult is what becomes of a waiting row that the announcer has checked.
+type WaitResult struct {
+	Fate
+	// CheckAt is when to check a row that still waits again; zero if only a RecheckStep says so.
+	CheckAt time.Time
+	// Kind, Lane and BotID are set if an edit of the subscription has given the row another bot or an action.
+	Kind        EffectKind
+	Lane, BotID string
+}
+
+// Step returns the step that stores the result.
+func (r WaitResult) Step(at time.Time) Step {
+	set := map[string]any{"state": r.State, "reason": r.Reason, "outcome": r.Outcome, "announce_at": r.CheckAt, "updated_at": at}
+	if r.Lane != "" {
+		set["kind"] = r.Kind
+		set["lane"] = r.Lane
+		set["bot_id"] = r.BotID
+	}
+	switch {
+	case r.State.Over():
+		set["done_at"] = at
+	case r.Reason.AsksPerson():
+		set["announce_at"] = at
+		fallthrough
+	case r.State != StateWaiting:
+		set["due_at"] = at
+		set["not_before"] = at
+	}
+	return Step{From: []State{StateWaiting}, Set: set}
+}
+
+// RecheckStep has the announcer check a waiting row at a time. The claim id must be new: it makes a
+// concurrent write of the announcer fail, even if the times stay the same.
+func RecheckStep(at time.Time, claimID string) Step {
+	return Step{From: []State{StateWaiting}, Set: map[string]any{"announce_at": at, "claim_id": claimID}}
+}

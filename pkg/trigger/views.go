@@ -1,0 +1,61 @@
+package trigger
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// View is a named set of a row's fields, for EffectQuery.Select. Each view includes the one before it.
+type View int
+
+const (
+	// ViewStatus has a row's job, what it belongs to, and the state and times of the row and its run. It is
+	// for scans, and has all that a conditional write compares.
+	ViewStatus View = iota
+	// ViewSummary has everything but the large parts: the request bodies, the history, the run's replies
+	// and progress lines, and the event's texts and snapshots, apart from the card's title.
+	ViewSummary
+	// ViewWhole has everything but the request bodies, which only EffectGet and claims return.
+	ViewWhole
+)
+
+// viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus.
+var viewFields = [...][]string{
+	ViewStatus: {
+		"id", "tenant_id", "key", "kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind",
+		"subscription_id", "bot_id", "card_id", "event.card", "event.board_id",
+		"state", "outcome", "reason", "generation", "made_good_by", "left", "claim_id", "slot",
+		"created_at", "updated_at", "not_before", "announce_at", "claimed_at", "done_at", "failing_since", "delivery_started_at", "doubt_until",
+		"run.state", "run.url", "run.started_at", "run.stop_at",
+	},
+	ViewSummary: append(fieldsExcept(reflect.TypeFor[Effect](), "",
+		"plan", "rendered", "history", "run.replies", "run.progress",
+		"event.before", "event.after", "event.payload", "event.data", "event.comment", "event.late_comment", "event.notice",
+	), "event.after.title"),
+	ViewWhole: fieldsExcept(reflect.TypeFor[Effect](), "", "plan", "rendered"),
+}
+
+// Select returns the query for only the fields of a view. The others are zero in the rows that it returns.
+func (q EffectQuery) Select(v View) EffectQuery {
+	q.Fields = slices.Clone(viewFields[v])
+	return q
+}
+
+// fieldsExcept returns the paths of a struct's stored fields, without the omitted ones.
+func fieldsExcept(t reflect.Type, prefix string, omitted ...string) (paths []string) {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	for _, field := range reflect.VisibleFields(t) {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		switch path := prefix + name; {
+		case name == "", name == "-", slices.Contains(omitted, path):
+		case slices.ContainsFunc(omitted, func(o string) bool { return strings.HasPrefix(o, path+".") }):
+			paths = append(paths, fieldsExcept(field.Type, path+".", omitted...)...)
+		default:
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
