@@ -3,6 +3,7 @@ package boardmongo
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -15,16 +16,29 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
+// lanesPerWrite is the maximum number of marks in one command. Each is a statement of its own, and a
+// busy server can't execute thousands within the timeout of one operation.
+const lanesPerWrite = 100
+
 // LaneMarkMany implements trigger.Lanes.
 func (s *Store) LaneMarkMany(ctx context.Context, marks []trigger.LaneMark) error {
-	if len(marks) == 0 {
-		return nil
-	}
 	// A server may lock each document until the command ends. All replicas write in the
 	// same order, so that two commands can't deadlock.
 	marks = slices.SortedFunc(slices.Values(marks), func(a, b trigger.LaneMark) int {
 		return cmp.Compare(docKey(a.TenantID, a.Lane), docKey(b.TenantID, b.Lane))
 	})
+	var errs []error
+	for chunk := range slices.Chunk(marks, lanesPerWrite) {
+		err := s.markLanes(ctx, chunk)
+		errs = append(errs, err)
+		if _, rejected := errors.AsType[mongo.BulkWriteException](err); err != nil && !rejected {
+			break // unlike a damaged lane, this would affect the other chunks too
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (s *Store) markLanes(ctx context.Context, marks []trigger.LaneMark) error {
 	models := make([]mongo.WriteModel, len(marks))
 	for i, m := range marks {
 		models[i] = mongo.NewUpdateOneModel().SetUpsert(true).

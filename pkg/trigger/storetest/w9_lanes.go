@@ -125,20 +125,21 @@ func (b *suite) TestLanes_LateOfSeveralTenants(t *testing.T) {
 func (b *suite) TestLanes_LateAmongMoreThanAThousand(t *testing.T) {
 	now := b.store.Now()
 	const lanes = 2050 // of which a store may look up a thousand at a time
-	rows, marks := make([]trigger.Effect, lanes), make([]trigger.LaneMark, 0, lanes)
-	var want []trigger.LaneMark
+	rows := make([]trigger.Effect, lanes)
+	var marks, want []trigger.LaneMark
 	for i := range rows {
 		rows[i] = effect(i+1, fmt.Sprintf("bot:%04d", i), now)
 		m := trigger.LaneMark{TenantID: tenant, Lane: rows[i].Lane, Due: now}
-		if i%683 == 500 {
-			want = append(want, m)
-		} else {
+		if i%8 == 0 { // each look-up has lanes of both kinds
 			marks = append(marks, m)
+		} else {
+			want = append(want, m)
 		}
 	}
-	b.materialize(t, rows...)
+	for page := range slices.Chunk(rows, 250) {
+		b.materialize(t, page...)
+	}
 	b.mark(t, marks...)
-	require.Len(t, want, 3)
 	require.Equal(t, want, b.lanesLate(t))
 }
 
