@@ -117,7 +117,7 @@ func (e Entry) Sentences() string {
 
 func lookUp(row *trigger.Effect) Entry {
 	switch {
-	case row.Kind == trigger.KindEvent && row.AwaitsTurn():
+	case row.Job() == trigger.JobEvent && row.AwaitsTurn():
 		return awaitsCard
 	case row.Left == nil:
 	case row.State == trigger.StateRunning && row.Left.Stops:
@@ -143,7 +143,7 @@ func lookUp(row *trigger.Effect) Entry {
 		return rerunning
 	case row.State == trigger.StatePending && len(row.Errors) > 0 && len(row.History) == 0:
 		return unsent
-	case row.State == trigger.StateClaimed && row.Kind == trigger.KindAction:
+	case row.State == trigger.StateClaimed && row.Job().IsAction():
 		return applying
 	case row.State == trigger.StateRunning && !run.StopAt.IsZero():
 		return stopping

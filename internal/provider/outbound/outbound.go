@@ -253,7 +253,7 @@ func (a *Attempt) send(ctx context.Context, m mirror.Mapping, card *tracker.Card
 	err := note(ctx, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		next, event, err := sending(card, now)
 		if err == nil { // only while the row is claimed
-			err = a.Store.EffectUpdate(ctx, a.Row.Fence(), trigger.SetField("updated_at", now, trigger.StateClaimed))
+			err = a.Store.EffectUpdate(ctx, a.Row.Fence(), trigger.TouchStep(now))
 		}
 		return next, event, err
 	})

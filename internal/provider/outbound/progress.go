@@ -59,7 +59,7 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 
 // Save stores what the row has written.
 func (a *Attempt) Save(ctx context.Context) error {
-	return a.Store.EffectUpdate(ctx, a.Row.Fence(), trigger.SetField("posted", a.Row.Posted, trigger.StateClaimed))
+	return a.Store.EffectUpdate(ctx, a.Row.Fence(), trigger.PostedStep(a.Row.Posted))
 }
 
 func digestOf(texts ...string) string {

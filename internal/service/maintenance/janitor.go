@@ -248,7 +248,7 @@ func (j *Janitor) unannounced(ctx context.Context, tenantID string, eids []strin
 	if len(rows) == 0 {
 		return nil, nil
 	}
-	return j.which(ctx, tenantID, rows, (*trigger.Effect).Unannounced, "state", "reason", "announce_at", "run", "told", "has_then")
+	return j.which(ctx, tenantID, rows, (*trigger.Effect).Unannounced)
 }
 
 // rows removes done and discarded rows whose event is gone and will not be matched
@@ -311,7 +311,7 @@ func (j *Janitor) gone(ctx context.Context, tenantID string, rows []trigger.Effe
 	for i, row := range rows {
 		poison[i] = trigger.PoisonID(trigger.EventID(tenantID, row.EventSeq))
 	}
-	open, err := j.which(ctx, tenantID, slices.Compact(slices.Clone(poison)), func(row *trigger.Effect) bool { return !row.State.Over() }, "state")
+	open, err := j.which(ctx, tenantID, slices.Compact(slices.Clone(poison)), func(row *trigger.Effect) bool { return !row.State.Over() })
 	if err != nil {
 		return nil, err
 	}
@@ -322,7 +322,7 @@ func (j *Janitor) gone(ctx context.Context, tenantID string, rows []trigger.Effe
 		}
 	}
 	if len(launches) > 0 {
-		if launches, err = j.which(ctx, tenantID, slices.Compact(launches), func(*trigger.Effect) bool { return true }, "id"); err != nil {
+		if launches, err = j.which(ctx, tenantID, slices.Compact(launches), func(*trigger.Effect) bool { return true }); err != nil {
 			return nil, err
 		}
 	}
@@ -337,9 +337,9 @@ func (j *Janitor) gone(ctx context.Context, tenantID string, rows []trigger.Effe
 	return ids, nil
 }
 
-// which returns the ids whose rows exist and meet the condition, which reads some fields.
-func (j *Janitor) which(ctx context.Context, tenantID string, ids []string, meets func(*trigger.Effect) bool, fields ...string) (out []string, err error) {
-	rows, err := j.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: ids, Fields: fields})
+// which returns the ids whose rows exist and whose summaries meet the condition.
+func (j *Janitor) which(ctx context.Context, tenantID string, ids []string, meets func(*trigger.Effect) bool) (out []string, err error) {
+	rows, err := j.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: ids}.Select(trigger.ViewSummary))
 	for i := range rows {
 		if meets(&rows[i]) {
 			out = append(out, rows[i].ID)

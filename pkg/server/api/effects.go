@@ -73,10 +73,10 @@ func newEffect(row *trigger.Effect) Effect {
 	if row.State == trigger.StateFailed {
 		e.MadeGoodBy = row.MadeGoodBy
 	}
-	if !row.Kind.Launches() {
+	if !row.Job().ForBot() {
 		e.Hook, e.Launch = tracker.NameOf(row.HookID), row.LaunchID
 	}
-	if row.Cue != nil {
+	if row.Job() == trigger.JobThen {
 		e.Then = row.Cue.Moment
 	}
 	if row.Outcome == trigger.OutcomeMoveSkipped {
@@ -95,6 +95,16 @@ func newEffect(row *trigger.Effect) Effect {
 		e.AcceptedAt = &at
 	}
 	return e
+}
+
+// Job returns what the effect does. A promotion counts as a launch until it is done.
+func (e *Effect) Job() trigger.Job {
+	row := trigger.Effect{Kind: e.Kind, Outcome: e.Outcome, HookID: e.Hook, LaunchID: e.Launch}
+	row.Event.Kind = e.EventKind
+	if e.Then != "" {
+		row.Cue = &trigger.Cue{Moment: e.Then}
+	}
+	return row.Job()
 }
 
 // Row returns the fields of the effect that describe its progress, in their stored form.
@@ -205,14 +215,14 @@ func (a *API) effectID(ctx context.Context, in *EffectInput) (string, error) {
 		return trigger.PoisonID(event), nil
 	}
 	// The subscription may have been deleted since.
-	rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: in.Tenant, EventID: event, Fields: []string{"subscription_id", "hook_id"}})
+	rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: in.Tenant, EventID: event}.Select(trigger.ViewStatus))
 	if err != nil {
 		return "", err
 	}
 	for i := range rows {
 		switch row := &rows[i]; {
 		case tracker.NameOf(row.SubscriptionID) != short.Subscription && format1.UUID(row.SubscriptionID) != short.Subscription:
-		case row.IsThen() != (short.Then != ""), row.IsThen() && !strings.HasSuffix(row.ID, ">"+short.Then):
+		case (row.Job() == trigger.JobThen) != (short.Then != ""), short.Then != "" && !strings.HasSuffix(row.ID, ">"+short.Then):
 		case short.Hook == "":
 			return row.ID, nil
 		case tracker.NameOf(row.HookID) == short.Hook:

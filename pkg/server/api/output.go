@@ -11,7 +11,7 @@ import (
 // runOutput returns the output of the row's current run; "" if there is none.
 func (a *API) runOutput(ctx context.Context, row *trigger.Effect) (string, error) {
 	outputs, ok := a.Store.(trigger.RunOutputs)
-	if !ok || !row.Kind.Launches() {
+	if !ok || !row.Job().ForBot() {
 		return "", nil
 	}
 	output, err := outputs.RunOutputGet(ctx, row.TenantID, row.ID)

@@ -217,9 +217,7 @@ func (a *API) checkNoOpenEffects(ctx context.Context, id string) error {
 		open = append(open, fmt.Sprintf("those of %d events that are not matched yet", head.Seq-head.Cursor))
 	}
 	for _, state := range []trigger.State{trigger.StatePending, trigger.StateClaimed, trigger.StateRunning, trigger.StateHeld, trigger.StateWaiting, trigger.StateFailed, trigger.StateReconcile} {
-		rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{
-			TenantID: id, EffectFilter: trigger.EffectFilter{State: state}, Limit: countMax, Fields: []string{"id"},
-		})
+		rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: id, EffectFilter: trigger.EffectFilter{State: state}, Limit: countMax}.Select(trigger.ViewStatus))
 		if err != nil {
 			return a.fail(err)
 		}

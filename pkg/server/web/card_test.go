@@ -182,6 +182,7 @@ func TestWhatWasWrittenToGitHub(t *testing.T) {
 		{api.Effect{State: trigger.StatePending, Attempts: 1, Errors: refused}, "Not written to GitHub yet: GitHub at github.com answered 403 Forbidden: Resource not accessible"},
 		{api.Effect{State: trigger.StateFailed, Errors: refused, Launch: "x"}, "<b>Not written to GitHub: </b>GitHub at github.com answered 403 Forbidden: Resource not accessible"},
 	} {
+		c.effect.Kind = trigger.KindProjection
 		c.effect.Hook = "issues"
 		var got strings.Builder
 		for _, line := range wrote(&c.effect, "GitHub") {

@@ -204,12 +204,12 @@ func acted(e *ops.TimelineEntry, column func(id string) strong) phrase {
 // action tells of an action's row. One of `then` that was applied has its own entry in the log.
 func (t *told) action(e *api.Effect) []came {
 	subject := phrase{strong(e.Subscription)}
-	if e.Then != "" {
+	if e.Job() == trigger.JobThen {
 		subject = append(subject, ", "+wording.Moments[e.Then])
 	}
 	line := came{Class: "waits", Icon: "waits", What: append(subject, ": ", wording.Of(e.Row()).Text).html(), At: e.UpdatedAt}
 	switch s := stateOf(e); {
-	case e.Outcome == trigger.OutcomeApplied && e.Then != "":
+	case e.Outcome == trigger.OutcomeApplied && e.Job() == trigger.JobThen:
 		return nil
 	case e.Outcome == trigger.OutcomeApplied:
 		line.Class = ""
@@ -247,14 +247,14 @@ func (t *told) missing(list []ops.Missing) phrase {
 
 // launch tells of a launch: what fired, how it was started, and what became of it.
 func (t *told) launch(e *api.TimelineEffect) (out []came) {
-	switch {
-	case e.Hook != "":
+	switch e.Job() {
+	case trigger.JobWriteBack, trigger.JobProgress, trigger.JobLookUp:
 		return wrote(&e.Effect, t.source())
-	case e.Kind == trigger.KindProjection:
+	case trigger.JobProjection:
 		return []came{{Icon: "arrow", What: phrase{strong(e.Projection), ": ", latestWords(&e.Effect)}.html(), At: e.UpdatedAt}}
-	case e.Kind == trigger.KindAction:
+	case trigger.JobDo, trigger.JobThen:
 		return t.action(&e.Effect)
-	case e.Kind == trigger.KindEvent:
+	case trigger.JobEvent:
 		return []came{{Class: "now failed", Icon: "failed", What: phrase{strong("This change could not be processed")}.html(), At: e.UpdatedAt, Effect: &e.Effect}}
 	}
 	to := func(kind, name string) template.HTML {
@@ -293,7 +293,7 @@ func wrote(e *api.Effect, source string) []came {
 		line = came{Class: "now failed", Icon: "failed", What: phrase{strong("Not written to " + source + ": "), latestWords(e)}.html(), At: e.UpdatedAt, Effect: e}
 	case e.State == trigger.StatePending && len(e.Errors) > 0 && e.Attempts > 0:
 		line.What = phrase{"Not written to " + source + " yet: ", wording.LastError(e.Errors).Text()}.html()
-	case e.Launch != "" || e.Outcome != trigger.OutcomeWritten:
+	case e.Job() == trigger.JobProgress || e.Outcome != trigger.OutcomeWritten:
 		return nil
 	}
 	return []came{line}

@@ -77,7 +77,7 @@ func (p *Pages) runs(c *call) (*page, error) {
 	for i := range list.Items {
 		e := &list.Items[i]
 		asks := stateOf(e).Class == "asks"
-		if e.Kind == trigger.KindProjection || e.Kind == trigger.KindAction && e.State.Over() || data.Filter["state"] == "running" && asks || data.Filter["state"] == "asks" && !asks {
+		if e.Job() == trigger.JobProjection || e.Job().ForHook() || e.Job().IsAction() && e.State.Over() || data.Filter["state"] == "running" && asks || data.Filter["state"] == "asks" && !asks {
 			continue
 		}
 		data.Rows = append(data.Rows, *e)
@@ -150,10 +150,10 @@ func (p *Pages) run(c *call) (*page, error) {
 
 // runOf names what acts: a bot, or what follows the card elsewhere.
 func runOf(e *api.Effect) string {
-	if e.Hook != "" {
+	if e.Job().ForHook() {
 		return "The hook " + e.Hook
 	}
-	if e.Kind == trigger.KindAction {
+	if e.Job().IsAction() {
 		return "An action of " + e.Subscription
 	}
 	return cmp.Or(e.Bot, e.Projection, "A change")

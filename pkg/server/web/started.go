@@ -56,12 +56,12 @@ func (c *call) sayEffects(text string, effects []api.Effect) {
 		e := &effects[i]
 		bot := phrase{cmp.Or(e.Bot, e.Subscription)}
 		switch {
-		case e.Kind != trigger.KindLaunch && e.Kind != trigger.KindAction, e.Then != "":
+		case !e.Job().ForBot() && e.Job() != trigger.JobDo:
 		case e.State == trigger.StateHeld && e.Reason == trigger.ReasonApproval:
 			asks = append(asks, bot)
 		case e.State == trigger.StateHeld:
 			waits = append(waits, bot)
-		case e.Kind == trigger.KindAction && (e.State.Live() || e.Outcome.Applied()):
+		case e.Job() == trigger.JobDo && (e.State.Live() || e.Outcome.Applied()):
 			acts = append(acts, bot)
 		case e.Row().AwaitsTurn() && c.waitOf(e).Behind == "": // it is being released
 			starts = append(starts, bot)

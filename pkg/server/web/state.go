@@ -30,7 +30,7 @@ func latestWords(e *api.Effect) phrase {
 		return phrase{wording.Sentence(text), " Next attempt at ", at(e.NotBefore)}
 	case e.State == trigger.StateWaiting && e.NotBefore != nil:
 		return phrase{"Due ", at(e.NotBefore)}
-	case e.Launch != "" && e.Hook != "" && e.State.Live():
+	case e.Job() == trigger.JobProgress && e.State.Live():
 		return phrase{"Reports the launch’s progress on the issue"}
 	case e.State == trigger.StatePending && len(e.Errors) == 0 && e.NotBefore != nil && e.NotBefore.After(e.UpdatedAt):
 		return phrase{"Starts at ", at(e.NotBefore)}

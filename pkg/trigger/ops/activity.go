@@ -37,25 +37,24 @@ type recentRow struct {
 	counts                           trigger.LaunchCount
 }
 
-// activityFields are the fields of rows that are read.
-var activityFields = []string{
-	"kind", "state", "outcome", "reason", "bot_id", "created_at", "claimed_at", "done_at", "not_before", "failing_since", "errors", "run.started_at", "made_good_by",
-}
-
 // readActivity reads a tenant's rows: those that have not ended, and the latest ones that are not
 // older than span, at least of the given bots.
 func readActivity(ctx context.Context, store trigger.Store, tenantID string, span time.Duration, bots []trigger.Bot) (*activity, error) {
 	a := &activity{tenantID: tenantID, now: store.Now(), waiting: make(map[trigger.State][]trigger.Effect)}
+	view := trigger.ViewStatus
+	if len(bots) > 0 { // their health depends on the rows' errors
+		view = trigger.ViewSummary
+	}
 	for _, state := range []trigger.State{
 		trigger.StatePending, trigger.StateClaimed, trigger.StateRunning, trigger.StateHeld, trigger.StateFailed, trigger.StateReconcile,
 	} {
-		rows, err := newestIn(ctx, store, tenantID, state, activityRows, activityFields...)
+		rows, err := newestIn(ctx, store, tenantID, state, activityRows, view)
 		if err != nil {
 			return nil, err
 		}
 		a.waiting[state] = rows
 	}
-	ordered, err := awaitingTurn(ctx, store, tenantID, activityRows, activityFields...)
+	ordered, err := newestAwaitingTurn(ctx, store, tenantID, activityRows, trigger.ViewStatus)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +66,7 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 		}
 		return recent
 	}
-	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows, Fields: activityFields}
+	q := trigger.EffectQuery{TenantID: tenantID, Limit: activityRows}.Select(trigger.ViewStatus)
 	if a.counter, a.complete = store.(trigger.LaunchCounter); a.counter == nil {
 		a.complete, err = visitNewest(ctx, store, q, activityReads, keep)
 		return a, err
@@ -92,6 +91,23 @@ func readActivity(ctx context.Context, store trigger.Store, tenantID string, spa
 	}
 	slices.SortStableFunc(a.latest, func(x, y recentRow) int { return y.createdAt.Compare(x.createdAt) })
 	return a, nil
+}
+
+// newestIn returns the tenant's newest rows in a state.
+func newestIn(ctx context.Context, store trigger.Store, tenantID string, state trigger.State, limit int, view trigger.View) ([]trigger.Effect, error) {
+	filter := trigger.EffectFilter{State: state, Unresolved: state == trigger.StateFailed}
+	return store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, Newest: true, Limit: limit}.Select(view))
+}
+
+// newestAwaitingTurn returns the tenant's newest rows that wait for an earlier one. If no trigger has an
+// order it reads no rows, because many may wait for time or for blockers.
+func newestAwaitingTurn(ctx context.Context, store trigger.Store, tenantID string, limit int, view trigger.View) ([]trigger.Effect, error) {
+	subs, err := store.Subscriptions().List(ctx, tenantID)
+	if err != nil || !slices.ContainsFunc(subs, func(s trigger.Subscription) bool { return s.Order != "" }) {
+		return nil, err
+	}
+	filter := trigger.EffectFilter{State: trigger.StateWaiting, Reason: trigger.ReasonOrder}
+	return store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, Newest: true, Limit: limit}.Select(view))
 }
 
 // countedFrom returns the time of the oldest launch in latest; nil if none is missing.
@@ -187,7 +203,7 @@ func ReadOverview(ctx context.Context, store trigger.Store, tenantID string) (*O
 	}
 	all := func(*trigger.Effect) bool { return true }
 	retries := func(e *trigger.Effect) bool { return !e.FailingSince.IsZero() }
-	waits := func(e *trigger.Effect) bool { return !retries(e) && e.Kind.Launches() }
+	waits := func(e *trigger.Effect) bool { return !retries(e) && e.Job().ForBot() }
 	o := &Overview{
 		Unread: max(0, head.Seq-head.Cursor), Retrying: a.count(retries, trigger.StatePending),
 		Waiting: a.count(waits, trigger.StatePending, trigger.StateWaiting),

@@ -241,12 +241,6 @@ func (x *Explainer) boardTriggers(ctx context.Context, board *tracker.Board) (ou
 // runsKnown is how long ago a run may have been that a card must show. Older ones may be gone.
 const runsKnown = 24 * time.Hour
 
-// runFields are what a BoardView needs of a row to count it, and to choose the one that a card shows.
-var runFields = []string{
-	"kind", "lane", "state", "outcome", "reason", "card_id", "subscription_id", "bot_id", "created_at", "done_at", "made_good_by", "left", "event.board_id",
-	"run.state", "run.url", "run.started_at", "run.stop_at",
-}
-
 // addRuns adds the cards' latest runs. Without ids of cards it reads the tenant's newest rows, and
 // those that are not over: an index finds each.
 func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string, sums bool) error {
@@ -267,8 +261,8 @@ func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string,
 			cardIDs = nil
 		}
 		rows, err := x.store.EffectList(ctx, trigger.EffectQuery{
-			TenantID: v.Board.TenantID, EffectFilter: trigger.EffectFilter{State: state}, CardIDs: cardIDs, Newest: true, Limit: viewRows, Fields: runFields,
-		})
+			TenantID: v.Board.TenantID, EffectFilter: trigger.EffectFilter{State: state}, CardIDs: cardIDs, Newest: true, Limit: viewRows,
+		}.Select(trigger.ViewStatus))
 		if err != nil {
 			return err
 		}
@@ -280,7 +274,7 @@ func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string,
 		}
 		for i := range rows {
 			row := &rows[i]
-			if !row.Kind.Launches() && row.State != trigger.StateWaiting || row.Event.BoardID != v.Board.ID || row.State == trigger.StateFailed && !row.NeedsRetry() {
+			if !row.Job().ForBot() && row.State != trigger.StateWaiting || row.Event.BoardID != v.Board.ID || row.State == trigger.StateFailed && !row.NeedsRetry() {
 				continue
 			}
 			if state != "" {
@@ -350,7 +344,7 @@ func (c *CardView) setRun(rows []*trigger.Effect, bots []trigger.Bot) {
 			c.firedAt = row.CreatedAt
 		}
 		rank := urgency(row, rows)
-		if row.Lane == trigger.LanePromotions || slices.ContainsFunc(bots, func(b trigger.Bot) bool { return b.ID == row.BotID && b.Kind == trigger.BotSlack }) {
+		if row.Job() == trigger.JobPromotion || slices.ContainsFunc(bots, func(b trigger.Bot) bool { return b.ID == row.BotID && b.Kind == trigger.BotSlack }) {
 			if rank < urgentDecision && row.State != trigger.StateWaiting {
 				continue
 			}

@@ -100,12 +100,6 @@ type CausesParams struct {
 // waitingStates lists the states in which effects can wait for a person, the most urgent first.
 var waitingStates = []trigger.State{trigger.StateRunning, trigger.StateFailed, trigger.StateReconcile, trigger.StateHeld}
 
-// waitingFields are the fields of effects that are read.
-var waitingFields = []string{
-	"kind", "state", "reason", "bot_id", "subscription_id", "projection_id", "hook_id", "card_id", "event.kind", "event.card", "event.after.title", "attempts", "errors", "run",
-	"delivery_started_at", "updated_at", "left",
-}
-
 // Causes groups the effects that wait for a person by why they wait. It looks at the latest 1000
 // of each state.
 func Causes(ctx context.Context, store trigger.Store, p CausesParams) (*CauseList, error) {
@@ -145,7 +139,7 @@ func CountCauses(ctx context.Context, store trigger.Store, tenantID string) (out
 // causes reads up to limit effects of each state, and groups them.
 func causes(ctx context.Context, store trigger.Store, p *CausesParams, limit int) (list []EffectCause, err error) {
 	for _, state := range waitingStates {
-		rows, err := newestIn(ctx, store, p.TenantID, state, limit, waitingFields...)
+		rows, err := newestIn(ctx, store, p.TenantID, state, limit, trigger.ViewSummary)
 		if err != nil {
 			return nil, err
 		}
@@ -208,13 +202,13 @@ func causeOf(row *trigger.Effect) (c EffectCause, ok bool) {
 	c = EffectCause{State: row.State, Bot: tracker.NameOf(row.BotID), Projection: tracker.NameOf(row.ProjectionID)}
 	failed := wording.LastError(row.Errors)
 	of, what := row.BotID+row.ProjectionID, ""
-	if !row.Kind.Launches() && row.HookID != "" {
+	if row.Job().ForHook() {
 		c.Hook, of = tracker.NameOf(row.HookID), row.HookID
-		if c.Webhooks = row.IsDelivery(); c.Webhooks {
+		if c.Webhooks = row.Job() == trigger.JobLookUp; c.Webhooks {
 			of += " webhooks"
 		}
 	}
-	if c.Action = row.Kind == trigger.KindAction; c.Action {
+	if c.Action = row.Job().IsAction(); c.Action {
 		c.Subscription = tracker.NameOf(row.SubscriptionID)
 		of = row.SubscriptionID
 	}
@@ -319,8 +313,7 @@ func findAnswers(ctx context.Context, store trigger.Store, tenantID string, list
 		read++
 		rows, err := store.EffectList(ctx, trigger.EffectQuery{
 			TenantID: tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: subs[i].ID}, Newest: true, Limit: answerRows,
-			Fields: []string{"state", "outcome", "run.started_at", "done_at"},
-		})
+		}.Select(trigger.ViewStatus))
 		if err != nil {
 			return err
 		}

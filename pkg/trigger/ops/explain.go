@@ -297,12 +297,6 @@ func visitNewest(ctx context.Context, store trigger.Store, q trigger.EffectQuery
 	return false, nil
 }
 
-// newestIn returns some fields of the tenant's newest rows in a state.
-func newestIn(ctx context.Context, store trigger.Store, tenantID string, state trigger.State, limit int, fields ...string) ([]trigger.Effect, error) {
-	filter := trigger.EffectFilter{State: state, Unresolved: state == trigger.StateFailed}
-	return store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, Newest: true, Limit: limit, Fields: fields})
-}
-
 // normalize completes events as the tail does. If one can't be evaluated, it sets
 // Undecodable to the reason.
 func (x *Explainer) normalize(ctx context.Context, tenantID string, events []trigger.Event) error {
@@ -404,7 +398,7 @@ func (x *Explainer) SubscriptionLog(ctx context.Context, tenantID, subscriptionI
 		if more = len(found) == q.Limit; more {
 			q.AfterID = found[len(found)-1].ID
 		}
-		rows = append(rows, slices.DeleteFunc(found, func(row trigger.Effect) bool { return row.IsThen() })...)
+		rows = append(rows, slices.DeleteFunc(found, func(row trigger.Effect) bool { return row.Job() == trigger.JobThen })...)
 	}
 	page := &LogPage{Entries: []LogEntry{}}
 	for i := range rows {

@@ -183,7 +183,7 @@ func (l *fsckLook) spentLost(ctx context.Context, head *trigger.Head, events []t
 		if len(usedBy) == 0 {
 			continue
 		}
-		rows, err := l.EffectList(ctx, trigger.EffectQuery{TenantID: head.TenantID, IDs: slices.Sorted(maps.Keys(usedBy)), Fields: []string{"id"}})
+		rows, err := l.EffectList(ctx, trigger.EffectQuery{TenantID: head.TenantID, IDs: slices.Sorted(maps.Keys(usedBy))}.Select(trigger.ViewStatus))
 		if err != nil {
 			return err
 		}
@@ -239,7 +239,7 @@ func (l *fsckLook) owed(ctx context.Context, tenantID string, events []trigger.E
 	if len(ids) == 0 {
 		return nil
 	}
-	rows, err := l.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: ids, Fields: []string{"subscription_revision", "created_at"}})
+	rows, err := l.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: ids}.Select(trigger.ViewSummary))
 	if err != nil {
 		return err
 	}
@@ -278,8 +278,8 @@ func (l *fsckLook) owed(ctx context.Context, tenantID string, events []trigger.E
 // writtenBack reports whether any hook has written the event's changes. It may be gone, and another one
 // would write them now.
 func (l *fsckLook) writtenBack(ctx context.Context, tenantID, eventID string) (bool, error) {
-	rows, err := l.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, AfterID: eventID, Limit: fsckPage, Fields: []string{"hook_id"}})
+	rows, err := l.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, AfterID: eventID, Limit: fsckPage}.Select(trigger.ViewStatus))
 	return slices.ContainsFunc(rows, func(row trigger.Effect) bool {
-		return row.HookID != "" && row.ID == trigger.HookEffectID(eventID, row.HookID, "")
+		return row.Job() == trigger.JobWriteBack && row.ID == trigger.HookEffectID(eventID, row.HookID, "")
 	}), err
 }

@@ -18,10 +18,7 @@ func (l *fsckLook) rows(ctx context.Context, head *trigger.Head, subs []trigger.
 			resumed[subs[i].ID] = subs[i].UpdatedAt
 		}
 	}
-	q := trigger.EffectQuery{TenantID: head.TenantID, Limit: fsckPage, Fields: []string{
-		"kind", "lane", "state", "not_before", "worker", "claim_id", "outcome", "reason", "generation", "consume", "card_id", "done_at",
-		"subscription_id", "updated_at", "announce_at", "run", "told", "has_then",
-	}}
+	q := trigger.EffectQuery{TenantID: head.TenantID, Limit: fsckPage}.Select(trigger.ViewSummary)
 	for {
 		rows, err := l.EffectList(ctx, q)
 		if err != nil {
@@ -30,7 +27,7 @@ func (l *fsckLook) rows(ctx context.Context, head *trigger.Head, subs []trigger.
 		var ended []trigger.Effect
 		for i := range rows {
 			row := &rows[i]
-			if !row.Kind.Known() {
+			if row.Job() == trigger.JobUnknown {
 				continue
 			}
 			switch since, unpaused := resumed[row.SubscriptionID]; {

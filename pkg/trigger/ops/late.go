@@ -15,12 +15,6 @@ import (
 // failingFor is how long after a failed attempt the other rows of its lane count as waiting for the circuit breaker.
 const failingFor = 10 * time.Minute
 
-// lateFields are the fields of pending rows that are read.
-var lateFields = []string{
-	"kind", "lane", "bot_id", "subscription_id", "projection_id", "hook_id", "card_id", "event.card", "errors", "failing_since", "not_before", "created_at", "slot", "counted_on", "person",
-	"order_key",
-}
-
 // Late returns the tenant's effects that should have been launched by now, by bot and error.
 func Late(ctx context.Context, store trigger.Store, tenantID string) ([]Trouble, error) {
 	now := store.Now()
@@ -87,7 +81,7 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 // addOrdered counts the rows that wait for their turn. They belong to the trouble of their line's first row
 // if that is late, and otherwise to one of their bot or action.
 func (h *health) addOrdered(ctx context.Context, tenantID string, out []Trouble, ofLine map[string]int) ([]Trouble, error) {
-	rows, err := awaitingTurn(ctx, h.Store, tenantID, causeRows, "order_key", "kind", "lane", "bot_id", "subscription_id", "created_at", "due_at", "event.card")
+	rows, err := newestAwaitingTurn(ctx, h.Store, tenantID, causeRows, trigger.ViewSummary)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +96,7 @@ func (h *health) addOrdered(ctx context.Context, tenantID string, out []Trouble,
 				continue
 			}
 			t := Trouble{
-				Kind: TroubleWaiting, Severity: SeverityInfo, Tenant: tenantID, Bot: tracker.NameOf(row.BotID), Action: row.Kind == trigger.KindAction,
+				Kind: TroubleWaiting, Severity: SeverityInfo, Tenant: tenantID, Bot: tracker.NameOf(row.BotID), Action: row.Job().IsAction(),
 				Cause: "their trigger has an order, and an earlier launch must be sent first",
 			}
 			if t.Action {
@@ -128,13 +122,13 @@ func (h *health) addOrdered(ctx context.Context, tenantID string, out []Trouble,
 // pending returns the tenant's pending rows, newest first. Of a long backlog it returns both ends: only the
 // oldest rows show how late it is, and they may all belong to one paused bot.
 func (h *health) pending(ctx context.Context, tenantID string) ([]trigger.Effect, error) {
-	rows, err := newestIn(ctx, h, tenantID, trigger.StatePending, causeRows, lateFields...)
+	rows, err := newestIn(ctx, h, tenantID, trigger.StatePending, causeRows, trigger.ViewSummary)
 	if err != nil || len(rows) < causeRows {
 		return rows, err
 	}
 	oldest, err := h.EffectList(ctx, trigger.EffectQuery{
-		TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StatePending}, Limit: causeRows, Fields: lateFields,
-	})
+		TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StatePending}, Limit: causeRows,
+	}.Select(trigger.ViewSummary))
 	for _, row := range slices.Backward(oldest) {
 		if row.ID < rows[len(rows)-1].ID {
 			rows = append(rows, row)
@@ -156,7 +150,6 @@ func (h *health) limits(ctx context.Context, tenantID string, rows []trigger.Eff
 			continue
 		}
 		if capacities[botID] == nil {
-			row.TenantID = tenantID
 			c, err := readCapacity(ctx, h.Store, nil, row)
 			if err != nil {
 				return nil, err
@@ -180,9 +173,9 @@ func (h *health) limits(ctx context.Context, tenantID string, rows []trigger.Eff
 func lateTrouble(tenantID string, row *trigger.Effect, wait wording.Wait, laneError string) Trouble {
 	t := Trouble{
 		Kind: TroubleWaiting, Severity: SeverityCritical, Tenant: tenantID, Since: &row.NotBefore,
-		Bot: tracker.NameOf(row.BotID), Projection: tracker.NameOf(row.ProjectionID), Action: row.Kind == trigger.KindAction,
+		Bot: tracker.NameOf(row.BotID), Projection: tracker.NameOf(row.ProjectionID), Action: row.Job().IsAction(),
 	}
-	if !row.Kind.Launches() {
+	if !row.Job().ForBot() {
 		t.Hook = tracker.NameOf(row.HookID)
 	}
 	if t.Action {

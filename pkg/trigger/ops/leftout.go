@@ -39,7 +39,7 @@ func (c *launchCheck) leftOut(ctx context.Context, rows []trigger.Effect) (map[s
 		}
 		for i := range page {
 			row := &page[i]
-			if !row.Kind.Launches() {
+			if !row.Job().ForBot() {
 				continue
 			}
 			why := trigger.BulkLeftOut{ID: row.ID, CardID: row.CardID, Card: row.Event.Card, Title: row.Title()}

@@ -94,7 +94,7 @@ func (dl *DeadLetters) tryNow(ctx context.Context, tenantID, botID string) error
 		if err != nil || len(rows) == 0 || !rows[0].NotBefore.After(dl.Clock.Now()) {
 			return err
 		}
-		if n, err := dl.Outbox.EffectUpdateMany(ctx, rows, trigger.SetField("not_before", dl.Clock.Now(), trigger.StatePending)); n > 0 || err != nil {
+		if n, err := dl.Outbox.EffectUpdateMany(ctx, rows, trigger.DueStep(dl.Clock.Now())); n > 0 || err != nil {
 			return err
 		}
 	}

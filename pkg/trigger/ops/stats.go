@@ -59,7 +59,7 @@ func (x *Explainer) Stats(ctx context.Context, tenantID string, subs []trigger.S
 		trigger.StateReconcile: func(s *SubscriptionStats) *int { return &s.Unclear },
 		trigger.StateHeld:      func(s *SubscriptionStats) *int { return &s.Held },
 	} {
-		rows, err := newestIn(ctx, x.store, tenantID, state, statsParkedMax, "subscription_id")
+		rows, err := newestIn(ctx, x.store, tenantID, state, statsParkedMax, trigger.ViewStatus)
 		if err != nil {
 			return nil, fmt.Errorf("stats of triggers of %s: %w", tenantID, err)
 		}
@@ -75,12 +75,9 @@ func (x *Explainer) Stats(ctx context.Context, tenantID string, subs []trigger.S
 
 // countDays counts the subscription's newest rows.
 func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now time.Time, out *SubscriptionStats) error {
-	q := trigger.EffectQuery{
-		TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: s.ID}, Limit: statsPage,
-		Fields: []string{"state", "reason", "created_at", "card_id", "event.card"},
-	}
+	q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: s.ID}, Limit: statsPage}.Select(trigger.ViewStatus)
 	complete, err := visitNewest(ctx, x.store, q, statsRowsMax/statsPage, func(row *trigger.Effect) bool {
-		if row.IsThen() {
+		if row.Job() == trigger.JobThen {
 			return true
 		}
 		if out.Last == nil {

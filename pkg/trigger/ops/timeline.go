@@ -299,9 +299,9 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 			sub = &t.subs[at]
 		}
 		out.Rows = append(out.Rows, TimelineRow{r, logEntry(r, sub, t.pauses).Answer})
-		launches = launches || r.Kind.Launches() || r.Kind == trigger.KindAction
+		launches = launches || r.Job().ForBot() || r.Job().IsAction()
 		// That GitHub was told is no news, unless it failed.
-		news = news || r.Kind.Launches() || r.HookID == "" || r.State == trigger.StateFailed
+		news = news || !r.Job().ForHook() || r.State == trigger.StateFailed
 	}
 	slices.SortStableFunc(out.Rows, func(a, b TimelineRow) int { return compareRows(a.Effect, b.Effect) })
 	switch {

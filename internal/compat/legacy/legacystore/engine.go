@@ -141,12 +141,12 @@ func (m Methods) EffectDecide(ctx context.Context, d trigger.Decision) (*trigger
 
 // Deprecated: Use EffectUpdate.
 func (m Methods) EffectPlan(ctx context.Context, f trigger.Fence, plan trigger.LaunchPlan) error {
-	return m.store.EffectUpdate(ctx, f, trigger.SetField("plan", &plan, trigger.StateClaimed))
+	return m.store.EffectUpdate(ctx, f, trigger.PlanStep(&plan))
 }
 
 // Deprecated: Use EffectUpdate.
 func (m Methods) EffectMarkConsumed(ctx context.Context, f trigger.Fence) error {
-	return m.store.EffectUpdate(ctx, f, trigger.SetField("consume_marked", true, trigger.StateClaimed))
+	return m.store.EffectUpdate(ctx, f, trigger.ConsumeStep())
 }
 
 // Deprecated: Use EffectUpdate.
@@ -156,12 +156,12 @@ func (m Methods) EffectStart(ctx context.Context, f trigger.Fence, at time.Time,
 
 // Deprecated: Use EffectUpdate.
 func (m Methods) EffectTouch(ctx context.Context, f trigger.Fence, at time.Time) error {
-	return m.store.EffectUpdate(ctx, f, trigger.SetField("updated_at", at, trigger.StateClaimed))
+	return m.store.EffectUpdate(ctx, f, trigger.TouchStep(at))
 }
 
 // Deprecated: Use EffectUpdateMany.
 func (m Methods) EffectsAnnounced(ctx context.Context, rows []trigger.Effect, until time.Time) error {
-	_, err := m.store.EffectUpdateMany(ctx, rows, trigger.SetField("announce_at", until, trigger.States()...))
+	_, err := m.store.EffectUpdateMany(ctx, rows, trigger.AnnounceAtStep(until))
 	return err
 }
 
@@ -233,7 +233,7 @@ func (m Methods) EffectListBySubscription(ctx context.Context, tenantID, subscri
 
 // Deprecated: Use EffectList.
 func (m Methods) EffectCount(ctx context.Context, tenantID string, state trigger.State, most int) (int, error) {
-	rows, err := m.store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: state}, Limit: most, Fields: []string{"id"}})
+	rows, err := m.store.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: state}, Limit: most}.Select(trigger.ViewStatus))
 	return len(rows), err
 }
 
@@ -250,7 +250,7 @@ func (m Methods) EffectsOfCards(ctx context.Context, p trigger.CardEffectsParams
 		return nil, nil
 	}
 	return m.filter(ctx, trigger.EffectQuery{TenantID: p.TenantID, CardIDs: p.CardIDs, Newest: true}, p.Limit, func(row *trigger.Effect) bool {
-		return row.Kind.Launches() && !row.ClaimedAt.Before(p.ClaimedSince)
+		return row.Job().ForBot() && !row.ClaimedAt.Before(p.ClaimedSince)
 	})
 }
 
@@ -270,7 +270,7 @@ func (m Methods) EffectMatches(ctx context.Context, p trigger.MatchesParams) (ma
 // Deprecated: Use EffectsOver.
 func (m Methods) EffectsSettledBefore(ctx context.Context, tenantID string, before time.Time, afterID string, limit int) (settled []trigger.EffectSeq, err error) {
 	rows, err := m.filter(ctx, trigger.EffectQuery{TenantID: tenantID, AfterID: afterID}, limit, func(row *trigger.Effect) bool {
-		return row.Kind.Known() && row.State.Over() && row.UpdatedAt.Before(before)
+		return row.Job() != trigger.JobUnknown && row.State.Over() && row.UpdatedAt.Before(before)
 	})
 	for i := range rows {
 		settled = append(settled, trigger.EffectSeq{ID: rows[i].ID, EventSeq: rows[i].EventSeq, UpdatedAt: rows[i].UpdatedAt, LoggedAt: rows[i].Event.LoggedAt})
