@@ -18,15 +18,15 @@ import (
 func TestDecide_EachActionFromEachState(t *testing.T) {
 	b := embedded(t)
 	ctx := t.Context()
-	to := make(map[trigger.Action]map[trigger.State]trigger.State)
-	for _, a := range trigger.Actions() {
-		to[a] = make(map[trigger.State]trigger.State)
-		for _, tr := range transitions() {
-			if tr.By == string(a) {
-				to[a][tr.From] = tr.To
-			}
-		}
-		require.NotEmpty(t, to[a], a)
+	to := map[trigger.Action]map[trigger.State]trigger.State{
+		trigger.ActionReplay:  {"failed": "pending"},
+		trigger.ActionRerun:   {"done": "pending", "failed": "pending"},
+		trigger.ActionConfirm: {"reconcile": "done"},
+		trigger.ActionForce:   {"reconcile": "pending"},
+		trigger.ActionRelease: {"held": "pending", "waiting": "pending"},
+		trigger.ActionDiscard: {
+			"pending": "discarded", "running": "discarded", "failed": "discarded", "reconcile": "discarded", "held": "discarded", "waiting": "discarded",
+		},
 	}
 	n := 0
 	for _, state := range trigger.States() {

@@ -1,0 +1,328 @@
+package trigger_test
+
+import (
+	"flag"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+//go:generate go test -run TestStatesDoc . -update-docs
+
+var updateDocs = flag.Bool("update-docs", false, "write the transitions into docs/reference/states.md")
+
+const statesDoc = "../../docs/reference/states.md"
+
+// transition is a row of a table in statesDoc. Its arrows in the diagram come from its steps.
+type transition struct {
+	name        string
+	meaning     string
+	constructor string
+	steps       []trigger.Step
+}
+
+// newRow stands for the state of a row that does not exist yet.
+const newRow trigger.State = "[*]"
+
+// at is the time of all steps.
+var at = time.Unix(1, 0)
+
+// automatic returns the transitions of the engine, with a step for each state that they lead to.
+func automatic(t *testing.T) []transition {
+	t.Helper()
+	var claim trigger.ClaimParams
+	var bot trigger.BotSpec
+	running := &trigger.Effect{State: trigger.StateRunning, Run: &trigger.Run{State: trigger.RunGoing, HeardAt: at}}
+	lost := new(running.LoseStep(at)).Apply(*running)
+	exited := &trigger.Effect{State: trigger.StateRunning, Run: &trigger.Run{State: trigger.RunNeedsInput, Exited: true}}
+	report := func(row *trigger.Effect, state trigger.RunState) trigger.Step {
+		step, _, err := row.ReportStep(&trigger.Report{State: state}, 0, &bot, at)
+		require.NoError(t, err)
+		return step
+	}
+	answer, err := exited.ReplyStep(trigger.Reply{Question: "Which one?"}, &bot, at)
+	require.NoError(t, err)
+	retry, _ := running.RetryStep(running.LoseStep(at), &trigger.BotSpec{RetryRuns: 1})
+
+	var cancels, settles, lateSettles []trigger.Step
+	for _, state := range trigger.States() {
+		if row := (&trigger.Effect{State: state}); engine.Cancellable(row) || state == trigger.StateClaimed {
+			cancels = append(cancels, row.CancelStep(trigger.Departure{}, at))
+		}
+		settle := trigger.Settle{Fence: trigger.Fence{TenantID: "t", EffectID: "e", ClaimID: "c"}, To: state}
+		if trigger.CheckSettles([]trigger.Settle{settle}) == nil {
+			settles = append(settles, onlyFrom(trigger.StateClaimed, settle.Step()))
+			lateSettles = append(lateSettles, onlyFrom(trigger.StateReconcile, settle.Step()))
+		}
+	}
+
+	return []transition{{
+		name:    "materialize",
+		meaning: "The tail, which reads the event log, inserts an event's rows. A row starts as `claimed` if a worker has room, `done` if it would continue a loop, and `failed` for a poison event. Its trigger may also hold it, discard it or make it wait",
+		steps: stepsTo(func(to trigger.State) trigger.Step { return trigger.SetField("state", to, newRow) },
+			trigger.StatePending, trigger.StateClaimed, trigger.StateHeld, trigger.StateWaiting, trigger.StateDiscarded, trigger.StateDone, trigger.StateFailed),
+	}, {
+		name:        "claim",
+		meaning:     "A worker takes a due row, with a lease, a new claim id and an incremented attempt count",
+		constructor: "ClaimParams.Claim",
+		steps:       []trigger.Step{claim.Claim()},
+	}, {
+		name:        "reclaim",
+		meaning:     "The lease expired. The row is attempted again, fails after five consecutive expiries, or becomes `reconcile` if an unsafe bot may have the request",
+		constructor: "ClaimParams.Reclaim",
+		steps: []trigger.Step{
+			claim.Reclaim(&trigger.Effect{}), claim.Reclaim(&trigger.Effect{Lost: trigger.LostMax - 1}), claim.Reclaim(&trigger.Effect{DeliveryStartedAt: at}),
+		},
+	}, {
+		name:        "settle",
+		meaning:     "The attempt ended",
+		constructor: "Settle.Step",
+		steps:       settles,
+	}, {
+		name:        "late settle",
+		meaning:     "A clear response arrived for a row in `reconcile`",
+		constructor: "Settle.Step",
+		steps:       lateSettles,
+	}, {
+		name:        "report",
+		meaning:     "The bot reported on its run. A report is accepted in any state, even before the response to the launch, and revives a lost run",
+		constructor: "Effect.ReportStep",
+		steps:       []trigger.Step{report(running, trigger.RunSucceeded), report(running, trigger.RunFailed), report(&lost, trigger.RunGoing)},
+	}, {
+		name:        "silence",
+		meaning:     "The run sent no report for `silent_after`",
+		constructor: "Effect.LoseStep",
+		steps:       []trigger.Step{running.LoseStep(at)},
+	}, {
+		name:        "run retried",
+		meaning:     "The run failed or was lost, and [`retry_runs`](../bots.md#time-limit-and-retries) starts the next. The run's step is `retried`",
+		constructor: "Effect.RetryStep",
+		steps:       []trigger.Step{retry},
+	}, {
+		name:        "answer",
+		meaning:     "A person [answered a question](../bots.md#questions-and-answers) after the bot's process had exited, which starts a new run",
+		constructor: "Effect.ReplyStep",
+		steps:       []trigger.Step{answer},
+	}, {
+		name:        "stop",
+		meaning:     "The run was stopped after the bot's process had exited. Any other run ends with its bot's report",
+		constructor: "Effect.StopStep",
+		steps:       []trigger.Step{exited.StopStep("mona", at)},
+	}, {
+		name:        "expiry",
+		meaning:     "The run failed or was lost 30 days ago",
+		constructor: "ExpireStep",
+		steps:       []trigger.Step{trigger.ExpireStep(1, at)},
+	}, {
+		name:        "launch changed",
+		meaning:     "The row writes a launch's status to a tracker, and that status changed. Its attempt count restarts each time",
+		constructor: "PostStep",
+		steps:       []trigger.Step{trigger.PostStep(at, at)},
+	}, {
+		name:        "wait over",
+		meaning:     "The row is due and unblocked, so it continues like a new one. Or it ends: after a break, or because its card or trigger was deleted or changed",
+		constructor: "WaitResult.Step",
+		steps: stepsTo(func(to trigger.State) trigger.Step { return trigger.WaitResult{Fate: trigger.Fate{State: to}}.Step(at) },
+			trigger.StatePending, trigger.StateHeld, trigger.StateDone, trigger.StateDiscarded),
+	}, {
+		name:        "card left",
+		meaning:     "`on_leave` cancelled an unsent launch. If it was to continue an earlier run, its outcome is `stopped`",
+		constructor: "Effect.CancelStep",
+		steps:       cancels,
+	}, {
+		name:        "resume",
+		meaning:     "The trigger was resumed, with or without `--discard`. An ordered row then waits for its turn",
+		constructor: "ReleaseStep",
+		steps: stepsTo(func(to trigger.State) trigger.Step { return trigger.ReleaseStep(to, false, at) },
+			trigger.StatePending, trigger.StateWaiting, trigger.StateDiscarded),
+	}}
+}
+
+// decisions returns the transitions of operators.
+func decisions(t *testing.T) (list []transition) {
+	t.Helper()
+	meanings := map[trigger.Action]string{
+		trigger.ActionReplay:  "Retries with the same idempotency key, or a new one after a failed or lost run. The CLI also calls it `retry`",
+		trigger.ActionRerun:   "Launches again with a new key (`<id>#1`) and, unless it consumed a label, a new body",
+		trigger.ActionDiscard: "Abandons or cancels it. A running bot is told to stop. A consumed label stays consumed",
+		trigger.ActionConfirm: "Records that the bot received it",
+		trigger.ActionForce:   "Sends it again",
+		trigger.ActionRelease: "Launches it regardless of the trigger's state, and ends a wait",
+	}
+	for _, action := range trigger.Actions() {
+		require.Contains(t, meanings, action)
+		tr := transition{name: string(action), meaning: meanings[action], constructor: "Decision.Step"}
+		for _, state := range trigger.States() {
+			if step, err := (&trigger.Decision{Action: action}).Step(&trigger.Effect{State: state}); err == nil {
+				tr.steps = append(tr.steps, onlyFrom(state, step))
+			}
+		}
+		list = append(list, tr)
+	}
+	return list
+}
+
+// updates has the steps that keep a row's state, by constructor. statesDoc does not show them.
+var updates = map[string]trigger.Step{
+	"AnnounceAtStep":   trigger.AnnounceAtStep(at),
+	"AnnouncedStep":    trigger.AnnouncedStep(1, at),
+	"BotLaneStep":      trigger.BotLaneStep("bot"),
+	"CardWriteStep":    trigger.CardWriteStep(&trigger.LaunchPlan{}, nil),
+	"ConsumeStep":      trigger.ConsumeStep(),
+	"CountStep":        trigger.CountStep("2026-01-01"),
+	"DueStep":          trigger.DueStep(at),
+	"Effect.LeaveStep": (&trigger.Effect{State: trigger.StateRunning}).LeaveStep(trigger.Departure{}, at),
+	"EnableThenStep":   trigger.EnableThenStep(),
+	"ExtendRunStep":    trigger.ExtendRunStep(at),
+	"FreeSlotStep":     trigger.FreeSlotStep(at),
+	"MadeGoodStep":     trigger.MadeGoodStep("later"),
+	"PlanStep":         trigger.PlanStep(&trigger.LaunchPlan{}),
+	"PostedStep":       trigger.PostedStep(trigger.Posted{Head: "abc"}),
+	"RecheckStep":      trigger.RecheckStep(at, "claim"),
+	"RenderStep":       trigger.RenderStep("{}"),
+	"RescreenStep":     trigger.RescreenStep(),
+	"StartStep":        trigger.StartStep(at, "{}"),
+	"TouchStep":        trigger.TouchStep(at),
+}
+
+func stepsTo(step func(to trigger.State) trigger.Step, states ...trigger.State) (steps []trigger.Step) {
+	for _, to := range states {
+		steps = append(steps, step(to))
+	}
+	return steps
+}
+
+// onlyFrom removes all other states from the step's condition.
+func onlyFrom(state trigger.State, step trigger.Step) trigger.Step {
+	step.From = slices.DeleteFunc(slices.Clone(step.From), func(s trigger.State) bool { return s != state })
+	return step
+}
+
+func diagram(transitions []transition) string {
+	var out strings.Builder
+	out.WriteString("```mermaid\nstateDiagram-v2\n")
+	for _, tr := range transitions {
+		for _, step := range tr.steps {
+			for _, from := range step.From {
+				fmt.Fprintf(&out, "    %s --> %s: %s\n", from, step.Apply(trigger.Effect{State: from}).State, tr.name)
+			}
+		}
+	}
+	return out.String() + "```\n"
+}
+
+func automaticTable(transitions []transition) string {
+	var out strings.Builder
+	out.WriteString("| Step | Meaning |\n|---|---|\n")
+	for _, tr := range transitions {
+		fmt.Fprintf(&out, "| `%s` | %s |\n", tr.name, tr.meaning)
+	}
+	return out.String()
+}
+
+func decisionTable(transitions []transition) string {
+	var out strings.Builder
+	out.WriteString("| Action | From | To | Meaning |\n|---|---|---|---|\n")
+	for _, tr := range transitions {
+		var from, to []string
+		for _, step := range tr.steps {
+			from = append(from, string(step.From[0]))
+			to = append(to, string(step.To()))
+		}
+		fmt.Fprintf(&out, "| `%s` | `%s` | `%s` | %s |\n", tr.name, strings.Join(from, "`, `"), strings.Join(slices.Compact(to), "`, `"), tr.meaning)
+	}
+	return out.String()
+}
+
+func TestStatesDoc(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile(statesDoc)
+	require.NoError(t, err)
+	want := string(text)
+	for name, part := range map[string]string{
+		"diagram":     diagram(slices.Concat(automatic(t), decisions(t))),
+		"transitions": automaticTable(automatic(t)),
+		"actions":     decisionTable(decisions(t)),
+	} {
+		begin := "<!-- " + name + ": written by make docs -->\n"
+		end := "<!-- end of " + name + " -->\n"
+		before, rest, ok := strings.Cut(want, begin)
+		require.True(t, ok, begin)
+		_, after, ok := strings.Cut(rest, end)
+		require.True(t, ok, end)
+		want = before + begin + "\n" + part + "\n" + end + after
+	}
+	if *updateDocs {
+		require.NoError(t, os.WriteFile(statesDoc, []byte(want), 0o644))
+		return
+	}
+	require.Equal(t, want, string(text), "docs/reference/states.md differs from the steps: run `make docs`")
+	for _, state := range trigger.States() {
+		require.Contains(t, want, "\n| `"+string(state)+"` |", "the table of states is incomplete")
+	}
+}
+
+func TestStatesDoc_HasEveryConstructor(t *testing.T) {
+	t.Parallel()
+	listed := slices.Collect(maps.Keys(updates))
+	for _, tr := range slices.Concat(automatic(t), decisions(t)) {
+		listed = append(listed, tr.constructor)
+	}
+	listed = slices.DeleteFunc(listed, func(name string) bool { return name == "" })
+	slices.Sort(listed)
+	require.Equal(t, constructors(t), slices.Compact(listed), "list each constructor in automatic, or in updates if it keeps the state")
+}
+
+// Apply panics if a step sets an unknown field, or a value of another type.
+func TestUpdatesKeepTheState(t *testing.T) {
+	t.Parallel()
+	for name, step := range updates {
+		before := trigger.Effect{State: step.From[0]}
+		after := step.Apply(before)
+		require.Equal(t, before.State, after.State, name)
+		require.NotEqual(t, before, after, name)
+	}
+}
+
+// constructors returns the sorted names of the exported functions that return a Step, except SetField.
+func constructors(t *testing.T) (names []string) {
+	t.Helper()
+	paths, err := filepath.Glob("*.go")
+	require.NoError(t, err)
+	for _, path := range paths {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+		require.NoError(t, err)
+		for _, decl := range file.Decls {
+			f, ok := decl.(*ast.FuncDecl)
+			if !ok || !f.Name.IsExported() || f.Name.Name == "SetField" || f.Type.Results == nil {
+				continue
+			}
+			if !slices.ContainsFunc(f.Type.Results.List, func(result *ast.Field) bool { return typeName(result) == "Step" }) {
+				continue
+			}
+			name := f.Name.Name
+			if f.Recv != nil {
+				name = typeName(f.Recv.List[0]) + "." + name
+			}
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func typeName(f *ast.Field) string { return strings.TrimPrefix(types.ExprString(f.Type), "*") }
