@@ -15,7 +15,7 @@ type EffectKind string
 const (
 	// KindLaunch launches a bot.
 	KindLaunch EffectKind = "launch"
-	// KindProjection copies a card's column to another board.
+	// KindProjection copies a card's column to another board, or calls a hook's tracker.
 	KindProjection EffectKind = "projection"
 	// KindEvent stands for an event that could not be matched (T5, poison events).
 	// Such a row is failed from the start. A replay matches the event again. With an OrderKey, it
@@ -249,13 +249,10 @@ type Effect struct {
 	SubscriptionID       string `json:"subscription_id"`
 	SubscriptionRevision int64  `json:"subscription_revision"`
 	BotID                string `json:"bot_id"`
-	// ProjectionID is set instead of a subscription and a bot in rows of
-	// KindProjection.
+	// ProjectionID is set instead of a subscription and a bot in rows of JobProjection.
 	ProjectionID string `json:"projection_id,omitempty"`
-	// HookID is set instead in rows of KindProjection that write to where the card comes from
-	// (Outward). A progress row posts there how a launch goes: LaunchID is that launch, and Posted
-	// what the row has written. Without a LaunchID, the row writes what the event changed. In a launch,
-	// HookID is the hook of its progress row (ProgressID).
+	// HookID is set instead if the row's Job is ForHook. In a launch, it is the hook of its progress row
+	// (ProgressID). LaunchID is the launch of a progress row, and Posted what that row has written.
 	HookID   string      `json:"hook_id,omitempty"`
 	LaunchID string      `json:"launch_id,omitempty"`
 	Posted   Posted      `json:"posted,omitempty,omitzero"`

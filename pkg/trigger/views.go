@@ -10,8 +10,8 @@ import (
 type View int
 
 const (
-	// ViewStatus has a row's job, what it belongs to, and the state and times of the row and its run. It is
-	// for scans, and has all that a conditional write compares.
+	// ViewStatus has a row's job and origin, and the state and times of the row and its run. It is for
+	// scans, and has all that a conditional write compares.
 	ViewStatus View = iota
 	// ViewSummary has everything but the large parts: the request bodies, the history, the run's replies
 	// and progress lines, and the event's texts and snapshots, apart from the card's title.
@@ -24,7 +24,7 @@ const (
 var viewFields = [...][]string{
 	ViewStatus: {
 		"id", "tenant_id", "key", "kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind",
-		"subscription_id", "bot_id", "card_id", "event.card", "event.board_id",
+		"subscription_id", "bot_id", "card_id", "event.card", "event.board_id", "event.account.presumed",
 		"state", "outcome", "reason", "generation", "made_good_by", "left", "claim_id", "slot",
 		"created_at", "updated_at", "not_before", "announce_at", "claimed_at", "done_at", "failing_since", "delivery_started_at", "doubt_until",
 		"run.state", "run.url", "run.started_at", "run.stop_at",
