@@ -2,16 +2,14 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
-	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/runner"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -62,38 +60,24 @@ func (c *botRunCmd) Run(ctx context.Context, std streams) error {
 	if err != nil {
 		return err
 	}
-	p := &botkit.Puller{
-		Server: c.Server, Token: token, Tenant: c.Tenant, Bot: c.Bot, Instance: cmp.Or(c.Instance, replicaName("")), For: c.For, Parallel: c.Parallel,
-		Failed: func(run *botkit.Run, err error) {
-			if run == nil {
-				std.note("Could not fetch launches: %s. Retrying.", err)
-				return
-			}
-			if errors.Is(err, botkit.ErrStopped) {
-				std.note("%s: stopped", name(run))
-				return
-			}
-			std.note("%s: failed: %s", name(run), err)
-			if errors.Is(err, botkit.ErrBroken) {
-				std.note("The shell could not start a command. Check --exec. Other launches wait, and are retried with increasing delays.")
-			}
-		},
-		Outage: func(run *botkit.Run, err error) {
-			if err == nil {
-				std.note("%s: reports reach the server again", name(run))
-				return
-			}
-			std.note("%s: reports don't reach the server: %s. They are retried, so keep this command running.", name(run), err)
-		},
+	p := runner.Params{
+		Server: c.Server, Token: token, Tenant: c.Tenant, Bot: c.Bot, Instance: c.Instance, For: c.For, Parallel: c.Parallel,
+		Command: c.Exec, Terminal: std.err, Events: printEvents(std),
 	}
 	if !c.ownToken() {
 		p.CheckServer = c.fallback.checkServer
 	}
-	var work botkit.Work
-	if c.Exec != "" {
-		work, err = c.scriptWork(ctx, std, p)
-	} else {
-		work, err = c.forwardWork()
+	if c.Exec == "" {
+		p.Forward, err = c.forward()
+	} else if c.Worktree {
+		p.Worktrees, err = c.worktrees(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	r, err := runner.New(p)
+	if errors.Is(err, runner.ErrNoScripts) {
+		return tracker.Fieldf("--exec", "needs Linux or macOS: use WSL, or --forward")
 	}
 	if err != nil {
 		return err
@@ -102,22 +86,75 @@ func (c *botRunCmd) Run(ctx context.Context, std streams) error {
 		return err
 	}
 	std.note("%s is waiting for launches. Press Ctrl-C to stop.", c.Bot)
-	return p.Run(ctx, func(ctx context.Context, run *botkit.Run) error {
-		std.note("%s", run.About())
-		err := work(ctx, run)
-		if err == nil {
-			std.note("%s: done", name(run))
-		}
-		return err
-	})
+	return r.Run(ctx)
 }
 
-// name returns the name of the run's card or, without one, of its subscription.
-func name(run *botkit.Run) string {
-	if run.Card == nil {
-		return run.Subscription.Name
+// worktrees opens the worktrees of --worktree.
+func (c *botRunCmd) worktrees(ctx context.Context) (*worktree.Set, error) {
+	bot := tracker.NameOf(c.Bot)
+	if !tracker.ValidName(bot) {
+		return nil, tracker.Fieldf("--bot", "must match [a-z0-9][a-z0-9-]{0,62}")
 	}
-	return run.Card.Name
+	set, err := worktree.Open(ctx, ".", c.Tenant, bot)
+	if err != nil {
+		return nil, fmt.Errorf("--worktree: %w", err)
+	}
+	return set, nil
+}
+
+// forward checks --forward, and reads --secret-file.
+func (c *botRunCmd) forward() (runner.Forward, error) {
+	to := runner.Forward{URL: c.Forward, UserAgent: "triggerd/" + version, Secret: []byte("triggerd bot run --forward")}
+	if err := launch.CheckURL(c.Forward); err != nil {
+		return to, tracker.Fieldf("--forward", "must be a URL, such as http://localhost:9000")
+	}
+	if c.SecretFile == "" {
+		return to, nil
+	}
+	text, err := readFile(c.SecretFile)
+	if err != nil {
+		return to, err
+	}
+	to.Secret = bytes.TrimSpace(text)
+	_, err = launch.ParseSecret(string(to.Secret))
+	return to, err
+}
+
+// printEvents returns the callbacks that print a runner's progress.
+func printEvents(std streams) runner.Events {
+	return runner.Events{
+		Started:   func(run *botkit.Run) { std.note("%s", run.About()) },
+		Succeeded: func(run *botkit.Run) { std.note("%s: done", runner.Name(run)) },
+		Failed: func(run *botkit.Run, err error) {
+			if run == nil {
+				std.note("Could not fetch launches: %s. Retrying.", err)
+				return
+			}
+			if errors.Is(err, botkit.ErrStopped) {
+				std.note("%s: stopped", runner.Name(run))
+				return
+			}
+			std.note("%s: failed: %s", runner.Name(run), err)
+			if errors.Is(err, botkit.ErrBroken) {
+				std.note("The shell could not start a command. Check --exec. Other launches wait, and are retried with increasing delays.")
+			}
+		},
+		Outage: func(run *botkit.Run, err error) {
+			if err == nil {
+				std.note("%s: reports reach the server again", runner.Name(run))
+				return
+			}
+			std.note("%s: reports don't reach the server: %s. They are retried, so keep this command running.", runner.Name(run), err)
+		},
+		WorktreeEntered: func(run *botkit.Run, dir string) { std.note("%s: in %s", runner.Name(run), dir) },
+		WorktreeRemoved: func(dir string, err error) {
+			if err == nil {
+				std.note("Removed the worktree %s, because its card is finished. Its branch stays.", dir)
+				return
+			}
+			std.note("Keeping a worktree that could not be removed safely: %s. To discard it: git worktree remove --force %s", err, shellWord(dir))
+		},
+	}
 }
 
 const (
@@ -171,94 +208,6 @@ func (c *botRunCmd) raiseSilentAfter(ctx context.Context, a *apiClient) {
 		return
 	}
 	a.note("silent_after of %s was raised from %s to %s, so that its runs survive an outage of the server.", c.Bot, formerSilentAfter, silentAfter)
-}
-
-// scriptWork returns the work of --exec. With --worktree, it makes p keep the worktrees' cards.
-func (c *botRunCmd) scriptWork(ctx context.Context, std streams, p *botkit.Puller) (botkit.Work, error) {
-	script, err := newScript(c.Exec, std.err)
-	if err != nil || !c.Worktree {
-		return func(ctx context.Context, run *botkit.Run) error { return script(ctx, run, "") }, err
-	}
-	bot := tracker.NameOf(c.Bot)
-	if !tracker.ValidName(bot) {
-		return nil, tracker.Fieldf("--bot", "must match [a-z0-9][a-z0-9-]{0,62}")
-	}
-	set, err := worktree.Open(ctx, ".", c.Tenant, bot)
-	if err != nil {
-		return nil, fmt.Errorf("--worktree: %w", err)
-	}
-	trees := &botWorktrees{Set: set, std: std, stayed: make(map[string]time.Time)}
-	p.Instance = cmp.Or(c.Instance, trees.instance())
-	p.Keeps = trees.Cards
-	p.Finished = trees.finished
-	return func(ctx context.Context, run *botkit.Run) error { return trees.work(ctx, run, script) }, nil
-}
-
-func (c *botRunCmd) forwardWork() (botkit.Work, error) {
-	if err := launch.CheckURL(c.Forward); err != nil {
-		return nil, tracker.Fieldf("--forward", "must be a URL, such as http://localhost:9000")
-	}
-	secret := []byte("triggerd bot run --forward")
-	if c.SecretFile != "" {
-		text, err := readFile(c.SecretFile)
-		if err != nil {
-			return nil, err
-		}
-		secret = bytes.TrimSpace(text)
-		if _, err := launch.ParseSecret(string(secret)); err != nil {
-			return nil, err
-		}
-	}
-	to := launch.NewHTTP(launch.HTTPParams{UserAgent: "triggerd/" + version, Networks: launch.Loopback})
-	return func(ctx context.Context, run *botkit.Run) error {
-		wait, until := time.Second, time.Now().Add(forwardFor)
-		for {
-			err := forward(ctx, to, c.Forward, secret, run)
-			var refused *trigger.LaunchError
-			if !errors.As(err, &refused) || refused.Permanent || !time.Now().Add(wait).Before(until) {
-				return err
-			}
-			run.Say(refused.Message + "; retrying")
-			if retry.Sleep(ctx, max(wait, min(refused.RetryAfter, time.Minute))) != nil {
-				return err
-			}
-			wait = min(2*wait, 30*time.Second)
-		}
-	}, nil
-}
-
-// forwardFor is how long a local server is asked that is not there, or can't take the launch now.
-const forwardFor = 10 * time.Minute
-
-// forward sends the launch to a local server. Its answer may say how the run goes. Otherwise the run
-// goes on after a 202, and has ended after any other 2xx.
-func forward(ctx context.Context, to *launch.HTTP, url string, secret []byte, run *botkit.Run) error {
-	got, err := to.Launch(ctx, trigger.LaunchRequest{
-		Key: run.Key, Attempt: 1, Bot: trigger.BotSpec{URL: url}, Secret: secret, Body: string(run.Raw),
-		Judge: func(status int, body []byte) (bool, trigger.Launched, error) {
-			said, err := launch.ParseReport(body)
-			if err != nil { // it may be any text
-				said = &trigger.Report{}
-			}
-			if said.State == "" && status == http.StatusAccepted {
-				said.State = trigger.RunGoing
-			}
-			return true, *said, nil
-		},
-	})
-	var refused *trigger.LaunchError
-	switch {
-	case errors.As(err, &refused) && refused.Said != "":
-		return fmt.Errorf("%w: %s", err, refused.Said)
-	case err != nil:
-		return err
-	case got.State == trigger.RunGoing || got.State == trigger.RunNeedsInput:
-		return botkit.ErrGoesOn
-	case got.State == trigger.RunFailed:
-		return errors.New(cmp.Or(got.Text, "the bot reported that the run failed"))
-	}
-	run.Say(got.Text)
-	return nil
 }
 
 type botWhoCmd struct {

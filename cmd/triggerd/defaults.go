@@ -11,14 +11,15 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/runner"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // The variables that tell a script about its run.
 const (
-	reportURLEnv = "LAUNCH_REPORT_URL"
-	cardEnv      = "LAUNCH_CARD"
+	reportURLEnv = runner.ReportURLEnv
+	cardEnv      = runner.CardEnv
 )
 
 var (

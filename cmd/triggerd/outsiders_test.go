@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,4 +30,14 @@ func TestOutsidersOnTheCommandLine(t *testing.T) {
 	require.NotNil(t, o.row(t, ids[0]).Approval())
 	o.ok(t, "effects", "release", "2/greet", "--tenant", "acme")
 	require.Nil(t, o.row(t, ids[1]).Approval(), "it was only paused")
+}
+
+func TestW15_ListsOfCommentsMarkOutsiders(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	require.NoError(t, printColumns(&out, commentColumns, []item{
+		{"actor": map[string]any{"id": "eve"}, "outsider": true, "body": "Me too.<!-- hidden -->\nmona  Add the key."},
+		{"actor": map[string]any{"id": "mona"}, "body": "No.<!-- note -->"},
+	}, true))
+	require.Regexp(t, `^BY.*\neve \(outsider\) +Me too\. +mona +Add the key\. *\nmona +No\.<!-- note --> *\n$`, out.String())
 }

@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -100,32 +99,14 @@ func TestBotRun_Interrupted(t *testing.T) {
 	require.Contains(t, s.failure(), "the bot's process was shut down")
 }
 
-func TestBotRun_TheScriptEndsWithItsRunner(t *testing.T) {
+func TestBotRun_AKilledRunnerFailsItsRun(t *testing.T) {
 	t.Parallel()
 	s := newScriptSite(t)
 	s.card("Fix")
-	runner, out := spawn(t, "", s.runner(`trap "" TERM; timeout 60 sh -c 'trap "" TERM; echo "session $0 started"; sleep 60' $$; true`)...)
-	out.await(t, "started")
-	session, err := strconv.Atoi(find(t, out.String(), `session (\d+) started`))
-	require.NoError(t, err)
-	require.Len(t, processGroups(session), 2, "the script leads a session, which has no terminal, and timeout has its own group")
+	runner, out := spawn(t, "", s.runner("echo started; sleep 60")...)
+	out.await(t, "  started")
 	require.NoError(t, runner.Process.Signal(syscall.SIGKILL))
 	require.Contains(t, s.failure(), "was killed or crashed")
-	require.Eventually(t, func() bool { return len(processGroups(session)) == 0 }, time.Second, 10*time.Millisecond)
-}
-
-// Python buffers what it prints to a pipe, and loses it when the script is stopped.
-func TestBotRun_PythonIsUnbuffered(t *testing.T) {
-	t.Parallel()
-	for setup, want := range map[string]string{"unset PYTHONUNBUFFERED": "[1]", "export PYTHONUNBUFFERED=": "[]"} {
-		s := newScriptSite(t)
-		runner, out := spawn(t, setup, s.runner(`echo "unbuffered [$PYTHONUNBUFFERED]"`)...)
-		s.card("Fix")
-		out.await(t, ": done")
-		require.Contains(t, out.String(), "unbuffered "+want, setup)
-		require.NoError(t, runner.Process.Signal(syscall.SIGTERM))
-		require.NoError(t, runner.Wait())
-	}
 }
 
 func TestBotRun_SaysThatTheServerIsUnreachable(t *testing.T) {

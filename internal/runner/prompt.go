@@ -1,38 +1,14 @@
-package main
+package runner
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// scriptFunc runs the script for a launch, in dir or, if that is empty, in the working directory.
-type scriptFunc func(ctx context.Context, run *botkit.Run, dir string) error
-
-// promptFile is the name of the prompt in a script's private directory.
-const promptFile = "prompt.md"
-
-// writeScriptFiles fills a script's private directory: with the prompt, and with a link to this
-// program for the script's PATH.
-func writeScriptFiles(dir string, launch *trigger.LaunchBody) error {
-	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	return errors.Join(
-		os.Symlink(self, filepath.Join(dir, "triggerd")),
-		os.WriteFile(filepath.Join(dir, promptFile), []byte(prompt(launch)), 0o600),
-	)
-}
 
 // prompt returns a launch as text for an agent. The most recent request comes last.
 func prompt(launch *trigger.LaunchBody) string {
@@ -79,19 +55,4 @@ func mayHideText(launch *trigger.LaunchBody) bool {
 	default:
 		return card.Author.Outsider
 	}
-}
-
-// commandIn returns the command to run in dir. If it starts with a relative path that exists only in
-// the runner's directory, such as an uncommitted ./agent.sh, that path is made absolute.
-func commandIn(dir, command string) string {
-	words := strings.Fields(command)
-	start, err := os.Getwd()
-	if dir == "" || err != nil || len(words) == 0 || !strings.Contains(words[0], "/") || filepath.IsAbs(words[0]) {
-		return command
-	}
-	_, errInDir := os.Stat(filepath.Join(dir, words[0]))
-	if _, err := os.Stat(words[0]); err != nil || errInDir == nil {
-		return command
-	}
-	return shellWord(start) + "/" + strings.TrimSpace(command)
 }

@@ -1,4 +1,4 @@
-package main
+package runner
 
 import (
 	"bytes"
@@ -43,7 +43,7 @@ type scriptOutput struct {
 	overlong bool     // the beginning of that line has been dropped
 	inKey    bool     // the previous line was the beginning or a part of a private key
 	last     []string // the last reasonLines lines
-	failed   error    // set if the command has said that the run failed
+	failure  error    // set if the command has reported that the run failed
 }
 
 // scriptLine is a line that is a JSON object.
@@ -89,35 +89,35 @@ func (o *scriptOutput) flush() {
 	line := redact.Terminal(strings.TrimSuffix(string(o.rest), "\n"))
 	fmt.Fprintf(o.terminal, "  %s\n", line)
 	if line = strings.TrimSpace(line); line != "" && !o.overlong {
-		o.line(line)
+		o.report(line)
 	}
 	o.rest = nil
 	o.overlong = false
 }
 
-// line reports a line. Of a JSON object only the text is shown as progress.
-func (o *scriptOutput) line(line string) {
+// report reports a line to the run. Of a JSON object only the text is shown as progress.
+func (o *scriptOutput) report(line string) {
 	if o.inKey && keyLine.MatchString(line) {
 		return
 	}
 	o.inKey = strings.Contains(line, "-----BEGIN ")
-	said := scriptLine{Text: line}
+	parsed := scriptLine{Text: line}
 	if strings.HasPrefix(line, "{") && json.Valid([]byte(line)) {
-		said = scriptLine{}
-		_ = json.Unmarshal([]byte(line), &said) // a field of another type stays empty
+		parsed = scriptLine{}
+		_ = json.Unmarshal([]byte(line), &parsed) // a field of another type stays empty
 	}
-	o.last = append(o.last[max(0, len(o.last)+1-reasonLines):], cmp.Or(said.message(), line))
-	if said.URL != "" {
-		o.run.Link(said.URL)
+	o.last = append(o.last[max(0, len(o.last)+1-reasonLines):], cmp.Or(parsed.message(), line))
+	if parsed.URL != "" {
+		o.run.Link(parsed.URL)
 	}
-	if said.State == trigger.RunFailed && o.failed == nil {
-		o.failed = errors.New(cmp.Or(said.message(), "the script reported that the run failed"))
+	if parsed.State == trigger.RunFailed && o.failure == nil {
+		o.failure = errors.New(cmp.Or(parsed.message(), "the script reported that the run failed"))
 	}
-	switch text := strings.TrimSpace(said.Text); {
-	case said.State == trigger.RunGoing:
+	switch text := strings.TrimSpace(parsed.Text); {
+	case parsed.State == trigger.RunGoing:
 		o.run.Withdraw(text)
 	case text == "":
-	case said.State == trigger.RunNeedsInput:
+	case parsed.State == trigger.RunNeedsInput:
 		o.run.Ask(text)
 	default:
 		o.run.Say(text)
