@@ -299,7 +299,7 @@ func becomes(why ops.Answer, row *trigger.Effect) bool {
 	case ops.AnswerLaunchesPaused, ops.AnswerWaits:
 		return row.State == trigger.StatePending
 	}
-	return why == ops.AnswerOneShotSpent && !launched
+	return why == ops.AnswerOneShotSpent && row.Outcome == trigger.OutcomeOneShotSpent
 }
 
 func (w *previewed) compare(t *testing.T, cardID string, rev int64, said *ops.Preview) {
@@ -322,7 +322,9 @@ func (w *previewed) compare(t *testing.T, cardID string, rev int64, said *ops.Pr
 			continue
 		}
 		require.NotNil(t, row, "%+v: %+v", f, events[at])
-		require.True(t, becomes(f.Why, row), "%+v became %s %s %s\n%+v", f, row.State, row.Reason, row.Outcome, said)
+		// If another launch takes all of its labels, the row's attempt races with that one's write to the card.
+		outrun := f.Why != "" && len(f.Spends) == 0 && row.Outcome == trigger.OutcomeOneShotSpent
+		require.True(t, outrun || becomes(f.Why, row), "%+v became %s %s %s\n%+v", f, row.State, row.Reason, row.Outcome, said)
 		require.Equal(t, f.Why == "", f.Short == "")
 		if f.Why == "" {
 			require.Equal(t, len(f.Spends) > 0, row.ConsumeMarked, "%+v", f)

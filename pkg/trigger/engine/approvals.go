@@ -155,7 +155,6 @@ func ForeseeTextHold(ctx context.Context, store trigger.Store, m *match.Matcher,
 	if m.Subscription().Do != nil {
 		return "", nil
 	}
-	v := &Evaluator{Board: &Board{Cards: store, Log: store}, Outbox: store, Config: store}
 	row := &trigger.Effect{TenantID: card.TenantID, CardID: card.ID, CardRev: e.CardRev, Event: *e}
-	return v.newTextCheck(row, m, card).hold(ctx, bot)
+	return NewChecker(store).v.newTextCheck(row, m, card).hold(ctx, bot)
 }

@@ -21,14 +21,14 @@ const cardLimitWait = time.Second
 // OverCardLimit reports whether the subscription has launched for the row's card as often as it
 // may (W13, limits). It assumes that unscreened rows of presumed outsiders won't launch.
 func OverCardLimit(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (bool, error) {
-	over, _, err := checkCardLimit(ctx, outbox, row, sub)
+	over, _, err := countForCard(ctx, outbox, row, sub)
 	return over, err
 }
 
-// checkCardLimit counts the earlier rows that have launched or still may, so that two replicas don't both
+// countForCard counts the earlier rows that have launched or still may, so that two replicas don't both
 // take the last launch. undecided means that the limit is reached only if unscreened rows launch. The row
 // must then wait for them: a hold would let outsiders' events block a trusted person's launch.
-func checkCardLimit(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (over, undecided bool, err error) {
+func countForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (over, undecided bool, err error) {
 	most := sub.PerCard()
 	if most == 0 || row.CardID == "" || row.LaunchAnyway || byPerson(row) {
 		return false, false, nil

@@ -44,15 +44,6 @@ func (v *Evaluator) markConsumed(ctx context.Context, row *trigger.Effect) error
 //
 // screened is the card as the attempt has checked it (W15, outsiders).
 func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, screened *tracker.Card) Evaluation {
-	if !v.unrivaled(row) {
-		rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)})
-		switch {
-		case err != nil:
-			return Evaluation{Err: lookup(err)}
-		case outranked(ctx, v.Config.Subscriptions(), row, rows):
-			return Evaluation{Wait: outrankedWait}
-		}
-	}
 	if row.Kind.Launches() && sub.Mode != trigger.ModePromote { // a label is not spent for a launch that waits for tomorrow
 		if wait, err := v.countForDay(ctx, row); wait > 0 || err != nil {
 			return Evaluation{Wait: wait, Err: lookup(err), Bot: bot}
@@ -138,39 +129,6 @@ func consumeFrom(card *tracker.Card, row *trigger.Effect, bot *trigger.Bot) *tra
 		attribute(event, row, tracker.Actor{Kind: tracker.ActorBot, ID: bot.ID, Name: bot.Name()})
 	}
 	return event
-}
-
-// close ends or holds a row that may not launch, and returns ev for it. If the row has a
-// plan, an earlier attempt may still have a write to the card in flight. close then
-// writes the card itself, which makes that write fail. If the write was faster, it
-// counts: an action or a promotion makes the row done, and a used label makes it launch (W7,
-// one-shot labels).
-func (v *Evaluator) close(ctx context.Context, row *trigger.Effect, ev Evaluation) Evaluation {
-	if row.Plan == nil || row.CardID == "" || row.ConsumeMarked && row.Kind.Launches() && row.Plan.Promote == nil {
-		return ev
-	}
-	var used bool
-	var written trigger.Outcome
-	_, err := v.Board.Change(ctx, row.TenantID, row.CardID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		used = card != nil && !row.ConsumeMarked && card.UsedBy(row.ID)
-		written = writtenBy(row, card)
-		if used || written != "" {
-			return nil, nil, nil
-		}
-		return card, nil, nil
-	})
-	switch {
-	case err != nil:
-		return Evaluation{Err: lookup(err)}
-	case written != "":
-		return Evaluation{Outcome: written}
-	case !used:
-		return ev
-	}
-	if err := v.markConsumed(ctx, row); err != nil {
-		return Evaluation{Err: lookup(err)}
-	}
-	return v.evaluate(ctx, row)
 }
 
 // launchByPlan launches a row that has used its labels. The card and the subscription are

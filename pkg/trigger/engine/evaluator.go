@@ -15,15 +15,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-const (
-	// outrankedWait is how long a row waits for a better-ranked one at most. Usually the
-	// end of that one wakes it earlier.
-	outrankedWait = 10 * time.Minute
-	// recheckCardAfter is the age of an event from which the conditions must also hold
-	// for the card as it is now.
-	recheckCardAfter = time.Hour
-)
-
 // Evaluation is the result of one attempt at a row.
 type Evaluation struct {
 	// Outcome is set when the row is done.
@@ -114,6 +105,14 @@ func (v *Evaluator) matcher(s *trigger.Subscription) *match.Matcher {
 	return v.root().matchers.Of(s)
 }
 
+// matcherOrNone is matcher for a subscription that may have been deleted.
+func (v *Evaluator) matcherOrNone(sub *trigger.Subscription) *match.Matcher {
+	if sub == nil {
+		return match.Stored(&trigger.Subscription{})
+	}
+	return v.matcher(sub)
+}
+
 // bot returns the compiled expressions of a bot.
 func (v *Evaluator) bot(b *trigger.Bot) *match.Bot {
 	return v.root().bots.of(trigger.KeyOf(b), b.UpdatedAt, func() *match.Bot { return match.StoredBot(&b.BotSpec) })
@@ -197,8 +196,6 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	if err := v.restoreConsumed(ctx, row); err != nil {
 		return Evaluation{Err: lookup(err)}
 	}
-	// Check the subscription as it is now, with the card as it was at the event (W6,
-	// conditions).
 	sub, err := subscriptionOf(ctx, v.Config.Subscriptions(), row)
 	switch {
 	case err != nil:
@@ -206,63 +203,25 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	case row.Event.TenantID != row.TenantID:
 		return permanent("the effect and its event belong to different tenants")
 	}
-	if fate := row.Fate(sub); fate.State != trigger.StatePending {
-		return v.close(ctx, row, notLaunched(fate))
-	}
-	if err := trigger.CheckFeatures("event "+row.Event.ID(), row.Event.Requires); err != nil {
-		return Evaluation{Err: lookup(err)}
-	}
-	if err := v.followThen(ctx, row, sub); err != nil {
-		return Evaluation{Err: lookup(err)}
-	}
-	bot, err := v.botOf(ctx, row)
-	if errors.Is(err, tracker.ErrNotFound) {
-		return v.close(ctx, row, Evaluation{Outcome: trigger.OutcomeBotGone})
-	}
-	if err != nil {
-		return Evaluation{Err: lookup(err)}
-	}
-	if ev := v.cancelIfLeft(ctx, row, sub, bot); ev != nil {
-		return *ev
-	}
-	card, err := v.card(ctx, row)
-	if errors.Is(err, tracker.ErrNotFound) && row.Event.Kind == tracker.KindDeleted && row.Event.After != nil {
-		card, err = cardOf(row), nil // the launch is about the deletion
-	}
-	switch {
-	case errors.Is(err, tracker.ErrNotFound):
-		return v.close(ctx, row, Evaluation{Outcome: trigger.OutcomeCardGone})
-	case err != nil:
-		return Evaluation{Err: lookup(err)}
-	}
-	switch outcome, err := v.checkConditions(row, sub, card); {
-	case err != nil:
-		return Evaluation{Err: err}
-	case outcome == trigger.OutcomeNoLongerMatches && row.ConsumeMarked: // as in Effect.Fate
-		return v.close(ctx, row, Evaluation{To: trigger.StateHeld, Reason: trigger.ReasonChanged})
-	case outcome != "":
-		return v.close(ctx, row, Evaluation{Outcome: outcome})
-	}
-	if ev := v.awaitBlockers(ctx, row, sub, card); ev != nil {
-		return *ev
-	}
-	card, screened := v.screen(ctx, row, sub, bot, card)
-	if screened != nil {
-		return *screened
-	}
-	if !row.ConsumeMarked {
-		switch over, undecided, err := checkCardLimit(ctx, v.Outbox, row, sub); {
-		case err != nil:
+	c := &candidate{v: v, row: row, sub: sub, m: v.matcherOrNone(sub)}
+	obstacle, checkErr := c.firstObstacle(ctx)
+	if c.acceptedText != nil && !onlyNotifies(row, c.bot) {
+		if c.card, err = c.acceptedText.record(ctx, c.card); err != nil {
 			return Evaluation{Err: lookup(err)}
-		case over:
-			return v.close(ctx, row, Evaluation{To: trigger.StateHeld, Reason: trigger.ReasonCardLimit})
-		case undecided:
-			return Evaluation{Wait: cardLimitWait}
 		}
 	}
-	if ev := v.awaitTurn(ctx, row, sub); ev != nil {
-		return *ev
+	if obstacle != nil {
+		return v.applyObstacle(ctx, c, obstacle)
 	}
+	// Also after an error, which may fail the launch and so start then.failed.
+	if err := cmp.Or(lookup(v.followThen(ctx, row, sub)), checkErr); err != nil {
+		return Evaluation{Err: err}
+	}
+	return v.perform(ctx, row, sub, c.bot, c.card)
+}
+
+// perform carries out a row that has passed all checks.
+func (v *Evaluator) perform(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) Evaluation {
 	switch {
 	case row.ConsumeMarked:
 		return v.launchByPlan(ctx, row, sub, bot)
@@ -286,6 +245,66 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	return v.launch(ctx, row, bot, body)
 }
 
+// applyObstacle postpones, holds or ends a row that has failed a check.
+func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *Obstacle) Evaluation {
+	row := c.row
+	if o.screened {
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(c.bot.ID)); err != nil {
+			return Evaluation{Err: lookup(err)}
+		}
+		row.Lane = trigger.LaneBot(c.bot.ID)
+	}
+	if o.State == trigger.StatePending {
+		return Evaluation{Wait: o.Wait}
+	}
+	if o.State != trigger.StateDone {
+		return v.close(ctx, row, Evaluation{To: o.State, Reason: o.Reason})
+	}
+	ev := v.close(ctx, row, Evaluation{Outcome: o.Outcome})
+	if o.departure == nil || ev.Outcome != o.Outcome {
+		return ev
+	}
+	// This ends the row. The worker's settle then counts as applied.
+	step := row.CancelStep(*o.departure, v.Board.Clock.Now())
+	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), step); err != nil {
+		return Evaluation{Err: lookup(err)}
+	}
+	return Evaluation{Outcome: step.Apply(*row).Outcome}
+}
+
+// close ends or holds a row that may not launch, and returns ev for it. If the row has a
+// plan, an earlier attempt may still have a write to the card in flight. close then
+// writes the card itself, which makes that write fail. If the write was faster, it
+// counts: an action or a promotion makes the row done, and a used label makes it launch (W7,
+// one-shot labels).
+func (v *Evaluator) close(ctx context.Context, row *trigger.Effect, ev Evaluation) Evaluation {
+	if row.Plan == nil || row.CardID == "" || row.ConsumeMarked && row.Kind.Launches() && row.Plan.Promote == nil {
+		return ev
+	}
+	var used bool
+	var written trigger.Outcome
+	_, err := v.Board.Change(ctx, row.TenantID, row.CardID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		used = card != nil && !row.ConsumeMarked && card.UsedBy(row.ID)
+		written = writtenBy(row, card)
+		if used || written != "" {
+			return nil, nil, nil
+		}
+		return card, nil, nil
+	})
+	switch {
+	case err != nil:
+		return Evaluation{Err: lookup(err)}
+	case written != "":
+		return Evaluation{Outcome: written}
+	case !used:
+		return ev
+	}
+	if err := v.markConsumed(ctx, row); err != nil {
+		return Evaluation{Err: lookup(err)}
+	}
+	return v.evaluate(ctx, row)
+}
+
 // botOf returns the row's bot. That of an action is empty.
 func (v *Evaluator) botOf(ctx context.Context, row *trigger.Effect) (*trigger.Bot, error) {
 	if row.Kind == trigger.KindAction {
@@ -304,29 +323,6 @@ func cardOf(row *trigger.Effect) *tracker.Card {
 	}
 }
 
-// checkConditions checks whether the row may still launch (W6, conditions). The event
-// must fire the subscription as it is now. If the event is old, the conditions must also
-// hold for the card as it is now, if there is one. If the row may not launch, the result is
-// its outcome, otherwise "".
-func (v *Evaluator) checkConditions(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) (trigger.Outcome, error) {
-	if outcome := withoutLabel(row, card); outcome != "" || row.LaunchAnyway {
-		return outcome, nil
-	}
-	m := v.matcher(sub)
-	matches, err := m.Match(&row.Event)
-	old := row.Timer != "" || v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter
-	if err == nil && matches && card != nil && !byPerson(row) && row.Retries == 0 && old {
-		matches, _, err = m.StillHolds(row, card)
-	}
-	switch {
-	case err != nil:
-		return "", fmt.Errorf("evaluate trigger %s: %w", sub.ID, err)
-	case !matches:
-		return trigger.OutcomeNoLongerMatches, nil
-	}
-	return "", nil
-}
-
 // subscriptionOf returns the row's subscription as it is now, or nil if it was deleted. It
 // returns an error if the subscription needs a newer version: replicas of that version
 // execute the row.
@@ -341,14 +337,6 @@ func subscriptionOf(ctx context.Context, subs trigger.Table[trigger.Subscription
 		return nil, permanentError("the effect and its trigger belong to different tenants")
 	}
 	return sub, lookup(trigger.CheckFeatures("trigger "+sub.ID, sub.Requires))
-}
-
-// notLaunched returns the result for a row whose subscription does not let it launch.
-func notLaunched(f trigger.Fate) Evaluation {
-	if f.State == trigger.StateDone {
-		return Evaluation{Outcome: f.Outcome}
-	}
-	return Evaluation{To: f.State, Reason: f.Reason}
 }
 
 // evaluatorFor returns the function that evaluates the row; nil for launches and `do`.

@@ -159,36 +159,6 @@ func (v *Evaluator) departure(ctx context.Context, row *trigger.Effect, sub *tri
 	return Departure(m, row, events, boards), err
 }
 
-// cancelIfLeft ends a claimed row whose card has left, unless an earlier attempt may have sent it.
-// It returns nil if the attempt may continue.
-func (v *Evaluator) cancelIfLeft(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot) *Evaluation {
-	if sub == nil || sub.LeavePolicy() == trigger.LeaveKeep && row.Retries == 0 {
-		return nil
-	}
-	row.MayBeStopped = sub.LeavePolicy() == trigger.LeaveStop
-	// A pull bot begins only after its first report. Actions and promotions are recorded on the card.
-	if !row.Unsent() && bot.Kind != trigger.BotPull && sub.Launches() {
-		return nil
-	}
-	left, err := v.departure(ctx, row, sub)
-	if err != nil {
-		return &Evaluation{Err: lookup(err)}
-	}
-	if left == nil {
-		return nil
-	}
-	step := row.CancelStep(*left, v.Board.Clock.Now())
-	ev := v.close(ctx, row, Evaluation{Outcome: trigger.OutcomeCardLeft})
-	if ev.Outcome != trigger.OutcomeCardLeft {
-		return &ev
-	}
-	// This ends the row. The worker's settle then counts as applied.
-	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), step); err != nil {
-		return &Evaluation{Err: lookup(err)}
-	}
-	return &Evaluation{Outcome: step.Apply(*row).Outcome}
-}
-
 // stopLeft tells the bot to stop a run whose card has left, and then records that. After a crash in
 // between, the bot is told again.
 func (r *Runs) stopLeft(ctx context.Context, row *trigger.Effect) error {

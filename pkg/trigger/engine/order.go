@@ -42,33 +42,6 @@ func joinLine(row *trigger.Effect) {
 	}
 }
 
-// awaitTurn hands back a claimed row that is not the first in its line. It returns nil if the attempt
-// may continue.
-func (v *Evaluator) awaitTurn(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) *Evaluation {
-	if !row.Ordered(sub) {
-		return nil
-	}
-	if v.Tail == nil {
-		return &Evaluation{Err: lookup(errors.New("ordered launches need an evaluator with a tail"))}
-	}
-	// The rows of a batch are inserted in any order, so the line is complete only up to the cursor.
-	head, err := v.Tail.Heads.HeadGet(ctx, row.TenantID)
-	if err != nil {
-		return &Evaluation{Err: lookup(err)}
-	}
-	if head.Cursor < row.EventSeq-1 {
-		return &Evaluation{Wait: turnWait(row, v.Board.Clock.Now())}
-	}
-	line, err := ReadLine(ctx, v.Outbox, row.TenantID, row.OrderKey)
-	if err != nil {
-		return &Evaluation{Err: lookup(err)}
-	}
-	if len(line) > 0 && line[0].ID < row.ID {
-		return new(v.close(ctx, row, Evaluation{To: trigger.StateWaiting, Reason: trigger.ReasonOrder}))
-	}
-	return nil
-}
-
 // WakeNext releases the first row in the line of each given row, if it waits. Call it after rows have
 // joined or left their lines. It reports whether it released one.
 func WakeNext(ctx context.Context, outbox trigger.EffectOutbox, lanes trigger.Lanes, clock trigger.Clock, rows ...trigger.Effect) (woke bool, err error) {

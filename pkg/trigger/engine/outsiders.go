@@ -15,72 +15,33 @@ import (
 // screenEarly has a new row screened before it enters its bot's lane, if a hold is likely or would
 // show late: a pull bot's rows get no attempt until it fetches them, and an approval would be requested
 // first. It only affects when the hold shows, because every attempt screens its row.
-func (t *Tail) screenEarly(row *trigger.Effect, m *match.Matcher) {
+func screenEarly(row *trigger.Effect, sub *trigger.Subscription, m *match.Matcher, readBot func(id string) *trigger.Bot) {
 	account := row.Event.Account
 	_, approves := row.TextApproval()
-	textMayHold := !approves && comesFromOutside(row.Event) && m.Subscription().Outsiders != trigger.OutsidersAllow
-	if account.IsZero() && !textMayHold || row.State.Over() || t.Worker == nil {
+	textMayHold := !approves && comesFromOutside(row.Event) && sub.Outsiders != trigger.OutsidersAllow
+	botID, inBotLane := trigger.BotOf(row.Lane)
+	if account.IsZero() && !textMayHold || row.State.Over() || !inBotLane {
 		return
 	}
-	bot := t.Worker.bots.of(context.Background(), t.Worker.Evaluator, laneKey{row.TenantID, row.Lane})
+	bot := readBot(botID)
 	if bot == nil || !textMayHold && m.OutsidersFor(&row.Event, bot.Kind) == trigger.OutsidersAllow {
 		return
 	}
-	if account.Presumed == tracker.Outsider || bot.Kind == trigger.BotPull || m.Subscription().Approve {
+	if account.Presumed == tracker.Outsider || bot.Kind == trigger.BotPull || sub.Approve {
 		row.Lane = trigger.LanePromotions
 		row.AnnounceAt = time.Time{}
-		setFate(row, m.Subscription())
+		setFate(row, sub)
 	}
 }
 
-// screen holds or ends a row that an outsider caused, or whose card has an outsider's text without an
-// approval (W15, outsiders). If the attempt may continue, it returns the card for that, and nil.
-func (v *Evaluator) screen(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (*tracker.Card, *Evaluation) {
-	var text *textCheck
-	if card != nil {
-		text = v.newTextCheck(row, v.matcherOrNone(sub), card)
+// screenEarly is the function of that name, with the bots that the worker has cached.
+func (t *Tail) screenEarly(row *trigger.Effect, m *match.Matcher) {
+	if t.Worker == nil {
+		return
 	}
-	fate, err := v.outsiderFate(ctx, row, sub, bot, text)
-	if err == nil && text != nil && fate.State == trigger.StatePending && !onlyNotifies(row, bot) {
-		card, err = text.record(ctx, card)
-	}
-	if err != nil {
-		return nil, &Evaluation{Err: lookup(err)}
-	}
-	return card, v.applyScreening(ctx, row, sub, bot, fate)
-}
-
-// matcherOrNone is matcher for a subscription that may have been deleted.
-func (v *Evaluator) matcherOrNone(sub *trigger.Subscription) *match.Matcher {
-	if sub == nil {
-		return match.Stored(&trigger.Subscription{})
-	}
-	return v.matcher(sub)
-}
-
-// applyScreening ends or holds the row, or moves it into its bot's lane. It returns nil if the attempt may continue.
-func (v *Evaluator) applyScreening(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, fate trigger.Fate) *Evaluation {
-	switch replaced, err := v.replacedWhileHeld(ctx, row); {
-	case err != nil:
-		return &Evaluation{Err: lookup(err)}
-	case replaced:
-		fate = trigger.Fate{State: trigger.StateDone, Outcome: trigger.OutcomeLaunchedSince}
-	}
-	if fate.State == trigger.StatePending && row.Screening(sub) {
-		row.Lane = trigger.LaneBot(bot.ID)
-		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("lane", row.Lane, trigger.StateClaimed)); err != nil {
-			row.Lane = trigger.LanePromotions
-			return &Evaluation{Err: lookup(err)}
-		}
-		// An approval is requested only now, so that nobody is asked about an ignored event.
-		if fate = row.Fate(sub); fate.State == trigger.StatePending {
-			return &Evaluation{Wait: time.Millisecond}
-		}
-	}
-	if fate.State == trigger.StatePending {
-		return nil
-	}
-	return new(v.close(ctx, row, notLaunched(fate)))
+	screenEarly(row, m.Subscription(), m, func(string) *trigger.Bot {
+		return t.Worker.bots.of(context.Background(), t.Worker.Evaluator, laneKey{row.TenantID, row.Lane})
+	})
 }
 
 // replacedWhileHeld reports whether a person has released the row from a hold for an outsider after
@@ -105,8 +66,9 @@ func (v *Evaluator) replacedWhileHeld(ctx context.Context, row *trigger.Effect) 
 }
 
 // outsiderFate applies the subscription's policy to the row's event and to its card's text. text is nil if
-// there is no card, and sub if it was deleted after the row had passed this check and consumed its label.
-func (v *Evaluator) outsiderFate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, text *textCheck) (trigger.Fate, error) {
+// there is no card. A subscription can have been deleted only after the row passed this check and consumed its label.
+func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.Fate, error) {
+	v, row, bot := c.v, c.row, c.bot
 	event := row.Event
 	if text != nil && (!row.Kind.Launches() || len(text.approvals) == 0) {
 		event.Account = accountOf(row, text.text)
@@ -115,8 +77,8 @@ func (v *Evaluator) outsiderFate(ctx context.Context, row *trigger.Effect, sub *
 		event.Account.ChoosesColumn = true
 	}
 	policy := trigger.OutsidersAllow
-	if sub != nil {
-		policy = v.matcher(sub).OutsidersFor(&event, bot.Kind)
+	if c.sub != nil {
+		policy = c.m.OutsidersFor(&event, bot.Kind)
 	}
 	if policy != trigger.OutsidersAllow && row.Approval() == nil {
 		switch outsider, err := v.isOutsider(ctx, row.TenantID, event.Account); {

@@ -14,8 +14,12 @@ func (v *Evaluator) rematch(ctx context.Context, row *trigger.Effect) Evaluation
 	if v.Tail == nil {
 		return Evaluation{Err: lookup(fmt.Errorf("match event %s: this replica does not match events", row.Event.ID()))}
 	}
-	if ev := v.awaitTurn(ctx, row, nil); ev != nil {
-		return *ev
+	c := &candidate{v: v, row: row}
+	switch obstacle, err := c.checkOrder(ctx); {
+	case err != nil:
+		return Evaluation{Err: err}
+	case obstacle != nil:
+		return v.applyObstacle(ctx, c, obstacle)
 	}
 	return v.Tail.rematch(ctx, row)
 }

@@ -55,22 +55,6 @@ func startWait(row *trigger.Effect, s *trigger.Subscription) {
 	row.AnnounceAt = row.NotBefore
 }
 
-// awaitBlockers makes a claimed row wait if its card has got a blocker since the row was written, or
-// one was reopened. It returns nil if the attempt may continue. card may be nil.
-func (v *Evaluator) awaitBlockers(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) *Evaluation {
-	if card == nil || !row.AwaitsBlockers(sub) {
-		return nil
-	}
-	blockers, err := board.ReadBlockers(ctx, v.Board.Cards, v.root().Config.Boards(), 1, card)
-	switch {
-	case err != nil:
-		return &Evaluation{Err: lookup(err)}
-	case len(blockers.Open(card)) == 0:
-		return nil
-	}
-	return new(v.close(ctx, row, Evaluation{To: trigger.StateWaiting, Reason: trigger.ReasonBlocked}))
-}
-
 // verdict is what becomes of a waiting row. lookAt is when to look again at one that still waits.
 type verdict struct {
 	trigger.Fate

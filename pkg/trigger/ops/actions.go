@@ -45,7 +45,7 @@ func compareRows(a, b *trigger.Effect) int {
 
 // foreseeActions adds what the trigger's actions would do. Those of `then` depend on the run, so their
 // expressions are not evaluated.
-func (f *forecast) foreseeActions(r *fired, m compiled) {
+func (f *forecast) foreseeActions(r *fired) {
 	board := f.boardsByID[r.row.Event.BoardID]
 	for moment, a := range r.sub.Then.All() {
 		r.Then = append(r.Then, ForeseenAction{Then: moment, Does: wording.Does(a, board)})
@@ -59,13 +59,13 @@ func (f *forecast) foreseeActions(r *fired, m compiled) {
 	card.Title = after.Title
 	card.Labels = after.Labels
 	card.Assignees = after.Assignees
-	action, err := m.Action(r.sub.Do, &r.row.Event, card, nil)
+	action, err := r.Action(r.sub.Do, &r.row.Event, card, nil)
 	if err == nil && action.Move != "" && board != nil {
 		_, err = board.FindColumn("move", action.Move)
 	}
 	if err != nil {
 		action = r.sub.Do
-		r.delay(wording.Of(&trigger.Effect{State: trigger.StateFailed, Errors: []trigger.AttemptError{{Message: err.Error()}}}))
+		r.failure = wording.Of(&trigger.Effect{State: trigger.StateFailed, Errors: []trigger.AttemptError{{Message: err.Error()}}})
 	}
 	r.Does = wording.Does(action, board)
 }

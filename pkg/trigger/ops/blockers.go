@@ -126,17 +126,3 @@ func (q *question) byWait(ctx context.Context) (bool, error) {
 	q.say(AnswerNotRead, "The card meets the conditions, and its time counts from %s. Its launch has not been created yet.", wording.Time(q.sub.Timer.Since))
 	return true, nil
 }
-
-// foreseeBlockers does what the announcer would do with a new row that waits for blockers.
-func (f *forecast) foreseeBlockers(ctx context.Context, r *fired) error {
-	if r.row.Reason != trigger.ReasonBlocked {
-		return nil
-	}
-	if err := NameBlockers(ctx, f.store, r.row.TenantID, r.row); err != nil || len(r.row.Blockers) > 0 {
-		return err
-	}
-	fate := r.row.Fate(r.sub)
-	r.row.State = fate.State
-	r.row.Reason = fate.Reason
-	return nil
-}

@@ -343,7 +343,7 @@ func (q *question) byRow(ctx context.Context, row *trigger.Effect) error {
 		q.out.Wait = string(w.Code)
 		q.out.Next = w.More
 	case entry.Answer == AnswerOneShotSpent:
-		q.out.Taker, err = q.taker(ctx, row, func(o *trigger.Effect) bool { return o.ConsumeMarked })
+		q.out.Taker, err = q.taker(ctx, row)
 		if q.out.Taker == nil {
 			q.out.Taker = q.takerOnCard(row)
 		}
@@ -360,12 +360,14 @@ func (q *question) byRow(ctx context.Context, row *trigger.Effect) error {
 // addWait adds what a pending row waits for, if anything.
 func (q *question) addWait(ctx context.Context, row *trigger.Effect, entry *LogEntry) error {
 	c, err := readCapacity(ctx, q.store, q.h.pauses, row)
-	if err == nil && len(row.Consume) > 0 && !row.ConsumeMarked {
-		q.out.Taker, err = q.taker(ctx, row, func(o *trigger.Effect) bool { return (o.State.Live() || o.AwaitsTurn()) && engine.RanksBefore(o, row) })
-	}
 	if err != nil {
 		return err
 	}
+	obstacle, err := engine.NewChecker(q.store).Pending(ctx, row, q.sub)
+	if err != nil {
+		return err
+	}
+	q.out.Taker = rivalOf(row, obstacle)
 	w := c.wait(row, queue{first: q.out.Taker})
 	if w.Code == "" || entry.Answer == AnswerRetrying && w.Code != wording.WaitLabel {
 		return nil
@@ -381,14 +383,14 @@ func (q *question) addWait(ctx context.Context, row *trigger.Effect, entry *LogE
 
 // taker returns the row of the same event that took one of the row's one-shot labels,
 // or nil.
-func (q *question) taker(ctx context.Context, row *trigger.Effect, took func(*trigger.Effect) bool) (*Taker, error) {
+func (q *question) taker(ctx context.Context, row *trigger.Effect) (*Taker, error) {
 	rows, err := q.store.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)})
 	if err != nil {
 		return nil, err
 	}
 	for i := range rows {
 		o := &rows[i]
-		if o.ID == row.ID || !took(o) {
+		if o.ID == row.ID || !o.ConsumeMarked {
 			continue
 		}
 		if label := sharedLabel(o, row); label != "" {
@@ -410,6 +412,22 @@ func (q *question) takerOnCard(row *trigger.Effect) *Taker {
 		}
 	}
 	return nil
+}
+
+// rivalOf returns the row for which an obstacle lets a row wait, or nil.
+func rivalOf(row *trigger.Effect, o *engine.Obstacle) *Taker {
+	if o == nil || o.Rival == nil {
+		return nil
+	}
+	return &Taker{EffectID: o.Rival.ID, Subscription: tracker.NameOf(o.Rival.SubscriptionID), Label: sharedLabel(o.Rival, row)}
+}
+
+// sharedLabel returns a one-shot label that both rows name; "" if there is none.
+func sharedLabel(a, b *trigger.Effect) string {
+	if i := slices.IndexFunc(b.Consume, tracker.InFold(a.Consume)); i >= 0 {
+		return b.Consume[i]
+	}
+	return ""
 }
 
 func newTaker(effectID, label string) *Taker {

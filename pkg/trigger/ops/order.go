@@ -40,17 +40,3 @@ func nameFirstInLine(ctx context.Context, store trigger.Store, tenantID string, 
 	}
 	return nil
 }
-
-// foreseeTurn makes a new row wait if its line is not empty.
-func (f *forecast) foreseeTurn(ctx context.Context, row *trigger.Effect) error {
-	if row.OrderKey == "" || row.State != trigger.StatePending {
-		return nil
-	}
-	line, err := engine.ReadLine(ctx, f.store, row.TenantID, row.OrderKey)
-	if len(line) > 0 {
-		row.State = trigger.StateWaiting
-		row.Reason = trigger.ReasonOrder
-		row.Behind = line[0].ID
-	}
-	return err
-}

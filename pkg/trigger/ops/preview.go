@@ -61,7 +61,7 @@ func (x *Explainer) Preview(ctx context.Context, card *tracker.Card, events []*t
 	if err != nil {
 		return nil, wrap(err)
 	}
-	f := &forecast{Explainer: x, card: card, bots: make(map[string]*capacity)}
+	f := &forecast{Explainer: x, card: card, checker: engine.NewChecker(x.store), bots: make(map[string]*capacity)}
 	if f.matchers, err = x.enabled(ctx, card.TenantID, card.BoardID); err != nil {
 		return nil, wrap(err)
 	}
@@ -118,6 +118,7 @@ func (x *Explainer) enabled(ctx context.Context, tenantID, boardID string) ([]co
 type forecast struct {
 	*Explainer
 	card       *tracker.Card
+	checker    *engine.Checker
 	matchers   []compiled
 	pauses     []trigger.Pause
 	bots       map[string]*capacity
@@ -128,8 +129,10 @@ type forecast struct {
 // fired is a row that the event would make, and what would become of it.
 type fired struct {
 	Foreseen
+	compiled
 	row *trigger.Effect
-	sub *trigger.Subscription
+	// failure is set if the trigger's `do` can't be applied.
+	failure wording.Entry
 }
 
 // delay records why the launch would not begin immediately.
@@ -152,13 +155,13 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 			continue
 		}
 		row := engine.NewRow(s, e, f.store)
-		r := &fired{row: &row, sub: s, Foreseen: Foreseen{Subscription: s.Name(), Bot: tracker.NameOf(s.BotID), Promotes: s.Mode == trigger.ModePromote}}
+		r := &fired{row: &row, compiled: m, Foreseen: Foreseen{Subscription: s.Name(), Bot: tracker.NameOf(s.BotID), Promotes: s.Mode == trigger.ModePromote}}
 		if err != nil && (row.State == trigger.StatePending || row.State == trigger.StateWaiting) {
 			r.delay(wording.Unfired(string(AnswerEvaluation)))
 			p.Waits = append(p.Waits, r.Foreseen)
 			continue
 		}
-		f.foreseeActions(r, m)
+		f.foreseeActions(r)
 		rows = append(rows, r)
 	}
 	slices.SortFunc(rows, func(a, b *fired) int {
@@ -200,56 +203,41 @@ func names(s *trigger.Subscription, boardID, columnID string) bool {
 	return (s.On.BoardID == "" || s.On.BoardID == boardID) && (s.On.To == columnID || slices.Contains(s.If.Columns, columnID))
 }
 
-// decide says what becomes of a row, by the rules of the worker (engine.Evaluator). before are the
-// rows of the event that come first if they want the same label.
+// decide says what becomes of a row. before are the event's rows with a better rank.
 func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error {
 	row := r.row
-	r.Spends = engine.WantedLabels(row)
-	if err := f.foreseeBlockers(ctx, r); err != nil {
-		return err
-	}
-	if err := f.foreseeTurn(ctx, row); err != nil {
-		return err
-	}
-	if row.AwaitsTurn() {
-		r.Wait = string(wording.WaitOrder)
-	}
-	if row.State != trigger.StatePending {
-		r.delay(wording.Of(row))
-		return nil
-	}
-	if r.losesLabels(before); r.Why != "" {
-		return nil
-	}
-	if r.sub.Launches() {
-		row.Lane = trigger.LaneBot(row.BotID) // its lane after the check for outsiders
-	}
 	c, err := f.capacity(ctx, row)
 	if err != nil {
 		return err
 	}
-	if c.bot != nil {
-		reason, err := engine.ForeseeTextHold(ctx, f.store, f.Explainer.matchers.Of(r.sub), c.bot.Kind, &row.Event, f.card)
-		if reason != "" || err != nil {
-			r.delay(wording.Hold(reason))
-			return err
-		}
+	q, waiting := r.behind(before)
+	claimable := func(row *trigger.Effect) bool { return c.claimWait(row, q).Code == "" }
+	obstacle, err := f.checker.Foresee(ctx, engine.ForeseeParams{
+		Row: row, Card: f.card, Subscription: r.sub, Matcher: r.Matcher, EventRows: waiting, Claimable: claimable,
+	})
+	if err != nil {
+		return err
 	}
-	q := r.behind(before)
+	labelsLeft := r.takeLabels(before)
+	if row.State != trigger.StatePending {
+		if row.AwaitsTurn() {
+			r.Wait = string(wording.WaitOrder)
+		}
+		err := NameBlockers(ctx, f.store, row.TenantID, row)
+		r.delay(wording.Of(row))
+		return err
+	}
+	performed := obstacle == nil && claimable(row)
+	switch {
+	case performed && !labelsLeft:
+		r.delay(wording.Outcome(trigger.OutcomeOneShotSpent))
+		return nil
+	case performed && r.failure.Answer != "":
+		r.delay(r.failure)
+		return nil
+	}
+	q.first = rivalOf(row, obstacle)
 	w := c.wait(row, q)
-	if w.Code == "" || w.Code == wording.WaitLabel { // a worker claims the row, and may end it
-		over, err := engine.OverCardLimit(ctx, f.store, row, r.sub)
-		switch {
-		case err != nil:
-			return err
-		case c.bot == nil && row.Kind.Launches():
-			r.delay(wording.Outcome(trigger.OutcomeBotGone))
-			return nil
-		case over:
-			r.delay(wording.Hold(trigger.ReasonCardLimit))
-			return nil
-		}
-	}
 	r.delay(w.Entry)
 	r.Wait = string(w.Code)
 	if w.Code != wording.WaitBotFull {
@@ -262,11 +250,11 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 	return err
 }
 
-// behind returns the queue that the earlier rows of the same event form.
-func (r *fired) behind(before []*fired) (q queue) {
+// behind returns the queue that the earlier rows of the same event form, and those of them that wait.
+func (r *fired) behind(before []*fired) (q queue, waiting []trigger.Effect) {
 	for _, o := range before {
-		if label := sharedLabel(o.row, r.row); q.first == nil && len(r.Spends) > 0 && o.Wait != "" && label != "" {
-			q.first = &Taker{Subscription: o.Subscription, Label: label}
+		if o.Wait != "" {
+			waiting = append(waiting, *o.row)
 		}
 		if !o.sub.Launches() || o.Why != "" && o.Place == 0 {
 			continue
@@ -276,29 +264,20 @@ func (r *fired) behind(before []*fired) (q queue) {
 			q.ofBot++
 		}
 	}
-	return q
+	return q, waiting
 }
 
-// losesLabels takes the labels from the row that better-ranked ones have spent. Without any left, it
-// does not launch (W7, one-shot labels).
-func (r *fired) losesLabels(before []*fired) {
+// takeLabels sets Spends to the one-shot labels that the earlier launches leave for the row. It returns false
+// if the row needs one and none is left (W7, one-shot labels).
+func (r *fired) takeLabels(before []*fired) bool {
+	r.Spends = engine.WantedLabels(r.row)
+	wanted := len(r.Spends)
 	for _, o := range before {
-		if o.Why != "" || len(r.Spends) == 0 {
-			continue
-		}
-		r.Spends = slices.DeleteFunc(r.Spends, tracker.InFold(o.Spends))
-		if len(r.Spends) == 0 {
-			r.delay(wording.Outcome(trigger.OutcomeOneShotSpent))
+		if o.Why == "" {
+			r.Spends = slices.DeleteFunc(r.Spends, tracker.InFold(o.Spends))
 		}
 	}
-}
-
-// sharedLabel returns a one-shot label that both rows name; "" if there is none.
-func sharedLabel(a, b *trigger.Effect) string {
-	if i := slices.IndexFunc(b.Consume, tracker.InFold(a.Consume)); i >= 0 {
-		return b.Consume[i]
-	}
-	return ""
+	return wanted == 0 || len(r.Spends) > 0
 }
 
 // lineMax is the longest line that a preview counts.

@@ -103,23 +103,26 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 	return c, nil
 }
 
-// wait says why a pending row does not start now. It is pure, and both preview and explain use it.
+// wait says why a pending row does not start now, in the worker's order: the claim, the checks, and the count
+// for the day. It is pure, and both preview and explain use it.
 func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
-	if w := pauseWait(c.pauses, row); w.Code != "" {
+	switch w := c.claimWait(row, q); {
+	case w.Code != "":
 		return w
-	}
-	if c.bot != nil && row.Lane != trigger.LanePromotions {
-		if w := c.botWait(row, q); w.Code != "" {
-			return w
-		}
-		if c.perDay > 0 && row.CountedOn != c.now.Format(time.DateOnly) && c.usedToday+q.ofTenant >= c.perDay {
-			return wording.NewWait(wording.WaitDailyLimit, "limit", strconv.Itoa(c.perDay))
-		}
-	}
-	if q.first != nil {
+	case q.first != nil:
 		return wording.NewWait(wording.WaitLabel, "trigger", q.first.Subscription, "label", q.first.Label)
+	case c.perDay > 0 && row.Lane != trigger.LanePromotions && row.CountedOn != c.now.Format(time.DateOnly) && c.usedToday+q.ofTenant >= c.perDay:
+		return wording.NewWait(wording.WaitDailyLimit, "limit", strconv.Itoa(c.perDay))
 	}
 	return wording.Wait{}
+}
+
+// claimWait says why no worker claims a pending row.
+func (c *capacity) claimWait(row *trigger.Effect, q queue) wording.Wait {
+	if w := pauseWait(c.pauses, row); w.Code != "" || c.bot == nil || row.Lane == trigger.LanePromotions {
+		return w
+	}
+	return c.botWait(row, q)
 }
 
 // pauseWait returns the pause that covers the row. Tenants don't see who paused all of them.

@@ -1,0 +1,390 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// checks lists what must hold before a launch, a promotion or a `do`. The first check that fails decides.
+// The worker stores its obstacle, a preview predicts it, and explain reports it.
+//
+// Checks only read. Two limits need a write, and are therefore not listed: the claim that precedes the
+// checks enforces pauses and max_running, and the count that follows them launches_per_day.
+var checks = []check{
+	// The trigger exists, is neither disabled nor paused, and needs no approval.
+	{run: (*candidate).checkTrigger},
+	// This version supports all features of the event.
+	{run: (*candidate).checkFeatures},
+	// The bot exists.
+	{run: (*candidate).checkBot},
+	// The card has not left, if on_leave cancels the launch for that.
+	{run: (*candidate).checkOnLeave},
+	// The card exists.
+	{run: (*candidate).checkCard},
+	// One of the one-shot labels is still unused.
+	{run: (*candidate).checkLabels},
+	// The event matches the trigger as it is now.
+	{run: (*candidate).checkConditions},
+	// The card's blockers are finished.
+	{run: (*candidate).checkBlockers, initialWait: trigger.ReasonBlocked},
+	// No outsider caused the event or wrote unapproved text.
+	{run: (*candidate).checkOutsiders},
+	// The row was claimed in its bot's lane, and not only to be screened for outsiders.
+	{run: (*candidate).checkLane},
+	// The trigger has not reached max_per_card.
+	{run: (*candidate).checkCardLimit},
+	// No earlier row in the line is unsent.
+	{run: (*candidate).checkOrder, initialWait: trigger.ReasonOrder},
+	// No row with a better rank wants the same one-shot label.
+	{run: (*candidate).checkRank, unstored: true},
+}
+
+type check struct {
+	// run returns nil if the row passes.
+	run func(c *candidate, ctx context.Context) (*Obstacle, error)
+	// initialWait is set if new rows wait with this reason until they pass the check, before any other applies.
+	initialWait trigger.Reason
+	// unstored is set if the obstacle leaves the row pending without a reason, so that explain has to repeat
+	// the check. Such a check can't rely on what earlier ones have read.
+	unstored bool
+}
+
+// Obstacle says why a row does not launch now.
+type Obstacle struct {
+	// Fate is the row's next state. If that is pending, the row is checked again after Wait.
+	trigger.Fate
+	Wait time.Duration
+	// Rival is the row that has priority for a one-shot label, if the row waits for that.
+	Rival *trigger.Effect
+
+	// departure is set if on_leave cancels the row.
+	departure *trigger.Departure
+	// screened is set if the row has to move into its bot's lane.
+	screened bool
+}
+
+func endAs(outcome trigger.Outcome) *Obstacle {
+	return &Obstacle{Fate: trigger.Fate{State: trigger.StateDone, Outcome: outcome}}
+}
+
+func suspend(state trigger.State, reason trigger.Reason) *Obstacle {
+	return &Obstacle{Fate: trigger.Fate{State: state, Reason: reason}}
+}
+
+func postpone(wait time.Duration) *Obstacle {
+	return &Obstacle{Fate: trigger.Fate{State: trigger.StatePending}, Wait: wait}
+}
+
+// unlessPending returns a fate as an obstacle, or nil if it lets the row launch.
+func unlessPending(fate trigger.Fate) *Obstacle {
+	if fate.State == trigger.StatePending {
+		return nil
+	}
+	return &Obstacle{Fate: fate}
+}
+
+// candidate is a row that is being checked, with what the checks have read.
+type candidate struct {
+	v   *Evaluator
+	row *trigger.Effect
+	sub *trigger.Subscription // nil if it was deleted
+	m   *match.Matcher
+	// foreseen is set in a preview. The row is not stored, card and eventRows are given, and waits of a
+	// moment are ignored.
+	foreseen  bool
+	eventRows []trigger.Effect
+
+	bot  *trigger.Bot
+	card *tracker.Card // nil if the event has none
+	// acceptedText is set once the card's text has passed checkOutsiders.
+	acceptedText *textCheck
+}
+
+// firstObstacle runs the checks in order, and returns nil if all pass.
+func (c *candidate) firstObstacle(ctx context.Context) (*Obstacle, error) {
+	for _, check := range checks {
+		if obstacle, err := check.run(c, ctx); obstacle != nil || err != nil {
+			return obstacle, err
+		}
+	}
+	return nil, nil
+}
+
+func (c *candidate) checkTrigger(context.Context) (*Obstacle, error) {
+	return unlessPending(c.row.Fate(c.sub)), nil
+}
+
+func (c *candidate) checkFeatures(context.Context) (*Obstacle, error) {
+	return nil, lookup(trigger.CheckFeatures("event "+c.row.Event.ID(), c.row.Event.Requires))
+}
+
+func (c *candidate) checkBot(ctx context.Context) (_ *Obstacle, err error) {
+	c.bot, err = c.v.botOf(ctx, c.row)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return endAs(trigger.OutcomeBotGone), nil
+	}
+	return nil, lookup(err)
+}
+
+// checkOnLeave passes a row that an earlier attempt may have sent.
+func (c *candidate) checkOnLeave(ctx context.Context) (*Obstacle, error) {
+	row, sub := c.row, c.sub
+	if sub == nil || sub.LeavePolicy() == trigger.LeaveKeep && row.Retries == 0 {
+		return nil, nil
+	}
+	row.MayBeStopped = sub.LeavePolicy() == trigger.LeaveStop
+	// A pull bot begins only after its first report. Actions and promotions are recorded on the card.
+	if !row.Unsent() && c.bot.Kind != trigger.BotPull && sub.Launches() {
+		return nil, nil
+	}
+	departure, err := c.v.departure(ctx, row, sub)
+	if err != nil || departure == nil {
+		return nil, lookup(err)
+	}
+	obstacle := endAs(trigger.OutcomeCardLeft)
+	obstacle.departure = departure
+	return obstacle, nil
+}
+
+func (c *candidate) checkCard(ctx context.Context) (_ *Obstacle, err error) {
+	if c.foreseen {
+		return nil, nil
+	}
+	c.card, err = c.v.card(ctx, c.row)
+	switch e := &c.row.Event; {
+	case !errors.Is(err, tracker.ErrNotFound):
+		return nil, lookup(err)
+	case e.Kind == tracker.KindDeleted && e.After != nil: // the launch is about the deletion
+		c.card = cardOf(c.row)
+		return nil, nil
+	}
+	return endAs(trigger.OutcomeCardGone), nil
+}
+
+func (c *candidate) checkLabels(context.Context) (*Obstacle, error) {
+	if outcome := withoutLabel(c.row, c.card); outcome != "" {
+		return endAs(outcome), nil
+	}
+	return nil, nil
+}
+
+// recheckCardAfter is the age of an event from which the conditions must also hold for the current card.
+const recheckCardAfter = time.Hour
+
+// checkConditions matches the event again, and the current card if the event is old (W6, conditions).
+func (c *candidate) checkConditions(context.Context) (*Obstacle, error) {
+	row := c.row
+	if row.LaunchAnyway {
+		return nil, nil
+	}
+	matches, err := c.m.Match(&row.Event)
+	old := row.Timer != "" || c.v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter
+	if err == nil && matches && c.card != nil && !byPerson(row) && row.Retries == 0 && old {
+		matches, _, err = c.m.StillHolds(row, c.card)
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("evaluate trigger %s: %w", c.sub.ID, err)
+	case matches:
+		return nil, nil
+	case row.ConsumeMarked: // as in Effect.Fate
+		return suspend(trigger.StateHeld, trigger.ReasonChanged), nil
+	}
+	return endAs(trigger.OutcomeNoLongerMatches), nil
+}
+
+func (c *candidate) checkBlockers(ctx context.Context) (*Obstacle, error) {
+	if c.card == nil || !c.row.AwaitsBlockers(c.sub) {
+		return nil, nil
+	}
+	blockers, err := board.ReadBlockers(ctx, c.v.Board.Cards, c.v.Config.Boards(), 1, c.card)
+	if err != nil || len(blockers.Open(c.card)) == 0 {
+		return nil, lookup(err)
+	}
+	return suspend(trigger.StateWaiting, trigger.ReasonBlocked), nil
+}
+
+// checkOutsiders also ends a released row if a later one took its place during the hold (W15, outsiders).
+func (c *candidate) checkOutsiders(ctx context.Context) (*Obstacle, error) {
+	var text *textCheck
+	if c.card != nil {
+		text = c.v.newTextCheck(c.row, c.m, c.card)
+	}
+	fate, err := c.outsiderFate(ctx, text)
+	if err != nil {
+		return nil, lookup(err)
+	}
+	if fate.State == trigger.StatePending {
+		c.acceptedText = text
+	}
+	switch replaced, err := c.v.replacedWhileHeld(ctx, c.row); {
+	case err != nil:
+		return nil, lookup(err)
+	case replaced:
+		return endAs(trigger.OutcomeLaunchedSince), nil
+	}
+	return unlessPending(fate), nil
+}
+
+func (c *candidate) checkLane(context.Context) (*Obstacle, error) {
+	if !c.row.Screening(c.sub) {
+		return nil, nil
+	}
+	// An approval is requested only now, so that nobody is asked about an ignored event.
+	moved := *c.row
+	moved.Lane = trigger.LaneBot(c.bot.ID)
+	obstacle := &Obstacle{Fate: moved.Fate(c.sub), screened: true}
+	if obstacle.State == trigger.StatePending {
+		obstacle.Wait = time.Millisecond
+	}
+	return obstacle, nil
+}
+
+func (c *candidate) checkCardLimit(ctx context.Context) (*Obstacle, error) {
+	if c.row.ConsumeMarked {
+		return nil, nil
+	}
+	switch over, undecided, err := countForCard(ctx, c.v.Outbox, c.row, c.sub); {
+	case err != nil:
+		return nil, lookup(err)
+	case over:
+		return suspend(trigger.StateHeld, trigger.ReasonCardLimit), nil
+	case undecided && !c.foreseen:
+		return postpone(cardLimitWait), nil
+	}
+	return nil, nil
+}
+
+// checkOrder is the only guard of the order. Waiting rows merely save attempts (W18, order).
+func (c *candidate) checkOrder(ctx context.Context) (*Obstacle, error) {
+	row := c.row
+	if !row.Ordered(c.sub) {
+		return nil, nil
+	}
+	if !c.foreseen {
+		if c.v.Tail == nil {
+			return nil, lookup(errors.New("ordered launches need an evaluator with a tail"))
+		}
+		// The rows of a batch are inserted in any order, so the line is complete only up to the cursor.
+		head, err := c.v.Tail.Heads.HeadGet(ctx, row.TenantID)
+		if err != nil {
+			return nil, lookup(err)
+		}
+		if head.Cursor < row.EventSeq-1 {
+			return postpone(turnWait(row, c.v.Board.Clock.Now())), nil
+		}
+	}
+	line, err := ReadLine(ctx, c.v.Outbox, row.TenantID, row.OrderKey)
+	if err == nil && len(line) > 0 && line[0].ID < row.ID {
+		return suspend(trigger.StateWaiting, trigger.ReasonOrder), nil
+	}
+	return nil, lookup(err)
+}
+
+// outrankedWait is the longest wait for a row with a better rank. The end of that row usually wakes the
+// others earlier.
+const outrankedWait = 10 * time.Minute
+
+func (c *candidate) checkRank(ctx context.Context) (_ *Obstacle, err error) {
+	row := c.row
+	if row.ConsumeMarked || c.v.unrivaled(row) || len(WantedLabels(row)) == 0 {
+		return nil, nil
+	}
+	rows := c.eventRows
+	if !c.foreseen {
+		if rows, err = c.v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)}); err != nil {
+			return nil, lookup(err)
+		}
+	}
+	for i := range rows {
+		if outranked(ctx, c.v.Config.Subscriptions(), row, rows[i:i+1]) {
+			obstacle := postpone(outrankedWait)
+			obstacle.Rival = &rows[i]
+			return obstacle, nil
+		}
+	}
+	return nil, nil
+}
+
+// Checker runs the worker's checks for a preview or an explanation. It writes nothing, and uses the trust
+// that trackers have reported. It caches triggers and bots, so use one for a single request of one tenant.
+type Checker struct {
+	v *Evaluator
+}
+
+// NewChecker returns a checker that reads from the store.
+func NewChecker(store trigger.Store) *Checker {
+	cards := &Board{Cards: store, Log: store, Clock: store}
+	return &Checker{&Evaluator{Board: cards, Outbox: store, Config: newClaimView(store, cards, nil)}}
+}
+
+// Pending returns what the worker lets a pending row wait for, or nil. Other obstacles show in a row's state.
+func (k *Checker) Pending(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) (*Obstacle, error) {
+	c := &candidate{v: k.v, row: row, sub: sub}
+	for _, check := range checks {
+		if !check.unstored {
+			continue
+		}
+		if obstacle, err := check.run(c, ctx); obstacle != nil || err != nil {
+			return obstacle, err
+		}
+	}
+	return nil, nil
+}
+
+// ForeseeParams are the parameters of Checker.Foresee. All but EventRows are required.
+type ForeseeParams struct {
+	// Row is from NewRow, for an event that is not stored. Card is the card before that event.
+	Row          *trigger.Effect
+	Card         *tracker.Card
+	Subscription *trigger.Subscription
+	Matcher      *match.Matcher
+	// EventRows are the event's other rows that would have to wait.
+	EventRows []trigger.Effect
+	// Claimable reports whether a worker could claim the row in its current lane.
+	Claimable func(*trigger.Effect) bool
+}
+
+// Foresee gives a new row the lane and state that the tail and the worker would. If the row stays pending
+// because of a check, it returns the obstacle.
+func (k *Checker) Foresee(ctx context.Context, p ForeseeParams) (*Obstacle, error) {
+	row := p.Row
+	c := &candidate{v: k.v, row: row, sub: p.Subscription, m: p.Matcher, card: p.Card, eventRows: p.EventRows, foreseen: true}
+	screenEarly(row, c.sub, c.m, func(botID string) *trigger.Bot {
+		bot, _ := k.v.Config.Bots().Get(ctx, row.TenantID, botID) // checkBot reports an error
+		return bot
+	})
+	joinLine(row)
+	enter := func(fate trigger.Fate) {
+		row.State = fate.State
+		row.Reason = fate.Reason
+		row.Outcome = fate.Outcome
+	}
+	if i := slices.IndexFunc(checks, func(check check) bool { return check.initialWait == row.Reason }); i >= 0 && row.State == trigger.StateWaiting {
+		if obstacle, err := checks[i].run(c, ctx); obstacle != nil || err != nil {
+			return nil, err
+		}
+		enter(row.Fate(c.sub))
+	}
+	for row.State == trigger.StatePending && p.Claimable(row) {
+		obstacle, err := c.firstObstacle(ctx)
+		if obstacle == nil {
+			return nil, err
+		}
+		enter(obstacle.Fate)
+		if obstacle.screened {
+			row.Lane = trigger.LaneBot(c.bot.ID)
+		} else if row.State == trigger.StatePending {
+			return obstacle, nil
+		}
+	}
+	return nil, nil
+}
