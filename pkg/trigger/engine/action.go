@@ -60,7 +60,7 @@ func derivedID(row *trigger.Effect) string {
 // render evaluates the expressions of a row's action. card may be nil.
 func (v *Evaluator) render(row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (*trigger.CardAction, error) {
 	var run *trigger.RunFacts
-	if row.Cue != nil {
+	if row.Job() == trigger.JobThen {
 		run = &row.Cue.Run
 	}
 	rendered, err := v.matcher(sub).Action(action, &row.Event, card, run)
@@ -147,7 +147,7 @@ func (v *Evaluator) pruneMarks(ctx context.Context, row *trigger.Effect, card *t
 	for i, m := range card.ActionMarks {
 		ids[i] = m.Effect
 	}
-	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, IDs: ids, Fields: []string{"state", "generation"}})
+	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, IDs: ids}.Select(trigger.ViewStatus))
 	if err != nil {
 		return err
 	}
@@ -229,7 +229,7 @@ func actionActor(row *trigger.Effect) tracker.Actor {
 func attributeAction(e *tracker.BoardEvent, row *trigger.Effect, card *tracker.Card) {
 	attribute(e, row, actionActor(row))
 	e.Action = &tracker.ActionRef{Effect: row.ID, Launch: row.LaunchID}
-	if row.Cue != nil {
+	if row.Job() == trigger.JobThen {
 		e.Action.Then = string(row.Cue.Moment)
 	}
 	inheritAuthor(e, row, card)

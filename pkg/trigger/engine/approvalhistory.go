@@ -32,9 +32,7 @@ func (c *textCheck) searchHistory(ctx context.Context) error {
 			c.add(e.SettingApprovals()...)
 		}
 	}
-	rows, err := c.Outbox.EffectList(ctx, trigger.EffectQuery{
-		TenantID: c.text.TenantID, CardIDs: []string{c.text.ID}, Newest: true, Limit: historyMax, Fields: []string{"kind", "bot_id", "event", "history"},
-	})
+	rows, err := c.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: c.text.TenantID, CardIDs: []string{c.text.ID}, Newest: true, Limit: historyMax}.Select(trigger.ViewWhole))
 	if err != nil {
 		return err
 	}

@@ -40,8 +40,7 @@ func countForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger
 	}
 	q := trigger.EffectQuery{
 		TenantID: row.TenantID, CardIDs: []string{row.CardID}, Newest: true, AfterID: row.ID, Limit: cardLimitPage,
-		Fields: []string{"state", "outcome", "reason", "subscription_id", "created_at", "lane", "event.account.presumed"},
-	}
+	}.Select(trigger.ViewStatus)
 	for launches, unscreened, read := 0, 0, 0; ; {
 		rows, err := outbox.EffectList(ctx, q)
 		recent := false
@@ -49,7 +48,7 @@ func countForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger
 			o := &rows[i]
 			recent = row.CreatedAt.Sub(o.CreatedAt) < cardLimitFor
 			switch {
-			case o.SubscriptionID != row.SubscriptionID || o.IsThen() || !recent || !countsForCard(o):
+			case o.SubscriptionID != row.SubscriptionID || o.Job() == trigger.JobThen || !recent || !countsForCard(o):
 			case isUnscreened(o):
 				unscreened++
 			default:

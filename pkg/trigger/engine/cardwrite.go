@@ -34,11 +34,7 @@ func (v *Evaluator) writeOnce(ctx context.Context, row *trigger.Effect, cardID s
 		if w, err = plan(card); err != nil || w.card == nil {
 			return nil, nil, err
 		}
-		step := trigger.SetField("plan", &w.plan, trigger.StateClaimed)
-		if row.Kind == trigger.KindAction {
-			step.Set["skipped"] = w.skipped
-		}
-		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), step); err != nil {
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CardWriteStep(&w.plan, w.skipped)); err != nil {
 			return nil, nil, err
 		}
 		row.Plan = &w.plan

@@ -29,7 +29,7 @@ func (v *Evaluator) restoreConsumed(ctx context.Context, row *trigger.Effect) er
 
 // markConsumed saves on the row that its labels are used for it.
 func (v *Evaluator) markConsumed(ctx context.Context, row *trigger.Effect) error {
-	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("consume_marked", true, trigger.StateClaimed))
+	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.ConsumeStep())
 	row.ConsumeMarked = row.ConsumeMarked || err == nil
 	return err
 }
@@ -44,7 +44,7 @@ func (v *Evaluator) markConsumed(ctx context.Context, row *trigger.Effect) error
 //
 // screened is the card as the attempt has checked it (W15, outsiders).
 func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, screened *tracker.Card) Evaluation {
-	if row.Kind.Launches() && sub.Mode != trigger.ModePromote { // a label is not spent for a launch that waits for tomorrow
+	if row.Job().ForBot() && sub.Mode != trigger.ModePromote { // a label is not spent for a launch that waits for tomorrow
 		if wait, err := v.countForDay(ctx, row); wait > 0 || err != nil {
 			return Evaluation{Wait: wait, Err: lookup(err), Bot: bot}
 		}
@@ -65,7 +65,7 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 		if err != nil {
 			return nil, nil, err
 		}
-		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("plan", &plan, trigger.StateClaimed)); err != nil {
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PlanStep(&plan)); err != nil {
 			return nil, nil, err
 		}
 		row.Plan = &plan
@@ -96,7 +96,7 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 // newPlan returns what the row will do once its labels are used: promote the card, or
 // launch the bot with a body.
 func (v *Evaluator) newPlan(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.LaunchPlan, error) {
-	if row.Kind == trigger.KindAction {
+	if row.Job().IsAction() {
 		return trigger.LaunchPlan{}, nil
 	}
 	if sub.Mode == trigger.ModePromote {
@@ -123,7 +123,7 @@ func consumeFrom(card *tracker.Card, row *trigger.Effect, bot *trigger.Bot) *tra
 		return nil
 	}
 	event := &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Removed: removed}
-	if row.Kind == trigger.KindAction {
+	if row.Job().IsAction() {
 		attributeAction(event, row, card)
 	} else {
 		attribute(event, row, tracker.Actor{Kind: tracker.ActorBot, ID: bot.ID, Name: bot.Name()})
@@ -137,7 +137,7 @@ func (v *Evaluator) launchByPlan(ctx context.Context, row *trigger.Effect, sub *
 	switch {
 	case row.Plan == nil:
 		return Evaluation{Err: fmt.Errorf("effect %s has consumed its label but has no plan", row.ID)}
-	case row.Kind == trigger.KindAction:
+	case row.Job().IsAction():
 		return v.act(ctx, row, sub)
 	case row.Plan.Promote != nil:
 		return v.promote(ctx, row, bot, *row.Plan.Promote)

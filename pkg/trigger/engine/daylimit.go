@@ -63,7 +63,7 @@ func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (wait 
 	// If this replica dies before the row is written, the launch counts twice, which is better
 	// than not at all.
 	row.CountedOn = day
-	return 0, v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("counted_on", day, trigger.StateClaimed))
+	return 0, v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep(day))
 }
 
 // countLaunches adds up to n launches to a tenant's day, as far as the limit allows, and returns how many.
@@ -95,7 +95,7 @@ func (v *Evaluator) countLaunches(ctx context.Context, tenantID string, now time
 // the launch stays counted.
 func (v *Evaluator) uncountForDay(ctx context.Context, row *trigger.Effect) {
 	day := row.CountedOn
-	if day == "" || v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("counted_on", "", trigger.StateClaimed)) != nil {
+	if day == "" || v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep("")) != nil {
 		return
 	}
 	row.CountedOn = ""

@@ -58,7 +58,7 @@ func (ev *Evaluation) retryFor(row *trigger.Effect) time.Duration {
 	switch {
 	case ev.Bot != nil:
 		return ev.Bot.RetriesFor()
-	case outward(row):
+	case row.Job().ForHook():
 		return (&trigger.BotSpec{}).RetriesFor()
 	}
 	return 0
@@ -190,9 +190,21 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 	if !row.DeliveryStartedAt.IsZero() {
 		return Evaluation{Reconcile: true} // (W8, unsafe bots)
 	}
-	if other := v.evaluatorFor(row); other != nil {
-		return other(ctx, row)
+	switch job := row.Job(); {
+	case job.ForHook():
+		return v.writeOutward(ctx, row)
+	case job == trigger.JobProjection:
+		return v.project(ctx, row)
+	case job == trigger.JobEvent:
+		return v.rematch(ctx, row)
+	case job == trigger.JobThen:
+		return v.evaluateThen(ctx, row)
 	}
+	return v.checkAndPerform(ctx, row)
+}
+
+// checkAndPerform makes an attempt at a launch, a promotion or a `do`.
+func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Evaluation {
 	if err := v.restoreConsumed(ctx, row); err != nil {
 		return Evaluation{Err: lookup(err)}
 	}
@@ -227,7 +239,7 @@ func (v *Evaluator) perform(ctx context.Context, row *trigger.Effect, sub *trigg
 		return v.launchByPlan(ctx, row, sub, bot)
 	case len(WantedLabels(row)) > 0:
 		return v.consume(ctx, row, sub, bot, card)
-	case row.Kind == trigger.KindAction:
+	case row.Job().IsAction():
 		return v.act(ctx, row, sub)
 	case sub.Mode == trigger.ModePromote:
 		p, err := v.promotion(row, sub, card)
@@ -278,7 +290,7 @@ func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *Obstacle
 // counts: an action or a promotion makes the row done, and a used label makes it launch (W7,
 // one-shot labels).
 func (v *Evaluator) close(ctx context.Context, row *trigger.Effect, ev Evaluation) Evaluation {
-	if row.Plan == nil || row.CardID == "" || row.ConsumeMarked && row.Kind.Launches() && row.Plan.Promote == nil {
+	if row.Plan == nil || row.CardID == "" || row.ConsumeMarked && row.Job().ForBot() && row.Plan.Promote == nil {
 		return ev
 	}
 	var used bool
@@ -307,7 +319,7 @@ func (v *Evaluator) close(ctx context.Context, row *trigger.Effect, ev Evaluatio
 
 // botOf returns the row's bot. That of an action is empty.
 func (v *Evaluator) botOf(ctx context.Context, row *trigger.Effect) (*trigger.Bot, error) {
-	if row.Kind == trigger.KindAction {
+	if row.Job().IsAction() {
 		return &trigger.Bot{}, nil
 	}
 	return v.Config.Bots().Get(ctx, row.TenantID, row.BotID)
@@ -337,21 +349,6 @@ func subscriptionOf(ctx context.Context, subs trigger.Table[trigger.Subscription
 		return nil, permanentError("the effect and its trigger belong to different tenants")
 	}
 	return sub, lookup(trigger.CheckFeatures("trigger "+sub.ID, sub.Requires))
-}
-
-// evaluatorFor returns the function that evaluates the row; nil for launches and `do`.
-func (v *Evaluator) evaluatorFor(row *trigger.Effect) func(context.Context, *trigger.Effect) Evaluation {
-	switch {
-	case outward(row):
-		return v.writeOutward
-	case row.Kind == trigger.KindProjection:
-		return v.project
-	case row.Kind == trigger.KindEvent:
-		return v.rematch
-	case row.Cue != nil:
-		return v.evaluateThen
-	}
-	return nil
 }
 
 // permanent fails a row without another attempt (W5, retries).

@@ -18,7 +18,7 @@ import (
 func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, body string) Evaluation {
 	if row.Lane == trigger.LanePromotions { // its subscription was changed: now it waits for the bot
 		row.Lane = trigger.LaneBot(bot.ID)
-		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("lane", row.Lane, trigger.StateClaimed))
+		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(bot.ID))
 		return Evaluation{Wait: time.Millisecond, Err: lookup(err)}
 	}
 	if bot.MaxRunning() > 0 && row.Slot == "" {
@@ -41,7 +41,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	}
 	if bot.Kind == trigger.BotPull {
 		if rendered != "" && row.Rendered == "" {
-			if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("rendered", rendered, trigger.StateClaimed)); err != nil {
+			if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered)); err != nil {
 				return Evaluation{Err: lookup(err)}
 			}
 		}

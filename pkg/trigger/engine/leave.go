@@ -22,7 +22,7 @@ const departureEvents = 200
 // Departure returns the departure that the events add to a row of the matcher's subscription, or
 // nil. Of several, it returns the first that stops a run, or else the first.
 func Departure(m *match.Matcher, row *trigger.Effect, events []*tracker.BoardEvent, boards []tracker.Board) (first *trigger.Departure) {
-	if row.IsThen() || row.State.Over() || row.Run.Ended() || row.Stopping() {
+	if row.Job() == trigger.JobThen || row.State.Over() || row.Run.Ended() || row.Stopping() {
 		return nil
 	}
 	for _, e := range events {

@@ -57,7 +57,7 @@ func WakeOutranked(
 		return false, nil
 	}
 	// The update may be applied even if it returns an error, so the lanes are marked in any case.
-	_, err = updateAsRead(ctx, outbox, due, trigger.SetField("not_before", now, trigger.StatePending))
+	_, err = updateAsRead(ctx, outbox, due, trigger.DueStep(now))
 	return true, errors.Join(err, markLanes(ctx, lanes, marks.List()))
 }
 

@@ -56,12 +56,9 @@ func (v *Evaluator) replacedWhileHeld(ctx context.Context, row *trigger.Effect) 
 	if release.Action != trigger.ActionRelease || release.Reason != trigger.ReasonOutsider && release.Reason != trigger.ReasonOutsiderEdit {
 		return false, nil
 	}
-	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{
-		TenantID: row.TenantID, CardIDs: []string{row.CardID}, AfterID: row.ID, Limit: causeRows,
-		Fields: []string{"state", "outcome", "reason", "subscription_id", "lane", "event.account.presumed"},
-	})
+	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}, AfterID: row.ID, Limit: causeRows}.Select(trigger.ViewStatus))
 	return slices.ContainsFunc(rows, func(o trigger.Effect) bool {
-		return o.SubscriptionID == row.SubscriptionID && !o.IsThen() && countsForCard(&o) && !isUnscreened(&o)
+		return o.SubscriptionID == row.SubscriptionID && o.Job() != trigger.JobThen && countsForCard(&o) && !isUnscreened(&o)
 	}), err
 }
 
@@ -70,7 +67,7 @@ func (v *Evaluator) replacedWhileHeld(ctx context.Context, row *trigger.Effect) 
 func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.Fate, error) {
 	v, row, bot := c.v, c.row, c.bot
 	event := row.Event
-	if text != nil && (!row.Kind.Launches() || len(text.approvals) == 0) {
+	if text != nil && (!row.Job().ForBot() || len(text.approvals) == 0) {
 		event.Account = accountOf(row, text.text)
 	}
 	if text != nil && !event.Account.IsZero() && authorChoosesColumn(text.text) {
@@ -92,7 +89,7 @@ func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.
 	}
 	switch {
 	case text == nil:
-	case row.Kind.Launches():
+	case row.Job().ForBot():
 		if reason, err := text.hold(ctx, bot.Kind); reason != "" || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: reason}, err
 		}
@@ -188,7 +185,7 @@ func Rescreen(ctx context.Context, store trigger.Store, card *tracker.Card) erro
 		return err
 	}
 	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool {
-		return !row.Kind.Launches() || row.State != trigger.StatePending || row.Slot != "" || !editedSinceDecision(&row, card)
+		return !row.Job().ForBot() || row.State != trigger.StatePending || row.Slot != "" || !editedSinceDecision(&row, card)
 	})
 	if len(rows) == 0 {
 		return nil
@@ -197,6 +194,6 @@ func Rescreen(ctx context.Context, store trigger.Store, card *tracker.Card) erro
 	for i := range rows {
 		marks.at(card.TenantID, trigger.LanePromotions, rows[i].NotBefore)
 	}
-	_, err = updateAsRead(ctx, store, rows, trigger.SetField("lane", trigger.LanePromotions, trigger.StatePending))
+	_, err = updateAsRead(ctx, store, rows, trigger.RescreenStep())
 	return errors.Join(err, markLanes(ctx, store, marks.List()))
 }

@@ -193,7 +193,7 @@ func (w *waits) read(ctx context.Context, rows []trigger.Effect) (*waitView, err
 }
 
 func (w *waits) verdict(ctx context.Context, row *trigger.Effect, view *waitView) (verdict, error) {
-	if row.Kind == trigger.KindEvent {
+	if row.Job() == trigger.JobEvent {
 		return turnVerdict(row, nil, view.lines[row.OrderKey], view.now), nil
 	}
 	sub, known := view.subs[row.SubscriptionID]

@@ -24,7 +24,7 @@ func (q *question) addActions(ctx context.Context, launch *trigger.Effect) error
 		return nil
 	}
 	rows, err := q.store.EffectList(ctx, trigger.EffectQuery{TenantID: launch.TenantID, EventID: trigger.EffectEventID(launch.ID)})
-	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return row.Cue == nil || row.LaunchID != launch.ID })
+	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return row.Job() != trigger.JobThen || row.LaunchID != launch.ID })
 	slices.SortFunc(rows, func(a, b trigger.Effect) int { return compareRows(&a, &b) })
 	for i := range rows {
 		row := &rows[i]
@@ -37,7 +37,7 @@ func (q *question) addActions(ctx context.Context, launch *trigger.Effect) error
 
 // compareRows orders rows by id, and the `then` rows of one launch as they act.
 func compareRows(a, b *trigger.Effect) int {
-	if a.Cue == nil || b.Cue == nil || a.LaunchID != b.LaunchID {
+	if a.Job() != trigger.JobThen || b.Job() != trigger.JobThen || a.LaunchID != b.LaunchID {
 		return strings.Compare(a.ID, b.ID)
 	}
 	return a.Cue.Compare(b.Cue)

@@ -83,8 +83,8 @@ func (h *health) cycles(ctx context.Context, tenantID string, subs []trigger.Sub
 	}
 	rows, err := h.EffectList(ctx, trigger.EffectQuery{
 		TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateWaiting, Reason: trigger.ReasonBlocked},
-		Newest: true, Limit: causeRows, Fields: []string{"state", "reason", "card_id"},
-	})
+		Newest: true, Limit: causeRows,
+	}.Select(trigger.ViewStatus))
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (q *question) byWait(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool {
-		return row.SubscriptionID != q.sub.ID || row.Timer != q.sub.Timer.ID || row.IsThen()
+		return row.SubscriptionID != q.sub.ID || row.Timer != q.sub.Timer.ID || row.Job() == trigger.JobThen
 	})
 	if i := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.State == trigger.StateWaiting }); i >= 0 {
 		row, err := q.store.EffectGet(ctx, q.sub.TenantID, rows[i].ID)

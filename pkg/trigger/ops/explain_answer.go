@@ -268,7 +268,7 @@ func (q *question) newestRow(ctx context.Context) (*trigger.Effect, error) {
 	id := ""
 	query := trigger.EffectQuery{TenantID: q.sub.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: q.sub.ID}, Limit: explainPage}
 	_, err := visitNewest(ctx, q.store, query, q.rows/explainPage, func(row *trigger.Effect) bool {
-		if row.CardID == q.out.CardID && !row.IsThen() {
+		if row.CardID == q.out.CardID && row.Job() != trigger.JobThen {
 			id = row.ID
 		}
 		return id == ""

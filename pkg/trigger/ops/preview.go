@@ -244,8 +244,8 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 		return nil
 	}
 	line, err := f.store.EffectList(ctx, trigger.EffectQuery{
-		TenantID: row.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StatePending, BotID: row.BotID}, Limit: lineMax, Fields: []string{"slot"},
-	})
+		TenantID: row.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StatePending, BotID: row.BotID}, Limit: lineMax,
+	}.Select(trigger.ViewStatus))
 	r.Place = len(line) + q.ofBot - c.free + 1
 	return err
 }

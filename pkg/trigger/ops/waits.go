@@ -64,7 +64,7 @@ type queue struct {
 // readCapacity reads the capacity of the row's bot.
 func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pause, row *trigger.Effect) (*capacity, error) {
 	c := &capacity{now: store.Now(), pauses: pauses}
-	if !row.Kind.Launches() {
+	if !row.Job().ForBot() {
 		return c, nil
 	}
 	bot, err := store.Bots().Get(ctx, row.TenantID, row.BotID)
@@ -73,10 +73,7 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 	}
 	c.bot = bot
 	if bot.MaxRunning() > 0 {
-		c.holders, err = store.EffectList(ctx, trigger.EffectQuery{
-			TenantID: row.TenantID, SlotsOf: bot.ID,
-			Fields: []string{"state", "slot", "doubt_until", "updated_at", "card_id", "worker", "claimed_at"},
-		})
+		c.holders, err = store.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewSummary))
 		if err != nil {
 			return nil, err
 		}
