@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -233,4 +235,127 @@ func attributeAction(e *tracker.BoardEvent, row *trigger.Effect, card *tracker.C
 		e.Action.Then = string(row.Cue.Moment)
 	}
 	inheritAuthor(e, row, card)
+}
+
+// promotion renders what a subscription with the mode promote writes to the card.
+func (v *Evaluator) promotion(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (trigger.Promotion, error) {
+	args, err := v.args(row, s, card)
+	return trigger.Promotion{Args: args, ToColumn: s.ToColumn}, err
+}
+
+// promote assigns the bot and its arguments to the row's card, and moves the card if the
+// promotion has a column, with one write. It changes nothing if the card has the
+// bot already, or if this row or the row of a later event has promoted it: people may
+// have changed it since.
+func (v *Evaluator) promote(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, p trigger.Promotion) Evaluation {
+	return v.writeOnce(ctx, row, row.CardID, func(card *tracker.Card) (cardWrite, error) {
+		w := cardWrite{outcome: trigger.OutcomePromoted, plan: trigger.LaunchPlan{BotID: bot.ID, Promote: &p}}
+		if card == nil || isAnother(row, card) {
+			return cardWrite{outcome: trigger.OutcomeCardGone}, nil
+		}
+		later := row.Generation == 0 && card.PromotedSeq > row.EventSeq
+		switch {
+		case writtenBy(row, card) != "", card.BotID == bot.ID && cmp.Or(p.ToColumn, card.ColumnID) == card.ColumnID:
+			return w, nil
+		case card.BotID == bot.ID:
+			return cardWrite{outcome: trigger.OutcomeAlreadyPromoted}, nil
+		case later && row.Plan != nil: // the later promotion may have replaced this row's record
+			return w, nil
+		case later:
+			return cardWrite{outcome: trigger.OutcomeSuperseded}, nil
+		}
+		if p.ToColumn != "" && p.ToColumn != card.ColumnID {
+			board, err := v.board(ctx, row.TenantID, card.BoardID)
+			if err != nil {
+				return w, err
+			}
+			if board.Column(p.ToColumn) == nil {
+				return w, permanentError("board %s has no column %s", card.BoardID, p.ToColumn)
+			}
+		}
+		event, err := tracker.Edit{Column: p.ToColumn}.Apply(card)
+		w.card = card
+		w.event = cmp.Or(event, &tracker.BoardEvent{Kind: tracker.KindPromoted})
+		attribute(w.event, row, tracker.Actor{Kind: tracker.ActorBot, ID: bot.ID, Name: bot.Name()})
+		card.BotID, card.BotArgs = bot.ID, maps.Clone(p.Args)
+		card.PromotedBy, card.PromotedSeq = row.IdempotencyKey(), row.EventSeq
+		return w, err
+	})
+}
+
+// cardWrite is the result of planning a row's write to a card.
+type cardWrite struct {
+	// outcome is the row's outcome.
+	outcome trigger.Outcome
+	// card is the card to write, or nil if there is nothing to write. event may be nil.
+	card  *tracker.Card
+	event *tracker.BoardEvent
+	// plan and skipped are saved on the row before the card is written.
+	plan    trigger.LaunchPlan
+	skipped *trigger.SkippedMove
+}
+
+// writeOnce makes the write of an action or a promotion. plan gets the card as it is now, or nil,
+// and is called again after a conflict. It must put a record into the card from which it can
+// recognize its write (A1, exactly once).
+//
+// The plan is saved on the row after the card was read and before it is written. So a worker that
+// has lost its claim fails at the plan, or at the card, which its successor has changed (W2,
+// fencing).
+func (v *Evaluator) writeOnce(ctx context.Context, row *trigger.Effect, cardID string, plan func(card *tracker.Card) (cardWrite, error)) Evaluation {
+	var w cardWrite
+	_, err := v.Board.Edit(ctx, row.TenantID, cardID, func(card *tracker.Card, _ time.Time) (_ *tracker.Card, _ *tracker.BoardEvent, err error) {
+		if w, err = plan(card); err != nil || w.card == nil {
+			return nil, nil, err
+		}
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CardWriteStep(&w.plan, w.skipped)); err != nil {
+			return nil, nil, err
+		}
+		row.Plan = &w.plan
+		return w.card, w.event, nil
+	})
+	if le, ok := errors.AsType[*trigger.LaunchError](err); ok {
+		return Evaluation{Err: le}
+	}
+	if invalid, ok := errors.AsType[*tracker.FieldError](err); ok {
+		return permanent("%v", invalid)
+	}
+	if err != nil {
+		return Evaluation{Err: lookup(err)}
+	}
+	return Evaluation{Outcome: w.outcome}
+}
+
+// writtenBy returns the row's outcome if the card records the row's write; otherwise "". card may
+// be nil.
+func writtenBy(row *trigger.Effect, card *tracker.Card) trigger.Outcome {
+	if card == nil {
+		return ""
+	}
+	switch mark := card.ActionMark(row.ID, row.Generation); {
+	case mark != nil && mark.MoveSkipped:
+		return trigger.OutcomeMoveSkipped
+	case mark != nil:
+		return trigger.OutcomeApplied
+	case card.PromotedBy == row.IdempotencyKey():
+		return trigger.OutcomePromoted
+	}
+	return ""
+}
+
+// attribute makes an event the consequence of a row: it continues the row's chain of causes, and
+// has the trust of the row's actor.
+func attribute(e *tracker.BoardEvent, row *trigger.Effect, actor tracker.Actor) {
+	e.Actor = actor
+	e.Cause = row.Event.Cause.Then(row.SubscriptionID, row.CardID)
+	inheritAccount(e, row)
+}
+
+// board returns a board, or a permanent error if it was deleted.
+func (v *Evaluator) board(ctx context.Context, tenantID, boardID string) (*tracker.Board, error) {
+	board, err := v.Config.Boards().Get(ctx, tenantID, boardID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil, permanentError("the board %s does not exist", tracker.NameOf(boardID))
+	}
+	return board, err
 }

@@ -37,7 +37,7 @@ type Evaluation struct {
 	// discarded.
 	To     trigger.State
 	Reason trigger.Reason
-	// Reconcile: an earlier attempt may have launched the bot, and its answer is unknown
+	// Reconcile: an earlier attempt may have launched the bot, and its response is unknown
 	// (W8, unsafe bots).
 	Reconcile bool
 	// HandedOut: an instance of the bot has fetched the launch, and the claim of the row.
@@ -64,18 +64,16 @@ func (ev *Evaluation) retryFor(row *trigger.Effect) time.Duration {
 	return 0
 }
 
-// Evaluator makes attempts at rows: it checks the row's subscription and card, and then
-// launches, promotes or projects (W6, conditions).
+// Evaluator makes attempts at rows. It runs the checks in checks.go, and then does the row's job (W6,
+// conditions).
 type Evaluator struct {
 	Board  *Board
 	Outbox trigger.EffectOutbox
 	Config EvaluatorConfig
-	// Tail matches the events of replayed poison rows. Without it, such rows are put
-	// off.
+	// Tail matches the events of replayed poison rows. Without it, such rows are postponed.
 	Tail     *Tail
 	Launcher trigger.Launcher
-	// Outward carries out the rows that write to where cards come from. Without it, they are put
-	// off.
+	// Outward executes the rows that call a card's tracker. Without it, they are postponed.
 	Outward trigger.Outward
 	// Trust asks trackers about people's access. Without it, tracker.Account.Presumed applies.
 	Trust  trigger.TrustChecker

@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -22,7 +25,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		return Evaluation{Wait: time.Millisecond, Err: lookup(err)}
 	}
 	if bot.MaxRunning() > 0 && row.Slot == "" {
-		// It was claimed by what was known of the bot some time ago (W13, limits).
+		// It was claimed with an outdated copy of the bot (W13, limits).
 		return Evaluation{Wait: recentFor / 2}
 	}
 	rendered := body
@@ -33,7 +36,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		Key: row.IdempotencyKey(), Attempt: row.Attempts, Generation: row.Generation, Bot: bot.BotSpec, Body: v.Reports.Fill(row, bot, body),
 		TenantID: row.TenantID, EffectID: row.ID, SubscriptionID: row.SubscriptionID, BotID: bot.ID, TraceParent: row.Event.TraceParent,
 	}
-	if bot.Kind == trigger.BotPull && v.handOut == nil { // no report came from who had fetched it: now others may
+	if bot.Kind == trigger.BotPull && v.handOut == nil { // the instance that fetched it never reported: let others fetch it
 		return Evaluation{Wait: time.Millisecond, Bot: bot}
 	}
 	if wait, err := v.countForDay(ctx, row); wait > 0 || err != nil {
@@ -60,7 +63,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		// If the bot was safe until now, an earlier attempt may have sent the launch
 		// without saving that it started. The bot must have been edited since the row was
 		// created then.
-		doubt := row.Replay != trigger.ReplayUnsafe && row.Attempts > 1 && !bot.UpdatedAt.Before(row.CreatedAt)
+		unconfirmed := row.Replay != trigger.ReplayUnsafe && row.Attempts > 1 && !bot.UpdatedAt.Before(row.CreatedAt)
 		row.Replay = trigger.ReplayUnsafe // even if the bot becomes safe again
 		at := v.Board.Clock.Now()
 		row.DeliveryStartedAt = at
@@ -71,7 +74,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 		case err != nil:
 			// Nothing was sent. If the start was saved nevertheless, the settle removes it.
 			return Evaluation{Err: lookup(fmt.Errorf("save the start of the delivery: %w", err)), Rendered: rendered}
-		case doubt:
+		case unconfirmed:
 			return Evaluation{Reconcile: true}
 		}
 	}
@@ -190,4 +193,122 @@ func (v *Evaluator) authorOf(ctx context.Context, card *tracker.Card) *trigger.A
 		return nil
 	}
 	return &trigger.Author{Name: cmp.Or(card.OpenedBy, card.Author.Login)}
+}
+
+// sharedWithOldVersion reports whether the row was created by or beside a replica of 0.2.0. That version
+// sends no empty vars, and may make another attempt of the launch (W12, same key, same bytes). Rows also
+// lack a key if their tail gives none, or if they are from 0.1.0, which does send empty vars.
+func (v *Evaluator) sharedWithOldVersion(row *trigger.Effect) bool {
+	return row.Key == "" && v.Tail != nil && v.Tail.keyed != nil && format1.UUID(row.SubscriptionID) == ""
+}
+
+// A launch beyond its tenant's limit is retried after a tenth of its age, within these bounds, because the
+// limit may have been raised.
+const (
+	dayWaitMin = time.Minute
+	dayWaitMax = 10 * time.Minute
+)
+
+// tenant returns a briefly cached tenant; an empty one if it does not exist.
+func (v *Evaluator) tenant(ctx context.Context, id string) (*trigger.Tenant, error) {
+	return v.root().tenants.get(id, func() (*trigger.Tenant, error) {
+		t, err := v.Config.Tenants().Get(ctx, "", id)
+		if errors.Is(err, tracker.ErrNotFound) {
+			return &trigger.Tenant{}, nil
+		}
+		return t, err
+	})
+}
+
+// countForDay counts a launch that is about to be sent among those of its tenant's day (W13, limits).
+// It writes nothing if the tenant has no limit, or if the launch was counted on that day before. If the
+// day's launches are used up, it returns how long the row has to wait.
+func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (wait time.Duration, err error) {
+	now := v.Board.Clock.Now()
+	day := now.Format(time.DateOnly)
+	tenant, err := v.tenant(ctx, row.TenantID)
+	if err != nil || tenant.LaunchesPerDay == 0 || row.CountedOn == day {
+		return 0, err
+	}
+	counted, err := v.root().usage.Do(ctx, row.TenantID+"/"+day, row.TenantID, tenant.LaunchesPerDay, func(ctx context.Context, calls []*batch.Call[int, bool]) error {
+		if len(calls) > 1 {
+			// A slow write that is canceled may still count the launches, and no other tenant waits for it.
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
+			defer cancel()
+		}
+		n, err := v.countLaunches(ctx, row.TenantID, now, len(calls), calls[len(calls)-1].In)
+		for i, c := range calls {
+			c.Out = i < n
+			c.Err = err // a repetition could count the launches twice
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	if !counted {
+		tomorrow := now.Truncate(24 * time.Hour).Add(24 * time.Hour)
+		return min(tomorrow.Sub(now), max(dayWaitMin, now.Sub(row.CreatedAt)/10), dayWaitMax), nil
+	}
+	// If this replica dies before the row is written, the launch counts twice, which is better
+	// than not at all.
+	row.CountedOn = day
+	return 0, v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep(day))
+}
+
+// countLaunches adds up to n launches to a tenant's day, as far as the limit allows, and returns how many.
+// Concurrent launches share one call, so that they don't conflict with each other.
+func (v *Evaluator) countLaunches(ctx context.Context, tenantID string, now time.Time, n, limit int) (int, error) {
+	day := now.Format(time.DateOnly)
+	for range retry.Attempts(ctx) {
+		u, err := v.Config.Usage().Get(ctx, tenantID, day)
+		if errors.Is(err, tracker.ErrNotFound) {
+			u, err = &trigger.Usage{TenantID: tenantID, Day: day, At: now}, nil
+		}
+		if err != nil {
+			return 0, err
+		}
+		if u.Launches >= limit {
+			return 0, nil
+		}
+		added := min(n, limit-u.Launches)
+		u.Launches += added
+		u.Revision++
+		if err := v.Config.Usage().Save(ctx, u); !errors.Is(err, tracker.ErrConflict) {
+			return added, err
+		}
+	}
+	return 0, tracker.ErrConflict
+}
+
+// uncountForDay reverts the count of a launch that the bot has certainly not accepted. After an error
+// the launch stays counted.
+func (v *Evaluator) uncountForDay(ctx context.Context, row *trigger.Effect) {
+	day := row.CountedOn
+	if day == "" || v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep("")) != nil {
+		return
+	}
+	row.CountedOn = ""
+	if err := v.uncountLaunch(ctx, row.TenantID, day); err != nil {
+		v.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: a launch that the bot did not accept still counts towards the daily limit")
+	}
+}
+
+// uncountLaunch subtracts a launch from a tenant's day.
+func (v *Evaluator) uncountLaunch(ctx context.Context, tenantID, day string) error {
+	for range retry.Attempts(ctx) {
+		u, err := v.Config.Usage().Get(ctx, tenantID, day)
+		if errors.Is(err, tracker.ErrNotFound) { // the day is past its retention
+			return nil
+		}
+		if err != nil || u.Launches == 0 {
+			return err
+		}
+		u.Launches, u.Revision = u.Launches-1, u.Revision+1
+		if err := v.Config.Usage().Save(ctx, u); !errors.Is(err, tracker.ErrConflict) {
+			return err
+		}
+	}
+	return tracker.ErrConflict
 }

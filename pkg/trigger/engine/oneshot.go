@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -124,4 +126,137 @@ func byPerson(e *trigger.Effect) bool {
 // RanksBefore reports whether o comes before row if both want the same label.
 func RanksBefore(o, row *trigger.Effect) bool {
 	return cmp.Or(cmp.Compare(o.Rank, row.Rank), cmp.Compare(o.SubscriptionID, row.SubscriptionID)) < 0
+}
+
+// restoreConsumed marks the row as consumed if its label was used for it. An earlier
+// attempt may have ended between the write of the card and that of the row (W7, one-shot
+// labels).
+func (v *Evaluator) restoreConsumed(ctx context.Context, row *trigger.Effect) error {
+	if row.Plan == nil || row.ConsumeMarked || len(row.Consume) == 0 {
+		return nil // a label is used only after the plan is saved
+	}
+	card, err := v.card(ctx, row)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil
+	}
+	if err != nil || !card.UsedBy(row.ID) {
+		return err
+	}
+	return v.markConsumed(ctx, row)
+}
+
+// markConsumed saves on the row that its labels are used for it.
+func (v *Evaluator) markConsumed(ctx context.Context, row *trigger.Effect) error {
+	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.ConsumeStep())
+	row.ConsumeMarked = row.ConsumeMarked || err == nil
+	return err
+}
+
+// consume consumes the row's labels and launches (W7, one-shot labels). The order of the
+// writes makes it safe to stop at any point:
+//
+//  1. save the plan of the launch on the row;
+//  2. remove the labels from the card, on condition that it is unchanged since the plan was made;
+//  3. mark the row as consumed;
+//  4. launch from the plan.
+//
+// screened is the card as the attempt has checked it (W15, outsiders).
+func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, screened *tracker.Card) Evaluation {
+	if row.Job().ForBot() && sub.Mode != trigger.ModePromote { // a launch that must wait for the next day consumes no label
+		if wait, err := v.countForDay(ctx, row); wait > 0 || err != nil {
+			return Evaluation{Wait: wait, Err: lookup(err), Bot: bot}
+		}
+	}
+	var outcome trigger.Outcome
+	_, err := v.Board.EditFrom(ctx, screened, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		outcome = trigger.OutcomeCardGone
+		if card != nil {
+			outcome = withoutLabel(row, card)
+		}
+		if outcome != "" || card.UsedBy(row.ID) && row.Plan != nil { // a restored row may be older than its card, and lack the plan
+			return nil, nil, nil
+		}
+		if card.AuthorEdit.Rev != screened.AuthorEdit.Rev {
+			return nil, nil, errEdited
+		}
+		plan, err := v.newPlan(ctx, row, sub, bot, card)
+		if err != nil {
+			return nil, nil, err
+		}
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PlanStep(&plan)); err != nil {
+			return nil, nil, err
+		}
+		row.Plan = &plan
+		event := consumeFrom(card, row, bot)
+		return card, event, nil
+	})
+	if errors.Is(err, errEdited) {
+		v.uncountForDay(ctx, row)
+		return Evaluation{Wait: time.Millisecond}
+	}
+	if le := (*trigger.LaunchError)(nil); errors.As(err, &le) {
+		v.uncountForDay(ctx, row)
+		return Evaluation{Err: le} // no plan could be made, and no label was used
+	}
+	if err != nil {
+		return Evaluation{Err: lookup(err)}
+	}
+	if outcome != "" {
+		v.uncountForDay(ctx, row)
+		return v.close(ctx, row, Evaluation{Outcome: outcome})
+	}
+	if err := v.markConsumed(ctx, row); err != nil {
+		return Evaluation{Err: lookup(err)}
+	}
+	return v.launchByPlan(ctx, row, sub, bot)
+}
+
+// newPlan returns what the row will do once its labels are used: promote the card, or
+// launch the bot with a body.
+func (v *Evaluator) newPlan(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.LaunchPlan, error) {
+	if row.Job().IsAction() {
+		return trigger.LaunchPlan{}, nil
+	}
+	if sub.Mode == trigger.ModePromote {
+		p, err := v.promotion(row, sub, card)
+		return trigger.LaunchPlan{BotID: bot.ID, Promote: &p}, err
+	}
+	body, err := v.renderLaunch(ctx, row, sub, bot, card)
+	return trigger.LaunchPlan{BotID: bot.ID, Body: body}, err
+}
+
+// consumeFrom records the row's use of its labels, and removes them from the card. It skips labels that
+// another row has used. A label that was removed and added again since the row's event stays on the card.
+// It returns the event of the change, or nil if no label was removed.
+func consumeFrom(card *tracker.Card, row *trigger.Effect, bot *trigger.Bot) *tracker.BoardEvent {
+	var used []string
+	for _, label := range WantedLabels(row) {
+		if LabelingOf(row, card, label).UsedBy == "" && card.UseLabel(label, row.Event.After.LabelRev(label), row.ID) {
+			used = append(used, label)
+		}
+	}
+	removed := card.RemoveLabels(used)
+	if len(removed) == 0 {
+		return nil
+	}
+	event := &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Removed: removed}
+	if row.Job().IsAction() {
+		attributeAction(event, row, card)
+	} else {
+		attribute(event, row, tracker.Actor{Kind: tracker.ActorBot, ID: bot.ID, Name: bot.Name()})
+	}
+	return event
+}
+
+// launchByPlan launches a row that has consumed its labels, from its stored plan (W7, one-shot labels).
+func (v *Evaluator) launchByPlan(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot) Evaluation {
+	switch {
+	case row.Plan == nil:
+		return Evaluation{Err: fmt.Errorf("effect %s has consumed its label but has no plan", row.ID)}
+	case row.Job().IsAction():
+		return v.act(ctx, row, sub)
+	case row.Plan.Promote != nil:
+		return v.promote(ctx, row, bot, *row.Plan.Promote)
+	}
+	return v.launch(ctx, row, bot, row.Plan.Body)
 }
