@@ -1,5 +1,5 @@
-// Package partialrows checks that a function lists every field that it reads of rows
-// (trigger.EffectQuery.Fields): on random rows, it must do the same if the store returns them whole.
+// Package partialrows checks that a function reads no field outside the trigger.View that it selects: on
+// random rows, it must do the same if the store returns them whole.
 package partialrows
 
 import (
@@ -30,7 +30,7 @@ func (w *World) Stored(ctx context.Context) ([]trigger.Effect, error) {
 	return w.Store.EffectList(ctx, trigger.EffectQuery{TenantID: Tenant, Limit: len(w.Rows)})
 }
 
-// Store is a store in memory that may ignore a query's fields.
+// Store is a store in memory that may ignore a query's view.
 type Store struct {
 	*boardmem.Store
 	whole bool
@@ -38,8 +38,8 @@ type Store struct {
 
 // EffectList implements trigger.EffectOutbox.
 func (s *Store) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
-	if s.whole {
-		q.Fields = nil
+	if s.whole && q.Fields != nil {
+		q = q.Select(trigger.ViewWhole)
 	}
 	return s.Store.EffectList(ctx, q)
 }
@@ -62,7 +62,7 @@ func Compare(t *testing.T, use func(t *testing.T, w *World, see func(result any,
 		for seed := range uint64(worlds) {
 			whole, partial := run(seed, &Store{Store: boardmem.New(), whole: true}), run(seed, &Store{Store: boardmem.New()})
 			for i := range whole {
-				require.Equal(t, whole[i], partial[i], "a list of fields lacks one that is read: seed %d, result %d", seed, i)
+				require.Equal(t, whole[i], partial[i], "a field outside the view is read: seed %d, result %d", seed, i)
 			}
 		}
 	})

@@ -143,6 +143,7 @@ func (d dice) run() *trigger.Run {
 	return &trigger.Run{
 		State: state, Text: pick(d, "Testing", "Which one?"), URL: pick(d, "", fmt.Sprint("https://runs.example/", d.IntN(100))),
 		StartedAt: d.past(), HeardAt: d.past(), StopAt: d.maybePast(), Steps: []trigger.RunStep{{N: 1, At: d.past(), State: pick(d, state, trigger.RunRetried)}},
+		Replies: pick(d, nil, []trigger.Reply{{N: 1, At: d.past(), Text: "The first one"}}),
 	}
 }
 

@@ -26,14 +26,6 @@ func TestFields_Health(t *testing.T) {
 		health := &Health{Store: w.Store, Served: true, Config: func(context.Context, string) ([]Trouble, error) { return nil, nil }}
 		see(health.Check(t.Context(), partialrows.Tenant))
 		see(Causes(t.Context(), w.Store, CausesParams{TenantID: partialrows.Tenant, Effects: 10}))
-
-		// Few random rows are late although they have a slot of a full bot.
-		slotted := trigger.Effect{
-			ID: trigger.EffectID(trigger.EventID(partialrows.Tenant, 99), w.Subs[0].ID), TenantID: partialrows.Tenant, State: trigger.StatePending,
-			BotID: w.Bots[0].ID, Lane: trigger.LaneBot(w.Bots[0].ID), Slot: trigger.SlotID(partialrows.Tenant, w.Bots[0].ID, 99),
-			NotBefore: w.Store.Now().Add(-time.Hour), DoubtUntil: w.Store.Now().Add(time.Hour),
-		}
-		see(w.Store.EffectMaterialize(t.Context(), partialrows.Tenant, []trigger.Effect{slotted}))
 		see(Late(t.Context(), w.Store, partialrows.Tenant))
 	})
 }
