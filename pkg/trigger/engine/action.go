@@ -32,7 +32,8 @@ func (v *Evaluator) act(ctx context.Context, row *trigger.Effect, sub *trigger.S
 	}
 	return v.writeOnce(ctx, row, row.CardID, func(card *tracker.Card) (cardWrite, error) {
 		if card == nil || isAnother(row, card) {
-			return cardWrite{outcome: trigger.OutcomeCardGone}, nil
+			outcome, err := v.appliedBeforeDeletion(ctx, row)
+			return cardWrite{outcome: cmp.Or(outcome, trigger.OutcomeCardGone)}, err
 		}
 		if outcome := writtenBy(row, card); outcome != "" {
 			return cardWrite{outcome: outcome}, nil
@@ -341,6 +342,42 @@ func writtenBy(row *trigger.Effect, card *tracker.Card) trigger.Outcome {
 		return trigger.OutcomePromoted
 	}
 	return ""
+}
+
+// appliedBeforeDeletion is writtenBy for a row whose card was deleted, and its marks with it. It looks for
+// the event of the row's action instead (A1, exactly once).
+func (v *Evaluator) appliedBeforeDeletion(ctx context.Context, row *trigger.Effect) (trigger.Outcome, error) {
+	if row.Plan == nil || !row.Job().IsAction() {
+		return "", nil
+	}
+	sub, err := subscriptionOf(ctx, v.Config.Subscriptions(), row)
+	if err != nil {
+		return "", err
+	}
+	cardID := row.CardID
+	if sub != nil && sub.ActionOf(row) != nil && !sub.ActionOf(row).EditsCard() {
+		cardID = derivedID(row)
+	}
+	// A deleted card stays until its events are in the log, so the order of these reads matters.
+	cards, err := v.Board.Cards.CardsGet(ctx, row.TenantID, []string{cardID})
+	if err != nil {
+		return "", err
+	}
+	logged, err := v.Board.Log.EventListByCard(ctx, row.TenantID, cardID, laterSeq, historyMax)
+	byAction := func(e tracker.BoardEvent) bool {
+		consumption := e.Kind == tracker.KindUnlabeled && e.CommentID == "" && slices.ContainsFunc(e.Removed, tracker.InFold(row.Consume))
+		rerunSince := slices.ContainsFunc(row.History, func(h trigger.HistoryEntry) bool { return h.Action == trigger.ActionRerun && h.At.After(e.At) })
+		return e.Action != nil && e.Action.Effect == row.ID && !consumption && !rerunSince
+	}
+	applied := len(cards) > 0 && slices.ContainsFunc(cards[0].Pending, byAction) ||
+		slices.ContainsFunc(logged, func(e trigger.Event) bool { return byAction(e.BoardEvent) })
+	switch {
+	case !applied:
+		return "", err
+	case row.Skipped != nil:
+		return trigger.OutcomeMoveSkipped, nil
+	}
+	return trigger.OutcomeApplied, nil
 }
 
 // attribute makes an event the consequence of a row: it continues the row's chain of causes, and

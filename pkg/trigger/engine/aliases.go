@@ -83,3 +83,10 @@ func TenantQuiesce(ctx context.Context, store interface {
 ) error {
 	return maintenance.TenantQuiesce(ctx, store, t)
 }
+
+// OverCardLimit reports whether the subscription has launched for the row's card as often as it
+// may (W13, limits). It assumes that unscreened rows of presumed outsiders won't launch.
+func OverCardLimit(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (bool, error) {
+	over, _, err := countForCard(ctx, outbox, row, sub)
+	return over, err
+}

@@ -389,7 +389,7 @@ func (k *Checker) Foresee(ctx context.Context, p ForeseeParams) (*Obstacle, erro
 	return nil, nil
 }
 
-// cardLimitFor is the time within which the launches for a card are counted.
+// cardLimitFor is the period in which the launches for a card are counted.
 const cardLimitFor = 24 * time.Hour
 
 // cardLimitPage is how many of a card's newest rows are read first.
@@ -397,13 +397,6 @@ const cardLimitPage = 25
 
 // cardLimitWait is how long a row waits for the screening of earlier ones before it counts them again.
 const cardLimitWait = time.Second
-
-// OverCardLimit reports whether the subscription has launched for the row's card as often as it
-// may (W13, limits). It assumes that unscreened rows of presumed outsiders won't launch.
-func OverCardLimit(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (bool, error) {
-	over, _, err := countForCard(ctx, outbox, row, sub)
-	return over, err
-}
 
 // countForCard counts the earlier rows that have launched or still may, so that two replicas don't both
 // take the last launch. undecided means that the limit is reached only if unscreened rows launch. The row

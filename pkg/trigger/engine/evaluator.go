@@ -293,11 +293,14 @@ func (v *Evaluator) close(ctx context.Context, row *trigger.Effect, ev Evaluatio
 	}
 	var used bool
 	var written trigger.Outcome
-	_, err := v.Board.Change(ctx, row.TenantID, row.CardID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	_, err := v.Board.Change(ctx, row.TenantID, row.CardID, func(card *tracker.Card, _ time.Time) (_ *tracker.Card, _ *tracker.BoardEvent, err error) {
 		used = card != nil && !row.ConsumeMarked && card.UsedBy(row.ID)
 		written = writtenBy(row, card)
-		if used || written != "" {
-			return nil, nil, nil
+		if written == "" && (card == nil || isAnother(row, card)) {
+			written, err = v.appliedBeforeDeletion(ctx, row)
+		}
+		if used || written != "" || err != nil {
+			return nil, nil, err
 		}
 		return card, nil, nil
 	})
