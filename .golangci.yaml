@@ -37,6 +37,49 @@ linters:
     # `$` ends a path: without it a package is allowed with all below it.
     depguard:
       rules:
+        # The layers of internal/, from the bottom.
+        helpers:
+          files: ["**/internal/{base,text}/**", "!$test"]
+          list-mode: lax
+          allow: [github.com/triggerd/triggerd/internal/base, github.com/triggerd/triggerd/internal/text, github.com/triggerd/triggerd/pkg/tracker]
+          deny:
+            - {pkg: github.com/triggerd/triggerd, desc: helpers are below pkg/trigger}
+        services:
+          files: ["**/internal/{client,compat,secret,service,store,wording}/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the engine builds on these}
+            - {pkg: github.com/triggerd/triggerd/internal/provider, desc: providers build on these}
+            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on these}
+            - {pkg: github.com/triggerd/triggerd/internal/bench, desc: benchmarks build on these}
+        providers:
+          files: ["**/internal/provider/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/server/github, desc: GitHub is one provider among others}
+            - {pkg: github.com/triggerd/triggerd/pkg/server/api, desc: the API builds on providers}
+            - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the server builds on providers}
+            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: providers run in the server}
+        runner:
+          files: ["**/internal/runner/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/server, desc: the runner knows the server by its API}
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the runner knows the server by its API}
+            - {pkg: github.com/alecthomas/kong, desc: flags belong to cmd/triggerd}
+        product:
+          files: ["!**/internal/{testing,tools}/**", "!**/storetest/**", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/testing, desc: test support is the top layer}
+            - {pkg: github.com/triggerd/triggerd/internal/tools, desc: build tools are the top layer}
+        # The engine's rooms: rows <- admission, links, waiting <- runs.
+        rooms:
+          files: ["**/pkg/trigger/engine/internal/{rows,admission,links,waiting}/*.go", "!$test"]
+          list-mode: lax
+          allow: [github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows]
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: these rooms know only package rows}
         tracker:
           files: ["**/pkg/tracker/*.go", "!$test"]
           list-mode: strict
@@ -49,11 +92,8 @@ linters:
           list-mode: strict
           allow:
             - $gostd
-            - github.com/triggerd/triggerd/internal/text/cron
-            - github.com/triggerd/triggerd/internal/text/duration
-            - github.com/triggerd/triggerd/internal/text/format1
-            - github.com/triggerd/triggerd/internal/text/redact
-            - github.com/triggerd/triggerd/internal/base/retry
+            - github.com/triggerd/triggerd/internal/text
+            - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/pkg/tracker
           deny:
             - {pkg: net, desc: the engine knows no network}
@@ -65,7 +105,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/text/redact
+            - github.com/triggerd/triggerd/internal/text
             - cel.dev/cel-go
           deny:
             - {pkg: net, desc: the engine knows no network}
@@ -78,31 +118,25 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/board
-            - github.com/triggerd/triggerd/internal/base/batch
-            - github.com/triggerd/triggerd/internal/base/clone
-            - github.com/triggerd/triggerd/internal/base/loop
-            - github.com/triggerd/triggerd/internal/base/retry
-            - github.com/triggerd/triggerd/internal/base/startstop
+            - github.com/triggerd/triggerd/internal/base
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
             - {pkg: net, desc: the engine knows no network}
         engine:
-          files: ["**/pkg/trigger/engine/*.go", "!$test"]
+          files: ["**/pkg/trigger/engine/*.go", "**/pkg/trigger/engine/internal/**", "!$test"]
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/pkg/trigger/engine/internal
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/board
-            - github.com/triggerd/triggerd/internal/base/batch
-            - github.com/triggerd/triggerd/internal/text/format1
-            - github.com/triggerd/triggerd/internal/base/loop
+            - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/service/maintenance
             - github.com/triggerd/triggerd/internal/service/stream
-            - github.com/triggerd/triggerd/internal/base/retry
-            - github.com/triggerd/triggerd/internal/base/startstop
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
@@ -116,11 +150,10 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording
-            - github.com/triggerd/triggerd/internal/base/loop
+            - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/engine
-            - github.com/triggerd/triggerd/internal/base/retry
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
@@ -144,9 +177,8 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/compat/legacy/legacystore
-            - github.com/triggerd/triggerd/internal/base/batch
+            - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/store/bsondoc
-            - github.com/triggerd/triggerd/internal/base/clone
             - github.com/triggerd/triggerd/internal/store/storeformat
             - github.com/tidwall/btree
             - go.etcd.io/bbolt
@@ -160,9 +192,9 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/compat/legacy/legacystore
-            - github.com/triggerd/triggerd/internal/base/batch
+            - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/store/bsondoc
-            - github.com/triggerd/triggerd/internal/text/redact
+            - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/store/storeformat
             - go.mongodb.org/mongo-driver/v2
             - golang.org/x
@@ -178,7 +210,7 @@ linters:
             - github.com/triggerd/triggerd/internal/secret/signature
             - github.com/triggerd/triggerd/internal/provider/githubapi$
             - github.com/rabbitmq/amqp091-go
-            - github.com/triggerd/triggerd/internal/text/redact
+            - github.com/triggerd/triggerd/internal/text
         server:
           files: ["**/pkg/server/**/*.go", "!$test"]
           list-mode: lax

@@ -21,7 +21,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/triggerd/triggerd/pkg/trigger/match"
+	"github.com/triggerd/triggerd/internal/text/fieldpath"
 )
 
 // AliasMessage is the error for an alias where none is allowed or defined.
@@ -205,9 +205,9 @@ func (r *reader) adapt(n *yaml.Node, s *huma.Schema, path string) {
 			}
 			value := n.Content[i+1]
 			if rest != nil && value.Style == 0 && issueNumber.MatchString(value.LineComment) {
-				r.errs = append(r.errs, Error{value.Line, match.FieldPath(path, key), "must be a string: quote it, because # begins a comment"})
+				r.errs = append(r.errs, Error{value.Line, fieldpath.Join(path, key), "must be a string: quote it, because # begins a comment"})
 			} else if field := cmp.Or(s.Properties[key], rest); field != nil {
-				r.adapt(value, field, match.FieldPath(path, key))
+				r.adapt(value, field, fieldpath.Join(path, key))
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -28,21 +29,10 @@ const (
 	expressionBytes = 30
 )
 
-var (
-	argName  = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,62}$`)
-	plainKey = regexp.MustCompile(`^[A-Za-z0-9_-]{1,63}$`)
-)
+var argName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,62}$`)
 
 // FieldPath returns the path of a field for an error. Unusual keys are quoted and cut.
-func FieldPath(path, key string) string {
-	switch {
-	case !plainKey.MatchString(key):
-		return fmt.Sprintf("%s[%.40q]", path, key)
-	case path == "":
-		return key
-	}
-	return path + "." + key
-}
+func FieldPath(path, key string) string { return fieldpath.Join(path, key) }
 
 // Validate returns a *tracker.FieldError if the subscription is invalid.
 func Validate(s *trigger.Subscription) error {
