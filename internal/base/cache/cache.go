@@ -109,3 +109,15 @@ func (m *Map[K, V]) Delete(key K) {
 	clear(m.entries[last:])
 	m.entries = m.entries[:last]
 }
+
+// Seen remembers the latest 10,000 keys, for example to log a warning once. The zero value is ready.
+type Seen struct{ keys Map[string, struct{}] }
+
+// First reports whether the key is new, and remembers it.
+func (s *Seen) First(key string) (first bool) {
+	s.keys.GetOrCreate(key, 10_000, func() struct{} {
+		first = true
+		return struct{}{}
+	})
+	return first
+}

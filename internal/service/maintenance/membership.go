@@ -43,8 +43,8 @@ type Membership struct {
 }
 
 // NewMembership returns the membership of the replica with the given name.
-func NewMembership(s trigger.Store, log zerolog.Logger, name string) *Membership {
-	m := &Membership{Replicas: s.Replicas(), Clock: s, Logger: log, Name: name}
+func NewMembership(s trigger.Store, log zerolog.Logger, name string, describe func(*trigger.Replica)) *Membership {
+	m := &Membership{Replicas: s.Replicas(), Clock: s, Logger: log, Name: name, Describe: describe}
 	m.Loop = loop.New(loop.Config{Logger: log, Interval: BeatEveryDefault, Failed: "membership: the heartbeat could not be written", Last: m.leave}, m.Beat)
 	return m
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // act applies the action of a row of KindAction. It first creates the action's new card, if any, and
@@ -31,7 +32,7 @@ func (v *Evaluator) act(ctx context.Context, row *trigger.Effect, sub *trigger.S
 		}
 	}
 	return v.writeOnce(ctx, row, row.CardID, func(card *tracker.Card) (cardWrite, error) {
-		if card == nil || isAnother(row, card) {
+		if card == nil || rows.CardRecreated(row, card) {
 			outcome, err := v.appliedBeforeDeletion(ctx, row)
 			return cardWrite{outcome: cmp.Or(outcome, trigger.OutcomeCardGone)}, err
 		}
@@ -68,7 +69,7 @@ func (v *Evaluator) render(row *trigger.Effect, sub *trigger.Subscription, actio
 	}
 	rendered, err := v.matcher(sub).Action(action, &row.Event, card, run)
 	if err != nil {
-		return nil, permanentError("%v", err)
+		return nil, rows.Permanent("%v", err)
 	}
 	return rendered, nil
 }
@@ -95,7 +96,7 @@ func (v *Evaluator) planEdit(ctx context.Context, row *trigger.Effect, sub *trig
 		}
 	}
 	if w.event, err = edit.Apply(card); err != nil {
-		return w, permanentError("the card can't take the change: %v", err)
+		return w, rows.Permanent("the card can't take the change: %v", err)
 	}
 	if action.Comment != "" { // it fits even if the tracker's comments have filled the card
 		commented := card.TakeComment(tracker.Comment{ID: derivedID(row), Actor: actionActor(row), At: v.Board.Clock.Now(), Body: action.Comment})
@@ -175,7 +176,7 @@ func (v *Evaluator) planCreate(ctx context.Context, row *trigger.Effect, sub *tr
 		if cards, err := v.Board.Cards.CardsGet(ctx, row.TenantID, []string{id}); len(cards) > 0 || err != nil {
 			return w, err
 		}
-		if events, err := v.Board.Log.EventListByCard(ctx, row.TenantID, id, laterSeq, 1); len(events) > 0 || err != nil {
+		if events, err := v.Board.Log.EventListByCard(ctx, row.TenantID, id, rows.LaterSeq, 1); len(events) > 0 || err != nil {
 			return w, err
 		}
 	}
@@ -203,7 +204,7 @@ func (v *Evaluator) planCreate(ctx context.Context, row *trigger.Effect, sub *tr
 	}
 	w.card = &tracker.Card{BoardID: board.ID, ColumnID: column.ID, Title: create.Title, Body: create.Body, Labels: tracker.UniqueFold(create.Labels)}
 	if _, err := (tracker.Edit{Links: &create.Links}).Apply(w.card); err != nil {
-		return w, permanentError("the new card can't take its links: %v", err)
+		return w, rows.Permanent("the new card can't take its links: %v", err)
 	}
 	for i := range w.card.Links {
 		w.card.Links[i].EventSeq = row.EventSeq
@@ -235,7 +236,7 @@ func attributeAction(e *tracker.BoardEvent, row *trigger.Effect, card *tracker.C
 	if row.Job() == trigger.JobThen {
 		e.Action.Then = string(row.Cue.Moment)
 	}
-	inheritAuthor(e, row, card)
+	rows.InheritAuthor(e, row, card)
 }
 
 // promotion renders what a subscription with the mode promote writes to the card.
@@ -251,7 +252,7 @@ func (v *Evaluator) promotion(row *trigger.Effect, s *trigger.Subscription, card
 func (v *Evaluator) promote(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, p trigger.Promotion) Evaluation {
 	return v.writeOnce(ctx, row, row.CardID, func(card *tracker.Card) (cardWrite, error) {
 		w := cardWrite{outcome: trigger.OutcomePromoted, plan: trigger.LaunchPlan{BotID: bot.ID, Promote: &p}}
-		if card == nil || isAnother(row, card) {
+		if card == nil || rows.CardRecreated(row, card) {
 			return cardWrite{outcome: trigger.OutcomeCardGone}, nil
 		}
 		later := row.Generation == 0 && card.PromotedSeq > row.EventSeq
@@ -271,7 +272,7 @@ func (v *Evaluator) promote(ctx context.Context, row *trigger.Effect, bot *trigg
 				return w, err
 			}
 			if board.Column(p.ToColumn) == nil {
-				return w, permanentError("board %s has no column %s", card.BoardID, p.ToColumn)
+				return w, rows.Permanent("board %s has no column %s", card.BoardID, p.ToColumn)
 			}
 		}
 		event, err := tracker.Edit{Column: p.ToColumn}.Apply(card)
@@ -322,7 +323,7 @@ func (v *Evaluator) writeOnce(ctx context.Context, row *trigger.Effect, cardID s
 		return permanent("%v", invalid)
 	}
 	if err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	return Evaluation{Outcome: w.outcome}
 }
@@ -350,7 +351,7 @@ func (v *Evaluator) appliedBeforeDeletion(ctx context.Context, row *trigger.Effe
 	if row.Plan == nil || !row.Job().IsAction() {
 		return "", nil
 	}
-	sub, err := subscriptionOf(ctx, v.Config.Subscriptions(), row)
+	sub, err := rows.Subscription(ctx, v.Config.Subscriptions(), row)
 	if err != nil {
 		return "", err
 	}
@@ -363,7 +364,7 @@ func (v *Evaluator) appliedBeforeDeletion(ctx context.Context, row *trigger.Effe
 	if err != nil {
 		return "", err
 	}
-	logged, err := v.Board.Log.EventListByCard(ctx, row.TenantID, cardID, laterSeq, historyMax)
+	logged, err := v.Board.Log.EventListByCard(ctx, row.TenantID, cardID, rows.LaterSeq, historyMax)
 	byAction := func(e tracker.BoardEvent) bool {
 		consumption := e.Kind == tracker.KindUnlabeled && e.CommentID == "" && slices.ContainsFunc(e.Removed, tracker.InFold(row.Consume))
 		rerunSince := slices.ContainsFunc(row.History, func(h trigger.HistoryEntry) bool { return h.Action == trigger.ActionRerun && h.At.After(e.At) })
@@ -385,14 +386,14 @@ func (v *Evaluator) appliedBeforeDeletion(ctx context.Context, row *trigger.Effe
 func attribute(e *tracker.BoardEvent, row *trigger.Effect, actor tracker.Actor) {
 	e.Actor = actor
 	e.Cause = row.Event.Cause.Then(row.SubscriptionID, row.CardID)
-	inheritAccount(e, row)
+	rows.InheritAccount(e, row)
 }
 
 // board returns a board, or a permanent error if it was deleted.
 func (v *Evaluator) board(ctx context.Context, tenantID, boardID string) (*tracker.Board, error) {
 	board, err := v.Config.Boards().Get(ctx, tenantID, boardID)
 	if errors.Is(err, tracker.ErrNotFound) {
-		return nil, permanentError("the board %s does not exist", tracker.NameOf(boardID))
+		return nil, rows.Permanent("the board %s does not exist", tracker.NameOf(boardID))
 	}
 	return board, err
 }

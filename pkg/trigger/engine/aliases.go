@@ -9,8 +9,14 @@ import (
 	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/service/maintenance"
 	"github.com/triggerd/triggerd/internal/service/stream"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // These types are defined in the packages that implement them.
@@ -43,6 +49,32 @@ type (
 	Membership = maintenance.Membership
 	// ClockWatch measures the store's clock.
 	ClockWatch = maintenance.ClockWatch
+	// Runs applies what bots report about their runs, and tells bots to stop.
+	Runs = runs.Runs
+	// Credential is a run in progress, as its report URL identifies it.
+	Credential = runs.Credential
+	// Announcer appends events about rows, and ends waits and silent runs.
+	Announcer = runs.Announcer
+	// Releaser releases held rows after the pause of their subscription.
+	Releaser = waiting.Releaser
+	// Scheduler appends the events of schedules.
+	Scheduler = waiting.Scheduler
+	// LaneSweeper repairs lane marks from the rows.
+	LaneSweeper = waiting.LaneSweeper
+	// Links keeps the pull requests on cards up to date.
+	Links = links.Links
+	// Events appends custom events to a tenant's log.
+	Events = links.Events
+	// SendParams are the parameters of Events.Send.
+	SendParams = links.SendParams
+	// LaneMarks are the earliest due times of some lanes.
+	LaneMarks = rows.LaneMarks
+	// Matchers caches compiled subscriptions.
+	Matchers = rows.Matchers
+	// Ending says how an attempt or a run ended, or a row without an attempt.
+	Ending = rows.Ending
+	// CauseReader is the part of the store that InheritedCause reads.
+	CauseReader = rows.CauseReader
 )
 
 // Defaults and limits of the types above.
@@ -58,6 +90,11 @@ const (
 	ReapAfterDefault      = maintenance.ReapAfterDefault
 	RetentionMin          = maintenance.RetentionMin
 	RowRetentionDefault   = maintenance.RowRetentionDefault
+	AnnounceEveryDefault  = runs.AnnounceEvery
+	ScheduleEveryDefault  = waiting.ScheduleEvery
+	LaneSweepDefault      = waiting.SweepEvery
+	ChainDepthMax         = rows.ChainDepthMax
+	CauseKept             = rows.CauseKept
 )
 
 // Errors of Relay.Append and Stream.Next.
@@ -89,4 +126,79 @@ func TenantQuiesce(ctx context.Context, store interface {
 func OverCardLimit(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (bool, error) {
 	over, _, err := countForCard(ctx, outbox, row, sub)
 	return over, err
+}
+
+// NewRuns returns the runs of a store, without a launcher.
+func NewRuns(store trigger.Store, log zerolog.Logger) *Runs {
+	return runs.New(runs.Params{Store: store, Board: board.New(store, log), Logger: log})
+}
+
+// NewReleaser returns the releaser of a store.
+func NewReleaser(store trigger.Store, log zerolog.Logger) *Releaser {
+	return &Releaser{Outbox: store, Lanes: store, Config: store, Clock: store, Logger: log}
+}
+
+// NewRow returns the row of a subscription that the event fires.
+func NewRow(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger.Effect {
+	return rows.New(s, e, clock)
+}
+
+// Endings lists all endings that this version counts.
+func Endings() []Ending { return rows.Endings() }
+
+// ChainEnds reports whether a subscription or projection must not react to an event, to stop a loop.
+func ChainEnds(c tracker.Cause, id, cardID string) bool { return rows.ChainEnds(c, id, cardID) }
+
+// InheritedCause returns the cause for a change that a bot made to a card outside of triggerd.
+func InheritedCause(ctx context.Context, store CauseReader, tenantID, boardID, cardID string, now time.Time) (tracker.Cause, error) {
+	return rows.InheritedCause(ctx, store, tenantID, boardID, cardID, now)
+}
+
+// Departure returns the departure that the events add to a row of the matcher's subscription, or nil.
+func Departure(m *match.Matcher, row *trigger.Effect, events []*tracker.BoardEvent, boards []tracker.Board) *trigger.Departure {
+	return rows.Departure(m, row, events, boards)
+}
+
+// Cancellable reports whether a departure ends the row at once.
+func Cancellable(row *trigger.Effect) bool { return rows.Cancellable(row) }
+
+// RanksBefore reports whether o comes before row if both want the same one-shot label.
+func RanksBefore(o, row *trigger.Effect) bool { return rows.RanksBefore(o, row) }
+
+// ReadLine returns the first two rows that have an order key.
+func ReadLine(ctx context.Context, outbox trigger.EffectOutbox, tenantID, orderKey string) ([]trigger.Effect, error) {
+	return rows.ReadLine(ctx, outbox, tenantID, orderKey)
+}
+
+// WakeNext releases the first row in the line of each changed row, if it waits. It reports whether it
+// released one.
+func WakeNext(ctx context.Context, outbox trigger.EffectOutbox, lanes trigger.Lanes, clock trigger.Clock, changed ...trigger.Effect) (woke bool, err error) {
+	_, woke, err = rows.AdvanceLines(ctx, outbox, lanes, clock, changed)
+	return woke, err
+}
+
+// WakeOutranked makes the rows due that no longer wait for the row's one-shot labels. It reports whether
+// there were any.
+func WakeOutranked(
+	ctx context.Context, outbox trigger.EffectOutbox, lanes trigger.Lanes, subs trigger.Table[trigger.Subscription], clock trigger.Clock, row *trigger.Effect,
+) (woke bool, err error) {
+	return rows.WakeOutranked(ctx, outbox, lanes, subs, clock, row)
+}
+
+// WakeProgress makes the progress row of a changed launch due, if there is one. It reports whether that is
+// due now.
+func WakeProgress(ctx context.Context, outbox trigger.EffectOutbox, lanes trigger.Lanes, clock trigger.Clock, launch *trigger.Effect) (woke bool, err error) {
+	return rows.WakeProgress(ctx, outbox, lanes, clock, launch)
+}
+
+// LookAtWaiting has the announcer check those waiting rows of a subscription that an edit may have affected.
+// sub is nil if the subscription was deleted.
+func LookAtWaiting(ctx context.Context, store trigger.Store, key trigger.SubscriptionKey, sub *trigger.Subscription) error {
+	return waiting.Recheck(ctx, store, key, sub)
+}
+
+// ResolveLinks gives the card's links the known state of their pull requests, except those that it had
+// before an edit.
+func ResolveLinks(ctx context.Context, store trigger.Tables, tenantID string, card *tracker.Card, had []tracker.Link) error {
+	return links.Resolve(ctx, store, tenantID, card, had)
 }

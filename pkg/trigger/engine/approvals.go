@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -56,7 +57,7 @@ func (c *textCheck) approved() bool {
 func (c *textCheck) hold(ctx context.Context, bot trigger.BotKind) (trigger.Reason, error) {
 	sub := c.m.Subscription()
 	strict := sub.Outsiders != ""
-	edited := editedSinceDecision(c.row, c.text)
+	edited := rows.EditedSinceDecision(c.row, c.text)
 	switch {
 	case c.approved() || c.m.OutsidersFor(&c.row.Event, bot) == trigger.OutsidersAllow && allowsEdits(c.row, sub, bot, c.text):
 		return "", nil
@@ -182,14 +183,14 @@ func (c *textCheck) searchHistory(ctx context.Context) error {
 			c.add(e.SettingApprovals()...)
 		}
 	}
-	rows, err := c.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: c.text.TenantID, CardIDs: []string{c.text.ID}, Newest: true, Limit: historyMax}.Select(trigger.ViewWhole))
+	found, err := c.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: c.text.TenantID, CardIDs: []string{c.text.ID}, Newest: true, Limit: historyMax}.Select(trigger.ViewWhole))
 	if err != nil {
 		return err
 	}
-	for i := range rows {
-		row := &rows[i]
+	for i := range found {
+		row := &found[i]
 		approval, ok := row.TextApproval()
-		if !ok || isAnother(row, c.text) || row.Approval() == nil && byAuthor(&row.Event) {
+		if !ok || rows.CardRecreated(row, c.text) || row.Approval() == nil && byAuthor(&row.Event) {
 			continue
 		}
 		bot, err := c.botOf(ctx, row)
@@ -211,7 +212,7 @@ func onlyNotifies(row *trigger.Effect, bot *trigger.Bot) bool {
 
 // events returns the card's newest changes.
 func (c *textCheck) events(ctx context.Context) ([]trigger.Event, error) {
-	events, err := c.Board.Log.EventListByCard(ctx, c.text.TenantID, c.text.ID, laterSeq, historyMax)
+	events, err := c.Board.Log.EventListByCard(ctx, c.text.TenantID, c.text.ID, rows.LaterSeq, historyMax)
 	return slices.DeleteFunc(events, func(e trigger.Event) bool { return e.After == nil || e.After.Incarnation != c.text.Incarnation }), err
 }
 

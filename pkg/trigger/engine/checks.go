@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -123,7 +124,7 @@ func (c *candidate) checkTrigger(context.Context) (*Obstacle, error) {
 }
 
 func (c *candidate) checkFeatures(context.Context) (*Obstacle, error) {
-	return nil, lookup(trigger.CheckFeatures("event "+c.row.Event.ID(), c.row.Event.Requires))
+	return nil, rows.Lookup(trigger.CheckFeatures("event "+c.row.Event.ID(), c.row.Event.Requires))
 }
 
 func (c *candidate) checkBot(ctx context.Context) (_ *Obstacle, err error) {
@@ -131,7 +132,7 @@ func (c *candidate) checkBot(ctx context.Context) (_ *Obstacle, err error) {
 	if errors.Is(err, tracker.ErrNotFound) {
 		return endAs(trigger.OutcomeBotGone), nil
 	}
-	return nil, lookup(err)
+	return nil, rows.Lookup(err)
 }
 
 // checkOnLeave passes a row that an earlier attempt may have sent.
@@ -145,9 +146,9 @@ func (c *candidate) checkOnLeave(ctx context.Context) (*Obstacle, error) {
 	if !row.Unsent() && c.bot.Kind != trigger.BotPull && sub.Launches() {
 		return nil, nil
 	}
-	departure, err := c.v.departure(ctx, row, sub)
+	departure, err := rows.ReadDeparture(ctx, c.v.Board, c.v.Config.Boards(), c.v.matcher(sub), row)
 	if err != nil || departure == nil {
-		return nil, lookup(err)
+		return nil, rows.Lookup(err)
 	}
 	obstacle := endAs(trigger.OutcomeCardLeft)
 	obstacle.departure = departure
@@ -161,7 +162,7 @@ func (c *candidate) checkCard(ctx context.Context) (_ *Obstacle, err error) {
 	c.card, err = c.v.card(ctx, c.row)
 	switch e := &c.row.Event; {
 	case !errors.Is(err, tracker.ErrNotFound):
-		return nil, lookup(err)
+		return nil, rows.Lookup(err)
 	case e.Kind == tracker.KindDeleted && e.After != nil: // the launch is about the deletion
 		c.card = cardOf(c.row)
 		return nil, nil
@@ -207,7 +208,7 @@ func (c *candidate) checkBlockers(ctx context.Context) (*Obstacle, error) {
 	}
 	blockers, err := board.ReadBlockers(ctx, c.v.Board.Cards, c.v.Config.Boards(), 1, c.card)
 	if err != nil || len(blockers.Open(c.card)) == 0 {
-		return nil, lookup(err)
+		return nil, rows.Lookup(err)
 	}
 	return suspend(trigger.StateWaiting, trigger.ReasonBlocked), nil
 }
@@ -220,14 +221,14 @@ func (c *candidate) checkOutsiders(ctx context.Context) (*Obstacle, error) {
 	}
 	fate, err := c.outsiderFate(ctx, text)
 	if err != nil {
-		return nil, lookup(err)
+		return nil, rows.Lookup(err)
 	}
 	if fate.State == trigger.StatePending {
 		c.acceptedText = text
 	}
 	switch replaced, err := c.v.replacedWhileHeld(ctx, c.row); {
 	case err != nil:
-		return nil, lookup(err)
+		return nil, rows.Lookup(err)
 	case replaced:
 		return endAs(trigger.OutcomeLaunchedSince), nil
 	}
@@ -254,7 +255,7 @@ func (c *candidate) checkCardLimit(ctx context.Context) (*Obstacle, error) {
 	}
 	switch over, undecided, err := countForCard(ctx, c.v.Outbox, c.row, c.sub); {
 	case err != nil:
-		return nil, lookup(err)
+		return nil, rows.Lookup(err)
 	case over:
 		return suspend(trigger.StateHeld, trigger.ReasonCardLimit), nil
 	case undecided && !c.foreseen:
@@ -271,22 +272,22 @@ func (c *candidate) checkOrder(ctx context.Context) (*Obstacle, error) {
 	}
 	if !c.foreseen {
 		if c.v.Tail == nil {
-			return nil, lookup(errors.New("ordered launches need an evaluator with a tail"))
+			return nil, rows.Lookup(errors.New("ordered launches need an evaluator with a tail"))
 		}
 		// The rows of a batch are inserted in any order, so the line is complete only up to the cursor.
 		head, err := c.v.Tail.Heads.HeadGet(ctx, row.TenantID)
 		if err != nil {
-			return nil, lookup(err)
+			return nil, rows.Lookup(err)
 		}
 		if head.Cursor < row.EventSeq-1 {
 			return postpone(turnWait(row, c.v.Board.Clock.Now())), nil
 		}
 	}
-	line, err := ReadLine(ctx, c.v.Outbox, row.TenantID, row.OrderKey)
+	line, err := rows.ReadLine(ctx, c.v.Outbox, row.TenantID, row.OrderKey)
 	if err == nil && len(line) > 0 && line[0].ID < row.ID {
 		return suspend(trigger.StateWaiting, trigger.ReasonOrder), nil
 	}
-	return nil, lookup(err)
+	return nil, rows.Lookup(err)
 }
 
 // outrankedWait is the longest wait for a row with a better rank. The end of that row usually wakes the
@@ -298,16 +299,16 @@ func (c *candidate) checkRank(ctx context.Context) (_ *Obstacle, err error) {
 	if row.ConsumeMarked || c.v.unrivaled(row) || len(WantedLabels(row)) == 0 {
 		return nil, nil
 	}
-	rows := c.eventRows
+	ofEvent := c.eventRows
 	if !c.foreseen {
-		if rows, err = c.v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)}); err != nil {
-			return nil, lookup(err)
+		if ofEvent, err = c.v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)}); err != nil {
+			return nil, rows.Lookup(err)
 		}
 	}
-	for i := range rows {
-		if outranked(ctx, c.v.Config.Subscriptions(), row, rows[i:i+1]) {
+	for i := range ofEvent {
+		if rows.Outranked(ctx, c.v.Config.Subscriptions(), row, ofEvent[i:i+1]) {
 			obstacle := postpone(outrankedWait)
-			obstacle.Rival = &rows[i]
+			obstacle.Rival = &ofEvent[i]
 			return obstacle, nil
 		}
 	}
@@ -362,7 +363,7 @@ func (k *Checker) Foresee(ctx context.Context, p ForeseeParams) (*Obstacle, erro
 		bot, _ := k.v.Config.Bots().Get(ctx, row.TenantID, botID) // checkBot reports an error
 		return bot
 	})
-	joinLine(row)
+	rows.JoinLine(row)
 	enter := func(fate trigger.Fate) {
 		row.State = fate.State
 		row.Reason = fate.Reason
@@ -415,10 +416,10 @@ func countForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger
 		TenantID: row.TenantID, CardIDs: []string{row.CardID}, Newest: true, AfterID: row.ID, Limit: cardLimitPage,
 	}.Select(trigger.ViewStatus)
 	for launches, unscreened, read := 0, 0, 0; ; {
-		rows, err := outbox.EffectList(ctx, q)
+		found, err := outbox.EffectList(ctx, q)
 		recent := false
-		for i := range rows {
-			o := &rows[i]
+		for i := range found {
+			o := &found[i]
 			recent = row.CreatedAt.Sub(o.CreatedAt) < cardLimitFor
 			switch {
 			case o.SubscriptionID != row.SubscriptionID || o.Job() == trigger.JobThen || !recent || !countsForCard(o):
@@ -430,10 +431,10 @@ func countForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger
 			q.AfterID = o.ID
 		}
 		// Rows are created in the order of their ids, so those after an old one are old too.
-		if read += len(rows); err != nil || launches >= most || !recent || len(rows) < q.Limit || read >= causeRows {
+		if read += len(found); err != nil || launches >= most || !recent || len(found) < q.Limit || read >= rows.RecentMax {
 			return launches >= most, launches < most && launches+unscreened >= most, err
 		}
-		q.Limit = min(4*q.Limit, causeRows-read)
+		q.Limit = min(4*q.Limit, rows.RecentMax-read)
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 const (
@@ -24,6 +26,15 @@ const (
 	// viewMaxAge is how long the rows of one claim share the configuration and cards that
 	// were read for them.
 	viewMaxAge = 200 * time.Millisecond
+	// queueWait is how long the rows of one claim wait for slots. Then their bot has become slow, and they
+	// are handed back.
+	queueWait = 2 * time.Second
+	// fullWait is how long a lane whose bot has no free slot is skipped at most. Usually the end of a run
+	// wakes it earlier.
+	fullWait = time.Minute
+	// slotsPerRound is how many rows of a bot with slots are claimed in a round. Each takes a claim of its
+	// own, and the other lanes wait meanwhile.
+	slotsPerRound = 4
 )
 
 // watchEpoch measures the database's clock after each change of the primary, before
@@ -47,10 +58,10 @@ func (w *EffectWorker) watchEpoch(run *workerRun) error {
 // immediately. The free slots are shared among the lanes (W9, fair shares).
 func (w *EffectWorker) round(run *workerRun) (more bool, err error) {
 	ctx := run.loop
-	free, busyLanes := w.slots.free()
+	free, busyLanes := w.pool.Free()
 	if free <= 0 {
 		w.noneDue.Store(false)
-		free, busyLanes = w.slots.free() // a slot that became free before that has not woken the loop
+		free, busyLanes = w.pool.Free() // a slot that became free before that has not woken the loop
 	}
 	if free <= 0 {
 		return false, nil // the next free slot wakes the loop
@@ -65,22 +76,21 @@ func (w *EffectWorker) round(run *workerRun) (more bool, err error) {
 		return false, err
 	}
 	w.noneDue.Store(len(lanes) == 0)
-	now := w.Clock.Now()
-	if slices.ContainsFunc(lanes, func(l trigger.Lane) bool { return w.paused.set.covers(laneKey{l.TenantID, l.Lane}, now) }) {
-		// A lane that seems paused may have been resumed: read the pauses again. If it is
-		// resumed after that, the resume marks it anew, and rescheduling it has no effect.
-		w.paused.next = time.Time{}
-	}
 	w.meter.rounds.Add(1)
-	pauses, err := w.paused.load(ctx, w.Pauses, w.Clock)
-	if err != nil {
-		return false, err
+	// A lane that seems paused may have been resumed: read the pauses again. If it is
+	// resumed after that, the resume marks it anew, and rescheduling it has no effect.
+	pauses, now := run.pauses.Load(), w.Clock.Now()
+	seemsPaused := func(l trigger.Lane) bool { return pauses.Covers(rows.Lane{TenantID: l.TenantID, Name: l.Lane}, now) }
+	if pauses == nil || pauses.Due(now) || slices.ContainsFunc(lanes, seemsPaused) {
+		if pauses, err = rows.ReadPauses(ctx, w.Pauses, w.Clock, pauses); err != nil {
+			return false, err
+		}
+		run.pauses.Store(pauses)
 	}
-	run.pauses.Store(&pauses)
 	w.takeTurns(lanes)
 	var errs []error
 	for i, lane := range lanes {
-		free, _ := w.slots.free()
+		free, _ := w.pool.Free()
 		if free <= 0 || ctx.Err() != nil {
 			more = false
 			break
@@ -110,9 +120,9 @@ func (w *EffectWorker) takeTurns(lanes []trigger.Lane) {
 			delete(w.searchAfter, key)
 		}
 	}
-	idle := w.slots.idleTenants(lanes)
+	idle := w.pool.IdleTenants(lanes)
 	slices.SortStableFunc(lanes, func(a, b trigger.Lane) int {
-		ka, kb := laneKey{a.TenantID, a.Lane}, laneKey{b.TenantID, b.Lane}
+		ka, kb := rows.Lane{TenantID: a.TenantID, Name: a.Lane}, rows.Lane{TenantID: b.TenantID, Name: b.Lane}
 		return cmp.Or(cmp.Compare(idle[b.TenantID], idle[a.TenantID]), cmp.Compare(w.servedIn[ka], w.servedIn[kb]), a.DueAt.Compare(b.DueAt))
 	})
 }
@@ -120,14 +130,14 @@ func (w *EffectWorker) takeTurns(lanes []trigger.Lane) {
 // serveLane claims up to share rows of a lane, if the lane has room. It reschedules a lane
 // that is paused or stopped, so that the next round finds other lanes instead. It reports
 // whether the lane may have more due rows.
-func (w *EffectWorker) serveLane(run *workerRun, lane trigger.Lane, share int, pauses pauseSet) (more bool, err error) {
-	key := laneKey{lane.TenantID, lane.Lane}
-	if end, paused := pauses.until(key, w.Clock.Now()); paused {
+func (w *EffectWorker) serveLane(run *workerRun, lane trigger.Lane, share int, pauses *rows.Pauses) (more bool, err error) {
+	key := rows.Lane{TenantID: lane.TenantID, Name: lane.Lane}
+	if end, paused := pauses.Until(key, w.Clock.Now()); paused {
 		// Without an end, take it off the list. The resume marks it again.
 		_, err := w.Lanes.LaneReschedule(run.loop, lane, end)
 		return false, err
 	}
-	room, stoppedUntil := w.slots.room(key, time.Now())
+	room, stoppedUntil := w.pool.Room(key)
 	switch {
 	case !stoppedUntil.IsZero():
 		_, err := w.Lanes.LaneReschedule(run.loop, lane, w.Clock.Now().Add(time.Until(stoppedUntil)))
@@ -152,12 +162,12 @@ func (w *EffectWorker) claimLane(run *workerRun, lane trigger.Lane, share int) (
 		share--
 	}
 	var full time.Time // when to look again, if the bot can take no more for now
-	key := laneKey{lane.TenantID, lane.Lane}
+	key := rows.Lane{TenantID: lane.TenantID, Name: lane.Lane}
 	bot := w.bots.of(ctx, w.Evaluator, key)
 	switch {
 	case bot == nil:
 	case bot.Kind == trigger.BotPull: // it fetches its launches
-		w.pulls.send(key)
+		w.pulls.Send(key)
 		share, full = 0, w.Clock.Now().Add(fullWait)
 	case bot.MaxRunning() > 0:
 		share = min(share, slotsPerRound)
@@ -167,31 +177,28 @@ func (w *EffectWorker) claimLane(run *workerRun, lane trigger.Lane, share int) (
 		if !known {
 			return false, nil
 		}
-		free := w.slots.takeUpTo(key, share)
-		if free == 0 {
+		limited := bot != nil && bot.MaxRunning() > 0
+		reserved := w.pool.Reserve(key, share, !limited)
+		if reserved.Slots == 0 {
 			return false, nil // preclaimed rows took the slots; the next free one wakes the loop
 		}
-		limited, queued := bot != nil && bot.MaxRunning() > 0, 0
-		if !limited {
-			queued = w.slots.enqueue(key, laneQueueMax)
-		}
-		p.Limit = free + queued
+		p.Limit = reserved.Size()
 		claimedAt := time.Now()
 		// Finish the claim even if the worker is stopped meanwhile: otherwise its rows
 		// could not be handed back (W10, clean stop).
-		var rows []trigger.Effect
+		var claimed []trigger.Effect
 		if limited {
-			rows, full, err = w.claimSlots(context.WithoutCancel(ctx), p, bot)
+			claimed, full, err = w.claimSlots(context.WithoutCancel(ctx), p, bot)
 		} else {
-			rows, err = w.Outbox.EffectClaim(context.WithoutCancel(ctx), p)
+			claimed, err = w.Outbox.EffectClaim(context.WithoutCancel(ctx), p)
 		}
-		w.stats.claimed.Add(int64(len(rows)))
-		w.measureClaim(len(rows), claimedAt)
-		more = len(rows) == p.Limit
-		w.slots.setBacklog(key, more)
-		w.executeClaim(run, key, rows, free, queued, claimedAt, nil)
+		w.stats.claimed.Add(int64(len(claimed)))
+		w.measureClaim(len(claimed), claimedAt)
+		more = len(claimed) == p.Limit
+		w.pool.RecordBacklog(key, more)
+		w.executeClaim(run, reserved, claimed, claimedAt, nil)
 		if err != nil {
-			w.releaseClaim(run, key, p.ClaimID, rows)
+			w.releaseClaim(run, key, p.ClaimID, claimed)
 			return false, err
 		}
 	}
@@ -249,7 +256,7 @@ func (w *EffectWorker) untilReclaim() time.Duration { return time.Until(w.reclai
 // are in flight (W4, lost leases). It reports whether there was one.
 func (w *EffectWorker) reclaim(run *workerRun, lane trigger.Lane) (bool, error) {
 	claimedAt := time.Now()
-	key := laneKey{lane.TenantID, lane.Lane}
+	key := rows.Lane{TenantID: lane.TenantID, Name: lane.Lane}
 	if !w.takeover.mayBegin() || w.untilReclaim() > 0 || claimedAt.Before(w.searchAfter[key]) {
 		return false, nil
 	}
@@ -269,10 +276,10 @@ func (w *EffectWorker) reclaim(run *workerRun, lane trigger.Lane) (bool, error) 
 	}
 	w.stats.reclaimed.Add(1)
 	if row.State.Parked() {
-		w.meter.endings.add(row.Kind, row.State, string(row.Reason))
-		w.wakeOutranked(run.loop, row)
-		w.wakeNext(run.loop, row)
-		w.wakeProgress(run.loop, row)
+		w.meter.endings.AddRow(row)
+		w.waker().Outranked(run.loop, row)
+		w.waker().Next(run.loop, *row)
+		w.waker().Progress(run.loop, row)
 		w.notifyParked()
 	}
 	switch row.State {
@@ -285,7 +292,7 @@ func (w *EffectWorker) reclaim(run *workerRun, lane trigger.Lane) (bool, error) 
 		return true, nil
 	}
 	waits, ends := w.takeover.begin(row)
-	w.slots.take(key)
+	w.pool.Take(key)
 	w.inflight.Go(func() {
 		defer w.wake.Nudge()
 		defer ends()
@@ -300,12 +307,12 @@ func (w *EffectWorker) reclaim(run *workerRun, lane trigger.Lane) (bool, error) 
 
 // evaluator returns the evaluator for rows of one claim. It calls onWait when a launch has
 // waited for its bot for a second.
-func (w *EffectWorker) evaluator(rows []trigger.Effect, onWait func()) *Evaluator {
-	v := w.Evaluator.forClaim(rows)
-	lane := laneKey{rows[0].TenantID, rows[0].Lane}
-	v.Launcher = lendingLauncher{v.Launcher, w.slots, lane, onWait}
+func (w *EffectWorker) evaluator(claimed []trigger.Effect, onWait func()) *Evaluator {
+	v := w.Evaluator.forClaim(claimed)
+	l := &lender{base: w.Evaluator, pool: w.pool, lane: rows.LaneOf(&claimed[0]), onWait: onWait}
+	v.Launcher = l
 	if v.Outward != nil {
-		v.Outward = lendingOutward{v.Outward, w.slots, lane, onWait}
+		v.Outward = l
 	}
 	return v
 }
@@ -313,11 +320,11 @@ func (w *EffectWorker) evaluator(rows []trigger.Effect, onWait func()) *Evaluato
 // executeClaim executes the rows of one claim. The first rows use the slots that were taken
 // for the claim. The others wait in the queue until slots become free, or are handed back.
 // Slots and room in the queue that the rows don't need are released. k may be nil.
-func (w *EffectWorker) executeClaim(run *workerRun, lane laneKey, rows []trigger.Effect, slots, queued int, claimedAt time.Time, k *known) {
-	first := min(slots, len(rows))
-	w.slots.release(lane, slots-first)
+func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservation, rows []trigger.Effect, claimedAt time.Time, k *known) {
+	lane := reserved.Lane
+	first := min(reserved.Slots, len(rows))
 	waiting := rows[first:]
-	w.slots.dequeue(queued - len(waiting))
+	w.pool.Release(admission.Reservation{Lane: lane, Slots: reserved.Slots - first, Queued: reserved.Queued - len(waiting)})
 	if len(rows) == 0 {
 		return
 	}
@@ -346,7 +353,7 @@ func (w *EffectWorker) executeClaim(run *workerRun, lane laneKey, rows []trigger
 			execute(row, false)
 		}
 		for i, row := range waiting {
-			noSlot := !w.slots.awaitSlot(run.loop, lane, claimedAt, until)
+			noSlot := !w.pool.Await(run.loop, lane, claimedAt, until)
 			if time.Since(readAt) > viewMaxAge {
 				// The configuration may have changed since it was read (W6, conditions).
 				v, readAt = w.evaluator(waiting[i:], w.wake.Nudge), time.Now()
@@ -354,4 +361,36 @@ func (w *EffectWorker) executeClaim(run *workerRun, lane laneKey, rows []trigger
 			execute(row, noSlot)
 		}
 	})
+}
+
+// claimSlots claims rows of a bot that runs a limited number of launches. Each row gets a slot
+// (W13, limits). If none is free, it also returns when to look again.
+func (w *EffectWorker) claimSlots(ctx context.Context, p trigger.ClaimParams, bot *trigger.Bot) (claimed []trigger.Effect, again time.Time, err error) {
+	slots, err := rows.BotSlots(ctx, w.Outbox, &w.Logger, bot, p.Now)
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	limit := p.Limit
+	if slots.Waiting { // their bot may have started already
+		p.Slotted = true
+		if claimed, err = w.Outbox.EffectClaim(ctx, p); err != nil {
+			return claimed, time.Time{}, err
+		}
+		p.Slotted = false
+	}
+	for _, p.Slot = range slots.Free {
+		if len(claimed) == limit {
+			return claimed, time.Time{}, nil
+		}
+		got, err := w.Outbox.EffectClaim(ctx, p)
+		if errors.Is(err, trigger.ErrSlotTaken) {
+			continue
+		}
+		claimed = append(claimed, got...)
+		if err != nil || len(got) == 0 {
+			return claimed, time.Time{}, err
+		}
+	}
+	// If a slot should be free already, its row waits for a takeover.
+	return claimed, p.Now.Add(min(fullWait, max(reclaimEvery, slots.Next.Sub(p.Now)))), nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // claimView caches the configuration and cards for the rows of one claim. The rows are
@@ -74,20 +75,20 @@ func (k *known) withBot(bot *trigger.Bot) *known {
 }
 
 // adopt fills the cache of a new evaluator for the rows of a claim.
-func (v *Evaluator) adopt(k *known, rows []trigger.Effect) {
+func (v *Evaluator) adopt(k *known, claimed []trigger.Effect) {
 	c := v.view
 	c.rivals = k.rivals
 	if k.bot != nil {
 		c.bots.entry(k.bot.ID).value = k.bot
 	}
 	current := true
-	for i := range rows {
-		row := &rows[i]
+	for i := range claimed {
+		row := &claimed[i]
 		if m := k.subs[row.SubscriptionID]; m != nil {
 			c.subs.entry(row.SubscriptionID).value = m.Subscription()
 		}
 		card := k.cards[row.CardID]
-		current = current && (row.CardID == "" || card != nil && card.Rev >= row.CardRev && !isAnother(row, card))
+		current = current && (row.CardID == "" || card != nil && card.Rev >= row.CardRev && !rows.CardRecreated(row, card))
 	}
 	if current {
 		c.cardsOnce.Do(func() { c.cards = k.cards })

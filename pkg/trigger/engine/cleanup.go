@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 const (
@@ -48,39 +49,18 @@ func (w *EffectWorker) cleanUp(run *workerRun, try func(ctx context.Context) (do
 	})
 }
 
-// wakeRows calls a function that makes waiting rows due. If that fails, it returns the error and retries in
-// the background. w may be nil, and then nothing is retried.
-func (w *EffectWorker) wakeRows(ctx context.Context, wake func(ctx context.Context) (woke bool, err error)) error {
-	try := func(ctx context.Context) error {
-		woke, err := wake(ctx)
-		if woke && w != nil {
-			w.Wake()
-		}
-		return err
-	}
-	err := try(ctx)
-	if err == nil || w == nil {
-		return err
-	}
-	if run := w.running.Load(); run != nil && run.enter() {
-		defer run.leave()
-		w.cleanUp(run, func(ctx context.Context) bool { return try(ctx) == nil })
-	}
-	return err
-}
-
 // releaseClaim hands back the rows of a claim that failed, except those that are being executed. The
 // store may have claimed them, and they would wait for their lease and, after a failover, for a second one
 // (W4, lost leases).
-func (w *EffectWorker) releaseClaim(run *workerRun, lane laneKey, claimID string, executing []trigger.Effect) {
+func (w *EffectWorker) releaseClaim(run *workerRun, lane rows.Lane, claimID string, executing []trigger.Effect) {
 	searches := 0
 	w.cleanUp(run, func(ctx context.Context) bool {
-		rows, err := w.claimedBy(ctx, lane.tenant, claimID)
+		claimed, err := w.claimedBy(ctx, lane.TenantID, claimID)
 		if err != nil {
 			return false
 		}
 		var settles sync.WaitGroup
-		for _, row := range rows {
+		for _, row := range claimed {
 			if slices.ContainsFunc(executing, func(e trigger.Effect) bool { return e.ID == row.ID }) {
 				continue
 			}
@@ -121,4 +101,33 @@ func (w *EffectWorker) claimedBy(ctx context.Context, tenantID, claimID string) 
 	rows, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: ids})
 	// Another worker may have taken a row over between the two reads.
 	return slices.DeleteFunc(rows, func(row trigger.Effect) bool { return row.ClaimID != claimID || row.State != trigger.StateClaimed }), err
+}
+
+// waker wakes the rows that wait for one that the worker has changed.
+func (w *EffectWorker) waker() rows.Waker {
+	return rows.Waker{
+		Outbox: w.Outbox, Lanes: w.Lanes, Config: w.Evaluator.Config, Clock: w.Clock, Logger: &w.Logger, Part: "worker",
+		WakeWorker: w.Wake, Retry: workerPort{w}.Retry,
+	}
+}
+
+// workerPort implements runs.Worker without adding methods to the worker's public API.
+type workerPort struct{ w *EffectWorker }
+
+func (p workerPort) Running() context.Context {
+	if run := p.w.running.Load(); run != nil {
+		return run.loop
+	}
+	return nil
+}
+
+func (p workerPort) RecordRun(lane rows.Lane, report trigger.Report) bool {
+	return p.w.recordRun(lane, report)
+}
+
+func (p workerPort) Retry(try func(context.Context) error) {
+	if run := p.w.running.Load(); run != nil && run.enter() {
+		defer run.leave()
+		p.w.cleanUp(run, func(ctx context.Context) bool { return try(ctx) == nil })
+	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // rowsPerInsert keeps one insert below the server's limit for a command.
@@ -122,7 +123,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head, onRead func()) (Dr
 	if moved {
 		t.handover.moved(tenantID, to, read)
 		if t.waits != nil {
-			t.waits.releaser.wakeNext(ctx, batch.rows)
+			t.waits.WakeNext(ctx, batch.rows)
 		}
 		t.countBatch(&batch)
 		t.flag(ctx, batch.failing)
@@ -153,34 +154,34 @@ func contiguous(events []trigger.Event, cursor int64) []trigger.Event {
 // were there already may have no mark: the replica that inserted them may have died
 // first. The lane of such a row is the stored one, because its subscription may have been
 // given another bot since. k may be nil.
-func (t *Tail) write(ctx context.Context, tenantID string, rows []trigger.Effect, k *known) error {
-	if len(rows) == 0 {
+func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effect, k *known) error {
+	if len(fresh) == 0 {
 		return nil
 	}
 	// Of the rows that want one label, the best-ranked is inserted first (W7, one-shot
 	// labels). That holds as far as the store keeps the order of one insert.
-	slices.SortStableFunc(rows, func(a, b trigger.Effect) int {
+	slices.SortStableFunc(fresh, func(a, b trigger.Effect) int {
 		return cmp.Or(cmp.Compare(a.EventSeq, b.EventSeq), cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.SubscriptionID, b.SubscriptionID))
 	})
-	for i := range rows {
-		joinLine(&rows[i])
+	for i := range fresh {
+		rows.JoinLine(&fresh[i])
 	}
 	var refs []trigger.EffectRef
-	for len(rows) > 0 {
-		got, n, err := t.insert(ctx, tenantID, rows[:min(len(rows), rowsPerInsert)], k)
+	for len(fresh) > 0 {
+		got, n, err := t.insert(ctx, tenantID, fresh[:min(len(fresh), rowsPerInsert)], k)
 		if err != nil {
 			return fmt.Errorf("write %d rows: %w", n, err)
 		}
-		refs, rows = append(refs, got...), rows[n:]
+		refs, fresh = append(refs, got...), fresh[n:]
 	}
-	marks, due := LaneMarks{}, false
+	marks, due := rows.LaneMarks{}, false
 	now := t.Clock.Now()
 	for _, ref := range refs {
 		if ref.State == trigger.StateWaiting && !ref.NotBefore.After(now) && t.waits != nil {
-			t.waits.wake()
+			t.waits.WakeAnnouncer()
 		}
 		if ref.State.Live() {
-			marks.at(tenantID, ref.Lane, ref.NotBefore)
+			marks.Due(tenantID, ref.Lane, ref.NotBefore)
 			due = due || !ref.NotBefore.After(now)
 		}
 	}

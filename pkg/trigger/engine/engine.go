@@ -11,6 +11,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
 // Params are the parameters of New. Store, Launcher and Sealer are required.
@@ -60,61 +63,63 @@ type Engine struct {
 // New wires an engine on a store. Nothing runs before Start.
 func New(p Params) *Engine {
 	s, t, log := p.Store, p.Timing, p.Logger
-	members := maintenance.NewMembership(s, log, p.Name)
-	cards := board.New(s, log)
-	relay := cards.Relay
-	relay.FillTimeout = t.StoreTimeout
-	e := &Engine{
-		Board: cards, Members: members,
-		Clock:     maintenance.NewClockWatch(s, log),
+	// The parts wake each other in a ring, so the addresses of these come first. Each is assigned once.
+	e, tail, worker, evaluator := new(Engine), new(Tail), new(EffectWorker), new(Evaluator)
+	wakeAnnouncer := func() { e.Announcer.Wake() }
+
+	streams := &Streams{Store: s, Logger: log}
+	relay := &Relay{
+		Cards: s, Log: s, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
+		Inserting: func(tenantID string) func([]trigger.Event, []*tracker.Card) {
+			return tail.handover.begin(tenantID, s.Epoch())
+		},
+		Wake: func(tenantID string) {
+			tail.Wake(tenantID)
+			streams.Wake(tenantID)
+		},
+	}
+	cards := &Board{Cards: s, Log: s, Clock: s, Relay: relay}
+	members := maintenance.NewMembership(s, log, p.Name, func(r *trigger.Replica) {
+		g := worker.Gauges()
+		r.Version = p.Version
+		r.Slots = g.Busy + g.Free
+		r.Busy = g.Busy
+		r.SendsKeys = true
+	})
+	releaser := &Releaser{Outbox: s, Lanes: s, Config: s, Clock: s, Logger: log, Wake: worker.Wake}
+	waits := &waiting.Waits{Store: s, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer}
+	botRuns := runs.New(runs.Params{
+		Store: s, Board: cards, Logger: log, Launcher: p.Launcher, Sealer: p.Sealer, WakeWorker: worker.Wake, WakeAnnouncer: wakeAnnouncer,
+		Worker: workerPort{worker}, Signals: &worker.pulls, Matchers: &evaluator.matchers,
+	})
+
+	*tail = Tail{
+		Cards: s, Log: s, Heads: s, Config: s, Outbox: s, Lanes: s, Clock: s, Epochs: s, Logger: log,
+		Batch: t.TailBatch, Poll: t.Poll, HoleWait: t.HoleWait, Prefers: members.Prefers,
+		WakeWorker: worker.Wake, Worker: worker, Runs: botRuns, waits: waits, finder: links.Finder{Store: s, Board: cards},
+		keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All,
+	}
+	*evaluator = Evaluator{
+		Board: cards, Outbox: s, Config: s, Tail: tail, Logger: log,
+		Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, Reports: p.Reports,
+	}
+	*worker = EffectWorker{
+		Outbox: s, Lanes: s, Pauses: s.Pauses(), Clock: s, Epochs: s, Logger: log, Name: p.Name, Evaluator: evaluator, Runs: botRuns,
+		Slots: t.Slots, Lease: t.Lease, AttemptDeadline: t.AttemptDeadline, RetryBase: t.RetryBase, RetryCap: t.RetryCap,
+		Poll: t.Poll, Grace: t.Grace, StoreTimeout: t.StoreTimeout, Meters: p.Meters, Settled: e.settled(p.Settled), Parked: wakeAnnouncer,
+	}
+	*e = Engine{
+		Board: cards, Tail: tail, Worker: worker, Members: members, Runs: botRuns, Streams: streams,
+		Events:    Events{Store: s, Board: cards},
 		Sweeper:   board.NewSweeper(cards),
+		Lanes:     waiting.NewLaneSweeper(s, members, releaser),
+		Announcer: runs.NewAnnouncer(s, members, relay, botRuns, waits),
+		Scheduler: waiting.NewScheduler(members, waits),
 		Janitor:   maintenance.NewJanitor(s, members, t.EventRetention, t.RowRetention),
 		Reaper:    maintenance.NewReaper(s, members, cmp.Or(t.Lease, LeaseDefault)),
 		Fleet:     maintenance.NewFleetWatch(s, members, t.FleetEvery),
-		Lanes:     newLaneSweeper(s, members),
-		Announcer: newAnnouncer(s, members, relay),
-		Scheduler: newScheduler(s, members, relay),
-		Streams:   &Streams{Store: s, Logger: log},
-		Events:    Events{Store: s, Board: cards},
+		Clock:     maintenance.NewClockWatch(s, log),
 	}
-	e.Tail = &Tail{
-		Cards: s, Log: s, Heads: s, Config: s, Outbox: s, Lanes: s, Clock: s, Epochs: s, Logger: log,
-		Batch: t.TailBatch, Poll: t.Poll, HoleWait: t.HoleWait, Prefers: members.Prefers,
-		keyed: (&maintenance.KeySupport{Replicas: s.Replicas(), Clock: s}).All,
-	}
-	e.Worker = &EffectWorker{
-		Outbox: s, Lanes: s, Pauses: s.Pauses(), Clock: s, Epochs: s, Logger: log, Name: p.Name,
-		Evaluator: &Evaluator{Board: cards, Outbox: s, Config: s, Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, Reports: p.Reports, Logger: log, Tail: e.Tail},
-		Slots:     t.Slots, Lease: t.Lease, AttemptDeadline: t.AttemptDeadline, RetryBase: t.RetryBase, RetryCap: t.RetryCap,
-		Poll: t.Poll, Grace: t.Grace, StoreTimeout: t.StoreTimeout, Meters: p.Meters, Settled: e.settled(p.Settled), Parked: e.Announcer.Wake,
-	}
-	members.Describe = func(r *trigger.Replica) {
-		g := e.Worker.Gauges()
-		r.Version, r.Slots, r.Busy = p.Version, g.Busy+g.Free, g.Busy
-		r.SendsKeys = true
-	}
-	e.Runs = NewRuns(s, log)
-	e.Runs.Launcher, e.Runs.Sealer, e.Runs.Wake, e.Runs.Announce = p.Launcher, p.Sealer, e.Worker.Wake, e.Announcer.Wake
-	e.Announcer.Runs, e.Worker.Runs = e.Runs, e.Runs
-	e.Runs.worker = e.Worker
-	e.Runs.links.Board = cards
-	e.Tail.Runs = e.Runs
-	releaser := NewReleaser(s, log)
-	releaser.Wake = e.Worker.Wake
-	e.Lanes.Release, e.Lanes.WakeWorker = releaser.ReleaseAll, e.Worker.Wake
-	w := &waits{store: s, relay: relay, releaser: releaser, matchers: &e.Worker.Evaluator.matchers, wake: e.Announcer.Wake}
-	e.Tail.waits = w
-	e.Tail.events = e.Events
-	e.Announcer.waits = w
-	e.Scheduler.waits = w
-	relay.Inserting = func(tenantID string) func([]trigger.Event, []*tracker.Card) {
-		return e.Tail.handover.begin(tenantID, s.Epoch())
-	}
-	relay.Wake = func(tenantID string) {
-		e.Tail.Wake(tenantID)
-		e.Streams.Wake(tenantID)
-	}
-	e.Tail.WakeWorker, e.Tail.Worker = e.Worker.Wake, e.Worker
 	return e
 }
 

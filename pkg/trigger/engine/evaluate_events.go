@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -170,7 +170,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	}
 	hook := hookFor(targets.hooks, e)
 	if hook != nil && writesChange(hook, e) {
-		out.rows = append(out.rows, outwardRow(hook.ID, e, t.Clock))
+		out.rows = append(out.rows, rows.NewWriteBack(hook.ID, e, t.Clock))
 	}
 	f := match.NewFacts(e)
 	targets.forEvent(e, func(m *activeSubscription) {
@@ -194,8 +194,8 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if err == nil && !fires || err != nil && targets.cardAwaited {
 			return
 		}
-		row := NewRow(s, e, t.Clock)
-		if link := m.CreatedLink(e); link != "" && row.OrderKey == "" && t.events.hasLines() {
+		row := rows.New(s, e, t.Clock)
+		if link := m.CreatedLink(e); link != "" && row.OrderKey == "" && t.finder.HasLines() {
 			row.OrderKey = trigger.LinkOrderKey(link)
 		}
 		if err != nil {
@@ -212,7 +212,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if hook != nil && hook.Writes.Tells() && row.Kind.Launches() {
 			row.HookID = hook.ID
 			if !row.State.Over() && row.State != trigger.StateWaiting {
-				out.rows = append(out.rows, progressRow(&row, t.Clock))
+				out.rows = append(out.rows, rows.NewProgress(&row, t.Clock))
 			}
 		}
 		// A held row whose evaluation failed is kept: it is matched again after its
@@ -221,51 +221,45 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	})
 }
 
-// NewRow makes the row of a subscription that the event fires. If the event's
-// chain of causes already contains this subscription and card, or is too long, the row
-// is done from the start, with the outcome loop_cut.
-func NewRow(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger.Effect {
-	now := clock.Now()
-	row := trigger.Effect{
-		ID: trigger.EffectID(e.ID(), s.ID), TenantID: e.TenantID, Kind: trigger.KindLaunch, Lane: trigger.LaneBot(s.BotID),
-		State: trigger.StatePending, NotBefore: now,
-		SubscriptionID: s.ID, SubscriptionRevision: s.Revision, BotID: s.BotID, Rank: s.Rank,
-		Consume: tracker.UniqueFold(s.Consume), OrderKey: s.OrderKey(e.CardID), Person: e.Person(),
-		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
-		CreatedAt: now, UpdatedAt: now, HasThen: !s.Then.IsZero(), LaunchAnyway: e.Kind == trigger.KindSubscriptionRun,
-	}
-	if s.Mode == trigger.ModePromote {
-		row.Lane = trigger.LanePromotions
-	}
-	if s.Do != nil {
-		row.Kind = trigger.KindAction
-		row.Lane = trigger.LaneActions
-	}
-	setFate(&row, s)
-	if ChainEnds(e.Cause, s.ID, e.CardID) {
-		row.State, row.Outcome, row.DoneAt = trigger.StateDone, trigger.OutcomeLoopCut, now
-		row.Reason = ""
-		row.AnnounceAt = time.Time{}
-	}
-	return row
-}
-
-// setFate sets the state of a new row: pending, held, waiting or discarded, as its subscription
-// says.
-func setFate(e *trigger.Effect, s *trigger.Subscription) {
-	fate := e.Fate(s)
-	e.State, e.Reason = fate.State, fate.Reason
-	switch {
-	case fate.State == trigger.StateDiscarded:
-		e.DoneAt = e.CreatedAt
-	case fate.Reason.AsksPerson():
-		e.AnnounceAt = e.CreatedAt
-	}
-	startWait(e, s)
-}
-
 // entersColumn reports whether the event's card may have entered a column. Only such events are projected.
 func entersColumn(e *trigger.Event) bool {
 	before := e.Before
 	return e.After != nil && (e.Kind == tracker.KindProjected || before == nil || e.CardRev == 1 || before.BoardID != e.After.BoardID || before.ColumnID != e.After.ColumnID)
+}
+
+// loadFired reads the disabled subscriptions that people run (KindSubscriptionRun). The others
+// are loaded already.
+func (t *Tail) loadFired(ctx context.Context, tenantID string, events []trigger.Event, targets *matchTargets) error {
+	var ids []string
+	for i := range events {
+		if e := &events[i]; e.Kind == trigger.KindSubscriptionRun && targets.subs.subs[e.Fires] == nil {
+			ids = append(ids, e.Fires)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	subs, err := readSubscriptions(ctx, t.Config, tenantID, ids)
+	if err != nil {
+		return fmt.Errorf("manually run triggers: %w", err)
+	}
+	targets.disabled = make(map[string]*activeSubscription, len(subs))
+	for _, s := range subs {
+		targets.disabled[s.ID] = &activeSubscription{Matcher: match.Stored(s)}
+	}
+	return nil
+}
+
+// forEvent calls f for each subscription that the event may fire.
+func (m *matchTargets) forEvent(e *trigger.Event, f func(*activeSubscription)) {
+	if e.Fires == "" {
+		m.subs.forKind(e, f)
+		return
+	}
+	for _, subs := range []map[string]*activeSubscription{m.subs.subs, m.disabled} {
+		if s := subs[e.Fires]; s != nil {
+			f(s)
+			return
+		}
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -86,7 +87,7 @@ type Evaluator struct {
 	handOut func(trigger.LaunchRequest)
 
 	matchers Matchers
-	bots     compiledCache[*match.Bot]
+	bots     rows.Compiled[*match.Bot]
 	tenants  recent[string, trigger.Tenant]
 	usage    batch.Group[int, bool]
 	// parent is the evaluator that made this one for a claim, and view has what the claim's rows
@@ -113,7 +114,7 @@ func (v *Evaluator) matcherOrNone(sub *trigger.Subscription) *match.Matcher {
 
 // bot returns the compiled expressions of a bot.
 func (v *Evaluator) bot(b *trigger.Bot) *match.Bot {
-	return v.root().bots.of(trigger.KeyOf(b), b.UpdatedAt, func() *match.Bot { return match.StoredBot(&b.BotSpec) })
+	return v.root().bots.Of(trigger.KeyOf(b), b.UpdatedAt, func() *match.Bot { return match.StoredBot(&b.BotSpec) })
 }
 
 // EvaluatorConfig is the configuration that an Evaluator reads for each attempt.
@@ -148,16 +149,10 @@ func (v *Evaluator) card(ctx context.Context, row *trigger.Effect) (*tracker.Car
 		get = v.view.cardGet
 	}
 	card, err := get(ctx, row.TenantID, row.CardID)
-	if err == nil && isAnother(row, card) {
+	if err == nil && rows.CardRecreated(row, card) {
 		return nil, fmt.Errorf("card %s/%s was deleted and recreated: %w", row.TenantID, row.CardID, tracker.ErrNotFound)
 	}
 	return card, err
-}
-
-// isAnother reports whether the row's card was deleted, and card made under its id.
-func isAnother(row *trigger.Effect, card *tracker.Card) bool {
-	s := row.Event.After
-	return s != nil && s.Incarnation != "" && s.Incarnation != card.Incarnation
 }
 
 // Evaluate makes one attempt at a claimed row. It writes to the row and the card only
@@ -165,23 +160,10 @@ func isAnother(row *trigger.Effect, card *tracker.Card) bool {
 // finds what this one has done.
 func (v *Evaluator) Evaluate(ctx context.Context, row *trigger.Effect) Evaluation {
 	ev := v.evaluate(tracker.WithTraceParent(ctx, row.Event.TraceParent), row)
-	if lookup := (*lookupError)(nil); errors.As(ev.Err, &lookup) {
+	if lookup := (*rows.LookupError)(nil); errors.As(ev.Err, &lookup) {
 		ev.Uncounted = true
 	}
 	return ev
-}
-
-// lookupError marks an error of the store or the configuration, as opposed to one of the
-// bot. The attempt is then not counted.
-type lookupError struct{ error }
-
-func (e *lookupError) Unwrap() error { return e.error }
-
-func lookup(err error) error {
-	if err == nil {
-		return nil
-	}
-	return &lookupError{err}
 }
 
 func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluation {
@@ -204,9 +186,9 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 // checkAndPerform makes an attempt at a launch, a promotion or a `do`.
 func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Evaluation {
 	if err := v.restoreConsumed(ctx, row); err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
-	sub, err := subscriptionOf(ctx, v.Config.Subscriptions(), row)
+	sub, err := rows.Subscription(ctx, v.Config.Subscriptions(), row)
 	switch {
 	case err != nil:
 		return Evaluation{Err: err}
@@ -217,14 +199,14 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	obstacle, checkErr := c.firstObstacle(ctx)
 	if c.acceptedText != nil && !onlyNotifies(row, c.bot) {
 		if c.card, err = c.acceptedText.record(ctx, c.card); err != nil {
-			return Evaluation{Err: lookup(err)}
+			return Evaluation{Err: rows.Lookup(err)}
 		}
 	}
 	if obstacle != nil {
 		return v.applyObstacle(ctx, c, obstacle)
 	}
 	// Also after an error, which may fail the launch and so start then.failed.
-	if err := cmp.Or(lookup(v.followThen(ctx, row, sub)), checkErr); err != nil {
+	if err := cmp.Or(rows.Lookup(v.followThen(ctx, row, sub)), checkErr); err != nil {
 		return Evaluation{Err: err}
 	}
 	return v.perform(ctx, row, sub, c.bot, c.card)
@@ -260,7 +242,7 @@ func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *Obstacle
 	row := c.row
 	if o.screened {
 		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(c.bot.ID)); err != nil {
-			return Evaluation{Err: lookup(err)}
+			return Evaluation{Err: rows.Lookup(err)}
 		}
 		row.Lane = trigger.LaneBot(c.bot.ID)
 	}
@@ -277,7 +259,7 @@ func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *Obstacle
 	// This ends the row. The worker's settle then counts as applied.
 	step := row.CancelStep(*o.departure, v.Board.Clock.Now())
 	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), step); err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	return Evaluation{Outcome: step.Apply(*row).Outcome}
 }
@@ -296,7 +278,7 @@ func (v *Evaluator) close(ctx context.Context, row *trigger.Effect, ev Evaluatio
 	_, err := v.Board.Change(ctx, row.TenantID, row.CardID, func(card *tracker.Card, _ time.Time) (_ *tracker.Card, _ *tracker.BoardEvent, err error) {
 		used = card != nil && !row.ConsumeMarked && card.UsedBy(row.ID)
 		written = writtenBy(row, card)
-		if written == "" && (card == nil || isAnother(row, card)) {
+		if written == "" && (card == nil || rows.CardRecreated(row, card)) {
 			written, err = v.appliedBeforeDeletion(ctx, row)
 		}
 		if used || written != "" || err != nil {
@@ -306,14 +288,14 @@ func (v *Evaluator) close(ctx context.Context, row *trigger.Effect, ev Evaluatio
 	})
 	switch {
 	case err != nil:
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	case written != "":
 		return Evaluation{Outcome: written}
 	case !used:
 		return ev
 	}
 	if err := v.markConsumed(ctx, row); err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	return v.evaluate(ctx, row)
 }
@@ -336,27 +318,7 @@ func cardOf(row *trigger.Effect) *tracker.Card {
 	}
 }
 
-// subscriptionOf returns the row's subscription as it is now, or nil if it was deleted. It
-// returns an error if the subscription needs a newer version: replicas of that version
-// execute the row.
-func subscriptionOf(ctx context.Context, subs trigger.Table[trigger.Subscription], row *trigger.Effect) (*trigger.Subscription, error) {
-	sub, err := subs.Get(ctx, row.TenantID, row.SubscriptionID)
-	switch {
-	case errors.Is(err, tracker.ErrNotFound):
-		return nil, nil
-	case err != nil:
-		return nil, lookup(err)
-	case sub.TenantID != row.TenantID:
-		return nil, permanentError("the effect and its trigger belong to different tenants")
-	}
-	return sub, lookup(trigger.CheckFeatures("trigger "+sub.ID, sub.Requires))
-}
-
 // permanent fails a row without another attempt (W5, retries).
 func permanent(format string, args ...any) Evaluation {
-	return Evaluation{Err: permanentError(format, args...)}
-}
-
-func permanentError(format string, args ...any) error {
-	return &trigger.LaunchError{Permanent: true, Definite: true, Message: fmt.Sprintf(format, args...)}
+	return Evaluation{Err: rows.Permanent(format, args...)}
 }

@@ -14,11 +14,14 @@ import (
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 )
 
 // attempt is one attempt at a claimed row.
 type attempt struct {
-	lane      laneKey
+	lane      rows.Lane
 	row       trigger.Effect
 	evaluator *Evaluator
 	claimedAt time.Time     // when the claim began: the lease counts from then
@@ -34,7 +37,7 @@ type attempt struct {
 func (w *EffectWorker) execute(run *workerRun, a attempt) {
 	release := sync.OnceFunc(func() {
 		if !a.noSlot {
-			w.releaseSlots(a.lane, 1)
+			w.release(admission.Reservation{Lane: a.lane, Slots: 1})
 		}
 	})
 	defer release()
@@ -61,7 +64,7 @@ func (w *EffectWorker) execute(run *workerRun, a attempt) {
 		start := time.Now()
 		ev = evaluateSafely(ctx, a.evaluator, row)
 		ev.Took = time.Since(start)
-		w.slots.recordDuration(a.lane, ev.Took)
+		w.pool.RecordDuration(a.lane, ev.Took)
 	}
 	switch {
 	case ev.HandedOut:
@@ -83,7 +86,7 @@ func (w *EffectWorker) end(run *workerRun, a attempt, ev Evaluation, release fun
 		log.Warn().Msg("effect write rejected, claim no longer held")
 		return
 	}
-	w.recordAnswer(run, a.lane, ev, log)
+	w.recordResponse(run, a.lane, ev, log)
 	s := w.settleFor(row, ev)
 	w.yieldSlot(run.attempts, row, ev.Bot, &s)
 	w.settles <- struct{}{}
@@ -95,7 +98,7 @@ func (w *EffectWorker) end(run *workerRun, a attempt, ev Evaluation, release fun
 	// (W2, fencing; W8, unsafe bots).
 	lease := cmp.Or(w.Lease, LeaseDefault)
 	leaseEnd := a.claimedAt.Add(lease)
-	applied, err := w.settler.settle(&settleRequest{Settle: s, lane: row.Lane, giveUpAt: leaseEnd.Add(lease), hurry: run.attempts.Done()})
+	applied, err := w.settler.Settle(&rows.SettleRequest{Settle: s, Lane: row.Lane, Deadline: leaseEnd.Add(lease), Hurry: run.attempts.Done()})
 	switch {
 	case err != nil:
 		log.Error().Err(err).Msg("worker: the result of an attempt could not be saved; the effect is reclaimed when its lease expires")
@@ -120,7 +123,7 @@ func (w *EffectWorker) hearEnd(ctx context.Context, row *trigger.Effect, ev *Eva
 		return false
 	}
 	if !ev.Bot.Reports || !(&trigger.Run{State: ev.Said.State}).Ended() {
-		if err := w.Runs.links.linkReported(ctx, row, ev.Said.Clean().URL); err != nil {
+		if err := runs.LinkReported(ctx, w.Runs, row, ev.Said); err != nil {
 			log.Warn().Err(err).Msg("worker: the pull request in a bot's response could not be linked to its card")
 		}
 		return false
@@ -174,7 +177,7 @@ func (w *EffectWorker) settleFor(row *trigger.Effect, ev Evaluation) trigger.Set
 	}
 	if row.Slot != "" {
 		if ev.Bot == nil {
-			ev.Bot = w.bots.of(context.Background(), w.Evaluator, laneKey{row.TenantID, row.Lane})
+			ev.Bot = w.bots.of(context.Background(), w.Evaluator, rows.LaneOf(row))
 		}
 		settleSlot(row, ev, &s)
 	}
@@ -225,7 +228,7 @@ func (w *EffectWorker) yieldSlot(ctx context.Context, row *trigger.Effect, bot *
 	if bot == nil || s.Error == nil || s.To != trigger.StatePending || !s.NotBefore.Before(s.DoubtUntil) || s.At.Sub(s.FailingSince) < slotPatience {
 		return
 	}
-	if slots, err := botSlots(ctx, w.Outbox, &w.Logger, bot, s.At); err != nil || len(slots.Free) > 0 {
+	if slots, err := rows.BotSlots(ctx, w.Outbox, &w.Logger, bot, s.At); err != nil || len(slots.Free) > 0 {
 		return
 	}
 	if due, ok, err := w.Outbox.EffectNextDue(ctx, row.TenantID, row.Lane); err == nil && ok && !due.After(s.At) {
@@ -259,7 +262,7 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 	started := !row.DeliveryStartedAt.IsZero()
 	if s.FailingSince = row.FailingSince; s.FailingSince.IsZero() || row.Attempts <= 1 && !ev.Uncounted {
 		s.FailingSince = s.At
-	} else if down := w.downSinceFailure(row); down >= downtimeMin {
+	} else if down := w.downtimeSinceFailure(row); down >= rows.DowntimeMin {
 		s.FailingSince = s.FailingSince.Add(down)
 	}
 	switch {
@@ -309,14 +312,14 @@ func (w *EffectWorker) afterSettle(ctx context.Context, row *trigger.Effect, s t
 		w.Wake()
 	}
 	if (s.To != trigger.StatePending || s.Error == nil) && (!unrivaled || !row.ConsumeMarked) {
-		w.wakeOutranked(ctx, row)
+		w.waker().Outranked(ctx, row)
 	}
 	if s.To != trigger.StatePending {
-		w.wakeNext(ctx, row)
-		w.wakeProgress(ctx, row)
+		w.waker().Next(ctx, *row)
+		w.waker().Progress(ctx, row)
 	}
-	if row.HasThen && w.Runs != nil && (s.Heard != nil || s.To == trigger.StateFailed) {
-		w.Runs.startThen(ctx, row)
+	if w.Runs != nil && (s.Heard != nil || s.To == trigger.StateFailed) {
+		runs.QueueThen(ctx, w.Runs, row)
 	}
 	if s.To.Parked() || s.To == trigger.StateWaiting || s.Announce && row.Left != nil {
 		w.notifyParked()
@@ -339,3 +342,33 @@ func backoff(attempt int, base, limit time.Duration) time.Duration {
 // rejected reports whether the bot has definitely rejected the launch: 4xx except 429. A
 // launch of an unsafe bot is not retried then (W8, unsafe bots).
 func rejected(e *trigger.LaunchError) bool { return e.Status/100 == 4 && e.Status != 429 }
+
+// lender is the Launcher and the Outward for the rows of one lane. While a request waits for its response,
+// the attempt lends its slot to others (admission.Pool.Lend).
+type lender struct {
+	base   *Evaluator
+	pool   *admission.Pool
+	lane   rows.Lane
+	onWait func()
+}
+
+// Launch implements trigger.Launcher.
+func (l *lender) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+	defer l.pool.Lend(l.lane, len(r.Body), l.onWait)()
+	return l.base.Launcher.Launch(ctx, r)
+}
+
+// Write implements trigger.Outward.
+func (l *lender) Write(ctx context.Context, row, launch *trigger.Effect) (trigger.Outcome, time.Duration, error) {
+	defer l.pool.Lend(l.lane, 0, l.onWait)()
+	return l.base.Outward.Write(ctx, row, launch)
+}
+
+// downtimeSinceFailure returns how much downtime the row has had since its latest failure.
+func (w *EffectWorker) downtimeSinceFailure(row *trigger.Effect) time.Duration {
+	run, n := w.running.Load(), len(row.Errors)
+	if run == nil || run.pauses.Load() == nil || n == 0 {
+		return 0
+	}
+	return run.pauses.Load().DowntimeSince(rows.LaneOf(row), row.Errors[n-1].At, w.Clock.Now())
+}

@@ -26,9 +26,8 @@ func MatchAll(subs []trigger.Subscription, clock trigger.Clock) func(e *trigger.
 
 // InUse returns how many slots are taken, and how many rows wait for a slot.
 func (w *EffectWorker) InUse() (busy, queued int) {
-	w.slots.mu.Lock()
-	defer w.slots.mu.Unlock()
-	return w.slots.busy, w.slots.queued
+	g := w.pool.Gauges()
+	return g.Busy, g.Queued
 }
 
 // Preclaim preclaims rows and cancels the preclaim.

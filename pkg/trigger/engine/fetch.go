@@ -5,13 +5,13 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 const (
@@ -60,9 +60,9 @@ func (w *EffectWorker) Fetch(ctx context.Context, bot *trigger.Bot, f Fetch) ([]
 	if err != nil || f.Busy {
 		return nil, err
 	}
-	key := laneKey{bot.TenantID, trigger.LaneBot(bot.ID)}
+	key := rows.Lane{TenantID: bot.TenantID, Name: trigger.LaneBot(bot.ID)}
 	for repeated := true; ; {
-		woken := w.pulls.wait(key)
+		woken := w.pulls.Wait(key)
 		// What was claimed has to be handed out, also if the time is over meanwhile.
 		got, err := w.fetch(context.WithoutCancel(ctx), bot, f, &repeated)
 		if err != nil || len(got) > 0 {
@@ -145,7 +145,7 @@ func (w *EffectWorker) makeRoom(ctx context.Context, bot *trigger.Bot) error {
 // whose answer was lost. It stays set until fetch has looked for them, which it can't right after a failover.
 func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, repeated *bool) ([]Fetched, error) {
 	lane := trigger.Lane{TenantID: bot.TenantID, Lane: trigger.LaneBot(bot.ID)}
-	key := laneKey{lane.TenantID, lane.Lane}
+	key := rows.Lane{TenantID: lane.TenantID, Name: lane.Lane}
 	run := w.running.Load()
 	if run == nil || !run.enter() {
 		return nil, nil
@@ -159,7 +159,7 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	if due, ok, err := w.Outbox.EffectNextDue(ctx, bot.TenantID, lane.Lane); err != nil || !*repeated && (!ok || due.After(p.Now)) {
 		return nil, err
 	}
-	if w.slots.isHeld(key, began) { // the pauses that were last read may not say so yet
+	if w.pool.Holds(key) { // the pauses that were last read may not say so yet
 		return nil, nil
 	}
 	if paused, err := w.isPaused(ctx, run, key, p.Now); err != nil || paused {
@@ -170,7 +170,7 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 		return nil, err
 	}
 	p.Worker, p.ClaimID, p.Limit, p.LeaseEnd = f.Instance, "fetch-"+f.ID, f.Max, p.Now.Add(fetchLease)
-	var rows []trigger.Effect
+	var claimed []trigger.Effect
 	// Of a fetch that is not repeated, what is claimed has had its attempt, whose result is being saved.
 	for i := range holders {
 		if h := &holders[i]; *repeated && h.State == trigger.StateClaimed && h.ClaimID == p.ClaimID { // the answer was lost
@@ -178,21 +178,21 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 			if err != nil {
 				return nil, err
 			}
-			rows = append(rows, *row)
+			claimed = append(claimed, *row)
 		}
 		p.NotCards[holders[i].CardID] = true
 	}
 	*repeated = false
-	if len(rows) == 0 {
+	if len(claimed) == 0 {
 		if err := w.route(ctx, bot, f, &p); err != nil {
 			return nil, err
 		}
 		delete(p.NotCards, "") // launches without a card may run at the same time
-		if rows, _, err = w.claimSlots(ctx, p, bot); err != nil || len(rows) == 0 {
+		if claimed, _, err = w.claimSlots(ctx, p, bot); err != nil || len(claimed) == 0 {
 			return nil, err
 		}
 	}
-	return w.handOut(ctx, run, bot, rows, began)
+	return w.handOut(ctx, run, bot, claimed, began)
 }
 
 // route limits a claim to the instance's people, and excludes the cards that other instances keep. Of two
@@ -217,53 +217,39 @@ func (w *EffectWorker) route(ctx context.Context, bot *trigger.Bot, f Fetch, p *
 }
 
 // handOut makes an attempt at each claimed row, and returns the launches.
-func (w *EffectWorker) handOut(ctx context.Context, run *workerRun, bot *trigger.Bot, rows []trigger.Effect, claimedAt time.Time) (out []Fetched, err error) {
+func (w *EffectWorker) handOut(ctx context.Context, run *workerRun, bot *trigger.Bot, claimed []trigger.Effect, claimedAt time.Time) (out []Fetched, err error) {
 	// Each instance claims before it reads. So of two that claim launches of one card at the same
 	// time, at least one sees the other, and hands its own back.
 	holders, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID, Fields: []string{"card_id"}})
 	if err != nil {
 		return nil, err
 	}
-	lane := laneKey{bot.TenantID, trigger.LaneBot(bot.ID)}
-	v := w.Evaluator.forClaim(rows)
+	lane := rows.Lane{TenantID: bot.TenantID, Name: trigger.LaneBot(bot.ID)}
+	v := w.Evaluator.forClaim(claimed)
 	v.handOut = func(r trigger.LaunchRequest) { out = append(out, Fetched{r.Key, r.Attempt, r.Generation, r.Body}) }
-	for i, row := range rows {
+	for i, row := range claimed {
 		a := attempt{lane: lane, row: row, evaluator: v, claimedAt: claimedAt, bot: bot, within: fetchDeadline}
 		if row.CardID != "" && slices.ContainsFunc(holders, func(o trigger.Effect) bool {
-			return o.CardID == row.CardID && o.ID != row.ID && !slices.ContainsFunc(rows[i+1:], func(r trigger.Effect) bool { return r.ID == o.ID })
+			return o.CardID == row.CardID && o.ID != row.ID && !slices.ContainsFunc(claimed[i+1:], func(r trigger.Effect) bool { return r.ID == o.ID })
 		}) {
 			a.wait = rand.N(fetchPoll) + 1 //nolint:gosec // jitter is no secret
 		}
-		w.slots.take(lane)
+		w.pool.Take(lane)
 		w.execute(run, a)
 	}
 	return out, nil
 }
 
-// signals wakes all who wait for a lane. The zero value is ready.
-type signals struct {
-	mu    sync.Mutex
-	lanes map[laneKey]chan struct{}
-}
-
-// wait returns a channel that the next send closes.
-func (s *signals) wait(lane laneKey) <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.lanes == nil {
-		s.lanes = make(map[laneKey]chan struct{})
+// isPaused reports whether a lane is paused. It reads the pauses if the loop has not done so lately.
+func (w *EffectWorker) isPaused(ctx context.Context, run *workerRun, lane rows.Lane, now time.Time) (_ bool, err error) {
+	pauses := run.pauses.Load()
+	if pauses == nil {
+		return true, nil // nothing is claimed before the first round
 	}
-	if s.lanes[lane] == nil {
-		s.lanes[lane] = make(chan struct{})
+	if pauses.Stale(now) {
+		if pauses, err = rows.ReadPauses(ctx, w.Pauses, w.Clock, nil); err != nil {
+			return false, err
+		}
 	}
-	return s.lanes[lane]
-}
-
-func (s *signals) send(lane laneKey) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if ch := s.lanes[lane]; ch != nil {
-		close(ch)
-		delete(s.lanes, lane)
-	}
+	return pauses.Covers(lane, now), nil
 }

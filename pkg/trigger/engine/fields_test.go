@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -44,47 +43,6 @@ func TestFields_Evaluator(t *testing.T) {
 	})
 }
 
-func TestFields_Slots(t *testing.T) {
-	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
-		for i := range w.Bots {
-			slots, err := botSlots(t.Context(), w.Store, new(zerolog.Nop()), &w.Bots[i], w.Store.Now())
-			slots.Over = nil
-			see(slots, err)
-		}
-		see(w.Stored(t.Context()))
-	})
-}
-
-func TestFields_ChecksOfWrites(t *testing.T) {
-	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
-		e := engineOf(w)
-		for i := range w.Rows {
-			err := checkSkipped(t.Context(), w.Store, w.Rows[i:i+1], trigger.Step{From: trigger.States()}, 0)
-			see(err != nil, nil)
-		}
-		see(e.Worker.claimedBy(t.Context(), partialrows.Tenant, "claim1"))
-		see(nil, e.Announcer.markMadeGood(t.Context(), w.Rows))
-		see(w.Stored(t.Context()))
-	})
-}
-
-func TestFields_Causes(t *testing.T) {
-	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
-		for _, cardID := range partialrows.Cards {
-			see(InheritedCause(t.Context(), w.Store, partialrows.Tenant, partialrows.Board, cardID, w.Store.Now()))
-		}
-	})
-}
-
-func TestFields_Scheduler(t *testing.T) {
-	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
-		scheduler := engineOf(w).Scheduler
-		for _, row := range w.Rows {
-			see(scheduler.busy(t.Context(), &w.Subs[2], row.Event.EID))
-		}
-	})
-}
-
 func TestFields_StormGuard(t *testing.T) {
 	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
 		g := &guarding{Tail: engineOf(w).Tail, tenantID: partialrows.Tenant, cursor: int64(len(w.Rows))}
@@ -98,29 +56,6 @@ func TestFields_StormGuard(t *testing.T) {
 	})
 }
 
-func TestFields_Runs(t *testing.T) {
-	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
-		ctx := t.Context()
-		runs := engineOf(w).Runs
-		begin := trigger.SetField("state", trigger.StateRunning) // it applies to no row
-		for _, row := range w.Rows {
-			_, err := runs.apply(ctx, &row, begin, &w.Bots[1], false)
-			see(errors.Is(err, trigger.ErrStop), nil)
-		}
-		for _, cardID := range partialrows.Cards {
-			comment := &trigger.Event{TenantID: partialrows.Tenant, BoardEvent: tracker.BoardEvent{
-				CardID: cardID, CommentID: "comment", At: w.Store.Now(), Comment: &tracker.CommentText{Text: "The first one"},
-			}}
-			see(runs.deliver(ctx, comment, nil))
-			stored, err := w.Stored(ctx)
-			see(stored, err)
-			_, err = w.Store.EffectUpdateMany(ctx, stored, trigger.SetField("state", trigger.StateDone, trigger.StateRunning))
-			require.NoError(t, err)
-			see(runs.deliver(ctx, comment, nil)) // again, after the runs have ended
-		}
-	})
-}
-
 func TestFields_Approvals(t *testing.T) {
 	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
 		v := engineOf(w).Worker.Evaluator
@@ -129,5 +64,11 @@ func TestFields_Approvals(t *testing.T) {
 			err := check.searchHistory(t.Context())
 			see(check.approvals, err)
 		}
+	})
+}
+
+func TestFields_Claims(t *testing.T) {
+	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
+		see(engineOf(w).Worker.claimedBy(t.Context(), partialrows.Tenant, "claim1"))
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -22,7 +23,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	if row.Lane == trigger.LanePromotions { // its subscription was changed: now it waits for the bot
 		row.Lane = trigger.LaneBot(bot.ID)
 		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(bot.ID))
-		return Evaluation{Wait: time.Millisecond, Err: lookup(err)}
+		return Evaluation{Wait: time.Millisecond, Err: rows.Lookup(err)}
 	}
 	if bot.MaxRunning() > 0 && row.Slot == "" {
 		// It was claimed with an outdated copy of the bot (W13, limits).
@@ -32,32 +33,30 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	if row.Plan != nil && row.Plan.Promote == nil {
 		rendered = "" // the plan has it
 	}
-	request := trigger.LaunchRequest{
-		Key: row.IdempotencyKey(), Attempt: row.Attempts, Generation: row.Generation, Bot: bot.BotSpec, Body: v.Reports.Fill(row, bot, body),
-		TenantID: row.TenantID, EffectID: row.ID, SubscriptionID: row.SubscriptionID, BotID: bot.ID, TraceParent: row.Event.TraceParent,
-	}
+	request := rows.Request(row, bot)
+	request.Body = v.Reports.Fill(row, bot, body)
 	if bot.Kind == trigger.BotPull && v.handOut == nil { // the instance that fetched it never reported: let others fetch it
 		return Evaluation{Wait: time.Millisecond, Bot: bot}
 	}
 	if wait, err := v.countForDay(ctx, row); wait > 0 || err != nil {
-		return Evaluation{Wait: wait, Err: lookup(err), Rendered: rendered, Bot: bot}
+		return Evaluation{Wait: wait, Err: rows.Lookup(err), Rendered: rendered, Bot: bot}
 	}
 	if bot.Kind == trigger.BotPull {
 		if rendered != "" && row.Rendered == "" {
 			if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.RenderStep(rendered)); err != nil {
-				return Evaluation{Err: lookup(err)}
+				return Evaluation{Err: rows.Lookup(err)}
 			}
 		}
 		v.handOut(request)
 		return Evaluation{HandedOut: true}
 	}
-	secret, next, err := openSecrets(v.Sealer, bot)
+	secret, next, err := rows.OpenSecrets(v.Sealer, bot)
 	if err != nil {
-		return Evaluation{Err: lookup(fmt.Errorf("open the secret of bot %s: %w", bot.ID, err)), Rendered: rendered}
+		return Evaluation{Err: rows.Lookup(fmt.Errorf("open the secret of bot %s: %w", bot.ID, err)), Rendered: rendered}
 	}
 	judge, err := v.bot(bot).Judge()
 	if err != nil {
-		return Evaluation{Err: permanentError("bot %s: %v", bot.Name(), err), Rendered: rendered}
+		return Evaluation{Err: rows.Permanent("bot %s: %v", bot.Name(), err), Rendered: rendered}
 	}
 	if row.Replay == trigger.ReplayUnsafe || bot.Unsafe() {
 		// If the bot was safe until now, an earlier attempt may have sent the launch
@@ -73,7 +72,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 			return Evaluation{Err: err}
 		case err != nil:
 			// Nothing was sent. If the start was saved nevertheless, the settle removes it.
-			return Evaluation{Err: lookup(fmt.Errorf("save the start of the delivery: %w", err)), Rendered: rendered}
+			return Evaluation{Err: rows.Lookup(fmt.Errorf("save the start of the delivery: %w", err)), Rendered: rendered}
 		case unconfirmed:
 			return Evaluation{Reconcile: true}
 		}
@@ -94,25 +93,11 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	return ev
 }
 
-// openSecrets opens the secrets that sign the bot's launches. next is nil unless the secret
-// is being rotated.
-func openSecrets(sealer trigger.Sealer, bot *trigger.Bot) (secret, next []byte, err error) {
-	if bot.Secret == "" {
-		return nil, nil, nil
-	}
-	owner := trigger.BotOwner(bot.TenantID, bot.ID)
-	if secret, err = sealer.Open(owner, bot.Secret); err != nil || bot.NextSecret == "" {
-		return secret, nil, err
-	}
-	next, err = sealer.Open(owner, bot.NextSecret)
-	return secret, next, err
-}
-
 // args returns the subscription's args for the row's event and its card, which may be nil.
 func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (map[string]string, error) {
 	args, err := v.matcher(s).LaunchArgs(&row.Event, card)
 	if err != nil {
-		return nil, permanentError("%v", err)
+		return nil, rows.Permanent("%v", err)
 	}
 	return args, nil
 }
@@ -130,13 +115,13 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	if b.Body != "" {
 		text, err := v.bot(b).Body(&match.Launch{Event: &row.Event, Card: card, Args: args, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row), Conversation: conversation.Transcript()})
 		if err != nil {
-			return "", permanentError("bot %s: %v", b.Name(), err)
+			return "", rows.Permanent("bot %s: %v", b.Name(), err)
 		}
 		return text, nil
 	}
 	vars, err := v.matcher(s).LaunchVars(&row.Event, card)
 	if err != nil {
-		return "", permanentError("%v", err)
+		return "", rows.Permanent("%v", err)
 	}
 	if len(vars) == 0 && v.sharedWithOldVersion(row) {
 		vars = nil
@@ -164,7 +149,7 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	if b.Kind == trigger.BotSlack && event.ToColumn != "" {
 		board, err := v.Config.Boards().Get(ctx, row.TenantID, event.BoardID)
 		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
-			return "", lookup(err)
+			return "", rows.Lookup(err)
 		}
 		body.Event.ColumnNames = map[string]string{event.ToColumn: board.ColumnTitle(event.ToColumn)}
 		if event.FromColumn != "" {
@@ -311,4 +296,15 @@ func (v *Evaluator) uncountLaunch(ctx context.Context, tenantID, day string) err
 		}
 	}
 	return tracker.ErrConflict
+}
+
+// conversation returns the conversation for a launch. The card's comments are included only for a
+// bot that takes part in it: one that may read them, has asked, or is launched by a comment.
+func (v *Evaluator) conversation(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, card *tracker.Card) (trigger.Conversation, error) {
+	takesPart := bot.Allows(trigger.RightRead) || len(row.Answers()) > 0 || row.Event.Comment != nil
+	if card == nil || card.CommentCount == 0 || !takesPart {
+		return trigger.NewConversation(row, nil), nil
+	}
+	comments, err := v.Board.Comments(ctx, card)
+	return trigger.NewConversation(row, comments), rows.Lookup(err)
 }

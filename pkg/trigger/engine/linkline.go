@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // A custom event finds its card on arrival, but the action that creates the card may still be queued. So
@@ -18,14 +18,11 @@ import (
 // that names the link joins it as a row of KindEvent. When that is the first, it looks for the card again,
 // and fires the triggers that depend on it (E8, one card for a link).
 
-// tailPatience is how long Send waits for the tail before it rejects an event whose card does not exist.
-const tailPatience = 2 * time.Second
-
 // awaitsCard reports whether an event has to be matched again once earlier actions have created its card.
 // earlier has the rows of the batch's previous events. After an error it reports true, so that the
 // event's row repeats the reads, and the log continues.
 func (t *Tail) awaitsCard(ctx context.Context, e *trigger.Event, earlier []trigger.Effect, subs *compiledSet) bool {
-	if e.CardRef == "" || !subs.createsLinks || !t.events.hasLines() {
+	if e.CardRef == "" || !subs.createsLinks || !t.finder.HasLines() {
 		return false
 	}
 	if e.LateComment == "" && !slices.ContainsFunc(subs.byKind[e.Kind], func(m *activeSubscription) bool { return m.DependsOnCard(e) }) {
@@ -37,11 +34,11 @@ func (t *Tail) awaitsCard(ctx context.Context, e *trigger.Event, earlier []trigg
 		return true
 	}
 	// The line is read first: a row that has left it has created its card.
-	line, err := ReadLine(ctx, t.Outbox, e.TenantID, key)
+	line, err := rows.ReadLine(ctx, t.Outbox, e.TenantID, key)
 	if err != nil || len(line) > 0 && line[0].ID < e.ID() {
 		return true
 	}
-	card, err := t.events.findCard(ctx, e.TenantID, e.CardRef, e.Seq)
+	card, err := t.finder.Find(ctx, e.TenantID, e.CardRef, e.Seq)
 	return err != nil || card != nil && card.ID != e.CardID
 }
 
@@ -55,75 +52,17 @@ func awaitingRow(e *trigger.Event, now time.Time) trigger.Effect {
 	}
 }
 
-// findAgain gives the event of a row the card that it names now, and adds its comment there.
-func (x Events) findAgain(ctx context.Context, row *trigger.Effect, e *trigger.Event) error {
-	if e.CardRef == "" || !x.hasLines() {
-		return nil
-	}
-	card, err := x.findCard(ctx, e.TenantID, e.CardRef, e.Seq)
-	if card == nil || card.ID == e.CardID {
-		return err
-	}
-	setCard(e, card)
-	if e.LateComment == "" {
-		return nil
-	}
-	return x.comment(ctx, e.TenantID, card.ID, tracker.Comment{ID: derivedID(row), Actor: e.Actor, At: e.At, Body: e.LateComment})
-}
-
-// hasLines reports whether the store has the indexes that the lines of links need.
-func (x Events) hasLines() bool {
-	_, links := x.Store.(trigger.LinkIndex)
-	_, queues := x.Store.(trigger.QueueIndex)
-	return links && queues
-}
-
-// expectsCard reports whether a card with the link exists, or an earlier event's action has yet to create it.
-func (x Events) expectsCard(ctx context.Context, tenantID, link string) (bool, error) {
-	if !x.hasLines() {
-		return false, nil
-	}
-	if err := x.awaitTail(ctx, tenantID); err != nil {
-		return false, err
-	}
-	line, err := ReadLine(ctx, x.Store, tenantID, trigger.LinkOrderKey(link))
-	if err != nil || len(line) > 0 {
-		return err == nil, err
-	}
-	card, err := x.findCard(ctx, tenantID, link, laterSeq)
-	return card != nil, err
-}
-
-// awaitTail waits until the events that the log has now are matched, for up to tailPatience.
-func (x Events) awaitTail(ctx context.Context, tenantID string) error {
-	var last int64
-	deadline := time.Now().Add(tailPatience)
-	for range retry.Attempts(ctx) {
-		head, err := x.Store.HeadGet(ctx, tenantID)
-		if errors.Is(err, tracker.ErrNotFound) {
-			break
-		}
-		if err != nil {
-			return err
-		}
-		if last = cmp.Or(last, head.Seq); head.Cursor >= last || time.Now().After(deadline) {
-			break
-		}
-	}
-	return nil
-}
-
 // skipDuplicate returns OutcomeCardExists if the row's action would create a second unfinished card with
 // the link that its event names. It returns nil if the action may create its card.
 func (v *Evaluator) skipDuplicate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) *Evaluation {
 	// With a plan, an earlier attempt has passed this check.
-	if row.Cue != nil || row.Plan != nil || v.Tail == nil || !v.Tail.events.hasLines() || !v.matcher(sub).CreatesNamedCard(&row.Event) {
+	if row.Cue != nil || row.Plan != nil || v.Tail == nil || !v.Tail.finder.HasLines() || !v.matcher(sub).CreatesNamedCard(&row.Event) {
 		return nil
 	}
 	// Actions that had failed or awaited approval may have returned to their line together.
-	switch line, err := ReadLine(ctx, v.Outbox, row.TenantID, trigger.LinkOrderKey(row.Event.CardRef)); {
+	switch line, err := rows.ReadLine(ctx, v.Outbox, row.TenantID, trigger.LinkOrderKey(row.Event.CardRef)); {
 	case err != nil:
-		return &Evaluation{Err: lookup(err)}
+		return &Evaluation{Err: rows.Lookup(err)}
 	case len(line) > 0 && line[0].State.Live() && line[0].ID < row.Event.ID():
 		return &Evaluation{Wait: turnWait(row, v.Board.Clock.Now())}
 	}
@@ -140,7 +79,7 @@ func (v *Evaluator) skipDuplicate(ctx context.Context, row *trigger.Effect, sub 
 	}
 	switch {
 	case err != nil:
-		return &Evaluation{Err: lookup(err)}
+		return &Evaluation{Err: rows.Lookup(err)}
 	case card != nil:
 		return &Evaluation{Outcome: trigger.OutcomeCardExists}
 	}
@@ -150,7 +89,7 @@ func (v *Evaluator) skipDuplicate(ctx context.Context, row *trigger.Effect, sub 
 // unfinishedCard returns an unfinished card on a board that has the link which the row's event names, or
 // nil. The event's own cards don't count. Nor do those of a board on which no card can be finished.
 func (v *Evaluator) unfinishedCard(ctx context.Context, row *trigger.Effect, boardID string) (*tracker.Card, error) {
-	cards, err := Links{Store: v.Tail.events.Store}.Cards(ctx, row.TenantID, row.Event.CardRef)
+	cards, err := Links{Store: v.Tail.finder.Store}.Cards(ctx, row.TenantID, row.Event.CardRef)
 	if err != nil || len(cards) == 0 {
 		return nil, err
 	}
@@ -175,15 +114,15 @@ func (v *Evaluator) mayBeMoved(ctx context.Context, row *trigger.Effect, card *t
 	if err != nil || head.Cursor < row.EventSeq-1 { // rows are complete only up to the cursor
 		return err == nil, err
 	}
-	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{
-		TenantID: row.TenantID, CardIDs: []string{card.ID}, States: unfinishedStates, Newest: true, AfterID: row.Event.ID(), Limit: causeRows,
+	ofCard, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{
+		TenantID: row.TenantID, CardIDs: []string{card.ID}, States: rows.Unfinished, Newest: true, AfterID: row.Event.ID(), Limit: rows.RecentMax,
 		Fields: []string{"state", "reason", "subscription_id"},
 	})
 	if err != nil {
 		return false, err
 	}
-	for i := range rows {
-		o := &rows[i]
+	for i := range ofCard {
+		o := &ofCard[i]
 		paused := o.State == trigger.StateHeld && slices.Contains(trigger.PauseReasons(), o.Reason)
 		if !o.State.Live() && !o.AwaitsTurn() && !paused {
 			continue

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,73 +9,8 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
-
-// If several rows of an event want the same one-shot label, the best-ranked row comes
-// first and the others wait for its end (W7, one-shot labels). Each settle of a row wakes
-// the rows that need not wait any more, and so does a worker after it has made a row
-// wait. If both happen concurrently, at least one of them sees what the other wrote.
-
-// outranked reports whether the row has to wait for one of the event's rows. It does not
-// wait for a pending row whose subscription was stopped, because that row won't launch.
-func outranked(ctx context.Context, subs trigger.Table[trigger.Subscription], row *trigger.Effect, rows []trigger.Effect) bool {
-	wanted := tracker.InFold(row.Consume)
-	return slices.ContainsFunc(rows, func(o trigger.Effect) bool {
-		if !o.State.Live() && !o.AwaitsTurn() || !RanksBefore(&o, row) || !slices.ContainsFunc(o.Consume, wanted) {
-			return false
-		}
-		if o.State == trigger.StateClaimed {
-			return true
-		}
-		sub, err := subscriptionOf(ctx, subs, &o)
-		return err != nil || o.Fate(sub).State == trigger.StatePending
-	})
-}
-
-// WakeOutranked makes rows of the same event due that waited for a better-ranked row and
-// need not wait any more. It reports whether there were any.
-func WakeOutranked(
-	ctx context.Context, outbox trigger.EffectOutbox, lanes trigger.Lanes, subs trigger.Table[trigger.Subscription], clock trigger.Clock, row *trigger.Effect,
-) (woke bool, err error) {
-	if len(row.Consume) == 0 {
-		return false, nil
-	}
-	rows, err := outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)})
-	if err != nil {
-		return false, err
-	}
-	now, marks := clock.Now(), LaneMarks{}
-	var due []trigger.Effect
-	for i := range rows {
-		o := &rows[i]
-		waits := o.ID != row.ID && o.State == trigger.StatePending && len(o.Consume) > 0 && !o.ConsumeMarked && o.NotBefore.After(now)
-		if waits && !backsOff(o) && !outranked(ctx, subs, o, rows) {
-			due = append(due, *o)
-			marks.at(o.TenantID, o.Lane, now)
-		}
-	}
-	if len(due) == 0 {
-		return false, nil
-	}
-	// The update may be applied even if it returns an error, so the lanes are marked in any case.
-	_, err = updateAsRead(ctx, outbox, due, trigger.DueStep(now))
-	return true, errors.Join(err, markLanes(ctx, lanes, marks.List()))
-}
-
-// backsOff reports whether the row waits after a failed attempt, and not for another row.
-func backsOff(e *trigger.Effect) bool {
-	n := len(e.Errors)
-	return n > 0 && !e.Errors[n-1].At.Before(e.UpdatedAt)
-}
-
-func (w *EffectWorker) wakeOutranked(ctx context.Context, row *trigger.Effect) {
-	wake := func(ctx context.Context) (bool, error) {
-		return WakeOutranked(ctx, w.Outbox, w.Lanes, w.Evaluator.Config.Subscriptions(), w.Clock, row)
-	}
-	if err := w.wakeRows(ctx, wake); err != nil {
-		w.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: effects that waited for this one could not be woken; will retry")
-	}
-}
 
 // WantedLabels returns those of the row's one-shot labels that were on the card at its
 // event.
@@ -123,11 +57,6 @@ func byPerson(e *trigger.Effect) bool {
 	return n > 0 && slices.Contains([]trigger.Action{trigger.ActionReplay, trigger.ActionRerun, trigger.ActionForce}, e.History[n-1].Action)
 }
 
-// RanksBefore reports whether o comes before row if both want the same label.
-func RanksBefore(o, row *trigger.Effect) bool {
-	return cmp.Or(cmp.Compare(o.Rank, row.Rank), cmp.Compare(o.SubscriptionID, row.SubscriptionID)) < 0
-}
-
 // restoreConsumed marks the row as consumed if its label was used for it. An earlier
 // attempt may have ended between the write of the card and that of the row (W7, one-shot
 // labels).
@@ -164,7 +93,7 @@ func (v *Evaluator) markConsumed(ctx context.Context, row *trigger.Effect) error
 func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, screened *tracker.Card) Evaluation {
 	if row.Job().ForBot() && sub.Mode != trigger.ModePromote { // a launch that must wait for the next day consumes no label
 		if wait, err := v.countForDay(ctx, row); wait > 0 || err != nil {
-			return Evaluation{Wait: wait, Err: lookup(err), Bot: bot}
+			return Evaluation{Wait: wait, Err: rows.Lookup(err), Bot: bot}
 		}
 	}
 	var outcome trigger.Outcome
@@ -199,14 +128,14 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 		return Evaluation{Err: le} // no plan could be made, and no label was used
 	}
 	if err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	if outcome != "" {
 		v.uncountForDay(ctx, row)
 		return v.close(ctx, row, Evaluation{Outcome: outcome})
 	}
 	if err := v.markConsumed(ctx, row); err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	return v.launchByPlan(ctx, row, sub, bot)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -30,7 +31,7 @@ func screenEarly(row *trigger.Effect, sub *trigger.Subscription, m *match.Matche
 	if account.Presumed == tracker.Outsider || bot.Kind == trigger.BotPull || sub.Approve {
 		row.Lane = trigger.LanePromotions
 		row.AnnounceAt = time.Time{}
-		setFate(row, sub)
+		rows.SetFate(row, sub)
 	}
 }
 
@@ -40,7 +41,7 @@ func (t *Tail) screenEarly(row *trigger.Effect, m *match.Matcher) {
 		return
 	}
 	screenEarly(row, m.Subscription(), m, func(string) *trigger.Bot {
-		return t.Worker.bots.of(context.Background(), t.Worker.Evaluator, laneKey{row.TenantID, row.Lane})
+		return t.Worker.bots.of(context.Background(), t.Worker.Evaluator, rows.LaneOf(row))
 	})
 }
 
@@ -56,8 +57,8 @@ func (v *Evaluator) replacedWhileHeld(ctx context.Context, row *trigger.Effect) 
 	if release.Action != trigger.ActionRelease || release.Reason != trigger.ReasonOutsider && release.Reason != trigger.ReasonOutsiderEdit {
 		return false, nil
 	}
-	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}, AfterID: row.ID, Limit: causeRows}.Select(trigger.ViewStatus))
-	return slices.ContainsFunc(rows, func(o trigger.Effect) bool {
+	found, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}, AfterID: row.ID, Limit: rows.RecentMax}.Select(trigger.ViewStatus))
+	return slices.ContainsFunc(found, func(o trigger.Effect) bool {
 		return o.SubscriptionID == row.SubscriptionID && o.Job() != trigger.JobThen && countsForCard(&o) && !isUnscreened(&o)
 	}), err
 }
@@ -68,7 +69,7 @@ func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.
 	v, row, bot := c.v, c.row, c.bot
 	event := row.Event
 	if text != nil && (!row.Job().ForBot() || len(text.approvals) == 0) {
-		event.Account = accountOf(row, text.text)
+		event.Account = rows.AccountOf(row, text.text)
 	}
 	if text != nil && !event.Account.IsZero() && authorChoosesColumn(text.text) {
 		event.Account.ChoosesColumn = true
@@ -93,7 +94,7 @@ func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.
 		if reason, err := text.hold(ctx, bot.Kind); reason != "" || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: reason}, err
 		}
-	case editedSinceDecision(row, text.text) && (policy != trigger.OutsidersAllow || !allowsEdits(row, text.m.Subscription(), bot.Kind, text.text)):
+	case rows.EditedSinceDecision(row, text.text) && (policy != trigger.OutsidersAllow || !allowsEdits(row, text.m.Subscription(), bot.Kind, text.text)):
 		if outsider, err := v.isOutsider(ctx, row.TenantID, text.text.TextAuthor()); outsider || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsiderEdit}, err
 		}
@@ -101,29 +102,10 @@ func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.
 	return trigger.Fate{State: trigger.StatePending}, nil
 }
 
-// accountOf returns who caused the row. If the card was found to meet the conditions of a timer,
-// nobody knows who made it so: it may have been the card's author.
-func accountOf(row *trigger.Effect, card *tracker.Card) tracker.Account {
-	if k := row.Event.Kind; card != nil && (k == trigger.KindTimerStarted || k == tracker.KindImported) {
-		return card.Author
-	}
-	return row.Event.Account
-}
-
 // authorChoosesColumn reports whether the card's tracker lets outsiders choose the column. Cards and events of
 // 0.3.0 don't record that, and of its trackers only GitHub does not.
 func authorChoosesColumn(card *tracker.Card) bool {
 	return card.Author.ChoosesColumn || card.OpenedBy == "" && card.External != nil && !tracker.IsGitHub(card.External.Provider)
-}
-
-// editedSinceDecision reports whether a possible outsider has edited the card after the row's event, or
-// after a person approved the row. An event that asks for an approval is no decision: its
-// notification must not be held in turn.
-func editedSinceDecision(row *trigger.Effect, card *tracker.Card) bool {
-	if approval := row.Approval(); approval != nil {
-		return card.AuthorEdit.Rev > max(approval.CardRev, row.CardRev)
-	}
-	return row.Event.Kind != trigger.KindEffectHeld && card.AuthorEdit.Follows(&row.Event.BoardEvent)
 }
 
 // allowsEdits reports whether a subscription that allows outsiders' events also allows their
@@ -147,30 +129,6 @@ func (v *Evaluator) isOutsider(ctx context.Context, tenantID string, a tracker.A
 	return trust == tracker.Outsider, nil
 }
 
-// inheritAccount attributes an event that a row causes to the person who caused the row, unless
-// somebody has approved the row. A subscription that allows outsiders does not vouch for them to the
-// next one. For routing, the event is that person's in any case.
-func inheritAccount(e *tracker.BoardEvent, row *trigger.Effect) {
-	e.OnBehalfOf = row.Person
-	if row.Approval() == nil {
-		e.Account = row.Event.Account
-		e.TrackerAt = row.Event.TrackerAt
-	}
-}
-
-// inheritAuthor attributes a change that a row's action or run makes to the author of the row's card,
-// unless a decision covers the card's text (W15, outsiders). It follows inheritAccount. card may be nil.
-func inheritAuthor(e *tracker.BoardEvent, row *trigger.Effect, card *tracker.Card) {
-	if card == nil || card.TextAuthor().IsZero() || e.Account.Presumed == tracker.Outsider {
-		return
-	}
-	byAuthor := !card.Author.IsZero() && accountOf(row, card).Login == card.Author.Login
-	undecided := row.Approval() == nil && (row.Event.Kind == trigger.KindEffectHeld || byAuthor)
-	if undecided || editedSinceDecision(row, card) {
-		e.Account = card.TextAuthor()
-	}
-}
-
 // errEdited says that the card's author edited it during an attempt.
 var errEdited = errors.New("the card was edited during the attempt")
 
@@ -180,20 +138,20 @@ const rescreenMax = 100
 // Rescreen has workers check the card's pending launches now, after an outsider's edit. Every
 // attempt checks them anyway, but a launch that waits for its bot would not show the hold before.
 func Rescreen(ctx context.Context, store trigger.Store, card *tracker.Card) error {
-	rows, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: card.TenantID, CardIDs: []string{card.ID}, Newest: true, Limit: rescreenMax})
+	found, err := store.EffectList(ctx, trigger.EffectQuery{TenantID: card.TenantID, CardIDs: []string{card.ID}, Newest: true, Limit: rescreenMax})
 	if err != nil {
 		return err
 	}
-	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool {
-		return !row.Job().ForBot() || row.State != trigger.StatePending || row.Slot != "" || !editedSinceDecision(&row, card)
+	found = slices.DeleteFunc(found, func(row trigger.Effect) bool {
+		return !row.Job().ForBot() || row.State != trigger.StatePending || row.Slot != "" || !rows.EditedSinceDecision(&row, card)
 	})
-	if len(rows) == 0 {
+	if len(found) == 0 {
 		return nil
 	}
-	marks := LaneMarks{}
-	for i := range rows {
-		marks.at(card.TenantID, trigger.LanePromotions, rows[i].NotBefore)
+	marks := rows.LaneMarks{}
+	for i := range found {
+		marks.Due(card.TenantID, trigger.LanePromotions, found[i].NotBefore)
 	}
-	_, err = updateAsRead(ctx, store, rows, trigger.RescreenStep())
-	return errors.Join(err, markLanes(ctx, store, marks.List()))
+	_, err = rows.UpdateAsRead(ctx, store, found, trigger.RescreenStep())
+	return errors.Join(err, rows.MarkLanes(ctx, store, marks.List()...))
 }

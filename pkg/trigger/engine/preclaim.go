@@ -9,6 +9,8 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // preclaim is a set of rows that a tail inserts as claimed by the worker of the same
@@ -24,11 +26,11 @@ type preclaim struct {
 
 // laneRows is the claim of one lane's rows.
 type laneRows struct {
-	lane          laneKey
-	claimID       string
-	slots, queued int // reserved slots, and reserved room in the queue
-	rows          []*trigger.Effect
-	bot           *trigger.Bot // if it was read for this claim
+	lane     rows.Lane
+	claimID  string
+	reserved admission.Reservation
+	rows     []*trigger.Effect
+	bot      *trigger.Bot // if it was read for this claim
 }
 
 // preclaim marks as many rows as claimed as it has room for; the result is nil if there is
@@ -40,7 +42,7 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect) (*pr
 		return nil, len(rows)
 	}
 	p := &preclaim{worker: w, run: run}
-	rows = rows[:w.slots.preclaimSize(rows)]
+	rows = rows[:w.pool.InsertSize(rows)]
 	lanes := preclaimable(rows, w.Clock.Now(), run.pauses.Load())
 	lanes = slices.DeleteFunc(lanes, func(l *laneRows) bool {
 		// Rows that need a slot of their bot get it by a claim.
@@ -53,17 +55,25 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect) (*pr
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(run.loop, cancel)() // a stop waits for preclaims: don't wait for room then
-	w.slots.admit(ctx, lanes)
+	demands := make([]admission.Demand, len(lanes))
+	for i, l := range lanes {
+		demands[i] = admission.Demand{Lane: l.lane, Rows: len(l.rows)}
+	}
+	for i, reserved := range w.pool.ReserveNew(ctx, demands) {
+		lanes[i].reserved = reserved
+	}
 	p.claimedAt = time.Now()
 	now := w.Clock.Now()
 	if w.Epochs.Epoch() != run.epoch.Load() {
 		// The clock of the new primary is not measured yet, so no lease can be set (W11,
 		// clocks).
-		w.slots.cancel(lanes)
+		for _, l := range lanes {
+			w.pool.Release(l.reserved)
+		}
 		lanes = nil
 	}
 	for _, l := range lanes {
-		l.rows = l.rows[:l.slots+l.queued]
+		l.rows = l.rows[:l.reserved.Size()]
 		for _, row := range l.rows {
 			row.State, row.ClaimID, row.Worker, row.ClaimedAt, row.Attempts = trigger.StateClaimed, l.claimID, w.Name, now, 1
 			row.NotBefore = now.Add(cmp.Or(w.Lease, LeaseDefault))
@@ -82,15 +92,15 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect) (*pr
 // preclaimable returns the rows that may be inserted as claimed, by lane. It returns none
 // without recent knowledge of the pauses. Rows that write to GitHub are not among them: the
 // insert waits for room in each lane, so a slow GitHub would hold up launches.
-func preclaimable(rows []trigger.Effect, now time.Time, pauses *pauseSet) (lanes []*laneRows) {
-	if pauses == nil || pauses.stale(now) {
+func preclaimable(fresh []trigger.Effect, now time.Time, pauses *rows.Pauses) (lanes []*laneRows) {
+	if pauses == nil || pauses.Stale(now) {
 		return nil
 	}
-	byLane := make(map[laneKey]*laneRows)
-	for i := range rows {
-		row := &rows[i]
-		key := laneKey{row.TenantID, row.Lane}
-		if row.State != trigger.StatePending || !row.Kind.Known() || outward(row) || row.NotBefore.After(now) || pauses.covers(key, now) {
+	byLane := make(map[rows.Lane]*laneRows)
+	for i := range fresh {
+		row := &fresh[i]
+		key := rows.LaneOf(row)
+		if row.State != trigger.StatePending || !row.Kind.Known() || row.Job().ForHook() || row.NotBefore.After(now) || pauses.Covers(key, now) {
 			continue
 		}
 		l := byLane[key]
@@ -122,7 +132,7 @@ func (p *preclaim) begin(refs []trigger.EffectRef, k *known) {
 		}
 		p.worker.stats.claimed.Add(int64(len(ours)))
 		p.worker.meter.preclaimed.Add(int64(len(ours)))
-		p.worker.executeClaim(p.run, l.lane, ours, l.slots, l.queued, p.claimedAt, k.withBot(l.bot))
+		p.worker.executeClaim(p.run, l.reserved, ours, p.claimedAt, k.withBot(l.bot))
 	}
 }
 
@@ -143,8 +153,7 @@ func (p *preclaim) cancel() {
 	defer p.run.leave()
 	w := p.worker
 	for _, l := range p.lanes {
-		w.slots.dequeue(l.queued)
-		w.releaseSlots(l.lane, l.slots)
+		w.release(l.reserved)
 		w.releaseClaim(p.run, l.lane, l.claimID, nil)
 	}
 }

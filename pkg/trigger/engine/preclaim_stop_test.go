@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // TestW10_AStopDoesNotWaitForRoom: a preclaim that waits for room ends immediately when
@@ -16,25 +19,30 @@ import (
 func TestW10_AStopDoesNotWaitForRoom(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, lane := quickLane()
-		s.queued = queueMax
+		pool := admission.NewPool(64, time.Second, time.Minute)
+		lane := rows.Lane{TenantID: "acme", Name: "bot"}
+		for range 100 {
+			pool.RecordDuration(lane, time.Millisecond)
+		}
+		for range 2 { // fill the queue
+			pool.Release(admission.Reservation{Lane: lane, Slots: pool.Reserve(lane, 1, true).Slots})
+		}
 		loop, stop := context.WithCancel(t.Context())
-		w := &EffectWorker{Name: "w", Clock: wallClock{}, Epochs: noEpochs{}, slots: s}
+		w := &EffectWorker{Name: "w", Clock: wallClock{}, Epochs: noEpochs{}, pool: pool}
 		_, err := w.bots.get(lane, func() (*trigger.Bot, error) { return &trigger.Bot{}, nil }) // no limit
 		require.NoError(t, err)
 		run := &workerRun{loop: loop, attempts: t.Context()}
-		run.pauses.Store(&pauseSet{read: time.Now(), at: time.Now()})
+		pauses, err := rows.ReadPauses(t.Context(), noPauses{}, w.Clock, nil)
+		require.NoError(t, err)
+		run.pauses.Store(pauses)
 		w.running.Store(run)
-		rows := rowsOf(lane, 100)
-		for i := range rows {
-			rows[i].State = trigger.StatePending
-		}
+		fresh := slices.Repeat([]trigger.Effect{{TenantID: lane.TenantID, Lane: lane.Name, State: trigger.StatePending}}, 100)
 		time.AfterFunc(time.Millisecond, func() {
 			stop()
 			run.close()
 		})
 		began := time.Now()
-		b, _ := w.preclaim(t.Context(), rows)
+		b, _ := w.preclaim(t.Context(), fresh)
 		require.Equal(t, time.Millisecond, time.Since(began))
 		require.NotNil(t, b)
 		b.run.leave()
@@ -44,6 +52,10 @@ func TestW10_AStopDoesNotWaitForRoom(t *testing.T) {
 type wallClock struct{}
 
 func (wallClock) Now() time.Time { return time.Now() }
+
+type noPauses struct{ trigger.Table[trigger.Pause] }
+
+func (noPauses) List(context.Context, string) ([]trigger.Pause, error) { return nil, nil }
 
 type noEpochs struct{}
 

@@ -2,16 +2,13 @@ package engine
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
-	"math"
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // project moves the mirror of the event's card into the column that the projection maps
@@ -20,14 +17,14 @@ import (
 // than once.
 func (v *Evaluator) project(ctx context.Context, row *trigger.Effect) Evaluation {
 	if err := trigger.CheckFeatures("event "+row.Event.ID(), row.Event.Requires); err != nil {
-		return Evaluation{Err: lookup(err)} // newer replicas can execute it
+		return Evaluation{Err: rows.Lookup(err)} // newer replicas can execute it
 	}
 	p, err := v.Config.Projections().Get(ctx, row.TenantID, row.ProjectionID)
 	switch {
 	case errors.Is(err, tracker.ErrNotFound):
 		return Evaluation{Outcome: trigger.OutcomeSubscriptionGone}
 	case err != nil:
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	case p.Disabled:
 		return Evaluation{Outcome: trigger.OutcomeSubscriptionDisabled}
 	}
@@ -40,7 +37,7 @@ func (v *Evaluator) project(ctx context.Context, row *trigger.Effect) Evaluation
 	case errors.Is(err, tracker.ErrNotFound):
 		return permanent("the projection %s mirrors onto the board %s, which does not exist", p.Name(), p.ToBoardID)
 	case err != nil:
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	case board.Column(column) == nil:
 		return permanent("the projection %s maps to the column %q, which the board %s does not have", p.Name(), column, board.Name())
 	}
@@ -49,7 +46,7 @@ func (v *Evaluator) project(ctx context.Context, row *trigger.Effect) Evaluation
 		return Evaluation{Outcome: trigger.OutcomeCardGone}
 	}
 	if err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	m := mirrorWrite{Evaluator: v, row: row, projection: p, board: board, source: source, column: column, seq: originSeq(&row.Event)}
 	return m.write(ctx)
@@ -105,7 +102,7 @@ func (m *mirrorWrite) write(ctx context.Context) Evaluation {
 		return permanent("%s", err)
 	}
 	if err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	return ev
 }
@@ -156,7 +153,7 @@ func (m *mirrorWrite) create(ctx context.Context) (*tracker.Card, *tracker.Board
 	if err != nil {
 		return nil, nil, err
 	}
-	if to, mapped := m.projection.Columns[m.source.ColumnID]; mapped && latest > seq && latest != laterSeq &&
+	if to, mapped := m.projection.Columns[m.source.ColumnID]; mapped && latest > seq && latest != rows.LaterSeq &&
 		m.source.BoardID == m.projection.FromBoardID && m.board.Column(to) != nil {
 		column, seq, cause = to, latest, m.source.ColumnBy.Cause
 	}
@@ -174,7 +171,7 @@ func (m *mirrorWrite) event(kind tracker.Kind, from, to string, seq int64) *trac
 	return &tracker.BoardEvent{
 		Kind: kind, Actor: projectionActor(m.projection), FromColumn: from, ToColumn: to,
 		Cause: m.row.Event.Cause.Then(m.projection.ID, m.row.CardID), ProjectedSeq: seq, Account: m.row.Event.Account, OnBehalfOf: m.row.Event.Person(),
-		MirrorsDecision: to == m.column && m.row.Event.Decides() && !editedSinceDecision(m.row, m.source),
+		MirrorsDecision: to == m.column && m.row.Event.Decides() && !rows.EditedSinceDecision(m.row, m.source),
 	}
 }
 
@@ -185,33 +182,11 @@ func (m *mirrorWrite) target() (id string, mayCreate bool) {
 	if of := m.source.MirrorOf; of != nil && of.BoardID == m.projection.ToBoardID {
 		return of.CardID, false
 	}
-	return mirrorID(m.row.CardID, m.projection.ToBoardID), true
+	return rows.MirrorID(m.row.CardID, m.projection.ToBoardID), true
 }
-
-// mirrorIDMax is the longest id of a mirror, in bytes.
-const mirrorIDMax = 255
-
-// mirrorID returns the id of a card's mirror on a board. The end of a long id, as mirrors
-// of mirrors have, is replaced by a hash.
-func mirrorID(cardID, boardID string) string {
-	id := cardID + "@" + format1.Key(boardID)
-	if len(id) <= mirrorIDMax {
-		return id
-	}
-	sum := sha256.Sum256([]byte(id))
-	tail := "~" + hex.EncodeToString(sum[:])
-	n := mirrorIDMax - len(tail)
-	for n > 0 && id[n]&0xC0 == 0x80 { // not inside a rune
-		n--
-	}
-	return id[:n] + tail
-}
-
-// laterSeq stands for the unknown seq of an event that is later than the row's event.
-const laterSeq = math.MaxInt64
 
 // columnSeq returns the originSeq of the event that moved the card into its column. If
-// the exact seq is unknown, it returns laterSeq if that event is later than the row's
+// the exact seq is unknown, it returns rows.LaterSeq if that event is later than the row's
 // event, and 0 if it is earlier.
 func (m *mirrorWrite) columnSeq(ctx context.Context, card *tracker.Card) (int64, error) {
 	by, e := card.ColumnBy, &m.row.Event
@@ -229,7 +204,7 @@ func (m *mirrorWrite) columnSeq(ctx context.Context, card *tracker.Card) (int64,
 		return seq, nil
 	}
 	if slices.ContainsFunc(card.Pending, func(p tracker.BoardEvent) bool { return p.EID == by.EID }) {
-		return laterSeq, nil
+		return rows.LaterSeq, nil
 	}
 	// The event was removed when its retention was over. So it is earlier than the row's
 	// event if the log still has that one, or the event that it goes back to.
@@ -246,7 +221,7 @@ func (m *mirrorWrite) columnSeq(ctx context.Context, card *tracker.Card) (int64,
 	if kept || (e.ProjectedSeq == 0 && by.At.Before(e.At)) {
 		return 0, nil
 	}
-	return laterSeq, nil
+	return rows.LaterSeq, nil
 }
 
 // Projects reports whether the event gets a row of the projection. It does if a card came
@@ -283,7 +258,7 @@ func projectionRow(p *trigger.Projection, e *trigger.Event, clock trigger.Clock)
 		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
 		CreatedAt: now, UpdatedAt: now,
 	}
-	if ChainEnds(e.Cause, p.ID, e.CardID) {
+	if rows.ChainEnds(e.Cause, p.ID, e.CardID) {
 		row.State, row.Outcome, row.DoneAt = trigger.StateDone, trigger.OutcomeLoopCut, now
 	}
 	return row

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // rematch matches the event of a replayed poison row again (T5, poison events), or one that has
 // waited for its card.
 func (v *Evaluator) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	if v.Tail == nil {
-		return Evaluation{Err: lookup(fmt.Errorf("match event %s: this replica does not match events", row.Event.ID()))}
+		return Evaluation{Err: rows.Lookup(fmt.Errorf("match event %s: this replica does not match events", row.Event.ID()))}
 	}
 	c := &candidate{v: v, row: row}
 	switch obstacle, err := c.checkOrder(ctx); {
@@ -31,7 +32,7 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	epoch := t.Epochs.Epoch()
 	events, err := t.Log.EventList(ctx, row.TenantID, row.EventSeq-1, row.EventSeq)
 	if err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	if len(events) == 0 {
 		switch {
@@ -45,24 +46,24 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	}
 	e := &events[0]
 	if err := trigger.CheckFeatures("event "+e.ID(), e.Requires); err != nil {
-		return Evaluation{Err: lookup(err)} // newer replicas can match it
+		return Evaluation{Err: rows.Lookup(err)} // newer replicas can match it
 	}
-	if err := t.events.findAgain(ctx, row, e); err != nil {
-		return Evaluation{Err: lookup(err)}
+	if err := t.finder.FindAgain(ctx, e, derivedID(row)); err != nil {
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	n := NormalizeBoardEvents(ctx, t.Cards, row.TenantID, events)[0]
 	switch {
 	case n.Err != nil:
-		return Evaluation{Err: lookup(n.Err)}
+		return Evaluation{Err: rows.Lookup(n.Err)}
 	case n.Gone:
 		return Evaluation{Outcome: trigger.OutcomeCardGone}
 	}
 	targets, err := t.loadTargets(ctx, row.TenantID, events)
 	if err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	if t.Epochs.Epoch() != epoch {
-		return Evaluation{Err: lookup(errPrimaryChanged)} // (T7, new subscriptions)
+		return Evaluation{Err: rows.Lookup(errPrimaryChanged)} // (T7, new subscriptions)
 	}
 	var out matchedBatch
 	if e.Source != trigger.SourceVoid {
@@ -72,16 +73,16 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 		if r := &out.rows[i]; r.State == trigger.StateDiscarded {
 			// The operator replayed the event after the discard, so its rows launch.
 			r.History, r.DoneAt = row.History, time.Time{}
-			setFate(r, targets.subs.subs[r.SubscriptionID].Subscription())
+			rows.SetFate(r, targets.subs.subs[r.SubscriptionID].Subscription())
 		}
 	}
 	// If the event is still poison, out has its poison row again. The stored one stays as
 	// it is (R3, no overwrite).
 	if err := t.write(ctx, row.TenantID, out.rows, nil); err != nil {
-		return Evaluation{Err: lookup(err)}
+		return Evaluation{Err: rows.Lookup(err)}
 	}
 	if t.waits != nil {
-		t.waits.releaser.wakeNext(ctx, out.rows)
+		t.waits.WakeNext(ctx, out.rows)
 	}
 	if len(out.poison) > 0 {
 		return permanent("%s", out.poison[0].Errors[0].Message)

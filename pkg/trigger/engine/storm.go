@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // stormMinutes is how many of the latest minutes the storm guard remembers
@@ -128,17 +129,17 @@ type guarding struct {
 
 // subscription checks the rows of one subscription. If there are too many, it pauses the
 // subscription and holds the rows from the first excess one on.
-func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, rows []*trigger.Effect) error {
-	at, minute, err := g.count(ctx, s, rows)
+func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, found []*trigger.Effect) error {
+	at, minute, err := g.count(ctx, s, found)
 	if err != nil || at < 0 {
 		return err
 	}
 	if s, err = g.pause(ctx, s, minute); err != nil {
 		return err
 	}
-	for _, row := range rows[at:] {
+	for _, row := range found[at:] {
 		if row.State == trigger.StatePending {
-			setFate(row, s)
+			rows.SetFate(row, s)
 		}
 	}
 	return nil

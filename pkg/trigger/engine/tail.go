@@ -12,10 +12,13 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
 // Limits of the tail.
@@ -83,8 +86,8 @@ type Tail struct {
 
 	// keyed, if set, reports whether new rows get a key.
 	keyed   func(ctx context.Context) (bool, error)
-	waits   *waits
-	events  Events
+	waits   *waiting.Waits
+	finder  links.Finder
 	service startstop.Service
 	wake    loop.Nudge
 	mu      sync.Mutex
@@ -93,7 +96,7 @@ type Tail struct {
 	single  map[string]bool      // tenants to drain one event at a time (writeFailed)
 	skipped map[string]time.Time // tenants left to other replicas, and until when
 	cache   subscriptionCache
-	warned  onceSet          // warnings that are logged once
+	warned  cache.Seen       // warnings that are logged once
 	closed  map[string]int64 // the highest hole that was closed, by tenant
 	meter   tailMeter
 	// handover has the events of this replica's relay. busyUntil is the end of frequent polls.
@@ -399,13 +402,4 @@ func (t *Tail) skippedTenants() map[string]bool {
 
 func (t *Tail) warnAborted(tenant string, err error) {
 	t.Logger.Warn().Err(err).Str("tenant", tenant).Msg("tail: batch aborted, cursor untouched")
-}
-
-// onceSet remembers keys. The zero value is ready.
-type onceSet struct{ m sync.Map }
-
-// First reports whether the key has not been seen before.
-func (o *onceSet) First(key string) bool {
-	_, seen := o.m.LoadOrStore(key, struct{}{})
-	return !seen
 }

@@ -45,10 +45,3 @@ const (
 	SlotsDefault           = 64
 	TailBatchDefault       = 500
 )
-
-// How often the other loops run.
-const (
-	AnnounceEveryDefault = 2 * time.Second
-	ScheduleEveryDefault = 2 * time.Second
-	LaneSweepDefault     = 5 * time.Second
-)

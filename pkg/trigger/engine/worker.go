@@ -9,9 +9,12 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/loop"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // retryAfterMax bounds the wait that a bot may ask for.
@@ -61,21 +64,20 @@ type EffectWorker struct {
 	inflight sync.WaitGroup
 	cleanups atomic.Int64              // in flight
 	running  atomic.Pointer[workerRun] // nil before the first start
-	slots    *slots
-	settler  *settler
+	pool     *admission.Pool
+	settler  *rows.Settler
 	settles  chan struct{} // holds one element for each settle in flight
-	paused   pauseWatch
 	bots     botWatch
-	pulls    signals // sent when there may be launches to fetch
+	pulls    rows.Signals // sent when there may be launches to fetch
 	stats    workerStats
 	meter    workerMeter
 
-	rounds   int             // rounds so far
-	servedIn map[laneKey]int // the latest round that served a lane, of busy lanes
+	rounds   int               // rounds so far
+	servedIn map[rows.Lane]int // the latest round that served a lane, of busy lanes
 
-	epoch       int64                 // the primary's epoch whose clock was measured
-	reclaimFrom time.Time             // nothing is reclaimed before (W11, clocks)
-	searchAfter map[laneKey]time.Time // when to look for expired leases in a lane again
+	epoch       int64                   // the primary's epoch whose clock was measured
+	reclaimFrom time.Time               // nothing is reclaimed before (W11, clocks)
+	searchAfter map[rows.Lane]time.Time // when to look for expired leases in a lane again
 	takeover    *takeover
 }
 
@@ -85,7 +87,7 @@ type workerRun struct {
 	loop     context.Context // ends when Stop is called
 	attempts context.Context // ends after the grace period
 	epoch    atomic.Int64
-	pauses   atomic.Pointer[pauseSet]
+	pauses   atomic.Pointer[rows.Pauses]
 
 	mu        sync.Mutex
 	closed    bool
@@ -145,11 +147,13 @@ func (w *EffectWorker) Stop() { w.service.Stop() }
 func (w *EffectWorker) run(ctx context.Context) {
 	size := cmp.Or(w.Slots, SlotsDefault)
 	base, limit := w.retries()
-	w.slots = newSlots(size, base/3, limit/10)
-	w.settler = newSettler(w)
-	w.settles = make(chan struct{}, max(2*settleBatch, size))
-	w.servedIn, w.searchAfter = make(map[laneKey]int), make(map[laneKey]time.Time)
-	w.epoch, w.reclaimFrom, w.takeover, w.paused = -1, time.Time{}, &takeover{}, pauseWatch{}
+	w.pool = admission.NewPool(size, base/3, limit/10)
+	w.settler = rows.NewSettler(w.Outbox, w.Lanes, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault), w.Logger)
+	w.settles = make(chan struct{}, max(2*batch.MaxCalls, size))
+	w.servedIn, w.searchAfter = make(map[rows.Lane]int), make(map[rows.Lane]time.Time)
+	w.epoch = -1
+	w.reclaimFrom = time.Time{}
+	w.takeover = &takeover{}
 	attempts, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	run := &workerRun{loop: ctx, attempts: attempts}
@@ -173,14 +177,10 @@ func (w *EffectWorker) retries() (base, limit time.Duration) {
 	return cmp.Or(w.RetryBase, RetryBaseDefault), cmp.Or(w.RetryCap, RetryCapDefault)
 }
 
-// releaseSlots gives n slots of a lane back, and makes the loop look for rows that can use
-// them.
-func (w *EffectWorker) releaseSlots(lane laneKey, n int) {
-	if n == 0 {
-		return
-	}
-	w.slots.release(lane, n)
-	if !w.noneDue.Load() {
+// release releases slots and room in the queue, and makes the loop look for rows that can use the slots.
+func (w *EffectWorker) release(r admission.Reservation) {
+	w.pool.Release(r)
+	if r.Slots > 0 && !w.noneDue.Load() {
 		w.wake.Nudge()
 	}
 }

@@ -1,0 +1,103 @@
+package admission
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// breakerAfter is how many consecutive failures open a lane's circuit breaker.
+const breakerAfter = 10
+
+// breaker is the circuit breaker of a lane. It exists from the first failure of the lane's bot, or from
+// its first response that it is busy. While it is open, no row of the lane begins. After that one row
+// is tried. If it fails, the breaker opens for longer. If it succeeds, two rows may begin, then four
+// and so on, until the lane has its full share again.
+type breaker struct {
+	failures  int // consecutive ones
+	openFor   time.Duration
+	openUntil time.Time
+	heldUntil time.Time // until when the pool itself stops the lane: see Failure.HoldMax
+	limit     int       // of rows in flight; 0 if the breaker has not opened yet
+}
+
+// Failure is a request that a lane's bot has not accepted.
+type Failure struct {
+	// Busy says that the bot can take no more launches for now, which opens the breaker at once.
+	Busy bool
+	// RetryAfter is the delay that the bot has asked for.
+	RetryAfter time.Duration
+	// HoldMax, if positive, limits how long the pool stops the lane. The caller then stores a pause for
+	// the rest of the time, which other replicas see and people can end.
+	HoldMax time.Duration
+}
+
+// RecordSuccess records that a lane's bot has accepted a request.
+func (p *Pool) RecordSuccess(lane rows.Lane) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	b := p.breakers[lane]
+	if b == nil {
+		return
+	}
+	b.failures = 0
+	b.openFor = 0
+	if b.limit *= 2; b.limit == 0 || b.limit >= p.laneLimit() {
+		delete(p.breakers, lane)
+	}
+}
+
+// RecordFailure records a failure. If that opens the lane's breaker, it returns for how long, and
+// whether the breaker had opened before.
+func (p *Pool) RecordFailure(lane rows.Lane, f Failure) (openFor time.Duration, again bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	b := p.breakers[lane]
+	if b == nil {
+		b = &breaker{}
+		p.breakers[lane] = b
+	}
+	if !f.Busy {
+		if b.failures++; b.failures < breakerAfter {
+			return 0, false
+		}
+	}
+	now := time.Now()
+	if now.Before(b.heldUntil) { // the attempt began before the breaker opened
+		return 0, false
+	}
+	again = b.limit > 0
+	b.limit = 1
+	b.openFor = min(max(2*b.openFor, p.openMin), p.openMax)
+	openFor = max(b.openFor, min(f.RetryAfter, p.openMax))
+	b.openUntil = now.Add(openFor)
+	b.heldUntil = now.Add(min(openFor, cmp.Or(f.HoldMax, openFor)))
+	return openFor, again
+}
+
+// RecordRun records that a run of the lane has reached a state, and reports whether its latest runs
+// have all failed.
+func (p *Pool) RecordRun(lane rows.Lane, state trigger.RunState) (failing bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch state {
+	case trigger.RunFailed:
+		p.failedRuns[lane]++
+	case trigger.RunSucceeded:
+		if p.failedRuns[lane] >= breakerAfter {
+			delete(p.breakers, lane)
+		}
+		delete(p.failedRuns, lane)
+	}
+	return p.failedRuns[lane] >= breakerAfter
+}
+
+// Holds reports whether the pool stops a lane, because its breaker has just opened.
+func (p *Pool) Holds(lane rows.Lane) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	b := p.breakers[lane]
+	return b != nil && time.Now().Before(b.heldUntil)
+}

@@ -1,0 +1,226 @@
+package links
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/loop"
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// Events appends custom events to a tenant's log.
+type Events struct {
+	Store trigger.Store
+	Board *board.Board
+}
+
+// SendParams are the parameters of Events.Send.
+type SendParams struct {
+	TenantID string
+	Event    trigger.CustomEvent
+	Actor    tracker.Actor
+	// Scope separates the sender's ids from those of other senders. The API's is empty.
+	Scope string
+	// CardOptional sends the event without a card if Event.Card names none, instead of rejecting it.
+	CardOptional bool
+	// Comment, if set, is added to the event's card under CommentID, once.
+	Comment, CommentID string
+}
+
+// Send appends an event, unless the log has it (E7, custom events count once). It returns a
+// *tracker.FieldError for an invalid event, and trigger.ErrEventIDReused if its id is taken. After
+// any other error, repeat the call.
+func (x Events) Send(ctx context.Context, p SendParams) (*trigger.SentEvent, error) {
+	sent, err := x.append(ctx, &p)
+	// A repeat adds the comment if an earlier attempt ended before that.
+	if err == nil && p.Comment != "" && sent.CardID != "" {
+		err = x.comment(ctx, p.TenantID, sent.CardID, tracker.Comment{ID: p.CommentID, Actor: p.Actor, At: x.Store.Now(), Body: p.Comment})
+	}
+	return sent, err
+}
+
+// comment adds an event's comment to a card, unless the card has it or was deleted.
+func (x Events) comment(ctx context.Context, tenantID, cardID string, comment tracker.Comment) error {
+	_, err := x.Board.AddTrackerComment(ctx, tenantID, cardID, board.TrackerComment{Comment: comment})
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+func (x Events) append(ctx context.Context, p *SendParams) (*trigger.SentEvent, error) {
+	c := &p.Event
+	if err := c.Normalize(); err != nil {
+		return nil, err
+	}
+	read := loop.WallTime()
+	e := trigger.Event{TenantID: p.TenantID, Source: trigger.SourceExternal, Data: c.Data, CardRef: c.Card, BoardEvent: tracker.BoardEvent{
+		EID:  fmt.Sprintf("%s:%s:%s", trigger.SourceExternal, p.Scope, c.ID),
+		Kind: c.Kind, At: x.Store.Now(), Actor: p.Actor, TraceParent: tracker.TraceParentOf(ctx),
+	}}
+	// A repeat is recognized first, because its card may be gone by now.
+	if sent, err := x.earlier(ctx, &e, c); sent != nil || err != nil {
+		return sent, err
+	}
+	card, err := Finder(x).Find(ctx, p.TenantID, c.Card, rows.LaterSeq)
+	switch {
+	case err != nil:
+		return nil, err
+	case card != nil:
+		setCard(&e, card)
+	case c.Card != "" && !p.CardOptional:
+		if expected, err := x.expectsCard(ctx, p.TenantID, c.Card); !expected {
+			return nil, cmp.Or(err, tracker.Fieldf("card", "no card has this name, id or link"))
+		}
+	}
+	if card == nil {
+		e.LateComment = (&tracker.Comment{Body: p.Comment}).Text().Text
+	}
+	seq, inserted, err := x.Board.Relay.AppendNew(ctx, e, read)
+	if err != nil {
+		return nil, fmt.Errorf("send an event to %s: %w", p.TenantID, err)
+	}
+	if !inserted { // a concurrent call was first
+		if sent, err := x.earlier(ctx, &e, c); sent != nil || err != nil {
+			return sent, err
+		}
+	}
+	return &trigger.SentEvent{Seq: seq, Duplicate: !inserted, CardID: e.CardID, Card: e.Card}, nil
+}
+
+// setCard makes an event one about the card as it is now.
+func setCard(e *trigger.Event, card *tracker.Card) {
+	e.BoardID = card.BoardID
+	e.CardID = card.ID
+	e.Card = card.Name()
+	e.CardRev = card.Rev
+	e.After = card.Snapshot()
+	e.Before = e.After
+}
+
+// earlier returns the result for an event whose id is in the log; nil if it is not.
+func (x Events) earlier(ctx context.Context, e *trigger.Event, c *trigger.CustomEvent) (*trigger.SentEvent, error) {
+	seqs, err := x.Store.EventSeqsByEID(ctx, e.TenantID, []string{e.EID})
+	var found []trigger.Event
+	if seq, logged := seqs[e.EID]; logged {
+		found, err = x.Store.EventList(ctx, e.TenantID, seq-1, seq)
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("look up an event of %s: %w", e.TenantID, err)
+	case len(found) == 0:
+		return nil, nil
+	case !c.Repeats(&found[0]):
+		return nil, trigger.ErrEventIDReused
+	}
+	return &trigger.SentEvent{Seq: found[0].Seq, Duplicate: true, CardID: found[0].CardID, Card: found[0].Card}, nil
+}
+
+// tailWaitMax is how long Send waits for the tail before it rejects an event whose card does not exist.
+const tailWaitMax = 2 * time.Second
+
+// expectsCard reports whether a card with the link exists, or an earlier event's action has yet to create it.
+func (x Events) expectsCard(ctx context.Context, tenantID, link string) (bool, error) {
+	if !Finder(x).HasLines() {
+		return false, nil
+	}
+	if err := x.awaitTail(ctx, tenantID); err != nil {
+		return false, err
+	}
+	line, err := rows.ReadLine(ctx, x.Store, tenantID, trigger.LinkOrderKey(link))
+	if err != nil || len(line) > 0 {
+		return err == nil, err
+	}
+	card, err := Finder(x).Find(ctx, tenantID, link, rows.LaterSeq)
+	return card != nil, err
+}
+
+// awaitTail waits until the events that the log has now are matched, for up to tailWaitMax.
+func (x Events) awaitTail(ctx context.Context, tenantID string) error {
+	var last int64
+	deadline := time.Now().Add(tailWaitMax)
+	for range retry.Attempts(ctx) {
+		head, err := x.Store.HeadGet(ctx, tenantID)
+		if errors.Is(err, tracker.ErrNotFound) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		if last = cmp.Or(last, head.Seq); head.Cursor >= last || time.Now().After(deadline) {
+			break
+		}
+	}
+	return nil
+}
+
+// Finder finds the cards that custom events name.
+type Finder Events
+
+// Find returns the card with a name or id, or else the newest card with that link; nil if there is none.
+// It leaves out the cards that were created with the link for the event at seq, or a later one.
+func (f Finder) Find(ctx context.Context, tenantID, text string, seq int64) (*tracker.Card, error) {
+	if text == "" {
+		return nil, nil
+	}
+	if _, name, ok := tracker.ParseCard(text); ok {
+		ids, err := tracker.CardIDs(ctx, f.Store, tenantID, "card", []string{text})
+		if err != nil {
+			return nil, err
+		}
+		card, err := f.Board.CardGet(ctx, tenantID, ids[0])
+		// Elsewhere the number alone counts. Here build-7 may be a link, and must not mean work-7.
+		if err == nil && (name.Number == 0 || strings.EqualFold(text, card.Name())) {
+			return card, nil
+		}
+		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
+			return nil, err
+		}
+	}
+	if _, ok := f.Store.(trigger.LinkIndex); !ok {
+		return nil, tracker.Fieldf("card", "no card has this name or id, and this store can't find cards by their links")
+	}
+	cards, err := Links{Store: f.Store, Board: f.Board}.Cards(ctx, tenantID, text)
+	cards = slices.DeleteFunc(cards, func(c *tracker.Card) bool {
+		link := c.Link(text)
+		return c.Deleted || link == nil || link.EventSeq >= seq
+	})
+	if err != nil || len(cards) == 0 {
+		return nil, err
+	}
+	return slices.MaxFunc(cards, func(a, b *tracker.Card) int {
+		return cmp.Or(a.CreatedAt.Compare(b.CreatedAt), cmp.Compare(a.Number, b.Number))
+	}), nil
+}
+
+// FindAgain gives an event the card that it names now, and adds its comment there, under commentID.
+func (f Finder) FindAgain(ctx context.Context, e *trigger.Event, commentID string) error {
+	if e.CardRef == "" || !f.HasLines() {
+		return nil
+	}
+	card, err := f.Find(ctx, e.TenantID, e.CardRef, e.Seq)
+	if card == nil || card.ID == e.CardID {
+		return err
+	}
+	setCard(e, card)
+	if e.LateComment == "" {
+		return nil
+	}
+	return Events(f).comment(ctx, e.TenantID, card.ID, tracker.Comment{ID: commentID, Actor: e.Actor, At: e.At, Body: e.LateComment})
+}
+
+// HasLines reports whether the store has the indexes that the lines of links need.
+func (f Finder) HasLines() bool {
+	_, links := f.Store.(trigger.LinkIndex)
+	_, queues := f.Store.(trigger.QueueIndex)
+	return links && queues
+}

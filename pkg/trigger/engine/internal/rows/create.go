@@ -1,0 +1,105 @@
+package rows
+
+import (
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// progressDelay is when a new progress row reads its launch, if nothing wakes it before.
+const progressDelay = 30 * time.Second
+
+// New returns the row of a subscription that the event fires. If the event's chain of causes already
+// contains this subscription and card, or is too long, the row is done from the start, with the outcome
+// loop_cut.
+func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger.Effect {
+	now := clock.Now()
+	row := trigger.Effect{
+		ID: trigger.EffectID(e.ID(), s.ID), TenantID: e.TenantID, Kind: trigger.KindLaunch, Lane: trigger.LaneBot(s.BotID),
+		State: trigger.StatePending, NotBefore: now,
+		SubscriptionID: s.ID, SubscriptionRevision: s.Revision, BotID: s.BotID, Rank: s.Rank,
+		Consume: tracker.UniqueFold(s.Consume), OrderKey: s.OrderKey(e.CardID), Person: e.Person(),
+		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
+		CreatedAt: now, UpdatedAt: now, HasThen: !s.Then.IsZero(), LaunchAnyway: e.Kind == trigger.KindSubscriptionRun,
+	}
+	if s.Mode == trigger.ModePromote {
+		row.Lane = trigger.LanePromotions
+	}
+	if s.Do != nil {
+		row.Kind = trigger.KindAction
+		row.Lane = trigger.LaneActions
+	}
+	SetFate(&row, s)
+	if ChainEnds(e.Cause, s.ID, e.CardID) {
+		row.State = trigger.StateDone
+		row.Outcome = trigger.OutcomeLoopCut
+		row.DoneAt = now
+		row.Reason = ""
+		row.AnnounceAt = time.Time{}
+	}
+	return row
+}
+
+// SetFate sets the state of a new row: pending, held, waiting or discarded, as its subscription says.
+func SetFate(row *trigger.Effect, s *trigger.Subscription) {
+	fate := row.Fate(s)
+	row.State = fate.State
+	row.Reason = fate.Reason
+	switch {
+	case fate.State == trigger.StateDiscarded:
+		row.DoneAt = row.CreatedAt
+	case fate.Reason.AsksPerson():
+		row.AnnounceAt = row.CreatedAt
+	}
+	startWait(row, s)
+}
+
+// startWait makes a new row wait if its subscription says so. A pause and an approval apply afterwards.
+func startWait(row *trigger.Effect, s *trigger.Subscription) {
+	switch e := &row.Event; {
+	case row.State.Over() || row.LaunchAnyway:
+		return
+	case s.For != "":
+		delay, _ := s.Delay() // it was validated when it was saved
+		row.Timer = s.Timer.ID
+		row.DueAt = slices.MaxFunc([]time.Time{e.At, s.Timer.Since}, time.Time.Compare).Add(delay)
+		row.Reason = trigger.ReasonNotDue
+		row.NotBefore = row.DueAt
+		if e.Kind == tracker.KindImported {
+			e.Bulk = string(e.Kind) // an import is no storm
+		}
+	case row.AwaitsBlockers(s) && e.After != nil && len(e.After.BlockedBy) > 0:
+		row.Reason = trigger.ReasonBlocked
+	default:
+		return
+	}
+	row.State = trigger.StateWaiting
+	row.AnnounceAt = row.NotBefore
+}
+
+// NewWriteBack returns the row that writes what an event changed to the card's tracker.
+func NewWriteBack(hookID string, e *trigger.Event, clock trigger.Clock) trigger.Effect {
+	now := clock.Now()
+	event := *e
+	event.Requires = append(slices.Clone(e.Requires), trigger.FeatureGitHub) // older replicas take it for a projection
+	if all := (trigger.HookWrites{}); all.PostsComment(e) || all.PostsAssignees(e) {
+		event.Requires = append(event.Requires, trigger.FeatureWriteComments)
+	}
+	return trigger.Effect{
+		ID: trigger.HookEffectID(e.ID(), hookID, ""), TenantID: e.TenantID, Kind: trigger.KindProjection, Lane: trigger.LaneHook(hookID),
+		State: trigger.StatePending, NotBefore: now, HookID: hookID, Replay: trigger.ReplaySafe,
+		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: event,
+		CreatedAt: now, UpdatedAt: now,
+	}
+}
+
+// NewProgress returns the row that posts a launch's progress to the card's tracker.
+func NewProgress(launch *trigger.Effect, clock trigger.Clock) trigger.Effect {
+	row := NewWriteBack(launch.HookID, &launch.Event, clock)
+	row.ID = launch.ProgressID()
+	row.LaunchID = launch.ID
+	row.NotBefore = row.CreatedAt.Add(progressDelay)
+	return row
+}

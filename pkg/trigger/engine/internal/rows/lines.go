@@ -1,0 +1,100 @@
+package rows
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The rows with one order key form a line, in the order of their ids (W18, order). The order rests on one
+// check: before each attempt, the worker verifies that its row is the first. Everything else is about
+// waking. Rows begin in the state waiting, and whoever takes a row out of a line releases the next one.
+// In case that is lost, the announcer checks the second row of each line often, and the others seldom.
+
+const (
+	// lineCheckMin and lineCheckMax bound the interval at which the announcer checks the second row.
+	lineCheckMin = 2 * time.Second
+	lineCheckMax = time.Minute
+	// lineCheckRest is the interval for the rows behind it.
+	lineCheckRest = 10 * time.Minute
+)
+
+// ReadLine returns the first two rows of a line.
+func ReadLine(ctx context.Context, outbox trigger.EffectOutbox, tenantID, orderKey string) ([]trigger.Effect, error) {
+	index, ok := outbox.(trigger.QueueIndex)
+	if !ok {
+		return nil, errors.New("order needs a store that implements trigger.QueueIndex")
+	}
+	return index.EffectsInLine(ctx, tenantID, orderKey, 2)
+}
+
+// JoinLine makes a new row that would be pending wait for its turn.
+func JoinLine(row *trigger.Effect) {
+	if row.OrderKey != "" && row.State == trigger.StatePending && !row.CreatesAwaitedCard() {
+		row.State = trigger.StateWaiting
+		row.Reason = trigger.ReasonOrder
+		row.AnnounceAt = row.CreatedAt.Add(lineCheckMin)
+	}
+}
+
+// NextLineCheck returns when the announcer checks a row again that awaits its turn in an advanced line.
+func NextLineCheck(row *trigger.Effect, line []trigger.Effect, now time.Time) time.Time {
+	if len(line) < 2 || row.ID <= line[1].ID {
+		return now.Add(min(max(now.Sub(row.CreatedAt)/10, lineCheckMin), lineCheckMax))
+	}
+	return now.Add(lineCheckRest)
+}
+
+// AdvanceLines releases the first row in the line of each given row, if it waits, and reports whether it
+// released one. Call it after rows of one tenant have joined or left their lines. It also returns the
+// first two rows of each line as it read them, by order key.
+func AdvanceLines(
+	ctx context.Context, outbox trigger.EffectOutbox, lanes trigger.Lanes, clock trigger.Clock, rows []trigger.Effect,
+) (lines map[string][]trigger.Effect, woke bool, err error) {
+	for range retry.Attempts(ctx) {
+		lines = make(map[string][]trigger.Effect)
+		var first, second []trigger.Effect
+		now := clock.Now()
+		marks := LaneMarks{}
+		for i := range rows {
+			key := rows[i].OrderKey
+			if _, read := lines[key]; read || key == "" {
+				continue
+			}
+			line, err := ReadLine(ctx, outbox, rows[i].TenantID, key)
+			if err != nil {
+				return nil, woke, err
+			}
+			lines[key] = line
+			if len(line) > 0 && line[0].AwaitsTurn() {
+				first = append(first, line[0])
+				marks.Due(line[0].TenantID, line[0].Lane, now)
+			}
+			if len(line) > 1 && line[1].AwaitsTurn() && line[1].AnnounceAt.Sub(now) > lineCheckMax {
+				second = append(second, line[1])
+			}
+		}
+		// Before the release: after a crash in between, the first row is still checked.
+		if len(second) > 0 {
+			if _, err := UpdateAsRead(ctx, outbox, second, trigger.RecheckStep(now.Add(lineCheckMin), uuid.NewString())); err != nil {
+				return nil, woke, err
+			}
+		}
+		if len(first) == 0 {
+			return lines, woke, nil
+		}
+		n, err := outbox.EffectUpdateMany(ctx, first, trigger.WaitResult{Fate: trigger.Fate{State: trigger.StatePending}}.Step(now))
+		woke = true // the update may be applied even if it returns an error
+		if err = errors.Join(err, MarkLanes(ctx, lanes, marks.List()...)); err != nil || n == len(first) {
+			return lines, woke, err
+		}
+	}
+	return nil, woke, fmt.Errorf("release the next launch: %w", tracker.ErrConflict)
+}

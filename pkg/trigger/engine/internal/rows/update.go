@@ -1,0 +1,154 @@
+package rows
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// A conditional write that matches nothing has usually lost a race, and the winner continues the work.
+// If nobody has changed the document, the work is stuck. UpdateAsRead tells the two apart, for callers
+// that don't repeat the write until it matches, as UpdateEach does.
+
+const (
+	// PageSize is how many rows are read at once, and for how many cards.
+	PageSize = 500
+	// RecentMax is how many of a card's newest rows a search reads.
+	RecentMax = 1000
+	// LaterSeq stands for the unknown seq of an event that is later than a row's.
+	LaterSeq = math.MaxInt64
+)
+
+// Unfinished are the states of rows that an event can change. Most of a card's rows are in the others.
+var Unfinished = slices.DeleteFunc(trigger.States(), trigger.State.Over)
+
+// UpdateAsRead is EffectUpdateMany, but returns an error if it has skipped a row that has not changed.
+func UpdateAsRead(ctx context.Context, outbox trigger.EffectOutbox, rows []trigger.Effect, step trigger.Step) (int, error) {
+	n, err := outbox.EffectUpdateMany(ctx, rows, step)
+	if err != nil {
+		return n, err
+	}
+	return n, CheckSkipped(ctx, outbox, rows, step, n)
+}
+
+// CheckSkipped returns an error if a step that matched n rows of one tenant has skipped one that has not
+// changed. It reads nothing if none was skipped.
+func CheckSkipped(ctx context.Context, outbox trigger.EffectOutbox, rows []trigger.Effect, step trigger.Step, n int) error {
+	read := make(map[string]*trigger.Effect)
+	var ids []string
+	for i := range rows {
+		if step.Allows(&rows[i]) {
+			read[rows[i].ID] = &rows[i]
+			ids = append(ids, rows[i].ID)
+		}
+	}
+	if n >= len(ids) {
+		return nil
+	}
+	stored, err := outbox.EffectList(ctx, trigger.EffectQuery{TenantID: rows[0].TenantID, IDs: ids}.Select(trigger.ViewStatus))
+	if err != nil {
+		return err
+	}
+	unchanged := slices.DeleteFunc(stored, func(is trigger.Effect) bool {
+		was := read[is.ID]
+		return is.State != was.State || is.ClaimID != was.ClaimID || !is.UpdatedAt.Equal(was.UpdatedAt) || !is.AnnounceAt.Equal(was.AnnounceAt)
+	})
+	if len(unchanged) <= n { // a step may leave the compared fields of the rows that it matches as they are
+		return nil
+	}
+	return NotWritten("effect " + unchanged[0].ID)
+}
+
+// NotWritten returns the error for a conditional write that has skipped an unchanged document.
+func NotWritten(what string) error {
+	return fmt.Errorf("%s was not written, although it has not changed since it was read: run triggerd fsck", what)
+}
+
+// UpdateEach applies to each row of the query the step that stepFor returns, if any. Rows whose steps
+// share the pointer are written together. It starts again until no row has changed between the read and
+// the write.
+func UpdateEach(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery, stepFor func(row *trigger.Effect, ofCard []trigger.Effect) *trigger.Step) error {
+	written := make(map[string]bool)
+	for range retry.Attempts(ctx) {
+		byCard, err := ByCard(ctx, outbox, q)
+		if err != nil {
+			return err
+		}
+		var groups Groups[*trigger.Step]
+		for _, cardID := range slices.Sorted(maps.Keys(byCard)) {
+			rows := byCard[cardID]
+			for i := range rows {
+				if step := stepFor(&rows[i], rows); step != nil && !written[rows[i].ID] {
+					groups.Add(step, &rows[i])
+				}
+			}
+		}
+		complete := true
+		for step, rows := range groups.All() {
+			for page := range slices.Chunk(rows, PageSize) {
+				n, err := outbox.EffectUpdateMany(ctx, page, *step)
+				if err != nil {
+					return err
+				}
+				complete = complete && n == len(page)
+				for i := range page {
+					written[page[i].ID] = n == len(page)
+				}
+			}
+		}
+		if complete {
+			return nil
+		}
+	}
+	return fmt.Errorf("rows keep changing: %w", tracker.ErrConflict)
+}
+
+// ByCard reads all rows of a query, oldest first.
+func ByCard(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery) (map[string][]trigger.Effect, error) {
+	byCard := make(map[string][]trigger.Effect)
+	for q.Limit = PageSize; ; {
+		rows, err := outbox.EffectList(ctx, q)
+		for i := range rows {
+			byCard[rows[i].CardID] = append(byCard[rows[i].CardID], rows[i])
+			q.AfterID = rows[i].ID
+		}
+		if err != nil || len(rows) < PageSize {
+			return byCard, err
+		}
+	}
+}
+
+// Groups collects rows that change alike, so that each group takes one write. The zero value is ready.
+type Groups[K comparable] struct {
+	keys []K
+	rows map[K][]trigger.Effect
+}
+
+// Add adds a row to the group of a key.
+func (g *Groups[K]) Add(key K, row *trigger.Effect) {
+	if g.rows == nil {
+		g.rows = make(map[K][]trigger.Effect)
+	}
+	if g.rows[key] == nil {
+		g.keys = append(g.keys, key)
+	}
+	g.rows[key] = append(g.rows[key], *row)
+}
+
+// All yields the groups in the order of their first rows, so that a simulation's seed repeats its history.
+func (g *Groups[K]) All() iter.Seq2[K, []trigger.Effect] {
+	return func(yield func(K, []trigger.Effect) bool) {
+		for _, key := range g.keys {
+			if !yield(key, g.rows[key]) {
+				return
+			}
+		}
+	}
+}

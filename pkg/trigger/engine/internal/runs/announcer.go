@@ -1,0 +1,323 @@
+package runs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/triggerd/triggerd/internal/base/loop"
+	"github.com/triggerd/triggerd/internal/service/maintenance"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
+)
+
+const (
+	// AnnounceEvery is the interval of the announcer's rounds.
+	AnnounceEvery = 2 * time.Second
+	// stepInAfter is how long a row waits for the preferred replica.
+	stepInAfter = 10 * time.Second
+	// announceRetry is how long rows are postponed that could not be announced.
+	announceRetry = 10 * time.Second
+	pageSize      = 100
+	// pagesMax bounds one call, so that the loop can stop.
+	pagesMax = 100
+	// failedRunKept is how long a row whose run failed or was lost waits for a person. It owes nothing
+	// more, so it is discarded then.
+	failedRunKept = 30 * 24 * time.Hour
+)
+
+// Announcer looks after the rows whose AnnounceAt has come. Above all it appends events about them,
+// which subscriptions may ask for: when a row is parked (effect.failed, effect.reconcile), and when its
+// run changes (run.failed and others). The write that makes the change also sets AnnounceAt. The announcer
+// appends the event, whose id is derived from the change, and then clears it. So a crash in between neither
+// loses nor doubles the event. Rows that an operator already handled are not announced.
+//
+// The AnnounceAt of a running row is when its run counts as lost, and that of a waiting row when its wait
+// may be over, so the announcer also ends both. Any number of announcers may run; one is preferred.
+type Announcer struct {
+	*loop.Loop
+
+	Outbox interface {
+		EffectsUnannounced(ctx context.Context, due time.Time, limit int) ([]trigger.Effect, error)
+		EffectUpdateMany(ctx context.Context, rows []trigger.Effect, step trigger.Step) (int, error)
+	}
+	Runs   *Runs
+	Relay  *board.Relay
+	Clock  trigger.Clock
+	Logger zerolog.Logger
+	// Prefers, if set, reports whether this replica is the preferred one.
+	Prefers func(key string) bool
+
+	waits     *waiting.Waits
+	announced atomic.Int64
+	polls     polls
+	uptime    uptime
+}
+
+// NewAnnouncer returns the announcer of a replica.
+func NewAnnouncer(s trigger.Store, m *maintenance.Membership, relay *board.Relay, runs *Runs, waits *waiting.Waits) *Announcer {
+	a := &Announcer{Outbox: s, Runs: runs, Relay: relay, Clock: s, Logger: m.Logger, Prefers: m.Prefers, waits: waits}
+	a.Loop = loop.New(loop.Config{
+		Logger: m.Logger, Interval: AnnounceEvery, Failed: "announcer: a round failed; will retry",
+		Last: func(context.Context) { a.polls.inFlight.Wait() },
+	}, a.round)
+	return a
+}
+
+// page is some due rows of one tenant.
+type page struct {
+	rows   []trigger.Effect
+	readAt time.Time
+}
+
+// duties are what the announcer does for a page, in this order. Each duty returns the rows that the next
+// one gets: it leaves out those that it has postponed or finished with. A row's mark is cleared last, so
+// each duty is repeated after a crash or an error.
+var duties = []struct {
+	name string
+	do   func(a *Announcer, ctx context.Context, p page) ([]trigger.Effect, error)
+}{
+	{"end waits", (*Announcer).endWaits},
+	{"stop overdue runs", (*Announcer).stopOverdueRuns},
+	{"poll runs", (*Announcer).pollRuns},
+	{"end silent runs", (*Announcer).endSilentRuns},
+	{"look for unconfirmed launches", (*Announcer).findUnconfirmed},
+	{"queue the actions of then", (*Announcer).queueThen},
+	{"resolve earlier failures", (*Announcer).resolveFailures},
+	{"append events", (*Announcer).appendEvents},
+	{"schedule the next check", (*Announcer).reschedule},
+}
+
+// Announced counts the events that this announcer has appended.
+func (a *Announcer) Announced() int64 { return a.announced.Load() }
+
+// round announces what is due. A replica that is not preferred leaves each row to
+// the preferred one for stepInAfter. Each minute another replica may be the preferred one, so
+// that no run is lost because one replica can't reach the service that knows its state.
+func (a *Announcer) round(ctx context.Context) error {
+	due := a.Clock.Now()
+	if a.Prefers != nil && !a.Prefers(fmt.Sprint("announce ", due.Unix()/60)) {
+		due = due.Add(-stepInAfter)
+	}
+	return a.announce(ctx, due, func() { a.uptime.recordRead(a.Clock.Now(), a.Interval) })
+}
+
+// Announce announces the rows that were marked at due or before. It may be called at any time.
+func (a *Announcer) Announce(ctx context.Context, due time.Time) error {
+	return a.announce(ctx, due, func() {})
+}
+
+// announce is Announce. It calls onRead after each successful read.
+func (a *Announcer) announce(ctx context.Context, due time.Time, onRead func()) error {
+	var errs []error
+	for range pagesMax {
+		readAt := loop.WallTime()
+		all, err := a.Outbox.EffectsUnannounced(ctx, due, pageSize)
+		if err != nil {
+			return errors.Join(append(errs, err)...)
+		}
+		onRead()
+		slices.SortFunc(all, func(x, y trigger.Effect) int {
+			return cmp.Or(cmp.Compare(x.TenantID, y.TenantID), x.AnnounceAt.Compare(y.AnnounceAt), cmp.Compare(x.ID, y.ID))
+		})
+		var tenants rows.Groups[string]
+		for i := range all {
+			tenants.Add(all[i].TenantID, &all[i])
+		}
+		for _, ofTenant := range tenants.All() {
+			errs = append(errs, a.serve(ctx, page{ofTenant, readAt}))
+		}
+		if err := errors.Join(errs...); err != nil && ctx.Err() != nil || len(all) < pageSize {
+			return err
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// serve carries out the duties for a page. After an error it postpones the rows, so that they don't hold
+// up others.
+func (a *Announcer) serve(ctx context.Context, p page) error {
+	all := p.rows
+	var errs []error
+	for _, duty := range duties {
+		var err error
+		if p.rows, err = duty.do(a, ctx, p); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", duty.name, err))
+		}
+		if len(p.rows) == 0 {
+			break
+		}
+	}
+	if len(errs) > 0 { // a row that has changed since it was read keeps its time
+		errs = append(errs, a.postpone(ctx, all, announceRetry))
+	}
+	return errors.Join(errs...)
+}
+
+// endWaits releases, ends or postpones the waiting rows.
+func (a *Announcer) endWaits(ctx context.Context, p page) (others []trigger.Effect, err error) {
+	var waits []trigger.Effect
+	for _, row := range p.rows {
+		if row.State == trigger.StateWaiting {
+			waits = append(waits, row)
+		} else {
+			others = append(others, row)
+		}
+	}
+	switch {
+	case len(waits) == 0:
+		return others, nil
+	case a.waits == nil:
+		return others, errors.New("waiting rows need an announcer that engine.New has created")
+	}
+	return others, a.waits.Decide(ctx, waits)
+}
+
+// queueThen inserts the `then` rows that the launches owe.
+func (a *Announcer) queueThen(ctx context.Context, p page) ([]trigger.Effect, error) {
+	var errs []error
+	for i := range p.rows {
+		errs = append(errs, a.Runs.insertThen(ctx, &p.rows[i], p.readAt))
+	}
+	return p.unless(errors.Join(errs...))
+}
+
+// unless returns the page's rows for the next duty, or none after an error.
+func (p page) unless(err error) ([]trigger.Effect, error) {
+	if err != nil {
+		return nil, err
+	}
+	return p.rows, nil
+}
+
+// resolveFailures marks the failed launches that a later run has made good, for the cards of those rows
+// that have just failed or succeeded. Each of the two rows is announced after it was written, so
+// whichever ends last finds the other.
+func (a *Announcer) resolveFailures(ctx context.Context, p page) ([]trigger.Effect, error) {
+	var cardIDs []string
+	for i := range p.rows {
+		row := &p.rows[i]
+		if row.Job().ForBot() && row.CardID != "" && (row.NeedsRetry() || row.Outcome == trigger.OutcomeSucceeded) && !slices.Contains(cardIDs, row.CardID) {
+			cardIDs = append(cardIDs, row.CardID)
+		}
+	}
+	if len(cardIDs) == 0 {
+		return p.rows, nil
+	}
+	// Most cards have no failure left, and their other rows need not be read.
+	q := trigger.EffectQuery{TenantID: p.rows[0].TenantID, CardIDs: cardIDs, States: []trigger.State{trigger.StateFailed}}
+	failed, err := rows.ByCard(ctx, a.Runs.Outbox, q.Select(trigger.ViewStatus))
+	q.States = nil
+	q.CardIDs = slices.DeleteFunc(cardIDs, func(id string) bool {
+		return !slices.ContainsFunc(failed[id], func(row trigger.Effect) bool { return row.NeedsRetry() })
+	})
+	if err != nil || len(q.CardIDs) == 0 {
+		return p.unless(err)
+	}
+	return p.unless(rows.UpdateEach(ctx, a.Runs.Outbox, q, func(row *trigger.Effect, ofCard []trigger.Effect) *trigger.Step {
+		for i := range ofCard {
+			if ofCard[i].MakesGood(row) {
+				return new(trigger.MadeGoodStep(ofCard[i].ID))
+			}
+		}
+		return nil
+	}))
+}
+
+// appendEvents appends the events about parked rows and about changes of runs.
+func (a *Announcer) appendEvents(ctx context.Context, p page) ([]trigger.Effect, error) {
+	var events []trigger.Event
+	for i := range p.rows {
+		events = append(events, runEvents(&p.rows[i])...)
+		if e, ok := parkedEvent(&p.rows[i]); ok {
+			events = append(events, e)
+		}
+	}
+	if len(events) == 0 {
+		return p.rows, nil
+	}
+	tenantID := p.rows[0].TenantID
+	switch _, err := a.Relay.Append(ctx, tenantID, events, p.readAt); {
+	case errors.Is(err, trigger.ErrEventExists):
+		a.Logger.Warn().Err(err).Str("tenant", tenantID).Msg("announcer: another version appended this event with different content")
+	case err != nil:
+		return nil, fmt.Errorf("announce %d rows: %w", len(p.rows), err)
+	}
+	a.announced.Add(int64(len(events)))
+	return p.rows, nil
+}
+
+// nextCheck is what reschedule writes to a row.
+type nextCheck struct {
+	announced int // the number of the run's latest change
+	at        time.Time
+	discard   bool
+}
+
+// reschedule records that the events of the rows are in the log, and when the rows are due again. It
+// discards those whose run failed long ago.
+func (a *Announcer) reschedule(ctx context.Context, p page) ([]trigger.Effect, error) {
+	var groups rows.Groups[nextCheck]
+	for i := range p.rows {
+		groups.Add(a.nextCheck(&p.rows[i]), &p.rows[i])
+	}
+	for n, alike := range groups.All() {
+		step := trigger.AnnouncedStep(n.announced, n.at)
+		if n.discard {
+			step = trigger.ExpireStep(n.announced, a.Clock.Now())
+		}
+		if err := a.update(ctx, alike, step); err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+func (a *Announcer) nextCheck(row *trigger.Effect) nextCheck {
+	now := a.Clock.Now()
+	n := nextCheck{announced: row.Told}
+	if news := row.News(); len(news) > 0 {
+		n.announced = news[len(news)-1].N
+	}
+	switch expires := row.UpdatedAt.Add(failedRunKept); {
+	case row.RunFailed() && !expires.After(now):
+		n.discard = true
+	case row.State == trigger.StateDiscarded && n.announced != row.Told && row.Asked():
+		n.at = now // now the bot is told to stop
+	case row.State == trigger.StateDiscarded:
+	case a.overdue(row): // in case this replica dies while it tells the bot
+		n.at = now.Add(announceRetry)
+	case row.Asked():
+		n.at = row.Run.BeforeDeadline(row.Run.AskAt(now))
+	case row.State == trigger.StateRunning:
+		n.at = row.Run.BeforeDeadline(row.NotBefore)
+	case row.RunFailed():
+		n.at = expires
+	}
+	return n
+}
+
+// postpone makes the rows due again after a delay.
+func (a *Announcer) postpone(ctx context.Context, due []trigger.Effect, delay time.Duration) error {
+	return a.update(ctx, due, trigger.AnnounceAtStep(a.Clock.Now().Add(delay)))
+}
+
+// update applies a step to those of the rows that have not changed since they were read.
+func (a *Announcer) update(ctx context.Context, due []trigger.Effect, step trigger.Step) error {
+	if len(due) == 0 {
+		return nil
+	}
+	n, err := a.Outbox.EffectUpdateMany(ctx, due, step)
+	if err != nil || n == len(due) {
+		return err
+	}
+	return rows.CheckSkipped(ctx, a.Runs.Outbox, due, step, n)
+}

@@ -1,0 +1,191 @@
+package runs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// replyPoll is how often a waiting report looks for replies that other replicas stored.
+const replyPoll = time.Second
+
+// trackerSkew is how far a tracker's clock may be behind the database's.
+const trackerSkew = time.Minute
+
+// errNotForRun says that a comment is no reply to a run.
+var errNotForRun = errors.New("the comment is not for this run")
+
+// Answer answers the open question of a row's run, and returns the row. If reply.Question is set,
+// it has to be that question. An answer with the same ID counts once. The error is a
+// *trigger.RefusedError if there is no such question.
+func (r *Runs) Answer(ctx context.Context, tenantID, effectID string, reply trigger.Reply) (*trigger.Effect, error) {
+	return r.reply(ctx, tenantID, effectID, reply, func(row *trigger.Effect, bot *trigger.Bot) (string, error) {
+		var why string
+		switch {
+		case row.Question() == "":
+			why = "the run has no open question: it was answered or withdrawn, or the run has ended"
+		case reply.Question != "" && reply.Question != row.Question():
+			why = "the run has asked another question since: read it first"
+		case !bot.ReadsReplies():
+			why = "a GitHub workflow gets no replies: answer on the page of its run"
+		default:
+			return reply.Text, nil
+		}
+		return "", &trigger.RefusedError{Op: "answer", ID: effectID, Why: why}
+	})
+}
+
+// reply stores a reply on a row, unless the row has it. answer returns the reply's text as an answer
+// to the row's question, "" if it is none, or why it is not stored.
+func (r *Runs) reply(ctx context.Context, tenantID, effectID string, reply trigger.Reply, answer func(*trigger.Effect, *trigger.Bot) (string, error)) (*trigger.Effect, error) {
+	for range retry.Attempts(ctx) {
+		row, err := r.Outbox.EffectGet(ctx, tenantID, effectID)
+		if err != nil || row.Reply(reply.ID) != nil {
+			return row, err
+		}
+		bot, err := r.bot(ctx, row)
+		if err != nil {
+			return nil, err
+		}
+		text, err := answer(row, bot)
+		if err != nil {
+			return nil, err
+		}
+		stored := reply
+		stored.Question = ""
+		if text != "" {
+			stored.Question = row.Question()
+			stored.Text = text
+		}
+		step, err := row.ReplyStep(stored, &bot.BotSpec, r.Clock.Now())
+		if err != nil {
+			return nil, err
+		}
+		if next, err := r.deliverStep(ctx, row, step); next != nil || err != nil {
+			return next, err
+		}
+	}
+	return nil, fmt.Errorf("reply to %s: %w", effectID, tracker.ErrConflict)
+}
+
+// DeliverComment gives an event's comment to the runs of its card, and returns the bots whose question it
+// has answered, now or earlier. A command for other bots is no answer.
+func DeliverComment(ctx context.Context, r *Runs, e *trigger.Event, commanded []string) (answered []string, err error) {
+	found, err := r.rowsForReplies(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	reply := trigger.Reply{ID: e.CommentID, By: trigger.AuthorName(e.Actor), At: e.At, Text: e.Comment.Text}
+	answer := func(row *trigger.Effect, bot *trigger.Bot) (string, error) {
+		if row.State != trigger.StateRunning || row.Damaged != "" || !bot.ReadsReplies() || e.At.Before(row.LatestRun().StartedAt) {
+			return "", errNotForRun
+		}
+		forBot := e.Comment.AnswerTo == "" && (len(commanded) == 0 || slices.Contains(commanded, bot.ID))
+		if !forBot || row.Question() == "" || writtenBefore(e, row.AskedAt()) {
+			return "", nil
+		}
+		return cmp.Or(tracker.Typed(reply.Text), reply.Text), nil // a person may answer by quoting an option
+	}
+	for i := range found {
+		if found[i].State != trigger.StateRunning && found[i].Reply(reply.ID) == nil {
+			continue
+		}
+		switch row, err := r.reply(ctx, e.TenantID, found[i].ID, reply, answer); {
+		case errors.Is(err, errNotForRun), errors.Is(err, tracker.ErrNotFound):
+		case err != nil:
+			return nil, err
+		case row.Reply(reply.ID).Question != "":
+			answered = append(answered, row.BotID)
+		}
+	}
+	return answered, nil
+}
+
+// rowsForReplies returns the newest rows of the event's card, and older ones that are running: the rows
+// of outsiders' comments must not hide a run.
+func (r *Runs) rowsForReplies(ctx context.Context, e *trigger.Event) ([]trigger.Effect, error) {
+	q := trigger.EffectQuery{TenantID: e.TenantID, CardIDs: []string{e.CardID}, Newest: true, Limit: rows.RecentMax}
+	var found []trigger.Effect
+	for {
+		page, err := r.Outbox.EffectList(ctx, q)
+		found = append(found, page...)
+		if err != nil || len(page) < q.Limit {
+			return found, err
+		}
+		q.AfterID = page[len(page)-1].ID
+		q.States = []trigger.State{trigger.StateRunning}
+	}
+}
+
+// writtenBefore reports whether the event's comment was written before a time. A tracker may have
+// delivered it much later.
+func writtenBefore(e *trigger.Event, t time.Time) bool {
+	return e.At.Before(t) || !e.TrackerAt.IsZero() && e.TrackerAt.Before(t.Add(-trackerSkew))
+}
+
+// AwaitReply returns the row as soon as its run has a reply after the cursor, or has to stop. It
+// returns earlier if the time is over, the store fails or the replica stops (W10, clean stop).
+func (r *Runs) AwaitReply(ctx context.Context, row *trigger.Effect, after *int, wait time.Duration) *trigger.Effect {
+	var running context.Context
+	if r.worker != nil {
+		running = r.worker.Running()
+	}
+	if running == nil || wait <= 0 {
+		return row
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	defer context.AfterFunc(running, cancel)()
+	asked := row.Question() != ""
+	for generation := row.Generation; ; {
+		woken := r.signals.Wait(rows.LaneOf(row))
+		next, err := r.reread(ctx, row)
+		if err != nil || next == nil {
+			return row
+		}
+		row = next
+		run := row.LatestRun()
+		if row.Generation != generation || row.State != trigger.StateRunning || run.Exited || !run.StopAt.IsZero() || len(row.RepliesAfter(after)) > 0 {
+			return row
+		}
+		if asked && row.Question() == "" { // a delayed report has withdrawn it, and who waits may ask again
+			return row
+		}
+		select {
+		case <-ctx.Done():
+			return row
+		case <-woken:
+		case <-time.After(time.Until(time.Now().Truncate(replyPoll).Add(replyPoll))): // all at once, to share reads
+		}
+	}
+}
+
+// reread returns a row as it is now, without its bodies; nil if it is gone. Concurrent calls for a tenant
+// share one read, so the cost of polling does not grow with the number of waiting runs.
+func (r *Runs) reread(ctx context.Context, row *trigger.Effect) (*trigger.Effect, error) {
+	tenantID := row.TenantID
+	return r.rereads.Do(ctx, tenantID, tenantID, row.ID, func(ctx context.Context, calls []*batch.Call[string, *trigger.Effect]) error {
+		q := trigger.EffectQuery{TenantID: tenantID}
+		for _, c := range calls {
+			q.IDs = append(q.IDs, c.In)
+		}
+		found, err := r.Outbox.EffectList(ctx, q)
+		byID := make(map[string]*trigger.Effect, len(found))
+		for i := range found {
+			byID[found[i].ID] = &found[i]
+		}
+		for _, c := range calls {
+			c.Out = byID[c.In]
+		}
+		return err
+	})
+}

@@ -1,0 +1,159 @@
+package waiting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// rowChange is what an event does to the existing rows of a card.
+type rowChange struct {
+	cardID string
+	// step applies to rows in its From states. Rows whose changes share the pointer are written together.
+	step *trigger.Step
+	// applies selects among those rows. It also gets the card's unfinished rows, oldest first, and the
+	// finished ones too if history is set.
+	applies func(row *trigger.Effect, ofCard []trigger.Effect) bool
+	history bool
+}
+
+// Review applies a batch of a tenant's events to the waiting rows of their cards. subs are the tenant's
+// subscriptions that have `for` or wait_for_blockers. Without any, it reads nothing.
+func (w *Waits) Review(ctx context.Context, tenantID string, events []trigger.Event, subs []*match.Matcher) error {
+	unblocked, err := w.blockerChanges(ctx, tenantID, events, subs)
+	if err != nil {
+		return err
+	}
+	// Of several changes for a row, the first applies.
+	changes := slices.Concat(timerChanges(events, subs, w.Store.Now()), unblocked)
+	if err := changeRows(ctx, w.Store, tenantID, changes); err != nil {
+		return fmt.Errorf("review the rows of changed cards: %w", err)
+	}
+	if len(unblocked) > 0 {
+		w.WakeAnnouncer()
+	}
+	return nil
+}
+
+// changeRows applies the changes. If a row was written concurrently, it reads the rows again.
+func changeRows(ctx context.Context, outbox trigger.EffectOutbox, tenantID string, changes []rowChange) error {
+	byCard := make(map[string][]rowChange)
+	states := rows.Unfinished
+	for _, c := range changes {
+		byCard[c.cardID] = append(byCard[c.cardID], c)
+		if c.history {
+			states = nil
+		}
+	}
+	for cardIDs := range slices.Chunk(slices.Sorted(maps.Keys(byCard)), rows.PageSize) {
+		err := rows.UpdateEach(ctx, outbox, trigger.EffectQuery{TenantID: tenantID, CardIDs: cardIDs, States: states}, func(row *trigger.Effect, ofCard []trigger.Effect) *trigger.Step {
+			for _, c := range byCard[row.CardID] {
+				if c.step.Allows(row) && c.applies(row, ofCard) {
+					return c.step
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// timerChanges ends the rows whose time a break has voided. It also ends a row that was started for
+// an existing card if one of the card's own events has started the same timer before.
+func timerChanges(events []trigger.Event, subs []*match.Matcher, now time.Time) (changes []rowChange) {
+	broken := new(ended(trigger.OutcomeNoLongerMatches).Step(now))
+	gone := new(ended(trigger.OutcomeCardGone).Step(now))
+	for _, m := range subs {
+		id := m.Subscription().ID
+		if m.Subscription().For == "" {
+			continue
+		}
+		for i := range events {
+			e := &events[i]
+			change := rowChange{cardID: e.CardID, step: broken}
+			switch {
+			case e.Kind == trigger.KindTimerStarted && e.Fires == id:
+				change.history = true
+				change.applies = func(row *trigger.Effect, ofCard []trigger.Effect) bool {
+					return row.EventSeq == e.Seq && slices.ContainsFunc(ofCard, func(o trigger.Effect) bool {
+						return o.SubscriptionID == id && o.Timer == row.Timer && o.EventSeq < e.Seq
+					})
+				}
+			case m.Breaks(e):
+				change.applies = func(row *trigger.Effect, _ []trigger.Effect) bool {
+					return row.SubscriptionID == id && row.Timer != "" && row.EventSeq < e.Seq
+				}
+			default:
+				continue
+			}
+			if e.Kind == tracker.KindDeleted {
+				change.step = gone
+			}
+			changes = append(changes, change)
+		}
+	}
+	return changes
+}
+
+// dueLater reports whether the announcer can't be deciding about the row now, and will check it
+// anyway. The margin covers differences between replicas' clocks.
+func dueLater(row *trigger.Effect, now time.Time) bool { return row.DueAt.After(now.Add(time.Minute)) }
+
+// blockerChanges has the announcer check the waiting rows of cards that the events may have unblocked.
+func (w *Waits) blockerChanges(ctx context.Context, tenantID string, events []trigger.Event, subs []*match.Matcher) (changes []rowChange, err error) {
+	if !slices.ContainsFunc(subs, func(m *match.Matcher) bool { return m.Subscription().WaitForBlockers }) {
+		return nil, nil
+	}
+	var cardIDs, finished []string
+	var boards []tracker.Board
+	for i := range events {
+		e := &events[i]
+		if e.Source != trigger.SourceBoard || e.After == nil {
+			continue
+		}
+		if e.Kind == tracker.KindDeleted || e.Before != nil && !slices.Equal(e.Before.BlockedBy, e.After.BlockedBy) {
+			cardIDs = append(cardIDs, e.CardID)
+		}
+		if e.Moved() && boards == nil {
+			if boards, err = w.Store.Boards().List(ctx, tenantID); err != nil {
+				return nil, err
+			}
+		}
+		if e.Kind == tracker.KindDeleted || e.Moved() && board.Terminal(boards, e.After.BoardID, e.After.ColumnID) {
+			finished = append(finished, e.CardID)
+		}
+	}
+	blocked, err := w.blockedBy(ctx, tenantID, finished)
+	now := w.Store.Now()
+	recheck := new(trigger.RecheckStep(now, uuid.NewString()))
+	for _, id := range append(cardIDs, blocked...) {
+		changes = append(changes, rowChange{cardID: id, step: recheck, applies: func(row *trigger.Effect, _ []trigger.Effect) bool { return !dueLater(row, now) }})
+	}
+	return changes, err
+}
+
+// blockedBy returns the ids of the cards that the given ones block.
+func (w *Waits) blockedBy(ctx context.Context, tenantID string, cardIDs []string) ([]string, error) {
+	if len(cardIDs) == 0 {
+		return nil, nil
+	}
+	index, ok := w.Store.(trigger.BlockerIndex)
+	if !ok {
+		return nil, errors.New("wait_for_blockers needs a store that implements trigger.BlockerIndex")
+	}
+	return index.CardsBlockedBy(ctx, tenantID, cardIDs)
+}

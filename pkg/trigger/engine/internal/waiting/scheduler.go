@@ -1,0 +1,177 @@
+package waiting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/base/loop"
+	"github.com/triggerd/triggerd/internal/service/maintenance"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+const (
+	// ScheduleEvery is the interval of the scheduler's rounds.
+	ScheduleEvery = 2 * time.Second
+	// scheduleStepIn is how long a schedule waits for the preferred replica.
+	scheduleStepIn = 10 * time.Second
+	// schedulesMax is the most schedules in one round. Those of many tenants are due at the
+	// same minute.
+	schedulesMax     = 10_000
+	scheduleParallel = 16
+	// earlierLaunches is how many of a subscription's newest rows may still be in progress.
+	earlierLaunches = 20
+)
+
+// Scheduler appends an event for each time that the schedule of a subscription names. It first
+// appends the event, whose id is derived from the subscription and the time, and then moves the
+// schedule from where it was read. So any number of schedulers may run, and each may die at any
+// point (T10, schedules). One is preferred.
+type Scheduler struct {
+	*loop.Loop
+
+	Store interface {
+		trigger.Schedules
+		trigger.Clock
+		Subscriptions() trigger.Table[trigger.Subscription]
+		HeadGet(ctx context.Context, tenantID string) (*trigger.Head, error)
+		EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error)
+	}
+	Relay  *board.Relay
+	Logger zerolog.Logger
+	// Prefers, if set, reports whether this replica is the preferred one.
+	Prefers func(key string) bool
+
+	waits  *Waits
+	warned cache.Seen
+}
+
+// NewScheduler returns the scheduler of a replica.
+func NewScheduler(m *maintenance.Membership, waits *Waits) *Scheduler {
+	s := &Scheduler{Store: waits.Store, Relay: waits.Relay, Logger: m.Logger, Prefers: m.Prefers, waits: waits}
+	s.Loop = loop.New(loop.Config{Logger: m.Logger, Interval: ScheduleEvery, Failed: "scheduler: a round failed; will retry"}, s.round)
+	return s
+}
+
+// round serves all schedules that are due. One that fails does not hold up the others.
+func (s *Scheduler) round(ctx context.Context) error {
+	now := s.Store.Now()
+	due := now
+	if s.Prefers != nil && !s.Prefers("schedules") {
+		due = due.Add(-scheduleStepIn)
+	}
+	keys, err := s.Store.SchedulesDue(ctx, due, schedulesMax)
+	if err != nil {
+		return err
+	}
+	var serving sync.WaitGroup
+	slots := make(chan struct{}, scheduleParallel)
+	for _, key := range keys {
+		slots <- struct{}{}
+		serving.Go(func() {
+			defer func() { <-slots }()
+			err := loop.Safely(func() error { return s.serve(ctx, key, now) })
+			if err != nil && ctx.Err() == nil && s.warned.First(key.SubscriptionID+err.Error()) {
+				s.Logger.Warn().Err(err).Str("tenant", key.TenantID).Str("subscription", key.SubscriptionID).Msg("scheduler: a schedule could not be processed; will retry")
+			}
+		})
+	}
+	serving.Wait()
+	return nil
+}
+
+// serve launches for a schedule if it is due, and moves it.
+func (s *Scheduler) serve(ctx context.Context, key trigger.SubscriptionKey, now time.Time) error {
+	read := loop.WallTime()
+	sub, err := s.Store.Subscriptions().Get(ctx, key.TenantID, key.SubscriptionID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := trigger.CheckFeatures("trigger "+sub.ID, sub.Requires); err != nil {
+		return err // newer replicas serve it
+	}
+	if sub.Schedule.Refresh {
+		return s.waits.refresh(ctx, sub)
+	}
+	step, err := sub.ScheduleStep(now)
+	if err != nil {
+		return err
+	}
+	to := step.To
+	if !step.At.IsZero() {
+		event := trigger.ScheduleEvent(sub, step.At)
+		busy, err := s.busy(ctx, sub, event.EID)
+		if err != nil {
+			return fmt.Errorf("look for earlier launches: %w", err)
+		}
+		if busy {
+			to = step.Busy
+		} else {
+			seqs, err := s.Relay.Append(ctx, sub.TenantID, []trigger.Event{event}, read)
+			if err != nil {
+				return err
+			}
+			to.LastSeq = seqs[event.EID]
+		}
+	}
+	moved, err := moveSchedule(ctx, s.Store, sub, to)
+	if moved && to.Skipped.From != sub.Schedule.Skipped.From { // not again for those that follow
+		s.Logger.Warn().Str("tenant", sub.TenantID).Str("subscription", sub.ID).Time("from", to.Skipped.From).Time("to", to.Skipped.To).
+			Str("why", string(to.Skipped.Why)).Msg("scheduler: scheduled times were skipped")
+	}
+	return err
+}
+
+// busy reports whether an earlier launch of the subscription is still in progress. The event with
+// the eid may be in the log already: its own launch does not count.
+func (s *Scheduler) busy(ctx context.Context, sub *trigger.Subscription, eid string) (bool, error) {
+	if last := sub.Schedule.LastSeq; last > 0 {
+		head, err := s.Store.HeadGet(ctx, sub.TenantID)
+		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
+			return false, err
+		}
+		if err == nil && head.Cursor < last {
+			return true, nil // the tail has yet to write the row
+		}
+	}
+	latest, err := s.Store.EffectList(ctx, trigger.EffectQuery{
+		TenantID: sub.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: sub.ID}, Newest: true, Limit: earlierLaunches,
+	}.Select(trigger.ViewSummary))
+	return slices.ContainsFunc(latest, func(row trigger.Effect) bool {
+		return (row.State.Live() || row.AwaitsTurn() || row.State == trigger.StateRunning) && row.Event.EID != eid && row.Job() != trigger.JobThen
+	}), err
+}
+
+// scheduleStore is the part of a store that moveSchedule uses.
+type scheduleStore interface {
+	trigger.Schedules
+	Subscriptions() trigger.Table[trigger.Subscription]
+}
+
+// moveSchedule is ScheduleMove, but returns an error if it has skipped a subscription that has not changed.
+func moveSchedule(ctx context.Context, store scheduleStore, sub *trigger.Subscription, to trigger.ScheduleStatus) (bool, error) {
+	moved, err := store.ScheduleMove(ctx, sub, to)
+	if moved || err != nil {
+		return moved, err
+	}
+	is, err := store.Subscriptions().Get(ctx, sub.TenantID, sub.ID)
+	switch {
+	case errors.Is(err, tracker.ErrNotFound):
+		return false, nil
+	case err == nil && is.Revision == sub.Revision && is.Schedule.NextAt.Equal(sub.Schedule.NextAt):
+		return false, rows.NotWritten("the schedule of " + sub.ID)
+	}
+	return false, err
+}

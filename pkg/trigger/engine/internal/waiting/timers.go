@@ -1,0 +1,131 @@
+package waiting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/internal/base/loop"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// backfillPages limits one refresh, so that the scheduler's other work is not held up.
+const backfillPages = 20
+
+// refresh does what an edit of a subscription or a board has left to the scheduler: it starts the
+// subscription's timer for the existing cards, and has the announcer check its waiting rows. It can be
+// repeated, and it clears the request last.
+func (w *Waits) refresh(ctx context.Context, sub *trigger.Subscription) error {
+	for page := 0; sub.Timer.ID != "" && !sub.Schedule.Backfill.Done; page++ {
+		if page == backfillPages {
+			return nil
+		}
+		var err error
+		if sub.Schedule.Backfill, err = w.backfill(ctx, sub); err != nil {
+			return fmt.Errorf("start the timer for existing cards: %w", err)
+		}
+		if moved, err := moveSchedule(ctx, w.Store, sub, sub.Schedule); !moved {
+			return err
+		}
+	}
+	if err := Recheck(ctx, w.Store, trigger.SubscriptionKey{TenantID: sub.TenantID, SubscriptionID: sub.ID}, sub); err != nil {
+		return err
+	}
+	w.WakeAnnouncer()
+	_, err := moveSchedule(ctx, w.Store, sub, trigger.ScheduleStatus{Backfill: sub.Schedule.Backfill})
+	return err
+}
+
+// Recheck has the announcer check those waiting rows of a subscription that an edit may
+// have affected. sub is nil if the subscription was deleted.
+func Recheck(ctx context.Context, store trigger.Store, key trigger.SubscriptionKey, sub *trigger.Subscription) error {
+	now := store.Now()
+	recheck := trigger.RecheckStep(now, uuid.NewString())
+	q := trigger.EffectQuery{TenantID: key.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateWaiting, SubscriptionID: key.SubscriptionID}}
+	return rows.UpdateEach(ctx, store, q, func(row *trigger.Effect, _ []trigger.Effect) *trigger.Step {
+		if dueLater(row, now) && !row.WaitFate(sub).State.Over() {
+			return nil
+		}
+		return &recheck
+	})
+}
+
+// backfill appends the timer's events for the next page of cards, and returns how far it has come.
+func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigger.Backfill, error) {
+	read := loop.WallTime()
+	cards, next, err := w.nextCards(ctx, sub)
+	if err != nil {
+		return next, err
+	}
+	var events []trigger.Event
+	for _, card := range cards {
+		e := trigger.TimerEvent(sub, card)
+		// If the evaluation fails, the tail reports that.
+		if fires, err := w.Matchers.Of(sub).Match(&e); fires || err != nil {
+			events = append(events, e)
+		}
+	}
+	if _, err = w.Relay.Append(ctx, sub.TenantID, events, read); errors.Is(err, trigger.ErrEventExists) {
+		err = nil // the card was on another board when its event was appended
+	}
+	return next, err
+}
+
+// nextCards returns the next page of cards for a backfill. It adds the cards that were moved since the
+// previous page, because they may have left the part of the list that was still to come.
+func (w *Waits) nextCards(ctx context.Context, sub *trigger.Subscription) (cards []*tracker.Card, next trigger.Backfill, err error) {
+	at := sub.Schedule.Backfill
+	p := tracker.CardListParams{TenantID: sub.TenantID, BoardID: sub.On.BoardID, Limit: rows.PageSize}
+	if at.After != (tracker.CardKey{}) {
+		p.After = &at.After
+	} else if at.Seq, err = w.logEnd(ctx, sub.TenantID); err != nil {
+		return nil, next, err
+	}
+	page, err := w.Store.CardList(ctx, p)
+	if err != nil {
+		return nil, next, err
+	}
+	if next.Done = page.Next == nil; !next.Done {
+		next.After = *page.Next
+	}
+	if next.Seq, err = w.logEnd(ctx, sub.TenantID); err != nil {
+		return nil, next, err
+	}
+	var ids []string
+	for i := range page.Cards {
+		ids = append(ids, page.Cards[i].ID)
+	}
+	for from := at.Seq; from < next.Seq; from += rows.PageSize {
+		events, err := w.Store.EventList(ctx, sub.TenantID, from, min(from+rows.PageSize, next.Seq))
+		if err != nil {
+			return nil, next, err
+		}
+		for i := range events {
+			if e := &events[i]; e.Kind == tracker.KindMoved || e.Kind == tracker.KindReordered {
+				ids = append(ids, e.CardID)
+			}
+		}
+	}
+	slices.Sort(ids)
+	// A list has no labelings, which one-shot labels need.
+	cards, err = board.ReadCards(ctx, w.Store, sub.TenantID, slices.Compact(ids))
+	return cards, next, err
+}
+
+// logEnd returns the newest seq of the tenant's log, 0 if it has none.
+func (w *Waits) logEnd(ctx context.Context, tenantID string) (int64, error) {
+	head, err := w.Store.HeadGet(ctx, tenantID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	return head.Seq, nil
+}

@@ -1,0 +1,194 @@
+// Package waiting makes rows due when their time has come: it ends waits, releases held rows after a pause,
+// appends the events of schedules, and repairs the marks of lanes.
+package waiting
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// A row waits for time (`for`) or for its card's blockers in the state waiting (W17, waits). Only the
+// announcer releases it: when the row's AnnounceAt has come, it reads the row, then the cards, and
+// writes the row unless that has changed meanwhile. Each write that makes a row wait sets
+// AnnounceAt. Code that finds a reason to check again writes the row after that reason is stored. So
+// either the announcer sees the reason, or its write fails and it checks again.
+
+// tailWait is how long a due row is postponed until the tail has seen all events of its card.
+const tailWait = time.Second
+
+// Waits decides about waiting rows. All fields are required.
+type Waits struct {
+	Store         trigger.Store
+	Relay         *board.Relay
+	Releaser      *Releaser
+	Matchers      *rows.Matchers
+	WakeAnnouncer func()
+}
+
+// Decide releases, ends or postpones waiting rows of one tenant that the announcer has read.
+func (w *Waits) Decide(ctx context.Context, due []trigger.Effect) error {
+	view, err := w.read(ctx, due)
+	if err != nil {
+		return err
+	}
+	var errs []error
+	var groups rows.Groups[trigger.WaitResult]
+	for i := range due {
+		if v, err := w.check(ctx, &due[i], view); err != nil {
+			errs = append(errs, err)
+		} else {
+			groups.Add(v, &due[i])
+		}
+	}
+	marks := rows.LaneMarks{}
+	var changed []trigger.Effect // rows that may have left their lines
+	for v, alike := range groups.All() {
+		step := v.Step(view.now)
+		_, err := rows.UpdateAsRead(ctx, w.Store, alike, step)
+		errs = append(errs, err)
+		if v.State != trigger.StatePending && v.Reason != trigger.ReasonOrder {
+			changed = append(changed, alike...)
+		}
+		if v.State == trigger.StateWaiting || v.State.Over() {
+			continue
+		}
+		for i := range alike {
+			row := step.Apply(alike[i])
+			if v.State == trigger.StatePending {
+				marks.Due(row.TenantID, row.Lane, view.now)
+			}
+			_, err := rows.WakeProgress(ctx, w.Store, w.Store, w.Store, &row)
+			errs = append(errs, err)
+		}
+	}
+	w.Releaser.Mark(ctx, marks.List())
+	w.WakeNext(ctx, changed)
+	return errors.Join(errs...)
+}
+
+// WakeNext releases the next rows in the lines that some rows of one tenant have joined or left.
+func (w *Waits) WakeNext(ctx context.Context, changed []trigger.Effect) {
+	w.Releaser.wakeNext(ctx, changed)
+}
+
+// waitView is what Decide has read for some rows of a tenant.
+type waitView struct {
+	now      time.Time
+	subs     map[string]*trigger.Subscription
+	cards    map[string]*tracker.Card
+	blockers *board.Blockers
+	// head is read after the cards. So each of their events is pending on them, or within its Seq.
+	head *trigger.Head
+	// lines has the first rows of the rows' lines, by order key.
+	lines map[string][]trigger.Effect
+}
+
+func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, error) {
+	tenantID := due[0].TenantID
+	view := &waitView{now: w.Store.Now(), subs: make(map[string]*trigger.Subscription), cards: make(map[string]*tracker.Card)}
+	var inLine []trigger.Effect
+	for i := range due {
+		if due[i].AwaitsTurn() {
+			inLine = append(inLine, due[i])
+		} else {
+			view.cards[due[i].CardID] = nil
+		}
+	}
+	lines, woke, err := rows.AdvanceLines(ctx, w.Store, w.Store, w.Store, inLine)
+	if woke {
+		w.Releaser.Wake()
+	}
+	if view.lines = lines; err != nil || len(inLine) == len(due) {
+		return view, err
+	}
+	cards, err := board.ReadCards(ctx, w.Store, tenantID, slices.Collect(maps.Keys(view.cards)))
+	if err != nil {
+		return nil, err
+	}
+	for _, card := range cards {
+		view.cards[card.ID] = card
+	}
+	if view.blockers, err = board.ReadBlockers(ctx, w.Store, w.Store.Boards(), 1, cards...); err != nil {
+		return nil, err
+	}
+	view.head, err = w.Store.HeadGet(ctx, tenantID)
+	return view, err
+}
+
+// check returns what becomes of a waiting row.
+func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) (trigger.WaitResult, error) {
+	if row.Job() == trigger.JobEvent {
+		return checkTurn(row, nil, view.lines[row.OrderKey], view.now), nil
+	}
+	sub, known := view.subs[row.SubscriptionID]
+	if !known {
+		var err error
+		if sub, err = rows.Subscription(ctx, w.Store.Subscriptions(), row); err != nil {
+			return trigger.WaitResult{}, err
+		}
+		view.subs[row.SubscriptionID] = sub
+	}
+	fate := row.WaitFate(sub)
+	card := view.cards[row.CardID]
+	notDue := trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNotDue}
+	switch {
+	case fate.State.Over():
+		return trigger.WaitResult{Fate: fate}, nil
+	case row.AwaitsTurn():
+		return checkTurn(row, sub, view.lines[row.OrderKey], view.now), nil
+	case card == nil || rows.CardRecreated(row, card):
+		return ended(trigger.OutcomeCardGone), nil
+	case row.DueAt.After(view.now):
+		return trigger.WaitResult{Fate: notDue, CheckAt: row.DueAt}, nil
+	case row.Timer != "":
+		if seen, err := w.tailHasSeen(ctx, card, view.head); !seen {
+			return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(tailWait)}, err
+		}
+		// After an error the row is released: the worker evaluates the conditions again, and reports it.
+		if holds, _, err := w.Matchers.Of(sub).StillHolds(row, card); !holds && err == nil {
+			return ended(trigger.OutcomeNoLongerMatches), nil
+		}
+	}
+	if row.AwaitsBlockers(sub) && len(view.blockers.Open(card)) > 0 {
+		fate = trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonBlocked}
+	}
+	v := trigger.WaitResult{Fate: fate}
+	if sub != nil && sub.BotID != row.BotID && row.Unsent() && row.Generation == 0 {
+		fresh := rows.New(sub, &row.Event, w.Store)
+		v.Kind = fresh.Kind
+		v.Lane = fresh.Lane
+		v.BotID = fresh.BotID
+	}
+	return v, nil
+}
+
+func ended(outcome trigger.Outcome) trigger.WaitResult {
+	return trigger.WaitResult{Fate: trigger.Fate{State: trigger.StateDone, Outcome: outcome}}
+}
+
+// checkTurn says what becomes of a row that awaits its turn. line has been advanced.
+func checkTurn(row *trigger.Effect, sub *trigger.Subscription, line []trigger.Effect, now time.Time) trigger.WaitResult {
+	if !row.Ordered(sub) {
+		return trigger.WaitResult{Fate: trigger.Fate{State: trigger.StatePending}}
+	}
+	return trigger.WaitResult{Fate: trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonOrder}, CheckAt: rows.NextLineCheck(row, line, now)}
+}
+
+// tailHasSeen reports whether the tail has handled all events of the card. If one of them was a break,
+// the tail has then ended the row.
+func (w *Waits) tailHasSeen(ctx context.Context, card *tracker.Card, head *trigger.Head) (bool, error) {
+	if len(card.Pending) > 0 || head.Cursor >= head.Seq {
+		return len(card.Pending) == 0, nil
+	}
+	latest, err := w.Store.EventListByCard(ctx, card.TenantID, card.ID, math.MaxInt64, 1)
+	return err == nil && (len(latest) == 0 || latest[0].Seq <= head.Cursor), err
+}

@@ -1,0 +1,164 @@
+package engine
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// review applies a batch's events to the rows of their cards, including the batch's own. It runs
+// before the cursor moves, so it is repeated after a crash. It reads nothing unless a subscription
+// of the tenant needs it.
+func (t *Tail) review(ctx context.Context, tenantID string, events []trigger.Event, batch *matchedBatch) error {
+	if t.waits == nil {
+		return nil
+	}
+	if err := t.leave(ctx, tenantID, leaveEvents(events, batch), batch.subs); err != nil {
+		return fmt.Errorf("apply on_leave: %w", err)
+	}
+	var waiting []*match.Matcher
+	for _, m := range batch.subs {
+		if s := m.Subscription(); s.For != "" || s.WaitForBlockers {
+			waiting = append(waiting, m.Matcher)
+		}
+	}
+	return t.waits.Review(ctx, tenantID, events, waiting)
+}
+
+// leaveEvents returns the events to which on_leave must still be applied. If that was done for a comment, only
+// the batch's own rows are new, and only later events of their cards concern them.
+func leaveEvents(events []trigger.Event, batch *matchedBatch) []trigger.Event {
+	if !batch.leaveApplied {
+		return events
+	}
+	return slices.DeleteFunc(slices.Clone(events), func(e trigger.Event) bool {
+		return !slices.ContainsFunc(batch.rows, func(row trigger.Effect) bool { return row.CardID == e.CardID && row.EventSeq < e.Seq })
+	})
+}
+
+// deliverComments gives the batch's comments by trusted people to the runs of their cards. It runs
+// before the cursor moves and may be repeated (W16, no answer is lost).
+func (t *Tail) deliverComments(ctx context.Context, events []trigger.Event, batch *matchedBatch) error {
+	for i := range events {
+		e := &events[i]
+		if t.Runs == nil || e.Comment == nil || e.Actor.Kind != tracker.ActorHuman || e.Account.Presumed == tracker.Outsider {
+			continue
+		}
+		// A card that is finished with a comment must stop its run before the comment can continue it.
+		if !batch.leaveApplied {
+			if err := t.leave(ctx, e.TenantID, events, batch.subs); err != nil {
+				return err
+			}
+			batch.leaveApplied = true
+		}
+		answered, err := runs.DeliverComment(ctx, t.Runs, e, batch.commandedBots(e))
+		if err != nil {
+			return fmt.Errorf("deliver the comment of event %d: %w", e.Seq, err)
+		}
+		batch.endAnswered(e, answered)
+	}
+	return nil
+}
+
+// commandedBots returns the bots of the command triggers that the event has fired.
+func (b *matchedBatch) commandedBots(e *trigger.Event) (bots []string) {
+	for i := range b.rows {
+		row := &b.rows[i]
+		if sub := b.subs[row.SubscriptionID]; row.EventSeq == e.Seq && sub != nil && sub.Subscription().On.Command != "" {
+			bots = append(bots, row.BotID)
+		}
+	}
+	return bots
+}
+
+// endAnswered ends the event's launches of bots whose question it has answered, and drops their
+// progress rows.
+func (b *matchedBatch) endAnswered(e *trigger.Event, bots []string) {
+	var progress []string
+	for i := range b.rows {
+		if row := &b.rows[i]; row.EventSeq == e.Seq && row.Kind.Launches() && slices.Contains(bots, row.BotID) {
+			row.State = trigger.StateDone
+			row.Outcome = trigger.OutcomeAnswered
+			row.Reason = ""
+			row.DoneAt = row.CreatedAt
+			row.AnnounceAt = time.Time{}
+			progress = append(progress, row.ProgressID())
+		}
+	}
+	b.rows = slices.DeleteFunc(b.rows, func(row trigger.Effect) bool { return slices.Contains(progress, row.ID) })
+}
+
+// leave applies on_leave to the rows of the cards that the events have changed.
+func (t *Tail) leave(ctx context.Context, tenantID string, events []trigger.Event, subs map[string]*activeSubscription) error {
+	leaving := make(map[string]*match.Matcher)
+	for id, m := range subs {
+		if m.Subscription().LeavePolicy() != trigger.LeaveKeep {
+			leaving[id] = m.Matcher
+		}
+	}
+	byCard := make(map[string][]*trigger.Event)
+	for i := range events {
+		for _, m := range leaving {
+			if e := &events[i]; e.Source == trigger.SourceBoard && m.MayLeave(&e.BoardEvent) {
+				byCard[e.CardID] = append(byCard[e.CardID], e)
+				break
+			}
+		}
+	}
+	if len(byCard) == 0 || t.waits == nil {
+		return nil
+	}
+	boards, err := t.waits.Store.Boards().List(ctx, tenantID)
+	if err != nil {
+		return err
+	}
+	changed := make(map[string]trigger.Effect)
+	for cardIDs := range slices.Chunk(slices.Sorted(maps.Keys(byCard)), rows.PageSize) {
+		err := rows.UpdateEach(ctx, t.Outbox, trigger.EffectQuery{TenantID: tenantID, CardIDs: cardIDs, States: rows.Unfinished}, func(row *trigger.Effect, _ []trigger.Effect) *trigger.Step {
+			var later []*tracker.BoardEvent
+			for _, e := range byCard[row.CardID] {
+				if e.Seq > row.EventSeq && leaving[row.SubscriptionID] != nil {
+					later = append(later, &e.BoardEvent)
+				}
+			}
+			left := rows.Departure(leaving[row.SubscriptionID], row, later, boards)
+			if left == nil || !left.Stops && !rows.Cancellable(row) && !row.State.Live() {
+				return nil
+			}
+			step := t.leaveStep(ctx, row, *left)
+			changed[row.ID] = step.Apply(*row)
+			return &step
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(changed)) {
+		row := changed[id]
+		runs.AfterLeave(ctx, t.Runs, &row)
+	}
+	return nil
+}
+
+// leaveStep returns the step for a row whose card has left.
+func (t *Tail) leaveStep(ctx context.Context, row *trigger.Effect, left trigger.Departure) trigger.Step {
+	cancel := rows.Cancellable(row)
+	if cancel && row.State == trigger.StatePending && !row.ClaimedAt.IsZero() && !row.ConsumeMarked {
+		// With a plan, a write to the card may be in flight, and only a worker can end the row
+		// (Evaluator.close). Lists have no plans.
+		whole, err := t.Outbox.EffectGet(ctx, row.TenantID, row.ID)
+		cancel = err == nil && whole.Plan == nil
+	}
+	if cancel {
+		return row.CancelStep(left, t.Clock.Now())
+	}
+	return row.LeaveStep(left, t.Clock.Now())
+}
