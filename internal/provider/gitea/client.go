@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/text/jsonclip"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -46,7 +46,7 @@ func (Provider) Client(conn provider.Conn) provider.Client {
 // could make its whole page too large.
 func (c *client) shortening() *client {
 	short := *c
-	short.Transport = githubapi.ShortTexts{Next: c.Transport}
+	short.Transport = jsonclip.Transport{Next: c.Transport}
 	return &short
 }
 

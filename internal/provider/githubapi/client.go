@@ -21,6 +21,7 @@ import (
 	"github.com/google/go-github/v88/github"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/triggerd/triggerd/internal/text/jsonclip"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -303,10 +304,10 @@ func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 // limit limits how much of an answer is read, and how long its texts are.
 func limit(answer *http.Response, maxBytes int64) *io.LimitedReader {
 	body := &io.LimitedReader{R: answer.Body, N: maxBytes}
-	answer.Body = &shortTexts{ReadCloser: struct {
+	answer.Body = jsonclip.NewReader(struct {
 		io.Reader
 		io.Closer
-	}{body, answer.Body}}
+	}{body, answer.Body})
 	return body
 }
 

@@ -1,16 +1,34 @@
-package githubapi
+// Package jsonclip shortens the long strings of a JSON stream as it is read, so that a hostile server can't
+// fill the memory or the store with one, whatever the stream is decoded into.
+package jsonclip
 
-import "io"
-
-// How long a text in an answer can be, in bytes of JSON. GitHub's texts are shorter.
-const (
-	textMax = 2000
-	bodyMax = 400 << 10 // of an issue or a comment, which has up to 65,536 characters
+import (
+	"io"
+	"net/http"
 )
 
-// shortTexts is the body of an answer, in which the end of each long text is left out. So a hostile server
-// can't fill the memory or the store with a text, whatever the answer is decoded into.
-type shortTexts struct {
+// The longest strings, in bytes of JSON.
+const (
+	textMax = 2000
+	bodyMax = 400 << 10 // the value of "body": an issue or a comment of 65,536 characters fits
+)
+
+// Transport applies NewReader to the bodies of responses.
+type Transport struct{ Next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := t.Next.RoundTrip(r)
+	if err == nil {
+		resp.Body = NewReader(resp.Body)
+	}
+	return resp, err
+}
+
+// NewReader returns a reader that omits the end of each long string.
+func NewReader(r io.ReadCloser) io.ReadCloser { return &reader{ReadCloser: r} }
+
+type reader struct {
 	io.ReadCloser
 	inText bool
 	length int     // of the text
@@ -22,7 +40,7 @@ type shortTexts struct {
 }
 
 // Read implements io.Reader.
-func (s *shortTexts) Read(p []byte) (int, error) {
+func (s *reader) Read(p []byte) (int, error) {
 	for {
 		n, err := s.ReadCloser.Read(p)
 		kept := 0
@@ -38,8 +56,8 @@ func (s *shortTexts) Read(p []byte) (int, error) {
 	}
 }
 
-// keep reports whether the next byte is not left out.
-func (s *shortTexts) keep(b byte) bool {
+// keep reports whether the next byte is kept.
+func (s *reader) keep(b byte) bool {
 	switch {
 	case !s.inText:
 		switch b {
