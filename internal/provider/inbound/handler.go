@@ -22,9 +22,9 @@ import (
 	"github.com/triggerd/triggerd/internal/base/admit"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -184,7 +184,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	tenantID, hookID := r.PathValue("tenant"), r.PathValue("hook")
 	d := &Request{Header: r.Header, MayCall: h.Wake == nil, Log: h.Logger.With().Str("tenant", tenantID).Str("hook", hookID).Logger()}
 	if !tracker.ValidName(tenantID) || !tracker.ValidName(hookID) {
-		api.WriteProblem(w, http.StatusNotFound, api.NotFound)
+		httpcall.WriteProblem(w, http.StatusNotFound, httpcall.NotFound)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), deliveryTimeout)
@@ -192,14 +192,14 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(deliveryTimeout)) // fails in tests with a ResponseRecorder only
 	leave, ok := h.lookups.Enter(ctx, tenantID)
 	if !ok {
-		api.WriteOverloaded(w)
+		httpcall.WriteOverloaded(w)
 		return
 	}
 	defer leave()
 	hook, err := h.hook(ctx, tenantID, hookID)
 	leave()
 	if errors.Is(err, tracker.ErrNotFound) {
-		api.WriteProblem(w, http.StatusNotFound, api.NotFound)
+		httpcall.WriteProblem(w, http.StatusNotFound, httpcall.NotFound)
 		return
 	}
 	var answer *Answer
@@ -214,15 +214,15 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	status := d.status(answer, err)
 	switch rejection, _ := errors.AsType[*Rejection](err); {
 	case err == nil && d.response != nil:
-		api.WriteJSON(w, status, json.RawMessage(d.response))
+		httpcall.WriteJSON(w, status, json.RawMessage(d.response))
 	case err == nil:
-		api.WriteJSON(w, status, answer)
+		httpcall.WriteJSON(w, status, answer)
 	case errors.Is(err, errOverloaded):
-		api.WriteOverloaded(w)
+		httpcall.WriteOverloaded(w)
 	case rejection != nil && rejection.Field != nil:
-		api.WriteProblem(w, status, rejection.Why, rejection.Field)
+		httpcall.WriteProblem(w, status, rejection.Why, rejection.Field)
 	default:
-		api.WriteProblem(w, status, err.Error())
+		httpcall.WriteProblem(w, status, err.Error())
 	}
 }
 
@@ -242,8 +242,9 @@ func (d *Request) status(answer *Answer, err error) int {
 // take reads a delivery, checks its signature, and handles it.
 func (h *Handler) take(w http.ResponseWriter, r *http.Request, d *Request) (answer *Answer, err error) {
 	p := providers.Of(&d.Hook.HookSpec)
-	if p == nil {
-		return nil, errNotStored // a newer replica knows the provider
+	translator, translates := p.(provider.Translator)
+	if p == nil || !translates && h.Receive == nil {
+		return nil, errNotStored // another replica knows the provider
 	}
 	d.accepted = p.Info().Accepted
 	if d.Envelope = p.Envelope(d.Hook, r.Header); d.Limit == 0 {
@@ -279,14 +280,14 @@ func (h *Handler) take(w http.ResponseWriter, r *http.Request, d *Request) (answ
 		return nil, &Rejection{Status: http.StatusUnauthorized, Why: mismatch.Error()}
 	}
 	d.signed = true
-	ctx, end := api.TraceCall(r, h.Tracer, r.Method, Route)
+	ctx, end := httpcall.Trace(r, h.Tracer, r.Method, Route)
 	defer func() { end(d.status(answer, err)) }()
 	leave, ok := h.signed.Enter(ctx, d.Hook.TenantID)
 	if !ok {
 		return nil, errOverloaded
 	}
 	defer leave()
-	if translator, ok := p.(provider.Translator); ok {
+	if translates {
 		return h.translate(ctx, translator, d)
 	}
 	return h.Receive(ctx, d)

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/base/loop"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -93,7 +93,7 @@ func (a *API) auditEntry(ctx huma.Context) trigger.AuditEntry {
 	now, token, u, op := a.Store.Now(), caller(ctx.Context()), ctx.URL(), ctx.Operation()
 	e := trigger.AuditEntry{
 		TenantID: ctx.Param("tenant"), ID: trigger.AuditID(now), Revision: 1, At: now,
-		TokenID: token.ID, TokenName: token.Name, Role: token.Role, Address: hostOf(ctx.RemoteAddr()),
+		TokenID: token.ID, TokenName: token.Name, Role: token.Role, Address: httpcall.Host(ctx.RemoteAddr()),
 		Operation: op.OperationID, Method: ctx.Method(), Path: u.EscapedPath(),
 		AuditEnd: trigger.AuditEnd{Outcome: trigger.AuditBegun},
 	}
@@ -109,15 +109,6 @@ func (a *API) auditEntry(ctx huma.Context) trigger.AuditEntry {
 		e.TenantID = "" // the entry must outlive the tenant
 	}
 	return e
-}
-
-// hostOf returns an address without its port.
-func hostOf(remote string) string {
-	host, _, err := net.SplitHostPort(remote)
-	if err != nil {
-		return remote
-	}
-	return host
 }
 
 // auditEnd returns the outcome of a call for its audit entry.

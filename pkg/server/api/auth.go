@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/compat/legacy"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -38,7 +39,7 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 			if status, why, err := a.authorize(ctx, token); err != nil {
 				storeFailed(err)
 			} else if status != 0 {
-				a.refused.Info().Str("address", hostOf(ctx.RemoteAddr())).Str("token", token.ID).Str("operation", ctx.Operation().OperationID).
+				a.refused.Info().Str("address", httpcall.Host(ctx.RemoteAddr())).Str("token", token.ID).Str("operation", ctx.Operation().OperationID).
 					Int("status", status).Msg("API: a call was denied for its token")
 				refuse(status, why)
 			} else {
@@ -95,7 +96,7 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 		why := badToken(token, err, a.Store.Now())
 		if why != "" {
 			a.lookups.note(hash, nil)
-			a.badTokens.Info().Str("address", hostOf(ctx.RemoteAddr())).Str("why", why).Msg("API: a call had an invalid token")
+			a.badTokens.Info().Str("address", httpcall.Host(ctx.RemoteAddr())).Str("why", why).Msg("API: a call had an invalid token")
 			unauthorized(callerRefused)
 			return
 		}

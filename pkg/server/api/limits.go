@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -93,9 +94,9 @@ func longLived(o *huma.Operation) { mark(o, "long_lived", true) }
 // the call, which has read and written nothing.
 func (a *API) enter(ctx huma.Context, share string) (leave func(), ok bool) {
 	if leave, ok = a.gate.Enter(ctx.Context(), share); !ok {
-		a.overloaded.Warn().Str("address", hostOf(ctx.RemoteAddr())).Msg("API: the replica is overloaded and rejects calls")
+		a.overloaded.Warn().Str("address", httpcall.Host(ctx.RemoteAddr())).Msg("API: the replica is overloaded and rejects calls")
 		_, w := humago.Unwrap(ctx)
-		WriteOverloaded(w)
+		httpcall.WriteOverloaded(w)
 	}
 	return leave, ok
 }

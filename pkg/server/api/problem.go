@@ -1,7 +1,6 @@
 package api
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -44,7 +44,7 @@ func (p *Problem) GetStatus() int { return p.Status }
 func (p *Problem) ContentType(string) string { return "application/problem+json" }
 
 // retryAfter is the Retry-After header, in seconds, if the store does not answer.
-const retryAfter = "5"
+const retryAfter = httpcall.RetryAfter
 
 // GetHeaders implements huma.HeadersError.
 func (p *Problem) GetHeaders() http.Header {
@@ -59,23 +59,31 @@ func (p *Problem) GetHeaders() http.Header {
 
 func newProblem(status int, detail string, errs ...error) *Problem {
 	p := &Problem{Title: http.StatusText(status), Status: status, Detail: detail}
+	for _, f := range fieldErrors(errs) {
+		p.Errors = append(p.Errors, ProblemField{Field: f.Field, Message: f.Want, Code: f.Code})
+	}
+	return p
+}
+
+// fieldErrors returns those of the errors that are about a field.
+func fieldErrors(errs []error) (fields []*tracker.FieldError) {
 	for _, err := range errs {
 		var field *tracker.FieldError
 		var detailer huma.ErrorDetailer
 		switch {
 		case errors.As(err, &field):
-			p.Errors = append(p.Errors, ProblemField{Field: field.Field, Message: field.Want, Code: field.Code})
+			fields = append(fields, field)
 		case errors.As(err, &detailer):
 			d := detailer.ErrorDetail()
 			if decoding(d.Message) {
 				d.Message = "must match the operation's schema"
 			}
 			e := config.FieldError(d)
-			p.Errors = append(p.Errors, ProblemField{Field: e.Field, Message: e.Want})
+			fields = append(fields, &tracker.FieldError{Field: e.Field, Want: e.Want})
 		}
 		// Other errors are internal, and callers must not see them.
 	}
-	return p
+	return fields
 }
 
 // decoding reports whether a message comes from encoding/json or from a type that it
@@ -103,31 +111,7 @@ func init() {
 
 // WriteProblem writes an error like those of the API, for handlers outside it.
 func WriteProblem(w http.ResponseWriter, status int, detail string, errs ...error) {
-	writeProblem(w, newProblem(status, detail, errs...))
-}
-
-// WriteOverloaded rejects a request for which the replica has no capacity, and which has changed nothing.
-func WriteOverloaded(w http.ResponseWriter) {
-	p := newProblem(http.StatusServiceUnavailable, "the server is overloaded, and nothing was changed")
-	p.Code = "overloaded"
-	w.Header().Set("Retry-After", "2")
-	writeProblem(w, p)
-}
-
-func writeProblem(w http.ResponseWriter, p *Problem) {
-	w.Header().Set("Content-Type", "application/problem+json")
-	if p.Status == http.StatusServiceUnavailable && w.Header().Get("Retry-After") == "" {
-		w.Header().Set("Retry-After", retryAfter)
-	}
-	w.WriteHeader(p.Status)
-	_ = json.NewEncoder(w).Encode(p)
-}
-
-// WriteJSON writes v as the response.
-func WriteJSON(w http.ResponseWriter, status int, v any) {
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(v)
+	httpcall.WriteProblem(w, status, detail, fieldErrors(errs)...)
 }
 
 // problems serves mux, and responds with a Problem if no route matches.
@@ -151,10 +135,6 @@ func problems(mux *http.ServeMux) http.Handler {
 		WriteProblem(w, own.Code, detail)
 	})
 }
-
-// NotFound is the detail of every 404. It is always the same, so that callers can't learn
-// whether something exists in another tenant.
-const NotFound = "not found"
 
 // invalid is the detail of every 422 whose Errors name the wrong fields.
 const invalid = "the request is not valid"

@@ -19,6 +19,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -242,7 +243,7 @@ func SessionStart(ctx context.Context, store trigger.Store, p TokenParams, addre
 	now := store.Now()
 	e := trigger.AuditEntry{
 		TenantID: p.TenantID, ID: trigger.AuditID(now), Revision: 1, At: now,
-		TokenID: token.ID, TokenName: token.Name, Role: token.Role, Address: hostOf(address),
+		TokenID: token.ID, TokenName: token.Name, Role: token.Role, Address: httpcall.Host(address),
 		Operation: "sign-in", Method: http.MethodGet, Path: "/sign-in",
 		AuditEnd: auditEnd(http.StatusCreated, []change{{Kind: "token", ID: token.ID, After: NewToken(token, now)}}),
 	}
