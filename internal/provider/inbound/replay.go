@@ -23,18 +23,14 @@ const (
 // ReplayFailed retries the rows of a hook that have failed because its connection did: look-ups, and
 // writes whose token was rejected. Call it after a poll has shown that the connection works.
 func ReplayFailed(ctx context.Context, store trigger.Store, hook *trigger.Hook) error {
-	rows, err := store.EffectList(ctx, trigger.EffectQuery{
-		TenantID: hook.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, Newest: true, Limit: replayRows,
-		Fields: []string{"kind", "hook_id", "history", "errors", "event.kind"},
-	})
+	rows, err := connectionFailures(ctx, store, hook)
 	if err != nil {
 		return err
 	}
 	now := store.Now()
 	for i := range rows {
 		row := &rows[i]
-		rejected := wording.LastError(row.Errors).Status == http.StatusUnauthorized
-		if row.Kind.Launches() || row.HookID != hook.ID || replays(row) >= replaysMax || !row.IsDelivery() && !rejected {
+		if row.State != trigger.StateFailed || replays(row) >= replaysMax {
 			continue
 		}
 		_, err := trigger.Decide(ctx, store, trigger.Decision{
@@ -51,6 +47,25 @@ func ReplayFailed(ctx context.Context, store trigger.Store, hook *trigger.Hook) 
 		}
 	}
 	return nil
+}
+
+// connectionFailures returns the rows that ReplayFailed considers, with their histories.
+func connectionFailures(ctx context.Context, store trigger.Store, hook *trigger.Hook) ([]trigger.Effect, error) {
+	failed, err := store.EffectList(ctx, trigger.EffectQuery{
+		TenantID: hook.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, Newest: true, Limit: replayRows,
+	}.Select(trigger.ViewSummary))
+	var ids []string
+	for i := range failed {
+		row := &failed[i]
+		rejected := wording.LastError(row.Errors).Status == http.StatusUnauthorized
+		if row.Job().ForHook() && row.HookID == hook.ID && (row.Job() == trigger.JobLookUp || rejected) {
+			ids = append(ids, row.ID)
+		}
+	}
+	if err != nil || len(ids) == 0 {
+		return nil, err
+	}
+	return store.EffectList(ctx, trigger.EffectQuery{TenantID: hook.TenantID, IDs: ids, Newest: true, Limit: replayRows}.Select(trigger.ViewWhole))
 }
 
 // replays returns how often polls have replayed a row.

@@ -73,10 +73,9 @@ func (h *Handler) awaitEarlier(ctx context.Context, row *trigger.Effect) error {
 	live := []trigger.State{trigger.StatePending, trigger.StateClaimed}
 	rows, err := h.Store.EffectList(ctx, trigger.EffectQuery{
 		TenantID: row.TenantID, CardIDs: []string{row.CardID}, Limit: earlierMax, States: live,
-		Fields: []string{"state", "event_seq", "hook_id", "created_at"},
-	})
+	}.Select(trigger.ViewStatus))
 	if slices.ContainsFunc(rows, func(e trigger.Effect) bool {
-		return e.EventSeq == 0 && e.HookID == row.HookID && slices.Contains(live, e.State) && e.CreatedAt.Before(row.CreatedAt)
+		return e.Job() == trigger.JobLookUp && e.HookID == row.HookID && slices.Contains(live, e.State) && e.CreatedAt.Before(row.CreatedAt)
 	}) {
 		return &trigger.LaunchError{Message: "an earlier comment is not on the card yet", Definite: true, Busy: true, RetryAfter: time.Second}
 	}
@@ -99,7 +98,8 @@ func (h *Handler) Resume(ctx context.Context, row *trigger.Effect) (trigger.Outc
 		Hook: hook, Envelope: provider.Envelope{Event: row.Event.Notice.Name, ID: row.Event.EID}, Body: []byte(row.Event.Payload),
 		MayCall: true, Retry: row.Attempts > 1, Log: zerolog.Nop(), // the worker logs failed attempts
 	}
-	if hook.IsGitHub() {
+	p := providers.Of(&hook.HookSpec)
+	if _, translates := p.(provider.Translator); p != nil && !translates {
 		var answer *Answer
 		if answer, err = h.Receive(ctx, d); err == nil && answer.Reason != "" {
 			h.note(hook, d.summary(answer, nil)) // people look there for why nothing has changed

@@ -125,7 +125,7 @@ func (h *Handler) runOf(ctx context.Context, d *delivery, runID string) *trigger
 		if bot.Kind != trigger.BotGitHub || !strings.EqualFold(bot.GitHub.Repository, d.Repository.FullName) {
 			continue
 		}
-		running, err := h.Store.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID, Fields: []string{"id", "state", "run_id"}})
+		running, err := h.Store.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewSummary))
 		if err != nil {
 			return nil
 		}
