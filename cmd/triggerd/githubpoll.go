@@ -7,7 +7,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/triggerd/triggerd/pkg/server/github/follow"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 )
 
 // gitHubPoll returns how often to poll for hooks that get no webhooks. It returns 0 if --github-every was
@@ -22,5 +22,5 @@ func gitHubPoll(parsed *kong.Context) time.Duration {
 			return 0
 		}
 	}
-	return follow.PollDefault
+	return poll.FastDefault
 }

@@ -130,7 +130,7 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 	}
 	replica, err := server.New(server.Params{
 		Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: name, Version: version, Timing: timing,
-		Listen: c.Listen, PublicURL: c.PublicURL, GitHub: launcher.HTTP(), TLSCert: c.TLSCert, TLSKey: c.TLSKey, OpenID: provider, Tracer: tracer.Provider(),
+		Listen: c.Listen, PublicURL: c.PublicURL, Trackers: launcher.HTTP(), TLSCert: c.TLSCert, TLSKey: c.TLSKey, OpenID: provider, Tracer: tracer.Provider(),
 	})
 	if err != nil {
 		return err

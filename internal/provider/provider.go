@@ -1,6 +1,6 @@
 // Package provider is the interface between triggerd and the services that send it webhooks (ADR 33).
 // A provider only translates: it implements the interfaces here, and is listed in package providers.
-// Packages inbound, mirror and outbound do the rest for all of them.
+// Packages inbound, poll, connection, mirror and outbound do the rest for all of them.
 package provider
 
 import (
@@ -248,30 +248,3 @@ type Post struct {
 
 // Marker returns the last line of triggerd's own comment.
 func Marker(key string) string { return "<!-- triggerd " + key + " -->" }
-
-// Setup says what Client.Connect may change.
-type Setup struct {
-	// Address is the URL of the hook; empty if the server has no public URL, so that it only polls.
-	Address string
-	// Secret is set if the webhooks are to be created or fixed. Otherwise nothing is changed.
-	Secret []byte
-}
-
-// Step is the result of checking one part of a connection.
-type Step struct {
-	Name  string // what was checked: one of the names that connect.Step lists
-	State State
-	Text  string // the result
-	Do    string // what to do
-	Link  string // where to do it
-}
-
-// State is the state of a Step.
-type State string
-
-// The states of a Step.
-const (
-	OK     State = "ok"
-	Waits  State = "waits"
-	Failed State = "failed"
-)

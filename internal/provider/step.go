@@ -9,6 +9,33 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
+// Setup says what Client.Connect may change.
+type Setup struct {
+	// Address is the URL of the hook; empty if the server has no public URL, so that it only polls.
+	Address string
+	// Secret is set if the webhooks are to be created or fixed. Otherwise nothing is changed.
+	Secret []byte
+}
+
+// Step is the result of checking one part of a connection.
+type Step struct {
+	Name  string // what was checked: one of the names that the API's Step lists
+	State State
+	Text  string // the result
+	Do    string // what to do
+	Link  string // where to do it
+}
+
+// State is the state of a Step.
+type State string
+
+// The states of a Step.
+const (
+	OK     State = "ok"
+	Waits  State = "waits"
+	Failed State = "failed"
+)
+
 // Guide is what people need to know to connect a tracker. The CLI and the web UI show it.
 type Guide struct {
 	// Follow says what to enter as a hook's repositories, and Example is one entry.

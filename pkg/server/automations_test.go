@@ -200,7 +200,7 @@ func (a *automation) connect() (*githubtest.GitHub, *githubtest.Repo) {
 	gh := githubtest.New(a.t)
 	repo := gh.Repo("octo/hello")
 	a.apply(strings.Replace(a.examples[followGitHub], "provider: github", "provider: github\n    server: "+gh.URL, 1))
-	a.server.api.GitHub.PublicURL = a.URL
+	a.server.api.Connections.PublicURL = a.URL
 	a.post("github", `{"board":"team"}`)
 	return gh, repo
 }

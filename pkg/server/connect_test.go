@@ -28,7 +28,7 @@ func TestConnectSetsTheSecret(t *testing.T) {
 		t.Cleanup(http.Close)
 		p.GitHub = http
 	})
-	b.server.api.GitHub.PublicURL = b.URL
+	b.server.api.Connections.PublicURL = b.URL
 	b.Hidden = append(b.Hidden, githubtest.Token)
 	admin, hooks := b.token(t, ""), "/v1/tenants/acme/hooks/"
 	arrives := func(steps []connect.Step) connect.Step {
@@ -80,7 +80,7 @@ func TestAProjectComesToTheBoardOfItsRepository(t *testing.T) {
 		t.Cleanup(http.Close)
 		p.GitHub, p.Timing.GitHubEvery = http, time.Second
 	})
-	b.server.api.GitHub.PublicURL = b.URL
+	b.server.api.Connections.PublicURL = b.URL
 	b.Hidden = append(b.Hidden, githubtest.Token)
 	admin := b.token(t, "")
 	connected := func(more, address string) string {

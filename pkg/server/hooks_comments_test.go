@@ -149,7 +149,7 @@ func TestConnectSubscribesToCommentsAndDependencies(t *testing.T) {
 				gh.WithoutDependencies()
 			}
 			b := start(t, withGitHub(t))
-			b.server.api.GitHub.PublicURL = b.URL
+			b.server.api.Connections.PublicURL = b.URL
 			b.Hidden = append(b.Hidden, githubtest.Token)
 			body := `{"board":"talk","follow":["` + gh.URL + `/octo/hello"],"token":"` + githubtest.Token + `"}`
 			hook := as[api.Connected](t, 200, b.send(t, b.token(t, ""), "POST", "/v1/tenants/acme/github", "", body)).Hook

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/triggerd/triggerd/pkg/server/github/follow"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -124,17 +124,17 @@ func (s *Server) families() []family {
 }
 
 func (s *Server) gitHubFamilies() []family {
-	of := func(count func(*follow.Follower) int64) func() int64 {
+	of := func(count func(*poll.Scheduler) int64) func() int64 {
 		return func() int64 {
-			if s.follower == nil {
+			if s.polls == nil {
 				return 0
 			}
-			return count(s.follower)
+			return count(s.polls)
 		}
 	}
 	return []family{
-		counter("triggerd_github_imported_total", "GitHub issues imported as cards.", of((*follow.Follower).Cards)),
-		counter("triggerd_github_missed_total", "Changes that GitHub did not deliver and that polling found.", of((*follow.Follower).Changes)),
+		counter("triggerd_github_imported_total", "GitHub issues imported as cards.", of((*poll.Scheduler).Imported)),
+		counter("triggerd_github_missed_total", "Changes that GitHub did not deliver and that polling found.", of((*poll.Scheduler).Missed)),
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -143,7 +144,7 @@ func (c *community) poll(issue *githubtest.Issue) {
 	missed, err := github.Missed(github.NewMapping(hook, nil), card, found)
 	require.NoError(t, err)
 	for _, d := range missed {
-		_, err := c.server.webhooks.Apply(ctx, hook, "", d)
+		_, err := (&webhook.Cards{Store: c.server.p.Store, Board: c.server.engine.Board}).Apply(ctx, hook, "", d)
 		require.NoError(t, err)
 	}
 	_, err = c.server.engine.Board.Relay.Card(ctx, "acme", found.CardID("acme"))

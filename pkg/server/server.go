@@ -26,12 +26,10 @@ import (
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
-	"github.com/triggerd/triggerd/pkg/server/github/follow"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/server/web"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -47,10 +45,12 @@ type Params struct {
 	Logger   zerolog.Logger
 	// Listen is the address to listen on, as "host:port".
 	Listen string
-	// PublicURL is where GitHub reaches triggerd, and bots report. The default is this machine's
+	// PublicURL is where trackers reach triggerd, and bots report. The default is this machine's
 	// loopback address.
 	PublicURL string
-	// GitHub sends requests to GitHub and other trackers: a launch.HTTP. Without one, hooks only get webhooks.
+	// Trackers sends the requests to all trackers: a launch.HTTP. Without one, hooks only get webhooks.
+	Trackers http.RoundTripper
+	// GitHub is the default of Trackers.
 	GitHub http.RoundTripper
 	// TLSCert and TLSKey are PEM files with the certificate chain and its key. They are
 	// read again when they change. Without them the replica serves plain HTTP.
@@ -74,7 +74,7 @@ type Params struct {
 type Timing struct {
 	engine.Timing
 	HTTPTimeout time.Duration
-	// GitHubEvery is how often GitHub is asked for what it did not deliver.
+	// GitHubEvery is how often each tracker is polled for what it did not deliver.
 	GitHubEvery time.Duration
 	// GitHubPoll replaces GitHubEvery for hooks that get no webhooks. If it is 0, GitHubEvery applies to all.
 	GitHubPoll time.Duration
@@ -85,7 +85,7 @@ type Timing struct {
 
 // TimingDefault returns the default Timing.
 func TimingDefault() Timing {
-	return Timing{Timing: engine.TimingDefault(), HTTPTimeout: launch.HTTPTimeoutDefault, GitHubEvery: follow.EveryDefault}
+	return Timing{Timing: engine.TimingDefault(), HTTPTimeout: launch.HTTPTimeoutDefault, GitHubEvery: poll.EveryDefault}
 }
 
 // Validate returns an error if a value is invalid, or if several of them together would
@@ -151,11 +151,11 @@ type Server struct {
 	base      string
 	reports   *trigger.ReportLinks // nil without a seal key
 	http      *http.Server
-	access    *access.Access // nil without Params.GitHub
+	access    *access.Access // nil without Params.Trackers
 	ready     atomic.Bool
 	readiness *readiness
-	webhooks  *webhook.Handler
-	follower  *follow.Follower // nil without Params.GitHub
+	webhooks  *inbound.Handler
+	polls     *poll.Scheduler // nil without Params.Trackers
 	// reporting admits reports, which so don't compete with API calls and webhooks for places.
 	reporting admit.Gate
 	// cutRequests cancels the contexts of all requests. Closing a connection does not
@@ -179,6 +179,7 @@ func New(p Params) (*Server, error) {
 	if (p.TLSCert == "") != (p.TLSKey == "") {
 		return nil, tracker.Fieldf("--tls-cert", "must be set together with --tls-key")
 	}
+	p.Trackers = cmp.Or(p.Trackers, p.GitHub)
 	p.Logger = p.Logger.With().Str("replica", p.Name).Logger()
 	if p.Tracer != nil {
 		p.Launcher = newTracedLauncher(p.Launcher, p.Tracer)
@@ -199,8 +200,8 @@ func New(p Params) (*Server, error) {
 		s.reports = &trigger.ReportLinks{Base: s.base, Signer: signer}
 	}
 	var trust trigger.TrustChecker
-	if p.GitHub != nil {
-		s.access = access.New(p.Store, p.Sealer, p.GitHub, p.Logger)
+	if p.Trackers != nil {
+		s.access = access.New(p.Store, p.Sealer, p.Trackers, p.Logger)
 		trust = &provider.TrustCache{Store: p.Store, Logger: p.Logger, LookUp: s.lookUpTrust}
 	}
 	outward := &outward{Server: s, board: engine.NewBoard(p.Store, p.Logger), base: s.base}
@@ -210,28 +211,12 @@ func New(p Params) (*Server, error) {
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake
-	hooks := webhook.Params{
-		Cards: webhook.Cards{Store: p.Store, Board: s.engine.Board}, Runs: s.engine.Runs, Trust: trust, Sealer: p.Sealer, Logger: p.Logger, Tracer: p.Tracer,
-		Transport: p.GitHub, Wake: s.engine.Worker.Wake,
-	}
-	var connector *connect.Connector
-	if p.GitHub != nil {
-		s.follower = follow.New(follow.Params{
-			Store: p.Store, Board: s.engine.Board, Client: s.access.Background, Apply: hooks.Apply, Gone: hooks.Gone, Trust: trust, Logger: p.Logger, Name: p.Name,
-			Prefers: s.engine.Members.Prefers, Every: p.Timing.GitHubEvery, Poll: p.Timing.GitHubPoll, GitHubNow: s.access.Now,
-			Others:    func(ctx context.Context, t *inbound.Turn) error { return s.webhooks.Poll(ctx, t) },
-			NoAddress: func(hook *trigger.Hook) bool { return !connect.Reaches(hook.Server, p.PublicURL, p.PublicURL != "") },
-		})
-		hooks.GitHub, hooks.Columns = s.access.Client, s.follower.Columns
-		connector = &connect.Connector{Store: p.Store, Sealer: p.Sealer, Access: s.access, Transport: p.GitHub, PublicURL: s.base}
-		connector.PollEvery = cmp.Or(p.Timing.GitHubPoll, p.Timing.GitHubEvery)
-	}
+	checker, connector := s.wireTrackers(trust)
 	s.api = api.New(api.Params{
-		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer, GitHub: connector,
-		PublicURL: s.base,
+		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer,
+		Connections: checker, GitHub: connector, PublicURL: s.base,
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
-	s.webhooks = webhook.New(hooks)
 	requests, cut := context.WithCancel(context.Background())
 	s.cutRequests = cut
 	s.http = &http.Server{
@@ -259,7 +244,7 @@ func (s *Server) handler() http.Handler {
 	s.handle(handlerProbe, "GET /healthz", s.healthz)
 	s.handle(handlerProbe, "GET /readyz", s.readyz)
 	s.handle(handlerProbe, "GET /metrics", s.metricsHandler().ServeHTTP)
-	s.handle(handlerWebhook, "POST "+webhook.Route, s.webhooks.ServeHTTP)
+	s.handle(handlerWebhook, "POST "+inbound.Route, s.webhooks.ServeHTTP)
 	if s.reports != nil {
 		s.handle(handlerReport, "POST "+trigger.ReportPath+"{run...}", s.report)
 		s.handle(handlerReport, "PUT "+trigger.ReportPath+"{run...}", s.output)
@@ -333,8 +318,8 @@ func (s *Server) Start(ctx context.Context) error {
 	if err := errors.Join(s.engine.Start(ctx), s.webhooks.Start(context.WithoutCancel(ctx)), s.readiness.Start(context.WithoutCancel(ctx))); err != nil {
 		return err
 	}
-	if s.follower != nil {
-		if err := s.follower.Start(context.WithoutCancel(ctx)); err != nil {
+	if s.polls != nil {
+		if err := s.polls.Start(context.WithoutCancel(ctx)); err != nil {
 			return err
 		}
 	}
@@ -371,8 +356,8 @@ func (s *Server) Stop() {
 	// engine stops.
 	ctx, cancel := context.WithTimeout(context.Background(), s.p.Timing.Grace+time.Second)
 	defer cancel()
-	if s.follower != nil {
-		s.follower.Stop() // first, because it uses the engine
+	if s.polls != nil {
+		s.polls.Stop() // first, because it uses the engine
 	}
 	s.engine.Stop()
 	err := s.http.Shutdown(ctx)

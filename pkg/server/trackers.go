@@ -1,16 +1,53 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/provider/connection"
+	"github.com/triggerd/triggerd/internal/provider/github"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/outbound"
+	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/pkg/server/github/connect"
+	"github.com/triggerd/triggerd/pkg/server/github/follow"
+	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/server/github/writeback"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
+
+// wireTrackers creates the parts that all providers share, and plugs GitHub into them: the webhook handler,
+// and with Params.Trackers the scheduler of polls and the checker of connections, which it returns.
+func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, *connect.Connector) {
+	p, board := &s.p, s.engine.Board
+	s.webhooks = inbound.New(inbound.Params{
+		Cards: inbound.Cards{Store: p.Store, Board: board}, Sealer: p.Sealer, Logger: p.Logger, Tracer: p.Tracer,
+		Trust: trust, Transport: p.Trackers, Wake: s.engine.Worker.Wake,
+	})
+	receiver := webhook.Attach(s.webhooks, webhook.Params{Cards: webhook.Cards{Store: p.Store, Board: board}, Runs: s.engine.Runs, Trust: trust})
+	if p.Trackers == nil {
+		return nil, nil
+	}
+	poller := &follow.Poller{
+		Store: p.Store, Board: board, Client: s.access.Background, Apply: receiver.Apply, Gone: receiver.Gone, Trust: trust, GitHubNow: s.access.Now,
+	}
+	receiver.GitHub = s.access.Client
+	receiver.Columns = poller.Columns
+	s.polls = poll.New(poll.Params{
+		Store: p.Store, Logger: p.Logger, Name: p.Name, Prefers: s.engine.Members.Prefers, Every: p.Timing.GitHubEvery, Fast: p.Timing.GitHubPoll,
+		NoAddress: func(hook *trigger.Hook) bool { return !connection.Reaches(hook.Server, p.PublicURL, p.PublicURL != "") },
+		Default:   s.webhooks.Poll, Own: map[string]poll.Poller{github.Name: poller.Poll},
+	})
+	checker := &connection.Checker{
+		Store: p.Store, Sealer: p.Sealer, Transport: p.Trackers, PublicURL: s.base, PollEvery: cmp.Or(p.Timing.GitHubPoll, p.Timing.GitHubEvery),
+		Cache: new(connection.Cache), Own: map[string]func(*connection.Check) connection.Inspector{github.Name: connect.Inspector(s.access)},
+	}
+	return checker, &connect.Connector{Store: p.Store, Access: s.access, Transport: p.Trackers}
+}
 
 // outward executes the rows in the lanes of hooks.
 type outward struct {
@@ -22,7 +59,7 @@ type outward struct {
 // Write implements trigger.Outward.
 func (o *outward) Write(ctx context.Context, row, launch *trigger.Effect) (trigger.Outcome, time.Duration, error) {
 	switch after := row.Event.After; {
-	case row.IsDelivery():
+	case row.Job() == trigger.JobLookUp:
 		outcome, err := o.webhooks.Resume(ctx, row)
 		return outcome, 0, err
 	case o.access == nil:

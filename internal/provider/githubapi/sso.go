@@ -22,6 +22,9 @@ func (*SSOError) Error() string {
 	return "the organization requires SAML single sign-on: authorize the token for it in the token's settings, under Configure SSO"
 }
 
+// Advises tells package poll to show the message, and not the usual advice for the status.
+func (*SSOError) Advises() {}
+
 // ssoError returns nil unless a response's header asks for single sign-on. It accepts only links to the
 // client's own server.
 func (c *Client) ssoError(header http.Header) *SSOError {

@@ -11,13 +11,16 @@ func TestFields_LookUps(t *testing.T) {
 	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
 		h := new(Handler)
 		h.Store = w.Store
-		for i, row := range w.Rows {
+		for _, row := range w.Rows {
 			row.ID += "-webhook"
-			row.EventSeq = int64(i % 2) // a webhook's row has no event
+			row.Kind = trigger.KindProjection
+			row.HookID = "tracker"
+			row.Event.Kind = trigger.KindDelivery
 			_, err := w.Store.EffectMaterialize(t.Context(), partialrows.Tenant, []trigger.Effect{row})
 			see(nil, err)
 		}
 		for _, row := range w.Rows {
+			row.HookID = "tracker"
 			see(h.awaitEarlier(t.Context(), &row) != nil, nil)
 		}
 	})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/admit"
 	"github.com/triggerd/triggerd/internal/compat/legacy"
+	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
@@ -36,7 +37,9 @@ type Params struct {
 	Fetcher Fetcher
 	// Streams, if set, has what changes. A running replica has one.
 	Streams *engine.Streams
-	// GitHub connects hooks. The default sends no requests.
+	// Connections checks and connects the hooks of all providers. The default has the fields of GitHub.
+	Connections *connection.Checker
+	// GitHub finds what a new hook on GitHub can follow. The default sends no requests.
 	GitHub *connect.Connector
 	// Tracer, if set, records a span for each authorized call.
 	Tracer trace.TracerProvider
@@ -86,6 +89,14 @@ func New(p Params) *API {
 	a.overloaded = p.Logger.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Second})
 	a.routes()
 	return a
+}
+
+// connections returns Params.Connections, or its default.
+func (a *API) connections() *connection.Checker {
+	if a.Connections != nil {
+		return a.Connections
+	}
+	return a.GitHub.Checker()
 }
 
 // offline sends no requests.

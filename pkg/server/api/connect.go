@@ -136,9 +136,9 @@ func (a *API) renamer(p provider.Translator, hook *trigger.Hook, token string) p
 	var client provider.Client
 	switch t, ok := p.(provider.Tracker); {
 	case ok && token != "":
-		client = t.Client(provider.Conn{Hook: hook, Token: token, Transport: a.GitHub.Transport})
+		client = t.Client(provider.Conn{Hook: hook, Token: token, Transport: a.connections().Transport})
 	case ok && hook.HasToken():
-		client, _ = provider.Open(t, hook, a.Store, a.Sealer, a.GitHub.Transport) // the connection's check reports an error
+		client, _ = provider.Open(t, hook, a.Store, a.Sealer, a.connections().Transport) // the connection's check reports an error
 	}
 	renamer, _ := client.(provider.Renamer)
 	return renamer
@@ -179,7 +179,7 @@ func (a *API) tryTracker(ctx context.Context, p provider.Translator, spec *trigg
 	}
 	hook := &trigger.Hook{HookSpec: *spec}
 	hook.Repositories = hook.Repositories[:min(len(hook.Repositories), reposMax)]
-	client := t.Client(provider.Conn{Hook: hook, Token: token, Transport: a.GitHub.Transport})
+	client := t.Client(provider.Conn{Hook: hook, Token: token, Transport: a.connections().Transport})
 	for _, s := range client.Connect(ctx, provider.Setup{}) {
 		field := map[string]string{"token": "token", "repositories": "follow"}[s.Name]
 		if s.State == provider.Failed && field != "" {

@@ -88,9 +88,9 @@ func (a *API) registerGitHub(api huma.API) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		look := a.GitHub.Check
+		look := a.connections().Check
 		if in.Lately {
-			look = a.GitHub.Lately
+			look = a.connections().Activity
 		}
 		ctx, cancel := context.WithTimeout(ctx, gitHubTimeout)
 		defer cancel()
@@ -98,7 +98,7 @@ func (a *API) registerGitHub(api huma.API) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
-		return &one[Checked]{Checked{steps}}, nil
+		return &one[Checked]{Checked{connect.Steps(steps)}}, nil
 	}, named("check-hook", "Check the hook's connection to its tracker step by step, and suggest fixes."), looks)
 	huma.Post(api, "/v1/tenants/{tenant}/hooks/{name}/app", func(ctx context.Context, in *struct {
 		ResourceInput
@@ -200,13 +200,15 @@ func (a *API) connectHook(ctx context.Context, tenant string, have *trigger.Hook
 		return nil, err
 	}
 	hook, err := a.Store.Hooks().Get(ctx, tenant, out.Hook.Name)
-	if err == nil {
-		out.Address = a.GitHub.Address(hook, address)
-		out.Steps, err = a.GitHub.Connect(ctx, hook, address)
-	}
 	if err != nil {
 		return nil, a.fail(err)
 	}
+	steps, err := a.connections().Connect(ctx, hook, address)
+	if err != nil {
+		return nil, a.fail(err)
+	}
+	out.Address = a.connections().Address(hook, address)
+	out.Steps = connect.Steps(steps)
 	return &one[Connected]{out}, nil
 }
 

@@ -30,26 +30,6 @@ func TestConnectWithoutAPublicAddress(t *testing.T) {
 	require.Zero(t, gh.Count("repos/list-webhooks"))
 }
 
-func TestWhichAddressesGitHubReaches(t *testing.T) {
-	t.Parallel()
-	const enterprise = "https://github.example.com"
-	for _, c := range []struct {
-		server, address string
-		public, want    bool
-	}{
-		{"", "https://triggerd.example.com", false, true},
-		{"", "http://localhost:8080", true, false},
-		{"", "https://10.0.0.1", true, false},
-		{"https://octo.ghe.com", "https://10.0.0.1", true, false},
-		{enterprise, "http://10.0.0.1", false, true},
-		{enterprise, "http://[::1]:8080", false, false},
-		{enterprise, "http://127.0.0.1:8080", true, true},
-		{enterprise, "", false, false},
-	} {
-		require.Equal(t, c.want, connect.Reaches(c.server, c.address, c.public), c)
-	}
-}
-
 func TestConnectNamesSingleSignOn(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

@@ -4,12 +4,47 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/github"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// This file forwards released names to package mirror. triggerd itself doesn't call them.
+// This file forwards released names to the packages in internal/provider.
+
+// Provider is GitHub's name on cards and hooks.
+const Provider = github.Name
+
+const (
+	// BodyMaxBytes is the size of the largest delivery that GitHub sends.
+	BodyMaxBytes = github.BodyMaxBytes
+	// IssueMaxBytes is the size of the largest delivery that is read.
+	IssueMaxBytes = github.IssueMaxBytes
+)
+
+// The headers of a delivery.
+const (
+	HeaderEvent     = github.HeaderEvent
+	HeaderDelivery  = github.HeaderDelivery
+	HeaderWebhook   = github.HeaderWebhook
+	HeaderSignature = github.HeaderSignature
+)
+
+// Webhooks authenticates GitHub's webhooks. Package webhook applies them.
+type Webhooks struct{ webhooks }
+
+type webhooks = github.Provider
+
+// EveryDefault is how often GitHub is asked what has changed.
+const EveryDefault = poll.EveryDefault
+
+// Polls reports whether polling is the only way to learn of a hook's changes: it follows a person's
+// project, for which GitHub sends no webhooks, or it has accepted none since a time.
+func Polls(hook *trigger.Hook, deliveries *trigger.HookState, since time.Time) bool {
+	return poll.NoWebhooks(hook, deliveries, since)
+}
 
 // Merge returns the tracker.Changer that applies one delivery to its card. Deliveries may arrive in any
 // order, or be lost (ADR 20).

@@ -25,25 +25,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Provider is GitHub's name on cards and hooks.
-const Provider = "github"
-
-const (
-	// BodyMaxBytes is the size of the largest delivery that GitHub sends.
-	BodyMaxBytes = 25 << 20
-	// IssueMaxBytes is the size of the largest delivery that is read. GitHub's own limits for
-	// issues lead to less than half of it.
-	IssueMaxBytes = 4 << 20
-)
-
-// These are the headers of a delivery.
-const (
-	HeaderEvent     = "X-GitHub-Event"
-	HeaderDelivery  = "X-GitHub-Delivery"
-	HeaderWebhook   = "X-GitHub-Hook-ID"
-	HeaderSignature = "X-Hub-Signature-256"
-)
-
 // NewHash returns a hash to which the body of a delivery is written, for Signed.
 func NewHash(secret []byte) hash.Hash { return hmac.New(sha256.New, secret) }
 

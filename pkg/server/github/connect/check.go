@@ -7,26 +7,28 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 func (k *check) storeToken(what string) string {
-	return fmt.Sprintf("Create %s, and store it: triggerd hooks edit %s --github-token-file FILE", what, k.hook.Name())
+	return fmt.Sprintf("Create %s, and store it: triggerd hooks edit %s --github-token-file FILE", what, k.Hook.Name())
 }
 
 // signIn checks the token or the App, and what it may do. It returns false if there is no use in asking
 // for more.
 func (k *check) signIn(ctx context.Context) bool {
 	switch {
-	case k.hook.Token == "":
-		k.add("token", OK, "There is no token: triggerd only receives webhooks. It imports nothing, and writes nothing to GitHub", "", "")
+	case k.Hook.Token == "":
+		k.Add("token", provider.OK, "There is no token: triggerd only receives webhooks. It imports nothing, and writes nothing to GitHub", "", "")
 		return false
-	case k.hook.AppID != 0:
+	case k.Hook.AppID != 0:
 		return k.app(ctx)
 	}
-	server := k.hook.ServerURL()
+	server := k.Hook.ServerURL()
 	c, err := k.client(ctx, "")
 	var who githubapi.Viewer
 	if err == nil {
@@ -36,32 +38,32 @@ func (k *check) signIn(ctx context.Context) bool {
 		k.refused("token", err, "GitHub does not accept the token: it has expired, or was revoked", k.storeToken("a new one"), server+"/settings/tokens")
 		return false
 	}
-	k.add("token", OK, "The token belongs to "+who.Login, "", "")
+	k.Add("token", provider.OK, "The token belongs to "+who.Login, "", "")
 	if who.Scopes == nil { // a fine-grained one
-		need := permissionsFor(&k.hook.HookSpec)
+		need := permissionsFor(&k.Hook.HookSpec)
 		delete(need, "checks") // only Apps can have it
-		k.add("permissions", Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(need, nil), ", "), "", "")
+		k.Add("permissions", provider.Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(need, nil), ", "), "", "")
 		return true
 	}
 	var missing []string
 	if !slices.Contains(who.Scopes, "repo") && !slices.Contains(who.Scopes, "public_repo") {
 		missing = append(missing, "repo")
 	}
-	if k.hook.Project != "" && !slices.Contains(who.Scopes, "project") {
+	if k.Hook.Project != "" && !slices.Contains(who.Scopes, "project") {
 		missing = append(missing, "project")
 	}
 	if len(missing) > 0 {
-		k.add("permissions", Failed, "The token lacks the scope "+strings.Join(missing, " and "), "Add it to the token", server+"/settings/tokens")
+		k.Add("permissions", provider.Failed, "The token lacks the scope "+strings.Join(missing, " and "), "Add it to the token", server+"/settings/tokens")
 	} else {
-		k.add("permissions", OK, "The token has the scopes that it needs", "", "")
+		k.Add("permissions", provider.OK, "The token has the scopes that it needs", "", "")
 	}
 	return true
 }
 
 // app checks a GitHub App, where it is installed, and where it sends webhooks.
 func (k *check) app(ctx context.Context) bool {
-	k.requests++
-	app, err := k.Access.App(k.hook)
+	k.Requests++
+	app, err := k.access.App(k.Hook)
 	var info *githubapi.AppInfo
 	var installed []githubapi.Installation
 	if err == nil {
@@ -74,28 +76,28 @@ func (k *check) app(ctx context.Context) bool {
 		k.refused("app", err, "GitHub does not accept the key of the App", k.storeToken("a new private key in the App’s settings"), "")
 		return false
 	}
-	need, events := permissionsFor(&k.hook.HookSpec), eventsFor(&k.hook.HookSpec, true)
+	need, events := permissionsFor(&k.Hook.HookSpec), eventsFor(&k.Hook.HookSpec, true)
 	if info.Webhook == "" {
 		events = nil // only an App with a webhook can have them
 	}
 	ready := true
-	for i, owner := range k.hook.Owners() {
-		if i == lookedAt {
-			k.add("app", OK, fmt.Sprintf("Only the first %d owners were checked", lookedAt), "", "")
+	for i, owner := range k.Hook.Owners() {
+		if i == connection.CheckedMax {
+			k.Add("app", provider.OK, fmt.Sprintf("Only the first %d owners were checked", connection.CheckedMax), "", "")
 			break
 		}
 		at := slices.IndexFunc(installed, func(i githubapi.Installation) bool { return strings.EqualFold(i.Account.Login, owner) })
 		switch {
 		case at < 0:
-			k.add("app", Failed, fmt.Sprintf("%s is not installed for %s", info.Name, owner), "Install it", info.URL+"/installations/new")
+			k.Add("app", provider.Failed, fmt.Sprintf("%s is not installed for %s", info.Name, owner), "Install it", info.URL+"/installations/new")
 			ready = false
 			continue
 		case installed[at].Suspended:
-			k.add("app", Failed, fmt.Sprintf("%s is suspended for %s", info.Name, owner), "Unsuspend it in the settings of "+owner+" under GitHub Apps", "")
+			k.Add("app", provider.Failed, fmt.Sprintf("%s is suspended for %s", info.Name, owner), "Unsuspend it in the settings of "+owner+" under GitHub Apps", "")
 			ready = false
 			continue
 		}
-		k.add("app", OK, fmt.Sprintf("%s is installed for %s", info.Name, owner), "", "")
+		k.Add("app", provider.OK, fmt.Sprintf("%s is installed for %s", info.Name, owner), "", "")
 		missing := lacking(need, installed[at].Permissions)
 		for _, e := range events {
 			if !slices.Contains(installed[at].Events, e) {
@@ -103,24 +105,24 @@ func (k *check) app(ctx context.Context) bool {
 			}
 		}
 		if len(missing) > 0 {
-			k.add("permissions", Failed, "The App lacks "+strings.Join(missing, ", "), "Add them in the App’s settings under Permissions & events, and accept them for "+owner, "")
+			k.Add("permissions", provider.Failed, "The App lacks "+strings.Join(missing, ", "), "Add them in the App’s settings under Permissions & events, and accept them for "+owner, "")
 		} else {
-			k.add("permissions", OK, "The App has the permissions and events that it needs", "", "")
+			k.Add("permissions", provider.OK, "The App has the permissions and events that it needs", "", "")
 		}
 	}
 	if info.Webhook == "" {
 		do := ""
 		if !k.noAddress() {
-			do = "For webhooks, activate the webhook in the App’s settings, with " + k.byHand(eventsFor(&k.hook.HookSpec, true))
+			do = "For webhooks, activate the webhook in the App’s settings, with " + k.byHand(eventsFor(&k.Hook.HookSpec, true))
 		}
-		k.polls("the App has no webhook", do)
+		k.AddPolling("the App has no webhook", do)
 		return ready
 	}
 	last, err := app.LatestDelivery(ctx)
 	if err != nil { // then the import tells of what is lacking
 		last = githubapi.Delivery{}
 	}
-	if !k.isHere(info.Webhook) || k.mend && k.PublicURL != "" && (k.hook.NextSecret != "" || last.Code == http.StatusUnauthorized) {
+	if !k.isHere(info.Webhook) || k.Fix && k.PublicURL != "" && (k.Hook.NextSecret != "" || last.Code == http.StatusUnauthorized) {
 		k.moveApp(ctx, app, info.Webhook)
 		return ready
 	}
@@ -129,14 +131,14 @@ func (k *check) app(ctx context.Context) bool {
 }
 
 func (k *check) repositories(ctx context.Context) {
-	if len(k.hook.Repositories) == 0 && k.hook.Project == "" {
-		k.add("repositories", Failed, "The hook names no repositories and no project, so nothing is imported", "Add some: triggerd github connect "+k.hook.ServerURL()+"/octo/hello --board "+tracker.NameOf(k.hook.BoardID), "")
+	if len(k.Hook.Repositories) == 0 && k.Hook.Project == "" {
+		k.Add("repositories", provider.Failed, "The hook names no repositories and no project, so nothing is imported", "Add some: triggerd github connect "+k.Hook.ServerURL()+"/octo/hello --board "+tracker.NameOf(k.Hook.BoardID), "")
 		return
 	}
 	count := 0
-	for i, name := range k.hook.Repositories {
-		if i == lookedAt {
-			count += len(k.hook.Repositories) - i
+	for i, name := range k.Hook.Repositories {
+		if i == connection.CheckedMax {
+			count += len(k.Hook.Repositories) - i
 			break
 		}
 		owner, rest, _ := strings.Cut(name, "/")
@@ -146,16 +148,16 @@ func (k *check) repositories(ctx context.Context) {
 			var all []githubapi.Repository
 			all, err = c.Repositories(ctx, owner)
 			if err == nil && len(all) == 0 {
-				k.add("repositories", Failed, "GitHub shows no repository of "+owner, "Give the token or the App access to them", "")
+				k.Add("repositories", provider.Failed, "GitHub shows no repository of "+owner, "Give the token or the App access to them", "")
 				return
 			}
 			count += len(all)
-			k.requests += len(all) / 100
+			k.Requests += len(all) / 100
 		case err == nil:
 			var r githubapi.Repository
 			r, err = c.Repository(ctx, name)
-			if err == nil && !r.HasIssues && !k.hook.PullRequests {
-				k.add("repositories", Failed, name+" has no issues: they are turned off", "Turn them on in its settings", k.hook.ServerURL()+"/"+name+"/settings")
+			if err == nil && !r.HasIssues && !k.Hook.PullRequests {
+				k.Add("repositories", provider.Failed, name+" has no issues: they are turned off", "Turn them on in its settings", k.Hook.ServerURL()+"/"+name+"/settings")
 				return
 			}
 			count++
@@ -166,34 +168,34 @@ func (k *check) repositories(ctx context.Context) {
 		}
 	}
 	if count > 0 {
-		k.add("repositories", OK, "The issues of "+wording.Plural(count, "repository")+" become cards", "", "")
+		k.Add("repositories", provider.OK, "The issues of "+wording.Plural(count, "repository")+" become cards", "", "")
 	}
 }
 
 func (k *check) project(ctx context.Context) {
-	if k.hook.Project == "" {
+	if k.Hook.Project == "" {
 		return
 	}
-	c, err := k.client(ctx, k.hook.ProjectOwner())
+	c, err := k.client(ctx, k.Hook.ProjectOwner())
 	var p *githubapi.Project
 	if err == nil {
-		p, err = c.Project(ctx, k.hook.Project)
+		p, err = c.Project(ctx, k.Hook.Project)
 	}
 	if err != nil {
 		do := "The token needs the permission Projects, or the scope project"
-		if !ofOrganization(&k.hook.HookSpec) {
+		if !ofOrganization(&k.Hook.HookSpec) {
 			do = "A personal project needs a classic token with the scope project"
 		}
-		k.refused("project", err, "GitHub does not show the project", do, k.hook.Project)
+		k.refused("project", err, "GitHub does not show the project", do, k.Hook.Project)
 		return
 	}
 	if p.StatusFieldID == "" {
-		k.add("project", Failed, p.Title+" has no field Status, whose options could be the columns", "Add a field of the kind “Single select” with this name", k.hook.Project)
+		k.Add("project", provider.Failed, p.Title+" has no field Status, whose options could be the columns", "Add a field of the kind “Single select” with this name", k.Hook.Project)
 		return
 	}
 	var names []string
 	for _, s := range p.Statuses {
 		names = append(names, s.Name)
 	}
-	k.add("project", OK, fmt.Sprintf("%s, with the statuses %s", p.Title, strings.Join(names, ", ")), "", "")
+	k.Add("project", provider.OK, fmt.Sprintf("%s, with the statuses %s", p.Title, strings.Join(names, ", ")), "", "")
 }

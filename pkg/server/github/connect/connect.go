@@ -1,5 +1,5 @@
-// Package connect connects a hook to GitHub or another tracker: it makes the webhooks there, and says for each step whether
-// all is well, and if not, what to do.
+// Package connect has GitHub's part of package connection: it checks a hook's token or App, its repositories and
+// its project, and creates the webhooks.
 //
 // This package is public only for compatibility; see docs/embedding.md.
 package connect
@@ -10,15 +10,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -35,21 +34,7 @@ type Connector struct {
 	// PollEvery is how often GitHub is polled for a hook that gets no webhooks; 5 minutes if 0.
 	PollEvery time.Duration
 
-	mu    sync.Mutex
-	looks map[trigger.HookRef]*look // the latest one at each hook, by its ref without the revision
-}
-
-// look is what GitHub has said about a hook. All who ask within the next seconds get the same.
-type look struct {
-	revision int64 // of the hook
-
-	mu    sync.Mutex
-	steps []Step // nil before GitHub was asked
-}
-
-// Address returns where GitHub has to send the hook's webhooks. base is as in Connect.
-func (c *Connector) Address(hook *trigger.Hook, base string) string {
-	return strings.TrimRight(cmp.Or(c.PublicURL, base, "https://YOUR.SERVER"), "/") + pathOf(hook)
+	cache connection.Cache
 }
 
 // Step is a part of a connection, and how it is.
@@ -71,148 +56,123 @@ const (
 	Failed = State(provider.Failed)
 )
 
-const (
-	// lookedAt is how many repositories, owners and webhooks are looked at.
-	lookedAt = 20
-	// textMax is how long each text of a step is, in bytes. GitHub's words are in it.
-	textMax = 1000
-	// lookTimeout limits one look. Others may wait for it.
-	lookTimeout = 20 * time.Second
-	// requestGap is how long the answer to one request is good for. So looks at one hook take 360 of the
-	// 5,000 requests that GitHub allows a token in an hour, on each replica. Other hooks may have a token of
-	// the same account.
-	requestGap = 10 * time.Second
-)
+// Steps returns steps as the API shows them.
+func Steps(steps []provider.Step) (out []Step) {
+	for _, s := range steps {
+		out = append(out, Step{Name: s.Name, State: State(s.State), Text: s.Text, Do: s.Do, Link: s.Link})
+	}
+	return out
+}
 
-// check is one look at a hook.
+// check is GitHub's connection.Inspector.
 type check struct {
-	*Connector
-	hook *trigger.Hook
-	// address is where GitHub has to send the hook's webhooks.
-	address string
-	// base is the address of this server as the caller knows it; "" unless it connects.
-	base  string
-	mend  bool
-	steps []Step
-	// requests counts those to GitHub, roughly.
-	requests int
+	*connection.Check
+	access *access.Access
 	// pingedAt is when GitHub was asked to send a webhook.
 	pingedAt time.Time
 }
 
-// Check checks the connection of a hook, and changes nothing. An error is one of the store.
-func (c *Connector) Check(ctx context.Context, hook *trigger.Hook) ([]Step, error) {
-	k := &check{Connector: c, hook: hook, address: c.Address(hook, "")}
-	k.steps = slices.Clone(k.latest(ctx))
-	err := k.lately(ctx)
-	return k.steps, err
+// Inspector returns GitHub's entry in connection.Checker.Own.
+func Inspector(a *access.Access) func(*connection.Check) connection.Inspector {
+	return func(k *connection.Check) connection.Inspector { return &check{Check: k, access: a} }
 }
 
-// latest asks GitHub, unless somebody else has just done so.
-func (k *check) latest(ctx context.Context) []Step {
-	l := k.lookAt(k.hook)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.steps == nil {
-		// Others wait for this, also if the one who asks does not.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookTimeout)
-		defer cancel()
-		k.ask(ctx)
-		l.steps = k.steps
-		hook := *k.hook // without the steps
-		time.AfterFunc(time.Duration(k.requests)*requestGap, func() { k.forget(&hook) })
-	}
-	return l.steps
-}
-
-// lookAt returns the latest look at a hook.
-func (c *Connector) lookAt(hook *trigger.Hook) *look {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.looks == nil {
-		c.looks = make(map[trigger.HookRef]*look)
-	}
-	key := trigger.HookRef{TenantID: hook.TenantID, ID: hook.ID}
-	if l := c.looks[key]; l == nil || l.revision != hook.Revision {
-		c.looks[key] = &look{revision: hook.Revision}
-	}
-	return c.looks[key]
-}
-
-// forget lets GitHub be asked again about a revision of a hook.
-func (c *Connector) forget(hook *trigger.Hook) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	key := trigger.HookRef{TenantID: hook.TenantID, ID: hook.ID}
-	if l := c.looks[key]; l != nil && l.revision == hook.Revision {
-		delete(c.looks, key)
-	}
-}
-
-// Connect makes or mends the hook's webhooks on GitHub, if its token may, and checks all the rest. Without
-// a PublicURL it says what to do by hand instead: base is the address of this server, as the caller knows it.
-func (c *Connector) Connect(ctx context.Context, hook *trigger.Hook, base string) ([]Step, error) {
-	k := &check{Connector: c, hook: hook, address: c.Address(hook, base), base: base, mend: true}
-	k.ask(ctx)
-	k.forget(hook)
-	k.awaitPing(ctx)
-	err := k.lately(ctx)
-	return k.steps, err
-}
-
-// Lately returns the steps for which GitHub is not asked: what it has sent, and how far the import is.
-func (c *Connector) Lately(ctx context.Context, hook *trigger.Hook) ([]Step, error) {
-	k := &check{Connector: c, hook: hook}
-	return k.steps, k.lately(ctx)
-}
-
-// ask adds all for which GitHub is asked.
-func (k *check) ask(ctx context.Context) {
-	if !k.hook.IsGitHub() {
-		k.askTracker(ctx)
-		return
-	}
+// Ask implements connection.Inspector.
+func (k *check) Ask(ctx context.Context) {
 	if !k.signIn(ctx) {
 		return
 	}
 	k.repositories(ctx)
 	k.project(ctx)
-	if k.hook.AppID != 0 {
+	if k.Hook.AppID != 0 {
 		return
 	}
-	if sendsNothing(&k.hook.HookSpec) {
-		k.polls("GitHub has no webhooks for personal projects", "")
+	if sendsNothing(&k.Hook.HookSpec) {
+		k.AddPolling("GitHub has no webhooks for personal projects", "")
 		return
 	}
 	if k.onlyPolls(ctx) {
-		k.pollsWithoutAddress()
+		k.AddPollingWithoutAddress()
 		return
 	}
-	for i, place := range places(&k.hook.HookSpec) {
-		if i == lookedAt && !k.mend {
-			k.add("webhook", OK, fmt.Sprintf("Only the first %d webhooks were checked", lookedAt), "", "")
+	for i, place := range places(&k.Hook.HookSpec) {
+		if i == connection.CheckedMax && !k.Fix {
+			k.Add("webhook", provider.OK, fmt.Sprintf("Only the first %d webhooks were checked", connection.CheckedMax), "", "")
 			return
 		}
 		k.webhook(ctx, place)
 	}
 }
 
-// client returns the hook's client for an owner. It leaves some of GitHub's requests to the write-back.
-func (k *check) client(ctx context.Context, owner string) (*githubapi.Client, error) {
-	k.requests++
-	return k.Access.Background(ctx, k.hook, owner)
+// unreached says why no webhook arrives.
+const unreached = "GitHub can’t reach this server: --public-url must be reachable from the internet, with a valid certificate. The webhook’s page on GitHub shows what went wrong, under Recent deliveries"
+
+// Activity implements connection.Inspector.
+func (k *check) Activity(ctx context.Context) error {
+	k.awaitPing(ctx)
+	state, err := k.Deliveries(ctx)
+	if err != nil {
+		return err
+	}
+	sends := !sendsNothing(&k.Hook.HookSpec)
+	switch {
+	case !k.pingedAt.IsZero() && !k.pinged(state):
+		k.Add("deliveries", provider.Failed, "GitHub was asked to send a webhook to "+k.URL+", and none has arrived", "Probably "+unreached, "")
+	case len(state.Deliveries) > 0:
+		k.AddDeliveries(state, k.again())
+	case sends && !k.onlyPolls(ctx):
+		k.Add("deliveries", provider.Waits, "No webhook has arrived yet. GitHub sends a first one within seconds", "If none arrives, "+unreached, "")
+	}
+	if err := k.AddSync(ctx, sends && state.Accepted() != nil); err != nil || !k.Hook.HasToken() {
+		return err
+	}
+	return k.rateLimit(ctx)
 }
 
-func (k *check) add(name string, state State, text, do, link string) {
-	k.steps = append(k.steps, Step{Name: name, State: state, Text: tracker.Clip(text, textMax), Do: tracker.Clip(do, textMax), Link: tracker.Clip(link, textMax)})
+// rateLimit adds a step while requests wait for GitHub's rate limit.
+func (k *check) rateLimit(ctx context.Context) error {
+	until := time.Time{}
+	owners := []string{""}
+	if k.Hook.AppID != 0 { // each installation has its own limit
+		owners = k.Hook.Owners()
+	}
+	for _, owner := range owners[:min(len(owners), connection.CheckedMax)] {
+		state, err := trigger.HookStateOf(ctx, k.Store, k.Hook.TenantID, trigger.HookQuotaID(k.Hook.ID, owner))
+		if err != nil {
+			return err
+		}
+		if state.Quota != nil && state.Quota.NotBefore.After(until) {
+			until = state.Quota.NotBefore
+		}
+	}
+	if now := k.Store.Now(); until.After(now) {
+		k.Add("limit", provider.Waits, k.Hook.Title()+"’s rate limit is reached. The rest continues in "+wording.Span(until.Sub(now)), "", "")
+	}
+	return nil
+}
+
+// noAddress reports whether this server has no known address to which the hook's GitHub can send webhooks.
+func (k *check) noAddress() bool {
+	return !connection.Reaches(k.Hook.Server, cmp.Or(k.PublicURL, k.Base), k.PublicURL != "")
+}
+
+// onlyPolls reports whether no webhook is to be expected, so that polling is how the hook works.
+func (k *check) onlyPolls(ctx context.Context) bool {
+	state, err := k.Deliveries(ctx)
+	return err == nil && k.noAddress() && poll.NoWebhooks(k.Hook, state, time.Time{})
+}
+
+// client returns the hook's client for an owner. It leaves some of GitHub's requests to the write-back.
+func (k *check) client(ctx context.Context, owner string) (*githubapi.Client, error) {
+	k.Requests++
+	return k.access.Background(ctx, k.Hook, owner)
 }
 
 // refused adds what came of a request that failed. text and do are for a refusal by GitHub.
 func (k *check) refused(name string, err error, text, do, link string) {
 	if sso, ok := errors.AsType[*githubapi.SSOError](err); ok {
-		k.add(name, Failed, text+", because the organization requires SAML single sign-on", "Authorize the token for the organization", sso.URL)
+		k.Add(name, provider.Failed, text+", because the organization requires SAML single sign-on", "Authorize the token for the organization", sso.URL)
 		return
 	}
-	s := provider.Rejected(k.hook, name, err, text, do, link)
-	k.add(name, State(s.State), s.Text, s.Do, s.Link)
+	k.AddRejected(name, err, text, do, link)
 }

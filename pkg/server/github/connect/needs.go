@@ -6,14 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// pathOf returns the path at which a hook gets its webhooks.
-func pathOf(hook *trigger.Hook) string {
-	return "/v1/tenants/" + hook.TenantID + "/hooks/" + hook.Name()
-}
 
 // ofOrganization reports whether the hook's project belongs to an organization, and not to a person.
 func ofOrganization(s *trigger.HookSpec) bool {
@@ -148,7 +144,7 @@ func manifest(hook *trigger.Hook, owner, base, page string, webhook bool) string
 		"redirect_url": page + "/app", "setup_url": page, "default_permissions": permissionsFor(&hook.HookSpec),
 	}
 	if webhook {
-		fields["hook_attributes"] = map[string]any{"url": base + pathOf(hook), "active": true}
+		fields["hook_attributes"] = map[string]any{"url": base + connection.Path(hook), "active": true}
 		fields["default_events"] = eventsFor(&hook.HookSpec, true)
 	}
 	text, err := json.Marshal(fields)

@@ -1,18 +1,18 @@
 package connect
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -22,11 +22,11 @@ import (
 // webhook checks the webhook of an organization or a repository, and makes or mends it.
 func (k *check) webhook(ctx context.Context, place string) {
 	owner, _, repository := strings.Cut(place, "/")
-	link := k.hook.ServerURL() + "/" + place + "/settings/hooks"
+	link := k.Hook.ServerURL() + "/" + place + "/settings/hooks"
 	if !repository {
-		link = k.hook.ServerURL() + "/organizations/" + place + "/settings/hooks"
+		link = k.Hook.ServerURL() + "/organizations/" + place + "/settings/hooks"
 	}
-	events := eventsFor(&k.hook.HookSpec, !repository)
+	events := eventsFor(&k.Hook.HookSpec, !repository)
 	c, err := k.client(ctx, owner)
 	var have []githubapi.Webhook
 	if err == nil {
@@ -38,11 +38,11 @@ func (k *check) webhook(ctx context.Context, place string) {
 		if !repository {
 			scope = "admin:org_hook, and " + place + " must be an organization"
 		}
-		if k.heard(ctx) {
-			k.add("webhook", OK, fmt.Sprintf("Webhooks arrive. The token may not see how those of %s are set up: that needs the scope %s", place, scope), "", link)
+		if k.Accepted(ctx) {
+			k.Add("webhook", provider.OK, fmt.Sprintf("Webhooks arrive. The token may not see how those of %s are set up: that needs the scope %s", place, scope), "", link)
 			return
 		}
-		k.add("webhook", Waits, fmt.Sprintf("The token may not see the webhooks of %s: that needs the scope %s", place, scope),
+		k.Add("webhook", provider.Waits, fmt.Sprintf("The token may not see the webhooks of %s: that needs the scope %s", place, scope),
 			"If there is none, add it: "+k.byHand(events), link)
 		return
 	}
@@ -51,13 +51,13 @@ func (k *check) webhook(ctx context.Context, place string) {
 		return
 	}
 	at := slices.IndexFunc(have, func(w githubapi.Webhook) bool { return k.isOurs(w.URL) })
-	want := githubapi.Webhook{URL: k.address, Active: true, Events: events}
+	want := githubapi.Webhook{URL: k.URL, Active: true, Events: events}
 	wrong, last := "", githubapi.Delivery{}
 	if at < 0 {
 		wrong = place + " has no webhook for this hook"
 	} else {
 		is := have[at]
-		k.requests++
+		k.Requests++
 		if last, err = c.LatestDelivery(ctx, place, is.ID); err != nil {
 			k.refused("webhook", err, "GitHub does not show the deliveries of the webhooks of "+place, "", link)
 			return
@@ -80,9 +80,9 @@ func (k *check) webhook(ctx context.Context, place string) {
 			wrong = "The webhook of " + place + " is turned off"
 		case len(missing) > 0:
 			wrong = fmt.Sprintf("The webhook of %s does not send the events %s", place, named(missing))
-		case last.Code == http.StatusUnauthorized || k.mend && k.hook.NextSecret != "":
+		case last.Code == http.StatusUnauthorized || k.Fix && k.Hook.NextSecret != "":
 			wrong = "The webhook of " + place + " has a different secret than the hook"
-		case k.mend && k.PublicURL != "" && (last.Failed() || last.Status != "" && !k.heard(ctx)):
+		case k.Fix && k.PublicURL != "" && (last.Failed() || last.Status != "" && !k.Accepted(ctx)):
 			// It is tried again, with the secret: an earlier hook of the same name had another one.
 			wrong = "Nothing arrives from the webhook of " + place
 		}
@@ -93,13 +93,13 @@ func (k *check) webhook(ctx context.Context, place string) {
 	case k.unreachable(want.URL) != "":
 		k.sends(place, want.URL, events, githubapi.Delivery{}, link) // which says why it can't
 	case k.PublicURL == "":
-		state := Failed
+		state := provider.Failed
 		if at < 0 {
-			state = Waits
+			state = provider.Waits
 		}
-		k.add("webhook", state, wrong, "It needs "+k.byHand(events)+". triggerd does that itself if it is started with --public-url", link)
-	case !k.mend:
-		k.add("webhook", Failed, wrong, "Run "+k.again(), link)
+		k.Add("webhook", state, wrong, "It needs "+k.byHand(events)+". triggerd does that itself if it is started with --public-url", link)
+	case !k.Fix:
+		k.Add("webhook", provider.Failed, wrong, "Run "+k.again(), link)
 	default:
 		if err := k.setWebhook(ctx, c, place, want); err != nil {
 			k.refused("webhook", err, wrong+", and GitHub does not let this token fix that", "Do it manually", link)
@@ -111,7 +111,7 @@ func (k *check) webhook(ctx context.Context, place string) {
 		}
 		for _, w := range have {
 			if k.isOfHook(w.URL) {
-				k.add("webhook", OK, fmt.Sprintf("%s also sends webhooks to %s, perhaps to another triggerd", place, k.shown(w.URL)), "If this server has moved away from there, delete that webhook", link)
+				k.Add("webhook", provider.OK, fmt.Sprintf("%s also sends webhooks to %s, perhaps to another triggerd", place, k.shown(w.URL)), "If this server has moved away from there, delete that webhook", link)
 			}
 		}
 	}
@@ -119,7 +119,7 @@ func (k *check) webhook(ctx context.Context, place string) {
 
 // setWebhook changes a webhook, or makes it if it has no id. GitHub then sends a ping.
 func (k *check) setWebhook(ctx context.Context, c *githubapi.Client, place string, want githubapi.Webhook) error {
-	if k.hook.Blockers && !slices.Contains(want.Events, dependenciesEvent) && !slices.Contains(want.Events, "*") {
+	if k.Hook.Blockers && !slices.Contains(want.Events, dependenciesEvent) && !slices.Contains(want.Events, "*") {
 		all := want
 		all.Events = append(slices.Clone(want.Events), dependenciesEvent)
 		err := k.setWebhook(ctx, c, place, all)
@@ -127,7 +127,7 @@ func (k *check) setWebhook(ctx context.Context, c *githubapi.Client, place strin
 			return err // otherwise the server does not know the event
 		}
 	}
-	if want.ID != 0 || k.heard(ctx) { // an earlier webhook says nothing about this address
+	if want.ID != 0 || k.Accepted(ctx) { // an earlier webhook says nothing about this address
 		k.pingedAt = k.Store.Now()
 	}
 	return k.signed(func(secret string) error {
@@ -145,7 +145,7 @@ func (k *check) setWebhook(ctx context.Context, c *githubapi.Client, place strin
 
 // signed calls f with the hook's secret: the new one, while that is rotated.
 func (k *check) signed(f func(secret string) error) error {
-	secret, err := k.Sealer.Open(trigger.HookOwner(k.hook.TenantID, k.hook.ID), cmp.Or(k.hook.NextSecret, k.hook.Secret))
+	secret, err := k.Secret()
 	if err != nil {
 		return fmt.Errorf("open the hook's secret: %w", err)
 	}
@@ -155,20 +155,20 @@ func (k *check) signed(f func(secret string) error) error {
 // isOfHook reports whether an address is the hook's, on whatever server.
 func (k *check) isOfHook(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && u.Path == pathOf(k.hook)
+	return err == nil && u.Path == connection.Path(k.Hook)
 }
 
 // isOurs reports whether the hook of this server gets what is sent to an address, as far as that is known.
 // Another triggerd can have a hook of the same name, whose address differs only in the host.
 func (k *check) isOurs(address string) bool {
 	_, at, _ := strings.Cut(address, "://") // http may have become https
-	_, here, _ := strings.Cut(k.address, "://")
+	_, here, _ := strings.Cut(k.URL, "://")
 	return strings.EqualFold(at, here) || k.PublicURL == "" && k.isOfHook(address)
 }
 
 // isHere is isOurs for an address that need not change.
 func (k *check) isHere(address string) bool {
-	return address == k.address || k.PublicURL == "" && k.isOfHook(address)
+	return address == k.URL || k.PublicURL == "" && k.isOfHook(address)
 }
 
 // shown returns the address of a webhook for people. Others put tokens into theirs.
@@ -186,18 +186,18 @@ func (k *check) shown(address string) string {
 
 // moveApp has an App send its webhooks here. It has one address: that of another hook stays.
 func (k *check) moveApp(ctx context.Context, app *githubapi.App, from string) {
-	wrong := fmt.Sprintf("The App sends its webhooks to %s, and not to %s", k.shown(from), k.address)
+	wrong := fmt.Sprintf("The App sends its webhooks to %s, and not to %s", k.shown(from), k.URL)
 	switch {
 	case k.PublicURL == "" || !k.isOurs(from):
-		k.add("webhook", Failed, wrong, "Change the webhook URL in the App’s settings. If another hook or another triggerd uses that App, create one for this hook: an App has only one webhook URL", "")
-	case !k.mend:
-		k.add("webhook", Failed, wrong, "Run "+k.again(), "")
+		k.Add("webhook", provider.Failed, wrong, "Change the webhook URL in the App’s settings. If another hook or another triggerd uses that App, create one for this hook: an App has only one webhook URL", "")
+	case !k.Fix:
+		k.Add("webhook", provider.Failed, wrong, "Run "+k.again(), "")
 	default:
-		if err := k.signed(func(secret string) error { return app.SetWebhook(ctx, k.address, secret) }); err != nil {
-			k.refused("webhook", err, "GitHub rejects the URL "+k.address, "", "")
+		if err := k.signed(func(secret string) error { return app.SetWebhook(ctx, k.URL, secret) }); err != nil {
+			k.refused("webhook", err, "GitHub rejects the URL "+k.URL, "", "")
 			return
 		}
-		k.sends("the App", k.address, eventsFor(&k.hook.HookSpec, true), githubapi.Delivery{}, "")
+		k.sends("the App", k.URL, eventsFor(&k.Hook.HookSpec, true), githubapi.Delivery{}, "")
 	}
 }
 
@@ -212,7 +212,7 @@ func (k *check) awaitPing(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
 	for ctx.Err() == nil {
-		if state, err := k.state(ctx, trigger.HookDeliveriesID(k.hook.ID)); err != nil || k.pinged(state) {
+		if state, err := k.Deliveries(ctx); err != nil || k.pinged(state) {
 			return
 		}
 		_ = retry.Sleep(ctx, 100*time.Millisecond)
@@ -231,53 +231,32 @@ func (k *check) sends(place, address string, events []string, last githubapi.Del
 	address = k.shown(address)
 	switch {
 	case why != "":
-		k.add("webhook", Failed, "GitHub can’t reach "+address+": "+why, "Give this server an address that is reachable from the internet, and start it with --public-url", link)
+		k.Add("webhook", provider.Failed, "GitHub can’t reach "+address+": "+why, "Give this server an address that is reachable from the internet, and start it with --public-url", link)
 	case last.Failed():
-		k.add("webhook", Failed, fmt.Sprintf("GitHub could not deliver the latest webhook of %s to %s: “%s”", place, address, last.Status),
+		k.Add("webhook", provider.Failed, fmt.Sprintf("GitHub could not deliver the latest webhook of %s to %s: “%s”", place, address, last.Status),
 			"Is this address reachable from the internet, with a valid certificate? The webhook’s page on GitHub has more, under Recent deliveries. To retry, run "+k.again(), link)
 	default:
-		k.add("webhook", OK, fmt.Sprintf("%s sends %s to %s", place, named(events), address), "", "")
+		k.Add("webhook", provider.OK, fmt.Sprintf("%s sends %s to %s", place, named(events), address), "", "")
 	}
 }
 
 // byHand says what a webhook needs that a person adds.
 func (k *check) byHand(events []string) string {
-	return fmt.Sprintf("the payload URL %s, the content type application/json, the hook’s secret, and the events %s", k.address, named(events))
+	return fmt.Sprintf("the payload URL %s, the content type application/json, the hook’s secret, and the events %s", k.URL, named(events))
 }
 
 // again returns the command that mends the hook's webhooks.
 func (k *check) again() string {
-	if !k.hook.IsGitHub() {
-		return connectAgain(k.hook)
+	follow := k.Hook.Project
+	if follow == "" && len(k.Hook.Repositories) > 0 {
+		follow = k.Hook.ServerURL() + "/" + strings.TrimSuffix(k.Hook.Repositories[0], "/*")
 	}
-	follow := k.hook.Project
-	if follow == "" && len(k.hook.Repositories) > 0 {
-		follow = k.hook.ServerURL() + "/" + strings.TrimSuffix(k.hook.Repositories[0], "/*")
-	}
-	return strings.Join(strings.Fields("triggerd github connect "+follow+" --board "+tracker.NameOf(k.hook.BoardID)), " ")
+	return strings.Join(strings.Fields("triggerd github connect "+follow+" --board "+tracker.NameOf(k.Hook.BoardID)), " ")
 }
 
 func (k *check) unreachable(address string) string {
-	if k.hook.Server != "" { // an Enterprise Server may be in the same network
+	if k.Hook.Server != "" { // an Enterprise Server may be in the same network
 		return ""
 	}
-	return Unreachable(address)
-}
-
-// Unreachable says why github.com can't reach an address; "" if it may.
-func Unreachable(address string) string {
-	u, err := url.Parse(address)
-	if err != nil || u.Host == "" {
-		return "it is not a URL"
-	}
-	ip, err := netip.ParseAddr(u.Hostname())
-	switch {
-	case u.Hostname() == "localhost" || err == nil && ip.IsLoopback():
-		return "it is this machine"
-	case err == nil && (ip.IsPrivate() || ip.IsLinkLocalUnicast() || ip.IsUnspecified()) || !strings.Contains(u.Hostname(), ".") && err != nil:
-		return "it is in a private network"
-	case u.Scheme != "https":
-		return "it must be https, because issues would be sent in plain text"
-	}
-	return ""
+	return connection.Unreachable(address)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -22,11 +23,11 @@ type sweep struct {
 // compareBlockers compares the blockers of the next open issues with their cards. A dependency does not
 // change its issue's updated_at, so compareIssues finds it only with another change.
 func (t *turn) compareBlockers(ctx context.Context) error {
-	if !t.hook.Blockers || len(t.repos) == 0 {
+	if !t.Hook.Blockers || len(t.repos) == 0 {
 		return nil
 	}
 	pages := sweepPages
-	if t.polling {
+	if t.Fast {
 		pages = 1
 	}
 	for range pages {
@@ -42,7 +43,7 @@ func (t *turn) compareBlockers(ctx context.Context) error {
 			return err
 		}
 		if err != nil && !t.failed[r.ID] {
-			t.note("the blockers of "+r.FullName, err)
+			t.Note("the blockers of "+r.FullName, err)
 		}
 		if t.sweep.repository == len(t.repos) {
 			break
@@ -70,9 +71,9 @@ func (t *turn) comparePage(ctx context.Context, r *repository) (next string, err
 	if err != nil {
 		return "", err
 	}
-	cards, err := t.Store.CardsGet(ctx, t.hook.TenantID, ids)
+	cards, err := t.Store.CardsGet(ctx, t.Hook.TenantID, ids)
 	if err != nil {
-		return "", &storeError{err}
+		return "", &poll.StoreError{Err: err}
 	}
 	for _, card := range cards {
 		if live(card) == nil || card.External == nil {
@@ -82,7 +83,7 @@ func (t *turn) comparePage(ctx context.Context, r *repository) (next string, err
 		if err := t.findFormerBlockers(ctx, blockers); err != nil {
 			return "", err
 		}
-		if changed, _, _ := github.SetBlockers(t.hook.ID, blockers, at)(card, at); changed == nil {
+		if changed, _, _ := github.SetBlockers(t.Hook.ID, blockers, at)(card, at); changed == nil {
 			continue
 		}
 		if err := t.setBlockers(ctx, card.ID, blockers, at); err != nil {
@@ -100,23 +101,23 @@ func (t *turn) setBlockers(ctx context.Context, cardID string, blockers []github
 	if err := t.findFormerBlockers(ctx, blockers); err != nil {
 		return err
 	}
-	_, err := t.Board.Edit(ctx, t.hook.TenantID, cardID, github.SetBlockers(t.hook.ID, blockers, at))
+	_, err := t.Board.Edit(ctx, t.Hook.TenantID, cardID, github.SetBlockers(t.Hook.ID, blockers, at))
 	if err == nil || errors.As(err, new(*tracker.FieldError)) { // GitHub allows no list that a card rejects
 		return nil
 	}
-	return &storeError{err}
+	return &poll.StoreError{Err: err}
 }
 
 // findFormerBlockers notes the migrated cards of blockers in repositories that the hook follows.
 func (t *turn) findFormerBlockers(ctx context.Context, blockers []githubapi.IssueRef) error {
-	err := github.FormerCards{Cards: t.Store, Hook: t.hook}.OfBlockers(ctx, blockers, func(id int64) string {
+	err := github.FormerCards{Cards: t.Store, Hook: t.Hook}.OfBlockers(ctx, blockers, func(id int64) string {
 		if r := t.repository(id); r != nil {
 			return r.FullName
 		}
 		return ""
 	})
 	if err != nil {
-		return &storeError{err}
+		return &poll.StoreError{Err: err}
 	}
 	return nil
 }

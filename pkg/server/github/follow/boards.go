@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -17,14 +18,14 @@ import (
 // otherHook returns the tenant's first other hook with a property; nil if there is none.
 func (t *turn) otherHook(ctx context.Context, is func(h *trigger.Hook) bool) (*trigger.Hook, error) {
 	if t.tenantHooks == nil {
-		all, err := t.Store.Hooks().List(ctx, t.hook.TenantID)
+		all, err := t.Store.Hooks().List(ctx, t.Hook.TenantID)
 		if err != nil {
-			return nil, &storeError{err}
+			return nil, &poll.StoreError{Err: err}
 		}
 		t.tenantHooks = all
 	}
 	for i := range t.tenantHooks {
-		if h := &t.tenantHooks[i]; h.ID != t.hook.ID && is(h) {
+		if h := &t.tenantHooks[i]; h.ID != t.Hook.ID && is(h) {
 			return h, nil
 		}
 	}
@@ -36,9 +37,9 @@ func (t *turn) otherHook(ctx context.Context, is func(h *trigger.Hook) bool) (*t
 func (t *turn) bring(ctx context.Context, found []*github.Found, cards map[string]*tracker.Card) error {
 	var ids []string
 	for _, f := range found {
-		id, r := f.CardID(t.hook.TenantID), t.repository(f.Repository.ID)
+		id, r := f.CardID(t.Hook.TenantID), t.repository(f.Repository.ID)
 		card := cards[id]
-		if live(card) == nil || card.External == nil || card.BoardID == t.hook.BoardID || r == nil || !r.listed && t.items[r.ID][f.Number()] == nil || slices.Contains(ids, id) {
+		if live(card) == nil || card.External == nil || card.BoardID == t.Hook.BoardID || r == nil || !r.listed && t.items[r.ID][f.Number()] == nil || slices.Contains(ids, id) {
 			continue
 		}
 		keeps := func(h *trigger.Hook) bool { return h.BoardID == card.BoardID && h.Serves(card.External) }
@@ -53,13 +54,13 @@ func (t *turn) bring(ctx context.Context, found []*github.Found, cards map[strin
 	if len(ids) == 0 {
 		return nil
 	}
-	changed, err := t.Board.ChangeMany(ctx, t.hook.TenantID, ids, github.Bring(github.NewMapping(t.hook, t.HookFollow)))
+	changed, err := t.Board.ChangeMany(ctx, t.Hook.TenantID, ids, github.Bring(github.NewMapping(t.Hook, t.HookFollow)))
 	if err != nil {
-		return &storeError{err}
+		return &poll.StoreError{Err: err}
 	}
 	for _, c := range changed {
 		if c.Err != nil {
-			return &storeError{c.Err}
+			return &poll.StoreError{Err: c.Err}
 		}
 		cards[c.CardID] = c.Card
 	}
@@ -68,7 +69,7 @@ func (t *turn) bring(ctx context.Context, found []*github.Found, cards map[strin
 
 // countElsewhere counts an issue on the project whose card another hook keeps on its board.
 func (t *turn) countElsewhere(card *tracker.Card) {
-	if card.BoardID != t.hook.BoardID {
+	if card.BoardID != t.Hook.BoardID {
 		if t.elsewhere == nil {
 			t.elsewhere = make(map[string]int)
 		}
@@ -91,13 +92,13 @@ func (t *turn) noteElsewhere(ctx context.Context) error {
 			text = "1 issue of the project is"
 		}
 		text += fmt.Sprintf(" on the board %s, because the hook %s follows ", tracker.NameOf(board), other.Name())
-		if other.Project == t.hook.Project {
+		if other.Project == t.Hook.Project {
 			text += "the same project: delete one of the two hooks"
 		} else {
 			text += fmt.Sprintf("the repository. To have the project there, run triggerd github connect %s --board %s, and delete the hook %s",
-				t.hook.Project, tracker.NameOf(board), t.hook.Name())
+				t.Hook.Project, tracker.NameOf(board), t.Hook.Name())
 		}
-		t.problems = append(t.problems, text)
+		t.Problems = append(t.Problems, text)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -17,7 +18,7 @@ import (
 // readProject reads the hook's project. If GitHub does not show it, or a person has to mend it, the
 // repositories are followed all the same.
 func (t *turn) readProject(ctx context.Context) error {
-	if t.polling && t.pollItems(ctx) {
+	if t.Fast && t.pollItems(ctx) {
 		return nil
 	}
 	err := t.columns(ctx)
@@ -29,41 +30,41 @@ func (t *turn) readProject(ctx context.Context) error {
 		t.itemList = itemList{}
 	case !unanswered(ctx, err):
 		return err
-	case !t.ItemsImported && t.began.Sub(t.hook.UpdatedAt) < t.retry: // the import is better with them
+	case !t.ItemsImported && t.Began.Sub(t.Hook.UpdatedAt) < t.Timing.Retry: // the import is better with them
 		return err
 	}
-	t.note("", err)
+	t.Note("", err)
 	return nil
 }
 
 // columns asks for the statuses of the hook's project, and makes them the columns of the board.
 func (t *turn) columns(ctx context.Context) error {
-	if t.Project != t.hook.Project {
+	if t.Project != t.Hook.Project {
 		// The issues on another project have to be imported, unless they have cards.
-		t.Project, t.ProjectID, t.StatusFieldID, t.Statuses = t.hook.Project, "", "", nil
-		t.ItemsImported, t.ItemsSeenAt, t.itemList = false, t.began, itemList{}
+		t.Project, t.ProjectID, t.StatusFieldID, t.Statuses = t.Hook.Project, "", "", nil
+		t.ItemsImported, t.ItemsSeenAt, t.itemList = false, t.Began, itemList{}
 	}
-	if t.hook.Project == "" {
+	if t.Hook.Project == "" {
 		return nil
 	}
-	c, err := t.client(ctx, t.hook.Project)
+	c, err := t.client(ctx, t.Hook.Project)
 	if err != nil {
 		return err
 	}
-	p, err := c.Project(ctx, t.hook.Project)
+	p, err := c.Project(ctx, t.Hook.Project)
 	if err != nil {
-		return fmt.Errorf("%s: %w", t.hook.Project, err)
+		return fmt.Errorf("%s: %w", t.Hook.Project, err)
 	}
-	changed, err := t.set(ctx, t.hook, t.HookFollow, p)
+	changed, err := t.set(ctx, t.Hook, t.HookFollow, p)
 	if err != nil || !changed {
 		return err
 	}
-	return t.pause(ctx)
+	return t.Pause(ctx)
 }
 
 // Columns asks GitHub for the statuses of the hook's project, adds the columns that the board lacks,
 // and stores and returns what it found.
-func (f *Follower) Columns(ctx context.Context, hook *trigger.Hook) (*trigger.HookFollow, error) {
+func (f *Poller) Columns(ctx context.Context, hook *trigger.Hook) (*trigger.HookFollow, error) {
 	c, err := f.Client(ctx, hook, ownerOf(hook.Project))
 	if err != nil {
 		return nil, err
@@ -73,7 +74,7 @@ func (f *Follower) Columns(ctx context.Context, hook *trigger.Hook) (*trigger.Ho
 		return nil, err
 	}
 	for range retry.Attempts(ctx) {
-		state, err := f.state(ctx, hook)
+		state, err := poll.State(ctx, f.Store, hook)
 		if err != nil {
 			return nil, err
 		}
@@ -94,7 +95,7 @@ func (f *Follower) Columns(ctx context.Context, hook *trigger.Hook) (*trigger.Ho
 
 // set gives follow what GitHub says of a project, and the board its columns. It reports whether follow
 // has changed.
-func (f *Follower) set(ctx context.Context, hook *trigger.Hook, follow *trigger.HookFollow, p *githubapi.Project) (bool, error) {
+func (f *Poller) set(ctx context.Context, hook *trigger.Hook, follow *trigger.HookFollow, p *githubapi.Project) (bool, error) {
 	if follow.ProjectID != "" && follow.ProjectID != p.ID {
 		return false, &projectError{follow.Project + " is a different project than before: if that is intended, remove it from the hook, and set it again a minute later"}
 	}
@@ -112,7 +113,7 @@ func (f *Follower) set(ctx context.Context, hook *trigger.Hook, follow *trigger.
 	case errors.Is(err, inbound.ErrColumns):
 		return false, &projectError{err.Error()}
 	case err != nil:
-		return false, &storeError{err}
+		return false, &poll.StoreError{Err: err}
 	}
 	changed := follow.ProjectID != p.ID || follow.StatusFieldID != p.StatusFieldID || !slices.Equal(follow.Statuses, statuses)
 	follow.ProjectID, follow.StatusFieldID, follow.Statuses = p.ID, p.StatusFieldID, statuses

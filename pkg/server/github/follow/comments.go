@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -17,29 +18,19 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-func (f *Follower) shared() *inbound.Cards { return &inbound.Cards{Store: f.Store, Board: f.Board} }
-
-// noteComments records since when the hook reads comments. Earlier ones fire nothing.
-func (t *turn) noteComments() {
-	switch {
-	case !t.hook.Comments:
-		t.CommentsSince = time.Time{}
-	case t.CommentsSince.IsZero():
-		t.CommentsSince = second(t.hook.UpdatedAt)
-	}
-}
+func (f *Poller) shared() *inbound.Cards { return &inbound.Cards{Store: f.Store, Board: f.Board} }
 
 // details reads the comments and blockers of up to githubapi.RecentMax issues, as far as the hook uses them.
 func (t *turn) details(ctx context.Context, c *githubapi.Client, nodeIDs []string, since time.Time) ([]githubapi.Details, error) {
-	if !t.hook.Comments && !t.hook.Blockers {
+	if !t.Hook.Comments && !t.Hook.Blockers {
 		return make([]githubapi.Details, len(nodeIDs)), nil
 	}
-	return c.Details(ctx, nodeIDs, githubapi.DetailsQuery{Comments: t.hook.Comments, Blockers: t.hook.Blockers, Since: since})
+	return c.Details(ctx, nodeIDs, githubapi.DetailsQuery{Comments: t.Hook.Comments, Blockers: t.Hook.Blockers, Since: since})
 }
 
 // importDetails gives imported cards their blockers and latest comments, which fire nothing.
 func (t *turn) importDetails(ctx context.Context, found []*github.Found) error {
-	if !t.hook.Comments && !t.hook.Blockers {
+	if !t.Hook.Comments && !t.Hook.Blockers {
 		return nil
 	}
 	for some := range slices.Chunk(found, githubapi.RecentMax) {
@@ -58,7 +49,7 @@ func (t *turn) importDetails(ctx context.Context, found []*github.Found) error {
 		}
 		for i := range details {
 			since := t.place(some[i].Repository.ID).Since // later comments are left to the comparison
-			cardID := some[i].CardID(t.hook.TenantID)
+			cardID := some[i].CardID(t.Hook.TenantID)
 			if len(details[i].Blockers) > 0 {
 				if err := t.setBlockers(ctx, cardID, details[i].Blockers, at); err != nil {
 					return err
@@ -75,7 +66,7 @@ func (t *turn) importDetails(ctx context.Context, found []*github.Found) error {
 // applyAll changes a card as the missing webhooks would have, with the details that were read at a time.
 // Blockers come before any event is relayed, so that a launch waits for them.
 func (t *turn) applyAll(ctx context.Context, r *repository, g gap, details *githubapi.Details, since, at time.Time) error {
-	cardID := g.CardID(t.hook.TenantID)
+	cardID := g.CardID(t.Hook.TenantID)
 	err := t.setBlockers(ctx, cardID, details.Blockers, at)
 	if err == nil {
 		err = t.apply(ctx, r, g)
@@ -91,16 +82,16 @@ func (t *turn) applyAll(ctx context.Context, r *repository, g gap, details *gith
 
 // linkComments adds people's comments on changed pull requests to the cards that those are linked to.
 func (t *turn) linkComments(ctx context.Context, c *githubapi.Client, r *repository, found []*github.Found) error {
-	if !t.hook.Comments || !t.hook.LinkPullRequests || r.PullsDenied {
+	if !t.Hook.Comments || !t.Hook.LinkPullRequests || r.PullsDenied {
 		return nil
 	}
 	for _, f := range found {
 		if f.Issue.PullRequest == nil {
 			continue
 		}
-		cards, err := engine.Links{Store: t.Store}.Cards(ctx, t.hook.TenantID, github.PullURL(r.HTMLURL, f.Issue.Number))
+		cards, err := engine.Links{Store: t.Store}.Cards(ctx, t.Hook.TenantID, github.PullURL(r.HTMLURL, f.Issue.Number))
 		if err != nil {
-			return &storeError{err}
+			return &poll.StoreError{Err: err}
 		}
 		if len(cards) == 0 {
 			continue
@@ -126,13 +117,13 @@ func (t *turn) addComments(ctx context.Context, cardID string, f *github.Found, 
 	if len(comments) == 0 {
 		return nil
 	}
-	card, err := tracker.CardGet(ctx, t.Store, t.hook.TenantID, cardID)
+	card, err := tracker.CardGet(ctx, t.Store, t.Hook.TenantID, cardID)
 	var stored []tracker.Comment
 	if err == nil {
 		stored, err = t.Store.CardComments(ctx, card.TenantID, card.ID)
 	}
 	for i := 0; err == nil && i < len(comments); i++ {
-		comment, ok := f.Comment(t.hook.ID, &comments[i])
+		comment, ok := f.Comment(t.Hook.ID, &comments[i])
 		if !ok || comment.At.After(until) || card.HasComment(stored, &comment) {
 			continue
 		}
@@ -142,9 +133,7 @@ func (t *turn) addComments(ctx context.Context, cardID string, f *github.Found, 
 		}
 		var changed tracker.Changed
 		if changed, err = t.shared().AddComment(ctx, card, c); changed.Event != nil && !c.Quiet {
-			t.Missed++
-			t.MissedAt = t.Store.Now()
-			t.changes.Add(1)
+			t.CountMissed(1, t.Store.Now())
 		}
 	}
 	return t.cardError(f, err)
@@ -156,10 +145,10 @@ func (t *turn) cardError(f *github.Found, err error) error {
 	case err == nil, errors.Is(err, tracker.ErrNotFound):
 		return nil
 	case errors.As(err, new(*tracker.FieldError)):
-		t.note(nameOf(f), err)
+		t.Note(nameOf(f), err)
 		return nil
 	case errors.As(err, new(*trigger.LaunchError)): // of the look-up of an author
 		return err
 	}
-	return &storeError{err}
+	return &poll.StoreError{Err: err}
 }

@@ -115,7 +115,7 @@ func TestNoCommentIsLostOrRepeatedByACrash(t *testing.T) {
 		issue.Comment("lisa", "two")
 		w.pass(10 * time.Minute)
 		dying := w.replica("r1", steps)
-		_ = dying.round(dying.ctx)
+		_ = dying.scheduler.Round(dying.ctx)
 		done = dying.left.Load() > 0
 		w.pass(10 * time.Minute)
 		w.replica("r2", forever).rounds()

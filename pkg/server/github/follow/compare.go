@@ -10,8 +10,9 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -27,8 +28,8 @@ func second(t time.Time) time.Time { return t.Truncate(time.Second) }
 // settled returns the time up to which a list that was requested at a time is complete. Polls leave only
 // seconds for that, so they allow for a clock that is ahead of GitHub's.
 func (t *turn) settled(at time.Time) time.Time {
-	if t.polling && t.GitHubNow != nil {
-		at = at.Add(min(0, t.GitHubNow(t.hook).Sub(t.Store.Now())))
+	if t.Fast && t.GitHubNow != nil {
+		at = at.Add(min(0, t.GitHubNow(t.Hook).Sub(t.Store.Now())))
 	}
 	return second(at.Add(-t.settle))
 }
@@ -39,7 +40,7 @@ const oldest = 7 * 24 * time.Hour
 
 // recent returns the time from which on changes count, if they count since a time.
 func (t *turn) recent(since time.Time) time.Time {
-	if week := second(t.began.Add(-oldest)); since.Before(week) {
+	if week := second(t.Began.Add(-oldest)); since.Before(week) {
 		return week
 	}
 	return since
@@ -81,7 +82,7 @@ func (t *turn) keepPlace(id int64) {
 // that. Changes that GitHub may still deliver are left for the next time.
 func (t *turn) compareIssues(ctx context.Context) error {
 	if t.ComparingTo.IsZero() {
-		t.ComparingTo = t.settled(t.began)
+		t.ComparingTo = t.settled(t.Began)
 	}
 	to := t.ComparingTo
 	if to.After(t.SeenAt) {
@@ -99,7 +100,7 @@ func (t *turn) compareIssues(ctx context.Context) error {
 			return t.repository(p.Repository) != nil && !t.failed[p.Repository] && !p.Since.After(to)
 		})
 	}
-	t.ComparingTo, t.AskedAt = time.Time{}, t.began
+	t.ComparingTo, t.AskedAt = time.Time{}, t.Began
 	return nil
 }
 
@@ -112,7 +113,7 @@ func (t *turn) changed(ctx context.Context, to time.Time) (changed []*repository
 		case !t.imported(r) || !place.Since.Before(to):
 		case place.Since.Before(t.SeenAt):
 			changed = append(changed, r)
-		case t.hook.AppID == 0:
+		case t.Hook.AppID == 0:
 			byOwner[""] = append(byOwner[""], r.Repository)
 		default: // an App has a token for each
 			byOwner[ownerOf(r.FullName)] = append(byOwner[ownerOf(r.FullName)], r.Repository)
@@ -121,7 +122,7 @@ func (t *turn) changed(ctx context.Context, to time.Time) (changed []*repository
 	for owner, repos := range byOwner {
 		c, err := t.client(ctx, owner)
 		if isPartial(err) {
-			t.note(owner, err)
+			t.Note(owner, err)
 			for _, r := range repos {
 				t.keepPlace(r.ID)
 			}
@@ -141,7 +142,7 @@ func (t *turn) changed(ctx context.Context, to time.Time) (changed []*repository
 			r := t.repository(some[i].ID)
 			r.Repository = some[i] // it may have been renamed, or made public
 			if r.PullsDenied {
-				t.note(r.FullName, errors.New("the token may not read its pull requests: add the permission Pull requests"))
+				t.Note(r.FullName, errors.New("the token may not read its pull requests: add the permission Pull requests"))
 				t.record(r.ID, anyIssue, t.SeenAt)
 			}
 			changed = append(changed, r)
@@ -158,7 +159,7 @@ func (t *turn) changed(ctx context.Context, to time.Time) (changed []*repository
 // updated returns those of some repositories that have changed issues. One about which GitHub fails to tell is
 // among them, and does not hide the others.
 func (t *turn) updated(ctx context.Context, c *githubapi.Client, repos []githubapi.Repository) ([]githubapi.Repository, error) {
-	all, err := c.Changed(ctx, repos, t.hook.PullRequests || t.hook.LinkPullRequests, t.SeenAt.Add(-overlap))
+	all, err := c.Changed(ctx, repos, t.Hook.PullRequests || t.Hook.LinkPullRequests, t.SeenAt.Add(-overlap))
 	if len(repos) == 1 || !unanswered(ctx, err) {
 		return all, err
 	}
@@ -236,13 +237,13 @@ func (t *turn) compareRepository(ctx context.Context, r *repository, to time.Tim
 // requests are read only if the hook makes cards of them. An App's token for the repositories of another
 // owner does not see the project.
 func (t *turn) knowsItems(r *repository, i *github.Issue) bool {
-	return (i.PullRequest == nil || t.hook.PullRequests) && (t.hook.AppID == 0 || strings.EqualFold(ownerOf(r.FullName), t.hook.ProjectOwner()))
+	return (i.PullRequest == nil || t.Hook.PullRequests) && (t.Hook.AppID == 0 || strings.EqualFold(ownerOf(r.FullName), t.Hook.ProjectOwner()))
 }
 
 // pauseAt is pause for a turn that began at one place in a list of issues, and is at another one. It gets
 // on by a second at least, however many issues were changed in that.
 func (t *turn) pauseAt(ctx context.Context, began, at time.Time) error {
-	if err := t.pause(ctx); !errors.Is(err, errLater) || at.After(began) {
+	if err := t.Pause(ctx); !errors.Is(err, poll.ErrLater) || at.After(began) {
 		return err
 	}
 	return ctx.Err()
@@ -250,19 +251,19 @@ func (t *turn) pauseAt(ctx context.Context, began, at time.Time) error {
 
 // mapping returns the mapping for an issue.
 func (t *turn) mapping(r *repository, f *github.Found) github.Mapping {
-	m := github.NewMapping(t.hook, t.HookFollow)
-	m.OnlyExisting = !r.listed && f.Item == nil || f.Issue != nil && f.Issue.PullRequest != nil && !t.hook.PullRequests
+	m := github.NewMapping(t.Hook, t.HookFollow)
+	m.OnlyExisting = !r.listed && f.Item == nil || f.Issue != nil && f.Issue.PullRequest != nil && !t.Hook.PullRequests
 	return m
 }
 
 // cardIDs returns the ids of the cards of issues. Afterwards their CardID also knows migrated cards.
 func (t *turn) cardIDs(ctx context.Context, found ...*github.Found) ([]string, error) {
-	if err := (github.FormerCards{Cards: t.Store, Hook: t.hook}).OfFound(ctx, found...); err != nil {
-		return nil, &storeError{err}
+	if err := (github.FormerCards{Cards: t.Store, Hook: t.Hook}).OfFound(ctx, found...); err != nil {
+		return nil, &poll.StoreError{Err: err}
 	}
 	ids := make([]string, len(found))
 	for i, f := range found {
-		ids[i] = f.CardID(t.hook.TenantID)
+		ids[i] = f.CardID(t.Hook.TenantID)
 	}
 	return ids, nil
 }
@@ -274,9 +275,9 @@ func (t *turn) cardsOf(ctx context.Context, found []*github.Found) (map[string]*
 	if err != nil {
 		return nil, err
 	}
-	all, err := t.Store.CardsGet(ctx, t.hook.TenantID, ids)
+	all, err := t.Store.CardsGet(ctx, t.Hook.TenantID, ids)
 	if err != nil {
-		return nil, &storeError{err}
+		return nil, &poll.StoreError{Err: err}
 	}
 	cards := make(map[string]*tracker.Card, len(all))
 	for _, card := range all {
@@ -326,9 +327,9 @@ func (t *turn) gapOf(ctx context.Context, f *github.Found, card *tracker.Card) (
 	if g.card != nil {
 		return g, nil
 	}
-	since, err := webhook.DeletedSince(ctx, t.Store, t.hook.TenantID, f.CardID(t.hook.TenantID))
+	since, err := inbound.DeletedSince(ctx, t.Store, t.Hook.TenantID, f.CardID(t.Hook.TenantID))
 	if err != nil {
-		return g, &storeError{err}
+		return g, &poll.StoreError{Err: err}
 	}
 	g.cardless = !since.IsZero() || f.Item == nil && f.Issue.State == stateClosed
 	if since.After(f.Since) {
@@ -349,9 +350,9 @@ func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []gap, e
 		return nil, err
 	}
 	for _, f := range found {
-		r, card := t.repository(f.Repository.ID), cards[f.CardID(t.hook.TenantID)]
+		r, card := t.repository(f.Repository.ID), cards[f.CardID(t.Hook.TenantID)]
 		// A poll leaves GitHub's list little time to show a comment, so issues in the overlap are read again.
-		again := t.polling && t.hook.Comments || t.skips(r.ID, f.Number())
+		again := t.Fast && t.Hook.Comments || t.skips(r.ID, f.Number())
 		if again && live(card) != nil || github.Behind(t.mapping(r, f), live(card), f) {
 			g, err := t.gapOf(ctx, f, card)
 			if err != nil {
@@ -428,10 +429,10 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []gap) error {
 		if err := t.skip(ctx, "the access of a comment's author", err, g.Found); err != nil {
 			return err
 		}
-		cards = append(cards, g.CardID(t.hook.TenantID))
+		cards = append(cards, g.CardID(t.Hook.TenantID))
 	}
-	if _, err := t.Board.Relay.CardMany(ctx, t.hook.TenantID, cards); err != nil {
-		return &storeError{err} // the changes are saved, and a sweeper relays their events
+	if _, err := t.Board.Relay.CardMany(ctx, t.Hook.TenantID, cards); err != nil {
+		return &poll.StoreError{Err: err} // the changes are saved, and a sweeper relays their events
 	}
 	return nil
 }
@@ -451,22 +452,21 @@ func (t *turn) apply(ctx context.Context, r *repository, g gap) error {
 	var field *tracker.FieldError
 	missed, err := github.Missed(t.mapping(r, g.Found), g.card, g.Found)
 	if errors.As(err, &field) {
-		t.note(nameOf(g.Found), field)
+		t.Note(nameOf(g.Found), field)
 	}
 	for _, d := range missed {
-		event, err := t.Apply(ctx, t.hook, "", d)
+		event, err := t.Apply(ctx, t.Hook, "", d)
 		switch {
 		case errors.As(err, &field):
-			t.note(nameOf(g.Found), field)
+			t.Note(nameOf(g.Found), field)
 			return nil
-		case errors.Is(err, webhook.ErrGone):
+		case errors.Is(err, inbound.ErrGone):
 			return nil
 		case err != nil:
-			return &storeError{err}
+			return &poll.StoreError{Err: err}
 		}
 		if event != nil && event.Kind != tracker.KindImported {
-			t.Missed, t.MissedAt = t.Missed+1, t.Store.Now()
-			t.changes.Add(1)
+			t.CountMissed(1, t.Store.Now())
 		}
 	}
 	return nil

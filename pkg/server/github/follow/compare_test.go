@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -72,7 +73,7 @@ func TestLostWebhooksAreFoundOnce(t *testing.T) {
 		events, last = w.events(last)
 		require.ElementsMatch(t, []string{"card.labeled by mona +ready", "card.unlabeled by mona", "card.created by mona", "card.labeled by mona +ready"}, trim(events))
 		require.EqualValues(t, 4, w.follow().Missed)
-		require.EqualValues(t, 4, r.Changes())
+		require.EqualValues(t, 4, r.scheduler.Missed())
 
 		// They come after all, and are looked for again.
 		w.deliver(lost...)
@@ -137,7 +138,7 @@ func TestACatchUpGoesOnAfterACrash(t *testing.T) {
 		ended := w.now()
 		for n := range int64(200) {
 			r := w.replica(fmt.Sprint("r", n), n%9+6)
-			_ = r.round(r.ctx)
+			_ = r.scheduler.Round(r.ctx)
 			w.pass(5 * time.Minute)
 			if f := w.follow(); f.SeenAt.After(ended.Add(-2 * time.Minute)) {
 				require.Greater(t, n, int64(5))
@@ -306,7 +307,7 @@ func TestManyChangesInAMinute(t *testing.T) {
 		issues = append(issues, repo.Open("mona", githubtest.IssueSpec{Title: "Old"}))
 	}
 	r, _ := w.connected("octo/hello")
-	r.timing = timingFor(time.Minute)
+	r.scheduler.Timing = poll.TimingFor(time.Minute)
 	w.pass(EveryDefault)
 	r.rounds()
 	for i, issue := range issues {
@@ -328,7 +329,7 @@ func TestManyChangesInAMinute(t *testing.T) {
 		if w.follow().SeenAt.After(changed) {
 			break
 		}
-		require.NoError(t, r.round(ctx))
+		require.NoError(t, r.scheduler.Round(ctx))
 	}
 	require.True(t, w.follow().SeenAt.After(changed))
 	require.Less(t, w.Count("")-before, 60)
@@ -516,7 +517,7 @@ func TestAComparisonThatTakesSeveralTurns(t *testing.T) {
 		return nil
 	})
 	r.rounds()
-	require.Greater(t, w.now().Sub(began), 2*r.turnMax)
+	require.Greater(t, w.now().Sub(began), 2*r.scheduler.Timing.TurnMax)
 	events, _ := w.events(last)
 	require.Len(t, events, 40)
 	require.Less(t, w.Count("issues/list-for-repo")-before, 50)

@@ -34,7 +34,7 @@ func (t *turn) compareItems(ctx context.Context) error {
 		}
 		t.unchecked = t.unchecked[len(some):]
 		if asked {
-			if err := t.pause(ctx); err != nil {
+			if err := t.Pause(ctx); err != nil {
 				return err
 			}
 		}
@@ -43,7 +43,7 @@ func (t *turn) compareItems(ctx context.Context) error {
 		return err
 	}
 	if len(t.unreadable) > 0 {
-		t.problems = append(t.problems, "GitHub returns errors for the status of "+listed(t.unreadable)+": other moves continue, and this will be retried")
+		t.Problems = append(t.Problems, "GitHub returns errors for the status of "+listed(t.unreadable)+": other moves continue, and this will be retried")
 		t.fullAt = time.Time{}
 		return nil // ItemsSeenAt stays, so that their moves still count
 	}
@@ -80,7 +80,7 @@ func (t *turn) compareSome(ctx context.Context, r *repository, items []*githubap
 	}
 	var gaps []gap
 	for _, f := range found {
-		card := cards[f.CardID(t.hook.TenantID)]
+		card := cards[f.CardID(t.Hook.TenantID)]
 		if live(card) != nil {
 			t.countElsewhere(card)
 			if github.Behind(t.mapping(r, f), card, f) {

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
@@ -111,13 +112,14 @@ var errKilled = errors.New("killed")
 // the process does not learn of it.
 type process struct {
 	trigger.Store
-	*Follower
-	w     *world
-	ctx   context.Context // ends when it is killed
-	kill  context.CancelFunc
-	http  *launch.HTTP
-	left  atomic.Int64
-	steps atomic.Int64
+	*Poller
+	scheduler *poll.Scheduler
+	w         *world
+	ctx       context.Context // ends when it is killed
+	kill      context.CancelFunc
+	http      *launch.HTTP
+	left      atomic.Int64
+	steps     atomic.Int64
 }
 
 // replica starts a replica that does a number of steps, but whose loop does not run: call rounds.
@@ -128,14 +130,15 @@ func (w *world) replica(name string, steps int64) *process {
 	w.t.Cleanup(p.kill)
 	p.left.Store(steps)
 	board := engine.NewBoard(p, zerolog.Nop())
-	p.Follower = New(Params{
-		Store: p, Board: board, Name: name, Logger: zerolog.Nop(),
+	p.Poller = &Poller{
+		Store: p, Board: board,
 		Client: func(context.Context, *trigger.Hook, string) (*githubapi.Client, error) {
 			return githubapi.New(p, w.URL, githubtest.FineToken), nil
 		},
 		Apply: (&webhook.Cards{Store: p, Board: board}).Apply, Gone: (&webhook.Cards{Store: p, Board: board}).Gone,
-	})
-	p.Interval = 0
+	}
+	p.scheduler = poll.New(poll.Params{Store: p, Name: name, Own: map[string]poll.Poller{github.Provider: p.Poll}})
+	p.scheduler.Interval = 0
 	return p
 }
 
@@ -194,7 +197,7 @@ func (p *process) Boards() trigger.Table[tracker.Board] {
 }
 
 // rounds lets the replica work until nothing is due.
-func (p *process) rounds() { require.NoError(p.w.t, p.round(p.ctx)) }
+func (p *process) rounds() { require.NoError(p.w.t, p.scheduler.Round(p.ctx)) }
 
 // follow returns how far the hook is followed.
 func (w *world) follow() *trigger.HookFollow {
@@ -255,27 +258,4 @@ func (w *world) events(after int64) (out []string, last int64) {
 		out = append(out, line)
 	}
 	return out, last
-}
-
-// A tenant with many slow hooks leaves a place to others.
-func TestTenantsShareTheTurns(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, newMem())
-	for i := range 10 {
-		require.NoError(t, w.store.Hooks().Save(t.Context(), &trigger.Hook{TenantID: "many", ID: fmt.Sprint("h", i, "~1"), Revision: 1, Token: "sealed"}))
-	}
-	r := w.replica("r1", forever)
-	r.Interval = 0
-	for range atOnce - 1 {
-		h, err := r.next(t.Context())
-		require.NoError(t, err)
-		require.Equal(t, "many", h.TenantID)
-	}
-	h, err := r.next(t.Context())
-	require.NoError(t, err)
-	require.Nil(t, h)
-	w.connect(repositories("octo/hello"))
-	h, err = r.next(t.Context())
-	require.NoError(t, err)
-	require.Equal(t, tenant, h.TenantID)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -53,7 +54,7 @@ func TestOpenIssuesAreImportedAndFireNothing(t *testing.T) {
 		im := w.follow().Import
 		require.Equal(t, [2]int{225, 225}, [2]int{im.Done, im.Total})
 		require.False(t, im.EndedAt.IsZero())
-		require.EqualValues(t, 225, r.Cards())
+		require.EqualValues(t, 225, r.scheduler.Imported())
 		require.Equal(t, 3, w.Count("issues/list-for-repo"))
 
 		// Nothing has changed.
@@ -96,7 +97,7 @@ func TestAnImportGoesOnAfterACrash(t *testing.T) {
 		w.connect(repositories("octo/hello"))
 		for n := range int64(100) {
 			r := w.replica(fmt.Sprint("r", n), n%9+1)
-			_ = r.round(r.ctx)
+			_ = r.scheduler.Round(r.ctx)
 			w.pass(5 * time.Minute)
 			if state, err := w.store.HookStates().Get(t.Context(), tenant, trigger.HookFollowID(hookID)); err == nil && !state.Follow.Import.EndedAt.IsZero() {
 				require.Greater(t, n, int64(5))
@@ -120,7 +121,7 @@ func TestReplicasDoNotImportTheSame(t *testing.T) {
 		var all sync.WaitGroup
 		for i := range 3 {
 			r := w.replica(fmt.Sprint("r", i), forever)
-			all.Go(func() { _ = r.round(t.Context()) })
+			all.Go(func() { _ = r.scheduler.Round(t.Context()) })
 		}
 		all.Wait()
 		require.ElementsMatch(t, cards, w.cards())
@@ -142,7 +143,7 @@ func TestTenThousandIssues(t *testing.T) {
 		w.connect(repositories("octo/large"))
 		began := time.Now()
 		dies := w.replica("r1", int64(n/50))
-		_ = dies.round(dies.ctx)
+		_ = dies.scheduler.Round(dies.ctx)
 		done := w.follow().Import.Done
 		require.Positive(t, done)
 		w.pass(5 * time.Minute)
@@ -169,7 +170,7 @@ func TestAnImportOfManyChangesInASecond(t *testing.T) {
 	})
 	w.connect(repositories("octo/hello"))
 	r := w.replica("r1", forever)
-	r.timing = timingFor(time.Minute)
+	r.scheduler.Timing = poll.TimingFor(time.Minute)
 	w.Intercept(func(githubtest.Request) *githubtest.Answer {
 		w.pass(time.Second)
 		return nil
@@ -193,7 +194,7 @@ func TestAMoveDuringAnImport(t *testing.T) {
 	w.connect(func(h *trigger.HookSpec) { h.Project = p.URL })
 	for steps := int64(1); ; steps++ {
 		r := w.replica("dies", steps)
-		_ = r.round(r.ctx)
+		_ = r.scheduler.Round(r.ctx)
 		w.pass(5 * time.Minute)
 		if len(w.cards()) > 0 {
 			break
@@ -235,19 +236,19 @@ func TestAListThatTakesSeveralTurns(t *testing.T) {
 	}
 	w.connect(repositories(names...))
 	r := w.replica("r1", forever)
-	r.limit = time.Second
+	r.scheduler.Timing.Limit = time.Second
 	asked := 0
 	w.Intercept(func(q githubtest.Request) *githubtest.Answer {
 		if q.Operation == "repos/get" {
 			if asked++; asked%40 == 0 {
-				time.Sleep(r.limit)
+				time.Sleep(r.scheduler.Timing.Limit)
 			}
 		}
 		return nil
 	})
 	for range 10 {
 		r.rounds()
-		if w.pass(r.retry); len(w.cards()) == 60 {
+		if w.pass(r.scheduler.Timing.Retry); len(w.cards()) == 60 {
 			break
 		}
 	}

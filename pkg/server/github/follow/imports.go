@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -38,12 +39,12 @@ func (t *turn) importIssues(ctx context.Context) error {
 			t.ItemsOf = with(t.ItemsOf, r.ID)
 		}
 		t.Import.Place = trigger.HookPlace{}
-		if err := t.pause(ctx); err != nil {
+		if err := t.Pause(ctx); err != nil {
 			return err
 		}
 	}
 	// Without access to any repository, it is unknown whether there is something to import.
-	if unknown := len(t.repos) == 0 && len(t.problems) > 0; t.Import.EndedAt.IsZero() && !unknown {
+	if unknown := len(t.repos) == 0 && len(t.Problems) > 0; t.Import.EndedAt.IsZero() && !unknown {
 		t.beginImport() // there may have been nothing to import
 		t.Import.EndedAt = t.Store.Now()
 	}
@@ -99,7 +100,7 @@ func (t *turn) importRepository(ctx context.Context, r *repository) error {
 			if !again || issue.UpdatedAt.After(place.At) {
 				t.Import.Done++
 			}
-			if issue.PullRequest == nil || t.hook.PullRequests {
+			if issue.PullRequest == nil || t.Hook.PullRequests {
 				found = append(found, f)
 			}
 		}
@@ -135,12 +136,12 @@ func (t *turn) importFew(ctx context.Context, c *githubapi.Client, r *repository
 		if err != nil {
 			return err
 		}
-		_, err = tracker.CardGet(ctx, t.Store, t.hook.TenantID, ids[0])
+		_, err = tracker.CardGet(ctx, t.Store, t.Hook.TenantID, ids[0])
 		if err == nil {
 			continue
 		}
 		if !errors.Is(err, tracker.ErrNotFound) {
-			return &storeError{err}
+			return &poll.StoreError{Err: err}
 		}
 		at := t.Store.Now()
 		issue, err := githubapi.Issue[github.Issue](ctx, c, r.FullName, item.Number)
@@ -158,7 +159,7 @@ func (t *turn) importFew(ctx context.Context, c *githubapi.Client, r *repository
 			return err
 		}
 		t.Import.Done++
-		if err := t.pause(ctx); err != nil {
+		if err := t.Pause(ctx); err != nil {
 			return err
 		}
 	}
@@ -168,7 +169,7 @@ func (t *turn) importFew(ctx context.Context, c *githubapi.Client, r *repository
 // beginImport begins the record of an import, unless one is under way.
 func (t *turn) beginImport() {
 	if im := &t.Import; im.BeganAt.IsZero() || !im.EndedAt.IsZero() {
-		*im = trigger.HookImport{BeganAt: t.began}
+		*im = trigger.HookImport{BeganAt: t.Began}
 		for i := range t.repos {
 			if r := &t.repos[i]; t.imported(r) {
 				continue
@@ -186,7 +187,7 @@ func (t *turn) create(ctx context.Context, found []*github.Found) error {
 	if _, err := t.cardIDs(ctx, found...); err != nil {
 		return err
 	}
-	mapping := github.NewMapping(t.hook, t.HookFollow)
+	mapping := github.NewMapping(t.Hook, t.HookFollow)
 	issues := make(map[string]*github.Found, len(found))
 	ids := make([]string, 0, len(found))
 	for _, f := range found {
@@ -197,7 +198,7 @@ func (t *turn) create(ctx context.Context, found []*github.Found) error {
 		if f.Item != nil && f.Item.StatusAt.After(t.ItemsSeenAt) {
 			f.Item = nil // the hook was connected by then, so compareItems tells of the move
 		}
-		id := f.CardID(t.hook.TenantID)
+		id := f.CardID(t.Hook.TenantID)
 		if issues[id] == nil {
 			ids = append(ids, id)
 		}
@@ -208,15 +209,15 @@ func (t *turn) create(ctx context.Context, found []*github.Found) error {
 		return err
 	}
 	for _, card := range cards {
-		if live(card) != nil && card.BoardID != t.hook.BoardID {
+		if live(card) != nil && card.BoardID != t.Hook.BoardID {
 			t.Import.Elsewhere++
 		}
 	}
-	changed, err := t.Board.ChangeEach(ctx, t.hook.TenantID, ids, func(id string) tracker.Changer {
+	changed, err := t.Board.ChangeEach(ctx, t.Hook.TenantID, ids, func(id string) tracker.Changer {
 		create := github.Import(mapping, issues[id])
 		return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 			if card == nil { // GitHub's lists can have an issue for a moment after it was deleted
-				if gone, err := t.Gone(ctx, t.hook.TenantID, id); gone || err != nil {
+				if gone, err := t.Gone(ctx, t.Hook.TenantID, id); gone || err != nil {
 					return nil, nil, err
 				}
 			}
@@ -228,17 +229,17 @@ func (t *turn) create(ctx context.Context, found []*github.Found) error {
 		}
 	})
 	if err != nil {
-		return &storeError{err}
+		return &poll.StoreError{Err: err}
 	}
 	for _, c := range changed {
 		var field *tracker.FieldError
 		switch {
 		case errors.As(c.Err, &field):
-			t.note(nameOf(issues[c.CardID]), field)
+			t.Note(nameOf(issues[c.CardID]), field)
 		case c.Err != nil:
-			return &storeError{c.Err}
+			return &poll.StoreError{Err: c.Err}
 		case c.Written:
-			t.cards.Add(1)
+			t.CountImported()
 		}
 	}
 	for some := range slices.Chunk(found, githubapi.RecentMax) {

@@ -123,7 +123,7 @@ func TestPollingResumesWithoutAnAddress(t *testing.T) {
 	w.accept()
 	w.pass(time.Hour)
 	r := w.poller()
-	r.NoAddress = func(*trigger.Hook) bool { return true }
+	r.scheduler.NoAddress = func(*trigger.Hook) bool { return true }
 	r.run(time.Minute)
 	require.Equal(t, PollDefault, w.interval())
 

@@ -91,11 +91,11 @@ const reposMax = githubapi.RepositoriesMax
 // are on the project.
 func (t *turn) listRepositories(ctx context.Context) error {
 	every := listEvery
-	if t.polling { // no webhook reports the issues of a new repository
-		every = t.every
+	if t.Fast { // no webhook reports the issues of a new repository
+		every = t.Timing.Every
 	}
-	if t.revision != t.hook.Revision || t.began.Sub(t.reposAt) >= every {
-		t.revision, t.reposAt, t.answers = t.hook.Revision, t.began, make(map[string]answer)
+	if t.revision != t.Hook.Revision || t.Began.Sub(t.reposAt) >= every {
+		t.revision, t.reposAt, t.answers = t.Hook.Revision, t.Began, make(map[string]answer)
 	}
 	listing := t.answers != nil
 	if listing {
@@ -104,10 +104,10 @@ func (t *turn) listRepositories(ctx context.Context) error {
 		}
 		t.answers = nil
 	}
-	t.problems = append(t.problems, t.unlisted...)
+	t.Problems = append(t.Problems, t.unlisted...)
 	t.addItems()
 	if len(t.repos) >= reposMax {
-		t.problems = append(t.problems, fmt.Sprintf("there are more than the %d repositories that a hook can follow: list the ones that you need", reposMax))
+		t.Problems = append(t.Problems, fmt.Sprintf("there are more than the %d repositories that a hook can follow: list the ones that you need", reposMax))
 	}
 	if listing {
 		t.forget()
@@ -118,9 +118,9 @@ func (t *turn) listRepositories(ctx context.Context) error {
 
 // readRepositories asks GitHub for the repositories on the hook's list.
 func (t *turn) readRepositories(ctx context.Context) error {
-	problems := t.problems
-	defer func() { t.problems = problems }()
-	t.problems = nil
+	problems := t.Problems
+	defer func() { t.Problems = problems }()
+	t.Problems = nil
 	repos, known := make(map[int64]repository), make(map[string]bool) // by id, and their names in lower case
 	add := func(r githubapi.Repository) {
 		if _, has := repos[r.ID]; !has && len(repos) < reposMax {
@@ -146,22 +146,22 @@ func (t *turn) readRepositories(ctx context.Context) error {
 			if t.same(name, r.ID) {
 				add(r)
 			} else {
-				t.problems = append(t.problems, name+" is a different repository than before: if that is intended, remove it from the hook's list, and add it again")
+				t.Problems = append(t.Problems, name+" is a different repository than before: if that is intended, remove it from the hook's list, and add it again")
 			}
 		}
 	}
 	t.Named = slices.DeleteFunc(t.Named, func(r trigger.HookRepository) bool {
-		return !slices.ContainsFunc(t.hook.Repositories, func(entry string) bool { return strings.EqualFold(entry, r.Name) })
+		return !slices.ContainsFunc(t.Hook.Repositories, func(entry string) bool { return strings.EqualFold(entry, r.Name) })
 	})
-	if len(repos) == 0 && len(t.problems) == 0 && t.hook.Project == "" {
-		t.problems = append(t.problems, "the hook names no repositories, so it only receives webhooks: set its repositories, such as octo/*")
+	if len(repos) == 0 && len(t.Problems) == 0 && t.Hook.Project == "" {
+		t.Problems = append(t.Problems, "the hook names no repositories, so it only receives webhooks: set its repositories, such as octo/*")
 	}
 	for _, r := range t.repos {
 		if _, has := repos[r.ID]; !has && t.items[r.ID] != nil {
 			repos[r.ID] = repository{r.Repository, false}
 		}
 	}
-	t.repos, t.unlisted = nil, t.problems
+	t.repos, t.unlisted = nil, t.Problems
 	for _, id := range slices.Sorted(maps.Keys(repos)) {
 		t.repos = append(t.repos, repos[id])
 	}
@@ -189,12 +189,12 @@ func (t *turn) ask(ctx context.Context, name string) ([]githubapi.Repository, er
 			delete(t.answers, name)
 			return nil, err
 		}
-		if err := t.pause(ctx); err != nil {
+		if err := t.Pause(ctx); err != nil {
 			return nil, err
 		}
 	}
 	if is.err != nil {
-		t.note(name, is.err)
+		t.Note(name, is.err)
 	}
 	return is.repos, nil
 }
@@ -202,7 +202,7 @@ func (t *turn) ask(ctx context.Context, name string) ([]githubapi.Repository, er
 // placeNew notes from when on changes count in repositories that were not followed before: since the hook was
 // edited, or since GitHub was last asked which repositories there are.
 func (t *turn) placeNew() {
-	since, edited := t.ListedAt, second(t.hook.UpdatedAt)
+	since, edited := t.ListedAt, second(t.Hook.UpdatedAt)
 	t.ListedAt = second(t.reposAt)
 	if edited.After(since) {
 		since = edited
@@ -220,7 +220,7 @@ func (t *turn) placeNew() {
 // addItems adds the repositories whose issues are on the project. While GitHub does not show the project,
 // they stay as they are.
 func (t *turn) addItems() {
-	if t.items == nil && t.hook.Project != "" {
+	if t.items == nil && t.Hook.Project != "" {
 		return
 	}
 	t.repos = slices.DeleteFunc(t.repos, func(r repository) bool { return !r.listed && t.items[r.ID] == nil })
@@ -231,7 +231,7 @@ func (t *turn) addItems() {
 		}
 		for _, item := range t.items[id] { // all have the same repository
 			more = append(more, repository{Repository: githubapi.Repository{
-				ID: id, NodeID: item.RepositoryNodeID, FullName: item.Repository, HTMLURL: t.hook.ServerURL() + "/" + item.Repository,
+				ID: id, NodeID: item.RepositoryNodeID, FullName: item.Repository, HTMLURL: t.Hook.ServerURL() + "/" + item.Repository,
 				Private: item.RepositoryPrivate,
 			}})
 			break
@@ -245,7 +245,7 @@ func (t *turn) addItems() {
 // asked for one by one.
 func (t *turn) listOwners(ctx context.Context, add func(r githubapi.Repository)) (names []string, err error) {
 	byOwner := make(map[string][]string)
-	for _, entry := range t.hook.Repositories {
+	for _, entry := range t.Hook.Repositories {
 		owner := strings.ToLower(ownerOf(entry))
 		byOwner[owner] = append(byOwner[owner], entry)
 	}
@@ -276,7 +276,7 @@ func (t *turn) listOwners(ctx context.Context, add func(r githubapi.Repository))
 // forget leaves out what is no longer followed, so that it is imported again if it comes back. If GitHub
 // does not show everything now, what is missing keeps its place.
 func (t *turn) forget() {
-	if len(t.problems) > 0 && len(t.Imported)+len(t.ItemsOf) <= 2*reposMax {
+	if len(t.Problems) > 0 && len(t.Imported)+len(t.ItemsOf) <= 2*reposMax {
 		for _, id := range slices.Concat(t.Imported, t.ItemsOf) {
 			if t.repository(id) == nil {
 				t.keepPlace(id)
@@ -326,18 +326,18 @@ func (t *turn) repository(id int64) *repository {
 // readItems reads all items of the hook's project. GitHub can't list only those that have changed, so
 // a large project is read less often. It may take several turns.
 func (t *turn) readItems(ctx context.Context) error {
-	if t.hook.Project == "" {
+	if t.Hook.Project == "" {
 		t.itemList = itemList{}
 		return nil
 	}
 	if t.after == "" {
-		if !t.polling && t.items != nil && t.revision == t.hook.Revision && t.began.Sub(t.itemsAt) < time.Duration(t.itemCount()/100)*itemsEvery {
+		if !t.Fast && t.items != nil && t.revision == t.Hook.Revision && t.Began.Sub(t.itemsAt) < time.Duration(t.itemCount()/100)*itemsEvery {
 			return nil
 		}
-		t.readingAt, t.reading, t.cursors = t.began, nil, nil
+		t.readingAt, t.reading, t.cursors = t.Began, nil, nil
 		t.fullAt = time.Time{} // until the cursors are complete
 	}
-	c, err := t.client(ctx, t.hook.Project)
+	c, err := t.client(ctx, t.Hook.Project)
 	if err != nil {
 		return err
 	}
@@ -356,7 +356,7 @@ func (t *turn) readItems(ctx context.Context) error {
 		if next == "" {
 			break
 		}
-		if err := t.pause(ctx); err != nil {
+		if err := t.Pause(ctx); err != nil {
 			return err
 		}
 	}
@@ -370,10 +370,10 @@ func (t *turn) readItems(ctx context.Context) error {
 			t.unreadable = append(t.unreadable, item.Name())
 			continue
 		}
-		if item.PullRequest && !t.hook.PullRequests {
+		if item.PullRequest && !t.Hook.PullRequests {
 			continue
 		}
-		if !t.hook.Owns(item.Repository) && !t.Lists(&t.hook.HookSpec, item.RepositoryID, item.Repository) {
+		if !t.Hook.Owns(item.Repository) && !t.Lists(&t.Hook.HookSpec, item.RepositoryID, item.Repository) {
 			t.others++
 			continue
 		}
@@ -398,8 +398,8 @@ func (t *turn) keep(page []githubapi.Item, next string) error {
 	return t.room()
 }
 
-// length returns how many repositories and items there are in memory.
-func (l *lists) length() int {
+// Len returns how many repositories and items there are in memory.
+func (l *lists) Len() int {
 	n := len(l.repos) + l.itemCount() + len(l.reading)
 	for _, a := range l.answers {
 		n += len(a.repos)

@@ -14,7 +14,7 @@ import (
 // poller returns a replica with the server's default intervals.
 func (w *world) poller() *process {
 	r := w.replica("r1", forever)
-	r.Poll = PollDefault
+	r.scheduler.Fast = PollDefault
 	return r
 }
 
@@ -56,7 +56,7 @@ func TestPollingAProjectIsCheapAndQuick(t *testing.T) {
 	require.Empty(t, w.changes(&last))
 
 	// The worst moment for a change is just too late to count as settled in the next poll.
-	r.run(w.follow().NextAt.Sub(w.now()) - pollSettle + time.Second)
+	r.run(w.follow().NextAt.Sub(w.now()) - fastSettle + time.Second)
 	p.Move("mona", issues[499], "Ready")
 	issues[0].Label("lisa", "agent")
 	r.run(20 * time.Second)
@@ -91,7 +91,7 @@ func TestOnlyHooksWithoutWebhooksArePolled(t *testing.T) {
 				}))
 			}
 			r := w.poller()
-			r.Poll = c.poll
+			r.scheduler.Fast = c.poll
 			r.rounds()
 			require.Equal(t, c.want, w.follow().NextAt.Sub(w.now()))
 		})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -37,7 +38,7 @@ var errHidden = &trigger.LaunchError{Message: "the token may not read the pull r
 // before the issue's Since is no news.
 func (t *turn) linkPulls(ctx context.Context, c *githubapi.Client, r *repository, found []*github.Found) error {
 	found = slices.DeleteFunc(slices.Clone(found), func(f *github.Found) bool { return f.Issue.PullRequest == nil })
-	if !t.hook.LinkPullRequests || r.PullsDenied || len(found) == 0 {
+	if !t.Hook.LinkPullRequests || r.PullsDenied || len(found) == 0 {
 		return nil
 	}
 	ids := make([]string, len(found))
@@ -64,10 +65,10 @@ func (t *turn) linkPull(ctx context.Context, r *repository, f *github.Found, p *
 	case !p.MergedAt.IsZero() && f.Issue.State != stateClosed:
 		return nil // it was merged after the page was read: the next page has its final text
 	}
-	pr := github.PolledPull(&r.Repository, f.Issue, p).Report(t.hook)
+	pr := github.PolledPull(&r.Repository, f.Issue, p).Report(t.Hook)
 	pr.Old = !p.MergedAt.IsZero() && p.MergedAt.Before(f.Since.Add(-overlap))
-	if _, err := (engine.Links{Store: t.Store, Board: t.Board, Hook: t.hook}).TrackPull(ctx, t.hook.TenantID, pr); err != nil {
-		return &storeError{err}
+	if _, err := (engine.Links{Store: t.Store, Board: t.Board, Hook: t.Hook}).TrackPull(ctx, t.Hook.TenantID, pr); err != nil {
+		return &poll.StoreError{Err: err}
 	}
 	return nil
 }

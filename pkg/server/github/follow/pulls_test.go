@@ -85,7 +85,7 @@ func TestAMergeFiresOnceAfterAnyCrash(t *testing.T) {
 		repo.OpenPull("mona", closing("Closes #1, closes #2")).Merge("lisa")
 		w.pass(EveryDefault)
 		dying := w.replica("r2", steps)
-		_ = dying.round(dying.ctx)
+		_ = dying.scheduler.Round(dying.ctx)
 		w.pass(EveryDefault)
 		survivor.rounds()
 		require.Len(t, w.merges(), 2, "killed after %d steps", steps)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -39,14 +40,14 @@ func (t *turn) leave(ctx context.Context, r *repository, err error) bool {
 		}
 		t.silent++
 	}
-	t.note(r.FullName, err)
+	t.Note(r.FullName, err)
 	t.keepPlace(r.ID)
 	return true
 }
 
 // skippable reports whether an error may concern only what was requested, so that the turn can continue.
 func skippable(ctx context.Context, err error) bool {
-	return !errors.As(err, new(*storeError)) && (unanswered(ctx, err) || isPartial(err))
+	return !errors.As(err, new(*poll.StoreError)) && (unanswered(ctx, err) || isPartial(err))
 }
 
 // skip records some issues for a retry if the request for a part of them has failed. It returns err if that
@@ -56,13 +57,13 @@ func (t *turn) skip(ctx context.Context, part string, err error, found ...*githu
 		return err
 	}
 	t.failures++
-	t.whySkipped = part + ": " + short(err)
+	t.whySkipped = part + ": " + poll.Message(err)
 	if failed, ok := errors.AsType[*trigger.LaunchError](err); ok && failed.Said != "" {
 		t.whySkipped += ": " + failed.Said
 	}
 	for _, f := range found {
 		id, number := f.Repository.ID, f.Number()
-		if !t.skips(id, number) && t.skippedCount() >= t.skippedMax {
+		if !t.skips(id, number) && t.skippedCount() >= cmp.Or(t.skippedMax, skippedMax) {
 			number = anyIssue
 			if f.Item != nil {
 				t.failed[id] = true // so that compareItems does not advance
@@ -118,7 +119,9 @@ func (t *turn) since(repository, number int64, others time.Time) time.Time {
 }
 
 // hurried reports whether failures, each of which can take long, threaten the turn's time limit.
-func (t *turn) hurried() bool { return t.failures > 0 && t.Store.Now().Sub(t.began) >= t.limit/2 }
+func (t *turn) hurried() bool {
+	return t.failures > 0 && t.Store.Now().Sub(t.Began) >= t.Timing.Limit/2
+}
 
 // skipped returns the problem that names the skipped issues; "" if there are none.
 func (t *turn) skipped() string {
@@ -155,7 +158,7 @@ func listed(names []string) string {
 // whether it did.
 func (t *turn) rewind(r *repository) bool {
 	i := t.findSkipped(r.ID, anyIssue)
-	if i < 0 || r.PullsDenied || t.skippedCount() > t.skippedMax/2 {
+	if i < 0 || r.PullsDenied || t.skippedCount() > cmp.Or(t.skippedMax, skippedMax)/2 {
 		return false
 	}
 	t.setPlace(from(r.ID, t.since(r.ID, anyIssue, t.place(r.ID).Since)))
@@ -171,7 +174,7 @@ func (t *turn) compareSkipped(ctx context.Context) error {
 		if is.Number == anyIssue || r == nil || t.failed[r.ID] {
 			continue
 		}
-		if failed == retriesMax || failed > 0 && t.Store.Now().Sub(t.began) >= t.turnMax {
+		if failed == retriesMax || failed > 0 && t.Store.Now().Sub(t.Began) >= t.Timing.TurnMax {
 			break
 		}
 		i := t.findSkipped(r.ID, is.Number)
@@ -186,7 +189,7 @@ func (t *turn) compareSkipped(ctx context.Context) error {
 		}
 		i = t.findSkipped(r.ID, is.Number)
 		t.Skipped = slices.Delete(t.Skipped, i, i+1)
-		if err := t.pause(ctx); err != nil {
+		if err := t.Pause(ctx); err != nil {
 			return err
 		}
 	}
@@ -221,7 +224,7 @@ func (t *turn) compareOne(ctx context.Context, r *repository, is trigger.HookIss
 		f.Until = t.SeenAt
 		err = t.comparePulls(ctx, c, r, []*github.Found{f})
 	}
-	statusKnown := t.hook.Project == "" || t.items != nil
+	statusKnown := t.Hook.Project == "" || t.items != nil
 	return t.failures == failures && statusKnown, err
 }
 
@@ -231,7 +234,7 @@ var errHurried = &trigger.LaunchError{Message: "earlier requests took too long"}
 // detailsOf reads the details of some issues. For a single issue, it skips the part that GitHub fails to
 // list, and returns the other.
 func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []gap, since time.Time) ([]githubapi.Details, error) {
-	if t.hurried() && (t.hook.Comments || t.hook.Blockers) {
+	if t.hurried() && (t.Hook.Comments || t.Hook.Blockers) {
 		return make([]githubapi.Details, len(gaps)), t.skip(ctx, "comments and blockers", errHurried, foundOf(gaps)...)
 	}
 	ids := idsOf(gaps)
@@ -249,7 +252,7 @@ func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []gap, s
 		}
 		return details[0], nil
 	}
-	blockers, blockersErr := read("blockers", githubapi.DetailsQuery{Blockers: t.hook.Blockers})
-	comments, commentsErr := read("comments", githubapi.DetailsQuery{Comments: t.hook.Comments, Since: since})
+	blockers, blockersErr := read("blockers", githubapi.DetailsQuery{Blockers: t.Hook.Blockers})
+	comments, commentsErr := read("comments", githubapi.DetailsQuery{Comments: t.Hook.Comments, Since: since})
 	return []githubapi.Details{{Comments: comments.Comments, Blockers: blockers.Blockers}}, cmp.Or(blockersErr, commentsErr)
 }

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -11,7 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -92,8 +95,8 @@ func TestAnOptionalPartStopsNoLabelAndLosesNothing(t *testing.T) {
 	const merged, commented, blocked = "pull_request.merged by lisa", "card.commented by lisa", "card.blockers_changed by import"
 	for part, late := range map[string]string{askLinks: merged, askComments: commented, askBlockers: blocked} {
 		for how, answer := range failures {
-			for _, poll := range []time.Duration{0, PollDefault} {
-				t.Run(fmt.Sprint(part, " ", how, " ", poll), func(t *testing.T) {
+			for _, fast := range []time.Duration{0, PollDefault} {
+				t.Run(fmt.Sprint(part, " ", how, " ", fast), func(t *testing.T) {
 					t.Parallel()
 					w := newWorld(t, newMem())
 					repo := w.Repo("octo/hello")
@@ -102,7 +105,7 @@ func TestAnOptionalPartStopsNoLabelAndLosesNothing(t *testing.T) {
 					w.pass(time.Hour)
 					w.connect(everything)
 					r := w.replica("r1", forever)
-					r.Poll = poll
+					r.scheduler.Fast = fast
 					r.rounds()
 					_, last := w.events(0)
 
@@ -240,12 +243,16 @@ func TestSlowFailuresDoNotUseUpTheTurn(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(q.Body), askComments) {
 			return nil
 		}
-		if w.pass(10 * time.Second); w.now().Sub(began) > r.limit {
+		if w.pass(10 * time.Second); w.now().Sub(began) > r.scheduler.Timing.Limit {
 			r.kill() // the turn's deadline follows the real clock
 		}
 		return new(failures["502"])
 	})
-	r.turn(r.ctx, r.hooks[trigger.HookRef{TenantID: tenant, ID: hookID}])
+	r.scheduler.Own[github.Provider] = func(ctx context.Context, turn *poll.Turn) error {
+		defer r.kill() // one turn must do
+		return r.Poll(ctx, turn)
+	}
+	r.rounds()
 	require.True(t, w.cardOf(issues[29]).HasLabel("agent"))
 }
 

@@ -3,7 +3,6 @@ package webhook
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
@@ -18,9 +17,6 @@ type Cards struct {
 	Store trigger.Store
 	Board *engine.Board
 }
-
-// ErrGone says that an issue gets no card, because it has left its repository.
-var ErrGone = inbound.ErrGone
 
 func (c *Cards) shared() *inbound.Cards { return (*inbound.Cards)(c) }
 
@@ -55,12 +51,6 @@ func (c *Cards) Apply(ctx context.Context, hook *trigger.Hook, deliveryID string
 // apply is Apply with a mapping. The result has no card if the issue has none.
 func (c *Cards) apply(ctx context.Context, tenantID string, m github.Mapping, deliveryID string, d *github.IssueDelivery) (tracker.Changed, error) {
 	return c.shared().Apply(ctx, tenantID, d.CardID(tenantID), mirror.Mapping(m), d.Change(deliveryID))
-}
-
-// DeletedSince returns since when an issue has no card because that was deleted, as a whole second. It
-// returns zero if there was no card, or if the log no longer tells.
-func DeletedSince(ctx context.Context, store trigger.Store, tenantID, cardID string) (time.Time, error) {
-	return inbound.DeletedSince(ctx, store, tenantID, cardID)
 }
 
 // Gone reports whether a card belonged to an issue that was deleted or transferred.

@@ -95,7 +95,7 @@ func (h *Handler) onCard(ctx context.Context, d *delivery, issue *github.IssueDe
 		answer, err = f(card)
 	}
 	switch {
-	case errors.Is(err, ErrGone), errors.Is(err, github.ErrDeleted):
+	case errors.Is(err, inbound.ErrGone), errors.Is(err, github.ErrDeleted):
 		return inbound.Ignored(err.Error())
 	case errors.Is(err, github.ErrNoCard), errors.Is(err, tracker.ErrNotFound):
 		return inbound.Ignored("the issue has no card")
@@ -121,7 +121,7 @@ func (h *Handler) cardOf(ctx context.Context, d *delivery, issue *github.IssueDe
 	if err == nil && !card.Deleted || err != nil && !errors.Is(err, tracker.ErrNotFound) {
 		return card, "", err
 	}
-	deleted, err := DeletedSince(ctx, h.Store, tenantID, cardID)
+	deleted, err := inbound.DeletedSince(ctx, h.Store, tenantID, cardID)
 	if err != nil || !deleted.IsZero() || issue.Issue.State == "closed" {
 		return nil, "the issue has no card", err
 	}

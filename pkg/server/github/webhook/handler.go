@@ -10,6 +10,8 @@ import (
 	"mime"
 	"net/http"
 	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/trace"
@@ -25,9 +27,6 @@ var (
 	deliveryIDForm = regexp.MustCompile(`^[A-Za-z0-9-]{1,100}$`)
 	eventNameForm  = regexp.MustCompile(`^[a-z0-9_]{1,64}$`)
 )
-
-// Route is the path of a hook.
-const Route = inbound.Route
 
 // Params has what a Handler needs.
 type Params struct {
@@ -48,24 +47,18 @@ type Params struct {
 	Wake      func()
 }
 
-// Handler takes deliveries. Start lets it write the list of the latest ones.
+// Handler applies the deliveries of GitHub. It embeds the handler that all providers share.
 type Handler struct {
 	Params
 	*inbound.Handler
 }
 
-// New returns a handler for Route.
-func New(p Params) *Handler {
-	h := &Handler{Params: p}
-	h.Handler = inbound.New(inbound.Params{
-		Cards: inbound.Cards(p.Cards), Sealer: p.Sealer, Logger: p.Logger, Tracer: p.Tracer,
-		Trust: p.Trust, Transport: p.Transport, Wake: p.Wake, Receive: h.receive,
-	})
+// Attach returns a Handler to which shared passes the deliveries of GitHub. Call it before the first request.
+func Attach(shared *inbound.Handler, p Params) *Handler {
+	h := &Handler{Params: p, Handler: shared}
+	shared.Receive = h.receive
 	return h
 }
-
-// Answer is the answer to a delivery.
-type Answer inbound.Answer
 
 // delivery is a request of GitHub, with what all of their bodies say.
 type delivery struct {
@@ -76,7 +69,7 @@ type delivery struct {
 	Installation *struct{} `json:"installation"`
 }
 
-// events has the events that are used. github.Webhooks keeps their bodies.
+// events has the events that are used. The provider's Envelope keeps their bodies.
 var events = map[string]func(*Handler, context.Context, *delivery) (*inbound.Answer, error){
 	"ping":                      (*Handler).ping,
 	"issues":                    (*Handler).issue,
@@ -127,4 +120,49 @@ func (d *delivery) checkHeaders() error {
 		return &github.InputError{Message: github.HeaderDelivery + ": must match " + deliveryIDForm.String()}
 	}
 	return nil
+}
+
+// ping answers the test that GitHub sends when a webhook is made. It says which events the hook
+// lacks.
+func (h *Handler) ping(_ context.Context, d *delivery) (*inbound.Answer, error) {
+	from, sent := github.ParsePing(d.Body)
+	d.Repository = &github.Repository{FullName: from}
+	needed := []string{"issues"}
+	if d.Hook.PullRequests || d.Hook.LinkPullRequests {
+		needed = append(needed, "pull_request")
+	}
+	if d.Hook.Comments {
+		needed = append(needed, "issue_comment")
+	}
+	if d.Hook.Project != "" && !strings.Contains(from, "/") { // webhooks of a repository can't send it
+		needed = append(needed, "projects_v2_item")
+	}
+	answer := &inbound.Answer{Status: "pong"}
+	missing := slices.DeleteFunc(needed, func(e string) bool { return len(sent) == 0 || slices.Contains(sent, e) || slices.Contains(sent, "*") })
+	if len(missing) > 0 {
+		answer.Reason = "the webhook does not send " + strings.Join(missing, " and ") + ": choose that among its events on GitHub"
+	}
+	return answer, nil
+}
+
+// installation takes note that a GitHub App was installed somewhere or removed. That changes nothing:
+// the hook's list says which repositories count.
+func (h *Handler) installation(_ context.Context, d *delivery) (*inbound.Answer, error) {
+	var b struct {
+		Installation struct {
+			Account github.User `json:"account"`
+		} `json:"installation"`
+	}
+	_ = json.Unmarshal(d.Body, &b)
+	owner := b.Installation.Account.Login
+	d.Repository = &github.Repository{FullName: owner}
+	ofOwner := func(r string) bool { return strings.HasPrefix(strings.ToLower(r), strings.ToLower(owner)+"/") }
+	if !strings.EqualFold(owner, d.Hook.ProjectOwner()) && !slices.ContainsFunc(d.Hook.Repositories, ofOwner) { // anybody can install a public App
+		return inbound.Ignored("the hook's repositories include none of " + owner + ": add " + owner + "/* if its issues should become cards")
+	}
+	answer := &inbound.Answer{Status: trigger.DeliveryAccepted}
+	if d.Event == "installation" && (d.Action == "deleted" || d.Action == "suspend") {
+		answer.Reason = "the GitHub App no longer has access to " + owner
+	}
+	return answer, nil
 }

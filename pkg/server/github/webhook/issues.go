@@ -107,7 +107,7 @@ func (h *Handler) change(ctx context.Context, d *delivery, m github.Mapping, cha
 		switch {
 		case errors.Is(err, errLookUp):
 			return h.Defer(ctx, d.Request, "")
-		case errors.Is(err, ErrGone), errors.Is(err, github.ErrNoCard), errors.Is(err, github.ErrNewStatus), errors.Is(err, github.ErrDeleted):
+		case errors.Is(err, inbound.ErrGone), errors.Is(err, github.ErrNoCard), errors.Is(err, github.ErrNewStatus), errors.Is(err, github.ErrDeleted):
 			return inbound.Ignored(err.Error())
 		case errors.As(err, new(*tracker.FieldError)), errors.As(err, new(*inbound.Rejection)):
 			return unusable(err)

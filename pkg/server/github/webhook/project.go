@@ -107,7 +107,7 @@ func (h *Handler) merge(ctx context.Context, d *delivery, m github.Mapping, chan
 		return changed, err
 	}
 	found, err := h.find(ctx, d.Hook, m, change)
-	if errors.Is(err, ErrGone) {
+	if errors.Is(err, inbound.ErrGone) {
 		return changed, err
 	}
 	if err != nil {
@@ -140,7 +140,7 @@ func (h *Handler) find(ctx context.Context, hook *trigger.Hook, m github.Mapping
 	if f.Issue, err = githubapi.Issue[*github.Issue](ctx, client, repository, number); err != nil {
 		return nil, err
 	}
-	deleted, err := DeletedSince(ctx, h.Store, hook.TenantID, f.CardID(hook.TenantID))
+	deleted, err := inbound.DeletedSince(ctx, h.Store, hook.TenantID, f.CardID(hook.TenantID))
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func (h *Handler) find(ctx context.Context, hook *trigger.Hook, m github.Mapping
 		return nil, err
 	}
 	if recent[0] == nil {
-		return nil, ErrGone
+		return nil, inbound.ErrGone
 	}
 	f.Item, f.History = recent[0].Item, recent[0].History
 	return f, nil

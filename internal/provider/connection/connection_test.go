@@ -1,0 +1,45 @@
+package connection
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The result for earlier revisions of a hook does not stay in memory.
+func TestTheLatestResultOfAHookIsKept(t *testing.T) {
+	t.Parallel()
+	c := &Cache{}
+	was, is := &trigger.Hook{TenantID: "acme", ID: "github~1", Revision: 1}, &trigger.Hook{TenantID: "acme", ID: "github~1", Revision: 2}
+	first := c.resultOf(was)
+	require.Same(t, first, c.resultOf(was))
+	second := c.resultOf(is)
+	require.NotSame(t, first, second)
+	require.Len(t, c.results, 1)
+	c.forget(was)
+	require.Same(t, second, c.resultOf(is))
+	c.forget(is)
+	require.Empty(t, c.results)
+}
+
+func TestWhichAddressesATrackerReaches(t *testing.T) {
+	t.Parallel()
+	const enterprise = "https://github.example.com"
+	for _, c := range []struct {
+		server, address string
+		public, want    bool
+	}{
+		{"", "https://triggerd.example.com", false, true},
+		{"", "http://localhost:8080", true, false},
+		{"", "https://10.0.0.1", true, false},
+		{"https://octo.ghe.com", "https://10.0.0.1", true, false},
+		{enterprise, "http://10.0.0.1", false, true},
+		{enterprise, "http://[::1]:8080", false, false},
+		{enterprise, "http://127.0.0.1:8080", true, true},
+		{enterprise, "", false, false},
+	} {
+		require.Equal(t, c.want, Reaches(c.server, c.address, c.public), c)
+	}
+}

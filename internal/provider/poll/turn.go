@@ -1,0 +1,283 @@
+package poll
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	problemMaxBytes = 500
+	// notesMax is how many problems Note keeps. A turn can have one for each issue.
+	notesMax = 10
+)
+
+// ErrLater ends a turn that has taken long enough. The next one is due at once.
+var ErrLater = errors.New("there is more to do")
+
+// StoreError is an error of the store. It is logged, and is no problem of the hook.
+type StoreError struct{ Err error }
+
+func (e *StoreError) Error() string { return e.Err.Error() }
+
+func (e *StoreError) Unwrap() error { return e.Err }
+
+// Turn is the polling of one hook under one lease.
+type Turn struct {
+	Hook *trigger.Hook
+	// Follow is stored by Pause, and after the turn.
+	Follow *trigger.HookFollow
+	Timing Timing
+	Began  time.Time
+	// Fast is set if the hook gets no webhooks, and so is polled at Params.Fast.
+	Fast bool
+	// FastMin is the least interval of such polls. A Poller raises it to stay within a rate limit.
+	FastMin time.Duration
+	// Problems are shown in the hook's status after the turn.
+	Problems []string
+
+	scheduler *Scheduler
+	entry     *entry
+	state     *trigger.HookState
+}
+
+// State returns the state that has a hook's HookFollow. A new one begins now: only later changes count as
+// missed.
+func State(ctx context.Context, store trigger.Store, hook *trigger.Hook) (*trigger.HookState, error) {
+	state, err := trigger.HookStateOf(ctx, store, hook.TenantID, trigger.HookFollowID(hook.ID))
+	if err == nil && state.Follow == nil {
+		now := store.Now().Truncate(time.Second)
+		state.Follow = &trigger.HookFollow{SeenAt: now, ItemsSeenAt: now, ListedAt: now}
+	}
+	return state, err
+}
+
+// begin takes the lease of a hook. It returns nil, and when to check again, if the hook is not due or
+// another replica has the lease.
+func (s *Scheduler) begin(ctx context.Context, ref trigger.HookRef, e *entry) (*Turn, time.Time, error) {
+	now := s.Store.Now()
+	hook, err := s.Store.Hooks().Get(ctx, ref.TenantID, ref.ID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil, now.Add(s.Timing.Every), nil
+	}
+	if err != nil {
+		return nil, now, err
+	}
+	state, err := State(ctx, s.Store, hook)
+	if err != nil {
+		return nil, now, err
+	}
+	follow := state.Follow
+	if due := s.dueAt(hook, follow, e); due.After(now) {
+		return nil, due, nil
+	}
+	t := &Turn{Hook: hook, Follow: follow, Timing: s.Timing, Began: now, scheduler: s, entry: e, state: state}
+	if t.Fast, err = s.isFast(ctx, hook, follow, e.since); err != nil {
+		return nil, now, err
+	}
+	if !hook.Comments {
+		follow.CommentsSince = time.Time{}
+	} else if follow.CommentsSince.IsZero() { // earlier comments fire nothing
+		follow.CommentsSince = hook.UpdatedAt.Truncate(time.Second)
+	}
+	if follow.Revision != hook.Revision { // the edit may have solved it, and this turn may take a while
+		follow.Problem = ""
+	}
+	follow.NextAt = now // if this replica dies, another one continues when the lease expires
+	follow.Revision = hook.Revision
+	err = t.renew(ctx)
+	if errors.Is(err, tracker.ErrConflict) {
+		return nil, now.Add(s.Timing.StepIn), nil
+	}
+	return t, now, err
+}
+
+// dueAt returns when this replica may take the lease of a hook.
+func (s *Scheduler) dueAt(hook *trigger.Hook, follow *trigger.HookFollow, e *entry) time.Time {
+	due := follow.NextAt
+	if follow.Revision != hook.Revision {
+		due = hook.UpdatedAt
+	}
+	if s.Prefers != nil && !s.Prefers("github "+hook.ID) { // the task has this name in all versions, for any provider
+		due = due.Add(s.Timing.StepIn)
+	} else if started := e.since.Add(s.Timing.Settle); !e.polled && started.Before(due) {
+		due = started // webhooks may have been lost until this replica started
+	}
+	if follow.By != s.Name && follow.Until.After(due) {
+		due = follow.Until
+	}
+	return due
+}
+
+// isFast reports whether a hook is polled at Params.Fast. Only webhooks since the latest missed change count
+// against that. Without a public address, webhooks from before this replica started don't count either.
+func (s *Scheduler) isFast(ctx context.Context, hook *trigger.Hook, follow *trigger.HookFollow, started time.Time) (bool, error) {
+	if s.Fast == 0 {
+		return false, nil
+	}
+	deliveries, err := trigger.HookStateOf(ctx, s.Store, hook.TenantID, trigger.HookDeliveriesID(hook.ID))
+	if err != nil {
+		return false, err
+	}
+	since := follow.MissedAt
+	if s.NoAddress != nil && s.NoAddress(hook) && started.After(since) {
+		since = started
+	}
+	return NoWebhooks(hook, deliveries, since), nil
+}
+
+// poll calls the Poller of the hook's provider.
+func (t *Turn) poll(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, t.Timing.Limit)
+	defer cancel()
+	if own := t.scheduler.Own[providers.NameOf(&t.Hook.HookSpec)]; own != nil {
+		return own(ctx, t)
+	}
+	return t.scheduler.Default(ctx, t)
+}
+
+// Pause stores Follow, and renews the lease. The turn has to end after any error, which is ErrLater if
+// other hooks are to have a turn, or if this one was edited.
+func (t *Turn) Pause(ctx context.Context) error {
+	if err := t.renew(ctx); err != nil {
+		return &StoreError{err}
+	}
+	if t.scheduler.Store.Now().Sub(t.Began) >= t.Timing.TurnMax || !t.scheduler.current(t.Hook) {
+		return ErrLater
+	}
+	return ctx.Err()
+}
+
+// renew stores Follow with a new lease. It returns tracker.ErrConflict if another replica has taken over.
+func (t *Turn) renew(ctx context.Context) error {
+	now := t.scheduler.Store.Now()
+	t.Follow.By = t.scheduler.Name
+	t.Follow.Until = now.Add(t.Timing.Lease)
+	return t.save(ctx, now)
+}
+
+// save stores Follow. A stop does not cancel it, so that the turn can release its lease.
+func (t *Turn) save(ctx context.Context, now time.Time) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
+	defer cancel()
+	t.state.Revision++
+	t.state.At = now
+	return t.scheduler.Store.HookStates().Save(ctx, t.state)
+}
+
+// CountImported counts a card that the import has created.
+func (t *Turn) CountImported() { t.scheduler.imported.Add(1) }
+
+// CountMissed counts changes that no webhook has delivered, and that were found at a time.
+func (t *Turn) CountMissed(n int64, at time.Time) {
+	t.scheduler.missed.Add(n)
+	t.Follow.Missed += n
+	t.Follow.MissedAt = at
+}
+
+// end stores the result of a turn, releases the lease, and returns when the next turn is due.
+func (t *Turn) end(ctx context.Context, err error) time.Time {
+	s, follow := t.scheduler, t.Follow
+	stopped, now := ctx.Err() != nil, s.Store.Now()
+	if errors.As(err, new(*StoreError)) && !stopped {
+		if errors.Is(err, tracker.ErrConflict) {
+			return now // another replica continues, or a webhook has stored new statuses
+		}
+		s.logStoreError(t.Hook.TenantID, t.Hook.ID, err)
+		return now.Add(t.Timing.Retry)
+	}
+	if s.Fast != 0 && !follow.MissedAt.Before(t.Began) {
+		t.Fast = true // this turn has found that webhooks are lost
+	}
+	follow.NextAt = now
+	if !stopped && !errors.Is(err, ErrLater) {
+		wait := t.explain(err)
+		problem := tracker.Clip(strings.Join(t.Problems, "; "), problemMaxBytes)
+		if problem != "" && problem != follow.Problem {
+			s.Logger.Warn().Str("tenant", t.Hook.TenantID).Str("hook", t.Hook.ID).Str("why", problem).Msg("hook: can't sync with the tracker")
+		}
+		follow.Problem = problem
+		follow.NextAt = now.Add(wait)
+		if t.Fast {
+			time.AfterFunc(wait, s.Wake) // the loop's own interval would delay each poll
+		}
+	}
+	follow.By = ""
+	follow.Until = time.Time{}
+	if err := t.save(ctx, now); err != nil {
+		return now.Add(t.Timing.Retry)
+	}
+	return follow.NextAt
+}
+
+// explain adds the error that has ended the turn to Problems, and returns the wait until the next turn.
+func (t *Turn) explain(err error) time.Duration {
+	fast := max(t.scheduler.Fast, t.FastMin)
+	switch failure, ok := errors.AsType[*trigger.LaunchError](err); {
+	case err == nil:
+		if t.Fast {
+			return fast
+		}
+	case ok && failure.Busy:
+		if failure.RetryAfter >= time.Minute {
+			t.Problems = slices.Insert(t.Problems, 0, t.Hook.Title()+"'s rate limit is reached: the sync continues automatically")
+		}
+		return max(failure.RetryAfter, time.Second)
+	case ok && failure.Permanent:
+		t.Note("", err)
+	case ok, errors.Is(err, context.DeadlineExceeded):
+		t.Problems = append(t.Problems, t.Hook.Title()+" returned an unexpected response, and the request will be retried: "+Message(err))
+		if t.Fast {
+			return fast
+		}
+		return t.Timing.Retry
+	default:
+		t.Problems = append(t.Problems, Message(err))
+	}
+	return t.Timing.Every
+}
+
+// advisor is the cause of an error whose message says what to do better than its status would.
+type advisor interface{ Advises() }
+
+// Note adds a problem that concerns only a part of what the hook follows, such as a repository.
+func (t *Turn) Note(what string, err error) {
+	if len(t.Problems) >= notesMax {
+		return
+	}
+	text := Message(err)
+	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && !errors.As(err, new(advisor)) {
+		switch failure.Status {
+		case http.StatusUnauthorized:
+			text = t.Hook.Title() + " no longer accepts the token: give the hook a new one"
+		case http.StatusForbidden:
+			text = "the token may not read this: grant it read access to issues, pull requests and projects"
+		case http.StatusNotFound:
+			text = t.Hook.Title() + " does not show this to the token: check the name, and what the token has access to"
+		case http.StatusMovedPermanently:
+			text = "this was renamed: change it in the hook"
+		}
+		if failure.Said != "" {
+			text += " (" + t.Hook.Title() + " says: " + failure.Said + ")"
+		}
+	}
+	if what != "" {
+		text = what + ": " + text
+	}
+	t.Problems = append(t.Problems, text)
+}
+
+// Message returns the text of an error for people: that of a request, without its context.
+func Message(err error) string {
+	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok {
+		return failure.Message
+	}
+	return err.Error()
+}
