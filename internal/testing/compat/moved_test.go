@@ -5,6 +5,7 @@ import (
 	"os"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -21,10 +22,18 @@ var moved = []reflect.Type{
 	reflect.TypeFor[engine.Loop](), reflect.TypeFor[engine.Membership](), reflect.TypeFor[engine.Place](),
 	reflect.TypeFor[engine.Reaper](), reflect.TypeFor[engine.Relay](), reflect.TypeFor[engine.Stream](),
 	reflect.TypeFor[engine.Streams](), reflect.TypeFor[engine.Sweeper](),
+	reflect.TypeFor[engine.Announcer](), reflect.TypeFor[engine.CauseReader](), reflect.TypeFor[engine.Credential](),
+	reflect.TypeFor[engine.Ending](), reflect.TypeFor[engine.Events](), reflect.TypeFor[engine.LaneMarks](),
+	reflect.TypeFor[engine.LaneSweeper](), reflect.TypeFor[engine.Links](), reflect.TypeFor[engine.Matchers](),
+	reflect.TypeFor[engine.Releaser](), reflect.TypeFor[engine.Runs](), reflect.TypeFor[engine.Scheduler](),
+	reflect.TypeFor[engine.SendParams](),
 }
 
+// addedIn030 names the moved types that 0.2.0 did not have yet.
+var addedIn030 = []string{"Credential", "Events", "Links", "SendParams"}
+
 // newHome matches the names of the packages that the types moved to.
-var newHome = regexp.MustCompile(`\b(board|loop|stream|maintenance)\.`)
+var newHome = regexp.MustCompile(`\b(board|loop|stream|maintenance|rows|runs|links|waiting)\.`)
 
 // members lists what a program can use of the moved types, with the package names of the release.
 func members() (lines []string) {
@@ -32,12 +41,18 @@ func members() (lines []string) {
 		if t.Comparable() {
 			lines = append(lines, t.Name()+" is comparable")
 		}
-		for _, f := range reflect.VisibleFields(t) {
-			if f.IsExported() {
-				lines = append(lines, fmt.Sprintf("%s.%s %s", t.Name(), f.Name, f.Type))
+		receiver := reflect.PointerTo(t)
+		switch t.Kind() {
+		case reflect.Interface:
+			receiver = t
+		case reflect.Struct:
+			for _, f := range reflect.VisibleFields(t) {
+				if f.IsExported() {
+					lines = append(lines, fmt.Sprintf("%s.%s %s", t.Name(), f.Name, f.Type))
+				}
 			}
 		}
-		for m := range reflect.PointerTo(t).Methods() {
+		for m := range receiver.Methods() {
 			lines = append(lines, fmt.Sprintf("%s.%s %s", t.Name(), m.Name, m.Type))
 		}
 	}
@@ -55,6 +70,9 @@ func TestCompat_MovedTypes(t *testing.T) {
 		released := strings.Split(strings.TrimSpace(string(text)), "\n")
 		require.Subset(t, members(), released, "Go programs written for the release would no longer compile")
 		for _, typ := range moved {
+			if r == release020 && slices.Contains(addedIn030, typ.Name()) {
+				continue
+			}
 			require.Contains(t, "\n"+string(text), "\n"+typ.Name()+".", "record the release's members of this type")
 		}
 	})
