@@ -62,7 +62,6 @@ func (s *LaneSweeper) markedRecently(m trigger.LaneMark) bool {
 	if s.marked == nil {
 		s.marked = make(map[trigger.LaneMark]time.Time)
 	}
-	maps.DeleteFunc(s.marked, func(_ trigger.LaneMark, at time.Time) bool { return now.Sub(at) >= markAgain })
 	s.marked[m] = now
 	return false
 }
@@ -94,6 +93,7 @@ func (s *LaneSweeper) mark(ctx context.Context) error {
 	marks := slices.DeleteFunc(late, func(m trigger.LaneMark) bool {
 		return pauses.Covers(rows.Lane{TenantID: m.TenantID, Name: m.Lane}, now)
 	})
+	maps.DeleteFunc(s.marked, func(_ trigger.LaneMark, at time.Time) bool { return time.Since(at) >= markAgain })
 	marks = slices.DeleteFunc(marks, s.markedRecently)
 	if len(marks) == 0 {
 		return nil
