@@ -83,8 +83,9 @@ func seedLane(t *testing.T, store *boardmongo.Store, bot string, n int) {
 	require.NoError(t, store.Subscriptions().Save(ctx, &trigger.Subscription{
 		TenantID: "acme", ID: "s-" + bot, Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{BotID: bot, If: trigger.Conditions{LabelsAll: []string{"bug"}}},
 	}))
-	for from := 0; from < n; from += 1000 {
-		seedRows(t, store, bot, from, min(1000, n-from))
+	const page = 250 // so that no insert times out on a busy machine
+	for from := 0; from < n; from += page {
+		seedRows(t, store, bot, from, min(page, n-from))
 	}
 }
 

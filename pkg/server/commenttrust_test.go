@@ -17,22 +17,13 @@ import (
 
 func TestW15_OutsidersCommentsCrowdOutNothing(t *testing.T) {
 	t.Parallel()
-	b := startTalk(t)
+	b := startTalk(t, func(_ *bundle, p *Params) { p.Settled = nil }) // the worker would block on the full channel
 	b.post(t, "bots", `{"name":"writer","url":"http://bot.invalid/","reports":true,"may":["comment"]}`)
 	b.post(t, "subscriptions", `{"name":"implement","bot":"writer","on":{"kinds":["card.created"]}}`)
 	b.post(t, "subscriptions", `{"name":"fix","bot":"implementer","on":{"command":"fix"}}`)
 	b.newCard(t)
 	run := b.launched(t)
 	b.only(t, trigger.StateRunning)
-	go func() { // the worker blocks if nobody reads its results
-		for {
-			select {
-			case <-b.Settled:
-			case <-t.Context().Done():
-				return
-			}
-		}
-	}()
 	flood := func(name string, n int) {
 		for i := range n {
 			b.fromTracker(t, run.Card.ID, fmt.Sprint("/fix ", name, i), tracker.Outsider)
