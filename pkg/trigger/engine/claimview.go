@@ -54,7 +54,7 @@ func newKnown(b *matchedBatch, at time.Time, cards []*tracker.Card, now time.Tim
 	}
 	for i := range b.rows {
 		row := &b.rows[i]
-		if len(row.Consume) > 0 || row.Kind == trigger.KindEvent {
+		if len(row.Consume) > 0 || row.Job() == trigger.JobEvent {
 			k.rivals[row.EventSeq]++
 		}
 		if row.State == trigger.StateHeld {
@@ -139,7 +139,7 @@ func (c *claimView) cardGet(ctx context.Context, tenantID, id string) (*tracker.
 // errors: the row that needs the value reads it again.
 func (v *Evaluator) prepare(ctx context.Context, rows []trigger.Effect) {
 	row := &rows[0]
-	if !row.Kind.Launches() {
+	if !row.Job().ForBot() {
 		return
 	}
 	var reads sync.WaitGroup

@@ -78,7 +78,7 @@ func (w *EffectWorker) releaseClaim(run *workerRun, lane rows.Lane, claimID stri
 
 // claimedBy returns the rows that a claim holds.
 func (w *EffectWorker) claimedBy(ctx context.Context, tenantID, claimID string) ([]trigger.Effect, error) {
-	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateClaimed}, Limit: claimedPage, Fields: []string{"claim_id"}}
+	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateClaimed}, Limit: claimedPage}.Select(trigger.ViewStatus)
 	var ids []string
 	for {
 		page, err := w.Outbox.EffectList(ctx, q)

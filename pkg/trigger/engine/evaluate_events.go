@@ -209,7 +209,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if err == nil {
 			t.screenEarly(&row, m.Matcher)
 		}
-		if hook != nil && hook.Writes.Tells() && row.Kind.Launches() {
+		if hook != nil && hook.Writes.Tells() && row.Job().ForBot() {
 			row.HookID = hook.ID
 			if !row.State.Over() && row.State != trigger.StateWaiting {
 				out.rows = append(out.rows, rows.NewProgress(&row, t.Clock))

@@ -181,7 +181,7 @@ func (w *EffectWorker) settleFor(row *trigger.Effect, ev Evaluation) trigger.Set
 		}
 		settleSlot(row, ev, &s)
 	}
-	s.MaybeSent = row.Kind.Launches() && !s.To.Over() && s.Heard == nil && mayHaveBegun(row, ev, &s)
+	s.MaybeSent = row.Job().ForBot() && !s.To.Over() && s.Heard == nil && mayHaveBegun(row, ev, &s)
 	s.Announce = row.MayBeStopped && s.To == trigger.StateRunning
 	return s
 }
@@ -272,7 +272,7 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 		s.To = trigger.StateReconcile
 	case le.Permanent, row.Replay == trigger.ReplayUnsafe && rejected(le):
 		s.To, s.Reason = trigger.StateFailed, trigger.ReasonPermanent
-		if row.Kind == trigger.KindEvent { // it was poison before its replay, and still is
+		if row.Job() == trigger.JobEvent { // it was poison before its replay, and still is
 			s.Reason = trigger.ReasonPoison
 		}
 	case ev.Uncounted:

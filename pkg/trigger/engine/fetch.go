@@ -165,7 +165,7 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	if paused, err := w.isPaused(ctx, run, key, p.Now); err != nil || paused {
 		return nil, err
 	}
-	holders, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID, Fields: []string{"state", "claim_id", "card_id"}})
+	holders, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewStatus))
 	if err != nil {
 		return nil, err
 	}
@@ -220,7 +220,7 @@ func (w *EffectWorker) route(ctx context.Context, bot *trigger.Bot, f Fetch, p *
 func (w *EffectWorker) handOut(ctx context.Context, run *workerRun, bot *trigger.Bot, claimed []trigger.Effect, claimedAt time.Time) (out []Fetched, err error) {
 	// Each instance claims before it reads. So of two that claim launches of one card at the same
 	// time, at least one sees the other, and hands its own back.
-	holders, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID, Fields: []string{"card_id"}})
+	holders, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: bot.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewStatus))
 	if err != nil {
 		return nil, err
 	}

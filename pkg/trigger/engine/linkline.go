@@ -56,7 +56,7 @@ func awaitingRow(e *trigger.Event, now time.Time) trigger.Effect {
 // the link that its event names. It returns nil if the action may create its card.
 func (v *Evaluator) skipDuplicate(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) *Evaluation {
 	// With a plan, an earlier attempt has passed this check.
-	if row.Cue != nil || row.Plan != nil || v.Tail == nil || !v.Tail.finder.HasLines() || !v.matcher(sub).CreatesNamedCard(&row.Event) {
+	if row.Job() == trigger.JobThen || row.Plan != nil || v.Tail == nil || !v.Tail.finder.HasLines() || !v.matcher(sub).CreatesNamedCard(&row.Event) {
 		return nil
 	}
 	// Actions that had failed or awaited approval may have returned to their line together.
@@ -116,8 +116,7 @@ func (v *Evaluator) mayBeMoved(ctx context.Context, row *trigger.Effect, card *t
 	}
 	ofCard, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{
 		TenantID: row.TenantID, CardIDs: []string{card.ID}, States: rows.Unfinished, Newest: true, AfterID: row.Event.ID(), Limit: rows.RecentMax,
-		Fields: []string{"state", "reason", "subscription_id"},
-	})
+	}.Select(trigger.ViewStatus))
 	if err != nil {
 		return false, err
 	}

@@ -74,7 +74,8 @@ func (w *EffectWorker) measureClaim(rows int, began time.Time) {
 
 // measureStart records the start of an attempt.
 func (w *EffectWorker) measureStart(row *trigger.Effect) {
-	if row.Attempts == 1 && untouched(row) && row.LaunchID == "" && w.Meters.ScheduleToStart != nil {
+	followsLaunch := row.Job() == trigger.JobThen || row.Job() == trigger.JobProgress
+	if row.Attempts == 1 && untouched(row) && !followsLaunch && w.Meters.ScheduleToStart != nil {
 		w.Meters.ScheduleToStart.Observe(max(0, w.Clock.Now().Sub(row.CreatedAt).Seconds()))
 	}
 }

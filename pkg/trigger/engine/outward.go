@@ -75,7 +75,7 @@ func (v *Evaluator) writeOutward(ctx context.Context, row *trigger.Effect) Evalu
 		return Evaluation{Err: rows.Lookup(err)} // newer replicas can execute it
 	}
 	var launch *trigger.Effect
-	if row.LaunchID != "" {
+	if row.Job() == trigger.JobProgress {
 		var err error
 		launch, err = v.Outbox.EffectGet(ctx, row.TenantID, row.LaunchID)
 		if errors.Is(err, tracker.ErrNotFound) { // it ended long ago

@@ -100,7 +100,7 @@ func preclaimable(fresh []trigger.Effect, now time.Time, pauses *rows.Pauses) (l
 	for i := range fresh {
 		row := &fresh[i]
 		key := rows.LaneOf(row)
-		if row.State != trigger.StatePending || !row.Kind.Known() || row.Job().ForHook() || row.NotBefore.After(now) || pauses.Covers(key, now) {
+		if row.State != trigger.StatePending || row.Job() == trigger.JobUnknown || row.Job().ForHook() || row.NotBefore.After(now) || pauses.Covers(key, now) {
 			continue
 		}
 		l := byLane[key]

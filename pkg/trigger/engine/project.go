@@ -93,7 +93,7 @@ func (m *mirrorWrite) write(ctx context.Context) Evaluation {
 		if err != nil || next == nil {
 			return nil, nil, err
 		}
-		if err := m.Outbox.EffectUpdate(ctx, m.row.Fence(), trigger.SetField("updated_at", m.Board.Clock.Now(), trigger.StateClaimed)); err != nil {
+		if err := m.Outbox.EffectUpdate(ctx, m.row.Fence(), trigger.TouchStep(m.Board.Clock.Now())); err != nil {
 			return nil, nil, err
 		}
 		return next, event, nil

@@ -84,7 +84,7 @@ func (b *matchedBatch) commandedBots(e *trigger.Event) (bots []string) {
 func (b *matchedBatch) endAnswered(e *trigger.Event, bots []string) {
 	var progress []string
 	for i := range b.rows {
-		if row := &b.rows[i]; row.EventSeq == e.Seq && row.Kind.Launches() && slices.Contains(bots, row.BotID) {
+		if row := &b.rows[i]; row.EventSeq == e.Seq && row.Job().ForBot() && slices.Contains(bots, row.BotID) {
 			row.State = trigger.StateDone
 			row.Outcome = trigger.OutcomeAnswered
 			row.Reason = ""

@@ -103,7 +103,7 @@ func (t *Tail) guard(ctx context.Context, tenantID string, cursor int64, out *ma
 	out.storm = g.known
 	rows := make(map[string][]*trigger.Effect)
 	for i := range out.rows {
-		if row := &out.rows[i]; row.Kind.Launches() || row.Kind == trigger.KindAction {
+		if row := &out.rows[i]; row.Job().ForBot() || row.Job().IsAction() {
 			rows[row.SubscriptionID] = append(rows[row.SubscriptionID], row)
 		}
 	}
@@ -147,7 +147,7 @@ func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, fo
 
 // counts reports whether the guard counts the row.
 func counts(s *trigger.Subscription, row *trigger.Effect) bool {
-	return row.Outcome != trigger.OutcomeLoopCut && !row.IsThen() && row.EventSeq > s.Guard.FromSeq && !isScreenedComment(s, &row.Event)
+	return row.Outcome != trigger.OutcomeLoopCut && row.Job() != trigger.JobThen && row.EventSeq > s.Guard.FromSeq && !isScreenedComment(s, &row.Event)
 }
 
 // isScreenedComment reports whether the event is an outsider's comment that the subscription holds or
@@ -214,9 +214,8 @@ const (
 func (g *guarding) earlier(ctx context.Context, subscriptionID string, since time.Time) iter.Seq2[*trigger.Effect, error] {
 	q := trigger.EffectQuery{
 		TenantID: g.tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: subscriptionID}, Newest: true, AfterID: trigger.EventID(g.tenantID, g.cursor+1),
-		Limit:  stormPage,
-		Fields: []string{"event_seq", "outcome", "event.eid", "event.at", "event.bulk", "event.logged_at", "event.kind", "event.actor.kind", "event.account.presumed"},
-	}
+		Limit: stormPage,
+	}.Select(trigger.ViewSummary)
 	return func(yield func(*trigger.Effect, error) bool) {
 		for {
 			rows, err := g.Outbox.EffectList(ctx, q)

@@ -23,10 +23,10 @@ func turnWait(row *trigger.Effect, now time.Time) time.Duration {
 
 // followThen marks a launch whose subscription has gained `then` since the launch was created.
 func (v *Evaluator) followThen(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) error {
-	if row.HasThen || !row.Kind.Launches() || sub == nil || sub.Then.IsZero() {
+	if row.HasThen || !row.Job().ForBot() || sub == nil || sub.Then.IsZero() {
 		return nil
 	}
-	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("has_then", true, trigger.StateClaimed))
+	err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.EnableThenStep())
 	row.HasThen = err == nil
 	return err
 }
@@ -43,7 +43,9 @@ func (v *Evaluator) evaluateThen(ctx context.Context, row *trigger.Effect) Evalu
 	if err != nil {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
-	if slices.ContainsFunc(ofLaunch, func(o trigger.Effect) bool { return o.Cue != nil && o.Cue.Compare(row.Cue) < 0 && o.State.Live() }) {
+	if slices.ContainsFunc(ofLaunch, func(o trigger.Effect) bool {
+		return o.Job() == trigger.JobThen && o.Cue.Compare(row.Cue) < 0 && o.State.Live()
+	}) {
 		return Evaluation{Wait: turnWait(row, v.Board.Clock.Now())}
 	}
 	return v.act(ctx, row, sub)
@@ -51,16 +53,14 @@ func (v *Evaluator) evaluateThen(ctx context.Context, row *trigger.Effect) Evalu
 
 // rowsOfLaunch returns the launch of a `then` row, if it still exists, and its `then` rows.
 func (v *Evaluator) rowsOfLaunch(ctx context.Context, row *trigger.Effect) ([]trigger.Effect, error) {
-	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{
-		TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID), Fields: []string{"state", "outcome", "generation", "cue"},
-	})
-	return slices.DeleteFunc(rows, func(o trigger.Effect) bool { return cmp.Or(trigger.ThenLaunchID(o.ID), o.ID) != row.LaunchID }), err
+	rows, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, EventID: trigger.EffectEventID(row.ID)}.Select(trigger.ViewSummary))
+	return slices.DeleteFunc(rows, func(o trigger.Effect) bool { return cmp.Or(o.LaunchID, o.ID) != row.LaunchID }), err
 }
 
 // superseded reports whether a later action of the row's launch was applied, so that the row's would
 // come out of order (A2, in order). card is the row's, or nil; it must be read first.
 func (v *Evaluator) superseded(ctx context.Context, row *trigger.Effect, card *tracker.Card) (bool, error) {
-	if row.Cue == nil {
+	if row.Job() != trigger.JobThen {
 		return false, nil
 	}
 	rows, err := v.rowsOfLaunch(ctx, row)
@@ -72,23 +72,20 @@ func (v *Evaluator) superseded(ctx context.Context, row *trigger.Effect, card *t
 		return row.Cue.Moment != trigger.MomentSucceeded && row.Cue.Moment != trigger.MomentStopped, nil
 	}
 	return slices.ContainsFunc(rows, func(o trigger.Effect) bool {
-		return o.Cue != nil && o.Cue.Compare(row.Cue) > 0 && (o.Outcome.Applied() || o.Generation > 0 || writtenBy(&o, card) != "")
+		return o.Job() == trigger.JobThen && o.Cue.Compare(row.Cue) > 0 && (o.Outcome.Applied() || o.Generation > 0 || writtenBy(&o, card) != "")
 	}), nil
 }
 
 // laterRunStarted reports whether a run of the same subscription and card started after the run of a
 // `then` row.
 func (v *Evaluator) laterRunStarted(ctx context.Context, row *trigger.Effect) (bool, error) {
-	if row.Cue == nil {
+	if row.Job() != trigger.JobThen {
 		return false, nil
 	}
-	ofCard, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{
-		TenantID: row.TenantID, CardIDs: []string{row.CardID}, Newest: true, Limit: rows.RecentMax,
-		Fields: []string{"kind", "state", "outcome", "generation", "subscription_id", "done_at", "run.started_at"},
-	})
+	ofCard, err := v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}, Newest: true, Limit: rows.RecentMax}.Select(trigger.ViewStatus))
 	return slices.ContainsFunc(ofCard, func(o trigger.Effect) bool {
 		switch {
-		case !o.Kind.Launches() || o.SubscriptionID != row.SubscriptionID || o.AcceptedAt().IsZero():
+		case !o.Job().ForBot() || o.SubscriptionID != row.SubscriptionID || o.AcceptedAt().IsZero():
 			return false
 		case o.ID == row.LaunchID:
 			return o.Generation > row.Cue.Generation || row.Cue.Rejected

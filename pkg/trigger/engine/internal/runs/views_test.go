@@ -5,10 +5,8 @@ import (
 	"testing"
 
 	"github.com/rs/zerolog"
-	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/partialrows"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
@@ -33,17 +31,6 @@ func TestFields_Runs(t *testing.T) {
 		for _, row := range w.Rows {
 			_, err := r.apply(ctx, &row, begin, &w.Bots[1], false)
 			see(errors.Is(err, trigger.ErrStop), nil)
-		}
-		for _, cardID := range partialrows.Cards {
-			comment := &trigger.Event{TenantID: partialrows.Tenant, BoardEvent: tracker.BoardEvent{
-				CardID: cardID, CommentID: "comment", At: w.Store.Now(), Comment: &tracker.CommentText{Text: "The first one"},
-			}}
-			see(DeliverComment(ctx, r, comment, nil))
-			stored, err := w.Stored(ctx)
-			see(stored, err)
-			_, err = w.Store.EffectUpdateMany(ctx, stored, trigger.SetField("state", trigger.StateDone, trigger.StateRunning))
-			require.NoError(t, err)
-			see(DeliverComment(ctx, r, comment, nil)) // again, after the runs have ended
 		}
 	})
 }

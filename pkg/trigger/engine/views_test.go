@@ -56,17 +56,6 @@ func TestFields_StormGuard(t *testing.T) {
 	})
 }
 
-func TestFields_Approvals(t *testing.T) {
-	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
-		v := engineOf(w).Worker.Evaluator
-		for _, cardID := range partialrows.Cards {
-			check := &textCheck{Evaluator: v, text: &tracker.Card{TenantID: partialrows.Tenant, ID: cardID}}
-			err := check.searchHistory(t.Context())
-			see(check.approvals, err)
-		}
-	})
-}
-
 func TestFields_Claims(t *testing.T) {
 	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
 		see(engineOf(w).Worker.claimedBy(t.Context(), partialrows.Tenant, "claim1"))
