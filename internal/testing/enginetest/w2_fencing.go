@@ -21,7 +21,7 @@ import (
 // its plan, or before it writes the card. The one that takes over finds the subscription disabled.
 func (b *bundle) TestW2_StalePromotionAfterTheRowClosed(t *testing.T) {
 	b.bot(t, "bot1")
-	for n, at := range []string{"EffectUpdate plan", "CardsWrite"} {
+	for n, at := range []string{"EffectUpdate plan skipped", "CardsWrite"} {
 		card := fmt.Sprint("c", n)
 		sub := b.subscribe(t, fmt.Sprint("s", n), "bug", func(s *trigger.Subscription) { s.Mode = trigger.ModePromote })
 		id := b.fired(t, card).ID
@@ -91,7 +91,7 @@ func (b *bundle) TestW2_StaleWorkerChangesNothing(t *testing.T) {
 		{"ship-it", "CardsWrite"},
 		{"ship-it", "EffectUpdate consume_marked"},
 		{"ship-it", "EffectSettleMany"},
-		{"promote-me", "EffectUpdate plan"},
+		{"promote-me", "EffectUpdate plan skipped"},
 		{"promote-me", "CardsWrite"},
 		{"promote-me", "EffectSettleMany"},
 	} {
