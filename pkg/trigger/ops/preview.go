@@ -131,6 +131,8 @@ type fired struct {
 	Foreseen
 	compiled
 	row *trigger.Effect
+	// unevaluated is set if the trigger's conditions can't be evaluated. The row keeps its initial state.
+	unevaluated bool
 	// failure is set if the trigger's `do` can't be applied.
 	failure wording.Entry
 }
@@ -155,7 +157,7 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 			continue
 		}
 		row := engine.NewRow(s, e, f.store)
-		r := &fired{row: &row, compiled: m, Foreseen: Foreseen{Subscription: s.Name(), Bot: tracker.NameOf(s.BotID), Promotes: s.Mode == trigger.ModePromote}}
+		r := &fired{row: &row, compiled: m, unevaluated: err != nil, Foreseen: Foreseen{Subscription: s.Name(), Bot: tracker.NameOf(s.BotID), Promotes: s.Mode == trigger.ModePromote}}
 		if err != nil && (row.State == trigger.StatePending || row.State == trigger.StateWaiting) {
 			r.delay(wording.Unfired(string(AnswerEvaluation)))
 			p.Waits = append(p.Waits, r.Foreseen)
@@ -206,6 +208,11 @@ func names(s *trigger.Subscription, boardID, columnID string) bool {
 // decide says what becomes of a row. before are the event's rows with a better rank.
 func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error {
 	row := r.row
+	labelsLeft := r.takeLabels(before)
+	if r.unevaluated {
+		r.delay(wording.Of(row))
+		return nil
+	}
 	c, err := f.capacity(ctx, row)
 	if err != nil {
 		return err
@@ -218,7 +225,6 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 	if err != nil {
 		return err
 	}
-	labelsLeft := r.takeLabels(before)
 	if row.State != trigger.StatePending {
 		if row.AwaitsTurn() {
 			r.Wait = string(wording.WaitOrder)

@@ -28,28 +28,29 @@ func TestPreviewAndExplainNameTheWorkersReason(t *testing.T) {
 		stored string
 		wait   wording.WaitCode
 	}{
-		"card limit and daily limit":       {obstacles{atCardLimit, atDailyLimit}, "card_limit", ""},
-		"card limit and consumed label":    {obstacles{atCardLimit, outranked}, "card_limit", ""},
-		"card limit and approval":          {obstacles{atCardLimit, needsApproval}, "approval", ""},
-		"card limit and outsider's edit":   {obstacles{atCardLimit, outsidersText, outsidersEdit}, "outsider_edit", ""},
-		"card limit and outsider's event":  {obstacles{atCardLimit, outsidersEvent}, "outsider", ""},
-		"card limit and paused trigger":    {obstacles{atCardLimit, triggerPaused}, "paused", ""},
-		"card limit and paused bot":        {obstacles{atCardLimit, botPaused("bot")}, "pending", wording.WaitBotPaused},
-		"card limit and order":             {obstacles{atCardLimit, secondInLine}, "order", wording.WaitOrder},
-		"card limit and order, unblocked":  {obstacles{atCardLimit, secondInLine, blockerIn("done")}, "card_limit", ""},
-		"card limit and invalid action":    {obstacles{atCardLimit, invalidAction}, "card_limit", ""},
-		"order and daily limit, unblocked": {obstacles{secondInLine, atDailyLimit, blockerIn("done")}, "order", wording.WaitOrder},
-		"blocker and approval":             {obstacles{blockerIn("todo"), needsApproval}, "blocked", ""},
-		"finished blocker and approval":    {obstacles{blockerIn("done"), needsApproval}, "approval", ""},
-		"outsider's text and approval":     {obstacles{outsidersText, needsApproval}, "outsider", ""},
-		"outsider's text and paused bot":   {obstacles{outsidersText, botPaused("bot")}, "pending", wording.WaitBotPaused},
-		"outsider's text and no worker":    {obstacles{outsidersText, noWorker}, "outsider", ""},
-		"approved text and approval":       {obstacles{outsidersText, needsApproval, approvedText}, "approval", ""},
-		"approved text and no worker":      {obstacles{outsidersText, noWorker, approvedText}, "pending", wording.WaitNoWorker},
-		"consumed label and paused bot":    {obstacles{outranked, botPaused("bot")}, "pending", wording.WaitBotPaused},
-		"consumed label and deleted bot":   {obstacles{outranked, botDeleted}, "bot_gone", ""},
-		"consumed label and daily limit":   {obstacles{outranked, dailyLimit(1)}, "one_shot_spent", ""},
-		"reserved label and daily limit":   {obstacles{outranked, atDailyLimit}, "pending", wording.WaitLabel},
+		"card limit and daily limit":        {obstacles{atCardLimit, atDailyLimit}, "card_limit", ""},
+		"card limit and consumed label":     {obstacles{atCardLimit, outranked}, "card_limit", ""},
+		"card limit and approval":           {obstacles{atCardLimit, needsApproval}, "approval", ""},
+		"card limit and outsider's edit":    {obstacles{atCardLimit, outsidersText, outsidersEdit}, "outsider_edit", ""},
+		"card limit and outsider's event":   {obstacles{atCardLimit, outsidersEvent}, "outsider", ""},
+		"card limit and paused trigger":     {obstacles{atCardLimit, triggerPaused}, "paused", ""},
+		"card limit and paused bot":         {obstacles{atCardLimit, botPaused("bot")}, "pending", wording.WaitBotPaused},
+		"card limit and order":              {obstacles{atCardLimit, secondInLine}, "order", wording.WaitOrder},
+		"card limit and order, unblocked":   {obstacles{atCardLimit, secondInLine, blockerIn("done")}, "card_limit", ""},
+		"card limit and invalid action":     {obstacles{atCardLimit, invalidAction}, "card_limit", ""},
+		"order and daily limit, unblocked":  {obstacles{secondInLine, atDailyLimit, blockerIn("done")}, "order", wording.WaitOrder},
+		"blocker and approval":              {obstacles{blockerIn("todo"), needsApproval}, "blocked", ""},
+		"finished blocker and approval":     {obstacles{blockerIn("done"), needsApproval}, "approval", ""},
+		"outsider's text and approval":      {obstacles{outsidersText, needsApproval}, "outsider", ""},
+		"outsider's text and paused bot":    {obstacles{outsidersText, botPaused("bot")}, "pending", wording.WaitBotPaused},
+		"outsider's text and no worker":     {obstacles{outsidersText, noWorker}, "outsider", ""},
+		"failing condition and approval":    {obstacles{outsidersText, needsApproval, failingCondition}, "approval", ""},
+		"approved text and approval":        {obstacles{outsidersText, needsApproval, approvedText}, "approval", ""},
+		"approved text and no worker":       {obstacles{outsidersText, noWorker, approvedText}, "pending", wording.WaitNoWorker},
+		"consumed label and paused bot":     {obstacles{outranked, botPaused("bot")}, "pending", wording.WaitBotPaused},
+		"consumed label and deleted bot":    {obstacles{outranked, botDeleted}, "bot_gone", ""},
+		"consumed label and invalid action": {obstacles{outranked, invalidAction}, "one_shot_spent", ""},
+		"reserved label and daily limit":    {obstacles{outranked, atDailyLimit}, "pending", wording.WaitLabel},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -187,14 +188,8 @@ func atCardLimit(s *scene) {
 	s.change("c1", s.moveTo("todo"))
 }
 
-func dailyLimit(launches int) func(*scene) {
-	return func(s *scene) {
-		require.NoError(s.t, s.store.Tenants().Save(s.t.Context(), &trigger.Tenant{ID: "acme", Revision: 2, LaunchesPerDay: launches}))
-	}
-}
-
 func atDailyLimit(s *scene) {
-	dailyLimit(1)(s)
+	require.NoError(s.t, s.store.Tenants().Save(s.t.Context(), &trigger.Tenant{ID: "acme", Revision: 2, LaunchesPerDay: 1}))
 	now := s.store.Now()
 	require.NoError(s.t, s.store.Usage().Save(s.t.Context(), &trigger.Usage{TenantID: "acme", Day: now.Format(time.DateOnly), At: now, Launches: 1, Revision: 1}))
 }
@@ -214,6 +209,10 @@ func triggerPaused(s *scene) {
 		sub.Paused = true
 		sub.PausedBy = "mona"
 	})
+}
+
+func failingCondition(s *scene) {
+	s.editTrigger(func(sub *trigger.Subscription) { sub.When = `card.labels[5] == "go"` })
 }
 
 func invalidAction(s *scene) {
