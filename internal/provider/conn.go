@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -114,6 +115,16 @@ func (c Conn) RateLimited(wait time.Duration) error {
 		Message:  c.Hook.Title() + " is rate limiting this token",
 		Definite: true, Busy: true, RetryAfter: min(wait, limitedMax), Status: http.StatusTooManyRequests,
 	}
+}
+
+// PollEveryDefault is how often a hook is polled.
+const PollEveryDefault = 5 * time.Minute
+
+// NoWebhooks reports whether polling is the only way to learn of a hook's changes: it has accepted no
+// webhook since a time, or follows a person's project, for which there are none.
+func NoWebhooks(hook *trigger.Hook, deliveries *trigger.HookState, since time.Time) bool {
+	accepted := deliveries.Accepted()
+	return hook.HasToken() && (githubaddr.IsUserProject(hook.Project) || accepted == nil || accepted.At.Before(since))
 }
 
 // EndsPoll reports whether the error of one part of a poll, such as an issue, would also fail the others:

@@ -144,7 +144,7 @@ func newConnection(t *testing.T, s subject) *trackerConn {
 	mux.Handle("POST "+inbound.Route, c.handler)
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
-	c.scheduler = poll.New(poll.Params{Store: store, Logger: zerolog.New(&c.logs), Name: "replica", Default: c.handler.Poll})
+	c.scheduler = poll.New(poll.Params{Store: store, Logger: zerolog.New(&c.logs), Name: "replica", Trackers: c.handler.Poll})
 	c.checker = &connection.Checker{Store: store, Sealer: sealer, Transport: transport, PublicURL: server.URL, Cache: new(connection.Cache)}
 	return c
 }

@@ -85,7 +85,7 @@ type Timing struct {
 
 // TimingDefault returns the default Timing.
 func TimingDefault() Timing {
-	return Timing{Timing: engine.TimingDefault(), HTTPTimeout: launch.HTTPTimeoutDefault, GitHubEvery: poll.EveryDefault}
+	return Timing{Timing: engine.TimingDefault(), HTTPTimeout: launch.HTTPTimeoutDefault, GitHubEvery: provider.PollEveryDefault}
 }
 
 // Validate returns an error if a value is invalid, or if several of them together would

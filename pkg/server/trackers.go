@@ -40,7 +40,7 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 	s.polls = poll.New(poll.Params{
 		Store: p.Store, Logger: p.Logger, Name: p.Name, Prefers: s.engine.Members.Prefers, Every: p.Timing.GitHubEvery, Fast: p.Timing.GitHubPoll,
 		NoAddress: func(hook *trigger.Hook) bool { return !connection.Reaches(hook.Server, p.PublicURL, p.PublicURL != "") },
-		Default:   s.webhooks.Poll, Own: map[string]poll.Poller{github.Name: poller.Poll},
+		Trackers:  s.webhooks.Poll, Own: map[string]poll.Poller{github.Name: poller.Poll},
 	})
 	checker := &connection.Checker{
 		Store: p.Store, Sealer: p.Sealer, Transport: p.Trackers, PublicURL: s.base, PollEvery: cmp.Or(p.Timing.GitHubPoll, p.Timing.GitHubEvery),

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -42,7 +41,7 @@ type Checker struct {
 	// PublicURL is where trackers reach this server; "" if that is not known. Webhooks are sent nowhere
 	// else, because whoever connects a tracker may use a token that another person has stored.
 	PublicURL string
-	// PollEvery is how often a hook that gets no webhooks is polled; poll.EveryDefault if 0.
+	// PollEvery is how often a hook that gets no webhooks is polled; provider.PollEveryDefault if 0.
 	PollEvery time.Duration
 	// Own returns the inspectors of the providers that bring their own, by name.
 	Own map[string]func(*Check) Inspector
@@ -223,7 +222,7 @@ func Unreachable(address string) string {
 
 // AddPolling adds the step of a hook that works by polling. why is the reason that it gets no webhooks.
 func (k *Check) AddPolling(why, do string) {
-	every := cmp.Or(k.PollEvery, poll.EveryDefault)
+	every := cmp.Or(k.PollEvery, provider.PollEveryDefault)
 	interval := every.String()
 	switch {
 	case every > time.Minute && every%time.Minute == 0:

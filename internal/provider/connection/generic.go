@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -102,7 +101,7 @@ func (k *generic) Activity(ctx context.Context) error {
 	}
 	if len(deliveries.Deliveries) > 0 {
 		k.AddDeliveries(deliveries, k.command())
-	} else if !k.noAddress() || !poll.NoWebhooks(k.Hook, deliveries, time.Time{}) {
+	} else if !k.noAddress() || !provider.NoWebhooks(k.Hook, deliveries, time.Time{}) {
 		k.Add("deliveries", provider.Waits, "No webhook has arrived yet. The first one comes with the next change", "", "")
 	}
 	return k.AddSync(ctx, deliveries.Accepted() != nil)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -19,40 +18,38 @@ const (
 	blockersPage = 25
 	// blockersFailures is after how many failed issues it leaves the rest of them to the next poll.
 	blockersFailures = 3
-	// blockersEvery is the least interval of polls that read blockers.
-	blockersEvery = 4 * time.Second
 )
 
-// turn is a poll.Turn of a provider.Tracker.
-type turn struct {
-	*poll.Turn
+// Turn is a hook's turn to be polled, under a lease.
+type Turn struct {
+	Hook *trigger.Hook
+	// Follow is stored by Pause, and after the turn.
+	Follow *trigger.HookFollow
+	// Every is how often the statuses are read.
+	Every time.Duration
+	// Pause extends the lease. An error ends the turn.
+	Pause func(context.Context) error
+	// Note records a problem that does not end the turn.
+	Note func(what string, err error)
+	// Imported counts new cards, and Changes events, for the metrics.
+	Imported, Changes int64
+
 	client provider.Client
 	// failures has the errors of the issues that this turn has tried, by their ids.
 	failures map[string]error
 }
 
-// Poll is the poll.Poller of each provider.Tracker. It imports a hook's issues, and applies the changes that
-// webhooks have not.
-func (h *Handler) Poll(ctx context.Context, t *poll.Turn) error {
-	if t.Hook.Blockers {
-		t.FastMin = blockersEvery
-	}
-	err := h.poll(ctx, &turn{Turn: t, failures: make(map[string]error)})
-	if err == nil || errors.Is(err, poll.ErrLater) || errors.Is(err, ErrNoBoard) || errors.As(err, new(*trigger.LaunchError)) {
-		return err
-	}
-	return &poll.StoreError{Err: err}
-}
-
-func (h *Handler) poll(ctx context.Context, t *turn) (err error) {
+// Poll imports a hook's issues, and applies the changes that webhooks have not.
+func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 	if t.client, err = h.Client(t.Hook); err != nil {
 		return err
 	}
+	t.failures = make(map[string]error)
 	if err := t.alignCursors(ctx); err != nil {
 		return err
 	}
 	follow, began := t.Follow, h.Store.Now()
-	if !follow.ListedAt.After(t.Hook.UpdatedAt) || follow.AskedAt.IsZero() || began.Sub(follow.ListedAt) >= t.Timing.Every {
+	if !follow.ListedAt.After(t.Hook.UpdatedAt) || follow.AskedAt.IsZero() || began.Sub(follow.ListedAt) >= t.Every {
 		if err := h.readStatuses(ctx, t); err != nil {
 			return err
 		}
@@ -90,7 +87,7 @@ func (h *Handler) poll(ctx context.Context, t *turn) (err error) {
 
 // alignCursors gives each of the hook's repositories a cursor, and drops the others. A renamed repository is
 // imported again, which updates the names of its cards, and its changes count since the first connection.
-func (t *turn) alignCursors(ctx context.Context) error {
+func (t *Turn) alignCursors(ctx context.Context) error {
 	cursors := make([]trigger.HookCursor, len(t.Hook.Repositories))
 	for i, name := range t.Hook.Repositories {
 		cursors[i] = trigger.HookCursor{Repository: name, Since: t.Hook.UpdatedAt}
@@ -124,7 +121,7 @@ func endsPoll(ctx context.Context, err error) bool {
 }
 
 // tolerate notes an error that concerns only a part of what the hook follows, and returns any other.
-func (t *turn) tolerate(ctx context.Context, what string, err error) error {
+func (t *Turn) tolerate(ctx context.Context, what string, err error) error {
 	if err == nil || endsPoll(ctx, err) {
 		return err
 	}
@@ -133,7 +130,7 @@ func (t *turn) tolerate(ctx context.Context, what string, err error) error {
 }
 
 // readStatuses updates the columns. After a failure, issues bring their own statuses.
-func (h *Handler) readStatuses(ctx context.Context, t *turn) error {
+func (h *Handler) readStatuses(ctx context.Context, t *Turn) error {
 	part, cancel := provider.Share(ctx)
 	defer cancel()
 	var statuses []trigger.HookStatus
@@ -154,7 +151,7 @@ func (h *Handler) readStatuses(ctx context.Context, t *turn) error {
 }
 
 // readChanges applies the pages after a cursor. The cursor moves only after its page is applied.
-func (h *Handler) readChanges(ctx context.Context, t *turn, cursor *trigger.HookCursor) error {
+func (h *Handler) readChanges(ctx context.Context, t *Turn, cursor *trigger.HookCursor) error {
 	for {
 		asked := h.Store.Now()
 		page, err := t.client.Changed(ctx, provider.Query{Repository: cursor.Repository, Cursor: cursor.Cursor, Since: cursor.Since.Truncate(time.Second)})
@@ -175,7 +172,7 @@ func (h *Handler) readChanges(ctx context.Context, t *turn, cursor *trigger.Hook
 	}
 }
 
-func (h *Handler) applyPage(ctx context.Context, t *turn, page *provider.Page, asked time.Time, importing bool) error {
+func (h *Handler) applyPage(ctx context.Context, t *Turn, page *provider.Page, asked time.Time, importing bool) error {
 	learned, err := h.learn(ctx, t.Hook, t.Follow, page.Reports)
 	if learned {
 		t.Follow.ListedAt = time.Time{} // only the list of statuses has their order and their labels
@@ -193,7 +190,7 @@ func (h *Handler) applyPage(ctx context.Context, t *turn, page *provider.Page, a
 	return h.readIssues(ctx, t, page.LookUp, importing)
 }
 
-func (h *Handler) applyPolled(ctx context.Context, t *turn, r *provider.Report, asked time.Time, importing bool) error {
+func (h *Handler) applyPolled(ctx context.Context, t *Turn, r *provider.Report, asked time.Time, importing bool) error {
 	a := h.newApplier(t.Hook, t.Follow, r)
 	err := a.apply(ctx, a.found(asked))
 	t.count(a, asked)
@@ -203,17 +200,19 @@ func (h *Handler) applyPolled(ctx context.Context, t *turn, r *provider.Report, 
 	return err
 }
 
-func (t *turn) count(a *applier, at time.Time) {
+func (t *Turn) count(a *applier, at time.Time) {
 	if a.imported {
-		t.CountImported()
+		t.Imported++
 	}
 	if a.events > 0 {
-		t.CountMissed(a.events, at)
+		t.Changes += a.events
+		t.Follow.Missed += a.events
+		t.Follow.MissedAt = at
 	}
 }
 
 // readBlockers compares the next cards in unfinished columns with their issues' blockers.
-func (h *Handler) readBlockers(ctx context.Context, t *turn) error {
+func (h *Handler) readBlockers(ctx context.Context, t *Turn) error {
 	if !t.Hook.Blockers {
 		return nil
 	}
@@ -244,7 +243,7 @@ func (h *Handler) readBlockers(ctx context.Context, t *turn) error {
 	return nil
 }
 
-func (h *Handler) compareBlockers(ctx context.Context, t *turn, cards []tracker.Card) error {
+func (h *Handler) compareBlockers(ctx context.Context, t *Turn, cards []tracker.Card) error {
 	issues := make([]*tracker.External, len(cards))
 	for i := range cards {
 		issues[i] = cards[i].External
@@ -304,12 +303,12 @@ func nameOf(issue *tracker.External) string {
 	return (&tracker.Card{External: issue}).Name()
 }
 
-func (t *turn) isUnread(issue *tracker.External) bool {
+func (t *Turn) isUnread(issue *tracker.External) bool {
 	return slices.ContainsFunc(t.Follow.Unread, func(x tracker.External) bool { return x.ID == issue.ID })
 }
 
 // record stores the result of an attempt at an issue. It returns the error if the poll can't continue.
-func (t *turn) record(ctx context.Context, issue tracker.External, err error) error {
+func (t *Turn) record(ctx context.Context, issue tracker.External, err error) error {
 	again := t.isUnread(&issue)
 	if endsPoll(ctx, err) || err != nil && !again && len(t.Follow.Unread) >= unreadMax {
 		return err
@@ -327,7 +326,7 @@ func (t *turn) record(ctx context.Context, issue tracker.External, err error) er
 
 // readIssue reads and applies one issue. A report that lacks an optional part waits for one more poll, so
 // that a passing fault starts no launch before its blockers are known.
-func (h *Handler) readIssue(ctx context.Context, t *turn, issue tracker.External, importing bool) error {
+func (h *Handler) readIssue(ctx context.Context, t *Turn, issue tracker.External, importing bool) error {
 	part, cancel := provider.Share(ctx)
 	defer cancel()
 	asked := h.Store.Now()
@@ -344,7 +343,7 @@ func (h *Handler) readIssue(ctx context.Context, t *turn, issue tracker.External
 	return h.readIssues(ctx, t, report.LookUp, importing)
 }
 
-func (h *Handler) readIssues(ctx context.Context, t *turn, issues []tracker.External, importing bool) error {
+func (h *Handler) readIssues(ctx context.Context, t *Turn, issues []tracker.External, importing bool) error {
 	for _, issue := range issues {
 		if err := h.readIssue(ctx, t, issue, importing); err != nil {
 			return err
@@ -354,7 +353,7 @@ func (h *Handler) readIssues(ctx context.Context, t *turn, issues []tracker.Exte
 }
 
 // retryUnread retries the next skipped issues, and notes all that remain.
-func (h *Handler) retryUnread(ctx context.Context, t *turn) error {
+func (h *Handler) retryUnread(ctx context.Context, t *Turn) error {
 	t.Follow.Unread = slices.DeleteFunc(t.Follow.Unread, func(x tracker.External) bool { return !t.Hook.Follows(x.Repo) })
 	due := slices.DeleteFunc(slices.Clone(t.Follow.Unread), func(x tracker.External) bool { return t.failures[x.ID] != nil })
 	if err := h.readIssues(ctx, t, due[:min(len(due), retriesMax)], false); err != nil {

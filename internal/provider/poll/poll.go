@@ -15,25 +15,17 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/loop"
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 const (
-	// EveryDefault is how often a hook is polled.
-	EveryDefault = 5 * time.Minute
 	// FastDefault is how often `triggerd serve` polls a hook that gets no webhooks.
 	FastDefault = 15 * time.Second
 	// turnsMax is how many hooks a replica polls concurrently.
 	turnsMax = 4
 )
-
-// NoWebhooks reports whether polling is the only way to learn of a hook's changes: it has accepted no
-// webhook since a time, or follows a person's project, for which there are none.
-func NoWebhooks(hook *trigger.Hook, deliveries *trigger.HookState, since time.Time) bool {
-	accepted := deliveries.Accepted()
-	return hook.HasToken() && (githubaddr.IsUserProject(hook.Project) || accepted == nil || accepted.At.Before(since))
-}
 
 // Timing has the durations that follow from the interval of polls.
 type Timing struct {
@@ -51,7 +43,7 @@ type Timing struct {
 
 // TimingFor returns the Timing for an interval.
 func TimingFor(every time.Duration) Timing {
-	short := min(every, EveryDefault)
+	short := min(every, provider.PollEveryDefault)
 	lease := max(short*3/5, 3*time.Second)
 	return Timing{Every: every, Settle: short / 5, TurnMax: lease / 9, Limit: lease * 2 / 3, Lease: lease, StepIn: short / 10, Retry: short / 5}
 }
@@ -67,14 +59,14 @@ type Params struct {
 	Name string
 	// Prefers, if set, reports whether this replica is the preferred one for a task.
 	Prefers func(task string) bool
-	// Every is EveryDefault if 0.
+	// Every is provider.PollEveryDefault if 0.
 	Every time.Duration
 	// Fast, if set, replaces Every for hooks that get no webhooks.
 	Fast time.Duration
 	// NoAddress, if set, reports whether the server has no known address for a hook's webhooks.
 	NoAddress func(hook *trigger.Hook) bool
-	// Default polls the hooks of each provider.Tracker. Without it, hooks with a Credential are not listed.
-	Default Poller
+	// Trackers is inbound.Handler.Poll, which polls each provider.Tracker. Without it, their hooks are not listed.
+	Trackers func(context.Context, *inbound.Turn) error
 	// Own has the pollers of the providers that bring their own, by name.
 	Own map[string]Poller
 }
@@ -107,7 +99,7 @@ type entry struct {
 
 // New returns a Scheduler that is ready to Start.
 func New(p Params) *Scheduler {
-	s := &Scheduler{Params: p, Timing: TimingFor(cmp.Or(p.Every, EveryDefault))}
+	s := &Scheduler{Params: p, Timing: TimingFor(cmp.Or(p.Every, provider.PollEveryDefault))}
 	var rounds []func(context.Context) error
 	for range turnsMax {
 		rounds = append(rounds, s.Round)
@@ -172,7 +164,7 @@ func (s *Scheduler) next(ctx context.Context) (*entry, error) {
 // list updates s.hooks to those that can be polled. A new or edited hook is due now.
 func (s *Scheduler) list(ctx context.Context, now time.Time) error {
 	list := s.Store.HooksWithToken
-	if all, ok := s.Store.(trigger.ConnectedHooks); ok && s.Default != nil {
+	if all, ok := s.Store.(trigger.ConnectedHooks); ok && s.Trackers != nil {
 		list = all.HooksConnected
 	}
 	refs, err := list(ctx)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -17,6 +19,8 @@ const (
 	problemMaxBytes = 500
 	// notesMax is how many problems Note keeps. A turn can have one for each issue.
 	notesMax = 10
+	// blockersEvery is the least interval of the polls that read blockers from a provider.Tracker.
+	blockersEvery = 4 * time.Second
 )
 
 // ErrLater ends a turn that has taken long enough. The next one is due at once.
@@ -130,7 +134,7 @@ func (s *Scheduler) isFast(ctx context.Context, hook *trigger.Hook, follow *trig
 	if s.NoAddress != nil && s.NoAddress(hook) && started.After(since) {
 		since = started
 	}
-	return NoWebhooks(hook, deliveries, since), nil
+	return provider.NoWebhooks(hook, deliveries, since), nil
 }
 
 // poll calls the Poller of the hook's provider.
@@ -140,7 +144,22 @@ func (t *Turn) poll(ctx context.Context) error {
 	if own := t.scheduler.Own[providers.NameOf(&t.Hook.HookSpec)]; own != nil {
 		return own(ctx, t)
 	}
-	return t.scheduler.Default(ctx, t)
+	return t.pollTracker(ctx)
+}
+
+// pollTracker is the Poller of each provider.Tracker.
+func (t *Turn) pollTracker(ctx context.Context) error {
+	if t.Hook.Blockers {
+		t.FastMin = blockersEvery
+	}
+	turn := &inbound.Turn{Hook: t.Hook, Follow: t.Follow, Every: t.Timing.Every, Pause: t.Pause, Note: t.Note}
+	err := t.scheduler.Trackers(ctx, turn)
+	t.scheduler.imported.Add(turn.Imported)
+	t.scheduler.missed.Add(turn.Changes)
+	if err == nil || errors.Is(err, ErrLater) || errors.Is(err, inbound.ErrNoBoard) || errors.As(err, new(*trigger.LaunchError)) {
+		return err
+	}
+	return &StoreError{err}
 }
 
 // Pause stores Follow, and renews the lease. The turn has to end after any error, which is ErrLater if
@@ -175,11 +194,11 @@ func (t *Turn) save(ctx context.Context, now time.Time) error {
 // CountImported counts a card that the import has created.
 func (t *Turn) CountImported() { t.scheduler.imported.Add(1) }
 
-// CountMissed counts changes that no webhook has delivered, and that were found at a time.
-func (t *Turn) CountMissed(n int64, at time.Time) {
-	t.scheduler.missed.Add(n)
-	t.Follow.Missed += n
-	t.Follow.MissedAt = at
+// CountMissed counts a change that no webhook has delivered.
+func (t *Turn) CountMissed() {
+	t.scheduler.missed.Add(1)
+	t.Follow.Missed++
+	t.Follow.MissedAt = t.scheduler.Store.Now()
 }
 
 // end stores the result of a turn, releases the lease, and returns when the next turn is due.

@@ -7,7 +7,6 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/github"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
-	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -38,12 +37,12 @@ type Webhooks struct{ webhooks }
 type webhooks = github.Provider
 
 // EveryDefault is how often GitHub is asked what has changed.
-const EveryDefault = poll.EveryDefault
+const EveryDefault = provider.PollEveryDefault
 
 // Polls reports whether polling is the only way to learn of a hook's changes: it follows a person's
 // project, for which GitHub sends no webhooks, or it has accepted none since a time.
 func Polls(hook *trigger.Hook, deliveries *trigger.HookState, since time.Time) bool {
-	return poll.NoWebhooks(hook, deliveries, since)
+	return provider.NoWebhooks(hook, deliveries, since)
 }
 
 // Merge returns the tracker.Changer that applies one delivery to its card. Deliveries may arrive in any

@@ -15,7 +15,6 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
-	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -159,7 +158,7 @@ func (k *check) noAddress() bool {
 // onlyPolls reports whether no webhook is to be expected, so that polling is how the hook works.
 func (k *check) onlyPolls(ctx context.Context) bool {
 	state, err := k.Deliveries(ctx)
-	return err == nil && k.noAddress() && poll.NoWebhooks(k.Hook, state, time.Time{})
+	return err == nil && k.noAddress() && provider.NoWebhooks(k.Hook, state, time.Time{})
 }
 
 // client returns the hook's client for an owner. It leaves some of GitHub's requests to the write-back.

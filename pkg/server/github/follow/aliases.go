@@ -7,7 +7,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -19,7 +21,7 @@ import (
 
 const (
 	// EveryDefault is how often GitHub is asked what has changed.
-	EveryDefault = poll.EveryDefault
+	EveryDefault = provider.PollEveryDefault
 	// PollDefault is how often GitHub is polled for a hook that gets no webhooks.
 	PollDefault = poll.FastDefault
 )
@@ -50,7 +52,7 @@ type Params struct {
 	// NoAddress, if set, reports whether the server has no known address for a hook's webhooks.
 	NoAddress func(hook *trigger.Hook) bool
 	// Others, if set, polls the hooks of other trackers, which take turns with GitHub's.
-	Others func(context.Context, *poll.Turn) error
+	Others func(context.Context, *inbound.Turn) error
 	// GitHubNow, if set, returns the time on the clock of a hook's GitHub.
 	GitHubNow func(hook *trigger.Hook) time.Time
 }
@@ -75,7 +77,7 @@ func New(p Params) *Follower {
 func (f *Follower) schedule() poll.Params {
 	return poll.Params{
 		Store: f.Store, Logger: f.Logger, Name: f.Name, Prefers: f.Prefers, Every: f.Every, Fast: f.Poll, NoAddress: f.NoAddress,
-		Default: f.Others, Own: map[string]poll.Poller{github.Provider: f.poller().Poll},
+		Trackers: f.Others, Own: map[string]poll.Poller{github.Provider: f.poller().Poll},
 	}
 }
 

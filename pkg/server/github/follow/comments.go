@@ -133,7 +133,7 @@ func (t *turn) addComments(ctx context.Context, cardID string, f *github.Found, 
 		}
 		var changed tracker.Changed
 		if changed, err = t.shared().AddComment(ctx, card, c); changed.Event != nil && !c.Quiet {
-			t.CountMissed(1, t.Store.Now())
+			t.CountMissed()
 		}
 	}
 	return t.cardError(f, err)

@@ -466,7 +466,7 @@ func (t *turn) apply(ctx context.Context, r *repository, g gap) error {
 			return &poll.StoreError{Err: err}
 		}
 		if event != nil && event.Kind != tracker.KindImported {
-			t.CountMissed(1, t.Store.Now())
+			t.CountMissed()
 		}
 	}
 	return nil
