@@ -52,6 +52,9 @@ type Evaluation struct {
 	Said *trigger.Report
 	// Took is how long the attempt took.
 	Took time.Duration
+
+	// rival is the better-ranked row for which the row waits, if any.
+	rival *trigger.Effect
 }
 
 // retryFor returns how long after the first failed attempt the row is tried again.
@@ -247,7 +250,7 @@ func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *Obstacle
 		row.Lane = trigger.LaneBot(c.bot.ID)
 	}
 	if o.State == trigger.StatePending {
-		return Evaluation{Wait: o.Wait}
+		return Evaluation{Wait: o.Wait, rival: o.Rival}
 	}
 	if o.State != trigger.StateDone {
 		return v.close(ctx, row, Evaluation{To: o.State, Reason: o.Reason})

@@ -111,7 +111,7 @@ func (w *EffectWorker) end(run *workerRun, a attempt, ev Evaluation, release fun
 		if time.Now().After(leaseEnd) {
 			w.stats.late.Add(1)
 		}
-		w.afterSettle(context.WithoutCancel(run.attempts), row, s, a.evaluator.unrivaled(row), log)
+		w.afterSettle(context.WithoutCancel(run.attempts), row, ev.rival, s, a.evaluator.unrivaled(row), log)
 		w.wakeIfProgressed(context.WithoutCancel(run.attempts), ev.PostedLaunch)
 	}
 }
@@ -286,7 +286,8 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 
 // afterSettle logs an applied settle, and wakes the rows and loops that waited for it. They
 // would notice it later without that. unrivaled says that no other row of the event wants a label.
-func (w *EffectWorker) afterSettle(ctx context.Context, row *trigger.Effect, s trigger.Settle, unrivaled bool, log zerolog.Logger) {
+// rival is Evaluation.rival.
+func (w *EffectWorker) afterSettle(ctx context.Context, row, rival *trigger.Effect, s trigger.Settle, unrivaled bool, log zerolog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault))
 	defer cancel()
 	message := ""
@@ -312,7 +313,8 @@ func (w *EffectWorker) afterSettle(ctx context.Context, row *trigger.Effect, s t
 		w.Wake()
 	}
 	if (s.To != trigger.StatePending || s.Error == nil) && (!unrivaled || !row.ConsumeMarked) {
-		w.waker().Outranked(ctx, row)
+		// A rival that has ended meanwhile could not wake the row, which was still claimed.
+		w.waker().Outranked(ctx, cmp.Or(rival, row))
 	}
 	if s.To != trigger.StatePending {
 		w.waker().Next(ctx, *row)
