@@ -20,21 +20,21 @@ func TestA1_TheOutcomeSurvivesTheCard(t *testing.T) {
 		action trigger.CardAction
 		with   func(*trigger.Subscription)
 		// earlier is what happens to the row before the attempt that stops.
-		earlier func(t *testing.T, b *bundle)
+		earlier func(t *testing.T, b *Bundle)
 		stopsAt string
 		// later is what happens after the deletion.
-		later func(t *testing.T, b *bundle)
+		later func(t *testing.T, b *Bundle)
 		want  trigger.Outcome
 	}{
 		"applied":     {action: comments, stopsAt: afterWrite, want: trigger.OutcomeApplied},
 		"not applied": {action: comments, stopsAt: beforeWrite, want: trigger.OutcomeCardGone},
 		"the tombstone is gone": {
 			action: comments, stopsAt: afterWrite, want: trigger.OutcomeApplied,
-			later: func(t *testing.T, b *bundle) { b.relayed(t, "c1") },
+			later: func(t *testing.T, b *Bundle) { b.Relayed(t, "c1") },
 		},
 		"the card is created again": {
 			action: comments, stopsAt: afterWrite, want: trigger.OutcomeApplied,
-			later: func(t *testing.T, b *bundle) { b.fresh(t, "c1") },
+			later: func(t *testing.T, b *Bundle) { b.fresh(t, "c1") },
 		},
 		"on_leave": {
 			action: comments, stopsAt: afterWrite, want: trigger.OutcomeApplied,
@@ -42,7 +42,7 @@ func TestA1_TheOutcomeSurvivesTheCard(t *testing.T) {
 		},
 		"its move was skipped": {
 			action: trigger.CardAction{Move: "review", Comment: "seen"}, stopsAt: afterWrite, want: trigger.OutcomeMoveSkipped,
-			earlier: func(t *testing.T, b *bundle) { b.change(t, "c1", editBy(mona, tracker.Edit{Column: "doing"})) },
+			earlier: func(t *testing.T, b *Bundle) { b.Change(t, "c1", EditBy(Mona, tracker.Edit{Column: "doing"})) },
 		},
 		"it created a card": {
 			action: trigger.CardAction{Create: &trigger.NewCard{BoardID: "b1", Title: "follow-up"}}, stopsAt: afterWrite, want: trigger.OutcomeApplied,
@@ -58,59 +58,59 @@ func TestA1_TheOutcomeSurvivesTheCard(t *testing.T) {
 				s.BotID = "bot1"
 				s.Then.Started = &comments
 			},
-			earlier: func(t *testing.T, b *bundle) {
-				row, err := b.real.EffectGet(t.Context(), tenant, b.rows(t)[0].ID)
+			earlier: func(t *testing.T, b *Bundle) {
+				row, err := b.Real.EffectGet(t.Context(), Tenant, b.Rows(t)[0].ID)
 				require.NoError(t, err)
 				row.Cue = &trigger.Cue{Moment: trigger.MomentStarted}
 				row.LaunchID = row.ID
 				row.ID = trigger.ThenID(row.LaunchID, row.Cue)
 				row.Kind = trigger.KindAction
 				row.Lane = trigger.LaneActions
-				_, err = b.real.EffectMaterialize(t.Context(), tenant, []trigger.Effect{*row})
+				_, err = b.Real.EffectMaterialize(t.Context(), Tenant, []trigger.Effect{*row})
 				require.NoError(t, err)
 			},
 		},
 		"it was applied before a rerun": {
 			action: comments, stopsAt: beforeWrite, want: trigger.OutcomeCardGone,
-			earlier: func(t *testing.T, b *bundle) {
+			earlier: func(t *testing.T, b *Bundle) {
 				require.NoError(t, b.applyActions(t.Context()))
-				b.pass(time.Minute)
-				_, err := trigger.Decide(t.Context(), b.real, trigger.Decision{
-					ID: "d1", TenantID: tenant, EffectID: b.rows(t)[0].ID, Action: trigger.ActionRerun, By: "mona", At: b.Now(),
+				b.Pass(time.Minute)
+				_, err := trigger.Decide(t.Context(), b.Real, trigger.Decision{
+					ID: "d1", TenantID: Tenant, EffectID: b.Rows(t)[0].ID, Action: trigger.ActionRerun, By: "mona", At: b.Now(),
 				})
 				require.NoError(t, err)
 			},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := embedded(t)
-			require.NoError(t, b.real.Boards().Save(t.Context(), workBoard()))
-			b.subscribe(t, "s1", "bug", func(s *trigger.Subscription) {
+			b := Embedded(t)
+			require.NoError(t, b.Real.Boards().Save(t.Context(), WorkBoard()))
+			b.Subscribe(t, "s1", "bug", func(s *trigger.Subscription) {
 				does(c.action)(s)
 				if c.with != nil {
 					c.with(s)
 				}
 			})
 			b.fresh(t, "c1", "bug")
-			b.drain(t)
+			b.Drain(t)
 			if c.earlier != nil {
 				c.earlier(t, b)
 			}
-			b.setCut(func(point string) error {
+			b.SetCut(func(point string) error {
 				if point == c.stopsAt || point == afterWrite {
 					return context.Canceled
 				}
 				return nil
 			})
 			require.Error(t, b.applyActions(t.Context()))
-			b.setCut(nil)
-			b.remove(t, "c1")
+			b.SetCut(nil)
+			b.Remove(t, "c1")
 			if c.later != nil {
 				c.later(t, b)
 			}
-			b.pass(2 * time.Minute)
+			b.Pass(2 * time.Minute)
 			require.NoError(t, b.applyActions(t.Context()))
-			rows := b.rows(t)
+			rows := b.Rows(t)
 			require.Equal(t, c.want, rows[len(rows)-1].Outcome)
 		})
 	}

@@ -201,7 +201,7 @@ func (w *world) startOne(rt *rapid.T) {
 		})
 	case "delete":
 		a = w.start("deletion of "+card, -1, func(ctx context.Context, a *actor) {
-			changed, err := w.board.Delete(ctx, w.tenant, card, human)
+			changed, err := w.board.Delete(ctx, w.tenant, card, Mona)
 			w.request(ctx, a, card, changed, err)
 		})
 	case "bulk":
@@ -252,7 +252,7 @@ func (w *world) amend(ctx context.Context, id string) {
 	next.Rev++
 	next.LastWrite = tracker.NewBoardEID()
 	event := &tracker.BoardEvent{
-		EID: tracker.NewBoardEID(), Kind: tracker.KindUnlabeled, At: w.Now(), Actor: human,
+		EID: tracker.NewBoardEID(), Kind: tracker.KindUnlabeled, At: w.Now(), Actor: Mona,
 		BoardID: card.BoardID, CardID: id, CardRev: next.Rev, Before: card.Snapshot(), After: next.Snapshot(),
 	}
 	_ = w.CardsWrite(ctx, tracker.CardWrite{PrevIncarnation: card.Incarnation, PrevRev: card.Rev, Next: next, Event: event})[0]
@@ -265,12 +265,12 @@ var changers = map[string]tracker.Changer{
 		return &tracker.BoardEvent{Kind: tracker.KindEdited}
 	}),
 	"label": orNew(func(card *tracker.Card) *tracker.BoardEvent {
-		if i := slices.Index(card.Labels, shipIt); i >= 0 {
+		if i := slices.Index(card.Labels, ShipIt); i >= 0 {
 			card.Labels = slices.Delete(card.Labels, i, i+1)
-			return &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Removed: []string{shipIt}}
+			return &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Removed: []string{ShipIt}}
 		}
-		card.Labels = append(card.Labels, shipIt)
-		return &tracker.BoardEvent{Kind: tracker.KindLabeled, Added: []string{shipIt}}
+		card.Labels = append(card.Labels, ShipIt)
+		return &tracker.BoardEvent{Kind: tracker.KindLabeled, Added: []string{ShipIt}}
 	}),
 	"move": orNew(func(card *tracker.Card) *tracker.BoardEvent {
 		from, to := card.ColumnID, "ready"
@@ -284,7 +284,7 @@ var changers = map[string]tracker.Changer{
 		if card != nil {
 			return nil, nil, nil
 		}
-		return newCard(), &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: human, ToColumn: "ready"}, nil
+		return newCard(), &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: Mona, ToColumn: "ready"}, nil
 	},
 	"bookkeeping": func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		if card == nil {
@@ -298,7 +298,7 @@ var changers = map[string]tracker.Changer{
 var changerNames = slices.Sorted(maps.Keys(changers))
 
 func newCard() *tracker.Card {
-	return &tracker.Card{BoardID: "b1", ColumnID: "ready", Title: "Card", Labels: []string{shipIt}}
+	return &tracker.Card{BoardID: "b1", ColumnID: "ready", Title: "Card", Labels: []string{ShipIt}}
 }
 
 // orNew makes the card where there is none.
@@ -310,7 +310,7 @@ func orNew(change func(card *tracker.Card) *tracker.BoardEvent) tracker.Changer 
 		} else {
 			event = change(card)
 		}
-		event.Actor = human
+		event.Actor = Mona
 		return card, event, nil
 	}
 }

@@ -14,18 +14,19 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-func (f *faults) EffectsUnannounced(ctx context.Context, due time.Time, limit int) ([]trigger.Effect, error) {
-	return read(f, func() ([]trigger.Effect, error) { return f.Store.EffectsUnannounced(ctx, due, limit) })
+func (f *Faults) EffectsUnannounced(ctx context.Context, due time.Time, limit int) ([]trigger.Effect, error) {
+	return UnlessDead(f, func() ([]trigger.Effect, error) { return f.Store.EffectsUnannounced(ctx, due, limit) })
 }
 
-func (b *bundle) announcer() *engine.Announcer {
-	return &engine.Announcer{Runs: engine.NewRuns(b.faults, zerolog.Nop()), Outbox: b.faults, Relay: b.relay, Clock: b.faults, Logger: zerolog.Nop()}
+// Announcer returns an announcer on the bundle's store.
+func (b *Bundle) Announcer() *engine.Announcer {
+	return &engine.Announcer{Runs: engine.NewRuns(b.Faults, zerolog.Nop()), Outbox: b.Faults, Relay: b.Relay, Clock: b.Faults, Logger: zerolog.Nop()}
 }
 
-// told are the events of the log that tell of rows.
-func (b *bundle) told(t *testing.T) (out []trigger.Event) {
+// Announced returns the events in the log that are about rows.
+func (b *Bundle) Announced(t *testing.T) (out []trigger.Event) {
 	t.Helper()
-	for _, e := range b.events(t) {
+	for _, e := range b.Events(t) {
 		if e.Source == trigger.SourceCustom {
 			out = append(out, e)
 		}
@@ -33,35 +34,35 @@ func (b *bundle) told(t *testing.T) (out []trigger.Event) {
 	return out
 }
 
-// onTold has a subscription fire on events that tell of rows, whatever the card.
-func onTold(bot string, kinds ...tracker.Kind) func(*trigger.Subscription) {
+// OnAnnounced makes a subscription fire on events about rows, whatever the card.
+func OnAnnounced(bot string, kinds ...tracker.Kind) func(*trigger.Subscription) {
 	return func(s *trigger.Subscription) {
 		s.BotID, s.If, s.On = bot, trigger.Conditions{}, trigger.EventFilter{Kinds: kinds}
 	}
 }
 
-// claimedOf has a card made that fires a's bot1, and its row claimed.
-func (b *bundle) claimedOf(t *testing.T, card string) trigger.Effect {
+// ClaimedRow creates a card that launches bot1, and returns its row, claimed.
+func (b *Bundle) ClaimedRow(t *testing.T, card string) trigger.Effect {
 	t.Helper()
-	b.create(t, card, "open", "bug")
-	b.relayed(t, card)
-	b.drain(t)
+	b.Create(t, card, "open", "bug")
+	b.Relayed(t, card)
+	b.Drain(t)
 	return b.claimNow(t)
 }
 
 // claimNow claims bot1's due row, at the engine's time.
-func (b *bundle) claimNow(t *testing.T) trigger.Effect {
+func (b *Bundle) claimNow(t *testing.T) trigger.Effect {
 	t.Helper()
-	p := b.claimParams(trigger.LaneBot("bot1"), 1, time.Hour)
+	p := b.ClaimParams(trigger.LaneBot("bot1"), 1, time.Hour)
 	p.Now, p.LeaseEnd = b.Now(), b.Now().Add(time.Hour)
-	rows, err := b.real.EffectClaim(t.Context(), p)
+	rows, err := b.Real.EffectClaim(t.Context(), p)
 	require.NoError(t, err)
 	require.Len(t, rows, 1)
 	return rows[0]
 }
 
 // dying is a store of a process that, once it died, fills no voids either.
-type dying struct{ *faults }
+type dying struct{ *Faults }
 
 func (d dying) EventFillVoids(ctx context.Context, tenantID string, seqs []int64) error {
 	return d.write("EventFillVoids", func() error { return d.Store.EventFillVoids(ctx, tenantID, seqs) })
@@ -69,46 +70,46 @@ func (d dying) EventFillVoids(ctx context.Context, tenantID string, seqs []int64
 
 // A process dies at every step from the settle to the mark; another one finds
 // what it left.
-func (b *bundle) TestAnnounce_CrashAtEveryStep(t *testing.T) {
+func (b *Bundle) TestAnnounce_CrashAtEveryStep(t *testing.T) {
 	ctx := t.Context()
-	b.bot(t, "bot1")
-	b.bot(t, "bot2")
-	b.subscribe(t, "a", "bug")
-	b.subscribe(t, "watch", "bug", onTold("bot2", trigger.KindEffectFailed))
-	b.tail.HoleWait = time.Millisecond
+	b.Bot(t, "bot1")
+	b.Bot(t, "bot2")
+	b.Subscribe(t, "a", "bug")
+	b.Subscribe(t, "watch", "bug", OnAnnounced("bot2", trigger.KindEffectFailed))
+	b.Tail.HoleWait = time.Millisecond
 	var steps int
 	for n := 0; ; n++ {
 		card := fmt.Sprint("c", n)
-		row := b.claimedOf(t, card)
-		s := b.settleTo(row, trigger.StateFailed)
+		row := b.ClaimedRow(t, card)
+		s := b.SettleTo(row, trigger.StateFailed)
 		seen := 0
-		b.setCut(dieAt(t, n, &seen))
+		b.SetCut(DieAt(t, n, &seen))
 		_, err := b.EffectSettleMany(ctx, []trigger.Settle{s})
 		if err == nil {
-			a := b.announcer()
-			a.Relay = &engine.Relay{Cards: b.faults, Log: dying{b.faults}, Heads: b.faults}
+			a := b.Announcer()
+			a.Relay = &engine.Relay{Cards: b.Faults, Log: dying{b.Faults}, Heads: b.Faults}
 			err = a.Announce(ctx, b.Now())
 		}
-		b.setCut(nil)
+		b.SetCut(nil)
 		require.Equal(t, seen <= n, err == nil)
 		// The other process: the settle is sent again by whoever holds it.
-		require.True(t, b.settle(t, s))
-		b.pass(time.Minute) // a failing append puts its tenant off
-		require.NoError(t, b.announcer().Announce(ctx, b.Now()))
+		require.True(t, b.Settle(t, s))
+		b.Pass(time.Minute) // a failing append puts its tenant off
+		require.NoError(t, b.Announcer().Announce(ctx, b.Now()))
 		require.Eventually(t, func() bool {
-			_, err := b.tail.Drain(ctx, tenant)
+			_, err := b.Tail.Drain(ctx, Tenant)
 			require.NoError(t, err)
-			head := b.head(t)
+			head := b.Head(t)
 			return head.Cursor == head.Seq
 		}, time.Minute, time.Millisecond)
-		require.NoError(t, b.announcer().Announce(ctx, b.Now()))
-		open, err := b.real.EffectsUnannounced(ctx, b.Now().Add(time.Hour), 10)
+		require.NoError(t, b.Announcer().Announce(ctx, b.Now()))
+		open, err := b.Real.EffectsUnannounced(ctx, b.Now().Add(time.Hour), 10)
 		require.NoError(t, err)
 		require.Empty(t, open)
-		told := b.told(t)
+		told := b.Announced(t)
 		require.Len(t, told, n+1, "once, cut at step %d", n)
 		require.Equal(t, card, told[n].CardID)
-		require.Len(t, b.rows(t), 2*(n+1), "and fired once")
+		require.Len(t, b.Rows(t), 2*(n+1), "and fired once")
 		if seen <= n {
 			steps = seen
 			break
@@ -118,21 +119,21 @@ func (b *bundle) TestAnnounce_CrashAtEveryStep(t *testing.T) {
 }
 
 // A mark is taken off by whoever told of that parking alone.
-func (b *bundle) TestAnnounce_TheMarkOfAnotherParkingStays(t *testing.T) {
+func (b *Bundle) TestAnnounce_TheMarkOfAnotherParkingStays(t *testing.T) {
 	ctx := t.Context()
-	b.bot(t, "bot1")
-	b.subscribe(t, "a", "bug")
-	row := b.claimedOf(t, "c1")
-	require.True(t, b.settle(t, b.settleTo(row, trigger.StateFailed)))
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "a", "bug")
+	row := b.ClaimedRow(t, "c1")
+	require.True(t, b.Settle(t, b.SettleTo(row, trigger.StateFailed)))
 	open := func() []trigger.Effect {
 		t.Helper()
-		rows, err := b.real.EffectsUnannounced(ctx, b.Now(), 10)
+		rows, err := b.Real.EffectsUnannounced(ctx, b.Now(), 10)
 		require.NoError(t, err)
 		return rows
 	}
 	mark := func(rows []trigger.Effect, until time.Time) {
 		t.Helper()
-		_, err := b.real.EffectUpdateMany(ctx, rows, trigger.SetField("announce_at", until, trigger.StateFailed, trigger.StateReconcile))
+		_, err := b.Real.EffectUpdateMany(ctx, rows, trigger.SetField("announce_at", until, trigger.StateFailed, trigger.StateReconcile))
 		require.NoError(t, err)
 	}
 	first := open()
@@ -151,12 +152,12 @@ func (b *bundle) TestAnnounce_TheMarkOfAnotherParkingStays(t *testing.T) {
 	later := b.Now().Add(time.Minute)
 	mark(first, later)
 	require.Empty(t, open())
-	b.pass(2 * time.Minute)
+	b.Pass(2 * time.Minute)
 	second := open()
 	require.Len(t, second, 1)
 	mark(first, time.Time{}) // it was put off since
 	require.Equal(t, second, open())
 	mark(second, time.Time{})
 	require.Empty(t, open())
-	require.Equal(t, second[0].UpdatedAt, b.row(t, row.ID).UpdatedAt, "a decision about it as it was seen holds")
+	require.Equal(t, second[0].UpdatedAt, b.Row(t, row.ID).UpdatedAt, "a decision about it as it was seen holds")
 }

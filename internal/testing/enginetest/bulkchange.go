@@ -13,24 +13,24 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-func (b *bundle) TestBulkChange(t *testing.T) {
+func (b *Bundle) TestBulkChange(t *testing.T) {
 	ctx := t.Context()
 	var ids []string
 	for i := range 60 {
 		ids = append(ids, fmt.Sprintf("c%02d", i))
 	}
-	made, err := b.board.ChangeMany(ctx, tenant, ids, func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		return &tracker.Card{Title: "t", BoardID: "b1", ColumnID: "open"}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: human}, nil
+	made, err := b.Board.ChangeMany(ctx, Tenant, ids, func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		return &tracker.Card{Title: "t", BoardID: "b1", ColumnID: "open"}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: Mona}, nil
 	})
 	require.NoError(t, err)
 	for _, c := range made {
 		require.NoError(t, c.Err)
 		require.True(t, c.Written)
 	}
-	moved, err := b.board.ChangeMany(ctx, tenant, append([]string{"nobody"}, ids...), moveTo("done"))
+	moved, err := b.Board.ChangeMany(ctx, Tenant, append([]string{"nobody"}, ids...), MoveTo("done"))
 	require.NoError(t, err)
 	require.ErrorIs(t, moved[0].Err, tracker.ErrNotFound)
-	events := b.events(t)
+	events := b.Events(t)
 	require.Len(t, events, 120)
 	for i, e := range events[60:] {
 		require.Equal(t, ids[i], e.CardID, "in the order of the cards")
@@ -38,35 +38,35 @@ func (b *bundle) TestBulkChange(t *testing.T) {
 		require.Equal(t, "open", e.Before.ColumnID)
 		require.Equal(t, moved[i+1].Event.EID, e.EID)
 	}
-	contiguous(t, b)
-	again, err := b.board.ChangeMany(ctx, tenant, ids, moveTo("done"))
+	RequireContiguous(t, b)
+	again, err := b.Board.ChangeMany(ctx, Tenant, ids, MoveTo("done"))
 	require.NoError(t, err)
 	for _, c := range again {
 		require.False(t, c.Written)
 	}
-	_, err = b.board.ChangeMany(ctx, tenant, []string{"c01", "c01"}, moveTo("open"))
+	_, err = b.Board.ChangeMany(ctx, Tenant, []string{"c01", "c01"}, MoveTo("open"))
 	require.Error(t, err)
-	_, err = b.board.ChangeMany(ctx, tenant, make([]string, engine.ChangeManyMax+1), moveTo("open"))
+	_, err = b.Board.ChangeMany(ctx, Tenant, make([]string, engine.ChangeManyMax+1), MoveTo("open"))
 	require.Error(t, err)
 }
 
-func (b *bundle) TestBulkChange_LostAnswersAndConflicts(t *testing.T) {
+func (b *Bundle) TestBulkChange_LostAnswersAndConflicts(t *testing.T) {
 	ctx := t.Context()
 	ids := []string{"a", "b", "c"}
 	for _, id := range ids {
-		b.create(t, id, "open")
+		b.Create(t, id, "open")
 	}
 	for n, point := range []string{"CardsWrite:before", "CardsWrite:after"} {
 		to := fmt.Sprint("col", n)
-		b.setCut(failOnce(t, point))
-		out, err := b.board.ChangeMany(ctx, tenant, ids, moveTo(to))
-		b.setCut(nil)
+		b.SetCut(FailOnce(t, point))
+		out, err := b.Board.ChangeMany(ctx, Tenant, ids, MoveTo(to))
+		b.SetCut(nil)
 		require.NoError(t, err)
 		for _, c := range out {
 			require.NoError(t, c.Err, point)
 		}
 		moves := 0
-		for _, e := range b.events(t) {
+		for _, e := range b.Events(t) {
 			if e.ToColumn == to {
 				moves++
 			}
@@ -75,22 +75,22 @@ func (b *bundle) TestBulkChange_LostAnswersAndConflicts(t *testing.T) {
 	}
 	// Others change one of the cards in between: it is read again.
 	once := sync.Once{}
-	b.setHook(func(op string) {
+	b.SetHook(func(op string) {
 		if op == "CardsWrite" {
 			once.Do(func() {
-				plain := &engine.Board{Cards: b.real, Log: b.real, Clock: b.real, Relay: b.relay}
-				_, err := plain.Change(context.WithoutCancel(ctx), tenant, "b", retitle("meanwhile"))
+				plain := &engine.Board{Cards: b.Real, Log: b.Real, Clock: b.Real, Relay: b.Relay}
+				_, err := plain.Change(context.WithoutCancel(ctx), Tenant, "b", Retitle("meanwhile"))
 				require.NoError(t, err)
 			})
 		}
 	})
-	out, err := b.board.ChangeMany(ctx, tenant, ids, moveTo("last"))
-	b.setHook(nil)
+	out, err := b.Board.ChangeMany(ctx, Tenant, ids, MoveTo("last"))
+	b.SetHook(nil)
 	require.NoError(t, err)
 	require.NoError(t, out[1].Err)
-	card, err := tracker.CardGet(ctx, b.real, tenant, "b")
+	card, err := tracker.CardGet(ctx, b.Real, Tenant, "b")
 	require.NoError(t, err)
 	require.Equal(t, "meanwhile", card.Title)
 	require.Equal(t, "last", card.ColumnID)
-	contiguous(t, b)
+	RequireContiguous(t, b)
 }

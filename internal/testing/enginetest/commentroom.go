@@ -16,18 +16,18 @@ import (
 const longComments = tracker.CommentsMaxBytes / tracker.CommentMaxBytes
 
 // reportComment reports a tracker's comment of the maximum length for the card c1.
-func (b *bundle) reportComment(t *testing.T, id string, trust tracker.Trust, second int) tracker.Changed {
+func (b *Bundle) reportComment(t *testing.T, id string, trust tracker.Trust, second int) tracker.Changed {
 	t.Helper()
-	changed, err := b.board.AddTrackerComment(t.Context(), tenant, "c1", board.TrackerComment{Comment: tracker.Comment{
-		ID: id, Actor: human, Account: tracker.Account{Login: "mona", Presumed: trust}, URL: "https://tracker.example/1",
+	changed, err := b.Board.AddTrackerComment(t.Context(), Tenant, "c1", board.TrackerComment{Comment: tracker.Comment{
+		ID: id, Actor: Mona, Account: tracker.Account{Login: "mona", Presumed: trust}, URL: "https://tracker.example/1",
 		At: time.Unix(int64(1e9+second), 0), Body: strings.Repeat("x", tracker.CommentMaxBytes),
 	}})
 	require.NoError(t, err)
 	return changed
 }
 
-func (b *bundle) TestE6_AFullCardMakesRoomForTrustedComments(t *testing.T) {
-	b.create(t, "c1", "open")
+func (b *Bundle) TestE6_AFullCardMakesRoomForTrustedComments(t *testing.T) {
+	b.Create(t, "c1", "open")
 	b.reportComment(t, "plan", tracker.Trusted, 100)
 	for n := range longComments + 1 {
 		require.NotNil(t, b.reportComment(t, fmt.Sprint("outsider-", n), tracker.Outsider, 200+n).Event)
@@ -42,7 +42,7 @@ func (b *bundle) TestE6_AFullCardMakesRoomForTrustedComments(t *testing.T) {
 	require.NotNil(t, b.reportComment(t, "no-room", tracker.Outsider, 300).Event)
 	require.Equal(t, want, b.comments(t, "c1"))
 
-	b.comment(t, "c1", "local", "Written on the card.")
+	b.Comment(t, "c1", "local", "Written on the card.")
 	require.NotNil(t, b.reportComment(t, "earliest", tracker.Trusted, 0).Event)
 	require.Equal(t, append(want[2:], "local", "earliest"), b.comments(t, "c1"))
 
@@ -51,8 +51,8 @@ func (b *bundle) TestE6_AFullCardMakesRoomForTrustedComments(t *testing.T) {
 			require.False(t, b.reportComment(t, id, trust, second).Written, "%s was added again", id)
 		}
 	}
-	card := b.card(t, "c1")
-	comments, err := b.board.Comments(t.Context(), card)
+	card := b.Card(t, "c1")
+	comments, err := b.Board.Comments(t.Context(), card)
 	require.NoError(t, err)
 	size := 0
 	for _, c := range comments {
@@ -63,10 +63,10 @@ func (b *bundle) TestE6_AFullCardMakesRoomForTrustedComments(t *testing.T) {
 }
 
 // Earlier releases keep excerpts in Card.Overflow, and record nothing of those that they drop from there.
-func (b *bundle) TestE6_ACardWithExcerptsOfAnEarlierRelease(t *testing.T) {
-	b.create(t, "c1", "open")
+func (b *Bundle) TestE6_ACardWithExcerptsOfAnEarlierRelease(t *testing.T) {
+	b.Create(t, "c1", "open")
 	b.reportComment(t, "first", tracker.Trusted, 0)
-	b.change(t, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	b.Change(t, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		for n := range 50 {
 			card.Overflow = append(card.Overflow, tracker.Comment{ID: fmt.Sprint("excerpt-", n), At: time.Unix(int64(1e9+100+n), 0), Body: "x…", Excerpt: true})
 		}
@@ -75,7 +75,7 @@ func (b *bundle) TestE6_ACardWithExcerptsOfAnEarlierRelease(t *testing.T) {
 	require.False(t, b.reportComment(t, "excerpt-49", tracker.Trusted, 149).Written)
 	require.False(t, b.reportComment(t, "dropped", tracker.Trusted, 99).Written)
 	b.reportComment(t, "new", tracker.Trusted, 200)
-	comments, err := b.board.Comments(t.Context(), b.card(t, "c1"))
+	comments, err := b.Board.Comments(t.Context(), b.Card(t, "c1"))
 	require.NoError(t, err)
 	require.Len(t, comments, 52)
 	require.Len(t, comments[51].Body, tracker.CommentMaxBytes)

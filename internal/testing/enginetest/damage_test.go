@@ -28,18 +28,18 @@ func TestT5_AllOfAnEventCountsForItsSize(t *testing.T) {
 		"cause":    {Cause: tracker.Cause{Chain: slices.Repeat([]tracker.CauseLink{{SubscriptionID: "s1", CardID: "c1"}}, 50_000)}},
 	} {
 		t.Run(what, func(t *testing.T) {
-			virtual(t, accepts, func(t *testing.T, r *replica) {
-				r.subscribe(t, tenant, "s1", "bot", "bug")
-				r.card(t, tenant, "c0")
-				seq, err := r.store.SeqAllocate(t.Context(), tenant, 1, false)
+			Virtual(t, accepts, func(t *testing.T, r *Replica) {
+				r.Subscribe(t, Tenant, "s1", "bot", "bug")
+				r.CreateCard(t, Tenant, "c0")
+				seq, err := r.Store.SeqAllocate(t.Context(), Tenant, 1, false)
 				require.NoError(t, err)
 				e.EID, e.Kind, e.CardID = "board:large", tracker.KindCreated, "c1"
 				if e.After == nil {
 					e.After = &tracker.Snapshot{}
 				}
-				require.NoError(t, r.store.EventInsertMany(t.Context(), tenant, []trigger.Event{{TenantID: tenant, Seq: seq, Source: trigger.SourceBoard, BoardEvent: e}}))
-				r.drain(t, tenant)
-				rows := r.rows(t, tenant)
+				require.NoError(t, r.Store.EventInsertMany(t.Context(), Tenant, []trigger.Event{{TenantID: Tenant, Seq: seq, Source: trigger.SourceBoard, BoardEvent: e}}))
+				r.Drain(t, Tenant)
+				rows := r.Rows(t, Tenant)
 				require.Len(t, rows, 1)
 				require.Equal(t, trigger.ReasonPoison, rows[0].Reason)
 				text, err := json.Marshal(rows[0])
@@ -70,17 +70,17 @@ func TestW6_ADamagedCardFailsItsOwnRow(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		mem := boardmem.New()
-		emitting := newReplica(mem, "r1", accepts)
-		emitting.bot(t, tenant, "bot")
-		emitting.subscribe(t, tenant, "s1", "bot", "bug")
+		emitting := NewReplica(mem, "r1", accepts)
+		emitting.Bot(t, Tenant, "bot")
+		emitting.Subscribe(t, Tenant, "s1", "bot", "bug")
 		for _, id := range []string{"c1", "bad", "c2"} {
-			emitting.card(t, tenant, id, "bug")
+			emitting.CreateCard(t, Tenant, id, "bug")
 		}
-		emitting.drain(t, tenant)
-		r := newReplica(damaged{mem, "bad"}, "r2", accepts)
-		r.start(t)
-		pass(10 * time.Second)
-		for _, row := range r.rows(t, tenant) {
+		emitting.Drain(t, Tenant)
+		r := NewReplica(damaged{mem, "bad"}, "r2", accepts)
+		r.StartCore(t)
+		Pass(10 * time.Second)
+		for _, row := range r.Rows(t, Tenant) {
 			require.Equal(t, row.CardID != "bad", row.State == trigger.StateDone, row.CardID)
 			require.Equal(t, row.CardID == "bad", len(row.Errors) > 0, row.CardID)
 		}

@@ -14,22 +14,23 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-func (f *faults) Bulks() trigger.Table[trigger.Bulk] {
+func (f *Faults) Bulks() trigger.Table[trigger.Bulk] {
 	return intercept.Table(f.Store.Bulks(), f.table("Bulk"))
 }
 
-func (b *bundle) dead() *ops.DeadLetters {
+// DeadLetters returns the operator's actions on the bundle's store.
+func (b *Bundle) DeadLetters() *ops.DeadLetters {
 	return &ops.DeadLetters{
-		Outbox: b.faults, Lanes: b.faults, Tables: b.faults, Heads: b.faults, Clock: b.faults, Logger: zerolog.Nop(),
-		Board: b.board, BulkRate: 1_000_000,
+		Outbox: b.Faults, Lanes: b.Faults, Tables: b.Faults, Heads: b.Faults, Clock: b.Faults, Logger: zerolog.Nop(),
+		Board: b.Board, BulkRate: 1_000_000,
 	}
 }
 
-// in makes a row in a state, with what such a row has.
-func (b *bundle) in(t *testing.T, n int, state trigger.State, with ...func(*trigger.Effect)) trigger.Effect {
+// RowIn creates a row in a state, with the fields that such a row has.
+func (b *Bundle) RowIn(t *testing.T, n int, state trigger.State, with ...func(*trigger.Effect)) trigger.Effect {
 	t.Helper()
-	now := b.real.Now().Add(-time.Second)
-	row := effect(n, lane, now)
+	now := b.Real.Now().Add(-time.Second)
+	row := Effect(n, Lane, now)
 	row.State, row.Rendered = state, `{"n":1}`
 	switch state {
 	case trigger.StateClaimed:
@@ -46,12 +47,12 @@ func (b *bundle) in(t *testing.T, n int, state trigger.State, with ...func(*trig
 	for _, f := range with {
 		f(&row)
 	}
-	b.materialize(t, row)
-	return *b.row(t, row.ID)
+	b.Materialize(t, row)
+	return *b.Row(t, row.ID)
 }
 
-// decision is a whole one about the row.
-func decision(row trigger.Effect, action trigger.Action, by string) trigger.Decision {
+// Decision returns a complete decision about the row.
+func Decision(row trigger.Effect, action trigger.Action, by string) trigger.Decision {
 	d := trigger.Decision{TenantID: row.TenantID, EffectID: row.ID, Action: action, By: by}
 	if action == trigger.ActionForce {
 		d.StartedAt = row.DeliveryStartedAt
@@ -62,42 +63,43 @@ func decision(row trigger.Effect, action trigger.Action, by string) trigger.Deci
 	return d
 }
 
-func (b *bundle) decide(t *testing.T, row trigger.Effect, action trigger.Action) trigger.Effect {
+// Decide applies an operator's action to a row, and returns the stored result.
+func (b *Bundle) Decide(t *testing.T, row trigger.Effect, action trigger.Action) trigger.Effect {
 	t.Helper()
-	got, err := b.dead().Decide(t.Context(), decision(row, action, "cli:mona"))
+	got, err := b.DeadLetters().Decide(t.Context(), Decision(row, action, "cli:mona"))
 	require.NoError(t, err)
-	require.Equal(t, got, b.row(t, row.ID), "what is returned is what is there")
+	require.Equal(t, got, b.Row(t, row.ID), "what is returned is what is there")
 	return *got
 }
 
-func (b *bundle) TestDecide_CrashBetweenRowAndLane(t *testing.T) {
-	row := b.in(t, 1, trigger.StateFailed)
-	b.setCut(failMark(t))
+func (b *Bundle) TestDecide_CrashBetweenRowAndLane(t *testing.T) {
+	row := b.RowIn(t, 1, trigger.StateFailed)
+	b.SetCut(failMark(t))
 	var log bytes.Buffer
-	dead := b.dead()
+	dead := b.DeadLetters()
 	dead.Logger = zerolog.New(&log)
-	got, err := dead.Decide(t.Context(), decision(row, trigger.ActionReplay, "cli:mona"))
+	got, err := dead.Decide(t.Context(), Decision(row, trigger.ActionReplay, "cli:mona"))
 	require.NoError(t, err, "the row is replayed")
 	require.Equal(t, trigger.StatePending, got.State)
 	require.Contains(t, log.String(), `"level":"warn"`)
-	require.Empty(t, b.dueLanes(t))
-	require.Equal(t, []string{tenant + " " + lane}, b.lateLanes(t), "the sweep finds it")
+	require.Empty(t, b.DueLanes(t))
+	require.Equal(t, []string{Tenant + " " + Lane}, b.LateLanes(t), "the sweep finds it")
 
 	// A resume likewise.
-	b.subscribe(t, "s1", "bug", func(s *trigger.Subscription) { s.Paused = true })
-	b.in(t, 2, trigger.StateHeld, func(e *trigger.Effect) { e.Lane = "bot:held" })
-	b.setCut(failMark(t))
-	_, n, err := b.dead().SubscriptionResume(t.Context(), tenant, "s1", "cli:mona")
+	b.Subscribe(t, "s1", "bug", func(s *trigger.Subscription) { s.Paused = true })
+	b.RowIn(t, 2, trigger.StateHeld, func(e *trigger.Effect) { e.Lane = "bot:held" })
+	b.SetCut(failMark(t))
+	_, n, err := b.DeadLetters().SubscriptionResume(t.Context(), Tenant, "s1", "cli:mona")
 	require.NoError(t, err)
 	require.Equal(t, 1, n)
-	require.Empty(t, b.dueLanes(t))
-	require.ElementsMatch(t, []string{tenant + " " + lane, tenant + " bot:held"}, b.lateLanes(t))
+	require.Empty(t, b.DueLanes(t))
+	require.ElementsMatch(t, []string{Tenant + " " + Lane, Tenant + " bot:held"}, b.LateLanes(t))
 }
 
-// dueLanes returns the lanes that are due now.
-func (b *bundle) dueLanes(t *testing.T) (names []string) {
+// DueLanes returns the lanes that are due now.
+func (b *Bundle) DueLanes(t *testing.T) (names []string) {
 	t.Helper()
-	lanes, err := b.real.LanesDue(t.Context(), b.real.Now(), 100)
+	lanes, err := b.Real.LanesDue(t.Context(), b.Real.Now(), 100)
 	require.NoError(t, err)
 	for _, l := range lanes {
 		names = append(names, l.TenantID+" "+l.Lane)
@@ -105,10 +107,10 @@ func (b *bundle) dueLanes(t *testing.T) (names []string) {
 	return names
 }
 
-// lateLanes returns the lanes that the rows say are due, and that are not.
-func (b *bundle) lateLanes(t *testing.T) (names []string) {
+// LateLanes returns the lanes that the rows say are due, and that are not.
+func (b *Bundle) LateLanes(t *testing.T) (names []string) {
 	t.Helper()
-	marks, err := b.real.LanesLate(t.Context())
+	marks, err := b.Real.LanesLate(t.Context())
 	require.NoError(t, err)
 	for _, m := range marks {
 		names = append(names, m.TenantID+" "+m.Lane)

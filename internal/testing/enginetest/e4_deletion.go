@@ -12,53 +12,53 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-func (b *bundle) TestE4_TombstoneStaysUntilRelayed(t *testing.T) {
+func (b *Bundle) TestE4_TombstoneStaysUntilRelayed(t *testing.T) {
 	ctx := t.Context()
-	b.create(t, "c1", "open", "bug")
-	b.remove(t, "c1")
-	_, err := b.board.CardGet(ctx, tenant, "c1")
+	b.Create(t, "c1", "open", "bug")
+	b.Remove(t, "c1")
+	_, err := b.Board.CardGet(ctx, Tenant, "c1")
 	require.ErrorIs(t, err, tracker.ErrNotFound)
-	_, err = b.board.Delete(ctx, tenant, "c1", human)
+	_, err = b.Board.Delete(ctx, Tenant, "c1", Mona)
 	require.ErrorIs(t, err, tracker.ErrNotFound)
-	card, err := tracker.CardGet(ctx, b.real, tenant, "c1")
+	card, err := tracker.CardGet(ctx, b.Real, Tenant, "c1")
 	require.NoError(t, err)
 	require.True(t, card.Deleted)
 	require.Len(t, card.Pending, 2)
-	require.NoError(t, b.real.CardPendingRemove(ctx, tenant, []*tracker.Card{{ID: "c1", Deleted: true}}))
-	card, err = tracker.CardGet(ctx, b.real, tenant, "c1")
+	require.NoError(t, b.Real.CardPendingRemove(ctx, Tenant, []*tracker.Card{{ID: "c1", Deleted: true}}))
+	card, err = tracker.CardGet(ctx, b.Real, Tenant, "c1")
 	require.NoError(t, err, "its events are not in the log yet")
 	require.Len(t, card.Pending, 2)
 
-	b.relayed(t, "c1")
-	require.Equal(t, []string{"card.created c1", "card.deleted c1"}, lines(b.events(t)))
-	require.Equal(t, []string{"bug"}, b.events(t)[1].After.Labels)
-	_, err = tracker.CardGet(ctx, b.real, tenant, "c1")
+	b.Relayed(t, "c1")
+	require.Equal(t, []string{"card.created c1", "card.deleted c1"}, lines(b.Events(t)))
+	require.Equal(t, []string{"bug"}, b.Events(t)[1].After.Labels)
+	_, err = tracker.CardGet(ctx, b.Real, Tenant, "c1")
 	require.ErrorIs(t, err, tracker.ErrNotFound, "buried by the relay")
 }
 
-func (b *bundle) TestE4_CrashAtEveryStepOfADeletion(t *testing.T) {
+func (b *Bundle) TestE4_CrashAtEveryStepOfADeletion(t *testing.T) {
 	ctx := t.Context()
 	s := b.sweeper()
 	for n := 0; ; n++ {
 		id := fmt.Sprint("c", n)
-		b.create(t, id, "open")
-		b.relayed(t, id)
+		b.Create(t, id, "open")
+		b.Relayed(t, id)
 		seen := 0
-		b.setCut(dieAt(t, n, &seen))
-		_, err := b.board.Delete(ctx, tenant, id, human)
+		b.SetCut(DieAt(t, n, &seen))
+		_, err := b.Board.Delete(ctx, Tenant, id, Mona)
 		if err == nil {
-			_, err = b.relay.Card(ctx, tenant, id)
+			_, err = b.Relay.Card(ctx, Tenant, id)
 		}
-		b.setCut(nil)
+		b.SetCut(nil)
 		if err != nil {
-			require.ErrorIs(t, err, errCut)
+			require.ErrorIs(t, err, ErrCut)
 		}
 		b.closeHoles(t)
-		b.pass(time.Minute)
+		b.Pass(time.Minute)
 		_, err = s.Sweep(ctx)
 		require.NoError(t, err)
-		kinds := lines(slices.DeleteFunc(b.events(t), func(e trigger.Event) bool { return e.CardID != id }))
-		card, err := tracker.CardGet(ctx, b.real, tenant, id)
+		kinds := lines(slices.DeleteFunc(b.Events(t), func(e trigger.Event) bool { return e.CardID != id }))
+		card, err := tracker.CardGet(ctx, b.Real, Tenant, id)
 		if err == nil {
 			require.False(t, card.Deleted, "cut %d: a tombstone does not stay", n)
 			require.Equal(t, []string{"card.created " + id}, kinds)
@@ -73,51 +73,51 @@ func (b *bundle) TestE4_CrashAtEveryStepOfADeletion(t *testing.T) {
 	}
 }
 
-func (b *bundle) TestE4_CardMadeAgainIsAnother(t *testing.T) {
+func (b *Bundle) TestE4_CardMadeAgainIsAnother(t *testing.T) {
 	ctx := t.Context()
-	first := b.create(t, "c1", "open", "bug").Card
-	b.remove(t, "c1")
+	first := b.Create(t, "c1", "open", "bug").Card
+	b.Remove(t, "c1")
 	// Made again before the tombstone is buried: its events go on in order.
-	second := b.create(t, "c1", "open").Card
+	second := b.Create(t, "c1", "open").Card
 	require.NotEqual(t, first.Incarnation, second.Incarnation)
 	require.EqualValues(t, 1, second.Rev)
 	stale := first.Clone()
 	stale.Rev, stale.Title = 2, "stale"
-	err := b.real.CardsWrite(ctx, tracker.CardWrite{PrevIncarnation: first.Incarnation, PrevRev: 1, Next: stale})[0]
+	err := b.Real.CardsWrite(ctx, tracker.CardWrite{PrevIncarnation: first.Incarnation, PrevRev: 1, Next: stale})[0]
 	require.ErrorIs(t, err, tracker.ErrConflict, "a write meant for the first card")
-	b.relayed(t, "c1")
-	events := b.events(t)
+	b.Relayed(t, "c1")
+	events := b.Events(t)
 	require.Equal(t, []string{"card.created c1", "card.deleted c1", "card.created c1"}, lines(events))
 	require.Nil(t, events[2].Before)
 	late := first.Clone()
 	late.Deleted = true
-	require.NoError(t, b.real.CardPendingRemove(ctx, tenant, []*tracker.Card{late}), "by a relay that read the first one")
-	card, err := b.board.CardGet(ctx, tenant, "c1")
+	require.NoError(t, b.Real.CardPendingRemove(ctx, Tenant, []*tracker.Card{late}), "by a relay that read the first one")
+	card, err := b.Board.CardGet(ctx, Tenant, "c1")
 	require.NoError(t, err)
 	require.Equal(t, second.Incarnation, card.Incarnation)
 
 	// A row that has used its label ends with its card, which nothing keeps.
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "ship-it", oneShot("ship-it"), func(s *trigger.Subscription) { s.ActiveFromSeq = 3 })
-	id := b.fired(t, "c2").ID
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "ship-it", OneShot("ship-it"), func(s *trigger.Subscription) { s.ActiveFromSeq = 3 })
+	id := b.Fired(t, "c2").ID
 	seen := 0
-	b.setCut(func(p string) error {
+	b.SetCut(func(p string) error {
 		if p == "EffectUpdate consume_marked:before" {
 			seen = 1
 		}
 		if seen > 0 {
-			return errCut
+			return ErrCut
 		}
 		return nil
 	})
-	_, err = b.attempt(t, id)
-	require.ErrorIs(t, err, errCut)
-	b.setCut(nil)
-	b.remove(t, "c2")
-	b.relayed(t, "c2")
-	_, err = tracker.CardGet(ctx, b.real, tenant, "c2")
+	_, err = b.Attempt(t, id)
+	require.ErrorIs(t, err, ErrCut)
+	b.SetCut(nil)
+	b.Remove(t, "c2")
+	b.Relayed(t, "c2")
+	_, err = tracker.CardGet(ctx, b.Real, Tenant, "c2")
 	require.ErrorIs(t, err, tracker.ErrNotFound)
-	_, err = b.attempt(t, id)
+	_, err = b.Attempt(t, id)
 	require.NoError(t, err)
-	require.Equal(t, trigger.OutcomeCardGone, b.row(t, id).Outcome)
+	require.Equal(t, trigger.OutcomeCardGone, b.Row(t, id).Outcome)
 }

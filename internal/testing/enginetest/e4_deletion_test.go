@@ -29,24 +29,24 @@ func TestE4_ACardMadeAgainDuringAnAttemptKeepsItsLabel(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		reached, madeAgain := make(chan struct{}), make(chan struct{})
-		r := newReplica(&beforeSpending{boardmem.New(), sync.OnceFunc(func() {
+		r := NewReplica(&beforeSpending{boardmem.New(), sync.OnceFunc(func() {
 			close(reached)
 			<-madeAgain
 		})}, "r1", (&launchCounts{}).bots)
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", shipIt, spendsLabel)
-		r.start(t)
-		r.card(t, tenant, "c", shipIt)
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel)
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "c", ShipIt)
 		<-reached
 		resume := r.paused(t, "bot") // so that the new card's row is not faster
-		pass(2 * time.Second)
-		_, err := r.Board.Delete(t.Context(), tenant, "c", mona)
+		Pass(2 * time.Second)
+		_, err := r.Board.Delete(t.Context(), Tenant, "c", Mona)
 		require.NoError(t, err)
-		r.card(t, tenant, "c", shipIt)
+		r.CreateCard(t, Tenant, "c", ShipIt)
 		close(madeAgain)
-		pass(time.Second)
+		Pass(time.Second)
 		resume()
-		pass(time.Minute)
+		Pass(time.Minute)
 		require.Equal(t, []trigger.Outcome{trigger.OutcomeCardGone, trigger.OutcomeLaunched}, r.outcomes(t)["s1"])
 	})
 }

@@ -12,30 +12,30 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-func (b *bundle) TestE5_AppendIsOnceAndRefusesOtherContent(t *testing.T) {
+func (b *Bundle) TestE5_AppendIsOnceAndRefusesOtherContent(t *testing.T) {
 	ctx := t.Context()
 	event := func(n int, payload string) trigger.Event {
-		return trigger.Event{TenantID: tenant, Source: trigger.SourceCustom, Payload: payload, BoardEvent: tracker.BoardEvent{
+		return trigger.Event{TenantID: Tenant, Source: trigger.SourceCustom, Payload: payload, BoardEvent: tracker.BoardEvent{
 			EID: fmt.Sprint("custom:", n), Kind: "custom.thing", CardID: "c1", BoardID: "b1", At: b.Now(),
 		}}
 	}
-	seqs, err := b.relay.Append(ctx, tenant, []trigger.Event{event(1, "{}"), event(2, "{}")}, time.Now())
+	seqs, err := b.Relay.Append(ctx, Tenant, []trigger.Event{event(1, "{}"), event(2, "{}")}, time.Now())
 	require.NoError(t, err)
 	require.Equal(t, map[string]int64{"custom:1": 1, "custom:2": 2}, seqs)
 	// Again, with one more; when it happened is no part of what it says.
 	again := event(2, "{}")
 	again.At = again.At.Add(time.Minute)
-	seqs, err = b.relay.Append(ctx, tenant, []trigger.Event{again, event(3, "{}")}, time.Now())
+	seqs, err = b.Relay.Append(ctx, Tenant, []trigger.Event{again, event(3, "{}")}, time.Now())
 	require.NoError(t, err)
 	require.Equal(t, map[string]int64{"custom:2": 2, "custom:3": 3}, seqs)
 	// The same id with other content is refused, the other event is in.
-	seqs, err = b.relay.Append(ctx, tenant, []trigger.Event{event(1, `{"n":1}`), event(4, "{}")}, time.Now())
+	seqs, err = b.Relay.Append(ctx, Tenant, []trigger.Event{event(1, `{"n":1}`), event(4, "{}")}, time.Now())
 	require.ErrorIs(t, err, trigger.ErrEventExists)
 	require.Equal(t, map[string]int64{"custom:1": 1, "custom:4": 4}, seqs)
-	events := b.events(t)
+	events := b.Events(t)
 	require.Len(t, events, 4)
 	require.Equal(t, "{}", events[0].Payload)
-	contiguous(t, b)
+	RequireContiguous(t, b)
 	// No source takes another's id, and none the board's.
 	for _, spoil := range []func(*trigger.Event){
 		func(e *trigger.Event) { e.EID = "board:1" },
@@ -47,28 +47,28 @@ func (b *bundle) TestE5_AppendIsOnceAndRefusesOtherContent(t *testing.T) {
 	} {
 		e := event(9, "{}")
 		spoil(&e)
-		_, err := b.relay.Append(ctx, tenant, []trigger.Event{e}, time.Now())
+		_, err := b.Relay.Append(ctx, Tenant, []trigger.Event{e}, time.Now())
 		require.Error(t, err)
 		require.NotErrorIs(t, err, trigger.ErrEventExists)
 	}
-	require.Len(t, b.events(t), 4)
+	require.Len(t, b.Events(t), 4)
 }
 
-func (b *bundle) TestE6_PayloadComesBackAsItCame(t *testing.T) {
+func (b *Bundle) TestE6_PayloadComesBackAsItCame(t *testing.T) {
 	ctx := t.Context()
 	raw := `{"a.b":1,"$c":9007199254740993,"":{"n":1.0}, "s":"é"}`
-	e := trigger.Event{TenantID: tenant, Seq: 1, Source: trigger.SourceCustom, BoardEvent: tracker.BoardEvent{EID: "custom:1"}, Payload: raw}
-	_, err := b.allocate(ctx, tenant, 1)
+	e := trigger.Event{TenantID: Tenant, Seq: 1, Source: trigger.SourceCustom, BoardEvent: tracker.BoardEvent{EID: "custom:1"}, Payload: raw}
+	_, err := b.Allocate(ctx, Tenant, 1)
 	require.NoError(t, err)
-	require.NoError(t, b.real.EventInsertMany(ctx, tenant, []trigger.Event{e}))
-	require.Equal(t, raw, b.events(t)[0].Payload)
+	require.NoError(t, b.Real.EventInsertMany(ctx, Tenant, []trigger.Event{e}))
+	require.Equal(t, raw, b.Events(t)[0].Payload)
 
-	_, err = b.board.Change(ctx, tenant, "big", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	_, err = b.Board.Change(ctx, Tenant, "big", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		return &tracker.Card{Title: "t", Body: strings.Repeat("x", tracker.BodyMaxBytes+1)}, nil, nil
 	})
 	var fe *tracker.FieldError
 	require.ErrorAs(t, err, &fe)
 	require.Equal(t, "body", fe.Field)
-	_, err = tracker.CardGet(ctx, b.real, tenant, "big")
+	_, err = tracker.CardGet(ctx, b.Real, Tenant, "big")
 	require.ErrorIs(t, err, tracker.ErrNotFound)
 }

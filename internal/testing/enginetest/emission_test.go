@@ -37,17 +37,17 @@ func (s *hooked) EventSeqsByEID(ctx context.Context, tenantID string, eids []str
 // card, does not emit the card's event a second time.
 func TestE2_RelayThatStoodStillEmitsNothingTwice(t *testing.T) {
 	launched := 0
-	virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		launched++
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
+	}, func(t *testing.T, r *Replica) {
 		ctx := t.Context()
-		mem := r.store.(*boardmem.Store)
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.start(t)
-		_, err := r.Board.Change(ctx, tenant, "c1", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-			return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "t", Labels: []string{"bug"}}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: mona}, nil
+		mem := r.Store.(*boardmem.Store)
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartCore(t)
+		_, err := r.Board.Change(ctx, Tenant, "c1", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "t", Labels: []string{"bug"}}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: Mona}, nil
 		})
 		require.NoError(t, err)
 
@@ -60,22 +60,22 @@ func TestE2_RelayThatStoodStillEmitsNothingTwice(t *testing.T) {
 		}}
 		done := make(chan error)
 		go func() {
-			_, err := (&engine.Relay{Cards: still, Log: still, Heads: still, Logger: r.Tail.Logger}).Card(ctx, tenant, "c1")
+			_, err := (&engine.Relay{Cards: still, Log: still, Heads: still, Logger: r.Tail.Logger}).Card(ctx, Tenant, "c1")
 			done <- err
 		}()
-		pass(time.Second)
-		_, err = r.Board.Relay.Card(ctx, tenant, "c1")
+		Pass(time.Second)
+		_, err = r.Board.Relay.Card(ctx, Tenant, "c1")
 		require.NoError(t, err)
-		pass(2 * engine.RetentionMin)
+		Pass(2 * engine.RetentionMin)
 		janitor := &engine.Janitor{
 			Cards: mem, Log: mem, Heads: mem, Outbox: mem, Clock: mem, Logger: r.Tail.Logger, Events: engine.RetentionMin, Rows: engine.RetentionMin,
 		}
 		require.NoError(t, janitor.Clean(ctx))
-		events, err := mem.EventRefs(ctx, tenant, 0, 10, 10)
+		events, err := mem.EventRefs(ctx, Tenant, 0, 10, 10)
 		require.NoError(t, err)
 		require.Empty(t, events, "the event's retention is over")
 		require.NoError(t, <-done)
-		pass(time.Minute)
+		Pass(time.Minute)
 		require.Equal(t, 1, launched)
 	})
 }
@@ -99,43 +99,43 @@ func (s *slowOutbox) EffectsUnannounced(ctx context.Context, due time.Time, limi
 // a failed row, does not announce it a second time.
 func TestE2_AnnouncerThatStoodStillTellsNothingTwice(t *testing.T) {
 	told := 0
-	virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 		if strings.HasSuffix(r.Bot.URL, "/pager") {
 			told++
 			return trigger.Launched{}, nil
 		}
 		return trigger.Launched{}, &trigger.LaunchError{Message: "no", Permanent: true, Definite: true}
-	}, func(t *testing.T, r *replica) {
+	}, func(t *testing.T, r *Replica) {
 		ctx := t.Context()
-		mem := r.store.(*boardmem.Store)
-		r.bot(t, tenant, "bot")
-		r.bot(t, tenant, "pager")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.subscribe(t, tenant, "s2", "pager", "bug", func(s *trigger.Subscription) {
+		mem := r.Store.(*boardmem.Store)
+		r.Bot(t, Tenant, "bot")
+		r.Bot(t, Tenant, "pager")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.Subscribe(t, Tenant, "s2", "pager", "bug", func(s *trigger.Subscription) {
 			s.On, s.If = trigger.EventFilter{Kinds: []tracker.Kind{trigger.KindEffectFailed}}, trigger.Conditions{}
 		})
-		r.start(t)
-		r.card(t, tenant, "c1", "bug")
-		pass(time.Minute)
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(time.Minute)
 
 		still := &engine.Announcer{Runs: r.Runs, Outbox: &slowOutbox{Store: mem}, Relay: r.Board.Relay, Clock: mem, Logger: r.Tail.Logger}
 		done := make(chan error)
 		go func() { done <- still.Announce(ctx, mem.Now()) }()
-		pass(time.Second)
+		Pass(time.Second)
 		other := &engine.Announcer{Runs: r.Runs, Outbox: mem, Relay: r.Board.Relay, Clock: mem, Logger: r.Tail.Logger}
 		require.NoError(t, other.Announce(ctx, mem.Now()))
-		pass(2 * engine.RetentionMin)
+		Pass(2 * engine.RetentionMin)
 		require.Equal(t, 1, told)
 		janitor := &engine.Janitor{
 			Cards: mem, Log: mem, Heads: mem, Outbox: mem, Clock: mem, Logger: r.Tail.Logger, Events: engine.RetentionMin, Rows: engine.RetentionMin,
 		}
 		require.NoError(t, janitor.Clean(ctx))
-		events, err := mem.EventRefs(ctx, tenant, 0, 10, 10)
+		events, err := mem.EventRefs(ctx, Tenant, 0, 10, 10)
 		require.NoError(t, err)
 		require.Empty(t, events, "the events' retention is over")
 
 		err = <-done
-		pass(time.Minute)
+		Pass(time.Minute)
 		require.Equal(t, 1, told)
 		require.ErrorContains(t, err, "read it again")
 	})
@@ -144,21 +144,21 @@ func TestE2_AnnouncerThatStoodStillTellsNothingTwice(t *testing.T) {
 // Tenants that need a feature of a newer version, after a rollback, don't keep
 // others from being drained, however many there are.
 func TestT6_TenantsOfANewerVersionHideNobody(t *testing.T) {
-	virtual(t, accepts, func(t *testing.T, r *replica) {
+	Virtual(t, accepts, func(t *testing.T, r *Replica) {
 		r.Board.Relay.Wake = nil // all was relayed by another replica
 		for i := range 350 {
 			id := fmt.Sprintf("newer-%03d", i)
-			require.NoError(t, r.store.Subscriptions().Save(t.Context(), &trigger.Subscription{
+			require.NoError(t, r.Store.Subscriptions().Save(t.Context(), &trigger.Subscription{
 				TenantID: id, ID: "s1", Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{BotID: "bot", If: trigger.Conditions{LabelsAll: []string{"bug"}}},
 				Requires: []string{"a-feature-of-the-next-version"},
 			}))
-			r.card(t, id, "c1", "bug")
+			r.CreateCard(t, id, "c1", "bug")
 		}
-		pass(time.Second)
-		r.card(t, tenant, "c1", "bug")
-		r.start(t)
-		pass(10 * time.Second)
-		head, err := r.store.HeadGet(t.Context(), tenant)
+		Pass(time.Second)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		r.StartCore(t)
+		Pass(10 * time.Second)
+		head, err := r.Store.HeadGet(t.Context(), Tenant)
 		require.NoError(t, err)
 		require.Equal(t, head.Seq, head.Cursor)
 	})
@@ -170,24 +170,24 @@ func TestE4_NothingKeepsTheTombstoneOfAFailedOneShot(t *testing.T) {
 	bot := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		return trigger.Launched{}, &trigger.LaunchError{Message: "gone", Permanent: true}
 	}
-	virtual(t, bot, func(t *testing.T, r *replica) {
+	Virtual(t, bot, func(t *testing.T, r *Replica) {
 		ctx := t.Context()
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", shipIt, spendsLabel)
-		r.start(t)
-		r.card(t, tenant, "c1", shipIt)
-		pass(time.Minute)
-		require.Equal(t, trigger.StateFailed, r.rows(t, tenant)[0].State)
-		_, err := r.Board.Delete(ctx, tenant, "c1", mona)
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel)
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "c1", ShipIt)
+		Pass(time.Minute)
+		require.Equal(t, trigger.StateFailed, r.Rows(t, Tenant)[0].State)
+		_, err := r.Board.Delete(ctx, Tenant, "c1", Mona)
 		require.NoError(t, err)
-		sweeper := &engine.Sweeper{Cards: r.store, Relay: r.Board.Relay, Clock: r.store}
+		sweeper := &engine.Sweeper{Cards: r.Store, Relay: r.Board.Relay, Clock: r.Store}
 		for _, want := range []int{1, 0} {
-			pass(time.Minute)
+			Pass(time.Minute)
 			n, err := sweeper.Sweep(ctx)
 			require.NoError(t, err)
 			require.Equal(t, want, n)
 		}
-		_, err = tracker.CardGet(ctx, r.store, tenant, "c1")
+		_, err = tracker.CardGet(ctx, r.Store, Tenant, "c1")
 		require.ErrorIs(t, err, tracker.ErrNotFound)
 	})
 }
@@ -242,30 +242,30 @@ func TestE1_StaleReadsAfterAFailover(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ctx := t.Context()
 				store := &failover{Store: boardmem.New()}
-				others := newReplica(store.Store, "r2", accepts)
-				others.card(t, tenant, "c1")
-				older, err := tracker.CardGet(ctx, store, tenant, "c1")
+				others := NewReplica(store.Store, "r2", accepts)
+				others.CreateCard(t, Tenant, "c1")
+				older, err := tracker.CardGet(ctx, store, Tenant, "c1")
 				require.NoError(t, err)
 				retitle := func(to string) tracker.Changer {
 					return func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 						card.Title += to
-						return card, &tracker.BoardEvent{Kind: tracker.KindEdited, Actor: mona}, nil
+						return card, &tracker.BoardEvent{Kind: tracker.KindEdited, Actor: Mona}, nil
 					}
 				}
-				others.change(t, tenant, "c1", retitle("."))
+				others.Change(t, Tenant, "c1", retitle("."))
 
 				store.lost = func() {
 					if stale == "card" {
 						store.oldCard = older
 						return
 					}
-					others.change(t, tenant, "c1", retitle(".")) // the log alone tells of the lost write
+					others.Change(t, Tenant, "c1", retitle(".")) // the log alone tells of the lost write
 					store.oldLog = true
 				}
 				board := &engine.Board{Cards: store, Log: store, Clock: store, Relay: others.Board.Relay}
-				_, err = board.Change(ctx, tenant, "c1", retitle("!"))
+				_, err = board.Change(ctx, Tenant, "c1", retitle("!"))
 				require.NoError(t, err)
-				card, err := tracker.CardGet(ctx, store, tenant, "c1")
+				card, err := tracker.CardGet(ctx, store, Tenant, "c1")
 				require.NoError(t, err)
 				require.Equal(t, 1, strings.Count(card.Title, "!"), card.Title)
 			})

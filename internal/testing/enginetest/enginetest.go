@@ -1,7 +1,9 @@
-// Package enginetest holds scenarios of the engine: board, relay, tail, worker
-// and sweepers together. Those about emission, crashes and take-overs are
-// methods of bundle and run on every store; the others are ordinary tests on the
-// embedded one. What a store must do by itself is in pkg/trigger/storetest.
+// Package enginetest has the scenarios of the whole engine, and the harness that the tests of its parts share.
+// Scenarios about emission, crashes and takeovers are methods of Bundle and run on every store; the others are
+// ordinary tests on the embedded one. What a store must do by itself is in pkg/trigger/storetest.
+//
+// A test starts with Embedded to call the engine's parts step by step, or with Virtual to run their loops in
+// virtual time.
 package enginetest
 
 import (
@@ -15,7 +17,7 @@ import (
 // closed by the test's clean-up; each test gets its own.
 func Run(t *testing.T, open func(t *testing.T) trigger.Store) {
 	t.Helper()
-	storetest.Methods(t, func(t *testing.T) *bundle {
+	storetest.Methods(t, func(t *testing.T) *Bundle {
 		t.Helper()
 		b := newBundle(t, open(t))
 		b.open = open

@@ -116,66 +116,66 @@ func (s *electing) LaneMarkMany(ctx context.Context, marks []trigger.LaneMark) e
 }
 
 // pending stores launches of bot for two cards, before the replica starts.
-func pending(t *testing.T, r *replica, with ...func(*trigger.Subscription)) {
+func pending(t *testing.T, r *Replica, with ...func(*trigger.Subscription)) {
 	t.Helper()
-	r.subscribe(t, tenant, "s1", "bot", "bug", with...)
-	r.card(t, tenant, "c1", "bug")
-	r.card(t, tenant, "c2", "bug")
-	r.drain(t, tenant)
+	r.Subscribe(t, Tenant, "s1", "bot", "bug", with...)
+	r.CreateCard(t, Tenant, "c1", "bug")
+	r.CreateCard(t, Tenant, "c2", "bug")
+	r.Drain(t, Tenant)
 }
 
 // Whatever write a failover interrupts, the launches of a healthy replica go out once, soon after the election.
 func TestW4_AFailoverDelaysNoLaunchByALease(t *testing.T) {
 	t.Parallel()
-	claims := func(t *testing.T, r *replica, fail func()) {
+	claims := func(t *testing.T, r *Replica, fail func()) {
 		pending(t, r)
 		fail()
-		r.start(t)
+		r.StartCore(t)
 	}
 	for _, c := range []struct {
 		name, after string
 		want        map[string]int
-		story       func(t *testing.T, r *replica, fail func())
+		story       func(t *testing.T, r *Replica, fail func())
 	}{
 		{"a claim", "claim", map[string]int{"s1": 2}, claims},
 		{"a claim of which one row is seen", "partly seen claim", map[string]int{"s1": 2}, claims},
-		{"a claim of a slot", "claim", map[string]int{"s1": 2}, func(t *testing.T, r *replica, fail func()) {
-			r.reporting(t, "limited", func(b *trigger.BotSpec) { b.RunningMax = 2 })
+		{"a claim of a slot", "claim", map[string]int{"s1": 2}, func(t *testing.T, r *Replica, fail func()) {
+			r.ReportingBot(t, "limited", func(b *trigger.BotSpec) { b.RunningMax = 2 })
 			pending(t, r, func(s *trigger.Subscription) { s.BotID = "limited" })
 			fail()
-			r.start(t)
+			r.StartCore(t)
 		}},
-		{"a preclaim", "preclaim", map[string]int{"s1": 1}, func(t *testing.T, r *replica, fail func()) {
-			r.subscribe(t, tenant, "s1", "bot", "bug")
-			r.start(t)
-			pass(time.Second)
+		{"a preclaim", "preclaim", map[string]int{"s1": 1}, func(t *testing.T, r *Replica, fail func()) {
+			r.Subscribe(t, Tenant, "s1", "bot", "bug")
+			r.StartCore(t)
+			Pass(time.Second)
 			fail()
-			r.card(t, tenant, "c1", "bug")
+			r.CreateCard(t, Tenant, "c1", "bug")
 		}},
-		{"a takeover", "reclaim", map[string]int{"s1": 1}, func(t *testing.T, r *replica, fail func()) {
-			r.subscribe(t, tenant, "s1", "bot", "bug")
-			r.card(t, tenant, "c1", "bug")
-			r.drain(t, tenant)
-			r.abandon(t, tenant, "bot")
-			pass(engine.LeaseDefault)
+		{"a takeover", "reclaim", map[string]int{"s1": 1}, func(t *testing.T, r *Replica, fail func()) {
+			r.Subscribe(t, Tenant, "s1", "bot", "bug")
+			r.CreateCard(t, Tenant, "c1", "bug")
+			r.Drain(t, Tenant)
+			r.abandon(t, Tenant, "bot")
+			Pass(engine.LeaseDefault)
 			fail()
-			r.start(t)
+			r.StartCore(t)
 		}},
-		{"the attempt at an old launch", "seen claim", map[string]int{"s1": 2}, func(t *testing.T, r *replica, fail func()) {
-			pending(t, r, spendsLabel)
-			pass(30 * time.Minute)
+		{"the attempt at an old launch", "seen claim", map[string]int{"s1": 2}, func(t *testing.T, r *Replica, fail func()) {
+			pending(t, r, ConsumesLabel)
+			Pass(30 * time.Minute)
 			fail()
-			r.start(t)
+			r.StartCore(t)
 		}},
-		{"the end of a better-ranked launch", "settle", map[string]int{"second": 1}, func(t *testing.T, r *replica, fail func()) {
-			r.bot(t, tenant, "away")
-			r.subscribe(t, tenant, "first", "away", shipIt, spendsLabel)
-			r.subscribe(t, tenant, "second", "bot", shipIt, spendsLabel, ranked(1))
+		{"the end of a better-ranked launch", "settle", map[string]int{"second": 1}, func(t *testing.T, r *Replica, fail func()) {
+			r.Bot(t, Tenant, "away")
+			r.Subscribe(t, Tenant, "first", "away", ShipIt, ConsumesLabel)
+			r.Subscribe(t, Tenant, "second", "bot", ShipIt, ConsumesLabel, Ranked(1))
 			resume := r.paused(t, "away")
-			r.start(t)
-			r.card(t, tenant, "c", shipIt)
-			pass(10 * time.Second)
-			require.NoError(t, r.store.Bots().Delete(t.Context(), tenant, "away", 1))
+			r.StartCore(t)
+			r.CreateCard(t, Tenant, "c", ShipIt)
+			Pass(10 * time.Second)
+			require.NoError(t, r.Store.Bots().Delete(t.Context(), Tenant, "away", 1))
 			fail()
 			resume()
 		}},
@@ -186,14 +186,14 @@ func TestW4_AFailoverDelaysNoLaunchByALease(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					store := &electing{Store: boardmem.New()}
 					launched := &launchCounts{}
-					r := newReplica(store, "r1", launched.bots)
-					r.bot(t, tenant, "bot")
+					r := NewReplica(store, "r1", launched.bots)
+					r.Bot(t, Tenant, "bot")
 					c.story(t, r, func() { store.failAfter(c.after, lasts) })
-					pass(10 * time.Second)
+					Pass(10 * time.Second)
 					require.True(t, store.down(), "the primary has failed")
-					pass(time.Until(store.election()) + 15*time.Second)
+					Pass(time.Until(store.election()) + 15*time.Second)
 					launched.require(t, c.want)
-					pass(3 * engine.LeaseDefault)
+					Pass(3 * engine.LeaseDefault)
 					launched.require(t, c.want)
 				})
 			})
@@ -206,12 +206,12 @@ func TestW4_ARepeatedFetchSurvivesAFailover(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		store := &electing{Store: boardmem.New()}
-		r := newReplica(store, "r1", acceptsAll)
-		bot := &trigger.Bot{TenantID: tenant, ID: "bot", Revision: 1, BotSpec: trigger.BotSpec{Kind: trigger.BotPull}}
+		r := NewReplica(store, "r1", AcceptsAll)
+		bot := &trigger.Bot{TenantID: Tenant, ID: "bot", Revision: 1, BotSpec: trigger.BotSpec{Kind: trigger.BotPull}}
 		require.NoError(t, store.Bots().Save(t.Context(), bot))
 		pending(t, r)
-		r.start(t)
-		pass(time.Second)
+		r.StartCore(t)
+		Pass(time.Second)
 		store.failAfter("claim", 12*time.Second)
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		defer cancel()
@@ -222,6 +222,6 @@ func TestW4_ARepeatedFetchSurvivesAFailover(t *testing.T) {
 		got, err := r.Worker.Fetch(ctx, bot, fetch)
 		require.NoError(t, err)
 		require.Len(t, got, 1)
-		require.Equal(t, 1, r.in(t, trigger.StateClaimed), "it gets the launch that it had claimed, not another one")
+		require.Equal(t, 1, r.Count(t, trigger.StateClaimed), "it gets the launch that it had claimed, not another one")
 	})
 }

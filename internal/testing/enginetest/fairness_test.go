@@ -34,7 +34,7 @@ func TestW9_HangingBotsDoNotHoldUpOthers(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			var mu sync.Mutex
 			changed, waits := make(map[string]time.Time), []time.Duration(nil)
-			virtual(t, func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+			Virtual(t, func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 				if strings.Contains(r.Bot.URL, "hangs") {
 					select {
 					case <-time.After(30 * time.Second):
@@ -46,31 +46,31 @@ func TestW9_HangingBotsDoNotHoldUpOthers(t *testing.T) {
 				defer mu.Unlock()
 				waits = append(waits, time.Since(changed[strings.SplitN(r.Body, "card-of-healthy-", 2)[1][:3]]))
 				return trigger.Launched{}, nil
-			}, func(t *testing.T, r *replica) {
+			}, func(t *testing.T, r *Replica) {
 				for i := range c.tenants {
 					tenant := fmt.Sprint("hangs-", i)
 					for j := range c.bots {
 						bot := fmt.Sprint("hangs-", j)
-						r.bot(t, tenant, bot)
-						r.subscribe(t, tenant, bot, bot, "bug")
+						r.Bot(t, tenant, bot)
+						r.Subscribe(t, tenant, bot, bot, "bug")
 					}
 					for n := range 60 {
-						r.card(t, tenant, fmt.Sprint("c", n), "bug")
+						r.CreateCard(t, tenant, fmt.Sprint("c", n), "bug")
 					}
 				}
-				r.bot(t, c.healthy, "fine")
-				r.subscribe(t, c.healthy, "fine", "fine", "fine")
-				r.start(t)
+				r.Bot(t, c.healthy, "fine")
+				r.Subscribe(t, c.healthy, "fine", "fine", "fine")
+				r.StartCore(t)
 				time.Sleep(c.after + 10*time.Millisecond)
 				for i := range 60 {
 					id := fmt.Sprintf("%03d", i)
 					mu.Lock()
 					changed[id] = time.Now()
 					mu.Unlock()
-					r.card(t, c.healthy, "card-of-healthy-"+id, "fine")
+					r.CreateCard(t, c.healthy, "card-of-healthy-"+id, "fine")
 					time.Sleep(1310 * time.Millisecond)
 				}
-				pass(time.Minute)
+				Pass(time.Minute)
 				require.Len(t, waits, 60)
 				for _, w := range waits {
 					require.Less(t, w, time.Second)
@@ -89,34 +89,34 @@ func TestW9_LargeLaunchesOfOneTenantLeaveRoom(t *testing.T) {
 		t.Run("a healthy bot of tenant "+healthy, func(t *testing.T) {
 			var waits []time.Duration
 			var launched chan struct{} // of the scenario's virtual time
-			virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+			Virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 				if strings.Contains(r.Bot.URL, "slow") {
 					time.Sleep(29 * time.Second)
 				} else {
 					launched <- struct{}{}
 				}
 				return trigger.Launched{}, nil
-			}, func(t *testing.T, r *replica) {
+			}, func(t *testing.T, r *Replica) {
 				launched = make(chan struct{}, 1)
-				r.bot(t, healthy, "fine")
-				r.subscribe(t, healthy, "fine", "fine", "fine")
-				r.start(t)
+				r.Bot(t, healthy, "fine")
+				r.Subscribe(t, healthy, "fine", "fine", "fine")
+				r.StartCore(t)
 				body := strings.Repeat("b", 250<<10)
 				for i := range 34 {
 					bot := fmt.Sprint("slow-", i)
-					r.bot(t, "large", bot)
-					r.subscribe(t, "large", bot, bot, bot)
+					r.Bot(t, "large", bot)
+					r.Subscribe(t, "large", bot, bot, bot)
 					for n := range 24 {
-						r.change(t, "large", fmt.Sprint(bot, "-", n), func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+						r.Change(t, "large", fmt.Sprint(bot, "-", n), func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 							return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "t", Body: body, Labels: []string{bot}},
-								&tracker.BoardEvent{Kind: tracker.KindCreated, Actor: mona, ToColumn: "open"}, nil
+								&tracker.BoardEvent{Kind: tracker.KindCreated, Actor: Mona, ToColumn: "open"}, nil
 						})
 					}
 					time.Sleep(510 * time.Millisecond)
 				}
 				for i := range 30 {
 					changed := time.Now()
-					r.card(t, healthy, fmt.Sprint("healthy-", i), "fine")
+					r.CreateCard(t, healthy, fmt.Sprint("healthy-", i), "fine")
 					<-launched
 					waits = append(waits, time.Since(changed))
 					time.Sleep(1310 * time.Millisecond)
@@ -143,7 +143,7 @@ func TestW9_ABurstBesideHangingBots(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			var mu sync.Mutex
 			var began []time.Time
-			virtual(t, func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+			Virtual(t, func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 				if strings.Contains(r.Bot.URL, "hangs") {
 					select {
 					case <-time.After(time.Minute):
@@ -156,31 +156,31 @@ func TestW9_ABurstBesideHangingBots(t *testing.T) {
 				mu.Unlock()
 				time.Sleep(300 * time.Millisecond)
 				return trigger.Launched{}, nil
-			}, func(t *testing.T, r *replica) {
-				r.bot(t, c.healthy, "fine")
-				r.subscribe(t, c.healthy, "fine", "fine", "fine", func(s *trigger.Subscription) { s.MaxPerMinute = new(int) })
-				r.start(t)
+			}, func(t *testing.T, r *Replica) {
+				r.Bot(t, c.healthy, "fine")
+				r.Subscribe(t, c.healthy, "fine", "fine", "fine", func(s *trigger.Subscription) { s.MaxPerMinute = new(int) })
+				r.StartCore(t)
 				for i := range 10 {
-					r.card(t, c.healthy, fmt.Sprint("before-", i), "fine")
+					r.CreateCard(t, c.healthy, fmt.Sprint("before-", i), "fine")
 					time.Sleep(100 * time.Millisecond)
 				}
 				for i, bots := range c.bots {
 					tenant := fmt.Sprint("hangs-", i)
 					for j := range bots {
 						bot := fmt.Sprint("hangs-", j)
-						r.bot(t, tenant, bot)
-						r.subscribe(t, tenant, bot, bot, "bug")
+						r.Bot(t, tenant, bot)
+						r.Subscribe(t, tenant, bot, bot, "bug")
 					}
 					for n := range 30 {
-						r.card(t, tenant, fmt.Sprint("c", n), "bug")
+						r.CreateCard(t, tenant, fmt.Sprint("c", n), "bug")
 					}
 					time.Sleep(time.Duration(bots*24/56+2) * time.Second)
 				}
 				at := time.Now()
 				for i := range 100 {
-					r.card(t, c.healthy, fmt.Sprint("burst-", i), "fine")
+					r.CreateCard(t, c.healthy, fmt.Sprint("burst-", i), "fine")
 				}
-				pass(20 * time.Second)
+				Pass(20 * time.Second)
 				mu.Lock()
 				defer mu.Unlock()
 				require.Len(t, began, 110)
@@ -194,26 +194,26 @@ func TestW9_ABurstBesideHangingBots(t *testing.T) {
 // there are places. Launches of another tenant begin within a second (W9).
 func TestW9_MoreLargeLaunchesThanPlaces(t *testing.T) {
 	var launched chan struct{} // of the scenario's virtual time
-	virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 		if strings.Contains(r.Bot.URL, "slow") {
 			time.Sleep(29 * time.Second)
 		} else {
 			launched <- struct{}{}
 		}
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
+	}, func(t *testing.T, r *Replica) {
 		launched = make(chan struct{}, 1)
-		r.bot(t, "other", "fine")
-		r.subscribe(t, "other", "fine", "fine", "fine")
-		r.start(t)
+		r.Bot(t, "other", "fine")
+		r.Subscribe(t, "other", "fine", "fine", "fine")
+		r.StartCore(t)
 		body := strings.Repeat("<", 250<<10) // sent as six characters each
 		send := func(bot string, n int) {
-			r.bot(t, "large", bot)
-			r.subscribe(t, "large", bot, bot, bot)
+			r.Bot(t, "large", bot)
+			r.Subscribe(t, "large", bot, bot, bot)
 			for i := range n {
-				r.change(t, "large", fmt.Sprint(bot, "-", i), func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+				r.Change(t, "large", fmt.Sprint(bot, "-", i), func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 					return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "t", Body: body, Labels: []string{bot}},
-						&tracker.BoardEvent{Kind: tracker.KindCreated, Actor: mona, ToColumn: "open"}, nil
+						&tracker.BoardEvent{Kind: tracker.KindCreated, Actor: Mona, ToColumn: "open"}, nil
 				})
 			}
 		}
@@ -226,7 +226,7 @@ func TestW9_MoreLargeLaunchesThanPlaces(t *testing.T) {
 		time.Sleep(1500 * time.Millisecond)
 		for i := range 5 {
 			changed := time.Now()
-			r.card(t, "other", fmt.Sprint("healthy-", i), "fine")
+			r.CreateCard(t, "other", fmt.Sprint("healthy-", i), "fine")
 			<-launched
 			require.Less(t, time.Since(changed), time.Second)
 			time.Sleep(1310 * time.Millisecond)
@@ -242,7 +242,7 @@ func TestW5_ARetryIsNotHeldUpByNewRows(t *testing.T) {
 	overtakenBy := make(map[string]int)
 	retried := 0
 	card := regexp.MustCompile(`"((before|fails|new)-\d+)"`)
-	virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 		id := card.FindStringSubmatch(r.Body)[1]
 		mu.Lock()
 		_, again := due[id]
@@ -261,7 +261,7 @@ func TestW5_ARetryIsNotHeldUpByNewRows(t *testing.T) {
 		}
 		time.Sleep(40 * time.Millisecond)
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
+	}, func(t *testing.T, r *Replica) {
 		r.Worker.Slots, r.Worker.RetryBase = 8, 4*time.Second
 		r.Worker.Settled = func(row trigger.Effect, s trigger.Settle) {
 			if s.Error != nil {
@@ -270,14 +270,14 @@ func TestW5_ARetryIsNotHeldUpByNewRows(t *testing.T) {
 				mu.Unlock()
 			}
 		}
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.MaxPerMinute = new(int) })
-		r.start(t)
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.MaxPerMinute = new(int) })
+		r.StartCore(t)
 		add := func(id string) {
 			mu.Lock()
 			made[id] = time.Now()
 			mu.Unlock()
-			r.card(t, tenant, id, "bug")
+			r.CreateCard(t, Tenant, id, "bug")
 		}
 		for i := range 20 {
 			add(fmt.Sprint("before-", i))
@@ -305,7 +305,7 @@ func TestW5_ARetryIsNotHeldUpByNewRows(t *testing.T) {
 func TestW6_QueuedRowsSeeADisabledSubscription(t *testing.T) {
 	var mu sync.Mutex
 	var began []time.Time
-	virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		mu.Lock()
 		began = append(began, time.Now())
 		n := len(began)
@@ -314,23 +314,23 @@ func TestW6_QueuedRowsSeeADisabledSubscription(t *testing.T) {
 			time.Sleep(300 * time.Millisecond)
 		}
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+	}, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		for i := range 90 {
-			r.card(t, tenant, fmt.Sprint("c", i), "bug")
+			r.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
 		}
-		r.drain(t, tenant)
+		r.Drain(t, Tenant)
 		require.NoError(t, r.Worker.Start(context.WithoutCancel(t.Context())))
 		defer r.Worker.Stop()
-		pass(10 * time.Millisecond)
+		Pass(10 * time.Millisecond)
 		require.Positive(t, r.Worker.Gauges().Queued)
-		sub, err := r.store.Subscriptions().Get(t.Context(), tenant, "s1")
+		sub, err := r.Store.Subscriptions().Get(t.Context(), Tenant, "s1")
 		require.NoError(t, err)
 		sub.Disabled, sub.Revision = true, sub.Revision+1
-		require.NoError(t, r.store.Subscriptions().Save(t.Context(), sub))
+		require.NoError(t, r.Store.Subscriptions().Save(t.Context(), sub))
 		disabled := time.Now()
-		pass(time.Minute)
+		Pass(time.Minute)
 		for _, at := range began {
 			require.Less(t, at.Sub(disabled), 250*time.Millisecond)
 		}

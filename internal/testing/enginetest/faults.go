@@ -16,9 +16,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// faults is a store whose durable writes can be cut: before, as a write that
+// Faults is a store whose durable writes can be cut: before, as a write that
 // never reached the store, or after, as one whose answer was lost.
-type faults struct {
+type Faults struct {
 	trigger.Store
 	mu sync.Mutex
 	// cut is asked at each point, "op:before" and "op:after"; the error it
@@ -33,27 +33,27 @@ type faults struct {
 	holdCardWrite func(apply func() error) error
 	// hidden seqs are in the log and can't be read yet.
 	hidden map[int64]bool
-	// dead: the process's view has ended, it reads nothing more either.
-	dead bool
-	// shift is how far the engine's clock runs ahead of the store's.
-	shift time.Duration
+	// Dead: the process's view has ended, it reads nothing more either.
+	Dead bool
+	// Shift is how far the engine's clock runs ahead of the store's.
+	Shift time.Duration
 }
 
 // Now is the database's time as the engine is told it.
-func (f *faults) Now() time.Time {
+func (f *Faults) Now() time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.Store.Now().Add(f.shift)
+	return f.Store.Now().Add(f.Shift)
 }
 
-// pass lets time pass.
-func (f *faults) pass(d time.Duration) {
+// Pass lets time pass.
+func (f *Faults) Pass(d time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.shift += d
+	f.Shift += d
 }
 
-func (f *faults) EventList(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
+func (f *Faults) EventList(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
 	if err := f.at("EventList:before"); err != nil {
 		return nil, err
 	}
@@ -61,25 +61,28 @@ func (f *faults) EventList(ctx context.Context, tenantID string, after, upTo int
 	return slices.DeleteFunc(events, func(e trigger.Event) bool { return f.hidden[e.Seq] }), err
 }
 
-var errCut = errors.New("cut")
+// ErrCut is the error of a call that a test has cut.
+var ErrCut = errors.New("cut")
 
-func (f *faults) setCut(cut func(point string) error) {
+// SetCut sets the function that decides which calls fail.
+func (f *Faults) SetCut(cut func(point string) error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.cut = cut
 }
 
-func (f *faults) setHook(hook func(op string)) {
+// SetHook sets the function that runs before each write.
+func (f *Faults) SetHook(hook func(op string)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.hook = hook
 }
 
-func (f *faults) at(point string) error {
+func (f *Faults) at(point string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.dead {
-		return errCut
+	if f.Dead {
+		return ErrCut
 	}
 	if f.cut == nil {
 		return nil
@@ -87,7 +90,7 @@ func (f *faults) at(point string) error {
 	return f.cut(point)
 }
 
-func (f *faults) write(op string, do func() error) error {
+func (f *Faults) write(op string, do func() error) error {
 	f.mu.Lock()
 	hook := f.hook
 	f.mu.Unlock()
@@ -103,8 +106,8 @@ func (f *faults) write(op string, do func() error) error {
 	return f.at(op + ":after")
 }
 
-// mustInject fails the test at its end if the cut never failed a call.
-func mustInject(t *testing.T, what string, cut func(string) error) func(string) error {
+// MustInject fails the test at its end if the cut never failed a call.
+func MustInject(t *testing.T, what string, cut func(string) error) func(string) error {
 	t.Helper()
 	var injected atomic.Bool
 	t.Cleanup(func() {
@@ -121,8 +124,8 @@ func mustInject(t *testing.T, what string, cut func(string) error) func(string) 
 	}
 }
 
-// failOnce fails one point once.
-func failOnce(t *testing.T, point string) func(string) error {
+// FailOnce fails one point once.
+func FailOnce(t *testing.T, point string) func(string) error {
 	t.Helper()
 	return failTimes(t, point, 1)
 }
@@ -135,22 +138,22 @@ func failMark(t *testing.T) func(string) error {
 
 func failTimes(t *testing.T, point string, n int) func(string) error {
 	t.Helper()
-	return mustInject(t, point, func(p string) error {
+	return MustInject(t, point, func(p string) error {
 		if p != point || n == 0 {
 			return nil
 		}
 		n--
-		return errCut
+		return ErrCut
 	})
 }
 
-// dieAt lets n points pass and fails every one from then on: the process's
+// DieAt lets n points pass and fails every one from then on: the process's
 // view ends, the store's stays. It counts the points in *seen. Callers raise n until it is past
 // the last point, so only the first point must exist.
-func dieAt(t *testing.T, n int, seen *int) func(string) error {
+func DieAt(t *testing.T, n int, seen *int) func(string) error {
 	t.Helper()
 	if n == 0 {
-		return mustInject(t, "the first step", failAfter(n, seen))
+		return MustInject(t, "the first step", failAfter(n, seen))
 	}
 	return failAfter(n, seen)
 }
@@ -159,43 +162,43 @@ func failAfter(n int, seen *int) func(string) error {
 	return func(string) error {
 		*seen++
 		if *seen > n {
-			return errCut
+			return ErrCut
 		}
 		return nil
 	}
 }
 
 // kill ends the process's view; the store's stays.
-func (f *faults) kill() {
+func (f *Faults) kill() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.dead = true
+	f.Dead = true
 }
 
-// read is a read that a dead process does not make.
-func read[T any](f *faults, do func() (T, error)) (T, error) {
+// UnlessDead is a read that a dead process does not make.
+func UnlessDead[T any](f *Faults, do func() (T, error)) (T, error) {
 	f.mu.Lock()
-	dead := f.dead
+	dead := f.Dead
 	f.mu.Unlock()
 	if dead {
-		return *new(T), errCut
+		return *new(T), ErrCut
 	}
 	return do()
 }
 
-func (f *faults) Subscriptions() trigger.Table[trigger.Subscription] {
+func (f *Faults) Subscriptions() trigger.Table[trigger.Subscription] {
 	return intercept.Table(f.Store.Subscriptions(), f.table("Subscription"))
 }
 
-func (f *faults) Bots() trigger.Table[trigger.Bot] {
+func (f *Faults) Bots() trigger.Table[trigger.Bot] {
 	return intercept.Table(f.Store.Bots(), f.table("Bot"))
 }
 
-func (f *faults) table(kind string) intercept.Do {
+func (f *Faults) table(kind string) intercept.Do {
 	return func(_ context.Context, call, _ string, do func() error) error {
 		switch call {
 		case "Get":
-			_, err := read(f, func() (struct{}, error) { return struct{}{}, do() })
+			_, err := UnlessDead(f, func() (struct{}, error) { return struct{}{}, do() })
 			return err
 		case "Save":
 			return f.write(kind+call, do)
@@ -205,16 +208,16 @@ func (f *faults) table(kind string) intercept.Do {
 }
 
 // EffectList can be cut where it looks for launches of a card.
-func (f *faults) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
+func (f *Faults) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
 	if q.CardIDs != nil {
 		if err := f.at("EffectList launches:before"); err != nil {
 			return nil, err
 		}
 	}
-	return read(f, func() ([]trigger.Effect, error) { return f.Store.EffectList(ctx, q) })
+	return UnlessDead(f, func() ([]trigger.Effect, error) { return f.Store.EffectList(ctx, q) })
 }
 
-func (f *faults) ScheduleMove(ctx context.Context, s *trigger.Subscription, to trigger.ScheduleStatus) (moved bool, err error) {
+func (f *Faults) ScheduleMove(ctx context.Context, s *trigger.Subscription, to trigger.ScheduleStatus) (moved bool, err error) {
 	err = f.write("ScheduleMove", func() error {
 		moved, err = f.Store.ScheduleMove(ctx, s, to)
 		return err
@@ -222,11 +225,11 @@ func (f *faults) ScheduleMove(ctx context.Context, s *trigger.Subscription, to t
 	return moved, err
 }
 
-func (f *faults) LanesDue(ctx context.Context, now time.Time, limit int) ([]trigger.Lane, error) {
-	return read(f, func() ([]trigger.Lane, error) { return f.Store.LanesDue(ctx, now, limit) })
+func (f *Faults) LanesDue(ctx context.Context, now time.Time, limit int) ([]trigger.Lane, error) {
+	return UnlessDead(f, func() ([]trigger.Lane, error) { return f.Store.LanesDue(ctx, now, limit) })
 }
 
-func (f *faults) EffectClaim(ctx context.Context, p trigger.ClaimParams) (rows []trigger.Effect, err error) {
+func (f *Faults) EffectClaim(ctx context.Context, p trigger.ClaimParams) (rows []trigger.Effect, err error) {
 	err = f.write("EffectClaim", func() error {
 		rows, err = f.Store.EffectClaim(ctx, p)
 		return err
@@ -237,7 +240,7 @@ func (f *faults) EffectClaim(ctx context.Context, p trigger.ClaimParams) (rows [
 	return rows, err
 }
 
-func (f *faults) EffectReclaim(ctx context.Context, p trigger.ClaimParams) (row *trigger.Effect, err error) {
+func (f *Faults) EffectReclaim(ctx context.Context, p trigger.ClaimParams) (row *trigger.Effect, err error) {
 	err = f.write("EffectReclaim", func() error {
 		row, err = f.Store.EffectReclaim(ctx, p)
 		return err
@@ -248,7 +251,7 @@ func (f *faults) EffectReclaim(ctx context.Context, p trigger.ClaimParams) (row 
 	return row, err
 }
 
-func (f *faults) LaneReschedule(ctx context.Context, lane trigger.Lane, due time.Time) (ok bool, err error) {
+func (f *Faults) LaneReschedule(ctx context.Context, lane trigger.Lane, due time.Time) (ok bool, err error) {
 	err = f.write("LaneReschedule", func() error {
 		ok, err = f.Store.LaneReschedule(ctx, lane, due)
 		return err
@@ -257,11 +260,11 @@ func (f *faults) LaneReschedule(ctx context.Context, lane trigger.Lane, due time
 }
 
 // EffectUpdate is a point for each kind of step: "EffectUpdate plan".
-func (f *faults) EffectUpdate(ctx context.Context, fence trigger.Fence, step trigger.Step) error {
+func (f *Faults) EffectUpdate(ctx context.Context, fence trigger.Fence, step trigger.Step) error {
 	return f.write("EffectUpdate "+kindOf(step), func() error { return f.Store.EffectUpdate(ctx, fence, step) })
 }
 
-func (f *faults) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, step trigger.Step) (n int, err error) {
+func (f *Faults) EffectUpdateMany(ctx context.Context, rows []trigger.Effect, step trigger.Step) (n int, err error) {
 	err = f.write("EffectUpdateMany "+kindOf(step), func() error {
 		n, err = f.Store.EffectUpdateMany(ctx, rows, step)
 		return err
@@ -282,7 +285,7 @@ func kindOf(step trigger.Step) string {
 	return strings.Join(slices.Sorted(maps.Keys(step.Set)), " ")
 }
 
-func (f *faults) CardsWrite(ctx context.Context, ws ...tracker.CardWrite) (errs []error) {
+func (f *Faults) CardsWrite(ctx context.Context, ws ...tracker.CardWrite) (errs []error) {
 	f.mu.Lock()
 	for _, w := range ws {
 		if w.Event != nil {
@@ -301,18 +304,18 @@ func (f *faults) CardsWrite(ctx context.Context, ws ...tracker.CardWrite) (errs 
 	return errs
 }
 
-func (f *faults) CardsGet(ctx context.Context, tenantID string, ids []string) ([]*tracker.Card, error) {
+func (f *Faults) CardsGet(ctx context.Context, tenantID string, ids []string) ([]*tracker.Card, error) {
 	if err := f.at("CardsGet:before"); err != nil {
 		return nil, err
 	}
 	return f.Store.CardsGet(ctx, tenantID, ids)
 }
 
-func (f *faults) CardPendingRemove(ctx context.Context, tenantID string, cards []*tracker.Card) error {
+func (f *Faults) CardPendingRemove(ctx context.Context, tenantID string, cards []*tracker.Card) error {
 	return f.write("CardPendingRemove", func() error { return f.Store.CardPendingRemove(ctx, tenantID, cards) })
 }
 
-func (f *faults) SeqAllocate(ctx context.Context, tenantID string, n int, lost bool) (first int64, err error) {
+func (f *Faults) SeqAllocate(ctx context.Context, tenantID string, n int, lost bool) (first int64, err error) {
 	err = f.write("SeqAllocate", func() error {
 		first, err = f.Store.SeqAllocate(ctx, tenantID, n, lost)
 		return err
@@ -320,11 +323,11 @@ func (f *faults) SeqAllocate(ctx context.Context, tenantID string, n int, lost b
 	return first, err
 }
 
-func (f *faults) EventInsertMany(ctx context.Context, tenantID string, events []trigger.Event) error {
+func (f *Faults) EventInsertMany(ctx context.Context, tenantID string, events []trigger.Event) error {
 	return f.write("EventInsertMany", func() error { return f.Store.EventInsertMany(ctx, tenantID, events) })
 }
 
-func (f *faults) EffectMaterialize(ctx context.Context, tenantID string, rows []trigger.Effect) (refs []trigger.EffectRef, err error) {
+func (f *Faults) EffectMaterialize(ctx context.Context, tenantID string, rows []trigger.Effect) (refs []trigger.EffectRef, err error) {
 	err = f.write("EffectMaterialize", func() error {
 		refs, err = f.Store.EffectMaterialize(ctx, tenantID, rows)
 		return err
@@ -332,7 +335,7 @@ func (f *faults) EffectMaterialize(ctx context.Context, tenantID string, rows []
 	return refs, err
 }
 
-func (f *faults) LaneMarkMany(ctx context.Context, marks []trigger.LaneMark) error {
+func (f *Faults) LaneMarkMany(ctx context.Context, marks []trigger.LaneMark) error {
 	return f.write("LaneMarkMany", func() error { return f.Store.LaneMarkMany(ctx, marks) })
 }
 
@@ -349,7 +352,7 @@ func headStep(have, next *trigger.Head) string {
 	return "HeadDefer"
 }
 
-func (f *faults) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait time.Duration) (ok bool, err error) {
+func (f *Faults) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait time.Duration) (ok bool, err error) {
 	err = f.write(headStep(have, next), func() error {
 		ok, err = f.Store.HeadUpdate(ctx, have, next, wait)
 		return err
@@ -357,7 +360,7 @@ func (f *faults) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait 
 	return ok, err
 }
 
-func (f *faults) EffectSettleMany(ctx context.Context, settles []trigger.Settle) (stands []bool, err error) {
+func (f *Faults) EffectSettleMany(ctx context.Context, settles []trigger.Settle) (stands []bool, err error) {
 	err = f.write("EffectSettleMany", func() error {
 		stands, err = f.Store.EffectSettleMany(ctx, settles)
 		return err
@@ -366,13 +369,13 @@ func (f *faults) EffectSettleMany(ctx context.Context, settles []trigger.Settle)
 }
 
 // CardsBlockedBy implements trigger.BlockerIndex.
-func (f *faults) CardsBlockedBy(ctx context.Context, tenantID string, cardIDs []string) ([]string, error) {
+func (f *Faults) CardsBlockedBy(ctx context.Context, tenantID string, cardIDs []string) ([]string, error) {
 	return f.Store.(trigger.BlockerIndex).CardsBlockedBy(ctx, tenantID, cardIDs)
 }
 
 // EffectsInLine implements trigger.QueueIndex.
-func (f *faults) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]trigger.Effect, error) {
-	return read(f, func() ([]trigger.Effect, error) {
+func (f *Faults) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]trigger.Effect, error) {
+	return UnlessDead(f, func() ([]trigger.Effect, error) {
 		return f.Store.(trigger.QueueIndex).EffectsInLine(ctx, tenantID, orderKey, limit)
 	})
 }

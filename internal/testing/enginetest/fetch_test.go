@@ -22,103 +22,89 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// fetch asks for a launch as an instance of the bot does, and waits for a second.
-func (r *replica) fetch(t *testing.T, instance, id string, keeps ...string) []engine.Fetched {
-	t.Helper()
-	bot, err := r.store.Bots().Get(t.Context(), tenant, "bot")
-	require.NoError(t, err)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	got, err := r.Worker.Fetch(ctx, bot, engine.Fetch{ID: id, Instance: instance, Max: 1, Keeps: keeps})
-	require.NoError(t, err)
-	return got
-}
-
-func pulls(s *trigger.BotSpec) { s.Kind, s.URL, s.Reports = trigger.BotPull, "", false }
-
 // claimed reports under a claim, as an instance does with the report_url that it got.
-func (r *replica) claimed(t *testing.T, row int, fetch string, state trigger.RunState) error {
+func (r *Replica) claimed(t *testing.T, row int, fetch string, state trigger.RunState) error {
 	t.Helper()
-	_, err := r.Runs.Report(t.Context(), tenant, r.rows(t, tenant)[row].ID, 0, &trigger.Report{State: state, Claim: "fetch-" + fetch})
+	_, err := r.Runs.Report(t.Context(), Tenant, r.Rows(t, Tenant)[row].ID, 0, &trigger.Report{State: state, Claim: "fetch-" + fetch})
 	return err
 }
 
 func TestFetch(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.startAll(t)
-		require.Empty(t, r.fetch(t, "one", "f0"), "it waits, and nothing comes")
-		r.card(t, tenant, "c1", "bug")
-		pass(time.Minute)
-		require.Equal(t, trigger.StatePending, r.rows(t, tenant)[0].State, "no replica launches it")
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartAll(t)
+		require.Empty(t, r.Fetch(t, "one", "f0"), "it waits, and nothing comes")
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(time.Minute)
+		require.Equal(t, trigger.StatePending, r.Rows(t, Tenant)[0].State, "no replica launches it")
 
-		first := r.fetch(t, "one", "f1")
+		first := r.Fetch(t, "one", "f1")
 		require.Len(t, first, 1)
-		require.Equal(t, first, r.fetch(t, "one", "f1"), "the answer was lost: the same launch again")
-		require.Empty(t, r.fetch(t, "two", "f2"))
+		require.Equal(t, first, r.Fetch(t, "one", "f1"), "the answer was lost: the same launch again")
+		require.Empty(t, r.Fetch(t, "two", "f2"))
 
 		// The instance does not report. So another one gets the launch, and the first one is stopped.
-		pass(3 * time.Minute)
-		require.Equal(t, first[0].Key, r.fetch(t, "two", "f3")[0].Key)
+		Pass(3 * time.Minute)
+		require.Equal(t, first[0].Key, r.Fetch(t, "two", "f3")[0].Key)
 		require.ErrorIs(t, r.claimed(t, 0, "f1", trigger.RunGoing), trigger.ErrStop)
 		require.NoError(t, r.claimed(t, 0, "f3", trigger.RunGoing))
 
 		// The card's next launch waits for the end of this one, and then for the instance that keeps
 		// the card.
-		r.change(t, tenant, "c1", dropLabel("bug"))
-		r.change(t, tenant, "c1", addLabel("bug"))
-		pass(time.Second)
-		require.Empty(t, r.fetch(t, "one", "f4"))
-		require.Empty(t, r.fetch(t, "two", "f5", "c1"))
+		r.Change(t, Tenant, "c1", DropLabel("bug"))
+		r.Change(t, Tenant, "c1", AddLabel("bug"))
+		Pass(time.Second)
+		require.Empty(t, r.Fetch(t, "one", "f4"))
+		require.Empty(t, r.Fetch(t, "two", "f5", "c1"))
 		require.NoError(t, r.claimed(t, 0, "f3", trigger.RunSucceeded))
-		pass(65 * time.Second) // a fetch can wait for a minute
-		require.Empty(t, r.fetch(t, "one", "f6"))
-		require.Len(t, r.fetch(t, "two", "f7", "c1"), 1)
-		require.Equal(t, trigger.OutcomeSucceeded, r.rows(t, tenant)[0].Outcome)
+		Pass(65 * time.Second) // a fetch can wait for a minute
+		require.Empty(t, r.Fetch(t, "one", "f6"))
+		require.Len(t, r.Fetch(t, "two", "f7", "c1"), 1)
+		require.Equal(t, trigger.OutcomeSucceeded, r.Rows(t, Tenant)[0].Outcome)
 	})
 }
 
 // Each launch that is handed out counts once for its tenant's day, also if the fetch is repeated, and
 // if the replica that claimed the launches died before it had counted them.
 func TestW13_AFetchThatIsRepeated(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.limitedTo(t, 2)
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.startAll(t)
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.LimitPerDay(t, 2)
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartAll(t)
 		for i := range 5 {
-			r.card(t, tenant, fmt.Sprint("c", i), "bug")
+			r.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
 		}
-		pass(time.Minute)
-		now := r.store.Now()
+		Pass(time.Minute)
+		now := r.Store.Now()
 		for i := range 5 {
-			_, err := r.store.EffectClaim(t.Context(), trigger.ClaimParams{
-				TenantID: tenant, Lane: trigger.LaneBot("bot"), Worker: "one", ClaimID: "fetch-f", Now: now, LeaseEnd: now.Add(2 * time.Minute), Slot: trigger.SlotID(tenant, "bot", i+1),
+			_, err := r.Store.EffectClaim(t.Context(), trigger.ClaimParams{
+				TenantID: Tenant, Lane: trigger.LaneBot("bot"), Worker: "one", ClaimID: "fetch-f", Now: now, LeaseEnd: now.Add(2 * time.Minute), Slot: trigger.SlotID(Tenant, "bot", i+1),
 			})
 			require.NoError(t, err)
 		}
-		got := r.fetch(t, "one", "f")
+		got := r.Fetch(t, "one", "f")
 		require.Len(t, got, 2)
-		require.Equal(t, got, r.fetch(t, "one", "f"))
-		require.Empty(t, r.fetch(t, "one", "g"))
+		require.Equal(t, got, r.Fetch(t, "one", "f"))
+		require.Empty(t, r.Fetch(t, "one", "g"))
 	})
 }
 
 // A laptop that wakes up after its run was lost does not go on if another instance has the card.
 func TestFetch_ALostRunDoesNotGoOnBesideAnother(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.startAll(t)
-		r.card(t, tenant, "c1", "bug")
-		pass(time.Second)
-		require.Len(t, r.fetch(t, "laptop", "f1"), 1)
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartAll(t)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(time.Second)
+		require.Len(t, r.Fetch(t, "laptop", "f1"), 1)
 		require.NoError(t, r.claimed(t, 0, "f1", trigger.RunGoing))
-		r.change(t, tenant, "c1", dropLabel("bug"))
-		r.change(t, tenant, "c1", addLabel("bug"))
-		pass(40 * time.Minute)
-		require.Len(t, r.fetch(t, "server", "f2"), 1)
+		r.Change(t, Tenant, "c1", DropLabel("bug"))
+		r.Change(t, Tenant, "c1", AddLabel("bug"))
+		Pass(40 * time.Minute)
+		require.Len(t, r.Fetch(t, "server", "f2"), 1)
 		require.ErrorIs(t, r.claimed(t, 0, "f1", trigger.RunGoing), trigger.ErrStop, "the server is about to begin")
 		require.NoError(t, r.claimed(t, 1, "f2", trigger.RunGoing))
 		require.ErrorIs(t, r.claimed(t, 0, "f1", trigger.RunGoing), trigger.ErrStop)
@@ -128,9 +114,9 @@ func TestFetch_ALostRunDoesNotGoOnBesideAnother(t *testing.T) {
 }
 
 // fetchNow is fetch without a wait.
-func (r *replica) fetchNow(t *testing.T, instance string) ([]engine.Fetched, error) {
+func (r *Replica) fetchNow(t *testing.T, instance string) ([]engine.Fetched, error) {
 	t.Helper()
-	bot, err := r.store.Bots().Get(t.Context(), tenant, "bot")
+	bot, err := r.Store.Bots().Get(t.Context(), Tenant, "bot")
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -140,9 +126,9 @@ func (r *replica) fetchNow(t *testing.T, instance string) ([]engine.Fetched, err
 // A caller that uses ever new names of instances does not fill the store, and an instance that
 // restarts under a new name always finds a place.
 func TestFetch_Instances(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.startAll(t)
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.StartAll(t)
 		for i := range 100 {
 			_, err := r.fetchNow(t, fmt.Sprint("i", i))
 			require.NoError(t, err)
@@ -151,12 +137,12 @@ func TestFetch_Instances(t *testing.T) {
 		var field *tracker.FieldError
 		require.ErrorAs(t, err, &field)
 		require.Equal(t, "instance", field.Field)
-		pass(2 * time.Minute)
+		Pass(2 * time.Minute)
 		_, err = r.fetchNow(t, "i0")
 		require.NoError(t, err)
 		_, err = r.fetchNow(t, "one more")
 		require.NoError(t, err)
-		all, err := r.store.Instances().List(t.Context(), tenant)
+		all, err := r.Store.Instances().List(t.Context(), Tenant)
 		require.NoError(t, err)
 		require.Len(t, all, 100)
 		require.True(t, slices.ContainsFunc(all, func(i trigger.Instance) bool { return i.Name == "i0" }))
@@ -176,24 +162,24 @@ func (s damagedClaims) EffectClaim(ctx context.Context, p trigger.ClaimParams) (
 
 // A damaged row is not handed out, and fails. Others are handed out also if the fetch does not wait.
 func TestFetch_DamagedRow(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.card(t, tenant, "c1", "bug")
-		r.drain(t, tenant)
-		damaged := newReplica(damagedClaims{r.store}, "r2", nil)
-		stop := damaged.startAll(t)
-		pass(time.Second)
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.CreateCard(t, Tenant, "c1", "bug")
+		r.Drain(t, Tenant)
+		damaged := NewReplica(damagedClaims{r.Store}, "r2", nil)
+		stop := damaged.StartAll(t)
+		Pass(time.Second)
 		got, err := damaged.fetchNow(t, "one")
 		require.NoError(t, err)
 		require.Empty(t, got)
-		pass(time.Second)
-		require.Equal(t, trigger.StateFailed, r.rows(t, tenant)[0].State)
+		Pass(time.Second)
+		require.Equal(t, trigger.StateFailed, r.Rows(t, Tenant)[0].State)
 		stop()
 
-		r.card(t, tenant, "c2", "bug")
-		r.startAll(t)
-		pass(time.Second)
+		r.CreateCard(t, Tenant, "c2", "bug")
+		r.StartAll(t)
+		Pass(time.Second)
 		got, err = r.fetchNow(t, "one")
 		require.NoError(t, err)
 		require.Len(t, got, 1)
@@ -230,20 +216,20 @@ func TestRuns_EveryLaunchArrives(t *testing.T) {
 			return trigger.Launched{}, nil
 		}
 		store := boardmem.New()
-		still := newReplica(store, "still", called)
-		require.NoError(t, store.Bots().Save(t.Context(), &trigger.Bot{TenantID: tenant, ID: "http", BotSpec: trigger.BotSpec{URL: "http://bot.invalid"}, Secret: "s", Revision: 1}))
-		still.reporting(t, "bot", pulls, func(s *trigger.BotSpec) { s.RunningMax = 20 })
+		still := NewReplica(store, "still", called)
+		require.NoError(t, store.Bots().Save(t.Context(), &trigger.Bot{TenantID: Tenant, ID: "http", BotSpec: trigger.BotSpec{URL: "http://bot.invalid"}, Secret: "s", Revision: 1}))
+		still.ReportingBot(t, "bot", Pulls, func(s *trigger.BotSpec) { s.RunningMax = 20 })
 		unlimited := func(s *trigger.Subscription) { none := 0; s.MaxPerMinute = &none }
-		still.subscribe(t, tenant, "called", "http", "bug", unlimited)
-		still.subscribe(t, tenant, "fetched", "bot", "idea", unlimited)
-		begin := func(name string) (cut *faults, r *replica, stop func()) {
-			cut = &faults{Store: store}
-			r = newReplica(cut, name, called)
+		still.Subscribe(t, Tenant, "called", "http", "bug", unlimited)
+		still.Subscribe(t, Tenant, "fetched", "bot", "idea", unlimited)
+		begin := func(name string) (cut *Faults, r *Replica, stop func()) {
+			cut = &Faults{Store: store}
+			r = NewReplica(cut, name, called)
 			r.Worker.Grace = time.Millisecond
-			return cut, r, r.startAll(t)
+			return cut, r, r.StartAll(t)
 		}
 		cut, replica, stop := begin("r1")
-		bot, err := store.Bots().Get(t.Context(), tenant, "bot")
+		bot, err := store.Bots().Get(t.Context(), Tenant, "bot")
 		require.NoError(t, err)
 		ctx, end := context.WithCancel(t.Context())
 		var instances sync.WaitGroup
@@ -265,19 +251,19 @@ func TestRuns_EveryLaunchArrives(t *testing.T) {
 							continue // the instance dies before it reports
 						}
 						claim := fmt.Sprint("fetch-", i, "-", n)
-						if _, err := still.Runs.Report(ctx, tenant, l.Key, 0, &trigger.Report{State: trigger.RunGoing, Claim: claim}); err != nil {
+						if _, err := still.Runs.Report(ctx, Tenant, l.Key, 0, &trigger.Report{State: trigger.RunGoing, Claim: claim}); err != nil {
 							continue
 						}
 						arrive(l.Key)
-						_, _ = still.Runs.Report(ctx, tenant, l.Key, 0, &trigger.Report{State: trigger.RunSucceeded, Claim: claim})
+						_, _ = still.Runs.Report(ctx, Tenant, l.Key, 0, &trigger.Report{State: trigger.RunSucceeded, Claim: claim})
 					}
 				}
 			})
 		}
 		for i := range launches {
-			still.card(t, tenant, fmt.Sprint("c", i), []string{"bug", "idea"}[i%2])
+			still.CreateCard(t, Tenant, fmt.Sprint("c", i), []string{"bug", "idea"}[i%2])
 			if i == launches/3 || i == launches*2/3 {
-				pass(time.Second)
+				Pass(time.Second)
 				cut.kill()
 				stop()
 				c, r, s := begin(fmt.Sprint("r", i))
@@ -288,7 +274,7 @@ func TestRuns_EveryLaunchArrives(t *testing.T) {
 		}
 		for left := true; left; {
 			time.Sleep(10 * time.Second)
-			rows := still.rows(t, tenant)
+			rows := still.Rows(t, Tenant)
 			left = len(rows) < launches
 			for _, row := range rows {
 				left = left || row.State != trigger.StateDone
@@ -313,33 +299,33 @@ func (s lateClaims) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]t
 // An instance has a launch for two minutes, whatever the worker's lease is. So a claim that took some
 // seconds is handed out, and does not wait for the end of these two minutes.
 func TestW3_AFetchHasALeaseOfItsOwn(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.card(t, tenant, "c1", "bug")
-		r.drain(t, tenant)
-		slow := newReplica(lateClaims{r.store}, "r2", nil)
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.CreateCard(t, Tenant, "c1", "bug")
+		r.Drain(t, Tenant)
+		slow := NewReplica(lateClaims{r.Store}, "r2", nil)
 		slow.Worker.Lease, slow.Worker.AttemptDeadline = 2*time.Second, time.Second
-		stop := slow.startAll(t)
-		pass(time.Second)
-		require.Len(t, slow.fetch(t, "one", "f1"), 1)
+		stop := slow.StartAll(t)
+		Pass(time.Second)
+		require.Len(t, slow.Fetch(t, "one", "f1"), 1)
 		stop()
 	})
 }
 
 // The store fails between the claim of a launch and its answer. The fetch ends in time all the same.
 func TestFetch_AStoreThatFails(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		cut := &faults{Store: r.store}
-		r = newReplica(cut, "r1", nil)
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.startAll(t)
-		r.card(t, tenant, "c1", "bug")
-		pass(time.Second)
-		r.Worker.Evaluator.Config = lookups{cut, func(string) error { cut.kill(); return errCut }, nil}
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		cut := &Faults{Store: r.Store}
+		r = NewReplica(cut, "r1", nil)
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartAll(t)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(time.Second)
+		r.Worker.Evaluator.Config = lookups{cut, func(string) error { cut.kill(); return ErrCut }, nil}
 		began := time.Now()
-		bot, err := r.store.Bots().Get(t.Context(), tenant, "bot")
+		bot, err := r.Store.Bots().Get(t.Context(), Tenant, "bot")
 		require.NoError(t, err)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -350,34 +336,34 @@ func TestFetch_AStoreThatFails(t *testing.T) {
 }
 
 func TestW9_APausedBotFetchesNothing(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		resume := r.paused(t, "bot")
-		r.startAll(t)
-		r.card(t, tenant, "c1", "bug")
-		pass(10 * time.Second)
-		require.Empty(t, r.fetch(t, "one", "f1"))
+		r.StartAll(t)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(10 * time.Second)
+		require.Empty(t, r.Fetch(t, "one", "f1"))
 		resume()
-		pass(10 * time.Second)
-		require.Len(t, r.fetch(t, "one", "f2"), 1)
+		Pass(10 * time.Second)
+		require.Len(t, r.Fetch(t, "one", "f2"), 1)
 	})
 }
 
 // The worker reads the pauses in its rounds. Fetches go on while those fail or are held up.
 func TestW9_AFetchDoesNotTrustOldPauses(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
 		r.Worker.Poll = time.Hour
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.start(t)
-		r.card(t, tenant, "c1", "bug")
-		pass(2 * time.Second)
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(2 * time.Second)
 		resume := r.paused(t, "bot")
-		pass(5 * time.Second)
-		require.Empty(t, r.fetch(t, "one", "f1"))
+		Pass(5 * time.Second)
+		require.Empty(t, r.Fetch(t, "one", "f1"))
 		resume()
-		require.Len(t, r.fetch(t, "one", "f2"), 1)
+		require.Len(t, r.Fetch(t, "one", "f2"), 1)
 	})
 }
 
@@ -385,23 +371,23 @@ func TestW9_AFetchDoesNotTrustOldPauses(t *testing.T) {
 func TestW11_NothingIsFetchedBeforeAFailoverIsKnown(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		store := &clockedStore{Store: boardmem.New()}
-		r := newReplica(store, "r1", nil)
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.startAll(t)
-		r.card(t, tenant, "c1", "bug")
-		pass(10 * time.Second)
-		store.epoch.Add(1)
-		bot, err := store.Bots().Get(t.Context(), tenant, "bot")
+		store := &ClockedStore{Store: boardmem.New()}
+		r := NewReplica(store, "r1", nil)
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartAll(t)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(10 * time.Second)
+		store.CurrentEpoch.Add(1)
+		bot, err := store.Bots().Get(t.Context(), Tenant, "bot")
 		require.NoError(t, err)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
 		got, err := r.Worker.Fetch(ctx, bot, engine.Fetch{ID: "f1", Instance: "one", Max: 1})
 		require.NoError(t, err)
 		require.Empty(t, got)
-		pass(10 * time.Second)
-		require.Len(t, r.fetch(t, "one", "f2"), 1)
+		Pass(10 * time.Second)
+		require.Len(t, r.Fetch(t, "one", "f2"), 1)
 	})
 }
 
@@ -413,7 +399,7 @@ type noSettles struct {
 
 func (s *noSettles) EffectSettleMany(ctx context.Context, settles []trigger.Settle) ([]bool, error) {
 	if s.fails.Load() {
-		return nil, errCut
+		return nil, ErrCut
 	}
 	return s.Store.EffectSettleMany(ctx, settles)
 }
@@ -422,32 +408,32 @@ func (s *noSettles) EffectSettleMany(ctx context.Context, settles []trigger.Sett
 // card fits again. The fetch goes on, and must not attempt the same claim a second time: that would use
 // the one-shot label for a launch that ends without one.
 func TestW7_AFetchAttemptsItsClaimOnce(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		store := &noSettles{Store: r.store}
-		r = newReplica(store, "r1", nil)
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", shipIt, spendsLabel, func(s *trigger.Subscription) { s.If.LabelsNone = []string{"hold"} })
-		r.startAll(t)
-		r.card(t, tenant, "c1", shipIt)
-		pass(2 * time.Hour) // after an hour the card must still match (W6, conditions)
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		store := &noSettles{Store: r.Store}
+		r = NewReplica(store, "r1", nil)
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel, func(s *trigger.Subscription) { s.If.LabelsNone = []string{"hold"} })
+		r.StartAll(t)
+		r.CreateCard(t, Tenant, "c1", ShipIt)
+		Pass(2 * time.Hour) // after an hour the card must still match (W6, conditions)
 		r.setLabel(t, "c1", "hold")
 		store.fails.Store(true)
 		time.AfterFunc(100*time.Millisecond, func() {
-			r.change(t, tenant, "c1", func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			r.Change(t, Tenant, "c1", func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 				c.RemoveLabels([]string{"hold"})
-				return c, &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Actor: mona, Removed: []string{"hold"}}, nil
+				return c, &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Actor: Mona, Removed: []string{"hold"}}, nil
 			})
 		})
 		time.AfterFunc(3*time.Second, func() { store.fails.Store(false) })
-		bot, err := r.store.Bots().Get(t.Context(), tenant, "bot")
+		bot, err := r.Store.Bots().Get(t.Context(), Tenant, "bot")
 		require.NoError(t, err)
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		got, err := r.Worker.Fetch(ctx, bot, engine.Fetch{ID: "f1", Instance: "one", Max: 1})
 		require.NoError(t, err)
 		require.Len(t, got, 1)
-		pass(5 * time.Second)
-		rows := r.rows(t, tenant)
+		Pass(5 * time.Second)
+		rows := r.Rows(t, Tenant)
 		i := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.IdempotencyKey() == got[0].Key })
 		require.Equal(t, trigger.StateClaimed, rows[i].State, "it waits for the instance's first report")
 	})

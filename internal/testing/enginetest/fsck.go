@@ -15,16 +15,16 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-// inAnHour is a store as it is an hour later, if nothing happens.
-type inAnHour struct {
+// InAnHour is a store as it is an hour later, if nothing happens.
+type InAnHour struct {
 	trigger.Store
 	notDirty bool  // the heads are not dirty
 	damaged  int64 // the event that can't be read
 }
 
-func (s inAnHour) Now() time.Time { return s.Store.Now().Add(time.Hour) }
+func (s InAnHour) Now() time.Time { return s.Store.Now().Add(time.Hour) }
 
-func (s inAnHour) HeadList(ctx context.Context, after string, limit int) ([]trigger.Head, error) {
+func (s InAnHour) HeadList(ctx context.Context, after string, limit int) ([]trigger.Head, error) {
 	heads, err := s.Store.HeadList(ctx, after, limit)
 	for i := range heads {
 		heads[i].Dirty = heads[i].Dirty && !s.notDirty
@@ -32,7 +32,7 @@ func (s inAnHour) HeadList(ctx context.Context, after string, limit int) ([]trig
 	return heads, err
 }
 
-func (s inAnHour) EventList(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
+func (s InAnHour) EventList(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
 	events, err := s.Store.EventList(ctx, tenantID, after, upTo)
 	for i := range events {
 		if e := &events[i]; e.Seq == s.damaged {
@@ -45,8 +45,8 @@ func (s inAnHour) EventList(ctx context.Context, tenantID string, after, upTo in
 // inClear is a secret that is not encrypted.
 const inClear = "in clear"
 
-// fsck checks a store on which a replica runs, and does nothing.
-func fsck(t *testing.T, s trigger.Store) []ops.Finding {
+// Fsck checks a store on which a replica runs, and does nothing.
+func Fsck(t *testing.T, s trigger.Store) []ops.Finding {
 	t.Helper()
 	name := uuid.NewString()
 	for revision := range int64(5) {
@@ -61,158 +61,158 @@ func fsck(t *testing.T, s trigger.Store) []ops.Finding {
 }
 
 // Each kind of damage is found, with what it is about.
-func (b *bundle) TestFsck(t *testing.T) {
-	emits := func(t *testing.T, b *bundle) {
+func (b *Bundle) TestFsck(t *testing.T) {
+	emits := func(t *testing.T, b *Bundle) {
 		t.Helper()
-		b.create(t, "c1", "open", "bug")
-		b.relayed(t, "c1")
+		b.Create(t, "c1", "open", "bug")
+		b.Relayed(t, "c1")
 	}
-	for problem, damage := range map[ops.Problem]func(t *testing.T, b *bundle, later *inAnHour) (id string){
-		ops.ProblemEventMissing: func(t *testing.T, b *bundle, _ *inAnHour) string {
-			b.create(t, "c1", "open")
-			b.create(t, "c2", "open")
-			lost := b.relayed(t, "c1")
-			b.relayed(t, "c2")
-			b.drain(t)
+	for problem, damage := range map[ops.Problem]func(t *testing.T, b *Bundle, later *InAnHour) (id string){
+		ops.ProblemEventMissing: func(t *testing.T, b *Bundle, _ *InAnHour) string {
+			b.Create(t, "c1", "open")
+			b.Create(t, "c2", "open")
+			lost := b.Relayed(t, "c1")
+			b.Relayed(t, "c2")
+			b.Drain(t)
 			seqs := slices.Collect(maps.Values(lost))
 			require.Len(t, seqs, 1)
-			require.NoError(t, b.real.EventRemoveMany(t.Context(), tenant, seqs))
-			return trigger.EventID(tenant, seqs[0])
+			require.NoError(t, b.Real.EventRemoveMany(t.Context(), Tenant, seqs))
+			return trigger.EventID(Tenant, seqs[0])
 		},
-		ops.ProblemEventDamaged: func(t *testing.T, b *bundle, later *inAnHour) string {
-			later.damaged = b.head(t).Cursor
-			return trigger.EventID(tenant, later.damaged)
+		ops.ProblemEventDamaged: func(t *testing.T, b *Bundle, later *InAnHour) string {
+			later.damaged = b.Head(t).Cursor
+			return trigger.EventID(Tenant, later.damaged)
 		},
-		ops.ProblemNoEffect: func(t *testing.T, b *bundle, _ *inAnHour) string {
+		ops.ProblemNoEffect: func(t *testing.T, b *Bundle, _ *InAnHour) string {
 			emits(t, b)
-			have := b.head(t)
+			have := b.Head(t)
 			next := *have
 			next.Cursor = have.Seq
-			moved, err := b.real.HeadUpdate(t.Context(), have, &next, 0)
+			moved, err := b.Real.HeadUpdate(t.Context(), have, &next, 0)
 			require.NoError(t, err)
 			require.True(t, moved)
-			return trigger.EffectID(trigger.EventID(tenant, have.Seq), "s1")
+			return trigger.EffectID(trigger.EventID(Tenant, have.Seq), "s1")
 		},
-		ops.ProblemNotLogged: func(t *testing.T, b *bundle, _ *inAnHour) string {
-			b.create(t, "c1", "open", "bug")
+		ops.ProblemNotLogged: func(t *testing.T, b *Bundle, _ *InAnHour) string {
+			b.Create(t, "c1", "open", "bug")
 			return "c1"
 		},
-		ops.ProblemLogNotRead: func(t *testing.T, b *bundle, _ *inAnHour) string {
+		ops.ProblemLogNotRead: func(t *testing.T, b *Bundle, _ *InAnHour) string {
 			emits(t, b)
-			return trigger.EventID(tenant, b.head(t).Seq)
+			return trigger.EventID(Tenant, b.Head(t).Seq)
 		},
-		ops.ProblemLogHidden: func(t *testing.T, b *bundle, later *inAnHour) string {
+		ops.ProblemLogHidden: func(t *testing.T, b *Bundle, later *InAnHour) string {
 			emits(t, b)
 			later.notDirty = true
-			return trigger.EventID(tenant, b.head(t).Seq)
+			return trigger.EventID(Tenant, b.Head(t).Seq)
 		},
-		ops.ProblemLease: func(t *testing.T, b *bundle, _ *inAnHour) string {
+		ops.ProblemLease: func(t *testing.T, b *Bundle, _ *InAnHour) string {
 			emits(t, b)
-			b.drain(t)
-			return b.claimOne(t, lane, time.Minute).ID
+			b.Drain(t)
+			return b.ClaimOne(t, Lane, time.Minute).ID
 		},
-		ops.ProblemClaim: func(t *testing.T, b *bundle, _ *inAnHour) string {
-			row := effect(1, lane, b.real.Now())
-			row.ID, row.State = trigger.EffectID(trigger.EventID(tenant, 1), "gone"), trigger.StateClaimed
-			b.materialize(t, row)
+		ops.ProblemClaim: func(t *testing.T, b *Bundle, _ *InAnHour) string {
+			row := Effect(1, Lane, b.Real.Now())
+			row.ID, row.State = trigger.EffectID(trigger.EventID(Tenant, 1), "gone"), trigger.StateClaimed
+			b.Materialize(t, row)
 			return row.ID
 		},
-		ops.ProblemLaneNotServed: func(t *testing.T, b *bundle, _ *inAnHour) string {
+		ops.ProblemLaneNotServed: func(t *testing.T, b *Bundle, _ *InAnHour) string {
 			emits(t, b)
-			b.drain(t)
-			return lane
+			b.Drain(t)
+			return Lane
 		},
-		ops.ProblemLaneNotMarked: func(t *testing.T, b *bundle, _ *inAnHour) string {
+		ops.ProblemLaneNotMarked: func(t *testing.T, b *Bundle, _ *InAnHour) string {
 			emits(t, b)
-			b.drain(t)
-			lanes, err := b.real.LanesDue(t.Context(), b.real.Now().Add(time.Hour), 10)
+			b.Drain(t)
+			lanes, err := b.Real.LanesDue(t.Context(), b.Real.Now().Add(time.Hour), 10)
 			require.NoError(t, err)
 			for _, l := range lanes {
-				_, err := b.real.LaneReschedule(t.Context(), l, time.Time{})
+				_, err := b.Real.LaneReschedule(t.Context(), l, time.Time{})
 				require.NoError(t, err)
 			}
-			return lane
+			return Lane
 		},
-		ops.ProblemHeld: func(t *testing.T, b *bundle, _ *inAnHour) string {
+		ops.ProblemHeld: func(t *testing.T, b *Bundle, _ *InAnHour) string {
 			pause := func(paused bool) {
-				s, err := b.real.Subscriptions().Get(t.Context(), tenant, "s1")
+				s, err := b.Real.Subscriptions().Get(t.Context(), Tenant, "s1")
 				require.NoError(t, err)
 				s.Paused = paused
-				s.Edited(b.real.Now())
-				require.NoError(t, b.real.Subscriptions().Save(t.Context(), s))
+				s.Edited(b.Real.Now())
+				require.NoError(t, b.Real.Subscriptions().Save(t.Context(), s))
 			}
 			pause(true)
 			emits(t, b)
-			b.drain(t)
-			require.Empty(t, fsck(t, later(b)))
+			b.Drain(t)
+			require.Empty(t, Fsck(t, later(b)))
 			pause(false)
-			return trigger.EffectID(trigger.EventID(tenant, b.head(t).Seq), "s1")
+			return trigger.EffectID(trigger.EventID(Tenant, b.Head(t).Seq), "s1")
 		},
-		ops.ProblemNotTold: func(t *testing.T, b *bundle, _ *inAnHour) string {
+		ops.ProblemNotTold: func(t *testing.T, b *Bundle, _ *InAnHour) string {
 			emits(t, b)
-			b.drain(t)
-			row := b.claimOne(t, lane, time.Minute)
-			s := b.done(row)
+			b.Drain(t)
+			row := b.ClaimOne(t, Lane, time.Minute)
+			s := b.Done(row)
 			s.To, s.Outcome, s.Reason = trigger.StateFailed, "", trigger.ReasonPermanent
-			require.True(t, b.settle(t, s))
+			require.True(t, b.Settle(t, s))
 			return row.ID
 		},
-		ops.ProblemSpent: func(t *testing.T, b *bundle, _ *inAnHour) string {
-			row := b.row(t, trigger.EffectID(trigger.EventID(tenant, b.fired(t, "c1").EventSeq), "once"))
-			b.change(t, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		ops.ProblemSpent: func(t *testing.T, b *Bundle, _ *InAnHour) string {
+			row := b.Row(t, trigger.EffectID(trigger.EventID(Tenant, b.Fired(t, "c1").EventSeq), "once"))
+			b.Change(t, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 				card.UseLabel("ship-it", row.Event.After.LabelRev("ship-it"), row.ID)
 				card.RemoveLabels([]string{"ship-it"})
 				return card, nil, nil
 			})
-			for _, claimed := range []trigger.Effect{b.claimOne(t, lane, time.Minute), b.claimOne(t, lane, time.Minute)} {
-				s := b.done(claimed)
+			for _, claimed := range []trigger.Effect{b.ClaimOne(t, Lane, time.Minute), b.ClaimOne(t, Lane, time.Minute)} {
+				s := b.Done(claimed)
 				if claimed.ID == row.ID {
 					s.Outcome = trigger.OutcomeNoLongerMatches
 				}
-				require.True(t, b.settle(t, s))
+				require.True(t, b.Settle(t, s))
 			}
 			return row.ID
 		},
-		ops.ProblemSpentLost: func(t *testing.T, b *bundle, _ *inAnHour) string {
-			id := trigger.EffectID(trigger.EventID(tenant, 1), "once") // of card c0
-			require.NoError(t, b.real.EffectRemoveMany(t.Context(), tenant, []string{id}, b.real.Now().Add(time.Hour)))
+		ops.ProblemSpentLost: func(t *testing.T, b *Bundle, _ *InAnHour) string {
+			id := trigger.EffectID(trigger.EventID(Tenant, 1), "once") // of card c0
+			require.NoError(t, b.Real.EffectRemoveMany(t.Context(), Tenant, []string{id}, b.Real.Now().Add(time.Hour)))
 			return id
 		},
-		ops.ProblemSecret: func(t *testing.T, b *bundle, _ *inAnHour) string {
-			bot, err := b.real.Bots().Get(t.Context(), tenant, "bot1")
+		ops.ProblemSecret: func(t *testing.T, b *Bundle, _ *InAnHour) string {
+			bot, err := b.Real.Bots().Get(t.Context(), Tenant, "bot1")
 			require.NoError(t, err)
-			bot.NextSecret, bot.Revision, bot.UpdatedAt = inClear, bot.Revision+1, b.real.Now()
-			require.NoError(t, b.real.Bots().Save(t.Context(), bot))
+			bot.NextSecret, bot.Revision, bot.UpdatedAt = inClear, bot.Revision+1, b.Real.Now()
+			require.NoError(t, b.Real.Bots().Save(t.Context(), bot))
 			return bot.ID
 		},
 	} {
 		t.Run(string(problem), func(t *testing.T) {
 			for n := 100; n == 100; { // a database for each would take long
 				var err error
-				n, err = b.real.TenantPurge(t.Context(), tenant, 100)
+				n, err = b.Real.TenantPurge(t.Context(), Tenant, 100)
 				require.NoError(t, err)
 			}
-			b := newBundle(t, b.real)
-			b.bot(t, "bot1")
-			b.subscribe(t, "s1", "bug")
-			b.subscribe(t, "once", "ship-it", oneShot("ship-it"))
-			b.fired(t, "c0")
-			for _, row := range b.rows(t) {
-				_, err := b.attempt(t, row.ID)
+			b := newBundle(t, b.Real)
+			b.Bot(t, "bot1")
+			b.Subscribe(t, "s1", "bug")
+			b.Subscribe(t, "once", "ship-it", OneShot("ship-it"))
+			b.Fired(t, "c0")
+			for _, row := range b.Rows(t) {
+				_, err := b.Attempt(t, row.ID)
 				require.NoError(t, err)
 			}
-			b.relayed(t, "c0")
-			b.drain(t)
+			b.Relayed(t, "c0")
+			b.Drain(t)
 			store := later(b)
-			require.Empty(t, fsck(t, store))
+			require.Empty(t, Fsck(t, store))
 			id := damage(t, b, &store)
-			found := fsck(t, store)
+			found := Fsck(t, store)
 			require.Len(t, found, 1)
-			require.Equal(t, []any{tenant, problem, id}, []any{found[0].TenantID, found[0].Problem, found[0].ID})
+			require.Equal(t, []any{Tenant, problem, id}, []any{found[0].TenantID, found[0].Problem, found[0].ID})
 			require.NotEmpty(t, found[0].Do)
 			require.WithinRange(t, found[0].Since, store.Now().Add(-2*time.Hour), store.Now().Add(-time.Minute))
 		})
 	}
 }
 
-func later(b *bundle) inAnHour { return inAnHour{Store: b.real} }
+func later(b *Bundle) InAnHour { return InAnHour{Store: b.Real} }

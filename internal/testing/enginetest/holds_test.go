@@ -28,68 +28,51 @@ func (b *flakyBot) Launch(_ context.Context, r trigger.LaunchRequest) (trigger.L
 	return trigger.Launched{RunID: "run"}, nil
 }
 
-// subscription returns the subscription as it is now.
-func (r *replica) subscription(t *testing.T, id string) *trigger.Subscription {
-	t.Helper()
-	s, err := r.store.Subscriptions().Get(t.Context(), tenant, id)
-	require.NoError(t, err)
-	return s
-}
-
-// edit saves a change of the subscription.
-func (r *replica) edit(t *testing.T, id string, change func(*trigger.Subscription)) {
-	t.Helper()
-	s := r.subscription(t, id)
-	change(s)
-	s.Edited(r.store.Now())
-	require.NoError(t, r.store.Subscriptions().Save(t.Context(), s))
-}
-
 // The label is spent by an attempt that fails. Whoever pauses, disables or deletes
 // the subscription then has stopped the launch: the row is held and says why.
 func TestW6_StoppedSubscriptionHoldsASpentOneShot(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		reason trigger.Reason
-		stop   func(t *testing.T, r *replica)
+		stop   func(t *testing.T, r *Replica)
 	}{
-		{"paused", func(t *testing.T, r *replica) {
-			_, err := r.Dead.SubscriptionPause(t.Context(), tenant, "s1", "mona", "")
+		{"paused", func(t *testing.T, r *Replica) {
+			_, err := r.Dead.SubscriptionPause(t.Context(), Tenant, "s1", "mona", "")
 			require.NoError(t, err)
 		}},
-		{"disabled", func(t *testing.T, r *replica) {
-			r.edit(t, "s1", func(s *trigger.Subscription) { s.Disabled = true })
+		{"disabled", func(t *testing.T, r *Replica) {
+			r.Edit(t, "s1", func(s *trigger.Subscription) { s.Disabled = true })
 		}},
-		{"deleted", func(t *testing.T, r *replica) {
-			require.NoError(t, r.store.Subscriptions().Delete(t.Context(), tenant, "s1", r.subscription(t, "s1").Revision))
+		{"deleted", func(t *testing.T, r *Replica) {
+			require.NoError(t, r.Store.Subscriptions().Delete(t.Context(), Tenant, "s1", r.Subscription(t, "s1").Revision))
 		}},
-		{"changed", func(t *testing.T, r *replica) {
-			r.edit(t, "s1", func(s *trigger.Subscription) { s.If.LabelsAll = []string{"another"} })
+		{"changed", func(t *testing.T, r *Replica) {
+			r.Edit(t, "s1", func(s *trigger.Subscription) { s.If.LabelsAll = []string{"another"} })
 		}},
 	} {
 		t.Run(string(c.reason), func(t *testing.T) {
 			bot := &flakyBot{down: true}
-			virtual(t, bot.Launch, func(t *testing.T, r *replica) {
-				r.bot(t, tenant, "bot")
-				r.subscribe(t, tenant, "s1", "bot", "ship-it", func(s *trigger.Subscription) { s.Consume = []string{"ship-it"} })
-				r.start(t)
-				r.card(t, tenant, "c1", "ship-it")
-				pass(time.Second)
-				row := r.rows(t, tenant)[0]
+			Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
+				r.Bot(t, Tenant, "bot")
+				r.Subscribe(t, Tenant, "s1", "bot", "ship-it", func(s *trigger.Subscription) { s.Consume = []string{"ship-it"} })
+				r.StartCore(t)
+				r.CreateCard(t, Tenant, "c1", "ship-it")
+				Pass(time.Second)
+				row := r.Rows(t, Tenant)[0]
 				require.True(t, row.ConsumeMarked)
 				require.Equal(t, trigger.StatePending, row.State)
 
 				c.stop(t, r)
 				bot.down = false
-				pass(time.Hour)
+				Pass(time.Hour)
 				require.Empty(t, bot.launched)
-				row = r.rows(t, tenant)[0]
+				row = r.Rows(t, Tenant)[0]
 				require.Equal(t, []any{trigger.StateHeld, c.reason}, []any{row.State, row.Reason})
 
 				// An operator has the last word, whatever the subscription is.
-				_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: row.ID, Action: trigger.ActionRelease, By: "mona"})
+				_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: row.ID, Action: trigger.ActionRelease, By: "mona"})
 				require.NoError(t, err)
-				pass(time.Minute)
+				Pass(time.Minute)
 				require.Equal(t, []string{row.ID}, bot.launched)
 			})
 		})
@@ -98,44 +81,34 @@ func TestW6_StoppedSubscriptionHoldsASpentOneShot(t *testing.T) {
 
 // storm puts cards with the label onto the board within one minute. The tail has
 // not come to them yet.
-func (r *replica) storm(t *testing.T, n int) {
+func (r *Replica) storm(t *testing.T, n int) {
 	t.Helper()
 	time.Sleep(time.Minute - time.Duration(time.Now().Second())*time.Second)
 	for i := range n {
-		r.card(t, tenant, fmt.Sprint("c", i), "bug")
+		r.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
 	}
-}
-
-// states counts the tenant's rows by their states.
-func (r *replica) states(t *testing.T) map[trigger.State]int {
-	t.Helper()
-	out := make(map[trigger.State]int)
-	for _, row := range r.rows(t, tenant) {
-		out[row.State]++
-	}
-	return out
 }
 
 // The storm guard has paused a subscription, and the tail is behind, when an
 // operator discards. Nothing that was in the log by then is launched any more.
 func TestStorm_DiscardGivesUpWhatTheTailHasNotReached(t *testing.T) {
 	bot := &flakyBot{}
-	virtual(t, bot.Launch, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+	Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		r.Tail.Batch = 200
 		r.storm(t, 600)
-		_, err := r.Tail.Drain(t.Context(), tenant)
+		_, err := r.Tail.Drain(t.Context(), Tenant)
 		require.NoError(t, err)
-		require.Equal(t, map[trigger.State]int{trigger.StatePending: 100, trigger.StateHeld: 100}, r.states(t))
+		require.Equal(t, map[trigger.State]int{trigger.StatePending: 100, trigger.StateHeld: 100}, r.States(t))
 
-		_, n, err := r.Dead.SubscriptionDiscard(t.Context(), tenant, "s1", "mona")
+		_, n, err := r.Dead.SubscriptionDiscard(t.Context(), Tenant, "s1", "mona")
 		require.NoError(t, err)
 		require.Equal(t, 100, n)
-		r.start(t)
-		r.card(t, tenant, "later", "bug")
-		pass(time.Minute)
-		require.Equal(t, map[trigger.State]int{trigger.StateDiscarded: 600, trigger.StateDone: 1}, r.states(t))
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "later", "bug")
+		Pass(time.Minute)
+		require.Equal(t, map[trigger.State]int{trigger.StateDiscarded: 600, trigger.StateDone: 1}, r.States(t))
 		require.Len(t, bot.launched, 1, "what came after the discard")
 	})
 }
@@ -144,21 +117,21 @@ func TestStorm_DiscardGivesUpWhatTheTailHasNotReached(t *testing.T) {
 // was owed when it was made.
 func TestStorm_ReplayAfterADiscardLaunches(t *testing.T) {
 	bot := &flakyBot{down: true}
-	virtual(t, bot.Launch, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.patient().start(t)
-		r.card(t, tenant, "c1", "bug")
-		pass(24 * time.Hour)
-		row := r.rows(t, tenant)[0]
+	Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.Patient().StartCore(t)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(24 * time.Hour)
+		row := r.Rows(t, Tenant)[0]
 		require.Equal(t, trigger.StateFailed, row.State)
-		_, _, err := r.Dead.SubscriptionDiscard(t.Context(), tenant, "s1", "mona")
+		_, _, err := r.Dead.SubscriptionDiscard(t.Context(), Tenant, "s1", "mona")
 		require.NoError(t, err)
 		bot.down = false
-		pass(time.Second)
-		_, err = r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: row.ID, Action: trigger.ActionReplay, By: "mona"})
+		Pass(time.Second)
+		_, err = r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: row.ID, Action: trigger.ActionReplay, By: "mona"})
 		require.NoError(t, err)
-		pass(time.Minute)
+		Pass(time.Minute)
 		require.Len(t, bot.launched, 1)
 	})
 }
@@ -167,20 +140,20 @@ func TestStorm_ReplayAfterADiscardLaunches(t *testing.T) {
 // as any other.
 func TestW6_ARerunOfAReleasedRowAsksTheSubscription(t *testing.T) {
 	bot := &flakyBot{}
-	virtual(t, bot.Launch, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.start(t)
-		r.pauseSub(t, "s1")
-		r.card(t, tenant, "c1", "bug")
-		pass(time.Second)
+	Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartCore(t)
+		r.PauseSub(t, "s1")
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(time.Second)
 		for _, action := range []trigger.Action{trigger.ActionRelease, trigger.ActionRerun} {
-			_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: r.rows(t, tenant)[0].ID, Action: action, By: "mona"})
+			_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: r.Rows(t, Tenant)[0].ID, Action: action, By: "mona"})
 			require.NoError(t, err)
-			pass(time.Second)
+			Pass(time.Second)
 			require.Len(t, bot.launched, 1)
 		}
-		require.Equal(t, trigger.StateHeld, r.rows(t, tenant)[0].State)
+		require.Equal(t, trigger.StateHeld, r.Rows(t, Tenant)[0].State)
 	})
 }
 
@@ -188,24 +161,24 @@ func TestW6_ARerunOfAReleasedRowAsksTheSubscription(t *testing.T) {
 func TestW6_PendingRowIsCancelled(t *testing.T) {
 	var during error
 	bot := &flakyBot{}
-	var r *replica
-	virtual(t, func(ctx context.Context, l trigger.LaunchRequest) (trigger.Launched, error) {
-		_, during = r.Dead.Decide(ctx, trigger.Decision{TenantID: tenant, EffectID: l.EffectID, Action: trigger.ActionDiscard, By: "mona"})
+	var r *Replica
+	Virtual(t, func(ctx context.Context, l trigger.LaunchRequest) (trigger.Launched, error) {
+		_, during = r.Dead.Decide(ctx, trigger.Decision{TenantID: Tenant, EffectID: l.EffectID, Action: trigger.ActionDiscard, By: "mona"})
 		return bot.Launch(ctx, l)
-	}, func(t *testing.T, made *replica) {
+	}, func(t *testing.T, made *Replica) {
 		r, bot.down = made, true
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.Consume = []string{"bug"} })
-		r.start(t)
-		r.card(t, tenant, "c1", "bug")
-		pass(time.Second)
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.Consume = []string{"bug"} })
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(time.Second)
 		require.ErrorIs(t, during, tracker.ErrConflict)
 		require.ErrorContains(t, during, "a worker is sending it right now")
-		row, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: r.rows(t, tenant)[0].ID, Action: trigger.ActionDiscard, By: "mona"})
+		row, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: r.Rows(t, Tenant)[0].ID, Action: trigger.ActionDiscard, By: "mona"})
 		require.NoError(t, err)
 		require.Equal(t, trigger.StateDiscarded, row.State)
 		bot.down = false
-		pass(time.Hour)
+		Pass(time.Hour)
 		require.Empty(t, bot.launched)
 	})
 }
@@ -228,26 +201,26 @@ func (m *meanwhile) LaneReschedule(ctx context.Context, l trigger.Lane, due time
 // bot, tenant or fleet is resumed. The resume wins, without any lane sweep.
 func TestW9_ResumeWinsOverAWorkerThatTakesTheLaneOff(t *testing.T) {
 	t.Parallel()
-	for name, scope := range map[string]trigger.Pause{"bot": {TenantID: tenant, BotID: "bot"}, "tenant": {TenantID: tenant}, "fleet": {}} {
+	for name, scope := range map[string]trigger.Pause{"bot": {TenantID: Tenant, BotID: "bot"}, "tenant": {TenantID: Tenant}, "fleet": {}} {
 		t.Run(name, func(t *testing.T) {
 			bot := &flakyBot{}
-			virtual(t, bot.Launch, func(t *testing.T, r *replica) {
-				r.bot(t, tenant, "bot")
-				r.subscribe(t, tenant, "s1", "bot", "bug")
-				require.NoError(t, r.store.Tenants().Save(t.Context(), &trigger.Tenant{ID: tenant, Name: "a", Revision: 1}))
-				r.card(t, tenant, "c1", "bug")
-				r.drain(t, tenant)
+			Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
+				r.Bot(t, Tenant, "bot")
+				r.Subscribe(t, Tenant, "s1", "bot", "bug")
+				require.NoError(t, r.Store.Tenants().Save(t.Context(), &trigger.Tenant{ID: Tenant, Name: "a", Revision: 1}))
+				r.CreateCard(t, Tenant, "c1", "bug")
+				r.Drain(t, Tenant)
 				scope.By = "mona"
 				_, err := r.Dead.Pause(t.Context(), scope)
 				require.NoError(t, err)
-				r.Worker.Lanes = &meanwhile{Lanes: r.store, do: func() {
+				r.Worker.Lanes = &meanwhile{Lanes: r.Store, do: func() {
 					was, err := r.Dead.Resume(context.WithoutCancel(t.Context()), scope.TenantID, scope.BotID)
 					require.NoError(t, err)
 					require.True(t, was)
 				}}
 				require.NoError(t, r.Worker.Start(context.WithoutCancel(t.Context())))
 				defer r.Worker.Stop()
-				pass(time.Minute)
+				Pass(time.Minute)
 				require.Len(t, bot.launched, 1)
 			})
 		})
@@ -258,19 +231,19 @@ func TestW9_ResumeWinsOverAWorkerThatTakesTheLaneOff(t *testing.T) {
 // soon as ever.
 func TestW9_AReleaseDoesNotHoldUpTheLaneSweep(t *testing.T) {
 	bot := &flakyBot{}
-	virtual(t, bot.Launch, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+	Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		r.Lanes.Release = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 		require.NoError(t, r.Worker.Start(context.WithoutCancel(t.Context())))
 		require.NoError(t, r.Lanes.Start(context.WithoutCancel(t.Context())))
 		defer r.Worker.Stop()
 		defer r.Lanes.Stop()
-		pass(time.Minute)
-		r.card(t, tenant, "c1", "bug")
-		r.Tail.Lanes, r.Tail.Worker = noMarks{r.store}, nil
-		r.drain(t, tenant)
-		pass(2 * engine.LaneSweepDefault)
+		Pass(time.Minute)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		r.Tail.Lanes, r.Tail.Worker = noMarks{r.Store}, nil
+		r.Drain(t, Tenant)
+		Pass(2 * engine.LaneSweepDefault)
 		require.Len(t, bot.launched, 1)
 	})
 }
@@ -283,20 +256,20 @@ func (noMarks) LaneMarkMany(context.Context, []trigger.LaneMark) error { return 
 // A tenant that was deleted and made again under its id is counted from nothing,
 // also by a tail that remembers the one before.
 func TestStorm_TenantMadeAgainCountsAnew(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
 		limit := 10
 		few := func(s *trigger.Subscription) { s.MaxPerMinute = &limit }
-		r.subscribe(t, tenant, "s1", "bot", "bug", few)
+		r.Subscribe(t, Tenant, "s1", "bot", "bug", few)
 		r.storm(t, 8)
-		r.drain(t, tenant)
-		other := newReplica(boardmem.New(), "r2", nil)
-		other.subscribe(t, tenant, "s1", "bot", "bug", few)
+		r.Drain(t, Tenant)
+		other := NewReplica(boardmem.New(), "r2", nil)
+		other.Subscribe(t, Tenant, "s1", "bot", "bug", few)
 		for i := range 12 {
-			other.card(t, tenant, fmt.Sprint("c", i), "bug")
+			other.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
 		}
 		tail := r.Tail
-		tail.Cards, tail.Log, tail.Heads, tail.Config, tail.Outbox, tail.Lanes = other.store, other.store, other.store, other.store, other.store, other.store
-		r.drain(t, tenant)
-		require.Equal(t, map[trigger.State]int{trigger.StatePending: 10, trigger.StateHeld: 2}, other.states(t))
+		tail.Cards, tail.Log, tail.Heads, tail.Config, tail.Outbox, tail.Lanes = other.Store, other.Store, other.Store, other.Store, other.Store, other.Store
+		r.Drain(t, Tenant)
+		require.Equal(t, map[trigger.State]int{trigger.StatePending: 10, trigger.StateHeld: 2}, other.States(t))
 	})
 }

@@ -28,15 +28,15 @@ func TestTheSearchForAKeyEndsAtTheLogsFirstEvent(t *testing.T) {
 	store := &pageCounter{Store: boardmem.New()}
 	var rows []trigger.Effect
 	for seq := range 2000 {
-		rows = append(rows, effect(seq+1, "bot:bot1", store.Now()))
+		rows = append(rows, Effect(seq+1, "bot:bot1", store.Now()))
 	}
-	_, err := store.EffectMaterialize(t.Context(), tenant, rows)
+	_, err := store.EffectMaterialize(t.Context(), Tenant, rows)
 	require.NoError(t, err)
-	require.NoError(t, store.EventInsertMany(t.Context(), tenant, []trigger.Event{trigger.VoidEvent(tenant, 500)}))
+	require.NoError(t, store.EventInsertMany(t.Context(), Tenant, []trigger.Event{trigger.VoidEvent(Tenant, 500)}))
 
 	other := rows[0]
-	other.Event = trigger.Event{TenantID: tenant, Seq: 1, BoardEvent: tracker.BoardEvent{EID: tracker.NewBoardEID()}}
-	_, err = trigger.ResolveEffectID(t.Context(), store, tenant, other.NewKey())
+	other.Event = trigger.Event{TenantID: Tenant, Seq: 1, BoardEvent: tracker.BoardEvent{EID: tracker.NewBoardEID()}}
+	_, err = trigger.ResolveEffectID(t.Context(), store, Tenant, other.NewKey())
 	require.ErrorIs(t, err, tracker.ErrNotFound)
 	require.Equal(t, 1, store.pages)
 }

@@ -39,54 +39,47 @@ func (l *launchCounts) require(t *testing.T, want map[string]int) {
 	require.Equal(t, want, l.n)
 }
 
-// spendsLabel has the subscription spend the label that it asks for.
-func spendsLabel(s *trigger.Subscription) { s.Consume = s.If.LabelsAll }
-
-func ranked(rank int) func(*trigger.Subscription) {
-	return func(s *trigger.Subscription) { s.Rank = rank }
-}
-
-func (r *replica) setLabel(t *testing.T, card, label string) {
+func (r *Replica) setLabel(t *testing.T, card, label string) {
 	t.Helper()
-	r.change(t, tenant, card, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	r.Change(t, Tenant, card, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		c.SetLabel(label)
-		return c, &tracker.BoardEvent{Kind: tracker.KindLabeled, Actor: mona, Added: []string{label}}, nil
+		return c, &tracker.BoardEvent{Kind: tracker.KindLabeled, Actor: Mona, Added: []string{label}}, nil
 	})
 }
 
-func (r *replica) takeOff(t *testing.T, card, label string) {
+func (r *Replica) takeOff(t *testing.T, card, label string) {
 	t.Helper()
-	r.change(t, tenant, card, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	r.Change(t, Tenant, card, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		removed := c.RemoveLabels([]string{label})
 		require.NotEmpty(t, removed)
-		return c, &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Actor: mona, Removed: removed}, nil
+		return c, &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Actor: Mona, Removed: removed}, nil
 	})
 }
 
-func (r *replica) move(t *testing.T, card, column string) {
+func (r *Replica) move(t *testing.T, card, column string) {
 	t.Helper()
-	r.change(t, tenant, card, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		e := &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: mona, FromColumn: c.ColumnID, ToColumn: column}
+	r.Change(t, Tenant, card, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		e := &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: Mona, FromColumn: c.ColumnID, ToColumn: column}
 		c.ColumnID = column
 		return c, e, nil
 	})
 }
 
 // paused pauses a bot; the returned function resumes it.
-func (r *replica) paused(t *testing.T, bot string) (resume func()) {
+func (r *Replica) paused(t *testing.T, bot string) (resume func()) {
 	t.Helper()
-	require.NoError(t, r.store.Pauses().Save(t.Context(), &trigger.Pause{Revision: 1, TenantID: tenant, BotID: bot, By: "mona", At: r.store.Now()}))
+	require.NoError(t, r.Store.Pauses().Save(t.Context(), &trigger.Pause{Revision: 1, TenantID: Tenant, BotID: bot, By: "mona", At: r.Store.Now()}))
 	return func() {
-		_, err := r.Dead.Resume(t.Context(), tenant, bot)
+		_, err := r.Dead.Resume(t.Context(), Tenant, bot)
 		require.NoError(t, err)
 	}
 }
 
 // outcomes returns how each subscription's rows ended, in the order of their events.
-func (r *replica) outcomes(t *testing.T) map[string][]trigger.Outcome {
+func (r *Replica) outcomes(t *testing.T) map[string][]trigger.Outcome {
 	t.Helper()
 	out := make(map[string][]trigger.Outcome)
-	for _, row := range r.rows(t, tenant) {
+	for _, row := range r.Rows(t, Tenant) {
 		out[row.SubscriptionID] = append(out[row.SubscriptionID], row.Outcome)
 	}
 	return out
@@ -99,21 +92,21 @@ func TestW7_OneSettingLaunchesOnceForAllEvents(t *testing.T) {
 	for name, takenOff := range map[string]bool{"the label stays": false, "a person takes it off": true} {
 		t.Run(name, func(t *testing.T) {
 			launched := &launchCounts{}
-			virtual(t, launched.bots, func(t *testing.T, r *replica) {
-				r.bot(t, tenant, "bot")
-				r.subscribe(t, tenant, "s1", "bot", shipIt, spendsLabel, func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{tracker.KindMoved} })
-				r.start(t)
+			Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
+				r.Bot(t, Tenant, "bot")
+				r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel, func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{tracker.KindMoved} })
+				r.StartCore(t)
 				resume := r.paused(t, "bot")
-				r.card(t, tenant, "c", shipIt)
+				r.CreateCard(t, Tenant, "c", ShipIt)
 				for _, column := range []string{"ready", "open", "ready"} {
 					r.move(t, "c", column)
 				}
 				if takenOff {
-					r.takeOff(t, "c", shipIt)
+					r.takeOff(t, "c", ShipIt)
 				}
-				pass(time.Second)
+				Pass(time.Second)
 				resume()
-				pass(time.Minute)
+				Pass(time.Minute)
 				launched.require(t, map[string]int{"s1": 1})
 				require.ElementsMatch(t, []trigger.Outcome{trigger.OutcomeLaunched, trigger.OutcomeOneShotSpent, trigger.OutcomeOneShotSpent}, r.outcomes(t)["s1"])
 			})
@@ -128,22 +121,22 @@ func TestW7_OneSettingLaunchesOneOfTwoSubscriptions(t *testing.T) {
 	for name, takenOff := range map[string]bool{"the label stays": false, "a person takes it off": true} {
 		t.Run(name, func(t *testing.T) {
 			launched := &launchCounts{}
-			virtual(t, launched.bots, func(t *testing.T, r *replica) {
-				r.bot(t, tenant, "bot")
-				r.subscribe(t, tenant, "first", "bot", shipIt, spendsLabel)
-				r.subscribe(t, tenant, "second", "bot", shipIt, spendsLabel, ranked(1))
-				_, err := r.Dead.SubscriptionPause(t.Context(), tenant, "first", "mona", "")
+			Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
+				r.Bot(t, Tenant, "bot")
+				r.Subscribe(t, Tenant, "first", "bot", ShipIt, ConsumesLabel)
+				r.Subscribe(t, Tenant, "second", "bot", ShipIt, ConsumesLabel, Ranked(1))
+				_, err := r.Dead.SubscriptionPause(t.Context(), Tenant, "first", "mona", "")
 				require.NoError(t, err)
-				r.card(t, tenant, "c", shipIt)
+				r.CreateCard(t, Tenant, "c", ShipIt)
 				if takenOff {
-					r.takeOff(t, "c", shipIt)
+					r.takeOff(t, "c", ShipIt)
 				}
-				r.start(t)
-				pass(time.Minute)
+				r.StartCore(t)
+				Pass(time.Minute)
 				launched.require(t, map[string]int{"second": 1})
-				_, _, err = r.Dead.SubscriptionResume(t.Context(), tenant, "first", "mona")
+				_, _, err = r.Dead.SubscriptionResume(t.Context(), Tenant, "first", "mona")
 				require.NoError(t, err)
-				pass(time.Minute)
+				Pass(time.Minute)
 				launched.require(t, map[string]int{"second": 1})
 				require.Equal(t, trigger.OutcomeOneShotSpent, r.outcomes(t)["first"][0])
 			})
@@ -158,23 +151,23 @@ func TestW7_EachSettingHasItsLaunch(t *testing.T) {
 	for name, firstBot := range map[string]string{"in order": "bot", "the later labeling first": "slow"} {
 		t.Run(name, func(t *testing.T) {
 			launched := &launchCounts{}
-			virtual(t, launched.bots, func(t *testing.T, r *replica) {
-				r.bot(t, tenant, "bot")
-				r.bot(t, tenant, "slow")
-				r.subscribe(t, tenant, "created", firstBot, shipIt, spendsLabel, func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{tracker.KindCreated} })
-				r.subscribe(t, tenant, "labeled", "bot", shipIt, spendsLabel, func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{tracker.KindLabeled} })
+			Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
+				r.Bot(t, Tenant, "bot")
+				r.Bot(t, Tenant, "slow")
+				r.Subscribe(t, Tenant, "created", firstBot, ShipIt, ConsumesLabel, func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{tracker.KindCreated} })
+				r.Subscribe(t, Tenant, "labeled", "bot", ShipIt, ConsumesLabel, func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{tracker.KindLabeled} })
 				resume, resumeSlow := r.paused(t, "bot"), r.paused(t, "slow")
-				r.start(t)
-				r.card(t, tenant, "c", shipIt)
-				r.takeOff(t, "c", shipIt)
-				r.setLabel(t, "c", shipIt)
-				pass(time.Second)
+				r.StartCore(t)
+				r.CreateCard(t, Tenant, "c", ShipIt)
+				r.takeOff(t, "c", ShipIt)
+				r.setLabel(t, "c", ShipIt)
+				Pass(time.Second)
 				resume()
-				pass(30 * time.Second)
+				Pass(30 * time.Second)
 				resumeSlow()
-				pass(time.Minute)
+				Pass(time.Minute)
 				launched.require(t, map[string]int{"created": 1, "labeled": 1})
-				card, err := r.Board.CardGet(t.Context(), tenant, "c")
+				card, err := r.Board.CardGet(t.Context(), Tenant, "c")
 				require.NoError(t, err)
 				require.Empty(t, card.Labels)
 			})
@@ -185,15 +178,15 @@ func TestW7_EachSettingHasItsLaunch(t *testing.T) {
 // A label that is set again after its launch launches again.
 func TestW7_ALabelSetAnewLaunchesAgain(t *testing.T) {
 	launched := &launchCounts{}
-	virtual(t, launched.bots, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", shipIt, spendsLabel)
-		r.start(t)
-		r.card(t, tenant, "c", shipIt)
+	Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel)
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "c", ShipIt)
 		for n := 1; n <= 3; n++ {
-			pass(time.Minute)
+			Pass(time.Minute)
 			launched.require(t, map[string]int{"s1": n})
-			r.setLabel(t, "c", shipIt)
+			r.setLabel(t, "c", ShipIt)
 		}
 	})
 }
@@ -202,18 +195,18 @@ func TestW7_ALabelSetAnewLaunchesAgain(t *testing.T) {
 // new card's label launches; the old card's row does not take it.
 func TestW7_ACardMadeAgainKeepsItsLabel(t *testing.T) {
 	launched := &launchCounts{}
-	virtual(t, launched.bots, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", shipIt, spendsLabel)
-		r.start(t)
+	Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel)
+		r.StartCore(t)
 		resume := r.paused(t, "bot")
-		r.card(t, tenant, "c", shipIt)
-		_, err := r.Board.Delete(t.Context(), tenant, "c", mona)
+		r.CreateCard(t, Tenant, "c", ShipIt)
+		_, err := r.Board.Delete(t.Context(), Tenant, "c", Mona)
 		require.NoError(t, err)
-		r.card(t, tenant, "c", shipIt)
-		pass(time.Second)
+		r.CreateCard(t, Tenant, "c", ShipIt)
+		Pass(time.Second)
 		resume()
-		pass(time.Minute)
+		Pass(time.Minute)
 		launched.require(t, map[string]int{"s1": 1})
 		require.Equal(t, []trigger.Outcome{trigger.OutcomeCardGone, trigger.OutcomeLaunched}, r.outcomes(t)["s1"])
 	})
@@ -237,38 +230,38 @@ func TestW7_TakingTheLabelOffCancelsTheLaunch(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bot := &flakyBot{down: c.down}
-			virtual(t, bot.Launch, func(t *testing.T, r *replica) {
-				r.bot(t, tenant, "bot")
-				r.subscribe(t, tenant, "s1", "bot", shipIt, spendsLabel)
-				r.start(t)
+			Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
+				r.Bot(t, Tenant, "bot")
+				r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel)
+				r.StartCore(t)
 				resume := func() {}
 				if !c.down {
 					resume = r.paused(t, "bot")
 				}
-				r.card(t, tenant, "c", shipIt)
-				pass(time.Second)
+				r.CreateCard(t, Tenant, "c", ShipIt)
+				Pass(time.Second)
 				if c.down {
 					resume = r.paused(t, "bot")
 				}
-				require.Equal(t, c.down, r.rows(t, tenant)[0].ConsumeMarked)
-				pass(c.after)
-				r.change(t, tenant, "c", func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-					card.CancelLabel(shipIt, now) // as a person does on GitHub, where it still is
+				require.Equal(t, c.down, r.Rows(t, Tenant)[0].ConsumeMarked)
+				Pass(c.after)
+				r.Change(t, Tenant, "c", func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+					card.CancelLabel(ShipIt, now) // as a person does on GitHub, where it still is
 					card.Labels = nil
 					return card, nil, nil
 				})
 				bot.down = false
 				resume()
-				pass(time.Hour)
-				row := r.rows(t, tenant)[0]
+				Pass(time.Hour)
+				row := r.Rows(t, Tenant)[0]
 				require.Equal(t, c.want, row.Outcome)
 				require.Equal(t, c.want == trigger.OutcomeLaunched, len(bot.launched) == 1)
 
 				// A person may have it launched all the same.
-				_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: row.ID, Action: trigger.ActionRerun, By: "mona"})
+				_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: row.ID, Action: trigger.ActionRerun, By: "mona"})
 				require.NoError(t, err)
-				pass(time.Minute)
-				require.Equal(t, trigger.OutcomeLaunched, r.rows(t, tenant)[0].Outcome)
+				Pass(time.Minute)
+				require.Equal(t, trigger.OutcomeLaunched, r.Rows(t, Tenant)[0].Outcome)
 			})
 		})
 	}
@@ -292,24 +285,24 @@ func TestW6_AfterAnHourTheCardMustStillMatch(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bot := &flakyBot{down: true}
-			virtual(t, bot.Launch, func(t *testing.T, r *replica) {
-				r.bot(t, tenant, "bot")
-				r.subscribe(t, tenant, "s1", "bot", shipIt, func(s *trigger.Subscription) {
+			Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
+				r.Bot(t, Tenant, "bot")
+				r.Subscribe(t, Tenant, "s1", "bot", ShipIt, func(s *trigger.Subscription) {
 					s.If.Columns = []string{"open"}
 					if c.spendsLabel {
-						spendsLabel(s)
+						ConsumesLabel(s)
 					}
 				})
-				r.start(t)
-				r.card(t, tenant, "c", shipIt)
-				pass(time.Second)
+				r.StartCore(t)
+				r.CreateCard(t, Tenant, "c", ShipIt)
+				Pass(time.Second)
 				resume := r.paused(t, "bot")
 				r.move(t, "c", c.move)
 				bot.down = false
-				pass(c.after)
+				Pass(c.after)
 				resume()
-				pass(time.Minute)
-				row := r.rows(t, tenant)[0]
+				Pass(time.Minute)
+				row := r.Rows(t, Tenant)[0]
 				require.Equal(t, c.want, row.Outcome)
 				require.Equal(t, c.want == "", row.State == trigger.StateHeld)
 			})
@@ -321,22 +314,22 @@ func TestW6_AfterAnHourTheCardMustStillMatch(t *testing.T) {
 // next to nothing meanwhile, and goes on at once when the first row has ended.
 func TestW7_AWaitingRowIsWokenAndDoesNotPoll(t *testing.T) {
 	launched := &launchCounts{}
-	virtual(t, launched.bots, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "a")
-		r.bot(t, tenant, "b")
-		r.subscribe(t, tenant, "first", "a", shipIt, spendsLabel)
-		r.subscribe(t, tenant, "second", "b", shipIt, spendsLabel, ranked(1))
-		r.start(t)
+	Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "a")
+		r.Bot(t, Tenant, "b")
+		r.Subscribe(t, Tenant, "first", "a", ShipIt, ConsumesLabel)
+		r.Subscribe(t, Tenant, "second", "b", ShipIt, ConsumesLabel, Ranked(1))
+		r.StartCore(t)
 		resume := r.paused(t, "a")
-		pass(10 * time.Second) // the worker may have read the pauses right before
+		Pass(10 * time.Second) // the worker may have read the pauses right before
 		for i := range 20 {
-			r.card(t, tenant, fmt.Sprint("c", i), shipIt)
+			r.CreateCard(t, Tenant, fmt.Sprint("c", i), ShipIt)
 		}
-		pass(time.Hour)
+		Pass(time.Hour)
 		require.LessOrEqual(t, r.Worker.Stats().Settled, int64(20*7), "settles in an hour")
-		r.edit(t, "first", func(s *trigger.Subscription) { s.Disabled = true })
+		r.Edit(t, "first", func(s *trigger.Subscription) { s.Disabled = true })
 		resume()
-		pass(time.Second)
+		Pass(time.Second)
 		launched.require(t, map[string]int{"second": 20})
 	})
 }
@@ -344,27 +337,27 @@ func TestW7_AWaitingRowIsWokenAndDoesNotPoll(t *testing.T) {
 // A row that failed once and then waits for a better-ranked one is woken too.
 func TestW7_AWaitingRowThatFailedBeforeIsWoken(t *testing.T) {
 	launched := &launchCounts{}
-	virtual(t, launched.bots, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "a")
-		r.bot(t, tenant, "b")
-		r.subscribe(t, tenant, "first", "a", shipIt, spendsLabel)
-		r.subscribe(t, tenant, "second", "b", shipIt, spendsLabel, ranked(1))
-		r.start(t)
+	Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "a")
+		r.Bot(t, Tenant, "b")
+		r.Subscribe(t, Tenant, "first", "a", ShipIt, ConsumesLabel)
+		r.Subscribe(t, Tenant, "second", "b", ShipIt, ConsumesLabel, Ranked(1))
+		r.StartCore(t)
 		resumeA, resumeB := r.paused(t, "a"), r.paused(t, "b")
-		r.card(t, tenant, "c", shipIt)
-		pass(time.Second)
-		r.edit(t, "second", func(s *trigger.Subscription) { s.When = "int(card.title) == 1" })
+		r.CreateCard(t, Tenant, "c", ShipIt)
+		Pass(time.Second)
+		r.Edit(t, "second", func(s *trigger.Subscription) { s.When = "int(card.title) == 1" })
 		resumeB()
-		pass(time.Second)
-		r.edit(t, "second", func(s *trigger.Subscription) { s.When = "" })
-		pass(2 * time.Minute)
-		got, err := ops.NewExplainer(r.store).Explain(t.Context(), tenant, "c", "second")
+		Pass(time.Second)
+		r.Edit(t, "second", func(s *trigger.Subscription) { s.When = "" })
+		Pass(2 * time.Minute)
+		got, err := ops.NewExplainer(r.Store).Explain(t.Context(), Tenant, "c", "second")
 		require.NoError(t, err)
 		require.Contains(t, got.Sentence, "the trigger first has priority for the label ship-it")
 		require.NotEmpty(t, got.Row.LastError)
-		r.edit(t, "first", func(s *trigger.Subscription) { s.Disabled = true })
+		r.Edit(t, "first", func(s *trigger.Subscription) { s.Disabled = true })
 		resumeA()
-		pass(time.Second)
+		Pass(time.Second)
 		launched.require(t, map[string]int{"second": 1})
 	})
 }
@@ -373,31 +366,31 @@ func TestW7_AWaitingRowThatFailedBeforeIsWoken(t *testing.T) {
 // because its bot is paused. When the first one ends, the third goes on immediately.
 func TestW7_AWaitingRowIsWokenPastAStoppedOne(t *testing.T) {
 	t.Parallel()
-	for name, end := range map[string]func(t *testing.T, r *replica, resume func()){
-		"a worker ends the first": func(t *testing.T, r *replica, resume func()) {
-			r.edit(t, "first", func(s *trigger.Subscription) { s.Disabled = true })
+	for name, end := range map[string]func(t *testing.T, r *Replica, resume func()){
+		"a worker ends the first": func(t *testing.T, r *Replica, resume func()) {
+			r.Edit(t, "first", func(s *trigger.Subscription) { s.Disabled = true })
 			resume()
 		},
-		"an operator ends the first": func(t *testing.T, r *replica, _ func()) {
-			_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: r.rows(t, tenant)[0].ID, Action: trigger.ActionDiscard, By: "mona"})
+		"an operator ends the first": func(t *testing.T, r *Replica, _ func()) {
+			_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: r.Rows(t, Tenant)[0].ID, Action: trigger.ActionDiscard, By: "mona"})
 			require.NoError(t, err)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			launched := &launchCounts{}
-			virtual(t, launched.bots, func(t *testing.T, r *replica) {
+			Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
 				for i, sub := range []string{"first", "second", "third"} {
-					r.bot(t, tenant, "bot-"+sub)
-					r.subscribe(t, tenant, sub, "bot-"+sub, shipIt, spendsLabel, ranked(i))
+					r.Bot(t, Tenant, "bot-"+sub)
+					r.Subscribe(t, Tenant, sub, "bot-"+sub, ShipIt, ConsumesLabel, Ranked(i))
 				}
 				resume := r.paused(t, "bot-first")
 				r.paused(t, "bot-second")
-				r.start(t)
-				r.card(t, tenant, "c", shipIt)
-				pass(time.Second)
-				r.edit(t, "second", func(s *trigger.Subscription) { s.Disabled = true })
+				r.StartCore(t)
+				r.CreateCard(t, Tenant, "c", ShipIt)
+				Pass(time.Second)
+				r.Edit(t, "second", func(s *trigger.Subscription) { s.Disabled = true })
 				end(t, r, resume)
-				pass(time.Second)
+				Pass(time.Second)
 				launched.require(t, map[string]int{"third": 1})
 			})
 		})
@@ -407,42 +400,42 @@ func TestW7_AWaitingRowIsWokenPastAStoppedOne(t *testing.T) {
 // When a row ends, the rows that waited for it become due. A row that backs off after a
 // failed attempt keeps its time.
 func TestW5_ARowThatBacksOffIsNotWoken(t *testing.T) {
-	b := embedded(t)
-	now := b.real.Now()
+	b := Embedded(t)
+	now := b.Real.Now()
 	later := now.Add(time.Hour)
 	row := func(sub string, rank int, labels ...string) trigger.Effect {
-		e := effect(1, lane, later)
-		e.ID, e.SubscriptionID, e.Rank, e.Consume, e.UpdatedAt = trigger.EffectID(trigger.EventID(tenant, 1), sub), sub, rank, labels, now
+		e := Effect(1, Lane, later)
+		e.ID, e.SubscriptionID, e.Rank, e.Consume, e.UpdatedAt = trigger.EffectID(trigger.EventID(Tenant, 1), sub), sub, rank, labels, now
 		return e
 	}
 	first, waits, backsOff := row("first", 0, "bug", "ship-it"), row("waits", 1, "bug"), row("backs-off", 2, "ship-it")
 	first.State = trigger.StateFailed
 	waits.Errors = []trigger.AttemptError{{At: now.Add(-time.Minute), Attempt: 1, Message: "status 503"}} // and was tried again since
 	backsOff.Errors = []trigger.AttemptError{{At: now, Attempt: 1, Message: "status 503"}}
-	b.materialize(t, first, waits, backsOff)
-	b.decide(t, first, trigger.ActionDiscard)
-	require.Less(t, b.row(t, waits.ID).NotBefore, later)
-	require.Equal(t, later, b.row(t, backsOff.ID).NotBefore)
+	b.Materialize(t, first, waits, backsOff)
+	b.Decide(t, first, trigger.ActionDiscard)
+	require.Less(t, b.Row(t, waits.ID).NotBefore, later)
+	require.Equal(t, later, b.Row(t, backsOff.ID).NotBefore)
 }
 
 // What fails before anything is sent uses up no attempt. It is tried less and less
 // often, down to once a minute.
 func TestW5_WhatUsesNoAttemptWaitsByItsAge(t *testing.T) {
 	launched := &launchCounts{}
-	virtual(t, launched.bots, func(t *testing.T, r *replica) {
+	Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
 		sealer := &brokenSealer{}
 		r.Worker.Evaluator.Sealer = sealer
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", shipIt)
-		r.start(t)
-		r.card(t, tenant, "c", shipIt)
-		pass(10 * time.Second)
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", ShipIt)
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "c", ShipIt)
+		Pass(10 * time.Second)
 		require.InDelta(t, 10, sealer.tries.Swap(0), 2)
-		pass(time.Hour)
+		Pass(time.Hour)
 		sealer.tries.Store(0)
-		pass(time.Hour)
+		Pass(time.Hour)
 		require.InDelta(t, 60, sealer.tries.Load(), 2)
-		require.Zero(t, r.rows(t, tenant)[0].Attempts)
+		require.Zero(t, r.Rows(t, Tenant)[0].Attempts)
 	})
 }
 

@@ -21,24 +21,24 @@ func TestLatency_ChangesOfAnotherReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := boardmem.New()
 		var launched []time.Time
-		r := newReplica(store, "r1", func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+		r := NewReplica(store, "r1", func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 			launched = append(launched, time.Now())
 			return trigger.Launched{RunID: "run"}, nil
 		})
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.start(t)
-		other := newReplica(store, "r2", nil) // does not run, as if it could not get on
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartCore(t)
+		other := NewReplica(store, "r2", nil) // does not run, as if it could not get on
 		for i := range 100 {
 			changed := time.Now()
-			other.card(t, tenant, fmt.Sprint("c", i), "bug")
-			pass(60 * time.Millisecond)
+			other.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
+			Pass(60 * time.Millisecond)
 			if i == 0 {
-				pass(250 * time.Millisecond) // the replica was idle
+				Pass(250 * time.Millisecond) // the replica was idle
 			}
 			require.Len(t, launched, i+1)
 			require.GreaterOrEqual(t, launched[i].Sub(changed), 25*time.Millisecond)
-			pass(time.Duration(i) * time.Millisecond)
+			Pass(time.Duration(i) * time.Millisecond)
 		}
 	})
 }
@@ -58,22 +58,22 @@ func TestLatency_AnEventThatIsBeingWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := boardmem.New()
 		var launched atomic.Int64
-		r := newReplica(store, "r1", func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+		r := NewReplica(store, "r1", func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 			launched.Add(1)
 			return trigger.Launched{RunID: "run"}, nil
 		})
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		r.start(t)
-		other := newReplica(slowInserts{store}, "r2", nil) // does not run
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r.StartCore(t)
+		other := NewReplica(slowInserts{store}, "r2", nil) // does not run
 		for i := range 100 {
-			other.card(t, tenant, fmt.Sprint("c", i), "bug")
-			pass(100 * time.Millisecond)
+			other.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
+			Pass(100 * time.Millisecond)
 			if i == 0 {
-				pass(250 * time.Millisecond) // the replica was idle
+				Pass(250 * time.Millisecond) // the replica was idle
 			}
 			require.EqualValues(t, i+1, launched.Load())
-			pass(time.Duration(i) * time.Millisecond)
+			Pass(time.Duration(i) * time.Millisecond)
 		}
 	})
 }
@@ -95,16 +95,16 @@ func TestT3_AHoleIsLookedAtLessAndLess(t *testing.T) {
 	for _, ahead := range []time.Duration{0, time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &headWrites{shiftedStore: shiftedStore{Store: boardmem.New()}}
-			r := newReplica(s, "r1", nil)
-			r.card(t, tenant, "c")
-			r.drain(t, tenant)
-			_, err := s.SeqAllocate(t.Context(), tenant, 1, false)
+			r := NewReplica(s, "r1", nil)
+			r.CreateCard(t, Tenant, "c")
+			r.Drain(t, Tenant)
+			_, err := s.SeqAllocate(t.Context(), Tenant, 1, false)
 			require.NoError(t, err)
 			s.ahead.Store(int64(ahead))
-			r.drain(t, tenant)
+			r.Drain(t, Tenant)
 			s.ahead.Store(0)
-			r.start(t)
-			pass(2 * time.Minute)
+			r.StartCore(t)
+			Pass(2 * time.Minute)
 			require.Less(t, s.n.Load(), int64(30), "%s ahead", ahead)
 		})
 	}

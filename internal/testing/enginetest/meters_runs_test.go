@@ -15,21 +15,21 @@ import (
 func TestMeters_AnEndCountsOnce(t *testing.T) {
 	for name, told := range map[string][]trigger.RunState{"in the answer": nil, "after a report": {trigger.RunGoing}, "twice": {trigger.RunGoing, trigger.RunSucceeded}} {
 		t.Run(name, func(t *testing.T) {
-			var r *replica
-			virtual(t, func(ctx context.Context, l trigger.LaunchRequest) (trigger.Launched, error) {
+			var r *Replica
+			Virtual(t, func(ctx context.Context, l trigger.LaunchRequest) (trigger.Launched, error) {
 				for _, state := range told {
 					if _, err := r.Runs.Report(ctx, l.TenantID, l.EffectID, l.Generation, &trigger.Report{State: state}); err != nil {
 						return trigger.Launched{}, err
 					}
 				}
 				return trigger.Launched{State: trigger.RunSucceeded}, nil
-			}, func(t *testing.T, rr *replica) {
+			}, func(t *testing.T, rr *Replica) {
 				r = rr
-				r.reporting(t, "bot")
-				r.subscribe(t, tenant, "s1", "bot", "bug")
-				r.startAll(t)
-				r.card(t, tenant, "c1", "bug")
-				pass(time.Minute)
+				r.ReportingBot(t, "bot")
+				r.Subscribe(t, Tenant, "s1", "bot", "bug")
+				r.StartAll(t)
+				r.CreateCard(t, Tenant, "c1", "bug")
+				Pass(time.Minute)
 				end := engine.Ending{Kind: trigger.KindLaunch, State: trigger.StateDone, Outcome: string(trigger.OutcomeSucceeded)}
 				require.EqualValues(t, 1, r.Worker.Ended()[end]+r.Runs.Ended()[end])
 			})

@@ -41,34 +41,34 @@ func sum(list []float64) (total float64) {
 
 // TestMeters_OfATail: what a tail counts is what it has moved the cursor past, once.
 func TestMeters_OfATail(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	ctx := t.Context()
-	b.holed(t, "x.x")
-	huge := b.late(4)
+	b.LogWithHoles(t, "x.x")
+	huge := b.LateEvent(4)
 	huge.Source, huge.Payload = trigger.SourceCustom, `"`+strings.Repeat("x", engine.EventMaxBytes)+`"`
-	_, err := b.allocate(ctx, tenant, 1)
+	_, err := b.Allocate(ctx, Tenant, 1)
 	require.NoError(t, err)
-	require.NoError(t, b.real.EventInsertMany(ctx, tenant, []trigger.Event{huge}))
-	b.drain(t)
-	require.EqualValues(t, 1, b.tail.Drained())
-	require.Zero(t, b.tail.HolesClosed())
-	b.pass(trigger.HoleWaitDefault + time.Second)
-	b.drain(t)
-	require.EqualValues(t, 1, b.tail.HolesClosed())
-	require.EqualValues(t, 4, b.tail.Drained())
-	require.EqualValues(t, 3, b.tail.Rows(), "two that fired, and the poison row")
-	require.EqualValues(t, 1, b.tail.Poisoned())
-	require.Equal(t, map[engine.Ending]int64{{Kind: trigger.KindEvent, State: trigger.StateFailed, Outcome: string(trigger.ReasonPoison)}: 1}, b.tail.Ended())
-	b.drain(t)
-	require.EqualValues(t, 4, b.tail.Drained())
+	require.NoError(t, b.Real.EventInsertMany(ctx, Tenant, []trigger.Event{huge}))
+	b.Drain(t)
+	require.EqualValues(t, 1, b.Tail.Drained())
+	require.Zero(t, b.Tail.HolesClosed())
+	b.Pass(trigger.HoleWaitDefault + time.Second)
+	b.Drain(t)
+	require.EqualValues(t, 1, b.Tail.HolesClosed())
+	require.EqualValues(t, 4, b.Tail.Drained())
+	require.EqualValues(t, 3, b.Tail.Rows(), "two that fired, and the poison row")
+	require.EqualValues(t, 1, b.Tail.Poisoned())
+	require.Equal(t, map[engine.Ending]int64{{Kind: trigger.KindEvent, State: trigger.StateFailed, Outcome: string(trigger.ReasonPoison)}: 1}, b.Tail.Ended())
+	b.Drain(t)
+	require.EqualValues(t, 4, b.Tail.Drained())
 }
 
 // metered is a worker whose settles and parkings are told to the channel.
-func (b *bundle) metered(t *testing.T, slots int, told chan<- trigger.State) (*engine.EffectWorker, map[string]*meter) {
+func (b *Bundle) metered(t *testing.T, slots int, told chan<- trigger.State) (*engine.EffectWorker, map[string]*meter) {
 	t.Helper()
 	meters := map[string]*meter{"start": {}, "done": {}, "rows": {}, "seconds": {}}
 	return &engine.EffectWorker{
-		Outbox: b.faults, Lanes: b.faults, Pauses: b.Pauses(), Epochs: b.faults, Evaluator: b.evaluator(), Clock: b.real, Name: "w", Slots: slots,
+		Outbox: b.Faults, Lanes: b.Faults, Pauses: b.Pauses(), Epochs: b.Faults, Evaluator: b.evaluator(), Clock: b.Real, Name: "w", Slots: slots,
 		Logger: zerolog.Nop(), Poll: 10 * time.Millisecond, RetryBase: time.Millisecond, RetryCap: 5 * time.Millisecond,
 		Settled: func(_ trigger.Effect, s trigger.Settle) { told <- s.To },
 		Parked:  func() { told <- trigger.StateFailed },
@@ -92,24 +92,24 @@ func hear(t *testing.T, told <-chan trigger.State, n int) {
 // TestMeters_OfAWorker: each attempt's end is counted once, and so is what is
 // parked because its lease ran out.
 func TestMeters_OfAWorker(t *testing.T) {
-	b := embedded(t)
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug")
+	b := Embedded(t)
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
 	const cards = 4
 	for i := range cards {
-		b.create(t, fmt.Sprint("c", i), "open", "bug")
-		b.relayed(t, fmt.Sprint("c", i))
+		b.Create(t, fmt.Sprint("c", i), "open", "bug")
+		b.Relayed(t, fmt.Sprint("c", i))
 	}
-	b.drain(t)
-	ago := b.real.Now().Add(-time.Hour)
-	spent, doubt := laneRow(901, trigger.StateClaimed, "bot:bot1", ago), laneRow(902, trigger.StateClaimed, "bot:bot1", ago)
+	b.Drain(t)
+	ago := b.Real.Now().Add(-time.Hour)
+	spent, doubt := LaneRow(901, trigger.StateClaimed, "bot:bot1", ago), LaneRow(902, trigger.StateClaimed, "bot:bot1", ago)
 	spent.Lost, doubt.Attempts, doubt.DeliveryStartedAt = trigger.LostMax-1, 1, ago
 	doubt.Reason = trigger.ReasonExhausted // of a failure before somebody replayed it
-	b.materialize(t, spent, doubt)
+	b.Materialize(t, spent, doubt)
 	told := make(chan trigger.State, 100)
 	worker, meters := b.metered(t, 8, told)
 	require.Equal(t, engine.WorkerGauges{}, worker.Gauges(), "it does not run")
-	b.launches.down = 2
+	b.Launches.down = 2
 	require.NoError(t, worker.Start(t.Context()))
 	defer worker.Stop()
 	hear(t, told, 2+cards+2)
@@ -130,18 +130,18 @@ func TestMeters_OfAWorker(t *testing.T) {
 
 // TestMeters_OfABreaker: a bot that is down is seen from the worker's gauges.
 func TestMeters_OfABreaker(t *testing.T) {
-	b := embedded(t)
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug")
+	b := Embedded(t)
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
 	for i := range 12 {
-		b.create(t, fmt.Sprint("c", i), "open", "bug")
-		b.relayed(t, fmt.Sprint("c", i))
+		b.Create(t, fmt.Sprint("c", i), "open", "bug")
+		b.Relayed(t, fmt.Sprint("c", i))
 	}
-	b.drain(t)
+	b.Drain(t)
 	told := make(chan trigger.State, 100)
 	worker, _ := b.metered(t, 64, told)
 	worker.RetryBase, worker.RetryCap = time.Hour, 10*time.Hour // open for 20 minutes
-	b.launches.down = 1000
+	b.Launches.down = 1000
 	require.NoError(t, worker.Start(t.Context()))
 	defer worker.Stop()
 	hear(t, told, 10)

@@ -23,14 +23,14 @@ var (
 func openedBy(account tracker.Account) tracker.Changer {
 	return func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "First", Labels: []string{"agent"}, Author: outsider},
-			&tracker.BoardEvent{Kind: tracker.KindCreated, Actor: mona, ToColumn: "open", Account: account}, nil
+			&tracker.BoardEvent{Kind: tracker.KindCreated, Actor: Mona, ToColumn: "open", Account: account}, nil
 	}
 }
 
 func authorEdits(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 	card.Title += "!"
 	card.AuthorEdit = tracker.TextEdit{Rev: card.Rev + 1, At: now}
-	return card, &tracker.BoardEvent{Kind: tracker.KindEdited, Actor: mona, Account: outsider}, nil
+	return card, &tracker.BoardEvent{Kind: tracker.KindEdited, Actor: Mona, Account: outsider}, nil
 }
 
 // onLookUp is a trigger.TrustChecker that calls the function, and confirms what was presumed.
@@ -42,27 +42,27 @@ func (f onLookUp) Trust(_ context.Context, _ string, a tracker.Account) (tracker
 }
 
 // settled lets the replica work, and returns the first row.
-func (r *replica) settled(t *testing.T) trigger.Effect {
+func (r *Replica) settled(t *testing.T) trigger.Effect {
 	t.Helper()
-	pass(time.Second)
-	return r.rows(t, tenant)[0]
+	Pass(time.Second)
+	return r.Rows(t, Tenant)[0]
 }
 
-func (r *replica) releaseAt(t *testing.T, row trigger.Effect, cardRev int64) {
+func (r *Replica) releaseAt(t *testing.T, row trigger.Effect, cardRev int64) {
 	t.Helper()
 	_, err := r.Dead.Decide(t.Context(), trigger.Decision{
-		TenantID: tenant, EffectID: row.ID, Action: trigger.ActionRelease, By: "mona", CardRev: cardRev,
+		TenantID: Tenant, EffectID: row.ID, Action: trigger.ActionRelease, By: "mona", CardRev: cardRev,
 	})
 	require.NoError(t, err)
 }
 
 func TestW15_AnEditDuringAnAttemptKeepsTheLabel(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", silentAfterAMinute)
-		r.subscribe(t, tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Consume = []string{"agent"} })
-		r.Worker.Evaluator.Trust = onLookUp(sync.OnceFunc(func() { r.change(t, tenant, "c1", authorEdits) }))
-		r.start(t)
-		r.change(t, tenant, "c1", openedBy(member))
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", SilentAfterAMinute)
+		r.Subscribe(t, Tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Consume = []string{"agent"} })
+		r.Worker.Evaluator.Trust = onLookUp(sync.OnceFunc(func() { r.Change(t, Tenant, "c1", authorEdits) }))
+		r.StartCore(t)
+		r.Change(t, Tenant, "c1", openedBy(member))
 		row := r.settled(t)
 		require.Equal(t, trigger.ReasonOutsiderEdit, row.Reason)
 		require.False(t, row.ConsumeMarked)
@@ -71,60 +71,60 @@ func TestW15_AnEditDuringAnAttemptKeepsTheLabel(t *testing.T) {
 
 // Also for a pull bot, whose lane no worker serves.
 func TestW15_ApprovalIsRequestedAfterScreening(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Approve = true })
-		r.start(t)
-		r.change(t, tenant, "c1", openedBy(member))
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Approve = true })
+		r.StartCore(t)
+		r.Change(t, Tenant, "c1", openedBy(member))
 		require.Equal(t, trigger.ReasonApproval, r.settled(t).Reason)
 	})
 }
 
 func TestW15_TheNotificationOfAHoldIsSent(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.reporting(t, "chat", silentAfterAMinute)
-		r.subscribe(t, tenant, "s1", "bot", "agent")
-		r.subscribe(t, tenant, "s2", "chat", "agent", func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{trigger.KindEffectHeld} })
-		r.start(t)
-		r.change(t, tenant, "c1", openedBy(tracker.Account{}))
-		pass(time.Second)
-		require.NoError(t, engine.Rescreen(t.Context(), r.store, r.change(t, tenant, "c1", authorEdits).Card))
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.ReportingBot(t, "chat", SilentAfterAMinute)
+		r.Subscribe(t, Tenant, "s1", "bot", "agent")
+		r.Subscribe(t, Tenant, "s2", "chat", "agent", func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{trigger.KindEffectHeld} })
+		r.StartCore(t)
+		r.Change(t, Tenant, "c1", openedBy(tracker.Account{}))
+		Pass(time.Second)
+		require.NoError(t, engine.Rescreen(t.Context(), r.Store, r.Change(t, Tenant, "c1", authorEdits).Card))
 		require.Equal(t, trigger.ReasonOutsiderEdit, r.settled(t).Reason)
-		require.NoError(t, r.Announcer.Announce(t.Context(), r.store.Now()))
-		pass(time.Second)
-		rows := r.rows(t, tenant)
+		require.NoError(t, r.Announcer.Announce(t.Context(), r.Store.Now()))
+		Pass(time.Second)
+		rows := r.Rows(t, Tenant)
 		require.Len(t, rows, 2)
 		require.Equal(t, trigger.StateRunning, rows[1].State)
 	})
 }
 
 func TestW15_AReleaseCoversNoFutureRevision(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s1", "bot", "agent")
-		r.start(t)
-		r.change(t, tenant, "c1", openedBy(outsider))
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s1", "bot", "agent")
+		r.StartCore(t)
+		r.Change(t, Tenant, "c1", openedBy(outsider))
 		r.releaseAt(t, r.settled(t), 1000)
 		require.Equal(t, trigger.StatePending, r.settled(t).State)
-		r.change(t, tenant, "c1", authorEdits)
-		require.Empty(t, r.fetch(t, "one", "1"))
+		r.Change(t, Tenant, "c1", authorEdits)
+		require.Empty(t, r.Fetch(t, "one", "1"))
 		require.Equal(t, trigger.ReasonOutsiderEdit, r.settled(t).Reason)
 	})
 }
 
 func TestW15_ABulkRerunApprovesNothing(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", silentAfterAMinute)
-		r.subscribe(t, tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Outsiders = trigger.OutsidersIgnore })
-		r.start(t)
-		r.change(t, tenant, "c1", openedBy(outsider))
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", SilentAfterAMinute)
+		r.Subscribe(t, Tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Outsiders = trigger.OutsidersIgnore })
+		r.StartCore(t)
+		r.Change(t, Tenant, "c1", openedBy(outsider))
 		require.Equal(t, trigger.OutcomeOutsiderIgnored, r.settled(t).Outcome)
 		bulk, err := r.Dead.BulkPrepare(t.Context(), ops.BulkParams{
-			TenantID: tenant, Action: trigger.ActionRerun, Filter: trigger.EffectFilter{State: trigger.StateDone}, By: "mona",
+			TenantID: Tenant, Action: trigger.ActionRerun, Filter: trigger.EffectFilter{State: trigger.StateDone}, By: "mona",
 		})
 		require.NoError(t, err)
-		_, err = r.Dead.BulkRun(t.Context(), tenant, bulk.ID, bulk.Digest, time.Minute)
+		_, err = r.Dead.BulkRun(t.Context(), Tenant, bulk.ID, bulk.Digest, time.Minute)
 		require.NoError(t, err)
 		row := r.settled(t)
 		require.Equal(t, 1, row.Generation)

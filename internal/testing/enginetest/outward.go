@@ -92,8 +92,8 @@ func (o *outside) answers(f func(row, launch *trigger.Effect) error) {
 // fromGitHub makes the actor one of GitHub.
 var fromGitHub = tracker.Actor{Kind: tracker.ActorHuman, ID: "mona", Via: "hook:issues"}
 
-// issue makes the card of an open issue, as a delivery does.
-func issue(id string, labels ...string) tracker.Changer {
+// Issue returns the change that creates the card of an open issue, as a delivery does.
+func Issue(id string, labels ...string) tracker.Changer {
 	return func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		return &tracker.Card{
 			BoardID: "b1", ColumnID: "open", Title: "Issue " + id, Labels: labels,
@@ -102,10 +102,10 @@ func issue(id string, labels ...string) tracker.Changer {
 	}
 }
 
-// hook makes a hook of the board b1 with a token.
-func hook(t *testing.T, store trigger.Store, with ...func(*trigger.Hook)) {
+// CreateHook creates a hook of the board b1 with a token.
+func CreateHook(t *testing.T, store trigger.Store, with ...func(*trigger.Hook)) {
 	t.Helper()
-	h := &trigger.Hook{TenantID: tenant, ID: "issues", Revision: 1, Token: "t", HookSpec: trigger.HookSpec{Provider: "github", BoardID: "b1"}}
+	h := &trigger.Hook{TenantID: Tenant, ID: "issues", Revision: 1, Token: "t", HookSpec: trigger.HookSpec{Provider: "github", BoardID: "b1"}}
 	for _, f := range with {
 		f(h)
 	}
@@ -128,19 +128,19 @@ func (c cutOutward) Write(ctx context.Context, row, launch *trigger.Effect) (out
 
 // A process dies before or after any of its writes. Another one goes on: in the end the outside has the
 // card's column, and the end of its launch.
-func (b *bundle) TestOutward_CrashAtEveryStep(t *testing.T) {
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug")
-	hook(t, b.real)
-	o := newOutside(b.real)
+func (b *Bundle) TestOutward_CrashAtEveryStep(t *testing.T) {
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
+	CreateHook(t, b.Real)
+	o := newOutside(b.Real)
 	later := time.Duration(0)
 	for n := 0; ; n += b.stride() {
 		require.Less(t, n, 200)
 		card := fmt.Sprint("card", n)
-		b.change(t, card, issue(card, "bug"))
-		b.change(t, card, moveTo("doing"))
-		b.relayed(t, card)
-		b.drain(t)
+		b.Change(t, card, Issue(card, "bug"))
+		b.Change(t, card, MoveTo("doing"))
+		b.Relayed(t, card)
+		b.Drain(t)
 		process := func() *process {
 			p := b.spawn(t, later)
 			p.worker.Evaluator.Outward = cutOutward{p, o}
@@ -149,24 +149,24 @@ func (b *bundle) TestOutward_CrashAtEveryStep(t *testing.T) {
 		first := process()
 		seen := first.dieAt(t, n)
 		first.run(t, 3) // the launch, what tells about it, and the move
-		later += takenOver
+		later += TakenOver
 		for live := true; live; {
 			live = false
-			for _, row := range b.rows(t) {
+			for _, row := range b.Rows(t) {
 				live = live || row.CardID == card && row.State.Live()
 			}
 			if live {
-				later += takenOver // what it cuts at its stop waits before the next attempt
+				later += TakenOver // what it cuts at its stop waits before the next attempt
 				second := process()
 				second.sweep(t)
 				second.run(t, 1)
 			}
 		}
 		require.Equal(t, "doing", o.column(card), "cut %d", n)
-		for _, row := range b.rows(t) {
+		for _, row := range b.Rows(t) {
 			if row.CardID == card && row.Kind.Launches() {
 				require.Equal(t, "done launched", o.told(row.ID), "cut %d", n)
-				require.Equal(t, trigger.OutcomeWritten, b.row(t, row.ProgressID()).Outcome)
+				require.Equal(t, trigger.OutcomeWritten, b.Row(t, row.ProgressID()).Outcome)
 			}
 		}
 		if seen() <= n {
@@ -177,61 +177,61 @@ func (b *bundle) TestOutward_CrashAtEveryStep(t *testing.T) {
 }
 
 // The launch changes while a worker tells about it. That can't wake the row, so the worker looks again.
-func (b *bundle) TestOutward_ChangedWhileItIsTold(t *testing.T) {
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug")
-	hook(t, b.real)
-	b.change(t, "c1", issue("c1", "bug"))
-	b.relayed(t, "c1")
-	b.drain(t)
-	o := newOutside(b.real)
+func (b *Bundle) TestOutward_ChangedWhileItIsTold(t *testing.T) {
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
+	CreateHook(t, b.Real)
+	b.Change(t, "c1", Issue("c1", "bug"))
+	b.Relayed(t, "c1")
+	b.Drain(t)
+	o := newOutside(b.Real)
 	b.outside = o
 	var launch trigger.Effect
-	for _, row := range b.rows(t) {
+	for _, row := range b.Rows(t) {
 		if row.Kind.Launches() {
-			launch = *b.row(t, row.ID)
+			launch = *b.Row(t, row.ID)
 		}
 	}
-	b.launches.err = &trigger.LaunchError{Message: "no", Permanent: true, Definite: true}
+	b.Launches.err = &trigger.LaunchError{Message: "no", Permanent: true, Definite: true}
 	changed := false
 	o.answers(func(_, told *trigger.Effect) error {
 		if !changed {
 			changed = true
 			require.Equal(t, trigger.StateFailed, told.State)
-			b.decide(t, *told, trigger.ActionDiscard)
+			b.Decide(t, *told, trigger.ActionDiscard)
 		}
 		return nil
 	})
-	b.work(t, 3) // the launch, and twice what tells about it
+	b.Work(t, 3) // the launch, and twice what tells about it
 	require.Equal(t, "discarded ", o.told(launch.ID))
-	require.Equal(t, trigger.StateDone, b.row(t, launch.ProgressID()).State)
+	require.Equal(t, trigger.StateDone, b.Row(t, launch.ProgressID()).State)
 }
 
 // What tells about a launch may have been removed, because it was done long ago.
-func (b *bundle) TestOutward_ProgressRowIsMadeAgain(t *testing.T) {
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug")
-	hook(t, b.real)
-	b.change(t, "c1", issue("c1", "bug"))
-	b.relayed(t, "c1")
-	b.drain(t)
-	o := newOutside(b.real)
+func (b *Bundle) TestOutward_ProgressRowIsMadeAgain(t *testing.T) {
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
+	CreateHook(t, b.Real)
+	b.Change(t, "c1", Issue("c1", "bug"))
+	b.Relayed(t, "c1")
+	b.Drain(t)
+	o := newOutside(b.Real)
 	b.outside = o
-	b.work(t, 2)
+	b.Work(t, 2)
 	var launch trigger.Effect
-	for _, row := range b.rows(t) {
+	for _, row := range b.Rows(t) {
 		if row.Kind.Launches() {
-			launch = *b.row(t, row.ID)
+			launch = *b.Row(t, row.ID)
 		}
 	}
-	require.True(t, b.row(t, launch.ProgressID()).Posted.Comment.Began.IsZero())
-	require.NoError(t, b.real.EffectRemoveMany(t.Context(), tenant, []string{launch.ProgressID()}, b.Now().Add(time.Hour)))
-	b.decide(t, launch, trigger.ActionRerun)
-	b.work(t, 1)
-	progress := b.row(t, launch.ProgressID())
+	require.True(t, b.Row(t, launch.ProgressID()).Posted.Comment.Began.IsZero())
+	require.NoError(t, b.Real.EffectRemoveMany(t.Context(), Tenant, []string{launch.ProgressID()}, b.Now().Add(time.Hour)))
+	b.Decide(t, launch, trigger.ActionRerun)
+	b.Work(t, 1)
+	progress := b.Row(t, launch.ProgressID())
 	for progress.State != trigger.StateDone { // the launch may end first, or wake it once more
-		b.work(t, 1)
-		progress = b.row(t, launch.ProgressID())
+		b.Work(t, 1)
+		progress = b.Row(t, launch.ProgressID())
 	}
 	require.Equal(t, trigger.OutcomeWritten, progress.Outcome)
 	require.Equal(t, launch.CreatedAt, progress.Posted.Comment.Began, "it looks for what the earlier one has written")

@@ -19,9 +19,9 @@ import (
 )
 
 // writes returns the ids of rows that write outside.
-func (r *replica) writes(t *testing.T) (ids []string) {
+func (r *Replica) writes(t *testing.T) (ids []string) {
 	t.Helper()
-	for _, row := range r.rows(t, tenant) {
+	for _, row := range r.Rows(t, Tenant) {
 		if row.Kind == trigger.KindProjection {
 			require.Contains(t, row.Event.Requires, trigger.FeatureGitHub, "older replicas would take it for a mirror's row")
 			ids = append(ids, trigger.ShortID(row.ID))
@@ -31,16 +31,16 @@ func (r *replica) writes(t *testing.T) (ids []string) {
 }
 
 // withOutside has the replica write to a stand-in for GitHub.
-func (r *replica) withOutside() *outside {
-	o := newOutside(r.store)
+func (r *Replica) withOutside() *outside {
+	o := newOutside(r.Store)
 	r.Worker.Evaluator.Outward = o
 	return o
 }
 
 // launch returns the only launch.
-func (r *replica) launch(t *testing.T) *trigger.Effect {
+func (r *Replica) launch(t *testing.T) *trigger.Effect {
 	t.Helper()
-	rows := slices.DeleteFunc(r.rows(t, tenant), func(e trigger.Effect) bool { return !e.Kind.Launches() })
+	rows := slices.DeleteFunc(r.Rows(t, Tenant), func(e trigger.Effect) bool { return !e.Kind.Launches() })
 	require.Len(t, rows, 1)
 	return &rows[0]
 }
@@ -52,42 +52,42 @@ func TestOutward_WhichEventsAreWritten(t *testing.T) {
 		change tracker.Changer
 		want   []string
 	}{
-		"a move":                {nothing, moveTo("doing"), []string{"2/hook:issues"}},
-		"a label":               {nothing, addLabel("idea"), []string{"2/hook:issues"}},
-		"a label taken off":     {nothing, dropLabel("old"), []string{"2/hook:issues"}},
-		"a title":               {nothing, retitle("new"), nil},
-		"a launch":              {nothing, addLabel("bug"), []string{"2/hook:issues", "2/hook:issues:s1"}},
-		"without a token":       {func(h *trigger.Hook) { h.Token = "" }, addLabel("bug"), nil},
-		"of another board":      {func(h *trigger.Hook) { h.BoardID = "b2" }, addLabel("bug"), nil},
-		"perhaps another name":  {func(h *trigger.Hook) { h.Repositories = []string{"octo/other"} }, addLabel("bug"), []string{"2/hook:issues", "2/hook:issues:s1"}}, // the writer asks
-		"the owner":             {func(h *trigger.Hook) { h.Repositories = []string{"Octo/*"} }, moveTo("doing"), []string{"2/hook:issues"}},
-		"perhaps a project's":   {func(h *trigger.Hook) { h.Project = "https://github.com/orgs/octo/projects/5" }, moveTo("doing"), []string{"2/hook:issues"}},
-		"perhaps another owner": {func(h *trigger.Hook) { h.Project = "https://github.com/orgs/acme/projects/5" }, moveTo("doing"), []string{"2/hook:issues"}},
-		"on a different server": {func(h *trigger.Hook) { h.Server = "https://ghe.example.com" }, addLabel("bug"), nil},
-		"labels off":            {func(h *trigger.Hook) { h.Writes.Labels = trigger.Off }, addLabel("bug"), []string{"2/hook:issues:s1"}},
-		"moves off":             {func(h *trigger.Hook) { h.Writes.Moves = trigger.Off }, moveTo("doing"), nil},
-		"comments off":          {func(h *trigger.Hook) { h.Writes.Comments = trigger.Off }, addLabel("bug"), []string{"2/hook:issues"}},
-		"checks only":           {func(h *trigger.Hook) { h.Writes.Comments, h.Writes.Checks = trigger.Off, trigger.On }, addLabel("bug"), []string{"2/hook:issues", "2/hook:issues:s1"}},
+		"a move":                {nothing, MoveTo("doing"), []string{"2/hook:issues"}},
+		"a label":               {nothing, AddLabel("idea"), []string{"2/hook:issues"}},
+		"a label taken off":     {nothing, DropLabel("old"), []string{"2/hook:issues"}},
+		"a title":               {nothing, Retitle("new"), nil},
+		"a launch":              {nothing, AddLabel("bug"), []string{"2/hook:issues", "2/hook:issues:s1"}},
+		"without a token":       {func(h *trigger.Hook) { h.Token = "" }, AddLabel("bug"), nil},
+		"of another board":      {func(h *trigger.Hook) { h.BoardID = "b2" }, AddLabel("bug"), nil},
+		"perhaps another name":  {func(h *trigger.Hook) { h.Repositories = []string{"octo/other"} }, AddLabel("bug"), []string{"2/hook:issues", "2/hook:issues:s1"}}, // the writer asks
+		"the owner":             {func(h *trigger.Hook) { h.Repositories = []string{"Octo/*"} }, MoveTo("doing"), []string{"2/hook:issues"}},
+		"perhaps a project's":   {func(h *trigger.Hook) { h.Project = "https://github.com/orgs/octo/projects/5" }, MoveTo("doing"), []string{"2/hook:issues"}},
+		"perhaps another owner": {func(h *trigger.Hook) { h.Project = "https://github.com/orgs/acme/projects/5" }, MoveTo("doing"), []string{"2/hook:issues"}},
+		"on a different server": {func(h *trigger.Hook) { h.Server = "https://ghe.example.com" }, AddLabel("bug"), nil},
+		"labels off":            {func(h *trigger.Hook) { h.Writes.Labels = trigger.Off }, AddLabel("bug"), []string{"2/hook:issues:s1"}},
+		"moves off":             {func(h *trigger.Hook) { h.Writes.Moves = trigger.Off }, MoveTo("doing"), nil},
+		"comments off":          {func(h *trigger.Hook) { h.Writes.Comments = trigger.Off }, AddLabel("bug"), []string{"2/hook:issues"}},
+		"checks only":           {func(h *trigger.Hook) { h.Writes.Comments, h.Writes.Checks = trigger.Off, trigger.On }, AddLabel("bug"), []string{"2/hook:issues", "2/hook:issues:s1"}},
 		"by GitHub itself": {nothing, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-			card, e, err := addLabel("bug")(card, now)
+			card, e, err := AddLabel("bug")(card, now)
 			e.Actor = fromGitHub
 			return card, e, err
 		}, []string{"2/hook:issues:s1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-				r.bot(t, tenant, "bot")
-				r.subscribe(t, tenant, "s1", "bot", "bug")
-				hook(t, r.store, c.hook)
-				r.change(t, tenant, "c1", issue("c1", "old"))
-				r.change(t, tenant, "c1", c.change)
-				r.drain(t, tenant)
+			Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+				r.Bot(t, Tenant, "bot")
+				r.Subscribe(t, Tenant, "s1", "bot", "bug")
+				CreateHook(t, r.Store, c.hook)
+				r.Change(t, Tenant, "c1", Issue("c1", "old"))
+				r.Change(t, Tenant, "c1", c.change)
+				r.Drain(t, Tenant)
 				require.Equal(t, c.want, r.writes(t))
 				// A card of its own is not written anywhere.
 				before := len(r.writes(t))
-				r.card(t, tenant, "own", "old")
-				r.change(t, tenant, "own", c.change)
-				r.drain(t, tenant)
+				r.CreateCard(t, Tenant, "own", "old")
+				r.Change(t, Tenant, "own", c.change)
+				r.Drain(t, Tenant)
 				require.Len(t, r.writes(t), before)
 			})
 		})
@@ -96,13 +96,13 @@ func TestOutward_WhichEventsAreWritten(t *testing.T) {
 
 // Two hooks of a board may both get the issue. One of them writes.
 func TestOutward_OneOfTwoHooks(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		hook(t, r.store, func(h *trigger.Hook) { h.ID, h.Project = "a", "https://github.com/orgs/octo/projects/5" })
-		hook(t, r.store, func(h *trigger.Hook) { h.ID, h.Repositories = "b", []string{"octo/hello"} })
-		hook(t, r.store, func(h *trigger.Hook) { h.ID = "c" })
-		r.change(t, tenant, "c1", issue("c1"))
-		r.change(t, tenant, "c1", moveTo("doing"))
-		r.drain(t, tenant)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		CreateHook(t, r.Store, func(h *trigger.Hook) { h.ID, h.Project = "a", "https://github.com/orgs/octo/projects/5" })
+		CreateHook(t, r.Store, func(h *trigger.Hook) { h.ID, h.Repositories = "b", []string{"octo/hello"} })
+		CreateHook(t, r.Store, func(h *trigger.Hook) { h.ID = "c" })
+		r.Change(t, Tenant, "c1", Issue("c1"))
+		r.Change(t, Tenant, "c1", MoveTo("doing"))
+		r.Drain(t, Tenant)
 		require.Equal(t, []string{"2/hook:b"}, r.writes(t))
 	})
 }
@@ -121,57 +121,57 @@ func (c countHooks) Hooks() trigger.Table[trigger.Hook] {
 }
 
 func TestOutward_CostsOthersNothing(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		asked := new(atomic.Int64)
-		r.Tail.Config = countHooks{r.store, asked}
-		r.start(t)
-		r.card(t, tenant, "c1", "bug")
-		pass(time.Minute)
+		r.Tail.Config = countHooks{r.Store, asked}
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "c1", "bug")
+		Pass(time.Minute)
 		require.Zero(t, asked.Load())
-		r.change(t, tenant, "c2", issue("c2"))
-		pass(time.Minute)
+		r.Change(t, Tenant, "c2", Issue("c2"))
+		Pass(time.Minute)
 		require.EqualValues(t, 1, asked.Load())
 	})
 }
 
 // Each change of a launch is told immediately, and its progress within half a minute.
 func TestOutward_StoryOfALaunch(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		CreateHook(t, r.Store)
 		o := r.withOutside()
-		r.startAll(t)
-		r.change(t, tenant, "c1", issue("c1", "bug"))
-		pass(time.Second)
+		r.StartAll(t)
+		r.Change(t, Tenant, "c1", Issue("c1", "bug"))
+		Pass(time.Second)
 		row := r.launch(t)
 		require.Equal(t, "running ", o.told(row.ID))
-		r.say(t, row, trigger.RunGoing, "half way")
-		pass(41 * time.Second) // the worker looks every 10 s
+		r.Report(t, row, trigger.RunGoing, "half way")
+		Pass(41 * time.Second) // the worker looks every 10 s
 		require.Equal(t, "running half way", o.told(row.ID))
-		r.say(t, row, trigger.RunNeedsInput, "which?")
-		pass(time.Second)
+		r.Report(t, row, trigger.RunNeedsInput, "which?")
+		Pass(time.Second)
 		require.Equal(t, "running which?", o.told(row.ID))
-		r.say(t, row, trigger.RunFailed, "no idea")
-		pass(time.Second)
+		r.Report(t, row, trigger.RunFailed, "no idea")
+		Pass(time.Second)
 		require.Equal(t, "failed no idea", o.told(row.ID))
-		progress, err := r.store.EffectGet(t.Context(), tenant, row.ProgressID())
+		progress, err := r.Store.EffectGet(t.Context(), Tenant, row.ProgressID())
 		require.NoError(t, err)
 		require.Equal(t, trigger.StateDone, progress.State)
 		writes := o.written()
-		pass(time.Hour)
+		Pass(time.Hour)
 		require.Equal(t, writes, o.written(), "it rests")
 
 		// A person launches it again.
-		_, err = r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: row.ID, Action: trigger.ActionReplay, By: "mona"})
+		_, err = r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: row.ID, Action: trigger.ActionReplay, By: "mona"})
 		require.NoError(t, err)
-		pass(time.Second)
+		Pass(time.Second)
 		require.Equal(t, "running ", o.told(row.ID))
-		_, err = r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: row.ID, Action: trigger.ActionDiscard, By: "mona"})
+		_, err = r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: row.ID, Action: trigger.ActionDiscard, By: "mona"})
 		require.NoError(t, err)
-		pass(time.Second)
+		Pass(time.Second)
 		require.Equal(t, "discarded ", o.told(row.ID))
 	})
 }
@@ -179,13 +179,13 @@ func TestOutward_StoryOfALaunch(t *testing.T) {
 // GitHub has an outage of a day. Launches go on, nothing is paused, and then all is written.
 func TestOutward_AnOutageHoldsUpNoLaunch(t *testing.T) {
 	var launched atomic.Int64
-	virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		launched.Add(1)
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.MaxPerMinute = new(int) })
-		hook(t, r.store)
+	}, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.MaxPerMinute = new(int) })
+		CreateHook(t, r.Store)
 		o := r.withOutside()
 		o.answers(func(row, _ *trigger.Effect) error {
 			if row.EventSeq%2 == 0 { // some requests hang, others fail
@@ -193,21 +193,21 @@ func TestOutward_AnOutageHoldsUpNoLaunch(t *testing.T) {
 			}
 			return &trigger.LaunchError{Message: "github.com answered 503", Status: 503}
 		})
-		r.patient().start(t)
+		r.Patient().StartCore(t)
 		for i := range 200 {
 			id := fmt.Sprint("c", i)
-			r.change(t, tenant, id, issue(id, "bug"))
-			r.change(t, tenant, id, moveTo("doing"))
+			r.Change(t, Tenant, id, Issue(id, "bug"))
+			r.Change(t, Tenant, id, MoveTo("doing"))
 		}
-		pass(3 * time.Second)
+		Pass(3 * time.Second)
 		require.EqualValues(t, 200, launched.Load())
-		pass(20 * time.Hour)
-		pauses, err := r.store.Pauses().List(t.Context(), "")
+		Pass(20 * time.Hour)
+		pauses, err := r.Store.Pauses().List(t.Context(), "")
 		require.NoError(t, err)
 		require.Empty(t, pauses)
 		o.answers(nil)
-		pass(2 * time.Hour)
-		for _, row := range r.rows(t, tenant) {
+		Pass(2 * time.Hour)
+		for _, row := range r.Rows(t, Tenant) {
 			require.Equal(t, trigger.StateDone, row.State, row.ID)
 		}
 		require.Equal(t, "doing", o.column("c199"))
@@ -217,28 +217,28 @@ func TestOutward_AnOutageHoldsUpNoLaunch(t *testing.T) {
 // While GitHub does not answer, a launch begins as fast as always.
 func TestOutward_AHangingWriteDelaysNoLaunch(t *testing.T) {
 	var launched time.Time
-	virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		launched = time.Now()
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		hook(t, r.store)
+	}, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		CreateHook(t, r.Store)
 		r.withOutside().answers(func(_, _ *trigger.Effect) error {
 			time.Sleep(time.Minute)
 			return nil
 		})
-		r.start(t)
-		pass(time.Second)   // the worker knows that nothing is paused, and preclaims
+		r.StartCore(t)
+		Pass(time.Second)   // the worker knows that nothing is paused, and preclaims
 		for i := range 30 { // more than a lane may have under way
 			id := fmt.Sprint("c", i)
-			r.change(t, tenant, id, issue(id))
-			r.change(t, tenant, id, moveTo("doing"))
+			r.Change(t, Tenant, id, Issue(id))
+			r.Change(t, Tenant, id, MoveTo("doing"))
 		}
-		pass(100 * time.Millisecond)
+		Pass(100 * time.Millisecond)
 		began := time.Now()
-		r.change(t, tenant, "c1", addLabel("bug"))
-		pass(time.Second)
+		r.Change(t, Tenant, "c1", AddLabel("bug"))
+		Pass(time.Second)
 		require.False(t, launched.Before(began))
 		require.Less(t, launched.Sub(began), 20*time.Millisecond)
 	})
@@ -247,58 +247,58 @@ func TestOutward_AHangingWriteDelaysNoLaunch(t *testing.T) {
 // A write that hangs gives its slot back.
 func TestOutward_AHangingWriteKeepsNoSlot(t *testing.T) {
 	launched := 0
-	virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		launched++
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		hook(t, r.store)
+	}, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		CreateHook(t, r.Store)
 		o := r.withOutside()
 		o.answers(func(_, _ *trigger.Effect) error {
 			time.Sleep(time.Minute)
 			return nil
 		})
 		r.Worker.Slots = 1
-		r.start(t)
-		r.change(t, tenant, "c1", issue("c1"))
-		r.change(t, tenant, "c1", moveTo("doing"))
-		pass(100 * time.Millisecond)
+		r.StartCore(t)
+		r.Change(t, Tenant, "c1", Issue("c1"))
+		r.Change(t, Tenant, "c1", MoveTo("doing"))
+		Pass(100 * time.Millisecond)
 		require.Equal(t, 1, o.written())
-		r.card(t, tenant, "own", "bug")
-		pass(5 * time.Second)
+		r.CreateCard(t, Tenant, "own", "bug")
+		Pass(5 * time.Second)
 		require.Equal(t, 1, launched)
 	})
 }
 
 // GitHub fails for longer than a day.
 func TestOutward_AWriteIsTriedForADay(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		CreateHook(t, r.Store)
 		r.withOutside().answers(func(_, _ *trigger.Effect) error {
 			return &trigger.LaunchError{Message: "github.com answered 503", Status: 503}
 		})
-		r.change(t, tenant, "c1", issue("c1"))
-		r.change(t, tenant, "c1", moveTo("doing"))
-		r.drain(t, tenant)
+		r.Change(t, Tenant, "c1", Issue("c1"))
+		r.Change(t, Tenant, "c1", MoveTo("doing"))
+		r.Drain(t, Tenant)
 		r.Worker.Poll = time.Minute
 		require.NoError(t, r.Worker.Start(t.Context()))
 		defer r.Worker.Stop()
-		pass(23 * time.Hour)
-		row := r.rows(t, tenant)[0]
+		Pass(23 * time.Hour)
+		row := r.Rows(t, Tenant)[0]
 		require.Equal(t, trigger.StatePending, row.State)
 		require.Greater(t, row.Attempts, trigger.AttemptsMin)
-		pass(2 * time.Hour)
-		require.Equal(t, trigger.StateFailed, r.rows(t, tenant)[0].State)
+		Pass(2 * time.Hour)
+		require.Equal(t, trigger.StateFailed, r.Rows(t, Tenant)[0].State)
 	})
 }
 
 // GitHub fails for one issue only. A bot that changes its mind all the time causes no more requests.
 func TestOutward_NewsDoNotHurryAFailedAttempt(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		CreateHook(t, r.Store)
 		failed := 0
 		r.withOutside().answers(func(_, launch *trigger.Effect) error {
 			if launch == nil {
@@ -307,15 +307,15 @@ func TestOutward_NewsDoNotHurryAFailedAttempt(t *testing.T) {
 			failed++
 			return &trigger.LaunchError{Message: "github.com answered 502", Status: 502}
 		})
-		r.startAll(t)
-		r.change(t, tenant, "c1", issue("c1", "bug"))
-		r.change(t, tenant, "c2", issue("c2"))
-		pass(time.Second)
+		r.StartAll(t)
+		r.Change(t, Tenant, "c1", Issue("c1", "bug"))
+		r.Change(t, Tenant, "c2", Issue("c2"))
+		Pass(time.Second)
 		launch := r.launch(t)
 		for i := range 100 {
-			r.say(t, launch, []trigger.RunState{trigger.RunNeedsInput, trigger.RunGoing}[i%2], "")
-			r.change(t, tenant, "c2", moveTo([]string{"doing", "open"}[i%2]))
-			pass(time.Second)
+			r.Report(t, launch, []trigger.RunState{trigger.RunNeedsInput, trigger.RunGoing}[i%2], "")
+			r.Change(t, Tenant, "c2", MoveTo([]string{"doing", "open"}[i%2]))
+			Pass(time.Second)
 		}
 		require.Less(t, failed, 50)
 	})
@@ -323,27 +323,27 @@ func TestOutward_NewsDoNotHurryAFailedAttempt(t *testing.T) {
 
 // A replica dies while it launches a bot. When another one finds that, it is told immediately.
 func TestOutward_ALostLaunchIsTold(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		CreateHook(t, r.Store)
 		o := r.withOutside()
-		r.change(t, tenant, "c1", issue("c1", "bug"))
-		r.drain(t, tenant)
-		launch := r.abandon(t, tenant, "bot")[0]
-		require.NoError(t, r.store.EffectUpdate(t.Context(), launch.Fence(), trigger.StartStep(r.store.Now(), "sent")))
-		r.start(t)
-		pass(time.Minute)
+		r.Change(t, Tenant, "c1", Issue("c1", "bug"))
+		r.Drain(t, Tenant)
+		launch := r.abandon(t, Tenant, "bot")[0]
+		require.NoError(t, r.Store.EffectUpdate(t.Context(), launch.Fence(), trigger.StartStep(r.Store.Now(), "sent")))
+		r.StartCore(t)
+		Pass(time.Minute)
 		require.Equal(t, "claimed ", o.told(launch.ID))
-		pass(engine.LeaseDefault - time.Minute + 5*time.Second)
+		Pass(engine.LeaseDefault - time.Minute + 5*time.Second)
 		require.Equal(t, "reconcile ", o.told(launch.ID))
 	})
 }
 
 // A rate limit is no failure, and only the hook's rows wait for it.
 func TestOutward_RateLimit(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		CreateHook(t, r.Store)
 		o := r.withOutside()
 		free := time.Now().Add(50 * time.Minute)
 		o.answers(func(_, _ *trigger.Effect) error {
@@ -352,16 +352,16 @@ func TestOutward_RateLimit(t *testing.T) {
 			}
 			return nil
 		})
-		r.patient().start(t)
+		r.Patient().StartCore(t)
 		for i := range 100 {
 			id := fmt.Sprint("c", i)
-			r.change(t, tenant, id, issue(id))
-			r.change(t, tenant, id, moveTo("doing"))
+			r.Change(t, Tenant, id, Issue(id))
+			r.Change(t, Tenant, id, MoveTo("doing"))
 		}
-		pass(49 * time.Minute)
+		Pass(49 * time.Minute)
 		require.Less(t, o.written(), 600, "it is not asked in vain all the time")
-		pass(time.Hour)
-		for _, row := range r.rows(t, tenant) {
+		Pass(time.Hour)
+		for _, row := range r.Rows(t, Tenant) {
 			require.Equal(t, trigger.StateDone, row.State)
 			require.Equal(t, 1, row.Attempts)
 		}
@@ -370,34 +370,34 @@ func TestOutward_RateLimit(t *testing.T) {
 
 // What can't be written is found like every other failure, and a person can have it written again.
 func TestOutward_AFailureWaitsForAPerson(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		CreateHook(t, r.Store)
 		o := r.withOutside()
 		o.answers(func(_, _ *trigger.Effect) error {
 			return &trigger.LaunchError{Message: "the token may not write issues", Status: 403, Definite: true, Permanent: true}
 		})
-		r.startAll(t)
-		r.change(t, tenant, "c1", issue("c1"))
-		r.change(t, tenant, "c1", moveTo("doing"))
-		pass(time.Minute)
-		failed, err := r.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: tenant, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, Limit: 10})
+		r.StartAll(t)
+		r.Change(t, Tenant, "c1", Issue("c1"))
+		r.Change(t, Tenant, "c1", MoveTo("doing"))
+		Pass(time.Minute)
+		failed, err := r.Store.EffectList(t.Context(), trigger.EffectQuery{TenantID: Tenant, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, Limit: 10})
 		require.NoError(t, err)
 		require.Len(t, failed, 1)
-		require.Equal(t, []string{"effect.failed"}, r.kinds(t))
+		require.Equal(t, []string{"effect.failed"}, r.Kinds(t))
 		o.answers(nil)
-		_, err = r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: failed[0].ID, Action: trigger.ActionReplay, By: "mona"})
+		_, err = r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: failed[0].ID, Action: trigger.ActionReplay, By: "mona"})
 		require.NoError(t, err)
-		pass(time.Minute)
+		Pass(time.Minute)
 		require.Equal(t, "doing", o.column("c1"))
 	})
 }
 
 // A run takes days, and now and then GitHub fails. These failures don't add up.
 func TestOutward_FailuresOfDaysDoNotAddUp(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", func(s *trigger.BotSpec) { s.SilentAfter = "9d" })
-		r.subscribe(t, tenant, "s1", "bot", "bug")
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", func(s *trigger.BotSpec) { s.SilentAfter = "9d" })
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
+		CreateHook(t, r.Store)
 		o := r.withOutside()
 		n := 0
 		o.answers(func(_, _ *trigger.Effect) error {
@@ -406,30 +406,30 @@ func TestOutward_FailuresOfDaysDoNotAddUp(t *testing.T) {
 			}
 			return nil
 		})
-		r.patient().startAll(t)
-		r.change(t, tenant, "c1", issue("c1", "bug"))
-		pass(2 * 24 * time.Hour)
+		r.Patient().StartAll(t)
+		r.Change(t, Tenant, "c1", Issue("c1", "bug"))
+		Pass(2 * 24 * time.Hour)
 		require.Greater(t, n, 2500)
-		i := slices.IndexFunc(r.rows(t, tenant), func(e trigger.Effect) bool { return e.LaunchID != "" })
-		require.Equal(t, trigger.StatePending, r.rows(t, tenant)[i].State)
+		i := slices.IndexFunc(r.Rows(t, Tenant), func(e trigger.Effect) bool { return e.LaunchID != "" })
+		require.Equal(t, trigger.StatePending, r.Rows(t, Tenant)[i].State)
 	})
 }
 
 // A bot is launched when something fails, and GitHub can't be told about that launch either.
 func TestOutward_FailuresEndNoLoop(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "", onTold("bot", trigger.KindEffectFailed))
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "", OnAnnounced("bot", trigger.KindEffectFailed))
+		CreateHook(t, r.Store)
 		r.withOutside().answers(func(_, _ *trigger.Effect) error {
 			return &trigger.LaunchError{Message: "no", Permanent: true, Definite: true}
 		})
-		r.startAll(t)
-		r.change(t, tenant, "c1", issue("c1"))
-		r.change(t, tenant, "c1", moveTo("doing"))
-		pass(time.Hour)
+		r.StartAll(t)
+		r.Change(t, Tenant, "c1", Issue("c1"))
+		r.Change(t, Tenant, "c1", MoveTo("doing"))
+		Pass(time.Hour)
 		launched := 0
-		for _, row := range r.rows(t, tenant) {
+		for _, row := range r.Rows(t, Tenant) {
 			if row.Outcome == trigger.OutcomeLaunched {
 				launched++
 			}
@@ -440,32 +440,32 @@ func TestOutward_FailuresEndNoLoop(t *testing.T) {
 
 // Errors of the store don't count as GitHub's.
 func TestOutward_ErrorsOfTheStore(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		CreateHook(t, r.Store)
 		o := r.withOutside()
 		o.answers(func(_, _ *trigger.Effect) error { return errors.New("the store does not respond") })
-		r.patient().start(t)
-		r.change(t, tenant, "c1", issue("c1"))
-		r.change(t, tenant, "c1", moveTo("doing"))
-		pass(25 * time.Hour) // longer than a row is tried
-		require.Equal(t, trigger.StatePending, r.rows(t, tenant)[0].State)
+		r.Patient().StartCore(t)
+		r.Change(t, Tenant, "c1", Issue("c1"))
+		r.Change(t, Tenant, "c1", MoveTo("doing"))
+		Pass(25 * time.Hour) // longer than a row is tried
+		require.Equal(t, trigger.StatePending, r.Rows(t, Tenant)[0].State)
 		o.answers(nil)
-		pass(time.Hour)
+		Pass(time.Hour)
 		require.Equal(t, "doing", o.column("c1"))
 	})
 }
 
 // The timeline tells of a launch that it has spent its label. That GitHub was told is not repeated.
 func TestOutward_ASpentLabelInTheTimeline(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug", oneShot("bug"))
-		hook(t, r.store)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug", OneShot("bug"))
+		CreateHook(t, r.Store)
 		o := r.withOutside()
-		r.start(t)
-		r.change(t, tenant, "c1", issue("c1", "bug"))
-		pass(time.Minute)
-		timeline, err := ops.NewExplainer(r.store).Timeline(t.Context(), tenant, "c1", nil, 10)
+		r.StartCore(t)
+		r.Change(t, Tenant, "c1", Issue("c1", "bug"))
+		Pass(time.Minute)
+		timeline, err := ops.NewExplainer(r.Store).Timeline(t.Context(), Tenant, "c1", nil, 10)
 		require.NoError(t, err)
 		require.Len(t, timeline.Entries, 1)
 		require.Len(t, timeline.Entries[0].Rows, 2, "the launch, and what tells about it")
@@ -473,9 +473,9 @@ func TestOutward_ASpentLabelInTheTimeline(t *testing.T) {
 		o.answers(func(_, _ *trigger.Effect) error {
 			return &trigger.LaunchError{Message: "no", Permanent: true, Definite: true}
 		})
-		r.change(t, tenant, "c1", addLabel("bug"))
-		pass(time.Minute)
-		timeline, err = ops.NewExplainer(r.store).Timeline(t.Context(), tenant, "c1", nil, 10)
+		r.Change(t, Tenant, "c1", AddLabel("bug"))
+		Pass(time.Minute)
+		timeline, err = ops.NewExplainer(r.Store).Timeline(t.Context(), Tenant, "c1", nil, 10)
 		require.NoError(t, err)
 		require.Len(t, timeline.Entries, 3, "a failure is news")
 	})

@@ -13,21 +13,21 @@ import (
 )
 
 // put makes a card at a position, where the board would choose one.
-func (b *bundle) put(t *testing.T, card tracker.Card) {
+func (b *Bundle) put(t *testing.T, card tracker.Card) {
 	t.Helper()
 	if card.TenantID == "" {
-		card.TenantID = tenant
+		card.TenantID = Tenant
 	}
-	at := b.real.Now()
+	at := b.Real.Now()
 	card.Incarnation, card.Rev, card.LastWrite, card.CreatedAt, card.UpdatedAt = "i1", 1, "w1", at, at
-	require.NoError(t, b.real.CardsWrite(t.Context(), tracker.CardWrite{Next: &card})[0])
+	require.NoError(t, b.Real.CardsWrite(t.Context(), tracker.CardWrite{Next: &card})[0])
 }
 
 // pages reads all pages, doing something between them.
-func (b *bundle) pages(t *testing.T, p tracker.CardListParams, between func(page int)) (ids []string) {
+func (b *Bundle) pages(t *testing.T, p tracker.CardListParams, between func(page int)) (ids []string) {
 	t.Helper()
 	for n := 0; ; n++ {
-		page, err := b.real.CardList(t.Context(), p)
+		page, err := b.Real.CardList(t.Context(), p)
 		require.NoError(t, err)
 		require.LessOrEqual(t, len(page.Cards), p.Limit)
 		for _, c := range page.Cards {
@@ -45,28 +45,28 @@ func (b *bundle) pages(t *testing.T, p tracker.CardListParams, between func(page
 }
 
 // place puts a card of the column open at a place in it.
-func (b *bundle) place(t *testing.T, id string, p engine.Place) error {
+func (b *Bundle) place(t *testing.T, id string, p engine.Place) error {
 	t.Helper()
-	_, err := b.board.Change(t.Context(), tenant, id, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		position, err := b.board.Position(t.Context(), card, "open", p, now)
+	_, err := b.Board.Change(t.Context(), Tenant, id, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		position, err := b.Board.Position(t.Context(), card, "open", p, now)
 		if err != nil || position == card.Position {
 			return nil, nil, err
 		}
 		card.Position = position
-		return card, &tracker.BoardEvent{Kind: tracker.KindReordered, Actor: human}, nil
+		return card, &tracker.BoardEvent{Kind: tracker.KindReordered, Actor: Mona}, nil
 	})
 	return err
 }
 
 // inOrder returns the cards of the column open.
-func (b *bundle) inOrder(t *testing.T) []string {
+func (b *Bundle) inOrder(t *testing.T) []string {
 	t.Helper()
-	return b.pages(t, tracker.CardListParams{TenantID: tenant, BoardID: "b1", ColumnID: "open", Limit: 100}, nil)
+	return b.pages(t, tracker.CardListParams{TenantID: Tenant, BoardID: "b1", ColumnID: "open", Limit: 100}, nil)
 }
 
 // A process that dies while it makes room leaves every other card in its order,
 // whichever of its writes was the last.
-func (b *bundle) TestPosition_CrashWhileRoomIsMade(t *testing.T) {
+func (b *Bundle) TestPosition_CrashWhileRoomIsMade(t *testing.T) {
 	for die := range 5 {
 		ids := []string{}
 		for i := range 4 {
@@ -76,16 +76,16 @@ func (b *bundle) TestPosition_CrashWhileRoomIsMade(t *testing.T) {
 		}
 		b.put(t, tracker.Card{ID: fmt.Sprintf("r%d-4", die), BoardID: "b1", ColumnID: "open", Title: "t", Position: "7" + string(rune('a'+die)) + "1"})
 		id := fmt.Sprintf("x%d", die)
-		b.create(t, id, "open")
+		b.Create(t, id, "open")
 		before := slices.DeleteFunc(b.inOrder(t), func(s string) bool { return s == id })
 		writes := 0
-		b.setCut(func(point string) error {
+		b.SetCut(func(point string) error {
 			if point != "CardsWrite:before" {
 				return nil
 			}
 			if writes++; writes > die {
-				b.faults.dead = true
-				return errCut
+				b.Faults.Dead = true
+				return ErrCut
 			}
 			return nil
 		})
@@ -100,8 +100,8 @@ func (b *bundle) TestPosition_CrashWhileRoomIsMade(t *testing.T) {
 }
 
 // revive is a process after the one that died.
-func (b *bundle) revive() {
+func (b *Bundle) revive() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.cut, b.faults.dead = nil, false
+	b.cut, b.Faults.Dead = nil, false
 }

@@ -17,11 +17,11 @@ import (
 )
 
 // fill makes cards, one below the other.
-func (b *bundle) fill(t *testing.T, n int) (ids []string) {
+func (b *Bundle) fill(t *testing.T, n int) (ids []string) {
 	t.Helper()
 	for i := range n {
 		ids = append(ids, fmt.Sprint("c", i))
-		b.create(t, ids[i], "open")
+		b.Create(t, ids[i], "open")
 		require.NoError(t, b.place(t, ids[i], engine.Place{}))
 	}
 	require.Equal(t, ids, b.inOrder(t))
@@ -30,7 +30,7 @@ func (b *bundle) fill(t *testing.T, n int) (ids []string) {
 
 // Any sequence of places gives what a list would.
 func TestPosition_AnyOrderCanBeMade(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	want := b.fill(t, 8)
 	for range 60 {
@@ -54,11 +54,11 @@ func TestPosition_AnyOrderCanBeMade(t *testing.T) {
 	}
 	// Where a card stands already nothing is to be changed.
 	for _, p := range []engine.Place{{After: want[2]}, {Before: want[4]}} {
-		position, err := b.board.Position(t.Context(), b.card(t, want[3]), "open", p, b.real.Now())
+		position, err := b.Board.Position(t.Context(), b.Card(t, want[3]), "open", p, b.Real.Now())
 		require.NoError(t, err)
-		require.Equal(t, b.card(t, want[3]).Position, position)
+		require.Equal(t, b.Card(t, want[3]).Position, position)
 	}
-	b.create(t, "done", "done")
+	b.Create(t, "done", "done")
 	b.put(t, tracker.Card{ID: "other-board", BoardID: "b2", ColumnID: "open", Title: "t"})
 	for _, id := range []string{want[3], "done", "other-board", "nobody"} {
 		var field *tracker.FieldError
@@ -71,41 +71,41 @@ func TestPosition_AnyOrderCanBeMade(t *testing.T) {
 }
 
 func TestPosition_NewAndMovedGoToTheBottom(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	for _, id := range []string{"c1", "c2", "c3"} {
-		b.create(t, id, "open")
-		b.pass(2 * time.Millisecond)
+		b.Create(t, id, "open")
+		b.Pass(2 * time.Millisecond)
 	}
 	require.Equal(t, []string{"c1", "c2", "c3"}, b.inOrder(t))
-	was := b.card(t, "c1").Position
-	b.change(t, "c1", retitle("another"))
-	require.Equal(t, was, b.card(t, "c1").Position, "no other change touches it")
+	was := b.Card(t, "c1").Position
+	b.Change(t, "c1", Retitle("another"))
+	require.Equal(t, was, b.Card(t, "c1").Position, "no other change touches it")
 	to := func(column string) tracker.Changer {
 		return func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 			card.ColumnID = column
-			return card, &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: human}, nil
+			return card, &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: Mona}, nil
 		}
 	}
-	b.change(t, "c1", to("done"))
-	b.pass(2 * time.Millisecond)
-	b.change(t, "c1", to("open"))
+	b.Change(t, "c1", to("done"))
+	b.Pass(2 * time.Millisecond)
+	b.Change(t, "c1", to("open"))
 	require.Equal(t, []string{"c2", "c3", "c1"}, b.inOrder(t))
 	chosen := func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		card.Position = "0V"
 		return to("done")(card, now)
 	}
-	b.change(t, "c3", chosen)
-	require.Equal(t, "0V", b.card(t, "c3").Position)
+	b.Change(t, "c3", chosen)
+	require.Equal(t, "0V", b.Card(t, "c3").Position)
 }
 
 // Once there is no room between two cards, those below are moved on.
 func TestPosition_RoomIsMade(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	want := b.fill(t, 4)
-	first := b.card(t, "c0").Position
+	first := b.Card(t, "c0").Position
 	require.Len(t, first, 9)
 	// The others as close to it as can be, at one position: ids decide.
-	tight := b.card(t, "c3").Position
+	tight := b.Card(t, "c3").Position
 	for {
 		next, ok := tracker.PositionsBetween(first, tight, 1)
 		if !ok {
@@ -115,22 +115,22 @@ func TestPosition_RoomIsMade(t *testing.T) {
 	}
 	require.Len(t, tight, tracker.PositionMaxBytes)
 	for _, id := range []string{"c1", "c2", "c3"} {
-		b.change(t, id, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		b.Change(t, id, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 			card.Position = tight
 			return card, nil, nil
 		})
 	}
 	require.Equal(t, want, b.inOrder(t))
-	events := len(b.card(t, "c2").Pending)
+	events := len(b.Card(t, "c2").Pending)
 	for i := range 20 {
 		id := fmt.Sprintf("new%02d", i)
-		b.create(t, id, "open")
+		b.Create(t, id, "open")
 		require.NoError(t, b.place(t, id, engine.Place{After: "c0"}))
 		want = slices.Insert(want, 1, id)
 		require.Equal(t, want, b.inOrder(t))
 	}
-	require.Less(t, len(b.card(t, "c3").Position), 20)
-	require.Len(t, b.card(t, "c2").Pending, events, "moved on without an event")
+	require.Less(t, len(b.Card(t, "c3").Position), 20)
+	require.Len(t, b.Card(t, "c2").Pending, events, "moved on without an event")
 	require.NoError(t, b.place(t, "c3", engine.Place{Before: "c2"}))
 	require.Equal(t, []string{"c1", "c3", "c2"}, b.inOrder(t)[21:])
 
@@ -138,9 +138,9 @@ func TestPosition_RoomIsMade(t *testing.T) {
 	b.put(t, tracker.Card{ID: "a", BoardID: "b1", ColumnID: "open", Title: "t", Position: "1"})
 	var ws []tracker.CardWrite
 	for i := range 510 {
-		ws = append(ws, tracker.CardWrite{Next: &tracker.Card{TenantID: tenant, ID: fmt.Sprintf("d%03d", i), Incarnation: "i", Rev: 1, LastWrite: strconv.Itoa(i), BoardID: "b1", ColumnID: "open", Title: "t", Position: "1"}})
+		ws = append(ws, tracker.CardWrite{Next: &tracker.Card{TenantID: Tenant, ID: fmt.Sprintf("d%03d", i), Incarnation: "i", Rev: 1, LastWrite: strconv.Itoa(i), BoardID: "b1", ColumnID: "open", Title: "t", Position: "1"}})
 	}
-	require.NoError(t, errors.Join(b.real.CardsWrite(t.Context(), ws...)...))
+	require.NoError(t, errors.Join(b.Real.CardsWrite(t.Context(), ws...)...))
 	before := b.inOrder(t)
 	var refused *trigger.RefusedError
 	require.ErrorAs(t, b.place(t, "c0", engine.Place{After: "a"}), &refused)
@@ -151,7 +151,7 @@ func TestPosition_RoomIsMade(t *testing.T) {
 
 // Room is made also where the cards are so large that a page has only some of them.
 func TestPosition_RoomAmongLargeCards(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	labels := make([]string, tracker.LabelsMax)
 	for i := range labels {
 		labels[i] = fmt.Sprintf("%0*d", tracker.LabelMaxBytes, i)
@@ -161,7 +161,7 @@ func TestPosition_RoomAmongLargeCards(t *testing.T) {
 		want = append(want, fmt.Sprintf("c%02d", i))
 		b.put(t, tracker.Card{ID: want[i], BoardID: "b1", ColumnID: "open", Title: "t", Position: "V", Labels: labels})
 	}
-	b.create(t, "new", "open")
+	b.Create(t, "new", "open")
 	require.NoError(t, b.place(t, "new", engine.Place{After: "c00"}))
 	require.Equal(t, slices.Insert(want, 1, "new"), b.inOrder(t))
 }
@@ -169,17 +169,17 @@ func TestPosition_RoomAmongLargeCards(t *testing.T) {
 // Cards that an older version made stand at the top, by id, and get positions
 // once something is put among them.
 func TestPosition_CardsWithoutOne(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	for _, id := range []string{"o1", "o2", "o3"} {
 		b.put(t, tracker.Card{ID: id, BoardID: "b1", ColumnID: "open", Title: "t"})
 	}
-	b.create(t, "c1", "open")
-	b.create(t, "c2", "open")
+	b.Create(t, "c1", "open")
+	b.Create(t, "c2", "open")
 	require.NoError(t, b.place(t, "c2", engine.Place{}))
 	require.Equal(t, []string{"o1", "o2", "o3", "c1", "c2"}, b.inOrder(t))
 	require.NoError(t, b.place(t, "c2", engine.Place{After: "o1"}))
 	require.Equal(t, []string{"o1", "c2", "o2", "o3", "c1"}, b.inOrder(t))
-	require.Empty(t, b.card(t, "o1").Position)
+	require.Empty(t, b.Card(t, "o1").Position)
 	require.NoError(t, b.place(t, "c1", engine.Place{Top: true}))
 	require.Equal(t, []string{"c1", "o1", "c2", "o2", "o3"}, b.inOrder(t))
 	require.NoError(t, b.place(t, "o1", engine.Place{}))
@@ -189,7 +189,7 @@ func TestPosition_CardsWithoutOne(t *testing.T) {
 // Cards that are put to one place at once all end in the column, and the order
 // can be made again.
 func TestPosition_AtOnce(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	ids := b.fill(t, 6)
 	errs := make(chan error, len(ids))
 	for _, id := range ids[1:] {

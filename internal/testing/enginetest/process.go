@@ -14,14 +14,14 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// takenOver is how far a process that takes over is behind the one it takes
+// TakenOver is how far a process that takes over is behind the one it takes
 // over from: its leases have run out.
-const takenOver = 3 * time.Minute
+const TakenOver = 3 * time.Minute
 
 // process is one replica's worker over a store that several share. What it
 // sees can end at any of its writes; the store's state stays.
 type process struct {
-	*bundle
+	*Bundle
 	worker *engine.EffectWorker
 	log    *bytes.Buffer
 	// died is closed when the process's view ends.
@@ -33,13 +33,13 @@ type process struct {
 
 // spawn makes a process over the bundle's store that launches into its
 // launches, and whose clock is later by so much.
-func (b *bundle) spawn(t *testing.T, later time.Duration) *process {
+func (b *Bundle) spawn(t *testing.T, later time.Duration) *process {
 	t.Helper()
-	p := &process{bundle: newBundle(t, b.real), log: new(bytes.Buffer), died: make(chan struct{}), ended: make(chan trigger.State, 10_000)}
-	p.launches = b.launches
-	p.pass(later)
-	p.worker = p.bundle.worker(func(_ *bundle, w *engine.EffectWorker) {
-		w.Outbox = parked{p.faults, p.ended}
+	p := &process{Bundle: newBundle(t, b.Real), log: new(bytes.Buffer), died: make(chan struct{}), ended: make(chan trigger.State, 10_000)}
+	p.Launches = b.Launches
+	p.Pass(later)
+	p.worker = p.Bundle.Worker(func(_ *Bundle, w *engine.EffectWorker) {
+		w.Outbox = parked{p.Faults, p.ended}
 		w.Logger = zerolog.New(zerolog.SyncWriter(p.log))
 		w.Grace = time.Millisecond
 		w.Settled = func(_ trigger.Effect, s trigger.Settle) {
@@ -55,12 +55,12 @@ func (b *bundle) spawn(t *testing.T, later time.Duration) *process {
 
 // parked tells of rows that a reclaim parks.
 type parked struct {
-	*faults
+	*Faults
 	ended chan<- trigger.State
 }
 
 func (f parked) EffectReclaim(ctx context.Context, p trigger.ClaimParams) (*trigger.Effect, error) {
-	row, err := f.faults.EffectReclaim(ctx, p)
+	row, err := f.Faults.EffectReclaim(ctx, p)
 	if row != nil && row.State != trigger.StateClaimed {
 		f.ended <- row.State
 	}
@@ -72,20 +72,20 @@ type cutLauncher struct{ p *process }
 
 func (l cutLauncher) Launch(ctx context.Context, r trigger.LaunchRequest) (got trigger.Launched, err error) {
 	err = l.p.write("Launch", func() error {
-		got, err = l.p.launches.Launch(ctx, r)
+		got, err = l.p.Launches.Launch(ctx, r)
 		return err
 	})
 	return got, err
 }
 
-// dieAt ends the process's view at its nth write, counted in halves: before it
+// DieAt ends the process's view at its nth write, counted in halves: before it
 // and after it. It returns how many there were.
 func (p *process) dieAt(t *testing.T, n int) (seen func() int) {
 	t.Helper()
 	count := 0
 	var once sync.Once
-	cut := dieAt(t, n, &count)
-	p.setCut(func(point string) error {
+	cut := DieAt(t, n, &count)
+	p.SetCut(func(point string) error {
 		err := cut(point)
 		if err != nil {
 			once.Do(func() { close(p.died) })
@@ -123,13 +123,13 @@ func (p *process) run(t *testing.T, n int) {
 func (p *process) preclaim(t *testing.T, id string, before func()) {
 	t.Helper()
 	looks := &looks{Lanes: p.worker.Lanes, twice: make(chan struct{})}
-	p.worker.Lanes, p.tail.Worker = looks, p.worker
+	p.worker.Lanes, p.Tail.Worker = looks, p.worker
 	require.NoError(t, p.worker.Start(t.Context()))
 	defer p.worker.Stop()
 	recv(t, looks.twice)
 	before()
 	for {
-		d, err := p.tail.Drain(t.Context(), tenant)
+		d, err := p.Tail.Drain(t.Context(), Tenant)
 		if err != nil || (!d.More && !d.Moved) {
 			break
 		}
@@ -137,7 +137,7 @@ func (p *process) preclaim(t *testing.T, id string, before func()) {
 	for {
 		select {
 		case <-p.ended:
-			if row, err := p.real.EffectGet(t.Context(), tenant, id); err != nil || row.State.Live() {
+			if row, err := p.Real.EffectGet(t.Context(), Tenant, id); err != nil || row.State.Live() {
 				continue // another one
 			}
 		case <-p.died:
@@ -167,20 +167,20 @@ func (l *looks) LanesDue(ctx context.Context, now time.Time, limit int) ([]trigg
 // sweep finds the lanes from the rows, as each replica does every 5 s.
 func (p *process) sweep(t *testing.T) {
 	t.Helper()
-	s := &engine.LaneSweeper{Lanes: p.faults, Pauses: p.Pauses(), Clock: p.faults, Release: engine.NewReleaser(p.faults, zerolog.Nop()).ReleaseAll}
+	s := &engine.LaneSweeper{Lanes: p.Faults, Pauses: p.Pauses(), Clock: p.Faults, Release: engine.NewReleaser(p.Faults, zerolog.Nop()).ReleaseAll}
 	require.NoError(t, s.Sweep(t.Context()))
 }
 
 // isDatabase reports whether the store is one whose commands take their time.
-func (b *bundle) isDatabase() bool {
-	_, ok := b.real.(interface{ Hosts() string })
+func (b *Bundle) isDatabase() bool {
+	_, ok := b.Real.(interface{ Hosts() string })
 	return ok
 }
 
 // stride is the distance between the points at which a crash test cuts: every
 // point on the embedded store, and a sample on a database, whose commands take
 // their time.
-func (b *bundle) stride() int {
+func (b *Bundle) stride() int {
 	if b.isDatabase() {
 		return 7
 	}

@@ -11,97 +11,97 @@ import (
 )
 
 func TestPromote_SameBotAndLaterEventsStay(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	ctx := t.Context()
-	require.NoError(t, b.real.Boards().Save(ctx, &tracker.Board{TenantID: tenant, ID: "b1", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "open"}, {ID: "doing"}}}}))
-	b.bot(t, "bot1")
-	b.bot(t, "bot2")
+	require.NoError(t, b.Real.Boards().Save(ctx, &tracker.Board{TenantID: Tenant, ID: "b1", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "open"}, {ID: "doing"}}}}))
+	b.Bot(t, "bot1")
+	b.Bot(t, "bot2")
 	args := map[string]string{"depth": "2"}
 	promotes := func(bot, to string) func(*trigger.Subscription) {
 		return func(s *trigger.Subscription) {
 			s.Mode, s.BotID, s.ToColumn, s.Args = trigger.ModePromote, bot, to, args
 		}
 	}
-	b.subscribe(t, "s1", "one", promotes("bot1", "doing"))
-	b.subscribe(t, "s2", "two", promotes("bot2", ""))
-	b.subscribe(t, "s3", "again", promotes("bot1", "doing"))
-	b.subscribe(t, "s4", "nowhere", promotes("bot1", "gone"))
+	b.Subscribe(t, "s1", "one", promotes("bot1", "doing"))
+	b.Subscribe(t, "s2", "two", promotes("bot2", ""))
+	b.Subscribe(t, "s3", "again", promotes("bot1", "doing"))
+	b.Subscribe(t, "s4", "nowhere", promotes("bot1", "gone"))
 	label := func(l string) string {
-		b.change(t, "c1", addLabel(l))
-		b.relayed(t, "c1")
-		b.drain(t)
-		rows := b.rows(t)
+		b.Change(t, "c1", AddLabel(l))
+		b.Relayed(t, "c1")
+		b.Drain(t)
+		rows := b.Rows(t)
 		return rows[len(rows)-1].ID
 	}
-	b.create(t, "c1", "open")
+	b.Create(t, "c1", "open")
 	first := label("one")
 	b.spawn(t, 0).run(t, 1)
-	require.Equal(t, trigger.OutcomePromoted, b.row(t, first).Outcome)
-	card := b.card(t, "c1")
+	require.Equal(t, trigger.OutcomePromoted, b.Row(t, first).Outcome)
+	card := b.Card(t, "c1")
 	require.Equal(t, []any{"bot1", args, "doing"}, []any{card.BotID, card.BotArgs, card.ColumnID})
-	b.relayed(t, "c1")
-	events := b.events(t)
+	b.Relayed(t, "c1")
+	events := b.Events(t)
 	e := events[len(events)-1]
 	require.Equal(t, tracker.KindMoved, e.Kind, "one write, one event")
 	require.Equal(t, []string{"open", "doing"}, []string{e.FromColumn, e.ToColumn})
 	require.True(t, e.Cause.Has("s1", "c1"))
 
 	label("again") // the card carries the bot: nothing is written
-	rev := b.card(t, "c1").Rev
+	rev := b.Card(t, "c1").Rev
 	b.spawn(t, 0).run(t, 1)
-	require.Equal(t, rev, b.card(t, "c1").Rev)
+	require.Equal(t, rev, b.Card(t, "c1").Rev)
 
 	second := label("two")
 	b.spawn(t, 0).run(t, 1)
-	require.Equal(t, "bot2", b.card(t, "c1").BotID)
-	byBot, err := b.real.CardList(ctx, tracker.CardListParams{TenantID: tenant, BotID: "bot2", Limit: 10})
+	require.Equal(t, "bot2", b.Card(t, "c1").BotID)
+	byBot, err := b.Real.CardList(ctx, tracker.CardListParams{TenantID: Tenant, BotID: "bot2", Limit: 10})
 	require.NoError(t, err)
 	require.Len(t, byBot.Cards, 1)
 	// The first row once more: a later event's promotion stays.
-	stale := *b.row(t, first)
-	rev = b.card(t, "c1").Rev
+	stale := *b.Row(t, first)
+	rev = b.Card(t, "c1").Rev
 	require.Equal(t, trigger.OutcomePromoted, b.evaluator().Evaluate(ctx, &stale).Outcome)
-	require.Equal(t, rev, b.card(t, "c1").Rev)
-	require.Equal(t, "bot2", b.card(t, "c1").BotID)
+	require.Equal(t, rev, b.Card(t, "c1").Rev)
+	require.Equal(t, "bot2", b.Card(t, "c1").BotID)
 	// Unless a person asks for it.
-	_, err = trigger.Decide(ctx, b.real, trigger.Decision{TenantID: tenant, EffectID: first, ID: "d", Action: trigger.ActionRerun, By: "mona", At: b.real.Now()})
+	_, err = trigger.Decide(ctx, b.Real, trigger.Decision{TenantID: Tenant, EffectID: first, ID: "d", Action: trigger.ActionRerun, By: "mona", At: b.Real.Now()})
 	require.NoError(t, err)
 	p := b.spawn(t, 0)
 	p.sweep(t)
 	p.run(t, 1)
-	require.Equal(t, "bot1", b.card(t, "c1").BotID)
+	require.Equal(t, "bot1", b.Card(t, "c1").BotID)
 	require.NotEqual(t, first, second)
 
-	b.change(t, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+	b.Change(t, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		card.BotID = ""
 		return card, nil, nil
 	})
 	lost := label("nowhere")
 	b.spawn(t, 0).run(t, 1)
-	require.Equal(t, trigger.ReasonPermanent, b.row(t, lost).Reason)
-	require.Contains(t, b.row(t, lost).Errors[0].Message, "no column gone")
+	require.Equal(t, trigger.ReasonPermanent, b.Row(t, lost).Reason)
+	require.Contains(t, b.Row(t, lost).Errors[0].Message, "no column gone")
 }
 
 func TestPromote_ArgsAreRendered(t *testing.T) {
-	b := embedded(t)
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug", func(s *trigger.Subscription) {
+	b := Embedded(t)
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug", func(s *trigger.Subscription) {
 		s.Mode, s.Args = trigger.ModePromote, map[string]string{"title": "${card.title}"}
 	})
 	b.fresh(t, "c1", "bug")
-	b.drain(t)
-	id := trigger.EffectID(trigger.EventID(tenant, 1), "s1")
-	require.Equal(t, trigger.OutcomePromoted, b.runs(t, id).Outcome)
-	card, err := tracker.CardGet(t.Context(), b.real, tenant, "c1")
+	b.Drain(t)
+	id := trigger.EffectID(trigger.EventID(Tenant, 1), "s1")
+	require.Equal(t, trigger.OutcomePromoted, b.RunToEnd(t, id).Outcome)
+	card, err := tracker.CardGet(t.Context(), b.Real, Tenant, "c1")
 	require.NoError(t, err)
 	require.Equal(t, map[string]string{"title": "Card c1"}, card.BotArgs)
 
-	b.subscribe(t, "s2", "other", func(s *trigger.Subscription) {
+	b.Subscribe(t, "s2", "other", func(s *trigger.Subscription) {
 		s.Mode, s.Args = trigger.ModePromote, map[string]string{"n": "${1 / (size(card.labels) - 1)}"}
 	})
 	b.fresh(t, "c2", "other")
-	b.drain(t)
-	row := b.take(t, trigger.EffectID(trigger.EventID(tenant, b.head(t).Seq), "s2"))
+	b.Drain(t)
+	row := b.take(t, trigger.EffectID(trigger.EventID(Tenant, b.Head(t).Seq), "s2"))
 	ev := b.evaluator().Evaluate(t.Context(), &row)
 	require.ErrorContains(t, ev.Err, "args.n: division by zero")
 }
@@ -110,19 +110,19 @@ func TestPromote_ArgsAreRendered(t *testing.T) {
 func TestPromote_WaitsForNoBot(t *testing.T) {
 	for name, spec := range map[string]func(*trigger.BotSpec){
 		"full":    func(s *trigger.BotSpec) { s.RunningMax, s.SilentAfter = 1, "9h" },
-		"fetches": pulls,
+		"fetches": Pulls,
 	} {
 		t.Run(name, func(t *testing.T) {
-			virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-				r.reporting(t, "bot", spec)
-				r.subscribe(t, tenant, "s1", "bot", "bug")
-				r.subscribe(t, tenant, "s2", "bot", "idea", func(s *trigger.Subscription) { s.Mode = trigger.ModePromote })
-				r.startAll(t)
-				r.card(t, tenant, "c1", "bug")
-				pass(time.Minute)
-				r.card(t, tenant, "c2", "idea")
-				pass(time.Second)
-				require.Equal(t, trigger.OutcomePromoted, r.rows(t, tenant)[1].Outcome)
+			Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+				r.ReportingBot(t, "bot", spec)
+				r.Subscribe(t, Tenant, "s1", "bot", "bug")
+				r.Subscribe(t, Tenant, "s2", "bot", "idea", func(s *trigger.Subscription) { s.Mode = trigger.ModePromote })
+				r.StartAll(t)
+				r.CreateCard(t, Tenant, "c1", "bug")
+				Pass(time.Minute)
+				r.CreateCard(t, Tenant, "c2", "idea")
+				Pass(time.Second)
+				require.Equal(t, trigger.OutcomePromoted, r.Rows(t, Tenant)[1].Outcome)
 			})
 		})
 	}

@@ -51,9 +51,9 @@ func Property(t *testing.T, open func(t *testing.T) trigger.Store, p PropertyPar
 		var err error
 		var w *world
 		if p.InMemory {
-			rapid.SyncTest(rt, func(rt *rapid.T) { w, err = interleave(rt, open(t), tenant, true) })
+			rapid.SyncTest(rt, func(rt *rapid.T) { w, err = interleave(rt, open(t), Tenant, true) })
 		} else {
-			w, err = interleave(rt, store, fmt.Sprintf("%s-%d", tenant, runs), false)
+			w, err = interleave(rt, store, fmt.Sprintf("%s-%d", Tenant, runs), false)
 		}
 		if err != nil {
 			rt.Log(strings.Join(w.trace, "\n"))
@@ -81,7 +81,8 @@ func flagDefault(t *testing.T, name string, value int) {
 
 var cardIDs = []string{"c1", "c2", "c3"}
 
-const shipIt = "ship-it"
+// ShipIt is the one-shot label of the tests.
+const ShipIt = "ship-it"
 
 // firing says, of each subscription's id, what fires it.
 var firing = map[string]func(e *trigger.Event) bool{
@@ -93,13 +94,13 @@ var firing = map[string]func(e *trigger.Event) bool{
 
 // asked is the edge's condition.
 func asked(s *tracker.Snapshot) bool {
-	return s != nil && s.ColumnID == "ready" && slices.Contains(s.Labels, shipIt)
+	return s != nil && s.ColumnID == "ready" && slices.Contains(s.Labels, ShipIt)
 }
 
 func subscriptions(tenantID string) []*trigger.Subscription {
 	return []*trigger.Subscription{
 		{
-			TenantID: tenantID, ID: "edge", Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{BotID: "bot1", If: trigger.Conditions{Columns: []string{"ready"}, LabelsAll: []string{shipIt}}},
+			TenantID: tenantID, ID: "edge", Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{BotID: "bot1", If: trigger.Conditions{Columns: []string{"ready"}, LabelsAll: []string{ShipIt}}},
 		},
 		{
 			TenantID: tenantID, ID: "kind", Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{

@@ -1,3 +1,4 @@
 package enginetest
 
-const lane = "bot:bot1"
+// Lane is the lane of bot1.
+const Lane = "bot:bot1"

@@ -22,23 +22,23 @@ func auditEntry(tenantID string, at time.Time) trigger.AuditEntry {
 	}
 }
 
-func (b *bundle) TestTenantsAreApart(t *testing.T) {
+func (b *Bundle) TestTenantsAreApart(t *testing.T) {
 	ctx := t.Context()
-	b.create(t, "c1", "open", "bug")
-	b.relayed(t, "c1")
-	b.materialize(t, effect(1, lane, b.real.Now()))
+	b.Create(t, "c1", "open", "bug")
+	b.Relayed(t, "c1")
+	b.Materialize(t, Effect(1, Lane, b.Real.Now()))
 	for name, do := range map[string]func(tn string) error{
-		"card": func(tn string) error { _, err := tracker.CardGet(ctx, b.real, tn, "c1"); return err },
+		"card": func(tn string) error { _, err := tracker.CardGet(ctx, b.Real, tn, "c1"); return err },
 		"effect": func(tn string) error {
-			_, err := b.real.EffectGet(ctx, tn, effect(1, lane, b.real.Now()).ID)
+			_, err := b.Real.EffectGet(ctx, tn, Effect(1, Lane, b.Real.Now()).ID)
 			return err
 		},
-		"head": func(tn string) error { _, err := b.real.HeadGet(ctx, tn); return err },
+		"head": func(tn string) error { _, err := b.Real.HeadGet(ctx, tn); return err },
 	} {
-		require.NoError(t, do(tenant), name)
+		require.NoError(t, do(Tenant), name)
 		require.ErrorIs(t, do("other"), tracker.ErrNotFound, name)
 	}
-	events, err := b.real.EventList(ctx, "other", 0, 10)
+	events, err := b.Real.EventList(ctx, "other", 0, 10)
 	require.NoError(t, err)
 	require.Empty(t, events)
 }
@@ -106,19 +106,21 @@ func (r *reapStore) TenantPurge(ctx context.Context, tenantID string, limit int)
 	return total, nil
 }
 
-func (b *bundle) reaper(step func(string) error) *engine.Reaper {
-	return &engine.Reaper{Store: &reapStore{b.real, step}, Logger: zerolog.Nop(), After: 1, Quiet: 1}
+// Reaper returns a reaper that calls step at each of its steps.
+func (b *Bundle) Reaper(step func(string) error) *engine.Reaper {
+	return &engine.Reaper{Store: &reapStore{b.Real, step}, Logger: zerolog.Nop(), After: 1, Quiet: 1}
 }
 
-func noStep(string) error { return nil }
+// NoStep is a step function for Reaper that never fails.
+func NoStep(string) error { return nil }
 
-// tenantDocs is the number of documents that tenantOf creates, without the tenant.
-const tenantDocs = 16
+// TenantDocs is the number of documents that CreateFullTenant creates, without the tenant.
+const TenantDocs = 16
 
-// tenantOf creates a tenant that has one document of each kind.
-func (b *bundle) tenantOf(t *testing.T, id string) {
+// CreateFullTenant creates a tenant that has one document of each kind.
+func (b *Bundle) CreateFullTenant(t *testing.T, id string) {
 	t.Helper()
-	ctx, now, s := t.Context(), b.real.Now(), b.real
+	ctx, now, s := t.Context(), b.Real.Now(), b.Real
 	require.NoError(t, s.Tenants().Save(ctx, &trigger.Tenant{ID: id, Name: id, Revision: 1, UpdatedAt: now}))
 	require.NoError(t, s.Boards().Save(ctx, &tracker.Board{TenantID: id, ID: "b1", Revision: 1}))
 	require.NoError(t, s.Bots().Save(ctx, &trigger.Bot{TenantID: id, ID: "bot1", BotSpec: trigger.BotSpec{URL: "http://bot.invalid", Replay: trigger.ReplaySafe}, Secret: "s", Revision: 1}))
@@ -133,13 +135,13 @@ func (b *bundle) tenantOf(t *testing.T, id string) {
 	require.NoError(t, s.Bulks().Save(ctx, &trigger.Bulk{TenantID: id, ID: "bulk", Revision: 1, CreatedAt: now}))
 	require.NoError(t, s.BulkRows().Save(ctx, &trigger.BulkRows{TenantID: id, ID: "bulk", Revision: 1, CreatedAt: now}))
 	require.NoError(t, s.Receipts().Save(ctx, &trigger.Receipt{TenantID: id, ID: "h1/d1", Revision: 1, At: now}))
-	_, err := b.board.Change(ctx, id, "c1", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "t"}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: human}, nil
+	_, err := b.Board.Change(ctx, id, "c1", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "t"}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: Mona}, nil
 	})
 	require.NoError(t, err)
-	_, err = b.relay.Card(ctx, id, "c1")
+	_, err = b.Relay.Card(ctx, id, "c1")
 	require.NoError(t, err)
-	row := effect(1, trigger.LaneBot("bot1"), now)
+	row := Effect(1, trigger.LaneBot("bot1"), now)
 	row.TenantID, row.ID = id, trigger.EffectID(trigger.EventID(id, 1), "s1")
 	_, err = s.EffectMaterialize(ctx, id, []trigger.Effect{row})
 	require.NoError(t, err)
@@ -147,56 +149,56 @@ func (b *bundle) tenantOf(t *testing.T, id string) {
 	require.NoError(t, s.Pauses().Save(ctx, &trigger.Pause{Revision: 1, TenantID: id, BotID: "bot1", At: now}))
 }
 
-// markDeleted marks it as the API does.
-func (b *bundle) markDeleted(t *testing.T, id string) {
+// MarkDeleted marks a tenant as deleted, as the API does.
+func (b *Bundle) MarkDeleted(t *testing.T, id string) {
 	t.Helper()
-	tn, err := b.real.Tenants().Get(t.Context(), "", id)
+	tn, err := b.Real.Tenants().Get(t.Context(), "", id)
 	require.NoError(t, err)
-	tn.DeletingAt, tn.Revision = b.real.Now().Add(-time.Millisecond), tn.Revision+1
-	require.NoError(t, b.real.Tenants().Save(t.Context(), tn))
+	tn.DeletingAt, tn.Revision = b.Real.Now().Add(-time.Millisecond), tn.Revision+1
+	require.NoError(t, b.Real.Tenants().Save(t.Context(), tn))
 }
 
-// lapse ends the lease of a reaper that died.
-func (b *bundle) lapse(t *testing.T, id string) {
+// ExpireReaperLease ends the lease of a reaper that died.
+func (b *Bundle) ExpireReaperLease(t *testing.T, id string) {
 	t.Helper()
-	tn, err := b.real.Tenants().Get(t.Context(), "", id)
+	tn, err := b.Real.Tenants().Get(t.Context(), "", id)
 	if errors.Is(err, tracker.ErrNotFound) {
 		return
 	}
 	require.NoError(t, err)
 	tn.ReapUntil, tn.Revision = time.Time{}, tn.Revision+1
-	require.NoError(t, b.real.Tenants().Save(t.Context(), tn))
+	require.NoError(t, b.Real.Tenants().Save(t.Context(), tn))
 }
 
-// left deletes what a tenant has, and returns how many documents that was.
-func (b *bundle) left(t *testing.T, id string) (total int) {
+// PurgeTenant deletes what a tenant has, and returns how many documents that was.
+func (b *Bundle) PurgeTenant(t *testing.T, id string) (total int) {
 	t.Helper()
 	ctx := t.Context()
 	for {
-		n, err := b.real.TenantPurge(ctx, id, 3)
+		n, err := b.Real.TenantPurge(ctx, id, 3)
 		require.NoError(t, err)
 		total += n
 		if n < 3 {
 			break
 		}
 	}
-	pauses, err := b.real.Pauses().List(ctx, "")
+	pauses, err := b.Real.Pauses().List(ctx, "")
 	require.NoError(t, err)
 	for _, p := range pauses {
 		if p.TenantID == id {
-			require.NoError(t, b.real.Pauses().Delete(ctx, "", trigger.KeyOf(&p).ID, p.Revision))
+			require.NoError(t, b.Real.Pauses().Delete(ctx, "", trigger.KeyOf(&p).ID, p.Revision))
 			total++
 		}
 	}
 	return total
 }
 
-// reap reaps until the tenant is gone.
-func (b *bundle) reap(t *testing.T, r *engine.Reaper, id string) {
+// Reap reaps until the tenant is gone.
+func (b *Bundle) Reap(t *testing.T, r *engine.Reaper, id string) {
 	t.Helper()
 	for range 50 {
 		require.NoError(t, r.Reap(t.Context()))
-		if _, err := b.real.Tenants().Get(t.Context(), "", id); errors.Is(err, tracker.ErrNotFound) {
+		if _, err := b.Real.Tenants().Get(t.Context(), "", id); errors.Is(err, tracker.ErrNotFound) {
 			return
 		}
 		time.Sleep(2 * time.Millisecond) // the store's clock is of milliseconds
@@ -206,55 +208,55 @@ func (b *bundle) reap(t *testing.T, r *engine.Reaper, id string) {
 
 // TestReaper_RemovesAllOfOneTenant: all of the tenant goes and nothing of another, not too early; its
 // id may be used again, and starts clean.
-func (b *bundle) TestReaper_RemovesAllOfOneTenant(t *testing.T) {
+func (b *Bundle) TestReaper_RemovesAllOfOneTenant(t *testing.T) {
 	ctx := t.Context()
-	b.tenantOf(t, tenant)
-	b.tenantOf(t, "acme-2") // begins with the same letters
-	b.markDeleted(t, tenant)
-	early := b.reaper(noStep)
+	b.CreateFullTenant(t, Tenant)
+	b.CreateFullTenant(t, "acme-2") // begins with the same letters
+	b.MarkDeleted(t, Tenant)
+	early := b.Reaper(NoStep)
 	early.After = time.Hour
 	require.NoError(t, early.Reap(ctx))
-	token, err := b.real.Tokens().Get(ctx, "", "t-"+tenant)
+	token, err := b.Real.Tokens().Get(ctx, "", "t-"+Tenant)
 	require.NoError(t, err)
 	require.False(t, token.RevokedAt.IsZero(), "it stops at once")
-	sub, err := b.real.Subscriptions().Get(ctx, tenant, "s1")
+	sub, err := b.Real.Subscriptions().Get(ctx, Tenant, "s1")
 	require.NoError(t, err)
 	require.True(t, sub.Disabled)
-	hooks, err := b.real.Hooks().List(ctx, tenant)
+	hooks, err := b.Real.Hooks().List(ctx, Tenant)
 	require.NoError(t, err)
 	require.Empty(t, hooks)
-	_, err = tracker.CardGet(ctx, b.real, tenant, "c1")
+	_, err = tracker.CardGet(ctx, b.Real, Tenant, "c1")
 	require.NoError(t, err, "what is under way may still end")
-	pending, err := b.real.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, EffectFilter: trigger.EffectFilter{State: trigger.StatePending}, Limit: 10})
+	pending, err := b.Real.EffectList(ctx, trigger.EffectQuery{TenantID: Tenant, EffectFilter: trigger.EffectFilter{State: trigger.StatePending}, Limit: 10})
 	require.NoError(t, err)
 	require.Len(t, pending, 1)
 
-	b.lapse(t, tenant)
-	b.reap(t, b.reaper(noStep), tenant)
-	require.Zero(t, b.left(t, tenant))
-	b.tenantOf(t, tenant)
-	_, err = b.real.HeadGet(ctx, tenant)
+	b.ExpireReaperLease(t, Tenant)
+	b.Reap(t, b.Reaper(NoStep), Tenant)
+	require.Zero(t, b.PurgeTenant(t, Tenant))
+	b.CreateFullTenant(t, Tenant)
+	_, err = b.Real.HeadGet(ctx, Tenant)
 	require.NoError(t, err)
-	require.Equal(t, tenantDocs, b.left(t, tenant), "the deletion's pause went too")
+	require.Equal(t, TenantDocs, b.PurgeTenant(t, Tenant), "the deletion's pause went too")
 }
 
 // TestReaper_DeletingTenantsAreApart: nothing of another tenant is deleted.
-func (b *bundle) TestReaper_DeletingTenantsAreApart(t *testing.T) {
-	b.tenantOf(t, tenant)
-	b.tenantOf(t, "acme-2")
-	b.markDeleted(t, tenant)
-	b.reap(t, b.reaper(noStep), tenant)
-	require.Equal(t, tenantDocs, b.left(t, "acme-2"))
+func (b *Bundle) TestReaper_DeletingTenantsAreApart(t *testing.T) {
+	b.CreateFullTenant(t, Tenant)
+	b.CreateFullTenant(t, "acme-2")
+	b.MarkDeleted(t, Tenant)
+	b.Reap(t, b.Reaper(NoStep), Tenant)
+	require.Equal(t, TenantDocs, b.PurgeTenant(t, "acme-2"))
 }
 
 // TestReaper_CrashAtEveryStep: whichever step a reaper dies before, another one finishes.
-func (b *bundle) TestReaper_CrashAtEveryStep(t *testing.T) {
+func (b *Bundle) TestReaper_CrashAtEveryStep(t *testing.T) {
 	died := errors.New("died")
 	for n := 0; n < 500; n += b.stride() {
-		b.tenantOf(t, tenant)
-		b.markDeleted(t, tenant)
+		b.CreateFullTenant(t, Tenant)
+		b.MarkDeleted(t, Tenant)
 		steps := 0
-		dying := b.reaper(func(string) error {
+		dying := b.Reaper(func(string) error {
 			if steps++; steps > n {
 				return died
 			}
@@ -267,13 +269,13 @@ func (b *bundle) TestReaper_CrashAtEveryStep(t *testing.T) {
 			}
 			time.Sleep(2 * time.Millisecond)
 		}
-		b.lapse(t, tenant)
+		b.ExpireReaperLease(t, Tenant)
 		if err == nil {
-			require.Greater(t, n, tenantDocs+10, "it died before the deletion of each document, and before other writes of three passes")
-			require.Zero(t, b.left(t, tenant))
+			require.Greater(t, n, TenantDocs+10, "it died before the deletion of each document, and before other writes of three passes")
+			require.Zero(t, b.PurgeTenant(t, Tenant))
 			return
 		}
-		b.reap(t, b.reaper(noStep), tenant)
-		require.Zero(t, b.left(t, tenant), "after a crash before step %d", n)
+		b.Reap(t, b.Reaper(NoStep), Tenant)
+		require.Zero(t, b.PurgeTenant(t, Tenant), "after a crash before step %d", n)
 	}
 }

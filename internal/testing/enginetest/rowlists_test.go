@@ -11,18 +11,18 @@ import (
 // A row that stays as it is is seen once, whatever becomes of the others
 // between the pages.
 func TestEffectList_PagesStayWhileRowsChange(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	const n = 30
 	var changing []trigger.Effect
 	for i := range n {
-		if row := b.in(t, i+1, trigger.StateFailed); i%3 == 0 {
+		if row := b.RowIn(t, i+1, trigger.StateFailed); i%3 == 0 {
 			changing = append(changing, row)
 		}
 	}
 	seen := make(map[int64]int)
 	for after := ""; ; {
-		rows, err := b.real.EffectList(t.Context(), trigger.EffectQuery{
-			TenantID: tenant, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, AfterID: after, Limit: 4,
+		rows, err := b.Real.EffectList(t.Context(), trigger.EffectQuery{
+			TenantID: Tenant, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, AfterID: after, Limit: 4,
 		})
 		require.NoError(t, err)
 		if len(rows) == 0 {
@@ -34,8 +34,8 @@ func TestEffectList_PagesStayWhileRowsChange(t *testing.T) {
 		after = rows[len(rows)-1].ID
 		if len(changing) > 1 { // from both ends
 			last := len(changing) - 1
-			b.decide(t, changing[0], trigger.ActionDiscard)
-			b.decide(t, changing[last], trigger.ActionReplay)
+			b.Decide(t, changing[0], trigger.ActionDiscard)
+			b.Decide(t, changing[last], trigger.ActionReplay)
 			changing = changing[1:last]
 		}
 	}

@@ -40,7 +40,7 @@ func (s *simulation) runReports(r *rand.Rand) string {
 	state := []trigger.RunState{trigger.RunGoing, trigger.RunNeedsInput, trigger.RunSucceeded, trigger.RunSucceeded, trigger.RunFailed}[r.IntN(5)]
 	s.people++
 	ctx := context.WithValue(p.ctx, personKey{}, fmt.Sprint("run ", s.people))
-	s.acting.Go(func() { _, _ = p.Runs.Report(ctx, tenant, row.ID, row.Generation, &trigger.Report{State: state}) })
+	s.acting.Go(func() { _, _ = p.Runs.Report(ctx, Tenant, row.ID, row.Generation, &trigger.Report{State: state}) })
 	synctest.Wait()
 	return fmt.Sprintf("%s reports at %s: %s", row.ID, p.name, state)
 }

@@ -34,7 +34,7 @@ func (s *simulation) judge() error {
 	if err := s.judgeLaunches(events); err != nil {
 		return err
 	}
-	found, err := (&ops.Fsck{Store: inAnHour{Store: s.store.Store}}).Check(s.store.ctx)
+	found, err := (&ops.Fsck{Store: InAnHour{Store: s.store.Store}}).Check(s.store.ctx)
 	if err == nil && len(found.Findings) > 0 {
 		text, _ := json.Marshal(found.Findings[0])
 		err = fmt.Errorf("fsck: %s", text)
@@ -52,7 +52,7 @@ func (s *simulation) judgeLaunches(events []trigger.Event) error {
 	rows := make(map[string]*trigger.Effect)
 	settings := make(map[string][]*trigger.Effect) // the rows that wanted a setting of the label
 	for i := range list {
-		row, err := s.store.EffectGet(s.store.ctx, tenant, list[i].ID)
+		row, err := s.store.EffectGet(s.store.ctx, Tenant, list[i].ID)
 		if err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (s *simulation) judgeLaunches(events []trigger.Event) error {
 		return err
 	}
 	for _, id := range simSubIDs {
-		sub, err := s.store.Store.Subscriptions().Get(s.store.ctx, tenant, id)
+		sub, err := s.store.Store.Subscriptions().Get(s.store.ctx, Tenant, id)
 		if err != nil || s.disabled[id] {
 			return err
 		}
@@ -100,7 +100,7 @@ func settingOf(row *trigger.Effect) string {
 	if row.Event.After == nil {
 		return ""
 	}
-	return fmt.Sprint(row.CardID, row.Event.After.Incarnation, row.Event.After.LabelRev(shipIt))
+	return fmt.Sprint(row.CardID, row.Event.After.Incarnation, row.Event.After.LabelRev(ShipIt))
 }
 
 // unjustified returns the guarantee that a row breaks by how it ended. takers are the rows that wanted to

@@ -16,9 +16,9 @@ import (
 
 // simSubs are the subscriptions of a simulation. Each without `do` has a bot of its own, of the same id.
 var simSubs = map[string]trigger.SubscriptionSpec{
-	"plain":  {If: trigger.Conditions{Columns: []string{"ready"}, LabelsAll: []string{shipIt}}},
-	"once":   {If: trigger.Conditions{LabelsAll: []string{shipIt}}, Consume: []string{shipIt}},
-	"second": {If: trigger.Conditions{LabelsAll: []string{shipIt}}, Consume: []string{shipIt}, Rank: 1, OnLeave: trigger.LeaveCancel},
+	"plain":  {If: trigger.Conditions{Columns: []string{"ready"}, LabelsAll: []string{ShipIt}}},
+	"once":   {If: trigger.Conditions{LabelsAll: []string{ShipIt}}, Consume: []string{ShipIt}},
+	"second": {If: trigger.Conditions{LabelsAll: []string{ShipIt}}, Consume: []string{ShipIt}, Rank: 1, OnLeave: trigger.LeaveCancel},
 	"unsafe": {On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindCreated, tracker.KindMoved, tracker.KindDeleted}}},
 	"flow":   simFlow,
 	"tidy":   simTidy,
@@ -30,11 +30,11 @@ var simSubIDs = slices.Sorted(maps.Keys(simSubs))
 func (s *simulation) configure(ctx context.Context) error {
 	none := 0
 	for _, id := range simSubIDs {
-		bot := &trigger.Bot{TenantID: tenant, ID: id, Revision: 1, BotSpec: trigger.BotSpec{URL: "http://bot.invalid/" + id, Replay: trigger.ReplaySafe}, Secret: "s"}
+		bot := &trigger.Bot{TenantID: Tenant, ID: id, Revision: 1, BotSpec: trigger.BotSpec{URL: "http://bot.invalid/" + id, Replay: trigger.ReplaySafe}, Secret: "s"}
 		if id == "unsafe" {
 			bot.Replay = trigger.ReplayUnsafe
 		}
-		sub := &trigger.Subscription{TenantID: tenant, ID: id, SubscriptionSpec: simSubs[id]}
+		sub := &trigger.Subscription{TenantID: Tenant, ID: id, SubscriptionSpec: simSubs[id]}
 		sub.BotID, sub.MaxPerCard = id, &none
 		if bot.Reports = id == "flow"; sub.Do != nil {
 			sub.BotID = ""
@@ -44,8 +44,8 @@ func (s *simulation) configure(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err := s.store.Store.HeadLift(ctx, tenant)
-	return errors.Join(err, s.store.Store.Boards().Save(ctx, workBoard()), s.store.Store.Tenants().Save(ctx, &trigger.Tenant{ID: tenant, Revision: 1}))
+	_, err := s.store.Store.HeadLift(ctx, Tenant)
+	return errors.Join(err, s.store.Store.Boards().Save(ctx, WorkBoard()), s.store.Store.Tenants().Save(ctx, &trigger.Tenant{ID: Tenant, Revision: 1}))
 }
 
 // simBots are the bots, as all processes see them.
@@ -124,7 +124,7 @@ func (b *simBots) get(by string, r *trigger.LaunchRequest, mode string) {
 	if now := b.s.store.Now(); row.Run == nil && (row.State != trigger.StateClaimed || row.Worker != by || now.After(row.NotBefore)) {
 		l.breaks("W1, W3: %s launches %s, which is %s by %s until %s; it is %s", by, row.ID, row.State, row.Worker, row.NotBefore.Format(time.TimeOnly), now.Format(time.TimeOnly))
 	}
-	sub, err := b.s.store.Store.Subscriptions().Get(b.s.store.ctx, tenant, row.SubscriptionID)
+	sub, err := b.s.store.Store.Subscriptions().Get(b.s.store.ctx, Tenant, row.SubscriptionID)
 	if err == nil && sub.Guard.DiscardTo >= row.EventSeq && time.Since(b.s.saved[sub.ID]) > simTiming.AttemptDeadline && len(row.History) == 0 {
 		l.breaks("W6: %s is launched %v after it was discarded", row.ID, time.Since(b.s.saved[sub.ID]))
 	}
@@ -161,33 +161,33 @@ type simAbout struct {
 
 var simActions = map[string]simAction{
 	"deletes": func(ctx context.Context, s *simulation, p *simReplica, a simAbout) error {
-		changed, err := p.Board.Delete(ctx, tenant, a.card, human)
+		changed, err := p.Board.Delete(ctx, Tenant, a.card, Mona)
 		return s.changed(ctx, p, a.card, changed, err)
 	},
 	"drags": func(ctx context.Context, s *simulation, p *simReplica, a simAbout) error {
-		columns := workBoard().Columns
-		changed, err := p.Board.Change(ctx, tenant, a.card, editBy(human, tracker.Edit{Column: columns[a.row%uint64(len(columns))].ID}))
+		columns := WorkBoard().Columns
+		changed, err := p.Board.Change(ctx, Tenant, a.card, EditBy(Mona, tracker.Edit{Column: columns[a.row%uint64(len(columns))].ID}))
 		return s.changed(ctx, p, a.card, changed, err)
 	},
 	"pauses": func(ctx context.Context, _ *simulation, p *simReplica, a simAbout) error {
-		_, err := p.people.SubscriptionPause(ctx, tenant, a.sub, "mona", "")
+		_, err := p.people.SubscriptionPause(ctx, Tenant, a.sub, "mona", "")
 		return err
 	},
 	"resumes": func(ctx context.Context, _ *simulation, p *simReplica, a simAbout) error {
-		_, _, err := p.people.SubscriptionResume(ctx, tenant, a.sub, "mona")
+		_, _, err := p.people.SubscriptionResume(ctx, Tenant, a.sub, "mona")
 		return err
 	},
 	"discards": func(ctx context.Context, s *simulation, p *simReplica, a simAbout) error {
 		s.did(s.discarded, a.sub)
-		_, _, err := p.people.SubscriptionDiscard(ctx, tenant, a.sub, "mona")
+		_, _, err := p.people.SubscriptionDiscard(ctx, Tenant, a.sub, "mona")
 		return err
 	},
 	"pauses the bot of": func(ctx context.Context, _ *simulation, p *simReplica, a simAbout) error {
-		_, err := p.people.Pause(ctx, trigger.Pause{TenantID: tenant, BotID: a.sub, By: "mona"})
+		_, err := p.people.Pause(ctx, trigger.Pause{TenantID: Tenant, BotID: a.sub, By: "mona"})
 		return err
 	},
 	"resumes the bot of": func(ctx context.Context, _ *simulation, p *simReplica, a simAbout) error {
-		_, err := p.people.Resume(ctx, tenant, a.sub)
+		_, err := p.people.Resume(ctx, Tenant, a.sub)
 		return err
 	},
 	"disables": func(ctx context.Context, s *simulation, p *simReplica, a simAbout) error {
@@ -213,7 +213,7 @@ func actionOf(name string) simAction {
 		return act
 	}
 	return func(ctx context.Context, s *simulation, p *simReplica, a simAbout) error {
-		changed, err := p.Board.Change(ctx, tenant, a.card, changers[name])
+		changed, err := p.Board.Change(ctx, Tenant, a.card, changers[name])
 		return s.changed(ctx, p, a.card, changed, err)
 	}
 }
@@ -228,7 +228,7 @@ func (s *simulation) changed(ctx context.Context, p *simReplica, card string, ch
 		s.acked = append(s.acked, changed.Event.EID)
 		s.mu.Unlock()
 	}
-	_, err = p.Board.Relay.Card(ctx, tenant, card)
+	_, err = p.Board.Relay.Card(ctx, Tenant, card)
 	return err
 }
 
@@ -241,7 +241,7 @@ func (s *simulation) did(what map[string]bool, sub string) {
 
 // edit changes a subscription, once.
 func (p *simReplica) edit(ctx context.Context, id string, change func(s *trigger.Subscription)) error {
-	sub, err := p.Subscriptions().Get(ctx, tenant, id)
+	sub, err := p.Subscriptions().Get(ctx, Tenant, id)
 	if err != nil {
 		return err
 	}
@@ -251,11 +251,11 @@ func (p *simReplica) edit(ctx context.Context, id string, change func(s *trigger
 }
 
 func (p *simReplica) enable(ctx context.Context, id string) error {
-	sub, err := p.Subscriptions().Get(ctx, tenant, id)
+	sub, err := p.Subscriptions().Get(ctx, Tenant, id)
 	if err != nil || !sub.Disabled {
 		return err
 	}
-	head, err := p.HeadGet(ctx, tenant)
+	head, err := p.HeadGet(ctx, Tenant)
 	if err != nil {
 		return err
 	}
@@ -265,7 +265,7 @@ func (p *simReplica) enable(ctx context.Context, id string) error {
 // decides returns an action that decides about one of the rows in the states.
 func decides(action trigger.Action, states ...trigger.State) simAction {
 	return func(ctx context.Context, _ *simulation, p *simReplica, a simAbout) error {
-		rows, err := p.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, Limit: 1000})
+		rows, err := p.EffectList(ctx, trigger.EffectQuery{TenantID: Tenant, Limit: 1000})
 		rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return !slices.Contains(states, row.State) })
 		if err != nil || len(rows) == 0 {
 			return err
@@ -275,7 +275,7 @@ func decides(action trigger.Action, states ...trigger.State) simAction {
 }
 
 func (p *simReplica) decide(ctx context.Context, row *trigger.Effect, action trigger.Action) error {
-	_, err := p.people.Decide(ctx, trigger.Decision{TenantID: tenant, EffectID: row.ID, Action: action, By: "mona", StartedAt: row.DeliveryStartedAt})
+	_, err := p.people.Decide(ctx, trigger.Decision{TenantID: Tenant, EffectID: row.ID, Action: action, By: "mona", StartedAt: row.DeliveryStartedAt})
 	return err
 }
 
@@ -283,8 +283,8 @@ func (p *simReplica) decide(ctx context.Context, row *trigger.Effect, action tri
 func (s *simulation) resumeAll(ctx context.Context, p *simReplica) error {
 	var errs []error
 	for _, id := range simSubIDs {
-		_, err := p.people.Resume(ctx, tenant, id)
-		_, _, rerr := p.people.SubscriptionResume(ctx, tenant, id, "mona")
+		_, err := p.people.Resume(ctx, Tenant, id)
+		_, _, rerr := p.people.SubscriptionResume(ctx, Tenant, id, "mona")
 		errs = append(errs, err, rerr, p.enable(ctx, id))
 	}
 	return errors.Join(errs...)
@@ -293,7 +293,7 @@ func (s *simulation) resumeAll(ctx context.Context, p *simReplica) error {
 // decideAll decides about the rows that wait for a person. Those of the unsafe bot stay: it is not
 // known whether it has begun.
 func (s *simulation) decideAll(ctx context.Context, p *simReplica) error {
-	rows, err := p.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, Limit: 1000})
+	rows, err := p.EffectList(ctx, trigger.EffectQuery{TenantID: Tenant, Limit: 1000})
 	for i := range rows {
 		switch rows[i].State {
 		case trigger.StateFailed:

@@ -57,7 +57,7 @@ type simReplica struct {
 
 func newSimulation(ctx context.Context, h simHistory) *simulation {
 	s := &simulation{gate: &gate{saved: make(map[string]time.Time)}, simHistory: h, disabled: make(map[string]bool), discarded: make(map[string]bool)}
-	s.store = &stepped{Store: boardmem.New(), schedule: &schedule{ctx: ctx}, tenant: tenant, ledger: newLedger()}
+	s.store = &stepped{Store: boardmem.New(), schedule: &schedule{ctx: ctx}, tenant: Tenant, ledger: newLedger()}
 	s.bots = simBots{s: s, mode: make(map[string]string), sent: make(map[string]*simLaunch), inDoubt: make(map[string]bool)}
 	return s
 }
@@ -324,7 +324,7 @@ func (s *simulation) left() (string, error) {
 		return slow[0].name + " is under way", nil // its answer may change a row
 	}
 	ctx := s.store.ctx
-	head, err := s.store.Store.HeadGet(ctx, tenant)
+	head, err := s.store.Store.HeadGet(ctx, Tenant)
 	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 		return "", err
 	}
@@ -348,5 +348,5 @@ func (s *simulation) left() (string, error) {
 }
 
 func (s *simulation) rows() ([]trigger.Effect, error) {
-	return s.store.EffectList(s.store.ctx, trigger.EffectQuery{TenantID: tenant, Limit: 100_000})
+	return s.store.EffectList(s.store.ctx, trigger.EffectQuery{TenantID: Tenant, Limit: 100_000})
 }

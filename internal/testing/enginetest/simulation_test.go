@@ -129,7 +129,7 @@ func TestSimulation(t *testing.T) {
 			t.Fatalf("TRIGGERD_TEST_SEED=%d breaks a guarantee: %v\nThese steps suffice:\n%s\n%v", seed, err, strings.Join(s.said, "\n"), broken)
 		}
 		injected += s.injected.Load()
-		rows, err := s.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: tenant, Limit: 100_000})
+		rows, err := s.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: Tenant, Limit: 100_000})
 		require.NoError(t, err)
 		for i := range rows {
 			outcomes[rows[i].Outcome]++

@@ -33,7 +33,7 @@ func restored(t *testing.T, tenantID string) *boardmem.Store {
 	for seq := int64(1); seq <= 3; seq++ {
 		card := tracker.Snapshot{BoardID: "b1", ColumnID: "open", Title: "t", Labels: []string{"bug"}}
 		events = append(events, trigger.Event{TenantID: tenantID, Seq: seq, Source: trigger.SourceBoard, BoardEvent: tracker.BoardEvent{
-			EID: fmt.Sprint("board:old", seq), Kind: tracker.KindCreated, Actor: mona, BoardID: "b1", CardID: fmt.Sprint("old", seq), CardRev: 1, After: &card,
+			EID: fmt.Sprint("board:old", seq), Kind: tracker.KindCreated, Actor: Mona, BoardID: "b1", CardID: fmt.Sprint("old", seq), CardRev: 1, After: &card,
 		}})
 		_, err := engine.NewBoard(store, zerolog.Nop()).Change(ctx, tenantID, fmt.Sprint("old", seq),
 			func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
@@ -56,24 +56,24 @@ func TestT4_ReplicasOnARestoredBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		launched := make(map[string]int)
-		launch := bots(func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+		launch := LauncherFunc(func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 			mu.Lock()
 			defer mu.Unlock()
 			launched[r.EffectID]++
 			return trigger.Launched{}, nil
 		})
-		store := restored(t, tenant)
-		r1, r2 := newReplica(store, "r1", launch), newReplica(store, "r2", launch)
-		r1.bot(t, tenant, "bot")
-		r1.subscribe(t, tenant, "s1", "bot", "bug")
-		r1.start(t)
-		for i, r := range []*replica{r1, r2, r1, r2} {
-			r.card(t, tenant, fmt.Sprint("new", i), "bug")
+		store := restored(t, Tenant)
+		r1, r2 := NewReplica(store, "r1", launch), NewReplica(store, "r2", launch)
+		r1.Bot(t, Tenant, "bot")
+		r1.Subscribe(t, Tenant, "s1", "bot", "bug")
+		r1.StartCore(t)
+		for i, r := range []*Replica{r1, r2, r1, r2} {
+			r.CreateCard(t, Tenant, fmt.Sprint("new", i), "bug")
 		}
-		pass(time.Minute)
+		Pass(time.Minute)
 		want := make(map[string]int)
 		for _, seq := range []int64{1, 2, 3, 6, 7, 8, 9} {
-			want[trigger.EventID(tenant, seq)+"|s1"] = 1
+			want[trigger.EventID(Tenant, seq)+"|s1"] = 1
 		}
 		require.Equal(t, want, launched)
 	})
@@ -85,16 +85,16 @@ func TestT4_QuietTenantOfARestoredBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var launched atomic.Int32
 		store := restored(t, "quiet")
-		r := newReplica(store, "r1", func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+		r := NewReplica(store, "r1", func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 			launched.Add(1)
 			return trigger.Launched{}, nil
 		})
-		r.bot(t, "quiet", "bot")
-		r.subscribe(t, "quiet", "s1", "bot", "bug")
-		r.start(t)
+		r.Bot(t, "quiet", "bot")
+		r.Subscribe(t, "quiet", "s1", "bot", "bug")
+		r.StartCore(t)
 		require.NoError(t, r.Janitor.Start(context.WithoutCancel(t.Context())))
 		defer r.Janitor.Stop()
-		pass(time.Minute)
+		Pass(time.Minute)
 		require.EqualValues(t, 3, launched.Load())
 	})
 }

@@ -65,7 +65,7 @@ func (s *shaky) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait t
 
 // history is one random history of a subscription under the storm guard.
 type history struct {
-	*replica
+	*Replica
 	store   *shaky
 	tails   [2]*engine.Tail
 	r       *rand.Rand
@@ -78,11 +78,11 @@ func newHistory(t *testing.T, seed uint64) *history {
 	t.Helper()
 	r := rand.New(rand.NewPCG(seed, 7))
 	store := &shaky{Store: boardmem.New(), r: r}
-	h := &history{replica: newReplica(store, "r1", nil), store: store, r: r}
-	_, err := store.HeadLift(t.Context(), tenant)
+	h := &history{Replica: NewReplica(store, "r1", nil), store: store, r: r}
+	_, err := store.HeadLift(t.Context(), Tenant)
 	require.NoError(t, err)
 	limit := 1 + r.IntN(4)
-	h.subscribe(t, tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.MaxPerMinute = &limit })
+	h.Subscribe(t, Tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.MaxPerMinute = &limit })
 	for i := range h.tails {
 		h.newTail(i)
 	}
@@ -91,20 +91,20 @@ func newHistory(t *testing.T, seed uint64) *history {
 
 // newTail has a process die and another one start.
 func (h *history) newTail(i int) {
-	h.tails[i] = newReplica(h.store, "r1", nil).Tail
+	h.tails[i] = NewReplica(h.store, "r1", nil).Tail
 	h.tails[i].Batch = 1 + h.r.IntN(5)
 }
 
 func (h *history) emit(t *testing.T) {
 	t.Helper()
-	seq, err := h.store.SeqAllocate(t.Context(), tenant, 1, false)
+	seq, err := h.store.SeqAllocate(t.Context(), Tenant, 1, false)
 	require.NoError(t, err)
 	h.events = seq
-	e := trigger.Event{TenantID: tenant, Seq: seq, Source: trigger.SourceBoard, BoardEvent: tracker.BoardEvent{
-		EID: fmt.Sprint("board:", seq), Kind: tracker.KindCreated, At: time.Unix(1_800_000_000+int64(h.r.IntN(3))*60, 0), Actor: mona,
+	e := trigger.Event{TenantID: Tenant, Seq: seq, Source: trigger.SourceBoard, BoardEvent: tracker.BoardEvent{
+		EID: fmt.Sprint("board:", seq), Kind: tracker.KindCreated, At: time.Unix(1_800_000_000+int64(h.r.IntN(3))*60, 0), Actor: Mona,
 		BoardID: "b1", CardID: fmt.Sprint("c", seq), CardRev: 1, After: &tracker.Snapshot{BoardID: "b1", ColumnID: "open", Labels: []string{"bug"}},
 	}}
-	require.NoError(t, h.store.EventInsertMany(t.Context(), tenant, []trigger.Event{e}))
+	require.NoError(t, h.store.EventInsertMany(t.Context(), Tenant, []trigger.Event{e}))
 }
 
 func (h *history) step(t *testing.T, discards bool) {
@@ -119,19 +119,19 @@ func (h *history) step(t *testing.T, discards bool) {
 	case k < 13:
 		i := h.r.IntN(2)
 		did = fmt.Sprint("tail ", i)
-		_, err = h.tails[i].Drain(ctx, tenant)
+		_, err = h.tails[i].Drain(ctx, Tenant)
 	case k < 14:
 		did = "a tail dies"
 		h.newTail(h.r.IntN(2))
 	case k < 16:
 		did = "resume"
-		_, _, err = h.Dead.SubscriptionResume(ctx, tenant, "s1", "mona")
+		_, _, err = h.Dead.SubscriptionResume(ctx, Tenant, "s1", "mona")
 	case k < 17:
 		did = "pause"
-		_, err = h.Dead.SubscriptionPause(ctx, tenant, "s1", "mona", "")
+		_, err = h.Dead.SubscriptionPause(ctx, Tenant, "s1", "mona", "")
 	case k < 18 && discards:
 		did = fmt.Sprint("discard up to ", h.events)
-		_, _, err = h.Dead.SubscriptionDiscard(ctx, tenant, "s1", "mona")
+		_, _, err = h.Dead.SubscriptionDiscard(ctx, Tenant, "s1", "mona")
 		h.givenUp = h.events // also if its answer was lost
 	default:
 		did = "release"
@@ -154,15 +154,15 @@ func TestStorm_NothingIsLost(t *testing.T) {
 		}
 		h.store.on = false
 		for range 100 { // to rest: operators resume it as often as it is paused
-			_, _, err := h.Dead.SubscriptionResume(t.Context(), tenant, "s1", "mona")
+			_, _, err := h.Dead.SubscriptionResume(t.Context(), Tenant, "s1", "mona")
 			require.NoError(t, err)
-			d, err := h.tails[0].Drain(t.Context(), tenant)
+			d, err := h.tails[0].Drain(t.Context(), Tenant)
 			require.NoError(t, err)
 			if !d.More && !d.Moved {
 				break
 			}
 		}
-		rows := h.rows(t, tenant)
+		rows := h.Rows(t, Tenant)
 		for seq := int64(1); seq <= h.events; seq++ {
 			i := slices.IndexFunc(rows, func(e trigger.Effect) bool { return e.EventSeq == seq })
 			require.GreaterOrEqual(t, i, 0, "seed %d: event %d has no row\n%v", seed, seq, h.said)

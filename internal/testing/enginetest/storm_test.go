@@ -15,140 +15,140 @@ import (
 )
 
 func TestStorm_OneTooManyPauses(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	b.inBatches(t, stormPauses)
 }
 
-func stormPauses(t *testing.T, b *bundle, batch int) {
+func stormPauses(t *testing.T, b *Bundle, batch int) {
 	t.Helper()
 	var log bytes.Buffer
-	b.tail = b.newTail(&log)
-	b.tail.Batch = batch
-	b.subscribe(t, "s1", "bug")
-	b.subscribe(t, "s2", "docs")
+	b.Tail = b.newTail(&log)
+	b.Tail.Batch = batch
+	b.Subscribe(t, "s1", "bug")
+	b.Subscribe(t, "s2", "docs")
 	b.storm(t, 100, noon, 100*time.Millisecond)
-	b.drain(t)
-	require.False(t, b.sub(t, "s1").Paused, "100 are not too many")
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s1").Paused, "100 are not too many")
 	b.storm(t, 1, noon.Add(59*time.Second), 0)
-	b.drain(t)
+	b.Drain(t)
 	b.byGuard(t, "s1", 100, "2026-11-30T12:00Z")
-	require.False(t, b.sub(t, "s2").Paused)
+	require.False(t, b.Sub(t, "s2").Paused)
 	require.Equal(t, states{trigger.StatePending: 100, trigger.StateHeld: 1}, b.statesOf(t, "s1"))
 	b.storm(t, 20, noon.Add(time.Hour), time.Second)
-	b.drain(t)
+	b.Drain(t)
 	require.Equal(t, states{trigger.StatePending: 100, trigger.StateHeld: 21}, b.statesOf(t, "s1"), "what matches meanwhile is held")
 	require.Equal(t, 1, strings.Count(log.String(), "storm guard: trigger paused"))
 	require.Contains(t, log.String(), `"level":"warn"`)
-	require.EqualValues(t, 1, b.tail.Storms())
+	require.EqualValues(t, 1, b.Tail.Storms())
 
 	// The same in one go.
-	b.subscribe(t, "s3", "bug", func(s *trigger.Subscription) { s.ActiveFromSeq = 121 })
+	b.Subscribe(t, "s3", "bug", func(s *trigger.Subscription) { s.ActiveFromSeq = 121 })
 	b.storm(t, 120, noon.Add(2*time.Hour), 100*time.Millisecond)
-	b.drain(t)
+	b.Drain(t)
 	b.byGuard(t, "s3", 100, "2026-11-30T14:00Z")
 	require.Equal(t, states{trigger.StatePending: 100, trigger.StateHeld: 20}, b.statesOf(t, "s3"))
 }
 
 func TestStorm_CountsInEventTime(t *testing.T) {
-	b := embedded(t)
-	b.subscribe(t, "s1", "bug", perMinute(10))
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(10))
 	// Ten at the end of a minute and ten at the beginning of the next.
 	b.storm(t, 20, noon.Add(50*time.Second), time.Second)
 	// A day's worth, slowly, all in the log at once.
 	b.storm(t, 300, noon.Add(time.Hour), 6*time.Second)
-	b.drain(t)
-	require.False(t, b.sub(t, "s1").Paused)
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s1").Paused)
 	// One that was on its way for an hour belongs to the minute that it is of.
 	b.storm(t, 1, noon.Add(30*time.Minute), 0)
-	b.drain(t)
-	require.False(t, b.sub(t, "s1").Paused)
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s1").Paused)
 	b.storm(t, 1, noon.Add(5*time.Second), 0)
-	b.drain(t)
+	b.Drain(t)
 	b.byGuard(t, "s1", 10, "2026-11-30T12:00Z")
 }
 
 func TestStorm_ABulkCountsOnce(t *testing.T) {
-	b := embedded(t)
-	b.subscribe(t, "s1", "bug", perMinute(2))
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(2))
 	bulk := func(name string) func(int, *trigger.Event) {
 		return func(_ int, e *trigger.Event) { e.Bulk = name }
 	}
 	b.storm(t, 500, noon, 0, bulk("one"))
-	b.drain(t)
+	b.Drain(t)
 	b.storm(t, 20, noon, time.Second, bulk("two"))
-	b.tail = newBundle(t, b.real).tail // it has to ask the store
-	b.drain(t)
-	require.False(t, b.sub(t, "s1").Paused)
+	b.Tail = newBundle(t, b.Real).Tail // it has to ask the store
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s1").Paused)
 	b.storm(t, 1, noon, 0)
-	b.drain(t)
+	b.Drain(t)
 	b.byGuard(t, "s1", 2, "2026-11-30T12:00Z")
 
 	// A call of the board is one, and only the one.
 	ids := []string{"x1", "x2", "x3"}
-	changed, err := b.board.ChangeMany(t.Context(), tenant, ids, func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "t"}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: human}, nil
+	changed, err := b.Board.ChangeMany(t.Context(), Tenant, ids, func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: "t"}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: Mona}, nil
 	})
 	require.NoError(t, err)
-	again, err := b.board.ChangeMany(t.Context(), tenant, ids, retitle("u"))
+	again, err := b.Board.ChangeMany(t.Context(), Tenant, ids, Retitle("u"))
 	require.NoError(t, err)
 	require.NotEmpty(t, changed[0].Event.Bulk)
 	require.Equal(t, changed[0].Event.Bulk, changed[2].Event.Bulk)
 	require.NotEqual(t, changed[0].Event.Bulk, again[0].Event.Bulk)
-	require.Empty(t, b.change(t, "x1", retitle("v")).Event.Bulk)
-	events := b.events(t)
+	require.Empty(t, b.Change(t, "x1", Retitle("v")).Event.Bulk)
+	events := b.Events(t)
 	require.Equal(t, again[2].Event.Bulk, events[len(events)-1].Bulk, "it is kept in the log")
 }
 
 func TestStorm_ZeroTurnsItOff(t *testing.T) {
-	b := embedded(t)
-	b.subscribe(t, "s1", "bug", perMinute(0))
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(0))
 	b.storm(t, 300, noon, 0)
-	b.drain(t)
-	require.False(t, b.sub(t, "s1").Paused)
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s1").Paused)
 	require.Equal(t, states{trigger.StatePending: 300}, b.statesOf(t, "s1"))
 }
 
 func TestStorm_CutRowsDoNotCount(t *testing.T) {
-	b := embedded(t)
-	b.subscribe(t, "s1", "bug", perMinute(5))
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(5))
 	b.storm(t, 20, noon, time.Second, func(i int, e *trigger.Event) {
 		if i >= 5 {
-			e.Cause = chain("s1", e.CardID)
+			e.Cause = Chain("s1", e.CardID)
 		}
 	})
-	b.drain(t)
-	b.tail = newBundle(t, b.real).tail
-	b.storm(t, 1, noon, time.Second, func(_ int, e *trigger.Event) { e.Cause = chain("s1", e.CardID) })
-	b.drain(t)
-	require.False(t, b.sub(t, "s1").Paused, "what was cut launches nothing")
+	b.Drain(t)
+	b.Tail = newBundle(t, b.Real).Tail
+	b.storm(t, 1, noon, time.Second, func(_ int, e *trigger.Event) { e.Cause = Chain("s1", e.CardID) })
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s1").Paused, "what was cut launches nothing")
 	b.storm(t, 1, noon, 0)
-	b.drain(t)
+	b.Drain(t)
 	b.byGuard(t, "s1", 5, "2026-11-30T12:00Z")
 }
 
 func TestStorm_OthersAreLeftAlone(t *testing.T) {
-	b := embedded(t)
-	b.subscribe(t, "s1", "bug", perMinute(5))
-	b.subscribe(t, "s2", "bug", perMinute(50))
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(5))
+	b.Subscribe(t, "s2", "bug", perMinute(50))
 	b.storm(t, 20, noon, time.Second)
-	b.drain(t)
+	b.Drain(t)
 	b.byGuard(t, "s1", 5, "2026-11-30T12:00Z")
-	require.False(t, b.sub(t, "s2").Paused)
+	require.False(t, b.Sub(t, "s2").Paused)
 	require.Equal(t, states{trigger.StatePending: 5, trigger.StateHeld: 15}, b.statesOf(t, "s1"))
 	require.Equal(t, states{trigger.StatePending: 20}, b.statesOf(t, "s2"))
 }
 
 // Two replicas drain in turns: neither sees all matches itself.
 func TestStorm_ReplicasTakeTurns(t *testing.T) {
-	b := embedded(t)
-	b.subscribe(t, "s1", "bug", perMinute(10))
-	tails := []*engine.Tail{b.tail, newBundle(t, b.real).tail, nil}
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(10))
+	tails := []*engine.Tail{b.Tail, newBundle(t, b.Real).Tail, nil}
 	for i := range 11 {
-		require.False(t, b.sub(t, "s1").Paused, "after %d", i)
+		require.False(t, b.Sub(t, "s1").Paused, "after %d", i)
 		b.storm(t, 1, noon, 0)
-		tails[2] = newBundle(t, b.real).tail // one that has just started
-		b.tail = tails[i%3]
-		b.drain(t)
+		tails[2] = newBundle(t, b.Real).Tail // one that has just started
+		b.Tail = tails[i%3]
+		b.Drain(t)
 	}
 	b.byGuard(t, "s1", 10, "2026-11-30T12:00Z")
 	require.Equal(t, states{trigger.StatePending: 10, trigger.StateHeld: 1}, b.statesOf(t, "s1"))
@@ -157,102 +157,102 @@ func TestStorm_ReplicasTakeTurns(t *testing.T) {
 // Another replica drains the same batch, between this one's matching and its
 // pause.
 func TestStorm_TwoReplicasAtOnce(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	var log bytes.Buffer
-	b.tail = b.newTail(&log)
-	other := newBundle(t, b.real)
-	other.tail = other.newTail(&log)
-	b.subscribe(t, "s1", "bug", perMinute(10))
+	b.Tail = b.newTail(&log)
+	other := newBundle(t, b.Real)
+	other.Tail = other.newTail(&log)
+	b.Subscribe(t, "s1", "bug", perMinute(10))
 	b.storm(t, 15, noon, 0)
 	ran := false
-	b.setHook(func(op string) {
+	b.SetHook(func(op string) {
 		if op == "SubscriptionSave" && !ran {
 			ran = true
-			other.drain(t)
+			other.Drain(t)
 		}
 	})
-	b.drain(t)
+	b.Drain(t)
 	require.True(t, ran)
 	b.byGuard(t, "s1", 10, "2026-11-30T12:00Z")
-	require.EqualValues(t, 2, b.sub(t, "s1").Revision, "paused once")
+	require.EqualValues(t, 2, b.Sub(t, "s1").Revision, "paused once")
 	require.Equal(t, 1, strings.Count(log.String(), "trigger paused"))
-	require.EqualValues(t, 1, b.tail.Storms()+other.tail.Storms())
+	require.EqualValues(t, 1, b.Tail.Storms()+other.Tail.Storms())
 	require.Equal(t, states{trigger.StatePending: 10, trigger.StateHeld: 5}, b.statesOf(t, "s1"))
 
 	// A resume in between stands: what the slow one saw is not counted again.
-	b.setHook(nil)
+	b.SetHook(nil)
 	resumed := false
-	slow := newBundle(t, b.real)
-	slow.setHook(func(op string) {
+	slow := newBundle(t, b.Real)
+	slow.SetHook(func(op string) {
 		if op == "EffectMaterialize" && !resumed {
 			resumed = true
-			other.drain(t)
-			_, _, err := b.dead().SubscriptionResume(t.Context(), tenant, "s1", "cli:mona")
+			other.Drain(t)
+			_, _, err := b.DeadLetters().SubscriptionResume(t.Context(), Tenant, "s1", "cli:mona")
 			require.NoError(t, err)
 		}
 	})
 	b.storm(t, 15, noon, 0)
-	slow.drain(t)
+	slow.Drain(t)
 	require.True(t, resumed)
-	require.False(t, b.sub(t, "s1").Paused)
+	require.False(t, b.Sub(t, "s1").Paused)
 }
 
 func TestStorm_EditedMeanwhile(t *testing.T) {
-	b := embedded(t)
-	sub := b.subscribe(t, "s1", "bug", perMinute(10))
+	b := Embedded(t)
+	sub := b.Subscribe(t, "s1", "bug", perMinute(10))
 	b.storm(t, 15, noon, 0)
 	edited := false
-	b.setHook(func(op string) {
+	b.SetHook(func(op string) {
 		if op == "SubscriptionSave" && !edited {
 			edited = true
 			more := 20
 			sub.MaxPerMinute, sub.Revision = &more, sub.Revision+1
-			require.NoError(t, b.real.Subscriptions().Save(t.Context(), sub))
+			require.NoError(t, b.Real.Subscriptions().Save(t.Context(), sub))
 		}
 	})
-	b.drain(t)
+	b.Drain(t)
 	require.True(t, edited)
-	got := b.sub(t, "s1")
+	got := b.Sub(t, "s1")
 	require.False(t, got.Paused, "the edit decides")
 	require.Equal(t, 20, *got.MaxPerMinute)
 	require.Equal(t, states{trigger.StatePending: 15}, b.statesOf(t, "s1"))
 }
 
 func TestStorm_ResumeCountsAnew(t *testing.T) {
-	b := embedded(t)
-	b.subscribe(t, "s1", "bug", perMinute(10))
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(10))
 	b.storm(t, 30, noon, 0)
-	b.drain(t)
+	b.Drain(t)
 	b.byGuard(t, "s1", 10, "2026-11-30T12:00Z")
 	b.storm(t, 30, noon, 0) // not drained yet
-	_, n, err := b.dead().SubscriptionResume(t.Context(), tenant, "s1", "cli:mona")
+	_, n, err := b.DeadLetters().SubscriptionResume(t.Context(), Tenant, "s1", "cli:mona")
 	require.NoError(t, err)
 	require.Equal(t, 20, n)
 	require.Equal(t, states{trigger.StatePending: 30}, b.statesOf(t, "s1"))
-	b.drain(t)
-	require.False(t, b.sub(t, "s1").Paused, "neither what was released nor what was there counts")
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s1").Paused, "neither what was released nor what was there counts")
 	require.Equal(t, states{trigger.StatePending: 60}, b.statesOf(t, "s1"))
 	b.storm(t, 20, noon, 0, unlabeled)
-	b.drain(t)
-	b.tail = newBundle(t, b.real).tail // it has to ask the store
+	b.Drain(t)
+	b.Tail = newBundle(t, b.Real).Tail // it has to ask the store
 	b.storm(t, 10, noon, 0)
-	b.drain(t)
-	require.False(t, b.sub(t, "s1").Paused)
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s1").Paused)
 	b.storm(t, 1, noon, 0)
-	b.drain(t)
+	b.Drain(t)
 	b.byGuard(t, "s1", 10, "2026-11-30T12:00Z")
 
 	// After a person's pause too, where the tail remembers.
-	b.subscribe(t, "s2", "bug", perMinute(10), func(s *trigger.Subscription) { s.ActiveFromSeq = b.events(t)[len(b.events(t))-1].Seq })
+	b.Subscribe(t, "s2", "bug", perMinute(10), func(s *trigger.Subscription) { s.ActiveFromSeq = b.Events(t)[len(b.Events(t))-1].Seq })
 	b.storm(t, 10, noon, 0)
-	b.drain(t)
-	_, err = b.dead().SubscriptionPause(t.Context(), tenant, "s2", "cli:mona", "")
+	b.Drain(t)
+	_, err = b.DeadLetters().SubscriptionPause(t.Context(), Tenant, "s2", "cli:mona", "")
 	require.NoError(t, err)
-	_, _, err = b.dead().SubscriptionResume(t.Context(), tenant, "s2", "cli:mona")
+	_, _, err = b.DeadLetters().SubscriptionResume(t.Context(), Tenant, "s2", "cli:mona")
 	require.NoError(t, err)
 	b.storm(t, 10, noon, 0)
-	b.drain(t)
-	require.False(t, b.sub(t, "s2").Paused)
+	b.Drain(t)
+	require.False(t, b.Sub(t, "s2").Paused)
 }
 
 // asking counts what the guard asks the store.
@@ -269,80 +269,80 @@ func (a *asking) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigg
 // A tail that drains a tenant by itself asks the store once for each
 // subscription, and one that is far from its limit never.
 func TestStorm_CostsNothingFarFromTheLimit(t *testing.T) {
-	b := embedded(t)
-	b.subscribe(t, "s1", "bug", perMinute(10))
-	b.subscribe(t, "s2", "bug")
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(10))
+	b.Subscribe(t, "s2", "bug")
 	b.storm(t, 50, noon, 0, unlabeled)
-	b.drain(t)
-	outbox := &asking{EffectOutbox: b.faults}
-	b.tail = newBundle(t, b.real).tail
-	b.tail.Outbox = outbox
+	b.Drain(t)
+	outbox := &asking{EffectOutbox: b.Faults}
+	b.Tail = newBundle(t, b.Real).Tail
+	b.Tail.Outbox = outbox
 	for i := range 20 {
 		b.storm(t, 2, noon.Add(time.Duration(i)*20*time.Second), 0)
-		b.drain(t)
+		b.Drain(t)
 	}
 	require.Equal(t, 1, outbox.n)
-	require.False(t, b.sub(t, "s1").Paused)
+	require.False(t, b.Sub(t, "s1").Paused)
 }
 
 // A tail that has just started reads all matches of the minute, and few of those before.
 func TestStorm_ReadsTheMinuteInPages(t *testing.T) {
-	b := embedded(t)
-	b.subscribe(t, "s1", "bug", perMinute(1200))
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(1200))
 	drain := func(n int, at time.Time) (asked int) {
-		outbox := &asking{EffectOutbox: b.faults}
-		b.tail = newBundle(t, b.real).tail
-		b.tail.Outbox = outbox
+		outbox := &asking{EffectOutbox: b.Faults}
+		b.Tail = newBundle(t, b.Real).Tail
+		b.Tail.Outbox = outbox
 		b.storm(t, n, at, 0)
-		b.drain(t)
+		b.Drain(t)
 		return outbox.n
 	}
 	minute := b.Now().Truncate(time.Minute)
 	require.Zero(t, drain(1200, minute))
-	b.pass(5 * time.Minute)
+	b.Pass(5 * time.Minute)
 	require.Equal(t, 1, drain(1, minute.Add(5*time.Minute)), "a page")
-	require.False(t, b.sub(t, "s1").Paused)
+	require.False(t, b.Sub(t, "s1").Paused)
 	require.Equal(t, 3, drain(1, minute), "late, and one too many")
-	require.True(t, b.sub(t, "s1").Paused)
+	require.True(t, b.Sub(t, "s1").Paused)
 }
 
 func TestStorm_AllIsHeldAndReleased(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	b.stormed(t)
 	b.laneSweep(t)
 	require.Equal(t, states{trigger.StatePending: 5, trigger.StateHeld: 28}, b.statesOf(t, "s1"), "it is paused")
-	_, n, err := b.dead().SubscriptionResume(t.Context(), tenant, "s1", "cli:mona")
+	_, n, err := b.DeadLetters().SubscriptionResume(t.Context(), Tenant, "s1", "cli:mona")
 	require.NoError(t, err)
 	require.Equal(t, 28, n)
 	require.Equal(t, states{trigger.StatePending: 33}, b.statesOf(t, "s1"))
-	require.Empty(t, b.lateLanes(t))
+	require.Empty(t, b.LateLanes(t))
 	// And on it goes.
 	b.storm(t, 2, noon, 0)
-	b.drain(t)
+	b.Drain(t)
 	require.Equal(t, states{trigger.StatePending: 35}, b.statesOf(t, "s1"))
 }
 
 func TestStorm_DiscardGivesUpWhatIsHeld(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	b.stormed(t)
 	b.storm(t, 4, noon, 0) // the tail has not come to them
-	s, n, err := b.dead().SubscriptionDiscard(t.Context(), tenant, "s1", "cli:mona")
+	s, n, err := b.DeadLetters().SubscriptionDiscard(t.Context(), Tenant, "s1", "cli:mona")
 	require.NoError(t, err)
 	require.Equal(t, 28, n)
 	require.False(t, s.Paused)
 	b.storm(t, 2, noon, 0)
-	b.drain(t)
+	b.Drain(t)
 	b.laneSweep(t)
 	require.Equal(t, states{trigger.StatePending: 7, trigger.StateDiscarded: 32}, b.statesOf(t, "s1"), "what comes after counts")
-	b.bot(t, "bot1")
-	b.work(t, 7)
+	b.Bot(t, "bot1")
+	b.Work(t, 7)
 	require.Equal(t, states{trigger.StateDone: 2, trigger.StateDiscarded: 37}, b.statesOf(t, "s1"), "what was pending is given up too")
 	// A later pause holds and releases as ever.
-	_, err = b.dead().SubscriptionPause(t.Context(), tenant, "s1", "cli:mona", "")
+	_, err = b.DeadLetters().SubscriptionPause(t.Context(), Tenant, "s1", "cli:mona", "")
 	require.NoError(t, err)
 	b.storm(t, 2, noon, 0)
-	b.drain(t)
-	_, n, err = b.dead().SubscriptionResume(t.Context(), tenant, "s1", "cli:mona")
+	b.Drain(t)
+	_, n, err = b.DeadLetters().SubscriptionResume(t.Context(), Tenant, "s1", "cli:mona")
 	require.NoError(t, err)
 	require.Equal(t, 2, n)
 	require.Equal(t, states{trigger.StateDone: 2, trigger.StatePending: 2, trigger.StateDiscarded: 37}, b.statesOf(t, "s1"))

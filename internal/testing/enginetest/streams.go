@@ -21,13 +21,13 @@ import (
 // TestStreams_NothingIsSkippedOrDoubled: cards change on three replicas, and some events leave
 // a hole behind. Readers break off at any time, and go on at any replica. Each gets each event of
 // the log once, in its order.
-func (b *bundle) TestStreams_NothingIsSkippedOrDoubled(t *testing.T) {
+func (b *Bundle) TestStreams_NothingIsSkippedOrDoubled(t *testing.T) {
 	const writers, readers, changes = 6, 8, 40
 	var replicas [3]*engine.Engine
 	for i := range replicas {
 		timing := engine.TimingDefault()
 		timing.HoleWait = 200 * time.Millisecond
-		replicas[i] = engine.New(engine.Params{Store: b.real, Launcher: b.launches, Sealer: plainSealer{}, Logger: zerolog.Nop(), Name: "r" + strconv.Itoa(i), Timing: timing})
+		replicas[i] = engine.New(engine.Params{Store: b.Real, Launcher: b.Launches, Sealer: plainSealer{}, Logger: zerolog.Nop(), Name: "r" + strconv.Itoa(i), Timing: timing})
 		require.NoError(t, replicas[i].Start(t.Context()))
 		defer replicas[i].Stop()
 	}
@@ -44,17 +44,17 @@ func (b *bundle) TestStreams_NothingIsSkippedOrDoubled(t *testing.T) {
 			for n := range changes {
 				board := replicas[rand.N(len(replicas))].Board
 				card := "c" + strconv.Itoa(w)
-				_, err := board.Change(ctx, tenant, card, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+				_, err := board.Change(ctx, Tenant, card, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 					if c == nil {
-						return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: card}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: human}, nil
+						return &tracker.Card{BoardID: "b1", ColumnID: "open", Title: card}, &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: Mona}, nil
 					}
-					return retitle(strconv.Itoa(n))(c, time.Time{})
+					return Retitle(strconv.Itoa(n))(c, time.Time{})
 				})
 				assert.NoError(t, err) //nolint:testifylint // in a goroutine
-				_, err = board.Relay.Card(ctx, tenant, card)
+				_, err = board.Relay.Card(ctx, Tenant, card)
 				assert.NoError(t, err) //nolint:testifylint // as above
 				if n%15 == w {         // an emitter that dies before its insert
-					_, err = b.real.SeqAllocate(ctx, tenant, 1, false)
+					_, err = b.Real.SeqAllocate(ctx, Tenant, 1, false)
 					assert.NoError(t, err)
 				}
 			}
@@ -62,7 +62,7 @@ func (b *bundle) TestStreams_NothingIsSkippedOrDoubled(t *testing.T) {
 	}
 	writing.Wait()
 	var want []int64
-	for _, e := range b.events(t) {
+	for _, e := range b.Events(t) {
 		if e.Source != trigger.SourceVoid {
 			want = append(want, e.Seq)
 		}
@@ -79,7 +79,7 @@ func (b *bundle) TestStreams_NothingIsSkippedOrDoubled(t *testing.T) {
 func readWithBreaks(ctx context.Context, t *testing.T, replicas []*engine.Engine, last chan int64) (seqs []int64) {
 	after := int64(0)
 	for ctx.Err() == nil {
-		s, err := replicas[rand.N(len(replicas))].Streams.Open(ctx, tenant, "", after)
+		s, err := replicas[rand.N(len(replicas))].Streams.Open(ctx, Tenant, "", after)
 		if !assert.NoError(t, err) { //nolint:testifylint // in a goroutine
 			return seqs
 		}

@@ -17,10 +17,10 @@ import (
 )
 
 // abandon has a replica claim all due rows of a bot and die.
-func (r *replica) abandon(t *testing.T, tenantID, bot string) []trigger.Effect {
+func (r *Replica) abandon(t *testing.T, tenantID, bot string) []trigger.Effect {
 	t.Helper()
-	now := r.store.Now()
-	rows, err := r.store.EffectClaim(t.Context(), trigger.ClaimParams{
+	now := r.Store.Now()
+	rows, err := r.Store.EffectClaim(t.Context(), trigger.ClaimParams{
 		TenantID: tenantID, Lane: trigger.LaneBot(bot), Worker: "dead", ClaimID: "dead-" + bot, Now: now, LeaseEnd: now.Add(engine.LeaseDefault), Limit: 1000,
 	})
 	require.NoError(t, err)
@@ -32,24 +32,24 @@ func (r *replica) abandon(t *testing.T, tenantID, bot string) []trigger.Effect {
 // Nothing was sent for them, so another replica launches them (W8).
 func TestW8_RowsThatWereNeverSentAreLaunchedAfterACrash(t *testing.T) {
 	launched := make(chan string, 100)
-	virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 		launched <- r.Key
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
-		require.NoError(t, r.store.Bots().Save(t.Context(), &trigger.Bot{
-			TenantID: tenant, ID: "bot", BotSpec: trigger.BotSpec{URL: "http://bot.invalid", Replay: trigger.ReplayUnsafe}, Secret: "s", Revision: 1, UpdatedAt: r.store.Now(),
+	}, func(t *testing.T, r *Replica) {
+		require.NoError(t, r.Store.Bots().Save(t.Context(), &trigger.Bot{
+			TenantID: Tenant, ID: "bot", BotSpec: trigger.BotSpec{URL: "http://bot.invalid", Replay: trigger.ReplayUnsafe}, Secret: "s", Revision: 1, UpdatedAt: r.Store.Now(),
 		}))
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		time.Sleep(time.Second)
 		for i := range 20 {
-			r.card(t, tenant, fmt.Sprint("c", i), "bug")
+			r.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
 		}
-		r.drain(t, tenant)
-		require.Len(t, r.abandon(t, tenant, "bot"), 20)
-		r.start(t)
-		pass(time.Hour)
+		r.Drain(t, Tenant)
+		require.Len(t, r.abandon(t, Tenant, "bot"), 20)
+		r.StartCore(t)
+		Pass(time.Hour)
 		require.Len(t, launched, 20)
-		for _, row := range r.rows(t, tenant) {
+		for _, row := range r.Rows(t, Tenant) {
 			require.Equal(t, trigger.StateDone, row.State)
 		}
 	})
@@ -60,24 +60,24 @@ func TestW8_RowsThatWereNeverSentAreLaunchedAfterACrash(t *testing.T) {
 func TestW4_TakeoverStartsSlowlyAndDoubles(t *testing.T) {
 	var mu sync.Mutex
 	var began []time.Time
-	virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		mu.Lock()
 		began = append(began, time.Now())
 		mu.Unlock()
 		time.Sleep(10 * time.Second)
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+	}, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		for i := range 24 {
-			r.card(t, tenant, fmt.Sprint("c", i), "bug")
+			r.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
 		}
-		r.drain(t, tenant)
-		require.Len(t, r.abandon(t, tenant, "bot"), 24)
+		r.Drain(t, Tenant)
+		require.Len(t, r.abandon(t, Tenant, "bot"), 24)
 		time.Sleep(engine.LeaseDefault)
-		r.start(t)
-		pass(20 * time.Second)
-		for _, row := range r.rows(t, tenant) {
+		r.StartCore(t)
+		Pass(20 * time.Second)
+		for _, row := range r.Rows(t, Tenant) {
 			require.Equal(t, trigger.StateDone, row.State)
 		}
 		within := func(d time.Duration) (n int) {
@@ -97,35 +97,35 @@ func TestW4_TakeoverStartsSlowlyAndDoubles(t *testing.T) {
 func TestW4_RefusedRowsAreNoSuspects(t *testing.T) {
 	var mu sync.Mutex
 	var began []time.Time
-	virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		mu.Lock()
 		began = append(began, time.Now())
 		mu.Unlock()
 		time.Sleep(10 * time.Second)
 		return trigger.Launched{}, nil
-	}, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+	}, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		for i := range 24 {
-			r.card(t, tenant, fmt.Sprint("c", i), "bug")
+			r.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
 		}
-		r.drain(t, tenant)
+		r.Drain(t, Tenant)
 		for range 2 {
-			now := r.store.Now()
+			now := r.Store.Now()
 			var refused []trigger.Settle
-			for _, row := range r.abandon(t, tenant, "bot") {
+			for _, row := range r.abandon(t, Tenant, "bot") {
 				refused = append(refused, trigger.Settle{
 					Fence: row.Fence(), At: now, To: trigger.StatePending, NotBefore: now,
 					Error: &trigger.AttemptError{At: now, Attempt: row.Attempts, Message: "503"},
 				})
 			}
-			_, err := r.store.EffectSettleMany(t.Context(), refused)
+			_, err := r.Store.EffectSettleMany(t.Context(), refused)
 			require.NoError(t, err)
 		}
-		r.abandon(t, tenant, "bot")
+		r.abandon(t, Tenant, "bot")
 		time.Sleep(engine.LeaseDefault)
-		r.start(t)
-		pass(time.Hour)
+		r.StartCore(t)
+		Pass(time.Hour)
 		require.Len(t, began, 24)
 		require.Less(t, began[23].Sub(began[0]), 10*time.Second)
 	})
@@ -174,14 +174,14 @@ func TestW4_ARowThatKillsCostsItsNeighboursFewAttempts(t *testing.T) {
 
 func rowThatKills(t *testing.T, after, takes time.Duration, most int) {
 	t.Helper()
-	virtual(t, nil, func(t *testing.T, _ *replica) {
+	Virtual(t, nil, func(t *testing.T, _ *Replica) {
 		store := boardmem.New()
 		const rows = 60
 		died := make(chan struct{}, 1)
-		spawn := func(name string) *replica {
+		spawn := func(name string) *Replica {
 			m := &mortal{Store: store}
-			return newReplica(m, name, func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
-				if strings.HasPrefix(r.EffectID, trigger.EventID(tenant, 30)) {
+			return NewReplica(m, name, func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+				if strings.HasPrefix(r.EffectID, trigger.EventID(Tenant, 30)) {
 					time.Sleep(after)
 					if !m.dead.Swap(true) {
 						died <- struct{}{}
@@ -192,22 +192,22 @@ func rowThatKills(t *testing.T, after, takes time.Duration, most int) {
 			})
 		}
 		r := spawn("first")
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		for i := range rows {
-			r.card(t, tenant, fmt.Sprint("c", i), "bug")
+			r.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
 		}
-		r.drain(t, tenant)
-		require.Len(t, r.abandon(t, tenant, "bot"), rows)
+		r.Drain(t, Tenant)
+		require.Len(t, r.abandon(t, Tenant, "bot"), rows)
 		for n := 1; n < trigger.LostMax; n++ {
-			r.start(t)
+			r.StartCore(t)
 			<-died
 			r = spawn(fmt.Sprint("after-", n))
 		}
-		r.start(t)
-		pass(time.Hour)
+		r.StartCore(t)
+		Pass(time.Hour)
 		lost := 0
-		for _, row := range r.rows(t, tenant) {
+		for _, row := range r.Rows(t, Tenant) {
 			if row.EventSeq == 30 {
 				require.Equal(t, []any{trigger.StateFailed, trigger.ReasonLeaseExhausted}, []any{row.State, row.Reason})
 				continue
@@ -266,27 +266,27 @@ func TestW1_AMachineThatSleptDoesNotLaunchTwice(t *testing.T) {
 		time.Sleep(500 * time.Millisecond)
 		return trigger.Launched{}, nil
 	}
-	virtual(t, launch, func(t *testing.T, awake *replica) {
-		machine := &sleeper{Store: awake.store}
-		slept := newReplica(machine, "slept", launch)
-		awake.bot(t, tenant, "bot")
-		awake.subscribe(t, tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.MaxPerMinute = new(int) })
+	Virtual(t, launch, func(t *testing.T, awake *Replica) {
+		machine := &sleeper{Store: awake.Store}
+		slept := NewReplica(machine, "slept", launch)
+		awake.Bot(t, Tenant, "bot")
+		awake.Subscribe(t, Tenant, "s1", "bot", "bug", func(s *trigger.Subscription) { s.MaxPerMinute = new(int) })
 		for i := range 20 {
-			awake.card(t, tenant, fmt.Sprint("due-", i), "bug")
+			awake.CreateCard(t, Tenant, fmt.Sprint("due-", i), "bug")
 		}
-		awake.drain(t, tenant)
-		pass(time.Hour)
+		awake.Drain(t, Tenant)
+		Pass(time.Hour)
 		machine.tired.Store(true) // it sleeps between reading the lanes and claiming
-		slept.start(t)
-		pass(100 * time.Millisecond)
-		awake.start(t)
-		pass(time.Minute)
+		slept.StartCore(t)
+		Pass(100 * time.Millisecond)
+		awake.StartCore(t)
+		Pass(time.Minute)
 		machine.sleep()
 		for i := range 20 {
-			slept.card(t, tenant, fmt.Sprint("new-", i), "bug")
-			pass(50 * time.Millisecond)
+			slept.CreateCard(t, Tenant, fmt.Sprint("new-", i), "bug")
+			Pass(50 * time.Millisecond)
 		}
-		pass(time.Hour)
+		Pass(time.Hour)
 		require.Len(t, launched, 40)
 		for key, n := range launched {
 			require.Equal(t, 1, n, key)
@@ -297,24 +297,24 @@ func TestW1_AMachineThatSleptDoesNotLaunchTwice(t *testing.T) {
 // A replica dies with the launches that fill all slots of a bot. They are taken over as soon as those
 // of a bot without slots (W4, lost leases).
 func TestW4_TakeoverOfABotThatIsFull(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", func(s *trigger.BotSpec) { s.SilentAfter = "9h" })
-		r.subscribe(t, tenant, "s1", "bot", "bug")
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", func(s *trigger.BotSpec) { s.SilentAfter = "9h" })
+		r.Subscribe(t, Tenant, "s1", "bot", "bug")
 		for i := range 10 {
-			r.card(t, tenant, fmt.Sprint("c", i), "bug")
+			r.CreateCard(t, Tenant, fmt.Sprint("c", i), "bug")
 		}
-		r.drain(t, tenant)
-		now := r.store.Now()
+		r.Drain(t, Tenant)
+		now := r.Store.Now()
 		for i := range 10 {
-			rows, err := r.store.EffectClaim(t.Context(), trigger.ClaimParams{
-				TenantID: tenant, Lane: trigger.LaneBot("bot"), Worker: "dead", ClaimID: "dead", Now: now, LeaseEnd: now.Add(engine.LeaseDefault),
-				Slot: trigger.SlotID(tenant, "bot", i+1),
+			rows, err := r.Store.EffectClaim(t.Context(), trigger.ClaimParams{
+				TenantID: Tenant, Lane: trigger.LaneBot("bot"), Worker: "dead", ClaimID: "dead", Now: now, LeaseEnd: now.Add(engine.LeaseDefault),
+				Slot: trigger.SlotID(Tenant, "bot", i+1),
 			})
 			require.NoError(t, err)
 			require.Len(t, rows, 1)
 		}
-		r.start(t)
-		pass(engine.LeaseDefault + 15*time.Second)
-		require.Equal(t, 10, r.in(t, trigger.StateRunning))
+		r.StartCore(t)
+		Pass(engine.LeaseDefault + 15*time.Second)
+		require.Equal(t, 10, r.Count(t, trigger.StateRunning))
 	})
 }

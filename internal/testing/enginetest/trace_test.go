@@ -17,38 +17,38 @@ const (
 // A change keeps its trace, alone and among others, and its effects hand it on,
 // beside the body (W12).
 func TestTrace_IsKeptOnEventAndRow(t *testing.T) {
-	b := embedded(t)
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug")
-	b.create(t, "c1", "open")
-	b.create(t, "c2", "open")
+	b := Embedded(t)
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
+	b.Create(t, "c1", "open")
+	b.Create(t, "c2", "open")
 	for _, id := range []string{"c1", "c2"} {
-		b.relayed(t, id)
+		b.Relayed(t, id)
 	}
 	one, two := tracker.WithTraceParent(t.Context(), traceOne), tracker.WithTraceParent(t.Context(), traceTwo)
-	_, err := b.board.Change(one, tenant, "c1", addLabel("bug"))
+	_, err := b.Board.Change(one, Tenant, "c1", AddLabel("bug"))
 	require.NoError(t, err)
-	require.Equal(t, traceOne, b.card(t, "c1").Pending[0].TraceParent, "a sweeper's relay has it too")
-	b.relayed(t, "c1")
-	changed, err := b.board.ChangeMany(two, tenant, []string{"c1", "c2"}, addLabel("bug"))
+	require.Equal(t, traceOne, b.Card(t, "c1").Pending[0].TraceParent, "a sweeper's relay has it too")
+	b.Relayed(t, "c1")
+	changed, err := b.Board.ChangeMany(two, Tenant, []string{"c1", "c2"}, AddLabel("bug"))
 	require.NoError(t, err)
 	require.False(t, changed[0].Written)
 	require.True(t, changed[1].Written)
-	b.drain(t)
+	b.Drain(t)
 	var kept []string
-	for _, e := range b.events(t) {
+	for _, e := range b.Events(t) {
 		kept = append(kept, e.TraceParent)
 	}
 	require.Equal(t, []string{"", "", traceOne, traceTwo}, kept)
-	for _, row := range b.rows(t) {
+	for _, row := range b.Rows(t) {
 		want := map[string]string{"c1": traceOne, "c2": traceTwo}[row.CardID]
-		require.Equal(t, want, b.row(t, row.ID).Event.TraceParent)
-		_, err := b.attempt(t, row.ID)
+		require.Equal(t, want, b.Row(t, row.ID).Event.TraceParent)
+		_, err := b.Attempt(t, row.ID)
 		require.NoError(t, err)
-		launches := b.launches.all()
+		launches := b.Launches.All()
 		last := launches[len(launches)-1]
 		require.Equal(t, want, last.TraceParent)
-		require.Equal(t, []string{row.ID, "s1", "bot1", tenant}, []string{last.EffectID, last.SubscriptionID, last.BotID, last.TenantID})
+		require.Equal(t, []string{row.ID, "s1", "bot1", Tenant}, []string{last.EffectID, last.SubscriptionID, last.BotID, last.TenantID})
 		require.NotContains(t, last.Body, "traceparent")
 	}
 }
@@ -56,31 +56,31 @@ func TestTrace_IsKeptOnEventAndRow(t *testing.T) {
 // What an effect does to cards is in the trace of the change that led to it, and
 // so is what tells of it.
 func TestTrace_OfWhatAnEffectCauses(t *testing.T) {
-	b := embedded(t)
+	b := Embedded(t)
 	b.projected(t)
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug", oneShot("bug"))
-	b.subscribe(t, "s2", "docs", func(s *trigger.Subscription) { s.Mode = trigger.ModePromote })
-	b.create(t, "c1", "a1", "idle")
-	b.relayed(t, "c1")
-	b.drain(t)
-	for _, row := range b.rows(t) { // the mirror
-		_, err := b.attempt(t, row.ID)
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug", OneShot("bug"))
+	b.Subscribe(t, "s2", "docs", func(s *trigger.Subscription) { s.Mode = trigger.ModePromote })
+	b.Create(t, "c1", "a1", "idle")
+	b.Relayed(t, "c1")
+	b.Drain(t)
+	for _, row := range b.Rows(t) { // the mirror
+		_, err := b.Attempt(t, row.ID)
 		require.NoError(t, err)
 	}
-	b.launches.err = &trigger.LaunchError{Message: "no", Permanent: true, Definite: true}
+	b.Launches.err = &trigger.LaunchError{Message: "no", Permanent: true, Definite: true}
 	ctx := tracker.WithTraceParent(t.Context(), traceOne)
-	for _, change := range []tracker.Changer{addLabel("bug"), addLabel("docs"), moveTo("a2")} {
-		_, err := b.board.Change(ctx, tenant, "c1", change)
+	for _, change := range []tracker.Changer{AddLabel("bug"), AddLabel("docs"), MoveTo("a2")} {
+		_, err := b.Board.Change(ctx, Tenant, "c1", change)
 		require.NoError(t, err)
 	}
-	b.relayed(t, "c1")
-	before := len(b.events(t))
-	b.drain(t)
-	b.work(t, 3)
-	b.announce(t)
+	b.Relayed(t, "c1")
+	before := len(b.Events(t))
+	b.Drain(t)
+	b.Work(t, 3)
+	b.Announce(t)
 	caused := make(map[string]int)
-	for _, e := range b.events(t)[before:] {
+	for _, e := range b.Events(t)[before:] {
 		if e.Source == trigger.SourceVoid {
 			continue
 		}

@@ -32,21 +32,21 @@ func (s unmatched) ScheduleMove(context.Context, *trigger.Subscription, trigger.
 	return false, nil
 }
 
-func withUnmatched(t *testing.T, name, field string, launch bots, scenario func(t *testing.T, r *replica)) {
+func withUnmatched(t *testing.T, name, field string, launch LauncherFunc, scenario func(t *testing.T, r *Replica)) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
-		synctest.Test(t, func(t *testing.T) { scenario(t, newReplica(unmatched{boardmem.New(), field}, "r1", launch)) })
+		synctest.Test(t, func(t *testing.T) { scenario(t, NewReplica(unmatched{boardmem.New(), field}, "r1", launch)) })
 	})
 }
 
 // launchFor fires a new trigger of the bot "bot", lets time pass, stops the engine, and returns its log.
-func (r *replica) launchFor(t *testing.T, d time.Duration, with ...func(*trigger.Subscription)) string {
+func (r *Replica) launchFor(t *testing.T, d time.Duration, with ...func(*trigger.Subscription)) string {
 	t.Helper()
-	r.subscribe(t, tenant, "s", "bot", "go", with...)
-	stop := r.startAll(t)
-	r.card(t, tenant, "c1", "go")
-	pass(d)
+	r.Subscribe(t, Tenant, "s", "bot", "go", with...)
+	stop := r.StartAll(t)
+	r.CreateCard(t, Tenant, "c1", "go")
+	Pass(d)
 	stop()
 	return r.log.String()
 }
@@ -54,7 +54,7 @@ func (r *replica) launchFor(t *testing.T, d time.Duration, with ...func(*trigger
 func TestAWriteThatShouldHaveMatchedIsNotSilent(t *testing.T) {
 	t.Parallel()
 	const notWritten = "acme/000000000001|s was not written, although it has not changed"
-	fails := func(err error) bots {
+	fails := func(err error) LauncherFunc {
 		return func(_ context.Context, l trigger.LaunchRequest) (trigger.Launched, error) {
 			if l.SubscriptionID != "s" {
 				return trigger.Launched{}, nil
@@ -62,58 +62,58 @@ func TestAWriteThatShouldHaveMatchedIsNotSilent(t *testing.T) {
 			return trigger.Launched{}, err
 		}
 	}
-	withUnmatched(t, "a slot is freed", "slot", fails(errors.New("no response")), func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", func(s *trigger.BotSpec) {
+	withUnmatched(t, "a slot is freed", "slot", fails(errors.New("no response")), func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", func(s *trigger.BotSpec) {
 			s.Replay = trigger.ReplayUnsafe
 			s.SilentAfter = "1m"
 		})
 		r.launchFor(t, 2*time.Minute)
-		r.subscribe(t, tenant, "other", "bot", "next")
-		stop := r.startAll(t)
-		r.card(t, tenant, "c2", "next")
-		pass(time.Second)
+		r.Subscribe(t, Tenant, "other", "bot", "next")
+		stop := r.StartAll(t)
+		r.CreateCard(t, Tenant, "c2", "next")
+		Pass(time.Second)
 		stop()
-		require.Equal(t, 1, r.in(t, trigger.StateRunning), "the other slots are free")
+		require.Equal(t, 1, r.Count(t, trigger.StateRunning), "the other slots are free")
 		require.Contains(t, r.log.String(), `"effect":"acme/000000000001|s","message":"worker: a launch's slot could not be freed`)
 	})
-	withUnmatched(t, "a failure is announced", "told", fails(&trigger.LaunchError{Permanent: true, Definite: true}), func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
+	withUnmatched(t, "a failure is announced", "told", fails(&trigger.LaunchError{Permanent: true, Definite: true}), func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
 		require.Contains(t, r.launchFor(t, time.Minute), notWritten)
 	})
-	withUnmatched(t, "a silent run is lost", "run", acceptsAll, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", func(s *trigger.BotSpec) { s.SilentAfter = "1m" })
+	withUnmatched(t, "a silent run is lost", "run", AcceptsAll, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", func(s *trigger.BotSpec) { s.SilentAfter = "1m" })
 		require.Contains(t, r.launchFor(t, 10*time.Minute), notWritten)
 	})
-	withUnmatched(t, "a pause ends", "state", acceptsAll, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
+	withUnmatched(t, "a pause ends", "state", AcceptsAll, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
 		r.launchFor(t, time.Second, func(s *trigger.Subscription) { s.Paused = true })
-		_, _, err := r.Dead.SubscriptionResume(t.Context(), tenant, "s", "cli:mona")
-		stop := r.startAll(t)
-		pass(time.Minute)
+		_, _, err := r.Dead.SubscriptionResume(t.Context(), Tenant, "s", "cli:mona")
+		stop := r.StartAll(t)
+		Pass(time.Minute)
 		stop()
 		require.Contains(t, r.log.String(), notWritten, "the resume returned: %v", err)
 	})
-	withUnmatched(t, "a bot is resumed", "not_before", fails(&trigger.LaunchError{Definite: true, RetryAfter: time.Minute}), func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		require.NoError(t, r.store.Tenants().Save(t.Context(), &trigger.Tenant{ID: tenant, Revision: 1}))
+	withUnmatched(t, "a bot is resumed", "not_before", fails(&trigger.LaunchError{Definite: true, RetryAfter: time.Minute}), func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		require.NoError(t, r.Store.Tenants().Save(t.Context(), &trigger.Tenant{ID: Tenant, Revision: 1}))
 		r.launchFor(t, time.Second)
-		_, err := r.Dead.Resume(t.Context(), tenant, "bot")
+		_, err := r.Dead.Resume(t.Context(), Tenant, "bot")
 		require.ErrorIs(t, err, tracker.ErrConflict)
 	})
-	withUnmatched(t, "a schedule moves", "", acceptsAll, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s", "bot", "", func(s *trigger.Subscription) {
+	withUnmatched(t, "a schedule moves", "", AcceptsAll, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s", "bot", "", func(s *trigger.Subscription) {
 			s.If = trigger.Conditions{}
 			s.On.Schedule = "* * * * *"
 			s.Schedule = trigger.ScheduleStatus{NextAt: time.Now(), DueAt: time.Now()}
 		})
 		require.NoError(t, r.Scheduler.Start(t.Context()))
-		pass(10 * time.Second)
+		Pass(10 * time.Second)
 		r.Scheduler.Stop()
 		require.Contains(t, r.log.String(), "the schedule of s was not written, although it has not changed")
 	})
-	withUnmatched(t, "a timer ends", "due_at", acceptsAll, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
+	withUnmatched(t, "a timer ends", "due_at", AcceptsAll, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
 		require.Contains(t, r.launchFor(t, 2*time.Minute, func(s *trigger.Subscription) {
 			s.For = "1m"
 			s.Timer.ID = "timer"

@@ -32,21 +32,21 @@ func (s *slowTrust) Trust(_ context.Context, _ string, a tracker.Account) (track
 }
 
 // relabel removes the label "agent" from the card c1, and lets the account set it again.
-func (r *replica) relabel(t *testing.T, account tracker.Account) {
+func (r *Replica) relabel(t *testing.T, account tracker.Account) {
 	t.Helper()
-	r.change(t, tenant, "c1", dropLabel("agent"))
-	r.change(t, tenant, "c1", func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		card, event, err := addLabel("agent")(card, now)
+	r.Change(t, Tenant, "c1", DropLabel("agent"))
+	r.Change(t, Tenant, "c1", func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		card, event, err := AddLabel("agent")(card, now)
 		event.Account = account
 		return card, event, err
 	})
-	pass(time.Second)
+	Pass(time.Second)
 }
 
 // results returns the reason or outcome of each row.
-func (r *replica) results(t *testing.T) (results []string) {
+func (r *Replica) results(t *testing.T) (results []string) {
 	t.Helper()
-	for _, row := range r.rows(t, tenant) {
+	for _, row := range r.Rows(t, Tenant) {
 		results = append(results, string(row.Reason)+string(row.Outcome))
 	}
 	return results
@@ -66,20 +66,20 @@ func TestW13_TheCardLimitWaitsForScreening(t *testing.T) {
 			tracker.Trusted:  {string(outcome), string(outcome), "card_limit"},
 		} {
 			t.Run(fmt.Sprint(outcome, "/", actual), func(t *testing.T) {
-				virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-					r.bot(t, tenant, "bot")
-					r.subscribe(t, tenant, "s1", "bot", "agent", effect, func(s *trigger.Subscription) { s.MaxPerCard = new(2) })
+				Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+					r.Bot(t, Tenant, "bot")
+					r.Subscribe(t, Tenant, "s1", "bot", "agent", effect, func(s *trigger.Subscription) { s.MaxPerCard = new(2) })
 					trust := &slowTrust{actual: actual}
 					trust.down.Store(true)
 					r.Worker.Evaluator.Trust = trust
-					r.start(t)
-					r.card(t, tenant, "c1")
+					r.StartCore(t)
+					r.CreateCard(t, Tenant, "c1")
 					for _, account := range []tracker.Account{outsider, outsider, member} {
 						r.relabel(t, account)
 					}
 					require.Equal(t, slices.Repeat([]string{""}, 3), r.results(t))
 					trust.down.Store(false)
-					pass(time.Minute)
+					Pass(time.Minute)
 					require.Equal(t, want, r.results(t))
 				})
 			})
@@ -88,13 +88,13 @@ func TestW13_TheCardLimitWaitsForScreening(t *testing.T) {
 }
 
 func TestW15_AnUnscreenedRowReplacesNoReleasedOne(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.bot(t, tenant, "bot")
-		r.subscribe(t, tenant, "s1", "bot", "agent")
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.Bot(t, Tenant, "bot")
+		r.Subscribe(t, Tenant, "s1", "bot", "agent")
 		trust := &slowTrust{actual: tracker.Outsider}
 		r.Worker.Evaluator.Trust = trust
-		r.start(t)
-		r.card(t, tenant, "c1")
+		r.StartCore(t)
+		r.CreateCard(t, Tenant, "c1")
 		r.relabel(t, outsider)
 		trust.down.Store(true)
 		r.relabel(t, outsider)

@@ -13,13 +13,13 @@ import (
 
 // stopsWithin stops the worker while a claim is under way.
 type stopsWithin struct {
-	*faults
+	*Faults
 	claimed chan struct{}
 	goOn    chan struct{}
 }
 
 func (s stopsWithin) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
-	rows, err := s.faults.EffectClaim(ctx, p)
+	rows, err := s.Faults.EffectClaim(ctx, p)
 	if len(rows) > 0 {
 		close(s.claimed)
 		<-s.goOn
@@ -30,25 +30,25 @@ func (s stopsWithin) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]
 	return rows, err
 }
 
-func (b *bundle) TestW10_ClaimUnderWayIsHandedBack(t *testing.T) {
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug")
+func (b *Bundle) TestW10_ClaimUnderWayIsHandedBack(t *testing.T) {
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
 	for i := range 3 {
-		b.create(t, fmt.Sprint("c", i), "open", "bug")
-		b.relayed(t, fmt.Sprint("c", i))
+		b.Create(t, fmt.Sprint("c", i), "open", "bug")
+		b.Relayed(t, fmt.Sprint("c", i))
 	}
-	b.drain(t)
-	outbox := stopsWithin{b.faults, make(chan struct{}), make(chan struct{})}
+	b.Drain(t)
+	outbox := stopsWithin{b.Faults, make(chan struct{}), make(chan struct{})}
 	ctx, cancel := context.WithCancel(t.Context())
-	worker := &engine.EffectWorker{Outbox: outbox, Lanes: b.faults, Pauses: b.Pauses(), Epochs: b.faults, Evaluator: b.evaluator(), Clock: b.real, Name: "w"}
+	worker := &engine.EffectWorker{Outbox: outbox, Lanes: b.Faults, Pauses: b.Pauses(), Epochs: b.Faults, Evaluator: b.evaluator(), Clock: b.Real, Name: "w"}
 	require.NoError(t, worker.Start(ctx))
 	<-outbox.claimed
 	cancel()
 	close(outbox.goOn)
 	worker.Stop()
-	for _, row := range b.rows(t) {
+	for _, row := range b.Rows(t) {
 		require.Equal(t, trigger.StatePending, row.State, "handed back")
 		require.Zero(t, row.Attempts, "no attempt added")
 	}
-	require.Empty(t, b.launches.all())
+	require.Empty(t, b.Launches.All())
 }

@@ -12,20 +12,20 @@ import (
 // A launch that a worker cancels after claiming it must not keep its slot. For a pull bot, that would
 // also block the card's next launch.
 func TestW13_CancelledLaunchFreesItsSlot(t *testing.T) {
-	inLeaveWorld(t, "pull bot", func(t *testing.T, w *leaveWorld) {
+	InLeaveWorld(t, "pull bot", func(t *testing.T, w *LeaveWorld) {
 		w.onReady(trigger.LeaveCancel)
-		w.moves("ready")
-		w.drain(t, tenant)
-		_, err := w.Board.Change(t.Context(), tenant, "c1", editBy(mona, tracker.Edit{Column: "open"}))
+		w.Move("ready")
+		w.Drain(t, Tenant)
+		_, err := w.Board.Change(t.Context(), Tenant, "c1", EditBy(Mona, tracker.Edit{Column: "open"}))
 		require.NoError(t, err)
 		require.NoError(t, w.Worker.Start(t.Context()))
 		defer w.Worker.Stop()
-		require.Empty(t, w.fetch(t, "one", "f1"))
-		w.are("card_left")
+		require.Empty(t, w.Fetch(t, "one", "f1"))
+		w.RequireLaunches("card_left")
 
-		w.moves("ready")
-		w.drain(t, tenant)
-		require.Len(t, w.fetch(t, "one", "f2"), 1)
-		require.Empty(t, w.first().Slot)
-	}, pulls)
+		w.Move("ready")
+		w.Drain(t, Tenant)
+		require.Len(t, w.Fetch(t, "one", "f2"), 1)
+		require.Empty(t, w.First().Slot)
+	}, Pulls)
 }

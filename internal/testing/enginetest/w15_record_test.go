@@ -15,21 +15,21 @@ import (
 )
 
 // approvedOnce adds an outsider's card with which a trusted person fires a trigger with a one-shot label.
-func (r *replica) approvedOnce(t *testing.T, with ...func(*trigger.BotSpec)) {
+func (r *Replica) approvedOnce(t *testing.T, with ...func(*trigger.BotSpec)) {
 	t.Helper()
-	r.reporting(t, "bot", with...)
-	r.subscribe(t, tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Consume = []string{"agent"} })
-	r.change(t, tenant, "c1", openedBy(tracker.Account{}))
+	r.ReportingBot(t, "bot", with...)
+	r.Subscribe(t, Tenant, "s1", "bot", "agent", func(s *trigger.Subscription) { s.Consume = []string{"agent"} })
+	r.Change(t, Tenant, "c1", openedBy(tracker.Account{}))
 }
 
 // requireApprovedLaunch checks that the card records the approval, and that its label has started one run.
-func (r *replica) requireApprovedLaunch(t *testing.T) {
+func (r *Replica) requireApprovedLaunch(t *testing.T) {
 	t.Helper()
-	card, err := r.Board.CardGet(t.Context(), tenant, "c1")
+	card, err := r.Board.CardGet(t.Context(), Tenant, "c1")
 	require.NoError(t, err)
 	require.True(t, card.Approved())
 	require.Empty(t, card.Labels)
-	require.Equal(t, map[trigger.State]int{trigger.StateRunning: 1}, r.states(t))
+	require.Equal(t, map[trigger.State]int{trigger.StateRunning: 1}, r.States(t))
 }
 
 func TestW15_ACrashLosesNeitherTheApprovalNorTheLabel(t *testing.T) {
@@ -37,29 +37,29 @@ func TestW15_ACrashLosesNeitherTheApprovalNorTheLabel(t *testing.T) {
 	for n, died := 0, true; died; n++ {
 		synctest.Test(t, func(t *testing.T) {
 			store := boardmem.New()
-			dying := &faults{Store: store}
-			r := newReplica(dying, "r1", acceptsAll)
+			dying := &Faults{Store: store}
+			r := NewReplica(dying, "r1", AcceptsAll)
 			r.approvedOnce(t)
 			seen := 0
-			dying.setCut(dieAt(t, n, &seen))
-			stop := r.start(t)
-			pass(time.Second)
+			dying.SetCut(DieAt(t, n, &seen))
+			stop := r.StartCore(t)
+			Pass(time.Second)
 			stop()
 			died = seen > n
-			r = newReplica(store, "r2", acceptsAll)
-			r.start(t)
-			pass(takenOver)
+			r = NewReplica(store, "r2", AcceptsAll)
+			r.StartCore(t)
+			Pass(TakenOver)
 			r.requireApprovedLaunch(t)
 		})
 	}
 }
 
 func TestW15_AFetchRecordsTheApproval(t *testing.T) {
-	virtual(t, acceptsAll, func(t *testing.T, r *replica) {
-		r.approvedOnce(t, pulls)
-		r.start(t)
-		pass(time.Second)
-		require.Len(t, r.fetch(t, "laptop", "f1"), 1)
+	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
+		r.approvedOnce(t, Pulls)
+		r.StartCore(t)
+		Pass(time.Second)
+		require.Len(t, r.Fetch(t, "laptop", "f1"), 1)
 		require.NoError(t, r.claimed(t, 0, "f1", trigger.RunGoing))
 		r.requireApprovedLaunch(t)
 	})
@@ -82,10 +82,10 @@ func TestW15_AnEditDuringTheRecordOfAnApprovalIsNotSent(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		store := &beforeApproval{Store: boardmem.New()}
-		r := newReplica(store, "r1", acceptsAll)
-		store.call = sync.OnceFunc(func() { r.change(t, tenant, "c1", authorEdits) })
+		r := NewReplica(store, "r1", AcceptsAll)
+		store.call = sync.OnceFunc(func() { r.Change(t, Tenant, "c1", authorEdits) })
 		r.approvedOnce(t)
-		r.start(t)
+		r.StartCore(t)
 		row := r.settled(t)
 		require.Equal(t, trigger.ReasonOutsiderEdit, row.Reason)
 		require.False(t, row.ConsumeMarked)

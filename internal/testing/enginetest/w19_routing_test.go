@@ -13,10 +13,10 @@ import (
 )
 
 // routed fetches as the instance of a person, or of everybody, ends the runs, and returns their cards.
-func (r *replica) routed(t *testing.T, person string, keeps ...string) (cards []string) {
+func (r *Replica) routed(t *testing.T, person string, keeps ...string) (cards []string) {
 	t.Helper()
-	pass(time.Second)
-	bot, err := r.store.Bots().Get(t.Context(), tenant, "bot")
+	Pass(time.Second)
+	bot, err := r.Store.Bots().Get(t.Context(), Tenant, "bot")
 	require.NoError(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
@@ -28,49 +28,49 @@ func (r *replica) routed(t *testing.T, person string, keeps ...string) (cards []
 	require.NoError(t, err)
 	for _, launch := range got {
 		require.NotContains(t, launch.Body, "on_behalf_of")
-		row, err := r.store.EffectGet(t.Context(), tenant, launch.Key)
+		row, err := r.Store.EffectGet(t.Context(), Tenant, launch.Key)
 		require.NoError(t, err)
-		_, err = r.Runs.Report(t.Context(), tenant, row.ID, row.Generation, &trigger.Report{State: trigger.RunSucceeded, Claim: row.ClaimID})
+		_, err = r.Runs.Report(t.Context(), Tenant, row.ID, row.Generation, &trigger.Report{State: trigger.RunSucceeded, Claim: row.ClaimID})
 		require.NoError(t, err)
 		cards = append(cards, row.CardID)
 	}
 	return cards
 }
 
-func (r *replica) labeledBy(t *testing.T, actor tracker.Actor, card, label string) {
+func (r *Replica) labeledBy(t *testing.T, actor tracker.Actor, card, label string) {
 	t.Helper()
-	r.card(t, tenant, card)
-	r.change(t, tenant, card, editBy(actor, tracker.Edit{AddLabels: []string{label}}))
+	r.CreateCard(t, Tenant, card)
+	r.Change(t, Tenant, card, EditBy(actor, tracker.Edit{AddLabels: []string{label}}))
 }
 
 var annByToken = tracker.Actor{Kind: tracker.ActorHuman, ID: "token:Ann"}
 
 func TestW19_APersonsInstanceComesFirst(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls)
-		r.subscribe(t, tenant, "s", "bot", "go")
-		r.startAll(t)
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls)
+		r.Subscribe(t, Tenant, "s", "bot", "go")
+		r.StartAll(t)
 		require.Empty(t, r.routed(t, "mona"))
-		r.labeledBy(t, mona, "monas", "go")
+		r.labeledBy(t, Mona, "monas", "go")
 		r.labeledBy(t, annByToken, "anns", "go")
-		pass(time.Second)
+		Pass(time.Second)
 		require.Contains(t, r.waitText(t, 1), "no worker is running for ann")
 		require.Equal(t, []string{"anns"}, r.routed(t, ""))
 		require.Empty(t, r.routed(t, "ann"))
 		require.Equal(t, []string{"monas"}, r.routed(t, "mona"))
 
-		r.labeledBy(t, mona, "later", "go")
-		pass(2 * time.Minute)
+		r.labeledBy(t, Mona, "later", "go")
+		Pass(2 * time.Minute)
 		require.Equal(t, []string{"later"}, r.routed(t, ""), "her instance is away")
 	})
 }
 
 func TestW19_RouteByActor(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls, func(s *trigger.BotSpec) { s.Route = trigger.RouteActor })
-		r.subscribe(t, tenant, "s", "bot", "go")
-		r.startAll(t)
-		r.labeledBy(t, mona, "monas", "go")
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls, func(s *trigger.BotSpec) { s.Route = trigger.RouteActor })
+		r.Subscribe(t, Tenant, "s", "bot", "go")
+		r.StartAll(t)
+		r.labeledBy(t, Mona, "monas", "go")
 		r.labeledBy(t, tracker.Actor{Kind: tracker.ActorSystem, ID: "import"}, "nobodys", "go")
 		require.Empty(t, r.routed(t, "ann"))
 		require.Contains(t, r.waitText(t, 0), "`triggerd bots run --bot bot --for mona`")
@@ -78,7 +78,7 @@ func TestW19_RouteByActor(t *testing.T) {
 		require.Equal(t, []string{"nobodys"}, r.routed(t, ""))
 		require.Equal(t, []string{"monas"}, r.routed(t, "mona"))
 
-		_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: r.rows(t, tenant)[0].ID, Action: trigger.ActionRerun, By: annByToken.ID})
+		_, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: r.Rows(t, Tenant)[0].ID, Action: trigger.ActionRerun, By: annByToken.ID})
 		require.NoError(t, err)
 		require.Empty(t, r.routed(t, "mona"))
 		require.Equal(t, []string{"monas"}, r.routed(t, "ann"), "a rerun is the launch of who asked for it")
@@ -91,12 +91,12 @@ func TestW19_RouteByActor(t *testing.T) {
 }
 
 func TestW19_ActionsPassThePersonOn(t *testing.T) {
-	virtual(t, nil, func(t *testing.T, r *replica) {
-		r.reporting(t, "bot", pulls, func(s *trigger.BotSpec) { s.Route = trigger.RouteActor })
-		r.subscribe(t, tenant, "do", "", "start", func(s *trigger.Subscription) { s.Do = &trigger.CardAction{AddLabels: []string{"code"}} })
-		r.subscribe(t, tenant, "code", "bot", "code", func(s *trigger.Subscription) { s.Then.Succeeded = &trigger.CardAction{AddLabels: []string{"review"}} })
-		r.subscribe(t, tenant, "review", "bot", "review")
-		r.startAll(t)
+	Virtual(t, nil, func(t *testing.T, r *Replica) {
+		r.ReportingBot(t, "bot", Pulls, func(s *trigger.BotSpec) { s.Route = trigger.RouteActor })
+		r.Subscribe(t, Tenant, "do", "", "start", func(s *trigger.Subscription) { s.Do = &trigger.CardAction{AddLabels: []string{"code"}} })
+		r.Subscribe(t, Tenant, "code", "bot", "code", func(s *trigger.Subscription) { s.Then.Succeeded = &trigger.CardAction{AddLabels: []string{"review"}} })
+		r.Subscribe(t, Tenant, "review", "bot", "review")
+		r.StartAll(t)
 		r.labeledBy(t, annByToken, "c1", "start")
 		for range 2 {
 			require.Empty(t, r.routed(t, ""))

@@ -13,22 +13,22 @@ import (
 )
 
 // TestW4_RowThatKillsItsWorkerParks: a request that ends the process that makes it.
-func (b *bundle) TestW4_RowThatKillsItsWorkerParks(t *testing.T) {
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug")
+func (b *Bundle) TestW4_RowThatKillsItsWorkerParks(t *testing.T) {
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
 	const rows = 6
 	for i := range rows {
-		b.create(t, fmt.Sprint("c", i), "open", "bug")
-		b.relayed(t, fmt.Sprint("c", i))
+		b.Create(t, fmt.Sprint("c", i), "open", "bug")
+		b.Relayed(t, fmt.Sprint("c", i))
 	}
-	b.drain(t)
-	killer := b.rows(t)[2].ID
+	b.Drain(t)
+	killer := b.Rows(t)[2].ID
 	kills := 0
 	for generation := range 20 {
-		p := b.spawn(t, time.Duration(generation)*takenOver)
+		p := b.spawn(t, time.Duration(generation)*TakenOver)
 		var once sync.Once
 		p.worker.Slots = 32 // so that all are claimed at once
-		p.worker.Evaluator.Launcher = launchFunc{b.launches, func(r trigger.LaunchRequest) error {
+		p.worker.Evaluator.Launcher = launchFunc{b.Launches, func(r trigger.LaunchRequest) error {
 			if r.Key == killer {
 				once.Do(func() {
 					kills++
@@ -39,14 +39,14 @@ func (b *bundle) TestW4_RowThatKillsItsWorkerParks(t *testing.T) {
 			return nil
 		}}
 		p.sweep(t)
-		left := slices.DeleteFunc(b.rows(t), func(r trigger.Effect) bool { return !r.State.Live() })
+		left := slices.DeleteFunc(b.Rows(t), func(r trigger.Effect) bool { return !r.State.Live() })
 		p.run(t, len(left))
-		if slices.IndexFunc(b.rows(t), func(r trigger.Effect) bool { return r.State.Live() }) < 0 {
+		if slices.IndexFunc(b.Rows(t), func(r trigger.Effect) bool { return r.State.Live() }) < 0 {
 			break
 		}
 	}
 	require.Equal(t, trigger.LostMax, kills)
-	for _, row := range b.rows(t) {
+	for _, row := range b.Rows(t) {
 		if row.ID == killer {
 			require.Equal(t, trigger.StateFailed, row.State)
 			require.Equal(t, trigger.ReasonLeaseExhausted, row.Reason)

@@ -12,13 +12,13 @@ import (
 
 // pausedAt starts a process that stops before a write, and returns once it
 // stands there.
-func (b *bundle) pausedAt(t *testing.T, at string) (stale *process, resume func()) {
+func (b *Bundle) pausedAt(t *testing.T, at string) (stale *process, resume func()) {
 	t.Helper()
 	stale = b.spawn(t, 0)
 	stale.sweep(t)
 	paused, goOn := make(chan struct{}), make(chan struct{})
 	var once sync.Once
-	stale.setHook(func(op string) {
+	stale.SetHook(func(op string) {
 		if op == at {
 			once.Do(func() {
 				close(paused)
@@ -36,16 +36,16 @@ func (b *bundle) pausedAt(t *testing.T, at string) (stale *process, resume func(
 
 // TestW6_StartedDeliveryOfAClaimIsReconciled: a row that is found claimed with its delivery started is
 // never launched, whatever the store's reclaim made of it.
-func (b *bundle) TestW6_StartedDeliveryOfAClaimIsReconciled(t *testing.T) {
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "bug")
-	b.create(t, "c1", "open", "bug")
-	b.relayed(t, "c1")
-	b.drain(t)
-	row := b.claimOne(t, lane, time.Minute)
-	at := b.real.Now()
-	require.NoError(t, b.real.EffectUpdate(t.Context(), row.Fence(), trigger.StartStep(at, "{}")))
+func (b *Bundle) TestW6_StartedDeliveryOfAClaimIsReconciled(t *testing.T) {
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "bug")
+	b.Create(t, "c1", "open", "bug")
+	b.Relayed(t, "c1")
+	b.Drain(t)
+	row := b.ClaimOne(t, Lane, time.Minute)
+	at := b.Real.Now()
+	require.NoError(t, b.Real.EffectUpdate(t.Context(), row.Fence(), trigger.StartStep(at, "{}")))
 	row.DeliveryStartedAt = at
 	require.True(t, b.evaluator().Evaluate(t.Context(), &row).Reconcile)
-	require.Empty(t, b.launches.all())
+	require.Empty(t, b.Launches.All())
 }

@@ -18,12 +18,12 @@ import (
 
 // The process dies before or after any write or request of a row. Another process takes the
 // row over and finishes it.
-func (b *bundle) TestW7_W8_CrashAtEveryStep(t *testing.T) { b.crashes(t, false) }
+func (b *Bundle) TestW7_W8_CrashAtEveryStep(t *testing.T) { b.crashes(t, false) }
 
 // The same for rows that the process has preclaimed.
-func (b *bundle) TestW7_W8_CrashAtEveryStepOfAPreclaimedRow(t *testing.T) { b.crashes(t, true) }
+func (b *Bundle) TestW7_W8_CrashAtEveryStepOfAPreclaimedRow(t *testing.T) { b.crashes(t, true) }
 
-func (b *bundle) crashes(t *testing.T, preclaimed bool) {
+func (b *Bundle) crashes(t *testing.T, preclaimed bool) {
 	t.Helper()
 	for i, mode := range []string{"plain", "one-shot", "unsafe", "unsafe one-shot", "promote", "promote one-shot"} {
 		for j, meanwhile := range slices.Sorted(maps.Keys(meanwhiles)) {
@@ -34,7 +34,7 @@ func (b *bundle) crashes(t *testing.T, preclaimed bool) {
 			}
 			t.Run(mode+"/"+meanwhile, func(t *testing.T) {
 				t.Parallel()
-				c := &crashing{bundle: b.another(t), mode: mode, meanwhile: meanwhile, preclaimed: preclaimed}
+				c := &crashing{Bundle: b.another(t), mode: mode, meanwhile: meanwhile, preclaimed: preclaimed}
 				c.run(t, meanwhiles[meanwhile])
 			})
 		}
@@ -45,7 +45,7 @@ func (b *bundle) crashes(t *testing.T, preclaimed bool) {
 var meanwhiles = map[string]func(t *testing.T, c *crashing, card string){
 	"nothing": func(*testing.T, *crashing, string) {},
 	"label added again": func(t *testing.T, c *crashing, card string) {
-		c.change(t, card, addLabel("ship-it"))
+		c.Change(t, card, AddLabel("ship-it"))
 	},
 	"subscription edited": func(t *testing.T, c *crashing, _ string) {
 		c.edit(t, func(s *trigger.Subscription) { s.Args = map[string]string{"n": strconv.FormatInt(s.Revision, 10)} })
@@ -55,23 +55,23 @@ var meanwhiles = map[string]func(t *testing.T, c *crashing, card string){
 	},
 	"subscription deleted": func(_ *testing.T, c *crashing, _ string) { c.subGone = true },
 	"card moved on and its bot taken off": func(t *testing.T, c *crashing, card string) {
-		c.movedOn = c.card(t, card).BotID != ""
+		c.movedOn = c.Card(t, card).BotID != ""
 		if c.movedOn {
-			c.change(t, card, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			c.Change(t, card, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 				card.BotID, card.BotArgs, card.ColumnID = "", nil, "done"
-				return card, &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: human, FromColumn: "doing", ToColumn: "done"}, nil
+				return card, &tracker.BoardEvent{Kind: tracker.KindMoved, Actor: Mona, FromColumn: "doing", ToColumn: "done"}, nil
 			})
 		}
 	},
 	"card deleted": func(t *testing.T, c *crashing, card string) {
-		_, err := c.board.Delete(t.Context(), tenant, card, human)
+		_, err := c.Board.Delete(t.Context(), Tenant, card, Mona)
 		require.NoError(t, err)
 	},
 }
 
 // crashing is one scenario.
 type crashing struct {
-	*bundle
+	*Bundle
 	mode, meanwhile string
 	sub             *trigger.Subscription
 	subGone         bool
@@ -87,19 +87,19 @@ func (c *crashing) edit(t *testing.T, f func(*trigger.Subscription)) {
 	t.Helper()
 	f(c.sub)
 	c.sub.Revision++
-	require.NoError(t, c.real.Subscriptions().Save(t.Context(), c.sub))
+	require.NoError(t, c.Real.Subscriptions().Save(t.Context(), c.sub))
 }
 
 func (c *crashing) run(t *testing.T, meanwhile func(t *testing.T, c *crashing, card string)) {
-	bot := &trigger.Bot{TenantID: tenant, ID: "bot1", BotSpec: trigger.BotSpec{URL: "http://bot.invalid/1", Replay: trigger.ReplaySafe}, Secret: "s", Revision: 1}
+	bot := &trigger.Bot{TenantID: Tenant, ID: "bot1", BotSpec: trigger.BotSpec{URL: "http://bot.invalid/1", Replay: trigger.ReplaySafe}, Secret: "s", Revision: 1}
 	if c.is("unsafe") {
 		bot.Replay = trigger.ReplayUnsafe
 	}
-	require.NoError(t, c.real.Bots().Save(t.Context(), bot))
-	require.NoError(t, c.real.Boards().Save(t.Context(), &tracker.Board{
-		TenantID: tenant, ID: "b1", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "open"}, {ID: "doing"}}},
+	require.NoError(t, c.Real.Bots().Save(t.Context(), bot))
+	require.NoError(t, c.Real.Boards().Save(t.Context(), &tracker.Board{
+		TenantID: Tenant, ID: "b1", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "open"}, {ID: "doing"}}},
 	}))
-	c.sub = c.subscribe(t, "s1", "ship-it", func(s *trigger.Subscription) {
+	c.sub = c.Subscribe(t, "s1", "ship-it", func(s *trigger.Subscription) {
 		if c.mode == "one-shot" || c.mode == "unsafe one-shot" || c.mode == "promote one-shot" {
 			s.Consume = []string{"ship-it"}
 		}
@@ -116,36 +116,36 @@ func (c *crashing) run(t *testing.T, meanwhile func(t *testing.T, c *crashing, c
 		var seen func() int
 		first, claims := c.spawn(t, 0), 0
 		if c.preclaimed {
-			first.setHook(func(op string) {
+			first.SetHook(func(op string) {
 				if op == "EffectClaim" {
 					claims++
 				}
 			})
-			c.create(t, card, "open", "ship-it")
-			for _, seq := range c.relayed(t, card) {
-				id = trigger.EffectID(trigger.EventID(tenant, seq), c.sub.ID)
+			c.Create(t, card, "open", "ship-it")
+			for _, seq := range c.Relayed(t, card) {
+				id = trigger.EffectID(trigger.EventID(Tenant, seq), c.sub.ID)
 			}
 			first.preclaim(t, id, func() { seen = first.dieAt(t, n) })
 		} else {
-			id = c.fired(t, card).ID
+			id = c.Fired(t, card).ID
 			seen = first.dieAt(t, n)
 			first.run(t, 1)
 		}
 		c.closeHoles(t)
 		meanwhile(t, c, card)
-		second := c.spawn(t, takenOver)
-		second.worker.Evaluator.Config = lookups{second.faults, func(string) error {
+		second := c.spawn(t, TakenOver)
+		second.worker.Evaluator.Config = lookups{second.Faults, func(string) error {
 			if c.subGone {
 				return tracker.ErrNotFound
 			}
 			return nil
 		}, nil}
-		row, err := c.real.EffectGet(t.Context(), tenant, id)
+		row, err := c.Real.EffectGet(t.Context(), Tenant, id)
 		absent := errors.Is(err, tracker.ErrNotFound)
 		switch {
 		case absent && c.sub.Disabled: // it was not owed yet
-			c.drain(t)
-			require.Empty(t, slices.DeleteFunc(c.rows(t), func(r trigger.Effect) bool { return r.CardID != card }))
+			c.Drain(t)
+			require.Empty(t, slices.DeleteFunc(c.Rows(t), func(r trigger.Effect) bool { return r.CardID != card }))
 			c.atRest(t, card)
 			continue
 		case absent, c.preclaimed && row.State.Live():
@@ -154,15 +154,15 @@ func (c *crashing) run(t *testing.T, meanwhile func(t *testing.T, c *crashing, c
 			second.sweep(t)
 			second.run(t, 1)
 		}
-		if row := c.row(t, id); row.State == trigger.StateHeld {
+		if row := c.Row(t, id); row.State == trigger.StateHeld {
 			require.True(t, row.ConsumeMarked)
 			require.Equal(t, map[bool]trigger.Reason{true: trigger.ReasonDeleted, false: trigger.ReasonDisabled}[c.subGone], row.Reason)
-			c.decide(t, *row, trigger.ActionRelease)
-			for c.row(t, id).State.Live() { // the first row to end may be another one
+			c.Decide(t, *row, trigger.ActionRelease)
+			for c.Row(t, id).State.Live() { // the first row to end may be another one
 				second.run(t, 1)
 			}
 		}
-		c.check(t, n, c.row(t, id))
+		c.check(t, n, c.Row(t, id))
 		c.atRest(t, card)
 		if seen() <= n {
 			require.Greater(t, n, 5, "there is something to cut")
@@ -183,19 +183,19 @@ func (c *crashing) atRest(t *testing.T, card string) {
 		c.edit(t, func(s *trigger.Subscription) { s.Disabled = false })
 	}
 	c.closeHoles(t)
-	if _, err := tracker.CardGet(t.Context(), c.real, tenant, card); err == nil {
-		c.relayed(t, card)
+	if _, err := tracker.CardGet(t.Context(), c.Real, Tenant, card); err == nil {
+		c.Relayed(t, card)
 	}
 	c.closeHoles(t)
-	c.drain(t)
-	for _, row := range c.rows(t) {
+	c.Drain(t)
+	for _, row := range c.Rows(t) {
 		if row.State.Live() {
-			p := c.claimParams(row.Lane, 1, 0)
+			p := c.ClaimParams(row.Lane, 1, 0)
 			p.Now = p.Now.Add(time.Hour) // it may have been handed back by a process whose clock is later
-			rows, err := c.real.EffectClaim(t.Context(), p)
+			rows, err := c.Real.EffectClaim(t.Context(), p)
 			require.NoError(t, err)
 			require.Len(t, rows, 1)
-			require.True(t, c.settle(t, c.done(rows[0])))
+			require.True(t, c.Settle(t, c.Done(rows[0])))
 		}
 	}
 }
@@ -206,7 +206,7 @@ func (c *crashing) check(t *testing.T, n int, row *trigger.Effect) {
 	at := fmt.Sprintf("cut %d: %s %s %s", n, row.State, row.Outcome, row.Reason)
 	require.LessOrEqual(t, row.Attempts, 2, at)
 	requests, bodies := c.launchesOf(row.ID)
-	for _, r := range c.launches.all() {
+	for _, r := range c.Launches.All() {
 		if trigger.EffectEventID(r.Key) == trigger.EffectEventID(row.ID) {
 			require.Equal(t, row.ID, r.Key, "%s: one key", at)
 		}
@@ -231,7 +231,7 @@ func (c *crashing) check(t *testing.T, n int, row *trigger.Effect) {
 		// The tail of the second process may have come to the label that was
 		// added again: that event's row spends it for itself.
 		most := 1
-		for _, r := range c.rows(t) {
+		for _, r := range c.Rows(t) {
 			if c.preclaimed && r.CardID == row.CardID && r.ID != row.ID {
 				most++
 			}
@@ -273,7 +273,7 @@ func (c *crashing) checkPromoted(t *testing.T, at string, row *trigger.Effect, s
 	require.LessOrEqual(t, promoted, 1, at)
 	if row.Outcome == trigger.OutcomePromoted {
 		require.Equal(t, 1, promoted, at)
-		if card, err := tracker.CardGet(context.WithoutCancel(t.Context()), c.real, tenant, row.CardID); err == nil && !card.Deleted {
+		if card, err := tracker.CardGet(context.WithoutCancel(t.Context()), c.Real, Tenant, row.CardID); err == nil && !card.Deleted {
 			want := []string{"bot1", "doing"}
 			if c.movedOn {
 				want = []string{"", "done"}
@@ -289,12 +289,12 @@ func (c *crashing) checkPromoted(t *testing.T, at string, row *trigger.Effect, s
 // allEvents are the card's events, in the log or still pending.
 func (c *crashing) allEvents(t *testing.T, card string) (out []tracker.BoardEvent) {
 	t.Helper()
-	for _, e := range c.events(t) {
+	for _, e := range c.Events(t) {
 		if e.CardID == card && e.Source == trigger.SourceBoard {
 			out = append(out, e.BoardEvent)
 		}
 	}
-	if got, err := tracker.CardGet(t.Context(), c.real, tenant, card); err == nil {
+	if got, err := tracker.CardGet(t.Context(), c.Real, Tenant, card); err == nil {
 		for _, e := range got.Pending {
 			if !slices.ContainsFunc(out, func(o tracker.BoardEvent) bool { return o.EID == e.EID }) {
 				out = append(out, e)

@@ -17,41 +17,41 @@ import (
 
 // TestW7_DiscardFencesOffAConsumeOnItsWay: a worker is paused before it takes the label off; its
 // row is parked and given up.
-func (b *bundle) TestW7_DiscardFencesOffAConsumeOnItsWay(t *testing.T) {
+func (b *Bundle) TestW7_DiscardFencesOffAConsumeOnItsWay(t *testing.T) {
 	ctx := t.Context()
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "ship-it", oneShot("ship-it"))
-	id := b.fired(t, "c1").ID
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "ship-it", OneShot("ship-it"))
+	id := b.Fired(t, "c1").ID
 	_, resume := b.pausedAt(t, "CardsWrite")
-	for b.row(t, id).State != trigger.StateFailed {
-		p := b.claimParams(lane, 1, -time.Second)
-		p.Now = p.Now.Add(takenOver)
-		_, err := b.real.EffectReclaim(ctx, p)
+	for b.Row(t, id).State != trigger.StateFailed {
+		p := b.ClaimParams(Lane, 1, -time.Second)
+		p.Now = p.Now.Add(TakenOver)
+		_, err := b.Real.EffectReclaim(ctx, p)
 		require.NoError(t, err)
 	}
-	dl := ops.NewDeadLetters(b.real, b.board, b.relay.Logger)
-	row, err := dl.Decide(ctx, trigger.Decision{TenantID: tenant, EffectID: id, ID: uuid.NewString(), Action: trigger.ActionDiscard, By: "mona"})
+	dl := ops.NewDeadLetters(b.Real, b.Board, b.Relay.Logger)
+	row, err := dl.Decide(ctx, trigger.Decision{TenantID: Tenant, EffectID: id, ID: uuid.NewString(), Action: trigger.ActionDiscard, By: "mona"})
 	require.NoError(t, err)
 	require.Equal(t, trigger.StateDiscarded, row.State)
 	resume()
-	card := b.card(t, "c1")
+	card := b.Card(t, "c1")
 	require.True(t, card.HasLabel("ship-it"), "not spent for an effect that was given up")
 	require.False(t, card.UsedBy(id))
 }
 
-// attempt claims the row, whoever held it, evaluates and settles it, as a
+// Attempt claims the row, whoever held it, evaluates and settles it, as a
 // worker does. Cuts may end it at any durable write.
-func (b *bundle) attempt(t *testing.T, id string) (engine.Evaluation, error) {
+func (b *Bundle) Attempt(t *testing.T, id string) (engine.Evaluation, error) {
 	t.Helper()
 	ctx := t.Context()
-	p := b.claimParams(b.row(t, id).Lane, 100, -time.Second) // the lease is over at once: the next attempt takes it over
-	rows, err := b.real.EffectClaim(ctx, p)
+	p := b.ClaimParams(b.Row(t, id).Lane, 100, -time.Second) // the lease is over at once: the next attempt takes it over
+	rows, err := b.Real.EffectClaim(ctx, p)
 	require.NoError(t, err)
 	i := slices.IndexFunc(rows, func(r trigger.Effect) bool { return r.ID == id })
 	if i < 0 {
 		// Reclaimed by hand, so that attempts don't run out.
-		got, err := b.real.EffectReclaim(ctx, trigger.ClaimParams{
-			TenantID: tenant, Lane: p.Lane, Worker: "w2", ClaimID: uuid.NewString(), Now: p.Now, LeaseEnd: p.LeaseEnd, Limit: 1,
+		got, err := b.Real.EffectReclaim(ctx, trigger.ClaimParams{
+			TenantID: Tenant, Lane: p.Lane, Worker: "w2", ClaimID: uuid.NewString(), Now: p.Now, LeaseEnd: p.LeaseEnd, Limit: 1,
 		})
 		require.NoError(t, err)
 		require.NotNil(t, got)
@@ -62,12 +62,12 @@ func (b *bundle) attempt(t *testing.T, id string) (engine.Evaluation, error) {
 	if ev.Err != nil {
 		return ev, ev.Err
 	}
-	s := trigger.Settle{Fence: row.Fence(), At: b.real.Now(), To: trigger.StateDone, Outcome: ev.Outcome, RunID: ev.RunID}
+	s := trigger.Settle{Fence: row.Fence(), At: b.Real.Now(), To: trigger.StateDone, Outcome: ev.Outcome, RunID: ev.RunID}
 	if ev.To != "" {
 		s.To, s.Reason = ev.To, ev.Reason
 	}
 	if ev.Wait > 0 {
-		s.To, s.NotBefore, s.HandBack = trigger.StatePending, b.real.Now(), true
+		s.To, s.NotBefore, s.HandBack = trigger.StatePending, b.Real.Now(), true
 	}
 	stands, err := b.EffectSettleMany(ctx, []trigger.Settle{s})
 	if err != nil {
@@ -77,23 +77,23 @@ func (b *bundle) attempt(t *testing.T, id string) (engine.Evaluation, error) {
 	return ev, nil
 }
 
-// fired prepares one card whose event owes one one-shot row, and returns it.
-func (b *bundle) fired(t *testing.T, card string) trigger.Effect {
+// Fired prepares one card whose event owes one one-shot row, and returns it.
+func (b *Bundle) Fired(t *testing.T, card string) trigger.Effect {
 	t.Helper()
-	b.create(t, card, "open", "ship-it", "bug")
-	b.relayed(t, card)
-	b.drain(t)
-	rows := b.rows(t)
+	b.Create(t, card, "open", "ship-it", "bug")
+	b.Relayed(t, card)
+	b.Drain(t)
+	rows := b.Rows(t)
 	i := slices.IndexFunc(rows, func(r trigger.Effect) bool { return r.CardID == card })
 	require.GreaterOrEqual(t, i, 0)
 	return rows[i]
 }
 
 // spends counts the card's unlabeled events, in the log or still pending.
-func (b *bundle) spends(t *testing.T, card string) (n int) {
+func (b *Bundle) spends(t *testing.T, card string) (n int) {
 	t.Helper()
-	b.relayed(t, card)
-	for _, e := range b.events(t) {
+	b.Relayed(t, card)
+	for _, e := range b.Events(t) {
 		if e.CardID == card && e.Kind == tracker.KindUnlabeled && e.Actor.Kind == tracker.ActorBot {
 			n++
 		}
@@ -102,8 +102,8 @@ func (b *bundle) spends(t *testing.T, card string) (n int) {
 }
 
 // bodies returns the distinct bodies and keys launched for the row.
-func (b *bundle) launchesOf(id string) (n int, bodies []string) {
-	for _, r := range b.launches.all() {
+func (b *Bundle) launchesOf(id string) (n int, bodies []string) {
+	for _, r := range b.Launches.All() {
 		if r.Key == id {
 			n++
 			if !slices.Contains(bodies, r.Body) {
@@ -116,35 +116,35 @@ func (b *bundle) launchesOf(id string) (n int, bodies []string) {
 
 // crashEverywhere runs the row of a fresh card for every cut point: cut there,
 // meanwhile, then run to rest by a fresh worker; then check.
-func crashEverywhere(t *testing.T, b *bundle, meanwhile func(card string), check func(row *trigger.Effect)) {
+func crashEverywhere(t *testing.T, b *Bundle, meanwhile func(card string), check func(row *trigger.Effect)) {
 	t.Helper()
 	for n := 0; ; n++ {
 		require.Less(t, n, 100)
 		card := fmt.Sprint("card", n)
-		id := b.fired(t, card).ID
+		id := b.Fired(t, card).ID
 		seen := 0
-		b.setCut(dieAt(t, n, &seen))
-		_, err := b.attempt(t, id)
-		b.setCut(nil)
+		b.SetCut(DieAt(t, n, &seen))
+		_, err := b.Attempt(t, id)
+		b.SetCut(nil)
 		if err != nil {
-			require.ErrorIs(t, err, errCut)
+			require.ErrorIs(t, err, ErrCut)
 		}
 		b.closeHoles(t)
 		meanwhile(card)
-		if b.row(t, id).State != trigger.StateDone {
-			_, err := b.attempt(t, id)
+		if b.Row(t, id).State != trigger.StateDone {
+			_, err := b.Attempt(t, id)
 			require.NoError(t, err)
 		}
-		if row := b.row(t, id); row.State == trigger.StateHeld {
+		if row := b.Row(t, id); row.State == trigger.StateHeld {
 			// It has spent its label and its subscription was stopped: an operator
 			// has it launched.
 			require.True(t, row.ConsumeMarked, "cut %d", n)
-			b.decide(t, *row, trigger.ActionRelease)
-			_, err := b.attempt(t, id)
+			b.Decide(t, *row, trigger.ActionRelease)
+			_, err := b.Attempt(t, id)
 			require.NoError(t, err)
 		}
-		require.Equal(t, trigger.StateDone, b.row(t, id).State, "cut %d", n)
-		check(b.row(t, id))
+		require.Equal(t, trigger.StateDone, b.Row(t, id).State, "cut %d", n)
+		check(b.Row(t, id))
 		if seen <= n {
 			require.Greater(t, n, 8, "there is something to cut")
 			return // the cut was past the last point
@@ -154,20 +154,20 @@ func crashEverywhere(t *testing.T, b *bundle, meanwhile func(card string), check
 
 // closeHoles gives up the seqs that a cut relay left without an event, so that
 // the log goes on.
-func (b *bundle) closeHoles(t *testing.T) {
+func (b *Bundle) closeHoles(t *testing.T) {
 	t.Helper()
-	head, err := b.real.HeadGet(t.Context(), tenant)
+	head, err := b.Real.HeadGet(t.Context(), Tenant)
 	require.NoError(t, err)
 	seqs := make([]int64, head.Seq)
 	for i := range seqs {
 		seqs[i] = int64(i) + 1
 	}
-	require.NoError(t, b.real.EventFillVoids(t.Context(), tenant, seqs))
+	require.NoError(t, b.Real.EventFillVoids(t.Context(), Tenant, seqs))
 }
 
-func (b *bundle) TestW7_CrashAtEveryStep(t *testing.T) {
-	b.bot(t, "bot1")
-	b.subscribe(t, "s1", "ship-it", oneShot("Ship-It"))
+func (b *Bundle) TestW7_CrashAtEveryStep(t *testing.T) {
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "ship-it", OneShot("Ship-It"))
 	crashEverywhere(t, b, func(string) {}, func(row *trigger.Effect) {
 		require.Equal(t, trigger.OutcomeLaunched, row.Outcome)
 		require.True(t, row.ConsumeMarked)
@@ -176,48 +176,48 @@ func (b *bundle) TestW7_CrashAtEveryStep(t *testing.T) {
 		require.GreaterOrEqual(t, n, 1)
 		require.Len(t, bodies, 1, "every attempt sends the same bytes")
 		require.Equal(t, row.Plan.Body, bodies[0])
-		card, err := tracker.CardGet(t.Context(), b.real, tenant, row.CardID)
+		card, err := tracker.CardGet(t.Context(), b.Real, Tenant, row.CardID)
 		require.NoError(t, err)
 		require.Equal(t, []string{"bug"}, card.Labels)
 		require.Equal(t, row.ID, card.Labeling("ship-it", row.Event.After.LabelRev("ship-it")).UsedBy)
 	})
 }
 
-func (b *bundle) TestW7_ConsumeOnItsWayIsFencedOff(t *testing.T) {
+func (b *Bundle) TestW7_ConsumeOnItsWayIsFencedOff(t *testing.T) {
 	ctx := t.Context()
-	b.bot(t, "bot1")
-	sub := b.subscribe(t, "s1", "ship-it", oneShot("ship-it"))
-	id := b.fired(t, "c1").ID
+	b.Bot(t, "bot1")
+	sub := b.Subscribe(t, "s1", "ship-it", OneShot("ship-it"))
+	id := b.Fired(t, "c1").ID
 	// The consume of a first attempt is held up on its way to the store.
 	var onItsWay func() error
 	b.holdCardWrite = func(apply func() error) error {
 		onItsWay = apply
-		return errCut
+		return ErrCut
 	}
 	seen := 0
-	b.setCut(func(point string) error {
+	b.SetCut(func(point string) error {
 		if point == "CardsGet:before" && onItsWay != nil {
 			seen++
-			return errCut // the process does not see the card again
+			return ErrCut // the process does not see the card again
 		}
 		return nil
 	})
-	_, err := b.attempt(t, id)
-	require.ErrorIs(t, err, errCut)
+	_, err := b.Attempt(t, id)
+	require.ErrorIs(t, err, ErrCut)
 	require.Positive(t, seen)
-	b.setCut(nil)
+	b.SetCut(nil)
 	b.holdCardWrite = nil
-	require.NotNil(t, b.row(t, id).Plan)
+	require.NotNil(t, b.Row(t, id).Plan)
 	// The subscription is disabled; the row closes unlaunched.
 	sub.Disabled, sub.Revision = true, 2
-	require.NoError(t, b.real.Subscriptions().Save(ctx, sub))
-	_, err = b.attempt(t, id)
+	require.NoError(t, b.Real.Subscriptions().Save(ctx, sub))
+	_, err = b.Attempt(t, id)
 	require.NoError(t, err)
-	require.Equal(t, trigger.OutcomeSubscriptionDisabled, b.row(t, id).Outcome)
+	require.Equal(t, trigger.OutcomeSubscriptionDisabled, b.Row(t, id).Outcome)
 	// Now the write arrives: it must fail, or the label were spent for nothing.
 	require.ErrorIs(t, onItsWay(), tracker.ErrConflict)
-	card, err := tracker.CardGet(ctx, b.real, tenant, "c1")
+	card, err := tracker.CardGet(ctx, b.Real, Tenant, "c1")
 	require.NoError(t, err)
 	require.True(t, card.HasLabel("ship-it"))
-	require.Empty(t, b.launches.all())
+	require.Empty(t, b.Launches.All())
 }

@@ -55,10 +55,10 @@ func failingGets(answer func(id string) error) intercept.Do {
 	}
 }
 
-// worker makes a real worker over the bundle.
-func (b *bundle) worker(with ...func(*bundle, *engine.EffectWorker)) *engine.EffectWorker {
+// Worker makes a real worker over the bundle.
+func (b *Bundle) Worker(with ...func(*Bundle, *engine.EffectWorker)) *engine.EffectWorker {
 	w := &engine.EffectWorker{
-		Outbox: b.faults, Lanes: b.faults, Pauses: b.Pauses(), Epochs: b.faults, Evaluator: b.evaluator(), Clock: b.faults, Logger: zerolog.Nop(), Name: "w", Slots: 8,
+		Outbox: b.Faults, Lanes: b.Faults, Pauses: b.Pauses(), Epochs: b.Faults, Evaluator: b.evaluator(), Clock: b.Faults, Logger: zerolog.Nop(), Name: "w", Slots: 8,
 		Poll: 5 * time.Millisecond, RetryBase: time.Millisecond, RetryCap: time.Millisecond,
 	}
 	for _, f := range with {
@@ -67,10 +67,10 @@ func (b *bundle) worker(with ...func(*bundle, *engine.EffectWorker)) *engine.Eff
 	return w
 }
 
-// work runs a worker until n rows have ended, done or failed.
-func (b *bundle) work(t *testing.T, n int, with ...func(*bundle, *engine.EffectWorker)) {
+// Work runs a worker until n rows have ended, done or failed.
+func (b *Bundle) Work(t *testing.T, n int, with ...func(*Bundle, *engine.EffectWorker)) {
 	t.Helper()
-	w := b.worker(with...)
+	w := b.Worker(with...)
 	ended, told := make(chan struct{}, 1000), w.Settled
 	w.Settled = func(row trigger.Effect, s trigger.Settle) {
 		if told != nil {
@@ -91,15 +91,39 @@ func (b *bundle) work(t *testing.T, n int, with ...func(*bundle, *engine.EffectW
 	}
 }
 
-func (b *bundle) card(t *testing.T, id string) *tracker.Card {
+// Card returns a card by its id.
+func (b *Bundle) Card(t *testing.T, id string) *tracker.Card {
 	t.Helper()
-	card, err := tracker.CardGet(t.Context(), b.real, tenant, id)
+	card, err := tracker.CardGet(t.Context(), b.Real, Tenant, id)
 	require.NoError(t, err)
 	return card
 }
 
-func (b *bundle) disable(sub *trigger.Subscription) error {
+// Disable disables a subscription directly in the store.
+func (b *Bundle) Disable(sub *trigger.Subscription) error {
 	sub.Disabled = true
 	sub.Revision++
-	return b.real.Subscriptions().Save(context.Background(), sub)
+	return b.Real.Subscriptions().Save(context.Background(), sub)
+}
+
+// Rejecting makes the named bots reject each launch permanently, with an error that names them.
+func Rejecting(bots ...string) func(*Bundle, *engine.EffectWorker) {
+	return Launching(func(r trigger.LaunchRequest) error {
+		for _, bot := range bots {
+			if r.Bot.URL == "http://bot.invalid/"+bot {
+				return &trigger.LaunchError{Permanent: true, Definite: true, Status: 400, Message: bot + " answered 400"}
+			}
+		}
+		return nil
+	})
+}
+
+// Launching makes a worker's launches return what answer returns.
+func Launching(answer func(r trigger.LaunchRequest) error) func(*Bundle, *engine.EffectWorker) {
+	return func(b *Bundle, w *engine.EffectWorker) { w.Evaluator.Launcher = launchFunc{b.Launches, answer} }
+}
+
+// Settling makes a worker call f for each settled row.
+func Settling(f func(row trigger.Effect, s trigger.Settle)) func(*Bundle, *engine.EffectWorker) {
+	return func(_ *Bundle, w *engine.EffectWorker) { w.Settled = f }
 }
