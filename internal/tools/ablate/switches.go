@@ -119,9 +119,14 @@ func (s *source) add(g *guard, n int, name string) error {
 	return nil
 }
 
-// arguments returns how a function passes its own parameters on.
+// arguments returns how a function passes its own parameters on. It names those that have no name.
 func (s *source) arguments(f *ast.FuncDecl) (names []string) {
 	for _, p := range f.Type.Params.List {
+		if p.Names == nil {
+			name := ast.NewIdent(fmt.Sprint("_", p.Pos()))
+			s.inserts = append(s.inserts, insert{int(p.Pos()) - 1, name.Name + " "})
+			p.Names = []*ast.Ident{name}
+		}
 		for _, name := range p.Names {
 			if name.Name == "_" {
 				name.Name = fmt.Sprint("_", name.Pos())
