@@ -1,6 +1,8 @@
 package trigger
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -50,4 +52,112 @@ type LaneMark struct {
 	TenantID string
 	Lane     string
 	Due      time.Time
+}
+
+// A bot with `max_running` has that many slots. A row has one from the write that claims it to the
+// write that ends its run, and a unique index keeps others from it. So the limit holds whatever
+// replicas do, and no slot is lost (W13, limits).
+
+// SlotPrefix begins the ids of a bot's slots.
+func SlotPrefix(tenantID, botID string) string { return tenantID + "/" + botID + "/" }
+
+// SlotID returns the id of a bot's nth slot, from 1 on.
+func SlotID(tenantID, botID string, n int) string {
+	return SlotPrefix(tenantID, botID) + strconv.Itoa(n)
+}
+
+// Slots says which of a bot's slots are free.
+type Slots struct {
+	Free []string
+	// Over are rows that kept their slot because their bot may have started, for long enough.
+	Over []Effect
+	// Waiting is set if pending rows have slots.
+	Waiting bool
+	// Next is when a slot may become free without a report; zero if none is taken.
+	Next time.Time
+}
+
+// SlotsOf returns the bot's slots, given the rows that have one.
+func (b *Bot) SlotsOf(holders []Effect, now time.Time) Slots {
+	var s Slots
+	taken := make(map[string]bool, len(holders))
+	for i := range holders {
+		row := &holders[i]
+		until := row.NotBefore // the end of the lease, or of the patience with a silent run
+		if row.State != StateClaimed && row.State != StateRunning {
+			if until = row.DoubtUntil; until.IsZero() {
+				until = row.UpdatedAt.Add(b.SilentFor())
+			}
+			if !until.After(now) {
+				s.Over = append(s.Over, *row)
+			}
+		}
+		taken[row.Slot] = true
+		s.Waiting = s.Waiting || row.State == StatePending
+		if s.Next.IsZero() || until.Before(s.Next) {
+			s.Next = until
+		}
+	}
+	for n := 1; n <= b.MaxRunning(); n++ {
+		if id := SlotID(b.TenantID, b.ID, n); !taken[id] {
+			s.Free = append(s.Free, id)
+		}
+	}
+	// Rows may have slots beyond a limit that was lowered.
+	s.Free = s.Free[:max(0, min(len(s.Free), b.MaxRunning()-len(taken)))]
+	return s
+}
+
+// FreeSlotStep returns the step that takes the slot of a row that does not run.
+func FreeSlotStep(at time.Time) Step {
+	return Step{
+		From: []State{StatePending, StateDone, StateFailed, StateReconcile, StateHeld, StateDiscarded, StateWaiting},
+		Set:  map[string]any{"slot": "", "doubt_until": time.Time{}, "lost": 0, "updated_at": at},
+	}
+}
+
+// Route says which instances of a pull bot may fetch a launch that a person caused.
+type Route string
+
+const (
+	// RouteAny prefers the person's instance. While there is none, one for everybody gets the launch.
+	RouteAny Route = "any"
+	// RouteActor waits for the person's instance.
+	RouteActor Route = "actor"
+)
+
+// Routing selects the rows that an instance may fetch (W19, routing).
+type Routing struct {
+	// People selects rows by Effect.Person; "" stands for those that no person caused. With Except, it
+	// selects all other rows.
+	People []string
+	Except bool
+	// Cards selects their rows, whoever caused them.
+	Cards []string
+}
+
+// Selects reports whether the instance may fetch the row. A nil Routing selects all.
+func (r *Routing) Selects(row *Effect) bool {
+	return r == nil || slices.Contains(r.People, row.Person) != r.Except || row.CardID != "" && slices.Contains(r.Cards, row.CardID)
+}
+
+// RoutingFor returns the routing of one of the bot's instances; nil if it may fetch all rows.
+// instances may include those of other bots.
+func (b *Bot) RoutingFor(i *Instance, instances []Instance, now time.Time) *Routing {
+	switch {
+	case len(i.For) > 0:
+		return &Routing{People: i.For, Cards: i.Keeps}
+	case b.Route == RouteActor:
+		return &Routing{People: []string{""}, Cards: i.Keeps}
+	}
+	var present []string
+	for _, o := range instances {
+		if o.BotID == b.ID && o.Name != i.Name && !o.Away(now) && !o.Disconnected {
+			present = append(present, o.For...)
+		}
+	}
+	if len(present) == 0 {
+		return nil
+	}
+	return &Routing{People: present, Except: true, Cards: i.Keeps}
 }

@@ -323,3 +323,24 @@ type Store interface {
 
 // StoreTimeoutDefault is the default timeout of a database operation.
 const StoreTimeoutDefault = 10 * time.Second
+
+// Outward writes to where cards come from: what was changed here, and how launches go.
+type Outward interface {
+	// Write carries out a row with a HookID, and returns its outcome. launch is the launch that the
+	// row tells about; nil if it writes what was changed here. If there will be more to tell, the
+	// outcome is empty, and again says when to look at the latest.
+	//
+	// An error is a *LaunchError, as a Launcher returns it, or one of the store. Write may be called
+	// again for a row, by any replica.
+	Write(ctx context.Context, row, launch *Effect) (outcome Outcome, again time.Duration, err error)
+}
+
+// featureLinks is required by subscriptions that name tracker.KindMerged.
+const featureLinks = "links"
+
+// LinkIndex is an optional interface of a Store. Without it, hooks can't link pull requests.
+type LinkIndex interface {
+	// CardsLinked returns the ids of the cards that have a link with the key (tracker.LinkKey), in any
+	// order. Deleted cards may be among them.
+	CardsLinked(ctx context.Context, tenantID, key string) ([]string, error)
+}

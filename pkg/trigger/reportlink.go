@@ -1,12 +1,18 @@
 package trigger
 
 import (
+	"context"
 	"crypto/subtle"
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
 // Signer makes message authentication codes that only the holders of the seal key can make.
@@ -120,4 +126,96 @@ func (l *ReportLinks) Run(path string) (tenantID, effectID string, generation in
 	}
 	generation, err := strconv.Atoi(parts[3])
 	return parts[0], parts[0] + "/" + parts[1] + "|" + parts[2], generation, l.signed(path[:slash], parts[4]) && err == nil
+}
+
+// Right is something that a run may do to its own card (BotSpec.May).
+type Right string
+
+// The rights of runs.
+const (
+	RightRead    Right = "read"
+	RightMove    Right = "move"
+	RightComment Right = "comment"
+	RightLabel   Right = "label"
+	// RightNone is the stored form of an empty list, which a store can't tell from a missing one.
+	RightNone Right = "none"
+)
+
+// Rights lists the rights.
+func Rights() []Right { return []Right{RightRead, RightMove, RightComment, RightLabel} }
+
+// Allows reports whether the bot's runs have a right.
+func (s *BotSpec) Allows(right Right) bool {
+	if s.May == nil && s.Kind == BotPull {
+		return right != RightLabel
+	}
+	return slices.Contains(s.May, right)
+}
+
+var reportURLParts = regexp.MustCompile(`^(https?://\S+?)` + ReportPath + `([^/]+)/\d+/[^/]+/\d+/[^/]+$`)
+
+// SplitReportURL returns the server and the tenant of a report URL. The whole URL is the bearer
+// token of its run at that server's API.
+func SplitReportURL(reportURL string) (server, tenantID string, ok bool) {
+	m := reportURLParts.FindStringSubmatch(reportURL)
+	if m == nil {
+		return "", "", false
+	}
+	return m[1], m[2], true
+}
+
+// RunLasts reports whether the run to which a report URL belongs may still act. If the bot does not
+// report, its run counts as lasting for silent_after.
+func (e *Effect) RunLasts(generation int, claim string, bot *BotSpec, now time.Time) bool {
+	if generation != e.Generation || bot.Kind == BotPull && claim != e.ClaimID {
+		return false
+	}
+	if e.State == StateDone {
+		return e.Outcome == OutcomeLaunched && now.Sub(e.DoneAt) < bot.SilentFor()
+	}
+	return e.State == StateClaimed || e.State == StateRunning && !e.LatestRun().Exited
+}
+
+const (
+	// RunOutputMaxBytes is how much of a run's output is kept: the end.
+	RunOutputMaxBytes = 64 << 10
+	// outputAfterEnd is how long after the end of its run a bot may still send the output.
+	outputAfterEnd = 10 * time.Minute
+)
+
+// RunOutput is the end of what the latest run of a row printed.
+type RunOutput struct {
+	TenantID   string `json:"tenant_id"`
+	EffectID   string `json:"effect_id"`
+	Generation int    `json:"generation"`
+	Text       string `json:"text"`
+}
+
+// RunOutputs is an optional interface of a Store. It keeps outputs apart from their rows, so that
+// lists and claims don't read them. EffectRemoveMany and TenantPurge delete them with the rows.
+type RunOutputs interface {
+	// RunOutputPut stores the output of a row, and replaces an earlier one.
+	RunOutputPut(ctx context.Context, output *RunOutput) error
+	// RunOutputGet returns the output of a row, or tracker.ErrNotFound.
+	RunOutputGet(ctx context.Context, tenantID, effectID string) (*RunOutput, error)
+}
+
+// CleanOutput returns output as it may be stored and shown: plain text without secrets, of which
+// the last RunOutputMaxBytes are kept. It masks before it cuts, so no part of a secret remains.
+func CleanOutput(text string) string {
+	text = redact.Secrets(redact.Terminal(text))
+	from := max(0, len(text)-RunOutputMaxBytes)
+	for from < len(text) && !utf8.RuneStart(text[from]) {
+		from++
+	}
+	return text[from:]
+}
+
+// AcceptsOutput reports whether the holder of a report URL may replace the row's output: during its
+// own run, which may count as lost, and shortly after it.
+func (e *Effect) AcceptsOutput(generation int, claim string, bot *BotSpec, now time.Time) bool {
+	if generation != e.Generation || bot.Kind == BotPull && claim != e.ClaimID {
+		return false
+	}
+	return e.State == StateRunning && !e.LatestRun().Exited || e.Reason == ReasonRunLost || now.Sub(e.UpdatedAt) < outputAfterEnd
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // NameBlockers sets Blockers in those of a tenant's rows that wait for blockers, and Behind in those that
@@ -125,4 +126,26 @@ func (q *question) byWait(ctx context.Context) (bool, error) {
 	}
 	q.say(AnswerNotRead, "The card meets the conditions, and its time counts from %s. Its launch has not been created yet.", wording.Time(q.sub.Timer.Since))
 	return true, nil
+}
+
+// nameFirstInLine sets Behind in the rows that await their turn. It reads each line once.
+func nameFirstInLine(ctx context.Context, store trigger.Store, tenantID string, rows ...*trigger.Effect) error {
+	lines := make(map[string][]trigger.Effect)
+	for _, row := range rows {
+		if row == nil || !row.AwaitsTurn() {
+			continue
+		}
+		line, read := lines[row.OrderKey]
+		if !read {
+			var err error
+			if line, err = engine.ReadLine(ctx, store, tenantID, row.OrderKey); err != nil {
+				return err
+			}
+			lines[row.OrderKey] = line
+		}
+		if len(line) > 0 && line[0].ID < row.ID {
+			row.Behind = line[0].ID
+		}
+	}
+	return nil
 }
