@@ -13,6 +13,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"net/http/httptrace"
 	"net/url"
 	"strconv"
@@ -347,4 +348,50 @@ func (c *Client) Pages(ctx context.Context, path string, query url.Values, limit
 		}
 		q.Set("after", page.After())
 	}
+}
+
+// Download makes a POST without a body and returns the response's body, which has no limit of size or time.
+func (c *Client) Download(ctx context.Context, path string) (io.ReadCloser, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base.String()+path, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Authorization", "Bearer "+c.token)
+	req.Header.Set("User-Agent", c.agent)
+	unlimited := c.http
+	unlimited.Timeout = 0
+	resp, err := unlimited.Do(req)
+	if err != nil {
+		return nil, c.unreachable(ctx, err, false)
+	}
+	if resp.StatusCode != http.StatusOK {
+		defer func() { _ = resp.Body.Close() }()
+		text, _ := io.ReadAll(io.LimitReader(resp.Body, answerMaxBytes)) // the status says enough
+		return nil, newError(resp, text)
+	}
+	return resp.Body, nil
+}
+
+// inProcess hands requests to a handler of this process; nothing listens.
+type inProcess struct {
+	handler http.Handler
+	caller  string // an address
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
+	in := r.Clone(r.Context())
+	if in.Body == nil {
+		in.Body = http.NoBody
+	}
+	in.RequestURI, in.RemoteAddr = r.URL.RequestURI(), t.caller
+	out := httptest.NewRecorder()
+	t.handler.ServeHTTP(out, in)
+	_ = in.Body.Close()
+	if err := r.Context().Err(); err != nil && out.Code >= 300 {
+		return nil, err // it failed because the caller went
+	}
+	response := out.Result()
+	response.Request = r
+	return response, nil
 }

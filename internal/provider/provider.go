@@ -8,6 +8,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"hash"
 	"io"
@@ -248,3 +249,15 @@ type Post struct {
 
 // Marker returns the last line of triggerd's own comment.
 func Marker(key string) string { return "<!-- triggerd " + key + " -->" }
+
+// Field is a field of a webhook that may be null, and so empty, or absent, and so unknown.
+type Field[T any] struct {
+	Present bool
+	Value   T
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (f *Field[T]) UnmarshalJSON(data []byte) error {
+	f.Present = true
+	return json.Unmarshal(data, &f.Value)
+}

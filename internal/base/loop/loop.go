@@ -110,3 +110,46 @@ func Safely(f func() error) (err error) {
 // WallTime returns the time without the monotonic clock, which may stand still
 // while a machine is suspended.
 func WallTime() time.Time { return time.Now().Round(0) }
+
+// Nudge wakes a loop that waits. Several nudges while the loop works count as one. The
+// zero value is ready.
+type Nudge struct {
+	once sync.Once
+	ch   chan struct{}
+}
+
+func (n *Nudge) c() chan struct{} {
+	n.once.Do(func() { n.ch = make(chan struct{}, 1) })
+	return n.ch
+}
+
+// Nudge wakes the waiter, now or at its next Wait.
+func (n *Nudge) Nudge() {
+	select {
+	case n.c() <- struct{}{}:
+	default:
+	}
+}
+
+// Wait returns after a nudge, after d, or when ctx ends.
+func (n *Nudge) Wait(ctx context.Context, d time.Duration) {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+	case <-n.c():
+	case <-t.C:
+	}
+}
+
+// GrowStack makes a new goroutine's stack large enough for a call to a store. Otherwise the runtime would
+// double it several times during that call, and copy all its frames each time.
+//
+//go:noinline
+func GrowStack() {
+	var frame [16 << 10]byte
+	use(frame[:])
+}
+
+//go:noinline
+func use([]byte) {}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -312,4 +313,81 @@ func (c *Client) FindComment(ctx context.Context, repo string, number int64, tex
 		return true
 	})
 	return id, err
+}
+
+// SetAssignee adds an assignee to an issue or removes one. It returns the id of an added account, and the
+// time. GitHub accepts a request that it does not carry out, so the result is checked.
+func (c *Client) SetAssignee(ctx context.Context, repo string, number int64, login string, assigned bool) (id int64, at time.Time, err error) {
+	method := http.MethodDelete
+	verb := "unassign"
+	if assigned {
+		method = http.MethodPost
+		verb = "assign"
+	}
+	sent := login
+	if isAccount(login, githubaddr.Copilot) {
+		sent = githubaddr.CopilotAssignee
+	}
+	issue, header, err := do[struct {
+		Assignees [100]struct {
+			ID    int64
+			Login string
+		}
+	}](ctx, c, listMaxBytes, method, issuePath(repo, number)+"/assignees", map[string][]string{"assignees": {sent}})
+	if err != nil {
+		return 0, at, err
+	}
+	for _, a := range issue.Assignees {
+		if isAccount(a.Login, login) {
+			id = a.ID
+		}
+	}
+	if assigned != (id != 0) {
+		return 0, at, &trigger.LaunchError{Permanent: true, Definite: true, Message: fmt.Sprintf(
+			"GitHub did not %s %q: the token's account needs write access, an assignee needs access to %s, and an issue has at most 10", verb, login, repo)}
+	}
+	return id, answeredAt(header), nil
+}
+
+// isAccount reports whether two logins belong to one account.
+func isAccount(a, b string) bool { return strings.EqualFold(githubaddr.Login(a), githubaddr.Login(b)) }
+
+// Pull is what the list of issues lacks about a pull request.
+type Pull struct {
+	Base, DefaultBranch string
+	MergedAt, EditedAt  time.Time
+	// MergedBy is zero if the account is deleted.
+	MergedBy Account
+}
+
+const pullsQuery = `query($ids: [ID!]!) { nodes(ids: $ids) { ... on PullRequest {
+  baseRefName mergedAt lastEditedAt mergedBy { ...who }
+} } }` + actorFragment
+
+// Pulls returns up to 100 pull requests of a repository in the order of their ids, with two requests. An
+// entry is nil if the token can't see it.
+func (c *Client) Pulls(ctx context.Context, repo string, nodeIDs []string) ([]*Pull, error) {
+	type pull struct {
+		BaseRefName            string
+		MergedAt, LastEditedAt time.Time
+		MergedBy               *actor
+	}
+	got, err := query[struct{ Nodes [100]*pull }](ctx, c, pullsQuery, map[string]any{"ids": nodeIDs})
+	if err != nil {
+		return nil, err
+	}
+	// In GraphQL, the default branch needs the permission Contents.
+	repository, err := get[struct {
+		DefaultBranch string `json:"default_branch"`
+	}](ctx, c, "repos/"+repo)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]*Pull, len(nodeIDs))
+	for i, p := range got.Nodes[:len(all)] {
+		if p != nil && fits(p.MergedBy.account().Login) {
+			all[i] = &Pull{p.BaseRefName, repository.DefaultBranch, p.MergedAt, p.LastEditedAt, p.MergedBy.account()}
+		}
+	}
+	return all, nil
 }

@@ -1,10 +1,14 @@
 package githubapi
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // ProbePages is how many pages of a project's items ProjectChanged checks with one request, which costs
@@ -78,4 +82,71 @@ func (c *Client) ProjectChanged(ctx context.Context, projectID string, cursors [
 		}
 	}
 	return false, nil
+}
+
+// AppInfo is what GitHub says of an App.
+type AppInfo struct {
+	Name string `json:"name"`
+	URL  string `json:"html_url"`
+	// Webhook is where its webhooks are sent; "" if it has no webhook.
+	Webhook string `json:"-"`
+}
+
+// Info returns what GitHub says of the App.
+func (a *App) Info(ctx context.Context) (*AppInfo, error) {
+	info, err := get[AppInfo](ctx, a.self, "app")
+	if err != nil {
+		return nil, err
+	}
+	config, err := get[webhookConfig](ctx, a.self, "app/hook/config")
+	if isNotFound(err) {
+		return &info, nil
+	}
+	info.Webhook = config.URL
+	return &info, err
+}
+
+// SetWebhook sets where the App's webhooks are sent, and what they are signed with.
+func (a *App) SetWebhook(ctx context.Context, url, secret string) error {
+	_, _, err := do[struct{}](ctx, a.self, answerMaxBytes, http.MethodPatch, "app/hook/config",
+		&webhookConfig{URL: url, ContentType: "json", InsecureSSL: "0", Secret: secret})
+	return err
+}
+
+// LatestDelivery returns how the latest delivery of the App's webhooks went; the zero Delivery if there
+// was none.
+func (a *App) LatestDelivery(ctx context.Context) (Delivery, error) {
+	return latestDelivery(ctx, a.self, "app/hook")
+}
+
+// headerSSO is "required; url=…" if a token is not authorized for an organization's SAML single sign-on,
+// and "partial-results; organizations=…" if a list omits such organizations.
+const headerSSO = "X-GitHub-SSO"
+
+// SSOError is the cause of a rejection that only authorizing the token for single sign-on fixes.
+type SSOError struct {
+	// URL is the page that authorizes the token. It expires, and so is not part of any stored message.
+	URL string
+}
+
+func (*SSOError) Error() string {
+	return "the organization requires SAML single sign-on: authorize the token for it in the token's settings, under Configure SSO"
+}
+
+// Advises tells package poll to show the message, and not the usual advice for the status.
+func (*SSOError) Advises() {}
+
+// ssoError returns nil unless a response's header asks for single sign-on. It accepts only links to the
+// client's own server.
+func (c *Client) ssoError(header http.Header) *SSOError {
+	value := header.Get(headerSSO)
+	if value == "" {
+		return nil
+	}
+	server := strings.TrimRight(cmp.Or(c.server, trigger.GitHubServer), "/")
+	_, link, _ := strings.Cut(value, "url=")
+	if !strings.HasPrefix(link, server+"/") || !fits(link) {
+		link = server + "/settings/tokens"
+	}
+	return &SSOError{URL: link}
 }

@@ -3,8 +3,10 @@
 package redact
 
 import (
+	"net/url"
 	"regexp"
 	"strings"
+	"unicode"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -30,3 +32,125 @@ func Line(text string, secrets ...string) string {
 	})
 	return tracker.Clip(text, maxBytes)
 }
+
+// These match the names under which secrets are usually passed. They differ because conventions do:
+// the parameter "key" is a credential, and the header X-Partition-Key is not.
+var (
+	secretVariable  = regexp.MustCompile(`(?i)SECRET|PASSW(OR)?D|PASSPHRASE|CREDENTIAL|(TOKEN|APIKEY|ACCESSKEY)($|_)|(^|_)(KEYS?|PASS|SSHPASS|PW|PAT|AUTH|AUTH_CONFIG|HEADERS|COOKIE|DSN|WEBHOOK|WEBHOOK_URL)(_?\d*|_B(ASE)?64)$|_KEY_|_PWD$`)
+	secretParameter = regexp.MustCompile(`(?i)(token|secret|password|signature|api_?key)$|^(key|sig|code|auth)$`)
+	secretHeader    = regexp.MustCompile(`(?i)(authorization|cookie|token|secret|password|(api|auth|access)[_-]?key)$`)
+)
+
+// IsSecretHeader reports whether the value of an HTTP header with this name is a credential.
+func IsSecretHeader(name string) bool { return secretHeader.MatchString(name) }
+
+// Placeholder stands for a bot's secret in its URL and headers. It is no secret itself.
+const Placeholder = "${secret}"
+
+// InURL returns the parts of a configured URL that may be tokens: path segments and query
+// parameters that are not made of words and numbers, and the values of parameters such as token.
+// The URL is a secret if there are any. Pass them to Secrets as known values.
+func InURL(raw string) (tokens []string) {
+	u, err := url.Parse(strings.ReplaceAll(raw, Placeholder, ""))
+	if err != nil {
+		return []string{raw}
+	}
+	for segment := range strings.SplitSeq(u.Path, "/") {
+		if mayBeToken(segment) {
+			tokens = append(tokens, segment)
+		}
+	}
+	for pair := range strings.SplitSeq(u.RawQuery, "&") {
+		name, value, hasName := strings.Cut(pair, "=")
+		if !hasName {
+			value = name
+		}
+		if value != "" && (secretParameter.MatchString(name) || mayBeToken(value)) {
+			tokens = append(tokens, value)
+		}
+	}
+	return tokens
+}
+
+// mayBeToken reports whether a part of a URL is random, or too long for a name with a number in it.
+func mayBeToken(part string) bool { return isRandom(part) || len(part) >= 24 && mixesDigits(part) }
+
+// userinfo matches the credentials of a URI, even if they contain characters that should be escaped.
+var userinfo = regexp.MustCompile(`//[^\s"]*@`)
+
+// URI is Secrets for the error of a parser or a driver, which may repeat any part of a connection
+// string, valid or not. uri is that string, if it is known. Its password is masked however short it is.
+func URI(text, uri string) string {
+	_, rest, _ := strings.Cut(uri, "://")
+	credentials := rest[:max(0, strings.LastIndex(rest, "@"))]
+	_, password, _ := strings.Cut(credentials, ":")
+	plain, _ := url.PathUnescape(password)
+	for _, secret := range []string{uri, credentials, password, plain} {
+		if secret != "" {
+			text = strings.ReplaceAll(text, secret, Mask)
+		}
+	}
+	return Secrets(userinfo.ReplaceAllString(text, "//"+Mask+"@"))
+}
+
+// connectionString matches a value that contains a password, whatever its variable is called.
+var connectionString = regexp.MustCompile(`(?i)(^|[; ])(password|accountkey|sharedaccesskey)=`)
+
+// environMinBytes is the length of the shortest value that is masked. Shorter ones, such as "false",
+// are settings.
+const environMinBytes = 6
+
+// EnvironSecrets returns the values of secret-looking variables, for Secrets. environ is as from
+// os.Environ. Each line of a value is a secret of its own.
+func EnvironSecrets(environ []string) (secrets []string) {
+	for _, variable := range environ {
+		name, value, _ := strings.Cut(variable, "=")
+		if !secretVariable.MatchString(name) && !connectionString.MatchString(value) {
+			continue
+		}
+		for line := range strings.Lines(value) {
+			if line = strings.TrimSpace(line); len(line) >= environMinBytes {
+				secrets = append(secrets, line)
+			}
+		}
+	}
+	return secrets
+}
+
+var (
+	// lineStart matches the sequence that moves the cursor to the first column, like \r.
+	lineStart = regexp.MustCompile(`\x1b\[[01]?G`)
+	// sequence matches an escape sequence of ECMA-48: a control sequence, a control string such as a
+	// window title or a hyperlink, or a short escape.
+	sequence = regexp.MustCompile(`\x1b(?:\[[0-?]*[ -/]*[@-~]|[\]PX^_][^\a\x1b\n]*(?:\a|\x1b\\)?|[ -/]*[0-~])`)
+)
+
+// Terminal returns a program's output as plain lines. It removes escape sequences and the parts of
+// a line that a carriage return overwrites, and replaces other control characters with spaces.
+func Terminal(text string) string {
+	text = strings.ToValidUTF8(text, "")
+	text = lineStart.ReplaceAllString(text, "\r")
+	lines := strings.Split(sequence.ReplaceAllString(text, ""), "\n")
+	for i, line := range lines {
+		line = strings.TrimRight(line, "\r")
+		lines[i] = strings.Map(func(r rune) rune {
+			if r == '\t' || tracker.IsText(r) {
+				return r
+			}
+			return ' '
+		}, line[strings.LastIndexByte(line, '\r')+1:])
+	}
+	return strings.Join(lines, "\n")
+}
+
+// Controls returns a text that the API accepts as a body or a comment. One with control characters other
+// than line breaks and tabs is taken for a program's output, as by Terminal. Any other stays unchanged.
+func Controls(text string) string {
+	if strings.ContainsFunc(text, func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\n\r\t", r) }) {
+		return Terminal(text)
+	}
+	return text
+}
+
+// OneLine returns a text on one line, without control characters.
+func OneLine(text string) string { return strings.Join(strings.Fields(Terminal(text)), " ") }
