@@ -39,21 +39,22 @@ linters:
       rules:
         # The layers of internal/, from the bottom.
         helpers:
-          files: ["**/internal/{base,text}/**", "!$test"]
+          files: ["**/internal/{base,cron,loop,text}/**", "!$test"]
           list-mode: lax
-          allow: [github.com/triggerd/triggerd/internal/base, github.com/triggerd/triggerd/internal/text, github.com/triggerd/triggerd/pkg/tracker]
+          allow: [github.com/triggerd/triggerd/internal/base, github.com/triggerd/triggerd/internal/loop, github.com/triggerd/triggerd/internal/text, github.com/triggerd/triggerd/pkg/tracker]
           deny:
             - {pkg: github.com/triggerd/triggerd, desc: helpers are below pkg/trigger}
         services:
-          files: ["**/internal/{client,compat,secret,service,store,wording}/**", "!$test"]
+          files: ["**/internal/{maintenance,service,store,stream}/**", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the engine builds on these}
             - {pkg: github.com/triggerd/triggerd/internal/provider, desc: providers build on these}
+            - {pkg: github.com/triggerd/triggerd/internal/githubapi, desc: providers build on these}
             - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on these}
             - {pkg: github.com/triggerd/triggerd/internal/bench, desc: benchmarks build on these}
         providers:
-          files: ["**/internal/provider/**", "!$test"]
+          files: ["**/internal/{githubapi,provider}/**", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/server/github, desc: GitHub is one provider among others}
@@ -94,6 +95,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/cron
             - github.com/triggerd/triggerd/pkg/tracker
           deny:
             - {pkg: net, desc: the engine knows no network}
@@ -111,7 +113,7 @@ linters:
             - {pkg: net, desc: the engine knows no network}
             - {pkg: database/sql, desc: the engine knows no database}
         board:
-          files: ["**/pkg/trigger/board/*.go", "**/internal/base/loop/*.go", "**/internal/service/{stream,maintenance}/*.go", "!$test"]
+          files: ["**/pkg/trigger/board/*.go", "**/internal/{loop,stream,maintenance}/*.go", "!$test"]
           list-mode: strict
           allow:
             - $gostd
@@ -119,6 +121,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/loop
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
@@ -134,9 +137,10 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/service/maintenance
-            - github.com/triggerd/triggerd/internal/service/stream
+            - github.com/triggerd/triggerd/internal/maintenance
+            - github.com/triggerd/triggerd/internal/stream
             - github.com/google/uuid
             - github.com/rs/zerolog
           deny:
@@ -149,8 +153,9 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/wording
+            - github.com/triggerd/triggerd/internal/service/wording
             - github.com/triggerd/triggerd/internal/base
+            - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/engine
@@ -176,7 +181,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/compat/legacy/legacystore
+            - github.com/triggerd/triggerd/internal/service/legacy/legacystore
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/store/bsondoc
             - github.com/triggerd/triggerd/internal/store/storeformat
@@ -191,7 +196,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/compat/legacy/legacystore
+            - github.com/triggerd/triggerd/internal/service/legacy/legacystore
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/store/bsondoc
             - github.com/triggerd/triggerd/internal/text
@@ -206,9 +211,9 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/wording
-            - github.com/triggerd/triggerd/internal/secret/signature
-            - github.com/triggerd/triggerd/internal/provider/githubapi$
+            - github.com/triggerd/triggerd/internal/service/wording
+            - github.com/triggerd/triggerd/internal/service/signature
+            - github.com/triggerd/triggerd/internal/githubapi$
             - github.com/rabbitmq/amqp091-go
             - github.com/triggerd/triggerd/internal/text
         server:
@@ -260,10 +265,10 @@ linters:
     rules:
       - path: _test\.go|storetest/|internal/testing/enginetest/|internal/testing/servertest/|internal/testing/testdb/|internal/testing/chaos/|internal/testing/story/
         linters: [gosec, noctx, unparam]
-      - path: deprecated\.go|internal/compat/legacy/legacystore/
+      - path: deprecated\.go|internal/service/legacy/legacystore/
         linters: [revive]
         text: exported # their comments name the replacement
-      - path: deprecated(_test)?\.go|internal/compat/legacy/|internal/testing/compat/
+      - path: deprecated(_test)?\.go|internal/service/legacy/|internal/testing/compat/
         text: SA1019 # they implement and test the deprecated names
       - text: 'SA1019: .*\.Vars is deprecated' # the product still sends them
         linters: [staticcheck]

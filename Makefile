@@ -36,7 +36,7 @@ demo: build ## Watch sample GitHub deliveries fire two triggers (embedded store)
 
 # The tests whose subject is concurrency run with the race detector. `make soak` runs more of them with it.
 # They need a build of their own, which is faster without inlining.
-RACE_PACKAGES := ./internal/testing/enginetest ./internal/base/loop ./internal/base/startstop ./internal/service/stream ./pkg/boardmem ./pkg/trigger/board ./pkg/trigger/engine ./pkg/trigger/engine/internal/admission
+RACE_PACKAGES := ./internal/testing/enginetest ./internal/loop ./internal/base/startstop ./internal/stream ./pkg/boardmem ./pkg/trigger/board ./pkg/trigger/engine ./pkg/trigger/engine/internal/admission
 RACE_SUBJECTS := (E1|E2|W1|W2|W4|W10|Streams)_
 RACE_TESTS := ^Test$(RACE_SUBJECTS)|^Test(Embedded|FileStore)$$/^Test$(RACE_SUBJECTS)|^Test(StartStop|StopWaits|Loop|Preclaims|NoWrite)
 

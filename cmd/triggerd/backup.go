@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/store/archive"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

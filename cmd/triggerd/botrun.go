@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/runner"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"

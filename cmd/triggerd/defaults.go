@@ -10,8 +10,8 @@ import (
 	"os"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/client"
 	"github.com/triggerd/triggerd/internal/runner"
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/secret/seal"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/service/seal"
+	"github.com/triggerd/triggerd/internal/service/wording"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 

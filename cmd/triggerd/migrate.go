@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/triggerd/triggerd/internal/compat/migrate"
+	"github.com/triggerd/triggerd/internal/store/migrate"
 	"github.com/triggerd/triggerd/internal/store/storeformat"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"

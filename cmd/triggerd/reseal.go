@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/triggerd/triggerd/internal/secret/seal"
+	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/service/client"
 )
 
 // These commands are the same for boards, bots, hooks, subscriptions and projections.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

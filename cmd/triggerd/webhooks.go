@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 
-	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/service/client"
 )
 
 // webhookFlags are the flags of a hook that sends custom events.

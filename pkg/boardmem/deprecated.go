@@ -1,6 +1,6 @@
 package boardmem
 
-import "github.com/triggerd/triggerd/internal/compat/legacy/legacystore"
+import "github.com/triggerd/triggerd/internal/service/legacy/legacystore"
 
 // deprecatedMethods gives Store the methods of version 0.1.0 (docs/reference/deprecated.md).
 type deprecatedMethods = legacystore.Methods

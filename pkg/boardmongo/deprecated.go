@@ -1,7 +1,7 @@
 package boardmongo
 
 import (
-	"github.com/triggerd/triggerd/internal/compat/legacy/legacystore"
+	"github.com/triggerd/triggerd/internal/service/legacy/legacystore"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/secret/signature"
+	"github.com/triggerd/triggerd/internal/service/signature"
 )
 
 // launchMaxBytes is the largest launch that is read.

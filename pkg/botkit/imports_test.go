@@ -14,8 +14,8 @@ func TestBotkitImportsNoServerCode(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", ".").Output()
 	require.NoError(t, err)
 	packages := strings.Fields(string(out))
-	require.Contains(t, packages, "github.com/triggerd/triggerd/internal/secret/signature")
+	require.Contains(t, packages, "github.com/triggerd/triggerd/internal/service/signature")
 	for _, p := range packages {
-		require.NotRegexp(t, `go-github|ghinstallation|mongo-driver|cel-go|triggerd/(internal/provider/githubapi|pkg/launch|pkg/server)`, p)
+		require.NotRegexp(t, `go-github|ghinstallation|mongo-driver|cel-go|triggerd/(internal/githubapi|pkg/launch|pkg/server)`, p)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/secret/signature"
+	"github.com/triggerd/triggerd/internal/service/signature"
 )
 
 // Headers of Standard Webhooks (https://www.standardwebhooks.com).

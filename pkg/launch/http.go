@@ -22,7 +22,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/secret/signature"
+	"github.com/triggerd/triggerd/internal/service/signature"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -5,7 +5,7 @@
 package seal
 
 import (
-	"github.com/triggerd/triggerd/internal/secret/seal"
+	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

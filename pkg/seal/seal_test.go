@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	command "github.com/triggerd/triggerd/internal/secret/seal"
+	command "github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/seal"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/text/cron"
+	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

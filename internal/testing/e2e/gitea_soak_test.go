@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	triggerd "github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/secret/seal"
+	triggerd "github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"

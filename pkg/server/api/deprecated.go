@@ -9,8 +9,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/compat/legacy"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/legacy"
 )
 
 // This file connects the API to package legacy, which serves clients of version 0.1.0.

@@ -15,7 +15,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/validation"
 
-	"github.com/triggerd/triggerd/internal/compat/legacy"
+	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 

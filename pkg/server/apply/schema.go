@@ -5,7 +5,7 @@ import (
 	"maps"
 	"reflect"
 
-	"github.com/triggerd/triggerd/internal/compat/legacy"
+	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/pkg/server/config"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/validation"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/triggerd/triggerd/internal/compat/legacy"
+	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/config"

@@ -8,7 +8,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/secret/seal"
+	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"

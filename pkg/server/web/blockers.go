@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/wording"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/text/cron"
+	"github.com/triggerd/triggerd/internal/cron"
 )
 
 // Forms of schedules that people can read.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/client"
+	"github.com/triggerd/triggerd/internal/service/client"
 )
 
 // A session is an API token in a cookie that scripts can't read. So there is one way to find

@@ -6,8 +6,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/client"
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )

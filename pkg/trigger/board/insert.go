@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
-	"github.com/triggerd/triggerd/internal/base/loop"
+	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/loop"
-	"github.com/triggerd/triggerd/internal/service/maintenance"
+	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/maintenance"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )

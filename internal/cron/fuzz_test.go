@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/text/cron"
+	"github.com/triggerd/triggerd/internal/cron"
 )
 
 // Whatever the text, the zone and the time: the next time is later, and it is also the next one after

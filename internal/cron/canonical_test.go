@@ -10,7 +10,7 @@ import (
 	robfig "github.com/robfig/cron/v3"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/text/cron"
+	"github.com/triggerd/triggerd/internal/cron"
 )
 
 func TestCanonical(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/testing/random"
-	"github.com/triggerd/triggerd/internal/text/cron"
 )
 
 func parse(t *testing.T, text, zone string) *cron.Schedule {

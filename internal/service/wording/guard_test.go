@@ -17,16 +17,16 @@ import (
 
 // foreignText lists the files that may match on prose, because it is not triggerd's.
 var foreignText = []string{
-	"internal/provider/githubapi/client.go",  // GitHub
-	"internal/provider/githubapi/graphql.go", // GitHub
-	"pkg/server/github/writeback/posts.go",   // GitHub
-	"internal/provider/linear/client.go",     // the types of Linear's errors
-	"internal/provider/report.go",            // the marker in comments on trackers, which is a format
-	"internal/text/yamlinput/yamlinput.go",   // the YAML parser
-	"pkg/trigger/match/when.go",              // the CEL compiler
-	"pkg/launch/failure.go",                  // crypto/tls
-	"pkg/server/config/messages.go",          // huma
-	"pkg/tracker/typed.go",                   // what mail programs add to a reply
+	"internal/githubapi/client.go",         // GitHub
+	"internal/githubapi/graphql.go",        // GitHub
+	"pkg/server/github/writeback/posts.go", // GitHub
+	"internal/provider/linear/client.go",   // the types of Linear's errors
+	"internal/provider/report.go",          // the marker in comments on trackers, which is a format
+	"internal/text/yamlinput/yamlinput.go", // the YAML parser
+	"pkg/trigger/match/when.go",            // the CEL compiler
+	"pkg/launch/failure.go",                // crypto/tls
+	"pkg/server/config/messages.go",        // huma
+	"pkg/tracker/typed.go",                 // what mail programs add to a reply
 }
 
 var (
@@ -79,8 +79,8 @@ func TestNoCodeMatchesOnMessages(t *testing.T) {
 	files := token.NewFileSet()
 	var found []string
 	for _, root := range []string{"cmd", "pkg", "internal"} {
-		require.NoError(t, filepath.WalkDir("../../"+root, func(path string, d fs.DirEntry, err error) error {
-			name := strings.TrimPrefix(filepath.ToSlash(path), "../../")
+		require.NoError(t, filepath.WalkDir("../../../"+root, func(path string, d fs.DirEntry, err error) error {
+			name := strings.TrimPrefix(filepath.ToSlash(path), "../../../")
 			switch {
 			case err != nil:
 				return err
