@@ -5,6 +5,7 @@
 package api
 
 import (
+	"cmp"
 	"net/http"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/admit"
 	"github.com/triggerd/triggerd/internal/provider/connection"
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -200,4 +202,13 @@ func mark(o *huma.Operation, key string, value any) {
 		o.Metadata = make(map[string]any)
 	}
 	o.Metadata[key] = value
+}
+
+// traced is the middleware that traces calls of the API.
+func (a *API) traced(ctx huma.Context, next func(huma.Context)) {
+	r, _ := humago.Unwrap(ctx)
+	op := ctx.Operation()
+	inner, end := httpcall.Trace(r.WithContext(ctx.Context()), a.Tracer, ctx.Method(), op.Path)
+	defer func() { end(cmp.Or(ctx.Status(), http.StatusOK)) }()
+	next(huma.WithContext(ctx, inner))
 }
