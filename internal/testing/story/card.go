@@ -111,11 +111,10 @@ func (s *Story) columns(t *testing.T) map[string]string {
 	return names
 }
 
-// AwaitColumn waits until the card is in the column with this name.
+// AwaitColumn waits until the card is in the column with this name, which a poll may still have to create.
 func (s *Story) AwaitColumn(t *testing.T, c *Card, column string) {
 	t.Helper()
-	names := s.columns(t)
-	s.Await(t, c.Name+" to be in "+column, func() bool { return names[s.Read(t, c).Column] == column })
+	s.Await(t, c.Name+" to be in "+column, func() bool { return s.columns(t)[s.Read(t, c).Column] == column })
 }
 
 // Events returns the card's events, oldest first.
