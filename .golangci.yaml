@@ -275,6 +275,9 @@ linters:
       - path: internal/testing/servertest/store\.go
         text: exported method # each is one of trigger.Store, which says what it does
       - path: internal/testing/enginetest/
+        linters: [revive]
+        text: exported method # the scenarios of Bundle, and methods of trigger.Store
+      - path: internal/testing/enginetest/
         linters: [tparallel] # the runner calls t.Parallel
 
 formatters:

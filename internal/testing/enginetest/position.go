@@ -84,7 +84,7 @@ func (b *Bundle) TestPosition_CrashWhileRoomIsMade(t *testing.T) {
 				return nil
 			}
 			if writes++; writes > die {
-				b.Faults.Dead = true
+				b.Dead = true
 				return ErrCut
 			}
 			return nil
@@ -103,5 +103,5 @@ func (b *Bundle) TestPosition_CrashWhileRoomIsMade(t *testing.T) {
 func (b *Bundle) revive() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.cut, b.Faults.Dead = nil, false
+	b.cut, b.Dead = nil, false
 }

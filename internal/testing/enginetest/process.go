@@ -38,7 +38,7 @@ func (b *Bundle) spawn(t *testing.T, later time.Duration) *process {
 	p := &process{Bundle: newBundle(t, b.Real), log: new(bytes.Buffer), died: make(chan struct{}), ended: make(chan trigger.State, 10_000)}
 	p.Launches = b.Launches
 	p.Pass(later)
-	p.worker = p.Bundle.Worker(func(_ *Bundle, w *engine.EffectWorker) {
+	p.worker = p.Worker(func(_ *Bundle, w *engine.EffectWorker) {
 		w.Outbox = parked{p.Faults, p.ended}
 		w.Logger = zerolog.New(zerolog.SyncWriter(p.log))
 		w.Grace = time.Millisecond
