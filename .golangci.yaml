@@ -277,8 +277,8 @@ linters:
       - path: internal/testing/enginetest/
         linters: [revive]
         text: exported method # the scenarios of Bundle, and methods of trigger.Store
-      - path: internal/testing/enginetest/
-        linters: [tparallel] # the runner calls t.Parallel
+      - path: internal/testing/enginetest/|pkg/trigger/ops/fsck_test\.go
+        linters: [tparallel] # the harness calls t.Parallel
 
 formatters:
   enable: [gofumpt, gci]

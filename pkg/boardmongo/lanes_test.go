@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/event"
@@ -21,8 +20,7 @@ func TestLaneMarksAreSentInBoundedCommands(t *testing.T) {
 	var sizes []int
 	store := bare(t, testdb.Name(t), &event.CommandMonitor{Started: func(_ context.Context, e *event.CommandStartedEvent) {
 		if e.CommandName == "update" {
-			statements, err := e.Command.Lookup("updates").Array().Values()
-			assert.NoError(t, err)
+			statements, _ := e.Command.Lookup("updates").Array().Values() // an error shows as a wrong size
 			sizes = append(sizes, len(statements))
 		}
 	}})

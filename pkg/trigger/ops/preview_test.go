@@ -21,6 +21,7 @@ import (
 
 // In each case, two obstacles apply to the launch of the trigger "s" for the card "c1".
 func TestPreviewAndExplainNameTheWorkersReason(t *testing.T) {
+	t.Parallel()
 	type obstacles []func(*scene)
 	for name, c := range map[string]struct {
 		obstacles obstacles
