@@ -239,12 +239,6 @@ func attributeAction(e *tracker.BoardEvent, row *trigger.Effect, card *tracker.C
 	rows.InheritAuthor(e, row, card)
 }
 
-// promotion renders what a subscription with the mode promote writes to the card.
-func (v *Evaluator) promotion(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (trigger.Promotion, error) {
-	args, err := v.args(row, s, card)
-	return trigger.Promotion{Args: args, ToColumn: s.ToColumn}, err
-}
-
 // promote assigns the bot and its arguments to the row's card, and moves the card if the
 // promotion has a column, with one write. It changes nothing if the card has the
 // bot already, or if this row or the row of a later event has promoted it: people may

@@ -76,7 +76,7 @@ func (w *EffectWorker) round(run *workerRun) (more bool, err error) {
 		return false, err
 	}
 	w.noneDue.Store(len(lanes) == 0)
-	w.meter.rounds.Add(1)
+	w.stats.rounds.Add(1)
 	// A lane that seems paused may have been resumed: read the pauses again. If it is
 	// resumed after that, the resume marks it anew, and rescheduling it has no effect.
 	pauses, now := run.pauses.Load(), w.Clock.Now()
@@ -276,7 +276,7 @@ func (w *EffectWorker) reclaim(run *workerRun, lane trigger.Lane) (bool, error) 
 	}
 	w.stats.reclaimed.Add(1)
 	if row.State.Parked() {
-		w.meter.endings.AddRow(row)
+		w.stats.endings.AddRow(row)
 		w.waker().Outranked(run.loop, row)
 		w.waker().Next(run.loop, *row)
 		w.waker().Progress(run.loop, row)

@@ -164,8 +164,7 @@ func (c *claimView) Bots() trigger.Table[trigger.Bot]                   { return
 // readOnce caches the results of Get, for a table of one tenant.
 type readOnce[T any] struct {
 	trigger.Table[T]
-	mu   sync.Mutex
-	read map[string]*cached[T]
+	read cache.Map[string, *cached[T]]
 }
 
 // cached is a value that is read at most once. value is nil until then.
@@ -175,15 +174,7 @@ type cached[T any] struct {
 }
 
 func (r *readOnce[T]) entry(id string) *cached[T] {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.read == nil {
-		r.read = make(map[string]*cached[T])
-	}
-	if r.read[id] == nil {
-		r.read[id] = &cached[T]{}
-	}
-	return r.read[id]
+	return r.read.GetOrCreate(id, recentMax, func() *cached[T] { return &cached[T]{} })
 }
 
 // Get returns the cached value, or reads it. Errors are not cached. Callers must not change

@@ -20,7 +20,6 @@ const (
 	// claimSearches is how often the rows of a failed claim are searched for. Its write may become
 	// visible only some time after the database responds again.
 	claimSearches = 4
-	claimedPage   = 1000
 )
 
 // cleanUp calls try in the background until it reports success or the worker stops. A clean-up usually
@@ -78,29 +77,22 @@ func (w *EffectWorker) releaseClaim(run *workerRun, lane rows.Lane, claimID stri
 
 // claimedBy returns the rows that a claim holds.
 func (w *EffectWorker) claimedBy(ctx context.Context, tenantID, claimID string) ([]trigger.Effect, error) {
-	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateClaimed}, Limit: claimedPage}.Select(trigger.ViewStatus)
+	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateClaimed}}.Select(trigger.ViewStatus)
 	var ids []string
-	for {
-		page, err := w.Outbox.EffectList(ctx, q)
+	for row, err := range rows.Each(ctx, w.Outbox, q) {
 		if err != nil {
 			return nil, err
 		}
-		for i := range page {
-			if page[i].ClaimID == claimID {
-				ids = append(ids, page[i].ID)
-			}
+		if row.ClaimID == claimID {
+			ids = append(ids, row.ID)
 		}
-		if len(page) < claimedPage {
-			break
-		}
-		q.AfterID = page[len(page)-1].ID
 	}
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	rows, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: ids})
+	found, err := w.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: ids})
 	// Another worker may have taken a row over between the two reads.
-	return slices.DeleteFunc(rows, func(row trigger.Effect) bool { return row.ClaimID != claimID || row.State != trigger.StateClaimed }), err
+	return slices.DeleteFunc(found, func(row trigger.Effect) bool { return row.ClaimID != claimID || row.State != trigger.StateClaimed }), err
 }
 
 // waker wakes the rows that wait for one that the worker has changed.

@@ -52,7 +52,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head, onRead func()) (Dr
 	tenantID := head.TenantID
 	wrap := func(err error) error { return fmt.Errorf("drain %s: %w", tenantID, err) }
 	size := int64(cmp.Or(t.Batch, TailBatchDefault))
-	single := t.isSingle(tenantID)
+	single, _ := t.single.Get(tenantID)
 	if single {
 		size = 1
 	}
@@ -118,7 +118,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head, onRead func()) (Dr
 	if err != nil {
 		return Drained{}, fmt.Errorf("advance cursor %s from %d to %d: %w", tenantID, head.Cursor, to, err)
 	}
-	t.setSingle(tenantID, false)
+	t.single.Delete(tenantID)
 	t.storm.commit(tenantID, batch.storm, to, batch.subs)
 	if moved {
 		t.handover.moved(tenantID, to, read)
@@ -291,27 +291,18 @@ func (t *Tail) closeHoles(ctx context.Context, tenantID string, after, upTo int6
 	if err := t.Log.EventFillVoids(ctx, tenantID, missing); err != nil {
 		return err
 	}
+	// A tenant's holes are closed in order, so it is enough to remember the highest one.
+	var logged int64
+	t.closed.Update(tenantID, tenantsMax, func(highest int64) int64 {
+		logged = highest
+		return max(highest, missing[len(missing)-1])
+	})
 	for _, seq := range missing {
-		if !t.firstClosed(tenantID, seq) {
-			continue // logged before, and the void was not readable yet
+		if seq <= logged {
+			continue // the void was not readable yet
 		}
 		t.meter.holes.Add(1)
 		t.Logger.Warn().Str("tenant", tenantID).Int64("seq", seq).Msg("tail: closed a hole: no event arrived for this seq")
 	}
 	return nil
-}
-
-// firstClosed reports whether this tail closes the hole for the first time. A tenant's
-// holes are closed in order, so it is enough to remember the highest one.
-func (t *Tail) firstClosed(tenantID string, seq int64) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if seq <= t.closed[tenantID] {
-		return false
-	}
-	if t.closed == nil {
-		t.closed = make(map[string]int64)
-	}
-	t.closed[tenantID] = seq
-	return true
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -104,10 +105,16 @@ func New(p Params) *Engine {
 		Board: cards, Outbox: s, Config: s, Tail: tail, Logger: log,
 		Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, Reports: p.Reports,
 	}
+	settled := func(row trigger.Effect, settle trigger.Settle) {
+		streams.WakeRow(row.TenantID, row.ID)
+		if p.Settled != nil {
+			p.Settled(row, settle)
+		}
+	}
 	*worker = EffectWorker{
 		Outbox: s, Lanes: s, Pauses: s.Pauses(), Clock: s, Epochs: s, Logger: log, Name: p.Name, Evaluator: evaluator, Runs: botRuns,
 		Slots: t.Slots, Lease: t.Lease, AttemptDeadline: t.AttemptDeadline, RetryBase: t.RetryBase, RetryCap: t.RetryCap,
-		Poll: t.Poll, Grace: t.Grace, StoreTimeout: t.StoreTimeout, Meters: p.Meters, Settled: e.settled(p.Settled), Parked: wakeAnnouncer,
+		Poll: t.Poll, Grace: t.Grace, StoreTimeout: t.StoreTimeout, Meters: p.Meters, Settled: settled, Parked: wakeAnnouncer,
 	}
 	*e = Engine{
 		Board: cards, Tail: tail, Worker: worker, Members: members, Runs: botRuns, Streams: streams,
@@ -122,16 +129,6 @@ func New(p Params) *Engine {
 		Clock:     maintenance.NewClockWatch(s, log),
 	}
 	return e
-}
-
-// settled returns what the worker calls with each settle: then, if set, and the streams.
-func (e *Engine) settled(then func(row trigger.Effect, s trigger.Settle)) func(row trigger.Effect, s trigger.Settle) {
-	return func(row trigger.Effect, s trigger.Settle) {
-		e.Streams.WakeRow(row.TenantID, row.ID)
-		if then != nil {
-			then(row, s)
-		}
-	}
 }
 
 // part is a part of the engine that runs from Start to Stop.
@@ -160,9 +157,8 @@ func (e *Engine) Start(ctx context.Context) error {
 // and returns when nothing runs any more (W10, clean stop). It may be called any
 // number of times.
 func (e *Engine) Stop() {
-	parts := e.parts()
-	for i := len(parts) - 1; i >= 0; i-- {
-		parts[i].Stop()
+	for _, p := range slices.Backward(e.parts()) {
+		p.Stop()
 	}
 }
 

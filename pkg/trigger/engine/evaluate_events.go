@@ -7,8 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/rs/zerolog"
-
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -29,16 +27,6 @@ type matchedBatch struct {
 	storm *tenantStorm
 	// leaveApplied says that on_leave was applied to the rows that existed before the batch.
 	leaveApplied bool
-}
-
-// logPoison logs each poison event. It is called after the cursor has moved past
-// them, so that each is logged once.
-func (j matchedBatch) logPoison(log zerolog.Logger) {
-	for i := range j.poison {
-		row := &j.poison[i]
-		log.Error().Str("tenant", row.TenantID).Int64("seq", row.EventSeq).Str("effect", row.ID).
-			Str("error", row.Errors[0].Message).Msg("tail: poison event, stored as a failed effect")
-	}
 }
 
 // matchBatch normalizes and matches the events of a batch. It stops before an event
@@ -206,8 +194,10 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 			t.poison(out, e, &evaluationError{s.ID, err})
 			return
 		}
-		if err == nil {
-			t.screenEarly(&row, m.Matcher)
+		if err == nil && t.Worker != nil {
+			screenEarly(&row, s, m.Matcher, func(string) *trigger.Bot {
+				return t.Worker.bots.of(context.Background(), t.Worker.Evaluator, rows.LaneOf(&row))
+			})
 		}
 		if hook != nil && hook.Writes.Tells() && row.Job().ForBot() {
 			row.HookID = hook.ID

@@ -102,17 +102,12 @@ type Evaluator struct {
 // root returns the evaluator that has what all claims share.
 func (v *Evaluator) root() *Evaluator { return cmp.Or(v.parent, v) }
 
-// matcher returns the compiled subscription.
+// matcher returns the compiled subscription; for nil, an empty one.
 func (v *Evaluator) matcher(s *trigger.Subscription) *match.Matcher {
-	return v.root().matchers.Of(s)
-}
-
-// matcherOrNone is matcher for a subscription that may have been deleted.
-func (v *Evaluator) matcherOrNone(sub *trigger.Subscription) *match.Matcher {
-	if sub == nil {
+	if s == nil {
 		return match.Stored(&trigger.Subscription{})
 	}
-	return v.matcher(sub)
+	return v.root().matchers.Of(s)
 }
 
 // bot returns the compiled expressions of a bot.
@@ -198,7 +193,7 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	case row.Event.TenantID != row.TenantID:
 		return permanent("the effect and its event belong to different tenants")
 	}
-	c := &candidate{v: v, row: row, sub: sub, m: v.matcherOrNone(sub)}
+	c := &candidate{v: v, row: row, sub: sub, m: v.matcher(sub)}
 	obstacle, checkErr := c.firstObstacle(ctx)
 	if c.acceptedText != nil && !onlyNotifies(row, c.bot) {
 		if c.card, err = c.acceptedText.record(ctx, c.card); err != nil {
@@ -219,25 +214,43 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 func (v *Evaluator) perform(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) Evaluation {
 	switch {
 	case row.ConsumeMarked:
-		return v.launchByPlan(ctx, row, sub, bot)
+		return v.followPlan(ctx, row, sub, bot, row.Plan)
 	case len(WantedLabels(row)) > 0:
 		return v.consume(ctx, row, sub, bot, card)
-	case row.Job().IsAction():
-		return v.act(ctx, row, sub)
-	case sub.Mode == trigger.ModePromote:
-		p, err := v.promotion(row, sub, card)
-		if err != nil {
-			return Evaluation{Err: err}
-		}
-		return v.promote(ctx, row, bot, p)
-	case row.Rendered != "":
+	case row.Rendered != "" && !row.Job().IsAction() && sub.Mode != trigger.ModePromote:
 		return v.launch(ctx, row, bot, row.Rendered)
 	}
-	body, err := v.renderLaunch(ctx, row, sub, bot, card)
+	plan, err := v.newPlan(ctx, row, sub, bot, card)
 	if err != nil {
 		return Evaluation{Err: err}
 	}
-	return v.launch(ctx, row, bot, body)
+	return v.followPlan(ctx, row, sub, bot, &plan)
+}
+
+// newPlan returns what the row will do: promote the card, or launch the bot with a body.
+func (v *Evaluator) newPlan(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.LaunchPlan, error) {
+	if row.Job().IsAction() {
+		return trigger.LaunchPlan{}, nil
+	}
+	if sub.Mode == trigger.ModePromote {
+		args, err := v.args(row, sub, card)
+		return trigger.LaunchPlan{BotID: bot.ID, Promote: &trigger.Promotion{Args: args, ToColumn: sub.ToColumn}}, err
+	}
+	body, err := v.renderLaunch(ctx, row, sub, bot, card)
+	return trigger.LaunchPlan{BotID: bot.ID, Body: body}, err
+}
+
+// followPlan carries out a plan. A row that has consumed its labels follows its stored one (W7, one-shot labels).
+func (v *Evaluator) followPlan(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, plan *trigger.LaunchPlan) Evaluation {
+	switch {
+	case plan == nil:
+		return Evaluation{Err: fmt.Errorf("effect %s has consumed its label but has no plan", row.ID)}
+	case row.Job().IsAction():
+		return v.act(ctx, row, sub)
+	case plan.Promote != nil:
+		return v.promote(ctx, row, bot, *plan.Promote)
+	}
+	return v.launch(ctx, row, bot, plan.Body)
 }
 
 // applyObstacle postpones, holds or ends a row that has failed a check.

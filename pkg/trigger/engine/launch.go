@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
@@ -222,7 +223,7 @@ func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (wait 
 			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
 			defer cancel()
 		}
-		n, err := v.countLaunches(ctx, row.TenantID, now, len(calls), calls[len(calls)-1].In)
+		n, err := v.countLaunches(ctx, row.TenantID, day, len(calls), calls[len(calls)-1].In)
 		for i, c := range calls {
 			c.Out = i < n
 			c.Err = err // a repetition could count the launches twice
@@ -243,18 +244,17 @@ func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (wait 
 }
 
 // countLaunches adds up to n launches to a tenant's day, as far as the limit allows, and returns how many.
-// Concurrent launches share one call, so that they don't conflict with each other.
-func (v *Evaluator) countLaunches(ctx context.Context, tenantID string, now time.Time, n, limit int) (int, error) {
-	day := now.Format(time.DateOnly)
+// Concurrent launches share one call, so that they don't conflict with each other. An n of -1 subtracts one.
+func (v *Evaluator) countLaunches(ctx context.Context, tenantID, day string, n, limit int) (int, error) {
 	for range retry.Attempts(ctx) {
 		u, err := v.Config.Usage().Get(ctx, tenantID, day)
 		if errors.Is(err, tracker.ErrNotFound) {
-			u, err = &trigger.Usage{TenantID: tenantID, Day: day, At: now}, nil
+			u, err = &trigger.Usage{TenantID: tenantID, Day: day, At: v.Board.Clock.Now()}, nil
 		}
 		if err != nil {
 			return 0, err
 		}
-		if u.Launches >= limit {
+		if u.Launches >= limit || u.Launches+n < 0 { // the day may be past its retention
 			return 0, nil
 		}
 		added := min(n, limit-u.Launches)
@@ -275,27 +275,9 @@ func (v *Evaluator) uncountForDay(ctx context.Context, row *trigger.Effect) {
 		return
 	}
 	row.CountedOn = ""
-	if err := v.uncountLaunch(ctx, row.TenantID, day); err != nil {
+	if _, err := v.countLaunches(ctx, row.TenantID, day, -1, math.MaxInt); err != nil {
 		v.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: a launch that the bot did not accept still counts towards the daily limit")
 	}
-}
-
-// uncountLaunch subtracts a launch from a tenant's day.
-func (v *Evaluator) uncountLaunch(ctx context.Context, tenantID, day string) error {
-	for range retry.Attempts(ctx) {
-		u, err := v.Config.Usage().Get(ctx, tenantID, day)
-		if errors.Is(err, tracker.ErrNotFound) { // the day is past its retention
-			return nil
-		}
-		if err != nil || u.Launches == 0 {
-			return err
-		}
-		u.Launches, u.Revision = u.Launches-1, u.Revision+1
-		if err := v.Config.Usage().Save(ctx, u); !errors.Is(err, tracker.ErrConflict) {
-			return err
-		}
-	}
-	return tracker.ErrConflict
 }
 
 // conversation returns the conversation for a launch. The card's comments are included only for a

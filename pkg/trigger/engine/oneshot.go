@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -137,21 +136,7 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 	if err := v.markConsumed(ctx, row); err != nil {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
-	return v.launchByPlan(ctx, row, sub, bot)
-}
-
-// newPlan returns what the row will do once its labels are used: promote the card, or
-// launch the bot with a body.
-func (v *Evaluator) newPlan(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) (trigger.LaunchPlan, error) {
-	if row.Job().IsAction() {
-		return trigger.LaunchPlan{}, nil
-	}
-	if sub.Mode == trigger.ModePromote {
-		p, err := v.promotion(row, sub, card)
-		return trigger.LaunchPlan{BotID: bot.ID, Promote: &p}, err
-	}
-	body, err := v.renderLaunch(ctx, row, sub, bot, card)
-	return trigger.LaunchPlan{BotID: bot.ID, Body: body}, err
+	return v.followPlan(ctx, row, sub, bot, row.Plan)
 }
 
 // consumeFrom records the row's use of its labels, and removes them from the card. It skips labels that
@@ -175,17 +160,4 @@ func consumeFrom(card *tracker.Card, row *trigger.Effect, bot *trigger.Bot) *tra
 		attribute(event, row, tracker.Actor{Kind: tracker.ActorBot, ID: bot.ID, Name: bot.Name()})
 	}
 	return event
-}
-
-// launchByPlan launches a row that has consumed its labels, from its stored plan (W7, one-shot labels).
-func (v *Evaluator) launchByPlan(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot) Evaluation {
-	switch {
-	case row.Plan == nil:
-		return Evaluation{Err: fmt.Errorf("effect %s has consumed its label but has no plan", row.ID)}
-	case row.Job().IsAction():
-		return v.act(ctx, row, sub)
-	case row.Plan.Promote != nil:
-		return v.promote(ctx, row, bot, *row.Plan.Promote)
-	}
-	return v.launch(ctx, row, bot, row.Plan.Body)
 }

@@ -35,16 +35,6 @@ func screenEarly(row *trigger.Effect, sub *trigger.Subscription, m *match.Matche
 	}
 }
 
-// screenEarly is the function of that name, with the bots that the worker has cached.
-func (t *Tail) screenEarly(row *trigger.Effect, m *match.Matcher) {
-	if t.Worker == nil {
-		return
-	}
-	screenEarly(row, m.Subscription(), m, func(string) *trigger.Bot {
-		return t.Worker.bots.of(context.Background(), t.Worker.Evaluator, rows.LaneOf(row))
-	})
-}
-
 // replacedWhileHeld reports whether a person has released the row from a hold for an outsider after
 // its subscription had fired again for the card, as when a maintainer sets the label again. Comments
 // and other events that don't change the card are each a request of their own.

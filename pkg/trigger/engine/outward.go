@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -55,15 +56,7 @@ func writesChange(hook *trigger.Hook, e *trigger.Event) bool {
 }
 
 func sameLabels(b, a *tracker.Snapshot) bool {
-	if len(b.Labels) != len(a.Labels) {
-		return false
-	}
-	for _, l := range a.Labels {
-		if !b.HasLabel(l) {
-			return false
-		}
-	}
-	return true
+	return len(b.Labels) == len(a.Labels) && !slices.ContainsFunc(a.Labels, func(l string) bool { return !b.HasLabel(l) })
 }
 
 // writeOutward carries out a row that writes to where its card comes from.

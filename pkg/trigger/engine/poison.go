@@ -74,7 +74,7 @@ func (t *Tail) countFailure(ctx context.Context, head *trigger.Head) (poisoned b
 // It makes the tenant's next batches one event long, to find an event whose rows the
 // store never accepts. Such an event becomes poison after too many failures.
 func (t *Tail) writeFailed(ctx context.Context, head *trigger.Head, events []trigger.Event, single bool, cause error) error {
-	t.setSingle(head.TenantID, true)
+	t.single.Put(head.TenantID, true, tenantsMax)
 	if !single || len(events) != 1 {
 		return cause
 	}
@@ -92,26 +92,6 @@ func (t *Tail) writeFailed(ctx context.Context, head *trigger.Head, events []tri
 	}
 	t.countBatch(&out)
 	return cause
-}
-
-// isSingle reports whether the tenant's events are drained one at a time.
-func (t *Tail) isSingle(tenant string) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.single[tenant]
-}
-
-func (t *Tail) setSingle(tenant string, single bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !single {
-		delete(t.single, tenant)
-		return
-	}
-	if t.single == nil {
-		t.single = make(map[string]bool)
-	}
-	t.single[tenant] = true
 }
 
 // eventSize returns the size of an event as JSON, in bytes. In a row it takes about as

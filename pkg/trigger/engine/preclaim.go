@@ -131,7 +131,7 @@ func (p *preclaim) begin(refs []trigger.EffectRef, k *known) {
 			}
 		}
 		p.worker.stats.claimed.Add(int64(len(ours)))
-		p.worker.meter.preclaimed.Add(int64(len(ours)))
+		p.worker.stats.preclaimed.Add(int64(len(ours)))
 		p.worker.executeClaim(p.run, l.reserved, ours, p.claimedAt, k.withBot(l.bot))
 	}
 }

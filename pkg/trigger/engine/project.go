@@ -161,7 +161,7 @@ func (m *mirrorWrite) create(ctx context.Context) (*tracker.Card, *tracker.Board
 		BoardID: m.projection.ToBoardID, ColumnID: column, Title: m.row.Event.After.Title,
 		MirrorOf: &tracker.Mirror{BoardID: m.projection.FromBoardID, CardID: m.row.CardID},
 	}
-	m.newTextCheck(m.row, m.matcherOrNone(nil), m.source).passOn(card)
+	m.newTextCheck(m.row, m.matcher(nil), m.source).passOn(card)
 	event := m.event(tracker.KindCreated, "", column, seq)
 	event.Cause = cause.Then(m.projection.ID, m.row.CardID)
 	return card, event, nil

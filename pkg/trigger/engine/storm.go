@@ -5,14 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"math"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -40,8 +39,7 @@ func minuteOf(row *trigger.Effect) int64 { return row.Event.At.Unix() / 60 }
 // only how many there were. It reads the matches as soon as those events could have
 // exceeded a limit. The zero value is ready.
 type storms struct {
-	mu      sync.Mutex
-	tenants map[string]*tenantStorm
+	tenants cache.Map[string, *tenantStorm]
 }
 
 // tenantStorm holds the matches of one tenant. After commit it is never changed.
@@ -60,10 +58,8 @@ type stormCount struct {
 
 // at returns a copy of the tenant's matches, for a batch after the cursor.
 func (s *storms) at(tenantID string, cursor int64) *tenantStorm {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	next := &tenantStorm{upTo: cursor, counts: make(map[string]stormCount)}
-	have := s.tenants[tenantID]
+	have, _ := s.tenants.Get(tenantID)
 	if have == nil || have.upTo > cursor { // unknown, or a new tenant with the same id
 		return next
 	}
@@ -78,16 +74,11 @@ func (s *storms) at(tenantID string, cursor int64) *tenantStorm {
 func (s *storms) commit(tenantID string, t *tenantStorm, upTo int64, subs map[string]*activeSubscription) {
 	maps.DeleteFunc(t.counts, func(id string, _ stormCount) bool { return subs[id] == nil })
 	t.upTo = upTo
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.tenants == nil {
-		s.tenants = make(map[string]*tenantStorm)
-	}
 	if len(t.counts) == 0 {
-		delete(s.tenants, tenantID)
+		s.tenants.Delete(tenantID)
 		return
 	}
-	s.tenants[tenantID] = t
+	s.tenants.Put(tenantID, t, tenantsMax)
 }
 
 // Storms counts the subscriptions that this tail's storm guard paused.
@@ -161,9 +152,9 @@ func isScreenedComment(s *trigger.Subscription, e *trigger.Event) bool {
 
 // count counts the rows. It returns the index and the minute of the first row above the
 // limit, or -1 if there is none.
-func (g *guarding) count(ctx context.Context, s *trigger.Subscription, rows []*trigger.Effect) (at int, minute int64, err error) {
+func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches []*trigger.Effect) (at int, minute int64, err error) {
 	var fresh stormCount
-	for _, row := range rows {
+	for _, row := range matches {
 		if counts(s, row) {
 			fresh.add(row)
 		}
@@ -177,11 +168,15 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, rows []*t
 	if c.needsStore(fresh, perMinute(s)) {
 		low := slices.Min(slices.Collect(maps.Keys(fresh.units)))
 		c = stormCount{from: from, floor: low}
-		for row, err := range g.earlier(ctx, s.ID, time.Unix(low*60, 0)) {
+		earlier := trigger.EffectQuery{
+			TenantID: g.tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: s.ID}, Newest: true, AfterID: trigger.EventID(g.tenantID, g.cursor+1),
+		}.Select(trigger.ViewSummary)
+		for row, err := range rows.Each(ctx, g.Outbox, earlier) {
 			if err != nil {
 				return 0, 0, err
 			}
-			if row.EventSeq <= from {
+			logged := row.Event.LoggedAt
+			if row.EventSeq <= from || !logged.IsZero() && logged.Before(time.Unix(low*60, 0).Add(-stormLate)) {
 				break
 			}
 			if counts(s, row) && minuteOf(row) >= low {
@@ -189,7 +184,7 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, rows []*t
 			}
 		}
 	}
-	for i, row := range rows {
+	for i, row := range matches {
 		if !counts(s, row) {
 			continue
 		}
@@ -203,41 +198,9 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, rows []*t
 	return -1, 0, nil
 }
 
-// Earlier rows are read in pages, up to an event that entered the log longer than
-// stormLate before the time in question: events are logged nearly in the order of their
-// seqs, and not before they happen.
-const (
-	stormPage = 500
-	stormLate = time.Minute
-)
-
-// earlier returns the subscription's rows up to the cursor, newest event first. It has all
-// whose events happened at a time or later, and some others.
-func (g *guarding) earlier(ctx context.Context, subscriptionID string, since time.Time) iter.Seq2[*trigger.Effect, error] {
-	q := trigger.EffectQuery{
-		TenantID: g.tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: subscriptionID}, Newest: true, AfterID: trigger.EventID(g.tenantID, g.cursor+1),
-		Limit: stormPage,
-	}.Select(trigger.ViewSummary)
-	return func(yield func(*trigger.Effect, error) bool) {
-		for {
-			rows, err := g.Outbox.EffectList(ctx, q)
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-			for i := range rows {
-				logged := rows[i].Event.LoggedAt
-				if !logged.IsZero() && logged.Before(since.Add(-stormLate)) || !yield(&rows[i], nil) {
-					return
-				}
-			}
-			if len(rows) < stormPage {
-				return
-			}
-			q.AfterID = rows[stormPage-1].ID
-		}
-	}
-}
+// stormLate is how far the search for earlier rows goes beyond the minute in question. Events are logged
+// nearly in the order of their seqs, and not before they happen.
+const stormLate = time.Minute
 
 // needsStore reports whether the matches have to be read from the store: the remembered
 // minutes don't go back far enough, or the unseen events could make the fresh matches

@@ -72,21 +72,14 @@ type subscriptionCache struct {
 	tenants cache.Map[string, *compiledSet]
 }
 
-type subscriptionReader interface {
-	SubscriptionRefs(ctx context.Context, tenantID string) ([]trigger.SubscriptionRef, error)
-	Subscriptions() trigger.Table[trigger.Subscription]
-}
-
 // tailConfig is the configuration that the tail matches events against. Projections are
 // not cached but read for each batch: a tenant has few, and they are small.
 type tailConfig interface {
-	subscriptionReader
+	SubscriptionRefs(ctx context.Context, tenantID string) ([]trigger.SubscriptionRef, error)
+	Subscriptions() trigger.Table[trigger.Subscription]
 	Projections() trigger.Table[trigger.Projection]
 	Hooks() trigger.Table[trigger.Hook]
 }
-
-// compiledMax bounds the tenants whose subscriptions a tail keeps compiled.
-const compiledMax = 10_000
 
 // readSinglyMax is the most subscriptions that are read one by one. If more have changed,
 // all of the tenant's are read with one command.
@@ -95,13 +88,14 @@ const readSinglyMax = 5
 // load returns the tenant's enabled subscriptions as they are now (T7, new subscriptions).
 // It always reads their ids and revisions, and then only the subscriptions that have
 // changed.
-func (c *subscriptionCache) load(ctx context.Context, store subscriptionReader, tenantID string) (*compiledSet, error) {
+func (c *subscriptionCache) load(ctx context.Context, store tailConfig, tenantID string) (*compiledSet, error) {
 	refs, err := store.SubscriptionRefs(ctx, tenantID)
 	if err != nil {
 		return nil, err
 	}
 	have, _ := c.tenants.Get(tenantID)
-	if have != nil && have.isCurrent(refs) {
+	changed := func(ref trigger.SubscriptionRef) bool { return !have.has(ref) }
+	if have != nil && len(refs) == len(have.subs) && !slices.ContainsFunc(refs, changed) {
 		return have, nil
 	}
 	next := make(map[string]*activeSubscription, len(refs))
@@ -126,13 +120,13 @@ func (c *subscriptionCache) load(ctx context.Context, store subscriptionReader, 
 	if len(next) == 0 {
 		c.tenants.Delete(tenantID)
 	} else {
-		c.tenants.Put(tenantID, set, compiledMax)
+		c.tenants.Put(tenantID, set, tenantsMax)
 	}
 	return set, nil
 }
 
 // readSubscriptions reads subscriptions by id. It leaves out deleted ones.
-func readSubscriptions(ctx context.Context, store subscriptionReader, tenantID string, ids []string) (out []*trigger.Subscription, err error) {
+func readSubscriptions(ctx context.Context, store tailConfig, tenantID string, ids []string) (out []*trigger.Subscription, err error) {
 	if len(ids) > readSinglyMax {
 		all, err := store.Subscriptions().List(ctx, tenantID)
 		if err != nil {
@@ -162,17 +156,4 @@ func readSubscriptions(ctx context.Context, store subscriptionReader, tenantID s
 func (c *compiledSet) has(ref trigger.SubscriptionRef) bool {
 	m := c.subs[ref.ID]
 	return m != nil && m.Subscription().Revision == ref.Revision && m.Subscription().UpdatedAt.Equal(ref.UpdatedAt)
-}
-
-// isCurrent reports whether the set holds exactly the subscriptions of the refs.
-func (c *compiledSet) isCurrent(refs []trigger.SubscriptionRef) bool {
-	if len(refs) != len(c.subs) {
-		return false
-	}
-	for _, ref := range refs {
-		if !c.has(ref) {
-			return false
-		}
-	}
-	return true
 }

@@ -29,6 +29,8 @@ const (
 	stepInMax       = 8
 	tenantsPerRound = 100
 	deferTenant     = 2 * time.Second
+	// tenantsMax bounds the tenants in each of the tail's caches.
+	tenantsMax = 10_000
 	// skipUnknownFor is how long a replica skips a tenant that needs a feature of a
 	// newer version.
 	skipUnknownFor = time.Minute
@@ -91,13 +93,13 @@ type Tail struct {
 	service startstop.Service
 	wake    loop.Nudge
 	mu      sync.Mutex
-	woken   map[string]bool      // tenants to drain in the next round
-	busy    map[string]bool      // tenants that are being drained
-	single  map[string]bool      // tenants to drain one event at a time (writeFailed)
-	skipped map[string]time.Time // tenants left to other replicas, and until when
+	woken   map[string]bool         // tenants to drain in the next round
+	busy    map[string]bool         // tenants that are being drained
+	single  cache.Map[string, bool] // tenants to drain one event at a time (writeFailed)
+	skipped map[string]time.Time    // tenants left to other replicas, and until when
 	cache   subscriptionCache
-	warned  cache.Seen       // warnings that are logged once
-	closed  map[string]int64 // the highest hole that was closed, by tenant
+	warned  cache.Seen               // warnings that are logged once
+	closed  cache.Map[string, int64] // the highest hole that was closed, by tenant
 	meter   tailMeter
 	// handover has the events of this replica's relay. busyUntil is the end of frequent polls.
 	handover  handover

@@ -70,7 +70,6 @@ type EffectWorker struct {
 	bots     botWatch
 	pulls    rows.Signals // sent when there may be launches to fetch
 	stats    workerStats
-	meter    workerMeter
 
 	rounds   int               // rounds so far
 	servedIn map[rows.Lane]int // the latest round that served a lane, of busy lanes
@@ -125,7 +124,11 @@ type WorkerStats struct {
 	Settled, Late, Refused int64
 }
 
-type workerStats struct{ claimed, reclaimed, settled, late, refused atomic.Int64 }
+type workerStats struct {
+	claimed, reclaimed, settled, late, refused atomic.Int64
+	rounds, preclaimed                         atomic.Int64
+	endings                                    rows.Counter
+}
 
 // Stats returns the counts. It may be called at any time.
 func (w *EffectWorker) Stats() WorkerStats {
@@ -258,12 +261,6 @@ func observe(o Observer, v float64) {
 	}
 }
 
-// workerMeter counts what WorkerStats does not.
-type workerMeter struct {
-	rounds, preclaimed atomic.Int64
-	endings            rows.Counter
-}
-
 // WorkerGauges is a worker's current load.
 type WorkerGauges struct {
 	Busy, Free int // slots
@@ -282,15 +279,15 @@ func (w *EffectWorker) Gauges() WorkerGauges {
 }
 
 // Rounds counts how often the worker has read the due lanes.
-func (w *EffectWorker) Rounds() int64 { return w.meter.rounds.Load() }
+func (w *EffectWorker) Rounds() int64 { return w.stats.rounds.Load() }
 
 // Preclaimed counts the rows that were inserted as claimed by this worker. WorkerStats
 // counts them as claimed, too.
-func (w *EffectWorker) Preclaimed() int64 { return w.meter.preclaimed.Load() }
+func (w *EffectWorker) Preclaimed() int64 { return w.stats.preclaimed.Load() }
 
 // Ended counts how this worker's attempts ended. It includes rows that the worker parked
 // without an attempt.
-func (w *EffectWorker) Ended() map[Ending]int64 { return w.meter.endings.Counts() }
+func (w *EffectWorker) Ended() map[Ending]int64 { return w.stats.endings.Counts() }
 
 // measureClaim records the size and the duration of a claim.
 func (w *EffectWorker) measureClaim(rows int, began time.Time) {
@@ -310,7 +307,7 @@ func (w *EffectWorker) measureStart(row *trigger.Effect) {
 // counted the end of the row's run.
 func (w *EffectWorker) measureEnd(row *trigger.Effect, s *trigger.Settle, heard bool) {
 	if !heard {
-		w.meter.endings.AddSettle(row.Kind, s)
+		w.stats.endings.AddSettle(row.Kind, s)
 	}
 	acted := s.Heard != nil || s.Outcome.Launched() || s.Outcome == trigger.OutcomeProjected
 	if acted && untouched(row) && !row.Event.At.IsZero() {
@@ -349,7 +346,11 @@ func (t *Tail) Ended() map[Ending]int64 { return t.meter.endings.Counts() }
 // countBatch counts a batch and logs its poison events. Call it after this tail has moved
 // the cursor past the batch, so that each batch counts once.
 func (t *Tail) countBatch(j *matchedBatch) {
-	j.logPoison(t.Logger)
+	for i := range j.poison {
+		row := &j.poison[i]
+		t.Logger.Error().Str("tenant", row.TenantID).Int64("seq", row.EventSeq).Str("effect", row.ID).
+			Str("error", row.Errors[0].Message).Msg("tail: poison event, stored as a failed effect")
+	}
 	t.meter.drained.Add(int64(j.n))
 	t.meter.rows.Add(int64(len(j.rows)))
 	t.meter.poison.Add(int64(len(j.poison)))

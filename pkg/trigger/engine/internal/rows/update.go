@@ -110,19 +110,38 @@ func UpdateEach(ctx context.Context, outbox trigger.EffectOutbox, q trigger.Effe
 	return fmt.Errorf("rows keep changing: %w", tracker.ErrConflict)
 }
 
+// Each yields the rows of a query, which it reads in pages as far as they are needed. It ends after an error.
+func Each(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery) iter.Seq2[*trigger.Effect, error] {
+	return func(yield func(*trigger.Effect, error) bool) {
+		for q.Limit = PageSize; ; {
+			page, err := outbox.EffectList(ctx, q)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for i := range page {
+				if !yield(&page[i], nil) {
+					return
+				}
+			}
+			if len(page) < PageSize {
+				return
+			}
+			q.AfterID = page[PageSize-1].ID
+		}
+	}
+}
+
 // ByCard reads all rows of a query, oldest first.
 func ByCard(ctx context.Context, outbox trigger.EffectOutbox, q trigger.EffectQuery) (map[string][]trigger.Effect, error) {
 	byCard := make(map[string][]trigger.Effect)
-	for q.Limit = PageSize; ; {
-		rows, err := outbox.EffectList(ctx, q)
-		for i := range rows {
-			byCard[rows[i].CardID] = append(byCard[rows[i].CardID], rows[i])
-			q.AfterID = rows[i].ID
+	for row, err := range Each(ctx, outbox, q) {
+		if err != nil {
+			return nil, err
 		}
-		if err != nil || len(rows) < PageSize {
-			return byCard, err
-		}
+		byCard[row.CardID] = append(byCard[row.CardID], *row)
 	}
+	return byCard, nil
 }
 
 // Groups collects rows that change alike, so that each group takes one write. The zero value is ready.

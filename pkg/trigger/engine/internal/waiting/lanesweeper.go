@@ -52,20 +52,6 @@ func NewLaneSweeper(s trigger.Store, m *maintenance.Membership, r *Releaser) *La
 // lane, because its bot has no free slot, need not check it all the time.
 const markAgain = time.Minute
 
-// markedRecently reports whether the lane was marked for the same row not long ago. If not, it remembers the
-// mark.
-func (s *LaneSweeper) markedRecently(m trigger.LaneMark) bool {
-	now := time.Now()
-	if at, ok := s.marked[m]; ok && now.Sub(at) < markAgain {
-		return true
-	}
-	if s.marked == nil {
-		s.marked = make(map[trigger.LaneMark]time.Time)
-	}
-	s.marked[m] = now
-	return false
-}
-
 // Sweep releases held rows whose pause is over, and marks each lane that is due
 // later than its first row. It may be called at any time.
 func (s *LaneSweeper) Sweep(ctx context.Context) error {
@@ -94,13 +80,19 @@ func (s *LaneSweeper) mark(ctx context.Context) error {
 		return pauses.Covers(rows.Lane{TenantID: m.TenantID, Name: m.Lane}, now)
 	})
 	maps.DeleteFunc(s.marked, func(_ trigger.LaneMark, at time.Time) bool { return time.Since(at) >= markAgain })
-	marks = slices.DeleteFunc(marks, s.markedRecently)
+	marks = slices.DeleteFunc(marks, func(m trigger.LaneMark) bool { return !s.marked[m].IsZero() })
 	if len(marks) == 0 {
 		return nil
 	}
 	if err := rows.MarkLanes(ctx, s.Lanes, marks...); err != nil {
 		clear(s.marked) // the next round marks them
 		return err
+	}
+	if s.marked == nil {
+		s.marked = make(map[trigger.LaneMark]time.Time)
+	}
+	for _, m := range marks {
+		s.marked[m] = time.Now()
 	}
 	if s.WakeWorker != nil {
 		s.WakeWorker()
