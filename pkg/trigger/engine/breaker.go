@@ -72,7 +72,7 @@ func (ev *Evaluation) runStart() trigger.Report {
 	if ev.Said == nil || ev.Said.State == "" && !ev.Bot.KnowsRuns() {
 		return trigger.Report{State: trigger.RunSucceeded}
 	}
-	if ev.Bot.Reports && ev.Said.State == trigger.RunFailed { // it counts when hearEnd reports it
+	if ev.Bot.Reports && ev.Said.State == trigger.RunFailed { // it counts when reportRunEnd reports it
 		return trigger.Report{State: trigger.RunGoing}
 	}
 	return *ev.Said

@@ -194,7 +194,7 @@ func (r *readOnce[T]) Get(ctx context.Context, tenantID, id string) (*T, error) 
 }
 
 const (
-	// recentFor is how long a worker believes what it read.
+	// recentFor is how long a worker caches a bot or a tenant.
 	recentFor = 2 * time.Second
 	// recentMax bounds how many values are remembered.
 	recentMax = 10_000
@@ -236,7 +236,7 @@ func (w *botWatch) of(ctx context.Context, v *Evaluator, lane rows.Lane) *trigge
 	return bot
 }
 
-// lookUp is of that also reports whether this call has read the bot.
+// lookUp is like of, and also reports whether this call has read the bot.
 func (w *botWatch) lookUp(ctx context.Context, v *Evaluator, lane rows.Lane) (bot *trigger.Bot, fresh bool) {
 	id, ok := trigger.BotOf(lane.Name)
 	if !ok {

@@ -94,32 +94,3 @@ func (w *EffectWorker) claimedBy(ctx context.Context, tenantID, claimID string) 
 	// Another worker may have taken a row over between the two reads.
 	return slices.DeleteFunc(found, func(row trigger.Effect) bool { return row.ClaimID != claimID || row.State != trigger.StateClaimed }), err
 }
-
-// waker wakes the rows that wait for one that the worker has changed.
-func (w *EffectWorker) waker() rows.Waker {
-	return rows.Waker{
-		Outbox: w.Outbox, Lanes: w.Lanes, Config: w.Evaluator.Config, Clock: w.Clock, Logger: &w.Logger, Part: "worker",
-		WakeWorker: w.Wake, Retry: workerPort{w}.Retry,
-	}
-}
-
-// workerPort implements runs.Worker without adding methods to the worker's public API.
-type workerPort struct{ w *EffectWorker }
-
-func (p workerPort) Running() context.Context {
-	if run := p.w.running.Load(); run != nil {
-		return run.loop
-	}
-	return nil
-}
-
-func (p workerPort) RecordRun(lane rows.Lane, report trigger.Report) bool {
-	return p.w.recordRun(lane, report)
-}
-
-func (p workerPort) Retry(try func(context.Context) error) {
-	if run := p.w.running.Load(); run != nil && run.enter() {
-		defer run.leave()
-		p.w.cleanUp(run, func(ctx context.Context) bool { return try(ctx) == nil })
-	}
-}

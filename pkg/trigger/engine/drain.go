@@ -210,7 +210,7 @@ func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effec
 	}
 	refs, err = t.Outbox.EffectMaterialize(ctx, tenantID, rows)
 	if err != nil && claimed != nil {
-		// The rows may have been inserted although the answer was lost. The second call
+		// The rows may have been inserted although the response was lost. The second call
 		// then finds them, and they need not wait for the end of their lease.
 		refs, err = t.Outbox.EffectMaterialize(ctx, tenantID, rows)
 	}
@@ -232,7 +232,7 @@ const (
 
 // hole handles a seq after the cursor that is missing in the log (T3, holes).
 //
-// First it notes on the head when the hole was found, so that any replica can go on with
+// First it notes on the head when the hole was found, so that any replica can continue with
 // it. Most events come within milliseconds, so the tail looks again after holeLook, and then
 // each time after twice as long. If events are still missing after the wait, it fills all
 // holes up to the highest seq that was allocated when the wait began with voids: empty

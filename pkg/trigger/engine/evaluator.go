@@ -137,7 +137,7 @@ func (v *Evaluator) forClaim(rows []trigger.Effect) *Evaluator {
 }
 
 // card returns the row's card, or nil if its event has none. The caller must not change it. A card
-// that was made again under the same id is another one (E4, deleted cards).
+// that was recreated under the same id is another one (E4, deleted cards).
 func (v *Evaluator) card(ctx context.Context, row *trigger.Effect) (*tracker.Card, error) {
 	if row.CardID == "" {
 		return nil, nil

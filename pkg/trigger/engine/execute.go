@@ -71,14 +71,14 @@ func (w *EffectWorker) execute(run *workerRun, a attempt) {
 	case a.bot != nil:
 		// Whoever fetches launches does not wait for the result. While the store fails, that can
 		// take minutes.
-		w.inflight.Go(func() { w.end(run, a, ev, release, log) })
+		w.inflight.Go(func() { w.settle(run, a, ev, release, log) })
 	default:
-		w.end(run, a, ev, release, log)
+		w.settle(run, a, ev, release, log)
 	}
 }
 
-// end settles the row of an attempt.
-func (w *EffectWorker) end(run *workerRun, a attempt, ev Evaluation, release func(), log zerolog.Logger) {
+// settle stores the result of an attempt.
+func (w *EffectWorker) settle(run *workerRun, a attempt, ev Evaluation, release func(), log zerolog.Logger) {
 	row := &a.row
 	ev.Bot = cmp.Or(ev.Bot, a.bot)
 	if errors.Is(ev.Err, trigger.ErrFenceLost) {
@@ -92,7 +92,7 @@ func (w *EffectWorker) end(run *workerRun, a attempt, ev Evaluation, release fun
 	w.settles <- struct{}{}
 	defer func() { <-w.settles }()
 	release()
-	heard := w.hearEnd(context.WithoutCancel(run.attempts), row, &ev, log)
+	heard := w.reportRunEnd(context.WithoutCancel(run.attempts), row, &ev, log)
 	// The settle may take longer than the attempt's deadline, and than its lease. It still
 	// applies if no other worker has taken over the row, or if the row went to reconcile
 	// (W2, fencing; W8, unsafe bots).
@@ -116,9 +116,9 @@ func (w *EffectWorker) end(run *workerRun, a attempt, ev Evaluation, release fun
 	}
 }
 
-// hearEnd reports the end of a run that the bot told in its answer to the launch, and returns whether
+// reportRunEnd applies the end of a run from the response to its launch, and reports whether
 // there was one. The settle would not store it if the run had begun with a report before.
-func (w *EffectWorker) hearEnd(ctx context.Context, row *trigger.Effect, ev *Evaluation, log zerolog.Logger) bool {
+func (w *EffectWorker) reportRunEnd(ctx context.Context, row *trigger.Effect, ev *Evaluation, log zerolog.Logger) bool {
 	if w.Runs == nil || ev.Said == nil {
 		return false
 	}
@@ -196,7 +196,7 @@ func mayHaveBegun(row *trigger.Effect, ev Evaluation, s *trigger.Settle) bool {
 	return s.To == trigger.StateReconcile || row.Lost > 0 || ev.Err != nil && !ev.Uncounted && (!errors.As(ev.Err, &le) || !le.Definite)
 }
 
-// settleSlot says whether the row keeps its slot (W13, limits): while its run goes on, and for a
+// settleSlot says whether the row keeps its slot (W13, limits): while its run lasts, and for a
 // while if the bot may have started.
 func settleSlot(row *trigger.Effect, ev Evaluation, s *trigger.Settle) {
 	until := row.DoubtUntil
@@ -205,7 +205,7 @@ func settleSlot(row *trigger.Effect, ev Evaluation, s *trigger.Settle) {
 		if ev.Bot != nil {
 			spec = ev.Bot.BotSpec
 		}
-		if ev.Err != nil || until.IsZero() { // what sent nothing renews no doubt
+		if ev.Err != nil || until.IsZero() { // an attempt that sent nothing does not extend it
 			until = s.At.Add(spec.SilentFor())
 		}
 	}
@@ -218,11 +218,11 @@ func settleSlot(row *trigger.Effect, ev Evaluation, s *trigger.Settle) {
 	}
 }
 
-// slotPatience is how long a launch without a clear answer is tried again while others wait for its slot.
+// slotPatience is how long a launch without a clear response is retried while others wait for its slot.
 const slotPatience = 10 * time.Minute
 
-// yieldSlot puts the next attempt of a launch off until its slot is free, if others wait for that (W13,
-// limits). Each attempt without a clear answer may have started the bot, and keeps the slot for longer.
+// yieldSlot postpones the next attempt of a launch until its slot is free, if others wait for that (W13,
+// limits). Each attempt without a clear response may have started the bot, and keeps the slot for longer.
 // So a launch that always times out would hold up the others for as long as it is tried.
 func (w *EffectWorker) yieldSlot(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, s *trigger.Settle) {
 	if bot == nil || s.Error == nil || s.To != trigger.StatePending || !s.NotBefore.Before(s.DoubtUntil) || s.At.Sub(s.FailingSince) < slotPatience {
@@ -282,6 +282,15 @@ func (w *EffectWorker) settleFailure(row *trigger.Effect, ev Evaluation, s *trig
 	default:
 		s.To, s.NotBefore = trigger.StatePending, s.At.Add(max(wait, min(le.RetryAfter, retryAfterMax)))
 	}
+}
+
+// downtimeSinceFailure returns how much downtime the row has had since its latest failure.
+func (w *EffectWorker) downtimeSinceFailure(row *trigger.Effect) time.Duration {
+	run, n := w.running.Load(), len(row.Errors)
+	if run == nil || run.pauses.Load() == nil || n == 0 {
+		return 0
+	}
+	return run.pauses.Load().DowntimeSince(rows.LaneOf(row), row.Errors[n-1].At, w.Clock.Now())
 }
 
 // afterSettle logs an applied settle, and wakes the rows and loops that waited for it. They
@@ -364,13 +373,4 @@ func (l *lender) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.L
 func (l *lender) Write(ctx context.Context, row, launch *trigger.Effect) (trigger.Outcome, time.Duration, error) {
 	defer l.pool.Lend(l.lane, 0, l.onWait)()
 	return l.base.Outward.Write(ctx, row, launch)
-}
-
-// downtimeSinceFailure returns how much downtime the row has had since its latest failure.
-func (w *EffectWorker) downtimeSinceFailure(row *trigger.Effect) time.Duration {
-	run, n := w.running.Load(), len(row.Errors)
-	if run == nil || run.pauses.Load() == nil || n == 0 {
-		return 0
-	}
-	return run.pauses.Load().DowntimeSince(rows.LaneOf(row), row.Errors[n-1].At, w.Clock.Now())
 }

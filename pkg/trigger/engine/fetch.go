@@ -27,7 +27,7 @@ const (
 
 // Fetch asks for launches of a bot whose instances fetch them (BotPull).
 type Fetch struct {
-	// ID identifies the fetch. If it is sent again, because its answer was lost, it gets the same
+	// ID identifies the fetch. If it is sent again, because its response was lost, it gets the same
 	// launches.
 	ID string
 	// Instance is the name of who asks.
@@ -56,7 +56,7 @@ func (w *EffectWorker) Fetch(ctx context.Context, bot *trigger.Bot, f Fetch) ([]
 	if _, routes := w.Outbox.(trigger.QueueIndex); !routes && len(f.For) > 0 {
 		return nil, tracker.Fieldf("for", "needs a store that implements trigger.QueueIndex")
 	}
-	instance, err := w.meet(context.WithoutCancel(ctx), bot, f) // ctx limits the waiting alone
+	instance, err := w.registerInstance(context.WithoutCancel(ctx), bot, f) // ctx limits the waiting alone
 	if err != nil || f.Busy {
 		return nil, err
 	}
@@ -96,8 +96,8 @@ func (w *EffectWorker) disconnect(ctx context.Context, i *trigger.Instance) {
 	_ = w.Evaluator.Config.Instances().Save(ctx, i) // otherwise it counts as away after a while
 }
 
-// meet notes that an instance is there, and what it keeps.
-func (w *EffectWorker) meet(ctx context.Context, bot *trigger.Bot, f Fetch) (*trigger.Instance, error) {
+// registerInstance records that an instance has fetched, and the cards that it keeps.
+func (w *EffectWorker) registerInstance(ctx context.Context, bot *trigger.Bot, f Fetch) (*trigger.Instance, error) {
 	instances := w.Evaluator.Config.Instances()
 	for range retry.Attempts(ctx) {
 		i := &trigger.Instance{TenantID: bot.TenantID, BotID: bot.ID, Name: f.Instance}
@@ -142,7 +142,7 @@ func (w *EffectWorker) makeRoom(ctx context.Context, bot *trigger.Bot) error {
 }
 
 // fetch claims what is there now. repeated is set if the same fetch may have claimed rows before,
-// whose answer was lost. It stays set until fetch has looked for them, which it can't right after a failover.
+// whose response was lost. It stays set until fetch has looked for them, which it can't right after a failover.
 func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, repeated *bool) ([]Fetched, error) {
 	lane := trigger.Lane{TenantID: bot.TenantID, Lane: trigger.LaneBot(bot.ID)}
 	key := rows.Lane{TenantID: lane.TenantID, Name: lane.Lane}
@@ -173,7 +173,7 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	var claimed []trigger.Effect
 	// Of a fetch that is not repeated, what is claimed has had its attempt, whose result is being saved.
 	for i := range holders {
-		if h := &holders[i]; *repeated && h.State == trigger.StateClaimed && h.ClaimID == p.ClaimID { // the answer was lost
+		if h := &holders[i]; *repeated && h.State == trigger.StateClaimed && h.ClaimID == p.ClaimID { // the response was lost
 			row, err := w.Outbox.EffectGet(ctx, bot.TenantID, h.ID)
 			if err != nil {
 				return nil, err

@@ -6,11 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/batch"
-	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -167,6 +164,17 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 	return string(out), nil
 }
 
+// conversation returns the conversation for a launch. The card's comments are included only for a
+// bot that takes part in it: one that may read them, has asked, or is launched by a comment.
+func (v *Evaluator) conversation(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, card *tracker.Card) (trigger.Conversation, error) {
+	takesPart := bot.Allows(trigger.RightRead) || len(row.Answers()) > 0 || row.Event.Comment != nil
+	if card == nil || card.CommentCount == 0 || !takesPart {
+		return trigger.NewConversation(row, nil), nil
+	}
+	comments, err := v.Board.Comments(ctx, card)
+	return trigger.NewConversation(row, comments), rows.Lookup(err)
+}
+
 // authorOf returns the author of a card's text, or an outsider who has edited it; nil for a card that was
 // written on the board. If the tracker can't be asked, the trust that it has reported applies.
 func (v *Evaluator) authorOf(ctx context.Context, card *tracker.Card) *trigger.Author {
@@ -186,107 +194,4 @@ func (v *Evaluator) authorOf(ctx context.Context, card *tracker.Card) *trigger.A
 // lack a key if their tail gives none, or if they are from 0.1.0, which does send empty vars.
 func (v *Evaluator) sharedWithOldVersion(row *trigger.Effect) bool {
 	return row.Key == "" && v.Tail != nil && v.Tail.keyed != nil && format1.UUID(row.SubscriptionID) == ""
-}
-
-// A launch beyond its tenant's limit is retried after a tenth of its age, within these bounds, because the
-// limit may have been raised.
-const (
-	dayWaitMin = time.Minute
-	dayWaitMax = 10 * time.Minute
-)
-
-// tenant returns a briefly cached tenant; an empty one if it does not exist.
-func (v *Evaluator) tenant(ctx context.Context, id string) (*trigger.Tenant, error) {
-	return v.root().tenants.get(id, func() (*trigger.Tenant, error) {
-		t, err := v.Config.Tenants().Get(ctx, "", id)
-		if errors.Is(err, tracker.ErrNotFound) {
-			return &trigger.Tenant{}, nil
-		}
-		return t, err
-	})
-}
-
-// countForDay counts a launch that is about to be sent among those of its tenant's day (W13, limits).
-// It writes nothing if the tenant has no limit, or if the launch was counted on that day before. If the
-// day's launches are used up, it returns how long the row has to wait.
-func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (wait time.Duration, err error) {
-	now := v.Board.Clock.Now()
-	day := now.Format(time.DateOnly)
-	tenant, err := v.tenant(ctx, row.TenantID)
-	if err != nil || tenant.LaunchesPerDay == 0 || row.CountedOn == day {
-		return 0, err
-	}
-	counted, err := v.root().usage.Do(ctx, row.TenantID+"/"+day, row.TenantID, tenant.LaunchesPerDay, func(ctx context.Context, calls []*batch.Call[int, bool]) error {
-		if len(calls) > 1 {
-			// A slow write that is canceled may still count the launches, and no other tenant waits for it.
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
-			defer cancel()
-		}
-		n, err := v.countLaunches(ctx, row.TenantID, day, len(calls), calls[len(calls)-1].In)
-		for i, c := range calls {
-			c.Out = i < n
-			c.Err = err // a repetition could count the launches twice
-		}
-		return nil
-	})
-	if err != nil {
-		return 0, err
-	}
-	if !counted {
-		tomorrow := now.Truncate(24 * time.Hour).Add(24 * time.Hour)
-		return min(tomorrow.Sub(now), max(dayWaitMin, now.Sub(row.CreatedAt)/10), dayWaitMax), nil
-	}
-	// If this replica dies before the row is written, the launch counts twice, which is better
-	// than not at all.
-	row.CountedOn = day
-	return 0, v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep(day))
-}
-
-// countLaunches adds up to n launches to a tenant's day, as far as the limit allows, and returns how many.
-// Concurrent launches share one call, so that they don't conflict with each other. An n of -1 subtracts one.
-func (v *Evaluator) countLaunches(ctx context.Context, tenantID, day string, n, limit int) (int, error) {
-	for range retry.Attempts(ctx) {
-		u, err := v.Config.Usage().Get(ctx, tenantID, day)
-		if errors.Is(err, tracker.ErrNotFound) {
-			u, err = &trigger.Usage{TenantID: tenantID, Day: day, At: v.Board.Clock.Now()}, nil
-		}
-		if err != nil {
-			return 0, err
-		}
-		if u.Launches >= limit || u.Launches+n < 0 { // the day may be past its retention
-			return 0, nil
-		}
-		added := min(n, limit-u.Launches)
-		u.Launches += added
-		u.Revision++
-		if err := v.Config.Usage().Save(ctx, u); !errors.Is(err, tracker.ErrConflict) {
-			return added, err
-		}
-	}
-	return 0, tracker.ErrConflict
-}
-
-// uncountForDay reverts the count of a launch that the bot has certainly not accepted. After an error
-// the launch stays counted.
-func (v *Evaluator) uncountForDay(ctx context.Context, row *trigger.Effect) {
-	day := row.CountedOn
-	if day == "" || v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep("")) != nil {
-		return
-	}
-	row.CountedOn = ""
-	if _, err := v.countLaunches(ctx, row.TenantID, day, -1, math.MaxInt); err != nil {
-		v.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: a launch that the bot did not accept still counts towards the daily limit")
-	}
-}
-
-// conversation returns the conversation for a launch. The card's comments are included only for a
-// bot that takes part in it: one that may read them, has asked, or is launched by a comment.
-func (v *Evaluator) conversation(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, card *tracker.Card) (trigger.Conversation, error) {
-	takesPart := bot.Allows(trigger.RightRead) || len(row.Answers()) > 0 || row.Event.Comment != nil
-	if card == nil || card.CommentCount == 0 || !takesPart {
-		return trigger.NewConversation(row, nil), nil
-	}
-	comments, err := v.Board.Comments(ctx, card)
-	return trigger.NewConversation(row, comments), rows.Lookup(err)
 }

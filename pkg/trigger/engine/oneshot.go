@@ -80,6 +80,9 @@ func (v *Evaluator) markConsumed(ctx context.Context, row *trigger.Effect) error
 	return err
 }
 
+// errEdited says that the card's author edited it during an attempt.
+var errEdited = errors.New("the card was edited during the attempt")
+
 // consume consumes the row's labels and launches (W7, one-shot labels). The order of the
 // writes makes it safe to stop at any point:
 //

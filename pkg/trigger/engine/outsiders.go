@@ -119,9 +119,6 @@ func (v *Evaluator) isOutsider(ctx context.Context, tenantID string, a tracker.A
 	return trust == tracker.Outsider, nil
 }
 
-// errEdited says that the card's author edited it during an attempt.
-var errEdited = errors.New("the card was edited during the attempt")
-
 // rescreenMax is how many of a card's newest rows Rescreen looks at.
 const rescreenMax = 100
 

@@ -11,10 +11,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// Cards that come from GitHub have two kinds of rows that write there (docs/github.md). One is made
-// for each event that changed something here. The other one, the progress row, is made for each launch:
-// it posts there how the launch goes, until that ends. Both are in the lane of their hook, so that GitHub
-// never holds up launches.
+// Two kinds of rows write to a card's tracker. Each event that has changed the card here gets a write-back
+// row. Each launch gets a progress row, which posts its status until it ends. Both are in the lane of their
+// hook, so that a tracker never holds up launches.
 
 // comesFromOutside reports whether the event's card mirrors an issue.
 func comesFromOutside(e trigger.Event) bool { return e.After != nil && e.After.External != nil }

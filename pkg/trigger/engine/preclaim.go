@@ -35,7 +35,7 @@ type laneRows struct {
 
 // preclaim marks as many rows as claimed as it has room for; the result is nil if there is
 // no room. It also returns how many of the rows, from the first one on, the caller has to
-// insert now. After the insert, the caller calls begin with the store's answer, or cancel.
+// insert now. After the insert, the caller calls begin with the store's result, or cancel.
 func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect) (*preclaim, int) {
 	run := w.running.Load()
 	if run == nil || !run.enter() {
@@ -90,8 +90,8 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect) (*pr
 }
 
 // preclaimable returns the rows that may be inserted as claimed, by lane. It returns none
-// without recent knowledge of the pauses. Rows that write to GitHub are not among them: the
-// insert waits for room in each lane, so a slow GitHub would hold up launches.
+// without recent knowledge of the pauses. Rows that write to a tracker are not among them: the
+// insert waits for room in each lane, so a slow tracker would hold up launches.
 func preclaimable(fresh []trigger.Effect, now time.Time, pauses *rows.Pauses) (lanes []*laneRows) {
 	if pauses == nil || pauses.Stale(now) {
 		return nil
@@ -141,9 +141,9 @@ func (p *preclaim) holds(ref trigger.EffectRef) bool {
 	return slices.ContainsFunc(p.lanes, func(l *laneRows) bool { return l.claimID == ref.ClaimID })
 }
 
-// cancel gives up a preclaim whose insert failed. It releases the slots, and hands the
+// cancel ends a preclaim whose insert failed. It releases the slots, and hands the
 // rows back without counting an attempt (W10, clean stop): the store may have inserted
-// them although the answer was lost, and they would wait for the end of their lease.
+// them although the response was lost, and they would wait for the end of their lease.
 // After begin, cancel does nothing.
 func (p *preclaim) cancel() {
 	if p.ended {

@@ -238,6 +238,12 @@ func Projects(p *trigger.Projection, e *trigger.Event) bool {
 	return entersColumn(e)
 }
 
+// entersColumn reports whether the event's card may have entered a column. Only such events are projected.
+func entersColumn(e *trigger.Event) bool {
+	before := e.Before
+	return e.After != nil && (e.Kind == tracker.KindProjected || before == nil || e.CardRev == 1 || before.BoardID != e.After.BoardID || before.ColumnID != e.After.ColumnID)
+}
+
 // targetColumn returns the column of the mirror after the event. It returns false if the
 // projection does not apply to the event's card or column.
 func targetColumn(p *trigger.Projection, e *trigger.Event) (column string, ok bool) {
@@ -248,8 +254,7 @@ func targetColumn(p *trigger.Projection, e *trigger.Event) (column string, ok bo
 	return column, ok
 }
 
-// projectionRow makes the projection's row for an event. Loops are cut as in
-// NewRow.
+// projectionRow returns the projection's row for an event. Loops are cut as in rows.New.
 func projectionRow(p *trigger.Projection, e *trigger.Event, clock trigger.Clock) trigger.Effect {
 	now := clock.Now()
 	row := trigger.Effect{

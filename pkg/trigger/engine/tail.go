@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
 
@@ -59,7 +60,7 @@ const (
 // from its event and subscription, and inserting it again changes nothing (T1, no lost
 // matches). For the same reason any number of tails may drain one tenant concurrently. A
 // seq that stays missing is closed by a void after a while (T3, holes). An event that
-// can't be matched becomes a failed row, and the log goes on (T5, poison events).
+// can't be matched becomes a failed row, and the log continues (T5, poison events).
 type Tail struct {
 	Cards  tracker.CardStore
 	Log    trigger.EventLog
@@ -301,8 +302,8 @@ func (t *Tail) due(ctx context.Context) (tenants []string, n int, err error) {
 // overdue reports whether a tenant has waited too long for its preferred replica.
 func overdue(now, dirtySince time.Time) bool { return now.Sub(dirtySince) >= stepInAfter }
 
-// Serve drains one batch of a tenant and logs errors. After an error or a panic it puts
-// the tenant off for a while, so that other tenants are not delayed (T6, fair between
+// Serve drains one batch of a tenant and logs errors. After an error or a panic it defers
+// the tenant for a while, so that other tenants are not delayed (T6, fair between
 // tenants).
 func (t *Tail) Serve(ctx context.Context, tenant string) { t.serve(ctx, tenant, causeWoken) }
 
@@ -351,8 +352,8 @@ func (t *Tail) serve(ctx context.Context, tenant string, why drainCause) {
 	}
 }
 
-// backOff puts the tenant off for all replicas. If its head could not be read, it puts
-// the tenant off for this replica only.
+// backOff defers the tenant for all replicas. If its head could not be read, it defers
+// the tenant for this replica only.
 func (t *Tail) backOff(ctx context.Context, tenant string, head *trigger.Head, d time.Duration) {
 	if head == nil {
 		t.skip(tenant, d)
@@ -404,4 +405,45 @@ func (t *Tail) skippedTenants() map[string]bool {
 
 func (t *Tail) warnAborted(tenant string, err error) {
 	t.Logger.Warn().Err(err).Str("tenant", tenant).Msg("tail: batch aborted, cursor untouched")
+}
+
+// tailMeter counts what a tail has done.
+type tailMeter struct {
+	drained, rows, poison, holes atomic.Int64
+	endings                      rows.Counter
+}
+
+// Drained counts the events that this tail has moved cursors past.
+func (t *Tail) Drained() int64 { return t.meter.drained.Load() }
+
+// Rows counts the rows of the drained events.
+func (t *Tail) Rows() int64 { return t.meter.rows.Load() }
+
+// Poisoned counts the drained events that were poison (T5, poison events).
+func (t *Tail) Poisoned() int64 { return t.meter.poison.Load() }
+
+// HolesClosed counts the holes that this tail has closed (T3, holes).
+func (t *Tail) HolesClosed() int64 { return t.meter.holes.Load() }
+
+// Ended counts the rows of the drained events that were done, held or failed from the
+// start.
+func (t *Tail) Ended() map[Ending]int64 { return t.meter.endings.Counts() }
+
+// countBatch counts a batch and logs its poison events. Call it after this tail has moved
+// the cursor past the batch, so that each batch counts once.
+func (t *Tail) countBatch(b *matchedBatch) {
+	for i := range b.poison {
+		row := &b.poison[i]
+		t.Logger.Error().Str("tenant", row.TenantID).Int64("seq", row.EventSeq).Str("effect", row.ID).
+			Str("error", row.Errors[0].Message).Msg("tail: poison event, stored as a failed effect")
+	}
+	t.meter.drained.Add(int64(b.n))
+	t.meter.rows.Add(int64(len(b.rows)))
+	t.meter.poison.Add(int64(len(b.poison)))
+	for i := range b.rows {
+		switch row := &b.rows[i]; row.State {
+		case trigger.StateDone, trigger.StateFailed, trigger.StateHeld:
+			t.meter.endings.AddRow(row)
+		}
+	}
 }

@@ -4,22 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// Bounds of the time for which a pending row waits before it checks again whether it is its turn.
-const (
-	turnWaitMin = 20 * time.Millisecond
-	turnWaitMax = 5 * time.Second
-)
-
-func turnWait(row *trigger.Effect, now time.Time) time.Duration {
-	return min(max(now.Sub(row.CreatedAt)/4, turnWaitMin), turnWaitMax)
-}
+// This file executes the rows of `then`. internal/runs/then.go inserts them.
 
 // followThen marks a launch whose subscription has gained `then` since the launch was created.
 func (v *Evaluator) followThen(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) error {

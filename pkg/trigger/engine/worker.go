@@ -23,11 +23,10 @@ const retryAfterMax = 24 * time.Hour
 // EffectWorker executes rows. Each round it reads the due lanes, and for each one:
 //
 //  1. claims some of its rows, with a lease and a new claim id;
-//  2. evaluates each row: is the card still as the subscription asks, and what is
-//     to be launched, promoted or projected;
-//  3. settles the row: done, failed, to be reconciled, or pending for another try.
+//  2. has the Evaluator check and execute each row;
+//  3. settles the row: stores the result, or schedules a retry.
 //
-// Every write after the claim carries the claim id, and the store refuses it once
+// Every write after the claim carries the claim id, and the store rejects it once
 // another worker has taken the row over (W2, fencing). A row whose lease ran out is
 // reclaimed. If its bot may have been launched and can't be called twice, it goes to
 // reconcile instead (W8, unsafe bots). Any number of workers may run.
@@ -53,7 +52,7 @@ type EffectWorker struct {
 	Meters          WorkerMeters
 	// Settled, if set, is called with each applied settle.
 	Settled func(row trigger.Effect, s trigger.Settle)
-	// Runs, if set, gets the ends of runs that bots tell in their answers.
+	// Runs, if set, gets the ends of runs that bots report in their responses.
 	Runs *Runs
 	// Parked, if set, is called after a row was parked: failed, or to be reconciled.
 	Parked func()
@@ -115,7 +114,7 @@ func (r *workerRun) close() {
 	r.preclaims.Wait()
 }
 
-// WorkerStats counts what a worker did since it was made.
+// WorkerStats counts what a worker did since it was created.
 type WorkerStats struct {
 	// Claimed rows, and Reclaimed ones, whose lease had run out.
 	Claimed, Reclaimed int64
@@ -321,43 +320,31 @@ func untouched(e *trigger.Effect) bool {
 	return e.Generation == 0 && len(e.History) == 0 && e.DueAt.IsZero()
 }
 
-// tailMeter counts what a tail has done.
-type tailMeter struct {
-	drained, rows, poison, holes atomic.Int64
-	endings                      rows.Counter
+// waker wakes the rows that wait for one that the worker has changed.
+func (w *EffectWorker) waker() rows.Waker {
+	return rows.Waker{
+		Outbox: w.Outbox, Lanes: w.Lanes, Config: w.Evaluator.Config, Clock: w.Clock, Logger: &w.Logger, Part: "worker",
+		WakeWorker: w.Wake, Retry: workerPort{w}.Retry,
+	}
 }
 
-// Drained counts the events that this tail has moved cursors past.
-func (t *Tail) Drained() int64 { return t.meter.drained.Load() }
+// workerPort implements runs.Worker without adding methods to the worker's public API.
+type workerPort struct{ w *EffectWorker }
 
-// Rows counts the rows of the drained events.
-func (t *Tail) Rows() int64 { return t.meter.rows.Load() }
-
-// Poisoned counts the drained events that were poison (T5, poison events).
-func (t *Tail) Poisoned() int64 { return t.meter.poison.Load() }
-
-// HolesClosed counts the holes that this tail has closed (T3, holes).
-func (t *Tail) HolesClosed() int64 { return t.meter.holes.Load() }
-
-// Ended counts the rows of the drained events that were done, held or failed from the
-// start.
-func (t *Tail) Ended() map[Ending]int64 { return t.meter.endings.Counts() }
-
-// countBatch counts a batch and logs its poison events. Call it after this tail has moved
-// the cursor past the batch, so that each batch counts once.
-func (t *Tail) countBatch(j *matchedBatch) {
-	for i := range j.poison {
-		row := &j.poison[i]
-		t.Logger.Error().Str("tenant", row.TenantID).Int64("seq", row.EventSeq).Str("effect", row.ID).
-			Str("error", row.Errors[0].Message).Msg("tail: poison event, stored as a failed effect")
+func (p workerPort) Running() context.Context {
+	if run := p.w.running.Load(); run != nil {
+		return run.loop
 	}
-	t.meter.drained.Add(int64(j.n))
-	t.meter.rows.Add(int64(len(j.rows)))
-	t.meter.poison.Add(int64(len(j.poison)))
-	for i := range j.rows {
-		switch row := &j.rows[i]; row.State {
-		case trigger.StateDone, trigger.StateFailed, trigger.StateHeld:
-			t.meter.endings.AddRow(row)
-		}
+	return nil
+}
+
+func (p workerPort) RecordRun(lane rows.Lane, report trigger.Report) bool {
+	return p.w.recordRun(lane, report)
+}
+
+func (p workerPort) Retry(try func(context.Context) error) {
+	if run := p.w.running.Load(); run != nil && run.enter() {
+		defer run.leave()
+		p.w.cleanUp(run, func(ctx context.Context) bool { return try(ctx) == nil })
 	}
 }

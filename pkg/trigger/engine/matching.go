@@ -211,12 +211,6 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	})
 }
 
-// entersColumn reports whether the event's card may have entered a column. Only such events are projected.
-func entersColumn(e *trigger.Event) bool {
-	before := e.Before
-	return e.After != nil && (e.Kind == tracker.KindProjected || before == nil || e.CardRev == 1 || before.BoardID != e.After.BoardID || before.ColumnID != e.After.ColumnID)
-}
-
 // loadFired reads the disabled subscriptions that people run (KindSubscriptionRun). The others
 // are loaded already.
 func (t *Tail) loadFired(ctx context.Context, tenantID string, events []trigger.Event, targets *matchTargets) error {

@@ -1,0 +1,177 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// These limits count launches: max_per_card those of a card, and launches_per_day those of a tenant.
+
+// cardLimitFor is the period in which the launches for a card are counted.
+const cardLimitFor = 24 * time.Hour
+
+// cardLimitPage is how many of a card's newest rows are read first.
+const cardLimitPage = 25
+
+// cardLimitWait is how long a row waits for the screening of earlier ones before it counts them again.
+const cardLimitWait = time.Second
+
+// countForCard counts the earlier rows that have launched or still may, so that two replicas don't both
+// take the last launch. undecided means that the limit is reached only if unscreened rows launch. The row
+// must then wait for them: a hold would let outsiders' events block a trusted person's launch.
+func countForCard(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, sub *trigger.Subscription) (over, undecided bool, err error) {
+	most := sub.PerCard()
+	if most == 0 || row.CardID == "" || row.LaunchAnyway || byPerson(row) {
+		return false, false, nil
+	}
+	// Each revision of a card has one event, so an early one can't have many before it.
+	noChange := func(k tracker.Kind) bool { return trigger.SourceOf(k) != trigger.SourceBoard }
+	if row.Event.Source == trigger.SourceBoard && row.CardRev <= int64(most) && !slices.ContainsFunc(sub.On.Kinds, noChange) {
+		return false, false, nil
+	}
+	q := trigger.EffectQuery{
+		TenantID: row.TenantID, CardIDs: []string{row.CardID}, Newest: true, AfterID: row.ID, Limit: cardLimitPage,
+	}.Select(trigger.ViewStatus)
+	for launches, unscreened, read := 0, 0, 0; ; {
+		found, err := outbox.EffectList(ctx, q)
+		recent := false
+		for i := range found {
+			o := &found[i]
+			recent = row.CreatedAt.Sub(o.CreatedAt) < cardLimitFor
+			switch {
+			case o.SubscriptionID != row.SubscriptionID || o.Job() == trigger.JobThen || !recent || !countsForCard(o):
+			case isUnscreened(o):
+				unscreened++
+			default:
+				launches++
+			}
+			q.AfterID = o.ID
+		}
+		// Rows are created in the order of their ids, so those after an old one are old too.
+		if read += len(found); err != nil || launches >= most || !recent || len(found) < q.Limit || read >= rows.RecentMax {
+			return launches >= most, launches < most && launches+unscreened >= most, err
+		}
+		q.Limit = min(4*q.Limit, rows.RecentMax-read)
+	}
+}
+
+// isUnscreened reports whether a presumed outsider caused the row, and screening may still hold or ignore it.
+// A launch that has passed is in its bot's lane.
+func isUnscreened(e *trigger.Effect) bool {
+	_, passed := trigger.BotOf(e.Lane)
+	return !passed && !e.State.Over() && e.Event.Account.Presumed == tracker.Outsider
+}
+
+// countsForCard reports whether the row has launched, or may without a person's decision.
+func countsForCard(e *trigger.Effect) bool {
+	switch e.State {
+	case trigger.StateFailed:
+		return e.RunFailed()
+	case trigger.StateHeld:
+		return slices.Contains(trigger.PauseReasons(), e.Reason)
+	case trigger.StateDiscarded:
+		return false
+	}
+	return e.State != trigger.StateDone || e.Outcome.Launched() || e.Outcome.Applied()
+}
+
+// A launch beyond its tenant's limit is retried after a tenth of its age, within these bounds, because the
+// limit may have been raised.
+const (
+	dayWaitMin = time.Minute
+	dayWaitMax = 10 * time.Minute
+)
+
+// tenant returns a briefly cached tenant; an empty one if it does not exist.
+func (v *Evaluator) tenant(ctx context.Context, id string) (*trigger.Tenant, error) {
+	return v.root().tenants.get(id, func() (*trigger.Tenant, error) {
+		t, err := v.Config.Tenants().Get(ctx, "", id)
+		if errors.Is(err, tracker.ErrNotFound) {
+			return &trigger.Tenant{}, nil
+		}
+		return t, err
+	})
+}
+
+// countForDay counts a launch that is about to be sent among those of its tenant's day (W13, limits).
+// It writes nothing if the tenant has no limit, or if the launch was counted on that day before. If the
+// day's launches are used up, it returns how long the row has to wait.
+func (v *Evaluator) countForDay(ctx context.Context, row *trigger.Effect) (wait time.Duration, err error) {
+	now := v.Board.Clock.Now()
+	day := now.Format(time.DateOnly)
+	tenant, err := v.tenant(ctx, row.TenantID)
+	if err != nil || tenant.LaunchesPerDay == 0 || row.CountedOn == day {
+		return 0, err
+	}
+	counted, err := v.root().usage.Do(ctx, row.TenantID+"/"+day, row.TenantID, tenant.LaunchesPerDay, func(ctx context.Context, calls []*batch.Call[int, bool]) error {
+		if len(calls) > 1 {
+			// A slow write that is canceled may still count the launches, and no other tenant waits for it.
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
+			defer cancel()
+		}
+		n, err := v.countLaunches(ctx, row.TenantID, day, len(calls), calls[len(calls)-1].In)
+		for i, c := range calls {
+			c.Out = i < n
+			c.Err = err // a repetition could count the launches twice
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	if !counted {
+		tomorrow := now.Truncate(24 * time.Hour).Add(24 * time.Hour)
+		return min(tomorrow.Sub(now), max(dayWaitMin, now.Sub(row.CreatedAt)/10), dayWaitMax), nil
+	}
+	// If this replica dies before the row is written, the launch counts twice, which is better
+	// than not at all.
+	row.CountedOn = day
+	return 0, v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep(day))
+}
+
+// countLaunches adds up to n launches to a tenant's day, as far as the limit allows, and returns how many.
+// Concurrent launches share one call, so that they don't conflict with each other. An n of -1 subtracts one.
+func (v *Evaluator) countLaunches(ctx context.Context, tenantID, day string, n, limit int) (int, error) {
+	for range retry.Attempts(ctx) {
+		u, err := v.Config.Usage().Get(ctx, tenantID, day)
+		if errors.Is(err, tracker.ErrNotFound) {
+			u, err = &trigger.Usage{TenantID: tenantID, Day: day, At: v.Board.Clock.Now()}, nil
+		}
+		if err != nil {
+			return 0, err
+		}
+		if u.Launches >= limit || u.Launches+n < 0 { // the day may be past its retention
+			return 0, nil
+		}
+		added := min(n, limit-u.Launches)
+		u.Launches += added
+		u.Revision++
+		if err := v.Config.Usage().Save(ctx, u); !errors.Is(err, tracker.ErrConflict) {
+			return added, err
+		}
+	}
+	return 0, tracker.ErrConflict
+}
+
+// uncountForDay reverts the count of a launch that the bot has certainly not accepted. After an error
+// the launch stays counted.
+func (v *Evaluator) uncountForDay(ctx context.Context, row *trigger.Effect) {
+	day := row.CountedOn
+	if day == "" || v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.CountStep("")) != nil {
+		return
+	}
+	row.CountedOn = ""
+	if _, err := v.countLaunches(ctx, row.TenantID, day, -1, math.MaxInt); err != nil {
+		v.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: a launch that the bot did not accept still counts towards the daily limit")
+	}
+}
