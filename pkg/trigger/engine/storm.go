@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"math"
 	"slices"
@@ -166,10 +167,7 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches [
 	if c.needsStore(fresh, perMinute(s)) {
 		low := slices.Min(slices.Collect(maps.Keys(fresh.units)))
 		c = stormCount{from: from, floor: low}
-		earlier := trigger.EffectQuery{
-			TenantID: g.tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: s.ID}, Newest: true, AfterID: trigger.EventID(g.tenantID, g.cursor+1),
-		}.Select(trigger.ViewSummary)
-		for row, err := range rows.Each(ctx, g.Outbox, earlier) {
+		for row, err := range g.earlier(ctx, s.ID) {
 			if err != nil {
 				return 0, 0, err
 			}
@@ -199,6 +197,13 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches [
 // stormLate is how far the search for earlier rows goes beyond the minute in question. Events are logged
 // nearly in the order of their seqs, and not before they happen.
 const stormLate = time.Minute
+
+// earlier yields the subscription's rows up to the cursor, newest event first.
+func (g *guarding) earlier(ctx context.Context, subscriptionID string) iter.Seq2[*trigger.Effect, error] {
+	return rows.Each(ctx, g.Outbox, trigger.EffectQuery{
+		TenantID: g.tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: subscriptionID}, Newest: true, AfterID: trigger.EventID(g.tenantID, g.cursor+1),
+	}.Select(trigger.ViewSummary))
+}
 
 // needsStore reports whether the matches have to be read from the store: the remembered
 // minutes don't go back far enough, or the unseen events could make the fresh matches

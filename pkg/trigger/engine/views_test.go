@@ -3,7 +3,6 @@ package engine
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
@@ -48,8 +47,8 @@ func TestFields_StormGuard(t *testing.T) {
 		g := &guarding{Tail: engineOf(w).Tail, tenantID: partialrows.Tenant, cursor: int64(len(w.Rows))}
 		for i := range w.Subs {
 			var count stormCount
-			for row, err := range g.earlier(t.Context(), w.Subs[i].ID, w.Store.Now().Add(-6*time.Hour)) {
-				see([]any{row.EventSeq, counts(&w.Subs[i], row), count.add(row)}, err)
+			for row, err := range g.earlier(t.Context(), w.Subs[i].ID) {
+				see([]any{row.EventSeq, row.Event.LoggedAt, counts(&w.Subs[i], row), count.add(row)}, err)
 			}
 			see(count.units, nil)
 		}
