@@ -217,7 +217,7 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 	if err != nil {
 		return err
 	}
-	q, waiting := r.behind(before)
+	q, waiting := r.behind(before, labelsLeft)
 	claimable := func(row *trigger.Effect) bool { return c.claimWait(row, q).Code == "" }
 	obstacle, err := f.checker.Foresee(ctx, engine.ForeseeParams{
 		Row: row, Card: f.card, Subscription: r.sub, Matcher: r.Matcher, EventRows: waiting, Claimable: claimable,
@@ -256,13 +256,13 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 	return err
 }
 
-// behind returns the queue that the earlier rows of the same event form, and those of them that wait.
-func (r *fired) behind(before []*fired) (q queue, waiting []trigger.Effect) {
+// behind returns the queue of the event's earlier rows, and those that wait. A row that has lost its labels joins no queue.
+func (r *fired) behind(before []*fired, labelsLeft bool) (q queue, waiting []trigger.Effect) {
 	for _, o := range before {
 		if o.Wait != "" {
 			waiting = append(waiting, *o.row)
 		}
-		if !o.sub.Launches() || o.Why != "" && o.Place == 0 {
+		if !labelsLeft || !o.sub.Launches() || o.Why != "" && o.Place == 0 {
 			continue
 		}
 		q.ofTenant++

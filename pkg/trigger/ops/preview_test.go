@@ -80,6 +80,27 @@ func TestPreviewAndExplainNameTheWorkersReason(t *testing.T) {
 	}
 }
 
+func TestPreviewDoesNotQueueALaunchBehindTheOneThatTakesItsLabel(t *testing.T) {
+	t.Parallel()
+	for name, spec := range map[string]trigger.BotSpec{
+		"one idle worker": {Kind: trigger.BotPull},
+		"one free slot":   {URL: "http://bot.invalid", Reports: true, RunningMax: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s := newScene(t)
+				require.NoError(t, s.store.Bots().Save(t.Context(), &trigger.Bot{TenantID: "acme", ID: "other", Revision: 2, BotSpec: spec}))
+				require.NoError(t, s.store.Instances().Save(t.Context(), &trigger.Instance{TenantID: "acme", BotID: "other", Name: "laptop", Revision: 1, At: s.store.Now()}))
+				outranked(s)
+				s.editTrigger(func(sub *trigger.Subscription) { sub.BotID = "other" })
+
+				require.Equal(t, ops.AnswerOneShotSpent, s.preview().Why)
+			})
+		})
+	}
+}
+
 // scene is a running engine with the card "c1", and the trigger "s" for the column "ready".
 type scene struct {
 	t      *testing.T
