@@ -35,9 +35,6 @@ type Waker struct {
 
 // Outranked wakes the rows that waited for the row's one-shot labels.
 func (w Waker) Outranked(ctx context.Context, row *trigger.Effect) {
-	if len(row.Consume) == 0 {
-		return
-	}
 	w.wake(ctx, row, "effects that waited for this one could not be woken; will retry", func(ctx context.Context) (bool, error) {
 		return WakeOutranked(ctx, w.Outbox, w.Lanes, w.Config.Subscriptions(), w.Clock, row)
 	})

@@ -110,16 +110,23 @@ func DeliverComment(ctx context.Context, r *Runs, e *trigger.Event, commanded []
 	return answered, nil
 }
 
-// rowsForReplies returns the newest rows of the event's card, and older ones that are running: the rows
-// of outsiders' comments must not hide a run.
+// rowsForReplies returns those of the card's newest rows that have a run, and older ones that are running.
+// The rows of outsiders' comments must not hide a run, and their texts are not read.
 func (r *Runs) rowsForReplies(ctx context.Context, e *trigger.Event) ([]trigger.Effect, error) {
-	q := trigger.EffectQuery{TenantID: e.TenantID, CardIDs: []string{e.CardID}, Newest: true, Limit: rows.RecentMax}
-	var found []trigger.Effect
+	q := trigger.EffectQuery{TenantID: e.TenantID, CardIDs: []string{e.CardID}, Newest: true, Limit: rows.RecentMax}.Select(trigger.ViewStatus)
+	var ids []string
 	for {
 		page, err := r.Outbox.EffectList(ctx, q)
-		found = append(found, page...)
-		if err != nil || len(page) < q.Limit {
-			return found, err
+		for i := range page {
+			if page[i].Run != nil || page[i].State == trigger.StateRunning {
+				ids = append(ids, page[i].ID)
+			}
+		}
+		switch last := len(page) < q.Limit; {
+		case err != nil, last && len(ids) == 0:
+			return nil, err
+		case last:
+			return r.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: e.TenantID, IDs: ids, Newest: true})
 		}
 		q.AfterID = page[len(page)-1].ID
 		q.States = []trigger.State{trigger.StateRunning}
