@@ -247,14 +247,14 @@ func (t *told) missing(list []ops.Missing) phrase {
 
 // launch tells of a launch: what fired, how it was started, and what became of it.
 func (t *told) launch(e *api.TimelineEffect) (out []came) {
-	switch e.Job() {
-	case trigger.JobWriteBack, trigger.JobProgress, trigger.JobLookUp:
-		return wrote(&e.Effect, t.source())
-	case trigger.JobProjection:
-		return []came{{Icon: "arrow", What: phrase{strong(e.Projection), ": ", latestWords(&e.Effect)}.html(), At: e.UpdatedAt}}
-	case trigger.JobDo, trigger.JobThen:
+	switch job := e.Job(); {
+	case job.IsAction():
 		return t.action(&e.Effect)
-	case trigger.JobEvent:
+	case e.Hook != "":
+		return wrote(&e.Effect, t.source())
+	case job == trigger.JobProjection:
+		return []came{{Icon: "arrow", What: phrase{strong(e.Projection), ": ", latestWords(&e.Effect)}.html(), At: e.UpdatedAt}}
+	case job == trigger.JobEvent:
 		return []came{{Class: "now failed", Icon: "failed", What: phrase{strong("This change could not be processed")}.html(), At: e.UpdatedAt, Effect: &e.Effect}}
 	}
 	to := func(kind, name string) template.HTML {

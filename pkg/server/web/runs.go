@@ -150,11 +150,11 @@ func (p *Pages) run(c *call) (*page, error) {
 
 // runOf names what acts: a bot, or what follows the card elsewhere.
 func runOf(e *api.Effect) string {
-	if e.Job().ForHook() {
-		return "The hook " + e.Hook
-	}
-	if e.Job().IsAction() {
+	switch {
+	case e.Job().IsAction():
 		return "An action of " + e.Subscription
+	case e.Hook != "":
+		return "The hook " + e.Hook
 	}
 	return cmp.Or(e.Bot, e.Projection, "A change")
 }

@@ -202,7 +202,7 @@ func causeOf(row *trigger.Effect) (c EffectCause, ok bool) {
 	c = EffectCause{State: row.State, Bot: tracker.NameOf(row.BotID), Projection: tracker.NameOf(row.ProjectionID)}
 	failed := wording.LastError(row.Errors)
 	of, what := row.BotID+row.ProjectionID, ""
-	if row.Job().ForHook() {
+	if row.Job().ForHook() || row.Job() == trigger.JobUnknown && row.HookID != "" {
 		c.Hook, of = tracker.NameOf(row.HookID), row.HookID
 		if c.Webhooks = row.Job() == trigger.JobLookUp; c.Webhooks {
 			of += " webhooks"

@@ -301,7 +301,7 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 		out.Rows = append(out.Rows, TimelineRow{r, logEntry(r, sub, t.pauses).Answer})
 		launches = launches || r.Job().ForBot() || r.Job().IsAction()
 		// That GitHub was told is no news, unless it failed.
-		news = news || !r.Job().ForHook() || r.State == trigger.StateFailed
+		news = news || r.Job().ForBot() || r.Job().IsAction() || r.HookID == "" || r.State == trigger.StateFailed
 	}
 	slices.SortStableFunc(out.Rows, func(a, b TimelineRow) int { return compareRows(a.Effect, b.Effect) })
 	switch {
