@@ -323,7 +323,7 @@ func untouched(e *trigger.Effect) bool {
 // waker wakes the rows that wait for one that the worker has changed.
 func (w *EffectWorker) waker() rows.Waker {
 	return rows.Waker{
-		Outbox: w.Outbox, Lanes: w.Lanes, Config: w.Evaluator.Config, Clock: w.Clock, Logger: &w.Logger, Part: "worker",
+		Outbox: w.Outbox, Lanes: w.Lanes, Config: w.Evaluator.Config, Clock: w.Clock, Logger: &w.Logger,
 		WakeWorker: w.Wake, Retry: workerPort{w}.Retry,
 	}
 }

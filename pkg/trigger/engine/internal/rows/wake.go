@@ -25,8 +25,6 @@ type Waker struct {
 	}
 	Clock  trigger.Clock
 	Logger *zerolog.Logger
-	// Part names the caller in log messages.
-	Part string
 	// WakeWorker, if set, is called when rows have become due.
 	WakeWorker func()
 	// Retry, if set, repeats a failed wake-up in the background.
@@ -35,31 +33,41 @@ type Waker struct {
 
 // Outranked wakes the rows that waited for the row's one-shot labels.
 func (w Waker) Outranked(ctx context.Context, row *trigger.Effect) {
-	w.wake(ctx, row, "effects that waited for this one could not be woken; will retry", func(ctx context.Context) (bool, error) {
+	if len(row.Consume) == 0 {
+		return
+	}
+	if err := w.wake(ctx, func(ctx context.Context) (bool, error) {
 		return WakeOutranked(ctx, w.Outbox, w.Lanes, w.Config.Subscriptions(), w.Clock, row)
-	})
+	}); err != nil {
+		w.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg("worker: effects that waited for this one could not be woken; will retry")
+	}
 }
 
 // Next releases the next rows in the lines that the rows, all of one tenant, have joined or left.
 func (w Waker) Next(ctx context.Context, rows ...trigger.Effect) {
-	first := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.OrderKey != "" })
-	if first < 0 {
+	i := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.OrderKey != "" })
+	if i < 0 {
 		return
 	}
-	w.wake(ctx, &rows[first], "the next launch in order could not be released; will retry", func(ctx context.Context) (bool, error) {
+	if err := w.wake(ctx, func(ctx context.Context) (bool, error) {
 		_, woke, err := AdvanceLines(ctx, w.Outbox, w.Lanes, w.Clock, rows)
 		return woke, err
-	})
+	}); err != nil {
+		w.Logger.Warn().Err(err).Str("tenant", rows[i].TenantID).Str("effect", rows[i].ID).Msg("worker: the next launch in order could not be released; will retry")
+	}
 }
 
 // Progress wakes the progress row of a launch.
 func (w Waker) Progress(ctx context.Context, launch *trigger.Effect) {
-	w.wake(ctx, launch, "posting a launch's progress is delayed", func(ctx context.Context) (bool, error) {
+	if err := w.wake(ctx, func(ctx context.Context) (bool, error) {
 		return WakeProgress(ctx, w.Outbox, w.Lanes, w.Clock, launch)
-	})
+	}); err != nil {
+		w.Logger.Warn().Err(err).Str("tenant", launch.TenantID).Str("effect", launch.ID).Msg("worker: posting a launch's progress is delayed")
+	}
 }
 
-func (w Waker) wake(ctx context.Context, row *trigger.Effect, failed string, wake func(context.Context) (woke bool, err error)) {
+// wake calls a function that makes rows due, and retries it in the background after an error.
+func (w Waker) wake(ctx context.Context, wake func(context.Context) (woke bool, err error)) error {
 	try := func(ctx context.Context) error {
 		woke, err := wake(ctx)
 		if woke && w.WakeWorker != nil {
@@ -67,12 +75,11 @@ func (w Waker) wake(ctx context.Context, row *trigger.Effect, failed string, wak
 		}
 		return err
 	}
-	if err := try(ctx); err != nil {
-		w.Logger.Warn().Err(err).Str("tenant", row.TenantID).Str("effect", row.ID).Msg(w.Part + ": " + failed)
-		if w.Retry != nil {
-			w.Retry(try)
-		}
+	err := try(ctx)
+	if err != nil && w.Retry != nil {
+		w.Retry(try)
 	}
+	return err
 }
 
 // If several rows of an event want the same one-shot label, the best-ranked row comes

@@ -267,7 +267,7 @@ func (r *Runs) afterChange(ctx context.Context, was, is *trigger.Effect) {
 			r.Wake()
 		}
 	}
-	wake := rows.Waker{Outbox: r.Outbox, Lanes: r.Lanes, Config: r.Config, Clock: r.Clock, Logger: &r.Logger, Part: "run", WakeWorker: r.Wake}
+	wake := rows.Waker{Outbox: r.Outbox, Lanes: r.Lanes, Config: r.Config, Clock: r.Clock, Logger: &r.Logger, WakeWorker: r.Wake}
 	if r.worker != nil {
 		wake.Retry = r.worker.Retry
 	}

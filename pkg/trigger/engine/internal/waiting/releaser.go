@@ -104,7 +104,7 @@ func (r *Releaser) releasePage(ctx context.Context, sub *trigger.Subscription, h
 
 // wakeNext releases the next rows in the lines of changed rows. After an error, the announcer does that.
 func (r *Releaser) wakeNext(ctx context.Context, changed []trigger.Effect) {
-	rows.Waker{Outbox: r.Outbox, Lanes: r.Lanes, Clock: r.Clock, Logger: &r.Logger, Part: "release", WakeWorker: r.Wake}.Next(ctx, changed...)
+	rows.Waker{Outbox: r.Outbox, Lanes: r.Lanes, Clock: r.Clock, Logger: &r.Logger, WakeWorker: r.Wake}.Next(ctx, changed...)
 }
 
 // Mark marks lanes and wakes the worker. Errors are only logged: the lane sweeper marks
