@@ -45,7 +45,7 @@ linters:
           deny:
             - {pkg: github.com/triggerd/triggerd, desc: helpers are below pkg/trigger}
         services:
-          files: ["**/internal/{maintenance,service,store,stream}/**", "!$test"]
+          files: ["**/internal/{maintenance,service,stream,wording}/**", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the engine builds on these}
@@ -153,7 +153,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/service/wording
+            - github.com/triggerd/triggerd/internal/wording
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/pkg/trigger/board
@@ -183,8 +183,8 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/service/legacy/legacystore
             - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/store/bsondoc
-            - github.com/triggerd/triggerd/internal/store/storeformat
+            - github.com/triggerd/triggerd/internal/service/bsondoc
+            - github.com/triggerd/triggerd/internal/service/storeformat
             - github.com/tidwall/btree
             - go.etcd.io/bbolt
             - go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore
@@ -198,9 +198,9 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/service/legacy/legacystore
             - github.com/triggerd/triggerd/internal/base
-            - github.com/triggerd/triggerd/internal/store/bsondoc
+            - github.com/triggerd/triggerd/internal/service/bsondoc
             - github.com/triggerd/triggerd/internal/text
-            - github.com/triggerd/triggerd/internal/store/storeformat
+            - github.com/triggerd/triggerd/internal/service/storeformat
             - go.mongodb.org/mongo-driver/v2
             - golang.org/x
             - github.com/google/uuid
@@ -211,7 +211,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
-            - github.com/triggerd/triggerd/internal/service/wording
+            - github.com/triggerd/triggerd/internal/wording
             - github.com/triggerd/triggerd/internal/service/signature
             - github.com/triggerd/triggerd/internal/githubapi$
             - github.com/rabbitmq/amqp091-go

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/triggerd/triggerd/internal/service/archive"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/store/archive"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 

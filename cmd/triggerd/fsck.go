@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/seal"
-	"github.com/triggerd/triggerd/internal/service/wording"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/triggerd/triggerd/internal/store/migrate"
-	"github.com/triggerd/triggerd/internal/store/storeformat"
+	"github.com/triggerd/triggerd/internal/service/migrate"
+	"github.com/triggerd/triggerd/internal/service/storeformat"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )

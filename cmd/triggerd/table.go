@@ -10,7 +10,7 @@ import (
 	"golang.org/x/term"
 	"golang.org/x/text/width"
 
-	"github.com/triggerd/triggerd/internal/service/wording"
+	"github.com/triggerd/triggerd/internal/wording"
 )
 
 // tableWidth is the greatest width of a table. -o wide has no limit.

@@ -12,7 +12,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	group "github.com/triggerd/triggerd/internal/base/batch"
-	"github.com/triggerd/triggerd/internal/store/bsondoc"
+	"github.com/triggerd/triggerd/internal/service/bsondoc"
 )
 
 // pace delays batches under load. Much of a transaction's cost does not depend on its size.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/service/seal"
-	"github.com/triggerd/triggerd/internal/store/storeformat"
+	"github.com/triggerd/triggerd/internal/service/storeformat"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/service/wording"
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

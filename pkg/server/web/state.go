@@ -5,7 +5,7 @@ import (
 	"html/template"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/wording"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )

@@ -79,8 +79,8 @@ func TestNoCodeMatchesOnMessages(t *testing.T) {
 	files := token.NewFileSet()
 	var found []string
 	for _, root := range []string{"cmd", "pkg", "internal"} {
-		require.NoError(t, filepath.WalkDir("../../../"+root, func(path string, d fs.DirEntry, err error) error {
-			name := strings.TrimPrefix(filepath.ToSlash(path), "../../../")
+		require.NoError(t, filepath.WalkDir("../../"+root, func(path string, d fs.DirEntry, err error) error {
+			name := strings.TrimPrefix(filepath.ToSlash(path), "../../")
 			switch {
 			case err != nil:
 				return err

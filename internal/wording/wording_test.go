@@ -44,7 +44,7 @@ func constants[T ~string](t *testing.T, dir, typeName string) (values []T) {
 
 func TestEveryCodeHasARow(t *testing.T) {
 	t.Parallel()
-	const dir = "../../../pkg/trigger"
+	const dir = "../../pkg/trigger"
 	answers := constants[string](t, dir+"/ops", "Answer")
 	worded := make(map[string]bool)
 	complete := func(code any, e Entry) {

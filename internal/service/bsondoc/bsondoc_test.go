@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/store/bsondoc"
+	"github.com/triggerd/triggerd/internal/service/bsondoc"
 )
 
 type document struct {

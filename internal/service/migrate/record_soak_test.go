@@ -42,7 +42,7 @@ var (
 // TestSoakFormat1 fills a database with the released binary of format 1, and migrates it as a user
 // with the role readWrite, interrupted after each document. To record the fixture again:
 //
-//	bin/testdb go test -tags soak -run TestSoakFormat1 ./internal/store/migrate -update
+//	bin/testdb go test -tags soak -run TestSoakFormat1 ./internal/service/migrate -update
 func TestSoakFormat1(t *testing.T) {
 	f := record(t)
 	if *update {

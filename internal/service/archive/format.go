@@ -17,7 +17,7 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"github.com/triggerd/triggerd/internal/store/storeformat"
+	"github.com/triggerd/triggerd/internal/service/storeformat"
 )
 
 const (
