@@ -233,12 +233,11 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 		r.delay(wording.Of(row))
 		return err
 	}
-	performed := obstacle == nil && claimable(row)
 	switch {
-	case performed && !labelsLeft:
+	case obstacle == nil && !labelsLeft: // also if it waits for its bot first
 		r.delay(wording.Outcome(trigger.OutcomeOneShotSpent))
 		return nil
-	case performed && r.failure.Answer != "":
+	case obstacle == nil && claimable(row) && r.failure.Answer != "":
 		r.delay(r.failure)
 		return nil
 	}

@@ -48,7 +48,6 @@ func TestPreviewAndExplainNameTheWorkersReason(t *testing.T) {
 		"failing condition and approval":    {obstacles{outsidersText, needsApproval, failingCondition}, "approval", ""},
 		"approved text and approval":        {obstacles{outsidersText, needsApproval, approvedText}, "approval", ""},
 		"approved text and no worker":       {obstacles{outsidersText, noWorker, approvedText}, "pending", wording.WaitNoWorker},
-		"consumed label and paused bot":     {obstacles{outranked, botPaused("bot")}, "pending", wording.WaitBotPaused},
 		"consumed label and deleted bot":    {obstacles{outranked, botDeleted}, "bot_gone", ""},
 		"consumed label and invalid action": {obstacles{outranked, invalidAction}, "one_shot_spent", ""},
 		"reserved label and daily limit":    {obstacles{outranked, atDailyLimit}, "pending", wording.WaitLabel},
@@ -75,6 +74,23 @@ func TestPreviewAndExplainNameTheWorkersReason(t *testing.T) {
 					explained.Answer = ops.AnswerWaits
 				}
 				require.Equal(t, []any{explained.Answer, explained.Wait, explained.Short}, []any{foreseen.Why, foreseen.Wait, foreseen.Short})
+			})
+		})
+	}
+}
+
+// The launch stays pending until its bot is back, but can only end without its label.
+func TestPreviewPromisesNoLaunchThatLosesItsLabel(t *testing.T) {
+	t.Parallel()
+	for name, unavailable := range map[string]func(*scene){"paused bot": botPaused("bot"), "no worker": noWorker} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				s := newScene(t)
+				outranked(s)
+				unavailable(s)
+
+				require.Equal(t, ops.AnswerOneShotSpent, s.preview().Why)
 			})
 		})
 	}
