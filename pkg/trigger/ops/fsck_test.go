@@ -176,3 +176,30 @@ func TestFsck_AHookIsGone(t *testing.T) {
 		require.NotEqual(t, ops.ProblemNoEffect, f.Problem, f.What)
 	}
 }
+
+// on_leave may cancel a launch after it has consumed its label.
+func TestFsck_ACancelledLaunchMayHaveConsumedItsLabel(t *testing.T) {
+	t.Parallel()
+	for marked, findings := range map[bool]int{true: 0, false: 1} {
+		t.Run(fmt.Sprint("marked ", marked), func(t *testing.T) {
+			b := enginetest.Embedded(t)
+			b.Bot(t, "bot1")
+			b.Subscribe(t, "once", "ship-it", enginetest.OneShot("ship-it"))
+			row := b.Fired(t, "c1")
+			b.Change(t, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+				card.UseLabel("ship-it", row.Event.After.LabelRev("ship-it"), row.ID)
+				card.RemoveLabels([]string{"ship-it"})
+				return card, nil, nil
+			})
+			claimed := b.ClaimOne(t, enginetest.Lane, time.Minute)
+			if marked {
+				require.NoError(t, b.Real.EffectUpdate(t.Context(), claimed.Fence(), trigger.ConsumeStep()))
+			}
+			s := b.Done(claimed)
+			s.Outcome = trigger.OutcomeCardLeft
+			require.True(t, b.Settle(t, s))
+
+			require.Len(t, enginetest.Fsck(t, enginetest.InAnHour{Store: b.Real}), findings)
+		})
+	}
+}

@@ -43,7 +43,7 @@ func (l *fsckLook) rows(ctx context.Context, head *trigger.Head, subs []trigger.
 				l.add(ProblemHeld, head.TenantID, row.ID, row.AnnounceAt, "%s is waiting, and no replica checks whether it may start", row.ID)
 			case row.Unannounced() && !row.AnnounceAt.IsZero() && l.stuck(row.AnnounceAt):
 				l.add(ProblemNotTold, head.TenantID, row.ID, row.AnnounceAt, "no event reports the result of %s", row.ID)
-			case row.State == trigger.StateDone && len(row.Consume) > 0 && row.Generation == 0 && !usesLabel(row.Outcome):
+			case row.State == trigger.StateDone && len(row.Consume) > 0 && row.Generation == 0 && !usesLabel(row):
 				ended = append(ended, *row)
 			}
 		}
@@ -57,8 +57,12 @@ func (l *fsckLook) rows(ctx context.Context, head *trigger.Head, subs []trigger.
 	}
 }
 
-// usesLabel reports whether a row with the outcome may have consumed its label.
-func usesLabel(o trigger.Outcome) bool {
+// usesLabel reports whether a done row may have consumed its label.
+func usesLabel(row *trigger.Effect) bool {
+	o := row.Outcome
+	if o == trigger.OutcomeCardLeft { // on_leave also cancels a launch that has consumed it
+		return row.ConsumeMarked
+	}
 	return o.Launched() || o.Applied() || o == trigger.OutcomeBotGone || o == trigger.OutcomeAlreadyPromoted || o == trigger.OutcomeSuperseded
 }
 
