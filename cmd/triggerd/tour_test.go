@@ -1,22 +1,22 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 )
@@ -212,10 +212,7 @@ func tourGitHub(t *testing.T, page string) {
 // tourWebhook runs the example bot on a free port.
 func tourWebhook(t *testing.T, page string) {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	_, port, err := net.SplitHostPort(listener.Addr().String())
-	require.NoError(t, cmp.Or(err, listener.Close()))
+	port := strconv.Itoa(freeport.Port(t))
 	sh := newReaderShell(t)
 	for _, name := range []string{"docs/examples/bot.py", "docs/examples/triggers.yaml", "pkg/server/github/payloads/issues.opened.json"} {
 		text, err := os.ReadFile(filepath.Join(manual.Root(t), name))

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 )
 
 func TestFailuresAreRetryableAndKeepTheURL(t *testing.T) {
@@ -76,12 +78,10 @@ func TestFailuresAreRetryableAndKeepTheURL(t *testing.T) {
 	}
 }
 
+// refused returns a URL at which nobody listens. An ephemeral port could go to the server of a parallel test.
 func refused(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, l.Close())
-	return "http://" + l.Addr().String()
+	return "http://" + freeport.Address(t)
 }
 
 func TestProxyFailures(t *testing.T) {

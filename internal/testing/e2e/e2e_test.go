@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -22,6 +21,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
@@ -368,10 +368,7 @@ func TestDemo(t *testing.T) {
 
 func TestServeWithoutItsDatabaseEndsSoonAndNamesTheHost(t *testing.T) {
 	t.Parallel()
-	ln, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	addr := ln.Addr().String()
-	require.NoError(t, ln.Close()) // nobody listens there now
+	addr := freeport.Address(t) // nobody listens there
 	began := time.Now()
 	_, errOut, code := chaos.Run(t, nil, "serve", "--listen", "127.0.0.1:0", "--store-timeout", "1s", "--mongo-uri", "mongodb://user:s3cret@"+addr+"/")
 	require.Equal(t, 1, code)
