@@ -149,7 +149,7 @@ func TestOutward_StoryOfALaunch(t *testing.T) {
 		row := r.launch(t)
 		require.Equal(t, "running ", o.told(row.ID))
 		r.Report(t, row, trigger.RunGoing, "half way")
-		Pass(41 * time.Second) // the worker looks every 10 s
+		Pass(43 * time.Second) // the row is due after 30 s, and the worker polls within 12.5 s
 		require.Equal(t, "running half way", o.told(row.ID))
 		r.Report(t, row, trigger.RunNeedsInput, "which?")
 		Pass(time.Second)
