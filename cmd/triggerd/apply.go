@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/text/yamlinput"
+	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -113,7 +113,7 @@ func (f *triggersFile) place(err error) error {
 		if field.Line == 0 {
 			return err
 		}
-		errs = append(errs, apply.Error{File: f.path, Line: field.Line, Path: field.Field, Message: field.Message})
+		errs = append(errs, apply.Error{File: f.path, Line: field.Line, Path: f.asWritten.Replace(field.Field), Message: field.Message})
 	}
 	if len(errs) == 0 {
 		return err
@@ -123,8 +123,11 @@ func (f *triggersFile) place(err error) error {
 
 // triggersFile is a triggers.yaml that is well formed.
 type triggersFile struct {
-	path, text string
-	file       *apply.File
+	path string
+	file *apply.File
+	// text is what a server of any version reads, and asWritten translates its paths.
+	text      string
+	asWritten *strings.Replacer
 }
 
 func readTriggers(path string) (*triggersFile, error) {
@@ -136,7 +139,8 @@ func readTriggers(path string) (*triggersFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &triggersFile{path, string(yamlinput.UTF8(data)), file}, nil
+	text, asWritten := legacy.ReleasedFile(data)
+	return &triggersFile{path, file, text, asWritten}, nil
 }
 
 // apply applies the file to a store and shows what that changes.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 	"go.yaml.in/yaml/v3"
@@ -22,7 +23,7 @@ func TranslateFile(root *yaml.Node, errs []yamlinput.Error) []yamlinput.Error {
 
 // translateLists is TranslateFile for the lists in one mapping, whose paths begin with prefix.
 func translateLists(parent *yaml.Node, prefix string, errs []yamlinput.Error) []yamlinput.Error {
-	for _, kind := range []string{subscriptions, projections} {
+	for _, kind := range []string{"triggers", subscriptions, projections} {
 		for j, item := range entries(parent, kind) {
 			path := fmt.Sprintf("%s%s[%d]", prefix, kind, j)
 			if line, problem := translateEnabled(item); problem != "" {
@@ -59,6 +60,33 @@ func translateEnabled(item *yaml.Node) (line int, problem string) {
 	key.Value = "disabled"
 	item.Content = append(item.Content, key, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!bool", Value: strconv.FormatBool(!enabled), Line: key.Line})
 	return 0, ""
+}
+
+// releasedKeys has the keys of lists that servers up to 0.3.0 know by another name.
+var releasedKeys = map[string]string{"triggers": subscriptions, "connections": hooks}
+
+// ReleasedFile returns a triggers.yaml with the keys that every server knows, on the same lines. A
+// mapping that has both keys of a list stays as it is. asWritten turns the paths in a server's errors
+// into those of the given file.
+func ReleasedFile(data []byte) (text string, asWritten *strings.Replacer) {
+	var paths []string
+	text = yamlinput.RenameKeys(data, func(root *yaml.Node) map[*yaml.Node]string {
+		parents := map[string]*yaml.Node{"": root}
+		for i, tenant := range entries(root, "tenants") {
+			parents[fmt.Sprintf("tenants[%d].", i)] = tenant
+		}
+		names := make(map[*yaml.Node]string)
+		for prefix, parent := range parents {
+			for key, released := range releasedKeys {
+				if at := keyIndex(parent, key); at >= 0 && keyIndex(parent, released) < 0 {
+					names[parent.Content[at]] = released
+					paths = append(paths, prefix+released+"[", prefix+key+"[")
+				}
+			}
+		}
+		return names
+	})
+	return text, strings.NewReplacer(paths...)
 }
 
 // keyIndex returns the index of a key in the content of a mapping, or -1.

@@ -19,7 +19,7 @@ import (
 // fileMaxBytes is the maximum size of a file.
 const fileMaxBytes = 1 << 20
 
-const emptyFile = "the file is empty: tenants is required, or a list such as boards, bots or subscriptions"
+const emptyFile = "the file is empty: tenants is required, or a list such as boards, bots or triggers"
 
 // TenantsMax is the maximum number of tenants in a file.
 const TenantsMax = 100
@@ -45,8 +45,10 @@ type (
 
 		Boards        []Board        `json:"boards,omitempty" maxItems:"100"`
 		Bots          []Bot          `json:"bots,omitempty" maxItems:"100"`
-		Hooks         []Hook         `json:"hooks,omitempty" maxItems:"100"`
-		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"1000"`
+		Connections   []Hook         `json:"connections,omitempty" maxItems:"100" doc:"connections to trackers"`
+		Hooks         []Hook         `json:"hooks,omitempty" maxItems:"100" doc:"hooks for custom events; export also lists connections here"`
+		Triggers      []Subscription `json:"triggers,omitempty" maxItems:"1000"`
+		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"1000" deprecated:"true" doc:"another name for triggers, which export writes"`
 		Projections   []Projection   `json:"projections,omitempty" maxItems:"100"`
 	}
 	// Tenant is a tenant with its resources.
@@ -56,8 +58,10 @@ type (
 		PerDay        int            `json:"launches_per_day,omitempty" minimum:"1" maximum:"1000000" doc:"the maximum number of launches per day (UTC); further ones wait for the next day"`
 		Boards        []Board        `json:"boards,omitempty" maxItems:"100"`
 		Bots          []Bot          `json:"bots,omitempty" maxItems:"100"`
-		Hooks         []Hook         `json:"hooks,omitempty" maxItems:"100"`
-		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"1000"`
+		Connections   []Hook         `json:"connections,omitempty" maxItems:"100" doc:"connections to trackers"`
+		Hooks         []Hook         `json:"hooks,omitempty" maxItems:"100" doc:"hooks for custom events; export also lists connections here"`
+		Triggers      []Subscription `json:"triggers,omitempty" maxItems:"1000"`
+		Subscriptions []Subscription `json:"subscriptions,omitempty" maxItems:"1000" deprecated:"true" doc:"another name for triggers, which export writes"`
 		Projections   []Projection   `json:"projections,omitempty" maxItems:"100"`
 	}
 	// Board is a board of a tenant.
@@ -132,20 +136,24 @@ func (it *item) secrets() iter.Seq2[string, *Secret] {
 
 // items returns the tenant's resources.
 func (t *Tenant) items(path string) []item {
+	hook := func(h *Hook) item { return item{name: h.Name, spec: &h.HookSpec, secret: h.Secret, token: h.Token} }
+	rule := func(s *Subscription) item { return item{name: s.Name, spec: &s.SubscriptionSpec} }
 	return slices.Concat(
-		each(path, &config.Boards, t.Boards, func(b *Board) item { return item{name: b.Name, spec: &b.BoardSpec} }),
-		each(path, &config.Bots, t.Bots, func(b *Bot) item { return item{name: b.Name, spec: &b.BotSpec, secret: b.Secret} }),
-		each(path, &config.Hooks, t.Hooks, func(h *Hook) item { return item{name: h.Name, spec: &h.HookSpec, secret: h.Secret, token: h.Token} }),
-		each(path, &config.Subscriptions, t.Subscriptions, func(s *Subscription) item { return item{name: s.Name, spec: &s.SubscriptionSpec} }),
-		each(path, &config.Projections, t.Projections, func(p *Projection) item { return item{name: p.Name, spec: &p.ProjectionSpec} }),
+		each(path, "boards", &config.Boards, t.Boards, func(b *Board) item { return item{name: b.Name, spec: &b.BoardSpec} }),
+		each(path, "bots", &config.Bots, t.Bots, func(b *Bot) item { return item{name: b.Name, spec: &b.BotSpec, secret: b.Secret} }),
+		each(path, "connections", &config.Hooks, t.Connections, hook),
+		each(path, "hooks", &config.Hooks, t.Hooks, hook),
+		each(path, "triggers", &config.Subscriptions, t.Triggers, rule),
+		each(path, "subscriptions", &config.Subscriptions, t.Subscriptions, rule),
+		each(path, "projections", &config.Projections, t.Projections, func(p *Projection) item { return item{name: p.Name, spec: &p.ProjectionSpec} }),
 	)
 }
 
-func each[T, S any](path string, k *config.Kind[S], list []T, f func(*T) item) []item {
+func each[T, S any](path, key string, k *config.Kind[S], list []T, f func(*T) item) []item {
 	out := make([]item, len(list))
 	for i := range list {
 		out[i] = f(&list[i])
-		out[i].kind, out[i].path = k.Name, fmt.Sprintf("%s[%d]", match.FieldPath(path, k.Path), i)
+		out[i].kind, out[i].path = k.Name, fmt.Sprintf("%s[%d]", match.FieldPath(path, key), i)
 	}
 	return out
 }

@@ -1,0 +1,63 @@
+package apply
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/service/legacy"
+)
+
+var currentKeys = strings.NewReplacer("subscriptions:", "triggers:", "hooks:", "connections:")
+
+func TestKeys_BothNamesMeanTheSame(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.mustApply(t, "tenants: [{id: home}]")
+	file := currentKeys.Replace(topLevelFile)
+	require.Contains(t, b.mustApply(t, file).String(), "6 created")
+	require.False(t, b.mustApply(t, topLevelFile).Changed())
+	require.False(t, b.mustApply(t, "tenants:\n- id: home\n  "+strings.ReplaceAll(file, "\n", "\n  ")).Changed())
+
+	both := file + "subscriptions: [{name: other, on: {board: work, to: todo}, bot: agent}]\n"
+	require.Contains(t, b.mustApply(t, both).String(), "1 created, 0 updated, 7 unchanged")
+	_, err := b.apply(t, strings.Replace(both, "other", "ship", 1))
+	requireFaults(t, err, fault{12, "subscriptions[0].name", "ship is already used on line 9"})
+
+	exported, err := Export(t.Context(), "home", b.params.Store)
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)\n    hooks:\n.*\n    subscriptions:\n`, exported.File)
+	require.NotRegexp(t, `triggers:|connections:`, exported.File)
+
+	for _, c := range []struct {
+		from, to string
+		want     fault
+	}{
+		{"bot: agent", "bot: agnet", fault{9, "triggers[0].bot", "no bot"}},
+		{"bot: agent", "bot: agent, rnak: 1", fault{9, "triggers[0].rnak", "unknown field"}},
+		{"bot: agent", "bot: agent, enabled: 3", fault{9, "triggers[0].enabled", "must be true or false"}},
+		{"file: /run/secrets/github", "env: UNSET", fault{7, "connections[0].secret.env", "not set"}},
+	} {
+		_, err := b.apply(t, strings.Replace(file, c.from, c.to, 1))
+		requireFaults(t, err, c.want)
+	}
+}
+
+func TestKeys_ForAReleasedServer(t *testing.T) {
+	t.Parallel()
+	const same = "triggers: []\nsubscriptions: []\nbots: [{name: a, request: {body: {triggers: 1}}}]"
+	for file, want := range map[string]string{
+		currentKeys.Replace(topLevelFile):                                topLevelFile,
+		"\ufeff# triggers:\r\n'triggers': []\r\n":                        "# triggers:\r\n'subscriptions': []\r\n",
+		"tenants: [{name: 'é triggers', triggers: [], connections: []}]": "tenants: [{name: 'é triggers', subscriptions: [], hooks: []}]",
+		`{"tenants": [{"name": "é", "triggers": []}]}`:                   `{"tenants": [{"name": "\u00e9", "subscriptions": []}]}`,
+		same: same,
+	} {
+		text, _ := legacy.ReleasedFile([]byte(file))
+		require.Equal(t, want, text)
+	}
+	_, asWritten := legacy.ReleasedFile([]byte("tenants: [{subscriptions: []}, {triggers: []}]"))
+	require.Equal(t, "tenants[0].subscriptions[2].bot", asWritten.Replace("tenants[0].subscriptions[2].bot"))
+	require.Equal(t, "tenants[1].triggers[2].bot", asWritten.Replace("tenants[1].subscriptions[2].bot"))
+}
