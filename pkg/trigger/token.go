@@ -32,6 +32,9 @@ type Token struct {
 	Revision  int64     `json:"revision"`
 	// Session tokens were made for a browser. Who signs out revokes it.
 	Session bool `json:"session,omitempty"`
+	// Invitation is set until a person accepts it. Until then Hash matches no API token, and ExpiresAt
+	// is the end of the invitation.
+	Invitation bool `json:"invitation,omitempty"`
 }
 
 // tokenKept is how long an expired token is kept, for the log of who changed what.

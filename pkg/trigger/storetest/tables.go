@@ -76,7 +76,7 @@ func (b *suite) TestTables(t *testing.T) {
 		return &trigger.Tenant{ID: tenantID + id, Name: "same", Revision: rev, UpdatedAt: now, LaunchesPerDay: 9, DeletingAt: now, ReapUntil: now}
 	})
 	checkTable(t, s.Tokens(), func(tenantID, id string, rev int64) *trigger.Token {
-		return &trigger.Token{ID: tenantID + id, Hash: tenantID + id, Name: "same", Role: trigger.RoleBot, TenantID: tenant, BotID: "b", Revision: rev, CreatedAt: now}
+		return &trigger.Token{ID: tenantID + id, Hash: tenantID + id, Name: "same", Role: trigger.RoleBot, TenantID: tenant, BotID: "b", Revision: rev, CreatedAt: now, Invitation: rev == 1}
 	})
 	checkTable(t, s.Pauses(), func(tenantID, id string, rev int64) *trigger.Pause {
 		return &trigger.Pause{TenantID: tenantID, BotID: id, By: "mona", Note: "why", At: now, Revision: rev}
