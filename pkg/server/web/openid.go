@@ -205,7 +205,7 @@ func (p *Pages) openIDEnd(w http.ResponseWriter, r *http.Request) {
 	}
 	token, err := p.NewToken(r.WithContext(ctx), api.TokenParams{Name: who.name(), Role: access.Role, TenantID: access.Tenant, TTL: openIDSession})
 	if errors.Is(err, tracker.ErrNotFound) {
-		p.openIDRefuse(w, r, http.StatusForbidden, "there is no workspace "+access.Tenant, nil)
+		p.openIDRefuse(w, r, http.StatusForbidden, "there is no tenant "+access.Tenant, nil)
 		return
 	}
 	if err != nil {

@@ -149,7 +149,7 @@ func TestOpenIDRefuses(t *testing.T) {
 	}{
 		"nobody of these groups":   {func(i *issuer) { i.claims = map[string]any{"groups": []string{"sales", "DEVS"}} }, 403, "None of your groups"},
 		"no groups":                {func(i *issuer) { i.claims = map[string]any{"groups": nil} }, 403, "None of your groups"},
-		"a workspace that is gone": {func(i *issuer) { i.claims = map[string]any{"groups": "guests"} }, 403, "no workspace gone"},
+		"a tenant that is gone":    {func(i *issuer) { i.claims = map[string]any{"groups": "guests"} }, 403, "no tenant gone"},
 		"no subject":               {func(i *issuer) { i.claims = map[string]any{"sub": ""} }, 502, "did not confirm"},
 		"a refusal":                {func(i *issuer) { i.refuses = true }, 403, "denied access"},
 		"a code that is not good":  {func(i *issuer) { i.status = 400 }, 502, "did not confirm"},

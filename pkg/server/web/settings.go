@@ -80,7 +80,7 @@ type changeRow struct {
 	Of []string
 }
 
-var pageWords = strings.NewReplacer("-", " ", "subscription", "trigger", "effect", "launch", "tenant", "workspace")
+var pageWords = strings.NewReplacer("-", " ", "subscription", "trigger", "effect", "launch", "hook", "connection")
 
 func changeOf(e *api.AuditEntry) changeRow {
 	row := changeRow{At: e.At, Who: e.TokenName, What: pageWords.Replace(e.Operation), End: string(e.Outcome)}

@@ -44,7 +44,7 @@ func (p *Pages) workspaces(c *call) (*page, error) {
 		return redirect("/"), nil
 	}
 	list, err := c.workspaces()
-	return &page{Template: "workspaces", Title: "Workspaces", Main: "page narrow", Data: list}, err
+	return &page{Template: "workspaces", Title: "Tenants", Main: "page narrow", Data: list}, err
 }
 
 func (p *Pages) workspaceCreate(c *call) (string, error) {
