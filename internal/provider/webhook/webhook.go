@@ -57,6 +57,7 @@ func (Provider) Check(s *trigger.HookSpec) []tracker.FieldError {
 		{"columns", s.Columns != trigger.HookColumns{}, ofTrackers},
 		{"server", s.Server != "", ofTrackers},
 		{"repositories", len(s.Repositories) > 0, ofTrackers},
+		{"commands", s.Commands, ofTrackers},
 		{"blockers", s.Blockers, ofTrackers},
 		{"link_pull_requests", s.LinkPullRequests, ofTrackers},
 		{"status_labels", s.StatusLabels != "", ofTrackers},

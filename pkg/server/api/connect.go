@@ -86,6 +86,7 @@ func trackerSpec(p provider.Translator, hooks []trigger.Hook, in *TrackerBody) (
 		spec.BoardID = cmp.Or(in.Board, freeBoardName(hooks, &spec))
 		_, hasClient := p.(provider.Tracker)
 		spec.Comments = true
+		spec.Commands = hasClient
 		spec.Blockers = hasClient
 		spec.LinkPullRequests = hasClient
 		if info.StatusIsLabel {

@@ -158,6 +158,7 @@ func (a *API) connectGitHub(ctx context.Context, tenant string, in *ConnectBody)
 	}
 	spec := trigger.HookSpec{Provider: github.Provider, BoardID: board.Name, Columns: hookColumns(board)}
 	spec.Comments = true
+	spec.Commands = true
 	spec.Blockers = true
 	if columns := spec.Columns; have != nil {
 		spec = config.Shown(have.HookSpec)
