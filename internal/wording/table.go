@@ -117,6 +117,9 @@ var outcomes = map[trigger.Outcome]Entry{
 	trigger.OutcomeBotGone:              {NotStarted, "not_launched", "the bot was deleted", "", ""},
 	trigger.OutcomeLoopCut:              {NotStarted, "loop_cut", "it would cause a loop", "{loop} led to the event.", ""},
 	trigger.OutcomeAnswered:             {NotStarted, "not_launched", "the comment answered the bot's question", "An answer starts no second run of that bot.", ""},
+	trigger.OutcomeOutdated:             {Skipped, "not_launched", "the pull request has a newer commit, or its checks have passed since", "", ""},
+	trigger.OutcomePullEnded:            {Skipped, "not_launched", "the pull request was merged or closed", "", ""},
+	trigger.OutcomeReceived:             {Skipped, "not_launched", "another run has already received this", "Events that pile up give one round.", ""},
 	trigger.OutcomeOutsiderIgnored:      {NotStarted, "not_launched", "the trigger ignores outsiders", "{login} is an outsider.", ""},
 }
 
@@ -141,6 +144,10 @@ var reasons = map[trigger.Reason]Entry{
 	trigger.ReasonApproval:     {NeedsApproval, "needs_approval", "the trigger requires approval for each launch", decide, needsApproval},
 	trigger.ReasonOutsider:     {Held, "outsider", "an outsider fired the trigger or wrote the card", "{outsider} " + readFirst, needsApproval},
 	trigger.ReasonOutsiderEdit: {Held, "outsider_edit", "an outsider edited the title or body", readFirst, needsApproval},
+	trigger.ReasonRounds: {
+		Held, "rounds", "the bot has used up its rounds without a person's comment or review", "The limit is {rounds}. Release the launch for as many more, or review the pull request.",
+		needsApproval + ": it has used up its rounds without a person's comment or review",
+	},
 	trigger.ReasonCardLimit: {
 		Held, "card_limit", "the trigger reached its daily limit for this card (max_per_card)", "The limit is {per_card}. " + decide,
 		needsApproval + ": its trigger reached the daily limit for one card (max_per_card)",

@@ -24,6 +24,8 @@ type Conversation struct {
 	Comments []LaunchComment `json:"comments,omitempty"`
 	// Answers are the questions that earlier runs of this launch asked, with their answers, oldest first.
 	Answers []Reply `json:"answers,omitempty"`
+	// Feedback has the reviews, failed checks and conflicts of the card's pull requests.
+	Feedback []LaunchFeedback `json:"feedback,omitempty"`
 	// Story has these and what else has happened on the card. Only bots of the kind pull get it.
 	Story *Story `json:"story,omitempty"`
 }

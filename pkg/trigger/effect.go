@@ -137,6 +137,7 @@ func Outcomes() []Outcome {
 		OutcomeLaunched, OutcomeSucceeded, OutcomeStopped, OutcomePromoted, OutcomeProjected, OutcomeWritten, OutcomeUpToDate, OutcomeHookChanged, OutcomeNoComments, OutcomeMatched, OutcomeOneShotSpent, OutcomeLabelTakenOff,
 		OutcomeSubscriptionGone, OutcomeSubscriptionDisabled, OutcomeNoLongerMatches, OutcomeCardGone, OutcomeBotGone, OutcomeLoopCut, OutcomeOutsiderIgnored, OutcomeAnswered,
 		OutcomeAlreadyPromoted, OutcomeApplied, OutcomeMoveSkipped, OutcomeSuperseded, OutcomeCardLeft, OutcomeLaunchedSince, OutcomeLookedUp, OutcomeCardExists,
+		OutcomeOutdated, OutcomePullEnded, OutcomeReceived,
 	}
 }
 
@@ -194,7 +195,7 @@ func (r Reason) ofRun() bool { return r == ReasonRunFailed || r == ReasonRunLost
 // AsksPerson reports whether rows that are held for this reason ask a person: may the bot be
 // launched? An event tells of them (KindEffectHeld).
 func (r Reason) AsksPerson() bool {
-	return r == ReasonApproval || r == ReasonCardLimit || r == ReasonOutsider || r == ReasonOutsiderEdit
+	return r == ReasonApproval || r == ReasonCardLimit || r == ReasonRounds || r == ReasonOutsider || r == ReasonOutsiderEdit
 }
 
 // PauseReasons lists the reasons of held rows that a resume releases.
@@ -310,6 +311,8 @@ type Effect struct {
 	// Rendered is the request body as first sent. Later attempts send the same bytes
 	// (W12, same key, same bytes). It is empty if the body is in Plan.
 	Rendered string `json:"rendered,omitempty"`
+	// Received names the reviews, failed checks and conflicts that the latest body has (W23, rounds).
+	Received []string `json:"received,omitempty"`
 	// DeliveryStartedAt is set just before a request to an unsafe bot, and cleared by
 	// a definite answer. In between the bot may have started (W8, unsafe bots).
 	DeliveryStartedAt time.Time `json:"delivery_started_at,omitempty,omitzero"`

@@ -1,6 +1,8 @@
 package trigger
 
 import (
+	"regexp"
+
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -14,6 +16,8 @@ type RunWork struct {
 	// Uncommitted is the number of files with uncommitted changes, and UncommittedFiles names the first of them.
 	Uncommitted      int      `json:"uncommitted"`
 	UncommittedFiles []string `json:"uncommitted_files,omitempty"`
+	// Replaced is the commit that the branch had on the remote before the run's push.
+	Replaced string `json:"replaced,omitempty"`
 	// Notes are sentences for the card, such as a warning.
 	Notes []string `json:"notes,omitempty"`
 }
@@ -25,6 +29,8 @@ const (
 	workNameMaxBytes = 255
 	workTextMaxBytes = 500
 )
+
+var commitID = regexp.MustCompile(`^[0-9a-f]{1,64}$`)
 
 // Masked returns a bounded copy whose texts are single lines without secrets, including the known ones.
 // w may be nil.
@@ -44,7 +50,7 @@ func (w *RunWork) Masked(known ...string) *RunWork {
 		return out
 	}
 	return &RunWork{
-		Dir: line(w.Dir, workTextMaxBytes), Branch: line(w.Branch, workNameMaxBytes),
+		Dir: line(w.Dir, workTextMaxBytes), Branch: line(w.Branch, workNameMaxBytes), Replaced: commitID.FindString(w.Replaced),
 		Commits: max(0, w.Commits), Uncommitted: max(w.Uncommitted, len(w.UncommittedFiles)),
 		UncommittedFiles: lines(w.UncommittedFiles, workFilesKept, workNameMaxBytes),
 		Notes:            lines(w.Notes, workNotesKept, workTextMaxBytes),

@@ -206,6 +206,7 @@ var updates = map[string]trigger.Step{
 	"MadeGoodStep":     trigger.MadeGoodStep("later"),
 	"PlanStep":         trigger.PlanStep(&trigger.LaunchPlan{}),
 	"PostedStep":       trigger.PostedStep(trigger.Posted{Head: "abc"}),
+	"ReceiveStep":      trigger.ReceiveStep([]string{"review"}, "{}"),
 	"RecheckStep":      trigger.RecheckStep(at, "claim"),
 	"RenderStep":       trigger.RenderStep("{}"),
 	"RepositoryStep":   trigger.RepositoryStep("octo/hello"),

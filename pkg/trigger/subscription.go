@@ -65,6 +65,8 @@ type SubscriptionSpec struct {
 	Approve    bool    `json:"approve,omitempty" doc:"require approval before each launch"`
 	Missed     Missed  `json:"missed,omitempty" zero:"once" enum:"once,skip" doc:"what to do about missed scheduled times. once: launch the latest one late; skip: launch none"`
 	Overlap    Overlap `json:"overlap,omitempty" zero:"skip" enum:"skip,queue" doc:"what to do if an earlier launch is still in progress at a scheduled time. skip: launch nothing; queue: the launch waits"`
+	// Rounds lets the subscription follow its own launches (W23, rounds).
+	Rounds int `json:"rounds,omitempty" minimum:"0" maximum:"100" doc:"react to failed checks and conflicts of the bot's own commits too. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round"`
 	// For and WaitForBlockers make rows wait (StateWaiting).
 	For             string `json:"for,omitempty" maxLength:"63" doc:"fire once when the conditions have held this long without a break, such as 90m or 3d"`
 	WaitForBlockers bool   `json:"wait_for_blockers,omitempty" doc:"the launch waits until the cards that block its card are finished or deleted"`

@@ -15,9 +15,13 @@ func (c *Conversation) Transcript() string {
 	return (&LaunchEvent{Conversation: *c}).TranscriptSince(time.Time{})
 }
 
-// TranscriptSince is Transcript with only what arrived after a time, and what started the run.
-func (e *LaunchEvent) TranscriptSince(since time.Time) string {
+// TranscriptSince is Transcript with only what arrived after a time, and what started the run. Of the
+// pull requests' feedback, which may arrive long after it was written, it leaves out the FeedbackIDs in seen.
+func (e *LaunchEvent) TranscriptSince(since time.Time, seen ...string) string {
 	story := e.story()
+	if feedback := e.feedbackEntries(); len(feedback) > 0 {
+		story.Entries = inOrder(story.Entries, nil, feedback)
+	}
 	var parts []string
 	if story.Omitted > 0 && since.IsZero() {
 		parts = append(parts, fmt.Sprintf("Older comments and results that are left out: %d", story.Omitted))
@@ -26,6 +30,10 @@ func (e *LaunchEvent) TranscriptSince(since time.Time) string {
 	for i, entry := range story.Entries {
 		started := entry.ID != "" && entry.ID == story.StartedBy
 		switch {
+		case entry.Kind == storyFeedback:
+			if !slices.Contains(seen, entry.ID) {
+				parts = append(parts, entry.Text)
+			}
 		case !since.IsZero() && !started && !cmp.Or(entry.ReceivedAt, entry.At).After(since):
 		case i == command:
 			parts = append(parts, e.commandText(&entry))

@@ -66,6 +66,7 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 	f.checkCommand(&s.On)
 	f.checkSchedule(s)
 	f.checkWaits(s)
+	f.checkRounds(s)
 	f.checkLeave(s)
 	f.checkLists(s)
 	f.checkArgs("args", s.Args)
@@ -79,6 +80,18 @@ type faults []tracker.FieldError
 
 func (f *faults) add(field, want string, args ...any) {
 	*f = append(*f, tracker.FieldError{Field: field, Want: fmt.Sprintf(want, args...)})
+}
+
+func (f *faults) checkRounds(s *trigger.Subscription) {
+	switch {
+	case s.Rounds < 0 || s.Rounds > trigger.RoundsMax:
+		f.add("rounds", "must be 1 to %d, or 0 for none", trigger.RoundsMax)
+	case s.Rounds == 0:
+	case !s.Launches():
+		f.add("rounds", "counts a bot's launches, so it can't be combined with do or with mode %s", trigger.ModePromote)
+	case s.On.Schedule != "":
+		f.add("rounds", "can't be combined with on.schedule, which has no card")
+	}
 }
 
 func (f *faults) checkFilters(s *trigger.Subscription) {

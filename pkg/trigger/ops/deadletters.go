@@ -170,7 +170,7 @@ func (dl *DeadLetters) setCardRev(ctx context.Context, d *trigger.Decision) erro
 	switch {
 	case d.CardRev > 0:
 		d.CardRev = min(d.CardRev, card.Rev)
-	case row.State == trigger.StateHeld && (row.Reason == trigger.ReasonApproval || row.Reason == trigger.ReasonCardLimit):
+	case row.State == trigger.StateHeld && (row.Reason == trigger.ReasonApproval || row.Reason == trigger.ReasonCardLimit || row.Reason == trigger.ReasonRounds):
 		d.CardRev = row.CardRev
 		if earlier := row.Approval(); earlier != nil {
 			d.CardRev = max(d.CardRev, earlier.CardRev)

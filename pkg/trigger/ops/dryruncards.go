@@ -123,7 +123,7 @@ func verdictOn(sim simulator, e *trigger.Event) DryRunVerdict {
 		v.Title = e.After.Title
 	}
 	if v.Fires {
-		v.LoopCut = engine.ChainEnds(e.Cause, sim.m.Subscription().ID, e.CardID)
+		v.LoopCut = engine.ChainEnds(sim.m.Subscription().CauseFor(e), sim.m.Subscription().ID, e.CardID)
 	}
 	if outsiders := sim.m.OutsidersFor(e, sim.bot); v.Fires && !e.Account.IsZero() && outsiders != trigger.OutsidersAllow {
 		result := "the launch would be held"

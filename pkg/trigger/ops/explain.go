@@ -62,6 +62,7 @@ const (
 	AnswerBlocked        Answer = "blocked"
 	AnswerApproval       Answer = "needs_approval"
 	AnswerCardLimit      Answer = "card_limit"
+	AnswerRounds         Answer = "rounds"
 	AnswerOutsider       Answer = "outsider"
 	AnswerOutsiderEdit   Answer = "outsider_edit"
 	AnswerLaunchesPaused Answer = "launches_paused"

@@ -32,7 +32,8 @@ func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger
 		row.Lane = trigger.LaneActions
 	}
 	SetFate(&row, s)
-	if ChainEnds(e.Cause, s.ID, e.CardID) {
+	row.Event.Cause = s.CauseFor(e)
+	if ChainEnds(row.Event.Cause, s.ID, e.CardID) {
 		row.State = trigger.StateDone
 		row.Outcome = trigger.OutcomeLoopCut
 		row.DoneAt = now

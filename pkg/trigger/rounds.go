@@ -1,0 +1,47 @@
+package trigger
+
+import (
+	"slices"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// RoundsMax is the maximum of SubscriptionSpec.Rounds.
+const RoundsMax = 100
+
+// featureRounds is required by subscriptions with Rounds.
+const featureRounds = "rounds"
+
+// ReasonRounds rows follow as many launches as their subscription's Rounds, without a person's comment, review or
+// release in between (W23, rounds).
+const ReasonRounds Reason = "rounds"
+
+// The outcomes of rows that start no round.
+const (
+	// OutcomeOutdated: the failed checks or the conflict are those of a commit that was replaced, or the checks have
+	// passed since.
+	OutcomeOutdated Outcome = "outdated"
+	// OutcomePullEnded: the pull request was merged or closed.
+	OutcomePullEnded Outcome = "pull_request_ended"
+	// OutcomeReceived: another run of the bot has received what the event reports.
+	OutcomeReceived Outcome = "already_received"
+)
+
+// CauseFor returns the chain of causes that the subscription's row for an event continues. With Rounds, a
+// report from outside may follow the subscription's own launch for the card, and the chain does not grow by that.
+func (s *Subscription) CauseFor(e *Event) tracker.Cause {
+	if s.Rounds == 0 || e.Notice == nil && e.Source != SourceExternal || !e.Cause.Has(s.ID, e.CardID) {
+		return e.Cause
+	}
+	own := tracker.CauseLink{SubscriptionID: s.ID, CardID: e.CardID}
+	cause := tracker.Cause{Chain: slices.DeleteFunc(slices.Clone(e.Cause.Chain), func(l tracker.CauseLink) bool { return l == own })}
+	if depth := e.Cause.Steps() - 1; depth < len(cause.Chain) {
+		cause.Depth = depth
+	}
+	return cause
+}
+
+// ReceiveStep stores which feedback a claimed row's request body has. The body may be empty if a plan has it.
+func ReceiveStep(received []string, body string) Step {
+	return Step{From: []State{StateClaimed}, Set: map[string]any{"received": received, "rendered": body}}
+}
