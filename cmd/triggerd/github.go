@@ -14,6 +14,8 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 )
@@ -75,20 +77,7 @@ func (c *githubConnectCmd) Run(ctx context.Context, std streams) error {
 		if err != nil {
 			return noTenant(c.Tenant, err)
 		}
-		if err := a.say("The hook %s creates cards on the board %s.", made.Hook.Name, made.Hook.BoardID); err != nil {
-			return err
-		}
-		if made.NeedsWebhook() {
-			for _, line := range []string{
-				"Add a webhook on GitHub. Its secret is not shown again.",
-				"  Payload URL   " + made.Address, "  Content type  application/json", "  Secret        " + made.Hook.Secret, "  Events        " + connect.EventNames(&made.Hook.HookSpec),
-			} {
-				if err := a.say("%s", line); err != nil {
-					return err
-				}
-			}
-		}
-		return connecting{tenantFlag: c.tenantFlag, wait: c.Wait, pings: true}.follow(ctx, a, made.Hook.Name, made.Steps)
+		return connecting{tenantFlag: c.tenantFlag, wait: c.Wait, pings: true}.report(ctx, a, &made)
 	})
 }
 
@@ -138,6 +127,36 @@ type connecting struct {
 	wait time.Duration
 	// pings is set if the tracker sends a first webhook by itself.
 	pings bool
+}
+
+// report prints a connection, the webhook that a person has to add, and then follows its steps.
+func (c connecting) report(ctx context.Context, a *apiClient, made *api.Connected) error {
+	lines := []string{"The connection " + made.Hook.Name + " creates cards on the board " + made.Hook.BoardID + "."}
+	switch other, _ := providers.ConnectableNamed(made.Hook.Provider); {
+	case !made.NeedsWebhook():
+	case other != nil:
+		lines = append(lines,
+			"Add a webhook on "+made.Hook.Title()+" with "+provider.GuideOf(other).Webhook+". Its secret is not shown again.",
+			"  URL     "+made.Address, "  Secret  "+made.Hook.Secret)
+	default:
+		lines = append(lines,
+			"Add a webhook on GitHub. Its secret is not shown again.",
+			"  Payload URL   "+made.Address, "  Content type  application/json", "  Secret        "+made.Hook.Secret, "  Events        "+connect.EventNames(&made.Hook.HookSpec))
+	}
+	if err := a.sayAll(lines); err != nil {
+		return err
+	}
+	return c.follow(ctx, a, made.Hook.Name, made.Steps)
+}
+
+// sayAll prints each text on its own line.
+func (s streams) sayAll(lines []string) error {
+	for _, line := range lines {
+		if err := s.say("%s", line); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // follow prints the steps, and how those go on that wait for something. If no webhook comes, it looks for the

@@ -46,6 +46,7 @@ const (
 type cli struct {
 	Demo   demoCmd   `cmd:"" group:"start" help:"Watch sample GitHub deliveries launch a bot."`
 	Serve  serveCmd  `cmd:"" group:"start" help:"Run a server."`
+	Init   initCmd   `cmd:"" group:"start" help:"Set up the repository of this clone: connect it, and write and apply triggers.yaml."`
 	Login  loginCmd  `cmd:"" group:"start" help:"Store a server's URL and a token for later commands."`
 	Logout logoutCmd `cmd:"" group:"start" help:"Remove the stored login."`
 
@@ -100,7 +101,7 @@ const description = `Move a card, and your agent starts.
     triggerd demo                                     see it work
     triggerd serve                                    run a server; it prints a token
     triggerd login https://triggerd.example.com       or use a server elsewhere
-    triggerd tenants create acme                      create your tenant
+    triggerd init                                     in a clone: set up its repository
     triggerd triggers ls                              what launches which bot
     triggerd launches ls                              what was launched
     triggerd status                                   what needs attention

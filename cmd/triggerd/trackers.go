@@ -60,20 +60,7 @@ func (c *connectCmd) Run(ctx context.Context, std streams) error {
 		if err != nil {
 			return noTenant(c.Tenant, err)
 		}
-		if err := a.say("The hook %s creates cards on the board %s.", made.Hook.Name, made.Hook.BoardID); err != nil {
-			return err
-		}
-		if made.NeedsWebhook() {
-			for _, line := range []string{
-				"Add a webhook on " + made.Hook.Title() + " with " + provider.GuideOf(p).Webhook + ". Its secret is not shown again.",
-				"  URL     " + made.Address, "  Secret  " + made.Hook.Secret,
-			} {
-				if err := a.say("%s", line); err != nil {
-					return err
-				}
-			}
-		}
-		return connecting{tenantFlag: c.tenantFlag, wait: c.Wait}.follow(ctx, a, made.Hook.Name, made.Steps)
+		return connecting{tenantFlag: c.tenantFlag, wait: c.Wait}.report(ctx, a, &made)
 	})
 }
 

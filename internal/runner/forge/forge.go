@@ -34,11 +34,14 @@ const (
 	responseMaxBytes = 16 << 20
 )
 
+// ErrDenied says that a repository does not exist, or that the token may not see it.
+var ErrDenied = errors.New("access is denied")
+
 // Forge is a server with pull requests.
 type Forge struct {
 	// Product is GitHub, Gitea or Forgejo, and Server the address of its pages.
 	Product, Server string
-	// Token is set by SignIn.
+	// Token is set by SignIn or FindToken.
 	Token string
 
 	api         string
@@ -47,14 +50,27 @@ type Forge struct {
 	publicHost  string // in the forge's own links
 }
 
-// Discover returns the forge at an address; nil if that is another kind of server. It sends no token.
-func Discover(ctx context.Context, server string) (*Forge, error) {
+// New returns the forge of a product, in any case, at an address.
+func New(product, server string) *Forge {
 	public := []string{"GH_TOKEN", "GITHUB_TOKEN"}
 	switch host := hostOf(server); {
 	case host == "github.com", strings.HasSuffix(host, ".github.com"):
-		return &Forge{Product: gitHub, Server: "https://github.com", api: "https://api.github.com", tokenEnvs: public}, nil
+		return &Forge{Product: gitHub, Server: "https://github.com", api: "https://api.github.com", tokenEnvs: public}
 	case strings.HasSuffix(host, ".ghe.com"):
-		return &Forge{Product: gitHub, Server: server, api: "https://api." + host, tokenEnvs: public}, nil
+		return &Forge{Product: gitHub, Server: server, api: "https://api." + host, tokenEnvs: public}
+	case strings.EqualFold(product, gitHub):
+		return &Forge{Product: gitHub, Server: server, api: server + "/api/v3", tokenEnvs: []string{"GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN"}}
+	case strings.EqualFold(product, "Forgejo"):
+		return &Forge{Product: "Forgejo", Server: server, api: server + "/api/v1", tokenEnvs: []string{"FORGEJO_TOKEN", "GITEA_TOKEN"}}
+	}
+	return &Forge{Product: "Gitea", Server: server, api: server + "/api/v1", tokenEnvs: []string{"GITEA_TOKEN", "FORGEJO_TOKEN"}}
+}
+
+// Discover returns the forge at an address; nil if that is another kind of server. It sends no token.
+func Discover(ctx context.Context, server string) (*Forge, error) {
+	f := New("Gitea", server)
+	if f.Product == gitHub { // its host says so
+		return f, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -62,25 +78,25 @@ func Discover(ctx context.Context, server string) (*Forge, error) {
 		Version   string `json:"version"`
 		Passwords *bool  `json:"verifiable_password_authentication"`
 	}
-	f := &Forge{Product: "Gitea", Server: server, api: server + "/api/v1", tokenEnvs: []string{"GITEA_TOKEN", "FORGEJO_TOKEN"}}
 	err := f.send(ctx, http.MethodGet, "/version", nil, &about)
 	switch rejected, _ := errors.AsType[*statusError](err); {
 	case strings.Contains(about.Version, "+gitea-"):
-		f.Product = "Forgejo"
-		slices.Reverse(f.tokenEnvs)
-		return f, nil
+		return New("Forgejo", server), nil
 	case about.Version != "", hasStatus(err, http.StatusForbidden) && rejected.Message != "" && rejected.Documentation == "": // it requires signing in
 		return f, nil
 	case isTemporary(err):
 		return nil, err
 	}
-	f = &Forge{Product: gitHub, Server: server, api: server + "/api/v3", tokenEnvs: []string{"GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN"}}
+	f = New(gitHub, server)
 	err = f.send(ctx, http.MethodGet, "/meta", nil, &about)
 	if rejected, ok := errors.AsType[*statusError](err); about.Passwords != nil || ok && rejected.Documentation != "" {
 		return f, nil
 	}
 	return nil, nil
 }
+
+// IsGitHub reports whether the forge is github.com or GitHub Enterprise.
+func (f *Forge) IsGitHub() bool { return f.Product == gitHub }
 
 func hostOf(address string) string {
 	u, err := url.Parse(address)
@@ -100,7 +116,7 @@ type Account struct {
 
 // SignIn finds the token, and checks that its account may write to a repository.
 func (f *Forge) SignIn(ctx context.Context, repository string) (Account, error) {
-	f.findToken(ctx)
+	f.FindToken(ctx)
 	if f.Token == "" {
 		return Account{}, fmt.Errorf("there is no token for %s. %s", f.Server, f.tokenAdvice())
 	}
@@ -135,7 +151,28 @@ func (f *Forge) Has(page string) bool {
 	return hostOf(page) == hostOf(f.Server) || hostOf(page) == f.publicHost
 }
 
-func (f *Forge) findToken(ctx context.Context) {
+// Page returns the URL of a repository as the forge spells it.
+func (f *Forge) Page(ctx context.Context, repository string) (string, error) {
+	var repo struct {
+		URL string `json:"html_url"`
+	}
+	err := f.get(ctx, "/repos/"+repository, &repo)
+	if rejected, ok := errors.AsType[*statusError](err); ok && !isTemporary(err) {
+		return "", fmt.Errorf("%w: %w", ErrDenied, rejected) // without the advice for a runner
+	}
+	return repo.URL, err
+}
+
+// TokenSource says where FindToken has found the token, or else names the forge's usual variable.
+func (f *Forge) TokenSource() string {
+	if f.Token == "" {
+		return f.tokenEnvs[0]
+	}
+	return f.tokenSource
+}
+
+// FindToken sets Token from TokenEnv, the forge's usual variables or GitHub's own tool, if one has it.
+func (f *Forge) FindToken(ctx context.Context) {
 	for _, f.tokenSource = range append([]string{TokenEnv}, f.tokenEnvs...) {
 		if f.Token = strings.TrimSpace(os.Getenv(f.tokenSource)); f.Token != "" {
 			return

@@ -55,7 +55,7 @@ func TestTokenGoesOnlyToItsForge(t *testing.T) {
 	} {
 		f, err := Discover(t.Context(), server)
 		require.NoError(t, err)
-		f.findToken(t.Context())
+		f.FindToken(t.Context())
 		require.Equal(t, want, f.Token, server)
 	}
 

@@ -48,8 +48,8 @@ func (r *Repo) Remotes(ctx context.Context) (remotes []Remote, err error) {
 // parseRemote prefers a configured web address, which insteadOf may redirect to ssh or a mirror. Any other
 // may be an abbreviation.
 func parseRemote(configured, effective string) Remote {
-	named := parseURL(configured)
-	used := parseURL(effective)
+	named := ParseURL(configured)
+	used := ParseURL(effective)
 	if !named.HTTP && used.Server != "" {
 		return used
 	}
@@ -63,7 +63,8 @@ var (
 	repositoryPath = regexp.MustCompile(`^(.*)/([\w.-]+/[\w.-]+?)(?:\.git)?/*$`)
 )
 
-func parseURL(text string) Remote {
+// ParseURL reads the URL of a clone, and drops its credentials. A local path gives the zero value.
+func ParseURL(text string) Remote {
 	u, err := url.Parse(scpStyle.ReplaceAllString(text, "ssh://$1/$2"))
 	if err != nil || u.Host == "" {
 		return Remote{}

@@ -49,6 +49,14 @@ func (gh *GitHub) page(w http.ResponseWriter, r *http.Request, body []byte) bool
 		gh.installPage(w, r, match[1])
 		return true
 	}
+	switch r.URL.Path { // a client that finds out which forge this is, without a token
+	case "/api/v1/version":
+		http.NotFound(w, r)
+		return true
+	case restPath + "/meta":
+		_, _ = w.Write([]byte(`{"verifiable_password_authentication":true}`))
+		return true
+	}
 	return false
 }
 

@@ -1,0 +1,199 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/workflow"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+type initCmd struct {
+	Follow        []string      `arg:"" optional:"" help:"The URL of the repository, if it is not that of origin, and that of a GitHub project to use as the board."`
+	Board         string        `env:"-" help:"The board that receives the cards; by default one named after the repository. It is created if it does not exist." placeholder:"BOARD"`
+	Column        names         `env:"-" help:"A column of a new board; by default Backlog, Ready, In progress, Review and Done." placeholder:"NAME"`
+	Tracker       string        `env:"-" enum:",github,gitea,forgejo" default:"" help:"github, gitea or forgejo, if the server does not say which it is." placeholder:"NAME"`
+	TrackerServer string        `env:"-" aliases:"forge-url" help:"The web address of the forge, if the URL of origin does not show it." placeholder:"URL"`
+	StatusLabels  string        `env:"-" help:"Gitea and Forgejo: the scope of the exclusive labels that stand for the columns; status by default." placeholder:"SCOPE"`
+	File          string        `env:"-" short:"f" help:"The file to write; by default triggers.yaml at the top of the clone." placeholder:"FILE"`
+	Wait          time.Duration `env:"-" help:"How long to wait for the import." default:"2m"`
+	Tenant        string        `help:"The tenant; by default that of the login or the token, or the only one. It is created if it does not exist." placeholder:"ID"`
+	apiFlags
+}
+
+// Help implements kong.HelpProvider.
+func (initCmd) Help() string {
+	return `Run it in a clone of a repository on GitHub, Gitea or Forgejo, while a server is running. The forge's token is read from TRIGGERD_FORGE_TOKEN, GITHUB_TOKEN, GH_ENTERPRISE_TOKEN, GITEA_TOKEN or FORGEJO_TOKEN, or from gh. Otherwise you are prompted for it.
+
+The command is safe to repeat: it creates what is missing, and overwrites nothing. The exit code is 3 if a step of the connection fails.`
+}
+
+func (c *initCmd) usualTenant() *string { return &c.Tenant }
+
+// Run sets up a repository. What it can check without the server comes before the first change.
+func (c *initCmd) Run(ctx context.Context, std streams) error {
+	top, err := git.Tree{Dir: "."}.Run(ctx, "rev-parse", "--show-toplevel")
+	if err != nil {
+		return fmt.Errorf("run this command in a clone of your repository: %w", err)
+	}
+	if c.File == "" {
+		c.File = filepath.Join(top, "triggers.yaml")
+	}
+	return c.with(ctx, std, func(a *apiClient) error {
+		if !a.remote {
+			return errors.New("init requires a running server: start one with `triggerd serve`, or set TRIGGERD_SERVER (--server) to its URL, and TRIGGERD_TOKEN to a token")
+		}
+		if err := c.chooseTenant(ctx, a); err != nil {
+			return err
+		}
+		hooks, err := workflow.Hooks(ctx, a.Client, c.Tenant)
+		newTenant := isStatus(err, http.StatusNotFound)
+		if err != nil && !newTenant {
+			return err
+		}
+		repo, err := c.findRepository(ctx, std, top, hooks)
+		if err != nil {
+			return err
+		}
+		if newTenant {
+			if err := c.createTenant(ctx, a); err != nil {
+				return err
+			}
+		}
+		board, connectErr := c.connect(ctx, a, repo)
+		if connectErr != nil && !errors.Is(connectErr, errTroubles) {
+			return connectErr
+		}
+		if err := c.setUp(ctx, a, repo, board); err != nil {
+			return err
+		}
+		if connectErr != nil {
+			a.note("First fix what is marked ✗ above, and run `triggerd init` again.")
+		}
+		return connectErr
+	})
+}
+
+// chooseTenant names the tenant if neither the flag nor the defaults have.
+func (c *initCmd) chooseTenant(ctx context.Context, a *apiClient) error {
+	if c.Tenant == "" {
+		others, _, err := a.List(ctx, client.Path("tenants"), nil, 1)
+		if err != nil {
+			return err
+		}
+		c.Tenant = "home" // as in the web UI
+		if len(others) > 0 {
+			if c.Tenant = prompt(a.streams, "There are several tenants. Which one is this repository for?"); c.Tenant == "" {
+				return fmt.Errorf("%w. There are several tenants: `triggerd tenants ls` lists them", errNoTenant)
+			}
+		}
+	}
+	return checkTenant(c.Tenant)
+}
+
+func (c *initCmd) createTenant(ctx context.Context, a *apiClient) error {
+	if err := a.Create(ctx, client.Path("tenants"), api.NewTenantBody{ID: c.Tenant, Name: c.Tenant}, nil); err != nil {
+		return noTenant(c.Tenant, err)
+	}
+	return a.say("Created the tenant %s.", c.Tenant)
+}
+
+// setUp writes and applies the workflow, unless the file has something else, and prints what to do next.
+func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, board string) error {
+	plan, err := workflow.NewPlan(ctx, a.Client, c.Tenant, board)
+	if err != nil {
+		return err
+	}
+	line, ours, err := c.writeFile(plan.File)
+	if err != nil {
+		return err
+	}
+	lines := []string{"", line}
+	if len(plan.Kept) > 0 {
+		lines = append(lines, "Kept, without changes: "+strings.Join(plan.Kept, ", ")+".")
+	}
+	if ours && len(plan.Missing) > 0 {
+		result, err := plan.Apply(ctx)
+		if err != nil {
+			return fmt.Errorf("%s was written, but not applied: %w", c.File, err)
+		}
+		lines = append(lines, "Created: "+strings.Join(plan.Missing, ", ")+".")
+		for _, change := range result.Changes {
+			for _, warning := range change.Warnings {
+				lines = append(lines, "  warning: "+change.Name+": "+warning.String())
+			}
+		}
+	}
+	return a.sayAll(append(lines,
+		"", "Start the agent in this clone, with your own test command:", "",
+		"  "+workflow.RunnerCommand(plan.Bot, "claude")+c.serverFlags(ctx)+repo.runnerFlags, "",
+		"Then "+plan.Start(ctx)+": "+cmp.Or(repo.project, repo.page+"/issues")))
+}
+
+// writeFile creates the file if there is none, and says what it did. ours is false if it has another text,
+// which is not applied unread: it could send this user's variables and files anywhere, as secrets.
+func (c *initCmd) writeFile(text string) (line string, ours bool, _ error) {
+	f, err := os.OpenFile(c.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666) //nolint:gosec // it belongs in the repository, and has no secret
+	if err == nil {
+		_, err = f.WriteString(text)
+		if err = errors.Join(err, f.Close()); err != nil {
+			_ = os.Remove(c.File) // the next attempt would keep half of it
+		}
+		return "Wrote " + c.File + ".", true, err
+	}
+	if !errors.Is(err, fs.ErrExist) {
+		return "", false, tracker.Fieldf("--file", "can't be written: %s", err.Error())
+	}
+	if have, _ := os.ReadFile(c.File); string(bytes.ReplaceAll(have, []byte("\r\n"), []byte("\n"))) == text {
+		return "Kept " + c.File + ".", true, nil
+	}
+	return fmt.Sprintf("Kept %s, which already exists, and did not apply it. `triggerd apply -f %s` does that, and `triggerd init --file other.yaml` adds the usual workflow.",
+		c.File, shellWord(c.File)), false, nil
+}
+
+// serverFlags returns the flags with which another command in this shell finds the same server and tenant.
+func (c *initCmd) serverFlags(ctx context.Context) (flags string) {
+	usual := apiFlags{Server: os.Getenv("TRIGGERD_SERVER")}
+	if _ = usual.resolve(ctx); usual.Server != c.Server {
+		flags += " --server " + shellWord(c.Server)
+	}
+	if c.TokenFile != "" {
+		flags += " --token-file " + shellWord(c.TokenFile)
+	}
+	if c.InsecureHTTP && !c.fallback.InsecureHTTP {
+		flags += " --insecure-http"
+	}
+	tenant := os.Getenv("TRIGGERD_TENANT")
+	if tenant == "" {
+		tenant, _ = c.defaultTenant(ctx)
+	}
+	if tenant != c.Tenant {
+		flags += " --tenant " + c.Tenant
+	}
+	return flags
+}
+
+// prompt asks a question, and returns the answer; "" without a terminal.
+func prompt(std streams, question string) string {
+	if !term.IsTerminal(int(os.Stdin.Fd())) {
+		return ""
+	}
+	std.note("%s", question)
+	answer, _ := bufio.NewReader(os.Stdin).ReadString('\n')
+	return strings.TrimSpace(answer)
+}

@@ -1,0 +1,184 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/term"
+
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/gitea"
+	"github.com/triggerd/triggerd/internal/runner/forge"
+	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// repository is what init sets up.
+type repository struct {
+	forge *forge.Forge
+	// name is OWNER/NAME, and page its URL. project is the URL of a GitHub project, if one was given.
+	name, page, project string
+	// hook is the connection that already follows it, or nil.
+	hook *api.Hook
+	// runnerFlags say what the runner can't read from origin.
+	runnerFlags string
+}
+
+// findRepository finds the repository, its forge and a token that may see it. It changes nothing.
+func (c *initCmd) findRepository(ctx context.Context, std streams, top string, hooks []api.Hook) (*repository, error) {
+	remotes, err := (&git.Repo{Tree: git.Tree{Dir: top}}).Remotes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	origin := append(remotes, git.Remote{})[0]
+	r := &repository{}
+	remote, err := c.chooseRemote(std, origin, r)
+	if err != nil {
+		return nil, err
+	}
+	if r.forge, err = c.findForge(ctx, std, remote, hooks); err != nil {
+		return nil, err
+	}
+	if u, _ := url.Parse(r.forge.Server); u.Path != "" {
+		return nil, fmt.Errorf("%s is below the path %s, and a connection needs a server at the root of its host", r.forge.Product, u.Path)
+	}
+	if r.project != "" && !r.forge.IsGitHub() {
+		return nil, fmt.Errorf("only a repository on GitHub can use a project, and %s is on %s", remote.Repository, r.forge.Product)
+	}
+	r.name = remote.Repository
+	r.page = r.forge.Server + "/" + r.name
+	r.forge.FindToken(ctx)
+	if r.hook = hookOf(hooks, r); r.hook == nil || !r.hook.HasToken {
+		if err := r.signIn(ctx, std); err != nil {
+			return nil, err
+		}
+		r.hook = hookOf(hooks, r) // it may know the repository by the forge's own address
+	}
+	if origin.Server != remote.Server || r.forge.Server != forge.New(r.forge.Product, origin.Server).Server {
+		r.runnerFlags += " --forge-url " + shellWord(r.forge.Server)
+	}
+	if !slices.ContainsFunc(remotes, func(o git.Remote) bool { return o.Repository == r.name }) {
+		r.runnerFlags += " --repository " + r.name
+	}
+	return r, nil
+}
+
+// chooseRemote returns the repository that the arguments name, or else origin. It sets r.project.
+func (c *initCmd) chooseRemote(std streams, origin git.Remote, r *repository) (git.Remote, error) {
+	var named []string
+	for _, text := range c.Follow {
+		if a, _ := githubaddr.Parse(text); a.Project != "" && r.project == "" {
+			r.project = a.Server + a.Project
+		} else {
+			named = append(named, text)
+		}
+	}
+	switch {
+	case len(named) > 1:
+		return origin, errors.New("name one repository: run this command in a clone of each")
+	case len(named) == 0 && origin.Repository != "":
+		return origin, nil
+	case len(named) == 0:
+		named = []string{prompt(std, "This clone has no remote on a forge. What is the URL of its repository?")}
+	}
+	remote := git.ParseURL(named[0])
+	if tracker.IsRepo(named[0]) { // as in github connect
+		server := cmp.Or(c.TrackerServer, origin.Server, "https://"+cmp.Or(os.Getenv(gitHubHostEnv), "github.com"))
+		remote = git.ParseURL(strings.TrimRight(server, "/") + "/" + named[0])
+	}
+	if remote.Repository == "" {
+		return remote, errors.New("found no repository on a forge: run `git remote add origin URL`, or pass its URL, as in `triggerd init https://github.com/octo/hello`")
+	}
+	return remote, nil
+}
+
+// findForge returns the forge of a remote. An ssh remote shows neither its scheme nor its port.
+func (c *initCmd) findForge(ctx context.Context, std streams, remote git.Remote, hooks []api.Hook) (*forge.Forge, error) {
+	server := remote.Server
+	if c.TrackerServer != "" {
+		u, err := url.Parse(strings.TrimRight(c.TrackerServer, "/"))
+		if err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
+			return nil, tracker.Fieldf("--tracker-server", "must be a URL without credentials, such as https://git.example.com")
+		}
+		server = u.Scheme + "://" + strings.ToLower(u.Host) + u.Path
+	}
+	exact := remote.HTTP || c.TrackerServer != ""
+	for i := range hooks {
+		h := &hooks[i]
+		known := git.Remote{Server: h.ServerURL()}
+		if slices.Contains([]string{"github", "gitea", "forgejo"}, h.Provider) && (known.Server == server || !exact && known.Host() == remote.Host()) {
+			return forge.New(h.Provider, known.Server), nil
+		}
+	}
+	if c.Tracker != "" {
+		return forge.New(c.Tracker, server), nil
+	}
+	if host := os.Getenv(gitHubHostEnv); host != "" && strings.HasSuffix(server, "://"+strings.ToLower(host)) {
+		return forge.New("github", server), nil
+	}
+	found, err := forge.Discover(ctx, server)
+	switch {
+	case found != nil:
+		return found, nil
+	case !exact:
+		problem := fmt.Sprintf("no GitHub, Gitea or Forgejo was found at %s", server)
+		if c.TrackerServer = prompt(std, "The remote uses ssh, and "+problem+". What is the forge's web address?"); c.TrackerServer != "" {
+			return c.findForge(ctx, std, remote, hooks)
+		}
+		return nil, fmt.Errorf("%s: pass the forge's web address with --tracker-server", problem)
+	case err != nil:
+		return nil, fmt.Errorf("%w. If the forge has another web address, pass it with --tracker-server", err)
+	}
+	return nil, fmt.Errorf("%s is not GitHub, Gitea or Forgejo. If it is, pass --tracker with its name, or --tracker-server with its web address", server)
+}
+
+// hookOf returns the connection that has the repository's issues, or nil.
+func hookOf(hooks []api.Hook, r *repository) *api.Hook {
+	for i := range hooks {
+		h := &hooks[i]
+		if h.IsOn(r.page) && len(h.Owners()) > 0 && h.Owns(r.name) && (r.project == "" || strings.EqualFold(h.Project, r.project)) {
+			return h
+		}
+	}
+	return nil
+}
+
+// signIn checks that there is a token that may see the repository, and adopts the forge's own URL of it.
+func (r *repository) signIn(ctx context.Context, std streams) (err error) {
+	f := r.forge
+	source := f.TokenSource()
+	advice := "Create " + provider.GuideOf(gitea.Gitea).Token + " at " + f.Server + "/user/settings/applications"
+	if f.IsGitHub() {
+		advice = "Run `gh auth login`, or create a token with the scope repo at " + f.Server + "/settings/tokens"
+	}
+	if f.Token == "" && term.IsTerminal(int(os.Stdin.Fd())) {
+		std.note("%s. Enter it, and set %s for the runner:", advice, source)
+		if f.Token, err = readHidden(); err != nil {
+			return err
+		}
+		source = "your input"
+	}
+	if f.Token == "" {
+		return fmt.Errorf("there is no token for %s. %s, and put it in %s", f.Server, advice, f.TokenSource())
+	}
+	page, err := f.Page(ctx, r.name)
+	if errors.Is(err, forge.ErrDenied) {
+		return fmt.Errorf("the token from %s can't read %s: %w. %s", source, r.page, err, advice)
+	}
+	if err != nil {
+		return err
+	}
+	if own := git.ParseURL(page); own.Repository != "" {
+		r.name = own.Repository
+		r.page = page
+	}
+	return std.say("Found %s on %s, with the token from %s.", r.page, f.Product, source)
+}
