@@ -194,6 +194,12 @@ func (a *API) tryTracker(ctx context.Context, p provider.Translator, spec *trigg
 	return statuses, nil
 }
 
+// isStage reports whether a status label can be a step of a team's workflow. Those of Gitea's label set
+// Advanced only say why an issue is not progressing.
+func isStage(s provider.Status) bool {
+	return !tracker.ContainsFold([]string{"Abandoned", "Blocked", "Need More Info"}, s.Name)
+}
+
 // trackerColumns returns the columns of a new board: those with the names, or else the statuses.
 func trackerColumns(p provider.Translator, statuses []provider.Status, names []string) (columns []tracker.Column) {
 	if len(names) > 0 {
@@ -204,6 +210,9 @@ func trackerColumns(p provider.Translator, statuses []provider.Status, names []s
 	}
 	if p.Info().StatusIsLabel { // open and closed issues need no label
 		names = []string{"Backlog"}
+		if !slices.ContainsFunc(statuses, isStage) {
+			names = append(names, "Ready", "In progress", "Review")
+		}
 		for _, s := range statuses {
 			if !tracker.ContainsFold([]string{"Backlog", "Done"}, s.Name) {
 				names = append(names, s.Name)
