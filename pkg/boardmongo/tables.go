@@ -107,7 +107,9 @@ func (t table[T]) update(ctx context.Context, w write, key string, v *T) error {
 	if err != nil {
 		return err
 	}
-	if !k.ExpireAt.IsZero() {
+	if k.ExpireAt.IsZero() {
+		unset = append(unset, "expire_at") // an accepted invitation no longer expires
+	} else {
 		set = append(set, bson.E{Key: "expire_at", Value: k.ExpireAt})
 	}
 	w.keys = []string{key}

@@ -49,7 +49,8 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 				next(huma.WithValue(ctx, tokenKey{}, token))
 			}
 		}
-		if a.As != nil {
+		invited := ctx.Operation().Metadata["invited"] == true
+		if a.As != nil && !invited {
 			proceed(a.As)
 			return
 		}
@@ -79,7 +80,10 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 			unauthorized("a token is required: send the header Authorization: Bearer trg_…")
 			return
 		}
-		hash := tokenHash(text)
+		hash, refusal := tokenHash(text), callerRefused
+		if invited {
+			hash, refusal = invitationHash(text), invitationRefused
+		}
 		if !a.lookups.admit(ctx.Context(), hash) {
 			ctx.SetHeader("Retry-After", "1")
 			refuse(http.StatusTooManyRequests, "too many calls with unknown tokens; retry in a second")
@@ -97,7 +101,7 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 		if why != "" {
 			a.lookups.note(hash, nil)
 			a.badTokens.Info().Str("address", httpcall.Host(ctx.RemoteAddr())).Str("why", why).Msg("API: a call had an invalid token")
-			unauthorized(callerRefused)
+			unauthorized(refusal)
 			return
 		}
 		a.lookups.note(hash, token)

@@ -15,11 +15,13 @@ type Me struct {
 	Role   trigger.Role `json:"role" enum:"admin,editor,viewer,bot"`
 	Tenant string       `json:"tenant,omitempty" doc:"the only tenant that the token is for; absent for admins"`
 	Bot    string       `json:"bot,omitempty"`
+
+	TokenID string `json:"token_id,omitempty"`
 }
 
 func (a *API) registerMe(api huma.API) {
 	huma.Get(api, "/v1/me", func(ctx context.Context, _ *struct{}) (*one[Me], error) {
 		t := caller(ctx)
-		return &one[Me]{Me{Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID)}}, nil
+		return &one[Me]{Me{Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID), TokenID: t.ID}}, nil
 	}, named("get-me", "Get the name, role and tenant of the caller's token."), forEveryone)
 }

@@ -83,7 +83,10 @@ func (b *bundle) operations(t *testing.T) (reads, writes map[string]*huma.Operat
 	api := humago.New(http.NewServeMux(), huma.DefaultConfig("", ""))
 	b.api.register(api)
 	reads, writes = make(map[string]*huma.Operation), make(map[string]*huma.Operation)
-	for _, item := range api.OpenAPI().Paths {
+	for path, item := range api.OpenAPI().Paths {
+		if takesNoToken(path) {
+			continue
+		}
 		if item.Get != nil {
 			reads[item.Get.OperationID] = item.Get
 		}

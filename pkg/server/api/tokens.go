@@ -36,11 +36,17 @@ type Token struct {
 	CreatedAt time.Time    `json:"created_at"`
 	ExpiresAt *time.Time   `json:"expires_at,omitempty"`
 	RevokedAt *time.Time   `json:"revoked_at,omitempty"`
+
+	Session    bool `json:"session,omitempty" doc:"it was created when a browser signed in, and is revoked when that signs out"`
+	Invitation bool `json:"invitation,omitempty" doc:"it is an invitation that nobody has accepted yet"`
 }
 
 // NewToken returns a token as the API shows it.
 func NewToken(t *trigger.Token, now time.Time) Token {
-	out := Token{ID: t.ID, Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID), Status: "active", CreatedAt: t.CreatedAt}
+	out := Token{
+		ID: t.ID, Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID), Status: "active", CreatedAt: t.CreatedAt,
+		Session: t.Session, Invitation: t.Invitation,
+	}
 	switch {
 	case !t.RevokedAt.IsZero():
 		out.Status, out.RevokedAt = "revoked", &t.RevokedAt
@@ -60,12 +66,15 @@ type NewTokenBody struct {
 	Tenant string `json:"tenant,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"the token's tenant; required except for admins"`
 	Bot    string `json:"bot,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]*$" doc:"the token's bot; required for the role bot"`
 	TTL    string `json:"ttl,omitempty" maxLength:"20" doc:"how long the token is valid, such as 30d; by default it does not expire"`
+
+	Invitation bool `json:"invitation,omitempty" doc:"create a link with which a person gets the token, once. ttl is then that of the link, and 7d by default"`
 }
 
 // MadeToken is a new token, including the token itself.
 type MadeToken struct {
 	Token
-	Text string `json:"token" doc:"the token itself; it is never shown again"`
+	Text string `json:"token" doc:"the token itself, or an invitation's code; it is never shown again"`
+	Link string `json:"link,omitempty" doc:"an invitation's link; only its path if the server was started without --public-url"`
 }
 
 // TokenInput is the token in a path.
@@ -88,11 +97,13 @@ func (a *API) registerTokens(api huma.API) {
 
 	huma.Post(api, "/v1/tokens", func(ctx context.Context, in *struct{ Body NewTokenBody }) (*made[MadeToken], error) {
 		return a.tokenCreate(ctx, &in.Body)
-	}, named("create-token", "Create a token. Only this response shows it. For admins."), smallBody, creates, forAdmins)
+	}, named("create-token", "Create a token or an invitation. Only this response shows it. For admins."), smallBody, creates, forAdmins)
 
 	huma.Post(api, "/v1/tokens/{token}/revoke", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
 		return a.tokenRevoke(ctx, in.Token)
-	}, named("revoke-token", "Revoke a token. Every replica rejects it from now on. For admins."), forAdmins)
+	}, named("revoke-token", "Revoke a token or an invitation. Every replica rejects it from now on. For admins."), forAdmins)
+
+	a.registerInvitations(api)
 }
 
 func (a *API) tokenRevoke(ctx context.Context, id string) (*one[Token], error) {
@@ -133,7 +144,7 @@ func (a *API) tokenCreate(ctx context.Context, body *NewTokenBody) (*made[MadeTo
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	p := TokenParams{Name: body.Name, Role: trigger.Role(body.Role), TenantID: body.Tenant, BotID: body.Bot, TTL: ttl}
+	p := TokenParams{Name: body.Name, Role: trigger.Role(body.Role), TenantID: body.Tenant, BotID: body.Bot, TTL: ttl, Invitation: body.Invitation}
 	id, again := newID(ctx)
 	if again {
 		switch _, err := a.Store.Tokens().Get(ctx, "", id); {
@@ -153,7 +164,11 @@ func (a *API) tokenCreate(ctx context.Context, body *NewTokenBody) (*made[MadeTo
 	}
 	out := NewToken(token, a.Store.Now())
 	noteChange(ctx, "token", token.ID, nil, out)
-	return &made[MadeToken]{Status: http.StatusCreated, Location: "/v1/tokens/" + token.ID, Body: MadeToken{out, text}}, nil
+	shown := MadeToken{Token: out, Text: text}
+	if token.Invitation {
+		shown.Link = a.PublicURL + InvitationPath + text
+	}
+	return &made[MadeToken]{Status: http.StatusCreated, Location: "/v1/tokens/" + token.ID, Body: shown}, nil
 }
 
 // TokenPrefix begins every API token, so that scanners recognize leaked tokens.
@@ -171,6 +186,8 @@ type TokenParams struct {
 	TTL time.Duration
 	// Session is set for a browser's session (SessionEnd).
 	Session bool
+	// Invitation creates an invitation, whose code is returned in place of a token. TTL is 7 days if 0.
+	Invitation bool
 }
 
 var roles = []trigger.Role{trigger.RoleAdmin, trigger.RoleEditor, trigger.RoleViewer, trigger.RoleBot}
@@ -185,6 +202,8 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 		return nil, "", tracker.Fieldf("name", "must be valid text without control characters")
 	case !slices.Contains(roles, p.Role):
 		return nil, "", tracker.Fieldf("role", "must be one of %v", roles)
+	case p.Role == trigger.RoleBot && p.Invitation:
+		return nil, "", tracker.Fieldf("role", "must be viewer, editor or admin for an invitation")
 	case p.Role == trigger.RoleAdmin && p.TenantID != "":
 		return nil, "", tracker.Fieldf("tenant", "must be empty for an admin's token")
 	case p.Role != trigger.RoleAdmin && p.TenantID == "":
@@ -215,13 +234,15 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 		}
 		p.BotID = bot.ID
 	}
-	secret := make([]byte, 32)
-	_, _ = rand.Read(secret) // never fails (crypto/rand)
-	text := TokenPrefix + base64.RawURLEncoding.EncodeToString(secret)
+	text := newTokenText()
 	now := store.Now()
 	token := &trigger.Token{
 		ID: cmp.Or(p.ID, uuid.Must(uuid.NewV7()).String()), Hash: tokenHash(text), Name: p.Name, Role: p.Role, TenantID: p.TenantID, BotID: p.BotID,
-		Revision: 1, CreatedAt: now, Session: p.Session,
+		Revision: 1, CreatedAt: now, Session: p.Session, Invitation: p.Invitation,
+	}
+	if p.Invitation {
+		token.Hash = invitationHash(text)
+		p.TTL = cmp.Or(p.TTL, invitationAge)
 	}
 	if p.TTL > 0 {
 		token.ExpiresAt = now.Add(p.TTL)
@@ -230,6 +251,12 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 		return nil, "", err
 	}
 	return token, text, nil
+}
+
+func newTokenText() string {
+	secret := make([]byte, 32)
+	_, _ = rand.Read(secret) // never fails (crypto/rand)
+	return TokenPrefix + base64.RawURLEncoding.EncodeToString(secret)
 }
 
 // SessionStart creates a token for a browser's session, and enters that in the audit log. address is

@@ -74,6 +74,9 @@ func (b *bundle) walk(t *testing.T) map[string]walked {
 	good := b.goodCalls(t)
 	out := make(map[string]walked)
 	for path, item := range b.api.openapi.Paths {
+		if takesNoToken(path) {
+			continue
+		}
 		for _, op := range operationsOf(item) {
 			c, ok := good[op.OperationID]
 			require.True(t, ok, "no good call of %s in the tables of the tests", op.OperationID)
