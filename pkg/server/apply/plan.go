@@ -107,7 +107,7 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 	if err != nil {
 		stored = nil
 	}
-	if t.file.IsTopLevel() {
+	if bare := t.spec.Name == "" && t.spec.PerDay == 0; bare && stored != nil {
 		t.keepTenant(stored)
 	} else {
 		t.planTenant(stored)
@@ -130,12 +130,21 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 
 const beingDeleted = "the tenant is being deleted: apply again when it is gone"
 
-// keepTenant lists the tenant as unchanged, so that the result shows where top-level lists went.
+// keepTenant lists a tenant whose settings the file does not give as unchanged, so that the result shows
+// where the lists went.
 func (t *tenantPlan) keepTenant(stored *trigger.Tenant) {
 	if !stored.DeletingAt.IsZero() {
-		t.errorf("", beingDeleted)
+		t.errorf(t.idPath(), beingDeleted)
 	}
 	note(t.change("tenant", stored.ID, stored.ID, false, nil), stored, stored)
+}
+
+// idPath returns the path of the tenant's id; "" for top-level lists, which have none.
+func (t *tenantPlan) idPath() string {
+	if t.file.IsTopLevel() {
+		return ""
+	}
+	return t.path + ".id"
 }
 
 func (t *tenantPlan) planTenant(was *trigger.Tenant) {
@@ -203,6 +212,12 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		}
 		t.refuse(path, config.Set(t.refs, k, next, it.spec))
 		var details []string
+		var warnings []match.Warning
+		if board, ok := any(next).(*tracker.Board); ok && was != nil {
+			if warnings, err = t.keepStatuses(ctx, any(was).(*tracker.Board), board); err != nil {
+				return err
+			}
+		}
 		if was != nil {
 			details = diff(k, was, next)
 		}
@@ -218,6 +233,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		}
 		k.Edited(next, t.now)
 		c := t.change(k.Name, it.name, trigger.KeyOf(next).ID, was == nil, details)
+		c.Warnings = warnings
 		note(c, was, next)
 		write := next
 		switch v := any(next).(type) {

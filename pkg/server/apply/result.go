@@ -36,7 +36,7 @@ type Change struct {
 	Details []string `json:"details,omitempty"`
 	// Next has the next times of a subscription's schedule that was created or updated.
 	Next []time.Time `json:"next,omitempty"`
-	// Warnings has the conditions of a subscription that can't hold.
+	// Warnings has the conditions of a subscription that can't hold, and the columns that a board keeps for its tracker.
 	Warnings []match.Warning `json:"warnings,omitempty"`
 	// Before and After are what was and is stored, a *trigger.Bot for a bot
 	// and so on; nil if there was or is none. They hold sealed secrets.

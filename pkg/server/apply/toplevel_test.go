@@ -36,7 +36,8 @@ func TestTopLevelListsLeaveTheTenantAlone(t *testing.T) {
 
 	nested := "tenants:\n- id: home\n  name: Home\n  launches_per_day: 20\n  " + strings.ReplaceAll(topLevelFile, "\n", "\n  ")
 	require.False(t, b.mustApply(t, nested).Changed(), "both forms describe the same resources")
-	require.Contains(t, b.mustApply(t, "tenants: [{id: home}]").String(), "name: Home → home; launches_per_day: 20 → 0")
+	require.False(t, b.mustApply(t, "tenants: [{id: home}]").Changed(), "a bare id only selects the tenant")
+	require.Contains(t, b.mustApply(t, "tenants: [{id: home, name: home}]").String(), "name: Home → home; launches_per_day: 20 → 0")
 }
 
 func TestTopLevelListsNeedOneTenant(t *testing.T) {
