@@ -44,6 +44,8 @@ type apiFlags struct {
 	fallback login
 	// deprecatedFields is client.Params.DeprecatedFields (applyDeprecated).
 	deprecatedFields bool
+	// createTenant is set if the command's tenant does not exist yet (firstCommand).
+	createTenant bool
 }
 
 // apiClient is what commands call.
@@ -301,7 +303,17 @@ func (f *tenantFlag) of(ctx context.Context, c *apiFlags, std streams, do func(*
 	if err := checkTenant(f.Tenant); err != nil {
 		return err
 	}
-	return c.with(ctx, std, do)
+	return c.with(ctx, std, func(a *apiClient) error {
+		if c.createTenant {
+			err := a.Create(ctx, client.Path("tenants"), api.NewTenantBody{ID: f.Tenant, Name: "Home"}, nil)
+			if err != nil && !isStatus(err, http.StatusConflict) {
+				return err
+			}
+			c.createTenant = false
+			a.note("Created the tenant %s, because the server had none.", f.Tenant)
+		}
+		return do(a)
+	})
 }
 
 // path is that of something of the tenant's.

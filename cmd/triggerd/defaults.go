@@ -26,6 +26,8 @@ var (
 	errBadReportURL = errors.New(reportURLEnv + " is not a report URL of triggerd: pass the launch's report_url unchanged, or unset it")
 	// errNoTenant is a usage error.
 	errNoTenant = errors.New("missing flags: --tenant=ID (TRIGGERD_TENANT)")
+	// errNoTenantYet is errNoTenant on a server that has none.
+	errNoTenantYet = fmt.Errorf("%w. There is no tenant yet: `triggerd tenants create NAME` creates one", errNoTenant)
 )
 
 // inRun reports whether this process belongs to a run's script.
@@ -48,6 +50,11 @@ func applyDefaults(ctx context.Context, command any) error {
 	case interface{ requiredTenant() *string }:
 		if tenant := command.requiredTenant(); tenant != nil && *tenant == "" {
 			*tenant, err = c.defaultTenant(ctx)
+			if _, first := command.(firstCommand); first && errors.Is(err, errNoTenantYet) {
+				*tenant = firstTenant
+				c.createTenant = true
+				return nil
+			}
 		}
 	case interface{ usualTenant() *string }:
 		if tenant := command.usualTenant(); tenant != nil && *tenant == "" {
@@ -67,6 +74,15 @@ func (c *exportCmd) optionalTenant() *string { return &c.Tenant }
 func (c *pausesCmd) optionalTenant() *string { return &c.Tenant }
 
 func (f *tenantFlag) requiredTenant() *string { return &f.Tenant }
+
+// firstTenant is the id of a new server's tenant, as in the web UI.
+const firstTenant = "home"
+
+// firstCommand is a command that people run first. On a server without a tenant, it creates firstTenant.
+type firstCommand interface{ createsTenant() }
+
+func (*connectCmd) createsTenant()       {}
+func (*githubConnectCmd) createsTenant() {}
 
 // Whether a usual tenant is required depends on the arguments, and the command checks that itself. It
 // is nil if a default would change the command's meaning.
@@ -152,7 +168,7 @@ func (c *apiFlags) defaultTenant(ctx context.Context) (string, error) {
 	case err != nil || me.Tenant != "":
 		return me.Tenant, err
 	case len(tenants.Items) == 0:
-		return "", fmt.Errorf("%w. There is no tenant yet: `triggerd tenants create NAME` creates one", errNoTenant)
+		return "", errNoTenantYet
 	case len(tenants.Items) > 1:
 		return "", fmt.Errorf("%w. There are several tenants: `triggerd tenants ls` lists them", errNoTenant)
 	}

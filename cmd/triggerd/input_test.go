@@ -34,8 +34,8 @@ func TestInput_ColumnsByName(t *testing.T) {
 		{ID: "qa", Name: "Готово к QA"},
 		{ID: "qa-2", Name: "QA"},
 		{ID: "step-1-plan", Name: "Step 1: Plan"},
-		{ID: "column", Name: "Готово", Terminal: true},
 		{ID: "column-2", Name: "👩‍💻 レビュー　待ち"},
+		{ID: "column", Name: "Готово", Terminal: true},
 	}, parsed[tracker.BoardSpec](t, o.ok(t, "boards", "show", "work", "-o", "json")).Columns)
 	o.ok(t, "triggers", "create", "ship", "--bot", "me", "--board", "work", "--to", "レビュー 待ち")
 

@@ -20,7 +20,7 @@ import (
 )
 
 type loginCmd struct {
-	URL          string `arg:"" optional:"" help:"The server's URL."`
+	URL          string `arg:"" optional:"" help:"The server's URL, or the link of an invitation."`
 	Server       string `help:"The server's URL, instead of the argument." placeholder:"URL"`
 	Tenant       string `help:"The default tenant; by default the token's, or the only one." placeholder:"ID"`
 	TokenFile    string `help:"File with the token." placeholder:"FILE"`
@@ -31,7 +31,11 @@ type loginCmd struct {
 func (loginCmd) Help() string {
 	return `The token is read from TRIGGERD_TOKEN, --token-file or standard input. It is checked, and stored in a file that only you can read. Flags and variables take precedence over the stored values.
 
-    triggerd login https://triggerd.example.com`
+    triggerd login https://triggerd.example.com
+
+With the link of an invitation, the command accepts that, and needs no token.
+
+    triggerd login 'https://triggerd.example.com/sign-in/invitation?code=trg_…'`
 }
 
 // Run checks a token and stores the login.
@@ -44,8 +48,13 @@ func (c *loginCmd) Run(ctx context.Context, std streams) error {
 	if flags.Server == "" {
 		return errors.New("the server's URL is required: triggerd login https://triggerd.example.com")
 	}
-	flags.Server = withScheme(flags.Server)
-	if !flags.ownToken() {
+	server, code, invited := strings.Cut(flags.Server, api.InvitationPath)
+	flags.Server = withScheme(server)
+	if invited {
+		if flags.fallback.Token, err = acceptInvitation(ctx, std, flags, code); err != nil {
+			return err
+		}
+	} else if !flags.ownToken() {
 		if flags.fallback.Token, err = readToken(ctx, std); err != nil {
 			return err
 		}

@@ -313,7 +313,11 @@ func byID(was, now any) any {
 		}
 		at := slices.IndexFunc(merged, func(e any) bool { return mapping(e)["id"] == id })
 		if at < 0 {
-			merged = append(merged, entry)
+			at = len(merged) // a column for unfinished cards goes before the terminal ones at the end
+			for at > 0 && mapping(merged[at-1])["terminal"] == true && mapping(entry)["terminal"] != true {
+				at--
+			}
+			merged = slices.Insert(merged, at, entry)
 			continue
 		}
 		e := mapping(merged[at])

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,8 +16,9 @@ import (
 
 type tokensCmd struct {
 	Create tokenCreateCmd `cmd:"" help:"Create a token. It is printed only once."`
+	Invite tokenInviteCmd `cmd:"" help:"Invite a colleague: print a link that gives them a token, once."`
 	Ls     tokenLsCmd     `cmd:"" help:"List tokens, without their secret values."`
-	Revoke tokenRevokeCmd `cmd:"" help:"Revoke a token."`
+	Revoke tokenRevokeCmd `cmd:"" help:"Revoke a token or an invitation."`
 }
 
 const adminOnly = "an admin's token is required to manage tokens"
@@ -68,9 +70,18 @@ func (c *tokenLsCmd) Run(ctx context.Context, std streams) error {
 		return err
 	}
 	return c.with(ctx, std, func(a *apiClient) error {
-		return missing(c.list(ctx, a, client.Path("tokens"), nil,
-			columns("ID:id", "NAME:name", "ROLE:role", "TENANT:tenant", "BOT:bot", "STATE:status", "CREATED:created_at", "EXPIRES:expires_at")), adminOnly)
+		cols := slices.Concat(
+			columns("ID:id", "NAME:name", "ROLE:role", "TENANT:tenant", "BOT:bot"),
+			[]column{{head: "STATE", show: tokenState}}, columns("CREATED:created_at", "EXPIRES:expires_at"))
+		return missing(c.list(ctx, a, client.Path("tokens"), nil, cols), adminOnly)
 	})
+}
+
+func tokenState(token item) string {
+	if token["invitation"] == true && token.str("status") == "active" {
+		return "invited"
+	}
+	return token.str("status")
 }
 
 type tokenRevokeCmd struct {
