@@ -26,6 +26,9 @@ func (p *Pages) connectRoutes() {
 	p.form("/w/{tenant}/connect", p.connect, p.connectSave)
 	p.form("/w/{tenant}/connect/{hook}", p.connected, p.connectMend)
 	p.form("/w/{tenant}/trackers/{provider}", p.connectTracker, p.connectTrackerSave)
+	p.form("/w/{tenant}/new-webhook", p.webhookNew, p.webhookCreate)
+	p.form("/w/{tenant}/connect/{hook}/options", p.connectOptions, p.connectOptionsSave)
+	p.form("/w/{tenant}/connect/{hook}/disconnect", p.disconnectAsk, p.disconnect)
 	p.get("/w/{tenant}/connect/{hook}/app", p.appMade)
 	p.mux.HandleFunc("GET /w/{tenant}/connect/{hook}/lately", p.signedIn(p.lately))
 }
@@ -35,8 +38,10 @@ type connecting struct {
 	Boards []api.Board
 	// Hooks have got something from GitHub, and Begun nothing yet.
 	Hooks, Begun []api.Hook
-	How          string // "app", "token" or "webhook"
-	Board        string // the one that a link here is about
+	// Custom receive custom events.
+	Custom []api.Hook
+	How    string // "app", "token" or "webhook"
+	Board  string // the one that a link here is about
 }
 
 // connect asks what should become cards, and how triggerd signs in at GitHub.
@@ -52,6 +57,10 @@ func (p *Pages) connect(c *call) (*page, error) {
 	}
 	data.Boards = boards
 	for i := range hooks {
+		if hooks[i].Provider == trigger.ProviderWebhook {
+			data.Custom = append(data.Custom, hooks[i])
+			continue
+		}
 		steps, err := c.lately(hooks[i].Name)
 		if err != nil {
 			return nil, err
@@ -62,7 +71,7 @@ func (p *Pages) connect(c *call) (*page, error) {
 		}
 		*list = append(*list, hooks[i])
 	}
-	return &page{Template: "connect", Title: "Connect a tracker", Main: "page narrow", Data: &data}, nil
+	return &page{Template: "connect", Title: "Connections", Main: "page narrow", Data: &data}, nil
 }
 
 // lately returns what has come from GitHub for a hook. GitHub is not asked.
@@ -283,7 +292,7 @@ func (p *Pages) hookPage(c *call, h *connectedHook) (*page, error) {
 	var latest api.Page[trigger.HookDelivery]
 	_, err := c.api.Get(c.Context(), c.path("hooks", h.Name, "deliveries"), nil, &latest)
 	h.Deliveries = latest.Items
-	return &page{Template: "connected", Title: h.Title(), Main: "page narrow", Scripts: []string{"connect.js"}, Data: h}, err
+	return &page{Template: "connected", Title: h.Name, Main: "page narrow", Scripts: []string{"connect.js"}, Data: h}, err
 }
 
 // connectMend makes or mends the webhooks on GitHub.

@@ -15,35 +15,33 @@ import (
 
 func (p *Pages) settingsRoutes() {
 	p.form("/w/{tenant}/settings", p.settings, p.tokenCreate)
-	p.act("/w/{tenant}/settings/revoke", func(c *call) (string, error) {
-		err := c.api.Post(c.Context(), client.Path("tokens", c.PostForm.Get("token"), "revoke"), nil, nil)
-		c.say("The token was revoked.")
-		return c.to("settings"), err
-	})
+	p.form("/w/{tenant}/settings/revoke", p.tokenRevokeAsk, p.tokenRevoke)
+	p.form("/w/{tenant}/boards/{board}/delete", p.boardDeleteAsk, p.boardDelete)
+	p.invitationRoutes()
 }
 
-// settingsData is what an admin sees of a workspace's tokens and changes.
+// settingsData is what an admin sees of a tenant's tokens and changes.
 type settingsData struct {
-	Tokens []api.Token
+	Tokens []tokenRow
 	Bots   []api.Bot
 	// Changes are the latest entries of the audit log, and Older is where the next page begins.
 	Changes []changeRow
 	Older   string
-	// NewToken is shown once.
-	NewToken string
+	// New is a token or an invitation that was just created. It is shown once.
+	New *api.MadeToken
 }
 
-func (p *Pages) settings(c *call) (*page, error) { return p.settingsShown(c, "") }
+func (p *Pages) settings(c *call) (*page, error) { return p.settingsShown(c, nil) }
 
-func (p *Pages) settingsShown(c *call, token string) (*page, error) {
-	data := &settingsData{NewToken: token}
+func (p *Pages) settingsShown(c *call, made *api.MadeToken) (*page, error) {
+	data := &settingsData{New: made}
 	tokens, err := allAt[api.Token](c, client.Path("tokens"), url.Values{"limit": {"100"}})
 	if err != nil {
 		return nil, err
 	}
 	for _, t := range tokens {
 		if t.Status == "active" && (t.Tenant == c.Tenant || t.Role == trigger.RoleAdmin) {
-			data.Tokens = append(data.Tokens, t)
+			data.Tokens = append(data.Tokens, tokenRowOf(&t))
 		}
 	}
 	if data.Bots, err = c.bots(); err != nil {
@@ -55,7 +53,7 @@ func (p *Pages) settingsShown(c *call, token string) (*page, error) {
 		data.Changes = append(data.Changes, changeOf(&audit.Items[i]))
 	}
 	data.Older = audit.Next
-	return &page{Template: "settings", Title: "Tokens and changes", Tab: "overview", Main: "page settings", Data: data}, err
+	return &page{Template: "settings", Title: "People and tokens", Tab: "overview", Main: "page settings", Data: data}, err
 }
 
 func (p *Pages) tokenCreate(c *call) (string, error) {
@@ -68,7 +66,7 @@ func (p *Pages) tokenCreate(c *call) (string, error) {
 		return "", err
 	}
 	var err error
-	c.answer, err = p.settingsShown(c, made.Text)
+	c.answer, err = p.settingsShown(c, &made)
 	return "", err
 }
 

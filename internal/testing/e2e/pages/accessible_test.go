@@ -16,6 +16,7 @@ func TestPagesAreAccessible(t *testing.T) {
 	card := "acme/greeter#35"
 	for _, path := range []string{
 		"/workspaces", to("start"), to("connect"), to("connect", "github"), to("overview"), to("settings"),
+		to("new-webhook"), to("connect", "github", "options"), to("connect", "github", "disconnect"), to("boards", workspace.Board, "delete"),
 		to("boards", workspace.Board), to("boards", workspace.Board, "new-card"), to("boards", workspace.Board, "columns"), to("new-board"),
 		to("triggers", "new") + "?template=implement", to("bots", "new") + "?recipe=claude",
 		to("cards", card), to("cards", card, "edit"), to("cards", card, "move"), to("triggers"), to("triggers", "new"), to("triggers", "implement"), to("triggers", "digest"),

@@ -1,0 +1,205 @@
+package web
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// hookOption is an input of a connection's form. One list of them both shows and saves the form, so
+// other fields keep their values.
+type hookOption struct {
+	// Name is that of the API's field. Heading, if set, begins a group of options.
+	Name, Label, Hint, Heading string
+	// Kind is the input: tick, text, code or column.
+	Kind string
+	// Value is the input's text, or "on" if it is checked.
+	Value string
+	Error string
+	set   func(value string)
+}
+
+func tickOption(name, label string, field *bool) hookOption {
+	o := hookOption{Kind: "tick", Name: name, Label: label, set: func(value string) { *field = value != "" }}
+	if *field {
+		o.Value = trigger.On
+	}
+	return o
+}
+
+// writeOption is a tick for a field of trigger.HookWrites, which has the value usual if it is empty.
+func writeOption(name, label string, field *string, usual string) hookOption {
+	o := tickOption("writes."+name, label, new(cmp.Or(*field, usual) == trigger.On))
+	o.set = func(value string) { *field = cmp.Or(value, trigger.Off) }
+	return o
+}
+
+func textOption(kind, name, label, hint string, field *string) hookOption {
+	return hookOption{Kind: kind, Name: name, Label: label, Hint: hint, Value: *field, set: func(value string) {
+		if value = strings.ReplaceAll(value, "\r\n", "\n"); value != *field {
+			*field = strings.TrimSpace(value)
+		}
+	}}
+}
+
+func listOption(name, label, hint string, field *[]string, split func(string) []string) hookOption {
+	shown := strings.Join(*field, ", ")
+	return hookOption{Kind: "text", Name: name, Label: label, Hint: hint, Value: shown, set: func(value string) {
+		if value != shown {
+			*field = split(value)
+		}
+	}}
+}
+
+// eventOptions returns the options of a connection for custom events.
+func eventOptions(h *api.Hook) []hookOption {
+	options := []hookOption{
+		textOption("code", "event.kind", "Event", "Its name, such as ci.failed or alert.${data.status}", &h.Event.Kind),
+		textOption("code", "event.card", "Card", "The name or a link of the event’s card, such as ${data.card}", &h.Event.Card),
+		textOption("code", "event.when", "Condition", `Other requests are ignored. For example: data.status == "failed"`, &h.Event.When),
+		textOption("code", "event.id", "Id", "Requests with the same id count once. For example: ${data.build.id}", &h.Event.ID),
+	}
+	if h.Auth == trigger.AuthSlack {
+		return append(options, tickOption("comments", "Replies in a thread become comments of its card", &h.Comments))
+	}
+	options = append(options, textOption("code", "event.each", "List", "Each item of this list becomes an event. For example: data.alerts", &h.Event.Each))
+	if h.Auth == trigger.AuthBearer || h.Auth == trigger.AuthHMAC {
+		options = append(options, textOption("text", "auth_header", "Header", "The header with the secret or signature, unless it is the usual one", &h.AuthHeader))
+	}
+	return options
+}
+
+// hookOptions returns the options that apply to a connection. They change h.
+func hookOptions(h *api.Hook) []hookOption {
+	if h.Provider == trigger.ProviderWebhook {
+		return eventOptions(h)
+	}
+	options := []hookOption{
+		listOption("repositories", "What becomes cards", "Repositories, teams or projects, with commas between them. If empty, all that send webhooks", &h.Repositories, list),
+		textOption("column", "columns.open", "Column for open issues", "", &h.Columns.Open),
+		textOption("column", "columns.closed", "Column for closed issues", "", &h.Columns.Closed),
+	}
+	if p := providers.Of(&h.HookSpec); p != nil && p.Info().StatusIsLabel {
+		options = append(options, textOption("text", "status_labels", "Status labels", "The scope of the labels that stand for the columns: status for status/Ready", &h.StatusLabels))
+	}
+	if h.IsGitHub() {
+		options = append(options, tickOption("pull_requests", "Pull requests become cards, too", &h.PullRequests))
+	} else {
+		options = append(options, listOption("bot_accounts", "Bot accounts", "Logins whose changes and comments count as a bot’s, with commas between them", &h.BotAccounts, columnNames))
+	}
+	options = append(options,
+		tickOption("comments", "Comments appear on cards, fire triggers and answer questions", &h.Comments),
+		tickOption("commands", "Trusted people can comment /triggerd why, stop, approve or retry. This needs comments", &h.Commands),
+		tickOption("blockers", "An issue’s dependencies block its card", &h.Blockers),
+		tickOption("link_pull_requests", "Pull requests are linked to cards, and their reviews, checks and merges fire triggers", &h.LinkPullRequests),
+	)
+	if !h.HasToken {
+		return options
+	}
+	writes := []hookOption{
+		writeOption("moves", "Moves of cards", &h.Writes.Moves, trigger.On),
+		writeOption("labels", "Labels", &h.Writes.Labels, trigger.On),
+		writeOption("comments", "Comments, and the progress of runs", &h.Writes.Comments, trigger.On),
+		writeOption("assignees", "Assignees", &h.Writes.Assignees, trigger.On),
+	}
+	if h.AppID != 0 {
+		writes = append(writes, writeOption("checks", "A check run for each launch", &h.Writes.Checks, trigger.Off))
+	}
+	writes[0].Heading = "What triggerd writes to " + h.Title()
+	return slices.Concat(options, writes)
+}
+
+// optionsPage is the form of a connection's options.
+type optionsPage struct {
+	Name    string
+	Options []hookOption
+	Columns []tracker.Column
+	// ETag is the revision that the form shows.
+	ETag string
+}
+
+func (p *Pages) connectOptions(c *call) (*page, error) {
+	if !c.canEdit() {
+		return readOnly(), nil
+	}
+	var hook api.Hook
+	etag, err := c.api.Get(c.Context(), c.path("hooks", c.PathValue("hook")), nil, &hook)
+	if err != nil {
+		return nil, err
+	}
+	var board api.Board
+	if hook.BoardID != "" {
+		if _, err := c.api.Get(c.Context(), c.path("boards", hook.BoardID), nil, &board); err != nil {
+			return nil, err
+		}
+	}
+	data := &optionsPage{Name: hook.Name, Options: hookOptions(&hook), Columns: board.Columns, ETag: cmp.Or(c.form.Values.Get("etag"), etag)}
+	if c.form.Values.Has("etag") { // the form was rejected, and keeps what was typed
+		for i := range data.Options {
+			data.Options[i].reject(c.form)
+		}
+	}
+	return &page{Template: "connect-options", Title: "Options of " + hook.Name, Main: "page narrow", Data: data}, nil
+}
+
+// reject gives the option its value and its error in a rejected form.
+func (o *hookOption) reject(form Form) {
+	o.Value = form.Values.Get(o.Name)
+	for field, message := range form.Errors {
+		if name, _, _ := strings.Cut(field, "["); name == o.Name {
+			o.Error = message
+		}
+	}
+}
+
+func (p *Pages) connectOptionsSave(c *call) (string, error) {
+	path := c.path("hooks", c.PathValue("hook"))
+	var hook api.Hook
+	etag, err := c.api.Get(c.Context(), path, nil, &hook)
+	if err != nil {
+		return "", err
+	}
+	if c.PostForm.Get("etag") != etag {
+		c.PostForm = url.Values{} // the other person's values are shown, rather than overwritten unseen
+		return "", formConflict("nothing was saved, because someone else changed this connection in the meantime. These are its options now")
+	}
+	for _, o := range hookOptions(&hook) {
+		o.set(c.PostForm.Get(o.Name))
+	}
+	_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: hook, IfMatch: etag}, nil)
+	c.say("Saved the options.")
+	return c.to("connect", hook.Name), err
+}
+
+// disconnectAsk says what deleting a connection ends.
+func (p *Pages) disconnectAsk(c *call) (*page, error) {
+	var hook api.Hook
+	if _, err := c.api.Get(c.Context(), c.path("hooks", c.PathValue("hook")), nil, &hook); err != nil {
+		return nil, err
+	}
+	effects := []string{
+		"Its address stops accepting requests, so its events no longer fire triggers. The triggers stay.",
+		"Its secret is deleted. This can’t be undone: a new connection gets a new secret.",
+	}
+	if hook.BoardID != "" {
+		effects = []string{
+			"Changes on " + hook.Title() + " no longer reach the board " + hook.BoardID + ", and triggerd no longer writes there. The cards, the triggers and the issues stay.",
+			"Its options and secret are deleted, and so is its stored token, if it has one. This can’t be undone.",
+			"Webhooks and tokens on " + hook.Title() + " stay: remove them there.",
+		}
+	}
+	return c.confirm(&confirmation{Question: "Disconnect " + hook.Name + "?", Effects: effects, Button: "Disconnect", Back: c.to("connect", hook.Name)}), nil
+}
+
+func (p *Pages) disconnect(c *call) (string, error) {
+	c.say("The connection " + c.PathValue("hook") + " was deleted.")
+	return c.to("connect"), c.remove(nil, "hooks", c.PathValue("hook"))
+}

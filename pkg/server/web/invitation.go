@@ -1,0 +1,90 @@
+package web
+
+import (
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func (p *Pages) invitationRoutes() {
+	p.form("/w/{tenant}/settings/invite", p.settings, p.invite)
+	p.mux.HandleFunc("GET /sign-in/invitation", p.invited(p.invitation))
+	p.mux.HandleFunc("POST /sign-in/invitation", p.invited(p.invitationAccept))
+}
+
+// invite creates an invitation, and shows its link.
+func (p *Pages) invite(c *call) (string, error) {
+	body := api.NewTokenBody{Name: strings.TrimSpace(c.PostForm.Get("person")), Role: c.PostForm.Get("access"), Invitation: true}
+	if body.Name == "" {
+		return "", wrong("person", "is required")
+	}
+	if body.Role != string(trigger.RoleAdmin) {
+		body.Tenant = c.Tenant
+	}
+	var made api.MadeToken
+	if err := c.api.Create(c.Context(), client.Path("tokens"), body, &made); err != nil {
+		return "", err
+	}
+	made.Link = p.server(c) + api.InvitationPath + made.Text
+	var err error
+	c.answer, err = p.settingsShown(c, &made)
+	return "", err
+}
+
+// LinkIsLocal reports whether the new invitation's link leads to the machine of whoever opens it.
+func (d *settingsData) LinkIsLocal() bool {
+	link, err := url.Parse(d.New.Link)
+	if err != nil {
+		return false
+	}
+	address, _ := netip.ParseAddr(link.Hostname())
+	return address.IsLoopback() || link.Hostname() == "localhost"
+}
+
+// invited serves a page that calls the API with an invitation's code.
+func (p *Pages) invited(show func(*call) (*page, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Referrer-Policy", "strict-origin") // the address has the code
+		c := p.newCall(w, r)
+		c.api = p.client(r, r.FormValue("code"))
+		shown, err := show(c)
+		switch {
+		case isStatus(err, http.StatusUnauthorized):
+			p.respond(c, errorPage(http.StatusGone, "an invitation works once, until it expires or is revoked. If you have accepted it, sign in with your token. Otherwise ask for a new one"))
+		case err != nil:
+			p.fail(c, err)
+		default:
+			p.respond(c, shown)
+		}
+	}
+}
+
+// invitationPage is an invitation, or once that is accepted, its token.
+type invitationPage struct {
+	api.MadeToken
+	Server string
+	// SignedIn is set if accepting ends another session.
+	SignedIn bool
+}
+
+// invitation only shows the invitation, because chat programs and mail scanners open links.
+func (p *Pages) invitation(c *call) (*page, error) {
+	data := &invitationPage{SignedIn: p.session(c.Request) != ""}
+	_, err := c.api.Get(c.Context(), client.Path("invitation"), nil, &data.Token)
+	data.Text = c.FormValue("code")
+	return &page{Template: "invitation", Title: "Invitation", Class: "door", Data: data}, err
+}
+
+func (p *Pages) invitationAccept(c *call) (*page, error) {
+	data := &invitationPage{Server: p.server(c)}
+	if err := c.api.Post(c.Context(), client.Path("invitation", "accept"), nil, &data.MadeToken); err != nil {
+		return nil, err
+	}
+	p.startSession(c.w, c.Request, data.Text, sessionAge)
+	return &page{Template: "invitation", Title: "Welcome", Class: "door", Data: data}, nil
+}
