@@ -119,7 +119,11 @@ func WithoutDefaults[S any](spec S) S {
 // dropDefaults empties the fields that have their default, which the tag `zero` names: a
 // later version may have another one.
 func dropDefaults(spec reflect.Value) {
+	s, _ := spec.Addr().Interface().(*trigger.SubscriptionSpec)
 	for i := range spec.NumField() {
+		if s != nil && s.Do != nil && spec.Field(i).Addr().Interface() == &s.MaxPerCard {
+			continue // with do, the default is no limit
+		}
 		if spec.Field(i).Kind() == reflect.Struct {
 			dropDefaults(spec.Field(i))
 		}
