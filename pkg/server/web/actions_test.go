@@ -56,9 +56,9 @@ func TestASaveKeepsActions(t *testing.T) {
 		{On: on, Do: all},
 		{On: on, BotID: "fixer", Then: trigger.Then{Started: &trigger.CardAction{Move: "${card.column}"}, Succeeded: all}},
 	} {
-		shown := &builder{vocabulary: testWords(), Spec: spec}
+		shown := &builder{vocabulary: testWords(), draft: draftFrom(spec)}
 		shown.read(nil)
-		saved := &builder{vocabulary: testWords(), Spec: spec}
+		saved := &builder{vocabulary: testWords(), draft: draftFrom(spec)}
 		require.Empty(t, saved.read(shown.values()))
 		require.Equal(t, spec, saved.Spec)
 		require.Empty(t, shown.kept())
@@ -76,7 +76,7 @@ func TestActionsInTheWebUI(t *testing.T) {
 	board.Revision++
 	require.NoError(t, s.Mem.Boards().Save(t.Context(), board))
 	build := func(fields ...string) string {
-		got := editor.post(t, "/w/acme/triggers/new", append([]string{"shaped", "enters", "event", "enters", "on.to", "todo"}, fields...)...)
+		got := editor.post(t, "/w/acme/triggers/new", append([]string{"event", "enters", "on.to", "todo"}, fields...)...)
 		require.Equal(t, "/w/acme/triggers", got.Path)
 		return got.Body
 	}
@@ -84,7 +84,7 @@ func TestActionsInTheWebUI(t *testing.T) {
 		"add the labels new, seen and comment “Hello &lt;b&gt;${card.title}”")
 	require.Contains(t, build("name", "work", "bot", servertest.BotID, "on_leave", "keep", "then.started.move", "doing", "then.started.assign", "@mona"),
 		"; when it starts, move the card to Doing and assign mona")
-	require.Contains(t, editor.get(t, "/w/acme/triggers/new").Body, `name="max_per_card" value="" placeholder="5"`, "the default depends on do")
+	require.Contains(t, editor.get(t, "/w/acme/triggers/new").Body, `name="max_per_card" value=""`, "the default depends on do")
 
 	s.createCard(t, token, "doing", "Card", "")
 	api := func(method, path, body string) string {

@@ -2,10 +2,12 @@ package web
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // LocalBlockers returns the names of the blockers that can be removed here.
@@ -18,6 +20,46 @@ func (d *cardPage) LocalBlockers() (names []string) {
 	return names
 }
 
+// PossibleBlockers returns the other cards in sight on the card's board that are not finished.
+func (d *cardPage) PossibleBlockers() (cards []option) {
+	if d.Under == nil {
+		return nil
+	}
+	for _, column := range d.Under.Columns {
+		for i := range column.Cards {
+			if other := &column.Cards[i]; !column.Terminal && other.ID != d.ID {
+				cards = append(cards, option{other.Name, other.Title})
+			}
+		}
+	}
+	return cards
+}
+
+// cardTitled returns the name of the board's card with a title. A single word that is no title is returned as a name.
+func (c *call) cardTitled(board, text string) (string, error) {
+	var view api.BoardView
+	if _, err := c.api.Get(c.Context(), c.path("boards", board, "view"), url.Values{"search": {strings.TrimSuffix(tracker.ClipWithin(text, 255), "…")}}, &view); err != nil {
+		return "", err
+	}
+	var names []string
+	for _, column := range view.Columns {
+		for i := range column.Cards {
+			if tracker.Fold(column.Cards[i].Title) == tracker.Fold(text) {
+				names = append(names, column.Cards[i].Name)
+			}
+		}
+	}
+	switch {
+	case len(names) > 1:
+		return "", wrong("blocked_by", "several cards have this title. Choose one of "+strings.Join(names, ", "))
+	case len(names) == 1:
+		return names[0], nil
+	case strings.Contains(text, " "):
+		return "", wrong("blocked_by", "no card on this board has this title. Choose a suggestion, or type a name such as "+board+"-7")
+	}
+	return text, nil
+}
+
 // cardBlockers adds a blocker to the card, or removes one.
 func (p *Pages) cardBlockers(c *call) (string, error) {
 	var card cardPage
@@ -27,7 +69,11 @@ func (p *Pages) cardBlockers(c *call) (string, error) {
 	}
 	names := card.LocalBlockers()
 	if !c.PostForm.Has("remove") {
-		names = append(names, strings.TrimSpace(c.PostForm.Get("add")))
+		name, err := c.cardTitled(card.Board, strings.TrimSpace(c.PostForm.Get("add")))
+		if err != nil {
+			return "", err
+		}
+		names = append(names, name)
 	}
 	list := []api.CardText{}
 	for _, name := range names {

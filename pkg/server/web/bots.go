@@ -341,6 +341,9 @@ func readBot(form url.Values, b *api.Bot) error {
 	}
 	b.Kind = kind
 	b.Secret = form.Get("secret")
+	if kind == trigger.BotPull || kind == trigger.BotEcho { // the page hides what was typed for another kind
+		b.Secret = ""
+	}
 	readRights(form, &b.BotSpec)
 	var errs []error
 	number := func(name string) int {
@@ -390,14 +393,14 @@ func readBot(form url.Values, b *api.Bot) error {
 		g.Repository, g.Workflow, g.Ref, g.IDInput = text("github.repository"), text("github.workflow"), text("github.ref"), text("github.id_input")
 		if g.Workflow != "" {
 			g.Event = ""
-		} else if g.Event != "" { // it starts on the default branch
-			g.Ref, g.IDInput = "", ""
 		}
 	}
-	b.RunningMax, b.SilentAfter = 0, ""
-	b.MaxDuration = ""
-	b.RetryRuns = 0
-	if b.KnowsRuns() && kind != trigger.BotEcho {
+	switch {
+	case !b.KnowsRuns() && kind != trigger.BotGitHub:
+		b.RunningMax, b.SilentAfter = 0, ""
+		b.MaxDuration = ""
+		b.RetryRuns = 0
+	case showsRuns(&b.BotSpec):
 		b.RunningMax, b.SilentAfter = number("max_running"), text("silent_after")
 		b.MaxDuration = text("max_duration")
 		b.RetryRuns = number("retry_runs")

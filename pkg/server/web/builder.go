@@ -1,43 +1,31 @@
 package web
 
 import (
-	"cmp"
 	"encoding/json"
 	"maps"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // builder is a trigger that is being edited. The page shows it as a sentence with menus
-// (lines), and the form says how the visitor changed it (read). Fields that the sentence does not
-// show stay as they are.
+// (lines), and the form says how the visitor changed it (read).
 type builder struct {
 	*vocabulary
-	Spec trigger.SubscriptionSpec
-	// Event is the start of the sentence, one of starts, or "other".
+	draft draft
+	// Spec is the trigger that the page shows and that is saved, and Event the start of its sentence.
+	Spec  trigger.SubscriptionSpec
 	Event string
-	// Spend says which labels a launch spends: none if empty, "*" for all that the trigger asks
-	// for, "=" for the present ones, or one label.
-	Spend string
-	// Add is a condition that the visitor wants to add.
-	Add string
-	// here is the visitor's time zone, if the script has told it.
-	here string
-	// Wrong has the errors of fields.
+	// Wrong has the errors of fields, as sentences.
 	Wrong map[string]string
-	// Outsiders is the visitor's choice for Spec.Outsiders. If there is none, a new trigger gets a value
-	// that suits its bot.
-	Outsiders trigger.Outsiders
-	isNew     bool
-	// base is the trigger as it was before the visitor changed it.
-	base trigger.SubscriptionSpec
+	isNew bool
+	// addsColumn gives the sentence another menu of columns.
+	addsColumn bool
+	// unseen says that the form's menus have changed the trigger in a way that its page did not show.
+	unseen bool
 }
 
 // starts are the starts of sentences that one can choose.
@@ -46,8 +34,8 @@ var starts = []struct {
 	kinds        []tracker.Kind
 }{
 	{"is", "a card is", nil},
-	{"enters", "a card enters", nil},
-	{"moves", "a card moves", []tracker.Kind{tracker.KindMoved}},
+	{eventEnters, "a card enters", nil},
+	{eventMoves, "a card moves", []tracker.Kind{tracker.KindMoved}},
 	{"created", "a card is created", []tracker.Kind{tracker.KindCreated}},
 	{"labeled", "a label is added", []tracker.Kind{tracker.KindLabeled}},
 	{"commented", "someone comments", []tracker.Kind{tracker.KindCommented}},
@@ -68,11 +56,26 @@ var starts = []struct {
 }
 
 const (
+	eventEnters   = "enters"
+	eventMoves    = "moves"
 	eventSchedule = "schedule"
 	eventCommand  = "command"
 	eventCustom   = "custom"
 	eventOther    = "other"
 )
+
+// entering has the kinds of events with which a card enters any column, sorted.
+var entering = []tracker.Kind{tracker.KindCreated, tracker.KindMoved}
+
+// kindsOfStart returns the kinds of events that a start stands for.
+func kindsOfStart(event string) []tracker.Kind {
+	for _, start := range starts {
+		if start.value == event {
+			return start.kinds
+		}
+	}
+	return nil
+}
 
 // eventOf returns the start of a trigger's sentence.
 func eventOf(s *trigger.SubscriptionSpec) string {
@@ -85,6 +88,9 @@ func eventOf(s *trigger.SubscriptionSpec) string {
 		return eventCustom
 	case len(s.On.Kinds) > 0:
 		kinds := slices.Sorted(slices.Values(s.On.Kinds))
+		if slices.Equal(kinds, entering) && s.On.From == "" {
+			return eventEnters
+		}
 		for _, start := range starts {
 			if slices.Equal(kinds, slices.Sorted(slices.Values(start.kinds))) {
 				return start.value
@@ -92,9 +98,9 @@ func eventOf(s *trigger.SubscriptionSpec) string {
 		}
 		return eventOther
 	case s.On.From != "":
-		return "moves"
+		return eventMoves
 	case s.On.To != "":
-		return "enters"
+		return eventEnters
 	}
 	return "is"
 }
@@ -104,28 +110,50 @@ func aboutCards(event string) bool {
 	return slices.Contains([]string{"is", "created", "labeled", "commented", eventCommand, "merged"}, event)
 }
 
-// ByPeople reports whether people cause the events that fire the trigger.
-func (b *builder) ByPeople() bool {
-	return len(b.Spec.On.Actors) > 0 || b.Spec.For == "" && !slices.ContainsFunc(b.Spec.On.Kinds, func(k tracker.Kind) bool { return trigger.SourceOf(k) == trigger.SourceCustom })
+// hasTarget reports whether a sentence with this start names the column that a card enters.
+func hasTarget(event string) bool { return event == eventEnters || event == eventMoves }
+
+// canLast reports whether a sentence with this start can describe a state that lasts.
+func canLast(event string) bool {
+	return hasTarget(event) || slices.Contains([]string{"is", "created", "labeled"}, event)
 }
 
-// read applies what the visitor chose to the trigger, and returns the fields that can't be read.
-func (b *builder) read(form url.Values) (wrong []client.Field) {
-	bound(&b.Spec)
-	b.base = b.Spec
-	b.Outsiders = b.Spec.Outsiders
-	b.Event, b.Spend, b.Add, b.here = eventOf(&b.Spec), spendOf(&b.Spec), form.Get("add"), form.Get("here")
-	if len(form) == 0 {
+// cardless reports whether such events may come without a card.
+func cardless(event string) bool { return event == eventCustom || event == "attention" }
+
+// byPeople reports whether people can cause events of these kinds.
+func byPeople(kinds []tracker.Kind) bool {
+	return !slices.ContainsFunc(kinds, func(k tracker.Kind) bool { return trigger.SourceOf(k) == trigger.SourceCustom })
+}
+
+// followsRun reports whether an event of this kind may report on what a bot has pushed.
+func followsRun(kind tracker.Kind) bool {
+	return trigger.IsCustomKind(kind) || slices.Contains(kindsOfStart("revise"), kind) || kind == tracker.KindCheckRun || kind == tracker.KindWorkflowRun
+}
+
+// Shows reports whether the page has a field's folded row: if the field applies to the trigger, or is set.
+func (b *builder) Shows(field string) bool {
+	s := &b.Spec
+	hasCard := b.Event != eventSchedule
+	runs := s.Launches() && !b.isChannel(s.BotID)
+	return map[string]bool{
+		"on.actors":    len(s.On.Actors) > 0 || hasCard && s.For == "" && b.Event != eventCustom && byPeople(s.On.Kinds),
+		"outsiders":    s.Outsiders != "" || hasCard,
+		"for":          s.For != "" || canLast(b.Event),
+		"on_leave":     s.OnLeave != "" || hasCard && (runs || s.Waits() || s.Approve),
+		"order":        s.Order != "" || s.Launches(),
+		"max_per_card": s.MaxPerCard != nil || hasCard,
+		"rounds":       s.Rounds != 0 || runs && slices.ContainsFunc(s.On.Kinds, followsRun),
+		"rank":         s.Rank != 0 || len(s.Consume) > 0,
+	}[field]
+}
+
+// Args returns what the bot receives, and room for one more text.
+func (b *builder) Args() []arg {
+	if b.Spec.Do != nil {
 		return nil
 	}
-	// The form has the parts of the sentence with which it was shown.
-	b.become(cmp.Or(form.Get("shaped"), form.Get("event")))
-	wrong = b.fill(form)
-	bound(&b.Spec)
-	b.become(form.Get("event"))
-	b.spend(form)
-	b.fillOutsiders(form)
-	return wrong
+	return append(slices.Clone(b.draft.Pairs), arg{})
 }
 
 // bound cuts lists that the API refuses anyway, so that nothing here takes long for them. They stay
@@ -137,194 +165,6 @@ func bound(s *trigger.SubscriptionSpec) {
 			(*list)[i] = tracker.Clip((*list)[i], tracker.LabelMaxBytes+1)
 		}
 	}
-}
-
-// become gives the sentence another start, and keeps what goes with it.
-func (b *builder) become(event string) {
-	known := event == eventOther && eventOf(&b.base) == eventOther
-	var kinds []tracker.Kind
-	for _, start := range starts {
-		if start.value == event {
-			known, kinds = true, start.kinds
-		}
-	}
-	if !known || event == b.Event {
-		return
-	}
-	s := &b.Spec
-	place := cmp.Or(s.On.To, append(slices.Clone(s.If.Columns), s.On.From)[0])
-	b.Event, s.If.Columns, s.Missed, s.Overlap = event, nil, "", ""
-	s.On = trigger.EventFilter{Kinds: kinds, BoardID: s.On.BoardID, Actors: s.On.Actors}
-	if event == eventCommand {
-		s.On.Command = cmp.Or(b.base.On.Command, "fix")
-	}
-	switch {
-	case event == eventOther:
-		s.On, s.If = b.base.On, b.base.If
-	case event == eventSchedule:
-		s.On = trigger.EventFilter{Schedule: "0 9 * * 1-5", Zone: b.here}
-		s.For = ""
-		s.WaitForBlockers = false
-		s.OnLeave = ""
-		s.If, s.When, s.Mode, s.ToColumn = trigger.Conditions{}, "", "", ""
-	case event == eventCustom:
-		s.On = trigger.EventFilter{Kinds: []tracker.Kind{"ci.failed"}}
-		s.If = trigger.Conditions{}
-		s.For = ""
-	case event == "enters" || event == "moves":
-		s.On.To = place
-	case event == "succeeded" || event == "failed":
-		s.On.Actors = nil
-		s.If = trigger.Conditions{}
-	case !aboutCards(event):
-		s.On, s.If = trigger.EventFilter{Kinds: kinds}, trigger.Conditions{}
-	case place != "":
-		s.If.Columns = []string{place}
-	}
-}
-
-// fill copies the fields that the form has.
-func (b *builder) fill(form url.Values) (wrong []client.Field) {
-	s := &b.Spec
-	text := func(name string, to *string) {
-		if form.Has(name) {
-			*to = strings.ReplaceAll(form.Get(name), "\r\n", "\n")
-		}
-	}
-	list := func(name string, to *[]string) {
-		if form.Has(name) {
-			*to = nil
-			for _, v := range form[name] {
-				if strings.TrimSpace(v) != "" {
-					*to = append(*to, v)
-				}
-			}
-		}
-	}
-	number := func(name string, to **int) {
-		if !form.Has(name) {
-			return
-		}
-		*to = nil
-		if typed := strings.TrimSpace(form.Get(name)); typed != "" {
-			n, err := strconv.Atoi(typed)
-			if err != nil {
-				wrong = append(wrong, client.Field{Field: name, Message: "must be a whole number"})
-			}
-			*to = &n
-		}
-	}
-	text("bot", &s.BotID)
-	text("when", &s.When)
-	text("on.command", &s.On.Command)
-	s.On.Command = cmp.Or(tracker.CommandName(s.On.Command), s.On.Command)
-	if b.Event == eventCommand && s.On.Command == "" {
-		wrong = append(wrong, client.Field{Field: "on.command", Message: "is required"})
-	}
-	if b.Event == eventCustom && form.Has("on.kinds") {
-		wrong = append(wrong, b.fillKinds(form.Get("on.kinds"))...)
-	}
-	text("on.from", &s.On.From)
-	text("on.to", &s.On.To)
-	list("if.columns", &s.If.Columns)
-	list("if.labels_all", &s.If.LabelsAll)
-	list("if.labels_any", &s.If.LabelsAny)
-	list("if.labels_none", &s.If.LabelsNone)
-	list("if.assignees", &s.If.Assignees)
-	if typed := form.Get("on.actors"); form.Has("on.actors") && typed != strings.Join(s.On.Actors, ", ") {
-		s.On.Actors = splitList(typed)
-	}
-	s.Approve = form.Get("approve") != ""
-	s.WaitForBlockers = form.Get("wait_for_blockers") != ""
-	text("for", &s.For)
-	text("order", (*string)(&s.Order))
-	text("on_leave", (*string)(&s.OnLeave))
-	number("max_per_card", &s.MaxPerCard)
-	number("max_per_minute", &s.MaxPerMinute)
-	rank := &s.Rank
-	number("rank", &rank)
-	if s.Rank = 0; rank != nil {
-		s.Rank = *rank
-	}
-	b.fillBoard(form)
-	b.fillArgs(form)
-	b.fillActions(form)
-	if b.Event == eventSchedule {
-		text("missed", (*string)(&s.Missed))
-		text("overlap", (*string)(&s.Overlap))
-		text("on.zone", &s.On.Zone)
-		if err := b.fillTimes(form); err != "" {
-			wrong = append(wrong, client.Field{Field: "time", Message: err})
-		}
-	}
-	return wrong
-}
-
-// fillBoard sets the board whose columns the trigger names. If there is one only, nobody has to
-// choose it.
-func (b *builder) fillBoard(form url.Values) {
-	s := &b.Spec
-	if form.Has("on.board") && form.Get("on.board") != s.On.BoardID {
-		s.On.BoardID = form.Get("on.board")
-		gone := func(id string) bool {
-			return !slices.ContainsFunc(b.columnMenu(""), func(o option) bool { return o.Value == id })
-		}
-		s.If.Columns = slices.DeleteFunc(s.If.Columns, gone)
-		if gone(s.On.From) {
-			s.On.From = ""
-		}
-		if gone(s.On.To) {
-			s.On.To = ""
-		}
-	}
-	if s.On.BoardID == "" && len(b.Boards) == 1 && (len(s.If.Columns) > 0 || s.On.From != "" || s.On.To != "") {
-		s.On.BoardID = b.Boards[0].Name
-	}
-}
-
-// fillArgs reads what the bot receives, from pairs of inputs.
-func (b *builder) fillArgs(form url.Values) {
-	if !form.Has("arg") {
-		return
-	}
-	args := make(map[string]string)
-	for i, name := range form["arg"] {
-		value := ""
-		if i < len(form["value"]) {
-			value = strings.ReplaceAll(form["value"][i], "\r\n", "\n")
-		}
-		if _, had := b.Spec.Args[name]; value != "" || had && name != "" {
-			args[name] = value
-		}
-	}
-	if b.Spec.Args = args; len(args) == 0 {
-		b.Spec.Args = nil
-	}
-}
-
-// fillTimes reads when a schedule is due, and returns what is wrong.
-func (b *builder) fillTimes(form url.Values) string {
-	on := &b.Spec.On
-	days, at := timesOf(on.Schedule)
-	wantDays, wantAt := cmp.Or(form.Get("days"), days), cmp.Or(form.Get("time"), at, "09:00")
-	if minute := form.Get("minute"); minute != "" {
-		wantAt = "00:" + strings.Repeat("0", max(2-len(minute), 0)) + minute
-	}
-	switch {
-	case wantDays == otherTimes:
-		if form.Has("on.schedule") {
-			on.Schedule = form.Get("on.schedule")
-		}
-		return ""
-	case wantDays == days && wantAt == at:
-		return "" // keep the text as it was written
-	}
-	schedule, ok := scheduleOf(wantDays, wantAt)
-	if !ok {
-		return "must be a time, such as 09:00, or a minute"
-	}
-	on.Schedule = schedule
-	return ""
 }
 
 // asked returns the labels that the trigger asks for, and which a launch can spend.
@@ -344,80 +184,22 @@ func spendOf(s *trigger.SubscriptionSpec) string {
 	return "="
 }
 
-func (b *builder) spend(form url.Values) {
-	s := &b.Spec
-	if form.Has("spend") {
-		b.Spend = form.Get("spend")
-	}
-	switch b.Spend {
-	case "=":
-	case "*":
-		if spendOf(s) != "*" { // keep the text as it was written
-			s.Consume = asked(s)
-		}
-	case "":
-		s.Consume = nil
-	default:
-		s.Consume = []string{b.Spend}
-	}
-	s.Consume = slices.DeleteFunc(slices.Clone(s.Consume), func(l string) bool { return !tracker.ContainsFold(asked(s), l) })
-	if len(s.Consume) == 0 {
-		s.Consume = nil
-	}
-}
-
-// values returns what the form sends if the visitor changes nothing.
-func (b *builder) values() url.Values {
-	s := &b.Spec
-	v := url.Values{
-		"shaped": {b.Event}, "when": {s.When}, "for": {s.For}, "on.actors": {strings.Join(s.On.Actors, ", ")}, "rank": {strconv.Itoa(s.Rank)},
-		"missed": {string(s.Missed)}, "overlap": {string(s.Overlap)}, "outsiders": {string(s.Outsiders)}, "on_leave": {string(s.OnLeave)}, "order": {string(s.Order)}, "arg": {}, "value": {},
-	}
-	for _, l := range b.lines() {
-		for _, p := range l.Parts {
-			v.Add(p.Name, p.Value)
-		}
-	}
-	for name, n := range map[string]*int{"max_per_card": s.MaxPerCard, "max_per_minute": s.MaxPerMinute} {
-		if n != nil {
-			v.Set(name, strconv.Itoa(*n))
-		}
-	}
-	for _, a := range b.Actions() {
-		for _, f := range a.Fields {
-			v.Set(f.Name, f.Value)
-		}
-	}
-	if s.WaitForBlockers {
-		v.Set("wait_for_blockers", "on")
-	}
-	if s.Approve {
-		v.Set("approve", "on")
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.Args)) {
-		v.Add("arg", name)
-		v.Add("value", s.Args[name])
-	}
-	return v
-}
-
-// kept returns the fields that the form does not show: "mode: promote".
+// kept returns the fields that the form has no input for: "mode: promote".
 func (b *builder) kept() (out []string) {
 	s := b.Spec
-	shown := &builder{vocabulary: b.vocabulary, Spec: trigger.SubscriptionSpec{On: trigger.EventFilter{BoardID: s.On.BoardID}, Consume: s.Consume, Args: s.Args, Do: s.Do, Then: s.Then}}
-	shown.read(b.values())
-	shown.Spec.On.Kinds, shown.Spec.Disabled = b.Spec.On.Kinds, b.Spec.Disabled // the first menu and the status show them
-	is, seen := fieldsOf(b.Spec), fieldsOf(shown.Spec)
-	for _, name := range slices.Sorted(maps.Keys(is)) {
-		if seen[name] != is[name] {
-			out = append(out, name+": "+strings.Trim(is[name], `"`))
+	s.Args = nil
+	shown, fields := b.values(), fieldsOf(s)
+	otherwise := []string{"on.kinds", "on.board", "on.schedule", "consume", "disabled", "do"} // menus and notices show them
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if !shown.Has(name) && !slices.Contains(otherwise, name) {
+			out = append(out, name+": "+strings.Trim(fields[name], `"`))
 		}
 	}
 	return out
 }
 
 // fieldsOf returns the fields of a spec by path, as JSON.
-func fieldsOf(s trigger.SubscriptionSpec) map[string]string {
+func fieldsOf[S trigger.SubscriptionSpec | trigger.BotSpec](s S) map[string]string {
 	out := make(map[string]string)
 	var walk func(path string, v json.RawMessage)
 	walk = func(path string, v json.RawMessage) {
@@ -437,6 +219,9 @@ func fieldsOf(s trigger.SubscriptionSpec) map[string]string {
 
 // name makes a name of the sentence: ship-it-implementer.
 func (b *builder) name() string {
+	if b.draft.CopyOf != "" {
+		return strings.TrimRight(b.draft.CopyOf[:min(len(b.draft.CopyOf), 55)], "-") + "-copy"
+	}
 	s := &b.Spec
 	about := map[bool]string{true: b.Event, false: "trigger"}[b.Event != "is"]
 	for _, text := range append(asked(s), s.On.To, strings.Join(s.If.Columns, "-")) {

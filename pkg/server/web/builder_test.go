@@ -56,9 +56,9 @@ func TestASaveKeepsWhatTheSentenceCanNotSay(t *testing.T) {
 		"each day":           {trigger.SubscriptionSpec{On: onEvents{Schedule: "5 7 * * *", Zone: "Asia/Tokyo"}}, nil},
 	} {
 		c.spec.BotID = "fixer"
-		shown := &builder{vocabulary: v, Spec: c.spec}
+		shown := &builder{vocabulary: v, draft: draftFrom(c.spec)}
 		shown.read(nil)
-		saved := &builder{vocabulary: v, Spec: c.spec}
+		saved := &builder{vocabulary: v, draft: draftFrom(c.spec)}
 		require.Empty(t, saved.read(shown.values()), name)
 		require.Equal(t, c.spec, saved.Spec, name)
 		require.Equal(t, c.kept, shown.kept(), name)
@@ -73,10 +73,9 @@ func TestTheSentenceGetsAnotherStart(t *testing.T) {
 		for i := 0; i+1 < len(change); i += 2 {
 			form.Set(change[i], change[i+1])
 		}
-		b.Spec = trigger.SubscriptionSpec{} // a new trigger begins with nothing, each time
 		b.read(form)
 	}
-	b := &builder{vocabulary: testWords()}
+	b := &builder{vocabulary: testWords(), draft: draftFrom(trigger.SubscriptionSpec{})}
 	b.read(url.Values{"event": {"is"}, "spend": {"*"}})
 	choose(b, "bot", "fixer", "if.columns", "ready", "if.labels_all", "ship-it")
 	require.Equal(t, trigger.SubscriptionSpec{
@@ -103,7 +102,7 @@ func TestTheSentenceGetsAnotherStart(t *testing.T) {
 
 func TestNumbersThatAreNone(t *testing.T) {
 	t.Parallel()
-	b := &builder{vocabulary: testWords()}
+	b := &builder{vocabulary: testWords(), draft: draftFrom(trigger.SubscriptionSpec{})}
 	wrong := b.read(url.Values{"event": {"is"}, "max_per_card": {"many"}, "rank": {"1"}, "max_per_minute": {" "}})
 	require.Len(t, wrong, 1)
 	require.Equal(t, "max_per_card", wrong[0].Field)

@@ -18,7 +18,8 @@ type actionForm struct {
 	// Path is the action's field, such as "then.started".
 	Path, Title, Does string
 	Open              bool
-	Fields            []actionField
+	// Edits change the trigger's card, and NewCard describes a card to create.
+	Edits, NewCard []actionField
 	// Creates reports whether the fields for a new card are expanded.
 	Creates bool
 }
@@ -30,17 +31,6 @@ type actionField struct {
 
 	text *string
 	list *[]string
-}
-
-// Edits returns the fields that change the trigger's card.
-func (f actionForm) Edits() []actionField { return f.Fields[:len(f.Fields)-len(f.NewCard())] }
-
-// NewCard returns the fields that describe a card to create. They come last.
-func (f actionForm) NewCard() []actionField {
-	if i := slices.IndexFunc(f.Fields, func(field actionField) bool { return strings.HasPrefix(field.Name, f.Path+".create.") }); i >= 0 {
-		return f.Fields[i:]
-	}
-	return nil
 }
 
 // actionSlot is a field of the trigger that can have an action.
@@ -70,10 +60,10 @@ func (b *builder) actionSlots() (slots []actionSlot) {
 }
 
 // actionFields returns the fields of an action. They edit a, which must have a Create.
-func (b *builder) actionFields(path string, a *trigger.CardAction) (fields []actionField) {
-	add := func(name, label, hint string, f actionField) {
+func (b *builder) actionFields(path string, a *trigger.CardAction) (edits, creates []actionField) {
+	field := func(name, hint string, f actionField) actionField {
 		f.Name = path + "." + name
-		f.Label = label
+		f.Label = fieldLabel(f.Name)
 		f.Hint = hint
 		if f.list != nil {
 			f.Value = strings.Join(*f.list, ", ")
@@ -84,34 +74,29 @@ func (b *builder) actionFields(path string, a *trigger.CardAction) (fields []act
 			f.Options = withValue(f.Options, f.Value)
 		}
 		f.Wrong = b.Error(f.Name)
-		fields = append(fields, f)
+		return f
 	}
-	scheduled := b.Event == eventSchedule
-	if !scheduled || a.EditsCard() {
-		add("move", "Move to", "", actionField{text: &a.Move, control: control{Options: b.columnMenu("don’t move it")}})
-		add("add_labels", "Add labels", "bug, docs", actionField{list: &a.AddLabels})
-		add("remove_labels", "Remove labels", "", actionField{list: &a.RemoveLabels})
-		add("assign", "Assign", "octocat", actionField{list: &a.Assign})
-		add("unassign", "Unassign", "", actionField{list: &a.Unassign})
-		hint := "Ready for review. ${run.url}"
-		if path == "do" {
-			hint = "Please look at ${card.title}"
-		}
-		add("comment", "Comment", hint, actionField{text: &a.Comment, Multiline: true})
+	hint := "such as: Ready for review. ${run.url}"
+	if path == "do" {
+		hint = "such as: Please look at ${card.title}"
 	}
-	if c := a.Create; scheduled || path == "do" || c.Title != "" {
-		boards := []option{{"", "the trigger’s board"}}
-		for i := range b.Boards {
-			boards = append(boards, option{b.Boards[i].Name, b.Boards[i].Name})
-		}
-		add("create.title", "Title", "", actionField{text: &c.Title})
-		add("create.board", "On the board", "", actionField{text: &c.BoardID, control: control{Options: boards}})
-		add("create.column", "In the column", "the first", actionField{text: &c.Column})
-		add("create.labels", "With the labels", "", actionField{list: &c.Labels})
-		add("create.links", "With the links", "", actionField{list: &c.Links})
-		add("create.body", "Its description", "", actionField{text: &c.Body, Multiline: true})
+	edits = []actionField{
+		field("move", "", actionField{text: &a.Move, control: control{Options: b.columnMenu("don’t move it")}}),
+		field("add_labels", "", actionField{list: &a.AddLabels}),
+		field("remove_labels", "", actionField{list: &a.RemoveLabels}),
+		field("assign", "", actionField{list: &a.Assign}),
+		field("unassign", "", actionField{list: &a.Unassign}),
+		field("comment", hint, actionField{text: &a.Comment, Multiline: true}),
 	}
-	return fields
+	c := a.Create
+	return edits, []actionField{
+		field("create.title", "", actionField{text: &c.Title}),
+		field("create.board", "", actionField{text: &c.BoardID, control: control{Options: b.boardMenu("the trigger’s board")}}),
+		field("create.column", "by default, the first", actionField{text: &c.Column}),
+		field("create.labels", "", actionField{list: &c.Labels}),
+		field("create.links", "", actionField{list: &c.Links}),
+		field("create.body", "", actionField{text: &c.Body, Multiline: true}),
+	}
 }
 
 // editable returns a copy of an action for actionFields. a may be nil.
@@ -128,9 +113,16 @@ func editable(a *trigger.CardAction) *trigger.CardAction {
 // Actions returns the forms of the trigger's actions.
 func (b *builder) Actions() (forms []actionForm) {
 	for _, slot := range b.actionSlots() {
-		form := actionForm{Path: slot.path, Title: slot.title, Does: "Nothing", Fields: b.actionFields(slot.path, editable(*slot.action))}
+		form := actionForm{Path: slot.path, Title: slot.title, Does: "Nothing"}
+		form.Edits, form.NewCard = b.actionFields(slot.path, editable(*slot.action))
 		form.Open = slot.path == "do" || b.Error(slot.path) != ""
 		form.Creates = b.Event == eventSchedule || *slot.action != nil && (*slot.action).Create != nil
+		if b.Event == eventSchedule {
+			form.Edits = nil
+		}
+		if !form.Creates && slot.path != "do" {
+			form.NewCard = nil
+		}
 		if *slot.action != nil {
 			form.Does = wording.Capital(teller{b.vocabulary, &b.Spec}.does(*slot.action))
 		}
@@ -139,43 +131,51 @@ func (b *builder) Actions() (forms []actionForm) {
 	return forms
 }
 
-// fillActions reads the actions that the form has, and then whether the trigger has a bot or `do`.
-func (b *builder) fillActions(form url.Values) {
-	s := &b.Spec
-	if s.BotID == noBot {
-		s.BotID = ""
-		s.Then = trigger.Then{}
-		s.Args = nil
-		s.Vars = nil
-		s.Mode = ""
-		s.ToColumn = ""
-		s.Do = editable(s.Do)
-	} else if s.BotID != "" {
-		s.Do = nil
+// eachAction replaces each action that a trigger can have by what change makes of an editable copy.
+func eachAction(s *trigger.SubscriptionSpec, change func(path string, a *trigger.CardAction)) {
+	slots := map[string]**trigger.CardAction{"do": &s.Do}
+	for _, m := range trigger.Moments() {
+		slots["then."+string(m)] = s.Then.At(m)
 	}
-	for _, slot := range b.actionSlots() {
-		a := editable(*slot.action)
-		for _, f := range b.actionFields(slot.path, a) {
-			switch typed := strings.ReplaceAll(form.Get(f.Name), "\r\n", "\n"); {
-			case !form.Has(f.Name) || typed == f.Value: // keep it as it was written
+	for path, slot := range slots {
+		a := editable(*slot)
+		change(path, a)
+		if c := a.Create; c.Title+c.Body+c.BoardID+c.Column == "" && len(c.Labels)+len(c.Links) == 0 {
+			a.Create = nil
+		}
+		if *slot = a; !a.EditsCard() && a.Create == nil {
+			*slot = nil
+		}
+	}
+}
+
+// fillActions copies the edits of actions to the draft.
+func (b *builder) fillActions(edited url.Values) {
+	eachAction(&b.draft.SubscriptionSpec, func(path string, a *trigger.CardAction) {
+		edits, creates := b.actionFields(path, a)
+		for _, f := range slices.Concat(edits, creates) {
+			switch {
+			case !edited.Has(f.Name):
 			case f.list != nil:
-				*f.list = splitList(typed)
+				*f.list = splitList(edited.Get(f.Name))
 			default:
-				*f.text = strings.TrimSpace(typed)
+				*f.text = strings.TrimSpace(edited.Get(f.Name))
 			}
 		}
-		switch c := a.Create; {
-		case c.Title == "" && c.Body == "":
-			a.Create = nil
-		case c.BoardID == "" && s.On.BoardID == "" && len(b.Boards) == 1:
-			c.BoardID = b.Boards[0].Name
+	})
+}
+
+// applyActions removes from Spec's actions what does not go with its event and board.
+func (b *builder) applyActions() {
+	s := &b.Spec
+	eachAction(s, func(_ string, a *trigger.CardAction) {
+		if b.Event == eventSchedule {
+			*a = trigger.CardAction{Create: a.Create}
 		}
-		if a.Move != "" && s.On.BoardID == "" && len(b.Boards) == 1 {
-			s.On.BoardID = b.Boards[0].Name
-		}
-		if *slot.action = a; slot.path != "do" && !a.EditsCard() && a.Create == nil {
-			*slot.action = nil
-		}
+		a.Move = b.onBoard(a.Move)
+	})
+	if b.draft.Bot == noBot && s.Do == nil {
+		s.Do = &trigger.CardAction{}
 	}
 }
 

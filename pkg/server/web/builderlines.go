@@ -3,12 +3,13 @@ package web
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // line is a line of the sentence.
@@ -27,15 +28,13 @@ type control struct {
 	Options     []option
 	Hint        string // stands in an empty input
 	List        string // the id of a list of suggestions
-	// Shapes says that the sentence has other parts after a change.
-	Shapes bool
-	Wrong  string
+	Wrong       string
 }
 
 // lines returns the sentence. All names are those of read.
 func (b *builder) lines() []line {
 	s := &b.Spec
-	when := line{Word: "When", Parts: []control{{Name: "event", Label: "What happens", Value: b.Event, Options: b.startMenu(), Shapes: true}}}
+	when := line{Word: "When", Parts: []control{{Name: "event", Label: "What happens", Value: b.Event, Options: b.startMenu()}}}
 	out := []line{}
 	if b.Event == eventCommand {
 		when.Parts = append(when.Parts, control{Name: "on.command", Label: "Command", Value: "/" + strings.TrimPrefix(s.On.Command, "/"), Wrong: b.wrong("on.command", 0)})
@@ -46,42 +45,38 @@ func (b *builder) lines() []line {
 	switch {
 	case b.Event == eventSchedule:
 		return append([]line{when}, append(b.times(), b.effectLine())...)
-	case b.Event == "enters":
+	case b.Event == eventEnters:
 		when.Parts = append(when.Parts, b.column("on.to", "", "Column", s.On.To, 0))
-	case b.Event == "moves":
+	case b.Event == eventMoves:
 		when.Parts = append(when.Parts, b.column("on.from", "from", "From column", s.On.From, 0), b.column("on.to", "to", "To column", s.On.To, 0))
-	case aboutCards(b.Event) || len(s.If.Columns) > 0 && b.Event != eventOther:
+	case aboutCards(b.Event) || len(s.If.Columns) > 0:
 		columns := s.If.Columns
-		if len(columns) == 0 || b.Add == "if.columns" {
+		if len(columns) == 0 || b.addsColumn {
 			columns = append(slices.Clone(columns), "")
 		}
 		for i, id := range columns {
 			when.Parts = append(when.Parts, b.column("if.columns", before(i, "in"), "Column", id, i))
 		}
 	}
-	if len(b.Boards) > 1 {
-		boards := []option{{"", "any board"}}
-		for i := range b.Boards {
-			boards = append(boards, option{b.Boards[i].Name, b.Boards[i].Name})
-		}
-		out = append(out, line{Word: "On", Parts: []control{{Name: "on.board", Label: "Board", Value: s.On.BoardID, Options: boards, Shapes: true, Wrong: b.wrong("on.board", 0)}}})
+	// The only board goes without saying, unless it excludes events.
+	if board := s.On.BoardID; len(b.Boards) > 1 || board != "" && (cardless(b.Event) || !offers(b.boardMenu(""), board)) {
+		out = append(out, line{Word: "On", Parts: []control{{Name: "on.board", Label: "Board", Value: board, Options: withValue(b.boardMenu("any board"), board), Wrong: b.wrong("on.board", 0)}}})
 		when.Word = "when"
 	}
 	out = append(append(out, when), b.conditions()...)
 	out[len(out)-1].Add = b.addMenu()
 	if b.ForInSentence() {
-		out = append(out, line{Word: "for", Parts: []control{{Name: "for", Label: "Duration", Value: s.For, Hint: "3d", Wrong: b.wrong("for", 0)}}})
+		out = append(out, line{Word: "for", Parts: []control{{Name: "for", Label: "Duration", Value: s.For, Hint: "how long?", Wrong: b.wrong("for", 0)}}})
 	}
 	out = append(out, b.effectLine())
-	if b.offersLabel() || b.Add == "if.labels_all" || b.Add == "if.labels_any" || len(asked(s)) > 0 {
-		out = append(out, line{Word: "then", Parts: []control{{Name: "spend", Label: "The label", Value: b.Spend, Options: b.spendMenu(), Wrong: b.wrong("consume", 0)}}})
+	if b.offersLabel() || len(asked(&b.draft.SubscriptionSpec)) > 0 {
+		out = append(out, line{Word: "then", Parts: []control{b.spendControl()}})
 	}
 	return out
 }
 
-// ForInSentence reports whether the sentence shows `for`. That depends on the trigger as it was loaded,
-// so that the field does not move while it is edited.
-func (b *builder) ForInSentence() bool { return b.base.For != "" }
+// ForInSentence reports whether the sentence shows `for`.
+func (b *builder) ForInSentence() bool { return b.draft.Timed && b.Shows("for") }
 
 // offersLabel reports whether the sentence has an input for a label even if the trigger requires none.
 func (b *builder) offersLabel() bool {
@@ -90,18 +85,16 @@ func (b *builder) offersLabel() bool {
 
 // conditions returns the lines about labels and people.
 func (b *builder) conditions() (out []line) {
-	c := &b.Spec.If
+	c := &b.draft.If // with blank entries
 	input := func(name, before, label, value, list string, i int) control {
 		return control{Before: before, Name: name, Label: label, Value: value, Hint: map[string]string{"labels": "which label?"}[list], List: list, Wrong: b.wrong(name, i)}
 	}
-	more := func(name string, list []string, always bool) []string {
-		if b.Add == name || always && len(list) == 0 {
-			return append(slices.Clone(list), "")
-		}
-		return list
+	all := c.LabelsAll
+	if b.offersLabel() && len(all)+len(c.LabelsAny) == 0 {
+		all = []string{""}
 	}
 	first := map[bool]string{true: "namely", false: "and has"}[b.Event == "labeled"]
-	for i, l := range more("if.labels_all", c.LabelsAll, b.offersLabel() && len(c.LabelsAny) == 0) {
+	for i, l := range all {
 		out = append(out, line{Word: first, Parts: []control{input("if.labels_all", "", "Label", l, "labels", i)}})
 		first = "and has"
 	}
@@ -114,15 +107,15 @@ func (b *builder) conditions() (out []line) {
 			out = append(out, l)
 		}
 	}
-	anyOf := more("if.labels_any", c.LabelsAny, false)
+	anyOf := slices.Clone(c.LabelsAny)
 	if len(anyOf) == 1 {
 		anyOf = append(anyOf, "")
 	}
 	either(first, "", "if.labels_any", "One of these labels", "labels", anyOf)
-	for i, l := range more("if.labels_none", c.LabelsNone, false) {
+	for i, l := range c.LabelsNone {
 		out = append(out, line{Word: "but not", Parts: []control{input("if.labels_none", "", "Label that it must not have", l, "labels", i)}})
 	}
-	either("and is", "assigned to", "if.assignees", "Assigned to", "", more("if.assignees", c.Assignees, false))
+	either("and is", "assigned to", "if.assignees", "Assigned to", "", c.Assignees)
 	return out
 }
 
@@ -136,10 +129,7 @@ func before(i int, first string) string {
 
 func (b *builder) effectLine() line {
 	bots := []option{}
-	value := b.Spec.BotID
-	if b.Spec.Do != nil {
-		value = noBot
-	}
+	value := b.draft.Bot
 	if value == "" {
 		bots = append(bots, option{"", "which bot?"})
 	}
@@ -153,34 +143,24 @@ func (b *builder) effectLine() line {
 	} else if b.isChannel(b.Spec.BotID) {
 		word = "notify"
 	}
-	return line{Word: word, Parts: []control{{Name: "bot", Label: "Bot", Value: value, Options: withValue(bots, value), Shapes: true, Wrong: b.wrong("bot", 0)}}}
+	return line{Word: word, Parts: []control{{Name: "bot", Label: "Bot", Value: value, Options: withValue(bots, value), Wrong: b.wrong("bot", 0)}}}
 }
 
 // times returns the lines about a schedule.
 func (b *builder) times() []line {
 	on := &b.Spec.On
-	days, at := timesOf(on.Schedule)
-	every := line{Word: "every", Parts: []control{{Name: "days", Label: "Days", Value: days, Options: dayMenu, Shapes: true}}}
+	days := b.draft.Days
+	every := line{Word: "every", Parts: []control{{Name: "days", Label: "Days", Value: days, Options: dayMenu}}}
 	switch days {
 	case otherTimes:
 		every.Parts = append(every.Parts, control{Name: "on.schedule", Label: "Minute, hour, day, month and weekday", Value: on.Schedule, Wrong: b.wrong("on.schedule", 0)})
 	case "hour":
-		every.Parts = append(every.Parts, control{Before: "at minute", Name: "minute", Label: "Minute", Value: strings.TrimPrefix(at, "00:"), Wrong: b.wrong("time", 0)})
+		every.Parts = append(every.Parts, control{Before: "at minute", Name: "minute", Label: "Minute", Value: b.draft.Minute, Wrong: b.wrong("time", 0)})
 	default:
-		every.Parts = append(every.Parts, control{Before: "at", Name: "time", Label: "Time", Value: at, List: "times", Wrong: cmp.Or(b.wrong("time", 0), b.wrong("on.schedule", 0))})
+		every.Parts = append(every.Parts, control{Before: "at", Name: "time", Label: "Time", Value: b.draft.Time, List: "times", Wrong: cmp.Or(b.wrong("time", 0), b.wrong("on.schedule", 0))})
 	}
 	zone := control{Name: "on.zone", Label: "Time zone", Value: cmp.Or(on.Zone, "UTC"), List: "zones", Wrong: b.wrong("on.zone", 0)}
 	return []line{every, {Word: "in", Parts: []control{zone}}}
-}
-
-// Error returns the error of a field, or of something in it.
-func (b *builder) Error(name string) string {
-	for _, field := range slices.Sorted(maps.Keys(b.Wrong)) {
-		if field == name || strings.HasPrefix(field, name+"[") || strings.HasPrefix(field, name+".") {
-			return b.Wrong[field]
-		}
-	}
-	return ""
 }
 
 // wrong returns the error of a field, or of the i-th entry of a list.
@@ -193,8 +173,8 @@ func (b *builder) startMenu() []option {
 	for _, s := range starts {
 		out = append(out, option{s.value, s.words})
 	}
-	if eventOf(&b.base) == eventOther {
-		kinds := trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: b.base.On.Kinds, From: b.base.On.From, To: b.base.On.To, BoardID: b.base.On.BoardID}}
+	if on := &b.draft.On; eventOf(&b.draft.SubscriptionSpec) == eventOther {
+		kinds := trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: on.Kinds, From: on.From, To: on.To, BoardID: on.BoardID}}
 		// The board has its own control, and sentences name it only if there are several.
 		own := slices.DeleteFunc(slices.Clone(b.Boards), func(board api.Board) bool { return board.Name != kinds.On.BoardID })
 		out = append(out, option{eventOther, teller{&vocabulary{Boards: own}, &kinds}.events().text()})
@@ -210,7 +190,7 @@ func (b *builder) column(name, before, label, value string, i int) control {
 func (b *builder) columnMenu(none string) []option {
 	out := []option{{"", none}}
 	for i := range b.Boards {
-		if board := &b.Boards[i]; board.Name == b.Spec.On.BoardID || len(b.Boards) == 1 {
+		if board := &b.Boards[i]; board.Name == *b.draft.board() || len(b.Boards) == 1 {
 			for _, c := range board.Columns {
 				out = append(out, option{c.ID, c.Title()})
 			}
@@ -219,10 +199,26 @@ func (b *builder) columnMenu(none string) []option {
 	return out
 }
 
+func (b *builder) boardMenu(none string) []option {
+	out := []option{{"", none}}
+	for i := range b.Boards {
+		out = append(out, option{b.Boards[i].Name, b.Boards[i].Name})
+	}
+	return out
+}
+
+// offers reports whether a menu has a value.
+func offers(menu []option, value string) bool {
+	return slices.ContainsFunc(menu, func(o option) bool { return o.Value == value })
+}
+
 // withValue adds what was deleted, if the trigger still names it.
 func withValue(menu []option, value string) []option {
-	if slices.ContainsFunc(menu, func(o option) bool { return o.Value == value }) {
+	if offers(menu, value) {
 		return menu
+	}
+	if match.HasExpression(value) {
+		return append(menu, option{value, value})
 	}
 	return append(menu, option{value, value + " (deleted)"})
 }
@@ -240,6 +236,14 @@ func (b *builder) addMenu() []option {
 	return menu
 }
 
+func (b *builder) spendControl() control {
+	c := control{Name: "spend", Label: "The label", Value: b.draft.Spend, Options: b.spendMenu(), Wrong: b.wrong("consume", 0)}
+	if !offers(c.Options, c.Value) {
+		c.Value = spendOf(&b.Spec)
+	}
+	return c
+}
+
 func (b *builder) spendMenu() []option {
 	labels := asked(&b.Spec)
 	if len(labels) < 2 {
@@ -247,10 +251,13 @@ func (b *builder) spendMenu() []option {
 	}
 	menu := []option{{"*", "consume all these labels"}, {"", "keep the labels"}}
 	for _, l := range labels {
+		if tracker.Fold(l) == tracker.Fold(b.draft.Spend) {
+			l = b.draft.Spend // as it was written
+		}
 		menu = append(menu, option{l, "take " + l + " off"})
 	}
-	if b.Spend == "=" {
-		menu = append(menu, option{"=", "consume " + strings.Join(b.Spec.Consume, " and ")})
+	if some := only(b.draft.Consume, tracker.InFold(labels)); len(b.draft.Consume) > 1 && len(some) > 0 && len(some) < len(labels) {
+		menu = append(menu, option{"=", "consume " + strings.Join(some, " and ")})
 	}
 	return menu
 }

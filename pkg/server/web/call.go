@@ -13,7 +13,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -191,13 +190,12 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 	case refused == nil || refused.Status == http.StatusUnauthorized || refused.Status >= 500:
 		p.fail(c, err)
 	case fromScript:
-		form := refusedForm(c, refused)
-		api.WriteJSON(c.w, refused.Status, outcome{said: said{Text: form.Problem, Bad: true}, Fields: form.Errors})
+		api.WriteJSON(c.w, refused.Status, outcome{said: said{Text: refusal(refused), Bad: true}, Fields: refusedForm(c, refused).Errors})
 	case show != nil:
 		c.form = refusedForm(c, refused)
 		p.show(c, show)
 	default:
-		c.say(cmp.Or(refusedForm(c, refused).Problem, wording.Sentence(refused.Error())))
+		c.say(refusal(refused))
 		c.said.Bad = true
 		p.keepSaid(c)
 		c.redirect(c.back())
@@ -255,21 +253,24 @@ type Form struct {
 	Errors map[string]string
 	// Problem says what is wrong, if no field of the form does.
 	Problem string
+	// fields are the errors as the API gave them.
+	fields []client.Field
 }
 
 func refusedForm(c *call, err *client.Error) Form {
-	f := Form{Values: c.PostForm, Errors: make(map[string]string)}
-	var others []string
+	f := Form{Values: c.PostForm, Errors: make(map[string]string), fields: err.Fields}
+	others := *err
+	others.Fields = nil
 	for _, field := range err.Fields {
 		name := strings.TrimPrefix(field.Field, "body.")
-		f.Errors[name] = field.Message
-		if list, _, _ := strings.Cut(name, "["); !c.PostForm.Has(list) {
-			others = append(others, name+" "+field.Message)
+		input, _, _ := strings.Cut(name, "[") // one input has all entries of a list
+		f.Errors[input] = cmp.Or(f.Errors[input], formWords(name, field.Message))
+		if !c.PostForm.Has(input) {
+			others.Fields = append(others.Fields, field)
 		}
 	}
-	f.Problem = wording.Sentence(strings.Join(others, "; "))
-	if len(err.Fields) == 0 {
-		f.Problem = wording.Sentence(err.Error())
+	if len(others.Fields) > 0 || len(err.Fields) == 0 {
+		f.Problem = refusal(&others)
 	}
 	return f
 }
@@ -282,7 +283,7 @@ func (p *Pages) fail(c *call, err error) {
 	case ok && refused.Status == http.StatusUnauthorized:
 		p.askToSignIn(c)
 	case ok:
-		pg := errorPage(refused.Status, refused.Error())
+		pg := errorPage(refused.Status, refusal(refused))
 		if refused.Overloaded {
 			pg.Title = "The server is busy"
 			pg.Data = "The server is overloaded. Retry in a few seconds."

@@ -16,7 +16,9 @@ func (b *builder) LeaveWords() string { return leaveWords[b.Spec.LeavePolicy()] 
 func (b *builder) LeaveMenu() []option {
 	out := []option{{Text: "Automatic"}}
 	for _, o := range []trigger.OnLeave{trigger.LeaveKeep, trigger.LeaveCancel, trigger.LeaveStop} {
-		out = append(out, option{Value: string(o), Text: leaveWords[o]})
+		if o != trigger.LeaveStop || b.Spec.Launches() {
+			out = append(out, option{Value: string(o), Text: leaveWords[o]})
+		}
 	}
 	return out
 }

@@ -15,10 +15,10 @@ func TestTakingACardBack(t *testing.T) {
 	s.run(t)
 	token := s.token(t, trigger.RoleEditor)
 	v := s.as(t, trigger.RoleEditor)
-	form := []string{"shaped", "enters", "event", "enters", "on.to", "todo", "bot", "implementer", "name", "ship", "approve", "on", "do", "save", "on_leave"}
+	form := []string{"event", "enters", "on.to", "todo", "bot", "implementer", "name", "ship", "approve", "on", "do", "save", "on_leave"}
 	v.post(t, "/w/acme/triggers/new", append(form, "halt")...).shows(t, "keep, cancel")
 	v.post(t, "/w/acme/triggers/new", append(form, "cancel")...)
-	v.get(t, "/w/acme/triggers").shows(t, "cancel it if the card leaves first")
+	require.Contains(t, v.get(t, "/w/acme/triggers").Body, "cancel it if the card leaves first")
 	require.Contains(t, v.get(t, "/w/acme/triggers/ship").Body, `name="on_leave" value="cancel" checked`)
 
 	id := s.cardIn(t, token, "One", "todo")

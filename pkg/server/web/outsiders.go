@@ -1,8 +1,6 @@
 package web
 
 import (
-	"net/url"
-
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -15,14 +13,18 @@ var outsidersWords = map[trigger.Outsiders]string{
 	trigger.OutsidersIgnore: "Ignore it",
 }
 
-// fillOutsiders reads the choice for outsiders. Without one, a new trigger that people fire holds
-// their launches, unless it only notifies.
-func (b *builder) fillOutsiders(form url.Values) {
-	if form.Has("outsiders") {
-		b.Outsiders = trigger.Outsiders(form.Get("outsiders"))
+// Outsiders returns the visitor's choice for outsiders. It is empty for "Automatic".
+func (b *builder) Outsiders() trigger.Outsiders {
+	if b.Spec.Outsiders == "" {
+		return ""
 	}
-	b.Spec.Outsiders = b.Outsiders
-	if b.Outsiders != "" || !b.isNew || b.Event == eventSchedule || !b.ByPeople() {
+	return b.draft.Outsiders
+}
+
+// applyOutsiders decides for a new trigger that people fire, unless the visitor has: it holds outsiders'
+// launches, unless it only notifies.
+func (b *builder) applyOutsiders() {
+	if b.Spec.Outsiders != "" || !b.isNew || b.draft.CopyOf != "" || b.Event == eventSchedule || b.Spec.For != "" || !byPeople(b.Spec.On.Kinds) {
 		return
 	}
 	b.Spec.Outsiders = trigger.OutsidersHold

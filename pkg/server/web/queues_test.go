@@ -29,7 +29,7 @@ func TestOrderAndRouting(t *testing.T) {
 	v.post(t, "/w/acme/bots/new", "kind", "pull", "name", "laptop", "route", "actor").shows(t, "waits for the worker of the person")
 	require.Contains(t, v.get(t, "/w/acme/bots/laptop/edit").Body, `name="route" value="actor" checked`)
 
-	form := []string{"shaped", "enters", "event", "enters", "on.to", "todo", "bot", "laptop", "name", "ship", "do", "save", "order"}
+	form := []string{"event", "enters", "on.to", "todo", "bot", "laptop", "name", "ship", "do", "save", "order"}
 	v.post(t, "/w/acme/triggers/new", append(form, "fifo")...).shows(t, "card, trigger")
 	v.post(t, "/w/acme/triggers/new", append(form, "trigger")...)
 	v.get(t, "/w/acme/triggers").shows(t, "laptop in order")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -24,10 +25,14 @@ type vocabulary struct {
 // sentence says what a trigger does: "When a card in Ready has ship-it, launch implementer and
 // spend the label". It has all conditions of the trigger.
 func (v *vocabulary) sentence(s *trigger.SubscriptionSpec) template.HTML {
-	t := teller{v, s}
-	out := append(t.cause(), ", ")
-	return append(out, t.effect()...).html()
+	return teller{v, s}.whole().html()
 }
+
+// gist says when the trigger fires and what it does then.
+func (t teller) gist() phrase { return slices.Concat(t.cause(), phrase{", "}, t.effect()) }
+
+// whole is gist with what happens later.
+func (t teller) whole() phrase { return slices.Concat(t.gist(), t.then(), t.onLeave()) }
 
 // phrase is a piece of a sentence. Its parts are phrases, plain texts, and the types below.
 type phrase []any
@@ -131,6 +136,9 @@ func (t teller) effect() phrase {
 	case t.isChannel(t.s.BotID):
 		out = phrase{"notify ", bot, " on Slack"}
 	}
+	if t.s.Rounds > 0 {
+		out = append(out, " for up to ", strong(wording.Plural(t.s.Rounds, "round")))
+	}
 	switch t.s.Order {
 	case trigger.OrderCard:
 		out = append(out, " in order for each card")
@@ -150,7 +158,7 @@ func (t teller) effect() phrase {
 	default:
 		out = append(out, " and consume ", join(t.labels(t.s.Consume), "and"))
 	}
-	return slices.Concat(out, t.then(), t.onLeave())
+	return out
 }
 
 // cause says when the trigger fires.
@@ -212,6 +220,7 @@ var happenings = []struct {
 	kinds   []tracker.Kind
 	words   string
 }{
+	{aCard, entering, "enters a column"},
 	{aCard, []tracker.Kind{tracker.KindCreated}, "is created"},
 	{aCard, []tracker.Kind{tracker.KindMoved}, "moves to another column"},
 	{aCard, []tracker.Kind{tracker.KindLabeled}, "gets a label"},

@@ -44,7 +44,7 @@ func TestAnEmptyBuilderBecomesATriggerThatFires(t *testing.T) {
 	require.Contains(t, got.Body, `<option value="ship-it">`, "a label in use")
 	require.Contains(t, got.Body, "Choose a column or a label")
 
-	sentence := []string{"shaped", "is", "event", "is", "base", got.hidden(t, "base"), "if.columns", "todo", "if.labels_all", "ship-it", "bot", servertest.BotID, "spend", "*"}
+	sentence := []string{"event", "is", "base", got.hidden(t, "base"), "if.columns", "todo", "if.labels_all", "ship-it", "bot", servertest.BotID, "spend", "*"}
 	got = editor.post(t, "/w/acme/triggers/new/preview", sentence...)
 	require.Equal(t, http.StatusOK, got.Status)
 	require.Contains(t, got.Body, "would have fired for <b>1 card</b>")
@@ -72,21 +72,21 @@ func TestTheBuilderShowsWhatIsRefused(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
 	editor := s.as(t, trigger.RoleEditor)
-	form := []string{"shaped", "is", "event", "is", "if.columns", "todo", "bot", servertest.BotID, "when", "card.titel == \"<b>\"", "name", "My Trigger"}
+	form := []string{"event", "is", "if.columns", "todo", "bot", servertest.BotID, "when", "card.titel == \"<b>\"", "name", "My Trigger"}
 	for _, path := range []string{"/w/acme/triggers/new", "/w/acme/triggers/new/preview"} {
 		got := editor.post(t, path, form...)
 		require.Contains(t, got.Body, `card.titel == &#34;&lt;b&gt;&#34;</textarea>`, "what was typed stays")
-		require.Regexp(t, `id="wrong-when" data-swap>.*titel`, got.Body)
+		require.Regexp(t, `id="wrong-when">.*titel`, got.Body)
 		require.Contains(t, got.Body, "Correct the marked field first.")
 		require.Contains(t, got.Body, `value="My Trigger"`)
 	}
 	require.Equal(t, http.StatusUnprocessableEntity, editor.post(t, "/w/acme/triggers/new", form...).Status)
-	got := editor.post(t, "/w/acme/triggers/new", "shaped", "is", "event", "is", "if.columns", "todo", "bot", servertest.BotID, "max_per_card", "many")
+	got := editor.post(t, "/w/acme/triggers/new", "event", "is", "if.columns", "todo", "bot", servertest.BotID, "max_per_card", "many")
 	require.Contains(t, got.Body, "must be a whole number")
 	require.Contains(t, got.Body, `value="many"`)
-	got = editor.post(t, "/w/acme/triggers/new", "shaped", "is", "event", "is", "if.columns", "todo", "bot", servertest.BotID, "name", "new")
+	got = editor.post(t, "/w/acme/triggers/new", "event", "is", "if.columns", "todo", "bot", servertest.BotID, "name", "new")
 	require.Contains(t, got.Body, "The name can’t be new")
-	got = editor.post(t, "/w/acme/triggers/new", "shaped", "is", "event", "is", "if.columns", "todo")
+	got = editor.post(t, "/w/acme/triggers/new", "event", "is", "if.columns", "todo")
 	require.Equal(t, http.StatusUnprocessableEntity, got.Status, "no bot")
 }
 
@@ -98,7 +98,7 @@ func TestTwoPeopleEditATrigger(t *testing.T) {
 	const at = "/w/acme/triggers/greet"
 	read := first.get(t, at)
 	save := func(v *visitor, more ...string) seen {
-		return v.post(t, at, append([]string{"base", read.hidden(t, "base"), "etag", read.hidden(t, "etag"), "shaped", "created", "event", "created", "bot", servertest.BotID}, more...)...)
+		return v.post(t, at, append([]string{"base", read.hidden(t, "base"), "etag", read.hidden(t, "etag"), "event", "created", "bot", servertest.BotID}, more...)...)
 	}
 	require.Equal(t, "/w/acme/triggers", save(first, "if.labels_all", "a").Path)
 	got := save(second, "if.labels_all", "b")
@@ -157,11 +157,11 @@ func TestScheduleInTheBuilder(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
 	editor := s.as(t, trigger.RoleEditor)
-	form := []string{"shaped", "schedule", "event", "schedule", "days", "1-5", "time", "07:00", "on.zone", "Europe/Berlin", "bot", servertest.BotID, "name", "digest"}
+	form := []string{"event", "schedule", "days", "1-5", "time", "07:00", "on.zone", "Europe/Berlin", "bot", servertest.BotID, "name", "digest"}
 	got := editor.post(t, "/w/acme/triggers/new/preview", form...)
 	require.Contains(t, got.Body, "Next times")
 	require.Contains(t, got.Body, ">07:00</span>")
-	got = editor.post(t, "/w/acme/triggers/new/preview", "shaped", "schedule", "event", "schedule", "on.zone", "Mars", "bot", servertest.BotID)
+	got = editor.post(t, "/w/acme/triggers/new/preview", "event", "schedule", "on.zone", "Mars", "bot", servertest.BotID)
 	require.Contains(t, got.Body, "must be the name of a time zone")
 	got = editor.post(t, "/w/acme/triggers/new", form...)
 	require.Contains(t, got.Body, "Every weekday at <b>07:00</b> in Berlin, launch <b>implementer</b>")

@@ -4,11 +4,15 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -33,9 +37,12 @@ func (c *call) vocabulary() (*vocabulary, error) {
 
 // triggerRow is a trigger in the list.
 type triggerRow struct {
-	Name     string
-	Bot      string
+	Name string
+	Bot  string
+	// Sentence leaves out what happens later. Whole has that too, and Steps counts its actions.
 	Sentence template.HTML
+	Whole    string
+	Steps    int
 	Stats    ops.SubscriptionStats
 	Week     string // how often it fired
 	Status   triggerStatus
@@ -54,33 +61,60 @@ type triggerStatus struct {
 	Attention bool
 }
 
+// triggersPerPage is how many triggers are read at once, and how many make a page full.
+const triggersPerPage = 100
+
+// triggerList is the data of the list of triggers.
+type triggerList struct {
+	*vocabulary
+	Filter    filter
+	Rows      []triggerRow
+	Next      string
+	Templates *templateMenu
+}
+
 // triggers lists the triggers.
 func (p *Pages) triggers(c *call) (*page, error) {
 	words, err := c.vocabulary()
 	if err != nil {
 		return nil, err
 	}
+	list := &triggerList{vocabulary: words, Filter: c.filter("board", "text"), Next: c.URL.Query().Get("after")}
+	for more := true; more; more = list.Next != "" && len(list.Rows) < triggersPerPage {
+		if err := list.readNext(c); err != nil {
+			return nil, err
+		}
+	}
+	if len(list.Rows) == 0 && len(list.Filter) == 0 {
+		list.Templates = c.templateMenu(words)
+	}
+	return &page{Template: "triggers", Title: "Triggers", Tab: "triggers", Data: list}, nil
+}
+
+// readNext adds the triggers that pass the filter, from the API's next page.
+func (l *triggerList) readNext(c *call) error {
 	var subs api.Page[api.Subscription]
 	var stats api.Page[ops.SubscriptionStats]
-	part := url.Values{"limit": {"100"}, "after": {c.URL.Query().Get("after")}}
+	part := url.Values{"limit": {strconv.Itoa(triggersPerPage)}, "after": {l.Next}}
 	if _, err := c.api.Get(c.Context(), c.path("subscriptions"), part, &subs); err != nil {
-		return nil, err
+		return err
+	}
+	l.Next = subs.Next
+	found := slices.DeleteFunc(subs.Items, func(s api.Subscription) bool { return !l.passes(&s) })
+	if len(found) == 0 {
+		return nil
 	}
 	if _, err := c.api.Get(c.Context(), c.path("stats", "subscriptions"), part, &stats); err != nil {
-		return nil, err
+		return err
 	}
 	byName := make(map[string]ops.SubscriptionStats, len(stats.Items))
 	for _, s := range stats.Items {
 		byName[s.Name] = s
 	}
-	data := struct {
-		Rows      []triggerRow
-		Next      string
-		Templates *templateMenu
-	}{Next: subs.Next}
-	for i := range subs.Items {
-		s := &subs.Items[i]
-		row := triggerRow{Name: s.Name, Bot: s.BotID, Sentence: words.sentence(&s.SubscriptionSpec), Stats: byName[s.Name], Change: "pause"}
+	for i := range found {
+		s := &found[i]
+		t := teller{l.vocabulary, &s.SubscriptionSpec}
+		row := triggerRow{Name: s.Name, Bot: s.BotID, Sentence: t.gist().html(), Whole: t.whole().text(), Steps: len(t.then()), Stats: byName[s.Name], Change: "pause"}
 		if s.Paused {
 			row.Change = "resume"
 		}
@@ -90,12 +124,20 @@ func (p *Pages) triggers(c *call) (*page, error) {
 		}
 		row.Week = atLeast(week, row.Stats.AtLeast)
 		row.Status = statusOf(s, &row.Stats, week)
-		data.Rows = append(data.Rows, row)
+		l.Rows = append(l.Rows, row)
 	}
-	if len(data.Rows) == 0 {
-		data.Templates = c.templateMenu(words)
+	return nil
+}
+
+// passes reports whether a trigger concerns the filter's board, and has all of its words.
+func (l *triggerList) passes(s *api.Subscription) bool {
+	board := l.Filter["board"]
+	concerns := board == "" || s.On.BoardID == board || s.On.BoardID == "" && s.On.Schedule == ""
+	for _, a := range s.Actions() {
+		concerns = concerns || a.Create != nil && a.Create.BoardID == board
 	}
-	return &page{Template: "triggers", Title: "Triggers", Tab: "triggers", Data: data}, nil
+	text := tracker.Fold(s.Name + " " + teller{l.vocabulary, &s.SubscriptionSpec}.whole().text())
+	return concerns && !slices.ContainsFunc(strings.Fields(tracker.Fold(l.Filter["text"])), func(word string) bool { return !strings.Contains(text, word) })
 }
 
 // statusOf says how a trigger is: first what a person has to mend.

@@ -10,7 +10,6 @@ addEventListener('click', async e => {
   const out = await send(button.form.getAttribute('action'), values)
   button.disabled = false
   const box = document.getElementById('tested')
-  const wrong = Object.entries(out.fields ?? {}).map(([name, text]) => name + ' ' + text)
   box.hidden = false
-  box.firstElementChild.textContent = out.text || wrong.join('\n')
+  box.firstElementChild.textContent = out.text ?? ''
 })

@@ -6,28 +6,48 @@ addEventListener('DOMContentLoaded', () => {
   const form = document.getElementById('trigger')
   if (!form?.dataset.preview) return
   const here = Intl.DateTimeFormat().resolvedOptions().timeZone // schedules begin with it
-  let timer, running
+  const yaml = () => document.getElementById('yaml').textContent
+  const saved = 'edited' in form.dataset ? null : yaml()
+  let timer, running, behind = false, leaving = false
 
-  // Puts the new parts of the sentence in, and leaves the others alone, so that the focus stays.
+  // Identifies a node among its siblings. A line of the sentence goes by its first control.
+  const key = n => n.id || n.nodeName + (n.name ?? (n.nodeName === 'P' && n.querySelector('[name]')?.name || ''))
+
+  // Gives old the children of next. Nodes that both have stay in place, and so does the focus.
   function patch(old, next) {
-    const about = e => e.querySelector('summary')?.firstChild.data // of details, which stay open
-    const parts = e => e.options ? [...e.options].map(o => o.value + o.text).join() : e.type
-    const before = [...old.childNodes], after = [...next.childNodes]
-    after.forEach((n, i) => {
-      const o = before[i]
-      if (!o) old.append(n)
-      else if (o.isEqualNode(n)) return
-      else if (o.nodeName === n.nodeName && ['P', 'DIV', 'DETAILS', 'LABEL'].includes(o.nodeName) && about(o) === about(n)) patch(o, n)
-      else if (!o.name || o.type === 'hidden' || o.name !== n.name || o.value !== n.value || parts(o) !== parts(n)) {
-        const focused = o === document.activeElement
-        o.replaceWith(n)
-        if (focused) n.focus()
+    const rest = [...old.childNodes]
+    for (const n of [...next.childNodes]) {
+      const i = (n.tagName ? rest : rest.slice(0, 1)).findIndex(o => key(o) === key(n))
+      if (i < 0) {
+        old.insertBefore(n, rest[0] ?? null)
+        continue
       }
-    })
-    before.slice(after.length).forEach(o => o.remove())
+      rest.splice(0, i).forEach(o => o.remove())
+      update(rest.shift(), n)
+    }
+    rest.forEach(o => o.remove())
   }
 
-  async function ask(shapes, add) {
+  function update(old, next) {
+    if (!old.tagName) {
+      old.nodeValue = next.nodeValue
+      return
+    }
+    const { value, checked } = next, typed = old.value
+    for (const { name } of [...old.attributes, ...next.attributes]) {
+      if (name === 'open' && !next.querySelector('.error:not(:empty)')) continue // the reader folds
+      if (!next.hasAttribute(name)) old.removeAttribute(name)
+      else if (old.getAttribute(name) !== next.getAttribute(name)) old.setAttribute(name, next.getAttribute(name))
+    }
+    if (old.nodeName !== 'TEXTAREA') patch(old, next)
+    if (!old.matches('input, select, textarea') || old.form !== form) return
+    const typing = old === document.activeElement && old.matches('textarea, input:not([type=radio], [type=checkbox])')
+    const wanted = typing ? typed : value
+    if (old.value !== wanted) old.value = wanted
+    old.checked = checked
+  }
+
+  async function ask(add) {
     const mine = running = new AbortController()
     const values = new URLSearchParams(new FormData(form))
     values.set('live', '1')
@@ -42,41 +62,45 @@ addEventListener('DOMContentLoaded', () => {
       return
     }
     if (mine !== running || !page.getElementById('says')) return
-    for (const old of [...form.querySelectorAll('[data-swap]')]) {
-      const next = page.getElementById(old.id)
-      if (!next) continue
-      if (!old.dataset.swap) old.replaceChildren(...next.childNodes)
-      else if (shapes) patch(old, next)
-    }
+    // The hidden draft and the controls change together, so the form always means what it shows.
+    for (const old of form.querySelectorAll('[data-swap]')) patch(old, page.getElementById(old.id))
     const name = form.elements.name, suggested = page.querySelector('[name=name]')
     if (name && suggested) name.placeholder = suggested.placeholder
+    behind = false
     times(form)
-    if (add) [...form.querySelectorAll(`[name="${add}"]`)].at(-1)?.focus()
+    if (add) [...form.querySelectorAll(`[name="${add}"]`)].find(e => !e.value)?.focus()
   }
 
   // The newest answer wins.
-  function later(wait, ...how) {
+  function later(wait, add) {
     clearTimeout(timer)
     running?.abort()
     running = null
-    timer = setTimeout(ask, wait, ...how)
+    timer = setTimeout(ask, wait, add)
   }
 
   form.addEventListener('input', e => {
-    if (e.target.name !== 'as') later(250, 'shapes' in e.target.dataset)
+    if (e.target.name === 'as' || e.target.form !== form) return
+    behind = true
+    later(250)
   })
   form.addEventListener('click', e => {
     const add = e.target.closest('[name=add]')
     if (!add) return
     e.preventDefault()
     add.parentNode.hidePopover()
-    later(0, true, add.value)
+    later(0, add.value)
   })
   // Enter does not save what is half written.
   form.addEventListener('keydown', e => {
     if (e.key !== 'Enter' || e.target.form !== form || !e.target.matches('input:not([type=radio], [type=checkbox])')) return
     e.preventDefault()
     later(0)
+  })
+  form.addEventListener('submit', () => { leaving = true })
+  addEventListener('pageshow', () => { leaving = false })
+  addEventListener('beforeunload', e => {
+    if (!leaving && (behind || yaml() !== saved)) e.preventDefault()
   })
 
   document.getElementById('zones').replaceChildren(...[here, 'UTC', ...Intl.supportedValuesOf('timeZone')].map(z => new Option(z, z)))

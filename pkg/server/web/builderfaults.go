@@ -1,0 +1,95 @@
+package web
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// explain says what is wrong with a field. unfinished reports that the visitor only has yet to fill it in.
+func (b *builder) explain(f client.Field) (text string, unfinished bool) {
+	s := &b.Spec
+	_, badDuration := s.Delay()
+	switch name := f.Field; {
+	case name == "on, if":
+		return "Choose a column or a label.", true
+	case name == "bot" && s.BotID == "":
+		return "Choose a bot.", true
+	case name == "do":
+		return "Choose what the action does.", true
+	case name == "on.board" && s.On.BoardID == "":
+		return "Choose the board that these columns are on.", true
+	case name == "on.kinds" && b.Event == eventCustom && len(s.On.Kinds) == 0:
+		return "Name the event that the other system sends.", true
+	case strings.HasSuffix(name, ".create.board") && f.Code == "":
+		return "Choose a board for the new card.", true
+	case strings.HasSuffix(name, ".unassign"):
+		return "The same person can’t be assigned and unassigned.", false
+	case name != "" && name == actionPath.FindString(name):
+		return "This never happens, because " + s.BotID + " does not report its runs. Empty these fields, or choose another bot.", false
+	case name == "for" && badDuration == nil:
+		return "A duration needs a state that lasts, such as a column or a label. It can’t depend on where the card came from, or on who changed it.", false
+	case name == "name" || name == "etag": // the page says what they are about
+		return formWords(name, f.Message), false
+	}
+	return fieldSentence(f.Field, f.Message), false
+}
+
+// note records errors of fields, and returns the next step for the preview. Until the visitor tries to save,
+// a field that is not filled in yet is no error.
+func (b *builder) note(fields []client.Field, saving bool) (hint string) {
+	for _, f := range fields {
+		f.Field = strings.TrimPrefix(f.Field, "body.")
+		text, unfinished := b.explain(f)
+		if unfinished {
+			hint = cmp.Or(hint, strings.TrimSuffix(text, ".")+" to see what the trigger would do.")
+		} else {
+			hint = "Correct the marked field first."
+		}
+		if saving || !unfinished {
+			b.Wrong[f.Field] = cmp.Or(b.Wrong[f.Field], text)
+		}
+	}
+	return hint
+}
+
+// within reports whether a path is that of a field, or of something in it.
+func within(path, field string) bool {
+	return path == field || strings.HasPrefix(path, field+"[") || strings.HasPrefix(path, field+".")
+}
+
+// Error returns the error of a field, or of something in it.
+func (b *builder) Error(name string) string {
+	for _, field := range slices.Sorted(maps.Keys(b.Wrong)) {
+		if within(field, name) {
+			return b.Wrong[field]
+		}
+	}
+	return ""
+}
+
+// SentenceErrors returns the errors that stand below the sentence: all that have no other place.
+func (b *builder) SentenceErrors() (out []string) {
+	placed := []string{"name", "etag", "do", "then", "on.actors", "outsiders", "on_leave", "order", "max_per_card", "max_per_minute", "args", "when", "rank", "rounds"}
+	if !b.ForInSentence() {
+		placed = append(placed, "for")
+	}
+	for _, field := range slices.Sorted(maps.Keys(b.Wrong)) {
+		if !slices.ContainsFunc(placed, func(name string) bool { return within(field, name) }) {
+			out = append(out, b.Wrong[field])
+		}
+	}
+	return out
+}
+
+// warningWords returns warnings as sentences.
+func warningWords(warnings []match.Warning) (out []string) {
+	for _, w := range warnings {
+		out = append(out, "“"+fieldLabel(w.Field)+"”: "+formWords(w.Field, w.Message))
+	}
+	return out
+}

@@ -1,0 +1,274 @@
+package web
+
+import (
+	"cmp"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// textFields returns the texts of a trigger that an input edits directly, by its name.
+func textFields(s *trigger.SubscriptionSpec) map[string]*string {
+	return map[string]*string{
+		"when": &s.When, "for": &s.For, "order": (*string)(&s.Order), "on_leave": (*string)(&s.OnLeave),
+		"outsiders": (*string)(&s.Outsiders), "missed": (*string)(&s.Missed), "overlap": (*string)(&s.Overlap),
+	}
+}
+
+// conditionLists returns the lists of a trigger that have an input for each entry.
+func conditionLists(s *trigger.SubscriptionSpec) map[string]*[]string {
+	return map[string]*[]string{
+		"if.labels_all": &s.If.LabelsAll, "if.labels_any": &s.If.LabelsAny, "if.labels_none": &s.If.LabelsNone, "if.assignees": &s.If.Assignees,
+	}
+}
+
+// values returns what the form sends if the visitor changes nothing.
+func (b *builder) values() url.Values {
+	s := &b.Spec
+	v := url.Values{"on.actors": {strings.Join(s.On.Actors, ", ")}, "rank": {numberText(s.Rank)}, "rounds": {numberText(s.Rounds)}}
+	for name, text := range textFields(s) {
+		v.Set(name, *text)
+	}
+	v.Set("outsiders", string(b.Outsiders()))
+	v.Del("for") // the sentence may have it
+	if !b.ForInSentence() {
+		v.Set("for", s.For)
+	}
+	for _, l := range b.lines() {
+		for _, p := range l.Parts {
+			v.Add(p.Name, p.Value)
+		}
+	}
+	for name, n := range map[string]*int{"max_per_card": s.MaxPerCard, "max_per_minute": s.MaxPerMinute} {
+		if v.Set(name, ""); n != nil {
+			v.Set(name, strconv.Itoa(*n))
+		}
+	}
+	for _, a := range b.Actions() {
+		for _, f := range slices.Concat(a.Edits, a.NewCard) {
+			v.Set(f.Name, f.Value)
+		}
+	}
+	for name, checked := range map[string]bool{"wait_for_blockers": s.WaitForBlockers, "approve": s.Approve} {
+		if checked {
+			v.Set(name, "on")
+		}
+	}
+	for _, pair := range b.Args() {
+		v.Add("arg", pair.Name)
+		v.Add("value", pair.Value)
+	}
+	return v
+}
+
+// numberText returns a number for an input in which empty means 0.
+func numberText(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return strconv.Itoa(n)
+}
+
+// edits returns the fields in which a form differs from what its page showed. Only these change the
+// draft, so a field that the page left out or emptied is never mistaken for one that the visitor removed.
+func edits(shown, form url.Values) url.Values {
+	out := url.Values{}
+	for name, values := range form {
+		if !slices.Equal(unixLines(values), unixLines(shown[name])) {
+			out[name] = unixLines(values)
+		}
+	}
+	return out
+}
+
+func unixLines(texts []string) (out []string) {
+	for _, text := range texts {
+		out = append(out, strings.ReplaceAll(text, "\r\n", "\n"))
+	}
+	return out
+}
+
+// read applies a form to the draft that its page showed, and returns the fields that can't be read.
+// Without a form it only sets Spec.
+func (b *builder) read(form url.Values) (wrong []client.Field) {
+	bound(&b.draft.SubscriptionSpec)
+	b.apply()
+	if len(form) == 0 {
+		return nil
+	}
+	edited := edits(b.values(), form)
+	wrong = b.fill(edited)
+	b.draft.Approve = form.Has("approve")
+	if b.Event != eventSchedule { // the page had this checkbox
+		b.draft.WaitForBlockers = form.Has("wait_for_blockers")
+	}
+	b.apply()
+	before := b.summary()
+	b.reshape(edited)
+	b.apply()
+	b.unseen = form.Has("base") && differsUnseen(before, b.summary(), form)
+	return append(wrong, b.faults()...)
+}
+
+// fill copies edits to the draft, except those of the menus that reshape the page.
+func (b *builder) fill(edited url.Values) (wrong []client.Field) {
+	d := &b.draft
+	texts := textFields(&d.SubscriptionSpec)
+	maps.Copy(texts, map[string]*string{
+		"on.command": &d.Chosen.Command, "on.from": &d.Chosen.From, "on.to": &d.Chosen.To, "on.schedule": &d.Chosen.Schedule, "on.zone": &d.Chosen.Zone,
+		"time": &d.Time, "minute": &d.Minute, "spend": &d.Spend,
+	})
+	for name, text := range texts {
+		if edited.Has(name) {
+			*text = edited.Get(name)
+		}
+	}
+	d.Chosen.Command = cmp.Or(tracker.CommandName(d.Chosen.Command), d.Chosen.Command)
+	for name, list := range conditionLists(&d.SubscriptionSpec) {
+		if edited.Has(name) {
+			*list = edited[name] // with blank entries, so that a line stays while its text is replaced
+		}
+	}
+	if edited.Has("if.columns") {
+		d.Columns = filled(edited["if.columns"])
+		d.Chosen.To = first(d.Columns)
+	} else if edited.Has("on.to") {
+		d.Columns = filled(edited["on.to"])
+	}
+	if edited.Has("on.actors") {
+		d.Chosen.Actors = splitList(edited.Get("on.actors"))
+	}
+	if edited.Has("on.kinds") {
+		d.Chosen.Kinds = splitKinds(edited.Get("on.kinds"))
+	}
+	b.fillArgs(edited)
+	b.fillActions(edited)
+	bound(&d.SubscriptionSpec)
+	return b.fillNumbers(edited)
+}
+
+func (b *builder) fillNumbers(edited url.Values) (wrong []client.Field) {
+	d := &b.draft
+	read := func(name string) *int {
+		typed := strings.TrimSpace(edited.Get(name))
+		n, err := strconv.Atoi(typed)
+		if typed == "" {
+			return nil
+		} else if err != nil {
+			wrong = append(wrong, client.Field{Field: name, Message: "must be a whole number"})
+		}
+		return &n
+	}
+	for name, n := range map[string]**int{"max_per_card": &d.MaxPerCard, "max_per_minute": &d.MaxPerMinute} {
+		if edited.Has(name) {
+			*n = read(name)
+		}
+	}
+	for name, n := range map[string]*int{"rank": &d.Rank, "rounds": d.rounds()} {
+		if edited.Has(name) {
+			*n = *cmp.Or(read(name), new(0))
+		}
+	}
+	return wrong
+}
+
+// fillArgs reads what the bot receives, from pairs of inputs.
+func (b *builder) fillArgs(edited url.Values) {
+	if !edited.Has("arg") && !edited.Has("value") {
+		return
+	}
+	pairs := slices.Clone(b.draft.Pairs)
+	pairs = append(pairs, make([]arg, max(0, len(edited["arg"])-len(pairs), len(edited["value"])-len(pairs)))...)
+	for i, name := range edited["arg"] {
+		pairs[i].Name = strings.TrimSpace(name)
+	}
+	for i, value := range edited["value"] {
+		pairs[i].Value = value
+	}
+	for len(pairs) > 0 && pairs[len(pairs)-1] == (arg{}) {
+		pairs = pairs[:len(pairs)-1]
+	}
+	b.draft.Pairs = pairs
+}
+
+// reshape applies the menus that decide which other fields the page has, and the menu "and…".
+func (b *builder) reshape(edited url.Values) {
+	d := &b.draft
+	if edited.Has("on.board") {
+		*d.board() = edited.Get("on.board")
+		d.Reshaped = true
+	}
+	if edited.Has("bot") {
+		d.Bot = edited.Get("bot")
+	}
+	if offers(dayMenu, edited.Get("days")) {
+		d.Days = edited.Get("days")
+	}
+	if offers(b.startMenu(), edited.Get("event")) {
+		d.Event = edited.Get("event")
+		d.Reshaped = true
+		if d.On.Schedule == "" {
+			d.Chosen.Zone = cmp.Or(d.Chosen.Zone, edited.Get("here")) // the visitor's zone, from the script
+		}
+	}
+	b.addsColumn = edited.Get("add") == "if.columns"
+	for name, list := range conditionLists(&d.SubscriptionSpec) {
+		if edited.Has("event") || edited.Has("bot") {
+			*list = filled(*list)
+		}
+		if edited.Get("add") == name {
+			*list = append(filled(*list), "")
+		}
+	}
+}
+
+// summary returns the values that matter to the saved trigger, including those without an input.
+func (b *builder) summary() url.Values {
+	v := b.values()
+	v["kept"] = b.kept()
+	v["spend"] = b.Spec.Consume
+	return v
+}
+
+// differsUnseen reports whether a choice in a menu has added or removed a value that the form did not show so.
+func differsUnseen(before, after, form url.Values) bool {
+	same := func(a, b []string) bool { return slices.Equal(filled(unixLines(a)), filled(unixLines(b))) }
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(after))) {
+		sent := form.Has(name) && same(after[name], form[name])
+		if !sent && !same(after[name], before[name]) {
+			return true
+		}
+	}
+	return false
+}
+
+// faults returns what is wrong with inputs that the API does not get as they were typed.
+func (b *builder) faults() (wrong []client.Field) {
+	add := func(field, message string) { wrong = append(wrong, client.Field{Field: field, Message: message}) }
+	on := &b.Spec.On
+	switch _, ok := b.draft.schedule(); {
+	case b.Event == eventCommand && on.Command == "":
+		add("on.command", "is required")
+	case b.Event == eventCustom && len(on.Kinds) == 0:
+		add("on.kinds", "is required")
+	case b.Event == eventCustom:
+		if i := slices.IndexFunc(on.Kinds, func(k tracker.Kind) bool { return !trigger.IsCustomKind(k) }); i >= 0 {
+			add("on.kinds", "is invalid: "+trigger.CustomKindRule(on.Kinds[i]))
+		}
+	case b.Event == eventSchedule && !ok:
+		add("time", "must be a time, such as 09:00, or a minute")
+	case b.Event == eventSchedule && on.Schedule == "":
+		add("on.schedule", "is required")
+	}
+	used := slices.DeleteFunc(b.Args(), func(pair arg) bool { return pair == (arg{}) })
+	if len(used) > len(b.Spec.Args) {
+		add("args", "must have different names")
+	}
+	return wrong
+}

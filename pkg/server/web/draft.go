@@ -1,0 +1,298 @@
+package web
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// draft has everything that the visitor has entered, also what the chosen event, board or bot has no
+// use for. So going back in a menu brings it back. The form carries the draft from request to request,
+// and the page shows and saves only the part that applies (builder.apply).
+type draft struct {
+	// On, If.Columns, BotID and Consume stay as the trigger was opened.
+	trigger.SubscriptionSpec
+	// Event is the start of the sentence: one of starts, or eventOther.
+	Event string `json:"event"`
+	// Bot is the chosen bot, or noBot.
+	Bot string `json:"chosen_bot"`
+	// Chosen and Columns have the choices for all events. Chosen.Kinds are custom kinds.
+	Chosen  trigger.EventFilter `json:"chosen"`
+	Columns []string            `json:"columns"`
+	// CardlessBoard is the board for events that need no card, which a board would exclude.
+	CardlessBoard string `json:"cardless_board"`
+	// Days, Time and Minute say when a schedule is due, unless Days is otherTimes.
+	Days   string `json:"days"`
+	Time   string `json:"time"`
+	Minute string `json:"minute"`
+	// Spend says which labels a launch consumes: none if empty, "*" for all that the trigger
+	// requires, "=" for those of Consume, or one label.
+	Spend string `json:"spend"`
+	// NewRounds replaces Rounds if the visitor chooses an event that the bot's own commits cause.
+	NewRounds int `json:"new_rounds"`
+	// Pairs replace Args, and keep the order in which they were typed.
+	Pairs []arg `json:"pairs"`
+	// Timed says that the sentence shows `for`. It is fixed, so that the input does not move.
+	Timed bool `json:"timed"`
+	// Reshaped says that another event or board was chosen, so columns may be of another board.
+	Reshaped bool `json:"reshaped"`
+	// CopyOf is the trigger that a new one duplicates.
+	CopyOf string `json:"copy_of"`
+}
+
+// arg is a text that the bot receives.
+type arg struct{ Name, Value string }
+
+// What the editor fills in when the visitor chooses an event that needs it.
+const (
+	defaultSchedule = "0 9 * * 1-5"
+	suggestedRounds = 3
+)
+
+// draftFrom begins to edit a trigger.
+func draftFrom(s trigger.SubscriptionSpec) draft {
+	bound(&s)
+	d := draft{SubscriptionSpec: s, Event: eventOf(&s), Bot: s.BotID, Chosen: s.On, Spend: spendOf(&s), Timed: s.For != ""}
+	if s.Do != nil {
+		d.Bot = noBot
+	}
+	if d.Event != eventCustom {
+		d.Chosen.Kinds = nil
+	}
+	if cardless(d.Event) {
+		d.CardlessBoard = s.On.BoardID
+	}
+	if hasTarget(d.Event) {
+		d.Columns = filled([]string{cmp.Or(s.On.To, s.On.From)})
+	} else {
+		d.Columns = s.If.Columns
+		d.Chosen.To = cmp.Or(first(d.Columns), s.On.To)
+	}
+	d.NewRounds = cmp.Or(s.Rounds, suggestedRounds)
+	d.Chosen.Command = cmp.Or(s.On.Command, "fix")
+	d.Chosen.Schedule = cmp.Or(s.On.Schedule, defaultSchedule)
+	d.Days, d.Time = timesOf(d.Chosen.Schedule)
+	d.Minute = "00"
+	if d.Days == "hour" {
+		d.Minute = d.Time[len("00:"):]
+		d.Time = ""
+	}
+	d.Time = cmp.Or(d.Time, "09:00")
+	for _, name := range slices.Sorted(maps.Keys(s.Args)) {
+		d.Pairs = append(d.Pairs, arg{name, s.Args[name]})
+	}
+	d.Args = nil
+	return d
+}
+
+// board returns the choice of a board that goes with the event.
+func (d *draft) board() *string {
+	if cardless(d.Event) {
+		return &d.CardlessBoard
+	}
+	return &d.Chosen.BoardID
+}
+
+// rounds returns the number of rounds that goes with the event.
+func (d *draft) rounds() *int {
+	kinds := kindsOfStart(d.Event)
+	if d.Event != eventOf(&d.SubscriptionSpec) && (slices.Contains(kinds, tracker.KindChecksFailed) || slices.Contains(kinds, tracker.KindConflicted)) {
+		return &d.NewRounds
+	}
+	return &d.Rounds
+}
+
+// schedule returns the schedule. If the time can't be read, that is the one that the draft began with.
+func (d *draft) schedule() (schedule string, ok bool) {
+	at := d.Time
+	if d.Days == "hour" {
+		at = "00:" + "00"[min(len(d.Minute), 2):] + d.Minute
+	}
+	if days, time := timesOf(d.Chosen.Schedule); d.Days == otherTimes || d.Days == days && at == time {
+		return d.Chosen.Schedule, true // as it was written
+	}
+	schedule, ok = scheduleOf(d.Days, at)
+	return cmp.Or(schedule, d.Chosen.Schedule), ok
+}
+
+// apply sets Spec to the part of the draft that applies to its event, board and bot.
+func (b *builder) apply() {
+	d, s := &b.draft, &b.Spec
+	*s = d.SubscriptionSpec
+	b.Event = d.Event
+	for _, list := range conditionLists(s) {
+		*list = filled(*list)
+	}
+	b.applyEvent()
+	b.applyBot()
+	b.applyActions()
+	b.applyBoard()
+	b.applyOutsiders()
+	switch {
+	case d.Spend == "=", d.Spend == "*" && spendOf(s) == "*": // as it was written
+	case d.Spend == "*":
+		s.Consume = asked(s)
+	default:
+		s.Consume = []string{d.Spend}
+	}
+	s.Consume = only(s.Consume, tracker.InFold(asked(s)))
+}
+
+func (b *builder) applyEvent() {
+	d, s := &b.draft, &b.Spec
+	opened := d.Event == eventOf(&d.SubscriptionSpec)
+	if !opened { // what the sentence can't show belongs to the event that it came with
+		s.On = trigger.EventFilter{Kinds: kindsOfStart(d.Event)}
+		s.If.Columns = nil
+	}
+	s.On.BoardID = *d.board()
+	if s.Mode != trigger.ModePromote {
+		s.Rounds = *d.rounds()
+	}
+	s.On.Actors = d.Chosen.Actors
+	if !opened && !byPeople(s.On.Kinds) {
+		s.On.Actors = nil
+	}
+	if !opened && !canLast(d.Event) {
+		s.For = ""
+	}
+	switch d.Event {
+	case eventSchedule:
+		s.On = trigger.EventFilter{Zone: d.Chosen.Zone}
+		s.On.Schedule, _ = d.schedule()
+		withoutCard(s, opened)
+		return
+	case eventCommand:
+		s.On.Command = d.Chosen.Command
+	case eventCustom:
+		s.On.Kinds = d.Chosen.Kinds
+	case eventMoves:
+		s.On.From = b.onBoard(d.Chosen.From)
+	}
+	s.Missed = ""
+	s.Overlap = ""
+	if hasTarget(d.Event) {
+		s.On.To = b.onBoard(d.Chosen.To)
+	} else if opened || aboutCards(d.Event) {
+		s.If.Columns = only(d.Columns, func(id string) bool { return b.onBoard(id) != "" })
+	}
+	switch { // without kinds, the columns alone say which event it is
+	case len(s.On.Kinds) > 0:
+	case d.Event == eventEnters && s.On.To == "":
+		s.On.Kinds = entering
+	case d.Event == eventMoves && s.On.From == "":
+		s.On.Kinds = kindsOfStart(eventMoves)
+	}
+}
+
+// withoutCard removes what a schedule can't have. A trigger that was opened as a schedule keeps what is
+// merely of no use to it.
+func withoutCard(s *trigger.SubscriptionSpec, opened bool) {
+	s.If = trigger.Conditions{}
+	s.When = ""
+	s.For = ""
+	s.WaitForBlockers = false
+	s.Mode = ""
+	s.ToColumn = ""
+	s.Rounds = 0
+	if !opened || s.OnLeave != trigger.LeaveKeep {
+		s.OnLeave = ""
+	}
+	if !opened {
+		s.Outsiders = ""
+		s.Rank = 0
+		s.MaxPerCard = nil
+	}
+}
+
+func (b *builder) applyBot() {
+	s := &b.Spec
+	if b.draft.Bot != noBot {
+		s.BotID = b.draft.Bot
+		s.Do = nil
+		s.Args = argsOf(b.draft.Pairs)
+		return
+	}
+	s.BotID = ""
+	s.Then = trigger.Then{}
+	s.Vars = nil
+	s.Mode = ""
+	s.ToColumn = ""
+	s.Rounds = 0
+	if s.OnLeave == trigger.LeaveStop {
+		s.OnLeave = ""
+	}
+}
+
+// argsOf returns the pairs that are not blank.
+func argsOf(pairs []arg) (args map[string]string) {
+	for _, pair := range pairs {
+		if pair == (arg{}) {
+			continue
+		}
+		if args == nil {
+			args = make(map[string]string)
+		}
+		args[pair.Name] = pair.Value
+	}
+	return args
+}
+
+// applyBoard sets the board of the trigger's columns and new cards if there is only one to choose.
+func (b *builder) applyBoard() {
+	s := &b.Spec
+	if s.On.BoardID != "" || len(b.Boards) != 1 {
+		return
+	}
+	needed := len(s.If.Columns) > 0 || s.On.From+s.On.To+s.ToColumn != ""
+	for _, a := range s.Actions() {
+		needed = needed || a.Move != "" && !match.HasExpression(a.Move)
+	}
+	if needed {
+		s.On.BoardID = b.Boards[0].Name
+		return
+	}
+	for _, a := range s.Actions() {
+		if a.Create != nil {
+			a.Create.BoardID = cmp.Or(a.Create.BoardID, b.Boards[0].Name)
+		}
+	}
+}
+
+// onBoard returns the column, or "" if it was chosen for another board. A deleted column stays.
+func (b *builder) onBoard(id string) string {
+	has := func(c tracker.Column) bool { return c.ID == id }
+	elsewhere := slices.ContainsFunc(b.Boards, func(board api.Board) bool { return slices.ContainsFunc(board.Columns, has) })
+	if b.draft.Reshaped && elsewhere && !offers(b.columnMenu(""), id) {
+		return ""
+	}
+	return id
+}
+
+// only returns a new list with the entries to keep, or nil.
+func only(list []string, keep func(string) bool) (out []string) {
+	for _, entry := range list {
+		if keep(entry) {
+			out = append(out, entry)
+		}
+	}
+	return out
+}
+
+// filled returns the entries that are not blank.
+func filled(list []string) []string {
+	return only(list, func(entry string) bool { return strings.TrimSpace(entry) != "" })
+}
+
+func first(list []string) string {
+	if len(list) == 0 {
+		return ""
+	}
+	return list[0]
+}

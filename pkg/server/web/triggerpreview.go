@@ -1,0 +1,148 @@
+package web
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// would says for which cards a trigger would have fired, or when its schedule is due.
+type would struct {
+	// Hint is set if there is no answer yet.
+	Hint  string
+	Fired int
+	// Timed is set if the cards would only have started the time of `for`.
+	Timed bool
+	// Warnings has the conditions that can't hold.
+	Warnings []string
+	// Since is set if the answer is not about the whole seven days.
+	Since       time.Time
+	Fires, Near []wouldCard
+	// MoreFires and MoreNear are the numbers of cards that are not listed, and Far that of
+	// other cards that changed.
+	MoreFires, MoreNear, Far int
+	// Next is when the schedule is due, in its zone, and Last what it did.
+	Next []time.Time
+	Last []lastTime
+}
+
+// lastTime is a time at which a schedule was due.
+type lastTime struct {
+	state
+	At        time.Time
+	Link, Why string
+}
+
+// wouldCard is a card that fires the trigger, or why it does not.
+type wouldCard struct {
+	Title, Link string
+	At          time.Time
+	Why         string
+}
+
+// wouldList is how many cards of each kind are listed.
+const wouldList = 8
+
+// would tries the trigger on the last seven days, and adds what is wrong with it to the form.
+func (c *call) would(d *triggerPage) (w would, err error) {
+	s := d.Spec
+	w.Timed = s.For != ""
+	switch {
+	case s.Do != nil:
+	case len(d.Bots) == 0:
+		w.Hint = "Add a bot first, or choose an action instead."
+		return w, nil
+	case s.BotID == "" && d.Template != nil:
+		w.Hint = "Choose a bot to see which cards would have fired it."
+		return w, nil
+	case s.BotID == "":
+		s.BotID = d.Bots[0].Name // which one does not matter here
+	}
+	dry := ops.DryRun{}
+	body := api.Subscription{Named: config.Named{Name: "draft"}, SubscriptionSpec: s}
+	span := map[bool]string{false: "7d", true: "1m"}[d.Event == eventSchedule] // then only the check matters
+	call := client.Request{Method: http.MethodPost, Path: c.path("subscriptions", "dry-run"), Query: url.Values{"since": {span}, "last": {"100"}}, Body: body, Reads: true}
+	for range 10 {
+		if _, err = c.api.Do(c.Context(), call, &dry); !isStatus(err, http.StatusTooManyRequests) {
+			break
+		}
+		select {
+		case <-time.After(200 * time.Millisecond):
+		case <-c.Context().Done():
+			return w, c.Context().Err()
+		}
+	}
+	if isStatus(err, http.StatusUnprocessableEntity) {
+		refused, _ := errors.AsType[*client.Error](err)
+		w.Hint = cmp.Or(d.note(refused.Fields, false), refusal(refused))
+		return w, nil
+	}
+	if err != nil {
+		return w, err
+	}
+	w.Warnings = warningWords(dry.Warnings)
+	if d.Event == eventSchedule {
+		return w, c.times(d, &w)
+	}
+	w.Fired, w.Far = dry.Fired, dry.Cards-dry.Fired-dry.Near
+	if dry.From.After(time.Now().Add(-7*24*time.Hour + time.Hour)) {
+		w.Since = dry.From
+	}
+	for i := range dry.Verdicts {
+		v := &dry.Verdicts[i]
+		card := wouldCard{Title: cmp.Or(v.Title, v.Card, string(v.EventKind)), At: v.At}
+		if name := cmp.Or(v.Card, v.CardID); name != "" {
+			card.Link = c.to("cards", name)
+		}
+		switch missing := v.Unmet(); {
+		case v.Outsider != "" && !v.LoopCut:
+			card.Why = "An outsider did this or wrote the card: " + strings.ToLower(outsidersWords[v.Outsider])
+			w.Fires = append(w.Fires, card)
+		case v.Fires && v.LoopCut:
+			card.Why = wording.Outcome(trigger.OutcomeLoopCut).Sentences()
+			fallthrough
+		case v.Fires:
+			w.Fires = append(w.Fires, card)
+		case len(missing) == 1 && len(w.Near) < dry.Near:
+			card.Why = wording.Capital(missing[0].Short)
+			w.Near = append(w.Near, card)
+		}
+	}
+	w.Fires, w.Near = w.Fires[:min(len(w.Fires), wouldList)], w.Near[:min(len(w.Near), wouldList)]
+	w.MoreFires, w.MoreNear = dry.Fired-len(w.Fires), dry.Near-len(w.Near)
+	return w, nil
+}
+
+// times adds when a schedule is due, and what it did last.
+func (c *call) times(d *triggerPage, w *would) error {
+	w.Next = d.Spec.On.Next(time.Now(), config.NextTimes)
+	if d.Name == "" {
+		return nil
+	}
+	if skipped := d.Stored.Skipped; skipped.Why != "" {
+		why := "triggerd was down, or the trigger was paused"
+		if skipped.Why == trigger.SkipOverlap {
+			why = "The previous run was still in progress"
+		}
+		w.Last = append(w.Last, lastTime{state: state{"waits", "Skipped"}, At: skipped.To, Why: why})
+	}
+	var log api.Page[ops.LogEntry]
+	_, err := c.api.Get(c.Context(), c.path("subscriptions", d.Name, "log"), url.Values{"limit": {"5"}}, &log)
+	for _, e := range log.Items {
+		is := stateOf(&api.Effect{Kind: trigger.KindLaunch, State: e.State, Outcome: e.Outcome, Reason: e.Reason})
+		w.Last = append(w.Last, lastTime{state: is, At: e.CreatedAt, Link: c.to("runs", e.ID)})
+	}
+	slices.SortStableFunc(w.Last, func(a, b lastTime) int { return b.At.Compare(a.At) })
+	return err
+}
