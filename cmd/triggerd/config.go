@@ -329,6 +329,7 @@ type subscriptionFlags struct {
 	Rank      *int              `field:"rank" env:"-" help:"If several triggers consume the same one-shot label, the lowest rank gets it."`
 	PerMinute *int              `field:"max_per_minute" env:"-" name:"max-per-minute" help:"Pause the trigger if it matches more often within a minute; 0 for no limit."`
 	PerCard   *int              `field:"max_per_card" env:"-" name:"max-per-card" help:"Hold launches for approval beyond this many for one card within 24 hours; 0 for no limit."`
+	Rounds    *int              `field:"rounds" env:"-" help:"React to failed checks and conflicts of the bot's own commits too. After this many launches for a card without a person's comment, review or release, hold the next; 0 for none." placeholder:"N"`
 	Approve   *bool             `field:"approve" env:"-" negatable:"" help:"Require approval before each launch."`
 	For       *string           `field:"for" env:"-" help:"Fire once when the conditions have held this long without a break: 90m, 3d." placeholder:"DURATION"`
 	Blockers  *bool             `field:"wait_for_blockers" env:"-" name:"wait-for-blockers" negatable:"" help:"Wait until the card's blockers are finished."`
