@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"math"
 	"net/http"
+	"reflect"
 	"regexp"
 	"slices"
 
@@ -24,6 +25,9 @@ const startLabel = "agent"
 // steps are the triggers of the template, in order.
 var steps = []string{"start", "fix", "revise", "finish", "back"}
 
+// usualBot is the bot of the template.
+var usualBot = trigger.BotSpec{Kind: trigger.BotPull, RetryRuns: 2}
+
 // Plan is the workflow of one board, and what the tenant has of it.
 type Plan struct {
 	// Bot is the name of the bot whose runner works on the cards.
@@ -32,6 +36,8 @@ type Plan struct {
 	File string
 	// Kept and Missing name the bot, triggers and columns that exist and that Apply creates, as in "trigger fix".
 	Kept, Missing []string
+	// FollowsPulls is set if one of the tenant's connections links pull requests.
+	FollowsPulls bool
 
 	api      *client.Client
 	tenant   string
@@ -57,10 +63,11 @@ func NewPlan(ctx context.Context, c *client.Client, tenant, board string) (_ *Pl
 	if err != nil {
 		return nil, err
 	}
-	hasBot := p.planBot(bots)
-	whole := file{Stages: p.stages, Board: p.board.Name, Bot: p.Bot, Label: startLabel, HasBot: true, Names: make(map[string]string)}
+	stored := p.planBot(bots)
+	whole := file{Stages: p.stages, Board: p.board.Name, Bot: p.Bot, Label: startLabel, Names: make(map[string]string)}
+	whole.HasBot = stored == nil || reflect.DeepEqual(stored.BotSpec, usualBot) // or else applying the file would reset it
 	missing := whole
-	missing.HasBot = !hasBot
+	missing.HasBot = stored == nil
 	missing.Names = make(map[string]string)
 	prefix := prefixFor(p.board.Name, triggers)
 	for _, step := range steps {
@@ -97,6 +104,7 @@ func (p *Plan) planBoard(ctx context.Context, name string) (err error) {
 	if at := slices.IndexFunc(hooks, func(h api.Hook) bool { return h.BoardID == p.board.Name }); at >= 0 {
 		p.hook = &hooks[at]
 	}
+	p.FollowsPulls = slices.ContainsFunc(hooks, func(h api.Hook) bool { return h.LinkPullRequests })
 	if p.statusIsLabel() { // its other statuses, such as Abandoned, must not become stages by their position
 		stored := p.board.Columns
 		p.board.Columns = withStages(stored)
@@ -121,17 +129,17 @@ func (p *Plan) planBoard(ctx context.Context, name string) (err error) {
 
 func (p *Plan) statusIsLabel() bool { return p.hook != nil && p.hook.StatusLabels != "" }
 
-// planBot chooses the bot, and reports whether it exists. One of another kind has no runner.
-func (p *Plan) planBot(bots []api.Bot) (exists bool) {
+// planBot chooses the bot, and returns it if it exists. One of another kind has no runner.
+func (p *Plan) planBot(bots []api.Bot) *api.Bot {
 	for p.Bot = "agent"; ; p.Bot = "local-" + p.Bot {
 		at := slices.IndexFunc(bots, func(b api.Bot) bool { return b.Name == p.Bot })
 		switch {
 		case at < 0:
 			p.Missing = append(p.Missing, "bot "+p.Bot)
-			return false
+			return nil
 		case bots[at].KindOf() == trigger.BotPull:
 			p.Kept = append(p.Kept, "bot "+p.Bot)
-			return true
+			return &bots[at]
 		}
 	}
 }

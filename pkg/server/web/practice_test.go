@@ -58,12 +58,11 @@ func TestTheCardSaysThatNoWorkerRuns(t *testing.T) {
 	s.run(t)
 	v := s.as(t, trigger.RoleEditor)
 	planBoard(t, s, v)
-	v.post(t, "/w/acme/bots/new", "kind", "pull", "name", "coder")
-	v.submit(t, v.get(t, "/w/acme/triggers/new?template=implement"), "base")
+	v.post(t, "/w/acme/workflow?board=plan")
 	v.post(t, "/w/acme/boards/plan/new-card", "title", "Slow", "column", "backlog")
 	v.post(t, "/w/acme/cards/plan-1/move", "column", "ready")
-	page := v.await(t, "/w/acme/cards/plan-1", "coder has no worker").Body
+	page := v.await(t, "/w/acme/cards/plan-1", "agent has no runner").Body
 	_, log, _ := strings.Cut(page, `<ol class="log">`)
-	require.Contains(t, log, "no worker is running for the bot")
+	require.Contains(t, log, "no runner is running for the bot")
 	require.NotContains(t, strings.ToLower(page), "waits for its turn")
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"html"
 	"net/http"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -49,44 +48,18 @@ func TestEveryTemplateIsSaved(t *testing.T) {
 	}
 }
 
-func TestTheAgentTemplate(t *testing.T) {
+func TestTemplatesFitTheBoard(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
 	v := s.as(t, trigger.RoleEditor)
 	v.post(t, "/w/acme/new-board", "name", "plan", "columns", "Icebox, Up next, Doing, Ready for review, Shipped")
 	create := func(name string) trigger.SubscriptionSpec {
-		v.submit(t, v.get(t, "/w/acme/triggers/new?template="+triggerTemplates()[0].Name), "base")
+		v.submit(t, v.get(t, "/w/acme/triggers/new?template="+name), "base")
 		return s.savedTrigger(t, name)
 	}
-	silent := create("implement")
-	require.Equal(t, "doing", silent.Then.Started.Move)
-	require.Nil(t, silent.Then.Succeeded, "the only bot does not report its runs")
-
-	v.post(t, "/w/acme/bots/new", "kind", "pull", "name", "coder")
-	got := create("implement-2")
-	require.Equal(t, trigger.EventFilter{BoardID: "plan", To: "up-next"}, got.On)
-	require.Equal(t, []string{"coder", "doing", "ready-for-review", "icebox"}, []string{got.BotID, got.Then.Started.Move, got.Then.Succeeded.Move, got.Then.Failed.Move})
-	require.True(t, got.WaitForBlockers)
-	require.EqualValues(t, "stop", got.OnLeave)
-	require.Equal(t, trigger.OutsidersHold, got.Outsiders)
+	require.Equal(t, []string{"ready-for-review"}, create("stale").If.Columns)
+	require.Equal(t, "icebox", create("weekly").Do.Create.Column)
 	require.Contains(t, v.get(t, "/w/acme/triggers/new?template=notify").Body, `/w/acme/bots/new?recipe=slack">add one`)
-}
-
-func TestStageColumns(t *testing.T) {
-	t.Parallel()
-	for titles, want := range map[string]string{ // todo, ready, doing, review, done
-		"Todo, Ready, In progress, In review, Done": "todo ready in-progress in-review done",
-		"Todo, In Progress, Done":                   "- todo in-progress - done",
-		"Backlog, Todo, Doing, Blocked, Done":       "backlog todo doing - done",
-		"Ideen, Bereit, Arbeit, Abnahme, Fertig":    "ideen bereit arbeit abnahme fertig",
-		"Ready, 👀 QA, Live":                         "- ready - qa live",
-		"Only":                                      "- only - - only",
-	} {
-		found := stageColumns(tracker.ColumnsFor(strings.Split(titles, ",")))
-		for i, stage := range []string{"todo", "ready", "doing", "review", "done"} {
-			require.Equal(t, strings.Trim(strings.Fields(want)[i], "-"), found[stage], "%s of %s", stage, titles)
-		}
-	}
 }
 
 func TestBuilderAsksForTheBoardFirst(t *testing.T) {

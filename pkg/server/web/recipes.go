@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -21,7 +22,7 @@ type agentRecipe struct{ Name, Title string }
 
 // Command returns the command that runs the agent as a bot.
 func (r agentRecipe) Command(bot string) string {
-	return "triggerd bots run --bot " + bot + " --agent " + r.Name + " --pull-request --allow 'make test'"
+	return workflow.RunnerCommand(bot, r.Name)
 }
 
 // serviceRecipe is a bot that calls a service's API.

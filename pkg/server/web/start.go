@@ -10,6 +10,7 @@ import (
 
 func (p *Pages) startRoutes() {
 	p.form("/w/{tenant}/start", p.start, p.choose)
+	p.form("/w/{tenant}/workflow", p.workflow, p.workflowApply)
 	p.form("/start", p.start, p.startAnew)
 }
 
