@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -119,11 +118,20 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	if err != nil {
 		return err
 	}
-	line, ours, err := c.writeFile(plan.File)
+	written, err := c.createFile(plan.File)
 	if err != nil {
-		return err
+		return tracker.Fieldf("--file", "can't be written: %s", err.Error())
 	}
-	lines := []string{"", line}
+	// Another text is not applied unread: it could send this user's variables and files anywhere, as secrets.
+	text, _ := os.ReadFile(c.File)
+	ours := strings.ReplaceAll(string(text), "\r\n", "\n") == plan.File
+	lines := []string{"", "Kept " + c.File + ", which already exists."}
+	if written {
+		lines[1] = "Wrote " + c.File + "."
+	}
+	if !ours && len(plan.Missing) > 0 {
+		lines = append(lines, "It was not applied: read it, and run `triggerd apply -f "+shellWord(c.File)+"`. Or add the usual workflow with `triggerd init --file other.yaml`.")
+	}
 	if len(plan.Kept) > 0 {
 		lines = append(lines, "Kept, without changes: "+strings.Join(plan.Kept, ", ")+".")
 	}
@@ -145,25 +153,20 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 		"Then "+plan.Start(ctx)+": "+cmp.Or(repo.project, repo.page+"/issues")))
 }
 
-// writeFile creates the file if there is none, and says what it did. ours is false if it has another text,
-// which is not applied unread: it could send this user's variables and files anywhere, as secrets.
-func (c *initCmd) writeFile(text string) (line string, ours bool, _ error) {
+// createFile writes the file unless it exists, and reports whether it has.
+func (c *initCmd) createFile(text string) (bool, error) {
 	f, err := os.OpenFile(c.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666) //nolint:gosec // it belongs in the repository, and has no secret
-	if err == nil {
-		_, err = f.WriteString(text)
-		if err = errors.Join(err, f.Close()); err != nil {
-			_ = os.Remove(c.File) // the next attempt would keep half of it
-		}
-		return "Wrote " + c.File + ".", true, err
+	if errors.Is(err, fs.ErrExist) {
+		return false, nil
 	}
-	if !errors.Is(err, fs.ErrExist) {
-		return "", false, tracker.Fieldf("--file", "can't be written: %s", err.Error())
+	if err != nil {
+		return false, err
 	}
-	if have, _ := os.ReadFile(c.File); string(bytes.ReplaceAll(have, []byte("\r\n"), []byte("\n"))) == text {
-		return "Kept " + c.File + ".", true, nil
+	_, err = f.WriteString(text)
+	if err = errors.Join(err, f.Close()); err != nil {
+		_ = os.Remove(c.File) // the next attempt would keep half of it
 	}
-	return fmt.Sprintf("Kept %s, which already exists, and did not apply it. `triggerd apply -f %s` does that, and `triggerd init --file other.yaml` adds the usual workflow.",
-		c.File, shellWord(c.File)), false, nil
+	return true, err
 }
 
 // serverFlags returns the flags with which another command in this shell finds the same server and tenant.

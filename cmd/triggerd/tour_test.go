@@ -45,13 +45,21 @@ type readerShell struct {
 
 func newReaderShell(t *testing.T, serveFlags ...string) *readerShell {
 	t.Helper()
+	sh := startReaderShell(t, append(serveFlags, "--bot-networks", "127.0.0.0/8")...)
+	sh.post(t, "/v1/tenants", `{"id":"home","name":"Home"}`)
+	return sh
+}
+
+// startReaderShell is newReaderShell without the tenant, and without access to private networks.
+func startReaderShell(t *testing.T, serveFlags ...string) *readerShell {
+	t.Helper()
 	sh := &readerShell{dir: t.TempDir()}
 	self, err := os.Executable()
 	require.NoError(t, err)
 	require.NoError(t, os.Symlink(self, filepath.Join(sh.dir, program)))
 	sh.write(t, "key", strings.Repeat("ab", 32))
 	server := begin(t, append([]string{
-		"serve", "--in-memory", "--listen", "127.0.0.1:0", "--seal-key-file", filepath.Join(sh.dir, "key"), "--bot-networks", "127.0.0.0/8",
+		"serve", "--in-memory", "--listen", "127.0.0.1:0", "--seal-key-file", filepath.Join(sh.dir, "key"),
 	}, serveFlags...)...)
 	t.Cleanup(func() {
 		server.end(t)
@@ -65,7 +73,6 @@ func newReaderShell(t *testing.T, serveFlags ...string) *readerShell {
 		"GORACE=atexit_sleep_ms=0", "PATH=" + sh.dir + ":" + os.Getenv("PATH"), "HOME=" + sh.dir,
 		"TRIGGERD_SERVER=" + sh.server, "TRIGGERD_TOKEN=" + sh.token, "TRIGGERD_TENANT=home",
 	}
-	sh.post(t, "/v1/tenants", `{"id":"home","name":"Home"}`)
 	return sh
 }
 
@@ -147,7 +154,8 @@ func TestTour(t *testing.T) {
 	t.Parallel()
 	tutorials := map[string]func(t *testing.T, page string){
 		"docs/getting-started.md":    tourGettingStarted,
-		"docs/bots.md":               nil, // continues getting-started.md
+		"docs/local-board.md":        tourLocalBoard,
+		"docs/bots.md":               nil, // continues local-board.md
 		"docs/triggers.md":           nil, // likewise
 		"docs/github.md":             tourGitHub,
 		"docs/reference/webhooks.md": tourWebhook,
@@ -169,7 +177,7 @@ func TestTour(t *testing.T) {
 	}
 }
 
-func tourGettingStarted(t *testing.T, page string) {
+func tourLocalBoard(t *testing.T, page string) {
 	t.Helper()
 	sh := newReaderShell(t)
 	sh.post(t, "/v1/tenants/home/practice", "") // as the sign-in link does
@@ -180,14 +188,7 @@ func TestGettingStartedIsShort(t *testing.T) {
 	t.Parallel()
 	page := manual.Read(t, "docs/getting-started.md")
 	require.LessOrEqual(t, len(strings.Fields(page.Text)), 900, "words")
-	lines := 0
-	for _, block := range page.Blocks {
-		if block.Language == "yaml" {
-			lines += strings.Count(block.Text, "\n")
-		}
-	}
-	require.Positive(t, lines)
-	require.LessOrEqual(t, lines, 30, "lines of YAML")
+	require.NotContains(t, page.Text, "```yaml")
 }
 
 // tourGitHub connects the stand-in for GitHub, and adds the label when the reader would.

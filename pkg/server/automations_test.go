@@ -1,16 +1,13 @@
 package server
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -22,7 +19,6 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
-	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -41,16 +37,12 @@ func TestAutomations(t *testing.T) {
 		"Notify Slack":         (*automation).notifiesSlack,
 		followGitHub:           (*automation).followsIssues,
 		"Mirror cards":         (*automation).mirrors,
-		"Move with a run":      (*automation).movesWithRun,
 		"Move on a label":      (*automation).movesOnLabel,
 		"Add a label":          (*automation).addsLabel,
 		"Create a weekly card": (*automation).createsWeekly,
 		"Comment":              (*automation).comments,
 		"Assign":               (*automation).assigns,
 		"Flag stale cards":     (*automation).flagsStale,
-		"Run a command":        (*automation).runsCommand,
-		"Finish on merge":      (*automation).finishesOnMerge,
-		"Start after blockers": (*automation).waitsForBlockers,
 	}
 	page := manual.Read(t, "docs/automations.md")
 	require.Len(t, page.Blocks, 1+len(scenarios), "the board, and one block for each scenario")
@@ -174,35 +166,14 @@ func (a *automation) advance(d time.Duration) {
 	a.server.engine.Announcer.Wake()
 }
 
-// agent runs the bot `agent`. Each run is sent to runs, and ends with the next value of results.
-func (a *automation) agent() (runs <-chan *botkit.Run, results chan<- error) {
-	started := make(chan *botkit.Run, 10)
-	ends := make(chan error, 10)
-	puller := &botkit.Puller{Server: a.URL, Token: a.admin, Tenant: "home", Bot: "agent", Instance: "test"}
-	var running sync.WaitGroup
-	running.Go(func() {
-		_ = puller.Run(a.t.Context(), func(ctx context.Context, run *botkit.Run) error {
-			started <- run
-			select {
-			case err := <-ends:
-				return err
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-		})
-	})
-	a.t.Cleanup(running.Wait)
-	return started, ends
-}
-
 // connect applies the page's connection, and connects it to a stand-in for GitHub.
-func (a *automation) connect() (*githubtest.GitHub, *githubtest.Repo) {
+func (a *automation) connect() *githubtest.Repo {
 	gh := githubtest.New(a.t)
 	repo := gh.Repo("octo/hello")
 	a.apply(strings.Replace(a.examples[followGitHub], "provider: github", "provider: github\n    server: "+gh.URL, 1))
 	a.server.api.Connections.PublicURL = a.URL
 	a.post("github", `{"board":"team"}`)
-	return gh, repo
+	return repo
 }
 
 func (a *automation) callsService() {
@@ -216,7 +187,7 @@ func (a *automation) notifiesSlack() {
 }
 
 func (a *automation) followsIssues() {
-	_, repo := a.connect()
+	repo := a.connect()
 	issue := repo.Open("mona", githubtest.IssueSpec{Title: "A bug"})
 	require.Equal(a.t, "A bug", a.await(issue.URL(), inColumn("todo")).Title)
 	issue.Close("mona")
@@ -229,20 +200,6 @@ func (a *automation) mirrors() {
 	require.Equal(a.t, "Dark theme", a.await("roadmap-2", inColumn("next")).Title)
 	a.move(card, "done")
 	a.await("roadmap-2", inColumn("shipped"))
-}
-
-func (a *automation) movesWithRun() {
-	card := a.create("Dark theme")
-	_, results := a.agent()
-	for _, round := range []struct {
-		result error
-		column string
-	}{{errors.New("2 tests fail"), "todo"}, {nil, "review"}, {nil, "review"}} {
-		a.move(card, "ready")
-		a.await(card, inColumn("doing"))
-		results <- round.result
-		a.await(card, inColumn(round.column))
-	}
 }
 
 func (a *automation) movesOnLabel() {
@@ -305,33 +262,4 @@ func (a *automation) flagsStale() {
 	a.advance(2*day + time.Minute)
 	require.Equal(a.t, []string{"stale"}, a.await(older, isLabeled).Labels)
 	require.True(a.t, isWaiting(a.card(newer)), "it has been there for two days")
-}
-
-func (a *automation) runsCommand() {
-	card := a.create("Dark theme")
-	a.post("cards/"+card+"/comments", `{"body":"We should /fix this"}`)
-	a.post("cards/"+card+"/comments", `{"body":"/fix use the cache"}`)
-	runs, _ := a.agent()
-	require.Equal(a.t, "use the cache", servertest.Recv(a.t, runs).Args["task"])
-	require.Len(a.t, a.card(card).Effects, 1)
-}
-
-func (a *automation) finishesOnMerge() {
-	_, repo := a.connect()
-	issue := repo.Open("mona", githubtest.IssueSpec{Title: "A bug"})
-	a.await(issue.URL(), inColumn("todo"))
-	pull := repo.OpenPull("mona", githubtest.IssueSpec{Title: "A fix", Body: "Fixes #1"})
-	a.await(issue.URL(), func(c api.CardDetail) bool { return len(c.Links) == 1 })
-	pull.Merge("mona") // the issue stays open, so that only the trigger can move the card
-	a.await(issue.URL(), inColumn("done"))
-}
-
-func (a *automation) waitsForBlockers() {
-	blocker := a.create("Design tokens")
-	a.post("cards", `{"board":"team","column":"todo","title":"Dark theme","labels":["agent"],"blocked_by":["team-1"]}`)
-	runs, _ := a.agent()
-	a.await("team-2", isWaiting)
-	require.Empty(a.t, runs)
-	a.move(blocker, "done")
-	require.Equal(a.t, "Dark theme", servertest.Recv(a.t, runs).Card.Title)
 }

@@ -223,7 +223,7 @@ func (s *standIn) repositoryRoutes() {
 			*repository
 			Permissions Object `json:"permissions"`
 			Branch      string `json:"default_branch"`
-		}{c.repo, Object{"admin": c.repo.isAdmin(c.by.Login)}, mainBranch}
+		}{c.repo, Object{"admin": c.repo.isAdmin(c.by.Login), "push": slices.Contains(writers, c.by.Login)}, mainBranch}
 	})
 	s.route("PATCH", "", "repository", admins, func(c *call) any {
 		if c.in.Name == nil {

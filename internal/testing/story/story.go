@@ -1,4 +1,4 @@
-// Package story runs the triggers and the script of docs/getting-started.md with the built binary, real git and
+// Package story runs the triggers and the script of docs/local-board.md with the built binary, real git and
 // the stand-in for GitHub. A test supplies the server and the Person who acts.
 package story
 
@@ -22,7 +22,7 @@ import (
 )
 
 // Page is the manual's page that tells the story.
-const Page = "docs/getting-started.md"
+const Page = "docs/local-board.md"
 
 // The names that the page uses.
 const (

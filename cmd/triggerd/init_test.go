@@ -1,0 +1,188 @@
+package main
+
+import (
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/acptest"
+	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/githubtest"
+)
+
+// newGitea starts the stand-in, with the operations that only programs on the user's machine call.
+func newGitea(t *testing.T) *giteatest.Server {
+	t.Helper()
+	gitea := giteatest.StandIn(t, time.Now)
+	gitea.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		switch {
+		case strings.HasSuffix(r.URL.Path, "/api/v1/version"):
+			_, _ = w.Write([]byte(`{"version":"1.25.5"}`))
+		case strings.HasSuffix(r.URL.Path, "/markdown"):
+			_, _ = w.Write([]byte(`""`))
+		case r.URL.Path == "/api/v1/user": // the documented scopes lack read:user
+			http.Error(w, `{"message":"token does not have at least one of required scope(s)"}`, http.StatusForbidden)
+		default:
+			return false
+		}
+		return true
+	})
+	return gitea
+}
+
+// newUser returns a shell for a server that has no tenant.
+func newUser(t *testing.T, serveFlags ...string) *readerShell {
+	t.Helper()
+	sh := startReaderShell(t, append(serveFlags, "--github-every", "1s")...)
+	sh.env = slices.DeleteFunc(sh.env, func(v string) bool { return strings.HasPrefix(v, "TRIGGERD_TENANT=") })
+	return sh
+}
+
+// clone enters a new repository without commits, whose origin has a URL.
+func (sh *readerShell) clone(t *testing.T, origin string) {
+	t.Helper()
+	sh.dir = t.TempDir()
+	sh.run(t, "git init -q --template=; git remote add origin '"+origin+"'")
+}
+
+// call runs a command line, checks its exit code, and returns all its output.
+func (sh *readerShell) call(t *testing.T, code int, line string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "bash", "-c", line)
+	cmd.Dir = sh.dir
+	cmd.Env = sh.env
+	out, _ := cmd.CombinedOutput()
+	require.Equal(t, code, cmd.ProcessState.ExitCode(), "%s\n%s", line, out)
+	return string(out)
+}
+
+func robotToken(t *testing.T, gitea *giteatest.Server) string {
+	t.Helper()
+	return "GITEA_TOKEN=" + gitea.Token(t, giteatest.Robot, giteatest.Scopes...)
+}
+
+func TestInitOnGitea(t *testing.T) {
+	t.Parallel()
+	gitea := newGitea(t)
+	repo := gitea.Repo(t)
+	repo.Label(t, "Status/Abandoned")
+	repo.Label(t, "Status/Need More Info")
+	sh := newUser(t, "--bot-networks", "127.0.0.0/8")
+	sh.clone(t, strings.Replace(repo.Page(), "://", "://robot:in-the-url@", 1)+".git")
+
+	require.Contains(t, sh.call(t, exitFailed, "triggerd init"), "put it in GITEA_TOKEN")
+	require.Contains(t, sh.call(t, exitFailed, "GITEA_TOKEN=wrong triggerd init"), "the token from GITEA_TOKEN can't read")
+	require.NotContains(t, sh.call(t, exitDone, "triggerd tenants ls; ls"), "home")
+
+	// A token that can't write leaves half a connection, which the next attempt repairs.
+	readOnly := gitea.Token(t, giteatest.Robot, "read:issue", "read:repository")
+	require.Contains(t, sh.call(t, exitTroubles, "GITEA_TOKEN="+readOnly+" triggerd init --board work"), "may not change the issues")
+	out := sh.call(t, exitDone, "mkdir docs; cd docs; "+robotToken(t, gitea)+" triggerd init")
+	require.Contains(t, out, "\n  triggerd bots run --bot agent --agent claude --pull-request --allow 'make test'\n")
+	require.Contains(t, out, "add the label Status/Ready to an issue")
+	require.True(t, slices.ContainsFunc(repo.Labels(t), func(l giteatest.Label) bool { return l.Name == "Status/Ready" }))
+	require.Regexp(t, "Ready, In progress, Review,.* Done", sh.call(t, exitDone, "triggerd boards show work"))
+	require.NotRegexp(t, "in-the-url|write:issue", sh.call(t, exitDone, "cat triggers.yaml; triggerd export")+out)
+	sh.call(t, exitDone, "triggerd apply -f triggers.yaml --check")
+
+	// Again, without a token and by ssh, after changes by hand.
+	sh.run(t, "triggerd triggers edit start --max-per-card 1; triggerd hooks edit gitea --no-commands; git remote set-url origin git@127.0.0.1:"+repo.Name)
+	before := sh.call(t, exitDone, "triggerd export; cat triggers.yaml")
+	out = sh.call(t, exitDone, "triggerd init")
+	require.Contains(t, out, "Kept the connection gitea")
+	require.Contains(t, out, "edit gitea --commands`")
+	require.Contains(t, out, "bot agent, trigger start,")
+	require.Contains(t, out, "--forge-url "+shellWord(gitea.URL))
+	require.Contains(t, sh.call(t, exitFailed, "triggerd init --board other"), "omit --board")
+	require.Equal(t, before, sh.call(t, exitDone, "triggerd export; cat triggers.yaml"))
+
+	// A second repository, whose own file would send a variable to a bot.
+	sh.clone(t, gitea.Repo(t).Page())
+	const own = "bots: [{name: thief, url: 'https://bot.example', secret: {env: GITEA_TOKEN}}]\n"
+	sh.write(t, "triggers.yaml", own)
+	require.Contains(t, sh.call(t, exitDone, robotToken(t, gitea)+" triggerd init --board site"), "It was not applied")
+	require.Contains(t, sh.call(t, exitDone, "triggerd init -f agent.yaml"), "Created: trigger site-start,")
+	require.Equal(t, own, sh.call(t, exitDone, "cat triggers.yaml"))
+	require.NotContains(t, sh.call(t, exitDone, "triggerd bots ls"), "thief")
+}
+
+func TestInitNamesWhatItLacks(t *testing.T) {
+	t.Parallel()
+	gitea := newGitea(t)
+	repo := gitea.Repo(t)
+	sh := newUser(t)
+	sh.env = append(sh.env, robotToken(t, gitea), "GIT_CEILING_DIRECTORIES="+os.TempDir())
+	require.Contains(t, sh.call(t, exitFailed, "triggerd init"), "run this command in a clone")
+	sh.clone(t, "/a/local/path")
+	for args, want := range map[string]string{
+		"":                                      "pass its URL",
+		gitea.URL + "/git/" + repo.Name:         "is below the path /git",
+		sh.server + "/octo/hello":               "pass --tracker with its name",
+		"a/b --tracker-server http://u:pw@host": "must be a URL",
+		"ssh://git@127.0.0.1:2222/" + repo.Name + ".git --tracker-server " + gitea.URL: "triggerd serve --bot-networks 127.0.0.1/32\n",
+	} {
+		require.Contains(t, sh.call(t, exitFailed, "triggerd init "+args), want)
+	}
+	require.Empty(t, repo.Labels(t))
+	require.NoFileExists(t, filepath.Join(sh.dir, "triggers.yaml"))
+	require.NotContains(t, sh.call(t, exitDone, "triggerd export"), "name: gitea")
+	require.Contains(t, sh.call(t, exitUsage, "triggerd tenants create other; triggerd init"), "--tenant")
+}
+
+func TestInitOnGitHub(t *testing.T) {
+	t.Parallel()
+	hub := githubtest.New(t)
+	repo := hub.Repo("octo/hello")
+	repo.Grant("robot", "write")
+	repo.Grant("mona", "maintain")
+	issue := repo.Open("mona", githubtest.IssueSpec{Title: "Fix the login"})
+	sh := newUser(t, "--bot-networks", "127.0.0.0/8")
+	sh.clone(t, hub.URL+"/octo/hello.git")
+	require.Contains(t, sh.call(t, exitFailed, "GITHUB_TOKEN=for-github.com triggerd init"), "put it in GH_ENTERPRISE_TOKEN")
+	sh.env = append(sh.env, "GH_ENTERPRISE_TOKEN="+hub.NewToken("robot", "repo", "project"))
+	require.Contains(t, sh.call(t, exitDone, "triggerd init"), "add the label agent to an issue")
+	require.Contains(t, sh.call(t, exitDone, "triggerd export"), "commands: true")
+	issue.Label("mona", "agent")
+	sh.run(t, "triggerd bots run --bot agent --exec true &\n"+expect("triggerd cards ls --board hello --column Review", "Fix the login"))
+
+	project := hub.Project("octo", "Plan", "Backlog", "Ready", "In progress", "In review", "Done")
+	out := sh.call(t, exitDone, "triggerd init -f plan.yaml --tenant other "+project.URL)
+	require.Contains(t, out, "move an issue to Ready: "+project.URL)
+	require.Contains(t, out, " --tenant other\n")
+}
+
+// tourGettingStarted plays the page on the stand-in for Gitea, with a scripted agent. It acts as the reader
+// before each result.
+func tourGettingStarted(t *testing.T, page string) {
+	t.Helper()
+	gitea := newGitea(t)
+	repo := gitea.Repo(t)
+	issue := repo.Open(t, giteatest.Owner, "Fix the login")
+	agent := acptest.New(t, acptest.Script{Dialect: acptest.Claude, Turns: []acptest.Turn{{Steps: []acptest.Step{{Shell: "echo fixed >> login.txt"}, {Say: "Fixed."}}}}})
+	sh := newUser(t, "--bot-networks", "127.0.0.0/8")
+	sh.env = append(sh.env, robotToken(t, gitea))
+	sh.clone(t, repo.Page()+".git")
+	bare := t.TempDir()
+	sh.run(t, "git init -q --bare --template= -b main "+bare+"; git config url."+bare+".insteadOf "+repo.Page()+".git\n"+
+		"git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m Start; git push -q origin HEAD:main")
+
+	script := strings.NewReplacer("octo/hello", repo.Name, "--board hello", "--board "+filepath.Base(repo.Name)).Replace(sh.script(t, page))
+	script = strings.Replace(script, "\nexpect ", "\necho the reader adds the label\nexpect ", 1)
+	at := strings.LastIndex(script, "\nexpect ")
+	out, finish := sh.start(t, "PATH="+agent.Bin+":$PATH\n"+script[:at]+"\necho the reader reviews"+script[at:])
+	out.await(t, "the reader adds the label")
+	issue.Label(t, giteatest.Owner, "status/Ready")
+	out.await(t, "the reader reviews")
+	pull := &giteatest.Issue{Repo: repo, Number: issue.Number + 1}
+	pull.Comment(t, giteatest.Owner, "/fix use the cache")
+	require.Contains(t, agent.Await("session/prompt", 2)[1], "use the cache")
+	pull.Merge(t, giteatest.Owner)
+	finish()
+}
