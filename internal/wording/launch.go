@@ -69,7 +69,7 @@ func Reported(kind tracker.Kind, reason trigger.Reason) Entry {
 func Effects(n int, bot, subscription, projection, hook string) string {
 	switch {
 	case hook != "":
-		return Plural(n, "change") + " of the hook " + hook
+		return Plural(n, "change") + " of the connection " + hook
 	case projection != "":
 		return Plural(n, "move") + " of the projection " + projection
 	case bot == "" && subscription != "":

@@ -103,7 +103,7 @@ var outcomes = map[trigger.Outcome]Entry{
 	trigger.OutcomeCardExists:      {Skipped, "not_launched", "an unfinished card already has the event's link", "", ""},
 	trigger.OutcomeAlreadyPromoted: {Skipped, "not_launched", "the card already had the bot, so it was not moved", "To move the card each time, use do or then.", ""},
 
-	trigger.OutcomeHookChanged: {Done, "not_launched", "the hook no longer writes to the tracker", "", ""},
+	trigger.OutcomeHookChanged: {Done, "not_launched", "the connection no longer writes to the tracker", "", ""},
 	trigger.OutcomeNoComments:  {Done, "not_launched", "the tracker accepts no comments on this issue", "The issue is locked, or its author has blocked triggerd's account.", ""},
 
 	trigger.OutcomeOneShotSpent:         {NotStarted, "one_shot_spent", "another trigger consumed the label first", "The label is {labels}.", ""},
@@ -187,10 +187,10 @@ var waits = map[WaitCode]Entry{
 	WaitCircuitOpen:  {Held, "launches_paused", "the bot's circuit breaker is open", "It stays open until {until}: {note}. Resume the bot to retry now.", ""},
 	WaitSameCard:     {Queued, "waits", "the bot is still working on this card", "It starts when the launch {launch} ends. If the bot has crashed, `triggerd launches discard {launch}` ends that one now.", ""},
 	WaitBotFull:      {Queued, "waits", "the bot has no free slot", "max_running allows {limit}. It starts when a run ends, or when an editor raises max_running.", ""},
-	WaitWorkerBusy:   {Queued, "waits", "the bot's worker is busy", "It starts when the worker finishes another launch, or its pause after a deferred run ends.", ""},
-	WaitNoWorker:     {Queued, "waits", "no worker is running for the bot", "Last seen: {seen}. Start one with `triggerd bots run --bot {bot}`.", ""},
-	WaitPerson:       {Queued, "waits", "no worker is running for {person}", "Start one with `triggerd bots run --bot {bot} --for {person}`.", ""},
-	WaitNoPerson:     {Queued, "waits", "no person caused it, and the bot's workers are all for people", "Start one without --for: `triggerd bots run --bot {bot}`.", ""},
+	WaitWorkerBusy:   {Queued, "waits", "the bot's runner is busy", "It starts when the runner finishes another launch, or its pause after a deferred run ends.", ""},
+	WaitNoWorker:     {Queued, "waits", "no runner is running for the bot", "Last seen: {seen}. Start one with `triggerd bots run --bot {bot}`.", ""},
+	WaitPerson:       {Queued, "waits", "no runner is running for {person}", "Start one with `triggerd bots run --bot {bot} --for {person}`.", ""},
+	WaitNoPerson:     {Queued, "waits", "no person caused it, and the bot's runners are all for people", "Start one without --for: `triggerd bots run --bot {bot}`.", ""},
 	WaitOrder:        reasons[trigger.ReasonOrder],
 	WaitDailyLimit:   {Queued, "waits", "the tenant reached its daily launch limit", "launches_per_day allows {limit}. It starts after midnight UTC, or when an admin raises the limit.", ""},
 	WaitBlockerCycle: {Waiting, "blocked", "the card is blocked by {blockers}, and the blockers form a cycle: {cycle}", "Remove one of these blockers, or release the launch to start it anyway.", ""},
@@ -198,8 +198,8 @@ var waits = map[WaitCode]Entry{
 
 	WaitDeferred: deferred,
 
-	WaitRepository:    {Queued, "waits", "no worker is running for the repository {repository}", "Start `triggerd bots run --bot {bot}` in a clone of it.", ""},
-	WaitNoRepository:  {Queued, "waits", "it has no repository, and the bot's workers serve different ones", "Set args.repository in the trigger {trigger} to one of {served}.", ""},
+	WaitRepository:    {Queued, "waits", "no runner is running for the repository {repository}", "Start `triggerd bots run --bot {bot}` in a clone of it.", ""},
+	WaitNoRepository:  {Queued, "waits", "it has no repository, and the bot's runners serve different ones", "Set args.repository in the trigger {trigger} to one of {served}.", ""},
 	WaitBadRepository: {Queued, "waits", "its args.repository names no repository", "In the trigger {trigger}, set it to OWNER/NAME or a clone URL.", ""},
 }
 

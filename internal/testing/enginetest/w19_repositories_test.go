@@ -87,7 +87,7 @@ func TestW19_Repositories(t *testing.T) {
 		Pass(time.Second)
 		require.Contains(t, r.waitText(t, 0), "The launch is for octo/docs")
 		require.Equal(t, []string{"a1", "local"}, r.take(t, app))
-		require.Contains(t, r.waitText(t, 0), "no worker is running for the repository octo/docs")
+		require.Contains(t, r.waitText(t, 0), "no runner is running for the repository octo/docs")
 		require.True(t, r.Rows(t, Tenant)[0].ClaimedAt.IsZero(), "the fetch has not read it")
 		r.issue(t, "s1", "octo/site")
 		Pass(time.Second)

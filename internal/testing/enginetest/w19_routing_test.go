@@ -54,7 +54,7 @@ func TestW19_APersonsInstanceComesFirst(t *testing.T) {
 		r.labeledBy(t, Mona, "monas", "go")
 		r.labeledBy(t, annByToken, "anns", "go")
 		Pass(time.Second)
-		require.Contains(t, r.waitText(t, 1), "no worker is running for ann")
+		require.Contains(t, r.waitText(t, 1), "no runner is running for ann")
 		require.Equal(t, []string{"anns"}, r.routed(t, ""))
 		require.Empty(t, r.routed(t, "ann"))
 		require.Equal(t, []string{"monas"}, r.routed(t, "mona"))

@@ -32,7 +32,7 @@ func TestWaits(t *testing.T) {
 		require.NoError(t, err)
 		r.CreateCard(t, enginetest.Tenant, "c2", "bug")
 		enginetest.Pass(time.Second)
-		require.Contains(t, waits(1), "the bot's worker is busy")
+		require.Contains(t, waits(1), "the bot's runner is busy")
 		r.Change(t, enginetest.Tenant, "c1", enginetest.DropLabel("bug"))
 		r.Change(t, enginetest.Tenant, "c1", enginetest.AddLabel("bug"))
 		enginetest.Pass(time.Second)
