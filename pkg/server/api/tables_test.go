@@ -24,6 +24,7 @@ func calls() map[string]string {
 		"list-effects": "/v1/tenants/acme/effects",
 		"get-causes":   "/v1/tenants/acme/effects/causes?effects=100",
 		"count-causes": "/v1/tenants/acme/effects/causes/count",
+		"get-inbox":    "/v1/tenants/acme/inbox?texts=true",
 		"get-effect":   "/v1/tenants/acme/effects/" + url.PathEscape(trigger.EffectID("acme/000000000001", "greet")),
 		"get-card":     "/v1/tenants/acme/cards/" + servertest.IssueCard(),
 		"list-events":  "/v1/tenants/acme/events",
@@ -43,7 +44,9 @@ func calls() map[string]string {
 		"export-tenant": "/v1/tenants/acme/export",
 		"list-cards":    "/v1/tenants/acme/cards?bot=" + servertest.BotID,
 
-		"explain-card":      "/v1/tenants/acme/cards/" + servertest.IssueCard() + "/explain",
+		"explain-card":            "/v1/tenants/acme/cards/" + servertest.IssueCard() + "/explain",
+		"list-card-pull-requests": "/v1/tenants/acme/cards/" + servertest.IssueCard() + "/pull-requests",
+
 		"get-card-timeline": "/v1/tenants/acme/cards/" + servertest.IssueCard() + "/timeline",
 		"log-subscription":  "/v1/tenants/acme/subscriptions/greet/log",
 
@@ -189,6 +192,10 @@ func badParameters() []badParameter {
 		{"get-causes", "newer_than", "/v1/tenants/acme/effects/causes?newer_than=" + in, "query.newer_than"},
 		{"get-causes", "text", "/v1/tenants/acme/effects/causes?text=" + in + strings.Repeat("x", 200), "query.text"},
 		{"get-causes", "effects", "/v1/tenants/acme/effects/causes?effects=" + in, "query.effects"},
+		{"get-inbox", "tenant", "/v1/tenants/" + at + "/inbox", "path.tenant"},
+		{"get-inbox", "texts", "/v1/tenants/acme/inbox?texts=" + in, "query.texts"},
+		{"list-card-pull-requests", "tenant", "/v1/tenants/" + at + "/cards/x/pull-requests", "path.tenant"},
+		{"list-card-pull-requests", "card", "/v1/tenants/acme/cards/" + at + "/pull-requests", "path.card"},
 		{"count-causes", "tenant", "/v1/tenants/" + at + "/effects/causes/count", "path.tenant"},
 		{"list-effects", "older_than", "/v1/tenants/acme/effects?older_than=" + in, "query.older_than"},
 		{"list-effects", "newer_than", "/v1/tenants/acme/effects?newer_than=" + in, "query.newer_than"},

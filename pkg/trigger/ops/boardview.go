@@ -371,8 +371,8 @@ func LatestRunURL(rows []*trigger.Effect) (url string) {
 
 // How urgent a row is, in ascending order.
 const (
-	urgentNot = iota
-	urgentLater
+	urgentLater = iota // a timer
+	urgentNot
 	urgentQueued
 	urgentRunning
 	urgentDecision
@@ -423,7 +423,9 @@ func (v *BoardView) addLacks(until time.Time) {
 	}
 }
 
-func lacksHere(card *tracker.Card, triggers []BoardTrigger) *Lacking {
+// lacksHere returns nil if the card meets all conditions of a bot's trigger. It then has another reason for not
+// starting, such as a trigger that is newer than its move.
+func lacksHere(card *tracker.Card, triggers []BoardTrigger) (first *Lacking) {
 	after := card.Snapshot()
 	before := *after
 	before.ColumnID = ""
@@ -431,14 +433,17 @@ func lacksHere(card *tracker.Card, triggers []BoardTrigger) *Lacking {
 		Kind: tracker.KindMoved, Actor: tracker.Actor{Kind: tracker.ActorHuman}, BoardID: card.BoardID, CardID: card.ID, Before: &before, After: after, ToColumn: card.ColumnID,
 	}}
 	for _, t := range triggers {
-		if t.OnHold {
+		if fires, _ := recovered(func() (bool, error) { return t.matcher.Match(e) }); fires && t.Do == nil && t.For == "" {
+			return nil
+		}
+		if t.OnHold || first != nil {
 			continue
 		}
 		if c := onlyFailed(t.matcher, nil, e); c != nil && (len(c.Lacks) > 0 || len(c.Extra) > 0) {
-			return &Lacking{Subscription: t.Name(), Bot: tracker.NameOf(t.BotID), Condition: *c}
+			first = &Lacking{Subscription: t.Name(), Bot: tracker.NameOf(t.BotID), Condition: *c}
 		}
 	}
-	return nil
+	return first
 }
 
 // Came is what came of one change of a card.

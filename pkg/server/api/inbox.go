@@ -1,0 +1,35 @@
+package api
+
+import (
+	"context"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+func (a *API) registerInbox(api huma.API) {
+	huma.Get(api, "/v1/tenants/{tenant}/inbox", func(ctx context.Context, in *struct {
+		TenantInput
+		Texts bool `query:"texts" doc:"add whole questions, the texts that releases approve, and assignees to the first 300 items"`
+	},
+	) (*one[ops.Inbox], error) {
+		inbox, err := ops.ReadInbox(ctx, a.Store, in.Tenant, in.Texts)
+		if err != nil {
+			return nil, a.fail(err)
+		}
+		return &one[ops.Inbox]{*inbox}, nil
+	}, named("get-inbox", "List what waits for a person: questions, holds, pull requests to review, and failures."))
+
+	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/pull-requests", func(ctx context.Context, in *struct{ CardInput }) (*one[Page[ops.PullStatus]], error) {
+		card, err := a.Board.CardGet(ctx, in.Tenant, in.Card)
+		if err != nil {
+			return nil, a.fail(err)
+		}
+		pulls, err := ops.CardPulls(ctx, a.Store, card)
+		if err != nil {
+			return nil, a.fail(err)
+		}
+		return &one[Page[ops.PullStatus]]{Page[ops.PullStatus]{Items: pulls}}, nil
+	}, named("list-card-pull-requests", "List the card's pull requests with their checks and reviews."))
+}
