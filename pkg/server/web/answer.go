@@ -1,6 +1,8 @@
 package web
 
 import (
+	"cmp"
+
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -10,11 +12,19 @@ import (
 // update restores typed text by name.
 func (p *Pages) runAnswer(c *call) (string, error) {
 	effect := c.PathValue("effect")
-	body := api.AnswerBody{Text: c.plain("text:" + effect), Question: c.plain("question")}
+	body := api.AnswerBody{Text: cmp.Or(c.plain("choice"), c.plain("text:"+effect)), Question: c.plain("question")}
 	var out api.Answered
 	if err := c.api.Create(c.Context(), c.path("effects", effect, "answer"), body, &out); err != nil {
 		return "", err
 	}
 	c.say(wording.Answered(out.Effect.Bot, out.Effect.State == trigger.StatePending) + ".")
 	return "", nil
+}
+
+// permission returns the request in a question that asks for permission; "" for any other question.
+func permission(question string) string {
+	if request, ok := wording.Permission(question); ok {
+		return request
+	}
+	return ""
 }

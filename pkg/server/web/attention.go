@@ -1,9 +1,7 @@
 package web
 
 import (
-	"cmp"
 	"fmt"
-	"html/template"
 	"net/http"
 	"net/url"
 	"slices"
@@ -20,6 +18,8 @@ import (
 
 func (p *Pages) attentionRoutes() {
 	p.form("/w/{tenant}/attention", p.attention, p.attentionAct)
+	p.mux.HandleFunc("GET /w/{tenant}/attention/count", p.signedIn(p.serveBadge))
+	p.mux.HandleFunc("GET /w/{tenant}/attention/notifications", p.signedIn(p.serveNotifications))
 }
 
 // waitKind is a kind of effects that wait for a person.
@@ -36,6 +36,11 @@ type waiting struct {
 	Bots   []api.Bot
 	Kinds  []waitKind
 	All    waitKind
+	// Items are shown one by one, and MoreItems is how many are left out.
+	Items     []inboxItem
+	MoreItems int
+	// Holds are the causes of which several holds are listed, to decide about them together.
+	Holds  []waitCause
 	Causes []waitCause
 	// Hooks are those that don't work.
 	Hooks []ops.Trouble
@@ -65,23 +70,13 @@ type waitCause struct {
 	Open bool
 }
 
-// SharedQuestion returns the question for the heading, if all listed runs ask it and it is one line.
-func (c waitCause) SharedQuestion() template.HTML {
-	question := cmp.Or(c.Error, "what next?")
-	if slices.ContainsFunc(c.Effects, func(e ops.WaitingEffect) bool { return c.Error != "" && e.Question != question }) {
-		return ""
-	}
-	if line, ok := paragraph(message(question)); ok {
-		return line
-	}
-	return ""
-}
-
 // lateLaunches are effects that should have been launched by now.
 type lateLaunches struct {
 	ops.Trouble
 	// Deferred is the latest of them, if their bot has deferred them.
 	Deferred *api.Effect
+	// Wait is the code of what the latest waits for.
+	Wait string
 }
 
 // Title says what is late, such as "3 launches of agent did not start yet".
@@ -105,7 +100,7 @@ func waitKindOf(state trigger.State) waitKind {
 	return waitKind{Class: s.Class, Word: strings.ToLower(s.Word), Title: s.Word}
 }
 
-func (c *call) waitFilter() filter { return c.filter("kind", "bot", "since", "text", "only") }
+func (c *call) waitFilter() filter { return c.filter("kind", "bot", "since", "text", "only", "person") }
 
 func (p *Pages) attention(c *call) (*page, error) {
 	q := c.URL.Query()
@@ -128,7 +123,14 @@ func (p *Pages) attention(c *call) (*page, error) {
 	if _, err := c.api.Get(c.Context(), c.path("effects", "causes"), params, &list); err != nil {
 		return nil, err
 	}
-	data.fill(list.Causes)
+	inbox, err := c.inbox(true)
+	if err != nil {
+		return nil, err
+	}
+	if data.Filter["person"] != "" { // causes are nobody's own, so the items stand for them
+		list = ops.CauseList{}
+	}
+	data.fill(inbox.Items, &list)
 	if kind := data.Filter["kind"]; kind == "" || kind == "failed" {
 		data.Hooks = list.Hooks
 	}
@@ -137,14 +139,14 @@ func (p *Pages) attention(c *call) (*page, error) {
 		for _, t := range list.Late {
 			late := lateLaunches{Trouble: t}
 			if t.Severity == ops.SeverityInfo {
-				if e := c.waitOf(&api.Effect{ID: t.Effect}); e.Row().Deferred() {
+				e := c.waitOf(&api.Effect{ID: t.Effect})
+				if late.Wait = e.Wait; e.Row().Deferred() {
 					late.Deferred = &e.Effect
 				}
 			}
 			data.Late = append(data.Late, late)
 		}
 	}
-	var err error
 	if data.Bots, err = c.bots(); err != nil {
 		return nil, err
 	}
@@ -161,42 +163,77 @@ func (p *Pages) attention(c *call) (*page, error) {
 	return &page{Template: "attention", Title: "Needs attention", Tab: "attention", Scripts: []string{"attention.js"}, Data: data}, nil
 }
 
-func (w *waiting) fill(list []ops.EffectCause) {
-	for _, state := range []trigger.State{trigger.StateRunning, trigger.StateFailed, trigger.StateReconcile, trigger.StateHeld} {
-		kind := waitKindOf(state)
-		for i := range list {
-			if c := &list[i]; c.State == state {
-				kind.Count += c.Count
-				kind.AtLeast = kind.AtLeast || c.AtLeast
-			}
-		}
-		if w.All.Count += kind.Count; kind.AtLeast {
-			w.All.AtLeast = true
-		}
-		w.Kinds = append(w.Kinds, kind)
+// itemsShown is how many items the page shows one by one.
+const itemsShown = 50
+
+// count adds things to a tab of the filter, and reports whether that tab is shown.
+func (w *waiting) count(class string, n int, more bool) bool {
+	add := func(k *waitKind) {
+		k.Count += n
+		k.AtLeast = k.AtLeast || more
 	}
+	add(&w.All)
+	if i := slices.IndexFunc(w.Kinds, func(k waitKind) bool { return k.Class == class }); i >= 0 {
+		add(&w.Kinds[i])
+	}
+	return w.Filter["kind"] == "" || w.Filter["kind"] == class
+}
+
+// fill lists one by one what a person can answer, approve or review, and the rest by cause.
+func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
+	w.Kinds = []waitKind{
+		waitKindOf(trigger.StateRunning), waitKindOf(trigger.StateHeld), {Class: toReview.Class, Title: toReview.Word},
+		waitKindOf(trigger.StateFailed), waitKindOf(trigger.StateReconcile),
+	}
+	w.All.Count = len(list.Stranded)
+	ofCause := make(map[string]int)
+	for i := range items {
+		item := inboxItem{items[i]}
+		byCause := item.Kind == ops.InboxStranded || item.Kind == ops.InboxTrouble && w.Filter["person"] == ""
+		if !byCause && item.matches(w.Filter) && w.count(item.Status().Class, 1, false) {
+			w.Items = append(w.Items, item)
+			ofCause[item.Cause]++
+		}
+	}
+	w.MoreItems = max(0, len(w.Items)-itemsShown)
+	w.Items = w.Items[:len(w.Items)-w.MoreItems]
 	opened := false
-	for i := range list {
-		cause := &list[i]
+	for i := range list.Causes {
+		cause := &list.Causes[i]
+		asks := cause.State == trigger.StateHeld && cause.Reason.AsksPerson()
+		if asks && ofCause[cause.ID] > 1 {
+			w.Holds = append(w.Holds, waitCause{EffectCause: *cause, Title: waitTitle(cause)})
+		}
+		if asks || cause.State == trigger.StateRunning {
+			continue
+		}
 		kind := waitKindOf(cause.State)
-		if w.Filter["kind"] != "" && w.Filter["kind"] != kind.Class {
+		if !w.count(kind.Class, cause.Count, cause.AtLeast) {
 			continue
 		}
 		if cause.State == trigger.StateFailed && cause.Hook == "" {
 			w.Failed += cause.Count
 		}
 		kind.Count, kind.AtLeast = cause.Count, cause.AtLeast
-		// Who is asked about launches has to see them. Of the others the first list is open.
-		open := w.Filter["only"] != "" || cause.Reason.AsksPerson() || cause.Count <= fewLaunches || !opened && cause.State == trigger.StateFailed
+		// Of the long lists, the first is open.
+		open := w.Filter["only"] != "" || cause.Count <= fewLaunches || !opened && cause.State == trigger.StateFailed
 		opened = opened || cause.State == trigger.StateFailed && cause.Count > fewLaunches
 		thing := "launch"
 		if cause.Hook != "" {
 			thing = "change"
 		}
 		w.Causes = append(w.Causes, waitCause{
-			EffectCause: *cause, Thing: thing, Class: kind.Class, Word: kind.Number() + " " + kind.Word, Title: causeTitle(cause), Rest: cause.Count - len(cause.Effects), Open: open,
+			EffectCause: *cause, Thing: thing, Class: kind.Class, Word: kind.Number() + " " + kind.Word, Title: waitTitle(cause), Rest: cause.Count - len(cause.Effects), Open: open,
 		})
 	}
+}
+
+// waitTitle says why effects wait, as a heading.
+func waitTitle(cause *ops.EffectCause) string {
+	if cause.State == trigger.StateHeld {
+		return cause.Subscription + ": " + holdText(cause.Reason)
+	}
+	return causeTitle(cause)
 }
 
 // fewLaunches is the size up to which a cause lists its cards without being expanded.
@@ -319,7 +356,7 @@ func (c *call) ask(data *waiting, list []ops.EffectCause) (*ask, error) {
 	}
 	a := &ask{Action: trigger.Action(body.Action), Back: data.Filter.With("", "")}
 	if len(of) == 1 && len(body.IDs) == 0 {
-		a.Of, a.Writes = causeTitle(&of[0]), of[0].Hook != ""
+		a.Of, a.Writes = waitTitle(&of[0]), of[0].Hook != ""
 	}
 	for i := range of {
 		if a.Bot = of[i].Bot; a.Bot != of[0].Bot {

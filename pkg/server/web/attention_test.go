@@ -99,14 +99,14 @@ func TestAttention(t *testing.T) {
 	got := v.get(t, "/w/acme/attention")
 	require.Equal(t, http.StatusOK, got.Status)
 	for _, text := range []string{
-		"4 causes block 8 launches.", `<b id="attention">4</b>`, "implementer could not be started: bot at ", ": connection refused", "after 5 attempts", "implementer asks: Which one?",
-		"implementer may have started: there was no clear response", "greet: the trigger requires approval for each launch", "Card &lt;5&gt;", "Show 2 more", "Retry 5…", "https://ci.example/1",
+		"2 causes block 6 launches.", `<b id="attention">8</b>`, "implementer could not be started: bot at ", ": connection refused", "after 5 attempts", "implementer asks:</span> Which one?",
+		"implementer may have started: there was no clear response", "implementer is held: the trigger requires approval for each launch", "Card &lt;5&gt;", "Show 2 more", "Retry 5…", "https://ci.example/1",
 	} {
 		require.Contains(t, got.Body, text)
 	}
 	cause := replayOf.FindStringSubmatch(got.Body)[1]
 	require.NotContains(t, v.get(t, "/w/acme/attention?only="+cause).Body, "more</a>", "all of them")
-	require.Contains(t, v.get(t, "/w/acme/attention?kind=held").Body, "1 cause blocks 1 launch.")
+	require.Equal(t, 1, strings.Count(v.get(t, "/w/acme/attention?kind=held").Body, `<section class="cause"`))
 	require.Contains(t, v.get(t, "/w/acme/attention?text=nothing").Body, "No matching launches need attention")
 	require.Contains(t, v.get(t, "/w/acme/attention?text=work-2").Body, "Retry 1…")
 
@@ -261,6 +261,7 @@ func TestRuns(t *testing.T) {
 	got := v.get(t, "/w/acme/runs")
 	require.Contains(t, got.Body, "The card was deleted")
 	older := regexp.MustCompile(`href="(\?after=[^"]+)"`).FindStringSubmatch(got.Body)
+	require.Contains(t, got.Body, "Writing a test", "at work, although its launch is on the next page")
 	got = v.get(t, "/w/acme/runs"+older[1])
 	require.Regexp(t, `After 5 attempts: bot at \S+ connection refused`, got.Body)
 	require.Contains(t, got.Body, "Writing a test")

@@ -20,21 +20,6 @@ func (d *cardPage) LocalBlockers() (names []string) {
 	return names
 }
 
-// PossibleBlockers returns the other cards in sight on the card's board that are not finished.
-func (d *cardPage) PossibleBlockers() (cards []option) {
-	if d.Under == nil {
-		return nil
-	}
-	for _, column := range d.Under.Columns {
-		for i := range column.Cards {
-			if other := &column.Cards[i]; !column.Terminal && other.ID != d.ID {
-				cards = append(cards, option{other.Name, other.Title})
-			}
-		}
-	}
-	return cards
-}
-
 // cardTitled returns the name of the board's card with a title. A single word that is no title is returned as a name.
 func (c *call) cardTitled(board, text string) (string, error) {
 	var view api.BoardView

@@ -31,5 +31,5 @@ func TestCard_BlockersAndDueTime(t *testing.T) {
 	v.get(t, "/w/acme/triggers").shows(t, "has go for 3d", "once the card’s blockers are finished")
 
 	v.post(t, card+"/blockers", "remove", "issues-2")
-	v.until(t, "/w/acme/boards/issues", "nudge: due ")
+	v.until(t, "/w/acme/boards/issues", " Started</span>")
 }

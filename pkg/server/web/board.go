@@ -54,6 +54,8 @@ type boardPage struct {
 	Open string
 	// Adding is the column whose field for a new card has the focus.
 	Adding string
+	// New is the id of the card that the visitor has just created.
+	New string
 
 	// waits says what the queued launches on the board wait for.
 	waits map[route]wording.WaitCode
@@ -71,8 +73,28 @@ func (p *Pages) board(c *call) (*page, error) {
 		return nil, err
 	}
 	b.Adding = q.Get("add")
+	if err := b.showNew(c, q.Get("new")); err != nil {
+		return nil, err
+	}
 	p.setCookie(c.w, boardCookie, b.Name, int(sessionAge.Seconds()))
 	return &page{Template: "board", Title: b.Name, Tab: "board", Class: "full", Scripts: []string{"board.js"}, Data: b}, nil
+}
+
+// showNew marks a card that was just created, and adds it if its column is cut before it.
+func (b *boardPage) showNew(c *call, id string) error {
+	if b.New = id; id == "" {
+		return nil
+	}
+	one, err := c.board(b.Name, url.Values{"cards": {id}})
+	if err != nil {
+		return err
+	}
+	for i := range min(len(b.Columns), len(one.Columns)) {
+		if column := &b.Columns[i]; !slices.ContainsFunc(column.Cards, func(card api.BoardCard) bool { return card.ID == id }) {
+			column.Cards = append(column.Cards, one.Columns[i].Cards...)
+		}
+	}
+	return nil
 }
 
 // board reads a board as its page shows it. The page of a card shows it too, under the card.
@@ -104,7 +126,7 @@ func (c *call) board(name string, query url.Values) (*boardPage, error) {
 	return b, err
 }
 
-// route is what decides which workers can take a launch.
+// route is what decides which runners can take a launch.
 type route struct{ bot, trigger, repository string }
 
 // routeOfCard returns the route of the card's queued launch; ok is false if it has none.
@@ -233,6 +255,7 @@ type cardFace struct {
 	Tenant  string
 	CanEdit bool
 	Open    bool
+	New     bool
 	// Number is "#12", or "hello#12" if the board has issues of several repositories.
 	Number string
 
@@ -272,7 +295,7 @@ func (f cardFace) HiddenLabels() int { return max(len(f.Labels)-faceLabels, 0) }
 
 // Face returns a card as the board shows it.
 func (b *boardPage) Face(card *api.BoardCard) cardFace {
-	f := cardFace{BoardCard: card, Tenant: b.Tenant, CanEdit: b.CanEdit, Open: card.ID == b.Open, Number: cardNumber(card.Name), spends: b.spends}
+	f := cardFace{BoardCard: card, Tenant: b.Tenant, CanEdit: b.CanEdit, Open: card.ID == b.Open, New: card.ID == b.New, Number: cardNumber(card.Name), spends: b.spends}
 	if r, queued := routeOfCard(card); queued {
 		f.wait = b.waits[r]
 	}
@@ -296,9 +319,9 @@ func (f cardFace) About() template.HTML {
 	case f.Run.Row().Deferred():
 		words = append(words, ", until ", at(f.Run.NotBefore))
 	case f.wait == wording.WaitNoWorker:
-		words = append(words, " has no worker")
+		words = append(words, " has no runner")
 	case f.wait == wording.WaitRepository:
-		words = phrase{"no worker for " + f.Run.Repository}
+		words = phrase{"no runner for " + f.Run.Repository}
 	case f.wait == wording.WaitNoRepository, f.wait == wording.WaitBadRepository:
 		words = append(words, " needs a repository")
 	case f.Run.State == trigger.StateHeld && (f.Run.Reason == trigger.ReasonOutsider || f.Run.Reason == trigger.ReasonOutsiderEdit):
@@ -306,7 +329,7 @@ func (f cardFace) About() template.HTML {
 	case f.Run.State == trigger.StateWaiting && f.Run.NotBefore != nil:
 		words = phrase{f.Run.Subscription, ": due ", at(f.Run.NotBefore)}
 	case f.Run.Row().AwaitsTurn():
-		words = phrase{"for " + cmp.Or(trigger.ShortID(f.Run.Behind), "its turn")}
+		words = phrase{"for an earlier launch"}
 	case f.Run.State == trigger.StateWaiting:
 		words = phrase{"for " + cmp.Or(strings.Join(f.Run.Blockers, ", "), "its blockers")}
 	case f.Run.State == trigger.StateFailed && f.Run.Attempts > 1:
@@ -317,13 +340,14 @@ func (f cardFace) About() template.HTML {
 	return words.html()
 }
 
-// Missing says what keeps the card from starting something in its column: "no ship-it".
-func (f cardFace) Missing() string {
+// Missing says what keeps the card from starting something in its column: "no ship-it label".
+func (f cardFace) Missing() template.HTML {
 	c := &f.Lacks.Condition
+	chip := func(l string) label { return label{text: l} }
 	if len(c.Lacks) > 0 {
-		return "no " + strings.Join(c.Lacks, ", ")
+		return phrase{"no ", join(each(c.Lacks, chip), "or"), " label"}.html()
 	}
-	return "has " + strings.Join(c.Extra, ", ")
+	return phrase{"has the label ", join(each(c.Extra, chip), "and")}.html()
 }
 
 // boardCard answers with one card, for a script that has moved it.
@@ -367,10 +391,15 @@ func (p *Pages) cardCreate(c *call) (string, error) {
 		return "", err
 	}
 	c.sayWhatStarted("Created "+made.Name+".", &made)
-	if c.PostForm.Has("quick") {
-		return c.to("boards", board) + "?" + url.Values{"add": {body.Column}}.Encode(), nil
+	if c.said.Link == "" {
+		c.said.Link = c.to("cards", made.Name)
+		c.said.Label = "Open card"
 	}
-	return c.to("boards", board), nil
+	query := url.Values{"new": {made.ID}}
+	if c.PostForm.Has("quick") {
+		query.Set("add", body.Column)
+	}
+	return c.to("boards", board) + "?" + query.Encode(), nil
 }
 
 func (p *Pages) boardNew(*call) (*page, error) {

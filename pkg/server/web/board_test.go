@@ -73,7 +73,7 @@ func TestBoard(t *testing.T) {
 	require.Equal(t, 200, got.Status)
 	for _, text := range []string{
 		"Fix &lt;b&gt;the&lt;/b&gt; door", `<section class="col armed" data-column="ready"`, `<section class="col" data-column="doing"`, `<span class="label armed">ship-it</span> starts <b>implementer</b>`,
-		"Not started:</span> <span>no ship-it", `draggable="true"`, "New card", `href="/w/acme/cards/work-`,
+		"Not started:</span> <span>no <span class=\"label\">ship-it</span> label", `draggable="true"`, "New card", `href="/w/acme/cards/work-`,
 	} {
 		require.Contains(t, got.Body, text)
 	}

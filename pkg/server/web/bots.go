@@ -87,7 +87,7 @@ func (b *botRow) Status() state {
 	case b.Health.State == ops.BotPaused:
 		return state{"held", "Paused"}
 	case b.Health.State == ops.BotFails && fetches:
-		return state{"failed", "No worker running"}
+		return state{"failed", "No runner"}
 	case b.Health.State == ops.BotFails:
 		return state{"failed", "Not responding"}
 	case b.Health.State == ops.BotRefuses:
@@ -96,10 +96,12 @@ func (b *botRow) Status() state {
 		return state{"unclear", "No response"}
 	case b.Health.Reconcile.N > 0:
 		return state{"unclear", "Responding"}
+	case fetches && b.Health.HeardAt == nil:
+		return state{"held", "No runner yet"}
 	case b.Health.State == ops.BotUnknown:
 		return state{"waits", "No recent launches"}
 	case fetches:
-		return state{"done", "Worker running"}
+		return state{"done", "Runner connected"}
 	}
 	return state{"done", "Responding"}
 }

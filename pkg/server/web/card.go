@@ -12,9 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -41,8 +39,9 @@ type cardPage struct {
 	// FarWhys are the triggers that need more than one change.
 	FarWhys []why
 	Log     []logEntry
-	// Running are the card's runs in progress, which may be older than this page of Log.
-	Running []api.Effect
+	// Work has the launches at the top of the card, and Pulls its pull requests, the latest first.
+	Work  []work
+	Pulls []ops.PullStatus
 	// Older is the address of the page with what happened before; Later says that this is such a page.
 	Older string
 	Later bool
@@ -56,6 +55,8 @@ type cardPage struct {
 
 	words    *vocabulary
 	triggers []api.Subscription
+	// launches are the card's latest effects, newest first.
+	launches []*api.Effect
 }
 
 // Column returns the name of the card's column.
@@ -76,32 +77,28 @@ func (d *cardPage) Text() template.HTML {
 	return markdown(d.Body)
 }
 
-// Facts returns the latest worktree that the card's runs have reported, and the sum of their usage.
-func (d *cardPage) Facts() (facts []wording.Fact) {
-	if i := slices.IndexFunc(d.Effects, func(e api.Effect) bool { return e.Run != nil && e.Run.Work != nil }); i >= 0 {
-		facts = wording.WorkFacts(d.Effects[i].Run.Work)
-	}
-	if d.Usage != nil {
-		facts = append(facts, wording.Fact{Name: "Usage", Text: wording.UsageSum(d.Usage, 0)})
-	}
-	return facts
-}
-
-// onlyRun reports whether Facts describes just this launch.
-func (d *cardPage) onlyRun(id string) bool {
-	runs := slices.DeleteFunc(slices.Clone(d.Effects), func(e api.Effect) bool { return e.Run == nil })
-	return len(runs) == 1 && runs[0].ID == id
-}
-
 // Armed reports whether a launch would spend the label.
 func (d *cardPage) Armed(label string) bool { return d.Under != nil && d.Under.spends(label) }
 
-// WhyTitle asks the question that the triggers answer.
-func (d *cardPage) WhyTitle() string {
-	if slices.ContainsFunc(d.Whys, func(w why) bool { return w.Open }) {
-		return "Why didn’t it start?"
+// Missed reports whether the card's latest change just missed a trigger. The triggers are then shown first.
+func (d *cardPage) Missed() bool {
+	return slices.ContainsFunc(d.Whys, func(w why) bool { return w.Open })
+}
+
+// Neighbors returns the other unfinished cards that the board shows, as suggestions for a blocker.
+func (d *cardPage) Neighbors() (cards []option) {
+	if d.Under == nil {
+		return nil
 	}
-	return "Triggers for this card"
+	for i := range d.Under.Columns {
+		column := &d.Under.Columns[i]
+		for j := range column.Cards {
+			if card := &column.Cards[j]; !column.Terminal && card.ID != d.ID {
+				cards = append(cards, option{card.Name, card.Title})
+			}
+		}
+	}
+	return cards
 }
 
 func (p *Pages) card(c *call) (*page, error) {
@@ -122,7 +119,7 @@ func (p *Pages) card(c *call) (*page, error) {
 	d.Close = c.to("boards", d.Board)
 	d.Editing = c.canEdit() && strings.HasSuffix(c.URL.Path, "/edit")
 	d.Version = textVersion(&d.Card)
-	for _, read := range []func(*call) error{d.readBoard, d.readWhys, d.readRunning, d.readLog} {
+	for _, read := range []func(*call) error{d.readBoard, d.readWork, d.readWhys, d.readLog} {
 		if err := read(c); err != nil {
 			return nil, err
 		}
@@ -154,13 +151,6 @@ func (d *cardPage) readBoard(c *call) (err error) {
 	if c.canEdit() {
 		d.Known, err = c.labels()
 	}
-	return err
-}
-
-func (d *cardPage) readRunning(c *call) error {
-	var running api.Page[api.Effect]
-	_, err := c.api.Get(c.Context(), c.path("effects"), url.Values{"card": {d.ID}, "state": {string(trigger.StateRunning)}}, &running)
-	d.Running = running.Items
 	return err
 }
 

@@ -80,7 +80,7 @@ func TestCard_TheWayToYes(t *testing.T) {
 	got.shows(t, "implementer starts.", "ship fired")
 	servertest.Recv(t, s.Settled)
 	got = editor.until(t, card, "Run again")
-	got.shows(t, "Triggers for this card", "implementer started at", "ship fired and consumed ship-it", "Launched implementer")
+	got.shows(t, "Triggers for this card", "ship started at", "ship fired and consumed ship-it", "Launched implementer")
 	require.NotContains(t, got.Body, "removed <span", "the launch tells it")
 }
 
@@ -107,7 +107,7 @@ func TestCard_Changes(t *testing.T) {
 	require.Equal(t, http.StatusUnprocessableEntity, got.Status)
 	got.shows(t, "Someone else edited the text in the meantime")
 	require.Contains(t, got.Body, `value="Three"`)
-	require.Contains(t, got.Body, ">mine</textarea>")
+	require.Contains(t, got.Body, ">\nmine</textarea>")
 	got = v.post(t, card+"/edit", "title", "", "body", "")
 	require.Contains(t, got.Body, `aria-invalid="true"`)
 	require.Contains(t, v.get(t, card).Body, "<em>text</em>")

@@ -46,7 +46,12 @@ func (q *whyNot) words() phrase {
 			return phrase{q.x.Taker.Subscription + " consumed the label first"}
 		}
 	}
-	return phrase{q.x.Short}
+	return timed(q.plain().Text)
+}
+
+// plain returns the answer and its next step, without ids and the names of fields.
+func (q *whyNot) plain() wording.Entry {
+	return wording.Plain(cmp.Or(q.x.Wait, string(q.x.Answer)), wording.Entry{Text: q.x.Short, More: q.x.Next})
 }
 
 // fixes returns the buttons that lead to a launch, other than the decisions about an existing one.

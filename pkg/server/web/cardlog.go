@@ -31,9 +31,11 @@ type came struct {
 	Class, Icon string
 	What        template.HTML
 	// Steps are the lines below, such as the progress of a run.
-	Steps []string
+	Steps []template.HTML
 	Facts []wording.Fact
-	At    time.Time
+	// Of is the bot, if the line is an entry of its own, at the time At.
+	Of string
+	At time.Time
 	// Effect is set if the line offers to do something with the launch.
 	Effect *api.Effect
 }
@@ -56,7 +58,8 @@ func (d *cardPage) readLog(c *call) error {
 	for i := range d.triggers {
 		t.triggers[d.triggers[i].Name] = &d.triggers[i]
 	}
-	for i := range log.Items {
+	d.Work = t.currentWork()
+	for i := range slices.Backward(log.Items) {
 		e := &log.Items[i]
 		out := t.entry(e)
 		if e.Comment != nil && e.Comment.URL != "" && strings.HasSuffix(e.Comment.Text, "…") {
@@ -76,7 +79,29 @@ func (d *cardPage) readLog(c *call) error {
 		}
 		d.Log = append(d.Log, out)
 	}
+	d.Log = inOrderOfTime(d.Log)
 	return nil
+}
+
+// inOrderOfTime takes entries, oldest first, and returns them newest first. What became of a launch later, such
+// as its result or a retry, becomes an entry at its own time.
+func inOrderOfTime(entries []logEntry) []logEntry {
+	var later []logEntry
+	for i := range entries {
+		e := &entries[i]
+		e.Came = slices.DeleteFunc(e.Came, func(line came) bool {
+			if line.Of != "" {
+				at := slices.MaxFunc([]time.Time{line.At, e.At}, time.Time.Compare)
+				later = append(later, logEntry{Who: robot(line.Of), Did: phrase{strong(line.Of)}.html(), At: at, Came: []came{line}})
+			}
+			return line.Of != ""
+		})
+	}
+	slices.Reverse(entries)
+	for _, e := range later {
+		entries = slices.Insert(entries, slices.IndexFunc(entries, func(o logEntry) bool { return !o.At.After(e.At) }), e)
+	}
+	return entries
 }
 
 // told has what the words of the log need.
@@ -91,10 +116,8 @@ type told struct {
 // questions returns the answered questions of the launches that the page knows, by the answer's id.
 func (d *cardPage) questions(log []api.TimelineEntry) map[string][]came {
 	launches := make(map[string]*api.Effect)
-	for _, list := range [][]api.Effect{d.Effects, d.Running} {
-		for i := range list {
-			launches[list[i].ID] = &list[i]
-		}
+	for _, e := range d.launches {
+		launches[e.ID] = e
 	}
 	for i := range log {
 		for j := range log[i].Effects {
@@ -238,7 +261,7 @@ func (t *told) action(e *api.Effect) []came {
 	if e.Job() == trigger.JobThen {
 		subject = append(subject, ", "+wording.Moments[e.Then])
 	}
-	line := came{Class: "waits", Icon: "waits", What: append(subject, ": ", wording.Of(e.Row()).Text).html(), At: e.UpdatedAt}
+	line := came{Class: "waits", Icon: "waits", What: append(subject, ": ", timed(clause(e))).html()}
 	switch s := stateOf(e); {
 	case e.Outcome == trigger.OutcomeApplied && e.Job() == trigger.JobThen:
 		return nil
@@ -279,17 +302,24 @@ func (t *told) missing(list []ops.Missing) phrase {
 // launch tells of a launch: what fired, how it was started, and what became of it.
 func (t *told) launch(e *api.TimelineEffect) (out []came) {
 	switch job := e.Job(); {
+	case job.IsAction() && t.leads(e.ID):
+		return nil
 	case job.IsAction():
 		return t.action(&e.Effect)
 	case e.Hook != "":
 		return wrote(&e.Effect, t.source())
 	case job == trigger.JobProjection:
-		return []came{{Icon: "arrow", What: phrase{strong(e.Projection), ": ", latestWords(&e.Effect)}.html(), At: e.UpdatedAt}}
+		return []came{{Icon: "arrow", What: phrase{strong(e.Projection), ": ", latestWords(&e.Effect)}.html()}}
 	case job == trigger.JobEvent:
-		return []came{{Class: "now failed", Icon: "failed", What: phrase{strong("This change could not be processed")}.html(), At: e.UpdatedAt, Effect: &e.Effect}}
+		return []came{{Class: "now failed", Icon: "failed", What: phrase{strong("This change could not be processed")}.html(), Effect: &e.Effect}}
 	}
 	to := func(kind, name string) template.HTML {
 		return template.HTML(`<a href="` + template.HTMLEscapeString(t.call.to(kind, name)) + `">` + template.HTMLEscapeString(name) + `</a>`) //nolint:gosec // escaped
+	}
+	if isTimer(&e.Effect) {
+		line := t.outcome(&e.Effect)
+		line.What = phrase{to("triggers", e.Subscription), " will launch ", to("bots", e.Bot), ". ", latestWords(&e.Effect)}.html()
+		return []came{line}
 	}
 	fires := phrase{to("triggers", e.Subscription), " fired"}
 	if e.Consumed {
@@ -299,20 +329,32 @@ func (t *told) launch(e *api.TimelineEffect) (out []came) {
 	if launched && len(e.Errors) == 0 && !e.Consumed {
 		fires = append(fires, " and launched ", to("bots", e.Bot))
 	}
-	out = []came{{Icon: "trigger", What: fires.html(), At: e.CreatedAt}}
+	out = []came{{Icon: "trigger", What: fires.html()}}
 	if launched && (len(e.Errors) > 0 || e.Consumed) {
 		line := phrase{"Launched ", to("bots", e.Bot)}
 		if n := len(e.Errors); n > 0 {
 			last := &e.Errors[n-1]
-			line = append(line, " on attempt ", last.Attempt+1, ". The previous attempt failed: "+last.Text())
+			line = append(line, " on attempt ", last.Attempt+1, ". The previous attempt failed: ", timed(last.Text()))
 		}
-		sent := came{Icon: "send", What: line.html(), At: e.CreatedAt}
-		if e.AcceptedAt != nil {
+		sent := came{Icon: "send", What: line.html()}
+		if e.AcceptedAt != nil && (len(e.Errors) > 0 || e.Generation > 0) {
+			sent.Of = e.Bot
 			sent.At = *e.AcceptedAt
 		}
 		out = append(out, sent)
 	}
-	return append(append(out, earlierResults(&e.Effect)...), t.outcome(&e.Effect))
+	out = append(out, earlierResults(&e.Effect)...)
+	if d := e.Decided; d != nil && d.Action != trigger.ActionDiscard { // the outcome says that
+		out = append(out, came{Icon: "arrow", What: phrase{strong(who(d.By)), " " + wording.Actions[d.Action].Past}.html(), Of: e.Bot, At: d.At})
+	}
+	if t.leads(e.ID) {
+		return out
+	}
+	outcome := t.outcome(&e.Effect)
+	if launched || e.Decided != nil {
+		outcome.Of = e.Bot
+	}
+	return append(out, outcome)
 }
 
 // earlierResults tells how the runs before a retry or a rerun ended. A launch keeps only their summaries.
@@ -320,7 +362,7 @@ func earlierResults(e *api.Effect) (out []came) {
 	for _, step := range e.Row().LatestRun().Steps {
 		status, ended := map[trigger.RunState]wording.Status{trigger.RunSucceeded: wording.Done, trigger.RunFailed: wording.Failed}[step.State]
 		if ended && step.Generation < e.Generation && step.Text != "" {
-			out = append(out, came{Icon: status.Class, What: phrase{status.Word, " in an earlier run: ", quoted(message(step.Text))}.html(), At: step.At})
+			out = append(out, came{Icon: status.Class, What: phrase{status.Word, " in an earlier run: ", quoted(message(step.Text))}.html(), Of: e.Bot, At: step.At})
 		}
 	}
 	return out
@@ -329,12 +371,12 @@ func earlierResults(e *api.Effect) (out []came) {
 // wrote tells what was written to the tracker. How a launch goes is told there as here, so it is only said if
 // that fails.
 func wrote(e *api.Effect, source string) []came {
-	line := came{Icon: "arrow", What: phrase{"Wrote to " + source}.html(), At: e.UpdatedAt}
+	line := came{Icon: "arrow", What: phrase{"Wrote to " + source}.html()}
 	switch {
 	case e.State == trigger.StateFailed:
-		line = came{Class: "now failed", Icon: "failed", What: phrase{strong("Not written to " + source + ": "), latestWords(e)}.html(), At: e.UpdatedAt, Effect: e}
+		line = came{Class: "now failed", Icon: "failed", What: phrase{strong("Not written to " + source + ": "), latestWords(e)}.html(), Effect: e}
 	case e.State == trigger.StatePending && len(e.Errors) > 0 && e.Attempts > 0:
-		line.What = phrase{"Not written to " + source + " yet: ", wording.LastError(e.Errors).Text()}.html()
+		line.What = phrase{"Not written to " + source + " yet: ", timed(wording.LastError(e.Errors).Text())}.html()
 	case e.Job() == trigger.JobProgress || e.Outcome != trigger.OutcomeWritten:
 		return nil
 	}
@@ -344,10 +386,7 @@ func wrote(e *api.Effect, source string) []came {
 // outcome says how a launch is, or how it ended.
 func (t *told) outcome(e *api.Effect) came {
 	s, latest := stateOf(e), latestWords(e)
-	line := came{Class: "now " + s.Class, Icon: s.Class, At: e.UpdatedAt, Effect: e}
-	if !t.onlyRun(e.ID) {
-		line.Facts = wording.RunFacts(e.Run, t.Usage != nil)
-	}
+	line := came{Class: "now " + s.Class, Icon: s.Class, At: *cmp.Or(e.DoneAt, &e.UpdatedAt), Effect: e, Facts: t.runFacts(e)}
 	words := phrase{strong(s.Word)}
 	switch {
 	case e.State == trigger.StateRunning:
@@ -355,26 +394,23 @@ func (t *told) outcome(e *api.Effect) came {
 			words = phrase{strong("Running"), " for ", since(e.AcceptedAt)}
 		}
 		for _, l := range e.Run.Progress[max(0, len(e.Run.Progress)-3):] {
-			line.Steps = append(line.Steps, l.Text)
+			line.Steps = append(line.Steps, linked(l.Text).html())
 		}
 		if s.Class == "asks" {
 			line.Steps = nil
 			words = phrase{strong("Needs input: "), quoted(message(e.Run.Text))}
-			if e.Run.FullText() != e.Run.Text {
-				words = phrase{strong("Needs input: "), "its question is at the top of the card"}
-			}
 		}
 		if e.Left != nil && e.Left.Stops {
-			line.Steps = append(line.Steps, latest.text())
+			line.Steps = append(line.Steps, latest.html())
 		} else if !e.Run.StopAt.IsZero() {
-			line.Steps = append(line.Steps, who(e.Run.StopBy)+" asked it to stop")
+			line.Steps = append(line.Steps, phrase{who(e.Run.StopBy), " asked it to stop"}.html())
 		}
 		line.At = e.Run.HeardAt
 	case e.State == trigger.StateFailed:
 		if text := result(e); text != "" && text != e.Run.Text {
 			words = append(words, ": ", quoted(message(text)))
 		} else {
-			line.Steps = []string{latest.text()}
+			line.Steps = []template.HTML{latest.html()}
 		}
 		if e.MadeGoodBy != "" { // no retry is offered
 			line.Class = ""
@@ -383,13 +419,13 @@ func (t *told) outcome(e *api.Effect) came {
 	case !e.State.Over():
 		if e.State == trigger.StatePending {
 			if w := t.call.waitOf(e); w.Waits != "" && w.Wait != string(wording.WaitDeferred) {
-				latest = phrase{coded(w.Waits)}
+				latest = phrase{waitWords(w.Wait, w.Waits)}
 			}
 		}
 		words = append(words, ": ", latest)
 	case e.State == trigger.StateDiscarded, !e.Outcome.Launched(), e.Outcome == trigger.OutcomeStopped && e.Left != nil:
 		line.Class, line.Effect = s.Class, nil
-		words = phrase{s.Word, ": ", wording.Of(e.Row()).Text}
+		words = phrase{s.Word, ": ", clause(e)}
 	default:
 		line.Class = ""
 		words = phrase{s.Word}

@@ -18,21 +18,16 @@ import (
 
 // why says what a trigger has done for a card, or why nothing, and how to get to a yes.
 type why struct {
-	Trigger, Title string
+	Trigger string
 	state
 	Icon  string
 	Words template.HTML
 	Wants []want
 	// Waits says what a launch waits for.
 	Waits string
-	// Source is the card's body without rendering, if a person has to approve an outsider's text.
-	// Markdown can hide text that a bot reads.
-	Source string
-	// Undecided is the launch, if it waits for a decision.
-	Undecided *api.Effect
-	Fixes     []fix
-	Open      bool
-	far       int // such as missesOne
+	Fixes []fix
+	Open  bool
+	far   int // such as missesOne
 }
 
 // want is a condition of a trigger, and what was found.
@@ -58,7 +53,6 @@ func (d *cardPage) readWhys(c *call) error {
 		return err
 	}
 	previews := make(map[string]*ops.Preview)
-	ofBot := make(map[string]int)
 	for i := range explained {
 		x := &explained[i]
 		at := slices.IndexFunc(d.triggers, func(s api.Subscription) bool { return s.Name == x.Subscription })
@@ -71,12 +65,6 @@ func (d *cardPage) readWhys(c *call) error {
 			return err
 		}
 		d.Whys = append(d.Whys, w)
-		ofBot[w.Title]++
-	}
-	for i := range d.Whys {
-		if w := &d.Whys[i]; ofBot[w.Title] > 1 { // the bot's name would be ambiguous
-			w.Title = w.Trigger
-		}
 	}
 	slices.SortStableFunc(d.Whys, func(a, b why) int { return a.far - b.far })
 	if at := slices.IndexFunc(d.Whys, func(w why) bool { return w.far >= farAway }); at > 0 {
@@ -130,15 +118,12 @@ type whyNot struct {
 }
 
 func (q *whyNot) why() (why, error) {
-	w := why{Trigger: q.s.Name, Title: cmp.Or(q.s.BotID, q.s.Name), far: farAway}
+	w := why{Trigger: q.s.Name, far: farAway}
 	w.state = state(q.status())
 	w.Icon = w.Class
 	w.Words = q.words().html()
 	w.Fixes = q.fixes()
-	w.Waits = q.x.Next
-	if q.x.Answer == ops.AnswerOutsider || q.x.Answer == ops.AnswerOutsiderEdit {
-		w.Source = q.d.Body
-	}
+	w.Waits = q.plain().More
 	verdict := q.x.Verdict
 	if q.x.Row == nil && q.x.Latest != nil {
 		verdict = q.x.Latest // how the card is now
@@ -149,9 +134,6 @@ func (q *whyNot) why() (why, error) {
 	switch {
 	case q.x.Row != nil && !q.x.Row.State.Over():
 		w.far = onItsWay
-		if e := q.effect(); e.State.Parked() || e.State == trigger.StateHeld {
-			w.Undecided = e
-		}
 		return w, nil
 	case q.x.Answer == ops.AnswerFired:
 		w.far = started
@@ -310,7 +292,7 @@ func (q *whyNot) wants(v *match.Verdict) (out []want) {
 			add(c.Held, q.d.Column(), "It enters ", q.t.column(q.s.On.To))
 		case "on.kinds":
 			if len(q.s.On.Kinds) > 0 {
-				add(c.Held, cmp.Or(c.Short, "yes"), "It ", join(kindWords(q.s.On.Kinds), "or"))
+				add(c.Held, map[bool]string{true: "yes", false: "not with its latest change"}[c.Held], "It ", join(kindWords(q.s.On.Kinds), "or"))
 			}
 		case "actor":
 			if !c.Held {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"html/template"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -25,7 +26,9 @@ var funcs = template.FuncMap{
 	"at": at, "since": since, "took": wording.Span, "state": stateOf,
 	"dict": dict, "list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b },
 	"count": wording.Plural, "action": func(a trigger.Action) string { return wording.Actions[a].Label }, "field": field, "join": strings.Join,
-	"short": trigger.ShortID, "cardnumber": cardNumber, "who": who, "latest": latest, "tookof": tookOf, "leftout": wording.LeftOut, "verdict": verdict,
+	"short": trigger.ShortID, "cardnumber": cardNumber, "who": who, "latest": latest, "tookof": tookOf, "leftout": leftOut, "verdict": verdict,
+	"waits": waitWords, "timer": func(e api.Effect) bool { return isTimer(&e) }, "actor": func(e api.Effect) string { return runOf(&e) },
+	"permission": permission,
 }
 
 // dict makes a map of keys and values, for templates that take several.
@@ -48,10 +51,25 @@ func coded(text string) template.HTML {
 		if i%2 == 1 {
 			out = append(out, template.HTML("<code>"), part, template.HTML("</code>")) // never cut: it may be a command
 		} else {
-			out = append(out, part)
+			out = append(out, timed(part))
 		}
 	}
 	return out.html()
+}
+
+// timestamp matches a time as the API writes it.
+var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)`)
+
+// timed shows the times in a message as people say them.
+func timed(text string) (out phrase) {
+	from := 0
+	for _, found := range timestamp.FindAllStringIndex(text, -1) {
+		if t, err := time.Parse(time.RFC3339, text[found[0]:found[1]]); err == nil {
+			out = append(out, text[from:found[0]], at(t))
+			from = found[1]
+		}
+	}
+	return append(out, text[from:])
 }
 
 // icon draws a symbol of the sprite. Its name comes from templates and constants alone.

@@ -20,12 +20,12 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-// An open page follows its workspace (live.js) by a stream of server-sent events:
+// An open page follows its tenant (live.js) by a stream of server-sent events:
 //
 //	card       a card of the page's board: its id, column and HTML. Without HTML it has left
 //	column     the header of a column of the board: its id and HTML
 //	sums       the numbers in the board's bar: their HTML
-//	attention  the number in the top bar
+//	attention  the badge in the top bar
 //	change     the ids of the cards that have changed, for panels and lists
 //	reload     too much has changed to send it: the page has to be read again
 //
@@ -182,10 +182,8 @@ func (p *Pages) news(c *call, board string, text []byte) ([]byte, error) {
 			out = appendNews(out, part.Event, part)
 		}
 	}
-	if effects {
-		if n, err := c.attention(); err == nil {
-			out = appendNews(out, "attention", n)
-		}
+	if b, err := c.badge(); err == nil { // a card's change counts too: it may end a review
+		out = appendNews(out, "attention", b)
 	}
 	return appendNews(out, "change", cards), nil
 }

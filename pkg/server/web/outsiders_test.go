@@ -31,11 +31,11 @@ func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
 	held := servertest.Recv(t, s.Settled)
 	require.Equal(t, trigger.ReasonOutsider, held.Reason)
 	require.Contains(t, editor.get(t, "/w/acme/boards/issues").Body, "an outsider fired the trigger")
-	require.Contains(t, editor.get(t, "/w/acme/attention").Body, "ship: an outsider fired the trigger")
+	require.Contains(t, editor.get(t, "/w/acme/attention").Body, "implementer is held: an outsider fired the trigger")
 	require.Contains(t, editor.post(t, "/w/acme/triggers/new/preview", sentence...).Body, "An outsider did this or wrote the card: hold the launch")
 	page := editor.get(t, "/w/acme/cards/c1")
 	require.Contains(t, page.Body, "an outsider fired the trigger")
-	require.Equal(t, 2, strings.Count(page.Body, `name="card_rev" value="1"`), "beside the trigger, and in the timeline")
+	require.Equal(t, 1, strings.Count(page.Body, `name="card_rev" value="1"`), "only beside the text that it approves")
 
 	change(func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		card.Body = "second text\n\n[//]: # (not <b>rendered</b>)"

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -24,7 +25,9 @@ func (p *Pages) overviewRoutes() {
 // overviewData is what the overview shows.
 type overviewData struct {
 	ops.Overview
-	Pauses api.PausesPage
+	// Queued has the pending launches, and Later those that wait for a time, a blocker or their turn.
+	Queued, Later ops.Count
+	Pauses        api.PausesPage
 	// Paused says that the launches of the workspace are paused as a whole.
 	Paused bool
 	// Replicas are for admins.
@@ -35,6 +38,17 @@ func (p *Pages) overview(c *call) (*page, error) {
 	data := &overviewData{}
 	if _, err := c.api.Get(c.Context(), c.path("overview"), nil, &data.Overview); err != nil {
 		return nil, err
+	}
+	var later api.Page[api.Effect]
+	if _, err := c.api.Get(c.Context(), c.path("effects"), url.Values{"state": {string(trigger.StateWaiting)}, "limit": {"100"}}, &later); err != nil {
+		return nil, err
+	}
+	data.Later = ops.Count{N: len(later.Items), AtLeast: later.Next != ""}
+	data.Queued = data.Waiting
+	for i := range later.Items {
+		if e := &later.Items[i]; e.Job().ForBot() && e.Reason == trigger.ReasonOrder { // Waiting has these too
+			data.Queued.N = max(0, data.Queued.N-1)
+		}
 	}
 	if _, err := c.api.Get(c.Context(), c.path("pauses"), nil, &data.Pauses); err != nil {
 		return nil, err

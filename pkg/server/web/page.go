@@ -14,7 +14,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // page is what a handler shows.
@@ -49,8 +48,8 @@ type view struct {
 	Here string
 	Said said
 	Form Form
-	// Attention is how many causes there are for which launches wait for a person.
-	Attention string
+	// Attention is how many things wait for a person.
+	Attention badge
 }
 
 // To returns the address of a page of the workspace.
@@ -70,7 +69,7 @@ func (p *Pages) respond(c *call, pg *page) {
 	if cookie, err := c.Cookie(themeCookie); err == nil && (cookie.Value == "light" || cookie.Value == "dark") {
 		v.Theme = cookie.Value
 	}
-	v.Attention, _ = c.attention() // none without an answer
+	v.Attention, _ = c.badge() // none without an answer
 	status := cmp.Or(pg.Status, http.StatusOK)
 	if pg.Status == 0 && c.form.Values != nil {
 		status = http.StatusUnprocessableEntity
@@ -124,18 +123,6 @@ func linkReplacer(prefix string) *strings.Replacer {
 		pairs = append(pairs, start+"/", start+template.HTMLEscapeString(prefix)+"/")
 	}
 	return strings.NewReplacer(pairs...)
-}
-
-// attention returns the number in the top bar; "" for none.
-func (c *call) attention() (string, error) {
-	var n ops.CauseCount
-	if c.Me == nil || c.Tenant == "" {
-		return "", nil
-	}
-	if _, err := c.api.Get(c.Context(), c.path("effects", "causes", "count"), nil, &n); err != nil || n.Causes == 0 {
-		return "", err
-	}
-	return atLeast(n.Causes, n.AtLeast), nil
 }
 
 func errorPage(status int, detail string) *page {

@@ -26,7 +26,7 @@ func TestOrderAndRouting(t *testing.T) {
 	s.run(t)
 	token := s.token(t, trigger.RoleEditor)
 	v := s.as(t, trigger.RoleEditor)
-	v.post(t, "/w/acme/bots/new", "kind", "pull", "name", "laptop", "route", "actor").shows(t, "waits for the worker of the person")
+	v.post(t, "/w/acme/bots/new", "kind", "pull", "name", "laptop", "route", "actor").shows(t, "waits for the runner of the person")
 	require.Contains(t, v.get(t, "/w/acme/bots/laptop/edit").Body, `name="route" value="actor" checked`)
 
 	form := []string{"event", "enters", "on.to", "todo", "bot", "laptop", "name", "ship", "do", "save", "order"}
@@ -37,13 +37,13 @@ func TestOrderAndRouting(t *testing.T) {
 
 	s.cardIn(t, token, "One", "todo")
 	second := "/w/acme/cards/" + s.cardIn(t, token, "Two", "todo")
-	v.until(t, second, "the launch 1/ship must be sent first")
-	v.get(t, "/w/acme/boards/issues").shows(t, "Waiting for 1/ship")
+	v.until(t, second, "an earlier launch must be sent first")
+	v.get(t, "/w/acme/boards/issues").shows(t, "Waiting for an earlier launch")
 	v.until(t, "/w/acme/runs/1%2Fship", "--bot laptop --for ")
-	v.get(t, "/w/acme/cards/"+s.cardIn(t, token, "Three", "done")+"/moves").shows(t, "1/ship must be sent first")
+	v.get(t, "/w/acme/cards/"+s.cardIn(t, token, "Three", "done")+"/moves").shows(t, "an earlier launch must be sent first")
 
 	v.editBot(t, "laptop", "kind", "pull").shows(t, "was saved")
-	require.NotContains(t, v.get(t, "/w/acme/bots/laptop").Body, "waits for the worker of the person")
+	require.NotContains(t, v.get(t, "/w/acme/bots/laptop").Body, "waits for the runner of the person")
 }
 
 func TestBotForm_Broker(t *testing.T) {

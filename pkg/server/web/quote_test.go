@@ -173,6 +173,6 @@ func TestWorkersWithRepositories(t *testing.T) {
 	require.Contains(t, page.Body, `<b id="attention">1</b>`)
 
 	card := s.cardIn(t, token, "New", "todo")
-	v.until(t, "/w/acme/boards/issues", "no worker for octo/docs")
-	v.get(t, "/w/acme/cards/"+card).shows(t, "no worker is running for the repository octo/docs")
+	v.until(t, "/w/acme/boards/issues", "no runner for octo/docs")
+	v.get(t, "/w/acme/cards/"+card).shows(t, "no runner is running for the repository octo/docs")
 }

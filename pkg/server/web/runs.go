@@ -30,18 +30,20 @@ func (p *Pages) runRoutes() {
 // runTab is a state that the list can be limited to.
 type runTab struct {
 	wording.Status
+	// Key names the tab in addresses.
+	Key    string
 	states trigger.State
 }
 
 var runTabs = []runTab{
-	{wording.Queued, trigger.StatePending},
-	{wording.Waiting, trigger.StateWaiting},
-	{wording.Running, trigger.StateRunning},
-	{wording.NeedsInput, trigger.StateRunning},
-	{wording.Unconfirmed, trigger.StateReconcile},
-	{wording.Failed, trigger.StateFailed},
-	{wording.Held, trigger.StateHeld},
-	{wording.Done, trigger.StateDone},
+	{wording.Running, "running", trigger.StateRunning},
+	{wording.NeedsInput, "asks", trigger.StateRunning},
+	{wording.Queued, "queued", trigger.StatePending},
+	{wording.Waiting, "waiting", trigger.StateWaiting},
+	{wording.Held, "held", trigger.StateHeld},
+	{wording.Unconfirmed, "unclear", trigger.StateReconcile},
+	{wording.Failed, "failed", trigger.StateFailed},
+	{wording.Done, "done", trigger.StateDone},
 }
 
 type runList struct {
@@ -56,33 +58,67 @@ type runList struct {
 }
 
 func (p *Pages) runs(c *call) (*page, error) {
-	data := &runList{Filter: c.filter("state", "bot", "card", "since"), Tabs: runTabs, Sinces: sinces}
-	params := url.Values{"bot": {data.Filter["bot"]}, "card": {data.Filter["card"]}, "newer_than": {data.Filter["since"]}, "after": {c.URL.Query().Get("after")}, "limit": {"50"}}
-	if i := slices.IndexFunc(runTabs, func(t runTab) bool { return t.Class == data.Filter["state"] }); i >= 0 {
-		params.Set("state", string(runTabs[i].states))
-	}
+	data := &runList{Filter: c.filter("state", "bot", "card", "since", "all"), Tabs: runTabs, Sinces: sinces}
 	var err error
 	if data.Bots, err = c.bots(); err != nil {
 		return nil, err
 	}
-	var list api.Page[api.Effect]
-	_, err = c.api.Get(c.Context(), c.path("effects"), params, &list)
+	after := c.URL.Query().Get("after")
+	switch i := slices.IndexFunc(runTabs, func(t runTab) bool { return t.Key == data.Filter["state"] }); {
+	case i >= 0:
+		err = data.read(c, runTabs[i].states, after)
+	case after != "":
+		err = data.read(c, "", after)
+	default: // agents at work come first, however old their launches are
+		if err = data.read(c, trigger.StateRunning, ""); err == nil {
+			err = data.read(c, "", "")
+		}
+	}
 	if isStatus(err, http.StatusUnprocessableEntity) || isStatus(err, http.StatusNotFound) && data.Filter["card"] != "" {
 		data.Problem, err = wording.Sentence(err.Error()), nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	data.Next = list.Next
-	for i := range list.Items {
-		e := &list.Items[i]
-		asks := stateOf(e).Class == "asks"
-		if e.Job() == trigger.JobProjection || e.Job().ForHook() || e.Job().IsAction() && e.State.Over() || data.Filter["state"] == "running" && asks || data.Filter["state"] == "asks" && !asks {
-			continue
+	return &page{Template: "runs", Title: "Runs", Tab: "runs", Data: data}, err
+}
+
+// A page of runs reads until it has runsShown rows, at most runsReads times.
+const (
+	runsShown = 25
+	runsReads = 10
+)
+
+// read adds a page of rows in a state, or in any if that is "".
+func (l *runList) read(c *call, state trigger.State, after string) error {
+	query := url.Values{"bot": {l.Filter["bot"]}, "card": {l.Filter["card"]}, "newer_than": {l.Filter["since"]}, "state": {string(state)}, "limit": {"50"}}
+	enough := len(l.Rows) + runsShown
+	l.Next = after
+	for range runsReads {
+		query.Set("after", l.Next)
+		var list api.Page[api.Effect]
+		if _, err := c.api.Get(c.Context(), c.path("effects"), query, &list); err != nil {
+			return err
 		}
-		data.Rows = append(data.Rows, *e)
+		for i := range list.Items {
+			if l.shows(&list.Items[i]) {
+				l.Rows = append(l.Rows, list.Items[i])
+			}
+		}
+		if l.Next = list.Next; l.Next == "" || len(l.Rows) >= enough {
+			break
+		}
 	}
-	return &page{Template: "runs", Title: "Runs", Tab: "runs", Data: data}, nil
+	return nil
+}
+
+func (l *runList) shows(e *api.Effect) bool {
+	switch tab := l.Filter["state"]; {
+	case slices.ContainsFunc(l.Rows, func(listed api.Effect) bool { return listed.ID == e.ID }):
+		return false
+	case tab == "running", tab == "asks":
+		return stateOf(e).Class == tab
+	case tab == "waiting", l.Filter["all"] != "":
+		return true
+	}
+	return !wording.Background(e.Job(), e.State, e.Reason) && (!e.Job().IsAction() || !e.State.Over())
 }
 
 // tookOf says how long a run takes, or took.
@@ -167,18 +203,18 @@ func runOf(e *api.Effect) string {
 	case e.Job().IsAction():
 		return "An action of " + e.Subscription
 	case e.Hook != "":
-		return "The hook " + e.Hook
+		return "The connection " + e.Hook
 	}
 	return cmp.Or(e.Bot, e.Projection, "A change")
 }
 
-// progress returns what the bot said about its run, the latest first.
+// progress returns what the bot said about its run, the latest first, without the lines that its output has too.
 func progress(e *api.EffectDetail) (out []happened) {
 	if e.Run == nil {
 		return nil
 	}
 	for _, line := range e.Run.Progress {
-		out = append(out, happened{"done", phrase{linked(line.Text)}, line.At})
+		out = append(out, happened{"", phrase{linked(line.Text)}, line.At})
 	}
 	words := map[trigger.RunState]wording.Status{
 		trigger.RunNeedsInput: wording.NeedsInput, trigger.RunSucceeded: wording.Done, trigger.RunFailed: wording.Failed,
@@ -200,12 +236,18 @@ func progress(e *api.EffectDetail) (out []happened) {
 		}
 		out = append(out, happened{w.Class, text, step.At})
 	}
+	output := strings.Join(strings.Fields(e.Output), " ")
+	for i, line := range slices.Backward(e.Run.Progress) {
+		if text := strings.Join(strings.Fields(strings.TrimSuffix(line.Text, "…")), " "); out[i].Class == "" && strings.Contains(output, text) {
+			out = slices.Delete(out, i, i+1)
+		}
+	}
 	for _, reply := range e.Run.Replies {
 		text := phrase{strong(reply.By), " wrote: ", flowing(message(reply.Text))}
 		if reply.Question != "" {
 			text = append(text, template.HTML(`<div class="soft">`), "In answer to: ", quoted(message(reply.Question)), template.HTML(`</div>`))
 		}
-		out = append(out, happened{"done", text, reply.At})
+		out = append(out, happened{"note", text, reply.At})
 	}
 	if e.Left != nil && e.Left.Stops {
 		out = append(out, happened{"stopped", phrase{wording.Left(e.Left) + ", which stops the run"}, e.Left.At})
@@ -214,7 +256,7 @@ func progress(e *api.EffectDetail) (out []happened) {
 	}
 	slices.Reverse(out) // lines of one report have the same time
 	slices.SortStableFunc(out, func(a, b happened) int { return b.At.Compare(a.At) })
-	if len(out) > 0 && e.State == trigger.StateRunning && out[0].Class == "done" {
+	if len(out) > 0 && e.State == trigger.StateRunning && out[0].Class == "" {
 		out[0].Class = "running"
 	}
 	return out
@@ -234,7 +276,7 @@ func lineOf(lines []trigger.RunLine, text string) int {
 func attempts(e *api.EffectDetail) (out []happened) {
 	for i := range e.Errors {
 		a := &e.Errors[i]
-		text := phrase{strong(fmt.Sprintf("Attempt %d", a.Attempt)), ": " + a.Text()}
+		text := phrase{strong(fmt.Sprintf("Attempt %d", a.Attempt)), ": ", timed(a.Text())}
 		if a.TookMS > 0 {
 			text = append(text, ", after "+wording.Span(time.Duration(a.TookMS)*time.Millisecond))
 		}

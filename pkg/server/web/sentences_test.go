@@ -46,7 +46,7 @@ func TestALaunchWithoutAWorkerIsQueued(t *testing.T) {
 	s.do(t, token, http.MethodPost, "/subscriptions", `{"name":"ship","bot":"script","on":{"board":"issues","to":"done"}}`, nil)
 	card := "/w/acme/cards/" + s.cardIn(t, token, "One", "todo")
 	v := s.as(t, trigger.RoleEditor)
-	v.get(t, card+"/move").shows(t, "Launches script later: no worker is running for the bot")
+	v.get(t, card+"/move").shows(t, "Launches script later: no runner is running for the bot")
 	require.NotContains(t, v.post(t, card+"/move", "column", "done").Body, "script starts.")
-	v.until(t, card, "<span>no worker is running for the bot</span></summary>")
+	v.until(t, card, "<span>no runner is running for the bot</span></summary>")
 }

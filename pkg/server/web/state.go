@@ -20,10 +20,10 @@ func stateOf(e *api.Effect) state { return state(wording.Of(e.Row()).Status) }
 func latest(e *api.Effect) template.HTML { return latestWords(e).html() }
 
 func latestWords(e *api.Effect) phrase {
-	text := wording.Of(e.Row()).Text
+	text := clause(e)
 	switch {
 	case e.Row().Deferred() && !e.Run.Deferral.FailsAt.IsZero():
-		return phrase{"Can’t resume before ", at(e.NotBefore), ", so it fails at ", at(e.Run.Deferral.FailsAt), " unless the bot’s retry_for is raised", ". ", linked(wording.Sentence(e.Run.Text))}
+		return phrase{"Can’t resume before ", at(e.NotBefore), ", so it fails at ", at(e.Run.Deferral.FailsAt), " unless the bot is given longer to retry", ". ", linked(wording.Sentence(e.Run.Text))}
 	case e.Row().Deferred():
 		return phrase{"Resumes at ", at(e.NotBefore), ". ", linked(wording.Sentence(e.Run.Text))}
 	case e.Run != nil && e.Run.Text != "" && e.State == trigger.StateDone && (e.Left == nil || e.Outcome != trigger.OutcomeStopped):
@@ -31,7 +31,7 @@ func latestWords(e *api.Effect) phrase {
 	case e.State == trigger.StateRunning:
 		return phrase{linked(text)} // in the bot's own words
 	case e.State == trigger.StatePending && e.Attempts > 0 && len(e.Errors) > 0:
-		return phrase{wording.Sentence(text), " Next attempt at ", at(e.NotBefore)}
+		return phrase{timed(wording.Sentence(text)), " Next attempt at ", at(e.NotBefore)}
 	case e.State == trigger.StateWaiting && e.NotBefore != nil:
 		return phrase{"Due ", at(e.NotBefore)}
 	case e.Job() == trigger.JobProgress && e.State.Live():
@@ -39,7 +39,27 @@ func latestWords(e *api.Effect) phrase {
 	case e.State == trigger.StatePending && len(e.Errors) == 0 && e.NotBefore != nil && e.NotBefore.After(e.UpdatedAt):
 		return phrase{"Starts at ", at(e.NotBefore)}
 	}
-	return phrase{wording.Capital(text)}
+	return timed(wording.Capital(text))
+}
+
+// clause says what is the matter with an effect, without ids and the names of fields.
+func clause(e *api.Effect) string {
+	row := e.Row()
+	row.RunID = ""
+	if row.State != trigger.StateHeld && row.State != trigger.StateWaiting {
+		return wording.Of(row).Text
+	}
+	return wording.Plain(row.Reason, wording.Of(row)).Text
+}
+
+// waitWords says what a launch waits for. text is the API's for the wait's code.
+func waitWords(code, text string) template.HTML {
+	return coded(wording.Plain(code, wording.Entry{Text: text}).String())
+}
+
+// leftOut says why a bulk decision skips a launch.
+func leftOut(l *trigger.BulkLeftOut) string {
+	return wording.Plain(l.Reason, wording.Entry{Text: wording.LeftOut(l)}).Text
 }
 
 // result returns the whole last message of a run that has succeeded or failed; "" if there is none.

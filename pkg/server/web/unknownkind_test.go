@@ -10,5 +10,5 @@ import (
 
 func TestRunOf_AnUnknownKindNamesItsHook(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, "The hook gitea", runOf(&api.Effect{Kind: "newer", Hook: "gitea"}))
+	require.Equal(t, "The connection gitea", runOf(&api.Effect{Kind: "newer", Hook: "gitea"}))
 }

@@ -90,17 +90,18 @@ func startVerdict(starts []ops.Foreseen) phrase {
 
 // waitVerdict says what becomes of a launch that does not begin immediately.
 func waitVerdict(f *ops.Foreseen) (class string, words phrase) {
+	why := timed(wording.Plain(cmp.Or(f.Wait, string(f.Why)), wording.Entry{Text: f.Short}).Text)
 	switch {
 	case f.Why == ops.AnswerApproval:
 		return "fires", phrase{wording.Capital(startsWords(*f)) + " after approval"}
 	case f.Place > 0:
 		return "fires", phrase{fmt.Sprintf("Launches %s when a slot is free, number %d in line", f.Bot, f.Place)}
 	case f.Why == ops.AnswerWaits, f.Why == ops.AnswerNotDue, f.Why == ops.AnswerBlocked:
-		return "fires", phrase{wording.Capital(startsWords(*f)) + " later: " + f.Short}
+		return "fires", phrase{wording.Capital(startsWords(*f)) + " later: ", why}
 	case f.Why == ops.AnswerHeldByPause, f.Why == ops.AnswerHeldByGuard, f.Why == ops.AnswerLaunchesPaused:
-		return "state held", phrase{icon("held"), " " + f.Subscription + " would wait: " + f.Short}
+		return "state held", phrase{icon("held"), " " + f.Subscription + " would wait: ", why}
 	}
-	return "none", phrase{"Nothing starts: " + f.Short}
+	return "none", phrase{"Nothing starts: ", why}
 }
 
 // spentLabel shows a label that a launch takes off the card.

@@ -29,6 +29,9 @@ function times(within = document) {
 }
 setInterval(() => times(), 10_000)
 
+// typing reports whether leaving the page would lose a text.
+const typing = () => [...document.querySelectorAll('textarea, .quick [name=title]')].some(e => e.value !== e.defaultValue)
+
 // Says what the reader did, in the toast.
 function say(text, { bad = false, link, label } = {}) {
   const box = document.getElementById('say')
@@ -68,4 +71,21 @@ addEventListener('DOMContentLoaded', () => {
 addEventListener('keydown', e => {
   const typed = 'defaultValue' in e.target && e.target.value !== e.target.defaultValue
   if (e.key === 'Escape' && !typed && !document.querySelector(':popover-open')) document.querySelector('.panel > header > [aria-label=Close]')?.click()
+})
+
+// Ctrl+Enter sends an answer or a comment, and arrows go through "Move to…". Outside of fields: /, c and ?.
+addEventListener('keydown', e => {
+  if (e.key === 'Enter' && (e.ctrlKey || e.metaKey) && e.target.matches(':is(.answer, .comment) textarea')) e.target.form.requestSubmit()
+  if (e.ctrlKey || e.metaKey || e.altKey || e.target.matches('input, textarea, select')) return
+  const moves = [...document.querySelectorAll('.moves:is(:popover-open, :focus-within) button:enabled')], at = moves.indexOf(e.target)
+  const act = {
+    ArrowDown: moves.length && (() => moves[(at + 1) % moves.length].focus()),
+    ArrowUp: moves.length && (() => moves.at(Math.max(at, 0) - 1).focus()),
+    '/': () => document.querySelector('input[type=search]')?.focus(),
+    c: () => typing() || document.querySelector('.bar [href$="/new-card"]')?.click(),
+    '?': () => document.getElementById('keys')?.togglePopover(),
+  }[e.key]
+  if (!act) return
+  e.preventDefault()
+  act()
 })

@@ -29,7 +29,6 @@ async function move(card, col, before, values) {
   const said = await send(card.querySelector('.more').href, values)
   card.removeAttribute('aria-busy')
   if (said.bad) {
-    if (said.fields && !said.text) say(`It can’t move there: ${Object.values(said.fields).join('; ')}.`, said)
     return put(from, place?.parentNode === listOf(from) ? place : null)
   }
   if (said.link) {
@@ -141,8 +140,17 @@ function menus() {
   })
 }
 
-// On a card, and only there: arrows go to its neighbours, M opens "Move to…".
+// On a card, arrows go to its neighbours, M opens "Move to…".
 function keys() {
+  // From nowhere, an arrow goes to the first card, and so does the link that skips the bars.
+  const first = e => {
+    const title = !document.querySelector('.panel') && board.querySelector('.card:not([hidden]) .title')
+    if (!title) return
+    e.preventDefault()
+    title.focus()
+  }
+  addEventListener('keydown', e => { if (e.target === document.body && ['ArrowDown', 'ArrowRight'].includes(e.key) && !e.altKey && !e.metaKey) first(e) })
+  document.querySelector('.skip[href="#board"]')?.addEventListener('click', first)
   board.addEventListener('keydown', e => {
     if (!e.target.matches('.title') || e.ctrlKey || e.metaKey || e.altKey) return
     const card = e.target.closest('.card'), col = columnOf(card)
@@ -167,12 +175,23 @@ function keys() {
   })
 }
 
-// While one types, only the cards that match stay. Enter looks for all cards of the board.
+// While one types, only the cards that match stay. If a column is cut, the server adds the matches beyond its end.
 function finding() {
-  document.querySelector('.bar .find input')?.addEventListener('input', e => {
-    const fold = text => text.normalize().toLowerCase()
-    const text = fold(e.target.value.trim())
-    for (const card of board.querySelectorAll('.card')) card.hidden = !fold(card.dataset.search).includes(text)
+  const input = document.querySelector('.bar .find input'), fold = text => text.normalize().toLowerCase()
+  let timer
+  const filter = () => { for (const card of board.querySelectorAll('.card')) card.hidden = !fold(card.dataset.search).includes(fold(input.value.trim())) }
+  async function more() {
+    const answer = await fetch(`${board.dataset.at}?${new URLSearchParams({ text: input.value })}`)
+    for (const card of new DOMParser().parseFromString(await answer.text(), 'text/html').querySelectorAll('.card')) {
+      if (!document.getElementById(card.id)) board.querySelector(`[data-column="${columnOf(card).dataset.column}"] .cards`)?.append(card)
+    }
+    times(board)
+    filter()
+  }
+  input?.addEventListener('input', () => {
+    filter()
+    clearTimeout(timer)
+    if (input.value.trim() && board.querySelector('.older')) timer = setTimeout(() => more().catch(() => {}), 300)
   })
 }
 
@@ -180,5 +199,5 @@ if (board) {
   if (menu) { dragging(); menus() }
   keys()
   finding()
-  document.querySelector('.card.open')?.scrollIntoView({ block: 'nearest', inline: 'center' })
+  document.querySelector('.card.open, .card.new')?.scrollIntoView({ block: 'nearest', inline: 'center' })
 }

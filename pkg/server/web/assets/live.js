@@ -5,7 +5,7 @@
   const body = document.body, sign = document.querySelector('.live')
   const byID = id => document.getElementById(id)
   const column = id => document.querySelector(`.col[data-column="${CSS.escape(id)}"]`)
-  let source, stream = body.dataset.stream, updated = new Date(), lost, resting
+  let source, stream = body.dataset.stream, updated = new Date(), lost, resting, onDuty, missed
 
   // While the reader is busy with an element, its latest change waits.
   const waiting = new Map()
@@ -76,13 +76,13 @@
     if (new URL(answer.url).pathname === root + 'sign-in') return location.assign(answer.url)
     if (!answer.ok) throw new Error(answer.status)
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
-    for (const fresh of page.querySelectorAll(only ?? '#attention, #panel, [data-live][id]')) {
+    for (const fresh of page.querySelectorAll(only ?? '#panel, [data-live][id]')) {
       put(fresh.id, () => byID(fresh.id), old => { if (old) swap(old, document.adoptNode(fresh)) })
     }
     if (only) return
+    showCount(page.getElementById('attention').textContent)
     const columns = d => [...d.querySelectorAll('.col')].map(c => c.dataset.column).join()
-    const typed = [...document.querySelectorAll('textarea, .quick [name=title]')].some(e => e.value !== e.defaultValue)
-    if (columns(page) !== columns(document) && !typed && !busy(body)) return location.reload()
+    if (columns(page) !== columns(document) && !typing() && !busy(body)) return location.reload()
     stream = page.body.dataset.stream
     for (const col of page.querySelectorAll('.col')) {
       head({ id: col.dataset.column, html: col.querySelector('header').outerHTML })
@@ -116,15 +116,17 @@
       lost = null
       say()
       if (!stream.includes('after=')) lists() // something may have changed since the page was made
+      if (notifying()) askForAttention()
       calm = setTimeout(() => { patience = 1000 }, 10_000)
     }
     source.onerror = () => { close(); again() }
     on('card', place)
     on('column', head)
     on('sums', ({ html }) => document.querySelector('.sums')?.replaceWith(parse(html)))
-    on('attention', n => { byID('attention').textContent = n })
+    on('attention', attention)
     on('reload', () => { close(); again() })
     on('change', cards => {
+      if (document.hidden) return missed = true
       if (cards.includes(byID('panel')?.dataset.card)) panel()
       if (document.querySelector('[data-live]')) lists()
     })
@@ -139,7 +141,7 @@
     lost ??= Date.now()
     setTimeout(say, 1500)
     clearTimeout(resting)
-    resting = setTimeout(() => read().then(open, () => again(5000)), ms)
+    resting = setTimeout(() => read().then(() => { if (onDuty || !document.hidden) open() }, () => again(5000)), ms)
   }
 
   // say tells how fresh the page is.
@@ -153,12 +155,24 @@
   }
   setInterval(() => lost && say(), 5000)
 
-  // A browser has six connections to a server, so a hidden page gives its own back.
+  // A browser has six connections to a server, so hidden pages give theirs back, except the one that holds a lock.
+  // Its stream brings notifications at once: browsers delay the timers of a hidden page, but not its events.
   document.addEventListener('visibilitychange', () => {
-    clearTimeout(resting)
-    if (document.hidden) resting = setTimeout(close, 5000)
-    else if (!source) again(0)
+    clearTimeout(leaving)
+    if (document.hidden) leaving = setTimeout(leave, 5000)
+    else if (!source || missed) { missed = false; again(0) }
   })
+  let leaving
+  function leave() {
+    if (onDuty) return
+    clearTimeout(resting)
+    close()
+  }
+  navigator.locks?.request('stream', () => new Promise(() => {
+    onDuty = true
+    if (!source && document.hidden) open()
+  }))
+  setInterval(() => { if (document.hidden && !source) askForAttention() }, 30_000)
   addEventListener('pagehide', close)
   addEventListener('pageshow', e => { if (e.persisted && !source) again(0) })
   if (!document.hidden) open()

@@ -1,0 +1,154 @@
+package web
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// toReview is the badge of a pull request that awaits a review.
+var toReview = state{"review", "To review"}
+
+// inboxItem is an item of the inbox with its words.
+type inboxItem struct{ ops.InboxItem }
+
+// Status returns the item's badge. Its class is the item's kind in the page's filter.
+func (i inboxItem) Status() state {
+	switch _, permission := wording.Permission(i.Question); {
+	case permission:
+		return state{"asks", "Permission"}
+	case i.Kind == ops.InboxQuestion:
+		return state{"asks", "Question"}
+	case i.Kind == ops.InboxReview:
+		return toReview
+	case i.Kind == ops.InboxStranded:
+		return state{"stranded", "Stranded"}
+	}
+	kind := waitKindOf(i.State)
+	return state{kind.Class, kind.Title}
+}
+
+// Name names the item's card, or else its trigger.
+func (i inboxItem) Name() string { return cmp.Or(i.Title, i.Card, i.Trigger, "A change") }
+
+// Says tells on one line what waits.
+func (i inboxItem) Says() string {
+	actor := cmp.Or(i.Bot, i.Trigger, "triggerd")
+	switch {
+	case i.Kind == ops.InboxQuestion:
+		return actor + " asks" + wording.Colon(i.Summary)
+	case i.Kind == ops.InboxReview:
+		return resultName(i.Pull.URL) + " is ready for review"
+	case i.Kind == ops.InboxStranded:
+		return "Its worktree still has work" + wording.Colon(i.Summary)
+	case i.State == trigger.StateHeld:
+		return actor + " is held: " + holdText(i.Reason)
+	case i.State == trigger.StateReconcile:
+		return actor + " may have started: there was no clear response"
+	}
+	return actor + " failed" + wording.Colon(i.Summary)
+}
+
+// Whole reports whether the item has all that a person must read before deciding.
+func (i inboxItem) Whole() bool {
+	return i.Question != "" || i.Kind == ops.InboxHold && (i.CardID == "" || i.CardRev > 0)
+}
+
+// isFor reports whether a person caused the item or is assigned to its card. An email address counts by its first part too.
+func (i inboxItem) isFor(person string) bool {
+	key := tracker.PersonKey(person)
+	login, _, _ := strings.Cut(key, "@")
+	return slices.Contains(i.People, key) || slices.Contains(i.People, login)
+}
+
+// matches applies the page's filter, apart from the kind.
+func (i inboxItem) matches(f filter) bool {
+	age, err := time.ParseDuration(f["since"])
+	text := strings.Join([]string{i.Card, i.Title, i.Summary}, "\n")
+	return (f["person"] == "" || i.isFor(f["person"])) && (f["bot"] == "" || f["bot"] == i.Bot) && (f["only"] == "" || f["only"] == i.Cause) &&
+		(err != nil || time.Since(i.At) < age) && strings.Contains(tracker.Fold(text), tracker.Fold(f["text"]))
+}
+
+// holdText says why a launch is held.
+func holdText(reason trigger.Reason) string { return wording.Plain(reason, wording.Hold(reason)).Text }
+
+func (c *call) inbox(texts bool) (inbox ops.Inbox, err error) {
+	query := url.Values{}
+	if texts {
+		query.Set("texts", "true")
+	}
+	_, err = c.api.Get(c.Context(), c.path("inbox"), query, &inbox)
+	return inbox, err
+}
+
+// badge is the number in the top bar and in the tab's title.
+type badge struct {
+	// Count is "" for none.
+	Count string `json:"count"`
+	// Digest changes when the items do.
+	Digest string `json:"digest"`
+}
+
+func (c *call) badge() (badge, error) {
+	if c.Me == nil || c.Tenant == "" {
+		return badge{}, nil
+	}
+	inbox, err := c.inbox(false)
+	if err != nil || len(inbox.Items) == 0 {
+		return badge{}, err
+	}
+	sum := sha256.New()
+	for i := range inbox.Items {
+		_, _ = sum.Write([]byte(inbox.Items[i].ID))
+	}
+	return badge{atLeast(len(inbox.Items), inbox.AtLeast), hex.EncodeToString(sum.Sum(nil)[:8])}, nil
+}
+
+// serveBadge is for hidden tabs that have no stream.
+func (p *Pages) serveBadge(c *call) {
+	b, err := c.badge()
+	if err != nil {
+		p.fail(c, err)
+		return
+	}
+	api.WriteJSON(c.w, http.StatusOK, b)
+}
+
+// notification is what notify.js shows for an item.
+type notification struct {
+	ID    string `json:"id"`
+	Title string `json:"title"`
+	Body  string `json:"body"`
+	URL   string `json:"url"`
+}
+
+func (p *Pages) serveNotifications(c *call) {
+	inbox, err := c.inbox(true)
+	if err != nil {
+		p.fail(c, err)
+		return
+	}
+	out := []notification{}
+	for i := range inbox.Items {
+		item := inboxItem{inbox.Items[i]}
+		to := c.to("attention")
+		if item.CardID != "" {
+			to = c.to("cards", item.CardID)
+		}
+		if item.matches(c.filter("person")) {
+			out = append(out, notification{item.ID, item.Name(), item.Says(), p.public.Add(to)})
+		}
+	}
+	api.WriteJSON(c.w, http.StatusOK, out)
+}
