@@ -1,0 +1,27 @@
+package redact
+
+import (
+	"regexp"
+	"strings"
+)
+
+var (
+	// longToken matches a word with the slashes and dots around it, which make it a part of a path or a URL.
+	longToken = regexp.MustCompile(`[\w/.+%-]{19,}\w`)
+	digitRun  = regexp.MustCompile(`\d+`)
+)
+
+// keyDigitRuns is how many separate numbers a generated key has, and a name has not.
+const keyDigitRuns = 3
+
+// Prose is Secrets for a text that is published. It also masks a word that looks like a generated key: long, in
+// mixed case, and with digits throughout. Paths, URLs and the hashes of commits stay.
+func Prose(text string) string {
+	return longToken.ReplaceAllStringFunc(Secrets(Controls(text)), func(word string) string {
+		mixed := word != strings.ToLower(word) && word != strings.ToUpper(word)
+		if mixed && !strings.ContainsAny(word, "/.") && len(digitRun.FindAllString(word, -1)) >= keyDigitRuns && isRandom(word) {
+			return Mask
+		}
+		return word
+	})
+}
