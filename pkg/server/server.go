@@ -26,6 +26,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/outbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -211,6 +212,7 @@ func New(p Params) (*Server, error) {
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake
+	outward.commands = outbound.Commands{Store: p.Store, Dead: dead, Runs: s.engine.Runs}
 	checker, connector := s.wireTrackers(trust)
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer,

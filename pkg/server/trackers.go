@@ -52,12 +52,18 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 // outward executes the rows in the lanes of hooks.
 type outward struct {
 	*Server
-	board *engine.Board
-	base  string // empty without a public URL
+	board    *engine.Board
+	commands outbound.Commands
+	base     string // empty without a public URL
 }
 
 // Write implements trigger.Outward.
 func (o *outward) Write(ctx context.Context, row, launch *trigger.Effect) (trigger.Outcome, time.Duration, error) {
+	if row.Event.Kind == tracker.KindCommand {
+		if outcome, err := o.commands.Apply(ctx, row); outcome != "" || err != nil {
+			return outcome, 0, err
+		}
+	}
 	switch after := row.Event.After; {
 	case row.Job() == trigger.JobLookUp:
 		outcome, err := o.webhooks.Resume(ctx, row)

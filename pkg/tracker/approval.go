@@ -8,9 +8,6 @@ import (
 // approvalsMax limits Card.Approvals.
 const approvalsMax = 32
 
-// ownCommand is the command that addresses triggerd itself, and so decides nothing about a card.
-const ownCommand = "triggerd"
-
 // Approval records that a trusted person accepted a card's title and body as they were at one moment
 // (W15, outsiders).
 type Approval struct {
@@ -100,14 +97,17 @@ func (e *BoardEvent) Decides() bool {
 		return true
 	}
 	fromEvent := e.Actor.Via != "" && e.Comment.URL == "" // such as a reply in Slack
-	return !fromEvent && !e.onLinkedPull() && TypedCommand(e.Comment.Text).Name != ownCommand
+	return !fromEvent && e.After.LinkedPull(e.Comment.URL) == "" && TypedCommand(e.Comment.Text).Name != ownCommand
 }
 
-// onLinkedPull reports whether the event's comment was written on a pull request other than the card's own.
-// Its author has not seen the card's text there.
-func (e *BoardEvent) onLinkedPull() bool {
-	_, pull := ParsePullURL(e.Comment.URL)
-	return pull != "" && (e.After == nil || e.After.External == nil || LinkKey(e.After.External.URL) != LinkKey(pull))
+// LinkedPull returns the pull request on which the comment with a URL was written, unless that is the card's own.
+// Its author has not seen the card's text there. s may be nil.
+func (s *Snapshot) LinkedPull(commentURL string) string {
+	_, pull := ParsePullURL(commentURL)
+	if s != nil && s.External != nil && LinkKey(s.External.URL) == LinkKey(pull) {
+		return ""
+	}
+	return pull
 }
 
 // SettingApprovals returns an approval for each label, assignee and column that a trusted person has set

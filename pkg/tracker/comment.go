@@ -36,13 +36,18 @@ type Comment struct {
 	Account Account `json:"account,omitempty,omitzero"`
 	// Excerpt is set if Body is only the beginning of the comment.
 	Excerpt bool `json:"excerpt,omitempty"`
+	// Command is set if the comment is a command to triggerd itself (KindCommand).
+	Command bool `json:"command,omitempty"`
 }
 
 // ByOutsider reports whether an outsider wrote the comment.
 func (c *Comment) ByOutsider() bool { return c.Account.Presumed == Outsider }
 
-// ByTrustedPerson reports whether the author is a person, and not an outsider.
-func (c *Comment) ByTrustedPerson() bool { return c.Actor.Kind == ActorHuman && !c.ByOutsider() }
+// ByTrustedPerson reports whether the comment is what a person other than an outsider has said about the
+// card. A command to triggerd is not.
+func (c *Comment) ByTrustedPerson() bool {
+	return c.Actor.Kind == ActorHuman && !c.ByOutsider() && !c.Command
+}
 
 // Text returns the comment as its event carries it.
 func (c *Comment) Text() *CommentText {
@@ -63,6 +68,8 @@ type CommentText struct {
 	URL  string `json:"url,omitempty"`
 	// AnswerTo is the id of a launch, if the comment answers the question of that launch only.
 	AnswerTo string `json:"answer_to,omitempty"`
+	// Markdown is an action's comment for the card's tracker: the trigger's text, with its values escaped.
+	Markdown string `json:"markdown,omitempty"`
 }
 
 // Command is a /name at the start of a comment.

@@ -70,6 +70,8 @@ type Decision struct {
 	// CardRev is the revision of the row's card that the operator saw. An approval covers the text
 	// of that revision (W15, outsiders).
 	CardRev int64
+	// NoApproval is set if the decision approves no text, because its author may not have seen the card's.
+	NoApproval bool
 }
 
 // HistoryEntry is a past decision about a row.

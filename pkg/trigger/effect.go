@@ -370,30 +370,6 @@ type Promotion struct {
 	ToColumn string `json:"to_column,omitempty"`
 }
 
-// Posted is what a row has written to GitHub about a launch.
-type Posted struct {
-	Comment Post   `json:"comment,omitempty,omitzero"`
-	Check   Post   `json:"check,omitempty,omitzero"` // a check run
-	Head    string `json:"head,omitempty"`           // its commit
-	// Question is the comment with the run's latest question, and Asked the number of its step.
-	Question Post `json:"question,omitempty,omitzero"`
-	Asked    int  `json:"asked,omitempty"`
-	// At is when the latest of them was written.
-	At time.Time `json:"at,omitempty,omitzero"`
-}
-
-// Post is a comment or a check run.
-type Post struct {
-	ID int64 `json:"id,omitempty"`
-	// Ref replaces an ID that is not a number.
-	Ref string `json:"ref,omitempty"`
-	// Began is when the first request to make it was sent. Its answer may have been lost: look for the
-	// post before making another one.
-	Began time.Time `json:"began,omitempty,omitzero"`
-	// Digest is of what it says.
-	Digest string `json:"digest,omitempty"`
-}
-
 // AttemptError is one failed attempt.
 type AttemptError struct {
 	At      time.Time `json:"at"`

@@ -62,6 +62,7 @@ var eventKinds = []struct {
 		tracker.PullKinds(),
 		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featurePulls},
 	},
+	{[]tracker.Kind{tracker.KindCommand}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true, EventFeature: featureCommands}},
 	{[]tracker.Kind{tracker.KindLinksChanged}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true}},
 	{
 		[]tracker.Kind{KindEffectFailed, KindEffectReconcile, KindEffectHeld, KindRunSucceeded, KindRunFailed, KindRunLost, KindRunNeedsInput, KindBotPaused},

@@ -56,7 +56,7 @@ func (e *Effect) TextApproval() (tracker.Approval, bool) {
 // pause does not, nor does retrying a launch or rerunning rows in bulk: nobody was asked about
 // the card.
 func (d *Decision) approves(row *Effect) bool {
-	return d.Action == ActionRelease && row.Reason.AsksPerson() || d.Action == ActionRerun && d.SeenAt.IsZero()
+	return !d.NoApproval && (d.Action == ActionRelease && row.Reason.AsksPerson() || d.Action == ActionRerun && d.SeenAt.IsZero())
 }
 
 // Screening reports whether the row has yet to be checked for outsiders before it enters its

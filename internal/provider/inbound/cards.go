@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/mirror"
@@ -156,6 +157,13 @@ func (c *Cards) AddComment(ctx context.Context, card *tracker.Card, comment boar
 		if comment.Cause, err = engine.InheritedCause(ctx, c.Store, card.TenantID, card.BoardID, card.ID, c.Store.Now()); err != nil {
 			return tracker.Changed{}, fmt.Errorf("look up the cause: %w", err)
 		}
+	}
+	if _, ok := tracker.OwnCommand(comment.Body); ok {
+		hook, err := c.Store.Hooks().Get(ctx, card.TenantID, strings.TrimPrefix(comment.Actor.Via, "hook:"))
+		if err != nil {
+			return tracker.Changed{}, fmt.Errorf("read the connection of a command: %w", err)
+		}
+		comment.Commands = hook.Commands
 	}
 	return c.Board.AddTrackerComment(ctx, card.TenantID, card.ID, comment)
 }

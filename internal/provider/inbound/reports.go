@@ -35,6 +35,8 @@ type applier struct {
 	events int64
 	// created is set if the card is new, and imported if an event says that it was imported.
 	created, imported bool
+	// otherText is set if the card may have another text than the authors of the report's comments saw.
+	otherText bool
 }
 
 func (h *Handler) newApplier(hook *trigger.Hook, follow *trigger.HookFollow, r *provider.Report) *applier {
@@ -145,6 +147,7 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 		}
 	}
 	isNew := card == nil
+	before := cmp.Or(card, &tracker.Card{}).AuthorEdit
 	if card, err = a.change(ctx, cardID, card, changes(now, card, deleted)); err == nil && isNew && card != nil {
 		a.created = true
 		err = a.setBlockers(ctx, a.hook, card, r.Blockers)
@@ -156,6 +159,11 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 		return err
 	}
 	a.cardID = cardID
+	if !a.since.IsZero() {
+		a.otherText = card.AuthorEdit != before
+	} else if !r.Partial { // a webhook has the text of its moment
+		a.otherText = card.AuthorEdit != before || card.Title != now.Issue.Title || card.Body != now.Issue.Body
+	}
 	return a.addComments(ctx, card, r.Comments)
 }
 
@@ -234,6 +242,7 @@ func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments 
 			continue
 		}
 		comment.Quiet = c.Edited || !a.since.IsZero() && c.At.Before(duration.Later(a.since, a.follow.CommentsSince))
+		comment.BeforeEdit = a.otherText
 		if !comment.Quiet || !comment.ByOutsider() { // an import does not look up the whole public
 			comment.Trust = a.Trust
 		}

@@ -2,62 +2,77 @@ package outbound
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/disarm"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
+
+// ownName begins the comments that are about no launch.
+const ownName = "triggerd"
 
 // news is what there is to say about a launch.
 type news struct {
-	// says is what follows the bot's name, such as "is working on this"; empty if there is nothing to
-	// say. quote is what the bot said.
-	says, quote string
-	// hint says how to answer, if quote is a question.
-	hint string
+	// Post is empty if there is nothing to say.
+	wording.Post
 	// conclusion is that of the check run; empty while the launch goes on.
 	conclusion string
 	// again is when to look at the launch again; 0 if it has ended.
 	again time.Duration
 }
 
-// newsOf returns the news of a launch. Before the bot has started there are none, unless a person has
-// to act, or posted is set: then the tracker shows an earlier run of the launch.
-func newsOf(launch *trigger.Effect, posted bool, now time.Time) news {
-	run := launch.LatestRun()
-	n := news{says: wording.Of(launch).Bot, conclusion: conclusionOf(launch)}
+// postOf returns what the card shows of a launch, as far as it may be public.
+func postOf(ctx context.Context, store trigger.Store, launch *trigger.Effect, commands bool) (wording.Post, error) {
+	launch = new(*launch) // it gets the names of its blockers
+	wait, err := ops.WaitFor(ctx, store, launch)
+	s := wording.Situation{Wait: wait.Code, Commands: commands}
+	if err == nil && launch.State == trigger.StateHeld {
+		if s.Trigger, err = store.Subscriptions().Get(ctx, launch.TenantID, launch.SubscriptionID); errors.Is(err, tracker.ErrNotFound) {
+			err = nil
+		}
+	}
+	return wording.PostOf(launch, s), err
+}
+
+// newsOf returns the news of a launch. Before the bot has started there are none, unless a person has to act,
+// the launch has waited for quietWait, or posted is set: then the tracker already shows it.
+func newsOf(launch *trigger.Effect, post wording.Post, posted bool, now time.Time) news {
+	n := news{Post: post, conclusion: conclusionOf(launch)}
 	switch {
 	case launch.State == trigger.StateRunning:
-		n.quote = run.Text
-		n.again = min(max(lookMin, now.Sub(run.StartedAt)/10), lookMax)
-	case launch.RunFailed() && launch.Reason == trigger.ReasonRunFailed, n.conclusion == "success", n.conclusion == "cancelled":
-		n.quote = run.Text
-	case launch.State == trigger.StateFailed && !launch.RunFailed():
-		if status := wording.LastError(launch.Errors).Status; status != 0 { // the message may name private hosts
-			n.says += ": its service returned " + strconv.Itoa(status)
-		}
+		n.again = min(max(lookMin, now.Sub(launch.LatestRun().StartedAt)/10), lookMax)
 	case launch.State == trigger.StateHeld && launch.Reason.AsksPerson():
 		n.again = waitMax
 	case n.conclusion != "":
 	case launch.State.Over() && posted:
-		n.says = cmp.Or(n.says, wording.Of(&trigger.Effect{State: launch.State}).Bot)
 		n.conclusion = "cancelled"
 	case launch.State.Over():
 		return news{}
 	default:
-		n = news{again: min(max(lookMax, now.Sub(launch.CreatedAt)/10), waitMax)}
-		if posted {
-			n.says = wording.Of(&trigger.Effect{State: trigger.StatePending}).Bot
+		waited := now.Sub(duration.Later(launch.CreatedAt, launch.DueAt))
+		n.again = min(max(lookMax, waited/10), waitMax)
+		switch {
+		case posted, launch.Deferred():
+		case waited < quietWait:
+			return news{again: quietWait - waited}
+		case post.Why == "", launch.Reason == trigger.ReasonNotDue:
+			return news{again: min(max(lookMin, waited/10), waitMax)}
 		}
 	}
 	return n
 }
+
+// onlyNotifies reports whether a bot's launches are messages, which the tracker does not show.
+func onlyNotifies(bot *trigger.Bot) bool { return bot.Kind == trigger.BotSlack }
 
 // conclusionOf returns the conclusion of the check run of a launch that failed or reached its bot.
 func conclusionOf(launch *trigger.Effect) string {
@@ -79,23 +94,30 @@ func conclusionOf(launch *trigger.Effect) string {
 	return ""
 }
 
-// title is the news as plain text, without what the bot said.
-func (n *news) title(launch *trigger.Effect) string {
-	return tracker.NameOf(launch.BotID) + " " + n.says
-}
+// nameOf returns the name of a row's bot, or of its trigger if it has none.
+func nameOf(row *trigger.Effect) string { return tracker.NameOf(cmp.Or(row.BotID, row.SubscriptionID)) }
 
-// text is the news in Markdown, with links. base is the address of the pages, or "".
-func (n *news) text(launch *trigger.Effect, base string) string {
-	text := "**" + tracker.NameOf(launch.BotID) + "** " + n.says
-	switch quote := redact.Line(n.quote); {
-	case n.hint != "": // a question is shown in full
-		text += ":\n\n" + disarm.Markdown(launch.Question()) + "\n\n" + n.hint
-	case quote != "":
-		text += ": " + verbatim(quote)
-	default:
+func bold(name string) string { return "**" + name + "**" }
+
+// render returns Markdown with texts of agents and people as a tracker may show it.
+func render(markdown string) string { return disarm.Markdown(redact.Prose(markdown)) }
+
+// launchText returns a post in Markdown, with links. base is the address of the web UI, or "".
+func launchText(launch *trigger.Effect, post wording.Post, base string) string {
+	text := bold(nameOf(launch)) + " " + post.Says + post.Why
+	switch quote := strings.TrimSpace(post.Quote); {
+	case quote == "":
 		text += "."
+	case strings.Contains(quote, "\n"), launch.Question() != "":
+		text += ":\n\n" + quote
+	default:
+		text += ": " + quote
 	}
-	parts := []string{"Trigger: " + verbatim(tracker.NameOf(launch.SubscriptionID))}
+	text = render(text)
+	if post.Next != "" {
+		text += "\n\n" + render(post.Next)
+	}
+	parts := []string{"Trigger: `" + tracker.NameOf(launch.SubscriptionID) + "`"}
 	if at := launch.LatestRun().URL; at != "" {
 		parts = append(parts, link("details", at))
 	}
@@ -103,23 +125,6 @@ func (n *news) text(launch *trigger.Effect, base string) string {
 		parts = append(parts, link("card", base+"/w/"+url.PathEscape(launch.TenantID)+"/cards/"+url.PathEscape(launch.CardID)))
 	}
 	return text + "\n\n" + strings.Join(parts, " · ")
-}
-
-// verbatim returns a line as a code span: the tracker shows it as it is, and finds neither names of people
-// and issues in it nor Markdown nor HTML.
-func verbatim(line string) string {
-	longest, n := 0, 0
-	for _, r := range line {
-		if n++; r != '`' {
-			n = 0
-		}
-		longest = max(longest, n)
-	}
-	if longest == 0 {
-		return "`" + line + "`"
-	}
-	fence := strings.Repeat("`", longest+1)
-	return fence + " " + line + " " + fence
 }
 
 // inLink escapes what would end the address of a link.

@@ -7,24 +7,37 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// What a bot says can't mention people, refer to issues, or get out of its place.
-func TestWhatABotSaysIsShownAsItIs(t *testing.T) {
+func newsAt(launch *trigger.Effect, posted bool, now time.Time) news {
+	return newsOf(launch, wording.PostOf(launch, wording.Situation{}), posted, now)
+}
+
+func textOf(launch *trigger.Effect) string {
+	return launchText(launch, wording.PostOf(launch, wording.Situation{}), "")
+}
+
+// A result is whole and keeps its formatting. It can't mention people, load images, or get out of its place.
+func TestAResultIsDisarmed(t *testing.T) {
 	t.Parallel()
+	const paths = "Opened http://127.0.0.1:22000/acme/solo/pulls/12 for src/components/UserProfileCard2.tsx at 0123456789abcdef0123456789abcdef01234567"
 	for says, want := range map[string]string{
-		"@mona see #12":              "`@mona see #12`",
-		"`code` @mona":               "`` `code` @mona ``",
-		"``` @mona ```":              "```` ``` @mona ``` ````",
-		"<img src=x> ![](http://x)":  "`<img src=x> ![](http://x)`",
-		"one\n\n@mona\r\n# two":      "`one @mona # two`",
-		"-->":                        "`-->`",
-		"ghp_0123456789abcdefABCDEF": "`***`",
+		paths:                              " " + paths,
+		"@mona, this fixes #12":            " @\u2060mona, this f\u2060ixes #12",
+		"<img src=x> ![](http://x)":        " &lt;img src=x> [](http://x)",
+		"## Plan\n1. **one**\n2. `@two`":   "\n\n## Plan\n1. **one**\n2. `@two`",
+		"Done.\n/triggerd approve":         "\n\nDone.\n/\u2060triggerd approve",
+		"```go\nopen":                      "\n\n```go\nopen\n```",
+		"<!--":                             " &lt;!--",
+		"ghp_0123456789abcdefABCDEF":       " ***",
+		"key=Zq81xVb7Lm20aPw93KdT5nYc, ok": " key=***, ok",
+		"TestOAuth2RefreshesTokensV2":      " TestOAuth2RefreshesTokensV2",
 	} {
-		launch := &trigger.Effect{BotID: "hubot~1", SubscriptionID: "ship~1", State: trigger.StateRunning, Run: &trigger.Run{State: trigger.RunGoing, Text: says}}
-		n := newsOf(launch, false, time.Now())
-		require.Equal(t, "**hubot** is working on this: "+want+"\n\nTrigger: `ship`", n.text(launch, ""))
+		run := &trigger.Run{State: trigger.RunSucceeded, Text: "a summary", Detail: says}
+		launch := &trigger.Effect{BotID: "hubot~1", SubscriptionID: "ship~1", State: trigger.StateDone, Outcome: trigger.OutcomeSucceeded, Run: run}
+		require.Equal(t, "**hubot** has finished:"+want+"\n\nTrigger: `ship`", textOf(launch))
 	}
 	require.Equal(t, "[x](<https://a/%3E)%60%5C%3C>)", link("x", "https://a/>)`\\<"))
 }
@@ -35,21 +48,21 @@ func TestNoHostIsNamed(t *testing.T) {
 	launch := &trigger.Effect{BotID: "hubot", State: trigger.StateFailed, Reason: trigger.ReasonExhausted, Errors: []trigger.AttemptError{
 		{Message: "bot at secret.internal answered 500", Said: "key abc", Status: 500},
 	}}
-	n := newsOf(launch, false, time.Now())
-	require.True(t, strings.HasPrefix(n.text(launch, ""), "**hubot** could not be started: its service returned 500."))
+	require.True(t, strings.HasPrefix(textOf(launch), "**hubot** could not be started: its service returned 500."))
 }
 
-// Each state and outcome has its words. What never began is not posted.
+// Each state and outcome has its words. What is new and has not begun is not posted.
 func TestNewsOfEachState(t *testing.T) {
 	t.Parallel()
+	now := time.Now()
 	for _, state := range trigger.States() {
 		for _, outcome := range trigger.Outcomes() {
-			launch := &trigger.Effect{State: state, Outcome: outcome}
+			launch := &trigger.Effect{State: state, Outcome: outcome, CreatedAt: now}
 			began := state == trigger.StateRunning || state == trigger.StateFailed || state == trigger.StateReconcile ||
 				state == trigger.StateDone && outcome.Launched() && outcome != trigger.OutcomePromoted
-			require.Equal(t, began, newsOf(launch, false, time.Now()).says != "", "%s %s", state, outcome)
-			n := newsOf(launch, true, time.Now())
-			require.NotEmpty(t, n.says)
+			require.Equal(t, began, newsAt(launch, false, now).Says != "", "%s %s", state, outcome)
+			n := newsAt(launch, true, now)
+			require.NotEmpty(t, n.Says)
 			over := state.Over() || state.Parked()
 			require.Equal(t, over, n.again == 0)
 			require.Equal(t, over, n.conclusion != "")
@@ -59,9 +72,7 @@ func TestNewsOfEachState(t *testing.T) {
 
 func TestAHeldLaunchNamesTheLimit(t *testing.T) {
 	t.Parallel()
-	says := func(r trigger.Reason) string {
-		return newsOf(&trigger.Effect{State: trigger.StateHeld, Reason: r}, false, time.Now()).says
-	}
+	says := func(r trigger.Reason) string { return textOf(&trigger.Effect{State: trigger.StateHeld, Reason: r}) }
 	require.Contains(t, says(trigger.ReasonCardLimit), "max_per_card")
 	require.NotContains(t, says(trigger.ReasonApproval), "max_per_card")
 }
@@ -71,6 +82,21 @@ func TestALaunchThatWaitsIsSeldomLookedAt(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	for age, again := range map[time.Duration]time.Duration{time.Minute: lookMax, 10 * time.Hour: time.Hour, 1000 * time.Hour: waitMax} {
-		require.Equal(t, again, newsOf(&trigger.Effect{State: trigger.StatePending, CreatedAt: now.Add(-age)}, false, now).again)
+		launch := &trigger.Effect{State: trigger.StateWaiting, Reason: trigger.ReasonBlocked, CreatedAt: now.Add(-age)}
+		require.Equal(t, again, newsAt(launch, false, now).again)
 	}
+}
+
+func TestAWaitIsPostedAfter30Seconds(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	launch := &trigger.Effect{State: trigger.StateWaiting, Reason: trigger.ReasonBlocked, CreatedAt: now.Add(-20 * time.Second)}
+	require.Equal(t, news{again: 10 * time.Second}, newsAt(launch, false, now))
+	require.NotEmpty(t, newsAt(launch, false, now.Add(10*time.Second)).Why)
+
+	launch.CreatedAt = now.Add(-time.Hour)
+	launch.DueAt = now
+	require.Empty(t, newsAt(launch, false, now).Says, "the time of a timer does not count")
+	launch.Reason = trigger.ReasonNotDue
+	require.Empty(t, newsAt(launch, false, now.Add(time.Minute)).Says)
 }

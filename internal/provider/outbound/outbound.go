@@ -6,15 +6,14 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -42,6 +41,9 @@ type Attempt struct {
 	CatchUp func(context.Context, *trigger.Hook, *tracker.External) error
 	// Check, if set, returns a check run that shows a launch's progress, too.
 	Check func(Progress) Part
+
+	// blocked is set if the tracker has refused to close the issue because of an open dependency.
+	blocked bool
 }
 
 // Begin reads the hook and the card of the row. It returns an outcome if there is nothing to write.
@@ -115,16 +117,23 @@ func IsPermanent(err error) bool {
 	return ok && failure.Permanent
 }
 
-// CarryOut writes what the row is about: a change, or the progress of a launch.
+// CarryOut writes what the row is about: a change, the reply to a command, or the progress of a launch.
 func (a *Attempt) CarryOut(ctx context.Context, launch *trigger.Effect) (trigger.Outcome, time.Duration, error) {
 	if launch != nil {
 		return a.postProgress(ctx, launch)
+	}
+	if reply := a.Row.Posted.Reply; reply != "" {
+		outcome, err := a.postOnce(ctx, &a.Row.Posted.Comment, reply)
+		return outcome, 0, err
 	}
 	outcome, refused := a.change(ctx)
 	if refused != nil && !IsPermanent(refused) {
 		return outcome, 0, refused
 	}
 	outcome, err := a.postComment(ctx, outcome)
+	if err == nil && a.blocked && a.Hook.Writes.Comments != trigger.Off {
+		_, err = a.postOnce(ctx, &a.Row.Posted.Refusal, bold(ownName)+" "+wording.CloseBlocked, "refusal")
+	}
 	return outcome, 0, cmp.Or(err, refused)
 }
 
@@ -191,6 +200,7 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 			left[*next] = true
 		case errors.As(err, &le) && le.Permanent:
 			left[*next], refused = true, cmp.Or(refused, err)
+			a.blocked = a.blocked || next.Field == provider.WriteState && le.Status == http.StatusPreconditionFailed
 		default:
 			return "", err
 		}
@@ -302,63 +312,25 @@ func (a *Attempt) write(ctx context.Context, w provider.Write) (provider.Written
 // postComment posts the comment of the row's event, once. outcome is that of the event's other changes.
 func (a *Attempt) postComment(ctx context.Context, outcome trigger.Outcome) (trigger.Outcome, error) {
 	e := &a.Row.Event
-	switch {
-	case !a.Hook.Writes.PostsComment(e):
+	if !a.Hook.Writes.PostsComment(e) {
 		return outcome, nil
-	case a.Row.Posted.Comment.Digest != "":
+	}
+	text := redact.Secrets(e.Comment.Markdown)
+	if text == "" { // a run wrote it, or an earlier release did not tell a trigger's text from its values
+		text = render(e.Comment.Text)
+	}
+	return a.postOnce(ctx, &a.Row.Posted.Comment, bold(cmp.Or(e.Actor.Name, tracker.NameOf(e.Actor.ID)))+" commented:\n\n"+text)
+}
+
+// postOnce posts a comment that is never edited. more distinguishes it from another one of the row.
+func (a *Attempt) postOnce(ctx context.Context, post *trigger.Post, text string, more ...string) (trigger.Outcome, error) {
+	if post.Digest != "" {
 		return trigger.OutcomeWritten, nil
 	}
-	author := cmp.Or(e.Actor.Name, tracker.NameOf(e.Actor.ID))
-	r := &report{Attempt: a, now: a.Store.Now(), text: "**" + author + "** commented:\n\n" + plainText(e.Comment.Text, a.Issue)}
-	err := r.write(ctx, r.comment(&a.Row.Posted.Comment, digestOf(a.Row.TenantID, a.Row.BaseKey()), r.text))
+	r := &report{Attempt: a, now: a.Store.Now()}
+	err := r.write(ctx, r.comment(post, digestOf(append([]string{a.Row.TenantID, a.Row.BaseKey()}, more...)...), text))
 	if errors.Is(err, provider.ErrNoComments) {
 		return trigger.OutcomeNoComments, nil
 	}
 	return trigger.OutcomeWritten, err
-}
-
-// howToAnswer returns the sentence that follows a launch's open question; "" if it has none, or if its bot
-// reads no answers.
-func (a *Attempt) howToAnswer(ctx context.Context, launch *trigger.Effect) (string, error) {
-	if launch.Question() == "" {
-		return "", nil
-	}
-	bot, err := a.Store.Bots().Get(ctx, launch.TenantID, launch.BotID)
-	switch {
-	case errors.Is(err, tracker.ErrNotFound):
-		return "", nil
-	case err != nil || !bot.ReadsReplies():
-		return "", err
-	case a.Hook.Comments:
-		return "To answer, write a comment here. It counts if you have triage or write access.", nil
-	}
-	return "Answer on the card in triggerd.", nil
-}
-
-// plainText returns Markdown that shows a text as it is: each line is a code span, so that none mentions
-// anybody, refers to an issue or is another bot's command. Only the addresses of pull requests in the
-// issue's repository become links.
-func plainText(text string, issue *tracker.External) string {
-	pull := regexp.MustCompile(`(?i)^https?://` + regexp.QuoteMeta(trigger.HostOf(issue.URL)+"/"+issue.Repo) + `/pulls?/\d+$`)
-	var lines []string
-	for line := range strings.Lines(redact.Secrets(redact.Terminal(text))) {
-		var parts, words []string
-		flush := func() {
-			if span := strings.Join(words, " "); strings.TrimSpace(span) != "" {
-				parts = append(parts, verbatim(strings.TrimRight(span, " ")))
-			}
-			words = nil
-		}
-		for word := range strings.SplitSeq(strings.NewReplacer("\r", "", "\n", "").Replace(line), " ") {
-			if pull.MatchString(word) {
-				flush()
-				parts = append(parts, "<"+word+">")
-			} else {
-				words = append(words, word)
-			}
-		}
-		flush()
-		lines = append(lines, strings.Join(parts, " "))
-	}
-	return strings.TrimSpace(strings.Join(lines, "\n"))
 }

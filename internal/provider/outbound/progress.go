@@ -1,38 +1,60 @@
 package outbound
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
+	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // postProgress brings the launch's comment and check run up to date. They are made when there is something
 // to say for the first time.
 func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (trigger.Outcome, time.Duration, error) {
+	bot, err := a.Store.Bots().Get(ctx, launch.TenantID, launch.BotID)
+	switch {
+	case errors.Is(err, tracker.ErrNotFound):
+		bot = nil
+	case err != nil:
+		return "", 0, err
+	case onlyNotifies(bot) && a.Row.Posted.At.IsZero():
+		return trigger.OutcomeUpToDate, 0, nil
+	}
+	post, err := postOf(ctx, a.Store, launch, a.Hook.Commands && a.Hook.Comments)
+	if err != nil {
+		return "", 0, err
+	}
+	asks := launch.Question() != "" && bot != nil && bot.ReadsReplies()
+	if asks {
+		post.Quote = launch.Question()
+		post.Next = wording.AnswerOnCard
+		if a.Hook.Comments {
+			post.Next = wording.AnswerHere
+		}
+	}
 	now, posted, refused := a.Store.Now(), &a.Row.Posted, false
 	checks := a.Check != nil
-	n := newsOf(launch, idOf(&posted.Comment) != "" || posted.Check.ID != 0, now)
-	if n.says != "" {
-		var err error
-		if n.hint, err = a.howToAnswer(ctx, launch); err != nil {
-			return "", 0, err
-		}
-		r := &report{a, launch, n, n.text(launch, a.Base), now}
+	n := newsOf(launch, post, idOf(&posted.Comment) != "" || posted.Check.ID != 0, now)
+	if n.Says != "" {
+		r := &report{a, launch, n, launchText(launch, n.Post, a.Base), now}
 		var parts []Part
 		if a.Hook.Writes.Comments != trigger.Off {
-			parts = r.comments()
+			parts = r.comments(asks)
 		}
 		if checks {
-			parts = append(parts, a.Check(Progress{r.key(), digestOf(r.text, n.conclusion), launch, n.title(launch), r.text, n.conclusion}))
+			parts = append(parts, a.Check(Progress{r.key(), digestOf(r.text, n.conclusion), launch, nameOf(launch) + " " + n.Says, r.text, n.conclusion}))
 		}
 		parts = slices.DeleteFunc(parts, func(p Part) bool { return p.Post.Digest == p.Digest })
 		// No comment on the tracker can give a confirmation before its question is there.
@@ -145,31 +167,89 @@ func gone(err error) bool {
 
 // comments returns the launch's comment. A question that can be answered on the tracker gets another one,
 // because an edit notifies nobody.
-func (r *report) comments() []Part {
+func (r *report) comments(asks bool) []Part {
 	posted, steps := &r.Row.Posted, r.launch.LatestRun().Steps
-	if r.news.hint == "" || !r.Hook.Comments || len(steps) == 0 {
-		return []Part{r.comment(&posted.Comment, r.key(), r.text)}
+	if !asks || !r.Hook.Comments || len(steps) == 0 {
+		return append(r.answer(), r.comment(&posted.Comment, r.key(), r.text))
 	}
 	if asked := steps[len(steps)-1].N; asked != posted.Asked {
 		posted.Asked = asked
 		posted.Question = trigger.Post{}
 	}
-	brief := news{says: r.news.says}
-	return []Part{
-		r.comment(&posted.Comment, r.key(), brief.text(r.launch, r.Base)),
-		r.comment(&posted.Question, digestOf(r.launch.BaseKey(), strconv.Itoa(posted.Asked)), r.text),
+	brief := launchText(r.launch, wording.Post{Says: r.news.Says}, r.Base)
+	return []Part{r.comment(&posted.Comment, r.key(), brief), r.question(r.text)}
+}
+
+func (r *report) question(text string) Part {
+	return r.comment(&r.Row.Posted.Question, digestOf(r.launch.BaseKey(), strconv.Itoa(r.Row.Posted.Asked)), text)
+}
+
+// answer returns the comment of the latest question with its answer, if that was not given on the tracker.
+func (r *report) answer() []Part {
+	posted, steps, answers := &r.Row.Posted, r.launch.LatestRun().Steps, r.launch.Answers()
+	asked := slices.IndexFunc(steps, func(s trigger.RunStep) bool { return s.N == posted.Asked })
+	if idOf(&posted.Question) == "" || asked < 0 {
+		return nil
+	}
+	at := slices.IndexFunc(answers, func(a trigger.Reply) bool {
+		return a.Generation == steps[asked].Generation && !a.At.Before(steps[asked].At)
+	})
+	if at < 0 || answers[at].URL != "" {
+		return nil
+	}
+	answer := &answers[at]
+	return []Part{r.question(render(bold(nameOf(r.launch))+" "+wording.Asked+":\n\n"+answer.Question) + "\n\n" +
+		render(bold(wording.Person(answer.By))+" "+wording.AnsweredOnCard+":\n\n"+answer.Text))}
+}
+
+// comment returns the comment that is found by a key. provider.IsOwnComment recognizes its form. It is posted where
+// the person asked, and on the issue if the tracker rejects it there.
+func (r *report) comment(post *trigger.Post, key, text string) Part {
+	p := provider.Post{Key: key, Text: text + "\n\n" + provider.Marker(key)}
+	if post.Began.IsZero() && !r.Row.Posted.OnIssue {
+		post.Pull = r.askedOn()
+	}
+	place := func() *tracker.External {
+		if post.Pull == 0 {
+			return r.Issue
+		}
+		return &tracker.External{Provider: r.Issue.Provider, Repo: r.Issue.Repo, Number: post.Pull, PullRequest: true}
+	}
+	return Part{
+		Post: post, Digest: digestOf(p.Text),
+		Find: func(ctx context.Context) (string, error) { return r.Writer.FindComment(ctx, place(), p, post.Began) },
+		Edit: func(ctx context.Context) error { return r.Writer.EditComment(ctx, place(), idOf(post), p) },
+		Create: func(ctx context.Context) (string, error) {
+			id, err := r.Writer.CreateComment(ctx, place(), p)
+			if post.Pull == 0 || !IsPermanent(err) {
+				return id, err
+			}
+			post.Pull = 0
+			r.Row.Posted.OnIssue = true
+			if err := r.Save(ctx); err != nil {
+				return "", err
+			}
+			return r.Writer.CreateComment(ctx, place(), p)
+		},
 	}
 }
 
-// comment returns the comment that is found by a key. provider.IsOwnComment recognizes its form.
-func (r *report) comment(post *trigger.Post, key, text string) Part {
-	p := provider.Post{Key: key, Text: text + "\n\n" + provider.Marker(key)}
-	return Part{
-		Post: post, Digest: digestOf(p.Text),
-		Find:   func(ctx context.Context) (string, error) { return r.Writer.FindComment(ctx, r.Issue, p, post.Began) },
-		Create: func(ctx context.Context) (string, error) { return r.Writer.CreateComment(ctx, r.Issue, p) },
-		Edit:   func(ctx context.Context) error { return r.Writer.EditComment(ctx, r.Issue, idOf(post), p) },
+// askedOn returns the number of the pull request on which a person wrote the row's comment or review; 0 if there
+// is none in the issue's repository.
+func (a *Attempt) askedOn() int64 {
+	e, at := &a.Row.Event, ""
+	switch {
+	case e.Kind == tracker.KindCommented && e.Comment != nil:
+		at = e.Comment.URL
+	case e.Notice != nil && (e.Kind == tracker.KindCommand || e.Kind == tracker.KindChangesRequested || e.Kind == tracker.KindApproved):
+		at = cmp.Or(e.Notice.PullRequest, e.Notice.URL)
 	}
+	repo, pull := tracker.ParsePullURL(e.After.LinkedPull(at))
+	if !strings.EqualFold(repo, a.Issue.Repo) || !a.Hook.IsOn(pull) {
+		return 0
+	}
+	number, _ := strconv.ParseInt(path.Base(pull), 10, 64)
+	return number
 }
 
 // idOf returns the id of a post; "" if it has none yet.
@@ -190,8 +270,10 @@ func setID(p *trigger.Post, id string) {
 
 // Times after which a row looks at its launch again. Changes of the launch's state wake it.
 const (
-	lookMin = 30 * time.Second
-	lookMax = 5 * time.Minute
+	// quietWait is how long a launch waits before the tracker says why.
+	quietWait = 30 * time.Second
+	lookMin   = 30 * time.Second
+	lookMax   = 5 * time.Minute
 	// waitMax is for launches that have not begun. There can be very many.
 	waitMax = 6 * time.Hour
 	// editEvery is how often the comment about a launch that goes on is edited, at most.

@@ -110,9 +110,11 @@ func (w *world) connect(spec trigger.HookSpec) string {
 	return w.URL + "/v1/tenants/acme/hooks/tracker"
 }
 
-// tick lets ten seconds pass on the tracker.
+const tickTime = 10 * time.Second
+
+// tick lets tickTime pass on the tracker.
 func (w *world) tick() time.Time {
-	w.clock = w.clock.Add(10 * time.Second)
+	w.clock = w.clock.Add(tickTime)
 	return w.clock
 }
 

@@ -267,7 +267,9 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 			}
 			w.Comment = &comment
 			event.CommentID = comment.ID
-			event.Comment = cmp.Or(event.Comment, comment.Text())
+			if !comment.Command {
+				event.Comment = cmp.Or(event.Comment, comment.Text())
+			}
 			event.NewComment = nil
 			if event.Kind == "" {
 				w.Event = nil

@@ -27,6 +27,11 @@ type TrackerComment struct {
 	Cause tracker.Cause
 	// Trust, if set, is asked about the author. If that fails, nothing is added.
 	Trust trigger.TrustChecker
+	// Commands is set if the comment's connection takes commands to triggerd.
+	Commands bool
+	// BeforeEdit is set if the card has a text that the author may not have seen. An edit with the same time
+	// then counts as later than a command.
+	BeforeEdit bool
 }
 
 // AddTrackerComment adds a comment from an external tracker to the card, unless the card has it or
@@ -34,6 +39,8 @@ type TrackerComment struct {
 func (b *Board) AddTrackerComment(ctx context.Context, tenantID, cardID string, c TrackerComment) (tracker.Changed, error) {
 	c.Body = strings.ToValidUTF8(c.Body, "\ufffd")
 	c.At = c.At.Truncate(time.Millisecond)
+	word, addressed := tracker.OwnCommand(c.Body)
+	c.Command = c.Commands && addressed
 	return b.Edit(ctx, tenantID, cardID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		if card == nil {
 			return nil, nil, tracker.ErrNotFound
@@ -57,8 +64,16 @@ func (b *Board) AddTrackerComment(ctx context.Context, tenantID, cardID string, 
 		event := card.TakeComment(c.Comment)
 		event.TrackerAt = c.At
 		event.Cause = c.Cause
-		if c.Quiet {
+		switch {
+		case c.Quiet, c.Command && (c.ByOutsider() || c.Actor.Kind != tracker.ActorHuman):
 			event = &tracker.BoardEvent{NewComment: event.NewComment}
+		case c.Command:
+			event.Kind = tracker.KindCommand
+			event.Comment = nil
+			event.Notice = &tracker.Notice{Name: word, URL: c.URL}
+			if c.BeforeEdit {
+				event.TrackerAt = c.At.Add(-time.Millisecond)
+			}
 		}
 		return card, event, nil
 	})

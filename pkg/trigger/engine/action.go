@@ -102,7 +102,7 @@ func (v *Evaluator) planEdit(ctx context.Context, row *trigger.Effect, sub *trig
 		commented := card.TakeComment(tracker.Comment{ID: derivedID(row), Actor: actionActor(row), At: v.Board.Clock.Now(), Body: action.Comment})
 		w.event = cmp.Or(w.event, commented)
 		w.event.CommentID = commented.CommentID
-		w.event.Comment = commented.Comment
+		w.event.Comment = &tracker.CommentText{Text: action.Comment, Markdown: v.matcher(sub).TrackerComment(sub.ActionOf(row), row, card)}
 		w.event.NewComment = commented.NewComment
 	}
 	if w.event != nil {

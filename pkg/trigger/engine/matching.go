@@ -204,7 +204,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		}
 		if hook != nil && hook.Writes.Tells() && row.Job().ForBot() {
 			row.HookID = hook.ID
-			if !row.State.Over() && row.State != trigger.StateWaiting {
+			if !row.State.Over() && row.Reason != trigger.ReasonNotDue {
 				out.rows = append(out.rows, rows.NewProgress(&row, t.Clock))
 			}
 		}

@@ -27,7 +27,7 @@ func hookFor(hooks []trigger.Hook, e *trigger.Event) (found *trigger.Hook) {
 	for i := range hooks {
 		h := &hooks[i]
 		switch {
-		case h.BoardID != e.After.BoardID || !h.HasToken() || !h.Hosts(e.After.External):
+		case h.BoardID != e.After.BoardID || !h.Serving(e) || !h.Hosts(e.After.External):
 		case h.Follows(e.After.External.Repo):
 			return h
 		case found == nil: // the issue may be on its project, or the repository has another name now
@@ -44,11 +44,11 @@ func WritesBack(hooks []trigger.Hook, hook *trigger.Hook, e *trigger.Event) bool
 	return by != nil && by.ID == hook.ID && writesChange(hook, e)
 }
 
-// writesChange reports whether the event changed something here that the hook writes.
+// writesChange reports whether the event changed something here that the hook writes, or is a command.
 func writesChange(hook *trigger.Hook, e *trigger.Event) bool {
 	b, a := e.Before, e.After
 	if e.Source != trigger.SourceBoard || e.Actor.Via != "" || b == nil || e.Kind == tracker.KindDeleted {
-		return false
+		return e.Kind == tracker.KindCommand
 	}
 	return e.Moved() && hook.Writes.Moves != trigger.Off || !sameLabels(b, a) && hook.Writes.Labels != trigger.Off ||
 		hook.Writes.PostsComment(e) || hook.Writes.PostsAssignees(e)

@@ -112,18 +112,7 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 	if err != nil {
 		return nil, err
 	}
-	f := NewFacts(e)
-	f.after.now = &tracker.Card{}
-	if card != nil {
-		f.after = cardFacts{s: card.Snapshot(), now: card}
-	}
-	if f.run = run; run == nil { // the event may report a run
-		r := f.report()
-		f.run = &trigger.RunFacts{ID: r.RunID, Text: r.Text + r.Error, URL: r.URL}
-		if state, ok := strings.CutPrefix(string(e.Kind), "run."); ok {
-			f.run.State = trigger.RunState(state)
-		}
-	}
+	f := actionFacts(e, card, run)
 	a = a.Clone()
 	for field, text := range a.Texts() {
 		t := templates[*text]
@@ -163,6 +152,23 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 		*list = slices.DeleteFunc(*list, func(s string) bool { return s == "" })
 	}
 	return a, nil
+}
+
+// actionFacts returns what the expressions of an action can read.
+func actionFacts(e *trigger.Event, card *tracker.Card, run *trigger.RunFacts) *Facts {
+	f := NewFacts(e)
+	f.after.now = &tracker.Card{}
+	if card != nil {
+		f.after = cardFacts{s: card.Snapshot(), now: card}
+	}
+	if f.run = run; run == nil { // the event may report a run
+		r := f.report()
+		f.run = &trigger.RunFacts{ID: r.RunID, Text: r.Text + r.Error, URL: r.URL}
+		if state, ok := strings.CutPrefix(string(e.Kind), "run."); ok {
+			f.run.State = trigger.RunState(state)
+		}
+	}
+	return f
 }
 
 // Seen returns the event as the subscription sees it. The event of an action may contain several

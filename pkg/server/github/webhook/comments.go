@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -29,7 +30,8 @@ func (h *Handler) comment(ctx context.Context, d *delivery) (*inbound.Answer, er
 			answer, err = h.Defer(ctx, d.Request, card.ID)
 			return answer, err
 		}
-		changed, err := h.AddComment(ctx, card, board.TrackerComment{Comment: *comment, Trust: h.Trust})
+		otherText := card.Title != mirror.Clean(issue.Issue.Title) || card.Body != issue.Issue.Body
+		changed, err := h.AddComment(ctx, card, board.TrackerComment{Comment: *comment, Trust: h.Trust, BeforeEdit: otherText})
 		answer = accepted(card, changed.Event)
 		if !changed.Written {
 			answer.Status = "duplicate"

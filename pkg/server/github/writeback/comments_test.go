@@ -41,7 +41,7 @@ func comment(text string) tracker.Edit {
 	return tracker.Edit{Comment: &tracker.Comment{ID: uuid.NewString(), Body: text}}
 }
 
-func TestCommentsOfActionsAndRunsAreWrittenAsText(t *testing.T) {
+func TestCommentsOfActionsAndRunsAreDisarmed(t *testing.T) {
 	w := newWorld(t)
 	issue := w.repo.Open("mona", githubtest.IssueSpec{})
 	w.edit(t, issue, byPerson, comment("stays here"))
@@ -59,9 +59,9 @@ func TestCommentsOfActionsAndRunsAreWrittenAsText(t *testing.T) {
 	w.edit(t, issue, byRun, comment("done"))
 	require.Equal(t, []trigger.Outcome{trigger.OutcomeWritten}, w.writeAll(t))
 	text, _, _ := strings.Cut(issue.Comments()[0].Text, "\n\n<!-- triggerd ")
-	require.Equal(t, "**nudge** commented:\n\n`/fix @mona closes #2`\n\n```` ``` <b> ````\n`Ready:` <"+pull+"> `https://example.com/pull/7`", text)
+	require.Equal(t, "**nudge** commented:\n\n/\u2060fix @\u2060mona c\u2060loses #2\r\n\n``` &lt;b>\nReady: "+pull+" https://example.com/pull/7\n```", text, "an event without Markdown, as earlier releases wrote it")
 	own := issue.Comments()[1].Text
-	require.Contains(t, own, "**coder** commented:\n\n`done`")
+	require.Contains(t, own, "**coder** commented:\n\ndone")
 
 	quoted := "> " + strings.ReplaceAll(own, "\n", "\n> ")
 	for _, reply := range []string{quoted + "\n\nyes", "**yes** indeed\n\n" + quoted, own + "\nyes", "yes\n\n" + own} {

@@ -74,7 +74,7 @@ func TestOneCommentForALaunch(t *testing.T) {
 	require.Equal(t, 30*time.Second, again)
 	require.Len(t, issue.Comments(), 1)
 	text, marker, _ := strings.Cut(issue.Comments()[0].Text, "\n\n<!-- triggerd ")
-	require.Equal(t, "**hubot** is working on this: `3 of 5 tests pass`\n\nTrigger: `ship` · [details](<https://bots.example.com/runs/1>) · [card](<https://triggerd.example.com/w/acme/cards/"+l.CardID+">)", text)
+	require.Equal(t, "**hubot** is working on this: 3 of 5 tests pass\n\nTrigger: `ship` · [details](<https://bots.example.com/runs/1>) · [card](<https://triggerd.example.com/w/acme/cards/"+l.CardID+">)", text)
 	require.NotContains(t, marker, "acme")
 
 	edits := w.gh.Count("issues/update-comment")
@@ -88,7 +88,7 @@ func TestOneCommentForALaunch(t *testing.T) {
 		e.Run.Text = "no disk space"
 	})
 	require.Equal(t, trigger.OutcomeWritten, outcome)
-	require.Contains(t, issue.Comments()[0].Text, "**hubot** failed: `no disk space`")
+	require.Contains(t, issue.Comments()[0].Text, "**hubot** failed: no disk space")
 	// A person launches it again.
 	_, again = l.is(t, trigger.StatePending, func(e *trigger.Effect) { e.Generation, e.Reason, e.Run = 1, "", nil })
 	require.LessOrEqual(t, again, 10*time.Second, "then it says so")
@@ -97,7 +97,7 @@ func TestOneCommentForALaunch(t *testing.T) {
 		e.Outcome = trigger.OutcomeSucceeded
 	})
 	require.Len(t, issue.Comments(), 1)
-	require.Contains(t, issue.Comments()[0].Text, "**hubot** has finished: `see octo/hello#8`")
+	require.Contains(t, issue.Comments()[0].Text, "**hubot** has finished: see octo/hello#8")
 }
 
 // The answer to the first comment, or the process, is lost. There is no second comment.
@@ -166,7 +166,7 @@ func TestOneCheckRunForALaunch(t *testing.T) {
 	require.Len(t, pull.Checks(), 1)
 	check := pull.Checks()[0]
 	require.Equal(t, []string{"triggerd: hubot", "completed", "success", "hubot has finished"}, []string{check.Name, check.Status, check.Conclusion, check.Title})
-	require.Contains(t, check.Summary, "`@mona, look`")
+	require.Contains(t, check.Summary, "@\u2060mona, look")
 }
 
 // No more comments may be written for now. Rows that wait for that ask GitHub nothing.

@@ -58,10 +58,11 @@ func (w *Waits) Decide(ctx context.Context, due []trigger.Effect) error {
 		if v.State != trigger.StatePending && v.Reason != trigger.ReasonOrder {
 			changed = append(changed, alike...)
 		}
-		if v.State == trigger.StateWaiting || v.State.Over() {
-			continue
-		}
 		for i := range alike {
+			blocked := v.Reason == trigger.ReasonBlocked || alike[i].Reason == trigger.ReasonBlocked // the tracker names its blockers
+			if !blocked && (v.State == trigger.StateWaiting || v.State.Over()) {
+				continue
+			}
 			row := step.Apply(alike[i])
 			if v.State == trigger.StatePending {
 				marks.Due(row.TenantID, row.Lane, view.now)

@@ -1,0 +1,100 @@
+package outbound
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// explainTime limits the evaluation of triggers for one reply.
+const explainTime = 5 * time.Second
+
+// why explains the card's unfinished launches. Unless one of them is on its way, it also explains each other trigger
+// of the card's board. It only reads.
+func (c *command) why(ctx context.Context) error {
+	var explained []string
+	onItsWay := false
+	for i := range c.launches {
+		row := &c.launches[i]
+		if row.State.Over() || row.MadeGoodBy != "" {
+			continue
+		}
+		if err := c.describe(ctx, row); err != nil {
+			return err
+		}
+		explained = append(explained, row.SubscriptionID)
+		onItsWay = onItsWay || !row.State.Parked() && row.Reason != trigger.ReasonNotDue
+	}
+	if onItsWay {
+		return nil
+	}
+	subs, err := c.Store.Subscriptions().List(ctx, c.card.TenantID)
+	if err != nil {
+		return err
+	}
+	subs = slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return slices.Contains(explained, s.ID) || !c.concerns(&s) })
+	slices.SortStableFunc(subs, func(a, b trigger.Subscription) int { return cmp.Compare(b.BotID, a.BotID) }) // actions last
+	explainer := ops.NewExplainer(c.Store)
+	explainer.Time = explainTime / paragraphsMax
+	for i := range subs[:min(len(subs), paragraphsMax+1)] {
+		x, err := explainer.Explain(ctx, c.card.TenantID, c.card.ID, subs[i].ID)
+		if err != nil {
+			return err
+		}
+		if at := slices.IndexFunc(c.launches, func(row trigger.Effect) bool { return x.Row != nil && row.ID == x.Row.ID }); at >= 0 {
+			if err := c.describe(ctx, &c.launches[at]); err != nil {
+				return err
+			}
+		} else if x.Row == nil {
+			c.say(subs[i].Name(), notFired(x))
+		}
+	}
+	c.sayIfSilent(wording.NoTriggers)
+	return nil
+}
+
+// concerns reports whether a change of the card can fire a trigger that does more than notify.
+func (c *command) concerns(s *trigger.Subscription) bool {
+	kinds := match.KindsOf(s)
+	return s.On.Schedule == "" && cmp.Or(s.On.BoardID, c.card.BoardID) == c.card.BoardID && !c.notifiers[s.BotID] &&
+		(len(kinds) == 0 || slices.ContainsFunc(kinds, func(k tracker.Kind) bool { return trigger.HasCard(k) || trigger.IsCustomKind(k) }))
+}
+
+// notFired says what a trigger lacks. The text of `when` stays private.
+func notFired(x *ops.Explanation) string {
+	verdict := cmp.Or(x.Latest, x.Verdict)
+	if x.Answer != ops.AnswerCondition || verdict == nil {
+		return wording.NotFired(string(x.Answer))
+	}
+	var missing []string
+	event := ""
+	for _, c := range verdict.Unmet() {
+		switch {
+		case c.Name == "when":
+			missing = append(missing, "its condition `when` to be true")
+		case c.Name == "on.kinds":
+			event = "the event " + c.Wanted
+		case c.Name == "on.command", c.Name == "on.from", c.Name == "on.to":
+			event = "" // it says the same
+			missing = append(missing, c.Wanted)
+		case c.Name == "if.columns", c.Name == "if.assignees":
+			missing = append(missing, "the issue "+c.Wanted)
+		case c.OfCard():
+			missing = append(missing, c.Wanted)
+		}
+	}
+	if event != "" {
+		missing = slices.Insert(missing, 0, event)
+	}
+	if len(missing) == 0 {
+		return wording.NotFired(string(x.Answer))
+	}
+	return wording.Needs(missing)
+}
