@@ -132,7 +132,7 @@ func (t *Worktrees) workPlain(ctx context.Context, j *job.Job, tree *worktree.Wo
 	base = t.Set.Repo.Resolve(ctx, "HEAD")
 	j.Run.SetWork(trigger.RunWork{Dir: tree.Dir, Branch: tree.Branch, Notes: notes})
 	err = do(ctx, j)
-	reportWork(ctx, j.Run, tree, notes, base, "refs/remotes/origin/HEAD") // a script may have pulled
+	reportWork(ctx, j.Run, tree, notes, "", base, "refs/remotes/origin/HEAD") // a script may have pulled
 	return base, err
 }
 
@@ -146,14 +146,15 @@ func (t *Worktrees) workAndDeliver(ctx context.Context, j *job.Job, tree *worktr
 		j.Run.SetWork(trigger.RunWork{Dir: tree.Dir, Branch: tree.Branch, Notes: j.Notes})
 		err = round.Run(ctx, do)
 	}
-	reportWork(ctx, j.Run, tree, j.Notes, cmp.Or(round.BaseCommit, tree.State.Start, "HEAD"))
+	reportWork(ctx, j.Run, tree, j.Notes, round.Replaced, cmp.Or(round.BaseCommit, tree.State.Start, "HEAD"))
 	return round.BaseCommit, err
 }
 
 // reportWork records the state of the worktree with the run, also if that was stopped.
-func reportWork(ctx context.Context, run *botkit.Run, tree *worktree.Worktree, notes []string, bases ...string) {
+func reportWork(ctx context.Context, run *botkit.Run, tree *worktree.Worktree, notes []string, replaced string, bases ...string) {
 	work, err := tree.Work(context.WithoutCancel(ctx), bases...)
 	work.Notes = notes
+	work.Replaced = replaced
 	if err != nil {
 		work.Notes = append(work.Notes, fmt.Sprintf("The worktree could not be inspected: %s.", err))
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -30,7 +31,7 @@ type LaunchReview struct {
 	Verdict tracker.Verdict `json:"verdict"`
 	// Commit is the one that was reviewed, to which the lines of Comments refer.
 	Commit string `json:"commit,omitempty"`
-	// New is set unless an earlier launch of the bot has had the review.
+	// New is set unless another run of the bot has had the review, and has neither failed nor been stopped.
 	New      bool            `json:"new,omitempty"`
 	Comments []InlineComment `json:"comments,omitempty"`
 }
@@ -48,32 +49,34 @@ const storyFeedback StoryKind = "feedback"
 
 // FeedbackIDs identifies the reviews, failed checks and conflicts that a transcript has, as they are now.
 func (e *LaunchEvent) FeedbackIDs() (ids []string) {
-	for _, entry := range e.feedbackEntries() {
+	for _, entry := range e.feedbackEntries(nil) {
 		ids = append(ids, entry.ID)
 	}
 	return ids
 }
 
-func (e *LaunchEvent) feedbackEntries() (entries []StoryEntry) {
-	add := func(at time.Time, text string) {
-		digest := sha256.Sum256([]byte(text))
-		entries = append(entries, StoryEntry{Kind: storyFeedback, ID: fmt.Sprintf("%x", digest[:8]), At: at, Text: text})
+// feedbackEntries leaves out the ids in seen, unless the launch is about them, as in a retry.
+func (e *LaunchEvent) feedbackEntries(seen []string) (entries []StoryEntry) {
+	add := func(at time.Time, text string, subject bool) {
+		if id := fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))); subject || !slices.Contains(seen, id) {
+			entries = append(entries, StoryEntry{Kind: storyFeedback, ID: id, At: at, Text: text})
+		}
 	}
 	for _, f := range e.Feedback {
 		pull := promptWord(f.PullRequest)
 		for i := range f.Reviews {
-			add(f.Reviews[i].At, f.Reviews[i].text(pull))
+			add(f.Reviews[i].At, f.Reviews[i].text(pull), f.Reviews[i].New)
 		}
 		head := "commit " + promptWord(f.Head) + " of " + pull
 		for i := range f.FailedChecks {
-			add(cmp.Or(f.FailedChecks[i].FinishedAt, e.At), checkText(&f.FailedChecks[i], head))
+			add(cmp.Or(f.FailedChecks[i].FinishedAt, e.At), checkText(&f.FailedChecks[i], head), e.Kind == tracker.KindChecksFailed)
 		}
 		if f.Conflicts {
 			var at time.Time // unknown, unless it is the event
 			if e.Kind == tracker.KindConflicted {
 				at = e.At
 			}
-			add(at, "The "+head+" conflicts with its base branch "+promptWord(f.Base)+".")
+			add(at, "The "+head+" conflicts with its base branch "+promptWord(f.Base)+".", !at.IsZero())
 		}
 	}
 	return entries

@@ -19,7 +19,7 @@ func (c *Conversation) Transcript() string {
 // pull requests' feedback, which may arrive long after it was written, it leaves out the FeedbackIDs in seen.
 func (e *LaunchEvent) TranscriptSince(since time.Time, seen ...string) string {
 	story := e.story()
-	if feedback := e.feedbackEntries(); len(feedback) > 0 {
+	if feedback := e.feedbackEntries(seen); len(feedback) > 0 {
 		story.Entries = inOrder(story.Entries, nil, feedback)
 	}
 	var parts []string
@@ -31,9 +31,7 @@ func (e *LaunchEvent) TranscriptSince(since time.Time, seen ...string) string {
 		started := entry.ID != "" && entry.ID == story.StartedBy
 		switch {
 		case entry.Kind == storyFeedback:
-			if !slices.Contains(seen, entry.ID) {
-				parts = append(parts, entry.Text)
-			}
+			parts = append(parts, entry.Text)
 		case !since.IsZero() && !started && !cmp.Or(entry.ReceivedAt, entry.At).After(since):
 		case i == command:
 			parts = append(parts, e.commandText(&entry))

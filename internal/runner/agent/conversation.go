@@ -63,8 +63,8 @@ func (c *conversation) converse(ctx context.Context) error {
 		return err
 	}
 	text := paragraphs(c.instructions(), c.job.Prompt())
-	if told := c.session().Told; !told.IsZero() {
-		text = paragraphs(laterRound, c.job.PromptSince(told))
+	if s := c.session(); !s.Told.IsZero() {
+		text = paragraphs(laterRound, c.job.PromptSince(s.Told, s.Feedback...))
 	}
 	result := "The agent ended its turn without a message."
 	for {
@@ -84,7 +84,10 @@ func (c *conversation) converse(ctx context.Context) error {
 		if t.stop != acp.StopReasonEndTurn {
 			return errors.New("the agent gave up, because its requests were denied: see --allow and --permissions")
 		}
-		c.save(func(s *state) { s.Session.Told = told })
+		c.save(func(s *state) {
+			s.Session.Told = told
+			s.Session.Feedback = c.job.Run.Event.FeedbackIDs()
+		})
 		c.job.Run.SetResult(result)
 		return nil
 	}

@@ -42,6 +42,8 @@ type session struct {
 	ID      acp.SessionId `json:"id"`
 	// Told is the time up to which it knows the card's story; zero until it has completed a run.
 	Told time.Time `json:"told,omitzero"`
+	// Feedback has the FeedbackIDs that it knew then.
+	Feedback []string `json:"feedback,omitempty"`
 	// Cost is the total that the agent has last reported for it.
 	Cost float64 `json:"cost,omitempty"`
 }

@@ -33,19 +33,22 @@ type result struct {
 	Launch string    `json:"launch"`
 	At     time.Time `json:"at"`
 	Text   string    `json:"text"`
+	// Feedback has the FeedbackIDs of the run's launch.
+	Feedback []string `json:"feedback,omitempty"`
 }
 
 func (r *Round) launch() string { return r.job.Run.EffectID + " " + r.job.Run.Event.EID }
 
 // loadResult returns the saved result of an earlier run of this launch; nil if there is none, or if a person
-// has written something since.
+// has written something since, or the pull request has new feedback.
 func (r *Round) loadResult() *result {
 	var saved result
 	if !r.tree.Load(resultFile, &saved) || saved.Launch != r.launch() {
 		return nil
 	}
 	event := &r.job.Run.Event
-	if slices.ContainsFunc(event.Answers, func(a trigger.Reply) bool { return a.At.After(saved.At) }) ||
+	if slices.ContainsFunc(event.FeedbackIDs(), func(id string) bool { return !slices.Contains(saved.Feedback, id) }) ||
+		slices.ContainsFunc(event.Answers, func(a trigger.Reply) bool { return a.At.After(saved.At) }) ||
 		slices.ContainsFunc(event.Comments, func(c trigger.LaunchComment) bool { return c.At.After(saved.At) }) {
 		return nil
 	}
@@ -61,10 +64,12 @@ func (r *Round) Run(ctx context.Context, task job.Task) error {
 	run := r.job.Run
 	saved := r.loadResult()
 	if saved == nil {
-		if err := task(ctx, r.job); err != nil {
+		if r.onlyMerges {
+			run.SetResult(fmt.Sprintf("Merged %s, without conflicts.", r.base.branch))
+		} else if err := task(ctx, r.job); err != nil {
 			return err
 		}
-		saved = &result{Launch: r.launch(), At: time.Now(), Text: r.mask(run.Result())}
+		saved = &result{Launch: r.launch(), At: time.Now(), Text: r.mask(run.Result()), Feedback: run.Event.FeedbackIDs()}
 		if err := r.tree.Save(resultFile, saved); err != nil {
 			return fmt.Errorf("save the result: %w", err)
 		}
@@ -103,7 +108,7 @@ func (r *Round) publish(ctx context.Context, text string) error {
 			return r.ended(ctx)
 		}
 	}
-	if err := r.tree.Commit(ctx, r.title()+"\n\n"+disarm.Plain(text)); err != nil {
+	if err := r.tree.Conclude(ctx, r.title()+"\n\n"+disarm.Plain(text)); err != nil {
 		Forget(r.tree.StateDir) // the agent may be able to fix that
 		return fmt.Errorf("commit the work: %w", err)
 	}
@@ -164,7 +169,8 @@ func (r *Round) push(ctx context.Context, text string) error {
 		return err
 	}
 	tracking := trackingRef(r.d.origin, r.target)
-	if r.tree.Resolve(ctx, tracking) != "" {
+	tip := r.tree.Resolve(ctx, tracking)
+	if tip != "" {
 		if err := r.tree.TakeIn(ctx, tracking); err != nil {
 			return err
 		}
@@ -184,12 +190,21 @@ func (r *Round) push(ctx context.Context, text string) error {
 	if commit == "" { // an empty source would delete the branch
 		return cmp.Or(context.Cause(ctx), fmt.Errorf("%s has no commit", r.tree.Dir))
 	}
+	if tip != commit { // otherwise an earlier run may have pushed it, and crashed
+		r.tree.State.Replaced = tip
+		if err := r.tree.SaveState(); err != nil {
+			return err
+		}
+	}
 	out, err := r.d.remotely(ctx, r.d.origin, "push", "--porcelain", "--no-follow-tags", "--no-recurse-submodules", "origin", commit+":refs/heads/"+r.target)
 	if why := rejection.FindStringSubmatch(out); why != nil && err != nil {
 		return fmt.Errorf("origin rejected the push: %s: %w", why[1], err)
 	}
 	if err != nil {
 		return fmt.Errorf("push to origin: %w", err)
+	}
+	if r.tree.State.Replaced != commit {
+		r.Replaced = r.tree.State.Replaced
 	}
 	r.tree.State.Shared = commit
 	return r.tree.SaveState()

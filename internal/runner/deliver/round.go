@@ -18,6 +18,8 @@ import (
 type Round struct {
 	// BaseCommit is set once the base is fetched.
 	BaseCommit string
+	// Replaced is set once the work is pushed: see trigger.RunWork.
+	Replaced string
 
 	d    *Deliverer
 	job  *job.Job
@@ -30,6 +32,8 @@ type Round struct {
 	// target is the card's branch on origin, and pull its pull request, if it has one.
 	target string
 	pull   *forge.Pull
+	// onlyMerges is set if a clean merge of the base is all that the launch needs.
+	onlyMerges bool
 }
 
 // Round returns the round of a job in a locked worktree, which need not exist yet.
@@ -73,6 +77,9 @@ func (r *Round) Prepare(ctx context.Context) (err error) {
 		return err
 	}
 	r.tree.Unlock()
+	if err := r.tree.RecoverMerge(ctx, plan.branch != r.tree.Branch); err != nil {
+		return err
+	}
 	if r.tree.IsNew() || plan.branch != r.tree.Branch {
 		saved = false
 	}
@@ -87,10 +94,15 @@ func (r *Round) Prepare(ctx context.Context) (err error) {
 		r.job.PullRequest = r.pull.URL
 		r.job.Run.Link(r.pull.URL)
 	}
-	if plan.takesIn == "" || saved || r.tree.Unfinished() { // push takes it in, once the work is committed
+	if saved {
 		return nil
 	}
-	return r.tree.TakeIn(ctx, plan.takesIn)
+	if plan.takesIn != "" && !r.tree.Unfinished() { // otherwise push takes it in, once the work is committed
+		if err := r.tree.TakeIn(ctx, plan.takesIn); err != nil {
+			return err
+		}
+	}
+	return r.mergeBase(ctx)
 }
 
 // fetch gets the base and the card's branches, in one command if they are on one remote.

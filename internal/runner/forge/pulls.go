@@ -24,6 +24,7 @@ type Pull struct {
 			Name string `json:"full_name"`
 		}
 	} `json:"head"`
+	Base struct{ Ref string } `json:"base"`
 }
 
 // Ended reports whether the pull request was merged or closed. It may be nil.

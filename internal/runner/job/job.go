@@ -58,6 +58,8 @@ type Job struct {
 	Branch, PullRequest string
 	// Notes are sentences about the worktree, for the prompt and the card.
 	Notes []string
+	// Request is the runner's own last paragraph of the prompt, if it has one.
+	Request string
 
 	// private has the prompt, and a link to this program for the PATH.
 	private  string

@@ -15,8 +15,9 @@ import (
 // Prompt returns the story of the job's card as text for an agent. The most recent request comes last.
 func (j *Job) Prompt() string { return j.PromptSince(time.Time{}) }
 
-// PromptSince returns what is new since a time, for a conversation that has seen the rest.
-func (j *Job) PromptSince(since time.Time) string {
+// PromptSince returns what is new since a time, for a conversation that has seen the rest, and the feedback
+// with some ids.
+func (j *Job) PromptSince(since time.Time, seen ...string) string {
 	launch := &j.Run.LaunchBody
 	visible := func(text string) string { return text }
 	if mayHideText(launch) {
@@ -34,7 +35,7 @@ func (j *Job) PromptSince(since time.Time) string {
 	} else if !since.IsZero() && launch.Event.Comment == nil {
 		parts = append(parts, joinLines(fmt.Sprintln("Event:", launch.Event.Kind)))
 	}
-	parts = append(parts, j.work(), launch.Event.TranscriptSince(since))
+	parts = append(parts, j.work(), launch.Event.TranscriptSince(since, seen...), j.Request)
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "\n\n") + "\n"
 }
 

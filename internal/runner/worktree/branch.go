@@ -118,16 +118,24 @@ func (w *Worktree) TakeIn(ctx context.Context, ref string) error {
 // merge merges a ref into a worktree without changes, or leaves it as it was.
 func (w *Worktree) merge(ctx context.Context, ref string, options ...string) error {
 	name := strings.TrimPrefix(strings.TrimPrefix(ref, "refs/heads/"), "refs/remotes/")
-	_, err := w.withoutSubmodules(ctx).Run(ctx, append([]string{"merge", "--quiet", "--ff", "--no-edit", "--no-log", "--no-stat", "--no-autostash", "-m", "Merge " + name, ref}, options...)...)
+	conflicts, err := w.startMerge(ctx, name, ref, options...)
 	if err == nil {
 		return nil
 	}
-	conflicts, _ := w.Run(ctx, "diff-index", "--cached", "--name-only", "-z", "--diff-filter=U", "HEAD", "--")
 	_, _ = w.Run(ctx, "merge", "--abort") // fails if the merge has not begun
 	if conflicts == "" {
 		return err
 	}
 	return fmt.Errorf("the work conflicts with %s in %s. Nothing is lost: run `git merge %s` in %s, resolve that, and retry", name, list(conflicts), name, w.Dir)
+}
+
+// startMerge merges a ref that people know by a name. After an error, it also returns the files with conflicts.
+func (w *Worktree) startMerge(ctx context.Context, name, ref string, options ...string) (conflicts string, err error) {
+	_, err = w.withoutSubmodules(ctx).Run(ctx, append([]string{"merge", "--quiet", "--ff", "--no-edit", "--no-log", "--no-stat", "--no-autostash", "-m", "Merge " + name, ref}, options...)...)
+	if err != nil {
+		conflicts, _ = w.Run(ctx, "diff-index", "--cached", "--name-only", "-z", "--diff-filter=U", "HEAD", "--")
+	}
+	return conflicts, err
 }
 
 // withoutSubmodules returns the tree with settings that override those of .gitmodules. With "ignore = none" there,

@@ -118,19 +118,40 @@ func (w *Worktree) commitChanges(ctx context.Context, message string) error {
 	return err
 }
 
+// The lines that mark a conflict. The inner one is also common in other texts, such as below a heading.
+const (
+	outerMarker = "^(<{7,}|>{7,}|[|]{7,}) "
+	innerMarker = "^={7}[[:space:]]*$"
+)
+
 // checkMarkers returns an error if a staged file gains a conflict marker.
 func (w *Worktree) checkMarkers(ctx context.Context) error {
-	const marker = "^<<<<<<< "
-	suspects, err := w.Run(ctx, "diff-index", "--cached", "--name-only", "-z", "-G"+marker, "HEAD", "--") // it may also lose one
-	if suspects == "" {
+	found, err := w.gaining(ctx, outerMarker)
+	if m := w.State.Merge; m != nil && found == "" && err == nil {
+		found, err = w.gaining(ctx, innerMarker, m.Conflicts...)
+	}
+	if found == "" {
 		return err
 	}
-	// grep fails if it finds nothing.
-	found, _ := w.Run(ctx, append([]string{"--literal-pathspecs", "grep", "--cached", "--no-color", "-lz", "-e", marker, "--"}, git.Paths(suspects)...)...)
-	if found == "" {
-		return nil
-	}
 	return fmt.Errorf("conflict markers are left in %s. The work stays in %s", list(found), w.Dir)
+}
+
+// gaining returns the staged files, of all or some, that have a matching line which no parent of the commit has.
+func (w *Worktree) gaining(ctx context.Context, pattern string, paths ...string) (string, error) {
+	parents := []string{"HEAD"}
+	if w.merging() {
+		parents = append(parents, "MERGE_HEAD")
+	}
+	for _, parent := range parents {
+		changed, err := w.Run(ctx, append([]string{"--literal-pathspecs", "diff-index", "--cached", "--text", "--name-only", "-z", "-G" + pattern, parent, "--"}, paths...)...)
+		if changed == "" {
+			return "", err
+		}
+		paths = git.Paths(changed) // they may also lose one
+	}
+	// grep fails if it finds nothing.
+	found, _ := w.Run(ctx, append([]string{"--literal-pathspecs", "grep", "--cached", "--no-color", "-Elz", "-e", pattern, "--"}, paths...)...)
+	return found, nil
 }
 
 // list names the first files in the output of a command with -z.

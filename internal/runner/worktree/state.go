@@ -23,6 +23,10 @@ type State struct {
 	Follows string `json:"follows,omitempty"`
 	// Shared is the latest commit that was taken in or pushed.
 	Shared string `json:"shared,omitempty"`
+	// Replaced is the commit that the remote's branch had before the latest push.
+	Replaced string `json:"replaced,omitempty"`
+	// Merge is set from the start of a merge of the base until a run has concluded it.
+	Merge *BaseMerge `json:"merge,omitempty"`
 }
 
 // SaveState stores State.

@@ -80,6 +80,9 @@ func (s *simulation) judgeLaunches(events []trigger.Event) error {
 	if err := s.judgeActions(rows); err != nil {
 		return err
 	}
+	if err := s.judgeRounds(rows, events); err != nil {
+		return err
+	}
 	for _, id := range simSubIDs {
 		sub, err := s.store.Store.Subscriptions().Get(s.store.ctx, Tenant, id)
 		if err != nil || s.disabled[id] {
@@ -124,6 +127,8 @@ func (s *simulation) unjustified(row *trigger.Effect, takers []*trigger.Effect) 
 		switch row.Outcome {
 		case trigger.OutcomeApplied, trigger.OutcomeMoveSkipped:
 			ok = true // judgeActions has more to say
+		case trigger.OutcomeReceived, trigger.OutcomeOutdated:
+			ok = row.SubscriptionID == "revise" // judgeRounds has more to say
 		case trigger.OutcomeSuperseded:
 			ok = row.Cue.Rejected // its row may be inserted after that of the run's start
 		case trigger.OutcomeLaunched, trigger.OutcomeSucceeded:

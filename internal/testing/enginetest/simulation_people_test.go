@@ -22,6 +22,7 @@ var simSubs = map[string]trigger.SubscriptionSpec{
 	"unsafe": {On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindCreated, tracker.KindMoved, tracker.KindDeleted}}},
 	"flow":   simFlow,
 	"tidy":   simTidy,
+	"revise": simRevise,
 	"timer":  {On: trigger.EventFilter{Schedule: "* * * * *"}},
 }
 

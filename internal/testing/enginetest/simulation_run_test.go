@@ -42,6 +42,8 @@ type simulation struct {
 	said     []string       // what the steps did
 	// disabled and discarded have the subscriptions to which people have done that.
 	disabled, discarded map[string]bool
+	// pull is the pull request of simPullCard on its forge.
+	pull tracker.PullFeedback
 	simHistory
 }
 

@@ -35,6 +35,7 @@ var simKinds = []simKind{
 	{"time", 8, (*simulation).timePasses},
 	{"person", 24, (*simulation).personActs},
 	{"report", 10, (*simulation).runReports},
+	{"pull", 14, (*simulation).pullChanges},
 	{"bot", 4, (*simulation).botChanges},
 	{"fault", 8, (*simulation).callFails},
 	{"slow", 3, (*simulation).callIsSlow},
@@ -140,6 +141,7 @@ func TestSimulation(t *testing.T) {
 	}
 	t.Logf("%d histories, %d injected faults, outcomes: %v", histories, injected, outcomes)
 	require.Positive(t, outcomes[trigger.OutcomeApplied], "no action was applied")
+	require.Positive(t, outcomes[trigger.OutcomeReceived], "no events piled up")
 	require.GreaterOrEqual(t, uint64(injected), histories, "too few faults were injected")
 	for _, kind := range simKinds {
 		require.True(t, done[kind.name], "the step %q never had an effect", kind.name)

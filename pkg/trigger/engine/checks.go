@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -40,6 +41,8 @@ var checks = []check{
 	{run: (*candidate).checkOutsiders},
 	// The row was claimed in its bot's lane, and not only to be screened for outsiders.
 	{run: (*candidate).checkLane},
+	// With rounds: the event still needs one, the bot has finished with the card, and a round is left.
+	{run: (*candidate).checkRounds, unstored: true},
 	// The trigger has not reached max_per_card.
 	{run: (*candidate).checkCardLimit},
 	// No earlier row in the line is unsent.
@@ -65,6 +68,8 @@ type Obstacle struct {
 	Wait time.Duration
 	// Rival is the row that has priority for a one-shot label, if the row waits for that.
 	Rival *trigger.Effect
+	// Behind is the card's other launch of the bot, if a round waits for that.
+	Behind *trigger.Effect
 
 	// departure is set if on_leave cancels the row.
 	departure *trigger.Departure
@@ -247,6 +252,14 @@ func (c *candidate) checkLane(context.Context) (*Obstacle, error) {
 		obstacle.Wait = time.Millisecond
 	}
 	return obstacle, nil
+}
+
+func (c *candidate) checkRounds(ctx context.Context) (*Obstacle, error) {
+	verdict, err := rounds.Check(ctx, c.v.Outbox, c.row, c.sub, c.foreseen)
+	if err != nil || verdict.State == "" {
+		return nil, rows.Lookup(err)
+	}
+	return &Obstacle{Fate: verdict.Fate, Wait: turnWait(c.row, c.v.Board.Clock.Now()), Behind: verdict.Behind}, nil
 }
 
 func (c *candidate) checkCardLimit(ctx context.Context) (*Obstacle, error) {

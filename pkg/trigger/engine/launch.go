@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -100,8 +101,37 @@ func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tra
 	return args, nil
 }
 
-// renderLaunch returns the body of the launch. card is nil if the event has none.
-func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (string, error) {
+// renderLaunch returns the body of the launch. card is nil if the event has none. If the body has feedback on a
+// pull request, the row records that before anything is sent (W23, rounds).
+func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card) (body string, err error) {
+	var feedback []trigger.LaunchFeedback
+	var received []string
+	if store, ok := v.Outbox.(trigger.Store); ok && card != nil && b.Kind != trigger.BotSlack {
+		if feedback, received, err = rounds.Feedback(ctx, store, row, card); err != nil {
+			return "", rows.Lookup(err)
+		}
+	}
+	if s.Rounds > 0 {
+		received = append(received, rounds.Passed)
+	}
+	if body, err = v.renderBody(ctx, row, s, b, card, feedback); err != nil || len(received)+len(row.Received) == 0 {
+		return body, err
+	}
+	stored := body
+	if len(WantedLabels(row)) > 0 {
+		stored = "" // the plan will have it
+	}
+	if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.ReceiveStep(received, stored)); err != nil {
+		return "", rows.Lookup(err)
+	}
+	row.Received = received
+	row.Rendered = stored
+	return body, nil
+}
+
+func (v *Evaluator) renderBody(
+	ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card, feedback []trigger.LaunchFeedback,
+) (string, error) {
 	args, err := v.args(row, s, card)
 	if err != nil {
 		return "", err
@@ -111,6 +141,7 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 		return "", err
 	}
 	conversation := trigger.NewConversation(row, comments)
+	conversation.Feedback = feedback
 	if b.Body != "" {
 		transcript := (&trigger.LaunchEvent{Event: row.Event, Conversation: conversation}).TranscriptSince(time.Time{})
 		text, err := v.bot(b).Body(&match.Launch{Event: &row.Event, Card: card, Args: args, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row), Conversation: transcript})
@@ -147,7 +178,7 @@ func (v *Evaluator) renderLaunch(ctx context.Context, row *trigger.Effect, s *tr
 		}
 	}
 	if b.Kind == trigger.BotPull && card != nil {
-		if err := v.addStory(ctx, &body, row, b, card, comments); err != nil {
+		if err := rounds.AddStory(ctx, v.Outbox, &body, row, b, card, comments); err != nil {
 			return "", err
 		}
 	}

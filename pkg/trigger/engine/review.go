@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -28,9 +29,17 @@ func (t *Tail) review(ctx context.Context, tenantID string, events []trigger.Eve
 		return fmt.Errorf("close the questions of finished cards: %w", err)
 	}
 	var waiting []*match.Matcher
+	hasRounds := false
 	for _, m := range batch.subs {
-		if s := m.Subscription(); s.For != "" || s.WaitForBlockers {
+		s := m.Subscription()
+		if s.For != "" || s.WaitForBlockers {
 			waiting = append(waiting, m.Matcher)
+		}
+		hasRounds = hasRounds || s.Rounds > 0
+	}
+	if hasRounds {
+		if err := rounds.Recheck(ctx, t.waits.Store, tenantID, events); err != nil {
+			return fmt.Errorf("end needless rounds: %w", err)
 		}
 	}
 	return t.waits.Review(ctx, tenantID, events, waiting)

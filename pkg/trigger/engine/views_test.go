@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/partialrows"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rounds"
 )
 
 func engineOf(w *partialrows.World) *Engine {
@@ -30,7 +31,8 @@ func TestFields_Evaluator(t *testing.T) {
 			sub := slices.IndexFunc(w.Subs, func(s trigger.Subscription) bool { return s.ID == row.SubscriptionID })
 			see(OverCardLimit(ctx, w.Store, &row, &w.Subs[sub]))
 			see(v.superseded(ctx, &row, card))
-			see(v.launchesWithRuns(ctx, &row, card))
+			body := trigger.LaunchBody{Card: &trigger.LaunchCard{}}
+			see(&body, rounds.AddStory(ctx, w.Store, &body, &row, &trigger.Bot{ID: row.BotID}, card, nil))
 			see(v.superseded(ctx, &row, nil))
 			see(v.laterRunStarted(ctx, &row))
 			err = v.pruneMarks(ctx, &row, card)

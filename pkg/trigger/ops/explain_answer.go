@@ -368,7 +368,7 @@ func (q *question) addWait(ctx context.Context, row *trigger.Effect, entry *LogE
 		return err
 	}
 	q.out.Taker = rivalOf(row, obstacle)
-	w := c.wait(row, queue{first: q.out.Taker})
+	w := c.wait(row, queue{first: q.out.Taker, obstacle: obstacle})
 	if w.Code == "" || entry.Answer == AnswerRetrying && w.Code != wording.WaitLabel {
 		return nil
 	}

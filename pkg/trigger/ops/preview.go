@@ -242,6 +242,7 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 		return nil
 	}
 	q.first = rivalOf(row, obstacle)
+	q.obstacle = obstacle
 	w := c.wait(row, q)
 	r.delay(w.Entry)
 	r.Wait = string(w.Code)

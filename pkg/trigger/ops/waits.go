@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // Waits says what an effect that is due waits for, until when, and who can change it; "" if it
@@ -63,6 +64,8 @@ type queue struct {
 	ofTenant int
 	// first has priority for a label that the launch consumes.
 	first *Taker
+	// obstacle is what the worker's checks let the launch wait for, or nil.
+	obstacle *engine.Obstacle
 }
 
 // readCapacity reads the capacity of the row's bot.
@@ -116,6 +119,8 @@ func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 		return wording.DeferredWait(row)
 	case w.Code != "":
 		return w
+	case q.obstacle != nil && q.obstacle.Behind != nil:
+		return wording.NewWait(wording.WaitSameCard, "launch", trigger.ShortID(q.obstacle.Behind.ID))
 	case q.first != nil:
 		return wording.NewWait(wording.WaitLabel, "trigger", q.first.Subscription, "label", q.first.Label)
 	case c.perDay > 0 && row.Lane != trigger.LanePromotions && !row.ResumesDeferred() && row.CountedOn != c.now.Format(time.DateOnly) && c.usedToday+q.ofTenant >= c.perDay:

@@ -6,6 +6,7 @@ package publish_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -61,7 +62,9 @@ type site struct {
 	front     string
 	onRequest atomic.Pointer[func(r *http.Request, body string) (drop bool)]
 	issue     atomic.Pointer[tracker.External]
-	launched  int
+	// conflict, if set, presents each launch as one for that conflict.
+	conflict atomic.Pointer[trigger.LaunchFeedback]
+	launched int
 }
 
 func newSite(t *testing.T, kind forgetest.Kind) *site {
@@ -74,7 +77,7 @@ func newSite(t *testing.T, kind forgetest.Kind) *site {
 	s.newCard("Fix the login")
 	proxy := &httputil.ReverseProxy{
 		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(&url.URL{Scheme: "http", Host: s.server.Load().Addr}) },
-		ModifyResponse: s.addIssue,
+		ModifyResponse: func(r *http.Response) error { return errors.Join(s.addIssue(r), s.addConflict(r)) },
 		ErrorHandler:   func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) },
 	}
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -102,6 +105,19 @@ func (s *site) addIssue(r *http.Response) error {
 	body, err := io.ReadAll(r.Body)
 	external, _ := json.Marshal(issue)
 	r.Body = io.NopCloser(bytes.NewReader(bytes.Replace(body, []byte(`"card":{`), fmt.Appendf(nil, `"card":{"external":%s,`, external), 1)))
+	r.Header.Del("Content-Length")
+	return err
+}
+
+func (s *site) addConflict(r *http.Response) error {
+	conflict := s.conflict.Load()
+	if conflict == nil || !strings.HasSuffix(r.Request.URL.Path, "/fetch") {
+		return nil
+	}
+	body, err := io.ReadAll(r.Body)
+	feedback, _ := json.Marshal(conflict)
+	body = bytes.Replace(body, []byte(`"kind":"card.commented"`), fmt.Appendf(nil, `"kind":"pull_request.conflicted","feedback":[%s]`, feedback), 1)
+	r.Body = io.NopCloser(bytes.NewReader(bytes.Replace(body, []byte(`"started_by"`), []byte(`"ignored"`), 1)))
 	r.Header.Del("Content-Length")
 	return err
 }

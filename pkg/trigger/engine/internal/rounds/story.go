@@ -1,4 +1,4 @@
-package engine
+package rounds
 
 import (
 	"context"
@@ -12,10 +12,10 @@ import (
 // storyLaunchesMax is how many of a card's launches contribute to its story.
 const storyLaunchesMax = 30
 
-// addStory adds what the card's runs have done to the body of a launch. A bot that may not read the card
+// AddStory adds what the card's runs have done to the body of a launch. A bot that may not read the card
 // learns only its branch and pull request from other bots' runs.
-func (v *Evaluator) addStory(ctx context.Context, body *trigger.LaunchBody, row *trigger.Effect, bot *trigger.Bot, card *tracker.Card, comments []tracker.Comment) error {
-	launches, err := v.launchesWithRuns(ctx, row, card)
+func AddStory(ctx context.Context, outbox trigger.EffectOutbox, body *trigger.LaunchBody, row *trigger.Effect, bot *trigger.Bot, card *tracker.Card, comments []tracker.Comment) error {
+	launches, err := launchesWithRuns(ctx, outbox, row, card)
 	if err != nil {
 		return rows.Lookup(err)
 	}
@@ -29,9 +29,9 @@ func (v *Evaluator) addStory(ctx context.Context, body *trigger.LaunchBody, row 
 
 // launchesWithRuns returns the row and the card's latest other rows that have had a run, by when their state
 // last changed. It reads no texts of the remaining rows, which outsiders can add.
-func (v *Evaluator) launchesWithRuns(ctx context.Context, row *trigger.Effect, card *tracker.Card) ([]trigger.Effect, error) {
+func launchesWithRuns(ctx context.Context, outbox trigger.EffectOutbox, row *trigger.Effect, card *tracker.Card) ([]trigger.Effect, error) {
 	q := trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{card.ID}, Newest: true, Limit: rows.RecentMax}
-	recent, err := v.Outbox.EffectList(ctx, q.Select(trigger.ViewStatus))
+	recent, err := outbox.EffectList(ctx, q.Select(trigger.ViewStatus))
 	var ids []string
 	for i := range recent {
 		if recent[i].Run != nil && recent[i].ID != row.ID && len(ids) < storyLaunchesMax {
@@ -40,7 +40,7 @@ func (v *Evaluator) launchesWithRuns(ctx context.Context, row *trigger.Effect, c
 	}
 	var launches []trigger.Effect
 	if len(ids) > 0 {
-		launches, err = v.Outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, IDs: ids}.Select(trigger.ViewWhole))
+		launches, err = outbox.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, IDs: ids}.Select(trigger.ViewWhole))
 	}
 	launches = slices.DeleteFunc(append(launches, *row), func(l trigger.Effect) bool { return l.Run == nil || rows.CardRecreated(&l, card) })
 	slices.SortStableFunc(launches, func(a, b trigger.Effect) int { return a.AskedAt().Compare(b.AskedAt()) })

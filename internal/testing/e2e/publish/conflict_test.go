@@ -1,0 +1,50 @@
+//go:build linux
+
+package publish_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestW23_TheRunnerMergesTheBase(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.repo.Push(t, "release", "echo old > version")
+	clone := s.repo.Clone(t)
+	first := s.runner(clone, "--pull-request", "--base", "release")
+	s.round(succeeded, "echo ours > a")
+	first.stop()
+	s.runner(clone, "--pull-request") // the pull request's base counts, not the runner's
+	pull := s.repo.Pulls()[0]
+	conflicts := func(baseChange string, reviews ...trigger.LaunchReview) (head string) {
+		s.repo.Push(t, "release", baseChange)
+		head = s.repo.Git(t, "rev-parse", pull.Head)
+		s.conflict.Store(&trigger.LaunchFeedback{PullRequest: pull.URL, Head: head, Conflicts: true, Reviews: reviews})
+		return head
+	}
+
+	head := conflicts("echo new > version", trigger.LaunchReview{Verdict: tracker.VerdictChangesRequested})
+	run := s.round(succeeded, "exit 1")
+	require.Equal(t, "Merged release, without conflicts.", run.Text)
+	require.Equal(t, head, run.Work.Replaced)
+	require.Equal(t, "new", s.show(pull.Head, "version"))
+
+	conflicts("echo newer > version", trigger.LaunchReview{Verdict: tracker.VerdictChangesRequested, New: true})
+	s.round(succeeded, "cp version reviewed")
+	require.Equal(t, "newer", s.show(pull.Head, "reviewed"))
+
+	head = conflicts("echo theirs > a")
+	require.Contains(t, s.round(failed, commit).FullText(), "conflict markers are left in a")
+	require.Equal(t, head, s.repo.Git(t, "rev-parse", pull.Head))
+	s.write("script", `cp "$LAUNCH_PROMPT_FILE" "$SITE/prompt"; grep -q theirs a && echo both > a`)
+	s.require(succeeded, s.retry())
+	require.Contains(t, s.read("prompt"), `no conflict marker is left: ["a"]`)
+	require.Equal(t, "both", s.show(pull.Head, "a"))
+	require.Equal(t, s.repo.Git(t, "rev-parse", "release"), s.repo.Git(t, "rev-parse", pull.Head+"^2"))
+}
