@@ -46,7 +46,7 @@ func (p *Pages) tokenRevokeAsk(c *call) (*page, error) {
 		return nil, err
 	}
 	ask := &confirmation{
-		Question: "Revoke the token of " + token.Name + "?", Button: "Revoke",
+		Question: "Revoke the token “" + token.Name + "”?", Button: "Revoke",
 		Hidden: map[string]string{"token": token.ID}, Back: c.to("settings"),
 	}
 	if token.Invitation {

@@ -29,7 +29,7 @@ func TestAColleagueIsInvitedAndRevoked(t *testing.T) {
 	maria.At(to("boards", workspace.Board))
 
 	admin.Click(`[aria-label="Revoke Maria"]`, "")
-	admin.See("h1", "Revoke the token of Maria?")
+	admin.See("h1", "Revoke the token “Maria”?")
 	admin.Click("button", "Revoke")
 	admin.See("#say", "was revoked")
 }
