@@ -22,7 +22,7 @@ type identity struct {
 var scopes = map[string]map[string]string{
 	"repo": {
 		"metadata": "read", "issues": "write", "pull_requests": "write", "checks": "write", "actions": "write", "contents": "write",
-		"repository_hooks": "write",
+		"repository_hooks": "write", "statuses": "write",
 	},
 	"admin:repo_hook": {"repository_hooks": "write"},
 	"admin:org_hook":  {"organization_hooks": "write"},

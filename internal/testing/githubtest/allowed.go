@@ -14,6 +14,7 @@ const (
 	permIssues        = "issues"
 	permPullRequests  = "pull_requests"
 	permChecks        = "checks"
+	permStatuses      = "statuses"
 	permActions       = "actions"
 	permContents      = "contents"
 	permMembers       = "members"
@@ -25,7 +26,9 @@ const (
 
 // AppPermissions returns the permissions that docs/github.md lists for an App.
 func AppPermissions() map[string]string {
-	return map[string]string{permMetadata: "read", permIssues: "write", permActions: "read", permPullRequests: "write", permChecks: "write", permProjects: "write"}
+	return map[string]string{
+		permMetadata: "read", permIssues: "write", permActions: "read", permPullRequests: "write", permChecks: "write", permStatuses: "read", permProjects: "write",
+	}
 }
 
 // tokenPermissions returns the permissions that docs/github.md lists for a fine-grained token.
@@ -52,13 +55,18 @@ var operationNeeds = byName(map[string][]string{
 		add-assignees remove-assignees list-comments get-comment create-comment update-comment`),
 	permPullRequests: {"pulls/get"},
 	permChecks:       within("checks/", "create get update list-for-ref"),
-	permActions:      within("actions/", "create-workflow-dispatch get-workflow-run cancel-workflow-run list-workflow-runs list-workflow-runs-for-repo"),
-	permContents:     {"repos/create-dispatch-event"},
-	permRepoHooks:    within("repos/", webhookOperations),
-	permOrgHooks:     within("orgs/", webhookOperations),
+	permActions: within("actions/", `create-workflow-dispatch get-workflow-run cancel-workflow-run list-workflow-runs list-workflow-runs-for-repo
+		list-jobs-for-workflow-run download-job-logs-for-workflow-run`),
+	permStatuses:  {"repos/get-combined-status-for-ref"},
+	permContents:  {"repos/create-dispatch-event"},
+	permRepoHooks: within("repos/", webhookOperations),
+	permOrgHooks:  within("orgs/", webhookOperations),
 })
 
-const issueFields = "id number repository lastEditedAt editor updatedAt comments timelineItems"
+const (
+	issueFields  = "id number repository lastEditedAt editor updatedAt comments timelineItems"
+	remarkFields = "fullDatabaseId body url lastEditedAt authorAssociation author"
+)
 
 // fieldNeeds has the permission for each GraphQL field, as "Type.field". The fields of connections need none.
 var fieldNeeds = byName(map[string][]string{
@@ -76,12 +84,16 @@ var fieldNeeds = byName(map[string][]string{
 		within("Issue.", issueFields+" blockedBy"),
 	),
 	permPullRequests: slices.Concat(
-		within("Repository.", "pullRequests"),
-		within("PullRequest.", issueFields+" baseRefName mergedAt mergedBy"),
+		within("Repository.", "pullRequests pullRequest"),
+		within("PullRequest.", issueFields+` baseRefName mergedAt mergedBy state title body createdAt closedAt author authorAssociation
+			headRefName headRefOid baseRefOid mergeable reviews reviewThreads`),
+		within("PullRequestReview.", remarkFields+" state submittedAt"),
+		within("PullRequestReviewThread.", "isResolved path line originalLine comments"),
+		within("PullRequestReviewComment.", remarkFields+" createdAt pullRequestReview"),
 	),
 	permIssuesOrPulls: slices.Concat(
 		within("Repository.", "issueOrPullRequest"),
-		within("IssueComment.", "fullDatabaseId body url createdAt lastEditedAt authorAssociation author"),
+		within("IssueComment.", remarkFields+" createdAt"),
 		within("Label.", "name"),
 		within("LabeledEvent.", "createdAt actor label"),
 		within("UnlabeledEvent.", "createdAt actor label"),
@@ -106,7 +118,8 @@ var fieldNeeds = byName(map[string][]string{
 		within("ProjectV2ItemFieldSingleSelectValue.", "name optionId updatedAt"),
 		within("ProjectV2ItemStatusChangedEvent.", "createdAt actor status previousStatus project"),
 	),
-	permContents: {"Repository.defaultBranchRef", "Ref.name"},
+	// GitHub does not document what the fields of a commit need, so they count as code.
+	permContents: {"Repository.defaultBranchRef", "Ref.name", "PullRequestReview.commit", "Commit.oid", "PullRequest.statusCheckRollup", "StatusCheckRollup.state"},
 	permMembers:  {"Query.organization", "Organization.projectV2"},
 })
 

@@ -43,8 +43,8 @@ func TestAnUnclassifiedFieldFailsTheTest(t *testing.T) {
 	gh.Repo("octo/hello")
 	graphQL(t, gh, githubtest.Token, `{ repository(owner: "octo", name: "hello") { pullRequests(first: 1) { nodes { number } } } }`)
 	require.Empty(t, failures.String())
-	graphQL(t, gh, githubtest.Token, `{ repository(owner: "octo", name: "hello") { pullRequests(first: 1) { nodes { headRefOid } } } }`)
-	require.Contains(t, failures.String(), "no permission allows the field PullRequest.headRefOid", "although there is no pull request")
+	graphQL(t, gh, githubtest.Token, `{ repository(owner: "octo", name: "hello") { pullRequests(first: 1) { nodes { changedFiles } } } }`)
+	require.Contains(t, failures.String(), "no permission allows the field PullRequest.changedFiles", "although there is no pull request")
 	gh.NewToken("mona", "checks:read")
 	require.Contains(t, failures.String(), "a fine-grained token can't have the permission checks")
 }

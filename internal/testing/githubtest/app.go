@@ -68,7 +68,10 @@ func (gh *GitHub) App(slug, address, secret string) *App {
 	return gh.newApp(&App{
 		Slug: slug, owner: gh.accountOf("octo", "Organization"),
 		Permissions: AppPermissions(),
-		Events:      []string{"issues", "issue_comment", "pull_request", "pull_request_review", "projects_v2_item", "check_run", "workflow_run", "label", "repository"},
+		Events: []string{
+			"issues", "issue_comment", "pull_request", "pull_request_review", "pull_request_review_thread", "projects_v2_item", "check_run", "workflow_run",
+			"status", "label", "repository",
+		},
 	}, address, secret)
 }
 

@@ -99,8 +99,10 @@ func (c *call) listChecks() Answer {
 				app != "" && app != strconv.FormatInt(c.gh.appOf(check.By).ID, 10) {
 				continue
 			}
-			if latest { // of those with the same name
-				list = slices.DeleteFunc(list, func(older *Check) bool { return older.Name == check.Name && older.By == check.By })
+			if latest { // of those with the same name in a suite
+				list = slices.DeleteFunc(list, func(older *Check) bool {
+					return older.Name == check.Name && older.By == check.By && older.run == check.run
+				})
 			}
 			list = append(list, check)
 		}
@@ -112,20 +114,30 @@ func (c *Check) emit(by *account, action string) {
 	c.issue.Repo.emit("check_run", action, by, func() object { return object{"check_run": c.object()} })
 }
 
+func (c *Check) webURL() string {
+	if c.run != nil {
+		return c.issue.Repo.web(fmt.Sprintf("actions/runs/%d/job/%d", c.run.ID, c.ID))
+	}
+	return c.issue.Repo.web(fmt.Sprintf("runs/%d", c.ID))
+}
+
 func (c *Check) object() object {
-	r := c.issue.Repo
+	r, suite := c.issue.Repo, c.issue.ID
+	if c.run != nil {
+		suite = c.run.ID
+	}
 	at := r.api(fmt.Sprintf("check-runs/%d", c.ID))
 	branch := func(ref, commit string) object {
 		return object{"ref": ref, "sha": commit, "repo": object{"id": r.ID, "url": r.api(""), "name": r.short()}}
 	}
 	return object{
 		"id": c.ID, "node_id": c.nodeID, "head_sha": c.head, "external_id": c.ExternalID, "name": c.Name,
-		"url": at, "html_url": r.web(fmt.Sprintf("runs/%d", c.ID)), "details_url": c.DetailsURL,
+		"url": at, "html_url": c.webURL(), "details_url": c.DetailsURL,
 		"status": c.Status, "conclusion": orNull(c.Conclusion), "started_at": c.startedAt, "completed_at": orNull(c.completedAt),
 		"output": object{
 			"title": orNull(c.Title), "summary": orNull(c.Summary), "text": nil, "annotations_count": 0, "annotations_url": at + "/annotations",
 		},
-		"check_suite": object{"id": c.issue.ID}, "app": r.gh.appOf(c.By).object(),
+		"check_suite": object{"id": suite}, "app": r.gh.appOf(c.By).object(),
 		"pull_requests": []object{{
 			"id": c.issue.ID, "number": c.issue.Number, "url": r.api(fmt.Sprintf("pulls/%d", c.issue.Number)),
 			"head": branch("mend", c.head), "base": branch("main", sha(r.ID)),

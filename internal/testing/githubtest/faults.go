@@ -22,18 +22,18 @@ const (
 
 // faults are what goes wrong, and the limits.
 type faults struct {
-	one       sync.Mutex // held while intercept runs
-	intercept func(Request) *Answer
-	lose      []string
-	mustLose  bool
-	lost      int
-	down      bool
-	usedUp    time.Time // the hourly limit is used up until then
-	slow      time.Time // a secondary limit counts until then
-	counts    map[string]int
-	refused   int
-	points    int
-	quotas    map[*account]*quota
+	one                 sync.Mutex // held while intercept runs
+	intercept           func(Request) *Answer
+	lose                []string
+	mustLose            bool
+	lost                int
+	down                bool
+	usedUp              time.Time // the hourly limit is used up until then
+	slow                time.Time // a secondary limit counts until then
+	counts              map[string]int
+	refused             int
+	points, queryPoints int
+	quotas              map[*account]*quota
 }
 
 // quota is what an account has used of its limits.
@@ -122,6 +122,13 @@ func (gh *GitHub) Points() int {
 	return gh.points
 }
 
+// Used returns how much of the hourly limit of REST, and of that of GraphQL, all requests have used.
+func (gh *GitHub) Used() (requests, points int) {
+	gh.mu.Lock()
+	defer gh.mu.Unlock()
+	return gh.points - gh.queryPoints, gh.queryPoints
+}
+
 // Refused returns how many requests were refused because of a limit. A client that waits as it is
 // told makes one for each limit.
 func (gh *GitHub) Refused() int {
@@ -202,6 +209,9 @@ func (c *call) refusal() *Answer {
 	}
 	h.used += cost
 	gh.points += cost
+	if resource == "graphql" {
+		gh.queryPoints += cost
+	}
 	c.limits(resource, h.used, h.reset)
 	return nil
 }

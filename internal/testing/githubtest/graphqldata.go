@@ -346,6 +346,11 @@ func (c *call) issueNode(v *Issue) node {
 	if v.pull != nil {
 		o["headRefOid"], o["merged"], o["mergedAt"], o["isDraft"] = v.pull.head, !v.pull.mergedAt.IsZero(), orNull(v.pull.mergedAt), false
 		o["baseRefName"] = v.pull.base
+		o["baseRefOid"] = sha(v.Repo.ID)
+		o["headRefName"] = v.pull.branch
+		o["mergeable"] = v.pull.mergeable
+		o["statusCheckRollup"] = v.rollup()
+		c.addReviews(v, o)
 		o["mergedBy"] = nil
 		if !v.pull.mergedAt.IsZero() {
 			o["mergedBy"] = v.closedBy

@@ -133,7 +133,10 @@ func (r *Repo) emit(event, action string, by *account, more func() object) {
 
 // emit sends an event to hooks.
 func (gh *GitHub) emit(event, action string, owner, by *account, payload object, repository int64, hooks []*Hook) {
-	payload["action"], payload["sender"] = action, by.json()
+	payload["sender"] = by.json()
+	if action != "" {
+		payload["action"] = action
+	}
 	if owner.kind == "Organization" {
 		payload["organization"] = owner.organization()
 	}

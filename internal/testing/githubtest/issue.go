@@ -13,6 +13,8 @@ type IssueSpec struct {
 	Title, Body string
 	Labels      []string
 	Assignees   []string
+	// Branch and Head are for a pull request alone, and optional.
+	Branch, Head string
 	// These are for Repo.Fill alone.
 	By                   string // Me by default
 	Closed               bool
@@ -129,7 +131,7 @@ func (r *Repo) add(by *account, spec IssueSpec, pulls bool) *Issue {
 	}
 	kind := "I"
 	if pulls {
-		kind, i.pull = "PR", newPull(r.gh)
+		kind, i.pull = "PR", newPull(r.gh, &spec)
 	}
 	i.NodeID = r.gh.nodeID(kind, i, r.ID, i.ID)
 	for _, name := range spec.Labels {

@@ -1,16 +1,21 @@
 package githubtest
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
 
 // pull is what a pull request has more than an issue.
 type pull struct {
-	head     string // the latest commit
-	base     string // the branch
-	mergedAt time.Time
-	checks   []*Check
+	head         string // the latest commit
+	branch, base string
+	reviews      []*Review
+	threads      []*Thread
+	// tried is set once GitHub knows whether there is a conflict.
+	conflict, tried bool
+	mergedAt        time.Time
+	checks          []*Check
 }
 
 // Check is a check run.
@@ -27,20 +32,28 @@ type Check struct {
 
 	head                   string
 	issue                  *Issue
-	nodeID                 string
+	run                    *Run // if it is a job
+	nodeID, log            string
 	startedAt, completedAt time.Time
 }
 
-func newPull(gh *GitHub) *pull { return &pull{head: sha(gh.newID()), base: "main"} }
+func newPull(gh *GitHub, spec *IssueSpec) *pull {
+	return &pull{head: cmp.Or(spec.Head, sha(gh.newID())), branch: cmp.Or(spec.Branch, "mend"), base: "main"}
+}
 
 // OpenPull opens a pull request.
 func (r *Repo) OpenPull(by string, spec IssueSpec) *Issue { return r.open(by, spec, true) }
 
-// Push adds a commit to the pull request.
-func (i *Issue) Push(by string) {
+// Push adds a commit to the pull request. It resolves any conflict.
+func (i *Issue) Push(by string) { i.PushCommit(by, "") }
+
+// PushCommit is Push for a commit with a given id.
+func (i *Issue) PushCommit(by, commit string) {
 	i.locked(by, func(by *account) {
 		before := i.pull.head
-		i.pull.head = sha(i.Repo.gh.newID())
+		i.pull.head = cmp.Or(commit, sha(i.Repo.gh.newID()))
+		i.pull.conflict = false
+		i.pull.tried = false
 		i.touch()
 		i.emit(by, "synchronize", object{"before": before, "after": i.pull.head})
 	})
@@ -61,16 +74,22 @@ func (i *Issue) Retarget(by, branch string) {
 
 // Check completes a check run of an App on the pull request's latest commit.
 func (i *Issue) Check(app *App, name, conclusion string) {
-	i.locked(app.Slug+"[bot]", func(by *account) {
-		gh := i.Repo.gh
-		check := &Check{
-			ID: gh.newID(), By: by.login, Name: name, Status: "completed", Conclusion: conclusion,
-			head: i.pull.head, issue: i, startedAt: gh.now(), completedAt: gh.now(),
-		}
-		check.nodeID = gh.nodeID("CR", check, i.Repo.ID, check.ID)
-		i.pull.checks = append(i.pull.checks, check)
-		check.emit(by, "completed")
-	})
+	i.locked(app.Slug+"[bot]", func(by *account) { i.addCheck(by, &Check{Name: name, Conclusion: conclusion}) })
+}
+
+// addCheck adds a completed check run.
+func (i *Issue) addCheck(by *account, check *Check) {
+	gh := i.Repo.gh
+	check.ID = gh.newID()
+	check.By = by.login
+	check.Status = "completed"
+	check.head = i.pull.head
+	check.issue = i
+	check.startedAt = gh.now()
+	check.completedAt = gh.now()
+	check.nodeID = gh.nodeID("CR", check, i.Repo.ID, check.ID)
+	i.pull.checks = append(i.pull.checks, check)
+	check.emit(by, "completed")
 }
 
 // Merge merges the pull request, and then closes the given issues, as GitHub does for those that it
@@ -82,23 +101,6 @@ func (i *Issue) Merge(by string, closes ...*Issue) {
 		for _, issue := range closes {
 			issue.setClosed(by, true)
 		}
-	})
-}
-
-// Review reviews the pull request. The state is approved, changes_requested or commented.
-func (i *Issue) Review(by, state, text string) {
-	i.locked(by, func(by *account) {
-		id := i.Repo.gh.newID()
-		at := i.Repo.api(fmt.Sprintf("pulls/%d", i.Number))
-		web := fmt.Sprintf("%s#pullrequestreview-%d", i.webURL(), id)
-		i.touch()
-		i.Repo.emit("pull_request_review", "submitted", by, func() object {
-			return object{"pull_request": i.pullObject(), "review": object{
-				"id": id, "node_id": i.Repo.gh.nodeID("PRR", i, i.Repo.ID, id), "user": by.json(), "body": orNull(text), "state": state,
-				"commit_id": i.pull.head, "html_url": web, "pull_request_url": at, "author_association": i.Repo.association(by), "submitted_at": i.updatedAt,
-				"_links": object{"html": object{"href": web}, "pull_request": object{"href": at}},
-			}}
-		})
 	})
 }
 
@@ -140,7 +142,7 @@ func (i *Issue) pullObject() object {
 	}
 	for name, v := range (object{
 		"url": at, "diff_url": i.webURL() + ".diff", "patch_url": i.webURL() + ".patch", "_links": links,
-		"head": branch("mend", p.head), "base": branch(p.base, sha(i.Repo.ID)), "requested_reviewers": []any{}, "requested_teams": []any{},
+		"head": branch(p.branch, p.head), "base": branch(p.base, sha(i.Repo.ID)), "requested_reviewers": []any{}, "requested_teams": []any{},
 		"draft": false, "auto_merge": nil, "merged": !p.mergedAt.IsZero(), "merged_at": orNull(p.mergedAt), "merged_by": nil,
 		"merge_commit_sha": nil, "mergeable": nil, "rebaseable": nil, "mergeable_state": "unknown", "maintainer_can_modify": false,
 		"review_comments": 0, "commits": 1, "additions": 1, "deletions": 1, "changed_files": 1,

@@ -25,6 +25,7 @@ type Repo struct {
 	labels       []*label
 	workflows    []*Workflow
 	runs         []*Run
+	statuses     []*commitStatus
 }
 
 type label struct {

@@ -50,7 +50,13 @@ type call struct {
 	header map[string]string                      // of the answer
 }
 
+// Divert lets f serve the requests that another stand-in knows, such as those of git. It reports whether it did.
+func (gh *GitHub) Divert(f func(http.ResponseWriter, *http.Request) bool) { gh.divert.Store(&f) }
+
 func (gh *GitHub) serve(w http.ResponseWriter, r *http.Request) {
+	if divert := gh.divert.Load(); divert != nil && (*divert)(w, r) {
+		return
+	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return // the client went away

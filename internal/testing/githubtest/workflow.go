@@ -34,7 +34,7 @@ type Run struct {
 	repo                 *Repo
 	workflow             *Workflow
 	by                   *account
-	event, branch        string
+	event, branch, head  string
 	number               int
 	nodeID               string
 	createdAt, updatedAt time.Time
@@ -96,7 +96,7 @@ func (run *Run) emit(action string) {
 // start starts a workflow.
 func (r *Repo) start(w *Workflow, by *account, event, branch string, inputs map[string]any) *Run {
 	run := &Run{
-		ID: r.gh.newID(), Inputs: inputs, Title: w.File, Status: "queued", repo: r, workflow: w, by: by, event: event, branch: branch,
+		ID: r.gh.newID(), Inputs: inputs, Title: w.File, Status: "queued", repo: r, workflow: w, by: by, event: event, branch: branch, head: sha(r.ID),
 		number: len(r.runs) + 1, createdAt: r.gh.now(), updatedAt: r.gh.now(),
 	}
 	if w.Title != nil {
@@ -185,9 +185,9 @@ func (c *call) listRuns() Answer {
 		of = c.workflow()
 	}
 	c.param("exclude_pull_requests", "")
-	event := c.param("event", "")
+	event, head := c.param("event", ""), c.param("head_sha", "")
 	list := slices.DeleteFunc(slices.Clone(c.repo().runs), func(run *Run) bool {
-		return of != nil && run.workflow != of || event != "" && run.event != event
+		return of != nil && run.workflow != of || event != "" && run.event != event || head != "" && run.head != head
 	})
 	slices.Reverse(list)
 	return ok(object{"total_count": len(list), "workflow_runs": objects(paged(c, list))})
@@ -195,7 +195,7 @@ func (c *call) listRuns() Answer {
 
 // object returns the run as the REST API and webhooks have it.
 func (run *Run) object() object {
-	r, commit := run.repo, sha(run.repo.ID)
+	r, commit := run.repo, run.head
 	at := r.api(fmt.Sprintf("actions/runs/%d", run.ID))
 	person := object{"name": run.by.login, "email": "mona@example.com"}
 	o := object{

@@ -26,6 +26,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -54,7 +55,9 @@ type GitHub struct {
 
 	t      testing.TB
 	server *httptest.Server
+	logs   *httptest.Server // nil until a log is requested
 	client *http.Client
+	divert atomic.Pointer[func(http.ResponseWriter, *http.Request) bool]
 
 	mu       sync.Mutex // guards all below, and all that repositories, issues and so on contain
 	clock    func() time.Time
@@ -103,6 +106,9 @@ func New(t testing.TB) *GitHub {
 	t.Cleanup(func() {
 		gh.stopSending()
 		gh.server.Close()
+		if gh.logs != nil {
+			gh.logs.Close()
+		}
 		gh.client.CloseIdleConnections()
 		if gh.mustLose && gh.lost == 0 {
 			t.Errorf("githubtest: LoseAnswer injected nothing: there was no request for %v", gh.lose)

@@ -115,7 +115,7 @@ func TestEachChangeSendsItsWebhook(t *testing.T) {
 		want string
 	}{
 		{func() { pull.Push("mona") }, "pull_request.synchronize"},
-		{func() { pull.Review("mona", "approved", "") }, "pull_request_review.submitted"},
+		{func() { pull.Review("lisa", "approved", "") }, "pull_request_review.submitted"},
 		{func() { pull.Comment("mona", "Hello") }, "issue_comment.created"},
 		{func() { pull.Assign("mona", "hubot"); pull.Unassign("mona", "hubot") }, "pull_request.assigned pull_request.unassigned"},
 		{func() { pull.Unlabel("mona", "bug") }, "pull_request.unlabeled"},

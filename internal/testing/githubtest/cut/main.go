@@ -24,13 +24,14 @@ import (
 var operations = strings.Fields(`
 	actions/cancel-workflow-run actions/create-workflow-dispatch actions/get-workflow-run
 	actions/list-workflow-runs actions/list-workflow-runs-for-repo repos/create-dispatch-event
+	actions/list-jobs-for-workflow-run actions/download-job-logs-for-workflow-run
 
 	issues/create issues/get issues/list-for-repo issues/update
 	issues/add-labels issues/list-labels-on-issue issues/remove-label issues/set-labels
 	issues/add-assignees issues/remove-assignees
 	issues/create-comment issues/get-comment issues/list-comments issues/update-comment
 	pulls/get
-	checks/create checks/get checks/list-for-ref checks/update
+	checks/create checks/get checks/list-for-ref checks/update repos/get-combined-status-for-ref
 
 	repos/get-collaborator-permission-level
 	repos/get repos/list-for-authenticated-user repos/list-for-org repos/list-for-user
@@ -53,7 +54,7 @@ var operations = strings.Fields(`
 // webhooks are the events that githubtest sends.
 var webhooks = []string{
 	"check-run", "installation", "installation-repositories", "issue-comment", "issue-dependencies", "issues", "label", "ping",
-	"projects-v2", "projects-v2-item", "pull-request", "pull-request-review", "repository", "workflow-run",
+	"projects-v2", "projects-v2-item", "pull-request", "pull-request-review", "repository", "status", "workflow-run",
 }
 
 type object = map[string]any
