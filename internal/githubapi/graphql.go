@@ -16,8 +16,8 @@ var aboutProjects = regexp.MustCompile(`(?m)^.*# project$\n`)
 func withoutProjects(text string) string { return aboutProjects.ReplaceAllString(text, "") }
 
 // statusEvents matches the lines about moves in an issue's history, which GitHub Enterprise Server has only
-// since 3.20.
-var statusEvents = regexp.MustCompile(`(?m)^.*# status event.*\n`)
+// since 3.20, and others that it may lack.
+var statusEvents = regexp.MustCompile(`(?m)^.*# (status event|recent schema).*\n`)
 
 // readsOnly marks the context of a GraphQL query that changes nothing.
 type readsOnly struct{}
@@ -95,7 +95,7 @@ func (e *queryError) Error() string { return e.Message }
 
 // ofElement reports whether the token can't see an element of a list, or what is in its place: the issue
 // of a project's item, a label, the project of a history entry, or the issues or pull requests of one of
-// several repositories.
+// several repositories. A commit and its checks are optional anywhere.
 func (e *queryError) ofElement() bool {
 	if e.Type != "NOT_FOUND" && e.Type != "FORBIDDEN" {
 		return false
@@ -106,6 +106,8 @@ func (e *queryError) ofElement() bool {
 		case "":
 		case `"content"`, `"label"`, `"issues"`, `"pullRequests"`:
 			return element
+		case `"commit"`, `"statusCheckRollup"`:
+			return true
 		case `"project"`: // also the root of some queries
 			if element {
 				return true

@@ -376,10 +376,7 @@ func (c *Client) Pulls(ctx context.Context, repo string, nodeIDs []string) ([]*P
 	if err != nil {
 		return nil, err
 	}
-	// In GraphQL, the default branch needs the permission Contents.
-	repository, err := get[struct {
-		DefaultBranch string `json:"default_branch"`
-	}](ctx, c, "repos/"+repo)
+	repository, err := c.withDefaultBranch(ctx, repo)
 	if err != nil {
 		return nil, err
 	}
@@ -390,4 +387,14 @@ func (c *Client) Pulls(ctx context.Context, repo string, nodeIDs []string) ([]*P
 		}
 	}
 	return all, nil
+}
+
+type branchedRepository struct {
+	Repository
+	DefaultBranch string `json:"default_branch"`
+}
+
+// withDefaultBranch uses the REST API, because in GraphQL the default branch needs the permission Contents.
+func (c *Client) withDefaultBranch(ctx context.Context, repo string) (branchedRepository, error) {
+	return get[branchedRepository](ctx, c, "repos/"+repo)
 }

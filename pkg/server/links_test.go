@@ -180,7 +180,7 @@ func TestRunLinksOnlyWhatAHookFollows(t *testing.T) {
 		return card, event, err
 	})
 	require.NoError(t, err)
-	foreign.Review("mona", "approved", "")
+	foreign.Review("lisa", "approved", "")
 	foreign.Merge("mona")
 	require.Empty(t, b.merges(t), "the hook does not follow its repository")
 	require.NotContains(t, b.Kinds(t), tracker.KindReview)
@@ -194,7 +194,7 @@ func TestWithoutLinkingNothingIsWritten(t *testing.T) {
 	b.repo.Open("mona", githubtest.IssueSpec{})
 	pull := b.repo.OpenPull("mona", saying("Closes #1"))
 	b.report(t, run, fmt.Sprintf(`{"url":%q}`, pull.URL()))
-	pull.Review("mona", "approved", "")
+	pull.Review("lisa", "approved", "")
 	pull.Merge("mona")
 	b.gh.Wait()
 	require.Equal(t, []tracker.Kind{tracker.KindCreated, tracker.KindCreated}, b.Kinds(t))

@@ -36,7 +36,7 @@ const (
 type Provider struct{}
 
 // Info describes GitHub.
-func (Provider) Info() provider.Info { return provider.Info{Name: Name} }
+func (Provider) Info() provider.Info { return provider.Info{Name: Name, Pulls: true} }
 
 // Envelope reads a delivery's headers. The bodies of unused events are only hashed.
 func (Provider) Envelope(_ *trigger.Hook, header http.Header) provider.Envelope {
@@ -46,7 +46,7 @@ func (Provider) Envelope(_ *trigger.Hook, header http.Header) provider.Envelope 
 	case "ping":
 		e.Keep = pingMaxBytes
 	case "issues", "pull_request", "issue_comment", "issue_dependencies", "projects_v2_item", "check_run", "workflow_run",
-		"pull_request_review", "installation", "installation_repositories":
+		"pull_request_review", "pull_request_review_thread", "status", "installation", "installation_repositories":
 		e.Keep = IssueMaxBytes
 		e.Limit = IssueMaxBytes
 	}

@@ -44,13 +44,14 @@ type Turn struct {
 	Fast bool
 	// FastMin is the least interval of such polls. A Poller raises it to stay within a rate limit.
 	FastMin time.Duration
+	// Again, if set, is the longest wait for the next catch-up.
+	Again time.Duration
 	// Problems are shown in the hook's status after the turn.
 	Problems []string
 
 	scheduler *Scheduler
 	entry     *entry
 	state     *trigger.HookState
-	again     time.Duration // inbound.Turn.Again
 }
 
 // State returns the state that has a hook's HookFollow. A new one begins now: only later changes count as
@@ -169,7 +170,7 @@ func (t *Turn) pollTracker(ctx context.Context) error {
 	}
 	turn := &inbound.Turn{Hook: t.Hook, Follow: t.Follow, Every: t.Timing.Every, Fast: t.Fast, Pause: t.Pause, Note: t.Note}
 	err := t.scheduler.Trackers(ctx, turn)
-	t.again = turn.Again
+	t.Again = turn.Again
 	t.scheduler.imported.Add(turn.Imported)
 	t.scheduler.missed.Add(turn.Changes)
 	if err == nil || errors.Is(err, ErrLater) || errors.Is(err, inbound.ErrNoBoard) || errors.As(err, new(*trigger.LaunchError)) {
@@ -260,8 +261,8 @@ func (t *Turn) explain(err error) time.Duration {
 		if t.Fast {
 			return fast
 		}
-		if t.again > 0 {
-			return min(t.again, t.Timing.Every)
+		if t.Again > 0 {
+			return min(t.Again, t.Timing.Every)
 		}
 	case ok && failure.Busy:
 		if failure.RetryAfter >= time.Minute {

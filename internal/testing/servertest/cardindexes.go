@@ -3,12 +3,18 @@ package servertest
 import (
 	"context"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // CardsLinked implements trigger.LinkIndex.
 func (s *Store) CardsLinked(ctx context.Context, tenantID, key string) ([]string, error) {
 	return s.Store.(trigger.LinkIndex).CardsLinked(ctx, tenantID, key)
+}
+
+// CardsWithOpenPulls implements trigger.OpenPullIndex.
+func (s *Store) CardsWithOpenPulls(ctx context.Context, tenantID string) ([]tracker.Card, error) {
+	return s.Store.(trigger.OpenPullIndex).CardsWithOpenPulls(ctx, tenantID)
 }
 
 // CardsBlockedBy implements trigger.BlockerIndex.

@@ -16,5 +16,5 @@ func TestAFineGrainedTokenIsNotAskedForChecks(t *testing.T) {
 	gh := githubtest.New(t)
 	gh.Repo("octo/hello").MakePrivate()
 	got := b.connectTo(t, b.role(t, trigger.RoleEditor, "acme", "e"), ConnectBody{Follow: []string{gh.URL + "/octo/hello"}, Token: githubtest.FineToken})
-	require.Contains(t, fmt.Sprint(got.Steps), "This one needs Actions: read, Issues: write, Metadata: read, Pull requests: read")
+	require.Contains(t, fmt.Sprint(got.Steps), "This one needs Actions: read, Issues: write, Metadata: read, Pull requests: read, Commit statuses: read")
 }

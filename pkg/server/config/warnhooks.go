@@ -33,7 +33,7 @@ func (r *References) warnOfHooks(w *warnings, s *trigger.Subscription) {
 
 // emitter returns the condition for hooks that emit a kind, and the same in words; nil if the kind needs no hook.
 func emitter(kind tracker.Kind) (emits func(*trigger.Hook) bool, needs string) {
-	const linking = "a connection to Gitea or Forgejo with link_pull_requests"
+	const linking = "a connection to GitHub, Gitea or Forgejo with link_pull_requests"
 	switch {
 	case slices.Contains(tracker.NoticeKinds(), kind):
 		return func(h *trigger.Hook) bool { return h.IsGitHub() }, "a connection to GitHub. On Gitea and Forgejo, use the kinds pull_request.*"
@@ -54,8 +54,6 @@ func hasFeedback(h *trigger.Hook) bool {
 	return p != nil && p.Info().Pulls
 }
 
-func hostsPulls(h *trigger.Hook) bool { return h.IsGitHub() || hasFeedback(h) }
-
 // hooksOf returns the hooks that may emit events for a board, or for "" any board. If none of the board's own hosts
 // pull requests, runs may link its cards to those of another board's. known is false if they can't be read.
 func (r *References) hooksOf(boardID string) (hooks []*trigger.Hook, known bool) {
@@ -69,11 +67,11 @@ func (r *References) hooksOf(boardID string) (hooks []*trigger.Hook, known bool)
 	for _, h := range byName {
 		if boardID == "" || h.BoardID == boardID {
 			hooks = append(hooks, h)
-		} else if h.LinkPullRequests && hostsPulls(h) {
+		} else if reportsFeedback(h) {
 			others = append(others, h)
 		}
 	}
-	if !slices.ContainsFunc(hooks, hostsPulls) {
+	if !slices.ContainsFunc(hooks, hasFeedback) {
 		hooks = append(hooks, others...)
 	}
 	return hooks, err == nil

@@ -31,7 +31,7 @@ func TestKindsThatNoConnectionFiresAreWarnedOf(t *testing.T) {
 		"a merge that Linear relays":    {tracker.KindMerged, []trigger.Hook{hook("linear", "work", true, "t")}, ""},
 		"a review on Linear":            {tracker.KindApproved, []trigger.Hook{hook("linear", "work", true, "t")}, "Gitea or Forgejo"},
 		"a link to another board's":     {tracker.KindApproved, []trigger.Hook{hook("linear", "work", true, "t"), hook("gitea", "other", true, "t")}, ""},
-		"a review on GitHub":            {tracker.KindApproved, []trigger.Hook{hook("github", "work", true, "t")}, "Gitea or Forgejo"},
+		"a review on GitHub":            {tracker.KindApproved, []trigger.Hook{hook("github", "work", true, "t")}, ""},
 		"without any connection":        {tracker.KindChangesRequested, nil, "no connection of the board work"},
 		"a merge before any connection": {tracker.KindMerged, nil, ""},
 		"a kind that needs no tracker":  {tracker.KindMoved, nil, ""},

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
@@ -42,6 +43,7 @@ func (k *check) signIn(ctx context.Context) bool {
 	if who.Scopes == nil { // a fine-grained one
 		need := permissionsFor(&k.Hook.HookSpec)
 		delete(need, "checks") // only Apps can have it
+		k.fineGrained = true
 		k.Add("permissions", provider.Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(need, nil), ", "), "", "")
 		return true
 	}
@@ -77,6 +79,7 @@ func (k *check) app(ctx context.Context) bool {
 		return false
 	}
 	need, events := permissionsFor(&k.Hook.HookSpec), eventsFor(&k.Hook.HookSpec, true)
+	delete(need, "statuses") // optional
 	if info.Webhook == "" {
 		events = nil // only an App with a webhook can have them
 	}
@@ -99,13 +102,24 @@ func (k *check) app(ctx context.Context) bool {
 		}
 		k.Add("app", provider.OK, fmt.Sprintf("%s is installed for %s", info.Name, owner), "", "")
 		missing := lacking(need, installed[at].Permissions)
+		var late []string
 		for _, e := range events {
-			if !slices.Contains(installed[at].Events, e) {
+			switch {
+			case slices.Contains(installed[at].Events, e):
+			case isPolled(e):
+				late = append(late, e)
+			default:
 				missing = append(missing, "the event "+eventNames[e])
 			}
 		}
+		add := "in the App’s settings under Permissions & events, and accept them for " + owner
+		if k.Hook.LinkPullRequests && installed[at].Permissions["statuses"] == "" {
+			k.denied("statuses", "Add permissions "+add)
+		}
+		k.late("The App", late, "add them "+add)
+		events = slices.DeleteFunc(events, func(e string) bool { return slices.Contains(late, e) })
 		if len(missing) > 0 {
-			k.Add("permissions", provider.Failed, "The App lacks "+strings.Join(missing, ", "), "Add them in the App’s settings under Permissions & events, and accept them for "+owner, "")
+			k.Add("permissions", provider.Failed, "The App lacks "+strings.Join(missing, ", "), "Add them "+add, "")
 		} else {
 			k.Add("permissions", provider.OK, "The App has the permissions and events that it needs", "", "")
 		}
@@ -130,6 +144,39 @@ func (k *check) app(ctx context.Context) bool {
 	return ready
 }
 
+// lostWithout says what linked pull requests lack without a permission.
+var lostWithout = map[string]string{
+	"pull_requests": "Reviews, conflicts and merges", "statuses": "Failed statuses", "actions": "Failed workflows and their logs",
+}
+
+func (k *check) denied(permission, do string) {
+	k.Add("permissions", provider.Waits, lostWithout[permission]+" of linked pull requests don’t arrive without the permission "+permissionNames[permission]+": read", do, "")
+}
+
+// late adds the optional events that a webhook lacks.
+func (k *check) late(sender string, events []string, do string) {
+	if len(events) > 0 {
+		k.Add("webhook", provider.OK, sender+" does not send "+named(events)+", so polling finds those a few minutes later", "Optional: "+do, "")
+	}
+}
+
+// probe tries what a fine-grained token may read of pull requests, once. Only a private repository tells.
+func (k *check) probe(ctx context.Context, c *githubapi.Client, repos []githubapi.Repository) {
+	i := slices.IndexFunc(repos, func(r githubapi.Repository) bool { return r.Private })
+	if i < 0 || !k.fineGrained || !k.Hook.LinkPullRequests || k.probed {
+		return
+	}
+	k.probed = true
+	k.Requests += 3
+	denied := c.DeniedChecks(ctx, repos[i].FullName)
+	if changed, _ := c.Changed(ctx, repos[i:i+1], true, time.Time{}); len(changed) > 0 && changed[0].PullsDenied {
+		denied = append(denied, "pull_requests")
+	}
+	for _, permission := range denied {
+		k.denied(permission, "Add it to the token")
+	}
+}
+
 func (k *check) repositories(ctx context.Context) {
 	if len(k.Hook.Repositories) == 0 && k.Hook.Project == "" {
 		k.Add("repositories", provider.Failed, "The hook names no repositories and no project, so nothing is imported", "Add some: triggerd github connect "+k.Hook.ServerURL()+"/octo/hello --board "+tracker.NameOf(k.Hook.BoardID), "")
@@ -152,6 +199,7 @@ func (k *check) repositories(ctx context.Context) {
 				return
 			}
 			count += len(all)
+			k.probe(ctx, c, all)
 			k.Requests += len(all) / 100
 		case err == nil:
 			var r githubapi.Repository
@@ -161,6 +209,7 @@ func (k *check) repositories(ctx context.Context) {
 				return
 			}
 			count++
+			k.probe(ctx, c, []githubapi.Repository{r})
 		}
 		if err != nil {
 			k.refused("repositories", err, "GitHub does not show "+name, "Give the token or the App access to it, or fix its name", "")

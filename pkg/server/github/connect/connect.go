@@ -69,6 +69,8 @@ type check struct {
 	access *access.Access
 	// pingedAt is when GitHub was asked to send a webhook.
 	pingedAt time.Time
+	// fineGrained is set for such a token, and probed once its permissions were tried.
+	fineGrained, probed bool
 }
 
 // Inspector returns GitHub's entry in connection.Checker.Own.

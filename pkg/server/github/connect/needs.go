@@ -43,6 +43,11 @@ func places(s *trigger.HookSpec) (out []string) {
 
 const dependenciesEvent = "issue_dependencies"
 
+// polledEvents are optional: without them, polling finds the same a few minutes later.
+var polledEvents = []string{"pull_request_review_thread", "status"}
+
+func isPolled(event string) bool { return slices.Contains(polledEvents, event) }
+
 // eventsFor returns the webhooks that a hook needs. GitHub sends those of projects only for organizations.
 func eventsFor(s *trigger.HookSpec, organization bool) []string {
 	events := []string{"issues", "workflow_run"}
@@ -55,6 +60,9 @@ func eventsFor(s *trigger.HookSpec, organization bool) []string {
 	if s.PullRequests || s.LinkPullRequests {
 		events = append(events, "pull_request", "pull_request_review", "check_run")
 	}
+	if s.LinkPullRequests {
+		events = append(events, polledEvents...)
+	}
 	if organization && s.Project != "" {
 		events = append(events, "projects_v2_item")
 	}
@@ -65,6 +73,7 @@ func eventsFor(s *trigger.HookSpec, organization bool) []string {
 var eventNames = map[string]string{
 	"issues": "Issues", "workflow_run": "Workflow runs", "pull_request": "Pull requests", "pull_request_review": "Pull request reviews",
 	"check_run": "Check runs", "projects_v2_item": "Projects v2 items", "issue_comment": "Issue comments", dependenciesEvent: "Issue dependencies",
+	"pull_request_review_thread": "Pull request review threads", "status": "Statuses",
 }
 
 func named(events []string) string {
@@ -88,11 +97,12 @@ func permissionsFor(s *trigger.HookSpec) map[string]string {
 		return read
 	}
 	w := s.Writes
-	issues := may(w.Moves != trigger.Off || w.Labels != trigger.Off || w.Comments != trigger.Off)
+	issues := may(w.Moves != trigger.Off || w.Labels != trigger.Off || w.Comments != trigger.Off || s.Commands)
 	out := map[string]string{"metadata": read, "issues": issues, "actions": read}
 	if s.LinkPullRequests {
 		out["pull_requests"] = read
 		out["checks"] = read
+		out["statuses"] = read
 	}
 	if s.PullRequests {
 		out["pull_requests"], out["checks"] = issues, may(w.Checks == trigger.On)
@@ -106,7 +116,7 @@ func permissionsFor(s *trigger.HookSpec) map[string]string {
 // permissionNames are the names on GitHub's pages.
 var permissionNames = map[string]string{
 	"metadata": "Metadata", "issues": "Issues", "actions": "Actions", "pull_requests": "Pull requests", "checks": "Checks",
-	"organization_projects": "Projects of the organization",
+	"organization_projects": "Projects of the organization", "statuses": "Commit statuses",
 }
 
 // lacking returns which of the permissions that are needed are missing, in words.

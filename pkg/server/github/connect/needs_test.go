@@ -11,6 +11,6 @@ import (
 
 func TestTheStandInGrantsWhatAManifestRequests(t *testing.T) {
 	t.Parallel()
-	all := &trigger.HookSpec{Project: "https://github.com/orgs/octo/projects/1", PullRequests: true, Writes: trigger.HookWrites{Checks: trigger.On}}
+	all := &trigger.HookSpec{Project: "https://github.com/orgs/octo/projects/1", PullRequests: true, LinkPullRequests: true, Writes: trigger.HookWrites{Checks: trigger.On}}
 	require.Equal(t, permissionsFor(all), githubtest.AppPermissions())
 }

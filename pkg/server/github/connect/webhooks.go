@@ -73,6 +73,12 @@ func (k *check) webhook(ctx context.Context, place string) {
 			}
 		}
 		want.Events = append(want.Events, missing...)
+		required := slices.ContainsFunc(missing, func(e string) bool { return !isPolled(e) })
+		if !required && (!k.Fix || k.PublicURL == "") {
+			k.late("The webhook of "+place, missing, "select them there, or run "+k.again())
+			events = slices.DeleteFunc(events, func(e string) bool { return slices.Contains(missing, e) })
+			missing = nil
+		}
 		switch {
 		case is.URL != want.URL:
 			wrong = fmt.Sprintf("The webhook of %s sends to %s, and not to %s", place, k.shown(is.URL), want.URL)

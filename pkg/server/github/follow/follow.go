@@ -90,7 +90,7 @@ func (f *Poller) Poll(ctx context.Context, given *poll.Turn) error {
 }
 
 func (t *turn) work(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{t.readProject, t.listRepositories, t.importIssues, t.compareIssues, t.compareItems, t.compareSkipped, t.compareBlockers} {
+	for _, step := range []func(context.Context) error{t.readProject, t.listRepositories, t.importIssues, t.compareIssues, t.compareItems, t.compareSkipped, t.compareOpenPulls, t.compareBlockers} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (t *turn) idlePoints() int {
 	if t.Hook.Blockers {
 		points++
 	}
-	return points
+	return points + t.stampRequests
 }
 
 // pollItems reports whether this poll can keep the project's items as they were last read. An error makes

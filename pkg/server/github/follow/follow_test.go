@@ -40,7 +40,7 @@ const (
 // world is a store, a GitHub, and a clock that both have.
 type world struct {
 	*githubtest.GitHub
-	t     *testing.T
+	t     testing.TB
 	store trigger.Store
 	mu    sync.Mutex
 	at    time.Time
@@ -63,7 +63,7 @@ func inWorlds(t *testing.T, test func(t *testing.T, w *world)) {
 
 func newMem() trigger.Store { return boardmem.New() }
 
-func newWorld(t *testing.T, store trigger.Store) *world {
+func newWorld(t testing.TB, store trigger.Store) *world {
 	t.Helper()
 	// The date is recent, because MongoDB deletes a hook's state after 30 days by its own clock.
 	at := time.Now().UTC().AddDate(0, 0, -15).Truncate(24 * time.Hour).Add(9 * time.Hour)

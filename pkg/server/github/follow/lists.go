@@ -35,6 +35,7 @@ type lists struct {
 	answers map[string]answer
 
 	itemList
+	watchedPulls
 	sweep sweep
 }
 

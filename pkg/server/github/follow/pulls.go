@@ -11,9 +11,16 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// comparePulls applies the pull requests among some changed issues, and their comments, to linked cards.
+// comparePulls applies the pull requests among some changed issues, their feedback and their comments to linked cards.
 func (t *turn) comparePulls(ctx context.Context, c *githubapi.Client, r *repository, found []*github.Found) error {
-	if err := t.linkPulls(ctx, c, r, found); err != nil {
+	err := t.readChanged(ctx, r, found) // an approval fires before its merge
+	if err == nil {
+		err = t.linkPulls(ctx, c, r, found)
+	}
+	if err == nil {
+		err = t.readChanged(ctx, r, found) // those that were just linked
+	}
+	if err != nil {
 		return err
 	}
 	for _, f := range found {
@@ -34,8 +41,7 @@ func (t *turn) comparePulls(ctx context.Context, c *githubapi.Client, r *reposit
 var errHidden = &trigger.LaunchError{Message: "the token may not read the pull request", Permanent: true}
 
 // linkPulls applies the pull requests among some changed issues to the cards that they are linked to.
-// A link is never polled by itself, so it costs nothing while its pull request does not change. A merge
-// before the issue's Since is no news.
+// A merge before the issue's Since is no news.
 func (t *turn) linkPulls(ctx context.Context, c *githubapi.Client, r *repository, found []*github.Found) error {
 	found = slices.DeleteFunc(slices.Clone(found), func(f *github.Found) bool { return f.Issue.PullRequest == nil })
 	if !t.Hook.LinkPullRequests || r.PullsDenied || len(found) == 0 {

@@ -95,26 +95,3 @@ func TestAMergeFiresOnceAfterAnyCrash(t *testing.T) {
 		}
 	}
 }
-
-func TestIdleLinksCostNoPoints(t *testing.T) {
-	t.Parallel()
-	hourly := func(link bool) int {
-		w := newWorld(t, newMem())
-		repo := w.connectLinking()
-		w.connect(func(h *trigger.HookSpec) { h.LinkPullRequests = link })
-		r := w.poller()
-		for i, issue := range repo.Fill(30, func(int) githubtest.IssueSpec { return githubtest.IssueSpec{} }) {
-			if pull := repo.OpenPull("mona", closing("Fixes "+issue.URL())); i%2 == 0 {
-				pull.Close("mona")
-			}
-		}
-		r.run(90 * time.Second)
-		before := w.Points()
-		r.run(5 * time.Minute)
-		return 12 * (w.Points() - before)
-	}
-	linked := hourly(true)
-	t.Logf("idle polling with 30 linked pull requests costs %d of 5,000 points an hour", linked)
-	require.Equal(t, hourly(false), linked)
-	require.LessOrEqual(t, linked, 300)
-}

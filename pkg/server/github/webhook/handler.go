@@ -70,18 +70,21 @@ type delivery struct {
 }
 
 // events has the events that are used. The provider's Envelope keeps their bodies.
-var events = map[string]func(*Handler, context.Context, *delivery) (*inbound.Answer, error){
-	"ping":                      (*Handler).ping,
-	"issues":                    (*Handler).issue,
-	"pull_request":              (*Handler).pull,
-	"issue_comment":             (*Handler).comment,
-	"issue_dependencies":        (*Handler).dependency,
-	"projects_v2_item":          (*Handler).item,
-	"check_run":                 (*Handler).notice,
-	"workflow_run":              (*Handler).notice,
-	"pull_request_review":       (*Handler).notice,
-	"installation":              (*Handler).installation,
-	"installation_repositories": (*Handler).installation,
+var events = map[string]handleFunc{
+	"ping":                       (*Handler).ping,
+	"issues":                     (*Handler).issue,
+	"pull_request":               withFeedback((*Handler).pull),
+	"issue_comment":              (*Handler).comment,
+	"issue_dependencies":         (*Handler).dependency,
+	"projects_v2_item":           (*Handler).item,
+	"check_run":                  withFeedback((*Handler).notice),
+	"workflow_run":               withFeedback((*Handler).notice),
+	"pull_request_review":        withFeedback((*Handler).notice),
+	"pull_request_review_thread": withFeedback((*Handler).unlinked),
+	"status":                     withFeedback((*Handler).unlinked),
+	eventFeedback:                (*Handler).readFeedback,
+	"installation":               (*Handler).installation,
+	"installation_repositories":  (*Handler).installation,
 }
 
 // receive applies a delivery with a valid signature.

@@ -1,0 +1,211 @@
+package githubapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/go-github/v88/github"
+
+	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Checks are read with the REST API, because GraphQL shows a commit only to a token that may read the code.
+
+const (
+	// checksMax is how many check runs, workflow runs and statuses of a commit are read, each.
+	checksMax = 500
+	// logMaxBytes is the size of the longest log that is read. Its host does not serve the end alone.
+	logMaxBytes = 64 << 20
+	// logEndBytes is how much of a log's end is searched for the last error.
+	logEndBytes = 256 << 10
+)
+
+// CommitCheck is a check run, a workflow run or a status.
+type CommitCheck struct {
+	tracker.Check
+	// Job is set for a job of GitHub Actions, and Run for a whole workflow run.
+	Job, Run int64
+}
+
+// result is a check run, a workflow run or a job.
+type result struct {
+	ID                              int64
+	Name, Status, Conclusion, Event string
+	URL                             string             `json:"html_url"`
+	CompletedAt                     time.Time          `json:"completed_at"`
+	UpdatedAt                       time.Time          `json:"updated_at"`
+	WorkflowID                      int64              `json:"workflow_id"`
+	SuiteID                         int64              `json:"check_suite_id"`
+	Suite                           struct{ ID int64 } `json:"check_suite"`
+	Output                          struct{ Title string }
+	App                             struct {
+		ID   int64
+		Slug string
+	}
+}
+
+// Failed reports whether the conclusion of a check run or a workflow run is a failure.
+func Failed(conclusion string) bool {
+	return slices.Contains([]string{"failure", "timed_out", "startup_failure"}, conclusion)
+}
+
+func (r *result) check() tracker.Check {
+	c := tracker.Check{Name: r.Name, State: tracker.CheckPassed, URL: r.URL, Summary: r.Output.Title, FinishedAt: cmp.Or(r.CompletedAt, r.UpdatedAt)}
+	if r.Status != "completed" {
+		c.State = tracker.CheckPending
+	} else if Failed(r.Conclusion) {
+		c.State = tracker.CheckFailed
+	}
+	return c
+}
+
+type commitStatus struct {
+	Context, State, Description string
+	URL                         string    `json:"target_url"`
+	UpdatedAt                   time.Time `json:"updated_at"`
+}
+
+var statusStates = map[string]tracker.CheckState{"pending": tracker.CheckPending, "failure": tracker.CheckFailed, "error": tracker.CheckFailed}
+
+// Denied reports whether the token may not read something, or the server lacks it.
+func Denied(err error) bool {
+	var failed *trigger.LaunchError
+	return errors.As(err, &failed) && !failed.Busy && (failed.Status == http.StatusForbidden || failed.Status == http.StatusNotFound)
+}
+
+// listOf returns the first checksMax entries of a list. Each endpoint has its own name for them.
+func listOf[T any](ctx context.Context, c *Client, path string, query url.Values) (all []*T, err error) {
+	type page struct {
+		Checks   [100]*T `json:"check_runs"`
+		Runs     [100]*T `json:"workflow_runs"`
+		Jobs     [100]*T `json:"jobs"`
+		Statuses [100]*T `json:"statuses"`
+	}
+	pages := 0
+	err = each(ctx, c, listMaxBytes, path, query, func(p *page) bool {
+		all = append(all, slices.DeleteFunc(slices.Concat(p.Checks[:], p.Runs[:], p.Jobs[:], p.Statuses[:]), func(v *T) bool { return v == nil })...)
+		pages++
+		return pages < checksMax/100
+	})
+	return all, err
+}
+
+// CommitChecks returns the checks and statuses of a commit, each in its latest attempt, except those of the App
+// ownApp. It leaves out the kinds that the token may not read, and fails if those are all three. A workflow run is
+// among them while it has no check runs, or is the only sign of further ones.
+func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp int64) (all []CommitCheck, _ error) {
+	of := "repos/" + repo + "/commits/" + url.PathEscape(commit)
+	runs, runsErr := listOf[result](ctx, c, "repos/"+repo+"/actions/runs", url.Values{"head_sha": {commit}, "exclude_pull_requests": {"true"}})
+	checks, checksErr := listOf[result](ctx, c, of+"/check-runs", url.Values{})
+	statuses, statusesErr := listOf[commitStatus](ctx, c, of+"/status", url.Values{})
+	errs := slices.DeleteFunc([]error{runsErr, checksErr, statusesErr}, Denied)
+	if len(errs) == 0 {
+		return nil, checksErr
+	}
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	replaced := make(map[int64]bool) // suites of workflows that ran again, such as after a reopening
+	for _, r := range runs {
+		replaced[r.SuiteID] = slices.ContainsFunc(runs, func(o *result) bool { return o.WorkflowID == r.WorkflowID && o.Event == r.Event && o.ID > r.ID })
+		hasChecks := slices.ContainsFunc(checks, func(o *result) bool { return o.Suite.ID == r.SuiteID })
+		if check := r.check(); !replaced[r.SuiteID] && (!hasChecks || check.State == tracker.CheckPending) {
+			all = append(all, CommitCheck{Check: check, Run: r.ID})
+		}
+	}
+	for _, r := range checks {
+		check := CommitCheck{Check: r.check()}
+		if r.App.Slug == "github-actions" {
+			check.Job = r.ID
+		}
+		if !replaced[r.Suite.ID] && (ownApp == 0 || r.App.ID != ownApp) {
+			all = append(all, check)
+		}
+	}
+	for _, s := range statuses {
+		state := cmp.Or(statusStates[s.State], tracker.CheckPassed)
+		all = append(all, CommitCheck{Check: tracker.Check{Name: s.Context, State: state, URL: s.URL, Summary: s.Description, FinishedAt: s.UpdatedAt}})
+	}
+	return all, nil
+}
+
+// logTime matches the time before each line of a log.
+var logTime = regexp.MustCompile(`(?m)^\x{feff}?\d{4}-\d\d-\d\dT[\d:.]+Z `)
+
+// Log returns the end of a failed check's log, up to its last error: the rest is the job's cleanup. For a workflow
+// run, it is that of the first failed job. It returns "" if there is no log, or it can't be read.
+func (c *Client) Log(ctx context.Context, repo string, check *CommitCheck) string {
+	job := check.Job
+	if check.Run != 0 {
+		jobs, _ := listOf[result](ctx, c, fmt.Sprintf("repos/%s/actions/runs/%d/jobs", repo, check.Run), url.Values{})
+		if i := slices.IndexFunc(jobs, func(r *result) bool { return Failed(r.Conclusion) }); i >= 0 {
+			job = jobs[i].ID
+		}
+	}
+	if job == 0 {
+		return ""
+	}
+	owner, name, _ := strings.Cut(repo, "/")
+	link, err := call(ctx, c, answerMaxBytes, func(api *github.Client) (*url.URL, *github.Response, error) {
+		return api.Actions.GetWorkflowJobLogs(ctx, owner, name, job, 0)
+	})
+	if err != nil {
+		return ""
+	}
+	text := c.logEnd(ctx, link)
+	if i := strings.LastIndex(text, "##[error]"); i >= 0 {
+		line, _, _ := strings.Cut(text[i:], "\n")
+		text = text[:i] + line
+	}
+	token, _ := c.token(ctx)
+	return redact.Secrets(logTime.ReplaceAllString(text, ""), token)
+}
+
+// logEnd downloads the last lines of a log. Its link is signed and leads to another host, so the request has no
+// token. The transport checks the address, and follows no redirect.
+func (c *Client) logEnd(ctx context.Context, link *url.URL) string {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, link.String(), nil)
+	if err != nil {
+		return ""
+	}
+	response, err := c.transport.RoundTrip(request)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = response.Body.Close() }()
+	var end bytes.Buffer
+	for read := 0; response.StatusCode == http.StatusOK && read < logMaxBytes; read += logEndBytes {
+		if _, err := io.CopyN(&end, response.Body, logEndBytes); errors.Is(err, io.EOF) {
+			return end.String()
+		} else if err != nil {
+			break
+		}
+		if over := end.Len() - logEndBytes; over > 0 {
+			end.Next(over)
+			_, _ = end.ReadBytes('\n') // it may begin with a part of a secret
+		}
+	}
+	return ""
+}
+
+// DeniedChecks returns which of the permissions statuses and actions the token lacks for a repository.
+func (c *Client) DeniedChecks(ctx context.Context, repo string) (permissions []string) {
+	for _, probe := range [][2]string{{"actions", "/actions/runs"}, {"statuses", "/commits/HEAD/status"}} {
+		if _, err := get[struct{}](ctx, c, "repos/"+repo+probe[1]+"?per_page=1"); Denied(err) && !isNotFound(err) {
+			permissions = append(permissions, probe[0])
+		}
+	}
+	return permissions
+}

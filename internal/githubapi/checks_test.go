@@ -1,0 +1,45 @@
+package githubapi_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// oneHost is a transport that may reach one host.
+type oneHost struct {
+	url      string
+	rejected []*http.Request
+}
+
+func (h *oneHost) RoundTrip(r *http.Request) (*http.Response, error) {
+	if "http://"+r.URL.Host != h.url {
+		h.rejected = append(h.rejected, r)
+		return nil, &trigger.LaunchError{Message: "the address is not allowed"}
+	}
+	r.Close = true
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestALogIsDownloadedThroughTheTransportWithoutTheToken(t *testing.T) {
+	t.Parallel()
+	gh := githubtest.New(t)
+	repo := gh.Repo("octo/hello")
+	pull := repo.OpenPull("mona", githubtest.IssueSpec{})
+	repo.SetRun(pull.RunWorkflow("ci.yml", githubtest.Job{Name: "test", Conclusion: "failure", Log: "boom"}), "completed", "failure")
+	own := gh.App("triggerd", "", "")
+	pull.Check(own, "agent", "failure")
+	transport := &oneHost{url: gh.URL}
+	c := githubapi.New(transport, gh.URL, githubtest.Token)
+	checks, err := c.CommitChecks(t.Context(), "octo/hello", pull.Head(), own.ID)
+	require.NoError(t, err)
+	require.Len(t, checks, 1, "triggerd's own check is left out")
+	require.Empty(t, c.Log(t.Context(), "octo/hello", &checks[0]))
+	require.Len(t, transport.rejected, 1)
+	require.Empty(t, transport.rejected[0].Header)
+}

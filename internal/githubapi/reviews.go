@@ -1,0 +1,211 @@
+package githubapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+)
+
+// PullsMax is the most pull requests for which PullStamps can be asked. That many cost a point.
+const PullsMax = 50
+
+// reviewPagesMax is how many pages of a hundred reviews, and of a hundred threads, are read.
+const reviewPagesMax = 5
+
+// PullStamp has what is cheap to read of many pull requests, and changes with their feedback. Checks may change
+// without it, because not every token gets StatusCheckRollup.
+type PullStamp struct {
+	ID, State, HeadRefOid, Mergeable string
+	UpdatedAt                        time.Time
+	StatusCheckRollup                struct{ State string }
+	Reviews                          struct{ TotalCount int }
+	ReviewThreads                    struct {
+		Nodes [100]struct{ IsResolved bool }
+	}
+}
+
+const submitted = `states: [APPROVED, CHANGES_REQUESTED, COMMENTED]`
+
+const stampFragment = `
+fragment stamp on PullRequest {
+  id state headRefOid mergeable updatedAt
+  statusCheckRollup { state } # recent schema
+  reviews(last: 1, ` + submitted + `) { totalCount }
+  reviewThreads(last: 100) { nodes { isResolved } }
+}`
+
+// PullStamps returns the stamps of pull requests in the order of their node ids; nil for one that the token
+// can't see.
+func (c *Client) PullStamps(ctx context.Context, nodeIDs []string) ([]*PullStamp, error) {
+	got, err := query[struct{ Nodes [PullsMax]*PullStamp }](ctx, c, `query($ids: [ID!]!) { nodes(ids: $ids) { ...stamp } }`+stampFragment, map[string]any{"ids": nodeIDs})
+	return got.Nodes[:len(nodeIDs)], err
+}
+
+// PullDetails is a pull request without its reviews and checks.
+type PullDetails struct {
+	PullStamp
+	Pull
+	Repository               Repository
+	Number                   int64
+	Title, Body, Association string
+	Branch, BaseCommit       string
+	By, ClosedBy             Account
+	CreatedAt, ClosedAt      time.Time
+}
+
+const pullQuery = `query($owner: String!, $name: String!, $number: Int!) { repository(owner: $owner, name: $name) {
+  pullRequest(number: $number) {
+    ...stamp title body createdAt closedAt mergedAt lastEditedAt headRefName baseRefName baseRefOid
+    authorAssociation author { ...who } mergedBy { ...who }
+    timelineItems(last: 1, itemTypes: [CLOSED_EVENT]) { nodes { ... on ClosedEvent { actor { ...who } } } }
+  }
+} }` + stampFragment + actorFragment
+
+func pullVariables(repo string, number int64) map[string]any {
+	owner, name, _ := strings.Cut(repo, "/")
+	return map[string]any{"owner": owner, "name": name, "number": number}
+}
+
+// PullDetails returns a pull request, with two requests.
+func (c *Client) PullDetails(ctx context.Context, repo string, number int64) (*PullDetails, error) {
+	type pull struct {
+		PullStamp
+		Title, Body, AuthorAssociation              string
+		HeadRefName, BaseRefName, BaseRefOid        string
+		CreatedAt, ClosedAt, MergedAt, LastEditedAt time.Time
+		Author, MergedBy                            *actor
+		TimelineItems                               struct{ Nodes [1]struct{ Actor *actor } }
+	}
+	got, err := query[struct{ Repository struct{ PullRequest pull } }](ctx, c, pullQuery, pullVariables(repo, number))
+	if err != nil {
+		return nil, err
+	}
+	p := &got.Repository.PullRequest
+	if !fits(p.ID, p.HeadRefOid, p.BaseRefOid, p.Author.account().Login, p.MergedBy.account().Login) {
+		return nil, errTooLong
+	}
+	r, err := c.withDefaultBranch(ctx, repo)
+	return &PullDetails{
+		PullStamp: p.PullStamp, Pull: Pull{p.BaseRefName, r.DefaultBranch, p.MergedAt, p.LastEditedAt, p.MergedBy.account()},
+		Repository: c.at(r.Repository, cmp.Or(r.FullName, repo)), Number: number, Title: p.Title, Body: p.Body, Association: p.AuthorAssociation,
+		Branch: p.HeadRefName, BaseCommit: p.BaseRefOid, By: p.Author.account(), ClosedBy: p.TimelineItems.Nodes[0].Actor.account(),
+		CreatedAt: p.CreatedAt, ClosedAt: p.ClosedAt,
+	}, err
+}
+
+// Review is a submitted review that is not dismissed. Its At is the time of the submission.
+type Review struct {
+	IssueComment
+	// State is APPROVED, CHANGES_REQUESTED or COMMENTED.
+	State string
+	// Commit is "" if the token may not read the code.
+	Commit   string
+	Comments []ReviewComment
+}
+
+// ReviewComment is an inline comment.
+type ReviewComment struct {
+	IssueComment
+	Path string
+	// Line is that in the reviewed commit if the comment is outdated, and 0 if it is about the whole file.
+	Line            int
+	Resolved, Reply bool
+}
+
+const (
+	remarkFields = `fullDatabaseId body url lastEditedAt authorAssociation author { ...who }`
+	pageOfPull   = `query($owner: String!, $name: String!, $number: Int!, $before: String) { repository(owner: $owner, name: $name) { pullRequest(number: $number) {
+  list: `
+	endOfPage = ` } pageInfo { hasPreviousPage startCursor } }
+} } }` + actorFragment
+
+	reviewsQuery = pageOfPull + `reviews(last: 100, before: $before, ` + submitted + `) { nodes {
+    ` + remarkFields + ` state submittedAt commit { oid }` + endOfPage
+	threadsQuery = pageOfPull + `reviewThreads(last: 100, before: $before) { nodes {
+    isResolved path line originalLine
+    comments(first: 100) { nodes { ` + remarkFields + ` createdAt pullRequestReview { fullDatabaseId } } }` + endOfPage
+)
+
+// remark is a review or an inline comment in GraphQL.
+type remark struct {
+	FullDatabaseID                       json.Number
+	Body, URL, AuthorAssociation, State  string
+	CreatedAt, SubmittedAt, LastEditedAt time.Time
+	Author                               *actor
+	Commit                               struct{ OID string }
+	PullRequestReview                    struct{ FullDatabaseID json.Number }
+}
+
+// comment returns the remark of a review that was submitted at a time. Edits before that don't count.
+func (r *remark) comment(submitted time.Time) IssueComment {
+	return IssueComment{
+		ID: r.FullDatabaseID.String(), Body: r.Body, URL: r.URL, By: r.Author.account(), Association: r.AuthorAssociation,
+		At: cmp.Or(r.CreatedAt, submitted), Edited: r.LastEditedAt.After(submitted),
+	}
+}
+
+type thread struct {
+	IsResolved         bool
+	Path               string
+	Line, OriginalLine int
+	Comments           struct{ Nodes [100]*remark }
+}
+
+// newest returns the newest elements of a list of a pull request, oldest first, and whether those are all.
+func newest[T any](ctx context.Context, c *Client, text string, variables map[string]any) (nodes []*T, all bool, _ error) {
+	type list struct {
+		Nodes    [100]*T
+		PageInfo struct {
+			HasPreviousPage bool
+			StartCursor     string
+		}
+	}
+	for range reviewPagesMax {
+		got, err := query[struct {
+			Repository struct{ PullRequest struct{ List list } }
+		}](ctx, c, text, variables)
+		if err != nil {
+			return nil, false, err
+		}
+		page := &got.Repository.PullRequest.List
+		nodes = slices.Concat(slices.DeleteFunc(page.Nodes[:], func(n *T) bool { return n == nil }), nodes)
+		if !page.PageInfo.HasPreviousPage {
+			return nodes, true, nil
+		}
+		variables["before"] = page.PageInfo.StartCursor
+	}
+	return nodes, false, nil
+}
+
+// Reviews returns the newest reviews of a pull request, oldest first, and whether those are all.
+func (c *Client) Reviews(ctx context.Context, repo string, number int64) (reviews []Review, all bool, _ error) {
+	remarks, all, err := newest[remark](ctx, c, reviewsQuery, pullVariables(repo, number))
+	if err != nil {
+		return nil, false, err
+	}
+	// A review's comments are submitted with it, so none of them is missing from this later request.
+	threads, _, err := newest[thread](ctx, c, threadsQuery, pullVariables(repo, number))
+	if err != nil {
+		return nil, false, err
+	}
+	reviews = make([]Review, len(remarks))
+	byID := make(map[json.Number]*Review)
+	for i, r := range remarks {
+		reviews[i] = Review{IssueComment: r.comment(r.SubmittedAt), State: r.State, Commit: r.Commit.OID}
+		byID[r.FullDatabaseID] = &reviews[i]
+	}
+	for _, t := range threads {
+		for i, r := range t.Comments.Nodes {
+			if r == nil {
+				continue
+			}
+			if review := byID[r.PullRequestReview.FullDatabaseID]; review != nil { // otherwise it is pending or dismissed
+				review.Comments = append(review.Comments, ReviewComment{r.comment(review.At), t.Path, cmp.Or(t.Line, t.OriginalLine), t.IsResolved, i > 0})
+			}
+		}
+	}
+	return reviews, all, nil
+}

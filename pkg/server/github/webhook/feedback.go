@@ -1,0 +1,136 @@
+package webhook
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/server/github/internal/feedback"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+// eventFeedback is the event of a row that reads a pull request. Its body is a pullRef.
+const eventFeedback = "pull_request_feedback"
+
+type pullRef struct {
+	Repo   string `json:"repo"`
+	Number int64  `json:"number"`
+}
+
+type handleFunc = func(*Handler, context.Context, *delivery) (*inbound.Answer, error)
+
+// withFeedback returns a handler that also updates the feedback on the delivery's linked pull requests.
+func withFeedback(handle handleFunc) handleFunc {
+	return func(h *Handler, ctx context.Context, d *delivery) (*inbound.Answer, error) {
+		answer, err := handle(h, ctx, d)
+		if err != nil || d.MayCall {
+			return answer, err
+		}
+		used, err := h.noteFeedback(ctx, d)
+		if err != nil {
+			return nil, d.NotStored(err)
+		}
+		if used && answer.Reason != "" {
+			answer = &inbound.Answer{Status: trigger.DeliveryAccepted}
+		}
+		return answer, nil
+	}
+}
+
+// unlinked answers a delivery that has no other use than feedback.
+func (*Handler) unlinked(context.Context, *delivery) (*inbound.Answer, error) {
+	return inbound.Ignored("it changes no open pull request that is linked to a card")
+}
+
+// noteFeedback stores a row for each linked pull request that the delivery concerns, and reports whether there is
+// one. Without a token, it applies what the delivery itself says.
+func (h *Handler) noteFeedback(ctx context.Context, d *delivery) (used bool, _ error) {
+	if links, err := h.links(ctx, d); !links {
+		return false, err
+	}
+	f := github.ParseFeedback(d.Hook, d.Body)
+	switch {
+	case f == nil, f.Report == nil && !h.callsLater(d):
+		return false, nil
+	case f.Report == nil:
+		return h.deferChecks(ctx, d, f)
+	case !h.callsLater(d):
+		changes, err := h.TrackFeedback(ctx, inbound.PullSource{Hook: d.Hook}, f.Report)
+		return len(changes) > 0, err
+	}
+	cards, err := engine.Links{Store: h.Store}.Cards(ctx, d.Hook.TenantID, f.Report.URL)
+	if len(cards) == 0 {
+		return false, err
+	}
+	return true, h.deferPull(ctx, d, f.Number, cards[0].ID) // so a command after a review finds that
+}
+
+// deferChecks stores a row for each open pull request whose head may be the commit of a check. Deliveries name
+// no pull requests for statuses and forks.
+func (h *Handler) deferChecks(ctx context.Context, d *delivery, f *github.FeedbackDelivery) (used bool, _ error) {
+	links := engine.Links{Store: h.Store, Hook: d.Hook}
+	urls, err := links.OpenPulls(ctx)
+	if err != nil {
+		return false, err
+	}
+	for _, url := range urls {
+		if repo, _ := tracker.ParsePullURL(url); !strings.EqualFold(repo, d.Repository.FullName) {
+			continue
+		}
+		known, err := links.Feedback(ctx, d.Hook.TenantID, url)
+		if err != nil {
+			return used, err
+		}
+		// A commit can have a hundred check runs. One that passes matters only if another has failed.
+		failed := known != nil && slices.ContainsFunc(known.Feedback.Checks, func(c tracker.Check) bool { return c.State == tracker.CheckFailed })
+		if f.Passed && !failed || known != nil && known.Feedback.Head != f.Head {
+			continue
+		}
+		number, _ := strconv.ParseInt(path.Base(url), 10, 64)
+		if err := h.deferPull(ctx, d, number, ""); err != nil {
+			return used, err
+		}
+		used = true
+	}
+	return used, nil
+}
+
+func (h *Handler) deferPull(ctx context.Context, d *delivery, number int64, cardID string) error {
+	body, _ := json.Marshal(pullRef{d.Repository.FullName, number}) // it has only a string and a number
+	_, err := h.Defer(ctx, &inbound.Request{Hook: d.Hook, Envelope: provider.Envelope{Event: eventFeedback, ID: d.ID}, Body: body, Log: d.Log}, cardID)
+	return err
+}
+
+// readFeedback is the attempt at a row of deferPull. It leaves the parts that fail to the polls, so that the card's
+// later comments don't wait for them.
+func (h *Handler) readFeedback(ctx context.Context, d *delivery) (*inbound.Answer, error) {
+	var ref pullRef
+	if !d.MayCall || h.GitHub == nil || !d.Hook.HasToken() || !d.Hook.LinkPullRequests || json.Unmarshal(d.Body, &ref) != nil {
+		return h.unlinked(ctx, d)
+	}
+	state, err := trigger.HookStateOf(ctx, h.Store, d.Hook.TenantID, trigger.HookFollowID(d.Hook.ID))
+	if err != nil {
+		return nil, err
+	}
+	owner, _, _ := strings.Cut(ref.Repo, "/")
+	c, err := h.GitHub(ctx, d.Hook, owner)
+	if err == nil {
+		reader := feedback.Reader{Cards: inbound.Cards{Store: h.Store, Board: h.Board}, Hook: d.Hook, Follow: state.Follow, Trust: h.Trust}
+		_, err = reader.Read(ctx, c, ref.Repo, ref.Number, time.Time{})
+	}
+	if githubapi.Denied(err) || d.Retry && errors.As(err, new(*trigger.LaunchError)) {
+		return inbound.Ignored("the pull request can't be read, and is left to the next poll: " + err.Error())
+	}
+	return &inbound.Answer{Status: trigger.DeliveryAccepted}, err
+}
