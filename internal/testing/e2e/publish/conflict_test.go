@@ -40,7 +40,7 @@ func TestW23_TheRunnerMergesTheBase(t *testing.T) {
 	require.Equal(t, "newer", s.show(pull.Head, "reviewed"))
 
 	head = conflicts("echo theirs > a")
-	require.Contains(t, s.round(failed, commit).FullText(), "conflict markers are left in a")
+	require.Contains(t, s.round(failed, commit).Detail, "conflict markers are left in a")
 	require.Equal(t, head, s.repo.Git(t, "rev-parse", pull.Head))
 	s.write("script", `cp "$LAUNCH_PROMPT_FILE" "$SITE/prompt"; grep -q theirs a && echo both > a`)
 	s.require(succeeded, s.retry())
