@@ -27,6 +27,8 @@ func newGitea(t *testing.T) *giteatest.Server {
 			_, _ = w.Write([]byte(`{"version":"1.25.5"}`))
 		case strings.HasSuffix(r.URL.Path, "/markdown"):
 			_, _ = w.Write([]byte(`""`))
+		case r.URL.Path == "/api/v1/repos/octo/no-issues":
+			_, _ = w.Write([]byte(`{"has_issues":false}`))
 		case r.URL.Path == "/api/v1/user": // the documented scopes lack read:user
 			http.Error(w, `{"message":"token does not have at least one of required scope(s)"}`, http.StatusForbidden)
 		default:
@@ -124,6 +126,7 @@ func TestInitNamesWhatItLacks(t *testing.T) {
 	for args, want := range map[string]string{
 		"":                                      "pass its URL",
 		gitea.URL + "/git/" + repo.Name:         "is below the path /git",
+		gitea.URL + "/octo/no-issues":           "are turned off",
 		sh.server + "/octo/hello":               "pass --tracker with its name",
 		"a/b --tracker-server http://u:pw@host": "must be a URL",
 		"ssh://git@127.0.0.1:2222/" + repo.Name + ".git --tracker-server " + gitea.URL: "triggerd serve --bot-networks 127.0.0.1/32\n",

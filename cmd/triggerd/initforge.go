@@ -47,8 +47,8 @@ func (c *initCmd) findRepository(ctx context.Context, std streams, top string, h
 	if r.forge, err = c.findForge(ctx, std, remote, hooks); err != nil {
 		return nil, err
 	}
-	if u, _ := url.Parse(r.forge.Server); u.Path != "" {
-		return nil, fmt.Errorf("%s is below the path %s, and a connection needs a server at the root of its host", r.forge.Product, u.Path)
+	if err := checkAtRoot(r.forge.Server); err != nil {
+		return nil, err
 	}
 	if r.project != "" && !r.forge.IsGitHub() {
 		return nil, fmt.Errorf("only a repository on GitHub can use a project, and %s is on %s", remote.Repository, r.forge.Product)
@@ -69,6 +69,14 @@ func (c *initCmd) findRepository(ctx context.Context, std streams, top string, h
 		r.runnerFlags += " --repository " + r.name
 	}
 	return r, nil
+}
+
+// checkAtRoot rejects a forge whose address has a path.
+func checkAtRoot(server string) error {
+	if u, err := url.Parse(server); err == nil && u.Path != "" {
+		return fmt.Errorf("the forge %s is below the path %s, and a connection needs one at the root of its host", server, u.Path)
+	}
+	return nil
 }
 
 // chooseRemote returns the repository that the arguments name, or else origin. It sets r.project.
@@ -177,6 +185,9 @@ func (r *repository) signIn(ctx context.Context, std streams) (err error) {
 		return err
 	}
 	if own := git.ParseURL(page); own.Repository != "" {
+		if err := checkAtRoot(own.Server); err != nil {
+			return err
+		}
 		r.name = own.Repository
 		r.page = page
 	}

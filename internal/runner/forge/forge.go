@@ -151,12 +151,16 @@ func (f *Forge) Has(page string) bool {
 	return hostOf(page) == hostOf(f.Server) || hostOf(page) == f.publicHost
 }
 
-// Page returns the URL of a repository as the forge spells it.
+// Page returns the URL of a repository as the forge spells it. One without issues is an error.
 func (f *Forge) Page(ctx context.Context, repository string) (string, error) {
 	var repo struct {
-		URL string `json:"html_url"`
+		URL       string `json:"html_url"`
+		HasIssues *bool  `json:"has_issues"`
 	}
 	err := f.get(ctx, "/repos/"+repository, &repo)
+	if repo.HasIssues != nil && !*repo.HasIssues {
+		return "", fmt.Errorf("the issues of %s are turned off: turn them on at %s/settings", repository, repo.URL)
+	}
 	if rejected, ok := errors.AsType[*statusError](err); ok && !isTemporary(err) {
 		return "", fmt.Errorf("%w: %w", ErrDenied, rejected) // without the advice for a runner
 	}
