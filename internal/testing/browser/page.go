@@ -378,6 +378,12 @@ func (p *Page) Focused(selector, text string) {
 	until(p, yes, "focused", selector, text)
 }
 
+// AsksBeforeLeaving reports whether the page would have the browser ask before it is closed.
+func (p *Page) AsksBeforeLeaving() bool {
+	p.t.Helper()
+	return until(p, func(bool) bool { return true }, "asksBeforeLeaving")
+}
+
 // Picture returns what is visible, as a WebP file.
 func (p *Page) Picture() []byte {
 	p.t.Helper()

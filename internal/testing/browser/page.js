@@ -38,6 +38,7 @@
       e.select?.()
       return e.localName
     },
+    asksBeforeLeaving: () => !dispatchEvent(new Event('beforeunload', { cancelable: true })),
     chosen: () => words(document.activeElement.selectedOptions?.[0]?.text),
   }
 })()

@@ -115,7 +115,9 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		case v.Fires:
 			w.Fires = append(w.Fires, card)
 		case len(missing) == 1 && len(w.Near) < dry.Near:
-			card.Why = wording.Capital(missing[0].Short)
+			if card.Why = wording.Capital(missing[0].Short); missing[0].Name == "on.kinds" {
+				card.Why = "Something else happened to it"
+			}
 			w.Near = append(w.Near, card)
 		}
 	}

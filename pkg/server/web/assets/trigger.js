@@ -30,7 +30,7 @@ addEventListener('DOMContentLoaded', () => {
 
   function update(old, next) {
     if (!old.tagName) {
-      old.nodeValue = next.nodeValue
+      if (old.nodeValue !== next.nodeValue) old.nodeValue = next.nodeValue
       return
     }
     const { value, checked } = next, typed = old.value
