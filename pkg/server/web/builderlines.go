@@ -230,7 +230,7 @@ func (b *builder) addMenu() []option {
 		{"if.labels_none", "it does not have a label"},
 		{"if.assignees", "it is assigned to someone"},
 	}
-	if aboutCards(b.Event) {
+	if aboutCards(b.Event) || len(b.Spec.If.Columns) > 0 && !hasTarget(b.Event) {
 		menu = append(menu, option{"if.columns", "or it is in another column"})
 	}
 	return menu

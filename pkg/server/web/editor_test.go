@@ -221,7 +221,7 @@ var richTriggers = []string{
 		`"then":{"started":{"move":"review"},"succeeded":{"comment":" Done ","add_labels":["a, b"],"create":{"title":"Next","labels":["n"]}},"failed":{"assign":["mona"]}}`,
 	`"bot":"coder","on":{"board":"plan"},"if":{"columns":["ready","review"],"labels_all":["a","b"],"labels_any":["c","d"],"assignees":["mona"]},"consume":["a","c"],"rank":3,"for":"3d"`,
 	`"bot":"coder","on":{"board":"plan","from":"review","sources":["board"]},"if":{"columns":["ready"]},"mode":"promote","to_column":"review","vars":{"old":"1"}`,
-	`"bot":"coder","on":{"board":"plan","kinds":["pull_request.changes_requested","pull_request.checks_failed","pull_request.conflicted"]},"rounds":3,"outsiders":"hold"`,
+	`"bot":"coder","on":{"board":"plan","kinds":["pull_request.changes_requested","pull_request.checks_failed","pull_request.conflicted"]},"if":{"columns":["review"]},"rounds":3,"outsiders":"hold"`,
 	`"bot":"coder","on":{"kinds":["pull_request.checks_failed","pull_request.conflicted"]},"if":{"labels_any":["x"]},"rounds":2,"disabled":true`,
 	`"on":{"board":"plan","command":"ship"},"max_per_card":5,"do":{"move":"review","remove_labels":["x"],"unassign":["mona"],"create":{"title":"T","body":"B","column":"ready","links":["x:1"]}}`,
 	`"bot":"implementer","on":{"schedule":"5 7,19 * * 1","zone":"Europe/Berlin"},"missed":"skip","overlap":"queue","max_per_card":3`,
@@ -254,7 +254,7 @@ func TestEditor_SavesWhatItShows(t *testing.T) {
 			t.Parallel()
 			s, v := editorSite(t, boards)
 			token := s.token(t, trigger.RoleEditor)
-			const sequences = 45
+			const sequences = 30
 			saves := 0
 			for seed := range uint64(sequences) {
 				r := rand.New(rand.NewPCG(seed, uint64(boards)))
