@@ -48,9 +48,6 @@ var (
 	// pathNoise matches what a field's label does not depend on, and actionPath the path of an action in `then`.
 	pathNoise  = regexp.MustCompile(`^(?:body|query)\.|\[.*`)
 	actionPath = regexp.MustCompile(`^then\.\w+`)
-	// bareLimit matches the start of a message that is only a limit, and predicate that of one that continues a subject.
-	bareLimit = regexp.MustCompile(`^(?:each )?(at most \d|\d+ to \d)`)
-	predicate = regexp.MustCompile(`^(?:is|has|must|may|can['’]t|does|needs|never|would) `)
 )
 
 // fieldLabel returns what forms call a field of the API.
@@ -62,7 +59,7 @@ func fieldLabel(path string) string {
 
 // formWords returns a message of the API about a field, with labels in place of the fields and events that it names.
 func formWords(field, text string) string {
-	return term.ReplaceAllStringFunc(bareLimit.ReplaceAllString(text, "must have $1"), func(found string) string {
+	return term.ReplaceAllStringFunc(text, func(found string) string {
 		label := ""
 		if strings.ContainsAny(found, "._") {
 			label = cmp.Or(fieldLabels[actionPath.ReplaceAllString(found, "do")], fieldLabels["do."+found])
@@ -94,11 +91,7 @@ func eventWords(kind tracker.Kind) string {
 
 // fieldSentence says what is wrong with a field, without the field beside it.
 func fieldSentence(field, text string) string {
-	text = formWords(field, text)
-	if predicate.MatchString(text) {
-		return wording.Sentence(fieldLabel(field) + " " + text)
-	}
-	return wording.Sentence(fieldLabel(field) + ": " + text)
+	return wording.Sentence(fieldLabel(field) + ": " + formWords(field, text))
 }
 
 // refusal says why the API has rejected a request.

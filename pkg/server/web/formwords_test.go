@@ -116,21 +116,21 @@ func TestForms_SayWhatIsWrongInTheirOwnWords(t *testing.T) {
 	card := "/w/acme/cards/" + s.cardIn(t, s.token(t, trigger.RoleEditor), "One", "todo")
 	long := strings.Repeat("x", 300)
 	for want, form := range map[string][]string{
-		"Choose a bot.":                            {"triggers/new", "if.labels_all", "a"},
-		"Choose the board that these":              {"triggers/rich-2", "base", `{"event":"is","chosen_bot":"coder","columns":["gone"]}`, "etag", "*"},
-		"implementer does not report its runs":     {"triggers/new", "if.labels_all", "a", "bot", "implementer", "then.stopped.comment", "x"},
-		"has a label that “Add labels” adds":       {"triggers/new", "if.labels_all", "a", "bot", noBot, "do.add_labels", "a", "do.remove_labels", "a"},
-		"A duration needs a state that lasts":      {"triggers/new", "if.labels_all", "a", "bot", "coder", "for", "1h", "on.actors", "mona"},
-		"must match the form of task_2":            {"triggers/new", "if.labels_all", "a", "bot", "coder", "arg", "a b", "value", "x"},
-		"must have different names":                {"triggers/new", "if.labels_all", "a", "bot", "coder", "arg", "a", "value", "x", "arg", "a", "value", "y"},
-		"can be used only with “What happens”":     {"triggers/new", "bot", "coder", "when", `event.kind == "x"`},
-		"Headers is set by triggerd":               {"bots/new", "kind", "http", "name", "b", "url", "https://bot.example", "headers", "Host: x"},
-		"Branch is required with “Workflow”":       {"bots/new", "kind", "github", "name", "b", "github.repository", "a/b", "github.workflow", "a.yml", "github.ref", ""},
-		"Labels must have a length of at most":     {"boards/plan/new-card", "title", "T", "column", "ready", "labels", long},
-		"Columns must have at most":                {"new-board", "name", "b", "columns", strings.Repeat("A,", 200)},
-		"Blocker: no card on this board has this":  {card + "/blockers", "add", "No such title"},
-		"Blocker must be an issue":                 {card + "/blockers", "add", "?"},
-		"What you added must have a length of at ": {card + "/labels", "add", long},
+		"Choose a bot.":                             {"triggers/new", "if.labels_all", "a"},
+		"Choose the board that these":               {"triggers/rich-2", "base", `{"event":"is","chosen_bot":"coder","columns":["gone"]}`, "etag", "*"},
+		"implementer does not report its runs":      {"triggers/new", "if.labels_all", "a", "bot", "implementer", "then.stopped.comment", "x"},
+		"has a label that “Add labels” adds":        {"triggers/new", "if.labels_all", "a", "bot", noBot, "do.add_labels", "a", "do.remove_labels", "a"},
+		"A duration needs a state that lasts":       {"triggers/new", "if.labels_all", "a", "bot", "coder", "for", "1h", "on.actors", "mona"},
+		"must match the form of task_2":             {"triggers/new", "if.labels_all", "a", "bot", "coder", "arg", "a b", "value", "x"},
+		"must have different names":                 {"triggers/new", "if.labels_all", "a", "bot", "coder", "arg", "a", "value", "x", "arg", "a", "value", "y"},
+		"can be used only with “What happens”":      {"triggers/new", "bot", "coder", "when", `event.kind == "x"`},
+		"Headers is set by triggerd":                {"bots/new", "kind", "http", "name", "b", "url", "https://bot.example", "headers", "Host: x"},
+		"Branch is required with “Workflow”":        {"bots/new", "kind", "github", "name", "b", "github.repository", "a/b", "github.workflow", "a.yml", "github.ref", ""},
+		"Labels must have a length of at most":      {"boards/plan/new-card", "title", "T", "column", "ready", "labels", long},
+		"Columns must have at most":                 {"new-board", "name", "b", "columns", strings.Repeat("A,", 200)},
+		"Blocker: no card on this board has this":   {card + "/blockers", "add", "No such title"},
+		"Blocker: must be an issue":                 {card + "/blockers", "add", "?"},
+		"What you added: must have a length of at ": {card + "/labels", "add", long},
 	} {
 		got := v.post(t, "/w/acme/"+strings.TrimPrefix(form[0], "/w/acme/"), form[1:]...)
 		doc, err := html.Parse(strings.NewReader(got.Body))
