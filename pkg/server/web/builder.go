@@ -158,8 +158,8 @@ func (b *builder) Args() []arg {
 
 // bound cuts lists that the API refuses anyway, so that nothing here takes long for them. They stay
 // longer than the API allows.
-func bound(s *trigger.SubscriptionSpec) {
-	for _, list := range []*[]string{&s.Consume, &s.If.LabelsAll, &s.If.LabelsAny, &s.If.LabelsNone, &s.If.Columns, &s.If.Assignees, &s.On.Actors} {
+func (d *draft) bound() {
+	for _, list := range []*[]string{&d.Consume, &d.If.LabelsAll, &d.If.LabelsAny, &d.If.LabelsNone, &d.If.Columns, &d.If.Assignees, &d.Columns, &d.Chosen.Actors} {
 		*list = (*list)[:min(len(*list), tracker.LabelsMax+1)]
 		for i := range *list {
 			(*list)[i] = tracker.Clip((*list)[i], tracker.LabelMaxBytes+1)

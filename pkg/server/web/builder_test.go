@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/url"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -110,4 +111,13 @@ func TestNumbersThatAreNone(t *testing.T) {
 	require.Nil(t, b.Spec.MaxPerMinute)
 	wrong = b.read(url.Values{"event": {"schedule"}, "days": {"*"}, "time": {"25:00"}})
 	require.Equal(t, "time", wrong[0].Field)
+}
+
+func TestLongListsAreCutBeforeTheyAreShown(t *testing.T) {
+	t.Parallel()
+	b := &builder{vocabulary: testWords(), draft: draftFrom(trigger.SubscriptionSpec{})}
+	many := slices.Repeat([]string{"ready"}, 5000)
+	b.read(url.Values{"if.columns": many, "if.labels_all": many})
+	require.Len(t, b.Spec.If.Columns, tracker.LabelsMax+1, "still more than the API accepts")
+	require.Len(t, b.Spec.If.LabelsAll, tracker.LabelsMax+1)
 }

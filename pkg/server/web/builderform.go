@@ -97,7 +97,7 @@ func unixLines(texts []string) (out []string) {
 // read applies a form to the draft that its page showed, and returns the fields that can't be read.
 // Without a form it only sets Spec.
 func (b *builder) read(form url.Values) (wrong []client.Field) {
-	bound(&b.draft.SubscriptionSpec)
+	b.draft.bound()
 	b.apply()
 	if len(form) == 0 {
 		return nil
@@ -149,7 +149,7 @@ func (b *builder) fill(edited url.Values) (wrong []client.Field) {
 	}
 	b.fillArgs(edited)
 	b.fillActions(edited)
-	bound(&d.SubscriptionSpec)
+	d.bound()
 	return b.fillNumbers(edited)
 }
 

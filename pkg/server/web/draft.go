@@ -57,7 +57,6 @@ const (
 
 // draftFrom begins to edit a trigger.
 func draftFrom(s trigger.SubscriptionSpec) draft {
-	bound(&s)
 	d := draft{SubscriptionSpec: s, Event: eventOf(&s), Bot: s.BotID, Chosen: s.On, Spend: spendOf(&s), Timed: s.For != ""}
 	if s.Do != nil {
 		d.Bot = noBot
