@@ -2,7 +2,6 @@ package wording
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,13 +25,4 @@ func Plain[Code ~string](code Code, e Entry) Entry {
 		e.More = p.More
 	}
 	return e
-}
-
-// HowToPermit ends a runner's request for permission. It is a format: the web UI offers buttons for such a question.
-const HowToPermit = "Answer **yes** to allow it once, or **always** to allow exactly this request on this card. " +
-	"Any other answer denies it, and goes to the agent."
-
-// Permission returns the request in a question that asks for permission; ok is false for any other question.
-func Permission(question string) (request string, ok bool) {
-	return strings.CutSuffix(strings.TrimSpace(question), HowToPermit)
 }

@@ -15,11 +15,11 @@ import (
 	"unicode/utf8"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-const howToAnswer = wording.HowToPermit
+const howToAnswer = "Answer **yes** to allow it once, or **always** to allow exactly this request on this card. " +
+	"Any other answer denies it, and goes to the agent."
 
 // question returns the Markdown that asks for permission. It fails if a person would not see the whole request.
 func (c toolCall) question() (string, error) {

@@ -20,11 +20,3 @@ func (p *Pages) runAnswer(c *call) (string, error) {
 	c.say(wording.Answered(out.Effect.Bot, out.Effect.State == trigger.StatePending) + ".")
 	return "", nil
 }
-
-// permission returns the request in a question that asks for permission; "" for any other question.
-func permission(question string) string {
-	if request, ok := wording.Permission(question); ok {
-		return request
-	}
-	return ""
-}

@@ -25,8 +25,8 @@ type inboxItem struct{ ops.InboxItem }
 
 // Status returns the item's badge. Its class is the item's kind in the page's filter.
 func (i inboxItem) Status() state {
-	switch _, permission := wording.Permission(i.Question); {
-	case permission:
+	switch {
+	case i.Permission:
 		return state{"asks", "Permission"}
 	case i.Kind == ops.InboxQuestion:
 		return state{"asks", "Question"}

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/browser"
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -60,7 +59,8 @@ func (s *site) askingPermission(t *testing.T, seq int64, command string) string 
 	return s.asking(t, seq, func(r *trigger.Run) {
 		r.URL = ""
 		r.Text = "Allow the agent to run this command?"
-		r.Detail = r.Text + "\n\n```\n" + command + "\n```\n\n" + wording.HowToPermit
+		r.Detail = r.Text + "\n\n```\n" + command + "\n```"
+		r.Confirm = true
 	})
 }
 

@@ -58,6 +58,7 @@ type InboxItem struct {
 	URL     string         `json:"url,omitempty" doc:"a page about the run"`
 	Pull    *PullStatus    `json:"pull_request,omitempty"`
 
+	Permission  bool   `json:"permission,omitempty" doc:"the question was asked with confirm, as a request for permission is"`
 	AnswerAtURL bool   `json:"answer_at_url,omitempty" doc:"the question is answered on that page"`
 	Question    string `json:"question,omitempty" doc:"with texts: the whole question, as Markdown"`
 	Body        string `json:"body,omitempty" doc:"with texts: the description that the release of an outsider's hold approves, with the title"`
@@ -133,6 +134,7 @@ func (r *inboxReader) addWaiting(ctx context.Context) error {
 			switch {
 			case state == trigger.StateRunning:
 				item = newInboxItem(InboxQuestion, row)
+				item.Permission = row.Run.Confirm
 				item.ID += item.At.UTC().Format(time.RFC3339Nano)
 			case state == trigger.StateHeld && row.Reason.AsksPerson():
 				item = newInboxItem(InboxHold, row)

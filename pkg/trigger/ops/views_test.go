@@ -30,6 +30,12 @@ func TestFields_Health(t *testing.T) {
 	})
 }
 
+func TestFields_Inbox(t *testing.T) {
+	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
+		see(ReadInbox(t.Context(), w.Store, partialrows.Tenant, true))
+	})
+}
+
 func TestFields_Waits(t *testing.T) {
 	partialrows.Compare(t, func(t *testing.T, w *partialrows.World, see func(any, error)) {
 		for _, bot := range w.Bots {

@@ -82,7 +82,7 @@ addEventListener('keydown', e => {
     ArrowDown: moves.length && (() => moves[(at + 1) % moves.length].focus()),
     ArrowUp: moves.length && (() => moves.at(Math.max(at, 0) - 1).focus()),
     '/': () => document.querySelector('input[type=search]')?.focus(),
-    c: () => typing() || document.querySelector('.bar [href$="/new-card"]')?.click(),
+    c: () => typing() || document.querySelector('.bar [href$=new-card]')?.click(),
     '?': () => document.getElementById('keys')?.togglePopover(),
   }[e.key]
   if (!act) return

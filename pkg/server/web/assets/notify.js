@@ -17,7 +17,7 @@ function attention({ count, digest }) {
   if (notifying()) notify().catch(() => { inboxDigest = undefined })
 }
 
-const askForAttention = () => fetch(inbox + '/count').then(answer => answer.json()).then(attention, () => {})
+const askForAttention = () => fetch(`${inbox}/count`).then(answer => answer.json()).then(attention, () => {})
 
 // The tabs of a tenant share one setting: whose things to announce, and the ids of those that were.
 const notifications = () => JSON.parse(localStorage.getItem(inbox))
