@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/legacy"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -22,10 +23,11 @@ import (
 )
 
 type applyCmd struct {
-	File   string `short:"f" required:"" help:"The triggers.yaml; paths in it are relative to its directory." placeholder:"FILE"`
-	DryRun bool   `help:"Show what would change, without changing anything."`
-	Check  bool   `env:"-" help:"Like --dry-run, but exit with 2 if anything would change."`
-	Tenant string `help:"The tenant for a file with top-level lists; by default that of the login or the token, or the only one." placeholder:"ID"`
+	File     string `arg:"" optional:"" twin:"" help:"The triggers.yaml; paths in it are relative to its directory."`
+	FileFlag string `name:"file" short:"f" help:"The file, instead of the argument." placeholder:"FILE"`
+	DryRun   bool   `help:"Show what would change, without changing anything."`
+	Check    bool   `env:"-" help:"Like --dry-run, but exit with 2 if anything would change."`
+	Tenant   string `help:"The tenant for a file with top-level lists; by default that of the login or the token, or the only one." placeholder:"ID"`
 	outputFlag
 	apiFlags
 }
@@ -193,7 +195,7 @@ func (c *exportCmd) Run(ctx context.Context, std streams) error {
 				return noTenant(id, err)
 			}
 			for _, l := range x.LeftOut {
-				a.note("omitted: %s %s of %s: %s", l.Kind, l.Name, id, l.Why)
+				a.note("omitted: %s %s of %s: %s", wording.Kind(l.Kind), l.Name, id, l.Why)
 			}
 			head, things, ok := strings.Cut(x.File, "tenants:\n")
 			if !ok {

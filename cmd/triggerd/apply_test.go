@@ -160,7 +160,7 @@ func TestApplyShowsWhatItChanges(t *testing.T) {
 
 	out, err = applied(t, file, store, sealer, false)
 	require.NoError(t, err)
-	for _, line := range []string{"+ tenant acme", "+ board issues", "+ bot implementer", "+ hook github", "+ subscription greet", "5 created, 0 updated, 0 unchanged"} {
+	for _, line := range []string{"+ tenant acme", "+ board issues", "+ bot implementer", "+ connection github", "+ trigger greet", "5 created, 0 updated, 0 unchanged"} {
 		require.Contains(t, out, line)
 	}
 	require.Contains(t, out, "POST /v1/tenants/acme/hooks/github\n")

@@ -21,13 +21,13 @@ type benchCmd struct {
 	Events        int           `env:"-" help:"Number of card changes." default:"20000"`
 	Tenants       int           `env:"-" help:"Number of tenants." default:"20"`
 	Bots          int           `env:"-" help:"Bots per tenant." default:"1"`
-	Subscriptions int           `env:"-" help:"Triggers per tenant; each event fires at most one." default:"1"`
+	Subscriptions int           `name:"triggers" env:"-" help:"Triggers per tenant; each event fires at most one." default:"1"`
 	MatchRatio    float64       `env:"-" help:"Fraction of events that fire a trigger, 0 to 1." default:"1"`
 	Replicas      int           `env:"-" help:"Number of replicas, all in this process." default:"1"`
-	Slots         int           `env:"-" help:"Concurrent effects per replica." default:"64"`
+	Slots         int           `env:"-" help:"Concurrent launches per replica." default:"64"`
 	Launcher      string        `env:"-" help:"What a launch does: ${enum}. http calls a bot on loopback." enum:"noop,http" default:"noop"`
 	Slices        int           `env:"-" help:"Number of slices that the events are split into; the first is a warm-up." default:"4"`
-	Baseline      bool          `env:"-" help:"Compare with a baseline engine that processes one row at a time, alternating on the same log."`
+	Baseline      bool          `env:"-" help:"Compare with a baseline engine that processes one launch at a time, alternating on the same log."`
 	Rate          float64       `env:"-" help:"Changes per second at which to measure latency; 0 skips it." default:"0"`
 	RateFor       time.Duration `env:"-" help:"How long to measure each of the two latencies." default:"20s"`
 	CPUProfile    string        `name:"cpu-profile" env:"-" help:"File to write a CPU profile of the run to, for go tool pprof." placeholder:"FILE"`

@@ -29,7 +29,7 @@ type botRunCmd struct {
 	Parallel    int    `env:"-" help:"How many launches to run concurrently." default:"1"`
 	MaxDuration string `env:"-" help:"For the bot that this command creates: how long a run may take, such as 2h." placeholder:"TIME"`
 	RetryRuns   int    `env:"-" help:"For the bot that this command creates: how often a failed run is started again." placeholder:"N"`
-	Instance    string `env:"-" help:"Name of this instance, shown to operators; by default derived from the host name." placeholder:"NAME"`
+	Instance    string `name:"runner" env:"-" help:"Name of this runner, shown to operators; by default derived from the host name." placeholder:"NAME"`
 	agentFlags
 	worktreeFlags
 	apiFlags
@@ -43,9 +43,9 @@ func (botRunCmd) Help() string {
 
 The command of --exec gets the launch as JSON, and these variables: LAUNCH_CARD (the card's name; empty if a schedule launched it), LAUNCH_TITLE, LAUNCH_PROMPT_FILE (a prompt for an agent), LAUNCH_KEY and LAUNCH_REPORT_URL. It does not inherit your TRIGGERD_ variables, such as the token, and needs none for "triggerd runs ask", "triggerd mcp", and the commands for its own card. It has no terminal. If a person stops the run, or this command exits, it receives SIGTERM, and SIGKILL ten seconds later. The last 64 KiB of its output are kept with the run.
 
-    triggerd bot run --bot me --exec ./agent.sh
-    triggerd bot run --bot me --worktree --exec 'my-agent < "$LAUNCH_PROMPT_FILE"'
-    triggerd bot run --bot me --forward http://localhost:9000`
+    triggerd bots run --bot me --exec ./agent.sh
+    triggerd bots run --bot me --worktree --exec 'my-agent < "$LAUNCH_PROMPT_FILE"'
+    triggerd bots run --bot me --forward http://localhost:9000`
 }
 
 // Validate implements kong's hook: one flag has to say what works on a launch.
@@ -259,7 +259,7 @@ func (c *botWhoCmd) Run(ctx context.Context, std streams) error {
 }
 
 var instanceColumns = []column{
-	{head: "INSTANCE", path: "name"},
+	{head: "RUNNER", path: "name"},
 	{head: "FETCHED", path: "at"},
 	{head: "HAS", show: func(i item) string {
 		var cards []string

@@ -68,7 +68,7 @@ func TestALaunchNamesItsRepository(t *testing.T) {
 	s.call("bots/me/fetch", fetch, nil)
 	require.Regexp(t, `"repositories": \[\s+"octo/app"\s+\]`, s.ok(t, "bots", "who", "me", "-o", "json"))
 
-	const why = "no worker is running for the repository octo/docs"
+	const why = "no runner is running for the repository octo/docs"
 	s.card("Fix")
 	s.await(why, "triggers", "explain", "--card", "work-1", "-o", "json")
 	require.Contains(t, s.ok(t, "launches", "show", "1/ship"), why)
@@ -126,7 +126,7 @@ func TestARunSaysThatNoConnectionFollows(t *testing.T) {
 	s.ok(t, "hooks", "create", "other", "--board", "work", "--open", "ready", "--closed", "ready", "--repository", "octo/docs", "--link-pull-requests")
 	require.Contains(t, shown(), "Connect octo/hello")
 	s.ok(t, "hooks", "create", "hub", "--board", "work", "--open", "ready", "--closed", "ready", "--repository", "Octo/Hello")
-	require.Contains(t, shown(), "`triggerd hooks edit hub --link-pull-requests`")
+	require.Contains(t, shown(), "`triggerd connections edit hub --link-pull-requests`")
 	s.ok(t, "hooks", "edit", "hub", "--link-pull-requests")
 	require.NotContains(t, shown(), "No connection follows")
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -27,18 +29,10 @@ type cardsCmd struct {
 	Comment  cardsCommentCmd  `cmd:"" help:"Comment on a card."`
 	Comments cardsCommentsCmd `cmd:"" help:"List a card's comments."`
 	Events   cardsEventsCmd   `cmd:"" help:"List a card's events, newest first."`
-	Effects  cardsEffectsCmd  `cmd:"" help:"List a card's launches, newest first."`
+	Launches cardsEffectsCmd  `cmd:"" help:"List a card's launches, newest first."`
 	Delete   cardsDeleteCmd   `cmd:"" help:"Delete a card."`
-}
 
-// Help implements kong.HelpProvider.
-func (cardsCmd) Help() string {
-	return `Examples:
-
-    triggerd cards create 'Fix it' --board work --column todo --label bug
-    triggerd cards move work-7 --to ready
-    triggerd cards label work-7 --add ship-it
-    triggerd cards comment work-7 --body 'Looks good'`
+	Explain subsExplainCmd `cmd:"" hidden:"" help:"Same as triggers explain."`
 }
 
 type cardsLsCmd struct {
@@ -162,10 +156,11 @@ func (f *textFlags) set(body item) error {
 }
 
 type cardsCreateCmd struct {
-	Title string `arg:"" help:"The card's title."`
+	Title     string `arg:"" optional:"" twin:"" help:"The card's title."`
+	TitleFlag string `name:"title" env:"-" help:"The title, instead of the argument." placeholder:"TEXT"`
 	tenantFlag
-	Board     string   `env:"-" required:"" help:"Its board." placeholder:"BOARD"`
-	Column    string   `env:"-" required:"" help:"Its column, by name or id." placeholder:"COLUMN"`
+	Board     string   `env:"-" help:"Its board; by default the only one." placeholder:"BOARD"`
+	Column    string   `env:"-" help:"Its column, by name or id; by default the first." placeholder:"COLUMN"`
 	Label     names    `env:"-" help:"Its labels." placeholder:"LABEL"`
 	Assignee  names    `env:"-" help:"Its assignees." placeholder:"ID"`
 	BlockedBy names    `env:"-" help:"The cards that have to be finished first." placeholder:"CARD"`
@@ -186,6 +181,9 @@ func (c *cardsCreateCmd) Run(ctx context.Context, std streams) error {
 		return err
 	}
 	return c.of(ctx, &c.apiFlags, std, func(a *apiClient) error {
+		if err := c.defaultPlace(ctx, a, body); err != nil {
+			return err
+		}
 		var text json.RawMessage
 		if err := a.Create(ctx, c.path("cards"), body, &text); err != nil {
 			return noTenant(c.Tenant, err)
@@ -196,6 +194,31 @@ func (c *cardsCreateCmd) Run(ctx context.Context, std streams) error {
 		}
 		return c.done(a, text, "card %s created in %s", cardName(card), card.str("column"))
 	})
+}
+
+// defaultPlace sets the board and the column that the flags leave open.
+func (c *cardsCreateCmd) defaultPlace(ctx context.Context, a *apiClient, body item) error {
+	if c.Board != "" && c.Column != "" {
+		return nil
+	}
+	var board api.Board
+	if c.Board == "" {
+		var boards api.Page[api.Board]
+		if _, err := a.Get(ctx, c.path("boards"), nil, &boards); err != nil {
+			return noTenant(c.Tenant, err)
+		}
+		if len(boards.Items) != 1 {
+			return usageError{fmt.Errorf("missing flags: --board=BOARD, because the tenant has %s: `triggerd boards ls` lists them", wording.Plural(len(boards.Items), "board"))}
+		}
+		board = boards.Items[0]
+	} else if _, err := a.Get(ctx, c.path("boards", c.Board), nil, &board); err != nil {
+		return boardResource.missing(err, c.Tenant, c.Board)
+	}
+	body["board"] = board.Name
+	if c.Column == "" && len(board.Columns) > 0 {
+		body["column"] = board.Columns[0].ID
+	}
+	return nil
 }
 
 type cardsEditCmd struct {

@@ -9,6 +9,7 @@ import (
 
 type cardsShowCmd struct {
 	cardFlags
+	webFlag
 	outputFlag
 	apiFlags
 	// prepare, if set, changes the card before it is shown as text, without its runs' texts.
@@ -21,6 +22,9 @@ func (c *cardsShowCmd) Run(ctx context.Context, std streams) error {
 		var text json.RawMessage
 		if _, err := a.Get(ctx, c.path("cards", c.ID), nil, &text); err != nil {
 			return c.missing(err)
+		}
+		if c.Web {
+			return c.browse(ctx, a, c.path("cards", c.ID))
 		}
 		if !c.forPeople() {
 			return c.print(a.out, text)

@@ -29,7 +29,7 @@ var (
 		{head: "NEW SECRET", path: "status.rotating_since"},
 		{head: "CHANGED", path: "status.updated_at"},
 	}
-	hookColumns       = columns("HOOK:name", "BOARD:board", "PATH:status.path", "NEW SECRET:status.rotating_since", "NOT FOUND:status.dangling…", "+PROVIDER:provider")
+	hookColumns       = columns("CONNECTION:name", "BOARD:board", "PATH:status.path", "NEW SECRET:status.rotating_since", "NOT FOUND:status.dangling…", "+PROVIDER:provider")
 	projectionColumns = []column{{head: "PROJECTION", path: "name"}, {head: "STATE", show: onOff}, {head: "FROM", path: "from"}, {head: "TO", path: "to"}, {head: "NOT FOUND", path: "status.dangling", cut: true}}
 
 	cardColumns = []column{
@@ -151,6 +151,9 @@ func whyEffect(i item) string {
 		row.Errors = []trigger.AttemptError{{Message: last}}
 	}
 	text := wording.Of(row)
+	if row.State == trigger.StateWaiting || row.Deferred() {
+		text.Text = localTimes(text.Text)
+	}
 	switch {
 	case row.Deferred() && row.Run.Deferral.FailsAt.IsZero():
 		return "deferred, resumes " + wording.Ago(row.NotBefore) + wording.Colon(row.Run.Text)

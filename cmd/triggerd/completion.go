@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -132,6 +133,11 @@ func complete(ctx context.Context, app *kong.Application, words []string, w io.W
 		}
 	case len(node.Positional) > 0 && node.Positional[0].Enum != "":
 		found = strings.Split(node.Positional[0].Enum, ",")
+	case len(node.Positional) > 0 && node.Positional[0].Name == "card":
+		found = namesOf(ctx, "cards", given)
+	case len(node.Positional) > 0 && node.Positional[0].Name == "launch":
+		given["verb"] = strings.Replace(node.Name, "retry", "replay", 1)
+		found = namesOf(ctx, "launches", given)
 	case len(node.Positional) > 0 && node.Name != "create" && node.Parent != nil:
 		found = namesOf(ctx, node.Parent.Name, given)
 	}
@@ -155,9 +161,12 @@ func flagOf(node *kong.Node, word string) *kong.Flag {
 // completedLists are the lists that have the values of arguments, by the group of commands, and
 // of flags, by their placeholder.
 var completedLists = map[string]string{
-	"boards": "boards", "bots": "bots", "subs": "subscriptions", "hooks": "hooks", "projections": "projections", "cards": "cards", "effects": "effects",
-	"BOARD": "boards", "COLUMN": "boards", "BOT": "bots", "SUBSCRIPTION": "subscriptions", "CARD": "cards",
+	"boards": "boards", "bots": "bots", "triggers": "subscriptions", "connections": "hooks", "projections": "projections", "cards": "cards", "launches": "effects",
+	"BOARD": "boards", "COLUMN": "boards", "BOT": "bots", "TRIGGER": "subscriptions", "CARD": "cards",
 }
+
+// completedMax is how many entries of a list are read, if the server is quick enough.
+const completedMax = 500
 
 // namesOf returns the names of the tenant's boards, bots and so on, from the server that the
 // flags or the environment name. A shell waits for it, so it gives up after a second.
@@ -183,8 +192,9 @@ func namesOf(ctx context.Context, what string, given map[string]string) (names [
 		path = tenantPath(tenant, completedLists[what])
 	}
 	_ = server.with(ctx, streams{io.Discard, io.Discard}, func(a *apiClient) error {
-		page, err := a.Pages(ctx, path, nil, 100)
-		if err != nil {
+		page, err := a.Pages(ctx, path, nil, completedMax)
+		if what == "launches" {
+			names = launchNames(page.Items, given["verb"])
 			return err
 		}
 		for _, text := range page.Items {
@@ -193,8 +203,6 @@ func namesOf(ctx context.Context, what string, given map[string]string) (names [
 				return err
 			}
 			switch board := given["board"]; {
-			case what == "effects":
-				names = append(names, trigger.ShortID(i.str("id")))
 			case what == "tenants":
 				names = append(names, i.str("tenant_id"))
 			case what != "COLUMN":
@@ -203,8 +211,19 @@ func namesOf(ctx context.Context, what string, given map[string]string) (names [
 				names = append(names, strings.Split(columnIDs(i), ", ")...)
 			}
 		}
-		return nil
+		return err
 	})
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// launchNames returns the ids and the cards of the bots' launches that a command applies to.
+func launchNames(texts []json.RawMessage, verb string) (names []string) {
+	launches, _ := decodeLaunches(texts) // nothing is completed then
+	for _, e := range choose(launches, verb) {
+		if e.Job().ForBot() && !isBackground(&e) {
+			names = append(names, trigger.ShortID(e.ID), e.Card)
+		}
+	}
+	return names
 }

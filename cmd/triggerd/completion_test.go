@@ -22,7 +22,8 @@ func TestCompletion(t *testing.T) {
 	t.Setenv("TRIGGERD_TOKEN_FILE", o.flags[3])
 	t.Setenv("TRIGGERD_TENANT", "acme")
 	for words, want := range map[string]string{
-		"su":                               "subs",
+		"tr":                               "triggers",
+		"su":                               "",
 		"subs pa":                          "pause",
 		"token cre":                        "create",
 		"effects ls --state f":             "failed",

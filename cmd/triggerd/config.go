@@ -41,7 +41,7 @@ var (
 		},
 	}
 	hookResource = resource{
-		"hook", "hooks", "hooks",
+		"connection", "hooks", "connections",
 		hookColumns, append(columns("OPEN ISSUES:columns.open", "CLOSED ISSUES:columns.closed"), column{head: "IMPORT", show: importOf}, column{head: "PROBLEM", path: "status.github.problem"}, column{head: "CHANGED", path: "status.updated_at"}),
 		func([]byte) bool { return true },
 	}
@@ -132,7 +132,7 @@ func (f *boardFlags) set(body item) error { //nolint:unparam // as the other kin
 
 type botsCmd struct {
 	Run     botRunCmd                                     `cmd:"" help:"Act as a bot: run a script, or call a local server, for each launch. No public URL is needed."`
-	Who     botWhoCmd                                     `cmd:"" help:"List the instances that fetch a bot's launches, and the launches that each holds."`
+	Who     botWhoCmd                                     `cmd:"" help:"List the runners that fetch a bot's launches, and the launches that each holds."`
 	Test    botTestCmd                                    `cmd:"" help:"Send the bot a test launch with a sample card."`
 	Ls      lsCmd[botKind]                                `cmd:"" help:"List a tenant's bots."`
 	Show    showCmd[botKind]                              `cmd:"" help:"Show one bot."`
@@ -162,7 +162,7 @@ type botFlags struct {
 	MaxDuration *string `field:"max_duration" env:"-" help:"With --reports: how long a run may take, such as 2h; a longer one is stopped and fails. Empty for no limit." placeholder:"TIME"`
 	RetryRuns   *int    `field:"retry_runs" env:"-" help:"With --reports: how often a failed run is started again; 0 by default." placeholder:"N"`
 	May         names   `field:"may" env:"-" help:"What a run may do to its own card: read, move, comment, label, or none. By default the first three for a pull bot, and otherwise none." placeholder:"RIGHT"`
-	Route       string  `field:"route" env:"-" help:"With --kind pull: actor makes a launch wait for the worker of the person who caused it. any, the default, lets others take it while there is none." placeholder:"ROUTE"`
+	Route       string  `field:"route" env:"-" help:"With --kind pull: actor makes a launch wait for the runner of the person who caused it. any, the default, lets others take it while there is none." placeholder:"ROUTE"`
 	StopURL     string  `field:"stop_url" name:"stop-url" env:"-" help:"With --reports: a URL that receives a request when a person stops a run." placeholder:"URL"`
 }
 
@@ -202,16 +202,16 @@ func (f *botEditFlags) set(body item) error {
 }
 
 type hooksCmd struct {
-	Ls      lsCmd[hookKind]                                  `cmd:"" help:"List a tenant's hooks."`
-	Show    showCmd[hookKind]                                `cmd:"" help:"Show one hook."`
-	Create  createCmd[hookKind, newHookFlags, *newHookFlags] `cmd:"" help:"Create a hook, which turns issues into cards or requests into custom events."`
-	Edit    editCmd[hookKind, hookFlags, *hookFlags]         `cmd:"" help:"Edit a hook; its secret and its path are kept."`
-	Replace replaceCmd[hookKind]                             `cmd:"" help:"Replace a hook with the contents of a file."`
-	Delete  deleteCmd[hookKind]                              `cmd:"" help:"Delete a hook; its cards are kept."`
-	Check   githubCheckCmd                                   `cmd:"" help:"Check a hook's connection step by step, and suggest fixes."`
+	Ls      lsCmd[hookKind]                                  `cmd:"" help:"List a tenant's connections and hooks."`
+	Show    showCmd[hookKind]                                `cmd:"" help:"Show one connection."`
+	Create  createCmd[hookKind, newHookFlags, *newHookFlags] `cmd:"" help:"Create a hook for custom events, or a connection by hand."`
+	Edit    editCmd[hookKind, hookFlags, *hookFlags]         `cmd:"" help:"Edit a connection; its secret and its path are kept."`
+	Replace replaceCmd[hookKind]                             `cmd:"" help:"Replace a connection with the contents of a file."`
+	Delete  deleteCmd[hookKind]                              `cmd:"" help:"Delete a connection; its cards are kept."`
+	Check   githubCheckCmd                                   `cmd:"" help:"Check a connection step by step, and suggest fixes."`
 	Rotate  rotateCmd[hookKind]                              `cmd:"" help:"Rotate the secret: begin, finish or cancel."`
 
-	Deliveries hooksDeliveriesCmd `cmd:"" help:"List the latest requests to a hook, with their results."`
+	Deliveries hooksDeliveriesCmd `cmd:"" help:"List the latest webhooks that it received, with their results."`
 }
 
 type hookFlags struct {

@@ -371,7 +371,7 @@ The server runs until you press Ctrl-C. In another terminal:
 
   export TRIGGERD_SERVER=%s TRIGGERD_TENANT=%s
   export TRIGGERD_TOKEN=%s
-  triggerd triggers explain --card %s --subscription fix-bugs-once
+  triggerd triggers explain %s --trigger fix-bugs-once
 
 GitHub's webhook goes to %s/v1/tenants/%s/hooks/github, with the secret %s`,
 		server, d.tenant, token, d.card, server, d.tenant, d.secret)

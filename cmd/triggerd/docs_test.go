@@ -63,6 +63,9 @@ func parseCall(parser *kong.Kong, args []string) error {
 	if err != nil {
 		return err
 	}
+	if err := applyAliases(ctx); err != nil {
+		return err
+	}
 	if action, ok := ctx.Selected().Target.Addr().Interface().(interface{ checkAct() error }); ok {
 		return action.checkAct()
 	}
@@ -78,7 +81,7 @@ func findCommand(node *kong.Node, args []string) (*kong.Node, error) {
 		case strings.HasPrefix(arg, "-"):
 			name, _, _ := strings.Cut(arg, "=")
 			if !slices.ContainsFunc(slices.Concat(node.AllFlags(false)...), func(flag *kong.Flag) bool {
-				return name == "--"+flag.Name || name == "-"+string(flag.Short) || slices.Contains(flag.Aliases, name[2:])
+				return name == "--"+flag.Name || name == "-"+string(flag.Short) || slices.Contains(flag.Aliases, strings.TrimLeft(name, "-"))
 			}) {
 				return nil, fmt.Errorf("unknown flag %s", name)
 			}
@@ -138,7 +141,7 @@ func TestDocsHaveEachCommandAndFlag(t *testing.T) {
 	require.NoError(t, err)
 	var missing []string
 	for _, leaf := range parser.Model.Leaves(true) {
-		wanted := []string{"| `triggerd " + aliases.ReplaceAllString(leaf.Path(), "")}
+		wanted := []string{"| `triggerd " + commandNames(leaf)}
 		for _, flag := range leaf.Flags {
 			if flag.Hidden && strings.HasPrefix(flag.Help, "Deprecated") {
 				require.Contains(t, manual.Read(t, "docs/reference/deprecated.md").Text, "`--"+flag.Name+"`")

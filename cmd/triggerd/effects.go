@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -16,30 +15,29 @@ import (
 )
 
 type effectsCmd struct {
-	Ls      effectsLsCmd      `cmd:"" help:"List launches, newest first, with their card, result and reason."`
+	Ls      effectsLsCmd      `cmd:"" help:"List launches with their card, result and reason: runs in progress first, then the newest."`
 	Show    effectsShowCmd    `cmd:"" help:"Show one launch, and the commands that apply to it."`
-	Replay  effectsReplayCmd  `cmd:"" aliases:"retry" help:"Retry failed launches. The idempotency key is kept, unless the bot's run failed or was lost."`
+	Retry   effectsReplayCmd  `cmd:"" help:"Retry failed launches. The idempotency key is kept, unless the bot's run failed or was lost."`
 	Rerun   effectsRerunCmd   `cmd:"" help:"Launch a done or failed launch again, with a new idempotency key and a new body."`
-	Discard effectsDiscardCmd `cmd:"" aliases:"cancel" help:"Discard pending, held or failed launches."`
+	Discard effectsDiscardCmd `cmd:"" help:"Discard pending, held or failed launches."`
 	Release effectsReleaseCmd `cmd:"" help:"Release held launches, even if their trigger is paused."`
 	Stop    effectsStopCmd    `cmd:"" help:"Ask a bot to stop a run."`
 	Resolve effectsResolveCmd `cmd:"" help:"Resolve an unconfirmed launch: confirm that the bot received it, or send it again."`
+
+	Watch  runsWatchCmd  `cmd:"" hidden:"" help:"Same as runs watch."`
+	Logs   runsLogsCmd   `cmd:"" hidden:"" help:"Same as runs logs."`
+	Answer runsAnswerCmd `cmd:"" hidden:"" help:"Same as runs answer."`
 }
 
 // Help implements kong.HelpProvider.
 func (effectsCmd) Help() string {
-	return `A launch is named after its event and its trigger: 12/ship. These commands also cover the other effects: projections and writes to GitHub.
-
-    triggerd launches ls --state failed --newer-than 1d
-    triggerd launches show 12/ship
-    triggerd launches retry 12/ship
-    triggerd launches retry --all --state failed --bot implementer`
+	return `A launch is named after its event and its trigger: 12/ship. The name of its card works too, if it is clear which launch is meant.`
 }
 
 // filterFlags choose rows.
 type filterFlags struct {
 	State        string        `env:"-" help:"Only launches in this state: ${enum}." enum:"any,pending,claimed,running,done,failed,reconcile,held,waiting,discarded" default:"any"`
-	Subscription string        `env:"-" help:"Only launches of this trigger." placeholder:"SUBSCRIPTION"`
+	Subscription string        `name:"trigger" env:"-" help:"Only launches of this trigger." placeholder:"TRIGGER"`
 	Bot          string        `env:"-" help:"Only launches of this bot." placeholder:"BOT"`
 	Reason       string        `env:"-" help:"Only launches that failed, are held or are waiting for this reason: ${enum}." enum:"any,not_due,blocked,order,exhausted,permanent,lease_exhausted,poison,run_failed,run_lost,paused,storm,disabled,deleted,changed,approval,card_limit,rounds,outsider,outsider_edit" default:"any"`
 	OlderThan    time.Duration `env:"-" help:"Only launches that have not changed for this long: 90m, 7d."`
@@ -62,7 +60,7 @@ func (f *filterFlags) given() (flags []string) {
 		set  bool
 	}{
 		{"--state", f.State != "any"},
-		{"--subscription", f.Subscription != ""},
+		{"--trigger", f.Subscription != ""},
 		{"--bot", f.Bot != ""},
 		{"--reason", f.Reason != "any"},
 		{"--older-than", f.OlderThan != 0},
@@ -112,43 +110,15 @@ func (f *filterFlags) body() api.BulkFilter {
 	}
 }
 
-type effectsLsCmd struct {
-	tenantFlag
-	filterFlags
-	listFlags
-	apiFlags
-}
-
-// Run lists effects.
-func (c *effectsLsCmd) Run(ctx context.Context, std streams) error {
-	if err := errors.Join(c.filterFlags.check(), c.listFlags.check()); err != nil {
-		return err
-	}
-	return c.of(ctx, &c.apiFlags, std, func(a *apiClient) error {
-		return c.unknown(ctx, a, c.Tenant, c.list(ctx, a, c.path("effects"), c.query(), effectColumns))
-	})
-}
-
 // effectTenant is the tenant of effects that are named by their short ids.
 type effectTenant struct {
 	Tenant string `help:"The tenant." placeholder:"ID"`
 }
 
-// effectPath returns the path of an effect's calls.
-func (t *effectTenant) effectPath(id string, verb ...string) (string, error) {
-	tenantID := t.Tenant
-	if _, short := trigger.ParseShortID(id); !short {
-		// As a bot gets it, with the tenant.
-		var rest string
-		tenantID, rest, _ = strings.Cut(id, "/")
-		if !tracker.ValidName(tenantID) || !strings.ContainsAny(rest, "|>!") {
-			return "", fmt.Errorf("%s: is not a launch id, such as 12/ship: `triggerd launches ls` lists them", id)
-		}
-	}
-	if tenantID == "" {
-		return "", tracker.Fieldf("--tenant", "is required")
-	}
-	return tenantPath(tenantID, append([]string{"effects", id}, verb...)...), checkTenant(tenantID)
+// launchArg names a launch.
+type launchArg struct {
+	ID string `arg:"" name:"launch" help:"A launch, such as 12/ship, or its card, such as work-7."`
+	effectTenant
 }
 
 // effectError tells what to do about an error.
@@ -161,22 +131,25 @@ func effectError(id string, err error) error {
 }
 
 type effectsShowCmd struct {
-	ID string `arg:"" help:"The launch's id, from launches ls."`
-	effectTenant
+	launchArg
+	webFlag
+	Log bool `env:"-" hidden:"" help:"Same as runs logs."`
 	outputFlag
 	apiFlags
 }
 
 // Run shows one effect.
 func (c *effectsShowCmd) Run(ctx context.Context, std streams) error {
-	path, err := c.effectPath(c.ID)
-	if err != nil {
-		return err
+	if c.Log {
+		return (&runsLogsCmd{launchArg: c.launchArg, apiFlags: c.apiFlags}).Run(ctx, std)
 	}
-	return c.with(ctx, std, func(a *apiClient) error {
+	return c.withLaunch(ctx, &c.apiFlags, std, c.ID, "", func(a *apiClient, _, path string) error {
 		var text json.RawMessage
 		if _, err := a.Get(ctx, path, nil, &text); err != nil {
-			return effectError(c.ID, err)
+			return err
+		}
+		if c.Web {
+			return c.browse(ctx, a, path)
 		}
 		if !c.forPeople() {
 			return c.print(a.out, text)
@@ -190,22 +163,17 @@ func (c *effectsShowCmd) Run(ctx context.Context, std streams) error {
 }
 
 type effectsStopCmd struct {
-	ID string `arg:"" help:"The launch's id, from runs ls."`
-	effectTenant
+	launchArg
 	noteFlag
 	apiFlags
 }
 
 // Run asks for the end of a run.
 func (c *effectsStopCmd) Run(ctx context.Context, std streams) error {
-	path, err := c.effectPath(c.ID, "stop")
-	if err != nil {
-		return err
-	}
-	return c.with(ctx, std, func(a *apiClient) error {
+	return c.withLaunch(ctx, &c.apiFlags, std, c.ID, "stop", func(a *apiClient, _, path string) error {
 		var out api.Stopped
 		if err := a.Post(ctx, path, api.NoteBody{Note: c.Note}, &out); err != nil {
-			return effectError(c.ID, err)
+			return err
 		}
 		if out.State.Over() {
 			return a.say("the run of %s was stopped", out.Bot)
@@ -220,9 +188,14 @@ func (c *effectsStopCmd) Run(ctx context.Context, std streams) error {
 type runsCmd struct {
 	Ls     runsLsCmd      `cmd:"" help:"List runs that are in progress or deferred, with their card and latest report. -o wide adds their URLs."`
 	Show   effectsShowCmd `cmd:"" help:"Show a run's steps, its whole question or result, and the commands that apply to it."`
+	Watch  runsWatchCmd   `cmd:"" help:"Follow a run's output until it ends."`
+	Logs   runsLogsCmd    `cmd:"" help:"Print a run's output: the last 64 KiB."`
 	Stop   effectsStopCmd `cmd:"" help:"Ask the bot to stop a run."`
 	Ask    runsAskCmd     `cmd:"" help:"Inside a run: ask a question, wait, and print the answer."`
 	Answer runsAnswerCmd  `cmd:"" help:"Answer the question of a run."`
+
+	Retry effectsReplayCmd `cmd:"" hidden:"" help:"Same as launches retry."`
+	Rerun effectsRerunCmd  `cmd:"" hidden:"" help:"Same as launches rerun."`
 }
 
 // Help implements kong.HelpProvider.
@@ -257,23 +230,18 @@ func (c *runsLsCmd) Run(ctx context.Context, std streams) error {
 }
 
 type effectsResolveCmd struct {
-	ID        string `arg:"" help:"The launch's id, from launches ls --state reconcile."`
+	launchArg
 	Confirmed bool   `env:"-" help:"The bot received it: mark the launch as done."`
 	RunID     string `env:"-" help:"With --confirmed: the bot's id for the run." placeholder:"ID"`
 	SendAgain bool   `env:"-" help:"Send it once more; the bot may receive it twice."`
 	StartedAt string `env:"-" name:"delivery-started-at" help:"With --send-again: the delivery that you checked, as delivery_started_at in launches show." placeholder:"TIME"`
 	Yes       bool   `env:"-" help:"With --send-again: accept that the bot may receive it twice."`
-	effectTenant
 	noteFlag
 	apiFlags
 }
 
 // Run resolves one effect.
 func (c *effectsResolveCmd) Run(ctx context.Context, std streams) error {
-	path, err := c.effectPath(c.ID, "resolve")
-	if err != nil {
-		return err
-	}
 	body := api.ResolveBody{As: "confirmed", RunID: c.RunID, Note: c.Note}
 	switch {
 	case c.Confirmed == c.SendAgain:
@@ -293,10 +261,10 @@ func (c *effectsResolveCmd) Run(ctx context.Context, std streams) error {
 		}
 		body.As, body.StartedAt, body.Confirm = "send_again", &at, true
 	}
-	return c.with(ctx, std, func(a *apiClient) error {
+	return c.withLaunch(ctx, &c.apiFlags, std, c.ID, "resolve", func(a *apiClient, _, path string) error {
 		var row api.Effect
 		if err := a.Post(ctx, path, body, &row); err != nil {
-			return effectError(c.ID, err)
+			return err
 		}
 		return a.say("%s is %s", trigger.ShortID(row.ID), row.State)
 	})

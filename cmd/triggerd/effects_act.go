@@ -17,7 +17,7 @@ import (
 // actFlags are those of a decision about some rows, by their ids, or about
 // many.
 type actFlags struct {
-	IDs []string `arg:"" optional:"" name:"id" help:"The launches' ids, from launches ls."`
+	IDs []string `arg:"" optional:"" name:"launch" help:"Launches, such as 12/ship, or their cards, such as work-7."`
 
 	All bool `env:"-" help:"Select all launches that match --state and the other filters. Without --digest, only shows what would change."`
 	effectTenant
@@ -57,10 +57,10 @@ func (c *actFlags) checkAct() error {
 	case c.Digest != "":
 		return errors.New("--digest requires --all or --bulk")
 	case len(c.IDs) == 0:
-		return errors.New("pass the ids of launches (`triggerd launches ls` lists them), or --all with --tenant and --state")
+		return errors.New("pass the ids of launches or their cards (`triggerd launches ls` lists them), or --all with --tenant and --state")
 	}
 	for _, id := range c.IDs {
-		if _, err := c.effectPath(id); err != nil {
+		if _, err := c.effectPath(id, ""); err != nil {
 			return err
 		}
 	}
@@ -77,10 +77,12 @@ func (c *actFlags) act(ctx context.Context, std streams, action trigger.Action) 
 		}
 		var failed error
 		for _, id := range c.IDs {
-			path, _ := c.effectPath(id, string(action)) // checked
 			var row api.Effect
-			if err := a.Post(ctx, path, api.NoteBody{Note: c.Note}, &row); err != nil {
-				if failed = effectError(id, err); ctx.Err() != nil {
+			err := c.onLaunch(ctx, a, id, string(action), func(a *apiClient, _, path string) error {
+				return a.Post(ctx, path, api.NoteBody{Note: c.Note}, &row)
+			})
+			if err != nil {
+				if failed = err; ctx.Err() != nil {
 					break
 				}
 				// The others of the list are decided about all the same.

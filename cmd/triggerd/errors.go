@@ -23,6 +23,9 @@ var (
 	errDiffers = errors.New("the current configuration differs from the file")
 )
 
+// usageError is a mistake in the command line that kong does not find.
+type usageError struct{ error }
+
 func exitCode(err error) int {
 	var gone *missingError
 	switch {
@@ -82,7 +85,7 @@ var fieldName = regexp.MustCompile(`^(?:body|query|path)\.(?:.*\.)?([a-z_]+)(?:\
 // the command has.
 var fieldFlags = map[string][]string{
 	"column": {"to", "column"}, "columns": {"open", "map", "column"},
-	"causes": {"cause"}, "kinds": {"kind"}, "actors": {"actor"}, "assignees": {"assignee"},
+	"subscription": {"trigger"}, "instance": {"runner"}, "causes": {"cause"}, "kinds": {"kind"}, "actors": {"actor"}, "assignees": {"assignee"},
 	"secret": {"secret-file"}, "labels_all": {"label"}, "labels_any": {"any-label"}, "labels_none": {"no-label"},
 }
 

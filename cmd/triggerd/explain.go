@@ -20,9 +20,10 @@ import (
 )
 
 type subsExplainCmd struct {
+	Card string `arg:"" optional:"" twin:"" help:"The card, such as octo/hello#12 or work-7."`
 	tenantFlag
-	Card         string `env:"-" help:"The card, such as octo/hello#12 or work-7." required:"" placeholder:"CARD"`
-	Subscription string `env:"-" help:"Only this trigger; by default all of the tenant's." placeholder:"SUBSCRIPTION"`
+	CardFlag     string `name:"card" env:"-" help:"The card, instead of the argument." placeholder:"CARD"`
+	Subscription string `name:"trigger" env:"-" help:"Only this trigger; by default all of the tenant's." placeholder:"TRIGGER"`
 	outputFlag
 	apiFlags
 }
@@ -51,7 +52,7 @@ func (c *subsExplainCmd) print(ctx context.Context, a *apiClient) error {
 	}
 	rows := make([][2]string, len(all))
 	for i := range all {
-		rows[i] = [2]string{all[i].Subscription, all[i].Sentence}
+		rows[i] = [2]string{all[i].Subscription, localTimes(all[i].Sentence)}
 	}
 	if err := printTexts(a.out, rows); err != nil {
 		return err
@@ -144,7 +145,7 @@ func printWhy(w io.Writer, e *ops.Explanation) error {
 		notes = append(notes, strings.TrimSpace(fmt.Sprintf("The card's newest event, %d, %s. %s", e.Latest.EventSeq, what, e.Latest.Summary)))
 	}
 	for _, n := range notes {
-		if _, err := fmt.Fprintf(w, "\n%s\n", plain(n)); err != nil {
+		if _, err := fmt.Fprintf(w, "\n%s\n", plain(localTimes(n))); err != nil {
 			return err
 		}
 	}

@@ -211,7 +211,7 @@ func (c connecting) follow(ctx context.Context, a *apiClient, hook string, steps
 			if noWebhook && ctx.Err() == nil {
 				return look()
 			}
-			a.note("This continues in the background: `triggerd hooks check %s` shows the progress.", hook)
+			a.note("This continues in the background: `triggerd connections check %s` shows the progress.", hook)
 			return nil
 		case <-every.C:
 		}
@@ -263,7 +263,7 @@ func printStep(a *apiClient, s *connect.Step) error {
 }
 
 type githubCheckCmd struct {
-	Hook string `arg:"" optional:"" help:"The hook; by default all hooks."`
+	Hook string `arg:"" name:"name" optional:"" help:"The connection; by default all."`
 	tenantFlag
 	outputFlag
 	apiFlags
@@ -284,7 +284,7 @@ func (c *githubCheckCmd) Run(ctx context.Context, std streams) error {
 				return noTenant(c.Tenant, err)
 			}
 			if hooks = nil; len(page.Items) == 0 {
-				a.note("No hooks: `triggerd github connect` or `triggerd connect` creates one.")
+				a.note("No connections: `triggerd github connect` or `triggerd connect` creates one.")
 			}
 			for _, text := range page.Items {
 				i, err := decodeItem(text)
@@ -313,7 +313,7 @@ func (c *githubCheckCmd) Run(ctx context.Context, std streams) error {
 func (c *githubCheckCmd) check(ctx context.Context, a *apiClient, hook string) (bad bool, err error) {
 	var text json.RawMessage
 	if _, err = a.Get(ctx, c.path("hooks", hook, "check"), nil, &text); err != nil {
-		return false, missing(err, "there is no hook %s: `triggerd hooks ls` lists them", hook)
+		return false, missing(err, "there is no connection %s: `triggerd connections ls` lists them", hook)
 	}
 	var checked api.Checked
 	if err = json.Unmarshal(text, &checked); err != nil {

@@ -10,7 +10,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -42,35 +41,35 @@ const (
 	exitUsage = 64 // EX_USAGE of sysexits.h
 )
 
-// cli has the commands, in the order in which people meet them.
+// cli has the commands, the everyday ones first. Their aliases are in aliases.go.
 type cli struct {
-	Demo   demoCmd   `cmd:"" group:"start" help:"Watch sample GitHub deliveries launch a bot."`
-	Serve  serveCmd  `cmd:"" group:"start" help:"Run a server."`
-	Init   initCmd   `cmd:"" group:"start" help:"Set up the repository of this clone: connect it, and write and apply triggers.yaml."`
-	Login  loginCmd  `cmd:"" group:"start" help:"Store a server's URL and a token for later commands."`
-	Logout logoutCmd `cmd:"" group:"start" help:"Remove the stored login."`
+	Init     initCmd    `cmd:"" group:"everyday" help:"Set up the repository of this clone: connect it, and write and apply triggers.yaml."`
+	Status   statusCmd  `cmd:"" group:"everyday" help:"Show what needs attention, and what to do."`
+	Cards    cardsCmd   `cmd:"" group:"everyday" help:"Create, move, label, assign and comment on cards."`
+	Runs     runsCmd    `cmd:"" group:"everyday" help:"List, watch, answer and stop runs."`
+	Launches effectsCmd `cmd:"" group:"everyday" help:"List launches. Retry, discard or release them."`
+	Triggers subsCmd    `cmd:"" group:"everyday" help:"Manage triggers, and explain why a card did or did not fire one."`
+	Apply    applyCmd   `cmd:"" group:"everyday" help:"Update the configuration to match a triggers.yaml."`
 
-	Boards  boardsCmd  `cmd:"" group:"use" help:"Manage boards."`
-	Bots    botsCmd    `cmd:"" group:"use" aliases:"bot" help:"Manage bots and their secrets, or act as one."`
-	Subs    subsCmd    `cmd:"" group:"use" aliases:"triggers" help:"Manage triggers, and explain why a card did or did not fire one."`
-	Cards   cardsCmd   `cmd:"" group:"use" help:"Create, move, label, assign and comment on cards."`
-	GitHub  githubCmd  `cmd:"" name:"github" group:"use" help:"Connect GitHub, so that issues become cards, and check the connection."`
-	Connect connectCmd `cmd:"" group:"use" help:"Connect another tracker, such as Gitea."`
-	Hooks   hooksCmd   `cmd:"" group:"use" help:"Manage hooks, which turn issues into cards."`
-	MCP     mcpCmd     `cmd:"" name:"mcp" group:"use" help:"Offer tools to an agent: an MCP server on standard input and output."`
+	Serve       serveCmd   `cmd:"" group:"start" help:"Run a server."`
+	Demo        demoCmd    `cmd:"" group:"start" help:"Watch sample GitHub deliveries launch a bot."`
+	Login       loginCmd   `cmd:"" group:"start" help:"Store a server's URL and a token for later commands."`
+	Logout      logoutCmd  `cmd:"" group:"start" help:"Remove the stored login."`
+	GitHub      githubCmd  `cmd:"" name:"github" group:"start" help:"Connect GitHub, so that issues become cards, and check the connection."`
+	Connect     connectCmd `cmd:"" group:"start" help:"Connect another tracker, such as Gitea."`
+	Connections hooksCmd   `cmd:"" group:"start" help:"Manage connections to trackers, and hooks for custom events."`
+	Boards      boardsCmd  `cmd:"" group:"start" help:"Manage boards."`
+	Bots        botsCmd    `cmd:"" group:"start" help:"Manage bots and their secrets, or act as one."`
+	MCP         mcpCmd     `cmd:"" name:"mcp" group:"start" help:"Offer tools to an agent: an MCP server on standard input and output."`
 
-	Status  statusCmd  `cmd:"" group:"watch" help:"Show what needs attention, and what to do."`
-	Effects effectsCmd `cmd:"" group:"watch" aliases:"launches" help:"List launches. Retry, discard or release them."`
-	Runs    runsCmd    `cmd:"" group:"watch" help:"Show runs in progress, and stop them."`
-	Events  eventsCmd  `cmd:"" group:"watch" help:"Show what happened to cards."`
-	Pause   pauseCmd   `cmd:"" group:"watch" help:"Pause the launches of a bot, a tenant or everything."`
-	Resume  resumeCmd  `cmd:"" group:"watch" help:"Resume paused launches."`
-	Pauses  pausesCmd  `cmd:"" group:"watch" help:"List what is paused: bots, tenants or everything; with --tenant, triggers too."`
+	Events eventsCmd `cmd:"" group:"watch" help:"Show what happened to cards."`
+	Pause  pauseCmd  `cmd:"" group:"watch" help:"Pause the launches of a bot, a tenant or everything."`
+	Resume resumeCmd `cmd:"" group:"watch" help:"Resume paused launches."`
+	Pauses pausesCmd `cmd:"" group:"watch" help:"List what is paused: bots, tenants or everything; with --tenant, triggers too."`
 
-	Apply       applyCmd       `cmd:"" group:"manage" help:"Update the configuration to match a triggers.yaml."`
 	Export      exportCmd      `cmd:"" group:"manage" help:"Print the configuration as a triggers.yaml, without secrets."`
 	Tenants     tenantsCmd     `cmd:"" group:"manage" help:"Manage tenants."`
-	Tokens      tokensCmd      `cmd:"" group:"manage" aliases:"token" help:"Manage API tokens."`
+	Tokens      tokensCmd      `cmd:"" group:"manage" help:"Manage API tokens."`
 	Projections projectionsCmd `cmd:"" group:"manage" help:"Manage boards that mirror each other."`
 	Audit       auditCmd       `cmd:"" group:"manage" help:"Show the audit log: who changed what."`
 
@@ -88,12 +87,12 @@ type cli struct {
 }
 
 var groups = []kong.Group{
-	{Key: "start", Title: "Start:"},
-	{Key: "use", Title: "Boards and triggers:"},
+	{Key: "everyday", Title: "Everyday:"},
+	{Key: "start", Title: "Set up:"},
 	{Key: "watch", Title: "Monitor:"},
 	{Key: "manage", Title: "Manage:"},
-	{Key: "run", Title: "Run a server:"},
-	{Key: "where", Title: "Connection:"},
+	{Key: "run", Title: "Operate a server:"},
+	{Key: "where", Title: "Server or database:"},
 }
 
 const description = `Move a card, and your agent starts.
@@ -104,6 +103,7 @@ const description = `Move a card, and your agent starts.
     triggerd init                                     in a clone: set up its repository
     triggerd triggers ls                              what launches which bot
     triggerd launches ls                              what was launched
+    triggerd runs watch work-7                        follow the run of a card
     triggerd status                                   what needs attention
 
 Commands find your login, or the server on this machine. To choose, name a server
@@ -111,14 +111,6 @@ Commands find your login, or the server on this machine. To choose, name a serve
 data file of a stopped server (TRIGGERD_DATA).`
 
 func main() { os.Exit(run(os.Args[1:], streams{os.Stdout, os.Stderr})) }
-
-// aliases are other names of a command, in its path.
-var aliases = regexp.MustCompile(` \([^)]*\)`)
-
-// commandPath returns a command as people type it.
-func commandPath(command *kong.Node) string {
-	return strings.TrimSuffix(aliases.ReplaceAllString(command.FullPath(), ""), " ")
-}
 
 func run(args []string, std streams) int {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
@@ -160,19 +152,16 @@ func runContext(ctx context.Context, args []string, std streams) int {
 		return exitUsage
 	}
 	if err != nil {
-		command := "triggerd"
-		if wrong, ok := errors.AsType[*kong.ParseError](err); ok && wrong.Context.Selected() != nil {
-			command = commandPath(wrong.Context.Selected())
+		var command *kong.Node
+		if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
+			command = wrong.Context.Selected()
 		}
-		fmt.Fprintf(std.err, "triggerd: %s\nRun `%s --help` for usage.\n", plainLines(redact.URI(err.Error(), "")), command)
+		fmt.Fprintf(std.err, "triggerd: %s\n%s\n", plainLines(redact.URI(err.Error(), "")), usageHint(command, args))
 		return exitUsage
 	}
-	applyDeprecated(kctx.Selected())
-	if err = applyDefaults(ctx, kctx.Selected().Target.Addr().Interface()); err == nil {
-		err = kctx.Run()
-	}
-	if errors.Is(err, errNoTenant) {
-		fmt.Fprintf(std.err, "triggerd: %s\nRun `%s --help` for usage.\n", err, commandPath(kctx.Selected()))
+	err = runCommand(ctx, kctx)
+	if _, wrong := errors.AsType[usageError](err); wrong || errors.Is(err, errNoTenant) {
+		fmt.Fprintf(std.err, "triggerd: %s\n%s\n", err, usageHint(kctx.Selected(), nil))
 		return exitUsage
 	}
 	if err != nil && !errors.Is(err, errSilent) && !errors.Is(err, errDiffers) && !errors.Is(err, errTroubles) {
@@ -181,13 +170,25 @@ func runContext(ctx context.Context, args []string, std streams) int {
 	return exitCode(err)
 }
 
+// runCommand completes the flags of a parsed command, and runs it.
+func runCommand(ctx context.Context, kctx *kong.Context) error {
+	if err := applyAliases(kctx); err != nil {
+		return err
+	}
+	applyDeprecated(kctx.Selected())
+	if err := applyDefaults(ctx, kctx.Selected().Target.Addr().Interface()); err != nil {
+		return err
+	}
+	return kctx.Run()
+}
+
 // newParser returns the parser for a call. It knows the called command alone, because kong
 // works for 30 ms on the flags of all. With other arguments it knows every command.
 func newParser(c *cli, args []string, options ...kong.Option) (*kong.Kong, error) {
 	var called bool
 	var others []string
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[cli]()) {
-		if len(args) > 0 && slices.Contains(strings.Fields(strings.ToLower(f.Name)+" "+f.Tag.Get("aliases")), args[0]) {
+		if name := strings.ToLower(f.Name); len(args) > 0 && (args[0] == name || slices.Contains(commandAliases[name], args[0])) {
 			called = true
 		} else {
 			others = append(others, f.Name)
@@ -199,7 +200,7 @@ func newParser(c *cli, args []string, options ...kong.Option) (*kong.Kong, error
 	return kong.New(c, append(options,
 		kong.Name("triggerd"), kong.Description(description), kong.DefaultEnvars("TRIGGERD"), kong.ExplicitGroups(groups),
 		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decodeDuration)),
-		kong.PostBuild(addDeprecatedFlags),
+		kong.PostBuild(addAliases), kong.PostBuild(addDeprecatedFlags), kong.PostBuild(addExamples), kong.Help(printHelp),
 		kong.PostBuild(func(k *kong.Kong) error {
 			for _, c := range k.Model.Children { // which would be under the title of their group
 				for _, c := range c.Children {
@@ -213,7 +214,7 @@ func newParser(c *cli, args []string, options ...kong.Option) (*kong.Kong, error
 }
 
 // asHelp returns the arguments that print the help or the version, if they ask for it in
-// another way: "help subs", "--version", or a group of commands without one of them.
+// another way: "help triggers", "--version", or a group of commands without one of them.
 func asHelp(app *kong.Node, args []string) []string {
 	if len(args) > 0 && args[0] == "--version" {
 		return []string{"version"}

@@ -143,7 +143,7 @@ func TestHelp(t *testing.T) {
 		require.Empty(t, r.err, args)
 	}
 	top := command(t, "--help").out
-	for _, says := range []string{"serve", "demo", "apply", "effects", "token", "schema", "version", "TRIGGERD_MONGO_URI"} {
+	for _, says := range []string{"serve", "demo", "apply", "launches", "token", "schema", "version", "TRIGGERD_MONGO_URI"} {
 		require.Contains(t, top, says)
 	}
 }
@@ -164,7 +164,7 @@ func TestWrongCalls(t *testing.T) {
 		"no such role":               {[]string{"token", "create", "x", "--role", "root", "--mongo-uri", nobody}, []string{"--role", "viewer"}},
 		"apply without a file":       {[]string{"apply", "--mongo-uri", nobody}, []string{"--file"}},
 		"effects of nobody":          {[]string{"effects", "ls", "--mongo-uri", nobody}, []string{"--tenant"}},
-		"no effect":                  {[]string{"effects", "show", "--mongo-uri", nobody}, []string{"<id>"}},
+		"no effect":                  {[]string{"effects", "show", "--mongo-uri", nobody}, []string{"<launch>"}},
 		"schema without a database":  {[]string{"schema", "apply"}, []string{"--mongo-uri"}},
 		"a URI in the wrong place":   {[]string{"serve", nobody}, []string{"unexpected argument mongodb://***@127.0.0.1:1/"}},
 		"a URI for a duration":       {[]string{"serve", "--store-timeout", nobody}, []string{"--store-timeout: must be a duration, such as 90m, 24h, 30d or 1w\n"}},

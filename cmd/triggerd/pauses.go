@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -85,7 +85,7 @@ func (c *pauseCmd) Run(ctx context.Context, std streams) error {
 		if _, err := a.Do(ctx, client.Request{Method: http.MethodPut, Path: c.path(), Body: api.NoteBody{Note: c.Note}}, &p); err != nil {
 			return c.explain(err)
 		}
-		return a.say("%s is paused, since %s, by %s", c.name(), p.At.Format(time.RFC3339), p.By)
+		return a.say("%s is paused, since %s, by %s", c.name(), wording.Ago(p.At), p.By)
 	})
 }
 

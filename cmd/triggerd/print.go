@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -48,6 +49,19 @@ func plainLines(text string) string {
 		}
 		return r
 	}, text)
+}
+
+var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
+
+// localTimes writes the times in one of the server's sentences as people do: "14:05 CET on Tue 29 Dec".
+func localTimes(sentence string) string {
+	return timestamp.ReplaceAllStringFunc(sentence, func(text string) string {
+		at, err := time.Parse(time.RFC3339, text)
+		if err != nil {
+			return text
+		}
+		return at.Local().Format("15:04 MST on Mon 2 Jan")
+	})
 }
 
 // printJSON writes JSON for programs. JSON itself escapes control characters
@@ -213,6 +227,8 @@ func checkRange(flag string, n, least, most int) error {
 	return nil
 }
 
+const moreNote = "There are more: continue with --after '%s', or raise --limit."
+
 // list prints a list, and says on standard error whether there is more. extra items follow the list's.
 func (f *listFlags) list(ctx context.Context, a *apiClient, path string, query url.Values, cols []column, extra ...json.RawMessage) error {
 	if query == nil {
@@ -237,7 +253,7 @@ func (f *listFlags) list(ctx context.Context, a *apiClient, path string, query u
 		return err
 	}
 	if next := page.After(); next != "" {
-		a.note("There are more: continue with --after '%s', or raise --limit.", next)
+		a.note(moreNote, next)
 	}
 	return nil
 }

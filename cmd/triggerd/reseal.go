@@ -36,14 +36,14 @@ func (c *resealCmd) Run(ctx context.Context, std streams) error {
 	if err != nil {
 		return err
 	}
-	if err := std.say("bots and hooks resealed with key %s: %d", sealer.KeyID(), changed); err != nil {
+	if err := std.say("bots and connections resealed with key %s: %d", sealer.KeyID(), changed); err != nil {
 		return err
 	}
 	for _, u := range unopened {
 		std.note("%s: %s: %v.", u.TenantID, u.What, u.Err)
 	}
 	if len(unopened) > 0 {
-		return fmt.Errorf("bots and hooks whose secrets can't be opened, and were not resealed: %d", len(unopened))
+		return fmt.Errorf("bots and connections whose secrets can't be opened, and were not resealed: %d", len(unopened))
 	}
 	std.note("No secret needs another key. Remove the old keys once the runs in progress have ended: their report URLs need them.")
 	return nil

@@ -76,7 +76,7 @@ func TestReseal(t *testing.T) {
 	onSealSites(t, func(t *testing.T, s *sealSite, old string) {
 		t.Helper()
 		key := seal.NewKey()
-		require.Contains(t, s.run(key, "fsck").out, "acme: a secret of the hook issues can't be opened.")
+		require.Contains(t, s.run(key, "fsck").out, "acme: a secret of the connection issues can't be opened.")
 		require.Equal(t, exitFailed, s.run(key, "reseal").code)
 		require.Contains(t, s.ok(key+" "+old, "reseal"), ": 2\n")
 		require.Contains(t, s.ok(key+" "+old, "reseal"), ": 0\n")

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
 )
 
 // These commands are the same for boards, bots, hooks, subscriptions and projections.
@@ -134,7 +135,7 @@ func (c *deleteCmd[K]) Run(ctx context.Context, std streams) error {
 			return err
 		}
 		for _, d := range left.Dangling {
-			a.note("the %s %s still refers to it", d.Kind, d.Name)
+			a.note("the %s %s still refers to it", wording.Kind(d.Kind), d.Name)
 		}
 		return a.say("%s %s deleted", k.resource().one, c.Name)
 	})
@@ -393,7 +394,7 @@ func turn[K kind](ctx context.Context, std streams, n *namedFlags, f *apiFlags, 
 		}
 		held, _, err := a.List(ctx, n.path("effects"), url.Values{"state": {"held"}, "reason": {"disabled"}, "subscription": {n.Name}}, 1)
 		if len(held) > 0 {
-			a.note("Launches that had already consumed their label when it was disabled stay held: `triggerd launches release --all --state held --subscription %s` releases them.", n.Name)
+			a.note("Launches that had already consumed their label when it was disabled stay held: `triggerd launches release --all --state held --trigger %s` releases them.", n.Name)
 		}
 		return err
 	})
@@ -455,7 +456,7 @@ func (c *rotateCmd[K]) Run(ctx context.Context, std streams) error {
 		}
 		if i, err := decodeItem(text); err == nil && i.str("status.rotating_since") != "" {
 			a.note("Both secrets work now. --finish revokes the old one.")
-			if k.resource().one == "hook" {
+			if k.resource() == &hookResource {
 				a.note("Before that, run `triggerd github connect` or `triggerd connect` again: it sets the new secret on the tracker. Or set it there yourself.")
 			}
 		}

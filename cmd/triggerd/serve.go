@@ -24,7 +24,7 @@ import (
 
 // timingFlags are the numbers that docs/reference/configuration.md explains.
 type timingFlags struct {
-	Lease           time.Duration `help:"Lease of a claimed effect: after it expires, another worker takes over." default:"2m"`
+	Lease           time.Duration `help:"Lease of a claimed launch: after it expires, another replica takes over." default:"2m"`
 	AttemptDeadline time.Duration `help:"Maximum duration of one attempt; shorter than the lease." default:"90s"`
 	HTTPTimeout     time.Duration `name:"http-timeout" help:"Timeout of one request to a bot; shorter than the attempt's deadline." default:"30s"`
 	RetryBase       time.Duration `help:"First back-off after a failed attempt; it doubles, with full jitter." default:"15s"`
@@ -33,10 +33,10 @@ type timingFlags struct {
 	ShutdownDelay   time.Duration `help:"How long a shutdown keeps serving after /readyz fails, so that a load balancer can remove the replica. --grace follows." default:"0s"`
 	Poll            time.Duration `help:"How often to look for work without a notification, with jitter." default:"200ms"`
 	HoleWait        time.Duration `help:"How long the tail waits for the event of a seq before it skips that seq." default:"3s"`
-	GitHubEvery     time.Duration `name:"github-every" help:"How often to poll GitHub for changes that it did not deliver. Unless it is set, hooks that receive no webhooks are polled every 15s." default:"5m"`
+	GitHubEvery     time.Duration `name:"github-every" help:"How often to poll GitHub for changes that it did not deliver. Unless it is set, connections that receive no webhooks are polled every 15s." default:"5m"`
 	EventRetention  time.Duration `help:"Minimum retention of events." default:"168h"`
-	RowRetention    time.Duration `help:"Minimum retention of done effects." default:"168h"`
-	Slots           int           `help:"Maximum number of concurrent effects." default:"64"`
+	RowRetention    time.Duration `name:"launch-retention" env:"TRIGGERD_LAUNCH_RETENTION,TRIGGERD_ROW_RETENTION" help:"Minimum retention of finished launches." default:"168h"`
+	Slots           int           `help:"Maximum number of concurrent launches." default:"64"`
 	TailBatch       int           `help:"Events per batch of the tail." default:"500"`
 }
 
@@ -53,7 +53,7 @@ type serveCmd struct {
 	Apply string `help:"A triggers.yaml to apply before serving." placeholder:"FILE"`
 	// SignInLink needs no other replica, because the link is in this one's memory.
 	SignInLink bool   `help:"Print a link that signs you in as an admin, once and within ten minutes. Not with --mongo-uri."`
-	Name       string `help:"Name of this replica, recorded on the effects that it claims; generated if empty." placeholder:"NAME"`
+	Name       string `help:"Name of this replica, recorded on the launches that it claims; generated if empty." placeholder:"NAME"`
 	// BotNetworks are in addition to public addresses.
 	PublicURL   string         `name:"public-url" help:"The URL at which people, GitHub and bots reach this server, with its sub-path if it has one; http://localhost:PORT if empty." placeholder:"URL"`
 	BotNetworks []netip.Prefix `help:"Non-public networks that bots may be in, such as 10.1.0.0/16,127.0.0.0/8." placeholder:"CIDR"`

@@ -138,10 +138,10 @@ func showEffect(w io.Writer, row item) error {
 		add("next attempt", wording.Ago(row.time("not_before")))
 	}
 	if e.Row().Deferred() {
-		add("resumes", wording.Time(*e.NotBefore))
+		add("resumes", wording.Ago(*e.NotBefore))
 	}
 	if e.Wait != string(wording.WaitDeferred) {
-		add("waits", e.Waits)
+		add("waits", localTimes(e.Waits))
 	}
 	add("made good by", trigger.ShortID(e.MadeGoodBy))
 	for _, s := range run.Steps {

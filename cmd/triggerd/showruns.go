@@ -71,7 +71,7 @@ func printWaits(ctx context.Context, a *apiClient, tenant string, effects []api.
 		if detail.Waits == "" {
 			continue
 		}
-		if _, err := fmt.Fprintf(a.out, "\n%s waits: %s\n", trigger.ShortID(e.ID), plain(detail.Waits)); err != nil {
+		if _, err := fmt.Fprintf(a.out, "\n%s waits: %s\n", trigger.ShortID(e.ID), plain(localTimes(detail.Waits))); err != nil {
 			return err
 		}
 	}

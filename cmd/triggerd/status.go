@@ -134,7 +134,7 @@ func (c *statusCmd) trouble(w io.Writer, t *ops.Trouble) error {
 		what = t.Tenant + ": " + what
 	}
 	for i, command := range commands {
-		if t.Tenant != "" && t.Tenant != c.Tenant && !slices.Contains(strings.Fields(command), "tenants") {
+		if t.Tenant != "" && t.Tenant != c.Tenant && !strings.HasPrefix(command, "tenants ") && !strings.Contains(command, " --tenant ") {
 			command += " --tenant " + t.Tenant
 		}
 		commands[i] = "triggerd " + command
@@ -184,9 +184,9 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 	case ops.TroubleNoReplica:
 		return "no server is running, so nothing is launched", []string{"serve"}
 	case ops.TroubleSecret:
-		return of("secret") + " of bots and hooks can't be decrypted", nil
+		return of("secret") + " of bots and connections can't be decrypted", nil
 	case ops.TroubleReference:
-		for _, of := range [][3]string{{t.Subscription, "trigger", "triggers"}, {t.Projection, "projection", "projections"}, {t.Hook, "hook", "hooks"}} {
+		for _, of := range [][3]string{{t.Subscription, "trigger", "triggers"}, {t.Projection, "projection", "projections"}, {t.Hook, "connection", "connections"}} {
 			if of[0] != "" {
 				return of[1] + " " + of[0] + " refers to something deleted", []string{of[2] + " edit " + of[0] + " " + flagFor(t.Cause)}
 			}
@@ -205,10 +205,10 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 		commands = []string{show}
 		replay := "launches retry --all --state failed " + group
 		if t.Webhooks {
-			return of("webhook") + " of the hook " + t.Hook + " not applied", []string{show, replay}
+			return of("webhook") + " of the connection " + t.Hook + " not applied", []string{show, replay}
 		}
 		if t.Hook != "" {
-			return of("change") + " not written back by the hook " + t.Hook, []string{show, "hooks check " + t.Hook, replay}
+			return of("change") + " not written back by the connection " + t.Hook, []string{show, "connections check " + t.Hook, replay}
 		}
 		if t.BotKind == trigger.BotGitHub && t.Status == http.StatusForbidden { // GitHub knows the token
 			t.Cause += ". Give the bot's token that access on GitHub, then retry"
@@ -225,9 +225,9 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 	case ops.TroubleStranded:
 		return "work is stranded on " + t.Instance + " in " + t.Dir, nil
 	case ops.TroubleHook:
-		return "the hook " + t.Hook + " can't sync with its tracker", []string{"hooks check " + t.Hook}
+		return "the connection " + t.Hook + " can't sync with its tracker", []string{"connections check " + t.Hook}
 	case ops.TroubleWebhook:
-		return "the hook " + t.Hook + " rejected the latest webhook", []string{"hooks check " + t.Hook}
+		return "the connection " + t.Hook + " rejected the latest webhook", []string{"connections check " + t.Hook}
 	case ops.TroubleSubscriptionFails:
 		return "trigger " + t.Subscription + " can't be evaluated", []string{"triggers show " + t.Subscription}
 	case ops.TroubleSubscriptionPaused:
@@ -244,9 +244,13 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 	case ops.TroubleRetrying:
 		return launches + " failing, and will be retried", []string{show}
 	case ops.TroubleWaiting:
+		if t.Bot+t.Subscription+t.Projection+t.Hook == "" {
+			launches = of("event")
+		}
 		if t.Cause == "" {
 			t.Cause = "no replica has claimed them: all slots are busy, or the database is slow"
 		}
+		t.Cause = localTimes(t.Cause)
 		return launches + " waiting", []string{show}
 	case ops.TroublePaused:
 		switch {

@@ -38,9 +38,25 @@ $`, r.out)
 	all := o.run(t, "status").out
 	require.Contains(t, all, "✗ acme: 3 launches")
 	require.Contains(t, all, "show 3/greet --tenant acme\n")
+	require.Contains(t, all, "    triggerd resume --tenant acme --bot fixer\n")
 	require.Len(t, parsed[ops.HealthReport](t, o.run(t, "status", "-o", "json").out).Troubles, 2)
 	require.Contains(t, o.missing(t, "status", "--tenant", "nobody"), "there is no tenant nobody")
 	require.Contains(t, atServer(t, trigger.RoleViewer).refused(t, "status"), "--tenant: is required, because the token is not an admin token")
+}
+
+func TestStatusOfAnEventThatAwaitsItsCard(t *testing.T) {
+	t.Parallel()
+	o := newOps(t)
+	ctx, at := t.Context(), o.store.Now().Add(-time.Hour)
+	require.NoError(t, o.store.Replicas().Save(ctx, &trigger.Replica{Name: "one", Revision: 1, At: o.store.Now().Add(time.Hour)}))
+	ordered := trigger.SubscriptionSpec{BotID: fixerID, Order: trigger.OrderTrigger}
+	require.NoError(t, o.store.Subscriptions().Save(ctx, &trigger.Subscription{TenantID: "acme", ID: greetID, Revision: 2, SubscriptionSpec: ordered}))
+	_, err := o.store.EffectMaterialize(ctx, "acme", []trigger.Effect{{
+		ID: trigger.PoisonID(trigger.EventID("acme", 1)), TenantID: "acme", Kind: trigger.KindEvent, State: trigger.StateWaiting, Reason: trigger.ReasonOrder,
+		OrderKey: "link", EventSeq: 1, NotBefore: at, CreatedAt: at, UpdatedAt: at, Event: trigger.Event{TenantID: "acme", Seq: 1},
+	}})
+	require.NoError(t, err)
+	require.Contains(t, o.run(t, "status", "--tenant", "acme").out, "1 event waiting (1 h ago): an earlier action has yet to create their card\n")
 }
 
 func TestStatusSaysWhenAPauseEnds(t *testing.T) {
@@ -93,7 +109,7 @@ func TestOtherSealKey(t *testing.T) {
 	require.Contains(t, r.err, "Copy triggerd.db.key from beside the original file")
 	r = command(t, "status", "--data", data, "--seal-key-file", key)
 	require.Equal(t, exitTroubles, r.code)
-	require.Regexp(t, `✗ acme: \d secrets of bots and hooks can't be decrypted: the secret was sealed with another key`, r.out)
+	require.Regexp(t, `✗ acme: \d secrets of bots and connections can't be decrypted: the secret was sealed with another\s+key`, r.out)
 	require.NotContains(t, command(t, "status", "--data", data).out, "secrets")
 }
 
@@ -136,11 +152,11 @@ func TestStatusOfHooks(t *testing.T) {
 	} {
 		require.NoError(t, c.trouble(&out, &trouble))
 	}
-	require.Equal(t, `✗ the hook github can't sync with its tracker: GitHub no longer accepts the token
-    triggerd hooks check github
-✗ 1 change not written back by the hook github: GitHub answered 403
+	require.Equal(t, `✗ the connection github can't sync with its tracker: GitHub no longer accepts the token
+    triggerd connections check github
+✗ 1 change not written back by the connection github: GitHub answered 403
     triggerd launches show 7/github
-    triggerd hooks check github
+    triggerd connections check github
     triggerd launches retry --all --state failed --cause c1
 `, out.String())
 }

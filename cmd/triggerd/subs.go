@@ -80,17 +80,6 @@ func firedColumn(latest *client.Page) ([]column, error) {
 	return slices.Insert(slices.Clone(subColumns), 3, column), nil
 }
 
-// Help implements kong.HelpProvider.
-func (subsCmd) Help() string {
-	return `Examples:
-
-    triggerd triggers create ship --bot implementer --board work --to ready --label ship-it --outsiders hold
-    triggerd triggers create standup --bot reporter --schedule '0 9 * * 1-5' --zone Europe/Berlin
-    triggerd triggers run ship --card octo/hello#12
-    triggerd triggers explain --card octo/hello#12
-    triggerd triggers pause ship --note 'it floods'`
-}
-
 type subsPauseCmd struct {
 	namedFlags
 	noteFlag

@@ -22,6 +22,6 @@ func TestEnableNamesWhatStaysHeld(t *testing.T) {
 	require.NoError(t, err)
 	r := o.run(t, "subs", "enable", "greet", "--tenant", "acme")
 	require.Zero(t, r.code, r.err)
-	require.Contains(t, r.err, "triggerd launches release --all --state held --subscription greet")
+	require.Contains(t, r.err, "triggerd launches release --all --state held --trigger greet")
 	require.Contains(t, o.ok(t, "effects", "cancel", "--all", "--state", "pending", "--tenant", "acme"), "No launch of acme")
 }

@@ -73,7 +73,7 @@ func (p *Params) Validate() error {
 		{"--events", p.Events, 1, EventsMax},
 		{"--tenants", p.Tenants, 1, TenantsMax},
 		{"--bots", p.Bots, 1, PerTenant},
-		{"--subscriptions", p.Subscriptions, 1, PerTenant},
+		{"--triggers", p.Subscriptions, 1, PerTenant},
 		{"--replicas", p.Replicas, 1, ReplicasMax},
 		{"--slots", p.Slots, 1, 10_000},
 		{"--slices", p.Slices, 1, 1000},
@@ -94,7 +94,7 @@ func (p *Params) Validate() error {
 	case p.Baseline && p.MongoURI == "":
 		return tracker.Fieldf("--baseline", "needs a database: set --mongo-uri")
 	case p.Baseline && p.MatchRatio == 0:
-		return tracker.Fieldf("--baseline", "needs effects: set --match-ratio")
+		return tracker.Fieldf("--baseline", "needs launches: set --match-ratio")
 	}
 	return nil
 }

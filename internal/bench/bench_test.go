@@ -96,17 +96,17 @@ func TestBenchLeavesWhatItDidNotMake(t *testing.T) {
 func TestBenchRefusesByFlag(t *testing.T) {
 	t.Parallel()
 	for flag, set := range map[string]func(*bench.Params){
-		"--events":        func(p *bench.Params) { p.Events = 0 },
-		"--tenants":       func(p *bench.Params) { p.Tenants = bench.TenantsMax + 1 },
-		"--bots":          func(p *bench.Params) { p.Bots = 0 },
-		"--subscriptions": func(p *bench.Params) { p.Subscriptions = -1 },
-		"--replicas":      func(p *bench.Params) { p.Replicas = 17 },
-		"--slots":         func(p *bench.Params) { p.Slots = 0 },
-		"--slices":        func(p *bench.Params) { p.Slices = p.Events + 1 },
-		"--match-ratio":   func(p *bench.Params) { p.MatchRatio = 1.1 },
-		"--rate":          func(p *bench.Params) { p.Rate = -1 },
-		"--rate-for":      func(p *bench.Params) { p.RateFor = 0 },
-		"--baseline":      func(p *bench.Params) { p.Baseline = true },
+		"--events":      func(p *bench.Params) { p.Events = 0 },
+		"--tenants":     func(p *bench.Params) { p.Tenants = bench.TenantsMax + 1 },
+		"--bots":        func(p *bench.Params) { p.Bots = 0 },
+		"--triggers":    func(p *bench.Params) { p.Subscriptions = -1 },
+		"--replicas":    func(p *bench.Params) { p.Replicas = 17 },
+		"--slots":       func(p *bench.Params) { p.Slots = 0 },
+		"--slices":      func(p *bench.Params) { p.Slices = p.Events + 1 },
+		"--match-ratio": func(p *bench.Params) { p.MatchRatio = 1.1 },
+		"--rate":        func(p *bench.Params) { p.Rate = -1 },
+		"--rate-for":    func(p *bench.Params) { p.RateFor = 0 },
+		"--baseline":    func(p *bench.Params) { p.Baseline = true },
 	} {
 		p := params()
 		set(&p)

@@ -105,7 +105,7 @@ func (t Timing) Validate() error {
 		{"--poll", t.Poll},
 		{"--hole-wait", t.HoleWait},
 		{"--event-retention", t.EventRetention},
-		{"--row-retention", t.RowRetention},
+		{"--launch-retention", t.RowRetention},
 	} {
 		if d.value <= 0 {
 			return tracker.Fieldf(d.flag, "must be positive")

@@ -107,6 +107,9 @@ func (h *health) addOrdered(ctx context.Context, tenantID string, out []Trouble,
 			if t.Action {
 				t.Subscription = tracker.NameOf(row.SubscriptionID)
 			}
+			if row.Job() == trigger.JobEvent {
+				t.Cause = "an earlier action has yet to create their card"
+			}
 			if n, found = groups[t]; !found {
 				n = len(out)
 				groups[t] = n
