@@ -49,7 +49,7 @@ func (c Conn) Follow(ctx context.Context) (*trigger.HookFollow, error) {
 func Open(t Tracker, hook *trigger.Hook, store trigger.Tables, sealer trigger.Sealer, transport http.RoundTripper) (Client, error) {
 	token, err := sealer.Open(hook.Owner(), hook.Credential)
 	if err != nil {
-		return nil, &trigger.LaunchError{Message: fmt.Sprintf("open the token of hook %s: %s", hook.Name(), err), Definite: true}
+		return nil, &trigger.LaunchError{Message: fmt.Sprintf("open the token of connection %s: %s", hook.Name(), err), Definite: true}
 	}
 	return t.Client(Conn{Hook: hook, Token: string(token), Transport: transport, Store: store}), nil
 }

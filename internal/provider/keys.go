@@ -35,7 +35,7 @@ func CheckKeys(spec *trigger.HookSpec, page *regexp.Regexp, exampleServer, examp
 		case !keyForm.MatchString(key):
 			fault(field, "must be a key, such as ENG for the issue ENG-1, or a URL such as "+exampleServer+examplePath)
 		case server != "" && !spec.IsOn(server):
-			fault(field, "is on another server than the hook: connect it separately")
+			fault(field, "is on another server than the connection: connect it separately")
 		case !slices.Contains(keys, key):
 			keys = append(keys, key)
 		}

@@ -98,7 +98,7 @@ type Verifier interface {
 
 // HMAC returns a Verifier for a header that has a prefix and the body's HMAC-SHA256 in hex.
 func HMAC(hook *trigger.Hook, secret []byte, header http.Header, name, prefix string) Verifier {
-	mismatch := errors.New(name + " does not match: " + hook.Title() + " and the hook need the same secret")
+	mismatch := errors.New(name + " does not match: " + hook.Title() + " and the connection need the same secret")
 	return &hmacVerifier{hmac.New(sha256.New, secret), prefix, header.Get(name), mismatch}
 }
 

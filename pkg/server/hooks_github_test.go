@@ -85,7 +85,7 @@ func TestACardFollowsItsStatusOnTheProject(t *testing.T) {
 	b.connect(t, gh, func(h *trigger.Hook) { h.Project = project.URL })
 	issue := repo.Open("mona", githubtest.IssueSpec{Title: "A bug"})
 	b.lookedUp(t, gh)
-	require.Contains(t, b.newest(t, token, "issues.opened").Why, "added to the hook's project")
+	require.Contains(t, b.newest(t, token, "issues.opened").Why, "added to the connection's project")
 	project.Add("mona", issue)
 	b.lookedUp(t, gh)
 	require.Contains(t, b.newest(t, token, "projects_v2_item.created").Why, "not been read yet")

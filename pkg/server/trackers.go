@@ -69,7 +69,7 @@ func (o *outward) Write(ctx context.Context, row, launch *trigger.Effect) (trigg
 		outcome, err := o.webhooks.Resume(ctx, row)
 		return outcome, 0, err
 	case o.access == nil:
-		return "", 0, fmt.Errorf("write for hook %s: write-back is not configured on this replica", row.HookID)
+		return "", 0, fmt.Errorf("write for connection %s: write-back is not configured on this replica", row.HookID)
 	case after == nil || after.External == nil || tracker.IsGitHub(after.External.Provider):
 		return (&writeback.Writer{Store: o.p.Store, Board: o.board, Access: o.access, Base: o.base}).Write(ctx, row, launch)
 	}

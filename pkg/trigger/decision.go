@@ -162,9 +162,9 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 	case !ok:
 		return Step{}, tracker.Fieldf("action", "must be one of %v", Actions())
 	case row.Job() == JobUnknown:
-		return refuse("the effect is of kind %q, which this version does not support", row.Kind)
+		return refuse("the launch is of kind %q, which this version does not support", row.Kind)
 	case row.State == StateClaimed && d.Action == ActionDiscard:
-		return refuse("the launch is claimed: a worker is sending it right now; retry when that attempt has ended")
+		return refuse("the launch is claimed: a replica is sending it right now; retry when that attempt has ended")
 	case !slices.Contains(from, row.State):
 		return refuse("the launch is %s, it must be %s", row.State, oneOf(from))
 	case !d.SeenAt.IsZero() && !d.SeenAt.Equal(row.UpdatedAt):

@@ -48,7 +48,7 @@ func ListSealedSecrets(ctx context.Context, tables Tables, tenantID string) (lis
 	for _, h := range hooks {
 		h.Revision++
 		save := func(ctx context.Context) error { return tables.Hooks().Save(ctx, &h) }
-		add(SealedSecrets{What: "hook " + h.Name(), ID: h.ID, UpdatedAt: h.UpdatedAt, Owner: h.Owner(), save: save}, &h.Secret, &h.NextSecret, h.TokenField())
+		add(SealedSecrets{What: "connection " + h.Name(), ID: h.ID, UpdatedAt: h.UpdatedAt, Owner: h.Owner(), save: save}, &h.Secret, &h.NextSecret, h.TokenField())
 	}
 	return list, errors.Join(botsErr, hooksErr)
 }

@@ -182,7 +182,7 @@ func (p *ClaimParams) Reclaim(row *Effect) Step {
 	case !row.DeliveryStartedAt.IsZero(): // the claim id stays, so that a late answer still counts
 		lost := AttemptError{
 			At: p.Now, Attempt: row.Attempts,
-			Message: "the lease expired after the request may have been sent: the worker crashed or lost its connection, and the response is unknown",
+			Message: "the lease expired after the request may have been sent: the replica crashed or lost its connection, and the response is unknown",
 		}
 		step = Step{Error: &lost, Set: map[string]any{"state": StateReconcile, "updated_at": p.Now, "announce_at": p.Now}}
 	case row.Lost+1 >= LostMax:

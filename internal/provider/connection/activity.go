@@ -90,7 +90,7 @@ func (k *Check) addImport(now time.Time, f *trigger.HookFollow, webhooks bool) {
 			text = wording.Plural(f.Import.Done, "issue") + " imported"
 		}
 		if n := f.Import.Elsewhere; n > 0 {
-			text += fmt.Sprintf(", of which %d stayed on other boards, because another hook follows them, too", n)
+			text += fmt.Sprintf(", of which %d stayed on other boards, because another connection follows them, too", n)
 		}
 		if n := f.Import.Others; n > 0 {
 			text += ". Skipped " + wording.Plural(n, "issue") + " on the project from repositories of other owners"

@@ -34,7 +34,7 @@ func (k *generic) Ask(ctx context.Context) {
 		k.Add("token", provider.OK, "There is no token: triggerd only receives webhooks. It imports nothing, and writes nothing to "+k.Hook.Title(), provider.GuideOf(t).WithoutToken, "")
 		k.checkAddress(ctx)
 	case len(k.Hook.Repositories) == 0:
-		k.Add("repositories", provider.Failed, "The hook names nothing to follow, so nothing is imported", "Add something: "+k.command()+" "+provider.GuideOf(t).Example, "")
+		k.Add("repositories", provider.Failed, "The connection names nothing to follow, so nothing is imported", "Add something: "+k.command()+" "+provider.GuideOf(t).Example, "")
 	default:
 		k.askTracker(ctx, t)
 	}

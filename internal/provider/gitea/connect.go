@@ -167,7 +167,7 @@ func (c *client) checkWebhook(ctx context.Context, repo string, setup provider.S
 		return provider.Step{
 			Name: "webhook", State: provider.Waits, Link: link,
 			Text: "The token may not manage the webhooks of " + repo + ": that needs the scope write:repository and an admin's account",
-			Do:   "triggerd polls until a webhook arrives. To add one: the URL " + setup.Address + ", the hook's secret, " + Gitea.Guide().Webhook,
+			Do:   "triggerd polls until a webhook arrives. To add one: the URL " + setup.Address + ", the connection's secret, " + Gitea.Guide().Webhook,
 		}
 	case err != nil:
 		return provider.Rejected(c.Hook, "webhook", err, "The webhook of "+repo+" could not be set up", "", link)

@@ -83,7 +83,7 @@ func (Provider) Check(spec *trigger.HookSpec) (found []tracker.FieldError) {
 		case name == "":
 			fault(field, "must be one repository, such as octo/hello or https://git.example.com/octo/hello")
 		case server != "" && !spec.IsOn(server):
-			fault(field, "is on another server than the hook: connect it separately")
+			fault(field, "is on another server than the connection: connect it separately")
 		case !tracker.ContainsFold(names, name):
 			names = append(names, name)
 		}

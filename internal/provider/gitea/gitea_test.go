@@ -72,7 +72,7 @@ func TestBadWebhooks(t *testing.T) {
 		{"issues", "null", "lacks the issue", ""},
 		{"pull_request", `{"pull_request":{}}`, "lacks the issue", ""},
 		{"issue_comment", issue, "lacks the comment", ""},
-		{"issues", issue, "", "not on the hook's server"},
+		{"issues", issue, "", "not on the connection's server"},
 		{"push", "{}", "", "does not use"},
 	} {
 		d, err := gitea.Gitea.Parse(hook, http.Header{"X-Gitea-Event": {c.event}}, []byte(c.body), time.Now())

@@ -37,7 +37,7 @@ func parseStatus(hook *trigger.Hook, body []byte) (*provider.Delivery, error) {
 	case !hook.IsOn(p.Repository.URL):
 		return &provider.Delivery{Ignored: otherServer(hook)}, nil
 	case !hook.LinkPullRequests || !hook.HasToken():
-		return &provider.Delivery{Ignored: "checks are read only by a hook that has a token and links pull requests"}, nil
+		return &provider.Delivery{Ignored: "checks are read only by a connection that has a token and links pull requests"}, nil
 	case p.State == statusPending:
 		return &provider.Delivery{Ignored: "the check has not finished"}, nil
 	}
@@ -45,7 +45,7 @@ func parseStatus(hook *trigger.Hook, body []byte) (*provider.Delivery, error) {
 }
 
 func otherServer(hook *trigger.Hook) string {
-	return "its repository is not on the hook's server, which is " + hook.ServerURL()
+	return "its repository is not on the connection's server, which is " + hook.ServerURL()
 }
 
 // addFeedback has a pull request looked up, unless it is merged. Without a token, the webhook's own feedback is

@@ -17,7 +17,7 @@ import (
 
 var (
 	// ErrNoBoard says that a hook's board no longer exists.
-	ErrNoBoard = errors.New("the hook's board was deleted: choose another one")
+	ErrNoBoard = errors.New("the connection's board was deleted: choose another one")
 	// ErrColumns says that a person has to change the board or the statuses.
 	ErrColumns = errors.New("the statuses can't be columns")
 )

@@ -127,7 +127,7 @@ func (h *Handler) applyDelivered(ctx context.Context, d *Request, reports []prov
 	return answer, nil
 }
 
-const notFollowed = "it concerns no card, and the hook creates none for it: check the hook's repositories and server"
+const notFollowed = "it concerns no card, and the connection creates none for it: check the connection's repositories and server"
 
 // whyNoCard says why a report would concern no card.
 func whyNoCard(hook *trigger.Hook, r *provider.Report) string {
@@ -137,7 +137,7 @@ func whyNoCard(hook *trigger.Hook, r *provider.Report) string {
 	case !hook.Follows(x.Repo) || x.URL != "" && !hook.IsOn(x.URL):
 		return notFollowed
 	case r.Pull != nil && !hook.LinkPullRequests:
-		return "the hook does not link pull requests"
+		return "the connection does not link pull requests"
 	case r.Pull != nil:
 		return "the pull request is linked to no card"
 	case deletion(r) != nil:

@@ -117,7 +117,7 @@ func (t *Turn) alignCursors(ctx context.Context) error {
 		}
 	}
 	if t.Follow.Cursors = cursors; len(cursors) == 0 {
-		t.Note("", errors.New("the hook names no repositories, so nothing is imported or polled: add some"))
+		t.Note("", errors.New("the connection names no repositories, so nothing is imported or polled: add some"))
 	}
 	return nil
 }

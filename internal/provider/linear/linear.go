@@ -39,7 +39,7 @@ func (Provider) Guide() provider.Guide {
 		Follow:  "The keys or URLs of teams",
 		Example: "ENG",
 		Token:   "a personal API key with the permissions Read and Write, and Admin if triggerd is to create the webhook",
-		Webhook: events + ". If Linear generates its own signing secret, give that to the hook (triggerd hooks rotate --secret-file, then --finish)",
+		Webhook: events + ". If Linear generates its own signing secret, give that to the connection (triggerd connections rotate --secret-file, then --finish)",
 	}
 }
 

@@ -221,7 +221,7 @@ func (p *payload) parseAttachment(hook *trigger.Hook, d *provider.Delivery) erro
 	case pr == nil:
 		d.Ignored = "the attachment is no pull request"
 	case !hook.LinkPullRequests:
-		d.Ignored = "the hook does not link pull requests"
+		d.Ignored = "the connection does not link pull requests"
 	case hook.HasToken():
 		d.LookUp = []tracker.External{pullOf(hook, a.URL)}
 	case p.Action == actionRemove:

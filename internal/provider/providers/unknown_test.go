@@ -208,7 +208,7 @@ func TestAnIgnoredWebhookSaysWhy(t *testing.T) {
 	s, r := receiveJira(t)
 	issue := s.open("old", "To Do")
 	_, answer := r.post(r.pending()[0], edits{"issue.key": "OPS-1"})
-	require.Contains(t, answer.Reason, "check the hook's repositories")
+	require.Contains(t, answer.Reason, "check the connection's repositories")
 	issue.Comment("/fix")
 	_, answer = r.post(r.pending()[0], nil)
 	require.Equal(t, "ENG-1 has no card yet, and the webhook of a comment can't create one: change the issue, then comment again", answer.Reason)

@@ -173,7 +173,7 @@ func TestW6_PendingRowIsCancelled(t *testing.T) {
 		r.CreateCard(t, Tenant, "c1", "bug")
 		Pass(time.Second)
 		require.ErrorIs(t, during, tracker.ErrConflict)
-		require.ErrorContains(t, during, "a worker is sending it right now")
+		require.ErrorContains(t, during, "a replica is sending it right now")
 		row, err := r.Dead.Decide(t.Context(), trigger.Decision{TenantID: Tenant, EffectID: r.Rows(t, Tenant)[0].ID, Action: trigger.ActionDiscard, By: "mona"})
 		require.NoError(t, err)
 		require.Equal(t, trigger.StateDiscarded, row.State)

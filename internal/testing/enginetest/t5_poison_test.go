@@ -133,7 +133,7 @@ func TestT5_ReplayOfAnEventThatLeftTheLog(t *testing.T) {
 	b.Row(t, trigger.EffectID(events[0].ID(), "s9"))
 	row := b.RunToEnd(t, trigger.PoisonID(bare.ID()))
 	require.Equal(t, trigger.StateFailed, row.State)
-	require.Contains(t, row.Errors[len(row.Errors)-1].Message, "no longer in the log, and the effect has no snapshot")
+	require.Contains(t, row.Errors[len(row.Errors)-1].Message, "no longer in the log, and the launch has no snapshot")
 
 	// The rows of one that was matched may be gone with their event: matched
 	// once more it would launch a second time.

@@ -134,7 +134,7 @@ func TestColumnsThatAreUsedStay(t *testing.T) {
 
 	a := b.send(t, editor, "PUT", acme+"/boards/issues", "*", boardJSON("issues", "todo"))
 	require.Equal(t, 409, a.Status, "a hook's")
-	require.Contains(t, a.problem(t).Detail, "hook hook-")
+	require.Contains(t, a.problem(t).Detail, "connection hook-")
 	require.Equal(t, 409, b.send(t, editor, "DELETE", acme+"/boards/issues", "", "").Status)
 
 	for i := range 3 {

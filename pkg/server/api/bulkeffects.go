@@ -159,7 +159,7 @@ func (a *API) bulkParams(ctx context.Context, tenantID string, body *BulkBody) (
 	}
 	for i, id := range body.IDs {
 		if !effectKeyForm.MatchString(id) || !strings.HasPrefix(id, tenantID+"/") {
-			return p, tracker.Fieldf(fmt.Sprintf("body.ids[%d]", i), "must be the id of one of the tenant's effects, as list-effects returns it")
+			return p, tracker.Fieldf(fmt.Sprintf("body.ids[%d]", i), "must be the id of one of the tenant's launches, as list-effects returns it")
 		}
 	}
 	return ops.BulkParams{

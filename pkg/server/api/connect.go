@@ -95,7 +95,7 @@ func trackerSpec(p provider.Translator, hooks []trigger.Hook, in *TrackerBody) (
 		return nil, spec, nil
 	}
 	if have.ServerURL() != spec.ServerURL() { // its token is for the other one
-		return nil, spec, tracker.Fieldf("server", "must be %s, like that of the hook %s: or name another board", have.ServerURL(), have.Name())
+		return nil, spec, tracker.Fieldf("server", "must be %s, like that of the connection %s: or name another board", have.ServerURL(), have.Name())
 	}
 	next := config.Shown(have.HookSpec)
 	next.StatusLabels = cmp.Or(spec.StatusLabels, next.StatusLabels)

@@ -90,7 +90,7 @@ type ResolveBody struct {
 	Note  string `json:"note,omitempty"`
 	RunID string `json:"run_id,omitempty" doc:"with confirmed: the bot's id of the run"`
 	// Both fields are required to send again, because the bot might start twice.
-	StartedAt *time.Time `json:"delivery_started_at,omitempty" doc:"required with send_again: the value that the effect shows"`
+	StartedAt *time.Time `json:"delivery_started_at,omitempty" doc:"required with send_again: the value that the launch shows"`
 	Confirm   bool       `json:"confirm,omitempty" doc:"required with send_again: true, to accept that the bot may start twice"`
 }
 
@@ -106,7 +106,7 @@ func (b *ResolveBody) decision() (trigger.Decision, error) {
 	case b.RunID != "":
 		return d, tracker.Fieldf("body.run_id", "is only allowed with confirmed")
 	case b.StartedAt == nil:
-		return d, tracker.Fieldf("body.delivery_started_at", "is required to send again: copy the value that the effect shows")
+		return d, tracker.Fieldf("body.delivery_started_at", "is required to send again: copy the value that the launch shows")
 	case !b.Confirm:
 		return d, tracker.Fieldf("body.confirm", "must be true to send again, because the bot may start twice")
 	}

@@ -200,7 +200,7 @@ func (a *API) effectID(ctx context.Context, in *EffectInput) (string, error) {
 	event := trigger.EventID(in.Tenant, short.Seq)
 	switch {
 	case !ok:
-		return "", tracker.Fieldf("path.effect", "must be an effect's id, its idempotency key or its short form: 12/ship for event 12 and the trigger ship")
+		return "", tracker.Fieldf("path.effect", "must be a launch's id, its idempotency key or its short form: 12/ship for event 12 and the trigger ship")
 	case format1.IsUUID(short.Projection): // rows from format 1 have no name in their ids
 		return trigger.ProjectionEffectID(event, short.Projection), nil
 	case short.Projection != "":

@@ -169,7 +169,7 @@ func personKeys(names []string) (keys []string, err error) {
 	for _, name := range names {
 		key := tracker.PersonKey(name)
 		if key == "" || strings.HasPrefix(tracker.Fold(name), "bot:") {
-			return nil, tracker.Fieldf("for", "must name people, such as mona. A worker without it gets the launches that no person caused")
+			return nil, tracker.Fieldf("for", "must name people, such as mona. A runner without it gets the launches that no person caused")
 		}
 		keys = append(keys, key)
 	}

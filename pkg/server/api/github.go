@@ -223,10 +223,10 @@ func (a *API) fits(have *trigger.Hook, follow *connect.Follow, token string) err
 		follow.Server = have.Server
 	}
 	if len(have.Owners()) > 0 && !follow.SameServer(&have.HookSpec) { // the token is for the other one
-		return a.refuse(tracker.Fieldf("follow", "must be on %s, like everything that the hook %s follows: use full URLs, or name another board", have.ServerURL(), have.Name()))
+		return a.refuse(tracker.Fieldf("follow", "must be on %s, like everything that the connection %s follows: use full URLs, or name another board", have.ServerURL(), have.Name()))
 	}
 	if have.AppID != 0 && token == "" && slices.ContainsFunc(follow.Owners(), func(owner string) bool { return !have.HasOwner(owner) }) {
-		return a.refuse(tracker.Fieldf("follow", "names a different owner than the hook %s. Its GitHub App may be installed for others, too, so the App's private key is required again: `triggerd hooks edit %[1]s --github-token-file KEY.pem`, with --repository or --project", have.Name()))
+		return a.refuse(tracker.Fieldf("follow", "names a different owner than the connection %s. Its GitHub App may be installed for others, too, so the App's private key is required again: `triggerd connections edit %[1]s --github-token-file KEY.pem`, with --repository or --project", have.Name()))
 	}
 	return nil
 }
@@ -460,7 +460,7 @@ func (a *API) gitHubApp(ctx context.Context, in *ResourceInput, body *AppBody) (
 		return nil, a.fail(err)
 	}
 	if !hook.IsGitHub() {
-		return nil, a.refuse(tracker.Fieldf("code", "is for a GitHub App, but the hook is for %s", hook.Title()))
+		return nil, a.refuse(tracker.Fieldf("code", "is for a GitHub App, but the connection is for %s", hook.Title()))
 	}
 	follow, err := connect.ParseFollow(body.Follow)
 	if err != nil {

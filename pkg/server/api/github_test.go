@@ -306,7 +306,7 @@ func TestAnAppIsAskedForItsOwnersOnly(t *testing.T) {
 	for _, follow := range []string{plain(theirs.URL), gh.URL + "/eve/secret"} {
 		a := b.ask(t, editor, "POST", "acme/github", `{"board":"ours","follow":["`+follow+`"]}`, "")
 		requireRefused(t, a, 422, "body.follow")
-		require.Contains(t, a.Body, "triggerd hooks edit ours")
+		require.Contains(t, a.Body, "triggerd connections edit ours")
 	}
 	require.Zero(t, gh.Count("graphql"))
 }

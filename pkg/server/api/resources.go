@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -243,7 +244,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 		}
 		switch _, err := k.Store.Receipts().Get(ctx, in.Tenant, deletedKey(id)); {
 		case err == nil:
-			return nil, huma.Error409Conflict("the " + noun(k.kind.Name) + " that this " + idempotencyHeader + " created was deleted: use a new key")
+			return nil, huma.Error409Conflict("the " + wording.Kind(k.kind.Name) + " that this " + idempotencyHeader + " created was deleted: use a new key")
 		case !errors.Is(err, tracker.ErrNotFound):
 			return nil, k.fail(err)
 		}
@@ -270,7 +271,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 		return nil, k.fail(err)
 	}
 	if len(all) >= k.kind.Max {
-		return nil, huma.Error409Conflict(fmt.Sprintf("a tenant can have at most %d %s: delete one first", k.kind.Max, noun(k.kind.Path)))
+		return nil, huma.Error409Conflict(fmt.Sprintf("a tenant can have at most %d %ss: delete one first", k.kind.Max, wording.Kind(k.kind.Name)))
 	}
 	if err := k.roomFor(all, nil, v); err != nil {
 		return nil, k.refuse(err)
@@ -282,7 +283,7 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 		case err == nil:
 			return answer(have), nil
 		case errors.Is(err, tracker.ErrNotFound):
-			return nil, huma.Error409Conflict("the tenant already has a " + noun(k.kind.Name) + " of this name")
+			return nil, huma.Error409Conflict("the tenant already has a " + wording.Kind(k.kind.Name) + " of this name")
 		}
 		return nil, k.fail(err)
 	}

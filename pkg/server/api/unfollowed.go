@@ -67,7 +67,7 @@ func unfollowedNote(hooks []trigger.Hook, card *tracker.Card, reported string) s
 		case h.LinkPullRequests:
 			return ""
 		default:
-			next = "Run `triggerd hooks edit " + h.Name() + " --link-pull-requests`."
+			next = "Run `triggerd connections edit " + h.Name() + " --link-pull-requests`."
 		}
 	}
 	return "No connection follows the pull request, so its merge fires no trigger. " + next

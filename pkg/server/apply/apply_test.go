@@ -235,9 +235,9 @@ func TestFullFile(t *testing.T) {
 	require.Equal(t, "+ tenant acme\n"+
 		"+ board issues\n"+
 		"+ bot implementer\n"+
-		"+ hook github  POST /v1/tenants/acme/hooks/github\n"+
-		"+ subscription implement: for events after 0\n"+
-		"+ subscription celebrate: for events after 0\n"+
+		"+ connection github  POST /v1/tenants/acme/hooks/github\n"+
+		"+ trigger implement: for events after 0\n"+
+		"+ trigger celebrate: for events after 0\n"+
 		"6 created, 0 updated, 0 unchanged\n", r.String())
 	var w strings.Builder
 	n, err := r.WriteTo(&w)
@@ -264,14 +264,14 @@ func TestAgainChangesNothing(t *testing.T) {
 		require.Equal(t, first.Changes[i].ID, c.ID)
 	}
 	require.True(t, strings.HasSuffix(again.String(), "\nnothing to change: 6 as the file says\n"), "%s", again)
-	require.Contains(t, again.String(), "= hook github  POST /v1/tenants/acme/hooks/github")
+	require.Contains(t, again.String(), "= connection github  POST /v1/tenants/acme/hooks/github")
 }
 
 func TestEditsAreShown(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, from, to, kind, thing, details string }{
 		{"tenant name", "name: Acme", "name: Acme Inc", "tenant", "acme", "name: Acme → Acme Inc"},
-		{"tenant name left out", "    name: Acme\n", "", "tenant", "acme", "name: Acme → acme"},
+		{"tenant name left out", "name: Acme", "launches_per_day: 5", "tenant", "acme", "name: Acme → acme; launches_per_day: 0 → 5"},
 		{
 			"column added", "{id: open, name: Open}", "{id: open}\n          - {id: new}", "board", "issues",
 			"columns: [open, done] → [open, new, done]; columns.open.name: Open → \"\"",
@@ -339,7 +339,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 	require.Empty(t, w.calls("Save"))
 	require.Empty(t, line(t, r, "hook", "github").ID)
 	require.Empty(t, line(t, r, "hook", "github").hookPath())
-	require.Equal(t, "+ tenant acme\n+ board issues\n+ bot implementer\n+ hook github\n+ subscription implement\n+ subscription celebrate\n"+
+	require.Equal(t, "+ tenant acme\n+ board issues\n+ bot implementer\n+ connection github\n+ trigger implement\n+ trigger celebrate\n"+
 		"dry run, nothing was written: 6 to create, 0 to update, 0 unchanged\n", r.String())
 	_, err := b.Tenants().Get(t.Context(), "", "acme")
 	require.ErrorIs(t, err, tracker.ErrNotFound)

@@ -90,7 +90,7 @@ func TestInput_OtherResourcesAreStoredInOneForm(t *testing.T) {
 		{"1d12h", "90s", "silent_after: must be a whole number of minutes, from 1m to 999d"},
 		{"1w", "3M", "retry_for: must not use M"},
 		{"git@github.com", "git@git.example.com", "github.repository: is not on github.com"},
-		{"[github.com/octo", "[git.example.com/octo", "repositories[0]: is not on the hook's server"},
+		{"[github.com/octo", "[git.example.com/octo", "repositories[0]: is not on the connection's server"},
 		{"projects/5/views/1", "projects", "project: must be the URL of a project"},
 		{"{Ready: Up next}", "{Ready: Up next, ready: next}", "columns.ready: is given twice"},
 		{"to: готово", "to: Shipped", "on.to: the board work has no such column, only [todo, ready, column (Готово)]"},

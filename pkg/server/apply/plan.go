@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -193,7 +194,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		}
 		for _, ref := range config.ColumnRefs(v) {
 			if i := slices.IndexFunc(t.removed, func(r config.ColumnRef) bool { return r.BoardID == ref.BoardID && r.Column == ref.Column }); i >= 0 {
-				t.errorf(t.removed[i].Field, "the column %s can't be removed: the %s %s still refers to it", show(ref.Column), k.Name, name)
+				t.errorf(t.removed[i].Field, "the column %s can't be removed: the %s %s still refers to it", show(ref.Column), wording.Kind(k.Name), name)
 				t.removed = slices.Delete(t.removed, i, i+1)
 			}
 		}
@@ -205,7 +206,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		if was != nil {
 			*next = *was
 		} else if room--; room == -1 {
-			t.errorf(path, "at most %d %s are allowed in a tenant, including existing ones that are not in the file", k.Max, k.Path)
+			t.errorf(path, "at most %d %ss are allowed in a tenant, including existing ones that are not in the file", k.Max, wording.Kind(k.Name))
 		}
 		if t.checked.expressions > match.ExpressionsMaxBytes && k.Name == config.Subscriptions.Name {
 			continue // the file is rejected, and Set would parse more expressions

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -70,7 +71,7 @@ var signs = map[string]string{Created: "+", Updated: "~", Unchanged: "="}
 // with the path that the forge delivers to.
 func (c Change) String() string {
 	var b strings.Builder
-	b.WriteString(signs[c.Action] + " " + c.Kind + " " + c.Name)
+	b.WriteString(signs[c.Action] + " " + wording.Kind(c.Kind) + " " + c.Name)
 	if len(c.Details) > 0 {
 		b.WriteString(": " + strings.Join(c.Details, "; "))
 	}

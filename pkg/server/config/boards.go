@@ -107,9 +107,9 @@ func (w BoardWriter) checkUnused(ctx context.Context, board *tracker.Board, colu
 		switch h := &hooks[i]; {
 		case h.BoardID != board.ID:
 		case column == "":
-			return inUse(board, "the board can't be deleted, because the hook %s delivers to it: delete the hook first", h.Name())
+			return inUse(board, "the board can't be deleted, because the connection %s delivers to it: delete the connection first", h.Name())
 		case h.Columns.Open == column || h.Columns.Closed == column:
-			return inUse(board, "the column %s can't be removed, because the hook %s uses it: change the hook first", column, h.Name())
+			return inUse(board, "the column %s can't be removed, because the connection %s uses it: change the connection first", column, h.Name())
 		}
 	}
 	return w.CheckEmpty(ctx, board, column)

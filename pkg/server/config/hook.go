@@ -64,7 +64,7 @@ func checkHook(s *trigger.HookSpec) (found []tracker.FieldError) {
 	}
 	if s.Project != "" {
 		if begin := at.Scheme + "://" + at.Host + "/"; len(s.Project) < len(begin) || !strings.EqualFold(s.Project[:len(begin)], begin) {
-			fault("project", "must be on the same server as the hook: its URL begins with %s", begin)
+			fault("project", "must be on the same server as the connection: its URL begins with %s", begin)
 		}
 		if s.AppID != 0 && githubaddr.IsUserProject(s.Project) {
 			fault("project", "GitHub Apps can't read personal projects: use an organization's project, or a classic token with the scope project instead of app_id")
@@ -176,7 +176,7 @@ func checkToken(s *trigger.HookSpec, text string) error {
 	isKey := strings.HasPrefix(text, "-----BEGIN")
 	switch {
 	case !s.IsGitHub() && !hasAPI:
-		return tracker.Fieldf("token", "must be omitted: a hook with the provider %s only receives webhooks", s.Provider)
+		return tracker.Fieldf("token", "must be omitted: a connection with the provider %s only receives webhooks", s.Provider)
 	case isKey && !ofApp && s.IsGitHub():
 		return tracker.Fieldf("token", "is the private key of a GitHub App: set app_id to that App's id")
 	case ofApp && !isRSAKey(text):

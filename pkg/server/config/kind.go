@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -91,10 +92,10 @@ func (k *Kind[T]) Grow(total *Size, was, next *T) []tracker.FieldError {
 	switch {
 	case after.expressions > before.expressions && total.expressions > match.ExpressionsOfTenantMax:
 		return []tracker.FieldError{{Field: ExpressionFields, Want: fmt.Sprintf(
-			"the expressions of all %s total more than %d bytes: shorten some", k.Path, match.ExpressionsOfTenantMax)}}
+			"the expressions of all %ss total more than %d bytes: shorten some", wording.Kind(k.Name), match.ExpressionsOfTenantMax)}}
 	case after.specs > before.specs && total.specs > specsMaxBytes:
 		return []tracker.FieldError{{Field: k.Path, Want: fmt.Sprintf(
-			"all %s of the tenant total more than %d MiB: shorten or delete some", k.Path, specsMaxBytes>>20)}}
+			"all %ss of the tenant total more than %d MiB: shorten or delete some", wording.Kind(k.Name), specsMaxBytes>>20)}}
 	}
 	return nil
 }

@@ -131,7 +131,7 @@ func normalizeHook(s *trigger.HookSpec) []tracker.FieldError {
 		switch {
 		case err != nil || a.Project != "" || a.Server == "" && a.Name == "": // checkHook rejects it
 		case a.Server != "" && !s.IsOn(a.Server):
-			errs = append(errs, tracker.Fieldf(fmt.Sprintf("repositories[%d]", i), "is not on the hook's server, which the field server sets"))
+			errs = append(errs, tracker.Fieldf(fmt.Sprintf("repositories[%d]", i), "is not on the connection's server, which the field server sets"))
 			fallthrough
 		default:
 			s.Repositories[i] = a.Repository()

@@ -142,7 +142,7 @@ func (w *EffectWorker) makeRoom(ctx context.Context, bot *trigger.Bot) error {
 	slices.SortFunc(all, func(a, b trigger.Instance) int { return a.At.Compare(b.At) })
 	for i := range all[:max(0, len(all)+1-instancesMax)] {
 		if !all[i].Away(w.Clock.Now()) {
-			return tracker.Fieldf("instance", "the bot already has the maximum of %d instances: reuse one of their names", instancesMax)
+			return tracker.Fieldf("instance", "the bot already has the maximum of %d runners: reuse one of their names", instancesMax)
 		}
 		key := trigger.KeyOf(&all[i])
 		if err := w.Evaluator.Config.Instances().Delete(ctx, key.TenantID, key.ID, key.Revision); err != nil && !errors.Is(err, tracker.ErrNotFound) && !errors.Is(err, tracker.ErrConflict) {

@@ -157,7 +157,7 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 	if len(events) == 0 {
 		switch {
 		case row.Event.Kind == "", row.Event.After == nil && row.CardID != "":
-			return permanent("the event is no longer in the log, and the effect has no snapshot of it")
+			return permanent("the event is no longer in the log, and the launch has no snapshot of it")
 		case row.Generation > 0:
 			// The rows that it made may be removed too, and would be made again.
 			return permanent("the event is no longer in the log, and was matched before")

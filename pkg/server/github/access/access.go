@@ -24,7 +24,7 @@ import (
 )
 
 // ErrNone says that a hook only listens.
-var ErrNone = errors.New("the hook has no token for GitHub")
+var ErrNone = errors.New("the connection has no token for GitHub")
 
 // unusedMax is how long a hook's client is kept after its latest use.
 const unusedMax = time.Hour
@@ -122,7 +122,7 @@ func (a *Access) signIn(hook *trigger.Hook) (*signIn, error) {
 	}
 	token, err := a.sealer.Open(trigger.HookOwner(hook.TenantID, hook.ID), hook.Token)
 	if err != nil {
-		return nil, &trigger.LaunchError{Message: fmt.Sprintf("open the token of hook %s: %s", hook.Name(), err), Definite: true}
+		return nil, &trigger.LaunchError{Message: fmt.Sprintf("open the token of connection %s: %s", hook.Name(), err), Definite: true}
 	}
 	s := &signIn{revision: hook.Revision, usedAt: now, limits: map[string]*limits{}}
 	if hook.AppID == 0 {

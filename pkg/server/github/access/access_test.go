@@ -110,7 +110,7 @@ func TestClientsOfHooks(t *testing.T) {
 	require.NoError(t, err)
 	h.Revision, h.ID = 3, "other~1"
 	_, err = a.Client(ctx, h, "octo")
-	require.ErrorContains(t, err, "open the token of hook other")
+	require.ErrorContains(t, err, "open the token of connection other")
 
 	// Each installation of an App has its own limits.
 	app := gh.App("triggerd-octo", "", "")

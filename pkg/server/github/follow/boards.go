@@ -91,11 +91,11 @@ func (t *turn) noteElsewhere(ctx context.Context) error {
 		if t.elsewhere[board] == 1 {
 			text = "1 issue of the project is"
 		}
-		text += fmt.Sprintf(" on the board %s, because the hook %s follows ", tracker.NameOf(board), other.Name())
+		text += fmt.Sprintf(" on the board %s, because the connection %s follows ", tracker.NameOf(board), other.Name())
 		if other.Project == t.Hook.Project {
-			text += "the same project: delete one of the two hooks"
+			text += "the same project: delete one of the two connections"
 		} else {
-			text += fmt.Sprintf("the repository. To have the project there, run triggerd github connect %s --board %s, and delete the hook %s",
+			text += fmt.Sprintf("the repository. To have the project there, run triggerd github connect %s --board %s, and delete the connection %s",
 				t.Hook.Project, tracker.NameOf(board), t.Hook.Name())
 		}
 		t.Problems = append(t.Problems, text)

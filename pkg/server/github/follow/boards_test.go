@@ -42,8 +42,8 @@ func TestAProjectWhoseIssuesHaveCardsOnAnotherBoard(t *testing.T) {
 		for range 2 {
 			r.rounds()
 			require.Empty(t, w.cards())
-			require.Contains(t, w.follow().Problem, "1 issue of the project is on the board other, because the hook other follows the repository.")
-			require.Contains(t, w.follow().Problem, "triggerd github connect "+p.URL+" --board other, and delete the hook github")
+			require.Contains(t, w.follow().Problem, "1 issue of the project is on the board other, because the connection other follows the repository.")
+			require.Contains(t, w.follow().Problem, "triggerd github connect "+p.URL+" --board other, and delete the connection github")
 			w.pass(EveryDefault)
 		}
 

@@ -79,7 +79,7 @@ func (f *Poller) Columns(ctx context.Context, hook *trigger.Hook) (*trigger.Hook
 			return nil, err
 		}
 		if state.Follow.Project != hook.Project {
-			return nil, errors.New("the hook's project has not been read yet")
+			return nil, errors.New("the connection's project has not been read yet")
 		}
 		changed, err := f.set(ctx, hook, state.Follow, p)
 		if err != nil || !changed {
@@ -97,7 +97,7 @@ func (f *Poller) Columns(ctx context.Context, hook *trigger.Hook) (*trigger.Hook
 // has changed.
 func (f *Poller) set(ctx context.Context, hook *trigger.Hook, follow *trigger.HookFollow, p *githubapi.Project) (bool, error) {
 	if follow.ProjectID != "" && follow.ProjectID != p.ID {
-		return false, &projectError{follow.Project + " is a different project than before: if that is intended, remove it from the hook, and set it again a minute later"}
+		return false, &projectError{follow.Project + " is a different project than before: if that is intended, remove it from the connection, and set it again a minute later"}
 	}
 	if p.StatusFieldID == "" {
 		return false, &projectError{"the project " + p.Title + " has no field Status, whose options could be the columns"}

@@ -377,7 +377,7 @@ func TestAnotherProjectAtTheSameAddress(t *testing.T) {
 	require.NoError(t, w.store.HookStates().Save(t.Context(), state))
 	w.pass(EveryDefault)
 	r.rounds()
-	require.Contains(t, w.follow().Problem, "/projects/1 is a different project than before: if that is intended, remove it from the hook")
+	require.Contains(t, w.follow().Problem, "/projects/1 is a different project than before: if that is intended, remove it from the connection")
 	require.Equal(t, "PVT_of_before", w.follow().ProjectID)
 
 	w.connect(func(h *trigger.HookSpec) { h.Project, h.Repositories = "", []string{"octo/hello"} })

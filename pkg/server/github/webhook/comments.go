@@ -17,7 +17,7 @@ import (
 // comment adds the comment of an `issue_comment` delivery to its issue's card, and to linked ones.
 func (h *Handler) comment(ctx context.Context, d *delivery) (*inbound.Answer, error) {
 	if !d.Hook.Comments {
-		return inbound.Ignored("the hook does not use issue_comment: set its field comments, or deselect the event on GitHub")
+		return inbound.Ignored("the connection does not use issue_comment: set its field comments, or deselect the event on GitHub")
 	}
 	comment, issue, err := github.ParseComment(d.Hook.ID, d.Body)
 	if err != nil {
@@ -64,7 +64,7 @@ func (h *Handler) linkedCards(ctx context.Context, d *delivery, issue *github.Is
 // dependency applies an `issue_dependencies` delivery to the card of the blocked issue.
 func (h *Handler) dependency(ctx context.Context, d *delivery) (*inbound.Answer, error) {
 	if !d.Hook.Blockers {
-		return inbound.Ignored("the hook does not read dependencies: set blockers to enable that")
+		return inbound.Ignored("the connection does not read dependencies: set blockers to enable that")
 	}
 	change, err := github.ParseDependency(d.Body)
 	if err != nil {

@@ -46,7 +46,7 @@ func (h *Handler) scope(ctx context.Context, hook *trigger.Hook, change *github.
 	return m, noCard, nil
 }
 
-const noPullRequests = "the hook does not create cards for pull requests: set pull_requests to enable that"
+const noPullRequests = "the connection does not create cards for pull requests: set pull_requests to enable that"
 
 // whyNoCard says why an issue that has no card gets none; "" if it gets one.
 func whyNoCard(hook *trigger.Hook, follow *trigger.HookFollow, d *github.IssueDelivery) string {
@@ -56,11 +56,11 @@ func whyNoCard(hook *trigger.Hook, follow *trigger.HookFollow, d *github.IssueDe
 	case d.Issue.PullRequest != nil && !hook.PullRequests:
 		return noPullRequests
 	case listed && !follows:
-		return "the hook's repositories don't include " + repository + ": add it if its issues should become cards"
+		return "the connection's repositories don't include " + repository + ": add it if its issues should become cards"
 	case !listed && hook.Project != "":
-		return "the issue has no card: it gets one when it is added to the hook's project"
+		return "the issue has no card: it gets one when it is added to the connection's project"
 	case !follows, !listed && d.Installation != nil:
-		return "others can install a GitHub App, too, so the hook must name its repositories, such as " + repository
+		return "others can install a GitHub App, too, so the connection must name its repositories, such as " + repository
 	}
 	return ""
 }
@@ -73,7 +73,7 @@ func takenOver(hook *trigger.Hook, follow *trigger.HookFollow, r *github.Reposit
 	}
 	for _, named := range follow.Named {
 		if named.ID != r.ID && strings.EqualFold(named.Name, r.FullName) {
-			return r.FullName + " is a different repository than before: if that is intended, remove it from the hook's list, and add it again"
+			return r.FullName + " is a different repository than before: if that is intended, remove it from the connection's list, and add it again"
 		}
 	}
 	return ""
@@ -152,7 +152,7 @@ func (c *Cards) mapping(ctx context.Context, hook *trigger.Hook) (github.Mapping
 	}
 	state, err := trigger.HookStateOf(ctx, c.Store, hook.TenantID, trigger.HookFollowID(hook.ID))
 	if err != nil {
-		return github.Mapping{}, fmt.Errorf("look up the project of hook %s: %w", hook.ID, err)
+		return github.Mapping{}, fmt.Errorf("look up the project of connection %s: %w", hook.ID, err)
 	}
 	return github.NewMapping(hook, state.Follow), nil
 }

@@ -26,11 +26,11 @@ func (h *Handler) item(ctx context.Context, d *delivery) (*inbound.Answer, error
 	case err != nil:
 		return nil, d.NotStored(err)
 	case d.Hook.Project == "":
-		return inbound.Ignored("the hook follows no project: set its project if the board should")
+		return inbound.Ignored("the connection follows no project: set its project if the board should")
 	case m.Project == nil:
-		return inbound.Ignored("the hook's project has not been read yet: its items become cards after that")
+		return inbound.Ignored("the connection's project has not been read yet: its items become cards after that")
 	case !change.Concerns(m.Project):
-		return inbound.Ignored("it is not about a status on the hook's project")
+		return inbound.Ignored("it is not about a status on the connection's project")
 	case h.callsLater(d):
 		return h.Defer(ctx, d.Request, "")
 	}
@@ -46,7 +46,7 @@ func (h *Handler) item(ctx context.Context, d *delivery) (*inbound.Answer, error
 	case item.PullRequest && !d.Hook.PullRequests:
 		noCard = noPullRequests
 	case !d.Hook.Owns(item.Repository) && !m.Project.Lists(&d.Hook.HookSpec, item.RepositoryID, item.Repository):
-		noCard = "the issue does not belong to the project's owner: add " + item.Repository + " to the hook's repositories if it should have a card"
+		noCard = "the issue does not belong to the project's owner: add " + item.Repository + " to the connection's repositories if it should have a card"
 	}
 	m.OnlyExisting = noCard != ""
 	d.Repository = issue.Repository
