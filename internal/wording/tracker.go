@@ -170,7 +170,7 @@ func publicEntry(row *trigger.Effect, s Situation) Entry {
 	case s.Wait == WaitNoWorker && strings.Contains(row.Repository, "/"):
 		e = waits[WaitRepository]
 	case s.Wait != "":
-		e = waits[s.Wait]
+		e = Plain(s.Wait, waits[s.Wait])
 	}
 	e.Text = fillPublic(e.Text, args)
 	var more []string
