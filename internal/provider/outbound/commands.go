@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// commandRows is how many of a card's newest rows a command considers.
-	commandRows = 200
+	// cardRows is how many of a card's newest rows are considered.
+	cardRows = 200
 	// paragraphsMax limits a reply.
 	paragraphsMax = 15
 	// settleTime is how long a command waits for launches that a worker is checking or sending.
@@ -122,7 +122,7 @@ func (c *command) read(ctx context.Context, word string) error {
 	for i := range bots {
 		c.notifiers[bots[i].ID] = onlyNotifies(&bots[i])
 	}
-	rows, err := c.Store.EffectList(ctx, trigger.EffectQuery{TenantID: c.row.TenantID, CardIDs: []string{c.card.ID}, Newest: true, Limit: commandRows}.Select(trigger.ViewWhole))
+	rows, err := c.Store.EffectList(ctx, trigger.EffectQuery{TenantID: c.row.TenantID, CardIDs: []string{c.card.ID}, Newest: true, Limit: cardRows}.Select(trigger.ViewWhole))
 	if err != nil {
 		return err
 	}

@@ -44,6 +44,31 @@ func TestABlockedLaunchSaysSoInItsOneComment(t *testing.T) {
 	require.Len(t, w.own(issue), 1)
 }
 
+func TestEventsThatPileUpPostOneReason(t *testing.T) {
+	w := newWorld(t, true)
+	w.trigger("revise", `"on":{"board":"work","kinds":["pull_request.changes_requested"]},"bot":"remote","rounds":3`)
+	w.repo.Open(t, writer, "A bug")
+	pull := w.repo.OpenPull(t, writer, "A fix", "Fixes #1")
+	w.await(func() bool { return slices.Contains(w.Kinds(t), tracker.KindLinksChanged) })
+	pull.Review(t, giteatest.Owner, "REQUEST_CHANGES", "Add a test")
+	pull.Review(t, writer, "COMMENT", "And rename it")
+	var launches []trigger.Effect
+	w.await(func() bool {
+		launches = w.rows(func(row *trigger.Effect) bool {
+			return row.Job() == trigger.JobLaunch && row.State == trigger.StatePending
+		})
+		return len(launches) == 2
+	})
+	w.age(&launches[1])
+	w.await(func() bool {
+		progress, err := w.Mem.EffectGet(t.Context(), tenantID, launches[1].ProgressID())
+		return err == nil && progress.State == trigger.StatePending && progress.NotBefore.After(w.Mem.Now())
+	})
+	require.Empty(t, w.own(pull))
+	w.age(&launches[0])
+	w.says(pull, "**remote** is waiting: no runner")
+}
+
 func TestWhyAndStopWithoutARunner(t *testing.T) {
 	w := newWorld(t, true)
 	w.trigger("ship", onLabel+`,"bot":"remote","when":"card.title != 'private'"`)

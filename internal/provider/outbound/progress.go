@@ -46,7 +46,15 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 	}
 	now, posted, refused := a.Store.Now(), &a.Row.Posted, false
 	checks := a.Check != nil
-	n := newsOf(launch, post, idOf(&posted.Comment) != "" || posted.Check.ID != 0, now)
+	shown := idOf(&posted.Comment) != "" || posted.Check.ID != 0
+	if !shown {
+		if piled, err := a.pilesUp(ctx, launch); err != nil {
+			return "", 0, err
+		} else if piled {
+			post.Why = "" // it may end without a run, and a round costs one comment
+		}
+	}
+	n := newsOf(launch, post, shown, now)
 	if n.Says != "" {
 		r := &report{a, launch, n, launchText(launch, n.Post, a.Base), now}
 		var parts []Part
@@ -78,6 +86,27 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 		return trigger.OutcomeWritten, 0, nil
 	}
 	return trigger.OutcomeUpToDate, 0, nil
+}
+
+// pilesUp reports whether a launch of a trigger with rounds waits behind another one of its bot, which may receive
+// the same feedback.
+func (a *Attempt) pilesUp(ctx context.Context, launch *trigger.Effect) (bool, error) {
+	waits := launch.State == trigger.StatePending || launch.State == trigger.StateWaiting || slices.Contains(trigger.PauseReasons(), launch.Reason)
+	if !waits || launch.Generation > 0 {
+		return false, nil
+	}
+	sub, err := a.Store.Subscriptions().Get(ctx, launch.TenantID, launch.SubscriptionID)
+	if errors.Is(err, tracker.ErrNotFound) || err == nil && sub.Rounds == 0 {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: launch.TenantID, CardIDs: []string{launch.CardID}, Newest: true, Limit: cardRows}.Select(trigger.ViewStatus))
+	return slices.ContainsFunc(rows, func(o trigger.Effect) bool {
+		ahead := o.ID < launch.ID && (o.State.Live() || o.State == launch.State && o.Reason == launch.Reason)
+		return o.BotID == launch.BotID && o.Job().ForBot() && (ahead || o.State == trigger.StateRunning)
+	}), err
 }
 
 // Save stores what the row has written.

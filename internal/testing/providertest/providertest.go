@@ -192,7 +192,7 @@ func (w *world) writesBack() {
 	posted := func(text string) int {
 		return len(slices.DeleteFunc(issue.State().Comments, func(c string) bool { return !strings.Contains(c, text) }))
 	}
-	require.Equal(w.t, 1, posted("`Done, @someone`"), "the action's comment, as text")
+	require.Equal(w.t, 1, posted("commented:\n\nDone, @someone"), "the action's comment, as it was written")
 	require.Equal(w.t, 1, posted("Trigger: `moved`"), "the progress of a launch")
 
 	kinds, echoes := w.Kinds(w.t), w.Webhooks()
