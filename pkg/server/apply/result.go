@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -144,8 +145,12 @@ func written(done map[changeKey]Change) Result {
 // left out, because people put tokens there.
 func diff[T any](k *config.Kind[T], was, is *T) []string {
 	before, after := *was, *is
-	config.ShowNames(k.Spec(&before))
-	config.ShowNames(k.Spec(&after))
+	for _, spec := range []any{k.Spec(&before), k.Spec(&after)} {
+		config.ShowNames(spec)
+		if s, ok := spec.(*trigger.SubscriptionSpec); ok && s.Do != nil {
+			s.MaxPerCard = new(s.PerCard()) // its default is not the one in the field's tag
+		}
+	}
 	if out := diffStruct("", reflect.ValueOf(k.Spec(&before)).Elem(), reflect.ValueOf(k.Spec(&after)).Elem()); len(out) > 0 {
 		return out
 	}
