@@ -22,7 +22,7 @@ func TestTheManifestCoversCommentsBlockersAndLinks(t *testing.T) {
 		Events      []string          `json:"default_events"`
 	}
 	require.NoError(t, json.Unmarshal([]byte(connect.Manifest(hook, "octo", b.URL, b.URL)), &manifest))
-	require.Equal(t, map[string]string{"metadata": "read", "issues": "write", "actions": "read", "pull_requests": "read", "checks": "read", "statuses": "read"}, manifest.Permissions)
+	require.Equal(t, map[string]string{"metadata": "read", "issues": "write", "actions": "read", "pull_requests": "write", "checks": "read", "statuses": "read"}, manifest.Permissions)
 	require.ElementsMatch(t, []string{
 		"issues", "issue_comment", "issue_dependencies", "pull_request", "pull_request_review", "pull_request_review_thread", "check_run", "workflow_run", "status",
 	}, manifest.Events)

@@ -148,10 +148,14 @@ func ManifestWithoutWebhook(hook *trigger.Hook, owner, base, page string) string
 
 func manifest(hook *trigger.Hook, owner, base, page string, webhook bool) string {
 	name := "triggerd " + owner
+	permissions := permissionsFor(&hook.HookSpec)
+	if hook.LinkPullRequests { // optional: otherwise replies to a pull request appear on its issue
+		permissions["pull_requests"] = permissions["issues"]
+	}
 	fields := map[string]any{
 		"name": name[:min(len(name), 34)], // GitHub's limit
 		"url":  base, "description": "Cards of triggerd follow the issues here.", "public": false,
-		"redirect_url": page + "/app", "setup_url": page, "default_permissions": permissionsFor(&hook.HookSpec),
+		"redirect_url": page + "/app", "setup_url": page, "default_permissions": permissions,
 	}
 	if webhook {
 		fields["hook_attributes"] = map[string]any{"url": base + connection.Path(hook), "active": true}
