@@ -47,7 +47,10 @@ func choose(launches []api.Effect, verb string) []api.Effect {
 	})
 }
 
-func isBackground(e *api.Effect) bool { return wording.Background(e.Job(), e.State, e.Reason) }
+// isBackground also covers an action that ended unapplied, as a canceled timer does.
+func isBackground(e *api.Effect) bool {
+	return wording.Background(e.Job(), e.State, e.Reason) || e.Job().IsAction() && wording.Of(e.Row()).Status == wording.NotStarted
+}
 
 // prefer returns the launches that f accepts, or all if it accepts none.
 func prefer(launches []api.Effect, f func(*api.Effect) bool) []api.Effect {

@@ -24,7 +24,7 @@ func TestAnEditKeepsWhatItDoesNotName(t *testing.T) {
 	for _, c := range []struct{ was, change, want string }{
 		{"consume: [go]\nif: {labels_all: [a], columns: [x]}", "consume: []\nif: {labels_all: []}", "consume: []\nif: {labels_all: [], columns: [x]}"},
 		{"name: s", "consume: []", "name: s\nconsume: []"},
-		{"columns: [{id: todo}, {id: done, name: Done, terminal: true}]", "columns: [{id: done, name: Finished}, {id: new}]", "columns: [{id: todo}, {id: done, name: Finished, terminal: true}, {id: new}]"},
+		{"columns: [{id: todo}, {id: done, name: Done, terminal: true}]", "columns: [{id: done, name: Finished}, {id: new}]", "columns: [{id: todo}, {id: new}, {id: done, name: Finished, terminal: true}]"},
 		{"args: {a: b}", "args: {c: d}", "args: {a: b, c: d}"},
 		{"rank: 1", "null", "rank: 1"},
 		{"rank: 1", "# nothing", "rank: 1"},

@@ -22,7 +22,7 @@ func (c *client) Write(ctx context.Context, x *tracker.External, w provider.Writ
 	case w.Field == provider.WriteAssignee:
 		return c.shortening().assign(ctx, x, w)
 	case w.Field == provider.WriteStatus && c.Hook.StatusLabels == "":
-		return provider.Written{}, rejected("hook %s has no status_labels", c.Hook.Name())
+		return provider.Written{}, rejected("connection %s has no status_labels", c.Hook.Name())
 	}
 	s, err := c.statuses(ctx)
 	if err != nil {

@@ -173,7 +173,7 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 	}
 	var refused error
 	if !known && a.moved() && a.Hook.Writes.Moves != trigger.Off {
-		refused = &trigger.LaunchError{Message: "the statuses of the hook's project are not known; can its token read the project?", Definite: true}
+		refused = &trigger.LaunchError{Message: "the statuses of the connection's project are not known; can its token read the project?", Definite: true}
 	}
 	left, written := make(map[provider.Write]bool), make(map[provider.Write]int)
 	for range writesMax {

@@ -295,13 +295,13 @@ func (t *Turn) Note(what string, err error) {
 	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && !errors.As(err, new(advisor)) {
 		switch failure.Status {
 		case http.StatusUnauthorized:
-			text = t.Hook.Title() + " no longer accepts the token: give the hook a new one"
+			text = t.Hook.Title() + " no longer accepts the token: give the connection a new one"
 		case http.StatusForbidden:
 			text = "the token may not read this: grant it read access to issues, pull requests and projects"
 		case http.StatusNotFound:
 			text = t.Hook.Title() + " does not show this to the token: check the name, and what the token has access to"
 		case http.StatusMovedPermanently:
-			text = "this was renamed: change it in the hook"
+			text = "this was renamed: change it in the connection"
 		}
 		if failure.Said != "" {
 			text += " (" + t.Hook.Title() + " says: " + failure.Said + ")"

@@ -16,7 +16,7 @@ import (
 )
 
 func (k *check) storeToken(what string) string {
-	return fmt.Sprintf("Create %s, and store it: triggerd hooks edit %s --github-token-file FILE", what, k.Hook.Name())
+	return fmt.Sprintf("Create %s, and store it: triggerd connections edit %s --github-token-file FILE", what, k.Hook.Name())
 }
 
 // signIn checks the token or the App, and what it may do. It returns false if there is no use in asking
@@ -179,7 +179,7 @@ func (k *check) probe(ctx context.Context, c *githubapi.Client, repos []githubap
 
 func (k *check) repositories(ctx context.Context) {
 	if len(k.Hook.Repositories) == 0 && k.Hook.Project == "" {
-		k.Add("repositories", provider.Failed, "The hook names no repositories and no project, so nothing is imported", "Add some: triggerd github connect "+k.Hook.ServerURL()+"/octo/hello --board "+tracker.NameOf(k.Hook.BoardID), "")
+		k.Add("repositories", provider.Failed, "The connection names no repositories and no project, so nothing is imported", "Add some: triggerd github connect "+k.Hook.ServerURL()+"/octo/hello --board "+tracker.NameOf(k.Hook.BoardID), "")
 		return
 	}
 	count := 0

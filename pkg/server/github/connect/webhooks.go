@@ -54,7 +54,7 @@ func (k *check) webhook(ctx context.Context, place string) {
 	want := githubapi.Webhook{URL: k.URL, Active: true, Events: events}
 	wrong, last := "", githubapi.Delivery{}
 	if at < 0 {
-		wrong = place + " has no webhook for this hook"
+		wrong = place + " has no webhook for this connection"
 	} else {
 		is := have[at]
 		k.Requests++
@@ -87,7 +87,7 @@ func (k *check) webhook(ctx context.Context, place string) {
 		case len(missing) > 0:
 			wrong = fmt.Sprintf("The webhook of %s does not send the events %s", place, named(missing))
 		case last.Code == http.StatusUnauthorized || k.Fix && k.Hook.NextSecret != "":
-			wrong = "The webhook of " + place + " has a different secret than the hook"
+			wrong = "The webhook of " + place + " has a different secret than the connection"
 		case k.Fix && k.PublicURL != "" && (last.Failed() || last.Status != "" && !k.Accepted(ctx)):
 			// It is tried again, with the secret: an earlier hook of the same name had another one.
 			wrong = "Nothing arrives from the webhook of " + place
@@ -153,7 +153,7 @@ func (k *check) setWebhook(ctx context.Context, c *githubapi.Client, place strin
 func (k *check) signed(f func(secret string) error) error {
 	secret, err := k.Secret()
 	if err != nil {
-		return fmt.Errorf("open the hook's secret: %w", err)
+		return fmt.Errorf("open the connection's secret: %w", err)
 	}
 	return f(string(secret))
 }
@@ -195,7 +195,7 @@ func (k *check) moveApp(ctx context.Context, app *githubapi.App, from string) {
 	wrong := fmt.Sprintf("The App sends its webhooks to %s, and not to %s", k.shown(from), k.URL)
 	switch {
 	case k.PublicURL == "" || !k.isOurs(from):
-		k.Add("webhook", provider.Failed, wrong, "Change the webhook URL in the App’s settings. If another hook or another triggerd uses that App, create one for this hook: an App has only one webhook URL", "")
+		k.Add("webhook", provider.Failed, wrong, "Change the webhook URL in the App’s settings. If another connection or another triggerd uses that App, create one for this connection: an App has only one webhook URL", "")
 	case !k.Fix:
 		k.Add("webhook", provider.Failed, wrong, "Run "+k.again(), "")
 	default:
@@ -248,7 +248,7 @@ func (k *check) sends(place, address string, events []string, last githubapi.Del
 
 // byHand says what a webhook needs that a person adds.
 func (k *check) byHand(events []string) string {
-	return fmt.Sprintf("the payload URL %s, the content type application/json, the hook’s secret, and the events %s", k.URL, named(events))
+	return fmt.Sprintf("the payload URL %s, the content type application/json, the connection’s secret, and the events %s", k.URL, named(events))
 }
 
 // again returns the command that mends the hook's webhooks.
