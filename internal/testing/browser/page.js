@@ -39,6 +39,9 @@
       return e.localName
     },
     asksBeforeLeaving: () => !dispatchEvent(new Event('beforeunload', { cancelable: true })),
+    title: () => document.title,
+    visibility: () => document.visibilityState,
+    notifications: () => window.notified.map(({ title, body, visibility }) => ({ title, body, visibility })),
     chosen: () => words(document.activeElement.selectedOptions?.[0]?.text),
   }
 })()
