@@ -79,7 +79,7 @@ func TestAServerTellsNothingOfAnother(t *testing.T) {
 			"issue.labels": []any{map[string]any{"id": 666, "name": "agent"}}, "repository.html_url": address,
 		}
 		other := delivery{hook: servertest.SecondID, secret: servertest.SecondSecret, body: servertest.Changed(t, "issues.opened", change)}
-		require.Equal(t, "its repository is not on the hook's server, which is https://ghe.example.com", b.deliver(t, other).hook(t).Reason)
+		require.Equal(t, "its repository is not on the connection's server, which is https://ghe.example.com", b.deliver(t, other).hook(t).Reason)
 	}
 	require.Equal(t, was, b.Kinds(t))
 

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -305,7 +306,7 @@ func TestEditsAreShown(t *testing.T) {
 			c := line(t, r, tc.kind, tc.thing)
 			require.Equal(t, Updated, c.Action)
 			require.Equal(t, tc.details, strings.Join(c.Details, "; "))
-			require.True(t, strings.HasPrefix(c.String(), "~ "+tc.kind+" "+tc.thing+": "+tc.details), "%s", c)
+			require.True(t, strings.HasPrefix(c.String(), "~ "+wording.Kind(tc.kind)+" "+tc.thing+": "+tc.details), "%s", c)
 			require.Contains(t, r.String(), "0 created, 1 updated, 5 unchanged")
 			require.False(t, b.mustApply(t, edited).Changed(), "the edit is stored")
 		})

@@ -189,20 +189,20 @@ func TestAColumnStillNamedIsNotRemoved(t *testing.T) {
 		requireFaults(t, err, fault{6, "tenants[0].boards[0].columns", "the column open can't be removed: " + who + " still refers to it"})
 	}
 	ctx := t.Context()
-	refused("the hook github")
+	refused("the connection github")
 
 	hooks, err := b.Hooks().List(ctx, "acme")
 	require.NoError(t, err)
 	hooks[0].Columns.Open = "done"
 	hooks[0].Revision++
 	require.NoError(t, b.Hooks().Save(ctx, &hooks[0]))
-	refused("the subscription celebrate")
+	refused("the trigger celebrate")
 
 	s := b.subscription(t, "celebrate")
 	s.Disabled = true
 	s.Revision++
 	require.NoError(t, b.Subscriptions().Save(ctx, &s))
-	refused("the subscription implement")
+	refused("the trigger implement")
 
 	s = b.subscription(t, "implement")
 	s.Disabled = true

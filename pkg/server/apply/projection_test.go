@@ -203,14 +203,14 @@ func TestPromotion(t *testing.T) {
 	require.NoError(t, b.Subscriptions().Save(t.Context(), &s))
 	const boards = `tenants: [{id: acme, boards: [{name: issues, columns: [{id: open}]}]}]`
 	_, err := b.apply(t, boards)
-	requireFaults(t, err, fault{1, "tenants[0].boards[0].columns", "the column done can't be removed: the hook github"})
+	requireFaults(t, err, fault{1, "tenants[0].boards[0].columns", "the column done can't be removed: the connection github"})
 	hooks, err := b.Hooks().List(t.Context(), "acme")
 	require.NoError(t, err)
 	hooks[0].Columns.Closed = "open"
 	hooks[0].Revision++
 	require.NoError(t, b.Hooks().Save(t.Context(), &hooks[0]))
 	_, err = b.apply(t, boards)
-	requireFaults(t, err, fault{1, "tenants[0].boards[0].columns", "the subscription celebrate"})
+	requireFaults(t, err, fault{1, "tenants[0].boards[0].columns", "the trigger celebrate"})
 }
 
 func TestPromotionErrors(t *testing.T) {

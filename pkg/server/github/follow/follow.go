@@ -140,7 +140,7 @@ func (t *turn) pollItems(ctx context.Context) (keep bool) {
 // room returns an error if the lists of the tenant's hooks are too long together.
 func (t *turn) room() error {
 	if limit := cmp.Or(t.keptMax, keptMax); t.TenantMemory() > limit {
-		return fmt.Errorf("the tenant's hooks follow more than %d repositories and project items, which is the limit: remove some", limit)
+		return fmt.Errorf("the tenant's connections follow more than %d repositories and project items, which is the limit: remove some", limit)
 	}
 	return nil
 }

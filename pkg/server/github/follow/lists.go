@@ -108,7 +108,7 @@ func (t *turn) listRepositories(ctx context.Context) error {
 	t.Problems = append(t.Problems, t.unlisted...)
 	t.addItems()
 	if len(t.repos) >= reposMax {
-		t.Problems = append(t.Problems, fmt.Sprintf("there are more than the %d repositories that a hook can follow: list the ones that you need", reposMax))
+		t.Problems = append(t.Problems, fmt.Sprintf("there are more than the %d repositories that a connection can follow: list the ones that you need", reposMax))
 	}
 	if listing {
 		t.forget()
@@ -147,7 +147,7 @@ func (t *turn) readRepositories(ctx context.Context) error {
 			if t.same(name, r.ID) {
 				add(r)
 			} else {
-				t.Problems = append(t.Problems, name+" is a different repository than before: if that is intended, remove it from the hook's list, and add it again")
+				t.Problems = append(t.Problems, name+" is a different repository than before: if that is intended, remove it from the connection's list, and add it again")
 			}
 		}
 	}
@@ -155,7 +155,7 @@ func (t *turn) readRepositories(ctx context.Context) error {
 		return !slices.ContainsFunc(t.Hook.Repositories, func(entry string) bool { return strings.EqualFold(entry, r.Name) })
 	})
 	if len(repos) == 0 && len(t.Problems) == 0 && t.Hook.Project == "" {
-		t.Problems = append(t.Problems, "the hook names no repositories, so it only receives webhooks: set its repositories, such as octo/*")
+		t.Problems = append(t.Problems, "the connection names no repositories, so it only receives webhooks: set its repositories, such as octo/*")
 	}
 	for _, r := range t.repos {
 		if _, has := repos[r.ID]; !has && t.items[r.ID] != nil {

@@ -107,7 +107,7 @@ func (h *Handler) receive(ctx context.Context, r *inbound.Request) (*inbound.Ans
 		}
 	}()
 	if d.Repository != nil && !d.Hook.IsOn(d.Repository.HTMLURL) { // a server tells nothing about others
-		return inbound.Ignored("its repository is not on the hook's server, which is " + d.Hook.ServerURL())
+		return inbound.Ignored("its repository is not on the connection's server, which is " + d.Hook.ServerURL())
 	}
 	return handle(h, ctx, d)
 }
@@ -161,7 +161,7 @@ func (h *Handler) installation(_ context.Context, d *delivery) (*inbound.Answer,
 	d.Repository = &github.Repository{FullName: owner}
 	ofOwner := func(r string) bool { return strings.HasPrefix(strings.ToLower(r), strings.ToLower(owner)+"/") }
 	if !strings.EqualFold(owner, d.Hook.ProjectOwner()) && !slices.ContainsFunc(d.Hook.Repositories, ofOwner) { // anybody can install a public App
-		return inbound.Ignored("the hook's repositories include none of " + owner + ": add " + owner + "/* if its issues should become cards")
+		return inbound.Ignored("the connection's repositories include none of " + owner + ": add " + owner + "/* if its issues should become cards")
 	}
 	answer := &inbound.Answer{Status: trigger.DeliveryAccepted}
 	if d.Event == "installation" && (d.Action == "deleted" || d.Action == "suspend") {
