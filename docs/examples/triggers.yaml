@@ -7,7 +7,7 @@ tenants:
       - {name: issues, columns: [{id: open}, {id: done, terminal: true}]}
     bots:
       - {name: implementer, url: "http://127.0.0.1:9000/launch", secret: {env: IMPLEMENTER_SECRET}}
-    hooks:
+    connections:
       - {name: github, provider: github, board: issues, columns: {open: open, closed: done}, secret: {env: GITHUB_WEBHOOK_SECRET}}
-    subscriptions:
+    triggers:
       - {name: fix-bugs-once, on: {board: issues}, if: {columns: [open], labels_all: [ship-it]}, bot: implementer, consume: [ship-it], outsiders: hold}
