@@ -201,13 +201,14 @@ func followBackupAndUpgradePages(t *testing.T, p boardmongo.Params) {
 	run(review)
 	require.Contains(t, run("triggerd launches ls --tenant acme --state discarded"), "1/ship")
 
-	upgrade, err := os.ReadFile(filepath.Join(manual.Root(t), "docs/ops/upgrade.md"))
-	require.NoError(t, err)
-	commands := regexp.MustCompile("(?m)(?:^ *|`)(triggerd [a-z][^`\n]*)").FindAllStringSubmatch(string(upgrade), -1)
-	require.NotEmpty(t, commands)
-	for _, c := range commands {
-		if c[1] != "triggerd backup" { // the page only mentions it
-			run(c[1])
+	migration := manual.Read(t, "docs/reference/older-versions.md").Section(t, "Migrate from 0.1.0")
+	for _, steps := range []string{manual.Read(t, "docs/ops/upgrade.md").Text, migration} {
+		commands := regexp.MustCompile("(?m)(?:^ *|`)(triggerd [a-z][^`\n]*)").FindAllStringSubmatch(steps, -1)
+		require.NotEmpty(t, commands)
+		for _, c := range commands {
+			if c[1] != "triggerd backup" { // the page only mentions it
+				run(c[1])
+			}
 		}
 	}
 }

@@ -14,7 +14,7 @@ type primaryWatch struct {
 }
 
 // Epoch implements trigger.Epochs. All reads in one epoch are answered by the same primary,
-// so that a later read never returns older data (T7, new subscriptions). A jump of the
+// so that a later read never returns older data (T7, new triggers). A jump of the
 // clock also begins a new epoch (W11, clocks).
 func (s *Store) Epoch() int64 {
 	s.clock.watchMachine(&s.epoch)

@@ -15,7 +15,7 @@ type Subscription struct {
 	Revision         int64 `json:"revision"`
 	SubscriptionSpec `bson:",inline"`
 	// ActiveFromSeq is the tenant's seq just before the subscription was enabled.
-	// Only later events fire it (T7, new subscriptions).
+	// Only later events fire it (T7, new triggers).
 	ActiveFromSeq int64 `json:"active_from_seq"`
 
 	// Paused subscriptions go on matching events, but their launches are held
@@ -40,7 +40,7 @@ type Subscription struct {
 }
 
 // SubscriptionSpec is what people set of a subscription
-// (docs/reference/triggers-yaml.md#subscriptions).
+// (docs/reference/triggers-yaml.md#triggers).
 type SubscriptionSpec struct {
 	// Disabled subscriptions match nothing. Paused ones hold their launches.
 	Disabled bool        `json:"disabled" required:"false" doc:"a trigger fires only for events that happen while it is enabled"`

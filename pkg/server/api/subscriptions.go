@@ -13,7 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-// Subscription is a subscription (docs/reference/triggers-yaml.md#subscriptions).
+// Subscription is a subscription (docs/reference/triggers-yaml.md#triggers).
 type Subscription struct {
 	config.Named
 	trigger.SubscriptionSpec

@@ -127,7 +127,7 @@ func TestRefusedSubscriptions(t *testing.T) {
 }
 
 // ActiveFromSeq is read before the write that enables the subscription, and only such a
-// write changes it (T7, new subscriptions).
+// write changes it (T7, new triggers).
 func TestT7_ActiveFromSeqOfTheAPI(t *testing.T) {
 	t.Parallel()
 	for kind, good := range map[string]string{"subscriptions": goodSubscription, "projections": goodProjection} {

@@ -276,7 +276,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 }
 
 // enable lets a subscription or a projection look at events from now on (T7, new
-// subscriptions).
+// triggers).
 func (t *tenantPlan) enable(ctx context.Context, s *config.Switch, c *Change) error {
 	from := *s.ActiveFromSeq
 	if err := s.Enable(ctx, t.Store, t.spec.ID); err != nil {

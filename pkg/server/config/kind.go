@@ -113,7 +113,7 @@ type Heads interface {
 }
 
 // Enable sets the seq from which on something that is enabled now looks at events (T7, new
-// subscriptions): the tenant's seq, lifted, since no relay may have done so yet (T4, restored heads).
+// triggers): the tenant's seq, lifted, since no relay may have done so yet (T4, restored heads).
 // Call it after the disabled version was read, and before the write that enables it. That
 // write is conditional on the revision read, so that no other call enabled it in between.
 func (s *Switch) Enable(ctx context.Context, heads Heads, tenantID string) error {

@@ -92,7 +92,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head, onRead func()) (Dr
 	}
 	if t.Epochs.Epoch() != epoch {
 		// The new primary may lack subscriptions that were saved before the events
-		// (T7, new subscriptions).
+		// (T7, new triggers).
 		return Drained{}, wrap(errPrimaryChanged)
 	}
 	if err := t.deliverComments(ctx, events[:batch.n], &batch); err != nil {

@@ -99,7 +99,7 @@ func (h *handover) begin(tenantID string, epoch int64) func([]trigger.Event, []*
 }
 
 // following returns the events that directly follow a cursor. They are valid only in the epoch in which
-// they were inserted (T7, new subscriptions).
+// they were inserted (T7, new triggers).
 func (t *tenantHandover) following(cursor, epoch int64) []trigger.Event {
 	if t.epoch != epoch || time.Since(t.since) > handoverMaxAge {
 		return nil

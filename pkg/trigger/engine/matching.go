@@ -92,7 +92,7 @@ type matchTargets struct {
 
 // loadTargets reads the tenant's subscriptions and projections. Call it after reading
 // the events: a subscription that was saved before an event was written then sees that
-// event (T7, new subscriptions).
+// event (T7, new triggers).
 func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigger.Event) (targets matchTargets, err error) {
 	if t.keyed != nil {
 		if targets.keyed, err = t.keyed(ctx); err != nil {

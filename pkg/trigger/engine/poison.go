@@ -183,7 +183,7 @@ func (t *Tail) rematch(ctx context.Context, row *trigger.Effect) Evaluation {
 		return Evaluation{Err: rows.Lookup(err)}
 	}
 	if t.Epochs.Epoch() != epoch {
-		return Evaluation{Err: rows.Lookup(errPrimaryChanged)} // (T7, new subscriptions)
+		return Evaluation{Err: rows.Lookup(errPrimaryChanged)} // (T7, new triggers)
 	}
 	var out matchedBatch
 	if e.Source != trigger.SourceVoid {

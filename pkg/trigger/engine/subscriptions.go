@@ -85,7 +85,7 @@ type tailConfig interface {
 // all of the tenant's are read with one command.
 const readSinglyMax = 5
 
-// load returns the tenant's enabled subscriptions as they are now (T7, new subscriptions).
+// load returns the tenant's enabled subscriptions as they are now (T7, new triggers).
 // It always reads their ids and revisions, and then only the subscriptions that have
 // changed.
 func (c *subscriptionCache) load(ctx context.Context, store tailConfig, tenantID string) (*compiledSet, error) {
