@@ -21,7 +21,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: Secrets of bots or hooks can't be decrypted, so their launches wait and their webhooks are rejected.
+          summary: Secrets of bots or connections can't be decrypted, so their launches wait and their webhooks are rejected.
           action: >-
             `triggerd status` names the tenants and the cause. Give every replica the seal key that the secrets were stored with. If
             the key is lost, see docs/ops/security.md.
@@ -44,7 +44,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: Effects have been due for more than a minute, and no pause, limit or failing bot explains it.
+          summary: Launches or other rows have been due for more than a minute, and no pause, limit or failing bot explains it.
           action: >-
             `triggerd status` lists them. If triggerd_worker_slots{state="free"} is near zero on all replicas, bots are slow or
             there are too few slots: raise --slots or add replicas. If claims are slow (TriggerdClaimsSlow), check the database.
@@ -58,7 +58,7 @@ groups:
         labels:
           severity: page
         annotations:
-          summary: Effects are ready, or slots are free, and no worker has polled or finished any work for five minutes.
+          summary: Launches or other rows are ready, or slots are free, and no worker has polled or finished any work for five minutes.
           action: >-
             If triggerd_worker_slots{state="free"} is zero everywhere, all slots wait for bots that don't respond: see
             --attempt-deadline. Otherwise the database does not respond (/readyz is 503 and the log says why; if it can't be reached
@@ -118,7 +118,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: Effects have failed permanently, and no later run has made that good.
+          summary: Launches or other rows have failed permanently, and no later run has made that good.
           action: >-
             `triggerd status` groups them by cause. Fix the cause, then run `triggerd launches retry`, or `triggerd launches
             discard`. A retry keeps the idempotency key, unless the bot's run failed or was lost. See docs/troubleshooting.md.
@@ -130,7 +130,7 @@ groups:
         labels:
           severity: ticket
         annotations:
-          summary: A bot or GitHub keeps failing, and its effects are being retried.
+          summary: A bot or GitHub keeps failing, and the requests to it are being retried.
           action: >-
             `triggerd status` names it, with the latest error. Fix or pause it. Its launches wait, and fail when retry_for has
             passed.
