@@ -29,6 +29,18 @@ const readersTenant = `tenants:
     bots: [{name: agent, kind: pull}]
 `
 
+// readersConnection is the connection that `triggerd init` has created for the board hello.
+const readersConnection = `connections:
+  - name: gitea-hello
+    provider: gitea
+    repositories: [https://git.example.com/octo/hello]
+    board: hello
+    columns: {open: backlog, closed: done}
+    link_pull_requests: true
+    secret: {env: GITEA_WEBHOOK_SECRET}
+    token: {env: GITEA_TOKEN}
+`
+
 type exampleStore struct {
 	*boardmem.Store
 	sealer trigger.Sealer
@@ -72,6 +84,7 @@ func TestDocsYAML(t *testing.T) {
 			t.Parallel()
 			store := exampleStore{boardmem.New(), newSealer(t)}
 			applyExample(t, store, readersTenant)
+			applyExample(t, store, readersConnection)
 			var triggers []*trigger.Subscription
 			for _, block := range blocks {
 				var keys map[string]yaml.Node
