@@ -43,10 +43,10 @@ reach gitfile test -w .git
 reach variable test -n "$GITEA_TOKEN"
 reach git git status
 `,
+	"work.sh": workScript,
 }
 
-// machine is the reader's machine: a server with the tutorial's triggers, a clone of a repository on Gitea, and an
-// agent whose model is scripted.
+// machine is the reader's machine: a server, a clone of a repository on Gitea, and an agent whose model is scripted.
 type machine struct {
 	*story.Story
 	program program
@@ -54,9 +54,14 @@ type machine struct {
 	repo    *giteatest.Repo
 	// env is the whole environment of the reader's shell.
 	env []string
+
+	serveFlags []string
+	replica    *chaos.Replica
+	runner     *exec.Cmd
 }
 
-func newMachine(t *testing.T, gitea *giteatest.Server, p program) *machine {
+// newMachine starts a server, which Gitea can reach if it is public.
+func newMachine(t *testing.T, gitea *giteatest.Server, p program, public bool) *machine {
 	t.Helper()
 	home, err := os.MkdirTemp("/home", p.name) //nolint:usetesting // Codex's sandbox may write below /tmp
 	require.NoError(t, err)
@@ -69,7 +74,12 @@ func newMachine(t *testing.T, gitea *giteatest.Server, p program) *machine {
 	}
 	m.configureAgent(t, ".")
 	m.clone(t, token)
+
+	address := freeport.Address(t)
+	m.serveFlags = []string{"--data", filepath.Join(home, "triggerd.db"), "--listen", address, "--public-url", map[bool]string{true: "http://" + address}[public]}
 	m.serve(t)
+	m.API, err = client.New(client.Params{URL: "http://" + address, Token: m.replica.Printed(t, `(trg_[\w-]+)`)})
+	require.NoError(t, err)
 	return m
 }
 
@@ -100,22 +110,22 @@ func (m *machine) clone(t *testing.T, token string) {
 	m.shell(t, "git clone -q "+m.repo.Page()+".git .")
 }
 
-// serve starts the server, and applies the tutorial's triggers.
 func (m *machine) serve(t *testing.T) {
 	t.Helper()
-	address := freeport.Address(t)
-	server := chaos.Serve(t, m.Env, "server", "--data", filepath.Join(m.Home, "triggerd.db"), "--listen", address, "--public-url", "http://"+address)
-	var err error
-	m.API, err = client.New(client.Params{URL: "http://" + address, Token: server.Printed(t, `(trg_[\w-]+)`)})
-	require.NoError(t, err)
-	m.write(t, "triggers.yaml", codeBlock(t, story.Page, "subscriptions:"))
+	m.replica = chaos.Serve(t, m.Env, "server", m.serveFlags...)
+}
+
+// applyTutorial applies the triggers of the tutorial.
+func (m *machine) applyTutorial(t *testing.T) {
+	t.Helper()
+	m.write(t, "triggers.yaml", codeBlock(t, story.Page, "wait_for_blockers:"))
 	m.shell(t, "triggerd apply -f ~/triggers.yaml")
 }
 
-// connect connects the repository as the page does. The owner's token can create the webhook.
+// connect connects the repository to the tutorial's board. The owner's token can create the webhook.
 func (m *machine) connect(t *testing.T) {
 	t.Helper()
-	command := strings.Replace(codeBlock(t, page, "triggerd connect"), "https://git.example.com/octo/hello", m.repo.Page(), 1)
+	command := "triggerd connect gitea " + m.repo.Page() + " --board " + story.Board
 	m.shell(t, "GITEA_TOKEN="+m.repo.Token(t, giteatest.Owner, giteatest.Scopes...)+" "+command)
 }
 
@@ -149,26 +159,33 @@ func (m *machine) startRunner(t *testing.T) {
 	m.start(t, strings.Replace(codeBlock(t, page, "--agent claude"), "--agent claude", "--agent "+m.program.name, 1))
 }
 
-// start runs a command until the test ends.
+// start runs a runner until the test ends, and waits until it fetches.
 func (m *machine) start(t *testing.T, command string) {
 	t.Helper()
-	var out strings.Builder
+	out, err := os.CreateTemp(m.Home, "runner")
+	require.NoError(t, err)
+	defer func() { _ = out.Close() }()
+	printed := func() string {
+		text, _ := os.ReadFile(out.Name())
+		return string(text)
+	}
 	runner := m.command("exec " + command)
-	runner.Stdout = &out
-	runner.Stderr = &out
-	runner.WaitDelay = 5 * time.Second
+	runner.Stdout = out
+	runner.Stderr = out
 	require.NoError(t, runner.Start())
+	m.runner = runner
 	t.Cleanup(func() {
-		if t.Failed() {
+		if t.Failed() && m.runner == runner {
 			launches, _ := m.command("triggerd runs ls; triggerd status").CombinedOutput()
 			t.Logf("%s\nthe model's latest conversation:\n%s", launches, m.model)
 		}
 		_ = runner.Process.Signal(syscall.SIGTERM)
 		_ = runner.Wait()
 		if t.Failed() {
-			t.Logf("output of the runner:\n%s", &out)
+			t.Logf("output of the runner:\n%s", printed())
 		}
 	})
+	m.Await(t, "the runner", func() bool { return strings.Contains(printed(), "is waiting for launches") })
 }
 
 // issue is an issue with its card.
@@ -183,7 +200,10 @@ func (m *machine) queue(t *testing.T, title, body string) issue {
 	i := &giteatest.Issue{Repo: m.repo}
 	m.repo.Do(t, giteatest.Owner, http.MethodPost, m.repo.Path("issues"), giteatest.Object{"title": title, "body": body}, i)
 	card := &story.Card{Name: i.Name()}
-	m.AwaitColumn(t, card, story.Todo)
+	m.Await(t, "the card of "+i.Name(), func() bool {
+		_, err := m.API.Get(t.Context(), card.Path(), nil, new(api.CardDetail))
+		return err == nil
+	})
 	i.Label(t, giteatest.Owner, "status/"+story.Ready)
 	return issue{i, card}
 }
@@ -231,11 +251,14 @@ var withoutEscapes = strings.NewReplacer(`\`, "", "`", "")
 // awaitComment waits until a comment on the issue contains all texts.
 func (m *machine) awaitComment(t *testing.T, i issue, texts ...string) {
 	t.Helper()
-	m.Await(t, fmt.Sprintf("%q on %s", texts, i.Name()), func() bool {
-		return slices.ContainsFunc(i.Comments(t), func(comment string) bool {
-			comment = withoutEscapes.Replace(comment)
-			return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(comment, text) })
-		})
+	m.Await(t, fmt.Sprintf("%q on %s", texts, i.Name()), func() bool { return hasComment(t, i.Issue, texts...) })
+}
+
+func hasComment(t *testing.T, on *giteatest.Issue, texts ...string) bool {
+	t.Helper()
+	return slices.ContainsFunc(on.Comments(t), func(comment string) bool {
+		comment = withoutEscapes.Replace(comment)
+		return !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(comment, text) })
 	})
 }
 

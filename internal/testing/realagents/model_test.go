@@ -89,6 +89,8 @@ type model struct {
 	retryAfter string
 	// limited makes every response a 429.
 	limited atomic.Bool
+	// decide replaces the plays, if it is set.
+	decide atomic.Pointer[func(request) step]
 
 	mu       sync.Mutex
 	plays    map[string][]step
@@ -165,11 +167,14 @@ func (m *model) next(r request) step {
 	if len(r.tools) == 0 {
 		return step{say: "A title"}
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.requests = append(m.requests, r)
 	play, done := r.position()
+	m.mu.Lock()
+	m.requests = append(m.requests, r)
 	steps := m.plays[play]
+	m.mu.Unlock()
+	if decide := m.decide.Load(); decide != nil {
+		return (*decide)(r)
+	}
 	if len(steps) == 0 {
 		return step{say: "The prompt names no play."}
 	}

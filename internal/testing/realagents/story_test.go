@@ -51,7 +51,9 @@ func TestSoakAgents(t *testing.T) {
 		for _, p := range programs {
 			t.Run(p.name+"/"+scenario.name, func(t *testing.T) {
 				t.Parallel()
-				scenario.play(t, newMachine(t, gitea, p))
+				m := newMachine(t, gitea, p, true)
+				m.applyTutorial(t)
+				scenario.play(t, m)
 			})
 		}
 	}
@@ -227,7 +229,8 @@ func sandbox(t *testing.T, m *machine) {
 	m.shell(t, setup)
 	m.start(t, "triggerd bots run"+strings.Replace(runner, "claude-agent-acp", m.program.command, 1))
 
-	created := m.shell(t, strings.Replace(codeBlock(t, page, "triggerd cards create"), "does nothing.", "does nothing. play:ship", 1))
+	created := m.shell(t, strings.NewReplacer("does nothing.", "does nothing. play:ship", "--board hello", "--board "+story.Board).
+		Replace(codeBlock(t, page, "triggerd cards create")))
 	card := &story.Card{Name: regexp.MustCompile(`work-\d+`).FindString(created)}
 	m.awaitQuestion(t, card, m.reachCommand())
 	m.Run(t, "cards", "comment", card.Name, "--body", "yes")
