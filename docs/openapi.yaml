@@ -612,6 +612,12 @@ components:
           maximum: 2147483647
           minimum: -2147483648
           type: integer
+        rounds:
+          description: react to failed checks and conflicts of the bot's own commits too. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
+          format: int64
+          maximum: 100
+          minimum: 0
+          type: integer
         then:
           $ref: "#/components/schemas/Then"
           description: actions to apply when the bot's run starts, asks or ends
@@ -1130,6 +1136,7 @@ components:
             - changed
             - approval
             - card_limit
+            - rounds
             - outsider
             - outsider_edit
           type: string
@@ -1724,6 +1731,26 @@ components:
         - read
         - effects
       type: object
+    Check:
+      additionalProperties: false
+      properties:
+        finished_at:
+          format: date-time
+          type: string
+        log:
+          type: string
+        name:
+          type: string
+        state:
+          type: string
+        summary:
+          type: string
+        url:
+          type: string
+      required:
+        - name
+        - state
+      type: object
     Checked:
       additionalProperties: false
       properties:
@@ -1795,6 +1822,8 @@ components:
       additionalProperties: false
       properties:
         answer_to:
+          type: string
+        markdown:
           type: string
         text:
           type: string
@@ -3203,6 +3232,9 @@ components:
         columns:
           $ref: "#/components/schemas/HookColumns"
           description: columns of that board. Required with it
+        commands:
+          description: trusted people can comment /triggerd why, stop, approve or retry. It needs comments. connect sets it for a new connection
+          type: boolean
         comments:
           description: the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook
           type: boolean
@@ -3515,6 +3547,93 @@ components:
             - "off"
           type: string
       type: object
+    Inbox:
+      additionalProperties: false
+      properties:
+        at_least:
+          description: "there may be more: only the latest 100 effects of each state are searched, or 1000 with texts"
+          type: boolean
+        items:
+          items:
+            $ref: "#/components/schemas/InboxItem"
+          type: array
+      required:
+        - items
+      type: object
+    InboxItem:
+      additionalProperties: false
+      properties:
+        answer_at_url:
+          description: the question is answered on that page
+          type: boolean
+        at:
+          description: since when it waits
+          format: date-time
+          type: string
+        body:
+          description: "with texts: the description that the release of an outsider's hold approves, with the title"
+          type: string
+        bot:
+          type: string
+        card:
+          type: string
+        card_id:
+          type: string
+        card_rev:
+          description: "with texts: the revision of that title and description, for the release"
+          format: int64
+          type: integer
+        cause:
+          description: as in get-causes
+          type: string
+        comment:
+          description: "with texts: the comment that fired a held launch"
+          type: string
+        id:
+          description: stays the same while the item waits; another question of the same run has another id
+          type: string
+        kind:
+          enum:
+            - question
+            - hold
+            - review
+            - trouble
+            - stranded
+          type: string
+        launch:
+          description: the effect's id
+          type: string
+        people:
+          description: the person who caused the launch and, with texts, the card's assignees
+          items:
+            type: string
+          type: array
+        permission:
+          description: the question was asked with confirm, as a request for permission is
+          type: boolean
+        pull_request:
+          $ref: "#/components/schemas/PullStatus"
+        question:
+          description: "with texts: the whole question, as Markdown"
+          type: string
+        reason:
+          type: string
+        state:
+          type: string
+        summary:
+          description: the question or the error, on one line
+          type: string
+        title:
+          type: string
+        trigger:
+          type: string
+        url:
+          description: a page about the run
+          type: string
+      required:
+        - id
+        - kind
+      type: object
     Instance:
       additionalProperties: false
       properties:
@@ -3743,6 +3862,12 @@ components:
           type: string
         id:
           type: string
+        invitation:
+          description: it is an invitation that nobody has accepted yet
+          type: boolean
+        link:
+          description: an invitation's link; only its path if the server was started without --public-url
+          type: string
         name:
           type: string
         revoked_at:
@@ -3755,6 +3880,9 @@ components:
             - viewer
             - bot
           type: string
+        session:
+          description: it was created when a browser signed in, and is revoked when that signs out
+          type: boolean
         status:
           enum:
             - active
@@ -3768,7 +3896,7 @@ components:
           description: "deprecated: use tenant"
           type: string
         token:
-          description: the token itself; it is never shown again
+          description: the token itself, or an invitation's code; it is never shown again
           type: string
       required:
         - token
@@ -3795,6 +3923,8 @@ components:
           type: string
         tenant:
           description: the only tenant that the token is for; absent for admins
+          type: string
+        token_id:
           type: string
       required:
         - name
@@ -3961,6 +4091,9 @@ components:
           maxLength: 63
           pattern: ^[a-z0-9][a-z0-9-]*$
           type: string
+        invitation:
+          description: create a link with which a person gets the token, once. ttl is then that of the link, and 7d by default
+          type: boolean
         name:
           description: what the token is for
           maxLength: 100
@@ -4238,6 +4371,18 @@ components:
         items:
           items:
             $ref: "#/components/schemas/Projection"
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
+    PagePullStatus:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/PullStatus"
           type: array
         next:
           type: string
@@ -4718,6 +4863,52 @@ components:
         - revision
         - updated_at
       type: object
+    PullStatus:
+      additionalProperties: false
+      properties:
+        checks:
+          description: the checks of the latest commit that have failed or not finished, without their logs
+          items:
+            $ref: "#/components/schemas/Check"
+          type: array
+        checks_known:
+          description: the tracker has reported the checks of the latest commit
+          type: boolean
+        conflict:
+          description: it can't be merged into its base
+          type: boolean
+        state:
+          type: string
+        title:
+          type: string
+        url:
+          type: string
+        verdicts:
+          description: each trusted reviewer's latest verdict
+          items:
+            $ref: "#/components/schemas/PullVerdict"
+          type: array
+      required:
+        - url
+        - state
+      type: object
+    PullVerdict:
+      additionalProperties: false
+      properties:
+        approved:
+          description: false for a request for changes
+          type: boolean
+        by:
+          type: string
+        outdated:
+          description: it is about an earlier commit
+          type: boolean
+        url:
+          type: string
+      required:
+        - by
+        - approved
+      type: object
     Replica:
       additionalProperties: false
       properties:
@@ -4801,7 +4992,7 @@ components:
           description: "required with send_again: true, to accept that the bot may start twice"
           type: boolean
         delivery_started_at:
-          description: "required with send_again: the value that the effect shows"
+          description: "required with send_again: the value that the launch shows"
           format: date-time
           maxLength: 1000
           type: string
@@ -5001,6 +5192,8 @@ components:
           items:
             type: string
           type: array
+        replaced:
+          type: string
         uncommitted:
           format: int64
           type: integer
@@ -5536,6 +5729,12 @@ components:
           description: "deprecated: use status.revision"
           format: int64
           readOnly: true
+          type: integer
+        rounds:
+          description: react to failed checks and conflicts of the bot's own commits too. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
+          format: int64
+          maximum: 100
+          minimum: 0
           type: integer
         status:
           $ref: "#/components/schemas/SubscriptionStatus"
@@ -6138,6 +6337,9 @@ components:
           type: string
         id:
           type: string
+        invitation:
+          description: it is an invitation that nobody has accepted yet
+          type: boolean
         name:
           type: string
         revoked_at:
@@ -6150,6 +6352,9 @@ components:
             - viewer
             - bot
           type: string
+        session:
+          description: it was created when a browser signed in, and is revoked when that signs out
+          type: boolean
         status:
           enum:
             - active
@@ -6517,6 +6722,58 @@ paths:
         - backup
       x-roles:
         - admin
+  /v1/invitation:
+    get:
+      operationId: get-invitation
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Token"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Get the invitation whose code is sent in place of a token. It stays valid.
+      tags:
+        - invitation
+      x-roles:
+        - admin
+        - editor
+        - viewer
+        - bot
+  /v1/invitation/accept:
+    post:
+      operationId: accept-invitation
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/NoBody"
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/MadeToken"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Accept the invitation whose code is sent in place of a token. This works once, and only this response shows the new token.
+      tags:
+        - invitation
+      x-roles:
+        - admin
+        - editor
+        - bot
   /v1/me:
     get:
       operationId: get-me
@@ -8897,6 +9154,45 @@ paths:
         - admin
         - editor
         - viewer
+  /v1/tenants/{tenant}/cards/{card}/pull-requests:
+    get:
+      operationId: list-card-pull-requests
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+          in: path
+          name: card
+          required: true
+          schema:
+            description: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id; percent-encoded, and a comma may replace each slash
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PagePullStatus"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List the card's pull requests with their checks and reviews.
+      tags:
+        - cards
+      x-roles:
+        - admin
+        - editor
+        - viewer
   /v1/tenants/{tenant}/cards/{card}/reorder:
     post:
       operationId: reorder-card
@@ -9114,6 +9410,7 @@ paths:
               - changed
               - approval
               - card_limit
+              - rounds
               - outsider
               - outsider_edit
             type: string
@@ -10619,6 +10916,44 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/tenants/{tenant}/inbox:
+    get:
+      operationId: get-inbox
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: add whole questions, the texts that releases approve, and assignees to the first 300 items
+          explode: false
+          in: query
+          name: texts
+          schema:
+            description: add whole questions, the texts that releases approve, and assignees to the first 300 items
+            type: boolean
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Inbox"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: "List what waits for a person: questions, holds, pull requests to review, and failures."
+      tags:
+        - inbox
+      x-roles:
+        - admin
+        - editor
+        - viewer
   /v1/tenants/{tenant}/overview:
     get:
       operationId: get-overview
@@ -11976,7 +12311,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Create a token. Only this response shows it. For admins.
+      summary: Create a token or an invitation. Only this response shows it. For admins.
       tags:
         - tokens
       x-roles:
@@ -12040,7 +12375,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Revoke a token. Every replica rejects it from now on. For admins.
+      summary: Revoke a token or an invitation. Every replica rejects it from now on. For admins.
       tags:
         - tokens
       x-roles:
@@ -12062,6 +12397,8 @@ tags:
   - name: export
   - name: github
   - name: hooks
+  - name: inbox
+  - name: invitation
   - name: me
   - name: overview
   - name: pauses
