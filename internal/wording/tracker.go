@@ -48,7 +48,8 @@ const (
 	NothingToRelease = "found no launch that needs approval." + askWhy
 	TextApproved     = "has recorded your approval of this issue's text. No launch was waiting for it."
 	EditedSince      = "approved nothing, because this issue may have been edited after your comment. Read it again, then comment `/triggerd approve`."
-	ApproveOnIssue   = "waits for an approval of the issue's text. Read the issue, and comment `/triggerd approve` there."
+	ApproveOnIssue   = "waits for an approval on the issue. Read the issue, and comment `/triggerd approve` there."
+	OutsiderAsked    = "was not released, because an outsider's comment asked for it. Write that request yourself, or release it on the card in triggerd."
 	Released         = "was released, and starts soon."
 	Restarted        = "will start again soon."
 
@@ -111,6 +112,12 @@ func Retriable(row *trigger.Effect) bool {
 	return row.NeedsRetry() || row.State == trigger.StateDone && row.Outcome == trigger.OutcomeStopped && row.Left == nil
 }
 
+// Approvable reports whether /triggerd approve can release a launch. It can't if an outsider's comment fired it: the
+// launch has that text, which the tracker may no longer show (W15, outsiders).
+func Approvable(row *trigger.Effect) bool {
+	return row.Event.Comment == nil || row.Event.Account.Presumed != tracker.Outsider
+}
+
 func donePost(row *trigger.Effect, e Entry) Post {
 	run := row.LatestRun()
 	switch cause := stopCause(row); {
@@ -130,7 +137,7 @@ func donePost(row *trigger.Effect, e Entry) Post {
 func waitPost(row *trigger.Effect, e Entry, s Situation) Post {
 	p := Post{Says: states[trigger.StateWaiting].Bot, Why: Colon(e.Text), Next: e.More}
 	switch {
-	case row.State == trigger.StateHeld && row.Reason.AsksPerson() && s.Commands:
+	case row.State == trigger.StateHeld && row.Reason.AsksPerson() && s.Commands && Approvable(row):
 		p.Says = needsApproval
 		p.Next += decideHere
 	case row.State == trigger.StateHeld && row.Reason.AsksPerson():

@@ -193,10 +193,14 @@ func (c *command) stop(ctx context.Context) error {
 }
 
 // approve approves the card's text as it was when the comment was written, and releases the launches that wait
-// for a person. On a linked pull request, which does not show that text, it approves none (W15, outsiders).
+// for a person. On a linked pull request, which does not show that text, it approves none (W15, outsiders). On an
+// outsider's, it releases nothing, because the outsider has chosen the cards that it links.
 func (c *command) approve(ctx context.Context) error {
 	e := &c.row.Event
-	onIssue := e.After.LinkedPull(e.Notice.URL) == ""
+	pull := e.After.LinkedPull(e.Notice.URL)
+	onIssue := pull == ""
+	link := c.card.Link(pull)
+	foreign := link == nil || !c.card.Counts(link)
 	approval := tracker.Approval{Rev: e.CardRev, At: e.TrackerAt}
 	if onIssue && !c.card.Covers(approval) {
 		c.sayIfSilent(wording.EditedSince)
@@ -219,7 +223,9 @@ func (c *command) approve(ctx context.Context) error {
 	for _, row := range c.known() {
 		switch {
 		case !c.decided(&row) && (row.State != trigger.StateHeld || !row.Reason.AsksPerson()):
-		case !onIssue && (row.Reason == trigger.ReasonOutsider || row.Reason == trigger.ReasonOutsiderEdit):
+		case !wording.Approvable(&row):
+			c.say(nameOf(&row), wording.OutsiderAsked)
+		case !onIssue && (foreign || row.Reason == trigger.ReasonOutsider || row.Reason == trigger.ReasonOutsiderEdit):
 			c.say(nameOf(&row), wording.ApproveOnIssue)
 		default:
 			if _, err := c.decide(ctx, &row, trigger.ActionRelease, onIssue); err != nil {
