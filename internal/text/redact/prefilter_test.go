@@ -27,7 +27,7 @@ func TestSecretsMasksShortestFormsOfPrefilteredShapes(t *testing.T) {
 		for _, scheme := range []string{"bearer", "basic", "token"} {
 			add("authorization"+separator+scheme+" ", short)
 		}
-		for _, name := range []string{"apikey", "api_key", "api-key", "secretaccesskey", "secret_access_key"} {
+		for _, name := range []string{"apikey", "api_key", "api-key", "secretaccesskey", "secret_access_key", "token", "secret_key", "password", "passwd"} {
 			add(name+separator, long)
 		}
 	}

@@ -41,6 +41,8 @@ var shapes = []struct {
 	{regexp.MustCompile(`/webhooks/\d+/([\w-]{40,})`), false, ""}, // Discord
 	{regexp.MustCompile(`(?i)authorization["']?[:=] *["']?(?:bearer|basic|token) +([\w.~+/=-]{8,})`), false, " "},
 	{regexp.MustCompile(`(?i)(?:bearer |(?:api[_-]?key|secret_?access_?key)["']? ?[:=] *["']?)([\w.~+/=-]{16,})`), true, " :="},
+	// These names are common in code, so the value must have three separate numbers.
+	{regexp.MustCompile(`(?i)(?:token|secret|passw(?:or)?d)(?:_?key)?["']? ?[:=] *["']?((?:[a-z_][a-z_+/=-]*)?(?:\d+[a-z_+/=-]+){2}\d[\w+/=-]*)`), true, ":="},
 	{regexp.MustCompile(`://([^\s/?#"@:]*:[^\s/?#"]+|[\w-]{20,})@`), false, ""},
 	{regexp.MustCompile(`[?&](?:(?:access_|private_)?token|(?:client_)?secret|password|api_?key)=([\w.~+/=%-]+)`), false, "="},
 }
@@ -50,7 +52,8 @@ var shapes = []struct {
 //   - the known values, also in base64, or decoded from it;
 //   - triggerd's credentials: API tokens, signing secrets, and the codes in report URLs and
 //     sign-in links;
-//   - tokens of well-known services, private keys, authorization headers, and credentials in URLs.
+//   - tokens of well-known services, private keys, authorization headers, and credentials in URLs;
+//   - generated values that are assigned to a name such as DEPLOY_TOKEN.
 //
 // They are also found if they are escaped for JSON or a URL, or interrupted by terminal colours.
 // Mask a text before you cut it: a part of a secret may not be recognized. The time is linear in

@@ -30,6 +30,7 @@ func TestSecretsMasksShapes(t *testing.T) {
 		"\x1b[31mghp_\x1b[m\x1b[K" + random:                                              "\x1b[31m***",
 		"xoxb-1234-5678-" + random:                                                       "***",
 		"sk-ant-api03-" + random + ", sk-proj-" + random:                                 "***, ***",
+		"DEPLOY_TOKEN=" + strings.Repeat("9f2c41d0", 5) + " x":                           "DEPLOY_TOKEN=*** x",
 		"AKIA" + "ABCDEFGH23456789":                                                      "***",
 		"aws_secret_access_key = " + random:                                              "aws_secret_access_key = ***",
 		"eyJ" + random + ".eyJ" + random + "." + random:                                  "***",
@@ -56,6 +57,7 @@ func TestSecretsLeavesOrdinaryText(t *testing.T) {
 		"ssh://git@github.com/octo/hello http://localhost:8080/@vite/client http://h:80?to=a@b.example",
 		"CREATE TRIGGER trg_users_set_updated_at_before_each_update_or_insert", "task-" + random, "sk-learn-pipeline-for-2024",
 		"Bearer authentication/authorization is required", "npm_config_registry_url", "api_key = settings.service_api_key",
+		"token = base64.urlsafe_b64encode(key)", "secret := sha256Sum512(key)", "password: /run/secrets/a1b2c3d4e5",
 		"https://forum.example/r/golang/comments/abc/1/a_long_title_of_a_post", "/sign-in/openid?page_token=2",
 	} {
 		require.Equal(t, text, Secrets(text, "", "fix"))
