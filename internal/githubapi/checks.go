@@ -49,6 +49,8 @@ type result struct {
 	WorkflowID                      int64              `json:"workflow_id"`
 	SuiteID                         int64              `json:"check_suite_id"`
 	Suite                           struct{ ID int64 } `json:"check_suite"`
+	Repository                      struct{ ID int64 }
+	HeadRepository                  struct{ ID int64 } `json:"head_repository"`
 	Output                          struct{ Title string }
 	App                             struct {
 		ID   int64
@@ -69,6 +71,14 @@ func (r *result) check() tracker.Check {
 		c.State = tracker.CheckFailed
 	}
 	return c
+}
+
+// byAnybody reports whether an outsider can have started a workflow run, and chosen what it prints: by a review, or by
+// a pull request from a fork with a commit of the repository's own branch. all has the runs of that commit.
+func (r *result) byAnybody(all []*result) bool {
+	byReview := func(r *result) bool { return strings.HasPrefix(r.Event, "pull_request_review") }
+	own := func(r *result) bool { return r.HeadRepository == r.Repository && !byReview(r) }
+	return byReview(r) || !own(r) && slices.ContainsFunc(all, own)
 }
 
 type commitStatus struct {
@@ -117,11 +127,14 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
-	replaced := make(map[int64]bool) // suites of workflows that ran again, such as after a reopening
+	ignored := make(map[int64]bool) // by suite
 	for _, r := range runs {
-		replaced[r.SuiteID] = slices.ContainsFunc(runs, func(o *result) bool { return o.WorkflowID == r.WorkflowID && o.Event == r.Event && o.ID > r.ID })
+		// A workflow runs again after a reopening, for example.
+		ignored[r.SuiteID] = r.byAnybody(runs) || slices.ContainsFunc(runs, func(o *result) bool {
+			return o.WorkflowID == r.WorkflowID && o.Event == r.Event && o.HeadRepository == r.HeadRepository && o.ID > r.ID
+		})
 		hasChecks := slices.ContainsFunc(checks, func(o *result) bool { return o.Suite.ID == r.SuiteID })
-		if check := r.check(); !replaced[r.SuiteID] && (!hasChecks || check.State == tracker.CheckPending) {
+		if check := r.check(); !ignored[r.SuiteID] && (!hasChecks || check.State == tracker.CheckPending) {
 			all = append(all, CommitCheck{Check: check, Run: r.ID})
 		}
 	}
@@ -130,7 +143,7 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 		if r.App.Slug == "github-actions" {
 			check.Job = r.ID
 		}
-		if !replaced[r.Suite.ID] && (ownApp == 0 || r.App.ID != ownApp) {
+		if !ignored[r.Suite.ID] && (ownApp == 0 || r.App.ID != ownApp) {
 			all = append(all, check)
 		}
 	}

@@ -43,3 +43,26 @@ func TestALogIsDownloadedThroughTheTransportWithoutTheToken(t *testing.T) {
 	require.Len(t, transport.rejected, 1)
 	require.Empty(t, transport.rejected[0].Header)
 }
+
+func TestRunsThatAnybodyCanStartAreNoChecks(t *testing.T) {
+	t.Parallel()
+	gh := githubtest.New(t)
+	repo := gh.Repo("octo/hello")
+	pull := repo.OpenPull("mona", githubtest.IssueSpec{})
+	c := githubapi.New(&oneHost{url: gh.URL}, gh.URL, githubtest.Token)
+	after := func(job, event string, fork bool) (names []string) {
+		id := pull.RunWorkflow("ci.yml", githubtest.Job{Name: job, Conclusion: "failure"})
+		repo.SetRunOrigin(id, event, fork)
+		repo.SetRun(id, "completed", "failure")
+		checks, err := c.CommitChecks(t.Context(), "octo/hello", pull.Head(), 0)
+		require.NoError(t, err)
+		for i := range checks {
+			names = append(names, checks[i].Name)
+		}
+		return names
+	}
+	require.Equal(t, []string{"fork"}, after("fork", "pull_request_target", true), "the commit is only in a fork")
+	require.Equal(t, []string{"fork"}, after("review", "pull_request_review_comment", false))
+	require.Equal(t, []string{"own"}, after("own", "pull_request_target", false))
+	require.Equal(t, []string{"own"}, after("copy", "pull_request_target", true))
+}

@@ -35,6 +35,7 @@ type Run struct {
 	workflow             *Workflow
 	by                   *account
 	event, branch, head  string
+	fork                 bool
 	number               int
 	nodeID               string
 	createdAt, updatedAt time.Time
@@ -64,6 +65,15 @@ func (r *Repo) SetRun(id int64, status, conclusion string) {
 	r.gh.mu.Lock()
 	defer r.gh.mu.Unlock()
 	r.run(id).set(status, conclusion)
+}
+
+// SetRunOrigin sets the event that has started a run, and whether its head is in a fork.
+func (r *Repo) SetRunOrigin(id int64, event string, fork bool) {
+	r.gh.mu.Lock()
+	defer r.gh.mu.Unlock()
+	run := r.run(id)
+	run.event = event
+	run.fork = fork
 }
 
 func (r *Repo) run(id int64) *Run {
@@ -198,6 +208,11 @@ func (run *Run) object() object {
 	r, commit := run.repo, run.head
 	at := r.api(fmt.Sprintf("actions/runs/%d", run.ID))
 	person := object{"name": run.by.login, "email": "mona@example.com"}
+	head := r.object()
+	if run.fork {
+		head["id"] = 1 << 30
+		head["fork"] = true
+	}
 	o := object{
 		"id": run.ID, "node_id": run.nodeID, "name": run.workflow.File, "display_title": run.Title, "event": run.event,
 		"status": run.Status, "conclusion": orNull(run.Conclusion), "head_branch": run.branch, "head_sha": commit,
@@ -206,7 +221,7 @@ func (run *Run) object() object {
 		"check_suite_id": run.ID, "check_suite_node_id": "CS_" + run.nodeID, "check_suite_url": r.api(fmt.Sprintf("check-suites/%d", run.ID)),
 		"url": at, "html_url": r.web(fmt.Sprintf("actions/runs/%d", run.ID)), "previous_attempt_url": nil, "pull_requests": []any{},
 		"created_at": run.createdAt, "updated_at": run.updatedAt, "run_started_at": run.createdAt,
-		"actor": run.by.json(), "triggering_actor": run.by.json(), "repository": r.object(), "head_repository": r.object(),
+		"actor": run.by.json(), "triggering_actor": run.by.json(), "repository": r.object(), "head_repository": head,
 		"head_commit": object{
 			"id": commit, "tree_id": commit, "message": "Ship", "timestamp": run.createdAt, "author": person, "committer": person,
 		},
