@@ -123,8 +123,7 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 		return tracker.Fieldf("--file", "can't be written: %s", err.Error())
 	}
 	// Another text is not applied unread: it could send this user's variables and files anywhere, as secrets.
-	text, _ := os.ReadFile(c.File)
-	ours := strings.ReplaceAll(string(text), "\r\n", "\n") == plan.File
+	ours := fileHas(c.File, plan.File)
 	lines := []string{"", "Kept " + c.File + ", which already exists."}
 	if written {
 		lines[1] = "Wrote " + c.File + "."
@@ -167,6 +166,15 @@ func (c *initCmd) createFile(text string) (bool, error) {
 		_ = os.Remove(c.File) // the next attempt would keep half of it
 	}
 	return true, err
+}
+
+// fileHas reports whether a file has a text, with any line breaks. A clone's link may lead to a device without an end.
+func fileHas(path, text string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() < int64(len(text)) || info.Size() > 2*int64(len(text)) {
+		return false
+	}
+	have, _ := os.ReadFile(path)
+	return strings.ReplaceAll(string(have), "\r\n", "\n") == text
 }
 
 // serverFlags returns the flags with which another command in this shell finds the same server and tenant.

@@ -113,6 +113,7 @@ func TestInitOnGitea(t *testing.T) {
 	require.Contains(t, sh.call(t, exitDone, "triggerd init -f agent.yaml"), "Created: trigger site-start,")
 	require.Equal(t, own, sh.call(t, exitDone, "cat triggers.yaml"))
 	require.NotContains(t, sh.call(t, exitDone, "triggerd bots ls"), "thief")
+	require.Contains(t, sh.call(t, exitDone, "ln -sf /dev/zero triggers.yaml; triggerd init"), "which already exists")
 }
 
 func TestInitNamesWhatItLacks(t *testing.T) {
