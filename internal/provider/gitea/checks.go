@@ -29,6 +29,8 @@ type commitStatus struct {
 var (
 	// jobPage matches the end of a job's URL, which has the number of its run.
 	jobPage = regexp.MustCompile(`/actions/runs/(\d+)/jobs/\d+$`)
+	// canceled matches the description of a canceled job, whose status is a failure.
+	canceled = regexp.MustCompile(`^(Has been cancelled|Canceled after )`)
 	// logTime matches the time before each line of a log.
 	logTime = regexp.MustCompile(`(?m)^\d{4}-\d\d-\d\dT[\d:.]+Z `)
 )
@@ -76,7 +78,9 @@ func (c *client) check(s commitStatus) tracker.Check {
 	case statusPending:
 		out.State = tracker.CheckPending
 	case "failure", "error":
-		out.State = tracker.CheckFailed
+		if !jobPage.MatchString(s.URL) || !canceled.MatchString(s.Description) {
+			out.State = tracker.CheckFailed
+		}
 	}
 	return out
 }
@@ -104,7 +108,7 @@ func (c *client) log(ctx context.Context, repo, commit, page string) string {
 			URL string `json:"html_url"`
 		}
 	}
-	_ = c.get(ctx, actions+"/runs/"+runID+"/jobs", &found)
+	_ = c.get(ctx, fmt.Sprintf("%s/runs/%s/jobs?limit=%d", actions, runID, pageMax), &found)
 	for _, job := range found.Jobs {
 		if job.URL == page {
 			return c.logEnd(ctx, actions+"/jobs/"+decimal(job.ID)+"/logs")

@@ -23,7 +23,7 @@ import (
 const (
 	// pageMax is the largest page that a server returns by default.
 	pageMax = 50
-	// pagesMax bounds the requests for one list of labels or webhooks.
+	// pagesMax bounds the requests for one list.
 	pagesMax = 40
 	// redirectsMax is how many redirects lead to the name of a repository.
 	redirectsMax = 3
@@ -92,6 +92,38 @@ func list[T any](ctx context.Context, c *client, path string) (all []T, _ error)
 		}
 	}
 	return all, nil
+}
+
+// listWithGaps reads a list whose pages lack hidden entries, so that neither their length nor the total shows the
+// end. That is a page with nothing new. Without a page number, Gitea before 1.26 returns the whole list, which no
+// gap can cut short. query is empty, or ends with &.
+func listWithGaps[T any](ctx context.Context, c *client, path, query string, id func(T) int64) (all []T, _ error) {
+	seen := make(map[int64]bool)
+	for n := 1; n <= pagesMax; n++ {
+		target := fmt.Sprintf("%s?%slimit=%d", path, query, pageMax)
+		if n > 1 {
+			target += fmt.Sprint("&page=", n)
+		}
+		var page []T
+		if err := c.get(ctx, target, &page); err != nil {
+			return nil, err
+		}
+		if page = slices.DeleteFunc(page, func(v T) bool { return seen[id(v)] }); len(page) == 0 {
+			break
+		}
+		for _, v := range page {
+			seen[id(v)] = true
+		}
+		all = append(all, page...)
+	}
+	return all, nil
+}
+
+// timeline returns the entries of an issue's timeline that have changed since a time, oldest first.
+func (c *client) timeline(ctx context.Context, x tracker.External, since time.Time) ([]entry, error) {
+	all, err := listWithGaps(ctx, c, issuePath(&x)+"/timeline", sinceParam(since)+"&", func(e entry) int64 { return e.ID })
+	slices.SortFunc(all, func(a, b entry) int { return cmp.Compare(a.ID, b.ID) })
+	return all, err
 }
 
 // totalOf returns the length of the list that a response has a page of. A proxy may drop the header.

@@ -31,6 +31,7 @@ import (
 var feedbackContract = map[string]func(*testing.T, *following){
 	"reviews": testReviews, "checks": testChecks, "conflicts": testConflicts, "closes": testCloses, "a stranger's": testStrangersPull,
 	"old history": testOldHistory, "webhooks": testFeedbackWebhooks, "without a token": testFeedbackWithoutToken,
+	"long lists": testLongLists, "canceled jobs": testCanceledJobs,
 }
 
 func runFeedbackContract(t *testing.T, s *giteatest.Server, store func(*testing.T) linkingStore) {

@@ -59,14 +59,6 @@ type inlineComment struct {
 	Resolver *user `json:"resolver"`
 }
 
-// pullEntry is an entry of a pull request's timeline.
-type pullEntry struct {
-	Type      string    `json:"type"`
-	User      user      `json:"user"`
-	ReviewID  int64     `json:"review_id"`
-	CreatedAt time.Time `json:"created_at"`
-}
-
 // verdicts lacks the states of pending and requested reviews.
 var verdicts = map[string]tracker.Verdict{
 	"APPROVED": tracker.VerdictApproved, "REQUEST_CHANGES": tracker.VerdictChangesRequested, "COMMENT": tracker.VerdictCommented,
@@ -131,20 +123,19 @@ func (c *client) ReadPull(ctx context.Context, repo string, number int64, known 
 // readReviews sets the reviews of f, and who has closed the pull request.
 func (c *client) readReviews(ctx context.Context, t translator, p *pullRequest, f *tracker.PullFeedback) error {
 	path := fmt.Sprintf("/repos/%s/pulls/%d/reviews", t.repo, p.Number)
-	var all []review
-	// Without a page number, the response has all reviews. Pages would have gaps for those that are pending.
-	if err := c.shortening().get(ctx, path, &all); err != nil {
+	all, err := listWithGaps(ctx, c.shortening(), path, "", func(r review) int64 { return r.ID })
+	if err != nil {
 		return err
 	}
-	var timeline []pullEntry
+	var timeline []entry
 	if len(all) > 0 || p.State == stateClosed {
-		if err := c.shortening().get(ctx, issuePath(new(t.external(&p.issue)))+"/timeline", &timeline); unlessDenied(err) != nil {
+		if timeline, err = c.shortening().timeline(ctx, t.external(&p.issue), time.Time{}); unlessDenied(err) != nil {
 			return err
 		}
 	}
 	submitted, dismissed := make(map[int64]time.Time), make(map[int64]bool)
-	for _, e := range timeline {
-		switch {
+	for i := range timeline {
+		switch e := &timeline[i]; {
 		case e.Type == "review":
 			submitted[e.ReviewID] = e.CreatedAt
 		case e.Type == "dismiss_review":

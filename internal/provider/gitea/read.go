@@ -126,11 +126,9 @@ func (c *client) complete(ctx context.Context, repo string, i *issue, since time
 	}
 	var timeline, comments []entry
 	if !i.UpdatedAt.Before(since.Truncate(time.Second)) {
-		// Without a page number, the response has all entries. Pages would have gaps for those that are hidden.
-		if err := c.get(ctx, issuePath(new(t.external(i)))+"/timeline?"+sinceParam(since), &timeline); err != nil {
+		if timeline, err = c.timeline(ctx, t.external(i), since); err != nil {
 			return nil, err
 		}
-		slices.SortFunc(timeline, func(a, b entry) int { return cmp.Compare(a.ID, b.ID) })
 		if c.Hook.Comments && i.Comments > 0 && i.Pull == nil { // for their files, which must not hold up the rest
 			_ = c.shortening().get(ctx, issuePath(new(t.external(i)))+"/comments", &comments)
 		}

@@ -84,6 +84,7 @@ type entry struct {
 	Assignee        *user  `json:"assignee"`
 	RemovedAssignee bool   `json:"removed_assignee"`
 	OldTitle        string `json:"old_title"`
+	ReviewID        int64  `json:"review_id"`
 	NewTitle        string `json:"new_title"`
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -240,7 +241,11 @@ func (s *standIn) commentRoutes() {
 					found = append(found, listed)
 				}
 			}
-			return page(c, found)
+			if only == "" { // comments have no pages, and a timeline's total is that of its page
+				found = page(c, found)
+			}
+			c.header.Set("X-Total-Count", strconv.Itoa(len(found)))
+			return found
 		}
 	}
 	s.route("GET", "issues/{index}/timeline", "issue", nil, entries(""))

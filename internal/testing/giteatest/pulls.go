@@ -93,20 +93,21 @@ type review struct {
 }
 
 type commitStatus struct {
-	Context   string    `json:"context"`
-	State     string    `json:"status"`
-	URL       string    `json:"target_url"`
-	UpdatedAt time.Time `json:"updated_at"`
+	Context     string    `json:"context"`
+	State       string    `json:"status"`
+	URL         string    `json:"target_url"`
+	Description string    `json:"description"`
+	UpdatedAt   time.Time `json:"updated_at"`
 
 	commit string
 }
 
 // pullInput has the fields of requests about pull requests.
 type pullInput struct {
-	Head, Branch, Event, Context string
-	NewBranch                    string `json:"new_branch"`
-	TargetURL                    string `json:"target_url"`
-	Comments                     []struct {
+	Head, Branch, Event, Context, Description string
+	NewBranch                                 string `json:"new_branch"`
+	TargetURL                                 string `json:"target_url"`
+	Comments                                  []struct {
 		Path, Body string
 		Line       int `json:"new_position"`
 	}
@@ -173,7 +174,7 @@ func (s *standIn) pullRoutes() {
 		return s.record(c, &entry{Type: "dismiss_review", ReviewID: c.number("id")})
 	})
 	s.route("POST", "statuses/{commit}", "repository", writers, func(c *call) any {
-		status := commitStatus{Context: c.in.Context, State: *c.in.State, URL: c.in.TargetURL, UpdatedAt: c.now, commit: c.PathValue("commit")}
+		status := commitStatus{Context: c.in.Context, State: *c.in.State, URL: c.in.TargetURL, Description: c.in.Description, UpdatedAt: c.now, commit: c.PathValue("commit")}
 		c.repo.statuses = slices.DeleteFunc(c.repo.statuses, func(o commitStatus) bool { return o.commit == status.commit && o.Context == status.Context })
 		c.repo.statuses = append(c.repo.statuses, status)
 		c.queue("status", Object{"sha": status.commit, "state": status.State, "context": status.Context, "sender": c.by, "repository": c.repo})

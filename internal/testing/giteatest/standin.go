@@ -192,14 +192,12 @@ func (c *call) number(name string) int64 {
 	return n
 }
 
-// page returns the requested page of a list; all of it if none is named.
+// page returns the requested page of a list. If none is named, that is the first, as since Gitea 1.26.
 func page[T any](c *call, all []T) []T {
 	c.header.Set("X-Total-Count", strconv.Itoa(len(all)))
 	n, _ := strconv.Atoi(c.FormValue("page"))
 	size, _ := strconv.Atoi(c.FormValue("limit"))
-	if n == 0 {
-		return all
-	}
+	n = max(n, 1)
 	size = min(cmp.Or(size, 30), 50)
 	return all[min(len(all), (n-1)*size):min(len(all), n*size)]
 }
