@@ -57,6 +57,8 @@ type cardPage struct {
 	triggers []api.Subscription
 	// launches are the card's latest effects, newest first.
 	launches []*api.Effect
+	// replaced has the ids of the holds that a later launch has replaced.
+	replaced []string
 }
 
 // Column returns the name of the card's column.

@@ -302,6 +302,8 @@ func (t *told) missing(list []ops.Missing) phrase {
 // launch tells of a launch: what fired, how it was started, and what became of it.
 func (t *told) launch(e *api.TimelineEffect) (out []came) {
 	switch job := e.Job(); {
+	case slices.Contains(t.replaced, e.ID):
+		return []came{{Class: "waits", Icon: "waits", What: phrase{strong(e.Subscription), " was held, and has fired again since"}.html()}}
 	case job.IsAction() && t.leads(e.ID):
 		return nil
 	case job.IsAction():

@@ -35,11 +35,36 @@ func (d *cardPage) readWork(c *call) error {
 	for _, id := range slices.Backward(slices.Sorted(maps.Keys(byID))) {
 		d.launches = append(d.launches, byID[id])
 	}
+	if err := d.findReplaced(c); err != nil {
+		return err
+	}
 	var pulls api.Page[ops.PullStatus]
 	_, err := c.api.Get(c.Context(), c.cardPath("pull-requests"), nil, &pulls)
 	d.Pulls = pulls.Items
 	slices.Reverse(d.Pulls)
 	return err
+}
+
+// holdsOutsider reports whether a launch waits for the approval of an outsider's text.
+func holdsOutsider(e *api.Effect) bool {
+	return e.State == trigger.StateHeld && (e.Reason == trigger.ReasonOutsider || e.Reason == trigger.ReasonOutsiderEdit)
+}
+
+// findReplaced finds the outsiders' holds that the inbox leaves out, because their release would start nothing.
+func (d *cardPage) findReplaced(c *call) error {
+	if !slices.ContainsFunc(d.launches, holdsOutsider) {
+		return nil
+	}
+	inbox, err := c.inbox(false)
+	if err != nil || inbox.AtLeast {
+		return err
+	}
+	for _, e := range d.launches {
+		if holdsOutsider(e) && !slices.ContainsFunc(inbox.Items, func(i ops.InboxItem) bool { return i.Launch == e.ID }) {
+			d.replaced = append(d.replaced, e.ID)
+		}
+	}
+	return nil
 }
 
 // isTimer reports whether an effect only waits for its trigger's time to pass.
@@ -53,6 +78,7 @@ func (t *told) currentWork() (out []work) {
 	var result *api.Effect
 	for _, e := range t.launches {
 		switch job := e.Job(); {
+		case slices.Contains(t.replaced, e.ID):
 		case job.IsAction() && (e.State == trigger.StateHeld || e.State.Parked()):
 			out = append(out, work{Effect: e, Line: t.action(e)[0]})
 		case !job.ForBot() || isTimer(e) || e.MadeGoodBy != "":
@@ -73,8 +99,7 @@ func (t *told) currentWork() (out []work) {
 		out = append(out, work{Effect: result, Line: t.outcome(result)})
 	}
 	for i := range out {
-		w := &out[i]
-		w.Approves = w.State == trigger.StateHeld && (w.Reason == trigger.ReasonOutsider || w.Reason == trigger.ReasonOutsiderEdit)
+		out[i].Approves = holdsOutsider(out[i].Effect)
 	}
 	return out
 }

@@ -260,9 +260,11 @@ func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string,
 		if state != "" {
 			cardIDs = nil
 		}
-		rows, err := x.store.EffectList(ctx, trigger.EffectQuery{
+		q := trigger.EffectQuery{
 			TenantID: v.Board.TenantID, EffectFilter: trigger.EffectFilter{State: state}, CardIDs: cardIDs, Newest: true, Limit: viewRows,
-		}.Select(trigger.ViewStatus))
+		}.Select(trigger.ViewStatus)
+		q.Fields = append(q.Fields, "consume_marked")
+		rows, err := x.store.EffectList(ctx, q)
 		if err != nil {
 			return err
 		}
@@ -380,7 +382,7 @@ const (
 	urgentQuestion
 )
 
-// urgency ranks a row among those of its card. A failure gives way to a later run of the same trigger.
+// urgency ranks a row among those of its card. A failure or an outsider's hold gives way to a later run of the same trigger.
 func urgency(row *trigger.Effect, rows []*trigger.Effect) int {
 	supersedes := func(o *trigger.Effect) bool {
 		return o.SubscriptionID == row.SubscriptionID && o.ID > row.ID && !o.AcceptedAt().IsZero()
@@ -390,6 +392,8 @@ func urgency(row *trigger.Effect, rows []*trigger.Effect) int {
 		return urgentQuestion
 	case row.State == trigger.StateFailed && !slices.ContainsFunc(rows, supersedes):
 		return urgentFailure
+	case replaceable(row) && slices.ContainsFunc(rows, supersedes):
+		return urgentNot
 	case row.State == trigger.StateReconcile, row.State == trigger.StateHeld && !slices.Contains(trigger.PauseReasons(), row.Reason):
 		return urgentDecision
 	case row.State == trigger.StateRunning:
