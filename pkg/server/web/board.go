@@ -163,11 +163,23 @@ func (b *boardPage) Empty() bool {
 // Hidden returns how many cards of a long column are not shown.
 func (b *boardPage) Hidden(column *api.BoardColumn) int { return column.Count - len(column.Cards) }
 
+// listening returns the triggers that a change on the board may fire. Others, such as those for a review or a
+// run's end, would make a column promise what a move does not do.
+func (b *boardPage) listening() (out []*api.BoardTrigger) {
+	byChange := func(k tracker.Kind) bool { return !trigger.InfoOf(k).OptIn && !trigger.IsCustomKind(k) }
+	for i := range b.Triggers {
+		if t := &b.Triggers[i]; len(t.On.Kinds) == 0 || slices.ContainsFunc(t.On.Kinds, byChange) {
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
 // Everywhere says what starts in every column.
 func (b *boardPage) Everywhere() template.HTML {
 	var out []phrase
-	for i := range b.Triggers {
-		if t := &b.Triggers[i]; t.Everywhere {
+	for _, t := range b.listening() {
+		if t.Everywhere {
 			out = append(out, phrase{b.listens(t)})
 		}
 	}
@@ -176,9 +188,9 @@ func (b *boardPage) Everywhere() template.HTML {
 
 // Listens says what each trigger of a column starts.
 func (b *boardPage) Listens(column *api.BoardColumn) (out []template.HTML) {
-	for i := range b.Triggers {
-		if slices.Contains(column.Triggers, b.Triggers[i].Name) {
-			out = append(out, b.listens(&b.Triggers[i]))
+	for _, t := range b.listening() {
+		if slices.Contains(column.Triggers, t.Name) {
+			out = append(out, b.listens(t))
 		}
 	}
 	return out
@@ -188,8 +200,8 @@ func (b *boardPage) Listens(column *api.BoardColumn) (out []template.HTML) {
 // waits (held), or neither.
 func (b *boardPage) Line(column *api.BoardColumn) string {
 	line := ""
-	for i := range b.Triggers {
-		if t := &b.Triggers[i]; slices.Contains(column.Triggers, t.Name) {
+	for _, t := range b.listening() {
+		if slices.Contains(column.Triggers, t.Name) {
 			if !t.OnHold {
 				return " armed"
 			}
@@ -324,7 +336,7 @@ func (f cardFace) About() template.HTML {
 		words = phrase{"no runner for " + f.Run.Repository}
 	case f.wait == wording.WaitNoRepository, f.wait == wording.WaitBadRepository:
 		words = append(words, " needs a repository")
-	case f.Run.State == trigger.StateHeld && (f.Run.Reason == trigger.ReasonOutsider || f.Run.Reason == trigger.ReasonOutsiderEdit):
+	case holdsOutsider(f.Run):
 		words = append(words, ": "+wording.Hold(f.Run.Reason).Text)
 	case f.Run.State == trigger.StateWaiting && f.Run.NotBefore != nil:
 		words = phrase{f.Run.Subscription, ": due ", at(f.Run.NotBefore)}

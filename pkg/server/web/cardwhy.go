@@ -283,7 +283,7 @@ func (q *whyNot) wants(v *match.Verdict) (out []want) {
 		case "if.assignees":
 			add(c.Held, found, "It is assigned to ", join(people(q.s.If.Assignees), "or"))
 		case "when":
-			add(c.Held, c.Found, code(q.s.When), " is true")
+			add(c.Held, c.Found, q.t.when())
 		case "on.command":
 			add(c.Held, c.Found, "A comment starts with ", code("/"+q.s.On.Command))
 		case "on.from":

@@ -177,7 +177,7 @@ func (t teller) cause() phrase {
 	case match.FiresOnEvent(&trigger.Subscription{SubscriptionSpec: *t.s}):
 		out = append(phrase{"When "}, t.events()...)
 		if t.s.When != "" {
-			out = append(out, ", and ", code(t.s.When), " is true")
+			out = append(out, ", and ", t.when())
 		}
 	default:
 		out = append(phrase{"When "}, t.state()...)
@@ -186,6 +186,14 @@ func (t teller) cause() phrase {
 		out = append(out, ", and ", join(people(on.Actors), "or"), " did it")
 	}
 	return out
+}
+
+// when states the trigger's expression. That of the workflow has words, because its users have not written it.
+func (t teller) when() phrase {
+	if t.s.When == "card.open_pull_requests == 0" {
+		return phrase{"no pull request is open"}
+	}
+	return phrase{code(t.s.When), " is true"}
 }
 
 // state says what a card has to be like: "a card in Ready has ship-it".
@@ -209,7 +217,7 @@ func (t teller) state() phrase {
 		has, in = []phrase{{"is", in}}, nil
 	}
 	if t.s.When != "" {
-		has = append(has, phrase{code(t.s.When), " is true"})
+		has = append(has, t.when())
 	}
 	return phrase{"a card", in, " ", join(has, "and")}
 }
