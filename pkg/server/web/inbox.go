@@ -47,7 +47,7 @@ func (i inboxItem) Says() string {
 	actor := cmp.Or(i.Bot, i.Trigger, "triggerd")
 	switch {
 	case i.Kind == ops.InboxQuestion:
-		return actor + " asks" + wording.Colon(i.Summary)
+		return actor + " asks" + wording.Colon(unmarked(i.Summary))
 	case i.Kind == ops.InboxReview:
 		return resultName(i.Pull.URL) + " is ready for review"
 	case i.Kind == ops.InboxStranded:
