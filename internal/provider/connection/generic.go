@@ -102,7 +102,11 @@ func (k *generic) Activity(ctx context.Context) error {
 	if len(deliveries.Deliveries) > 0 {
 		k.AddDeliveries(deliveries, k.command())
 	} else if !k.noAddress() || !provider.NoWebhooks(k.Hook, deliveries, time.Time{}) {
-		k.Add("deliveries", provider.Waits, "No webhook has arrived yet. The first one comes with the next change", "", "")
+		text := "No webhook has arrived yet"
+		if k.Hook.Provider != trigger.ProviderWebhook {
+			text += ". The first one comes with the next change"
+		}
+		k.Add("deliveries", provider.Waits, text, "", "")
 	}
 	return k.AddSync(ctx, deliveries.Accepted() != nil)
 }

@@ -53,5 +53,13 @@ curl '%s' \
 	return fmt.Sprintf(example, cmp.Or(h.Secret, "the secret"), strings.ReplaceAll(h.Address, "'", "%27"), header)
 }
 
+// FixedKind returns the kind of the connection's events; "" if that depends on the request.
+func (h *connectedHook) FixedKind() string {
+	if strings.Contains(h.Event.Kind, "${") {
+		return ""
+	}
+	return h.Event.Kind
+}
+
 // ReadsCard reports whether the field card of a request's body names the event's card.
 func (h *connectedHook) ReadsCard() bool { return h.Event.Card == cardOfBody }
