@@ -17,7 +17,7 @@ func TestConnectGitea(t *testing.T) {
 	s.practice(t)
 	p := s.open(t, "/w/home/connect")
 	p.Click("a", "Gitea")
-	p.See("h1", "Connect / Gitea")
+	p.See("h1", "Connections / Gitea")
 	p.Fill("What should become cards?", repo.Page())
 	p.Allow("422 (Unprocessable Entity)")
 	p.Fill("Token", "mistyped")

@@ -7,8 +7,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/testing/browser"
 	"github.com/triggerd/triggerd/internal/testing/sample/workspace"
+	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
 // The pictures of the documentation. `make screenshots` keeps them in the folder that
@@ -21,6 +23,9 @@ func TestPictures(t *testing.T) {
 	}
 	s := filled(t)
 	s.failed(t)
+	var person api.MadeToken
+	require.NoError(t, s.api(t).Create(t.Context(), client.Path("tokens"), api.NewTokenBody{Name: "maintainer", Role: "editor", Tenant: workspace.Tenant}, &person))
+	s.Token = person.Text
 	p := s.open(t, to("boards", workspace.Board))
 	keep := func(name string) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name+".webp"), p.Picture(), 0o600))
@@ -32,22 +37,29 @@ func TestPictures(t *testing.T) {
 	p.See(`[data-column="ready"] .preview`, "Launches implementer")
 	keep("board")
 	card.Drop()
-	p.Look(browser.Look{Width: 1280, Height: 800})
 	p.See(`[data-column="doing"] .card`, "Cache translations between requests")
 
+	p.Go(s.URL + to("attention"))
+	p.See(".inbox", "To review")
+	p.See(".cause", "docs-writer")
+	p.See(".live", "Live")
+	keep("attention")
+	p.Look(browser.Phone)
+	keep("phone")
+
+	p.Look(browser.Dark)
 	p.Go(s.URL + to("cards", "acme/greeter#27"))
-	p.Fill("Your answer", "Spanish")
+	p.Fill("Your answer", "Spanish, please")
 	p.Click("button", "Answer")
 	p.See(".log", "Ready for review")
 	p.See(".log", "2 comments")
 	p.Go(s.URL + to("cards", "acme/greeter#27")) // without the toast
-	p.Look(browser.Look{Width: 1280, Height: 1000})
+	p.See(".live", "Live")
 	keep("card")
-	p.Look(browser.Look{Width: 1280, Height: 800})
+
+	p.Look(browser.Light)
 	p.Go(s.URL + to("triggers", "implement"))
 	p.See("#says", "would have fired")
+	p.See(".live", "Live")
 	keep("trigger")
-	p.Go(s.URL + to("attention"))
-	p.See(".cause", "docs-writer")
-	keep("attention")
 }

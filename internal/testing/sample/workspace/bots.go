@@ -13,10 +13,18 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/botkit"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // secret signs the launches of all bots here.
 const secret = "whsec_c2FtcGxlLXNhbXBsZS1zYW1wbGUtc2FtcGxlIQ==" //nolint:gosec // it protects nothing
+
+// What the implementer asks and reports about the new languages, in Markdown.
+const (
+	question = "Galician (`gl`) has no greeting yet. Which one should it get?\n\n" +
+		"1. **Spanish**, which most of its speakers read\n2. **Portuguese**, which is closer\n3. **English**, like other unknown languages"
+	result = "Added Spanish and Portuguese, with a test for each.\n\n- `pt-BR` gets the greeting of `pt`\n- Galician falls back to Spanish"
+)
 
 // Bots serves each bot below a path of its name.
 func Bots() (http.Handler, error) {
@@ -63,16 +71,18 @@ func Bots() (http.Handler, error) {
 
 func implement(ctx context.Context, run *botkit.Run) error {
 	if strings.Contains(run.Card.Title, "Spanish") {
-		if _, err := run.AskAndWait(ctx, "Which one is the fallback, Spanish or Portuguese?"); err != nil {
+		if _, err := run.AskAndWait(ctx, question); err != nil {
 			return err
 		}
 		run.Link("https://github.com/acme/greeter/pull/53")
-		run.Say("Added both languages, with tests")
+		run.SetWork(trigger.RunWork{Branch: "triggerd/implementer/acme-greeter-27", Commits: 2})
+		run.SetUsage(trigger.RunUsage{InputTokens: new(int64(48_200)), OutputTokens: new(int64(3150))})
+		run.SetResult(result)
 		return nil
 	}
 	if strings.HasPrefix(run.Card.Title, "Good morning") {
 		run.Link("https://github.com/acme/greeter/pull/52")
-		run.Say("Opened pull request 52")
+		run.Say("The greeting now uses the time zone of the request")
 		return nil
 	}
 	for _, line := range []string{"Reading the code", "Found it: the default is set after the header is read", "Writing a test for the fallback"} {

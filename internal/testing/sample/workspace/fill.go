@@ -35,7 +35,7 @@ tenants:
     boards:
       - {name: hello-world, columns: [{id: backlog, name: Backlog}, {id: ready, name: Ready}, {id: doing, name: In progress}, {id: review, name: In review}, {id: done, name: Done, terminal: true}]}
     hooks:
-      - {name: github, provider: github, board: hello-world, columns: {open: backlog, closed: done}, secret: {env: HOOK}}
+      - {name: github, provider: github, board: hello-world, link_pull_requests: true, columns: {open: backlog, closed: done}, secret: {env: HOOK}}
     bots:
       - {name: triage, url: "%[1]s/triage", reports: true, secret: {env: BOT}}
       - {name: implementer, url: "%[1]s/implementer", reports: true, max_running: 4, secret: {env: BOT}}
