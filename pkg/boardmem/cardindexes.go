@@ -82,10 +82,13 @@ func (s *Store) CardsLinked(_ context.Context, tenantID, key string) ([]string, 
 }
 
 // CardsWithOpenPulls implements trigger.OpenPullIndex.
-func (s *Store) CardsWithOpenPulls(_ context.Context, tenantID string) (cards []tracker.Card, _ error) {
+func (s *Store) CardsWithOpenPulls(_ context.Context, tenantID string, limit int) (cards []tracker.Card, _ error) {
 	defer s.lock()()
 	for card := range s.cards.byOpenPull.scan(prefixed(tenantID), false) {
-		cards = append(cards, clone.Of(*card))
+		cards = append(cards, clone.Of(tracker.Card{ID: card.ID, BoardID: card.BoardID, ColumnID: card.ColumnID, Links: card.Links, Pulls: card.Pulls}))
+		if len(cards) == limit {
+			break
+		}
 	}
 	return cards, nil
 }

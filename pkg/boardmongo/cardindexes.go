@@ -21,13 +21,14 @@ func (s *Store) CardsLinked(ctx context.Context, tenantID, key string) ([]string
 }
 
 // CardsWithOpenPulls implements trigger.OpenPullIndex.
-func (s *Store) CardsWithOpenPulls(ctx context.Context, tenantID string) ([]tracker.Card, error) {
+func (s *Store) CardsWithOpenPulls(ctx context.Context, tenantID string, limit int) ([]tracker.Card, error) {
 	filter := bson.D{
 		{Key: "tenant_id", Value: tenantID},
 		{Key: "links.state", Value: tracker.PullOpen},
 		{Key: "deleted", Value: bson.D{{Key: "$ne", Value: true}}},
 	}
-	cards, err := findAll[tracker.Card](ctx, s, collCards, filter, options.Find().SetProjection(asc("id", "links", "pulls")))
+	fields := asc("id", "board_id", "column_id", "links", "pulls.key", "pulls.author", "pulls.reviewed")
+	cards, err := findAll[tracker.Card](ctx, s, collCards, filter, options.Find().SetProjection(fields).SetLimit(int64(limit)))
 	if err != nil {
 		return nil, fmt.Errorf("find the cards of %s with open pull requests: %w", tenantID, err)
 	}

@@ -73,7 +73,7 @@ func TestIndexesAreUsed(t *testing.T) {
 			return err
 		}},
 		{"CardsLinked", "cards", []string{"tenant_links"}, func() error { _, err := store.CardsLinked(ctx, tenant, "link"); return err }},
-		{"CardsWithOpenPulls", "cards", []string{"tenant_open_pulls"}, func() error { _, err := store.CardsWithOpenPulls(ctx, tenant); return err }},
+		{"CardsWithOpenPulls", "cards", []string{"tenant_open_pulls"}, func() error { _, err := store.CardsWithOpenPulls(ctx, tenant, 0); return err }},
 		{"CardsGet", "cards", []string{"_id_"}, func() error { _, err := store.CardsGet(ctx, tenant, []string{"c1", "c2", "c3"}); return err }},
 		{"CardsPending", "cards", []string{"pending_at"}, func() error {
 			found, err := store.CardsPending(ctx, now, 100)

@@ -43,6 +43,12 @@ func (c *Card) Watches(l *Link) bool {
 	return l.State == PullOpen && (c.Counts(l) || c.pullMark(l.Key) == nil)
 }
 
+// AwaitsReview reports whether a link is an open pull request that a run reported, and whose head commit has no verdict.
+func (c *Card) AwaitsReview(l *Link) bool {
+	mark := c.pullMark(l.Key)
+	return l.Reported && cmp.Or(l.State, PullOpen) == PullOpen && (mark == nil || !mark.Reviewed)
+}
+
 func (c *Card) pullMark(key string) *PullMark {
 	if i := slices.IndexFunc(c.Pulls, func(m PullMark) bool { return m.Key == key }); i >= 0 {
 		return &c.Pulls[i]
@@ -71,6 +77,7 @@ func (c *Card) TrackFeedback(pr *PullRequest) (event *BoardEvent, changed bool) 
 	}
 	was := *mark
 	mark.Author = cmp.Or(pr.Author.Presumed, Trusted)
+	mark.Reviewed = slices.ContainsFunc(f.Reviews, func(r Review) bool { return r.Kind() != "" && !f.Outdates(&r) })
 	if f.Merge == MergeClean {
 		mark.OldConflict = ""
 	}
@@ -86,7 +93,7 @@ func (c *Card) TrackFeedback(pr *PullRequest) (event *BoardEvent, changed bool) 
 	if event != nil && event.Kind == KindPullClosed {
 		link.State = PullClosed
 	}
-	return event, event != nil || mark.Author != was.Author || mark.OldConflict != was.OldConflict
+	return event, event != nil || mark.Author != was.Author || mark.OldConflict != was.OldConflict || mark.Reviewed != was.Reviewed
 }
 
 // addPullMark adds a mark. On a full card, it replaces that of a removed link, preferably one without events.

@@ -118,6 +118,11 @@ func (f *PullFeedback) FailedChecks() []Check {
 	return slices.DeleteFunc(slices.Clone(f.Checks), func(c Check) bool { return c.State != CheckFailed })
 }
 
+// Outdates reports whether a review is about an earlier commit than Head.
+func (f *PullFeedback) Outdates(r *Review) bool {
+	return r.Commit != "" && f.Head != "" && r.Commit != f.Head
+}
+
 // Verdict is the verdict of a Review.
 type Verdict string
 
@@ -194,4 +199,6 @@ type PullMark struct {
 	Fired []string `json:"fired,omitempty"`
 	// OldConflict is a head commit that may have had a conflict before the news began.
 	OldConflict string `json:"old_conflict,omitempty"`
+	// Reviewed is set if the head commit has a trusted person's verdict.
+	Reviewed bool `json:"reviewed,omitempty"`
 }

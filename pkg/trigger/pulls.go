@@ -14,8 +14,9 @@ const featurePulls = "pull_requests"
 // OpenPullIndex is an optional interface of a Store. Without it, open pull requests are not polled.
 type OpenPullIndex interface {
 	// CardsWithOpenPulls returns the cards that have a link in the state tracker.PullOpen and are not
-	// deleted, in any order. Only their ID, Links and Pulls are certain to be set.
-	CardsWithOpenPulls(ctx context.Context, tenantID string) ([]tracker.Card, error)
+	// deleted, in any order: up to limit of them, or all for 0. Only their ID, BoardID, ColumnID, Links and
+	// Pulls are certain to be set, and of those not Fired.
+	CardsWithOpenPulls(ctx context.Context, tenantID string, limit int) ([]tracker.Card, error)
 }
 
 // readsOpenPulls reports whether the subscription's condition, one of texts or an action uses card.open_pull_requests.

@@ -13,8 +13,8 @@ func (s *Store) CardsLinked(ctx context.Context, tenantID, key string) ([]string
 }
 
 // CardsWithOpenPulls implements trigger.OpenPullIndex.
-func (s *Store) CardsWithOpenPulls(ctx context.Context, tenantID string) ([]tracker.Card, error) {
-	return s.Store.(trigger.OpenPullIndex).CardsWithOpenPulls(ctx, tenantID)
+func (s *Store) CardsWithOpenPulls(ctx context.Context, tenantID string, limit int) ([]tracker.Card, error) {
+	return s.Store.(trigger.OpenPullIndex).CardsWithOpenPulls(ctx, tenantID, limit)
 }
 
 // CardsBlockedBy implements trigger.BlockerIndex.

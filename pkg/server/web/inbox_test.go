@@ -3,6 +3,7 @@ package web
 import (
 	"encoding/json"
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +45,7 @@ func (s *site) feedback(t *testing.T, url string, f *tracker.PullFeedback) {
 	t.Helper()
 	pull := &tracker.PullRequest{URL: url, Title: "Fix the login", State: tracker.PullOpen, Feedback: f}
 	require.NoError(t, s.Mem.Receipts().Save(t.Context(), &trigger.Receipt{TenantID: "acme", ID: "feedback/" + url, Revision: 1, At: s.Mem.Now(), Pull: pull}))
+	s.changeCard(t, "card-"+path.Base(url), func(c *tracker.Card) { c.TrackFeedback(pull) })
 }
 
 // ofCard moves a row to another card.

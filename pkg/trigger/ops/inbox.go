@@ -11,12 +11,15 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // Limits of the reads for an Inbox, besides countRows. Every page of the web UI reads one.
 const (
 	// inboxDone is how many finished rows are searched for pull requests that no connection follows.
 	inboxDone = 300
+	// inboxPulls is how many cards with open pull requests are searched.
+	inboxPulls = 1000
 	// inboxCardRows is how many rows are read of the cards that have a hold or a pull request.
 	inboxCardRows = 2000
 	// inboxTexts is how many items get their texts.
@@ -56,7 +59,7 @@ type InboxItem struct {
 	Summary string         `json:"summary,omitempty" doc:"the question or the error, on one line"`
 	People  []string       `json:"people,omitempty" doc:"the person who caused the launch and, with texts, the card's assignees"`
 	URL     string         `json:"url,omitempty" doc:"a page about the run"`
-	Pull    *PullStatus    `json:"pull_request,omitempty"`
+	Pull    *PullStatus    `json:"pull_request,omitempty" doc:"its title, checks and verdicts come only with texts"`
 
 	Permission  bool   `json:"permission,omitempty" doc:"the question was asked with confirm, as a request for permission is"`
 	AnswerAtURL bool   `json:"answer_at_url,omitempty" doc:"the question is answered on that page"`
@@ -187,7 +190,7 @@ func (r *inboxReader) rowsOf(ctx context.Context, cardIDs []string) (map[string]
 	return ofCard, err
 }
 
-// cardsWithPulls returns the unfinished cards for which a run may have reported a pull request that is still open.
+// cardsWithPulls returns the unfinished cards with a run's pull request that awaits a review.
 func (r *inboxReader) cardsWithPulls(ctx context.Context) ([]*tracker.Card, error) {
 	done, err := newestIn(ctx, r.store, r.tenantID, trigger.StateDone, inboxDone, trigger.ViewStatus)
 	if err != nil {
@@ -199,27 +202,28 @@ func (r *inboxReader) cardsWithPulls(ctx context.Context) ([]*tracker.Card, erro
 			ids = append(ids, done[i].CardID)
 		}
 	}
+	var followed []tracker.Card
 	if index, ok := r.store.(trigger.OpenPullIndex); ok {
-		followed, err := index.CardsWithOpenPulls(ctx, r.tenantID)
-		if err != nil {
-			return nil, err
-		}
-		for i := range followed {
-			if slices.ContainsFunc(followed[i].Links, func(l tracker.Link) bool { return l.Reported }) {
-				ids = append(ids, followed[i].ID)
-			}
-		}
+		followed, err = index.CardsWithOpenPulls(ctx, r.tenantID, inboxPulls)
 	}
-	if len(ids) == 0 {
-		return nil, nil
-	}
-	slices.Sort(ids)
-	cards, err := board.ReadCards(ctx, r.store, r.tenantID, slices.Compact(ids))
-	if err != nil {
+	if err != nil || len(ids)+len(followed) == 0 {
 		return nil, err
 	}
 	boards, err := r.store.Boards().List(ctx, r.tenantID)
-	cards = slices.DeleteFunc(cards, func(c *tracker.Card) bool { return c.OpenPulls() == 0 || board.Terminal(boards, c.BoardID, c.ColumnID) })
+	if err != nil {
+		return nil, err
+	}
+	settled := func(c *tracker.Card) bool {
+		return board.Terminal(boards, c.BoardID, c.ColumnID) || !slices.ContainsFunc(c.Links, func(l tracker.Link) bool { return c.AwaitsReview(&l) })
+	}
+	r.AtLeast = r.AtLeast || len(followed) == inboxPulls
+	followed = slices.DeleteFunc(followed, func(c tracker.Card) bool { return settled(&c) })
+	for i := range followed[:min(len(followed), countRows+1)] {
+		ids = append(ids, followed[i].ID)
+	}
+	slices.Sort(ids)
+	cards, err := board.ReadCards(ctx, r.store, r.tenantID, slices.Compact(ids))
+	cards = slices.DeleteFunc(cards, settled)
 	r.AtLeast = r.AtLeast || len(cards) > countRows
 	return cards[:min(len(cards), countRows)], err
 }
@@ -246,17 +250,30 @@ func (r *inboxReader) addReviews(ctx context.Context) error {
 		if slices.ContainsFunc(rows, atWork) {
 			continue
 		}
-		pulls, err := CardPulls(ctx, r.store, card)
-		if err != nil {
-			return err
-		}
-		for _, pull := range pulls {
-			if link := card.Link(pull.URL); link != nil && link.Reported && pull.awaitsReview() {
+		for i := range card.Links {
+			if link := &card.Links[i]; card.AwaitsReview(link) {
+				pull, err := r.statusOf(ctx, link)
+				if err != nil {
+					return err
+				}
 				r.Items = append(r.Items, reviewItem(card, &pull, rows))
 			}
 		}
 	}
 	return nil
+}
+
+// statusOf reads the feedback on an open pull request only with texts, because each takes a command.
+func (r *inboxReader) statusOf(ctx context.Context, link *tracker.Link) (status PullStatus, err error) {
+	if r.texts {
+		var pr *tracker.PullRequest
+		if pr, err = (engine.Links{Store: r.store}).Feedback(ctx, r.tenantID, link.Value); pr != nil {
+			status = pullStatus(pr)
+		}
+	}
+	status.URL = link.Value
+	status.State = tracker.PullOpen
+	return status, err
 }
 
 // reviewItem returns the item of a pull request. Each run that reports it, as after a review, makes it a new one.

@@ -55,14 +55,9 @@ func pullStatus(pr *tracker.PullRequest) PullStatus {
 			continue
 		}
 		v := PullVerdict{By: r.Actor.ID, Approved: r.Kind() == tracker.KindApproved, URL: r.URL}
-		v.Outdated = r.Commit != "" && f.Head != "" && r.Commit != f.Head
+		v.Outdated = f.Outdates(r)
 		s.Verdicts = slices.DeleteFunc(s.Verdicts, func(earlier PullVerdict) bool { return earlier.By == v.By })
 		s.Verdicts = append(s.Verdicts, v)
 	}
 	return s
-}
-
-// awaitsReview reports whether the pull request is open, and its latest commit has no verdict.
-func (s *PullStatus) awaitsReview() bool {
-	return s.State == tracker.PullOpen && !slices.ContainsFunc(s.Verdicts, func(v PullVerdict) bool { return !v.Outdated })
 }

@@ -21,8 +21,8 @@ import (
 )
 
 // CardsWithOpenPulls implements trigger.OpenPullIndex.
-func (p *process) CardsWithOpenPulls(ctx context.Context, tenantID string) ([]tracker.Card, error) {
-	return p.Store.(trigger.OpenPullIndex).CardsWithOpenPulls(ctx, tenantID)
+func (p *process) CardsWithOpenPulls(ctx context.Context, tenantID string, limit int) ([]tracker.Card, error) {
+	return p.Store.(trigger.OpenPullIndex).CardsWithOpenPulls(ctx, tenantID, limit)
 }
 
 // reviewing is a polled repository with an issue, and a pull request by mona that closes it.

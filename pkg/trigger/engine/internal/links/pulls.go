@@ -49,7 +49,7 @@ func (l Links) OpenPulls(ctx context.Context) ([]string, error) {
 	if !ok || !l.Hook.LinkPullRequests {
 		return nil, nil
 	}
-	cards, err := index.CardsWithOpenPulls(ctx, l.Hook.TenantID)
+	cards, err := index.CardsWithOpenPulls(ctx, l.Hook.TenantID, 0)
 	var urls []string
 	for i := range cards {
 		for _, link := range cards[i].Links {
