@@ -2,6 +2,7 @@ package trigger
 
 import (
 	"slices"
+	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -39,6 +40,14 @@ func (s *Subscription) CauseFor(e *Event) tracker.Cause {
 		cause.Depth = depth
 	}
 	return cause
+}
+
+// SkipRoundStep ends an unsent row that needs no round.
+func SkipRoundStep(outcome Outcome, at time.Time) Step {
+	return Step{From: []State{StatePending, StateHeld}, Set: map[string]any{
+		"state": StateDone, "outcome": outcome, "reason": Reason(""), "updated_at": at, "done_at": at,
+		"announce_at": time.Time{}, "slot": "", "doubt_until": time.Time{},
+	}}
 }
 
 // ReceiveStep stores which feedback a claimed row's request body has. The body may be empty if a plan has it.

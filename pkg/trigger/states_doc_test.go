@@ -132,6 +132,11 @@ func automatic(t *testing.T) []transition {
 		constructor: "Effect.DeferralLimitStep",
 		steps:       []trigger.Step{deferred.DeferralLimitStep(&bot, at.Add(bot.RetriesFor()))},
 	}, {
+		name:        "round skipped",
+		meaning:     "A later event has made a [round](pull-requests.md#rounds) needless",
+		constructor: "SkipRoundStep",
+		steps:       []trigger.Step{trigger.SkipRoundStep(trigger.OutcomeOutdated, at)},
+	}, {
 		name:        "stop",
 		meaning:     "The run was stopped after the bot's process had exited, or while it was deferred. Any other run ends with its bot's report",
 		constructor: "Effect.StopStep",

@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // postProgress brings the launch's comment and check run up to date. They are made when there is something
@@ -88,25 +89,14 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 	return trigger.OutcomeUpToDate, 0, nil
 }
 
-// pilesUp reports whether a launch of a trigger with rounds waits behind another one of its bot, which may receive
-// the same feedback.
+// pilesUp reports whether a launch of a trigger with rounds is needless, or waits behind another one of its bot,
+// which may receive the same feedback.
 func (a *Attempt) pilesUp(ctx context.Context, launch *trigger.Effect) (bool, error) {
-	waits := launch.State == trigger.StatePending || launch.State == trigger.StateWaiting || slices.Contains(trigger.PauseReasons(), launch.Reason)
-	if !waits || launch.Generation > 0 {
+	if launch.State != trigger.StatePending && launch.State != trigger.StateWaiting && !slices.Contains(trigger.PauseReasons(), launch.Reason) {
 		return false, nil
 	}
-	sub, err := a.Store.Subscriptions().Get(ctx, launch.TenantID, launch.SubscriptionID)
-	if errors.Is(err, tracker.ErrNotFound) || err == nil && sub.Rounds == 0 {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	rows, err := a.Store.EffectList(ctx, trigger.EffectQuery{TenantID: launch.TenantID, CardIDs: []string{launch.CardID}, Newest: true, Limit: cardRows}.Select(trigger.ViewStatus))
-	return slices.ContainsFunc(rows, func(o trigger.Effect) bool {
-		ahead := o.ID < launch.ID && (o.State.Live() || o.State == launch.State && o.Reason == launch.Reason)
-		return o.BotID == launch.BotID && o.Job().ForBot() && (ahead || o.State == trigger.StateRunning)
-	}), err
+	obstacle, err := ops.RoundObstacle(ctx, a.Store, launch)
+	return obstacle != nil && (obstacle.Behind != nil || obstacle.State.Over()), err
 }
 
 // Save stores what the row has written.

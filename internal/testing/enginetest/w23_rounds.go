@@ -269,6 +269,9 @@ func (b *Bundle) TestW23_EventsThatPileUpGiveOneRound(t *testing.T) {
 	explained, err := ops.NewExplainer(b.Real).Explain(t.Context(), Tenant, pullCard, "revise")
 	require.NoError(t, err)
 	require.Equal(t, "same_card", explained.Wait)
+	wait, err := ops.WaitFor(t.Context(), b.Real, &s.Rows(t)[1])
+	require.NoError(t, err)
+	require.EqualValues(t, "same_card", wait.Code, "the card and the tracker say the same")
 
 	s.ends(trigger.Report{State: trigger.RunSucceeded})
 	s.round()
@@ -319,7 +322,7 @@ func (b *Bundle) TestW23_AReviewWithACommandIsOneRound(t *testing.T) {
 	s.requireStates("succeeded", "already_received", "stopped", "already_received")
 }
 
-func (b *Bundle) TestW23_ARetryIsTheSameRoundAndAFailureLosesNoReview(t *testing.T) {
+func (b *Bundle) TestW23_ARetryIsTheSameRoundAndALostRunLosesNoReview(t *testing.T) {
 	s := b.pullStory(t, 1)
 	bot, err := b.Real.Bots().Get(t.Context(), Tenant, "bot1")
 	require.NoError(t, err)
@@ -337,9 +340,25 @@ func (b *Bundle) TestW23_ARetryIsTheSameRoundAndAFailureLosesNoReview(t *testing
 	s.attempt()
 	s.requireStates("running", "pending")
 	require.True(t, s.feedback()[0].Reviews[0].New)
-	s.ends(trigger.Report{State: trigger.RunFailed})
+	lost := s.Rows(t)[0]
+	_, err = b.Real.EffectUpdateMany(t.Context(), []trigger.Effect{lost}, lost.LoseStep(s.Now()))
+	require.NoError(t, err)
 	s.round()
-	s.requireStates("run_failed", "succeeded")
+	s.requireStates("run_lost", "succeeded")
+}
+
+func (b *Bundle) TestW23_ARoundThatFailsOrIsStoppedIsNotRepeated(t *testing.T) {
+	s := b.pullStory(t, 9)
+	for _, end := range []trigger.RunState{trigger.RunFailed, trigger.RunStopped} {
+		s.push()
+		s.checksFail()
+		s.review(tracker.VerdictChangesRequested, "Rename it.")
+		s.attempt()
+		s.ends(trigger.Report{State: end})
+		s.attempt()
+	}
+	s.requireStates("run_failed", "already_received", "stopped", "already_received")
+	require.True(t, s.feedback()[0].Reviews[0].New, "the next prompt has the review again")
 }
 
 func (b *Bundle) TestW23_ACrashBeforeTheChecksSkipsNone(t *testing.T) {
@@ -356,7 +375,7 @@ func (b *Bundle) TestW23_ACrashBeforeTheChecksSkipsNone(t *testing.T) {
 	s.requireStates("succeeded", "rounds")
 }
 
-func (b *Bundle) TestW23_AHeldRoundEndsWithItsCommitOrPullRequest(t *testing.T) {
+func (b *Bundle) TestW23_AnUnsentRoundEndsWithItsCommitOrPullRequest(t *testing.T) {
 	b.Tail = engine.New(engine.Params{Store: b.Faults, Logger: zerolog.Nop(), Name: "r1"}).Tail
 	b.Tail.Worker = nil
 	s := b.pullStory(t, 1)
@@ -365,13 +384,12 @@ func (b *Bundle) TestW23_AHeldRoundEndsWithItsCommitOrPullRequest(t *testing.T) 
 	s.push()
 	s.checksFail()
 	s.attempt()
-	s.attempt()
-	s.requireStates("succeeded", "outdated", "rounds")
+	s.conflicts()
+	s.requireStates("succeeded", "outdated", "rounds", "pending")
 	s.pull.State = tracker.PullClosed
 	s.pull.Feedback.ClosedAt = s.Now()
-	s.poll()
-	s.attempt()
-	s.requireStates("succeeded", "outdated", "pull_request_ended")
+	s.poll() // no attempt follows, as if the bot had no runner
+	s.requireStates("succeeded", "outdated", "pull_request_ended", "pull_request_ended")
 }
 
 func (b *Bundle) TestW15_FeedbackApprovesNoText(t *testing.T) {

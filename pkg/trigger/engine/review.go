@@ -29,18 +29,22 @@ func (t *Tail) review(ctx context.Context, tenantID string, events []trigger.Eve
 		return fmt.Errorf("close the questions of finished cards: %w", err)
 	}
 	var waiting []*match.Matcher
-	hasRounds := false
+	var withRounds []string
 	for _, m := range batch.subs {
 		s := m.Subscription()
 		if s.For != "" || s.WaitForBlockers {
 			waiting = append(waiting, m.Matcher)
 		}
-		hasRounds = hasRounds || s.Rounds > 0
-	}
-	if hasRounds {
-		if err := rounds.Recheck(ctx, t.waits.Store, tenantID, events); err != nil {
-			return fmt.Errorf("end needless rounds: %w", err)
+		if s.Rounds > 0 {
+			withRounds = append(withRounds, s.ID)
 		}
+	}
+	ended, err := rounds.EndNeedless(ctx, t.waits.Store, withRounds, events)
+	for i := range ended {
+		runs.AfterLeave(ctx, t.Runs, &ended[i])
+	}
+	if err != nil {
+		return fmt.Errorf("end needless rounds: %w", err)
 	}
 	return t.waits.Review(ctx, tenantID, events, waiting)
 }

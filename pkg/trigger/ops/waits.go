@@ -36,7 +36,20 @@ func WaitFor(ctx context.Context, store trigger.Store, row *trigger.Effect) (wor
 	if err != nil {
 		return wording.Wait{}, err
 	}
-	return c.wait(row, queue{}), nil
+	obstacle, err := RoundObstacle(ctx, store, row)
+	return c.wait(row, queue{obstacle: obstacle}), err
+}
+
+// RoundObstacle returns why a launch of a trigger with rounds would not start now; nil for any other row.
+func RoundObstacle(ctx context.Context, store trigger.Store, row *trigger.Effect) (*engine.Obstacle, error) {
+	if !row.Job().ForBot() {
+		return nil, nil //nolint:nilnil // as documented
+	}
+	sub, err := store.Subscriptions().Get(ctx, row.TenantID, row.SubscriptionID)
+	if err != nil || sub.Rounds == 0 {
+		return nil, ignoreNotFound(err)
+	}
+	return engine.NewChecker(store).Pending(ctx, row, sub)
 }
 
 // capacity is a snapshot of everything that can delay the launches of one bot.

@@ -138,7 +138,7 @@ func (h *history) unresolved(pr *tracker.PullRequest) (reviews []trigger.LaunchR
 		}
 		bareRequest := r.Verdict == tracker.VerdictChangesRequested && len(r.Comments) == 0 && !approved
 		if out.Text != "" || len(out.Comments) > 0 || bareRequest {
-			out.New = !h.received(key(reviewKey, r.ID, pr.URL))
+			out.New = !h.had(key(reviewKey, r.ID, pr.URL), worked)
 			reviews = append(reviews, out)
 		}
 	}
@@ -149,10 +149,24 @@ func comment(r *tracker.Remark) trigger.LaunchComment {
 	return trigger.LaunchComment{ID: r.ID, By: trigger.AuthorName(r.Actor), At: r.At, Text: r.Text, URL: r.URL}
 }
 
-// received reports whether another run of the row's bot has had some feedback, and has neither failed nor been stopped.
-func (h *history) received(key string) bool {
+// had reports whether some feedback was in another launch of the row's bot that counts.
+func (h *history) had(key string, counts func(*trigger.Effect) bool) bool {
 	return slices.ContainsFunc(h.others, func(o trigger.Effect) bool {
-		worked := o.Outcome == trigger.OutcomeSucceeded || o.Outcome == trigger.OutcomeLaunched || o.LatestRun().Exited && o.State == trigger.StateRunning
-		return worked && o.BotID == h.row.BotID && slices.Contains(o.Received, key)
+		return counts(&o) && o.BotID == h.row.BotID && slices.Contains(o.Received, key)
 	})
+}
+
+// worked reports whether a launch has ended well, or with a question.
+func worked(o *trigger.Effect) bool {
+	return o.Outcome == trigger.OutcomeSucceeded || o.Outcome == trigger.OutcomeLaunched || o.LatestRun().Exited && o.State == trigger.StateRunning
+}
+
+// gaveUp reports whether a run was stopped, or has reported a failure. A lost run has not.
+func gaveUp(o *trigger.Effect) bool {
+	return o.Outcome == trigger.OutcomeStopped || o.RunFailed() && o.Reason == trigger.ReasonRunFailed
+}
+
+// received reports whether a run has had some feedback. After one that gave up, only a person starts another for it.
+func (h *history) received(key string) bool {
+	return h.had(key, worked) || len(h.row.History) == 0 && h.had(key, gaveUp)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -113,7 +112,7 @@ func (h *history) needless() trigger.Outcome {
 	case pr.State != tracker.PullOpen:
 		return trigger.OutcomePullEnded
 	case isReview(e.Kind):
-		if k := key(reviewKey, e.Notice.Review, pr.URL); h.received(k) || h.commanded(pr, k) {
+		if h.received(key(reviewKey, e.Notice.Review, pr.URL)) {
 			return trigger.OutcomeReceived
 		}
 	case prefix == "":
@@ -126,29 +125,12 @@ func (h *history) needless() trigger.Outcome {
 	return ""
 }
 
-// commanded reports whether a command in the row's review has started a run of its bot. That run is the review's
-// round, however it ends.
-func (h *history) commanded(pr *tracker.PullRequest, reviewKey string) bool {
-	var endings []string // of the ids that its commands have as comments
-	for i := range pr.Feedback.Reviews {
-		if r := &pr.Feedback.Reviews[i]; r.ID == h.row.Event.Notice.Review {
-			endings = append(endings, "-review-"+r.ID)
-			for _, c := range r.Comments {
-				endings = append(endings, "-inline-"+c.ID)
-			}
-		}
-	}
-	return slices.ContainsFunc(h.others, func(o trigger.Effect) bool {
-		return o.BotID == h.row.BotID && !startedAt(&o).IsZero() && slices.Contains(o.Received, reviewKey) &&
-			slices.ContainsFunc(endings, func(ending string) bool { return strings.HasSuffix(o.Event.CommentID, ending) })
-	})
-}
-
 // piledUp is needless for an event that no feedback stands for. A comment is always a request of its own.
 func (h *history) piledUp() trigger.Outcome {
 	row := h.row
 	if row.Event.Comment == nil && slices.ContainsFunc(h.others, func(o trigger.Effect) bool {
-		return o.SubscriptionID == row.SubscriptionID && o.Event.Kind == row.Event.Kind && o.Outcome == trigger.OutcomeSucceeded && startedAt(&o).After(row.CreatedAt)
+		ran := o.Outcome == trigger.OutcomeSucceeded || len(row.History) == 0 && gaveUp(&o)
+		return ran && o.SubscriptionID == row.SubscriptionID && o.Event.Kind == row.Event.Kind && startedAt(&o).After(row.CreatedAt)
 	}) {
 		return trigger.OutcomeReceived
 	}
@@ -236,43 +218,44 @@ func (h *history) count(comments []tracker.Comment) (n int) {
 	return n
 }
 
-// Recheck has workers check the held rounds again that the events have made needless, which ends them. Otherwise
-// they would ask for a release long after a fix or the merge.
-func Recheck(ctx context.Context, store trigger.Store, tenantID string, events []trigger.Event) error {
+// settling are the kinds of events after which a round may be needless.
+var settling = append(tracker.PullKinds(), tracker.KindMerged, trigger.KindRunSucceeded, trigger.KindRunFailed)
+
+// EndNeedless ends the unsent rounds of some subscriptions that the events have made needless, and returns them.
+// Otherwise they would ask for a release, or wait for a runner, long after a fix or the merge.
+func EndNeedless(ctx context.Context, store trigger.Store, subIDs []string, events []trigger.Event) (ended []trigger.Effect, _ error) {
 	var cardIDs []string
 	for i := range events {
-		if e := &events[i]; e.CardID != "" && (e.Kind == tracker.KindMerged || e.Kind == trigger.KindRunSucceeded || slices.Contains(tracker.PullKinds(), e.Kind)) {
+		if e := &events[i]; e.CardID != "" && slices.Contains(settling, e.Kind) {
 			cardIDs = append(cardIDs, e.CardID)
 		}
 	}
+	if len(cardIDs) == 0 || len(subIDs) == 0 {
+		return nil, nil
+	}
 	slices.Sort(cardIDs)
-	for _, cardID := range slices.Compact(cardIDs) {
-		byCard, err := rows.ByCard(ctx, store, trigger.EffectQuery{TenantID: tenantID, CardIDs: []string{cardID}, States: []trigger.State{trigger.StateHeld}})
+	q := trigger.EffectQuery{TenantID: events[0].TenantID, CardIDs: slices.Compact(cardIDs), States: []trigger.State{trigger.StatePending, trigger.StateHeld}}
+	for row, err := range rows.Each(ctx, store, q) {
 		if err != nil {
-			return err
+			return ended, err
 		}
-		for _, row := range byCard[cardID] {
-			if row.State != trigger.StateHeld || row.Reason != trigger.ReasonRounds {
-				continue
-			}
-			h, card, err := read(ctx, store, &row)
-			if err == nil && card != nil && h.needless() != "" {
-				err = release(ctx, store, &row)
-			}
-			if err != nil {
-				return err
+		// With a label, a write to the card may be in flight, and only a worker can end the row.
+		ofPull := slices.Contains(tracker.PullKinds(), row.Event.Kind) && len(row.Consume) == 0
+		if !slices.Contains(subIDs, row.SubscriptionID) || !row.Job().ForBot() || committed(row) || !ofPull && row.Reason != trigger.ReasonRounds {
+			continue
+		}
+		h, card, err := read(ctx, store, row)
+		if err != nil {
+			return ended, err
+		}
+		if outcome := h.needless(); card != nil && outcome != "" {
+			step := trigger.SkipRoundStep(outcome, store.Now())
+			if n, err := rows.UpdateAsRead(ctx, store, []trigger.Effect{*row}, step); err != nil {
+				return ended, err
+			} else if n > 0 {
+				ended = append(ended, step.Apply(*row))
 			}
 		}
 	}
-	return nil
-}
-
-func release(ctx context.Context, store trigger.Store, row *trigger.Effect) error {
-	now := store.Now()
-	if _, err := rows.UpdateAsRead(ctx, store, []trigger.Effect{*row}, trigger.ReleaseStep(trigger.StatePending, false, now)); err != nil {
-		return err
-	}
-	marks := rows.LaneMarks{}
-	marks.Due(row.TenantID, row.Lane, now)
-	return rows.MarkLanes(ctx, store, marks.List()...)
+	return ended, nil
 }
