@@ -109,7 +109,7 @@ func TestHelp_ExamplesParse(t *testing.T) {
 	shown := description + "\n"
 	eachCommand(parser.Model.Node, func(node *kong.Node) { shown += node.Detail + "\n" })
 	for line := range strings.SplitSeq(strings.TrimSpace(examples), "\n") {
-		assert.Contains(t, shown, examplePrefix+line+"\n")
+		assert.Contains(t, shown, "    triggerd "+line+"\n")
 	}
 	checked := make(map[string]bool)
 	for _, match := range regexp.MustCompile(`(?m)^    triggerd (.*?)(?:   .*)?$`).FindAllStringSubmatch(shown, -1) {

@@ -88,26 +88,26 @@ tokens ls
 tokens revoke ci
 `
 
-const (
-	examplePrefix    = "    triggerd "
-	groupExamplesMax = 6
-)
+const groupExamplesMax = 6
 
 // addExamples appends the examples to the help of the commands.
 func addExamples(k *kong.Kong) error {
 	eachCommand(k.Model.Node, func(command *kong.Node) {
-		var found []string
-		prefix := commandNames(command) + " "
-		for line := range strings.SplitSeq(examples, "\n") {
-			if strings.HasPrefix(line+" ", prefix) && len(found) < groupExamplesMax {
-				found = append(found, examplePrefix+line)
-			}
-		}
-		if found != nil {
-			command.Detail = strings.TrimLeft(command.Detail+"\n\nExamples:\n\n", "\n") + strings.Join(found, "\n")
+		if found := examplesOf(command); found != nil {
+			command.Detail = strings.TrimLeft(command.Detail+"\n\nExamples:\n\n    ", "\n") + strings.Join(found, "\n    ")
 		}
 	})
 	return nil
+}
+
+func examplesOf(command *kong.Node) (found []string) {
+	prefix := commandNames(command) + " "
+	for line := range strings.SplitSeq(examples, "\n") {
+		if strings.HasPrefix(line+" ", prefix) && len(found) < groupExamplesMax {
+			found = append(found, "triggerd "+line)
+		}
+	}
+	return found
 }
 
 // usageHint says how to use a command, after a mistake in its arguments. command is nil for the program itself.
@@ -122,16 +122,15 @@ func usageHint(command *kong.Node, args []string) string {
 			names = append(names, child.Name)
 		}
 	}
-	_, example, hasExample := strings.Cut(command.Detail, examplePrefix)
+	found := examplesOf(command)
 	json := slices.Index(args, "--json")
 	switch {
 	case names != nil:
 		hint = "Its commands are: " + strings.Join(names, ", ") + ".\n"
 	case json >= 0 && json < len(args)-1 && !strings.HasPrefix(args[json+1], "-") && flagNamed(command, "json") != nil:
 		hint = "--json prints all fields; to select some, pipe the output to jq.\n"
-	case hasExample:
-		example, _, _ = strings.Cut(example, "\n")
-		hint = "For example: triggerd " + example + "\n"
+	case found != nil:
+		hint = "For example: " + found[0] + "\n"
 	}
 	return hint + "Run `triggerd " + commandNames(command) + " --help` for usage."
 }

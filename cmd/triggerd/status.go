@@ -134,7 +134,8 @@ func (c *statusCmd) trouble(w io.Writer, t *ops.Trouble) error {
 		what = t.Tenant + ": " + what
 	}
 	for i, command := range commands {
-		if t.Tenant != "" && t.Tenant != c.Tenant && !strings.HasPrefix(command, "tenants ") && !strings.Contains(command, " --tenant ") {
+		args := strings.Split(command, " ")
+		if t.Tenant != "" && t.Tenant != c.Tenant && args[0] != "tenants" && !slices.Contains(args, "--tenant") {
 			command += " --tenant " + t.Tenant
 		}
 		commands[i] = "triggerd " + command
