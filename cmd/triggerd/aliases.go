@@ -51,6 +51,8 @@ var flagAliases = map[string][]string{
 	"body":      {"b"},
 	"body-file": {"F"},
 	"label":     {"l"},
+	"column":    {"columns"},
+	"text":      {"search"},
 	"limit":     {"L"},
 	"state":     {"status", "s"},
 	"title":     {"t"},

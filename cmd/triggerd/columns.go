@@ -91,7 +91,12 @@ func cardName(i item) string { return cmp.Or(i.str("name"), i.str("id")) }
 func cardOf(i item) string { return cmp.Or(i.str("card"), i.str("card_id")) }
 
 // actorOf returns the name of the actor of an event or a comment.
-func actorOf(i item) string { return cmp.Or(i.str("actor.name"), tracker.NameOf(i.str("actor.id"))) }
+func actorOf(i item) string {
+	if i.str("actor.kind") == string(tracker.ActorSystem) && slices.Contains([]string{"effects", "links"}, i.str("actor.id")) { // its own parts
+		return "triggerd"
+	}
+	return cmp.Or(i.str("actor.name"), tracker.NameOf(i.str("actor.id")))
+}
 
 // commentAuthor returns the name of a comment's author, and marks an outsider.
 func commentAuthor(i item) string {

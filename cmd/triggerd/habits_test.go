@@ -84,10 +84,12 @@ func TestHabits_FirstGuesses(t *testing.T) {
 	s.expect(t, "triggers list", 0, "\nfix ")
 	s.expect(t, "trigger list", 0, "\nfix ")
 	s.expect(t, "card ls", 0, "work-2 +Bar")
+	s.expect(t, "issue list --search baz", 0, "^CARD.*\nwork-3 .*\n$")
 	s.expect(t, "board ls", 0, "\nwork ")
 	s.expect(t, "cards view work-1", 0, "title +Foo")
 	s.expect(t, "cards close work-1", exitUsage, "Its commands are: ls, show, create, edit, move")
 	s.expect(t, "cards move work-1 ready", exitUsage, "--to")
+	s.expect(t, "bots run --bot coder", exitUsage, "^triggerd: bots run: missing flags")
 	s.expect(t, "cards list --json title", exitUsage, "jq")
 	for _, line := range []string{"triggers ls", "cards show work-1", "bots ls", "tenants ls"} {
 		assert.JSONEq(t, s.ok(t, words(line+" -o json")...), s.ok(t, words(line+" --json")...), line)
@@ -120,7 +122,7 @@ func TestHabits_FirstGuesses(t *testing.T) {
 		s.expect(t, line, 1, `several such launches; name one by its id:\n  \d+/review  running\n  2/fix  running\n$`)
 	}
 	s.expect(t, "triggers rm stale", 0, "trigger stale deleted")
-	s.ok(t, "boards", "create", "plan", "--column", "later")
+	s.ok(t, "boards", "create", "plan", "--columns", "later")
 	s.expect(t, "cards create Foo", exitUsage, "--board=BOARD, because the tenant has 2 boards")
 }
 
@@ -137,6 +139,7 @@ func TestLaunchesLs_ShowsAgentsFirst(t *testing.T) {
 	s.expect(t, "launches ls", 0, `^LAUNCH.*\n1/fix .*running.*\n\d+/fix +work-3 .*\n\d+/fix +work-2 +failed.*\n3 left out .* --all lists them.\n$`)
 	s.expect(t, "launches ls --limit 1", 0, `^LAUNCH.*\n1/fix .*\nThere may be more`)
 	s.expect(t, "launches ls --card work-1", 0, `^LAUNCH.*\n1/fix .*\n1 left out`)
+	s.expect(t, "launches ls --card work-99", exitMissing, "there is no card work-99")
 	s.expect(t, "launches ls --state waiting", 0, `^LAUNCH.*\n(\d+/stale .* due at \d\d:\d\d \S+ on \w+ \d+ \w+\n){3}$`)
 	first := s.run(t, "launches", "ls", "--limit", "2")
 	require.Regexp(t, `^LAUNCH.*\n1/fix .*\n\d+/fix +work-3 .*\n$`, first.out)

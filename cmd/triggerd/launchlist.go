@@ -95,6 +95,11 @@ func (c *effectsLsCmd) table(ctx context.Context, a *apiClient, query url.Values
 			return err
 		}
 	}
+	if len(ids) == 0 && c.Card != "" {
+		if _, err := a.Get(ctx, c.path("cards", c.Card), nil, nil); err != nil {
+			return err
+		}
+	}
 	if err := c.printItems(a, effectColumns, &shown); err != nil {
 		return err
 	}

@@ -156,7 +156,11 @@ func runContext(ctx context.Context, args []string, std streams) int {
 		if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
 			command = wrong.Context.Selected()
 		}
-		fmt.Fprintf(std.err, "triggerd: %s\n%s\n", plainLines(redact.URI(err.Error(), "")), usageHint(command, args))
+		text := plainLines(redact.URI(err.Error(), ""))
+		if command != nil { // kong's name for it includes the aliases
+			text = strings.Replace(text, command.Path(), commandNames(command), 1)
+		}
+		fmt.Fprintf(std.err, "triggerd: %s\n%s\n", text, usageHint(command, args))
 		return exitUsage
 	}
 	err = runCommand(ctx, kctx)
