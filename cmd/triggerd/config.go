@@ -222,7 +222,7 @@ type hookFlags struct {
 	Repository   names  `field:"repositories" env:"-" help:"A repository whose issues become cards, such as octo/hello, or octo/* for all of an owner's; by default every repository that sends webhooks." placeholder:"REPOSITORY"`
 	PullRequests *bool  `field:"pull_requests" negatable:"" env:"-" help:"Pull requests become cards, too."`
 	Comments     *bool  `field:"comments" negatable:"" env:"-" help:"The issues' comments appear on the cards, fire triggers and answer questions."`
-	Commands     *bool  `field:"commands" negatable:"" env:"-" help:"Trusted people can comment /triggerd why, stop, approve or retry. It needs --comments."`
+	Commands     *bool  `field:"commands" negatable:"" env:"-" help:"Trusted people can comment /triggerd why, stop, approve or retry."`
 	Blockers     *bool  `field:"blockers" negatable:"" env:"-" help:"The issues that block an issue become its card's blockers."`
 	Project      string `field:"project" env:"-" help:"A GitHub project that the board follows; it needs a token." placeholder:"URL"`
 	AppID        int64  `field:"app_id" name:"app-id" env:"-" help:"The id of a GitHub App, whose private key is in --github-token-file." placeholder:"ID"`

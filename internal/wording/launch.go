@@ -32,7 +32,7 @@ func Explain(row *trigger.Effect, sub *trigger.Subscription) Entry {
 			e = reasons[trigger.ReasonPaused]
 		}
 	}
-	args := append(rowArgs(row), "paused_by", Who(sub.PausedBy), "paused_why", sub.PausedWhy, "per_card", strconv.Itoa(sub.PerCard()), "rounds", strconv.Itoa(sub.Rounds))
+	args := append(rowArgs(row), "paused_by", Who(sub.PausedBy), "paused_why", sub.PausedWhy, "per_card", strconv.Itoa(sub.PerCard()), "rounds", Plural(sub.Rounds, "round"))
 	return e.filled(args)
 }
 

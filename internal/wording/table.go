@@ -145,7 +145,7 @@ var reasons = map[trigger.Reason]Entry{
 	trigger.ReasonOutsider:     {Held, "outsider", "an outsider fired the trigger or wrote the card", "{outsider} " + readFirst, needsApproval},
 	trigger.ReasonOutsiderEdit: {Held, "outsider_edit", "an outsider edited the title or body", readFirst, needsApproval},
 	trigger.ReasonRounds: {
-		Held, "rounds", "the bot has used up its rounds without a person's comment or review", "The limit is {rounds}. Release the launch for as many more, or review the pull request.",
+		Held, "rounds", "the bot has used up its rounds without a person's comment or review", "The limit is {rounds} in a row. Release the launch for as many more, or review the pull request.",
 		needsApproval + ": it has used up its rounds without a person's comment or review",
 	},
 	trigger.ReasonCardLimit: {

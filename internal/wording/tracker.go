@@ -41,12 +41,12 @@ const (
 		"- `/triggerd why` explains what has started for this issue, and what has not.\n" +
 		"- `/triggerd stop` stops its runs, and discards its launches that have not started.\n" +
 		"- `/triggerd approve` approves its text, and releases its launches that need approval.\n" +
-		"- `/triggerd retry` starts a failed or stopped launch again."
+		"- `/triggerd retry` starts a failed or stopped run again."
 	NoTriggers       = "has no trigger for this issue's board, so nothing starts."
 	NothingToStop    = "found nothing to stop." + askWhy
 	NothingToRetry   = "found no failed or stopped launch to retry." + askWhy
 	NothingToRelease = "found no launch that needs approval." + askWhy
-	TextApproved     = "has recorded your approval of this issue's text. No launch was waiting for it."
+	TextApproved     = "has recorded your approval of this issue's text. No launch was waiting for it." + askWhy
 	EditedSince      = "approved nothing, because this issue may have been edited after your comment. Read it again, then comment `/triggerd approve`."
 	ApproveOnIssue   = "waits for an approval on the issue. Read the issue, and comment `/triggerd approve` there."
 	OutsiderAsked    = "was not released, because an outsider's comment asked for it. Write that request yourself, or release it on the card in triggerd."
@@ -57,6 +57,7 @@ const (
 	decideHere    = " Comment `/triggerd approve` to release it, or `/triggerd stop` to discard it."
 	decideOnCard  = " You can do that on the card in triggerd."
 	retryHere     = "To start it again, comment `/triggerd retry`."
+	fireAgain     = "A discarded launch can't be retried. For a new one, repeat what started it, such as the label or the command."
 	otherBlockers = "an issue elsewhere"
 )
 
@@ -94,6 +95,7 @@ func PostOf(row *trigger.Effect, s Situation) Post {
 	case trigger.StateDiscarded:
 		if d := lastDecision(row); d.Action == trigger.ActionDiscard {
 			p.Why = " by " + Person(d.By) + Colon(d.Note)
+			p.Next = fireAgain
 		}
 	case trigger.StateHeld, trigger.StateWaiting, trigger.StatePending:
 		p = waitPost(row, e, s)
@@ -192,7 +194,7 @@ func publicArgs(row *trigger.Effect, sub *trigger.Subscription) map[string]strin
 	sub = cmp.Or(sub, &trigger.Subscription{})
 	args := map[string]string{
 		"bot": tracker.NameOf(row.BotID), "trigger": tracker.NameOf(row.SubscriptionID), "repository": row.Repository, "person": row.Person,
-		"due": clock(row.NotBefore), "per_card": strconv.Itoa(sub.PerCard()), "rounds": strconv.Itoa(sub.Rounds),
+		"due": clock(row.NotBefore), "per_card": strconv.Itoa(sub.PerCard()), "rounds": Plural(sub.Rounds, "round"),
 		"blockers": publicBlockers(row), "by_blockers": "",
 	}
 	if len(row.Blockers) > 0 {

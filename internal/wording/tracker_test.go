@@ -62,7 +62,7 @@ func TestPosts(t *testing.T) {
 		"03:00 UTC on March 4: usage limit": {
 			trigger.Effect{State: trigger.StatePending, NotBefore: at, Run: &trigger.Run{Text: "usage limit", Deferral: &trigger.Deferral{}}}, WaitDeferred,
 		},
-		"The limit is 3.":                       {row: trigger.Effect{State: trigger.StateHeld, Reason: trigger.ReasonRounds}},
+		"The limit is 3 rounds in a row.":       {row: trigger.Effect{State: trigger.StateHeld, Reason: trigger.ReasonRounds}},
 		"`/triggerd approve`":                   {row: trigger.Effect{State: trigger.StateHeld, Reason: trigger.ReasonOutsider}},
 		"was stopped because mona asked for it": {row: stopped(trigger.Run{StopBy: "token:mona@example.com", StopAt: at}, nil)},
 		"was stopped because mona moved the card to Todo": {

@@ -221,7 +221,7 @@ type HookSpec struct {
 	Repositories []string   `json:"repositories,omitempty" maxItems:"1000" doc:"the repositories whose issues become cards, such as octo/hello, or octo/* for all of an owner's. By default, every repository that sends webhooks here; with a project, only the issues on it"`
 	PullRequests bool       `json:"pull_requests,omitempty" doc:"pull requests become cards, too"`
 	Comments     bool       `json:"comments,omitempty" doc:"the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook"`
-	Commands     bool       `json:"commands,omitempty" doc:"trusted people can comment /triggerd why, stop, approve or retry. It needs comments. connect sets it for a new connection"`
+	Commands     bool       `json:"commands,omitempty" doc:"trusted people can comment /triggerd why, stop, approve or retry. connect sets it for a new connection"`
 	Blockers     bool       `json:"blockers,omitempty" doc:"the issues that block an issue on the tracker become its card's blockers. connect sets it for a new hook"`
 	Project      string     `json:"project,omitempty" maxLength:"255" doc:"the URL of a GitHub project that the board follows: its statuses are the columns. It needs a token"`
 	AppID        int64      `json:"app_id,omitempty" minimum:"1" doc:"the id of a GitHub App, whose private key is the token"`

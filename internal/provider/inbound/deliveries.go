@@ -68,7 +68,7 @@ func (h *Handler) deliver(ctx context.Context, d *Request, parsed *provider.Deli
 	var ordered string // the id of a card
 	for _, r := range parsed.Reports {
 		d.Repository = r.Issue.Repo
-		if d.Hook.HasToken() && d.Hook.Comments && slices.ContainsFunc(r.Comments, needsTrust) || needsBlockers(d.Hook, &r) {
+		if d.Hook.HasToken() && d.Hook.ReadsComments() && slices.ContainsFunc(r.Comments, needsTrust) || needsBlockers(d.Hook, &r) {
 			ordered = provider.CardID(d.Hook, r.Issue.ID)
 			later.Reports = append(later.Reports, r)
 		} else {

@@ -42,7 +42,7 @@ func (c *Cards) TrackFeedback(ctx context.Context, from PullSource, pr *tracker.
 		f.Since = duration.Later(cmp.Or(follow.PullsSince, f.AskedAt), from.Connected).Truncate(time.Second)
 	}
 	f.Provider = providers.NameOf(&hook.HookSpec)
-	f.Commands = hook.Comments
+	f.Commands = hook.ReadsComments()
 	f.CommandsSince = follow.CommentsSince
 	f.ClosedBy = from.actor(f.ClosedBy)
 	f.Branch = oneLine(f.Branch)

@@ -224,7 +224,7 @@ func (c *Cards) setBlockers(ctx context.Context, hook *trigger.Hook, card *track
 
 // addComments adds the comments that a card lacks.
 func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments []provider.Comment) error {
-	if !a.hook.Comments || len(comments) == 0 {
+	if !a.hook.ReadsComments() || len(comments) == 0 {
 		return nil
 	}
 	stored, err := a.Store.CardComments(ctx, card.TenantID, card.ID)
@@ -238,7 +238,7 @@ func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments 
 			ID: a.hook.Provider + "-" + c.ID, At: c.At, Body: c.Body, URL: c.URL,
 			Actor: c.By.Actor(a.hook.ID), Account: c.By.Account(a.hook.ID, a.report.Issue.Repo),
 		}}
-		if provider.IsOwnComment(c.Body) || card.HasComment(stored, &comment.Comment) {
+		if !a.hook.TakesComment(c.Body) || provider.IsOwnComment(c.Body) || card.HasComment(stored, &comment.Comment) {
 			continue
 		}
 		comment.Quiet = c.Edited || !a.since.IsZero() && c.At.Before(duration.Later(a.since, a.follow.CommentsSince))

@@ -167,7 +167,7 @@ func (c *client) readInParts(ctx context.Context, id string, since time.Time) (*
 // report reads the rest of an issue's comments and relations, and translates it. With an error, the report
 // lacks some of them.
 func (c *client) report(ctx context.Context, i *issue, since time.Time) (_ *provider.Report, failed error) {
-	for more := i.Comments.PageInfo; more.HasNextPage && c.Hook.Comments; {
+	for more := i.Comments.PageInfo; more.HasNextPage && c.Hook.ReadsComments(); {
 		v := vars{"issue": i.ID, "since": since.UTC()}
 		if more.EndCursor != "" {
 			v["after"] = more.EndCursor

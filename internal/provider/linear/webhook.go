@@ -203,7 +203,7 @@ func (p *payload) parseComment(hook *trigger.Hook, d *provider.Delivery) error {
 			c.By = p.sender()
 		}
 		d.Reports = []provider.Report{{Issue: provider.Issue{External: data.Issue.external()}, Partial: true, Comments: []provider.Comment{c}}}
-		if hook.Comments && hook.HasToken() { // the issue may have no card yet, and the webhook has no snapshot
+		if hook.ReadsComments() && hook.HasToken() { // the issue may have no card yet, and the webhook has no snapshot
 			d.LookUp = []tracker.External{data.Issue.external()}
 		}
 	}

@@ -40,11 +40,12 @@ type Commands struct {
 type command struct {
 	*Commands
 	row  *trigger.Effect
+	hook *trigger.Hook
 	card *tracker.Card
 	by   string
-	// launches are the card's launches and actions, oldest first. notifiers has the bots that only notify.
-	launches  []trigger.Effect
-	notifiers map[string]bool
+	// launches are the card's launches and actions, oldest first.
+	launches []trigger.Effect
+	bots     map[string]*trigger.Bot
 
 	reply   []string
 	changes []trigger.Change
@@ -65,7 +66,7 @@ func (cs *Commands) Apply(ctx context.Context, row *trigger.Effect) (trigger.Out
 	case a.Card == nil || a.Card.Incarnation != row.Event.After.Incarnation:
 		return trigger.OutcomeCardGone, nil
 	}
-	c := &command{Commands: cs, row: row, card: a.Card, by: tracker.Clip(redact.OneLine(trigger.AuthorName(row.Event.Actor)), tracker.AssigneeMaxBytes/2)}
+	c := &command{Commands: cs, row: row, hook: a.Hook, card: a.Card, by: tracker.Clip(redact.OneLine(trigger.AuthorName(row.Event.Actor)), tracker.AssigneeMaxBytes/2)}
 	if err := c.run(ctx); errors.Is(err, tracker.ErrConflict) {
 		return "", errUnsettled
 	} else if err != nil {
@@ -118,9 +119,9 @@ func (c *command) read(ctx context.Context, word string) error {
 	if err != nil {
 		return err
 	}
-	c.notifiers = make(map[string]bool)
+	c.bots = make(map[string]*trigger.Bot)
 	for i := range bots {
-		c.notifiers[bots[i].ID] = onlyNotifies(&bots[i])
+		c.bots[bots[i].ID] = &bots[i]
 	}
 	rows, err := c.Store.EffectList(ctx, trigger.EffectQuery{TenantID: c.row.TenantID, CardIDs: []string{c.card.ID}, Newest: true, Limit: cardRows}.Select(trigger.ViewWhole))
 	if err != nil {
@@ -129,7 +130,7 @@ func (c *command) read(ctx context.Context, word string) error {
 	patient := c.Store.Now().Sub(c.row.CreatedAt) < settleTime
 	for _, row := range slices.Backward(rows) {
 		earlier := row.EventSeq < c.row.EventSeq
-		launch := row.Job().ForBot() && (!c.notifiers[row.BotID] || row.State == trigger.StateHeld) || row.Job() == trigger.JobDo
+		launch := row.Job().ForBot() && (!onlyNotifies(c.bots[row.BotID]) || row.State == trigger.StateHeld) || row.Job() == trigger.JobDo
 		switch {
 		case earlier && row.Event.Kind == tracker.KindCommand && row.State.Live() && row.Posted.Reply == "":
 			return errUnsettled
@@ -280,6 +281,7 @@ func (c *command) decided(row *trigger.Effect) bool {
 // describe adds a launch's state to the reply.
 func (c *command) describe(ctx context.Context, row *trigger.Effect) error {
 	post, err := postOf(ctx, c.Store, row, true)
+	addQuestion(&post, row, c.bots[row.BotID], c.hook)
 	c.say(nameOf(row), strings.TrimSpace(post.Says+post.Why+". "+post.Next))
 	return err
 }

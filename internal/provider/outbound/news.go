@@ -72,7 +72,20 @@ func newsOf(launch *trigger.Effect, post wording.Post, posted bool, now time.Tim
 }
 
 // onlyNotifies reports whether a bot's launches are messages, which the tracker does not show.
-func onlyNotifies(bot *trigger.Bot) bool { return bot.Kind == trigger.BotSlack }
+func onlyNotifies(bot *trigger.Bot) bool { return bot != nil && bot.Kind == trigger.BotSlack }
+
+// addQuestion adds a launch's open question to its post, with the way to answer it. It reports whether there is one.
+func addQuestion(post *wording.Post, launch *trigger.Effect, bot *trigger.Bot, hook *trigger.Hook) bool {
+	if launch.Question() == "" || bot == nil || !bot.ReadsReplies() {
+		return false
+	}
+	post.Quote = launch.Question()
+	post.Next = wording.AnswerOnCard
+	if hook.Comments {
+		post.Next = wording.AnswerHere
+	}
+	return true
+}
 
 // conclusionOf returns the conclusion of the check run of a launch that failed or reached its bot.
 func conclusionOf(launch *trigger.Effect) string {

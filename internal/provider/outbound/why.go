@@ -40,7 +40,7 @@ func (c *command) why(ctx context.Context) error {
 		return err
 	}
 	subs = slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return slices.Contains(explained, s.ID) || !c.concerns(&s) })
-	slices.SortStableFunc(subs, func(a, b trigger.Subscription) int { return cmp.Compare(b.BotID, a.BotID) }) // actions last
+	slices.SortStableFunc(subs, func(a, b trigger.Subscription) int { return cmp.Compare(stage(&a), stage(&b)) })
 	explainer := ops.NewExplainer(c.Store)
 	explainer.Time = explainTime / paragraphsMax
 	for i := range subs[:min(len(subs), paragraphsMax+1)] {
@@ -60,10 +60,21 @@ func (c *command) why(ctx context.Context) error {
 	return nil
 }
 
+// stage orders triggers as a card meets them: those that start a bot, those for its later rounds, and then actions.
+func stage(s *trigger.Subscription) int {
+	switch {
+	case s.BotID == "":
+		return 2
+	case s.On.Command != "" || s.Rounds > 0:
+		return 1
+	}
+	return 0
+}
+
 // concerns reports whether a change of the card can fire a trigger that does more than notify.
 func (c *command) concerns(s *trigger.Subscription) bool {
 	kinds := match.KindsOf(s)
-	return s.On.Schedule == "" && cmp.Or(s.On.BoardID, c.card.BoardID) == c.card.BoardID && !c.notifiers[s.BotID] &&
+	return s.On.Schedule == "" && cmp.Or(s.On.BoardID, c.card.BoardID) == c.card.BoardID && !onlyNotifies(c.bots[s.BotID]) &&
 		(len(kinds) == 0 || slices.ContainsFunc(kinds, func(k tracker.Kind) bool { return trigger.HasCard(k) || trigger.IsCustomKind(k) }))
 }
 

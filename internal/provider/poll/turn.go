@@ -88,7 +88,7 @@ func (s *Scheduler) begin(ctx context.Context, ref trigger.HookRef, e *entry) (*
 	if t.Fast, err = s.isFast(ctx, hook, follow, e.since); err != nil {
 		return nil, now, err
 	}
-	if !hook.Comments {
+	if !hook.ReadsComments() {
 		follow.CommentsSince = time.Time{}
 	} else if follow.CommentsSince.IsZero() { // earlier comments fire nothing
 		follow.CommentsSince = hook.UpdatedAt.Truncate(time.Second)

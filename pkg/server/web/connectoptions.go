@@ -97,7 +97,7 @@ func hookOptions(h *api.Hook) []hookOption {
 	}
 	options = append(options,
 		tickOption("comments", "Comments appear on cards, fire triggers and answer questions", &h.Comments),
-		tickOption("commands", "Trusted people can comment /triggerd why, stop, approve or retry. This needs comments", &h.Commands),
+		tickOption("commands", "Trusted people can comment /triggerd why, stop, approve or retry", &h.Commands),
 		tickOption("blockers", "An issue’s dependencies block its card", &h.Blockers),
 		tickOption("link_pull_requests", "Pull requests are linked to cards, and their reviews, checks and merges fire triggers", &h.LinkPullRequests),
 	)

@@ -51,7 +51,7 @@ func isPolled(event string) bool { return slices.Contains(polledEvents, event) }
 // eventsFor returns the webhooks that a hook needs. GitHub sends those of projects only for organizations.
 func eventsFor(s *trigger.HookSpec, organization bool) []string {
 	events := []string{"issues", "workflow_run"}
-	if s.Comments {
+	if s.ReadsComments() {
 		events = append(events, "issue_comment")
 	}
 	if s.Blockers && s.Server == "" { // an Enterprise Server may lack it (setWebhook)

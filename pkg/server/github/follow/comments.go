@@ -22,15 +22,15 @@ func (f *Poller) shared() *inbound.Cards { return &inbound.Cards{Store: f.Store,
 
 // details reads the comments and blockers of up to githubapi.RecentMax issues, as far as the hook uses them.
 func (t *turn) details(ctx context.Context, c *githubapi.Client, nodeIDs []string, since time.Time) ([]githubapi.Details, error) {
-	if !t.Hook.Comments && !t.Hook.Blockers {
+	if !t.Hook.ReadsComments() && !t.Hook.Blockers {
 		return make([]githubapi.Details, len(nodeIDs)), nil
 	}
-	return c.Details(ctx, nodeIDs, githubapi.DetailsQuery{Comments: t.Hook.Comments, Blockers: t.Hook.Blockers, Since: since})
+	return c.Details(ctx, nodeIDs, githubapi.DetailsQuery{Comments: t.Hook.ReadsComments(), Blockers: t.Hook.Blockers, Since: since})
 }
 
 // importDetails gives imported cards their blockers and latest comments, which fire nothing.
 func (t *turn) importDetails(ctx context.Context, found []*github.Found) error {
-	if !t.Hook.Comments && !t.Hook.Blockers {
+	if !t.Hook.ReadsComments() && !t.Hook.Blockers {
 		return nil
 	}
 	for some := range slices.Chunk(found, githubapi.RecentMax) {
@@ -82,7 +82,7 @@ func (t *turn) applyAll(ctx context.Context, r *repository, g gap, details *gith
 
 // linkComments adds people's comments on changed pull requests to the cards that those are linked to.
 func (t *turn) linkComments(ctx context.Context, c *githubapi.Client, r *repository, found []*github.Found) error {
-	if !t.Hook.Comments || !t.Hook.LinkPullRequests || r.PullsDenied {
+	if !t.Hook.ReadsComments() || !t.Hook.LinkPullRequests || r.PullsDenied {
 		return nil
 	}
 	for _, f := range found {
@@ -124,7 +124,7 @@ func (t *turn) addComments(ctx context.Context, cardID string, f *github.Found, 
 	}
 	for i := 0; err == nil && i < len(comments); i++ {
 		comment, ok := f.Comment(t.Hook.ID, &comments[i])
-		if !ok || comment.At.After(until) || card.HasComment(stored, &comment) {
+		if !ok || !t.Hook.TakesComment(comment.Body) || comment.At.After(until) || card.HasComment(stored, &comment) {
 			continue
 		}
 		c := board.TrackerComment{Comment: comment, Quiet: comments[i].Edited || comment.At.Before(duration.Later(since, t.CommentsSince))}

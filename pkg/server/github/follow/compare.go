@@ -352,7 +352,7 @@ func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []gap, e
 	for _, f := range found {
 		r, card := t.repository(f.Repository.ID), cards[f.CardID(t.Hook.TenantID)]
 		// A poll leaves GitHub's list little time to show a comment, so issues in the overlap are read again.
-		again := t.Fast && t.Hook.Comments || t.skips(r.ID, f.Number())
+		again := t.Fast && t.Hook.ReadsComments() || t.skips(r.ID, f.Number())
 		if again && live(card) != nil || github.Behind(t.mapping(r, f), live(card), f) {
 			g, err := t.gapOf(ctx, f, card)
 			if err != nil {

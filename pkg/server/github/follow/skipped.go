@@ -234,7 +234,7 @@ var errHurried = &trigger.LaunchError{Message: "earlier requests took too long"}
 // detailsOf reads the details of some issues. For a single issue, it skips the part that GitHub fails to
 // list, and returns the other.
 func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []gap, since time.Time) ([]githubapi.Details, error) {
-	if t.hurried() && (t.Hook.Comments || t.Hook.Blockers) {
+	if t.hurried() && (t.Hook.ReadsComments() || t.Hook.Blockers) {
 		return make([]githubapi.Details, len(gaps)), t.skip(ctx, "comments and blockers", errHurried, foundOf(gaps)...)
 	}
 	ids := idsOf(gaps)
@@ -253,6 +253,6 @@ func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []gap, s
 		return details[0], nil
 	}
 	blockers, blockersErr := read("blockers", githubapi.DetailsQuery{Blockers: t.Hook.Blockers})
-	comments, commentsErr := read("comments", githubapi.DetailsQuery{Comments: t.Hook.Comments, Since: since})
+	comments, commentsErr := read("comments", githubapi.DetailsQuery{Comments: t.Hook.ReadsComments(), Since: since})
 	return []githubapi.Details{{Comments: comments.Comments, Blockers: blockers.Blockers}}, cmp.Or(blockersErr, commentsErr)
 }

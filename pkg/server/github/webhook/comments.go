@@ -16,12 +16,15 @@ import (
 
 // comment adds the comment of an `issue_comment` delivery to its issue's card, and to linked ones.
 func (h *Handler) comment(ctx context.Context, d *delivery) (*inbound.Answer, error) {
-	if !d.Hook.Comments {
+	if !d.Hook.ReadsComments() {
 		return inbound.Ignored("the connection does not use issue_comment: set its field comments, or deselect the event on GitHub")
 	}
 	comment, issue, err := github.ParseComment(d.Hook.ID, d.Body)
 	if err != nil {
 		return unusable(err)
+	}
+	if !d.Hook.TakesComment(comment.Body) {
+		return inbound.Ignored("the connection takes only commands to triggerd: set its field comments")
 	}
 	var answer *inbound.Answer
 	add := func(card *tracker.Card) (*inbound.Answer, error) {

@@ -134,7 +134,7 @@ func (h *Handler) ping(_ context.Context, d *delivery) (*inbound.Answer, error) 
 	if d.Hook.PullRequests || d.Hook.LinkPullRequests {
 		needed = append(needed, "pull_request")
 	}
-	if d.Hook.Comments {
+	if d.Hook.ReadsComments() {
 		needed = append(needed, "issue_comment")
 	}
 	if d.Hook.Project != "" && !strings.Contains(from, "/") { // webhooks of a repository can't send it

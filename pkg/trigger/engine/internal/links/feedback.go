@@ -120,7 +120,7 @@ func (l Links) addCommands(ctx context.Context, card *tracker.Card, pr *tracker.
 	}
 	stored, err := l.Store.CardComments(ctx, card.TenantID, card.ID)
 	for i := 0; err == nil && i < len(commands); i++ {
-		if card.HasComment(stored, &commands[i]) {
+		if l.Hook != nil && !l.Hook.TakesComment(commands[i].Body) || card.HasComment(stored, &commands[i]) {
 			continue
 		}
 		var changed tracker.Changed

@@ -1,0 +1,50 @@
+package outbound_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestCommandsWorkWithoutComments(t *testing.T) {
+	w := newWorld(t, true)
+	hook, err := w.Mem.Hooks().Get(t.Context(), tenantID, "gitea")
+	require.NoError(t, err)
+	hook.Comments = false
+	hook.Revision++
+	require.NoError(t, w.Mem.Hooks().Save(t.Context(), hook))
+	w.trigger("ship", onLabel+`,"bot":"asker"`)
+	issue := w.labelled()
+	w.says(issue, "Which database?")
+	issue.Comment(t, writer, "Postgres")
+	issue.Comment(t, writer, "/triggerd why")
+	w.says(issue, "**asker** needs input. Answer on the card in triggerd.")
+
+	pull := w.repo.OpenPull(t, writer, "A fix", "Fixes #1")
+	w.await(func() bool { return slices.Contains(w.Kinds(t), tracker.KindLinksChanged) })
+	pull.Review(t, giteatest.Owner, "COMMENT", "/fix the test")
+	pull.Review(t, giteatest.Owner, "COMMENT", "/triggerd retry")
+	w.says(pull, "found no failed or stopped launch")
+	require.NotContains(t, w.Kinds(t), tracker.KindCommented)
+}
+
+func TestWhyNamesTheFirstStep(t *testing.T) {
+	w := newWorld(t, true)
+	w.trigger("fix", `"on":{"board":"work","command":"fix"},"bot":"remote"`)
+	w.trigger("start", onLabel+`,"bot":"remote"`)
+	issue := w.repo.Open(t, writer, "A bug")
+	issue.Comment(t, writer, "/triggerd why")
+	reply := w.says(issue, "has not fired")
+	require.True(t, strings.HasPrefix(reply, "**start** "), reply)
+
+	issue.Label(t, writer, "agent")
+	w.launch(trigger.StatePending)
+	issue.Comment(t, writer, "/triggerd stop")
+	w.says(issue, "**remote** was discarded by writer. A discarded launch can't be retried. For a new one, repeat")
+}
