@@ -2,6 +2,8 @@ package provider
 
 import (
 	"context"
+	"path"
+	"strconv"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -14,6 +16,13 @@ type PullReader interface {
 	ReadPull(ctx context.Context, repo string, number int64, known *tracker.PullFeedback) (*tracker.PullRequest, error)
 	// PullsAt returns the URLs of the open pull requests whose head is a commit.
 	PullsAt(ctx context.Context, commit Commit) ([]string, error)
+}
+
+// ParsePull returns the repository and the number of the pull request at a URL; "" and 0 for another URL.
+func ParsePull(link string) (repo string, number int64) {
+	repo, url := tracker.ParsePullURL(link)
+	number, _ = strconv.ParseInt(path.Base(url), 10, 64)
+	return repo, number
 }
 
 // Commit is a commit of a repository.

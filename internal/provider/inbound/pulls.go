@@ -3,9 +3,7 @@ package inbound
 import (
 	"cmp"
 	"context"
-	"path"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -98,8 +96,7 @@ func (a *applier) trackPull(ctx context.Context, pull tracker.PullRequest, asked
 
 // pullReport returns a report that only names a pull request.
 func pullReport(url string) *provider.Report {
-	repo, _ := tracker.ParsePullURL(url)
-	number, _ := strconv.ParseInt(path.Base(url), 10, 64)
+	repo, number := provider.ParsePull(url)
 	issue := provider.Issue{External: tracker.External{Repo: repo, Number: number, URL: url, PullRequest: true}}
 	return &provider.Report{Issue: issue, Partial: true, Pull: &tracker.PullRequest{URL: url}}
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -263,11 +262,11 @@ func (a *Attempt) askedOn() int64 {
 	case e.Notice != nil && (e.Kind == tracker.KindCommand || e.Kind == tracker.KindChangesRequested || e.Kind == tracker.KindApproved):
 		at = cmp.Or(e.Notice.PullRequest, e.Notice.URL)
 	}
-	repo, pull := tracker.ParsePullURL(e.After.LinkedPull(at))
+	pull := e.After.LinkedPull(at)
+	repo, number := provider.ParsePull(pull)
 	if !strings.EqualFold(repo, a.Issue.Repo) || !a.Hook.IsOn(pull) {
 		return 0
 	}
-	number, _ := strconv.ParseInt(path.Base(pull), 10, 64)
 	return number
 }
 

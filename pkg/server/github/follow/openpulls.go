@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"hash/fnv"
 	"maps"
-	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/feedback"
@@ -216,8 +215,7 @@ func (t *turn) openPulls(ctx context.Context) (open, next []*watched, _ error) {
 	t.PullsAfter = ""
 	last := ""
 	for _, url := range urls {
-		name, _ := tracker.ParsePullURL(url)
-		number, _ := strconv.ParseInt(path.Base(url), 10, 64)
+		name, number := provider.ParsePull(url)
 		r := repos[name]
 		if r == nil || r.PullsDenied || t.failed[r.ID] {
 			continue

@@ -4,9 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -85,7 +83,8 @@ func (h *Handler) deferChecks(ctx context.Context, d *delivery, f *github.Feedba
 		return false, err
 	}
 	for _, url := range urls {
-		if repo, _ := tracker.ParsePullURL(url); !strings.EqualFold(repo, d.Repository.FullName) {
+		repo, number := provider.ParsePull(url)
+		if !strings.EqualFold(repo, d.Repository.FullName) {
 			continue
 		}
 		known, err := links.Feedback(ctx, d.Hook.TenantID, url)
@@ -97,7 +96,6 @@ func (h *Handler) deferChecks(ctx context.Context, d *delivery, f *github.Feedba
 		if f.Passed && !failed || known != nil && known.Feedback.Head != f.Head {
 			continue
 		}
-		number, _ := strconv.ParseInt(path.Base(url), 10, 64)
 		if err := h.deferPull(ctx, d, number, ""); err != nil {
 			return used, err
 		}
