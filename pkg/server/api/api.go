@@ -147,6 +147,7 @@ type one[T any] struct{ Body T }
 func (a *API) register(api huma.API) {
 	a.registerEffects(api)
 	a.registerBulk(api)
+	a.registerInbox(api)
 	a.registerCauses(api)
 	a.registerPauses(api)
 	a.registerHealth(api)
@@ -169,6 +170,7 @@ func (a *API) register(api huma.API) {
 	a.registerStats(api)
 	a.registerAudit(api)
 	a.registerTokens(api)
+	a.registerInvitations(api)
 	a.registerMe(api)
 	subscriptionResource(a).register(api)
 	botResource(a).register(api)

@@ -10,8 +10,6 @@ import (
 )
 
 func (a *API) registerCauses(api huma.API) {
-	a.registerInbox(api)
-
 	huma.Get(api, "/v1/tenants/{tenant}/effects/causes", func(ctx context.Context, in *struct {
 		TenantInput
 		Cause     string `query:"cause" maxLength:"16" pattern:"^[0-9a-f]*$" doc:"only this cause"`

@@ -102,8 +102,6 @@ func (a *API) registerTokens(api huma.API) {
 	huma.Post(api, "/v1/tokens/{token}/revoke", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
 		return a.tokenRevoke(ctx, in.Token)
 	}, named("revoke-token", "Revoke a token or an invitation. Every replica rejects it from now on. For admins."), forAdmins)
-
-	a.registerInvitations(api)
 }
 
 func (a *API) tokenRevoke(ctx context.Context, id string) (*one[Token], error) {

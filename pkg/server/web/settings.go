@@ -17,7 +17,6 @@ func (p *Pages) settingsRoutes() {
 	p.form("/w/{tenant}/settings", p.settings, p.tokenCreate)
 	p.form("/w/{tenant}/settings/revoke", p.tokenRevokeAsk, p.tokenRevoke)
 	p.form("/w/{tenant}/boards/{board}/delete", p.boardDeleteAsk, p.boardDelete)
-	p.invitationRoutes()
 }
 
 // settingsData is what an admin sees of a tenant's tokens and changes.

@@ -67,6 +67,7 @@ func New(p Params) *Pages {
 	s.botRoutes()
 	s.overviewRoutes()
 	s.settingsRoutes()
+	s.invitationRoutes()
 	s.triggerRoutes()
 	s.cardRoutes()
 	s.mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
