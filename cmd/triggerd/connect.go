@@ -44,8 +44,8 @@ type apiFlags struct {
 	fallback login
 	// deprecatedFields is client.Params.DeprecatedFields (applyDeprecated).
 	deprecatedFields bool
-	// createTenant is set if the command's tenant does not exist yet (firstCommand).
-	createTenant bool
+	// tenantMissing is set if the command has to create its tenant (firstCommand).
+	tenantMissing bool
 }
 
 // apiClient is what commands call.
@@ -304,12 +304,12 @@ func (f *tenantFlag) of(ctx context.Context, c *apiFlags, std streams, do func(*
 		return err
 	}
 	return c.with(ctx, std, func(a *apiClient) error {
-		if c.createTenant {
+		if c.tenantMissing {
 			err := a.Create(ctx, client.Path("tenants"), api.NewTenantBody{ID: f.Tenant, Name: "Home"}, nil)
 			if err != nil && !isStatus(err, http.StatusConflict) {
 				return err
 			}
-			c.createTenant = false
+			c.tenantMissing = false
 			a.note("Created the tenant %s, because the server had none.", f.Tenant)
 		}
 		return do(a)

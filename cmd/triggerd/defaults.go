@@ -52,7 +52,7 @@ func applyDefaults(ctx context.Context, command any) error {
 			*tenant, err = c.defaultTenant(ctx)
 			if _, first := command.(firstCommand); first && errors.Is(err, errNoTenantYet) {
 				*tenant = firstTenant
-				c.createTenant = true
+				c.tenantMissing = true
 				return nil
 			}
 		}

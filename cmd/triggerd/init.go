@@ -95,7 +95,7 @@ func (c *initCmd) chooseTenant(ctx context.Context, a *apiClient) error {
 		if err != nil {
 			return err
 		}
-		c.Tenant = "home" // as in the web UI
+		c.Tenant = firstTenant
 		if len(others) > 0 {
 			if c.Tenant = prompt(a.streams, "There are several tenants. Which one is this repository for?"); c.Tenant == "" {
 				return fmt.Errorf("%w. There are several tenants: `triggerd tenants ls` lists them", errNoTenant)
