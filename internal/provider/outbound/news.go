@@ -74,6 +74,12 @@ func newsOf(launch *trigger.Effect, post wording.Post, posted bool, now time.Tim
 // onlyNotifies reports whether a bot's launches are messages, which the tracker does not show.
 func onlyNotifies(bot *trigger.Bot) bool { return bot != nil && bot.Kind == trigger.BotSlack }
 
+// onlyAccepted reports whether a launch was a notification: an HTTP bot has accepted it, and there is no run to follow.
+func onlyAccepted(launch *trigger.Effect, bot *trigger.Bot) bool {
+	return bot != nil && bot.KindOf() == trigger.BotHTTP && !bot.KnowsRuns() &&
+		launch.Outcome == trigger.OutcomeLaunched && launch.LatestRun().URL == ""
+}
+
 // addQuestion adds a launch's open question to its post, with the way to answer it. It reports whether there is one.
 func addQuestion(post *wording.Post, launch *trigger.Effect, bot *trigger.Bot, hook *trigger.Hook) bool {
 	if launch.Question() == "" || bot == nil || !bot.ReadsReplies() {

@@ -32,18 +32,11 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 	case onlyNotifies(bot) && a.Row.Posted.At.IsZero():
 		return trigger.OutcomeUpToDate, 0, nil
 	}
-	post, err := postOf(ctx, a.Store, launch, a.Hook.Commands && a.Hook.Comments)
+	post, err := postOf(ctx, a.Store, launch, a.Hook.Commands)
 	if err != nil {
 		return "", 0, err
 	}
-	asks := launch.Question() != "" && bot != nil && bot.ReadsReplies()
-	if asks {
-		post.Quote = launch.Question()
-		post.Next = wording.AnswerOnCard
-		if a.Hook.Comments {
-			post.Next = wording.AnswerHere
-		}
-	}
+	asks := addQuestion(&post, launch, bot, a.Hook)
 	now, posted, refused := a.Store.Now(), &a.Row.Posted, false
 	checks := a.Check != nil
 	shown := idOf(&posted.Comment) != "" || posted.Check.ID != 0
@@ -58,7 +51,7 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 	if n.Says != "" {
 		r := &report{a, launch, n, launchText(launch, n.Post, a.Base), now}
 		var parts []Part
-		if a.Hook.Writes.Comments != trigger.Off {
+		if a.Hook.Writes.Comments != trigger.Off && (!posted.Comment.Began.IsZero() || !onlyAccepted(launch, bot)) {
 			parts = r.comments(asks)
 		}
 		if checks {

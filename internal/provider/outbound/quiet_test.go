@@ -12,6 +12,22 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
+func TestAnAcceptedNotificationPostsNothing(t *testing.T) {
+	w := newWorld(t, true)
+	for _, name := range []string{"deploy", "hosted"} {
+		w.post("bots", `{"name":%q,"url":"http://bot.invalid/"}`, name)
+		w.trigger(name, onLabel+`,"bot":"`+name+`"`)
+	}
+	w.trigger("careful", onLabel+`,"bot":"deploy","approve":true`)
+	issue := w.labelled()
+	w.says(issue, "**deploy** needs approval")
+	issue.Comment(t, writer, "/triggerd approve")
+	w.says(issue, "**deploy** was started.\n\nTrigger: `careful`")
+	w.says(issue, "https://agents.example.com/7")
+	w.await(func() bool { return len(w.rows(func(row *trigger.Effect) bool { return !row.State.Over() })) == 0 })
+	require.Len(t, w.own(issue), 3, "the held launch, the reply, and the launch with a link")
+}
+
 func TestCommandsWorkWithoutComments(t *testing.T) {
 	w := newWorld(t, true)
 	hook, err := w.Mem.Hooks().Get(t.Context(), tenantID, "gitea")

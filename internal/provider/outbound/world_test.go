@@ -92,6 +92,10 @@ func run(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 	switch {
 	case strings.HasPrefix(r.BotID, "flaky") && r.Generation == 0:
 		return trigger.Launched{State: trigger.RunFailed, Text: "no disk space"}, nil
+	case strings.HasPrefix(r.BotID, "deploy"):
+		return trigger.Launched{}, nil
+	case strings.HasPrefix(r.BotID, "hosted"):
+		return trigger.Launched{URL: "https://agents.example.com/7"}, nil
 	case strings.HasPrefix(r.BotID, "asker"):
 		return trigger.Launched{State: trigger.RunNeedsInput, Text: "Which database?"}, nil
 	}
