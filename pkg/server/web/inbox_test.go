@@ -142,13 +142,15 @@ func TestInbox_ListsAPullRequestUntilItHasAVerdict(t *testing.T) {
 	for seq := range int64(3) {
 		s.published(t, seq+5, nil)
 	}
+	s.published(t, 8, nil)
+	s.changeCard(t, "card-8", func(c *tracker.Card) { c.Links = nil }) // no connection follows it
 	s.changeCard(t, "card-5", func(c *tracker.Card) { c.Links[0].State = tracker.PullMerged })
 	s.changeCard(t, "card-6", func(c *tracker.Card) { c.ColumnID = "done" })
 	s.effect(t, 20, trigger.StateRunning, func(e *trigger.Effect) {
 		ofCard("card-7")(e)
 		e.Run = &trigger.Run{State: trigger.RunGoing}
 	})
-	s.as(t, trigger.RoleViewer).get(t, "/w/acme/attention").shows(t, "All 2", "Pull request #1", "Changes requested by ann, before the latest commit", "Pull request #2")
+	s.as(t, trigger.RoleViewer).get(t, "/w/acme/attention").shows(t, "All 3", "Pull request #1", "Changes requested by ann, before the latest commit", "Pull request #2", "Pull request #8")
 }
 
 // A hidden tab keeps its stream, and announces each new thing once.

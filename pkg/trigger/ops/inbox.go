@@ -181,7 +181,6 @@ func (r *inboxReader) rowsOf(ctx context.Context, cardIDs []string) (map[string]
 		return nil, nil
 	}
 	q := trigger.EffectQuery{TenantID: r.tenantID, CardIDs: cardIDs, Newest: true, Limit: inboxCardRows}.Select(trigger.ViewStatus)
-	q.Fields = append(q.Fields, "person")
 	rows, err := r.store.EffectList(ctx, q)
 	ofCard := make(map[string][]*trigger.Effect)
 	for i := range rows {
@@ -197,9 +196,11 @@ func (r *inboxReader) cardsWithPulls(ctx context.Context) ([]*tracker.Card, erro
 		return nil, err
 	}
 	var ids []string
+	reported := make(map[string]string) // each card's latest pull request
 	for i := range done {
-		if _, url := tracker.ParsePullURL(done[i].LatestRun().URL); url != "" && done[i].CardID != "" {
+		if _, url := tracker.ParsePullURL(done[i].LatestRun().URL); url != "" && done[i].CardID != "" && reported[done[i].CardID] == "" {
 			ids = append(ids, done[i].CardID)
+			reported[done[i].CardID] = url
 		}
 	}
 	var followed []tracker.Card
@@ -223,6 +224,11 @@ func (r *inboxReader) cardsWithPulls(ctx context.Context) ([]*tracker.Card, erro
 	}
 	slices.Sort(ids)
 	cards, err := board.ReadCards(ctx, r.store, r.tenantID, slices.Compact(ids))
+	for _, card := range cards {
+		if url := reported[card.ID]; url != "" && card.Link(url) == nil { // no connection follows it
+			card.ReportLink(url)
+		}
+	}
 	cards = slices.DeleteFunc(cards, settled)
 	r.AtLeast = r.AtLeast || len(cards) > countRows
 	return cards[:min(len(cards), countRows)], err
