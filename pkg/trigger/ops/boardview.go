@@ -263,7 +263,6 @@ func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string,
 		q := trigger.EffectQuery{
 			TenantID: v.Board.TenantID, EffectFilter: trigger.EffectFilter{State: state}, CardIDs: cardIDs, Newest: true, Limit: viewRows,
 		}.Select(trigger.ViewStatus)
-		q.Fields = append(q.Fields, "consume_marked")
 		rows, err := x.store.EffectList(ctx, q)
 		if err != nil {
 			return err
