@@ -5,12 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
-
-	"golang.org/x/term"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -89,7 +86,6 @@ func tokenState(token item) string {
 
 type tokenRevokeCmd struct {
 	Token string `arg:"" help:"The token's name, or its id from tokens ls."`
-	Yes   bool   `short:"y" env:"-" help:"Don't ask first. Without a terminal, it never asks."`
 	apiFlags
 }
 
@@ -99,12 +95,6 @@ func (c *tokenRevokeCmd) Run(ctx context.Context, std streams) error {
 		id, err := a.tokenID(ctx, c.Token)
 		if err != nil {
 			return err
-		}
-		if !c.Yes && term.IsTerminal(int(os.Stdin.Fd())) {
-			answer := prompt(std, "Whoever uses the token "+c.Token+" loses access, and that can't be undone. Revoke it? [y/N]")
-			if !slices.Contains([]string{"y", "yes"}, strings.ToLower(answer)) {
-				return errors.New("nothing was revoked")
-			}
 		}
 		if err := a.Post(ctx, client.Path("tokens", id, "revoke"), nil, nil); err != nil {
 			return err
