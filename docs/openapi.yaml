@@ -3233,7 +3233,7 @@ components:
           $ref: "#/components/schemas/HookColumns"
           description: columns of that board. Required with it
         commands:
-          description: trusted people can comment /triggerd why, stop, approve or retry. It needs comments. connect sets it for a new connection
+          description: trusted people can comment /triggerd why, stop, approve or retry. connect sets it for a new connection
           type: boolean
         comments:
           description: the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook
@@ -3613,6 +3613,7 @@ components:
           type: boolean
         pull_request:
           $ref: "#/components/schemas/PullStatus"
+          description: its title, checks and verdicts come only with texts
         question:
           description: "with texts: the whole question, as Markdown"
           type: string
