@@ -81,7 +81,9 @@ func (w *world) start(pollEvery time.Duration) {
 	timing.GitHubEvery = pollEvery
 	timing.Poll = 20 * time.Millisecond
 	timing.RetryBase = 20 * time.Millisecond
-	launched := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) { return trigger.Launched{}, nil }
+	launched := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
+		return trigger.Launched{URL: "https://agents.example.com/1"}, nil // without a run to follow, nothing is posted
+	}
 	var err error
 	w.replica, err = server.New(server.Params{
 		Store: w.Mem, Sealer: w.Sealer, Launcher: servertest.LaunchFunc(launched), GitHub: w.api,

@@ -49,7 +49,7 @@ func TestConnectTracker(t *testing.T) {
 	made := connect(TrackerBody{Provider: "Gitea", Follow: []string{repo.Page()}, Token: token + "\n", Board: "work"})
 	require.Equal(t, trigger.HookSpec{
 		Provider: "gitea", BoardID: "work", Columns: trigger.HookColumns{Open: "backlog", Closed: "done"}, Server: gitea.URL, Repositories: []string{repo.Name},
-		Comments: true, Blockers: true, LinkPullRequests: true, StatusLabels: "status",
+		Comments: true, Commands: true, Blockers: true, LinkPullRequests: true, StatusLabels: "status",
 	}, made.Hook.HookSpec)
 	require.Equal(t, []string{"repositories ok", "permissions ok", "webhook ok", "project ok", "deliveries waits", "import waits"}, states(made.Steps))
 	require.Len(t, repo.Labels(t), 3)
