@@ -80,7 +80,7 @@ func TestHabits_FirstGuesses(t *testing.T) {
 	s.expect(t, "issue create -t Baz -b Text -l bug --board work", 0, "card work-3 created in todo")
 	s.expect(t, "cards create Foo --title Bar", exitUsage, "either <title> or --title")
 	s.expect(t, "cards create", exitUsage, "expected <title> or --title\nFor example: triggerd cards create")
-	s.expect(t, "cards create Foo --board wrok", exitMissing, "Did you mean work")
+	s.expect(t, "cards create Foo --board wrok", exitMissing, "Did you mean work") //nolint:misspell // a typo on purpose
 	s.expect(t, "triggers list", 0, "\nfix ")
 	s.expect(t, "trigger list", 0, "\nfix ")
 	s.expect(t, "card ls", 0, "work-2 +Bar")

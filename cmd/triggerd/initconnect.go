@@ -92,17 +92,17 @@ func hasFailed(steps []connect.Step, names ...string) bool {
 // keptConnection says that a connection stays as it is, and what of the workflow it can't do.
 func keptConnection(h *api.Hook) []string {
 	lines := []string{"Kept the connection " + h.Name + ", which creates cards on the board " + h.BoardID + "."}
-	var flags string
+	var flags []string
 	for _, field := range []struct {
 		set  bool
 		flag string
 	}{{h.Comments, "comments"}, {h.Commands, "commands"}, {h.Blockers, "blockers"}, {h.LinkPullRequests, "link-pull-requests"}} {
 		if !field.set {
-			flags += " --" + field.flag
+			flags = append(flags, "--"+field.flag)
 		}
 	}
-	if flags != "" {
-		lines = append(lines, "For the whole workflow, run `triggerd connections edit "+h.Name+flags+"`.")
+	if len(flags) > 0 {
+		lines = append(lines, "For the whole workflow, run `triggerd connections edit "+h.Name+" "+strings.Join(flags, " ")+"`.")
 	}
 	return lines
 }

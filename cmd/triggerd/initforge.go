@@ -137,7 +137,7 @@ func (c *initCmd) findForge(ctx context.Context, std streams, remote git.Remote,
 	case found != nil:
 		return found, nil
 	case !exact:
-		problem := fmt.Sprintf("no GitHub, Gitea or Forgejo was found at %s", server)
+		problem := "no GitHub, Gitea or Forgejo was found at " + server
 		if c.TrackerServer = prompt(std, "The remote uses ssh, and "+problem+". What is the forge's web address?"); c.TrackerServer != "" {
 			return c.findForge(ctx, std, remote, hooks)
 		}

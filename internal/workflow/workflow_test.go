@@ -65,11 +65,12 @@ func (h tenant) trigger(name string) (s api.Subscription) {
 }
 
 func board(name, titles string) string {
-	text := "  - name: '" + name + "'\n    columns:\n"
+	var text strings.Builder
+	text.WriteString("  - name: '" + name + "'\n    columns:\n")
 	for _, c := range tracker.ColumnsFor(strings.Split(titles, ",")) {
-		text += "      - {id: '" + c.ID + "', name: '" + c.Name + "'}\n"
+		text.WriteString("      - {id: '" + c.ID + "', name: '" + c.Name + "'}\n")
 	}
-	return strings.TrimSuffix(text, "}\n") + ", terminal: true}\n"
+	return strings.TrimSuffix(text.String(), "}\n") + ", terminal: true}\n"
 }
 
 const usual = "Backlog, Ready, In progress, Review, Done"

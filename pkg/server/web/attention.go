@@ -182,8 +182,11 @@ func (w *waiting) count(class string, n int, more bool) bool {
 // fill lists one by one what a person can answer, approve or review, and the rest by cause.
 func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 	w.Kinds = []waitKind{
-		waitKindOf(trigger.StateRunning), waitKindOf(trigger.StateHeld), {Class: toReview.Class, Title: toReview.Word},
-		waitKindOf(trigger.StateFailed), waitKindOf(trigger.StateReconcile),
+		waitKindOf(trigger.StateRunning),
+		waitKindOf(trigger.StateHeld),
+		{Class: toReview.Class, Title: toReview.Word},
+		waitKindOf(trigger.StateFailed),
+		waitKindOf(trigger.StateReconcile),
 	}
 	w.All.Count = len(list.Stranded)
 	ofCause := make(map[string]int)

@@ -201,7 +201,7 @@ func (e *editor) changeAny(r *rand.Rand, mayAdd bool) {
 // lookThroughMenu chooses other entries of a menu, and then the first one again.
 func (e *editor) lookThroughMenu(r *rand.Rand) {
 	name := []string{"event", "event", "bot", "on.board", "days", "spend"}[r.IntN(6)]
-	was, shown, yaml := e.shown().Get(name), e.shown(), e.yaml()
+	was, shown, spec := e.shown().Get(name), e.shown(), e.yaml()
 	if was == "" || len(e.all("name", "on.board")) == 0 && name == "on.board" {
 		return
 	}
@@ -210,7 +210,7 @@ func (e *editor) lookThroughMenu(r *rand.Rand) {
 		e.set(name, others[r.IntN(len(others))])
 	}
 	e.set(name, was)
-	require.Equal(e.t, yaml, e.yaml(), e.did)
+	require.Equal(e.t, spec, e.yaml(), e.did)
 	require.Equal(e.t, shown, e.shown(), e.did)
 }
 
@@ -283,24 +283,24 @@ func TestEditor_SavesWhatItShows(t *testing.T) {
 
 // savesWhatItShows saves, sometimes right after an edit that had no preview, and checks the result.
 func (e *editor) savesWhatItShows(s *site, r *rand.Rand, name string) (saved bool) {
-	yaml := e.yaml()
+	displayed := e.yaml()
 	if r.IntN(2) == 0 {
 		e.changeAny(r, false)
-		yaml = ""
+		displayed = ""
 	}
 	shown := e.shown()
 	if !e.save() {
-		yaml = e.yaml()
+		displayed = e.yaml()
 		if shown = e.shown(); !e.save() { // the first refusal may only have asked for a look
 			require.NotEmpty(e.t, e.all("class", "error"), e.did)
 			return false
 		}
 	}
 	spec := s.savedTrigger(e.t, name)
-	if yaml != "" {
+	if displayed != "" {
 		text, err := (apply.Subscription{Named: config.Named{Name: name}, SubscriptionSpec: spec}).YAML()
 		require.NoError(e.t, err)
-		require.Equal(e.t, yaml, text, e.did)
+		require.Equal(e.t, displayed, text, e.did)
 	}
 	if shown.Get("spend") == "" {
 		require.Empty(e.t, spec.Consume, e.did)
@@ -393,13 +393,14 @@ func TestTriggers_SearchAndBoardFilter(t *testing.T) {
 	t.Parallel()
 	_, v := editorSite(t, 2)
 	for query, want := range map[string]string{"text=DEPLOY+coder": "0", "text=rich-6": "6", "text=done+next": "0", "board=issues": "47", "board=issues&text=rounds": "4", "text=nothing": ""} {
-		got, body := "", v.get(t, "/w/acme/triggers?"+query).Body
+		var got strings.Builder
+		body := v.get(t, "/w/acme/triggers?"+query).Body
 		for i := range richTriggers {
 			if strings.Contains(body, fmt.Sprint(`"named">rich-`, i)) {
-				got += fmt.Sprint(i)
+				fmt.Fprint(&got, i)
 			}
 		}
-		require.Equal(t, want, got, query)
+		require.Equal(t, want, got.String(), query)
 		require.NotContains(t, body, "No triggers yet")
 	}
 	v.get(t, "/w/acme/triggers").shows(t, "blockers are finished + 3 actions",

@@ -135,10 +135,12 @@ func TestForms_SayWhatIsWrongInTheirOwnWords(t *testing.T) {
 		got := v.post(t, "/w/acme/"+strings.TrimPrefix(form[0], "/w/acme/"), form[1:]...)
 		doc, err := html.Parse(strings.NewReader(got.Body))
 		require.NoError(t, err)
-		page, said := &editor{doc: doc}, ""
+		page := &editor{doc: doc}
+		var texts strings.Builder
 		for _, n := range slices.Concat(page.all("class", "error"), page.all("role", "alert"), page.all("id", "say")) {
-			said += textOf(n)
+			texts.WriteString(textOf(n))
 		}
+		said := texts.String()
 		if !strings.Contains(said, want) || len(apiWordsIn(said)) > 0 {
 			t.Errorf("want %q, got %q", want, said)
 		}

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -120,7 +121,7 @@ func startRunner(t *testing.T, dir, command string, env ...string) {
 	var output strings.Builder
 	runner := exec.CommandContext(t.Context(), "sh", "-c", "exec "+command)
 	runner.Dir = dir
-	runner.Env = append(env, "GIT_CONFIG_NOSYSTEM=1")
+	runner.Env = slices.Concat(env, []string{"GIT_CONFIG_NOSYSTEM=1"})
 	runner.Stdout = &output
 	runner.Stderr = &output
 	runner.Cancel = func() error { return runner.Process.Signal(syscall.SIGTERM) }

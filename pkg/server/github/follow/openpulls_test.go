@@ -224,11 +224,11 @@ func TestAnUnreadablePartIsTheOnlyOneLost(t *testing.T) {
 		v.repo.SetRun(v.pull.RunWorkflow("ci.yml"), "completed", "failure")
 		v.pull.Review("lisa", "approved", "")
 		require.Contains(t, v.news(), "pull_request.approved by lisa")
-		names := ""
+		var names strings.Builder
 		for _, check := range v.feedback().FailedChecks() {
-			names += check.Name
+			names.WriteString(check.Name)
 		}
-		require.Equal(t, want, names)
+		require.Equal(t, want, names.String())
 		require.Empty(t, v.follow().Problem)
 	}
 }
