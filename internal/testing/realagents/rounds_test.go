@@ -168,7 +168,7 @@ func (w *week) merge(t *testing.T) {
 	require.Len(t, commits, rounds, "each round has work, and makes one commit")
 	w.pull.Merge(t, giteatest.Owner)
 	w.await(t, "the issue to be closed", func() bool { return w.issue.State(t).Closed })
-	require.Equal(t, "done", w.Read(t, w.issue.card).Column)
+	w.await(t, "the card to be done", func() bool { return w.Read(t, w.issue.card).Column == "done" })
 	w.AwaitIdle(t, w.issue.card)
 
 	require.Equal(t, rounds, w.rounds(t))

@@ -3,6 +3,7 @@ package story
 import (
 	"cmp"
 	"encoding/json"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -85,11 +86,16 @@ func (s *Story) withPull(t *testing.T, c *Card) *Card {
 }
 
 // get repeats a read until it succeeds.
-func get[T any](t *testing.T, s *Story, path string) (out T) {
+func get[T any](t *testing.T, s *Story, path string) T {
+	t.Helper()
+	return query[T](t, s, path, nil)
+}
+
+func query[T any](t *testing.T, s *Story, path string, values url.Values) (out T) {
 	t.Helper()
 	s.Await(t, "GET "+path, func() bool {
 		out = *new(T)
-		_, err := s.API.Get(t.Context(), path, nil, &out)
+		_, err := s.API.Get(t.Context(), path, values, &out)
 		return err == nil
 	})
 	return out
@@ -134,7 +140,7 @@ func (s *Story) Launches(t *testing.T, c *Card) []api.Effect {
 
 func (s *Story) effects(t *testing.T, c *Card) []api.Effect {
 	t.Helper()
-	page := get[api.Page[api.Effect]](t, s, c.Path("effects"))
+	page := query[api.Page[api.Effect]](t, s, c.Path("effects"), url.Values{"limit": {"100"}})
 	require.Empty(t, page.Next)
 	return page.Items
 }
