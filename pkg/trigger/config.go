@@ -225,7 +225,7 @@ type HookSpec struct {
 	Blockers     bool       `json:"blockers,omitempty" doc:"the issues that block an issue on the tracker become its card's blockers. connect sets it for a new hook"`
 	Project      string     `json:"project,omitempty" maxLength:"255" doc:"the URL of a GitHub project that the board follows: its statuses are the columns. It needs a token"`
 	AppID        int64      `json:"app_id,omitempty" minimum:"1" doc:"the id of a GitHub App, whose private key is the token"`
-	Server       string     `json:"server,omitempty" zero:"https://github.com" maxLength:"2048" doc:"the URL of the tracker, such as a GitHub Enterprise Server"`
+	Server       string     `json:"server,omitempty" zero:"https://github.com" maxLength:"2048" doc:"the URL of the tracker, such as a GitHub Enterprise Server. With auth slack and a token, that of Slack; by default https://slack.com"`
 	Writes       HookWrites `json:"writes,omitempty,omitzero" doc:"what triggerd writes to the tracker, if it has a token"`
 
 	LinkPullRequests bool `json:"link_pull_requests,omitempty" doc:"link a pull request to the card of each issue that it closes, and to the card of a run that reports it. Its reviews, checks and merge are then events of those cards"`

@@ -248,7 +248,7 @@ func (s *HookState) Rejected(hook *Hook, now time.Time) (found *HookDelivery) {
 		if d.Status != DeliveryRefused || !d.At.After(hook.UpdatedAt) || now.Sub(d.At) > rejectionShown {
 			continue
 		}
-		if d.Signed && !d.settledBy(later, hook.HasToken()) {
+		if d.Signed && !d.settledBy(later, hook.HasToken() && !hook.IsSocket()) {
 			return d
 		}
 		// Only GitHub's requests can be told from a stranger's without their signature.

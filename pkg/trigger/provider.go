@@ -37,6 +37,9 @@ func (h *Hook) TokenField() *Sealed {
 // HasToken reports whether triggerd can call the hook's tracker.
 func (h *Hook) HasToken() bool { return *h.TokenField() != "" }
 
+// IsSocket reports whether the hook connects to Slack in Socket Mode. Its token is then an app-level token.
+func (h *Hook) IsSocket() bool { return h.Provider == ProviderWebhook && h.HasToken() }
+
 // Owner returns the owner of the hook's secrets, for a Sealer. Older versions take every hook for
 // GitHub's. They can't open the secret of another provider's, and so accept none of its webhooks.
 func (h *Hook) Owner() string {
