@@ -226,8 +226,8 @@ type hookFlags struct {
 	Blockers     *bool  `field:"blockers" negatable:"" env:"-" help:"The issues that block an issue become its card's blockers."`
 	Project      string `field:"project" env:"-" help:"A GitHub project that the board follows; it needs a token." placeholder:"URL"`
 	AppID        int64  `field:"app_id" name:"app-id" env:"-" help:"The id of a GitHub App, whose private key is in --github-token-file." placeholder:"ID"`
-	GitHubServer string `field:"server" name:"github-server" aliases:"tracker-server" env:"-" help:"The URL of a GitHub Enterprise Server, or of another tracker (also --tracker-server)." placeholder:"URL"`
-	GitHubToken  string `name:"github-token-file" aliases:"tracker-token-file" env:"-" help:"File with a token for the tracker (also --tracker-token-file). It is required again if the edit sends it to another server." placeholder:"FILE"`
+	GitHubServer string `field:"server" name:"github-server" aliases:"tracker-server,slack-server" env:"-" help:"The URL of a GitHub Enterprise Server, of another tracker (also --tracker-server), or of Slack (also --slack-server)." placeholder:"URL"`
+	GitHubToken  string `name:"github-token-file" aliases:"tracker-token-file,slack-token-file" env:"-" help:"File with a token for the tracker (also --tracker-token-file), or with an app-level token for Slack's Socket Mode (also --slack-token-file). It is required again if the edit sends it to another server." placeholder:"FILE"`
 
 	LinkPullRequests *bool `field:"link_pull_requests" negatable:"" env:"-" help:"Link pull requests to the cards of the issues that they close, and of the runs that report them."`
 

@@ -11,11 +11,16 @@ import (
 
 // RoundTrip implements http.RoundTripper, for clients of services with an API of their own. It
 // sends one request, as Launch does: only to allowed networks, and without a second try. Each
-// error is a *trigger.LaunchError, whose Definite says that nothing was sent.
+// error is a *trigger.LaunchError, whose Definite says that nothing was sent. After an
+// upgrade that the request has asked for, the body is the connection, without a time limit.
 func (h *HTTP) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := h.send(req)
 	if err != nil {
 		return nil, err
+	}
+	if b, ok := resp.Body.(*body); ok && resp.StatusCode == http.StatusSwitchingProtocols && req.Header.Get("Upgrade") != "" {
+		b.cancel()
+		resp.Body = b.ReadCloser
 	}
 	return resp, nil
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/outbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/internal/provider/socket"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
@@ -157,6 +158,7 @@ type Server struct {
 	readiness *readiness
 	webhooks  *inbound.Handler
 	polls     *poll.Scheduler // nil without Params.Trackers
+	sockets   *socket.Sockets // nil without Params.Trackers
 	// reporting admits reports, which so don't compete with API calls and webhooks for places.
 	reporting admit.Gate
 	// cutRequests cancels the contexts of all requests. Closing a connection does not
@@ -360,6 +362,7 @@ func (s *Server) Stop() {
 	defer cancel()
 	if s.polls != nil {
 		s.polls.Stop() // first, because it uses the engine
+		s.sockets.Stop()
 	}
 	s.engine.Stop()
 	err := s.http.Shutdown(ctx)

@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/outbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/internal/provider/socket"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/server/github/follow"
 	"github.com/triggerd/triggerd/pkg/server/github/webhook"
@@ -37,10 +38,14 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 	}
 	receiver.GitHub = s.access.Client
 	receiver.Columns = poller.Columns
+	s.sockets = socket.New(socket.Params{
+		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Name: p.Name, Transport: p.Trackers, Deliver: s.webhooks.Deliver,
+		Tick: min(p.Timing.GitHubEvery/8, socket.TickDefault),
+	})
 	s.polls = poll.New(poll.Params{
 		Store: p.Store, Logger: p.Logger, Name: p.Name, Prefers: s.engine.Members.Prefers, Every: p.Timing.GitHubEvery, Fast: p.Timing.GitHubPoll,
 		NoAddress: func(hook *trigger.Hook) bool { return !connection.Reaches(hook.Server, p.PublicURL, p.PublicURL != "") },
-		Trackers:  s.webhooks.Poll, Own: map[string]poll.Poller{github.Name: poller.Poll},
+		Trackers:  s.webhooks.Poll, Own: map[string]poll.Poller{github.Name: poller.Poll}, Socket: s.sockets.Keep,
 	})
 	checker := &connection.Checker{
 		Store: p.Store, Sealer: p.Sealer, Transport: p.Trackers, PublicURL: s.base, PollEvery: cmp.Or(p.Timing.GitHubPoll, p.Timing.GitHubEvery),

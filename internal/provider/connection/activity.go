@@ -40,7 +40,7 @@ func (k *Check) AddDeliveries(state *trigger.HookState, command string) {
 		return text
 	}
 	fix := func(d *trigger.HookDelivery) string {
-		if d.BadSignature && k.Hook.HasToken() {
+		if d.BadSignature && k.Hook.HasToken() && !k.Hook.IsSocket() {
 			return command + " sets the secret on " + k.Hook.Title()
 		}
 		return ""

@@ -114,6 +114,9 @@ func (c *Checker) begin(hook *trigger.Hook, base string) (*Check, Inspector) {
 	if own := c.Own[providers.NameOf(&hook.HookSpec)]; own != nil {
 		return k, own(k)
 	}
+	if hook.IsSocket() {
+		return k, socket{k}
+	}
 	return k, &generic{Check: k, provider: providers.Of(&hook.HookSpec)}
 }
 

@@ -198,7 +198,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer leave()
 	hook, err := h.hook(ctx, tenantID, hookID)
 	leave()
-	if errors.Is(err, tracker.ErrNotFound) {
+	if errors.Is(err, tracker.ErrNotFound) || err == nil && hook.IsSocket() && hook.Secret == "" {
 		httpcall.WriteProblem(w, http.StatusNotFound, httpcall.NotFound)
 		return
 	}

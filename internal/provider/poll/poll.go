@@ -69,6 +69,8 @@ type Params struct {
 	Trackers func(context.Context, *inbound.Turn) error
 	// Own has the pollers of the providers that bring their own, by name.
 	Own map[string]Poller
+	// Socket, if set, is given each hook that connects to Slack instead of being polled, repeatedly.
+	Socket func(context.Context, *trigger.Hook)
 }
 
 // Scheduler polls the hooks that are due, from Start to Stop.

@@ -76,6 +76,10 @@ func (s *Scheduler) begin(ctx context.Context, ref trigger.HookRef, e *entry) (*
 	if err != nil {
 		return nil, now, err
 	}
+	if hook.IsSocket() && s.Socket != nil {
+		s.Socket(ctx, hook)
+		return nil, now.Add(s.Timing.Retry), nil
+	}
 	state, err := State(ctx, s.Store, hook)
 	if err != nil {
 		return nil, now, err

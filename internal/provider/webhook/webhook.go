@@ -55,7 +55,7 @@ func (Provider) Check(s *trigger.HookSpec) []tracker.FieldError {
 		{"comments", s.Comments && !slack, "needs auth slack, whose replies in threads become comments"},
 		{"board", s.BoardID != "", ofTrackers},
 		{"columns", s.Columns != trigger.HookColumns{}, ofTrackers},
-		{"server", s.Server != "", ofTrackers},
+		{"server", s.Server != "" && !slack, "is only for trackers, and for auth slack with a token"},
 		{"repositories", len(s.Repositories) > 0, ofTrackers},
 		{"commands", s.Commands, ofTrackers},
 		{"blockers", s.Blockers, ofTrackers},

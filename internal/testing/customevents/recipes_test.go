@@ -86,7 +86,7 @@ func (r *replica) slackEvent(id, event string, headers ...string) string {
 
 func TestRecipeSlackCommand(t *testing.T) {
 	t.Parallel()
-	r := start(t, boardmem.New(), recipe(t, "slack.yaml"), "SLACK_SIGNING_SECRET")
+	r := start(t, boardmem.New(), slackByRequest(t), "SLACK_SIGNING_SECRET")
 	require.JSONEq(t, `{"challenge":"c\"1"}`, r.slack(`{"token":"t","challenge":"c\"1","type":"url_verification"}`))
 	form := url.Values{"token": {verificationToken}, "command": {"/task"}, "text": {"Fix a &lt; b &amp; ü; 100%"}, "user_id": {"U1"}, "trigger_id": {"1.2.a"}}
 	for range 2 {
@@ -107,7 +107,7 @@ func TestRecipeSlackThread(t *testing.T) {
       - {name: coder, url: "http://127.0.0.1:1/launch", reports: true, secret: {env: SLACK_SIGNING_SECRET}}
 `
 	onBothStores(t, func(t *testing.T, store trigger.Store) {
-		r := start(t, store, recipe(t, "slack.yaml")+agent, "SLACK_SIGNING_SECRET")
+		r := start(t, store, slackByRequest(t)+agent, "SLACK_SIGNING_SECRET")
 		require.Contains(t, r.slackEvent("Ev0", `"type":"message","ts":"1.000100","text":"<@UAPP> fix the login"`), "ignored")
 		r.slackEvent("Ev1", `"type":"app_mention","ts":"1.000100","text":"<@UAPP> fix the login"`)
 		reportURL := decode[trigger.LaunchBody](r, servertest.Recv(t, r.launched).Body).ReportURL

@@ -55,7 +55,7 @@ const slackFixer = `
 
 func TestRecipeSlackMarkup(t *testing.T) {
 	t.Parallel()
-	r := start(t, boardmem.New(), recipe(t, "slack.yaml")+slackFixer, "SLACK_SIGNING_SECRET")
+	r := start(t, boardmem.New(), slackByRequest(t)+slackFixer, "SLACK_SIGNING_SECRET")
 	r.slackMessage("Ev1", `"type":"app_mention","ts":"1.0"`, "<@USAM> <@UAPP> fix *all* of <http://setup.py|setup.py> on <https://example.com/login|the login page>")
 	card := r.cards()[0]
 	require.Equal(t, "@USAM fix all of setup.py on the login page", card.Title)
@@ -75,7 +75,7 @@ func TestRecipeSlackMarkup(t *testing.T) {
 func TestE8_ASlackReplyWaitsForItsCard(t *testing.T) {
 	t.Parallel()
 	onBothStores(t, func(t *testing.T, store trigger.Store) {
-		r := start(t, store, recipe(t, "slack.yaml")+slackFixer, "SLACK_SIGNING_SECRET")
+		r := start(t, store, slackByRequest(t)+slackFixer, "SLACK_SIGNING_SECRET")
 		r.setTrigger("slack-mention", "pause")
 		r.slackMessage("Ev1", `"type":"app_mention","ts":"1.0"`, "<@UAPP> the footer")
 		r.slackMessage("Ev2", `"type":"app_mention","thread_ts":"1.0","ts":"2.0"`, "<@UAPP> /fix it")

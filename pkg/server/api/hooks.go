@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -18,14 +19,14 @@ type Hook struct {
 	config.Named
 	trigger.HookSpec
 	SecretBody
-	Token      string `json:"token,omitempty" writeOnly:"true" maxLength:"4096" format:"multiline" doc:"a token for the tracker, or the private key of the GitHub App app_id. It is never shown; without it the stored one is kept"`
+	Token      string `json:"token,omitempty" writeOnly:"true" maxLength:"4096" format:"multiline" doc:"a token for the tracker, the private key of the GitHub App app_id, or with auth slack an app-level token for Socket Mode. It is never shown; without it the stored one is kept"`
 	HookStatus `json:"status" readOnly:"true"`
 }
 
 // HookStatus is the status of a hook.
 type HookStatus struct {
 	Status
-	Path          string    `json:"path" doc:"the path that webhooks are sent to"`
+	Path          string    `json:"path" doc:"the path that webhooks are sent to; empty for a Slack hook that has a token and no secret"`
 	RotatingSince time.Time `json:"rotating_since,omitempty,omitzero" doc:"when the rotation of the secret began; until it ends, two secrets are accepted"`
 	HasToken      bool      `json:"has_token,omitempty" doc:"triggerd has a token for the tracker, or the private key of a GitHub App"`
 	// GitHub is read with a single hook only.
@@ -93,8 +94,12 @@ func (a *API) tryToken(ctx context.Context, hook *trigger.Hook, token string) er
 }
 
 func newHook(refs *config.References, h *trigger.Hook) Hook {
+	path := connection.Path(h)
+	if h.IsSocket() && h.Secret == "" {
+		path = ""
+	}
 	return Hook{Named: config.Named{Name: h.Name()}, HookSpec: config.Shown(h.HookSpec), HookStatus: HookStatus{
-		Status{h.Revision, h.UpdatedAt, config.Dangling(refs, &config.Hooks, h)}, "/v1/tenants/" + h.TenantID + "/hooks/" + h.Name(), h.RotatingSince, h.HasToken(), nil,
+		Status{h.Revision, h.UpdatedAt, config.Dangling(refs, &config.Hooks, h)}, path, h.RotatingSince, h.HasToken(), nil,
 	}}
 }
 

@@ -253,6 +253,9 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 	if err := k.set(ctx, refs, v, spec); err != nil {
 		return nil, k.refuse(err)
 	}
+	if err := k.keepToken(ctx, new(T), v, &in.Body); err != nil { // first, because a token can make the secret optional
+		return nil, k.refuse(err)
+	}
 	if secret != nil {
 		s := k.kind.Secret(v)
 		if *secret == "" && s.New != nil && !s.Optional {
@@ -262,9 +265,6 @@ func (k *resource[T, V]) post(ctx context.Context, in *newResource[V]) (*made[V]
 		if _, err := s.Set(k.Sealer, *secret); err != nil {
 			return nil, k.refuse(err)
 		}
-	}
-	if err := k.keepToken(ctx, new(T), v, &in.Body); err != nil {
-		return nil, k.refuse(err)
 	}
 	all, err := k.table().List(ctx, in.Tenant)
 	if err != nil {

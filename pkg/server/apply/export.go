@@ -72,7 +72,10 @@ func Export(ctx context.Context, tenantID string, store Store) (*Exported, error
 			t.Bots = append(t.Bots, bot)
 		}),
 		export(ctx, store, refs, out, &config.Hooks, tenantID, func(n config.Named, h *trigger.Hook) {
-			hook := Hook{Named: n, HookSpec: config.Shown(h.HookSpec), Secret: secret("hook", n.Name, "secret")}
+			hook := Hook{Named: n, HookSpec: config.Shown(h.HookSpec)}
+			if h.Secret != "" || !h.IsSocket() {
+				hook.Secret = secret("hook", n.Name, "secret")
+			}
 			if h.HasToken() {
 				hook.Token = secret("hook", n.Name, "token")
 			}

@@ -226,15 +226,19 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 		if k.Compile != nil && (was == nil || len(details) > 0) {
 			t.refuse(path, compile(t.checked, path, k, next))
 		}
-		if k.Secret != nil {
-			details = append(details, t.planSecret(path, it.secret, k.Secret(next), was == nil)...)
+		var ofToken []string
+		if k.Token != nil { // first, because a token can make the secret optional
+			ofToken = t.planSecret(path, it.token, k.Token(cmp.Or(was, new(T)), next), was == nil)
 		}
-		if k.Token != nil {
-			details = append(details, t.planSecret(path, it.token, k.Token(cmp.Or(was, new(T)), next), was == nil)...)
+		if k.Secret != nil {
+			details = slices.Concat(details, t.planSecret(path, it.secret, k.Secret(next), was == nil), ofToken)
 		}
 		k.Edited(next, t.now)
 		c := t.change(k.Name, it.name, trigger.KeyOf(next).ID, was == nil, details)
 		c.Warnings = warnings
+		if hook, ok := any(next).(*trigger.Hook); ok {
+			c.Socket = hook.IsSocket()
+		}
 		note(c, was, next)
 		write := next
 		switch v := any(next).(type) {

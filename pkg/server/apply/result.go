@@ -40,6 +40,8 @@ type Change struct {
 	Next []time.Time `json:"next,omitempty"`
 	// Warnings has the conditions of a subscription that can't hold, and the columns that a board keeps for its tracker.
 	Warnings []match.Warning `json:"warnings,omitempty"`
+	// Socket is set for a hook that connects to Slack, and so needs no path.
+	Socket bool `json:"socket,omitempty"`
 	// Before and After are what was and is stored, a *trigger.Bot for a bot
 	// and so on; nil if there was or is none. They hold sealed secrets.
 	Before any `json:"-"`
@@ -76,7 +78,9 @@ func (c Change) String() string {
 	if len(c.Details) > 0 {
 		b.WriteString(": " + strings.Join(c.Details, "; "))
 	}
-	if c.Kind == config.Hooks.Name && c.ID != "" {
+	if c.Socket {
+		b.WriteString("  Socket Mode")
+	} else if c.Kind == config.Hooks.Name && c.ID != "" {
 		b.WriteString("  POST " + c.hookPath())
 	}
 	if len(c.Next) > 0 {

@@ -109,7 +109,8 @@ func hookSecret(h *trigger.Hook) *Secret {
 	switch {
 	case h.Auth == trigger.AuthSlack:
 		s.New = nil
-		s.Needed = "is required: the Signing Secret of the Slack app"
+		s.Optional = h.IsSocket()
+		s.Needed = "is required: the Signing Secret of the Slack app. For Socket Mode, set token to an app-level token instead"
 	case h.Provider == trigger.ProviderWebhook && h.Auth == "":
 		s.New = newBotSecret
 		s.Check = func(text string) error {
@@ -165,7 +166,7 @@ func hookToken(was, h *trigger.Hook) *Secret {
 	return &Secret{
 		Field: "token", Owner: h.Owner(), Is: h.TokenField(), Next: new(trigger.Sealed), RotatingSince: new(time.Time),
 		Check:    func(text string) error { return checkToken(&h.HookSpec, text) },
-		Optional: needed == "" && (!was.HasToken() || was.Title() != h.Title()), Needed: needed,
+		Optional: needed == "" && (!was.HasToken() || was.Title() != h.Title() || was.Auth != h.Auth), Needed: needed,
 	}
 }
 
@@ -175,7 +176,9 @@ func checkToken(s *trigger.HookSpec, text string) error {
 	ofApp := s.AppID != 0
 	isKey := strings.HasPrefix(text, "-----BEGIN")
 	switch {
-	case !s.IsGitHub() && !hasAPI:
+	case s.Auth == trigger.AuthSlack && !tokenForm.MatchString(text):
+		return tracker.Fieldf("token", "must be an app-level token as Slack shows it: one line that begins with xapp-")
+	case !s.IsGitHub() && !hasAPI && s.Auth != trigger.AuthSlack:
 		return tracker.Fieldf("token", "must be omitted: a connection with the provider %s only receives webhooks", s.Provider)
 	case isKey && !ofApp && s.IsGitHub():
 		return tracker.Fieldf("token", "is the private key of a GitHub App: set app_id to that App's id")

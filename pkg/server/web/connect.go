@@ -27,6 +27,7 @@ func (p *Pages) connectRoutes() {
 	p.form("/w/{tenant}/connect/{hook}", p.connected, p.connectMend)
 	p.form("/w/{tenant}/trackers/{provider}", p.connectTracker, p.connectTrackerSave)
 	p.form("/w/{tenant}/new-webhook", p.webhookNew, p.webhookCreate)
+	p.form("/w/{tenant}/new-slack", p.slackNew, p.slackCreate)
 	p.form("/w/{tenant}/connect/{hook}/options", p.connectOptions, p.connectOptionsSave)
 	p.form("/w/{tenant}/connect/{hook}/disconnect", p.disconnectAsk, p.disconnect)
 	p.get("/w/{tenant}/connect/{hook}/app", p.appMade)
@@ -262,7 +263,7 @@ func (h *connectedHook) Setup() []connect.Step { return h.steps(false) }
 
 func (h *connectedHook) steps(now bool) []connect.Step {
 	return slices.DeleteFunc(slices.Clone(h.Steps), func(s connect.Step) bool {
-		return slices.Contains([]string{"deliveries", "import", "writes", "limit"}, s.Name) != now
+		return slices.Contains([]string{"socket", "deliveries", "import", "writes", "limit"}, s.Name) != now
 	})
 }
 

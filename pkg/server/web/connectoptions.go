@@ -19,7 +19,7 @@ import (
 type hookOption struct {
 	// Name is that of the API's field. Heading, if set, begins a group of options.
 	Name, Label, Hint, Heading string
-	// Kind is the input: tick, text, code or column.
+	// Kind is the input: tick, text, password, code or column.
 	Kind string
 	// Value is the input's text, or "on" if it is checked.
 	Value string
@@ -68,7 +68,10 @@ func eventOptions(h *api.Hook) []hookOption {
 		textOption("code", "event.id", "Id", "Requests with the same id count once. For example: ${data.build.id}", &h.Event.ID),
 	}
 	if h.Auth == trigger.AuthSlack {
-		return append(options, tickOption("comments", "Replies in a thread become comments of its card", &h.Comments))
+		return append(options,
+			tickOption("comments", "Replies in a thread become comments of its card", &h.Comments),
+			textOption("password", "token", "New app-level token", "For Socket Mode. It begins with xapp-", &h.Token),
+		)
 	}
 	options = append(options, textOption("code", "event.each", "List", "Each item of this list becomes an event. For example: data.alerts", &h.Event.Each))
 	if h.Auth == trigger.AuthBearer || h.Auth == trigger.AuthHMAC {
@@ -152,7 +155,9 @@ func (p *Pages) connectOptions(c *call) (*page, error) {
 
 // reject gives the option its value and its error in a rejected form.
 func (o *hookOption) reject(form Form) {
-	o.Value = form.Values.Get(o.Name)
+	if o.Kind != "password" {
+		o.Value = form.Values.Get(o.Name)
+	}
 	for field, message := range form.Errors {
 		if name, _, _ := strings.Cut(field, "["); name == o.Name {
 			o.Error = message
@@ -188,6 +193,12 @@ func (p *Pages) disconnectAsk(c *call) (*page, error) {
 	effects := []string{
 		"Its address stops accepting requests, so its events no longer fire triggers. The triggers stay.",
 		"Its secret is deleted. This can’t be undone: a new connection gets a new secret.",
+	}
+	if hook.Auth == trigger.AuthSlack && hook.HasToken {
+		effects = []string{
+			"triggerd disconnects from Slack, so its events no longer fire triggers. The triggers stay.",
+			"Its stored token is deleted. The token stays valid until you revoke it on Slack.",
+		}
 	}
 	if hook.BoardID != "" {
 		effects = []string{
