@@ -80,6 +80,9 @@ func (c *restoreCmd) Run(ctx context.Context, std streams) error {
 		return err
 	}
 	c.checkSecrets(std, sealer, secrets)
+	if c.MongoURI == "" && r.Outbox > 0 {
+		std.note("Warning: only MongoDB sends the documents of event_outbox, and the archive has %d. They stay in the file and in its backups.", r.Outbox)
+	}
 	err = std.say("restored %d documents to %s, from the backup of %s; SHA-256 %x", r.Count, target, r.BeganAt.UTC().Format(time.RFC3339), sum.Sum(nil))
 	if err != nil || c.Resume {
 		return err

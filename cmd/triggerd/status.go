@@ -229,6 +229,8 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 		return "the connection " + t.Hook + " can't sync with its tracker", []string{"connections check " + t.Hook}
 	case ops.TroubleWebhook:
 		return "the connection " + t.Hook + " rejected the latest webhook", []string{"connections check " + t.Hook}
+	case ops.TroubleOutbox:
+		return of("document") + " in event_outbox rejected, such as _id " + t.Document, nil
 	case ops.TroubleSubscriptionFails:
 		return "trigger " + t.Subscription + " can't be evaluated", []string{"triggers show " + t.Subscription}
 	case ops.TroubleSubscriptionPaused:

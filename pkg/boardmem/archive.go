@@ -2,6 +2,7 @@ package boardmem
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -22,6 +23,8 @@ import (
 
 const (
 	commentsBucket = "comments"
+	// outboxBucket keeps the documents of MongoDB's event outbox as they are, for a later backup. Their _id has any type.
+	outboxBucket = "event_outbox"
 	// loadBytes is how much Load writes in one transaction.
 	loadBytes = 4 << 20
 )
@@ -92,6 +95,9 @@ func (s *Store) Dump(ctx context.Context, put func(collection string, doc []byte
 
 // archived returns a document of the file as MongoDB stores it.
 func (s *Store) archived(tx *bbolt.Tx, collection string, k, raw []byte) ([]byte, error) {
+	if collection == outboxBucket && !bson.Raw(raw).Lookup("_id").IsZero() { // an older restore made _id the key
+		return raw, nil
+	}
 	fields, err := fieldsOf(raw)
 	if err != nil {
 		return nil, err
@@ -234,6 +240,9 @@ func fill(path string, documents func(put func(string, []byte) error) error) err
 
 // putArchived stores a document that has the form of MongoDB.
 func putArchived(tx *bbolt.Tx, collection string, doc bson.Raw) error {
+	if collection == outboxBucket {
+		return putDocument(tx, collection, fmt.Sprintf("%x", sha256.Sum256(doc)), slices.Clone(doc))
+	}
 	id, ok := doc.Lookup("_id").StringValueOK()
 	if !ok {
 		return errors.New("triggerd did not write this document, and only MongoDB can store it")
@@ -257,11 +266,15 @@ func putArchived(tx *bbolt.Tx, collection string, doc bson.Raw) error {
 }
 
 func putFields(tx *bbolt.Tx, name, k string, fields bson.D) error {
-	bucket, err := tx.CreateBucketIfNotExists([]byte(name))
+	raw, err := bson.Marshal(fields)
 	if err != nil {
 		return err
 	}
-	raw, err := bson.Marshal(fields)
+	return putDocument(tx, name, k, raw)
+}
+
+func putDocument(tx *bbolt.Tx, name, k string, raw []byte) error {
+	bucket, err := tx.CreateBucketIfNotExists([]byte(name))
 	if err != nil {
 		return err
 	}

@@ -98,6 +98,11 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Scheduler },
 		},
 		{
+			"outbox", time.Second,
+			map[string]int{"find event_outbox": 1},
+			func(s *boardmongo.Store) loop { return engineOn(t, s).EventOutbox },
+		},
+		{
 			"fleet", 2 * time.Second,
 			map[string]int{
 				"find fleet": 1, "insert fleet": 1, "update fleet": 2, "find pauses": 1, "aggregate trigger_effects": 8,

@@ -327,6 +327,8 @@ func TestIndexesAreUsed(t *testing.T) {
 			return err
 		}},
 		{"RunOutputGet", "run_outputs", []string{"_id_"}, func() error { _, err := store.RunOutputGet(ctx, tenant, rows[0]); return err }},
+		{"OutboxWaiting", "event_outbox", []string{"rejected_tenant"}, func() error { _, err := store.OutboxWaiting(ctx, nil, nil); return err }},
+		{"OutboxRejected", "event_outbox", []string{"rejected_tenant"}, func() error { _, err := store.OutboxRejected(ctx, nil); return err }},
 		{"TokenByHash", "api_tokens", []string{"hash"}, func() error { _, err := store.TokenByHash(ctx, "hash-00077"); return err }},
 	} {
 		mon.reset()

@@ -26,7 +26,8 @@ func (s *Store) TenantPurge(ctx context.Context, tenantID string, limit int) (to
 		}
 		total += n
 	}
-	return total, nil
+	// These are not counted, so that a program that keeps inserting can't keep its tenant from being removed.
+	return total, s.purgeOutbox(ctx, tenantID)
 }
 
 // purge finds documents by _id and deletes these, so that each command has a bounded

@@ -151,6 +151,8 @@ func indexes() []index {
 		{coll: collEffects, name: indexRepository, keys: asc("repository", "tenant_id", "lane", "not_before"), partial: bson.D{{Key: "state", Value: trigger.StatePending}}},
 		{coll: collEffects, name: indexSlot, keys: asc("slot"), unique: true, partial: bson.D{{Key: "slot", Value: exists}}},
 		{coll: collEffects, name: "announce_at", keys: asc("announce_at"), partial: bson.D{{Key: "announce_at", Value: exists}}},
+		// Building it creates the collection, which a transaction across shards can't do.
+		{coll: collOutbox, name: indexOutbox, keys: asc(fieldRejected, "tenant_id", "_id")},
 		{coll: collAudit, name: "expire_at_ttl", keys: asc("expire_at"), expires: true},
 		{coll: collBulks, name: "expire_at_ttl", keys: asc("expire_at"), expires: true},
 		{coll: collBulkRows, name: "expire_at_ttl", keys: asc("expire_at"), expires: true},

@@ -34,6 +34,8 @@ type Restore struct {
 	RepeatCount int
 	// Unmatched is about the number of changes whose launches may not exist yet.
 	Unmatched int64
+	// Outbox is the number of documents in the event outbox.
+	Outbox int
 	// Tenants has the ids of the tenants.
 	Tenants []string
 
@@ -56,6 +58,8 @@ func (r *Restore) Documents(put Put) (err error) {
 			pending, _ := doc.Lookup("pending").ArrayOK()
 			events, _ := pending.Values()
 			r.Unmatched += int64(len(events))
+		case "event_outbox":
+			r.Outbox++
 		case "tenants":
 			r.Tenants = append(r.Tenants, text(doc, "id"))
 		}

@@ -42,6 +42,9 @@ func (a *API) registerCauses(api huma.API) {
 			if err == nil {
 				list.Stranded, err = ops.StrandedWork(ctx, a.Store, in.Tenant)
 			}
+			if err == nil {
+				list.Outbox, err = ops.OutboxTroubles(ctx, a.Store, in.Tenant, caller(ctx).Role == trigger.RoleAdmin)
+			}
 			if err != nil {
 				return nil, a.fail(err)
 			}

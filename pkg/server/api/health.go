@@ -29,12 +29,14 @@ func (a *API) Health() *ops.Health {
 }
 
 func (a *API) health(ctx context.Context, tenantID string) (*one[ops.HealthReport], error) {
-	report, err := a.Health().Check(ctx, tenantID)
+	health := a.Health()
+	health.Admin = caller(ctx).Role == trigger.RoleAdmin
+	report, err := health.Check(ctx, tenantID)
 	if err != nil {
 		return nil, a.fail(err)
 	}
 	for i := range report.Troubles {
-		if t := &report.Troubles[i]; t.Tenant == "" && caller(ctx).Role != trigger.RoleAdmin {
+		if t := &report.Troubles[i]; t.Tenant == "" && !health.Admin {
 			t.Cause = "" // only admins may see who paused all tenants
 		}
 	}

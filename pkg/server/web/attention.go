@@ -48,6 +48,8 @@ type waiting struct {
 	Late []lateLaunches
 	// Stranded are the worktrees of finished cards that still have work.
 	Stranded []ops.Trouble
+	// Outbox has the rejected documents of the event outbox.
+	Outbox []ops.Trouble
 	// Chosen has the ids of the causes and launches that the address names.
 	Chosen map[string]bool
 	// Failed is how many failed launches match the filter.
@@ -133,6 +135,7 @@ func (p *Pages) attention(c *call) (*page, error) {
 	data.fill(inbox.Items, &list)
 	if kind := data.Filter["kind"]; kind == "" || kind == "failed" {
 		data.Hooks = list.Hooks
+		data.Outbox = list.Outbox
 	}
 	if data.Filter["kind"] == "" {
 		data.Stranded = list.Stranded

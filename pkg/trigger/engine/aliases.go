@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outbox"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
@@ -67,6 +68,8 @@ type (
 	Events = links.Events
 	// SendParams are the parameters of Events.Send.
 	SendParams = links.SendParams
+	// OutboxReader turns the documents of a trigger.EventOutbox into custom events.
+	OutboxReader = outbox.Reader
 	// LaneMarks are the earliest due times of some lanes.
 	LaneMarks = rows.LaneMarks
 	// Matchers caches compiled subscriptions.

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/links"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/outbox"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/waiting"
 )
@@ -60,6 +61,8 @@ type Engine struct {
 	Streams   *Streams
 	// Events sends custom events.
 	Events Events
+	// EventOutbox sends those that other programs insert, if the store is a trigger.EventOutbox.
+	EventOutbox *OutboxReader
 }
 
 // New wires an engine on a store. Nothing runs before Start.
@@ -128,6 +131,7 @@ func New(p Params) *Engine {
 		Fleet:     maintenance.NewFleetWatch(s, members, t.FleetEvery),
 		Clock:     maintenance.NewClockWatch(s, log),
 	}
+	e.EventOutbox = outbox.New(e.Events, log)
 	return e
 }
 
@@ -138,10 +142,10 @@ type part interface {
 }
 
 // parts returns the parts in the order in which they start. They stop in reverse order:
-// the streams first, then the worker, which may need the grace period, and then the parts that it
+// the streams and the outbox first, then the worker, which may need the grace period, and then the parts that it
 // uses.
 func (e *Engine) parts() []part {
-	return []part{e.Clock, e.Members, e.Fleet, e.Reaper, e.Janitor, e.Announcer, e.Scheduler, e.Lanes, e.Sweeper, e.Tail, e.Worker, e.Streams}
+	return []part{e.Clock, e.Members, e.Fleet, e.Reaper, e.Janitor, e.Announcer, e.Scheduler, e.Lanes, e.Sweeper, e.Tail, e.Worker, e.EventOutbox, e.Streams}
 }
 
 // Start starts all parts. They run until Stop, not until ctx ends.

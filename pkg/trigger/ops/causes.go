@@ -86,6 +86,7 @@ type CauseList struct {
 	Hooks    []Trouble     `json:"hooks,omitempty" doc:"hooks that can't sync with GitHub, or rejected their latest webhook; none if a filter is set"`
 	Late     []Trouble     `json:"late,omitempty" doc:"what should have been launched by now, and is waiting or being retried; none if a filter is set"`
 	Stranded []Trouble     `json:"stranded,omitempty" doc:"worktrees of finished cards with work that exists nowhere else; none if a filter is set"`
+	Outbox   []Trouble     `json:"outbox,omitempty" doc:"rejected documents of the event outbox, for an admin also those of no tenant; none if a filter is set"`
 }
 
 // CausesParams selects effects that wait. An empty field accepts all.

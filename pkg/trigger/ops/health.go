@@ -40,6 +40,7 @@ const (
 	TroubleNeedsInput         TroubleKind = "needs_input"
 	TroubleHook               TroubleKind = "hook_failing"
 	TroubleWebhook            TroubleKind = "webhook_refused"
+	TroubleOutbox             TroubleKind = "outbox_rejected"
 	TroubleReference          TroubleKind = "reference_broken"
 	TroubleSubscriptionFails  TroubleKind = "subscription_failing"
 	TroubleSubscriptionPaused TroubleKind = "subscription_paused"
@@ -54,16 +55,16 @@ const (
 // troubleKinds lists all kinds, the worst first.
 func troubleKinds() []TroubleKind {
 	return []TroubleKind{
-		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook,
+		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroubleOutbox,
 		TroubleReference, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleStranded, TroubleHeld, TroubleRetrying, TroubleWaiting, TroublePaused,
 	}
 }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,reference_broken,subscription_failing,subscription_paused,blocker_cycle,stranded,held,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,outbox_rejected,reference_broken,subscription_failing,subscription_paused,blocker_cycle,stranded,held,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
-	// Tenant is empty if no replica runs, or if the launches of all tenants are paused.
+	// Tenant is empty if no replica runs, if the launches of all tenants are paused, or if documents of the outbox have none.
 	Tenant       string `json:"tenant,omitempty"`
 	Bot          string `json:"bot,omitempty"`
 	Subscription string `json:"subscription,omitempty"`
@@ -93,7 +94,8 @@ type Trouble struct {
 	// Instance, Dir and Next are set for stranded work.
 	Instance string `json:"instance,omitempty" doc:"stranded: the worker that has the worktree"`
 	Dir      string `json:"dir,omitempty" doc:"stranded: the worktree's directory"`
-	Next     string `json:"next_step,omitempty" doc:"stranded: what to do"`
+	Next     string `json:"next_step,omitempty" doc:"stranded, outbox_rejected: what to do"`
+	Document string `json:"document,omitempty" doc:"outbox_rejected: the _id of one of the documents"`
 }
 
 // HealthReport says what is not all right.
@@ -109,6 +111,8 @@ type Health struct {
 	Store trigger.Store
 	// Served is set if a replica asks, so that one runs.
 	Served bool
+	// Admin adds, to the troubles of one tenant, the rejected documents of the outbox that belong to none.
+	Admin bool
 	// Config returns what is wrong with the configuration of a tenant.
 	Config func(ctx context.Context, tenantID string) ([]Trouble, error)
 }
@@ -190,6 +194,11 @@ func (h *health) look(ctx context.Context, tenantID string) error {
 			h.out.Troubles = append(h.out.Troubles, Trouble{Kind: TroubleLog, Tenant: id, Cause: err.Error()})
 		}
 	}
+	rejected, err := OutboxTroubles(ctx, h.Store, tenantID, h.Admin)
+	if err != nil {
+		return err
+	}
+	h.out.Troubles = append(h.out.Troubles, rejected...)
 	return h.unlogged(ctx, tenantID)
 }
 

@@ -1,0 +1,173 @@
+package boardmongo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	collOutbox  = "event_outbox"
+	indexOutbox = "rejected_tenant"
+
+	// The fields that mark a rejected document. The first has the tenant that may see it, or "". Its name must
+	// be no longer than tenant_id: see OutboxReject.
+	fieldRejected = "_rejected"
+	fieldCause    = "_cause"
+
+	// outboxPage is how many documents one command reads, and outboxPages how many commands OutboxRejected sends.
+	outboxPage  = 100
+	outboxPages = 50
+
+	codeDocumentTooLarge = 10334
+	codeUpdateTooLarge   = 17419
+)
+
+var _ trigger.EventOutbox = (*Store)(nil)
+
+// outboxFind returns the options for one response, so at most 16 MiB, in the order of the index. A sort would
+// read the whole backlog once any document has had an array as its tenant_id.
+func outboxFind() *options.FindOptionsBuilder {
+	return options.Find().SetHint(indexOutbox).SetLimit(-outboxPage)
+}
+
+// OutboxWaiting implements trigger.EventOutbox.
+func (s *Store) OutboxWaiting(ctx context.Context, after *string, except []string) ([]trigger.OutboxEntry, error) {
+	tenants := bson.D{{Key: "$nin", Value: append([]string{}, except...)}}
+	if after != nil {
+		tenants = append(tenants, bson.E{Key: "$gt", Value: *after})
+	}
+	noString := bson.D{{Key: "$not", Value: bson.D{{Key: "$gte", Value: ""}}}} // so a wrong mark is rejected, not hidden
+	filter := bson.D{{Key: fieldRejected, Value: noString}, {Key: "tenant_id", Value: tenants}}
+	return findEach(ctx, s, collOutbox, filter, func(cur *mongo.Cursor) (trigger.OutboxEntry, error) {
+		return outboxEntry(slices.Clone(cur.Current)), nil
+	}, outboxFind())
+}
+
+// asRead matches a document unless it has changed since it was read. Of a document that may not fit into
+// a command it compares only the size. Such a document is invalid, and so is never deleted.
+func asRead(stored bson.Raw) bson.D {
+	same := bson.A{"$$ROOT", bson.D{{Key: "$literal", Value: stored}}}
+	if len(stored) > outboxDocumentMax {
+		same = bson.A{bson.D{{Key: "$bsonSize", Value: "$$ROOT"}}, len(stored)}
+	}
+	return bson.D{{Key: "_id", Value: bson.D{{Key: "$eq", Value: stored.Lookup("_id")}}}, {Key: "$expr", Value: bson.D{{Key: "$eq", Value: same}}}}
+}
+
+// OutboxDelete implements trigger.EventOutbox.
+func (s *Store) OutboxDelete(ctx context.Context, entries []trigger.OutboxEntry) (int, error) {
+	if len(entries) == 0 {
+		return 0, nil
+	}
+	models := make([]mongo.WriteModel, len(entries))
+	for i := range entries {
+		models[i] = mongo.NewDeleteOneModel().SetFilter(asRead(entries[i].Stored)).SetHint(indexID)
+	}
+	res, err := s.bulkWrite(ctx, collOutbox, models)
+	if err != nil {
+		return 0, fmt.Errorf("delete from %s: %w", collOutbox, err)
+	}
+	return int(res.DeletedCount), nil
+}
+
+// OutboxReject implements trigger.EventOutbox. In a document that is too large for the mark, it renames tenant_id.
+func (s *Store) OutboxReject(ctx context.Context, entry *trigger.OutboxEntry, tenantID, cause string) error {
+	mark := bson.D{{Key: fieldRejected, Value: tenantID}, {Key: fieldCause, Value: cause}}
+	_, err := s.updateOne(ctx, collOutbox, asRead(entry.Stored), bson.D{{Key: "$set", Value: mark}})
+	if entry.TenantID != "" && (hasCode(err, codeDocumentTooLarge) || hasCode(err, codeUpdateTooLarge)) {
+		_, err = s.updateOne(ctx, collOutbox, asRead(entry.Stored), bson.D{{Key: "$rename", Value: bson.D{{Key: "tenant_id", Value: fieldRejected}}}})
+	}
+	return err
+}
+
+// OutboxRejected implements trigger.EventOutbox. It reads at most one page of each tenant.
+func (s *Store) OutboxRejected(ctx context.Context, tenantIDs []string) (out []trigger.OutboxRejection, err error) {
+	from := bson.E{Key: "$gte", Value: ""}
+	for range outboxPages {
+		tenants := bson.D{from}
+		if tenantIDs != nil {
+			tenants = append(tenants, in(tenantIDs)...)
+		}
+		page, err := findEach(ctx, s, collOutbox, bson.D{{Key: fieldRejected, Value: tenants}}, decodeRejection,
+			outboxFind().SetProjection(asc(fieldRejected, fieldCause)))
+		if err != nil {
+			return nil, err
+		}
+		full := len(page) == outboxPage
+		for _, r := range page {
+			i := slices.IndexFunc(out, func(o trigger.OutboxRejection) bool { return o.TenantID == r.TenantID && o.Cause == r.Cause })
+			if i < 0 {
+				i = len(out)
+				r.AtLeast = full && r.TenantID == page[len(page)-1].TenantID
+				out = append(out, r)
+			}
+			out[i].Count++
+		}
+		if !full {
+			break
+		}
+		from = bson.E{Key: "$gt", Value: page[len(page)-1].TenantID}
+	}
+	return out, nil
+}
+
+func decodeRejection(cur *mongo.Cursor) (trigger.OutboxRejection, error) {
+	const shown = 300 // the sender may have written any of these
+	id, err := appendJSON(nil, cur.Current.Lookup("_id"))
+	if err != nil {
+		id = []byte(cur.Current.Lookup("_id").String())
+	}
+	return trigger.OutboxRejection{
+		TenantID: fmt.Sprintf("%.*s", shown, textOf(cur.Current, fieldRejected)),
+		Cause:    fmt.Sprintf("%.*s", shown, cmp.Or(textOf(cur.Current, fieldCause), errOutboxTooLarge.Error())),
+		FirstID:  fmt.Sprintf("%.*s", shown, id),
+	}, nil
+}
+
+// purgeOutbox deletes a tenant's rejected documents. Its waiting ones are rejected once its deletion has begun.
+func (s *Store) purgeOutbox(ctx context.Context, tenantID string) error {
+	if err := s.deleteMany(ctx, collOutbox, bson.D{{Key: fieldRejected, Value: tenantID}}); err != nil {
+		return fmt.Errorf("purge %s of tenant %s: %w", collOutbox, tenantID, err)
+	}
+	return nil
+}
+
+// OutboxEvent is a custom event for InsertEvent.
+type OutboxEvent struct {
+	// ID makes the event count once, however often it is inserted. If it is empty, the event gets a new ObjectID.
+	ID       string
+	TenantID string
+	// Kind is a prefix of your own, a dot and a name, such as order.paid.
+	Kind string
+	// Card is optional: a card's name, its id or one of its links.
+	Card string
+	// Data is optional: a value for bson.Marshal, or a json.RawMessage, which is read as Extended JSON.
+	Data any
+}
+
+// InsertEvent inserts an event into the collection event_outbox of triggerd's database db, within the transaction
+// of ctx. Once that has committed, a replica turns it into a custom event (docs/reference/event-outbox.md).
+//
+// It returns a *tracker.FieldError for an invalid event. It reads nothing, so it does not check that the tenant
+// and the card exist.
+func InsertEvent(ctx context.Context, db *mongo.Database, event OutboxEvent) error {
+	doc, err := event.document()
+	if err != nil {
+		return fmt.Errorf("insert an event: %w", err)
+	}
+	if session := mongo.SessionFromContext(ctx); session == nil || !session.TransactionRunning() {
+		return errors.New("insert an event: the context has no transaction: pass the one that WithTransaction gives to its callback")
+	}
+	if _, err := db.Collection(collOutbox).InsertOne(ctx, doc); err != nil {
+		return fmt.Errorf("insert an event: %w", err)
+	}
+	return nil
+}
