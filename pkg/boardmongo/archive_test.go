@@ -134,6 +134,8 @@ func TestArchiveMovesEveryCollection(t *testing.T) {
 
 	_, err := source.Database().Collection("added_later").InsertOne(ctx, bson.M{"_id": "acme/x", "n": 1})
 	require.NoError(t, err)
+	_, err = source.Database().Collection("event_outbox").InsertOne(ctx, bson.M{"tenant_id": "acme", "expire_at": 1})
+	require.NoError(t, err)
 	_, err = source.Database().Collection("cards").UpdateMany(ctx, bson.M{}, bson.M{"$set": bson.M{"added_later": true}})
 	require.NoError(t, err)
 	want := documentsOf(t, source)

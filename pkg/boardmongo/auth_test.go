@@ -5,15 +5,19 @@ package boardmongo_test
 import (
 	"context"
 	"net/url"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // The URIs that people have, on a server that checks roles.
@@ -62,4 +66,56 @@ func TestSoakUsersAndRoles(t *testing.T) {
 		require.NoError(t, store.SchemaApply(t.Context()), c.uri)
 		require.NoError(t, store.Close(t.Context()))
 	}
+
+	connect := func(uri string) *mongo.Database {
+		client, err := mongo.Connect(options.Client().ApplyURI(uri))
+		require.NoError(t, err)
+		t.Cleanup(func() { _ = client.Disconnect(context.Background()) })
+		return client.Database("triggerd")
+	}
+	require.NoError(t, connect(uri("root", "admin", "")).RunCommand(t.Context(), documentedRole(t)).Err())
+	createUser("root", "sender", "myapp", "triggerdSender", "triggerd")
+	checkSenderRole(t, connect(uri("sender", "myapp", "")), uri("elsewhere", "users", ""))
+}
+
+// documentedRole returns the command that creates the role for the event outbox.
+func documentedRole(t *testing.T) bson.D {
+	t.Helper()
+	for _, block := range manual.Read(t, "docs/reference/event-outbox.md").Blocks {
+		if call, ok := strings.CutPrefix(block.Text, "db.createRole"); ok {
+			command := (&shell{rest: call}).call()[0].(bson.D)
+			require.Equal(t, "role", command[0].Key)
+			command[0].Key = "createRole"
+			return command
+		}
+	}
+	require.FailNow(t, "the page creates no role")
+	return nil
+}
+
+// checkSenderRole checks that the sender can only insert events, and that a user with readWrite sends and rejects them.
+func checkSenderRole(t *testing.T, sender *mongo.Database, readWriteURI string) {
+	t.Helper()
+	ctx := t.Context()
+	store := openStoreAt(t, readWriteURI, "triggerd", newCommands())
+	require.NoError(t, store.Tenants().Save(ctx, &trigger.Tenant{ID: "home", Revision: 1}))
+	for _, tenantID := range []string{"home", "ghost"} {
+		require.NoError(t, insertEvent(t, sender, boardmongo.OutboxEvent{TenantID: tenantID, Kind: "order.paid"}))
+	}
+	outbox := sender.Collection("event_outbox")
+	_, insertErr := sender.Collection("board_events").InsertOne(ctx, bson.M{})
+	_, updateErr := outbox.UpdateMany(ctx, bson.M{}, bson.M{"$set": bson.M{"kind": "a.b"}})
+	_, deleteErr := outbox.DeleteMany(ctx, bson.M{})
+	for _, err := range []error{insertErr, updateErr, deleteErr, outbox.FindOne(ctx, bson.M{}).Err(), outbox.Drop(ctx)} {
+		require.ErrorContains(t, err, "not authorized")
+	}
+
+	start(t, engineOn(t, store).EventOutbox)
+	eventually(t, time.Minute, "the outbox is read", func() bool { return len(waitingIn(t, store)) == 0 })
+	events, err := store.EventList(ctx, "home", 0, 10)
+	require.NoError(t, err)
+	require.Len(t, events, 1)
+	rejected, err := store.OutboxRejected(ctx, nil)
+	require.NoError(t, err)
+	require.Len(t, rejected, 1)
 }

@@ -36,6 +36,7 @@ type replica struct {
 	sealer     trigger.Sealer
 	url, admin string
 	launched   chan trigger.LaunchRequest
+	stop       func()
 }
 
 func onBothStores(t *testing.T, test func(t *testing.T, store trigger.Store)) {
@@ -84,6 +85,7 @@ func (r *replica) another(name string) *replica {
 	require.NoError(r, s.Start(r.Context()))
 	r.Cleanup(s.Stop)
 	other := *r
+	other.stop = s.Stop
 	other.url = "http://" + s.Addr()
 	return &other
 }

@@ -1,4 +1,4 @@
-// Package npm reads the third-party files that tests use: axe-core, GitHub's API descriptions and
+// Package npm reads the third-party files that tests use: axe-core, MongoDB's driver, GitHub's API descriptions and
 // Octokit's example payloads. package.json pins their packages, and `make npm-packages` installs
 // the needed parts in bin/npm.
 package npm
@@ -40,6 +40,16 @@ func Require(t testing.TB) {
 	if _, err := os.Stat(dir); err != nil {
 		t.Fatal(notInstalled(err))
 	}
+}
+
+// Modules returns the directory of the packages that scripts can load, for NODE_PATH.
+func Modules(t testing.TB) string {
+	t.Helper()
+	modules := filepath.Join(dir, "node_modules")
+	if _, err := os.Stat(modules); err != nil {
+		t.Fatal(notInstalled(err))
+	}
+	return modules
 }
 
 // Read returns an installed file. scripts/install-npm-packages lists the names.
