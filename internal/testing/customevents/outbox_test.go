@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"net/http"
+	"net/http/cookiejar"
+	"net/url"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -78,6 +81,25 @@ func (r *replica) outboxTroubles(token, path string) map[string]ops.Trouble {
 	return out
 }
 
+// attention signs in with a token, and returns the page Needs attention.
+func (r *replica) attention(token string) string {
+	r.Helper()
+	jar, err := cookiejar.New(nil)
+	require.NoError(r, err)
+	form := url.Values{"token": {token}, "to": {"/w/" + tenant + "/attention"}}
+	req, err := http.NewRequestWithContext(r.Context(), http.MethodPost, r.url+"/sign-in", strings.NewReader(form.Encode()))
+	require.NoError(r, err)
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	req.Header.Set("Origin", r.url)
+	resp, err := (&http.Client{Jar: jar}).Do(req)
+	require.NoError(r, err)
+	defer func() { _ = resp.Body.Close() }()
+	page, err := io.ReadAll(resp.Body)
+	require.NoError(r, err)
+	require.Contains(r, string(page), "<h1>Needs attention</h1>")
+	return string(page)
+}
+
 func TestE7_OutboxIDsCountOnce(t *testing.T) {
 	t.Parallel()
 	store := testdb.Store(t)
@@ -134,6 +156,10 @@ func TestOutboxKeepsBadDocumentsAndSaysWhy(t *testing.T) {
 		require.Equal(t, "tenant_id: there is no tenant ghost", seen["unknown"].Cause)
 		require.Contains(t, seen["array"].Cause, "tenant_id: must be a string")
 	}
+	page := r.attention(r.admin)
+	require.Contains(t, page, "1 document in <code>event_outbox</code> rejected")
+	require.Contains(t, page, "there is no tenant ghost")
+	require.NotContains(t, r.attention(viewer), "ghost")
 	require.Equal(t, "other", r.outboxTroubles(r.admin, "/v1/status")["others"].Tenant)
 
 	require.NoError(t, store.Tenants().Save(t.Context(), &trigger.Tenant{ID: "other", Revision: 2, DeletingAt: store.Now()}))
@@ -159,7 +185,7 @@ func (s *faultyOutbox) hang(ctx context.Context) error {
 }
 
 func (s *faultyOutbox) OutboxDelete(ctx context.Context, entries []trigger.OutboxEntry) (int, error) {
-	if len(entries) > 0 && s.failed.CompareAndSwap(0, 1) {
+	if len(entries) > 1 && s.failed.CompareAndSwap(0, 1) {
 		return 0, errors.New("crashed")
 	}
 	return s.Store.OutboxDelete(ctx, entries)
@@ -179,7 +205,7 @@ func (s *faultyOutbox) EventSeqsByEID(ctx context.Context, tenantID string, eids
 func TestE7_OutboxSendsInOrderDespiteACrashAndOthersFloods(t *testing.T) {
 	t.Parallel()
 	store := &faultyOutbox{Store: testdb.Store(t)}
-	start(t, store, file, "SECRET")
+	r := start(t, store, file, "SECRET")
 	require.NoError(t, store.Tenants().Save(t.Context(), &trigger.Tenant{ID: "flood", Revision: 1}))
 	var floods, own []bson.M
 	var want []string
@@ -188,6 +214,8 @@ func TestE7_OutboxSendsInOrderDespiteACrashAndOthersFloods(t *testing.T) {
 		own = append(own, bson.M{"_id": i, "tenant_id": tenant, "kind": "a.b", "data": i})
 		want = append(want, fmt.Sprint(i))
 	}
+	r.call(http.StatusCreated, "POST "+home+"/cards", `{"board":"work","column":"todo","title":"A"}`)
+	own[95]["card"] = "work-1" // it is sent by itself
 	insertOutbox(t, store.Store, append(floods, own...)...)
 	require.Eventually(t, func() bool { return countOutbox(t, store.Store, bson.M{"tenant_id": tenant}) == 0 }, servertest.Wait, servertest.Tick)
 	require.Equal(t, want, logged(t, store))

@@ -64,6 +64,14 @@ func (r *Relay) AppendNew(ctx context.Context, e trigger.Event, read time.Time) 
 	return p.seqs[e.EID], p.inserted[e.EID], err
 }
 
+// AppendAllNew is AppendNew for up to 500 events with different eids. It returns the eids that it has inserted.
+func (r *Relay) AppendAllNew(ctx context.Context, tenantID string, events []trigger.Event, read time.Time) (inserted map[string]bool, err error) {
+	p := newProgress()
+	p.readAt = read
+	err = r.appendSome(ctx, tenantID, events, p)
+	return p.inserted, err
+}
+
 func (r *Relay) appendSome(ctx context.Context, tenantID string, events []trigger.Event, p *progress) error {
 	for range retry.Attempts(ctx) {
 		again, err := r.events(ctx, tenantID, events, nil, p)

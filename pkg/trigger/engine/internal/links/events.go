@@ -63,10 +63,7 @@ func (x Events) append(ctx context.Context, p *SendParams) (*trigger.SentEvent, 
 		return nil, err
 	}
 	read := loop.WallTime()
-	e := trigger.Event{TenantID: p.TenantID, Source: trigger.SourceExternal, Data: c.Data, CardRef: c.Card, BoardEvent: tracker.BoardEvent{
-		EID:  fmt.Sprintf("%s:%s:%s", trigger.SourceExternal, p.Scope, c.ID),
-		Kind: c.Kind, At: x.Store.Now(), Actor: p.Actor, TraceParent: tracker.TraceParentOf(ctx),
-	}}
+	e := x.newEvent(ctx, p)
 	// A repeat is recognized first, because its card may be gone by now.
 	if sent, err := x.earlier(ctx, &e, c); sent != nil || err != nil {
 		return sent, err
@@ -95,6 +92,40 @@ func (x Events) append(ctx context.Context, p *SendParams) (*trigger.SentEvent, 
 		}
 	}
 	return &trigger.SentEvent{Seq: seq, Duplicate: !inserted, CardID: e.CardID, Card: e.Card}, nil
+}
+
+// newEvent returns the event for the log, still without its card.
+func (x Events) newEvent(ctx context.Context, p *SendParams) trigger.Event {
+	c := &p.Event
+	return trigger.Event{TenantID: p.TenantID, Source: trigger.SourceExternal, Data: c.Data, CardRef: c.Card, BoardEvent: tracker.BoardEvent{
+		EID:  fmt.Sprintf("%s:%s:%s", trigger.SourceExternal, p.Scope, c.ID),
+		Kind: c.Kind, At: x.Store.Now(), Actor: p.Actor, TraceParent: tracker.TraceParentOf(ctx),
+	}}
+}
+
+// SendLeading appends, with a few commands for all of them, the first of a tenant's valid events: up to one that
+// names a card or repeats an id. It reports for each of those whether it was new. The others need Send, which
+// compares them with the log.
+func SendLeading(ctx context.Context, x Events, all []SendParams) (isNew []bool, err error) {
+	var events []trigger.Event
+	for i := range all {
+		e := x.newEvent(ctx, &all[i])
+		if e.CardRef != "" || slices.ContainsFunc(events, func(o trigger.Event) bool { return o.EID == e.EID }) {
+			break
+		}
+		events = append(events, e)
+	}
+	if len(events) == 0 {
+		return nil, nil
+	}
+	inserted, err := x.Board.Relay.AppendAllNew(ctx, events[0].TenantID, events, loop.WallTime())
+	if err != nil {
+		return nil, fmt.Errorf("send events to %s: %w", events[0].TenantID, err)
+	}
+	for i := range events {
+		isNew = append(isNew, inserted[events[i].EID])
+	}
+	return isNew, nil
 }
 
 // setCard makes an event one about the card as it is now.

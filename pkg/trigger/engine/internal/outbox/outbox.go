@@ -111,26 +111,25 @@ func (r *Reader) begin(ctx context.Context, tenantID string, page []trigger.Outb
 	})
 }
 
-// send sends or rejects a tenant's documents in order, and then deletes the sent ones. alone is false if another
-// replica seems to work on them too.
+// send sends a tenant's documents in order, deletes the sent ones, and rejects the invalid ones. alone is false if
+// another replica seems to work on them too.
 func (r *Reader) send(ctx context.Context, tenantID string, page []trigger.OutboxEntry) (alone bool, err error) {
 	viewer, unusable, err := r.checkTenant(ctx, tenantID)
+	if err != nil {
+		return false, err
+	}
 	var sent []trigger.OutboxEntry
-	var rejectErr error
-	for i := 0; i < len(page) && err == nil; i++ {
-		entry := &page[i]
-		cause := cmp.Or(entry.Invalid, unusable)
-		if cause == nil {
-			cause, err = r.sendOne(ctx, entry)
-		}
-		if cause != nil {
-			rejectErr = cmp.Or(r.outbox.OutboxReject(ctx, entry, viewer, cause.Error()), rejectErr)
-		} else if err == nil {
-			sent = append(sent, *entry)
-		}
+	if unusable == nil {
+		sent, err = r.sendValid(ctx, page)
 	}
 	deleted, deleteErr := r.outbox.OutboxDelete(ctx, sent)
-	return deleted == len(sent), errors.Join(err, rejectErr, deleteErr)
+	var rejectErr error
+	for i := range page {
+		if cause := cmp.Or(page[i].Invalid, unusable); cause != nil {
+			rejectErr = cmp.Or(r.outbox.OutboxReject(ctx, &page[i], viewer, cause.Error()), rejectErr)
+		}
+	}
+	return deleted == len(sent), errors.Join(err, deleteErr, rejectErr)
 }
 
 // checkTenant returns the tenant that may see the rejections, if it exists, and why it takes no events.
@@ -148,12 +147,41 @@ func (r *Reader) checkTenant(ctx context.Context, tenantID string) (viewer strin
 	return tenantID, unusable, err
 }
 
-// sendOne returns a cause if the event is rejected, and an error if it has to be sent again.
-func (r *Reader) sendOne(ctx context.Context, entry *trigger.OutboxEntry) (cause, err error) {
+// sendValid returns the entries that are in the log, also after an error. It sets Invalid on those that Send rejects.
+func (r *Reader) sendValid(ctx context.Context, page []trigger.OutboxEntry) (sent []trigger.OutboxEntry, err error) {
 	actor := tracker.Actor{Kind: tracker.ActorSystem, ID: "event_outbox"}
-	_, err = r.events.Send(ctx, links.SendParams{TenantID: entry.TenantID, Event: entry.Event, Scope: entry.Scope, Actor: actor})
-	if _, invalid := errors.AsType[*tracker.FieldError](err); invalid || errors.Is(err, trigger.ErrEventIDReused) {
-		return err, nil
+	var entries []*trigger.OutboxEntry
+	var events []links.SendParams
+	for i := range page {
+		if e := &page[i]; e.Invalid == nil {
+			entries = append(entries, e)
+			events = append(events, links.SendParams{TenantID: e.TenantID, Event: e.Event, Scope: e.Scope, Actor: actor})
+		}
 	}
-	return nil, err
+	var isNew []bool // of the first events
+	for i, entry := range entries {
+		if i == len(isNew) {
+			leading, err := links.SendLeading(ctx, r.events, events[i:])
+			if err != nil {
+				return sent, err
+			}
+			isNew = append(isNew, leading...)
+		}
+		if i == len(isNew) { // it names a card
+			isNew = append(isNew, false)
+		}
+		var err error
+		if !isNew[i] {
+			_, err = r.events.Send(ctx, events[i])
+		}
+		switch _, invalid := errors.AsType[*tracker.FieldError](err); {
+		case invalid || errors.Is(err, trigger.ErrEventIDReused):
+			entry.Invalid = err
+		case err != nil:
+			return sent, err
+		default:
+			sent = append(sent, *entry)
+		}
+	}
+	return sent, nil
 }
