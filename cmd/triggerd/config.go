@@ -224,6 +224,7 @@ type hookFlags struct {
 	Comments     *bool  `field:"comments" negatable:"" env:"-" help:"The issues' comments appear on the cards, fire triggers and answer questions."`
 	Commands     *bool  `field:"commands" negatable:"" env:"-" help:"Trusted people can comment /triggerd why, stop, approve or retry."`
 	Blockers     *bool  `field:"blockers" negatable:"" env:"-" help:"The issues that block an issue become its card's blockers."`
+	Payload      *bool  `field:"payload" negatable:"" env:"-" help:"Events that a webhook caused have its JSON as event.data."`
 	Project      string `field:"project" env:"-" help:"A GitHub project that the board follows; it needs a token." placeholder:"URL"`
 	AppID        int64  `field:"app_id" name:"app-id" env:"-" help:"The id of a GitHub App, whose private key is in --github-token-file." placeholder:"ID"`
 	GitHubServer string `field:"server" name:"github-server" aliases:"tracker-server,slack-server" env:"-" help:"The URL of a GitHub Enterprise Server, of another tracker (also --tracker-server), or of Slack (also --slack-server)." placeholder:"URL"`

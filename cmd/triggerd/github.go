@@ -40,6 +40,7 @@ type githubConnectCmd struct {
 	Board        string   `env:"-" help:"The board that receives the cards; by default one with the same name. It is created if it does not exist." placeholder:"BOARD"`
 	Column       names    `env:"-" help:"A column of a new board, unless a project has statuses." placeholder:"NAME"`
 	PullRequests bool     `env:"-" help:"Pull requests become cards, too."`
+	Payload      bool     `env:"-" help:"Events that a webhook caused have its JSON as event.data."`
 	// Wait is how long the command follows the import.
 	Wait time.Duration `env:"-" help:"How long to wait for the import. The first webhook must arrive within 10 seconds." default:"2m"`
 	tenantFlag
@@ -72,7 +73,7 @@ func (c *githubConnectCmd) Run(ctx context.Context, std streams) error {
 		}
 		var made api.Connected
 		err := a.Post(ctx, c.path("github"), api.ConnectBody{
-			Follow: c.Follow, PullRequests: c.PullRequests, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server,
+			Follow: c.Follow, PullRequests: c.PullRequests, Payload: c.Payload, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server,
 		}, &made)
 		if err != nil {
 			return noTenant(c.Tenant, err)

@@ -23,6 +23,7 @@ type connectCmd struct {
 	Column        names         `env:"-" help:"A column of a new board; by default the tracker's statuses." placeholder:"NAME"`
 	TrackerServer string        `env:"-" help:"The URL of the tracker, unless it has a default or the repositories' URLs have it." placeholder:"URL"`
 	StatusLabels  string        `env:"-" help:"Gitea and Forgejo: the scope of the exclusive labels that stand for the columns; status by default." placeholder:"SCOPE"`
+	Payload       bool          `env:"-" help:"Events that a webhook caused have its JSON as event.data."`
 	Wait          time.Duration `env:"-" help:"How long to wait for the import." default:"2m"`
 	tenantFlag
 	apiFlags
@@ -56,6 +57,7 @@ func (c *connectCmd) Run(ctx context.Context, std streams) error {
 		var made api.Connected
 		err := a.Post(ctx, c.path("connect"), api.TrackerBody{
 			Provider: name, Follow: c.Follow, Server: c.TrackerServer, Token: token, Board: c.Board, Columns: c.Column, StatusLabels: c.StatusLabels, Address: c.Server,
+			Payload: c.Payload,
 		}, &made)
 		if err != nil {
 			return noTenant(c.Tenant, err)

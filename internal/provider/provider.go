@@ -130,6 +130,10 @@ type Delivery struct {
 	Reports []Report
 	// LookUp lists issues for Client.Read, which a row calls. It needs hook.HasToken.
 	LookUp []tracker.External
+	// Sender is the login of who made the change, and Issue the webhook's snapshot, if it has one. With them, a
+	// look-up tells which of its events get the webhook's payload.
+	Sender string
+	Issue  *Issue
 	// Commits lists commits whose pull requests a row reads. It needs a PullReader.
 	Commits []Commit
 	// Custom, if set, takes the place of Reports and LookUp.

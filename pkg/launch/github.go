@@ -94,7 +94,7 @@ func inputs(r *trigger.LaunchRequest) map[string]string {
 }
 
 // payload returns the client_payload: what an HTTP bot gets, and the launch's id. If that is too
-// large, it loses the feedback, and then the text of the card. GitHub allows 10 fields.
+// large, it loses a tracker's payload, the feedback, and then the text of the card. GitHub allows 10 fields.
 func payload(r *trigger.LaunchRequest) json.RawMessage {
 	var body struct {
 		ID string `json:"id"`
@@ -104,6 +104,11 @@ func payload(r *trigger.LaunchRequest) json.RawMessage {
 	body.ID = r.Key
 	body.Vars = nil // it would be the eleventh field
 	out, _ := json.Marshal(body)
+	if len(out) > payloadMaxBytes && body.Event.Webhook != nil && body.Event.Data != nil {
+		body.Event.Data = nil
+		body.Event.Webhook.Omitted = tracker.OmittedTooLarge
+		out, _ = json.Marshal(body)
+	}
 	if len(out) > payloadMaxBytes && body.Event.Feedback != nil {
 		body.Event.Feedback = nil
 		out, _ = json.Marshal(body)

@@ -82,6 +82,37 @@ func TestWebhooksBringThePullRequestsFeedback(t *testing.T) {
 	require.Equal(t, []string{"pull_request.closed by lisa"}, news())
 }
 
+func TestAPullRequestsEventsHaveTheirPayloads(t *testing.T) {
+	t.Parallel()
+	gh := githubtest.New(t)
+	repo := gh.Repo("octo/hello")
+	b := setupWithWorker(t)
+	b.connect(t, gh, func(h *trigger.Hook) {
+		h.LinkPullRequests = true
+		h.Payload = true
+	})
+	polled := &trigger.HookFollow{PullsSince: b.Mem.Now()}
+	require.NoError(t, b.Mem.HookStates().Save(t.Context(), &trigger.HookState{TenantID: "acme", ID: trigger.HookFollowID(servertest.HookID), Revision: 1, At: b.Mem.Now(), Follow: polled}))
+	repo.Open("mona", githubtest.IssueSpec{})
+	b.lookedUp(t, gh)
+	pull := repo.OpenPull("mona", saying("Closes #1"))
+	b.lookedUp(t, gh)
+	pull.Review("lisa", "changes_requested", "Rename it")
+	b.lookedUp(t, gh)
+	pull.Status("deploy", "failure")
+	b.lookedUp(t, gh)
+	pull.Merge("lisa")
+	b.lookedUp(t, gh)
+	data := make(map[tracker.Kind]string)
+	for _, e := range b.Events(t) {
+		data[e.Kind] = string(e.Data)
+	}
+	require.Contains(t, data[tracker.KindReview], "Rename it")
+	require.Contains(t, data[tracker.KindChangesRequested], "Rename it")
+	require.Contains(t, data[tracker.KindChecksFailed], "deploy")
+	require.Contains(t, data[tracker.KindMerged], "merged_by")
+}
+
 func TestWithoutATokenReviewsAndClosesArrive(t *testing.T) {
 	t.Parallel()
 	gh := githubtest.New(t)

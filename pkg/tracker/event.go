@@ -173,6 +173,8 @@ type BoardEvent struct {
 	ByRun string `json:"by_run,omitempty"`
 	// Notice says what happened around the card (NoticeKinds, PullKinds, KindMerged and KindLinksChanged).
 	Notice *Notice `json:"notice,omitempty"`
+	// Webhook is set if a webhook of a connection with `payload` caused the event.
+	Webhook *Webhook `json:"webhook,omitempty"`
 
 	Cause Cause `json:"cause,omitempty,omitzero"`
 	// Action is set if a trigger's action made the change.

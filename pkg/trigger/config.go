@@ -223,6 +223,7 @@ type HookSpec struct {
 	Comments     bool       `json:"comments,omitempty" doc:"the issues' comments appear on the cards, fire card.commented, and answer questions. connect sets it for a new hook"`
 	Commands     bool       `json:"commands,omitempty" doc:"trusted people can comment /triggerd why, stop, approve or retry. connect sets it for a new connection"`
 	Blockers     bool       `json:"blockers,omitempty" doc:"the issues that block an issue on the tracker become its card's blockers. connect sets it for a new hook"`
+	Payload      bool       `json:"payload,omitempty" doc:"an event that a webhook caused has that webhook's JSON as event.data"`
 	Project      string     `json:"project,omitempty" maxLength:"255" doc:"the URL of a GitHub project that the board follows: its statuses are the columns. It needs a token"`
 	AppID        int64      `json:"app_id,omitempty" minimum:"1" doc:"the id of a GitHub App, whose private key is the token"`
 	Server       string     `json:"server,omitempty" zero:"https://github.com" maxLength:"2048" doc:"the URL of the tracker, such as a GitHub Enterprise Server. With auth slack and a token, that of Slack; by default https://slack.com"`

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"regexp"
 	"slices"
@@ -21,17 +22,26 @@ const FeatureEvents = "events"
 
 var customFields = regexp.MustCompile(`\bevent[\s)]*\.\s*(data|card)\b`)
 
-// readsCustom reports whether `when`, one of the args or an action reads a field of FeatureEvents.
-func (s *Subscription) readsCustom(args []string) bool {
-	reads := func(text string) bool { return strings.Contains(text, "${") && customFields.MatchString(text) }
-	for _, a := range s.Actions() {
-		for _, text := range a.Texts() {
+// fieldReading returns the subscription's first field with an expression that reads one of an event's fields;
+// "" if there is none.
+func (s *Subscription) fieldReading(fields *regexp.Regexp) string {
+	reads := func(text string) bool { return strings.Contains(text, "${") && fields.MatchString(text) }
+	switch {
+	case fields.MatchString(s.When):
+		return "when"
+	case slices.ContainsFunc(slices.Collect(maps.Values(s.Args)), reads):
+		return "args"
+	case slices.ContainsFunc(slices.Collect(maps.Values(s.Vars)), reads):
+		return "vars"
+	}
+	for path, a := range s.Actions() {
+		for field, text := range a.Texts() {
 			if reads(*text) {
-				return true
+				return path + "." + field
 			}
 		}
 	}
-	return customFields.MatchString(s.When) || slices.ContainsFunc(args, reads)
+	return ""
 }
 
 // Limits of a custom event.
@@ -75,17 +85,25 @@ func (c *CustomEvent) Normalize() error {
 	case len(c.Data) == 0:
 		c.Data = json.RawMessage("{}")
 	}
-	var data bytes.Buffer
-	switch err := json.Compact(&data, c.Data); {
-	case err != nil || !utf8.Valid(c.Data):
-		return tracker.Fieldf("data", "must be valid JSON in UTF-8")
-	case data.Len() > EventDataMaxBytes:
-		return tracker.Fieldf("data", "at most %d bytes", EventDataMaxBytes)
-	case depthOf(data.Bytes()) > eventDataDepthMax:
-		return tracker.Fieldf("data", "must not have more than %d nested levels", eventDataDepthMax)
+	data, err := compactData(c.Data)
+	if err == nil {
+		c.Data = data
 	}
-	c.Data = data.Bytes()
-	return nil
+	return err
+}
+
+// compactData returns an event's data without insignificant whitespace, also if it exceeds a limit.
+func compactData(raw []byte) ([]byte, error) {
+	var data bytes.Buffer
+	switch err := json.Compact(&data, raw); {
+	case err != nil || !utf8.Valid(raw):
+		return nil, tracker.Fieldf("data", "must be valid JSON in UTF-8")
+	case data.Len() > EventDataMaxBytes:
+		return data.Bytes(), tracker.Fieldf("data", "at most %d bytes", EventDataMaxBytes)
+	case depthOf(data.Bytes()) > eventDataDepthMax:
+		return data.Bytes(), tracker.Fieldf("data", "must not have more than %d nested levels", eventDataDepthMax)
+	}
+	return data.Bytes(), nil
 }
 
 func isLine(text string) bool {

@@ -38,7 +38,8 @@ type Event struct {
 	LoggedAt time.Time `json:"logged_at,omitempty,omitzero"`
 	// Payload is the raw JSON of an event of SourceCustom (E6, size limits).
 	Payload string `json:"payload,omitempty"`
-	// Data and CardRef are the data and the card of a CustomEvent, as they were sent.
+	// Data and CardRef are the data and the card of a CustomEvent, as they were sent. With a Webhook,
+	// Data is its payload.
 	Data    json.RawMessage `json:"data,omitempty"`
 	CardRef string          `json:"card_ref,omitempty"`
 	// LateComment is the comment of a custom event that had no card on arrival. It is added once an earlier

@@ -199,6 +199,8 @@ type HookDelivery struct {
 	// BadSignature is set if the delivery was rejected for its signature.
 	BadSignature bool `json:"bad_signature,omitempty"`
 	Signed       bool `json:"signed,omitempty" doc:"it was rejected although its signature was valid"`
+
+	PayloadOmitted bool `json:"payload_omitted,omitempty" doc:"it was accepted, but its events lack its payload"`
 }
 
 // Accepted returns the latest delivery that was not rejected; nil if there is none.
@@ -260,6 +262,17 @@ func (s *HookState) Rejected(hook *Hook, now time.Time) (found *HookDelivery) {
 		return d
 	}
 	return found
+}
+
+// WithoutPayload returns the latest delivery whose payload was left out since the hook's latest edit; nil if
+// there is no recent one.
+func (s *HookState) WithoutPayload(hook *Hook, now time.Time) *HookDelivery {
+	for i := range s.Deliveries {
+		if d := &s.Deliveries[i]; d.PayloadOmitted && d.At.After(hook.UpdatedAt) && now.Sub(d.At) <= rejectionShown {
+			return d
+		}
+	}
+	return nil
 }
 
 // settledBy reports whether later deliveries show that the cause of a signed one's rejection has ended.

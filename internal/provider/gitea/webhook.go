@@ -65,8 +65,11 @@ func (g Provider) Parse(hook *trigger.Hook, header http.Header, body []byte, _ t
 	if event == eventComment && p.Comment == nil {
 		return nil, errors.New("the body lacks the comment")
 	}
-	d := &provider.Delivery{Event: event + "." + p.Action}
 	t := p.translator(hook)
+	d := &provider.Delivery{Event: event + "." + p.Action, Sender: p.Sender.Login}
+	if p.Issue.Pull == nil {
+		d.Issue = new(t.report(p.Issue).Issue)
+	}
 	switch {
 	case !hook.IsOn(p.Repository.URL):
 		d.Ignored = otherServer(hook)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -35,6 +36,9 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 		if m.Cause, err = engine.InheritedCause(ctx, c.Store, tenantID, m.BoardID, cardID, c.Store.Now()); err != nil {
 			return tracker.Changed{}, fmt.Errorf("look up the cause: %w", err)
 		}
+	}
+	if !d.Partial && !d.Issue.Omitted.Body { // a late webhook has an earlier text than the card
+		ctx = tracker.EditWebhook(ctx, func(w *tracker.Webhook) { w.Text = cmp.Or(w.Text, textOf(&d.Issue)) })
 	}
 	// Once an issue is gone, a late delivery must not create its card again, whichever hook
 	// receives it.
@@ -76,6 +80,17 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 		_ = engine.Rescreen(ctx, c.Store, card)
 	}
 	return changed, err
+}
+
+// textOf returns the digest of an issue's title and body, as its card would have them.
+func textOf(i *provider.Issue) string { return tracker.TextDigest(mirror.Clean(i.Title), i.Body) }
+
+// unknownText is the digest of no card's text.
+const unknownText = "unknown"
+
+// InLookUp returns the context for changes that a request to the tracker has found after a webhook.
+func InLookUp(ctx context.Context) context.Context {
+	return tracker.EditWebhook(ctx, func(w *tracker.Webhook) { w.LookUp = true })
 }
 
 // DeletedSince returns since when an issue has no card because that was deleted, as a whole second, because
@@ -164,6 +179,9 @@ func (c *Cards) AddComment(ctx context.Context, card *tracker.Card, comment boar
 			return tracker.Changed{}, fmt.Errorf("read the connection of a command: %w", err)
 		}
 		comment.Commands = hook.Commands
+	}
+	if comment.BeforeEdit {
+		ctx = tracker.EditWebhook(ctx, func(w *tracker.Webhook) { w.Text = cmp.Or(w.Text, unknownText) })
 	}
 	return c.Board.AddTrackerComment(ctx, card.TenantID, card.ID, comment)
 }

@@ -66,6 +66,12 @@ func (h *Handler) deliver(ctx context.Context, d *Request, parsed *provider.Deli
 	var now []provider.Report
 	var later deferred
 	var ordered string // the id of a card
+	ctx = tracker.EditWebhook(ctx, func(w *tracker.Webhook) {
+		w.Sender = tracker.Clip(parsed.Sender, tracker.AssigneeMaxBytes)
+		if parsed.Issue != nil {
+			w.Text = textOf(parsed.Issue)
+		}
+	})
 	for _, r := range parsed.Reports {
 		d.Repository = r.Issue.Repo
 		if d.Hook.HasToken() && d.Hook.ReadsComments() && slices.ContainsFunc(r.Comments, needsTrust) || needsBlockers(d.Hook, &r) {
@@ -164,6 +170,7 @@ func (h *Handler) resume(ctx context.Context, d *Request) error {
 	if _, err := h.applyDelivered(ctx, d, later.Reports, client); err != nil || !d.Hook.HasToken() {
 		return err
 	}
+	ctx = InLookUp(ctx)
 	for _, commit := range later.Commits {
 		if err := h.readCommit(ctx, d.Hook, commit); err != nil {
 			return d.NotStored(err)

@@ -145,6 +145,9 @@ type Request struct {
 	signed   bool   // its signature was found valid
 	accepted int    // the HTTP status of success
 	response []byte // replaces the Answer
+
+	secrets [][]byte         // the hook's, which no payload may have
+	omitted tracker.Omission // why its events lack its payload
 }
 
 // NotStored rejects the delivery because the store, or in a row the tracker, has failed.
@@ -287,6 +290,11 @@ func (h *Handler) take(w http.ResponseWriter, r *http.Request, d *Request) (answ
 		return nil, errOverloaded
 	}
 	defer leave()
+	if d.Hook.Payload {
+		webhook := trigger.NewWebhook(d.Body, d.secrets...)
+		d.omitted = webhook.Omitted
+		ctx = tracker.WithWebhook(ctx, webhook)
+	}
 	if translates {
 		return h.translate(ctx, translator, d)
 	}
@@ -303,6 +311,7 @@ func (h *Handler) verifiers(p provider.Provider, d *Request) (out []provider.Ver
 		}
 		secret, err := h.Sealer.Open(d.Hook.Owner(), sealed)
 		if err == nil {
+			d.secrets = append(d.secrets, secret)
 			out = append(out, p.Verifier(d.Hook, secret, d.Header, h.Store.Now()))
 		}
 		openErr = errors.Join(openErr, err)
@@ -386,6 +395,10 @@ func (d *Request) summary(answer *Answer, err error) trigger.HookDelivery {
 	}
 	if out.Status, out.Why = answer.Status, answer.Reason; answer.Status == "pong" {
 		out.Status = trigger.DeliveryAccepted
+	}
+	if answer.Status == trigger.DeliveryAccepted && d.omitted != "" {
+		out.PayloadOmitted = true
+		out.Why = trigger.OmissionText(d.omitted) + ": the change was applied, but its events have no event.data"
 	}
 	return out
 }

@@ -95,6 +95,8 @@ func newest(lists ...[]trigger.HookDelivery) []trigger.HookDelivery {
 		status string
 		known  bool // the webhook had an accepted delivery
 		signed bool
+		// omitted is set if its payload was left out.
+		omitted bool
 	}
 	seen, count, known := make(map[key]bool), make(map[kind]int), make(map[int64]bool)
 	for _, d := range all {
@@ -106,7 +108,7 @@ func newest(lists ...[]trigger.HookDelivery) []trigger.HookDelivery {
 			return true
 		}
 		seen[k] = true
-		of := kind{d.Status, known[d.Webhook], d.Signed}
+		of := kind{d.Status, known[d.Webhook], d.Signed, d.PayloadOmitted}
 		count[of]++
 		return count[of] > latestMax
 	})

@@ -32,7 +32,11 @@ func (a *applier) applyPull(ctx context.Context) error {
 	asked := a.Store.Now()
 	read, unread := a.readPull(ctx)
 	if pull := cmp.Or(read, a.report.Pull); pull.State != "" {
-		if err := a.trackPull(ctx, *pull, asked); err != nil {
+		pullCtx := ctx
+		if read != nil {
+			pullCtx = InLookUp(ctx)
+		}
+		if err := a.trackPull(pullCtx, *pull, asked); err != nil {
 			return err
 		}
 	}

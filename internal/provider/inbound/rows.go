@@ -40,6 +40,8 @@ func (h *Handler) Defer(ctx context.Context, d *Request, cardID string) (*Answer
 			},
 		},
 	}
+	row.Event.Webhook = tracker.WebhookOf(ctx)
+	row.Event.MovePayload()
 	if row.CardID = cardID; cardID != "" {
 		row.CreatedAt = h.arrival(now)
 	}
@@ -99,6 +101,10 @@ func (h *Handler) Resume(ctx context.Context, row *trigger.Effect) (trigger.Outc
 	d := &Request{
 		Hook: hook, Envelope: provider.Envelope{Event: row.Event.Notice.Name, ID: row.Event.EID}, Body: []byte(row.Event.Payload),
 		MayCall: true, Retry: row.Attempts > 1, Log: zerolog.Nop(), // the worker logs failed attempts
+	}
+	if hook.Payload {
+		ctx = tracker.WithWebhook(ctx, row.Event.Webhook)
+		ctx = tracker.EditWebhook(ctx, func(w *tracker.Webhook) { w.Payload = row.Event.Data })
 	}
 	p := providers.Of(&hook.HookSpec)
 	if _, translates := p.(provider.Translator); p != nil && !translates {

@@ -130,6 +130,8 @@ func (p *payload) parseIssue(hook *trigger.Hook, d *provider.Delivery) error {
 	r.Issue.Omitted.Author = i.ExternalUserCreator.Name == ""
 	if omitted := r.Issue.Omitted; omitted.Labels || omitted.Assignees {
 		d.LookUp = []tracker.External{i.external()}
+		d.Sender = p.sender().Login
+		d.Issue = &r.Issue
 	}
 	if p.Action == actionCreate {
 		// The author is responsible for all of it, also if an integration has created it for an external user.
@@ -205,6 +207,7 @@ func (p *payload) parseComment(hook *trigger.Hook, d *provider.Delivery) error {
 		d.Reports = []provider.Report{{Issue: provider.Issue{External: data.Issue.external()}, Partial: true, Comments: []provider.Comment{c}}}
 		if hook.ReadsComments() && hook.HasToken() { // the issue may have no card yet, and the webhook has no snapshot
 			d.LookUp = []tracker.External{data.Issue.external()}
+			d.Sender = c.By.Login
 		}
 	}
 	return nil

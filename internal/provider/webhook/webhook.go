@@ -58,6 +58,7 @@ func (Provider) Check(s *trigger.HookSpec) []tracker.FieldError {
 		{"server", s.Server != "" && !slack, "is only for trackers, and for auth slack with a token"},
 		{"repositories", len(s.Repositories) > 0, ofTrackers},
 		{"commands", s.Commands, ofTrackers},
+		{"payload", s.Payload, "is only for trackers: with provider webhook, the request's body is always the event's data"},
 		{"blockers", s.Blockers, ofTrackers},
 		{"link_pull_requests", s.LinkPullRequests, ofTrackers},
 		{"status_labels", s.StatusLabels != "", ofTrackers},

@@ -72,6 +72,7 @@ func Run(t *testing.T, newSubject func(*testing.T) Subject) {
 		"bad deliveries are rejected":    (*world).rejects,
 		"blockers, merges and deletions": (*world).relates,
 		"a person's unseen move wins":    (*world).yields,
+		"events have their payloads":     (*world).carriesPayloads,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -125,6 +125,8 @@ func (a *API) routes() {
 	conf.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"token": {Type: "http", Scheme: "bearer"}}
 	conf.Security = []map[string][]string{{"token": {}}}
 	conf.Transformers = append(conf.Transformers, a.addDeprecated)
+	format := huma.Format{Marshal: marshalResponse, Unmarshal: huma.DefaultJSONFormat.Unmarshal}
+	conf.Formats = map[string]huma.Format{"application/json": format, "json": format}
 	api := humago.New(a.mux, conf)
 	api.UseMiddleware(a.authenticate(api), a.traced, limitCalls(api, true), a.validate(api), limitCalls(api, false), a.acceptDeprecated(api), a.idempotent(api), a.audited(api), a.cardNames(api))
 	a.register(api)

@@ -24,6 +24,7 @@ type TrackerBody struct {
 	Board        string   `json:"board,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"the board that receives the cards; by default one named after what is connected. It is created if it does not exist"`
 	Columns      []string `json:"columns,omitempty" maxItems:"100" doc:"names of the columns of a new board; by default the tracker's statuses"`
 	StatusLabels string   `json:"status_labels,omitempty" maxLength:"63" doc:"as in a hook; for a new one, status by default"`
+	Payload      bool     `json:"payload,omitempty" doc:"events that a webhook caused have its JSON as event.data"`
 	Address      string   `json:"address,omitempty" maxLength:"2048" doc:"the URL at which the tracker reaches this server, if that was started without --public-url"`
 }
 
@@ -58,6 +59,7 @@ func (a *API) connectTracker(ctx context.Context, tenant string, in *TrackerBody
 	if have == nil {
 		spec.Columns = hookColumns(board)
 	}
+	spec.Payload = spec.Payload || in.Payload
 	return a.connectHook(ctx, tenant, have, hooks, &spec, in.Token, in.Address)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -52,6 +53,23 @@ type FetchedPage struct {
 	// SilentAfter is the bot's silent_after, in seconds.
 	SilentAfter int      `json:"silent_after_seconds" doc:"a run that does not report for this long is lost, and the instance must stop it"`
 	Finished    []string `json:"finished,omitempty" doc:"with list_finished: the cards of keeps that are in a terminal column or do not exist"`
+}
+
+// marshalResponse writes a response as JSON. Fetched launches keep their bytes, as they do for an HTTP bot.
+func marshalResponse(w io.Writer, response any) error {
+	page, ok := response.(FetchedPage)
+	if !ok {
+		return huma.DefaultJSONFormat.Marshal(w, response)
+	}
+	bodies := make([]*json.RawMessage, len(page.Launches))
+	for i := range page.Launches {
+		bodies[i] = &page.Launches[i].Body
+	}
+	text, err := trigger.EncodeVerbatim(page, bodies...)
+	if err == nil {
+		_, err = fmt.Fprintln(w, text)
+	}
+	return err
 }
 
 // Instance is a process that fetches launches of a bot.

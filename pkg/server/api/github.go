@@ -31,6 +31,7 @@ const reposMax = 20
 type ConnectBody struct {
 	Follow       []string `json:"follow,omitempty" maxItems:"1000" doc:"what to connect: repositories such as octo/hello, owners such as octo, their URLs, or the URL of one project"`
 	PullRequests bool     `json:"pull_requests,omitempty" doc:"pull requests become cards, too"`
+	Payload      bool     `json:"payload,omitempty" doc:"events that a webhook caused have its JSON as event.data"`
 	Token        string   `json:"token,omitempty" writeOnly:"true" maxLength:"4096" doc:"a token for GitHub. Without one, triggerd keeps its stored token, or else only receives webhooks"`
 	Board        string   `json:"board,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"the board that receives the cards; by default one named after what is connected. It is created if it does not exist"`
 	Columns      []string `json:"columns,omitempty" maxItems:"100" doc:"names of the columns of a new board, unless a project has statuses"`
@@ -178,6 +179,7 @@ func (a *API) connectGitHub(ctx context.Context, tenant string, in *ConnectBody)
 		spec.Server = follow.Server
 	}
 	spec.PullRequests = spec.PullRequests || in.PullRequests
+	spec.Payload = spec.Payload || in.Payload
 	spec.LinkPullRequests = spec.LinkPullRequests || a.GitHub.MayLink(ctx, have, &spec, in.Token)
 	return a.connectHook(ctx, tenant, have, all, &spec, in.Token, in.Address)
 }

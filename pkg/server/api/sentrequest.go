@@ -45,7 +45,7 @@ func (a *API) sentRequest(ctx context.Context, row *trigger.Effect) (*SentReques
 		return nil, nil
 	}
 	body.ReportURL = ""
-	if text, err = trigger.EncodeJSON(body); err != nil {
+	if text, err = body.JSON(); err != nil {
 		return nil, err
 	}
 	out := &SentRequest{Body: text}

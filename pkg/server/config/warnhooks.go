@@ -23,12 +23,31 @@ func (r *References) warnOfHooks(w *warnings, s *trigger.Subscription) {
 		if !known || early || slices.ContainsFunc(hooks, emits) {
 			continue
 		}
-		where := "the tenant"
-		if s.On.BoardID != "" {
-			where = "the board " + tracker.NameOf(s.On.BoardID)
-		}
-		w.add(fmt.Sprintf("on.kinds[%d]", i), "no connection of %s can fire %s: it needs %s", where, kind, needs)
+		w.add(fmt.Sprintf("on.kinds[%d]", i), "no connection of %s can fire %s: it needs %s", scopeOf(s), kind, needs)
 	}
+}
+
+// warnOfPayload warns that only some events have the payload that the subscription reads.
+func (r *References) warnOfPayload(w *warnings, s *trigger.Subscription) {
+	field := s.PayloadField()
+	if field == "" {
+		return
+	}
+	if hooks, known := r.hooksOf(s.On.BoardID); known && !slices.ContainsFunc(hooks, func(h *trigger.Hook) bool { return h.Payload }) {
+		w.add(field, "reads event.data, which is empty: no connection of %s has payload: true", scopeOf(s))
+	}
+	result := "an expression that needs it fails"
+	if field == "when" {
+		result = "a condition that needs it does not match"
+	}
+	w.add(field, "reads event.data, a webhook's payload. An event that polling found, or a change in triggerd, has none: %s", result)
+}
+
+func scopeOf(s *trigger.Subscription) string {
+	if s.On.BoardID != "" {
+		return "the board " + tracker.NameOf(s.On.BoardID)
+	}
+	return "the tenant"
 }
 
 // emitter returns the condition for hooks that emit a kind, and the same in words; nil if the kind needs no hook.

@@ -52,6 +52,7 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	}
 	warnOfKinds(&w, s)
 	r.warnOfHooks(&w, s)
+	r.warnOfPayload(&w, s)
 	r.warnOfPeople(&w, s)
 	r.warnOfWhen(&w, s)
 	r.warnOfLoops(&w, s)

@@ -103,6 +103,7 @@ func hookOptions(h *api.Hook) []hookOption {
 		tickOption("commands", "Trusted people can comment /triggerd why, stop, approve or retry", &h.Commands),
 		tickOption("blockers", "An issue’s dependencies block its card", &h.Blockers),
 		tickOption("link_pull_requests", "Pull requests are linked to cards, and their reviews, checks and merges fire triggers", &h.LinkPullRequests),
+		tickOption("payload", "Triggers and bots get each webhook’s JSON as event.data", &h.Payload),
 	)
 	if !h.HasToken {
 		return options

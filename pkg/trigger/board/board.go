@@ -154,7 +154,7 @@ func (b *Board) write(
 		if w.KeepComments != nil && b.Log.Epoch() != epoch {
 			continue // the comments may have been read from an older state than the card
 		}
-		if w.Event != nil && card != nil && len(card.Pending) >= tracker.PendingMax {
+		if w.Event != nil && card != nil && card.PendingFull() {
 			if _, err := b.Relay.Card(ctx, tenantID, cardID); err != nil {
 				return nil, tracker.Changed{}, wrap(errors.Join(tracker.ErrPendingFull, err))
 			}
@@ -257,6 +257,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 		if live != nil && event.Before == nil { // f may have set it
 			event.Before = live.Snapshot()
 		}
+		event.TakeWebhook(ctx, next)
 		next.TrackApprovals(event)
 		if event.NewComment != nil {
 			comment := *event.NewComment
@@ -421,7 +422,7 @@ func (b *Board) ChangeEach(ctx context.Context, tenantID string, cardIDs []strin
 			out[i].Err = err
 		case w == nil:
 			out[i].Card = card
-		case card != nil && w.Event != nil && len(card.Pending) >= tracker.PendingMax:
+		case card != nil && w.Event != nil && card.PendingFull():
 			singly[i] = nil
 		default:
 			ws = append(ws, *w)

@@ -168,5 +168,7 @@ func logEvent(tenantID string, e *tracker.BoardEvent) trigger.Event {
 	if a := e.After; a != nil && a.External != nil && !tracker.IsGitHub(a.External.Provider) {
 		requires = append(requires, trigger.FeatureTrackers) // older replicas would not write it back
 	}
-	return trigger.Event{TenantID: tenantID, Source: trigger.SourceBoard, BoardEvent: *e, Requires: requires}
+	event := trigger.Event{TenantID: tenantID, Source: trigger.SourceBoard, BoardEvent: *e, Requires: requires}
+	event.MovePayload()
+	return event
 }

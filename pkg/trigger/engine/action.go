@@ -67,7 +67,7 @@ func (v *Evaluator) render(row *trigger.Effect, sub *trigger.Subscription, actio
 	if row.Job() == trigger.JobThen {
 		run = &row.Cue.Run
 	}
-	rendered, err := v.matcher(sub).Action(action, &row.Event, card, run)
+	rendered, err := v.matcher(sub).Action(action, row.EventFor(sub, card), card, run)
 	if err != nil {
 		return nil, rows.Permanent("%v", err)
 	}

@@ -94,7 +94,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 
 // args returns the subscription's args for the row's event and its card, which may be nil.
 func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (map[string]string, error) {
-	args, err := v.matcher(s).LaunchArgs(&row.Event, card)
+	args, err := v.matcher(s).LaunchArgs(row.EventFor(s, card), card)
 	if err != nil {
 		return nil, rows.Permanent("%v", err)
 	}
@@ -142,22 +142,22 @@ func (v *Evaluator) renderBody(
 	}
 	conversation := trigger.NewConversation(row, comments)
 	conversation.Feedback = feedback
+	event := *row.EventFor(s, card)
 	if b.Body != "" {
 		transcript := (&trigger.LaunchEvent{Event: row.Event, Conversation: conversation}).TranscriptSince(time.Time{})
-		text, err := v.bot(b).Body(&match.Launch{Event: &row.Event, Card: card, Args: args, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row), Conversation: transcript})
+		text, err := v.bot(b).Body(&match.Launch{Event: &event, Card: card, Args: args, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row), Conversation: transcript})
 		if err != nil {
 			return "", rows.Permanent("bot %s: %v", b.Name(), err)
 		}
 		return text, nil
 	}
-	vars, err := v.matcher(s).LaunchVars(&row.Event, card)
+	vars, err := v.matcher(s).LaunchVars(&event, card)
 	if err != nil {
 		return "", rows.Permanent("%v", err)
 	}
 	if len(vars) == 0 && v.sharedWithOldVersion(row) {
 		vars = nil
 	}
-	event := row.Event
 	event.TraceParent = "" // it is sent in a header
 	// A bot could mistake the presumed trust for the verified one.
 	event.Account = tracker.Account{}
@@ -192,8 +192,8 @@ func (v *Evaluator) renderBody(
 			body.Event.ColumnNames[event.FromColumn] = board.ColumnTitle(event.FromColumn)
 		}
 	}
-	if event.Source == trigger.SourceExternal {
-		return trigger.EncodeJSON(body) // json.Marshal would escape parts of the data
+	if event.Source == trigger.SourceExternal || event.Webhook != nil {
+		return body.JSON() // json.Marshal would escape parts of the data
 	}
 	out, err := json.Marshal(body)
 	if err != nil {

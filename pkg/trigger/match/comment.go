@@ -28,7 +28,7 @@ func (m *Matcher) TrackerComment(a *trigger.CardAction, row *trigger.Effect, car
 	if row.Job() == trigger.JobThen {
 		run = &row.Cue.Run
 	}
-	f := actionFacts(&row.Event, card, run)
+	f := actionFacts(row.EventFor(m.sub, card), card, run)
 	var out strings.Builder
 	for i := range t {
 		text, err := t[i:i+1].render(f, actionTextMax, func(value string) string {

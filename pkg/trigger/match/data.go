@@ -37,8 +37,14 @@ func verbatim(v ref.Val) (json.RawMessage, bool) {
 	return nil, false
 }
 
-// data returns event.data. It is an empty object unless the event is a custom one.
+// noDataError says why an event lacks the data that an expression needs.
+type noDataError string
+
+func (e noDataError) Error() string { return "the event has no payload: " + string(e) }
+
+// data returns event.data. It is an empty object unless the event is a custom one, or has a tracker's payload.
 func (f *Facts) data() ref.Val {
+	f.dataRead = true
 	if f.dataValue == nil {
 		f.dataValue = parseData(f.e.Data)
 	}

@@ -25,6 +25,8 @@ type Facts struct {
 	parsed *tracker.Command
 	// dataValue is event.data, once it was needed.
 	dataValue ref.Val
+	// dataRead is set if the current evaluation has read it.
+	dataRead bool
 	// headers are those of a request to a hook.
 	headers map[string]string
 	// launch is set for a bot's request body.

@@ -1,6 +1,7 @@
 package match
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -280,7 +281,7 @@ func haveCommon(a, b []string) bool {
 }
 
 // whenHolds evaluates `when` on the card before or after the event. It is true if the
-// subscription has none.
+// subscription has none, and false if it needs data that the event lacks.
 func (m *Matcher) whenHolds(f *Facts, card *cardFacts) (bool, error) {
 	switch {
 	case m.sub.When == "":
@@ -289,7 +290,11 @@ func (m *Matcher) whenHolds(f *Facts, card *cardFacts) (bool, error) {
 		return false, m.broken
 	}
 	f.Whens++
-	return m.when.holds(f, card)
+	held, err := m.when.holds(f, card)
+	if errors.As(err, new(noDataError)) {
+		return false, nil
+	}
+	return held, err
 }
 
 // FiresOnEvent reports whether every accepted event fires the subscription while the

@@ -240,6 +240,10 @@ func (m *Matcher) describeWhen(v *Verdict, f *Facts) {
 		return
 	}
 	held, err := m.whenHolds(f, &f.after)
+	if why := f.e.WhyNoData(); !held && err == nil && f.dataRead && why != "" {
+		v.add("when", false, wanted, "an event without a payload: "+why, "the event has no payload: "+why)
+		return
+	}
 	short := "its condition is not true"
 	if err != nil {
 		short = whenFailed

@@ -238,7 +238,12 @@ func (x *expression) holds(f *Facts, card *cardFacts) (bool, error) {
 }
 
 func (x *expression) value(f *Facts, card *cardFacts) (ref.Val, error) {
-	return x.eval(&exprVars{f: f, card: card})
+	f.dataRead = false
+	v, err := x.eval(&exprVars{f: f, card: card})
+	if err != nil && f.dataRead && len(f.e.Data) == 0 {
+		return nil, noDataError(f.e.WhyNoData())
+	}
+	return v, err
 }
 
 // eval evaluates the expression. vars is what cel.Program takes.

@@ -186,8 +186,11 @@ func (h *BotHealth) paused(b *trigger.Bot, p *trigger.Pause, now time.Time) {
 	}
 }
 
+// TroublePayload says that a hook has left out the payload of a webhook.
+const TroublePayload TroubleKind = "payload_omitted"
+
 // HookTroubles returns which of a tenant's hooks can't follow their tracker, and which have rejected a
-// webhook. What was before the latest edit of a hook does not count.
+// webhook or its payload. What was before the latest edit of a hook does not count.
 func HookTroubles(ctx context.Context, store trigger.Store, hooks []trigger.Hook) (out []Trouble, err error) {
 	if len(hooks) == 0 {
 		return nil, nil
@@ -208,6 +211,9 @@ func HookTroubles(ctx context.Context, store trigger.Store, hooks []trigger.Hook
 		if s := states[trigger.HookDeliveriesID(h.ID)]; s != nil {
 			if d := s.Rejected(h, store.Now()); d != nil {
 				out = append(out, Trouble{Kind: TroubleWebhook, Tenant: h.TenantID, Hook: h.Name(), Cause: d.Why, Since: &d.At})
+			}
+			if d := s.WithoutPayload(h, store.Now()); d != nil {
+				out = append(out, Trouble{Kind: TroublePayload, Tenant: h.TenantID, Hook: h.Name(), Cause: d.Why, Since: &d.At})
 			}
 		}
 	}

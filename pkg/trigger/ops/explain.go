@@ -267,6 +267,7 @@ func pendingEvents(card *tracker.Card, logged []trigger.Event) (events []trigger
 	}
 	for i := range slices.Backward(card.Pending) {
 		e := trigger.Event{TenantID: card.TenantID, Source: trigger.SourceBoard, BoardEvent: card.Pending[i]}
+		e.MovePayload()
 		if !slices.ContainsFunc(logged, func(l trigger.Event) bool { return l.EID == e.EID }) {
 			events = append(events, e)
 		}

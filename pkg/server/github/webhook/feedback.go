@@ -71,6 +71,7 @@ func (h *Handler) noteFeedback(ctx context.Context, d *delivery) (used bool, _ e
 	if len(cards) == 0 {
 		return false, err
 	}
+	ctx = tracker.EditWebhook(ctx, func(w *tracker.Webhook) { w.Sender = tracker.Clip(d.Sender.Login, tracker.AssigneeMaxBytes) })
 	return true, h.deferPull(ctx, d, f.Number, cards[0].ID) // so a command after a review finds that
 }
 
@@ -125,7 +126,7 @@ func (h *Handler) readFeedback(ctx context.Context, d *delivery) (*inbound.Answe
 	c, err := h.GitHub(ctx, d.Hook, owner)
 	if err == nil {
 		reader := feedback.Reader{Cards: inbound.Cards{Store: h.Store, Board: h.Board}, Hook: d.Hook, Follow: state.Follow, Trust: h.Trust}
-		_, err = reader.Read(ctx, c, ref.Repo, ref.Number, time.Time{})
+		_, err = reader.Read(inbound.InLookUp(ctx), c, ref.Repo, ref.Number, time.Time{})
 	}
 	if githubapi.Denied(err) || d.Retry && errors.As(err, new(*trigger.LaunchError)) {
 		return inbound.Ignored("the pull request can't be read, and is left to the next poll: " + err.Error())

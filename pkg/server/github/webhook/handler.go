@@ -65,6 +65,7 @@ type delivery struct {
 	*inbound.Request `json:"-"`
 	Action           string             `json:"action"`
 	Repository       *github.Repository `json:"repository"`
+	Sender           github.User        `json:"sender"`
 	// Installation is set if the webhook belongs to a GitHub App.
 	Installation *struct{} `json:"installation"`
 }

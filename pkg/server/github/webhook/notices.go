@@ -104,6 +104,8 @@ func (h *Handler) noticeEvent(ctx context.Context, hook *trigger.Hook, n *github
 		BoardID: card.BoardID, CardID: card.ID, Card: card.Name(), CardRev: card.Rev, Before: is, After: is,
 		TraceParent: tracker.TraceParentOf(ctx),
 	}}
+	e.TakeWebhook(ctx, card.Card)
+	e.MovePayload()
 	if card.link != nil {
 		e.Account = n.LinkedAccount(hook.ID, card.link)
 		e.Notice.PullRequest = card.link.Value
