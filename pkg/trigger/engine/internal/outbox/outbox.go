@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// pollEvery gives, with the loop's jitter, fewer than one poll a second, and at most 1.5 seconds between two.
-	pollEvery = 1200 * time.Millisecond
+	// pollEvery gives, with the loop's jitter, fewer than one poll a second, and at most 1.7 seconds between two.
+	pollEvery = 1350 * time.Millisecond
 	// slots is how many tenants' pages are sent at once.
 	slots = 32
 )
