@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
@@ -17,6 +20,7 @@ const (
 	// SweepAfterDefault is the age from which pending events are relayed by a sweeper.
 	SweepAfterDefault = 5 * time.Second
 	sweepPage         = 100
+	sweepParallel     = 16
 )
 
 // Sweeper relays events that a crash left pending on cards (E3, nothing is lost).
@@ -29,11 +33,13 @@ type Sweeper struct {
 	Relay *Relay
 	Clock trigger.Clock
 	After time.Duration // how old a mark must be; SweepAfterDefault if 0
+
+	parallel int // concurrent calls of one step; 1 if 0
 }
 
 // NewSweeper returns a sweeper for the board's cards. Nothing runs before Start.
 func NewSweeper(b *Board) *Sweeper {
-	s := &Sweeper{Cards: b.Cards, Relay: b.Relay, Clock: b.Clock}
+	s := &Sweeper{Cards: b.Cards, Relay: b.Relay, Clock: b.Clock, parallel: sweepParallel}
 	s.Loop = loop.New(loop.Config{Logger: b.Relay.Logger, Interval: SweepEveryDefault, Failed: "sweeper: a round failed; will retry", Last: b.Relay.cleanup.stop}, s.round)
 	return s
 }
@@ -53,52 +59,51 @@ func (s *Sweeper) Sweep(ctx context.Context) (swept int, err error) {
 		if err != nil {
 			return swept, err
 		}
-		var errs []error
-		for _, cards := range byTenant(page) {
-			n, err := s.relay(ctx, cards, now)
-			swept += n
-			errs = append(errs, err)
+		mine := make([]bool, len(page))
+		touchErr := s.each(len(page), func(i int) (err error) {
+			mine[i], err = s.Cards.CardPendingTouch(ctx, page[i], now)
+			return err
+		})
+		ids := make(map[string][]string) // by tenant
+		for i, p := range page {
+			if mine[i] {
+				ids[p.TenantID] = append(ids[p.TenantID], p.CardID)
+				swept++
+			}
 		}
-		if err := errors.Join(errs...); err != nil || len(page) < sweepPage {
+		tenants := slices.Sorted(maps.Keys(ids))
+		relayErr := s.each(len(tenants), func(i int) error { return s.relay(ctx, tenants[i], ids[tenants[i]]) })
+		if err := errors.Join(touchErr, relayErr); err != nil || len(page) < sweepPage {
 			return swept, err
 		}
 	}
 }
 
-// byTenant groups cards by tenant, and otherwise keeps their order.
-func byTenant(cards []tracker.PendingCard) (groups [][]tracker.PendingCard) {
-	index := make(map[string]int)
-	for _, p := range cards {
-		if _, ok := index[p.TenantID]; !ok {
-			index[p.TenantID] = len(groups)
-			groups = append(groups, nil)
-		}
-		groups[index[p.TenantID]] = append(groups[index[p.TenantID]], p)
+// relay relays cards of one tenant together, because an overload leaves many. If that fails, it relays
+// each by itself, so that a damaged card blocks no other.
+func (s *Sweeper) relay(ctx context.Context, tenantID string, ids []string) error {
+	if _, err := s.Relay.CardMany(ctx, tenantID, ids); err == nil || len(ids) == 1 {
+		return err
 	}
-	return groups
+	return s.each(len(ids), func(i int) error {
+		_, err := s.Relay.Card(ctx, tenantID, ids[i])
+		return err
+	})
 }
 
-// relay relays cards of one tenant together, because an overload leaves many, and returns how many it
-// tried. If that fails, it relays each by itself, so that a damaged card blocks no other.
-func (s *Sweeper) relay(ctx context.Context, cards []tracker.PendingCard, now time.Time) (int, error) {
-	var ids []string
-	var errs []error
-	for _, p := range cards {
-		mine, err := s.Cards.CardPendingTouch(ctx, p, now)
-		if err == nil && mine {
-			ids = append(ids, p.CardID)
-		}
-		errs = append(errs, err)
+// each calls f concurrently for all numbers below n. A failover leaves many cards just when the
+// database is slowest: one after the other, a page could take minutes.
+func (s *Sweeper) each(n int, f func(i int) error) error {
+	var calls sync.WaitGroup
+	errs := make([]error, n)
+	slots := make(chan struct{}, max(1, s.parallel))
+	for i := range n {
+		slots <- struct{}{}
+		calls.Go(func() {
+			errs[i] = loop.Safely(func() error { return f(i) })
+			<-slots
+		})
 	}
-	tenantID := cards[0].TenantID
-	if len(ids) > 1 {
-		if _, err := s.Relay.CardMany(ctx, tenantID, ids); err == nil {
-			return len(ids), errors.Join(errs...)
-		}
-	}
-	for _, id := range ids {
-		_, err := s.Relay.Card(ctx, tenantID, id)
-		errs = append(errs, err)
-	}
-	return len(ids), errors.Join(errs...)
+	calls.Wait()
+	return errors.Join(errs...)
 }
