@@ -44,14 +44,13 @@ func (w *EffectWorker) execute(run *workerRun, a attempt) {
 	row := &a.row
 	log := w.Logger.With().Str("tenant", row.TenantID).Str("effect", row.ID).Str("worker", w.Name).Int("attempt", row.Attempts).Logger()
 	deadline := a.claimedAt.Add(cmp.Or(a.within, w.AttemptDeadline, AttemptDeadlineDefault))
-	if !time.Now().Before(deadline) { // (W3, deadline before lease)
-		log.Warn().Msg("worker: the claim took too long and was dropped; the effect will be claimed again")
-		return
-	}
 	ctx, cancel := context.WithDeadline(run.attempts, deadline)
 	defer cancel()
 	var ev Evaluation
 	switch {
+	case !time.Now().Before(deadline): // hand the row back (W3, deadline before lease; W4, lost leases)
+		log.Warn().Msg("worker: the claim took too long and was dropped; the effect will be claimed again")
+		ev = Evaluation{Wait: time.Millisecond}
 	case a.noSlot || run.loop.Err() != nil: // (W10, clean stop)
 		ev = Evaluation{Wait: time.Millisecond}
 	case a.wait > 0:

@@ -212,15 +212,16 @@ func TestW3_AttemptEndsBeforeItsLease(t *testing.T) {
 	})
 }
 
-// slowClaims is an outbox whose claims take long.
-type slowClaims struct {
+// slowClaim is an outbox whose first claim takes long.
+type slowClaim struct {
 	*boardmem.Store
 	delay time.Duration
+	once  sync.Once
 }
 
-func (s slowClaims) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
+func (s *slowClaim) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
 	rows, err := s.Store.EffectClaim(ctx, p)
-	time.Sleep(s.delay)
+	s.once.Do(func() { time.Sleep(s.delay) })
 	return rows, err
 }
 
@@ -232,13 +233,15 @@ func TestW3_ClaimThatCameBackTooLateIsSkipped(t *testing.T) {
 			launched++
 			return trigger.Launched{}, nil
 		})
-		b.worker.Outbox = slowClaims{Store: b.store, delay: engine.LeaseDefault}
+		b.worker.Outbox = &slowClaim{Store: b.store, delay: engine.AttemptDeadlineDefault}
+		began := time.Now()
 		require.NoError(t, b.worker.Start(t.Context()))
-		s := <-b.settles // by a reclaim, whose answer is not late
-		b.worker.Stop()
-		require.Equal(t, trigger.StateDone, s.To)
+		defer b.worker.Stop()
+		require.True(t, (<-b.settles).HandBack, "the late claim is handed back")
+		require.Equal(t, trigger.StateDone, (<-b.settles).To)
 		require.Equal(t, 1, launched, "the late claim did not launch")
-		require.Equal(t, 2, b.rows(t)[0].Attempts)
+		require.Less(t, time.Since(began), engine.LeaseDefault, "the row did not wait for its lease")
+		require.Equal(t, 1, b.rows(t)[0].Attempts)
 	})
 }
 
