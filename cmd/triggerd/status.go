@@ -226,6 +226,9 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 	case ops.TroubleStranded:
 		return "work is stranded on " + t.Instance + " in " + t.Dir, nil
 	case ops.TroubleHook:
+		if t.Socket {
+			return "the connection " + t.Hook + " can't receive events from Slack", []string{"connections check " + t.Hook}
+		}
 		return "the connection " + t.Hook + " can't sync with its tracker", []string{"connections check " + t.Hook}
 	case ops.TroubleWebhook:
 		return "the connection " + t.Hook + " rejected the latest webhook", []string{"connections check " + t.Hook}

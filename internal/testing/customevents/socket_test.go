@@ -215,6 +215,7 @@ func TestSocket_ProblemsShowUntilTheyAreFixed(t *testing.T) {
 	w.apply("xoxb-1-bot")
 	w.awaitTrouble("such as a bot token")
 	require.Contains(t, w.call(http.StatusOK, "GET "+home+"/status", ""), "not_allowed_token_type")
+	require.Contains(t, w.call(http.StatusOK, "GET "+home+"/status", ""), `"socket":true`)
 	w.call(http.StatusAccepted, send, `{"id":"1","kind":"ci.failed"}`)
 	w.connect().awaitConnected()
 

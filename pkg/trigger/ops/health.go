@@ -72,6 +72,7 @@ type Trouble struct {
 	Hook         string `json:"hook,omitempty"`
 	Action       bool   `json:"action,omitempty" doc:"the effects are actions of the subscription"`
 	Webhooks     bool   `json:"webhooks,omitempty" doc:"the effects apply webhooks of the hook after a look-up"`
+	Socket       bool   `json:"socket,omitempty" doc:"hook_failing: the hook connects to Slack in Socket Mode"`
 	// BotKind is set if the bot has rejected launches with 403, whose remedy depends on it.
 	BotKind trigger.BotKind `json:"bot_kind,omitempty"`
 	// Reason is that of failed and held effects.
