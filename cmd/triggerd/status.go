@@ -234,6 +234,8 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 		return "the connection " + t.Hook + " rejected the latest webhook", []string{"connections check " + t.Hook}
 	case ops.TroubleOutbox:
 		return of("document") + " in event_outbox rejected, such as _id " + t.Document, nil
+	case ops.TroublePayload:
+		return "the connection " + t.Hook + " left out the payload of a webhook", []string{"connections deliveries " + t.Hook}
 	case ops.TroubleSubscriptionFails:
 		return "trigger " + t.Subscription + " can't be evaluated", []string{"triggers show " + t.Subscription}
 	case ops.TroubleSubscriptionPaused:

@@ -186,9 +186,6 @@ func (h *BotHealth) paused(b *trigger.Bot, p *trigger.Pause, now time.Time) {
 	}
 }
 
-// TroublePayload says that a hook has left out the payload of a webhook.
-const TroublePayload TroubleKind = "payload_omitted"
-
 // HookTroubles returns which of a tenant's hooks can't follow their tracker, and which have rejected a
 // webhook or its payload. What was before the latest edit of a hook does not count.
 func HookTroubles(ctx context.Context, store trigger.Store, hooks []trigger.Hook) (out []Trouble, err error) {
