@@ -180,13 +180,19 @@ func tourGettingStarted(t *testing.T, page string) {
 	script := strings.NewReplacer("octo/hello", repo.Name, "--board hello", "--board "+filepath.Base(repo.Name)).Replace(sh.script(t, page))
 	script = strings.Replace(script, "\nexpect ", "\necho the reader adds the label\nexpect ", 1)
 	at := strings.LastIndex(script, "\nexpect ")
-	out, finish := sh.start(t, "PATH="+agent.Bin+":$PATH\n"+script[:at]+"\necho the reader reviews"+script[at:])
+	merged := filepath.Join(t.TempDir(), "merged")
+	review := "\necho the reader reviews\nuntil [ -e " + shellWord(merged) + " ]; do sleep 0.1; done"
+	out, finish := sh.start(t, "PATH="+agent.Bin+":$PATH\n"+script[:at]+review+script[at:])
 	out.await(t, "the reader adds the label")
 	issue.Label(t, giteatest.Owner, "status/Ready")
 	out.await(t, "the reader reviews")
 	pull := &giteatest.Issue{Repo: repo, Number: issue.Number + 1}
 	pull.Comment(t, giteatest.Owner, "/fix use the cache")
 	require.Contains(t, agent.Await("session/prompt", 2)[1], "use the cache")
+	require.Eventually(t, func() bool {
+		return slices.ContainsFunc(pull.Comments(t), func(text string) bool { return strings.Contains(text, "has finished") })
+	}, wait, 50*time.Millisecond, "the end of the second round")
 	pull.Merge(t, giteatest.Owner)
+	require.NoError(t, os.WriteFile(merged, nil, 0o600))
 	finish()
 }
