@@ -3,6 +3,7 @@ package gitea_test
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -109,7 +110,7 @@ func follow(t *testing.T, s *giteatest.Server, store linkingStore) *following {
 		return f.client().Trust(ctx, a)
 	}}
 	cards := inbound.Cards{Store: f.store, Board: engine.NewBoard(store, zerolog.Nop())}
-	f.handler = inbound.New(inbound.Params{Cards: cards, Sealer: sealer, Transport: http.DefaultTransport, Trust: trust})
+	f.handler = inbound.New(inbound.Params{Cards: cards, Sealer: sealer, Transport: http.DefaultTransport, Trust: trust, Wake: func() {}})
 	f.state = &trigger.HookState{TenantID: "acme", ID: trigger.HookFollowID(hook.ID), Follow: &trigger.HookFollow{PullsSince: hook.UpdatedAt}}
 	f.issue = f.Open(t, mona, "One")
 	f.poll(t)
@@ -164,11 +165,7 @@ func (f *following) deliver(t *testing.T, event string) []string {
 			require.FailNow(t, "no webhook has arrived", event)
 		}
 		for range 2 {
-			response := f.post(t, w)
-			for n := 0; n < 10 && response.Code == http.StatusServiceUnavailable; n++ { // a slow look-up is retried, as its row would be
-				response = f.post(t, w)
-			}
-			require.Equal(t, http.StatusAccepted, response.Code, "%s", response.Body)
+			f.post(t, w)
 			w.header.Set("X-Gitea-Delivery", w.header.Get("X-Gitea-Delivery")+"-again")
 		}
 		last = w.header.Get("X-Gitea-Event")
@@ -176,14 +173,26 @@ func (f *following) deliver(t *testing.T, event string) []string {
 	return f.fired(t)
 }
 
-func (f *following) post(t *testing.T, w webhook) *httptest.ResponseRecorder {
+// post delivers a webhook, and then makes its look-up as a worker would, outside the webhook's deadline.
+func (f *following) post(t *testing.T, w webhook) {
 	t.Helper()
 	r, response := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", bytes.NewReader(w.body)), httptest.NewRecorder()
 	r.Header = w.header
 	r.SetPathValue("tenant", "acme")
 	r.SetPathValue("hook", f.hook.ID)
 	f.handler.ServeHTTP(response, r)
-	return response
+	require.Equal(t, http.StatusAccepted, response.Code, "%s", response.Body)
+	var answer inbound.Answer
+	require.NoError(t, json.Unmarshal(response.Body.Bytes(), &answer))
+	if answer.Effect == "" {
+		return
+	}
+	rows, err := f.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", IDs: []string{answer.Effect}, Limit: 1}.Select(trigger.ViewWhole))
+	require.NoError(t, err)
+	require.Len(t, rows, 1)
+	outcome, err := f.handler.Resume(t.Context(), &rows[0])
+	require.NoError(t, err)
+	require.Equal(t, trigger.OutcomeLookedUp, outcome)
 }
 
 func (f *following) card(t *testing.T) *tracker.Card {
