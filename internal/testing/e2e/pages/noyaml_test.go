@@ -108,6 +108,7 @@ func withoutYAML(t *testing.T, repo *giteatest.Repo) {
 	require.Equal(t, []string{"Twice"}, agent.Texts("tool"))
 
 	maria.Click("nav a", "Needs attention")
+	maria.Allow("slow init functions took") // Gitea's page logs that as an error on a busy machine
 	maria.Click(".inbox a.btn", "Review")
 	maria.At("/" + repo.Name + "/pulls/2")
 	maria.See("h1", title)
