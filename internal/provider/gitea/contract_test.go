@@ -426,10 +426,17 @@ func testWebhooksWithToken(t *testing.T, f *fixture) {
 	i := f.Open(t, outsider, "One")
 	x := f.read(t, i).Issue.External
 	f.Hook(t, f.address, secret)
+	requireLookUp := func(event string) {
+		t.Helper()
+		d := f.next(t)
+		require.NotNil(t, d.Issue)
+		require.Equal(t, x, d.Issue.External)
+		require.Equal(t, &provider.Delivery{Event: event, LookUp: []tracker.External{x}, Sender: mona, Issue: d.Issue}, d)
+	}
 	i.Label(t, mona, "agent")
-	require.Equal(t, &provider.Delivery{Event: "issues.label_updated", LookUp: []tracker.External{x}}, f.next(t))
+	requireLookUp("issues.label_updated")
 	i.Comment(t, mona, "Yes")
-	require.Equal(t, &provider.Delivery{Event: "issue_comment.created", LookUp: []tracker.External{x}}, f.next(t))
+	requireLookUp("issue_comment.created")
 	i.Edit(t, outsider, object{"body": "More"}) // which the timeline lacks
 	r := f.next(t).Reports[0]
 	require.Equal(t, []any{"More", []string{"outsider edited >"}}, []any{r.Issue.Body, actions(&r)})
