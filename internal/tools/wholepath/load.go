@@ -85,8 +85,8 @@ type result struct {
 	Statements []statement `json:"statements,omitempty"`
 }
 
-const header = `                                change to launch, ms answer                    --- for each change ---  --------- CPU ms ---------
-system             rate   sent    p50    p95    p99    p95 refused lost twice commands writes  syncs      db server   tool others`
+const header = `                                         change to launch, ms answer                    --- for each change ---  --------- CPU ms ---------
+system                      rate   sent    p50    p95    p99    p95 refused lost twice commands writes  syncs      db server   tool others`
 
 func (r result) String() string {
 	verdict, c := "too slow", r.Cost
@@ -95,7 +95,7 @@ func (r result) String() string {
 	} else if r.CutShort {
 		verdict = "cut short"
 	}
-	text := fmt.Appendf(nil, "%-17s %5.0f %6d %6.1f %6.1f %6.1f %6.1f %7d %4d %5d %8.1f %6.1f %6.2f %7.2f %6.2f %6.2f %6.2f  %s",
+	text := fmt.Appendf(nil, "%-26s %5.0f %6d %6.1f %6.1f %6.1f %6.1f %7d %4d %5d %8.1f %6.1f %6.2f %7.2f %6.2f %6.2f %6.2f  %s",
 		r.System, r.Rate, r.Sent, r.P50, r.P95, r.P99, r.AnswerP95, r.Refused, r.Lost, r.Doubled,
 		c["commands"], c["writes"], c["syncs"], c["database_cpu_ms"], c["server_cpu_ms"], c["tool_cpu_ms"], c["other_cpu_ms"], verdict)
 	for _, s := range r.Statements {
@@ -157,7 +157,7 @@ func (s *system) load(ctx context.Context, b *bot, rate float64, d time.Duration
 		s.next++
 		changes = append(changes, c)
 		requests.Go(func() {
-			err := s.change(ctx, i%len(s.servers), card)
+			err := s.change(ctx, s.serverOf(i, card), card)
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			c.answered, c.err = time.Now(), err

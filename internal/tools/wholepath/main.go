@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	names     = flag.String("systems", "triggerd,river", "what to measure, in turns: triggerd, embedded, memory (each also as NAME=BINARY), river, river-full, outbox, floor")
+	names     = flag.String("systems", "triggerd,river", "what to measure, in turns: triggerd, embedded, memory (each also as NAME=BINARY), river, river-full, outbox, floor. NAME:3 and NAME:3:first override -replicas and -route")
 	rates     = flag.String("rate", "", "changes a second, or several: 25,100. Without it, the highest rate within -p95 is searched")
 	length    = flag.Duration("for", 6*time.Second, "length of one trial")
 	limit     = flag.Duration("p95", 250*time.Millisecond, "a trial passes if 95 % of its launches arrive within this time")
@@ -24,7 +24,9 @@ var (
 	from      = flag.Float64("from", 100, "the rate at which a search begins; for the embedded store, River and the floor, 8 times that")
 	tenants   = flag.Int("tenants", 20, "tenants, each with one board, bot and trigger")
 	cardsMin  = flag.Int("cards", 400, "cards of all tenants together; at least as many as the rate are made")
-	replicas  = flag.Int("replicas", 1, "servers; requests go to them in turns")
+	replicas  = flag.Int("replicas", 2, "servers of each system; the embedded store has one")
+	route     = flag.String("route", "turns", "which server gets a change: turns, tenant (always the same one), or first (the others stand by)")
+	runs      = flag.Int("runs", 1, "how often the highest rates are searched; the result is the median")
 	source    = flag.String("source", "api", "how changes arrive: api, or github for signed webhooks (triggerd only)")
 	oneShot   = flag.Bool("one-shot", false, "each change sets a label that the launch consumes (triggerd only)")
 	perMinute = flag.Int("max-per-minute", 10000, "limit of the storm guard; set 0 for more than 160 changes a second in a tenant")

@@ -30,7 +30,7 @@ type figure []float64
 
 func measure(ctx context.Context) (err error) {
 	c := &comparison{end: time.Now().Add(*budget), Flags: map[string]string{}}
-	for _, name := range []string{"for", "p95", "hold", "rows", "tenants", "cards", "replicas", "source", "one-shot", "max-per-minute", "river-cooldown"} {
+	for _, name := range []string{"for", "p95", "hold", "rows", "tenants", "cards", "replicas", "route", "runs", "source", "one-shot", "max-per-minute", "river-cooldown"} {
 		c.Flags[name] = flag.Lookup(name).Value.String()
 	}
 	if c.bot, err = startBot(ctx); err != nil {
@@ -72,7 +72,7 @@ func (c *comparison) trial(ctx context.Context, s *system, rate float64, d time.
 
 // fixedRates runs a trial of each system at each of the given rates.
 func (c *comparison) fixedRates(ctx context.Context) error {
-	p95s := make([][]float64, len(c.systems))
+	trials := make([][]result, len(c.systems))
 	for text := range strings.SplitSeq(*rates, ",") {
 		rate, err := strconv.ParseFloat(text, 64)
 		if err != nil || rate <= 0 || rate > rateMax {
@@ -83,19 +83,54 @@ func (c *comparison) fixedRates(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			p95s[i] = append(p95s[i], r.P95)
+			trials[i] = append(trials[i], r)
 		}
 	}
-	medians := make(figure, len(c.systems))
-	for i := range medians {
-		medians[i] = median(p95s[i])
-	}
-	c.print("median p95, ms", medians)
+	c.print("median p50, ms", medians(trials, func(r result) float64 { return r.P50 }))
+	c.print("median p95, ms", medians(trials, func(r result) float64 { return r.P95 }))
+	c.print("median commands", medians(trials, func(r result) float64 { return r.Cost["commands"] }))
+	c.print("median CPU ms", medians(trials, func(r result) float64 { return r.Cost["database_cpu_ms"] + r.Cost["server_cpu_ms"] }))
 	return nil
 }
 
-// highestRates searches the highest rate that each system sustains.
+// medians returns the median of a value over the samples of each system.
+func medians[T any](bySystem [][]T, value func(T) float64) figure {
+	out := make(figure, len(bySystem))
+	for i, samples := range bySystem {
+		var values []float64
+		for _, sample := range samples {
+			values = append(values, value(sample))
+		}
+		out[i] = median(values)
+	}
+	return out
+}
+
+// highestRates searches the highest rate that each system sustains, as often as -runs says.
 func (c *comparison) highestRates(ctx context.Context) error {
+	found := make([][]float64, len(c.systems))
+	for run := range max(1, *runs) {
+		highest, err := c.searchRates(ctx)
+		if err != nil {
+			return err
+		}
+		c.print(fmt.Sprintf("run %d: changes a second for %s", run+1, *length), highest)
+		for i, rate := range highest {
+			found[i] = append(found[i], rate)
+		}
+	}
+	highest := medians(found, func(rate float64) float64 { return rate })
+	if *runs > 1 {
+		c.print("median of the runs", highest)
+	}
+	if *hold == 0 {
+		return nil
+	}
+	return c.heldRates(ctx, highest)
+}
+
+// searchRates searches each system's highest rate once.
+func (c *comparison) searchRates(ctx context.Context) (figure, error) {
 	searches := make([]search, len(c.systems))
 	for i, s := range c.systems {
 		searches[i].first = *from
@@ -113,18 +148,14 @@ func (c *comparison) highestRates(ctx context.Context) error {
 			}
 			r, err := c.trial(ctx, s, rate, *length)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			searches[i].note(rate, r.Passed)
 			highest[i] = searches[i].passed
 			busy = true
 		}
 	}
-	c.print(fmt.Sprintf("changes a second for %s", *length), highest)
-	if *hold == 0 {
-		return nil
-	}
-	return c.heldRates(ctx, highest)
+	return highest, nil
 }
 
 // heldRates lowers each triggerd's rate by a tenth until it passes a long trial.
@@ -153,10 +184,10 @@ func (c *comparison) heldRates(ctx context.Context, highest figure) error {
 
 // print shows a figure of each system, and the ratio of the first system's figure to it.
 func (c *comparison) print(title string, f figure) {
-	fmt.Printf("\n%-32s %8s  %s to it\n", title, "", c.systems[0].name)
+	fmt.Printf("\n%-34s %8s  %s to it\n", title, "", c.systems[0].name)
 	for i, s := range c.systems {
 		if f[i] > 0 {
-			fmt.Printf("  %-30s %8.0f  %.2f\n", s.name, f[i], f[0]/f[i])
+			fmt.Printf("  %-32s %8.1f  %.2f\n", s.name, f[i], f[0]/f[i])
 		}
 	}
 	fmt.Println()

@@ -34,6 +34,8 @@ type system struct {
 	dir, database string
 	mongo         *mongo.Client
 	pg            *pgx.Conn
+	replicas      int
+	route         string
 	servers       []*exec.Cmd
 	admin         string
 	tokens        []string // an editor's for each tenant
@@ -49,14 +51,13 @@ var (
 )
 
 func newSystem(ctx context.Context, name string, n int) (s *system, err error) {
-	kind, binary, own := strings.Cut(name, "=")
-	s = &system{name: kind, kind: kind, database: fmt.Sprintf("wholepath_%d_%d", os.Getpid(), n)}
-	if own {
-		s.name += ":" + filepath.Base(binary)
+	if s, err = parseSystem(name); err != nil {
+		return nil, err
 	}
-	switch kind {
+	s.database = fmt.Sprintf("wholepath_%d_%d", os.Getpid(), n)
+	switch s.kind {
 	case "triggerd", "embedded", "memory":
-		if s.binary = cmp.Or(binary, os.Getenv("TRIGGERD")); s.binary == "" {
+		if s.binary = cmp.Or(s.binary, os.Getenv("TRIGGERD")); s.binary == "" {
 			return nil, errors.New("set TRIGGERD to the binary")
 		}
 	case "river", "river-full", "outbox", "floor":
@@ -66,7 +67,7 @@ func newSystem(ctx context.Context, name string, n int) (s *system, err error) {
 	default:
 		return nil, errors.New("no such system")
 	}
-	switch kind {
+	switch s.kind {
 	case "triggerd", "outbox", "floor":
 		s.mongo, err = connectMongo(ctx)
 	case "river", "river-full":
@@ -128,7 +129,7 @@ func (s *system) start(ctx context.Context, cards int) error {
 		return err
 	}
 	defer func() { _ = logFile.Close() }()
-	for i := range *replicas {
+	for i := range s.replicas {
 		if i > 0 && s.mongo == nil && s.pg == nil {
 			break
 		}
