@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
@@ -15,13 +16,18 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// SeqAllocate implements trigger.EventLog. If the head was clean, it also sets DrainAfter
-// to now.
+// SeqAllocate implements trigger.EventLog.
 func (s *Store) SeqAllocate(ctx context.Context, tenantID string, n int, lost bool) (int64, error) {
+	first, _, err := s.SeqReserve(ctx, tenantID, n, lost, 0)
+	return first, err
+}
+
+// SeqReserve implements trigger.SeqReserver.
+func (s *Store) SeqReserve(ctx context.Context, tenantID string, n int, lost bool, hold time.Duration) (first, cursor int64, err error) {
 	set := bson.D{
 		{Key: "seq", Value: bson.D{{Key: "$add", Value: bson.A{"$seq", int64(n)}}}},
 		{Key: "dirty", Value: true},
-		{Key: "drain_after", Value: bson.D{{Key: "$cond", Value: bson.A{"$dirty", "$drain_after", "$$NOW"}}}},
+		{Key: "drain_after", Value: bson.D{{Key: "$cond", Value: bson.A{"$dirty", "$drain_after", fromNow(hold)}}}},
 	}
 	if lost {
 		doubled := bson.D{{Key: "$multiply", Value: bson.A{
@@ -29,11 +35,11 @@ func (s *Store) SeqAllocate(ctx context.Context, tenantID string, n int, lost bo
 		}}}
 		set = append(set, bson.E{Key: "patience_ms", Value: bson.D{{Key: "$min", Value: bson.A{doubled, trigger.PatienceMax.Milliseconds()}}}})
 	}
-	seq, err := s.advanceSeq(ctx, tenantID, int64(n), set)
+	seq, cursor, err := s.advanceSeq(ctx, tenantID, int64(n), set)
 	if err != nil {
-		return 0, fmt.Errorf("allocate %d seqs of %s: %w", n, tenantID, err)
+		return 0, 0, fmt.Errorf("allocate %d seqs of %s: %w", n, tenantID, err)
 	}
-	return seq - int64(n) + 1, nil
+	return seq - int64(n) + 1, cursor, nil
 }
 
 // HeadLift implements trigger.Heads (T4, restored heads). It reads the head last: events

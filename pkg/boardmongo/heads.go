@@ -24,13 +24,13 @@ func (s *Store) HeadGet(ctx context.Context, tenantID string) (*trigger.Head, er
 	return head, nil
 }
 
-// advanceHead updates a tenant's head, and returns a head with the new value of one field.
+// advanceHead updates a tenant's head, and returns a head with the new value of one field and the cursor.
 func (s *Store) advanceHead(ctx context.Context, tenantID, field string, update any) (*trigger.Head, error) {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
 	var d doc[trigger.Head]
 	err := s.db.Collection(collHeads).FindOneAndUpdate(ctx, bson.D{{Key: "_id", Value: tenantID}}, update,
-		options.FindOneAndUpdate().SetReturnDocument(options.After).SetProjection(asc(field))).Decode(&d)
+		options.FindOneAndUpdate().SetReturnDocument(options.After).SetProjection(asc(field, "cursor"))).Decode(&d)
 	if errors.Is(err, mongo.ErrNoDocuments) {
 		err = tracker.ErrNotFound
 	}
@@ -64,6 +64,11 @@ func (s *Store) HeadList(ctx context.Context, afterTenantID string, limit int) (
 	return heads, nil
 }
 
+// fromNow returns the expression for the database's time plus d.
+func fromNow(d time.Duration) bson.D {
+	return bson.D{{Key: "$add", Value: bson.A{"$$NOW", d.Milliseconds()}}}
+}
+
 // HeadUpdate implements trigger.Heads. A pipeline computes dirty and drain_after from
 // the stored seq and the database's time.
 func (s *Store) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait time.Duration) (bool, error) {
@@ -77,7 +82,7 @@ func (s *Store) HeadUpdate(ctx context.Context, have, next *trigger.Head, wait t
 	set := bson.D{
 		{Key: "cursor", Value: next.Cursor},
 		{Key: "dirty", Value: bson.D{{Key: "$gt", Value: bson.A{"$seq", next.Cursor}}}},
-		{Key: "drain_after", Value: bson.D{{Key: "$add", Value: bson.A{"$$NOW", wait.Milliseconds()}}}},
+		{Key: "drain_after", Value: fromNow(wait)},
 	}
 	if next.HoleUpTo != have.HoleUpTo {
 		conditions = append(conditions, numberIs("hole_up_to", have.HoleUpTo))

@@ -55,25 +55,25 @@ func (g *seqGuesses) begin(tenantID string, n int64) (before int64, likely bool,
 	}
 }
 
-// advanceSeq applies set, which adds n to a head's seq, and returns the new seq. findAndModify can't share
-// a command. A compare-and-swap can, so it is tried first while no other replica allocates.
-func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bson.D) (seq int64, err error) {
+// advanceSeq applies set, which adds n to a head's seq, and returns the new seq, and the cursor if known.
+// findAndModify can't share a command. A compare-and-swap can, so it is tried first while no other replica allocates.
+func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bson.D) (seq, cursor int64, err error) {
 	before, likely, end := s.seqs.begin(tenantID, n)
 	defer func() { end(seq) }()
 	if likely && s.hasBulkWrite.Load() {
 		applied, err := s.updateHead(ctx, tenantID, set, numberIs("seq", before))
 		if applied {
-			return before + n, nil
+			return before + n, 0, nil
 		}
 		if err != nil && !errors.Is(err, errUnconfirmed) { // that leaves a hole at worst (T3)
-			return 0, err
+			return 0, 0, err
 		}
 	}
 	head, err := s.advanceHead(ctx, tenantID, "seq", mongo.Pipeline{{{Key: "$set", Value: set}}})
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
-	return head.Seq, nil
+	return head.Seq, head.Cursor, nil
 }
 
 // updateHead sets fields of a head to expressions, if it meets the conditions. As the proof of the write, it

@@ -29,74 +29,145 @@ type lookup struct {
 // keyPrefix is the field of a lookup whose values are tenants. It finds all their documents, ordered by key.
 const keyPrefix = "_id prefix"
 
-// findShared returns the documents with the values, which must be distinct. The read begins after the
-// call, so it sees every write that was acknowledged before (T7, W6).
+// query is a lookup with its values, which must be distinct.
+type query struct {
+	lookup
+	values []string
+}
+
+// findShared returns the documents with the values. The read begins after the call, so it sees every
+// write that was acknowledged before (T7, W6).
 func (s *Store) findShared(ctx context.Context, l lookup, tenantID string, values ...string) ([]bson.Raw, error) {
+	docs, err := s.findTogether(ctx, tenantID, query{l, values})
+	if err != nil {
+		return nil, err
+	}
+	return docs[0], nil
+}
+
+// findTogether is findShared for several collections, in one command. It returns the documents of each query.
+func (s *Store) findTogether(ctx context.Context, tenantID string, queries ...query) ([][]bson.Raw, error) {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
-	key := l.coll + " " + l.field + " " + s.shardKey(l.coll, tenantID)
+	var key string
+	for _, q := range queries {
+		key += q.coll + " " + q.field + " " + s.shardKey(q.coll, tenantID) + ";"
+	}
 	group := &s.reads
-	if l.coll == collTokens {
+	if queries[0].coll == collTokens {
 		group = &s.tokenReads
 	}
-	return group.Do(ctx, key, tenantID, values, func(ctx context.Context, calls []*batch.Call[[]string, []bson.Raw]) error {
-		var all []string
-		for _, c := range calls {
-			all = append(all, c.In...)
+	return group.Do(ctx, key, tenantID, queries, func(ctx context.Context, calls []*batch.Call[[]query, [][]bson.Raw]) error {
+		var merged []query
+		for i, q := range queries {
+			var all []string
+			for _, c := range calls {
+				all = append(all, c.In[i].values...)
+			}
+			if slices.Sort(all); len(all) > 0 {
+				merged = append(merged, query{q.lookup, slices.Compact(all)})
+			}
 		}
-		slices.Sort(all)
-		found, err := s.lookUp(ctx, l, tenantID, slices.Compact(all))
+		found, err := s.lookUp(ctx, tenantID, merged)
 		for _, c := range calls {
-			for _, value := range c.In {
-				c.Out = append(c.Out, found[value]...)
+			c.Out = make([][]bson.Raw, len(queries))
+			for i, q := range c.In {
+				for _, value := range q.values {
+					c.Out[i] = append(c.Out[i], found[foundBy{q.coll, value}]...)
+				}
 			}
 		}
 		return err
 	})
 }
 
+// foundBy is a collection, and a value of its query.
+type foundBy struct{ coll, value string }
+
+// queryField is the index of a document's query, in the result of a union. The first query's have none.
+const queryField = "_query"
+
 // lookUp sends the read, and returns the documents by value.
-func (s *Store) lookUp(ctx context.Context, l lookup, tenantID string, values []string) (map[string][]bson.Raw, error) {
+func (s *Store) lookUp(ctx context.Context, tenantID string, queries []query) (map[foundBy][]bson.Raw, error) {
+	coll := queries[0].coll
 	ctx, cancel, err := s.readOp(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", l.coll, err)
+		return nil, fmt.Errorf("%s: %w", coll, err)
 	}
 	defer cancel()
-	opts := options.Find()
-	if l.projection != nil {
-		opts.SetProjection(l.projection)
+	var cur *mongo.Cursor
+	if len(queries) == 1 {
+		cur, err = s.db.Collection(coll).Find(ctx, s.filterFor(queries[0], tenantID), queries[0].findOptions())
+	} else {
+		cur, err = s.db.Collection(coll).Aggregate(ctx, s.union(queries, tenantID), options.Aggregate().SetBatchSize(findBatch))
 	}
-	// The server skips query planning for one value of a unique field, unless a batch size is set.
-	var match any = values[0]
-	if len(values) > 1 || l.and != nil || l.field == keyPrefix {
-		match = in(values)
-		opts.SetBatchSize(findBatch)
-	}
-	var filter bson.D
-	switch l.field {
-	case "_id":
-		filter = s.byID(l.coll, tenantID, match)
-	case keyPrefix:
-		ranges := make(bson.A, len(values))
-		for i, id := range values {
-			ranges[i] = idsAfter(id, "")
-		}
-		filter = bson.D{{Key: "$or", Value: ranges}}
-		opts.SetSort(asc("_id")).SetHint(indexID)
-	default:
-		filter = bson.D{{Key: l.field, Value: match}}
-	}
-	cur, err := s.db.Collection(l.coll).Find(ctx, append(filter, l.and...), opts)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", l.coll, err)
+		return nil, fmt.Errorf("%s: %w", coll, err)
 	}
-	docs, err := readCursor(ctx, l.coll, cur, func(cur *mongo.Cursor) (bson.Raw, error) { return slices.Clone(cur.Current), nil })
-	found := make(map[string][]bson.Raw, len(values))
+	docs, err := readCursor(ctx, coll, cur, func(cur *mongo.Cursor) (bson.Raw, error) { return slices.Clone(cur.Current), nil })
+	found := make(map[foundBy][]bson.Raw, len(docs))
 	for _, raw := range docs {
-		value := l.valueOf(raw)
-		found[value] = append(found[value], raw)
+		i, _ := raw.Lookup(queryField).AsInt64OK()
+		q := queries[min(max(int(i), 0), len(queries)-1)]
+		by := foundBy{q.coll, q.valueOf(raw)}
+		found[by] = append(found[by], raw)
 	}
 	return found, err
+}
+
+// single reports whether the query has one value of a unique field. The server then skips query planning,
+// unless a batch size is set.
+func (q query) single() bool { return len(q.values) == 1 && q.and == nil && q.field != keyPrefix }
+
+func (s *Store) filterFor(q query, tenantID string) bson.D {
+	var match any = in(q.values)
+	if q.single() {
+		match = q.values[0]
+	}
+	switch q.field {
+	case "_id":
+		return append(s.byID(q.coll, tenantID, match), q.and...)
+	case keyPrefix:
+		ranges := make(bson.A, len(q.values))
+		for i, id := range q.values {
+			ranges[i] = idsAfter(id, "")
+		}
+		return append(bson.D{{Key: "$or", Value: ranges}}, q.and...)
+	}
+	return append(bson.D{{Key: q.field, Value: match}}, q.and...)
+}
+
+func (q query) findOptions() *options.FindOptionsBuilder {
+	opts := options.Find()
+	if q.projection != nil {
+		opts.SetProjection(q.projection)
+	}
+	if !q.single() {
+		opts.SetBatchSize(findBatch)
+	}
+	if q.field == keyPrefix {
+		opts.SetSort(asc("_id")).SetHint(indexID)
+	}
+	return opts
+}
+
+// union returns the pipeline that finds the documents of all queries, on the collection of the first.
+func (s *Store) union(queries []query, tenantID string) (all mongo.Pipeline) {
+	for i, q := range queries {
+		stages := mongo.Pipeline{{{Key: "$match", Value: s.filterFor(q, tenantID)}}}
+		if q.field == keyPrefix {
+			stages = append(stages, bson.D{{Key: "$sort", Value: asc("_id")}})
+		}
+		if q.projection != nil {
+			stages = append(stages, bson.D{{Key: "$project", Value: q.projection}})
+		}
+		if i > 0 {
+			stages = append(stages, bson.D{{Key: "$set", Value: bson.D{{Key: queryField, Value: i}}}})
+			stages = mongo.Pipeline{{{Key: "$unionWith", Value: bson.D{{Key: "coll", Value: q.coll}, {Key: "pipeline", Value: stages}}}}}
+		}
+		all = append(all, stages...)
+	}
+	return all
 }
 
 // valueOf returns the value by which the lookup has found a document.

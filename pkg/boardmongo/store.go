@@ -62,7 +62,7 @@ type Store struct {
 	// tenantSlots is set once a query has found the slots' index of the sharded layout.
 	tenantSlots atomic.Bool
 
-	reads, tokenReads batch.Group[[]string, []bson.Raw]
+	reads, tokenReads batch.Group[[]query, [][]bson.Raw]
 	writes            batch.Group[write, bool]
 	seqs              seqGuesses
 
@@ -77,10 +77,12 @@ var (
 
 	// The optional interfaces. Their users detect them at run time, and would not notice a wrong method.
 	_ trigger.BlockerIndex   = (*Store)(nil)
+	_ trigger.CombinedReader = (*Store)(nil)
 	_ trigger.ConnectedHooks = (*Store)(nil)
 	_ trigger.LinkIndex      = (*Store)(nil)
 	_ trigger.QueueIndex     = (*Store)(nil)
 	_ trigger.RunOutputs     = (*Store)(nil)
+	_ trigger.SeqReserver    = (*Store)(nil)
 
 	// These are private to the server and to the rotation of seal keys.
 	_ interface {

@@ -209,11 +209,15 @@ func (t tables) Fleet() trigger.Table[trigger.Fleet] { return table[trigger.Flee
 
 // SubscriptionRefs implements trigger.Tables.
 func (s *Store) SubscriptionRefs(ctx context.Context, tenantID string) ([]trigger.SubscriptionRef, error) {
-	enabled := lookup{
+	q := enabledSubscriptions(tenantID)
+	return decodeAll[trigger.SubscriptionRef](s.findShared(ctx, q.lookup, tenantID, q.values...))
+}
+
+func enabledSubscriptions(tenantID string) query {
+	return query{lookup{
 		coll: collSubscriptions, field: "tenant_id", and: bson.D{{Key: "disabled", Value: false}},
 		projection: append(asc("tenant_id", "id", "revision", "updated_at"), bson.E{Key: "_id", Value: 0}),
-	}
-	return decodeAll[trigger.SubscriptionRef](s.findShared(ctx, enabled, tenantID, tenantID))
+	}, []string{tenantID}}
 }
 
 // TokenByHash implements trigger.Tables.
