@@ -34,7 +34,7 @@ type claimView struct {
 type known struct {
 	at    time.Time // none of it is older
 	subs  map[string]*activeSubscription
-	bot   *trigger.Bot
+	bots  map[string]*trigger.Bot
 	cards map[string]*tracker.Card
 	// rivals counts the rows that want a label, or may after a replay, by the seq of their event.
 	rivals map[int64]int
@@ -42,7 +42,7 @@ type known struct {
 
 // newKnown returns what a batch that was matched at a time knows. now is the database's time.
 func newKnown(b *matchedBatch, at time.Time, cards []*tracker.Card, now time.Time) *known {
-	k := &known{at: at, subs: b.subs, cards: make(map[string]*tracker.Card, len(cards)), rivals: make(map[int64]int)}
+	k := &known{at: at, subs: b.subs, bots: b.bots, cards: make(map[string]*tracker.Card, len(cards)), rivals: make(map[int64]int)}
 	for _, card := range cards {
 		age := now.Sub(card.UpdatedAt)
 		if have := k.cards[card.ID]; have != nil && have.Incarnation == card.Incarnation && have.Rev > card.Rev {
@@ -65,22 +65,20 @@ func newKnown(b *matchedBatch, at time.Time, cards []*tracker.Card, now time.Tim
 	return k
 }
 
-// withBot returns a copy that has the bot of one lane. Either may be nil.
-func (k *known) withBot(bot *trigger.Bot) *known {
-	if k == nil {
-		return nil
+// botOf returns the bot of a lane, if it is known. k may be nil.
+func (k *known) botOf(lane rows.Lane) *trigger.Bot {
+	if id, ok := trigger.BotOf(lane.Name); ok && k != nil {
+		return k.bots[id]
 	}
-	out := *k
-	out.bot = bot
-	return &out
+	return nil
 }
 
 // adopt fills the cache of a new evaluator for the rows of a claim.
 func (v *Evaluator) adopt(k *known, claimed []trigger.Effect) {
 	c := v.view
 	c.rivals = k.rivals
-	if k.bot != nil {
-		c.bots.entry(k.bot.ID).value = k.bot
+	for id, bot := range k.bots {
+		c.bots.entry(id).value = bot
 	}
 	current := true
 	for i := range claimed {
@@ -232,19 +230,10 @@ type botWatch struct{ recent[rows.Lane, trigger.Bot] }
 // of returns the bot of a lane; nil if the lane is not a bot's, or if the bot can't be read. Then
 // the evaluator says what that means for a row.
 func (w *botWatch) of(ctx context.Context, v *Evaluator, lane rows.Lane) *trigger.Bot {
-	bot, _ := w.lookUp(ctx, v, lane)
-	return bot
-}
-
-// lookUp is like of, and also reports whether this call has read the bot.
-func (w *botWatch) lookUp(ctx context.Context, v *Evaluator, lane rows.Lane) (bot *trigger.Bot, fresh bool) {
 	id, ok := trigger.BotOf(lane.Name)
 	if !ok {
-		return nil, false
+		return nil
 	}
-	bot, _ = w.get(lane, func() (*trigger.Bot, error) {
-		fresh = true
-		return v.Config.Bots().Get(ctx, lane.TenantID, id)
-	})
-	return bot, fresh
+	bot, _ := w.get(lane, func() (*trigger.Bot, error) { return v.Config.Bots().Get(ctx, lane.TenantID, id) })
+	return bot
 }

@@ -44,11 +44,11 @@ func (t *Tail) Drain(ctx context.Context, tenantID string) (Drained, error) {
 	if err != nil {
 		return Drained{}, fmt.Errorf("drain %s: %w", tenantID, err)
 	}
-	return t.drain(ctx, head, func() {})
+	return t.drain(ctx, head)
 }
 
-// drain implements Drain. It calls onRead if it reads events that this replica's relay did not hand over.
-func (t *Tail) drain(ctx context.Context, head *trigger.Head, onRead func()) (Drained, error) {
+// drain implements Drain.
+func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 	tenantID := head.TenantID
 	wrap := func(err error) error { return fmt.Errorf("drain %s: %w", tenantID, err) }
 	size := int64(cmp.Or(t.Batch, TailBatchDefault))
@@ -69,8 +69,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head, onRead func()) (Dr
 		return Drained{}, nil
 	}
 	events := own.events[:min(int64(len(own.events)), size)]
-	read := int64(len(events)) < end-head.Cursor
-	if read {
+	if int64(len(events)) < end-head.Cursor {
 		rest, err := t.Log.EventList(ctx, tenantID, head.Cursor+int64(len(events)), end)
 		if err != nil {
 			return Drained{}, wrap(err)
@@ -79,7 +78,6 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head, onRead func()) (Dr
 		if len(events) == 0 && expected {
 			return Drained{}, nil
 		}
-		onRead()
 	}
 	hole := int64(len(events)) < end-head.Cursor
 	if len(events) == 0 {
@@ -121,7 +119,7 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head, onRead func()) (Dr
 	t.single.Delete(tenantID)
 	t.storm.commit(tenantID, batch.storm, to, batch.subs)
 	if moved {
-		t.handover.moved(tenantID, to, read)
+		t.handover.moved(tenantID, to)
 		if t.waits != nil {
 			t.waits.WakeNext(ctx, batch.rows)
 		}
@@ -132,11 +130,15 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head, onRead func()) (Dr
 }
 
 // advance moves the cursor. It returns false if another replica has moved it since the
-// head was read.
+// head was read. A replica that writes events starts the turn of the next event's writer.
 func (t *Tail) advance(ctx context.Context, head *trigger.Head, to int64) (bool, error) {
 	next := *head
 	next.Cursor = to
-	return t.Heads.HeadUpdate(ctx, head, &next, 0)
+	var hold time.Duration
+	if writes, _ := t.handover.turn(head); writes {
+		hold = turnHold
+	}
+	return t.Heads.HeadUpdate(ctx, head, &next, hold)
 }
 
 // contiguous returns the events up to the first missing seq, which the cursor must not
@@ -202,7 +204,7 @@ func (t *Tail) write(ctx context.Context, tenantID string, fresh []trigger.Effec
 func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effect, k *known) (refs []trigger.EffectRef, n int, err error) {
 	var claimed *preclaim
 	if t.Worker != nil {
-		claimed, n = t.Worker.preclaim(ctx, rows)
+		claimed, n = t.Worker.preclaim(ctx, rows, k)
 		rows = rows[:n]
 	}
 	if claimed != nil {
@@ -215,7 +217,7 @@ func (t *Tail) insert(ctx context.Context, tenantID string, rows []trigger.Effec
 		refs, err = t.Outbox.EffectMaterialize(ctx, tenantID, rows)
 	}
 	if err == nil && claimed != nil {
-		claimed.begin(refs, k)
+		claimed.begin(refs)
 		refs = slices.DeleteFunc(refs, func(ref trigger.EffectRef) bool {
 			return claimed.holds(ref) && ref.NotBefore.Sub(t.Clock.Now()) >= unmarkedLease
 		})

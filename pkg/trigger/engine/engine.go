@@ -74,7 +74,7 @@ func New(p Params) *Engine {
 
 	streams := &Streams{Store: s, Logger: log}
 	relay := &Relay{
-		Cards: s, Log: s, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
+		Cards: s, Log: reservingLog{s, &tail.handover}, Heads: s, Logger: log, FillTimeout: t.StoreTimeout,
 		Inserting: func(tenantID string) func([]trigger.Event, []*tracker.Card) {
 			return tail.handover.begin(tenantID, s.Epoch())
 		},

@@ -32,7 +32,7 @@ func (w *EffectWorker) InUse() (busy, queued int) {
 
 // Preclaim preclaims rows and cancels the preclaim.
 func (w *EffectWorker) Preclaim(rows []trigger.Effect) {
-	if p, _ := w.preclaim(context.Background(), rows); p != nil {
+	if p, _ := w.preclaim(context.Background(), rows, nil); p != nil {
 		p.cancel()
 	}
 }

@@ -16,8 +16,6 @@ const (
 	handoverMax = 2000
 	// handoverMaxAge is how long they are used. Their tenant may be deleted and created again.
 	handoverMaxAge = time.Second
-	// sharedFor is how long the tail reads a tenant's head after it found events that were not handed over.
-	sharedFor = 5 * time.Second
 )
 
 // handover passes the card events that this replica has just inserted to its tail, which then reads
@@ -33,9 +31,9 @@ type handover struct {
 type tenantHandover struct {
 	inserting int   // inserts in flight
 	last      int64 // the highest seq that this replica has inserted
-	// cursor is where this tail has last moved the cursor; 0 if unknown. The stored one is not lower.
+	// cursor is the latest one that this replica has seen; 0 if unknown. The stored one is not lower.
 	cursor int64
-	shared time.Time // when the tail last had to read the log
+	own    []seqRange // allocated by this replica, and not known to be matched
 
 	epoch  int64     // in which the inserts began
 	since  time.Time // when the first of them began
@@ -116,7 +114,7 @@ func (h *handover) head(tenantID string, epoch int64) *trigger.Head {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t, _ := h.tenants.Get(tenantID)
-	if t == nil || t.cursor == 0 || t.last <= t.cursor || time.Since(t.shared) < sharedFor || int64(len(t.following(t.cursor, epoch))) != t.last-t.cursor {
+	if t == nil || t.cursor == 0 || t.last <= t.cursor || int64(len(t.following(t.cursor, epoch))) != t.last-t.cursor {
 		return nil
 	}
 	return &trigger.Head{TenantID: tenantID, Seq: t.last, Cursor: t.cursor, Dirty: true}
@@ -135,21 +133,23 @@ func (h *handover) take(tenantID string, cursor, epoch int64) handed {
 	if len(t.events) > 0 {
 		t.cursor = 0
 	}
-	h.size -= len(t.events) + len(t.cards)
-	t.events = nil
-	t.cards = nil
+	h.drop(t)
 	return out
 }
 
-// moved records that this tail has moved the cursor. read says that it had to read events.
-func (h *handover) moved(tenantID string, cursor int64, read bool) {
+// drop forgets a tenant's events and cards.
+func (h *handover) drop(t *tenantHandover) {
+	h.size -= len(t.events) + len(t.cards)
+	t.events = nil
+	t.cards = nil
+}
+
+// moved records that this tail has moved the cursor.
+func (h *handover) moved(tenantID string, cursor int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if t, _ := h.tenants.Get(tenantID); t != nil {
 		t.cursor = cursor
-		if read {
-			t.shared = time.Now()
-		}
 	}
 }
 

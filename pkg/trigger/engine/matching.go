@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -25,6 +24,8 @@ type matchedBatch struct {
 	// guard remembers once the batch is written.
 	subs  map[string]*activeSubscription
 	storm *tenantStorm
+	// bots were read with the subscriptions, by id.
+	bots map[string]*trigger.Bot
 	// leaveApplied says that on_leave was applied to the rows that existed before the batch.
 	leaveApplied bool
 }
@@ -54,6 +55,7 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 		return matchedBatch{}, err
 	}
 	out.subs = targets.subs.subs
+	out.bots = targets.Bots
 	// Leave an event whose card can't be read, and those after it, to the next batch.
 	if i := slices.IndexFunc(normalized, func(n Normalized) bool { return n.Err != nil }); i >= 0 {
 		events = events[:i]
@@ -78,9 +80,8 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 // matchTargets are the subscriptions and projections that a tenant's events are
 // matched against.
 type matchTargets struct {
-	subs        *compiledSet
-	projections []trigger.Projection
-	hooks       []trigger.Hook // if events are about cards that come from elsewhere
+	trigger.MatchConfig
+	subs *compiledSet
 	// disabled are subscriptions that people run although they are disabled, by id.
 	disabled map[string]*activeSubscription
 	// keyed says that new rows get a key, because all replicas would send it.
@@ -99,30 +100,20 @@ func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigge
 			return targets, fmt.Errorf("replicas: %w", err)
 		}
 	}
-	var reads sync.WaitGroup
-	var projectionsErr, hooksErr error
-	if slices.ContainsFunc(events, func(e trigger.Event) bool { return entersColumn(&e) }) {
-		reads.Go(func() {
-			projectionsErr = loop.Safely(func() (err error) {
-				targets.projections, err = t.Config.Projections().List(ctx, tenantID)
-				return err
-			})
-		})
+	targets.MatchConfig, err = readConfig(ctx, t.Config, trigger.MatchConfigQuery{
+		TenantID:    tenantID,
+		Projections: slices.ContainsFunc(events, func(e trigger.Event) bool { return entersColumn(&e) }),
+		Hooks:       slices.ContainsFunc(events, comesFromOutside),
+		BotIDs:      t.cache.likelyBots(tenantID, events),
+	})
+	if err == nil {
+		targets.subs, err = t.cache.load(ctx, t.Config, tenantID, targets.Refs)
 	}
-	targets.subs, err = t.cache.load(ctx, t.Config, tenantID)
-	if err == nil && slices.ContainsFunc(events, comesFromOutside) {
-		targets.hooks, hooksErr = t.Config.Hooks().List(ctx, tenantID)
-	}
-	reads.Wait()
 	switch {
 	case err != nil:
-		return targets, fmt.Errorf("triggers: %w", err)
+		return targets, fmt.Errorf("triggers, projections and connections: %w", err)
 	case targets.subs.unknown != nil:
 		return targets, targets.subs.unknown
-	case projectionsErr != nil:
-		return targets, fmt.Errorf("projections: %w", projectionsErr)
-	case hooksErr != nil:
-		return targets, fmt.Errorf("hooks: %w", hooksErr)
 	}
 	return targets, t.loadFired(ctx, tenantID, events, &targets)
 }
@@ -151,12 +142,12 @@ func (t *Tail) matchEvent(out *matchedBatch, e *trigger.Event, targets matchTarg
 // to where the card comes from. If the evaluation of a subscription fails, the event gets a poison
 // row, and the other subscriptions still get theirs (T5, poison events).
 func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets) {
-	for i := range targets.projections {
-		if p := &targets.projections[i]; Projects(p, e) {
+	for i := range targets.Projections {
+		if p := &targets.Projections[i]; Projects(p, e) {
 			out.rows = append(out.rows, projectionRow(p, e, t.Clock))
 		}
 	}
-	hook := hookFor(targets.hooks, e)
+	hook := hookFor(targets.Hooks, e)
 	if hook != nil && writesChange(hook, e) {
 		out.rows = append(out.rows, rows.NewWriteBack(hook.ID, e, t.Clock))
 	}

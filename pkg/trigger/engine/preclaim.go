@@ -21,6 +21,7 @@ type preclaim struct {
 	run       *workerRun
 	claimedAt time.Time
 	lanes     []*laneRows
+	known     *known // or nil
 	ended     bool
 }
 
@@ -30,25 +31,24 @@ type laneRows struct {
 	claimID  string
 	reserved admission.Reservation
 	rows     []*trigger.Effect
-	bot      *trigger.Bot // if it was read for this claim
 }
 
 // preclaim marks as many rows as claimed as it has room for; the result is nil if there is
 // no room. It also returns how many of the rows, from the first one on, the caller has to
 // insert now. After the insert, the caller calls begin with the store's result, or cancel.
-func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect) (*preclaim, int) {
+func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *known) (*preclaim, int) {
 	run := w.running.Load()
 	if run == nil || !run.enter() {
 		return nil, len(rows)
 	}
-	p := &preclaim{worker: w, run: run}
+	p := &preclaim{worker: w, run: run, known: k}
 	rows = rows[:w.pool.InsertSize(rows)]
 	lanes := preclaimable(rows, w.Clock.Now(), run.pauses.Load())
 	lanes = slices.DeleteFunc(lanes, func(l *laneRows) bool {
 		// Rows that need a slot of their bot get it by a claim.
-		bot, fresh := w.bots.lookUp(ctx, w.Evaluator, l.lane)
-		if fresh {
-			l.bot = bot
+		bot := k.botOf(l.lane)
+		if bot == nil {
+			bot = w.bots.of(ctx, w.Evaluator, l.lane)
 		}
 		return bot != nil && bot.MaxRunning() > 0
 	})
@@ -116,7 +116,7 @@ func preclaimable(fresh []trigger.Effect, now time.Time, pauses *rows.Pauses) (l
 
 // begin executes the rows that the store holds under this claim. It leaves out rows that
 // another replica inserted first.
-func (p *preclaim) begin(refs []trigger.EffectRef, k *known) {
+func (p *preclaim) begin(refs []trigger.EffectRef) {
 	p.ended = true
 	defer p.run.leave()
 	claims := make(map[string]string, len(refs))
@@ -132,7 +132,7 @@ func (p *preclaim) begin(refs []trigger.EffectRef, k *known) {
 		}
 		p.worker.stats.claimed.Add(int64(len(ours)))
 		p.worker.stats.preclaimed.Add(int64(len(ours)))
-		p.worker.executeClaim(p.run, l.reserved, ours, p.claimedAt, k.withBot(l.bot))
+		p.worker.executeClaim(p.run, l.reserved, ours, p.claimedAt, p.known)
 	}
 }
 

@@ -42,7 +42,7 @@ func TestW10_AStopDoesNotWaitForRoom(t *testing.T) {
 			run.close()
 		})
 		began := time.Now()
-		b, _ := w.preclaim(t.Context(), fresh)
+		b, _ := w.preclaim(t.Context(), fresh, nil)
 		require.Equal(t, time.Millisecond, time.Since(began))
 		require.NotNil(t, b)
 		b.run.leave()

@@ -85,14 +85,39 @@ type tailConfig interface {
 // all of the tenant's are read with one command.
 const readSinglyMax = 5
 
-// load returns the tenant's enabled subscriptions as they are now (T7, new triggers).
-// It always reads their ids and revisions, and then only the subscriptions that have
-// changed.
-func (c *subscriptionCache) load(ctx context.Context, store tailConfig, tenantID string) (*compiledSet, error) {
-	refs, err := store.SubscriptionRefs(ctx, tenantID)
-	if err != nil {
-		return nil, err
+// likelyBotsMax is the most bots that are read before it is known whether a batch launches them.
+const likelyBotsMax = 8
+
+// readConfig reads the configuration for a batch. Only a store that needs one command for it returns bots.
+func readConfig(ctx context.Context, store tailConfig, q trigger.MatchConfigQuery) (config trigger.MatchConfig, err error) {
+	if combined, ok := store.(trigger.CombinedReader); ok {
+		return combined.MatchConfigGet(ctx, q)
 	}
+	config.Refs, err = store.SubscriptionRefs(ctx, q.TenantID)
+	if err == nil && q.Projections {
+		config.Projections, err = store.Projections().List(ctx, q.TenantID)
+	}
+	if err == nil && q.Hooks {
+		config.Hooks, err = store.Hooks().List(ctx, q.TenantID)
+	}
+	return config, err
+}
+
+// likelyBots returns the bots that the events may launch, by the subscriptions of the previous batch.
+func (c *subscriptionCache) likelyBots(tenantID string, events []trigger.Event) (ids []string) {
+	have, _ := c.tenants.Get(tenantID)
+	for i := 0; have != nil && i < len(events); i++ {
+		have.forKind(&events[i], func(m *activeSubscription) {
+			if id := m.Subscription().BotID; id != "" && len(ids) < likelyBotsMax && !slices.Contains(ids, id) {
+				ids = append(ids, id)
+			}
+		})
+	}
+	return ids
+}
+
+// load returns the enabled subscriptions that refs name (T7, new triggers). It reads only those that have changed.
+func (c *subscriptionCache) load(ctx context.Context, store tailConfig, tenantID string, refs []trigger.SubscriptionRef) (*compiledSet, error) {
 	have, _ := c.tenants.Get(tenantID)
 	changed := func(ref trigger.SubscriptionRef) bool { return !have.has(ref) }
 	if have != nil && len(refs) == len(have.subs) && !slices.ContainsFunc(refs, changed) {

@@ -38,15 +38,6 @@ const (
 	// stepInAfter is how long a tenant waits for its preferred replica before others
 	// drain it.
 	stepInAfter = 2 * time.Second
-	// After a replica has found events that other replicas left, it looks for more every
-	// pollBusy, until it finds none for busyFor. It waits at least pollRest times as long as a poll
-	// takes, up to the usual interval, so that a slow database gets no extra polls.
-	pollRest = 10
-	pollBusy = 25 * time.Millisecond
-	busyFor  = time.Second
-	// leaveToWriter is how long others leave a new event to the replica that wrote it, which
-	// matches it immediately. Otherwise two replicas would often do the same work.
-	leaveToWriter = 25 * time.Millisecond
 )
 
 // Tail turns each tenant's log into rows. It repeats four steps:
@@ -103,9 +94,8 @@ type Tail struct {
 	closed  cache.Map[string, int64]                          // the highest hole that was closed, by tenant
 	boards  cache.Map[trigger.Key, remembered[tracker.Board]] // see mayFinish
 	meter   tailMeter
-	// handover has the events of this replica's relay. busyUntil is the end of frequent polls.
-	handover  handover
-	busyUntil time.Time
+	// handover has the events of this replica's relay.
+	handover handover
 	// evals counts the evaluations of subscriptions, and evalErrs those that failed.
 	evals, evalErrs atomic.Int64
 	storm           storms
@@ -187,32 +177,23 @@ func (t *Tail) run(ctx context.Context) {
 		})
 	}
 	poll := cmp.Or(t.Poll, PollDefault)
-	var idle, busy time.Time // when to poll next, without and with events of other replicas
-	next := func() time.Time {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		if busy.Before(t.busyUntil) && busy.Before(idle) {
-			return busy
-		}
-		return idle
-	}
+	var next time.Time // when to poll
 	for ctx.Err() == nil {
 		for _, tenant := range t.takeWoken() {
 			drain(tenant, causeWoken, func() {})
 		}
-		if began := time.Now(); !began.Before(next()) {
+		if !time.Now().Before(next) {
 			due, preferred, err := t.due(ctx)
 			if err != nil && ctx.Err() == nil {
 				t.Logger.Warn().Err(err).Msg("tail: could not list tenants with work")
 			}
-			idle = time.Now().Add(loop.Jitter(poll))
-			busy = began.Add(max(pollBusy, pollRest*time.Since(began)))
+			next = time.Now().Add(loop.Jitter(poll))
 			for _, tenant := range due[:preferred] {
 				drain(tenant, causePolled, func() {})
 			}
 			stepIn(due[preferred:])
 		}
-		t.wake.Wait(ctx, time.Until(next()))
+		t.wake.Wait(ctx, time.Until(next))
 	}
 }
 
@@ -224,14 +205,6 @@ const (
 	causePolled             // it prefers this replica
 	causeOverdue            // it has waited too long for another replica
 )
-
-// pollOften starts or extends a period of frequent polls.
-func (t *Tail) pollOften() {
-	t.mu.Lock()
-	t.busyUntil = time.Now().Add(busyFor)
-	t.mu.Unlock()
-	t.wake.Nudge()
-}
 
 // takeWoken returns the woken tenants that are not being drained. The others stay woken.
 func (t *Tail) takeWoken() (out []string) {
@@ -281,7 +254,7 @@ func (t *Tail) due(ctx context.Context) (tenants []string, n int, err error) {
 	now := t.Clock.Now()
 	skipped := t.skippedTenants()
 	// The list still has the skipped tenants: ask for that many more.
-	dirty, err := t.Heads.HeadsDirty(ctx, now.Add(-leaveToWriter), tenantsPerRound+len(skipped))
+	dirty, err := t.Heads.HeadsDirty(ctx, now, tenantsPerRound+len(skipped))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -322,10 +295,9 @@ func (t *Tail) serve(ctx context.Context, tenant string, why drainCause) {
 		}
 	}()
 	var err error
-	onRead := t.pollOften
+	began := time.Now()
 	if why == causeWoken {
 		head = t.handover.head(tenant, t.Epochs.Epoch())
-		onRead = func() {}
 	}
 	if head == nil {
 		head, err = t.Heads.HeadGet(ctx, tenant)
@@ -337,8 +309,8 @@ func (t *Tail) serve(ctx context.Context, tenant string, why drainCause) {
 		return // its preferred replica has drained it meanwhile
 	}
 	var d Drained
-	if err == nil {
-		d, err = t.drain(ctx, head, onRead)
+	if err == nil && !t.awaitsTurn(head, time.Since(began)) {
+		d, err = t.drain(ctx, head)
 	}
 	switch {
 	case err != nil && ctx.Err() != nil:

@@ -1,0 +1,85 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Replicas take turns with a tenant's log: the one that allocated the seq after the cursor matches the next
+// batch. The others leave the tenant alone until the head's DrainAfter, which that replica has set. This only
+// saves double work, which is harmless (T1, no lost matches).
+const (
+	// turnHold is how long a turn lasts at most, and so the longest delay that a dead writer adds.
+	turnHold = 500 * time.Millisecond
+	// turnLook is the least time between two reads of the head by a replica that waits for its turn.
+	turnLook = 8 * time.Millisecond
+	// clockMargin is how far a replica's estimate of the database's time is expected to lag.
+	clockMargin = 20 * time.Millisecond
+	// ownMax bounds a tenant's remembered allocations.
+	ownMax = 1000
+)
+
+type seqRange struct{ first, last int64 }
+
+// reservingLog is the log of a relay whose replica has a tail.
+type reservingLog struct {
+	trigger.EventLog
+	handover *handover
+}
+
+// SeqAllocate implements trigger.EventLog. While the tail runs, it reserves the seqs for that.
+func (l reservingLog) SeqAllocate(ctx context.Context, tenantID string, n int, lost bool) (int64, error) {
+	h := l.handover
+	reserver, ok := l.EventLog.(trigger.SeqReserver)
+	h.mu.Lock()
+	t, _ := h.tenants.Get(tenantID)
+	h.mu.Unlock()
+	if !ok || t == nil {
+		return l.EventLog.SeqAllocate(ctx, tenantID, n, lost)
+	}
+	first, cursor, err := reserver.SeqReserve(ctx, tenantID, n, lost, turnHold)
+	if err != nil {
+		return 0, err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if cursor > 0 {
+		t.cursor = cursor
+	}
+	t.own = append(t.own[max(0, len(t.own)-ownMax):], seqRange{first, first + int64(n) - 1})
+	return first, nil
+}
+
+// turn reports whether this replica has allocated any seq after the head's cursor, and the very next one.
+func (h *handover) turn(head *trigger.Head) (later, next bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	t, _ := h.tenants.Get(head.TenantID)
+	if t == nil {
+		return false, false
+	}
+	if t.last <= head.Cursor {
+		h.drop(t) // another replica has matched them
+	}
+	t.own = slices.DeleteFunc(t.own, func(r seqRange) bool { return r.last <= head.Cursor })
+	return len(t.own) > 0, slices.ContainsFunc(t.own, func(r seqRange) bool { return r.first <= head.Cursor+1 })
+}
+
+// awaitsTurn reports whether the tenant is left to another replica for now. If this one has later events, it
+// looks again soon, or less often if reading the head took long (T6, fair between tenants).
+func (t *Tail) awaitsTurn(head *trigger.Head, took time.Duration) bool {
+	later, next := t.handover.turn(head)
+	_, reserves := t.Log.(trigger.SeqReserver)
+	// A longer wait is no turn, but follows an error or a hole.
+	left := head.DrainAfter.Sub(t.Clock.Now())
+	if next || !reserves || left <= clockMargin || left > turnHold+clockMargin {
+		return false
+	}
+	if later {
+		time.AfterFunc(max(turnLook, 2*took), func() { t.Wake(head.TenantID) })
+	}
+	return true
+}
