@@ -50,10 +50,10 @@ func (l *commandLog) take() []string {
 // wake-up, so the test repeats the change until it sees the least.
 func TestCommandsOfOneChange(t *testing.T) {
 	t.Parallel()
-	request := []string{"find api_tokens", "insert audit", "find cards", "update cards", "update audit"}
+	request := []string{"find api_tokens", "insert audit", "update cards", "update audit"}
 	relay := []string{"update tenant_heads", "insert board_events"}
-	tail := []string{"find trigger_subscriptions", "update tenant_heads"}
-	launch := []string{"insert trigger_effects", "find bots", "update trigger_effects"}
+	tail := []string{"aggregate trigger_subscriptions", "update tenant_heads"}
+	launch := []string{"insert trigger_effects", "update trigger_effects"}
 	cleanup := []string{"update cards"}
 	for _, c := range []struct {
 		name, path, body string
@@ -64,15 +64,16 @@ func TestCommandsOfOneChange(t *testing.T) {
 		{
 			name: "move", path: "/move", body: `{"column":"ready"}`,
 			spec:  trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindMoved}}},
-			want:  slices.Concat(request, []string{"find boards", "find projections"}, relay, tail, launch, cleanup),
-			count: 15,
+			want:  slices.Concat(request, []string{"aggregate cards"}, relay, tail, launch, cleanup),
+			count: 12,
 		},
 		{
 			name: "one-shot label", path: "/labels", body: `{"add":["go"]}`,
 			spec: trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindLabeled}}, Consume: []string{"go"}},
 			// The plan, the label's removal and the mark, and the removal's event.
-			want:  slices.Concat(request, relay, tail, launch, []string{"update trigger_effects", "update cards", "update trigger_effects"}, relay, tail, cleanup),
-			count: 20,
+			want: slices.Concat(request, []string{"find cards"}, relay, tail, launch, []string{"update trigger_effects", "update cards", "update trigger_effects"},
+				relay, []string{"find trigger_subscriptions", "update tenant_heads"}, cleanup),
+			count: 19,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {

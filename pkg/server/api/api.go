@@ -15,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/triggerd/triggerd/internal/base/admit"
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/legacy"
@@ -60,6 +61,8 @@ type API struct {
 	public  urlpath.Public
 	lookups lookups
 	gate    admit.Gate
+	// lastBoards has the board of each tenant's latest move.
+	lastBoards cache.Map[string, string]
 	// explainer has compiled subscriptions, so there is one for all calls.
 	explainer *ops.Explainer
 	// These log at most one line a second, since callers could

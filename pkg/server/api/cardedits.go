@@ -51,7 +51,12 @@ func (a *API) changer(ctx context.Context, tenantID, cardID string, match *Match
 
 // changeCard applies an edit and returns the card.
 func (a *API) changeCard(ctx context.Context, in *CardInput, match *MatchInput, f edit) (*tagged[Card], error) {
-	changed, err := a.cardChange(ctx, in, match, f)
+	return a.changeCardFrom(ctx, in, nil, match, f)
+}
+
+// changeCardFrom is changeCard for a card that was just read, unless from is nil.
+func (a *API) changeCardFrom(ctx context.Context, in *CardInput, from *tracker.Card, match *MatchInput, f edit) (*tagged[Card], error) {
+	changed, err := a.cardChange(ctx, in, from, match, f)
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}
@@ -59,11 +64,16 @@ func (a *API) changeCard(ctx context.Context, in *CardInput, match *MatchInput, 
 }
 
 // cardChange applies an edit, records it in the audit log, and relays its event.
-func (a *API) cardChange(ctx context.Context, in *CardInput, match *MatchInput, f edit) (tracker.Changed, error) {
+func (a *API) cardChange(ctx context.Context, in *CardInput, from *tracker.Card, match *MatchInput, f edit) (changed tracker.Changed, err error) {
 	wctx, cancel := writeContext(ctx)
 	defer cancel()
 	var before *tracker.Card
-	changed, err := a.Board.Edit(wctx, in.Tenant, in.Card, a.changer(wctx, in.Tenant, in.Card, match, &before, f))
+	change := a.changer(wctx, in.Tenant, in.Card, match, &before, f)
+	if from != nil {
+		changed, err = a.Board.EditFrom(wctx, from, change)
+	} else {
+		changed, err = a.Board.Edit(wctx, in.Tenant, in.Card, change)
+	}
 	if err != nil || !changed.Written {
 		return changed, err
 	}
@@ -128,6 +138,31 @@ type MoveBody struct {
 	PlaceBody
 }
 
+// cardAndBoard reads a card in one command with the board of the tenant's previous move. Either may be nil.
+func (a *API) cardAndBoard(ctx context.Context, in *CardInput) (*tracker.Card, *tracker.Board, error) {
+	store, ok := a.Store.(trigger.CombinedReader)
+	boardID, moved := a.lastBoards.Get(in.Tenant)
+	if !ok || !moved {
+		return nil, nil, nil
+	}
+	return store.CardAndBoardGet(ctx, in.Tenant, in.Card, boardID)
+}
+
+// moveColumn returns the id of the column of a card's board that a text names. read is from cardAndBoard.
+func (a *API) moveColumn(ctx context.Context, card *tracker.Card, read *tracker.Board, text string) (string, error) {
+	const tenantsMax = 10_000
+	if read == nil || read.ID != card.BoardID {
+		a.lastBoards.Put(card.TenantID, card.BoardID, tenantsMax)
+		_, id, err := a.column(ctx, card.TenantID, card.BoardID, text)
+		return id, err
+	}
+	column, err := read.FindColumn("column", text)
+	if err != nil {
+		return "", err
+	}
+	return column.ID, nil
+}
+
 // NamesBody lists labels or assignees to add and to remove.
 type NamesBody struct {
 	Add    []NameText `json:"add,omitempty" maxItems:"100"`
@@ -175,8 +210,12 @@ func (a *API) registerCardChanges(api huma.API) {
 		if err != nil {
 			return nil, a.fail(inBody(err))
 		}
-		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, func(ctx context.Context, card *tracker.Card, now time.Time) (*tracker.BoardEvent, error) {
-			_, columnID, err := a.column(ctx, in.Tenant, card.BoardID, in.Body.Column)
+		from, read, err := a.cardAndBoard(ctx, &in.CardInput)
+		if err != nil {
+			return nil, a.fail(err)
+		}
+		return a.changeCardFrom(ctx, &in.CardInput, from, &in.MatchInput, func(ctx context.Context, card *tracker.Card, now time.Time) (*tracker.BoardEvent, error) {
+			columnID, err := a.moveColumn(ctx, card, read, in.Body.Column)
 			if err != nil || none && card.ColumnID == columnID {
 				return nil, err
 			}
@@ -242,7 +281,7 @@ func (a *API) registerCardChanges(api huma.API) {
 		MatchInput
 	},
 	) (*none, error) {
-		_, err := a.cardChange(ctx, &in.CardInput, &in.MatchInput, func(_ context.Context, card *tracker.Card, _ time.Time) (*tracker.BoardEvent, error) {
+		_, err := a.cardChange(ctx, &in.CardInput, nil, &in.MatchInput, func(_ context.Context, card *tracker.Card, _ time.Time) (*tracker.BoardEvent, error) {
 			card.Deleted = true
 			return &tracker.BoardEvent{Kind: tracker.KindDeleted, FromColumn: card.ColumnID}, nil
 		})
