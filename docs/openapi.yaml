@@ -1677,6 +1677,11 @@ components:
         more:
           description: there are more than 100 causes
           type: boolean
+        outbox:
+          description: rejected documents of the event outbox, for an admin also those of no tenant; none if a filter is set
+          items:
+            $ref: "#/components/schemas/Trouble"
+          type: array
         stranded:
           description: worktrees of finished cards with work that exists nowhere else; none if a filter is set
           items:
@@ -1705,6 +1710,8 @@ components:
             format: date-time
             type: string
           type: array
+        socket:
+          type: boolean
         tenant:
           type: string
         warnings:
@@ -1928,6 +1935,9 @@ components:
             type: string
           maxItems: 1000
           type: array
+        payload:
+          description: events that a webhook caused have its JSON as event.data
+          type: boolean
         pull_requests:
           description: pull requests become cards, too
           type: boolean
@@ -2717,6 +2727,8 @@ components:
         tracker_at:
           format: date-time
           type: string
+        webhook:
+          $ref: "#/components/schemas/Webhook"
       required:
         - tenant_id
         - seq
@@ -3271,6 +3283,9 @@ components:
           maxLength: 1000
           readOnly: true
           type: string
+        payload:
+          description: an event that a webhook caused has that webhook's JSON as event.data
+          type: boolean
         project:
           description: "the URL of a GitHub project that the board follows: its statuses are the columns. It needs a token"
           maxLength: 255
@@ -3308,7 +3323,7 @@ components:
           maxLength: 4096
           type: string
         server:
-          description: the URL of the tracker, such as a GitHub Enterprise Server
+          description: the URL of the tracker, such as a GitHub Enterprise Server. With auth slack and a token, that of Slack; by default https://slack.com
           maxLength: 2048
           type: string
         status:
@@ -3319,7 +3334,7 @@ components:
           maxLength: 63
           type: string
         token:
-          description: a token for the tracker, or the private key of the GitHub App app_id. It is never shown; without it the stored one is kept
+          description: a token for the tracker, the private key of the GitHub App app_id, or with auth slack an app-level token for Socket Mode. It is never shown; without it the stored one is kept
           format: multiline
           maxLength: 4096
           type: string
@@ -3368,6 +3383,9 @@ components:
         id:
           description: the sender's id of the delivery
           type: string
+        payload_omitted:
+          description: it was accepted, but its events lack its payload
+          type: boolean
         repository:
           type: string
         signed:
@@ -3493,7 +3511,7 @@ components:
           description: triggerd has a token for the tracker, or the private key of a GitHub App
           type: boolean
         path:
-          description: the path that webhooks are sent to
+          description: the path that webhooks are sent to; empty for a Slack hook that has a token and no secret
           maxLength: 1000
           type: string
         revision:
@@ -5367,6 +5385,7 @@ components:
             - repositories
             - project
             - webhook
+            - socket
             - deliveries
             - import
             - writes
@@ -6401,6 +6420,9 @@ components:
             type: string
           maxItems: 1000
           type: array
+        payload:
+          description: events that a webhook caused have its JSON as event.data
+          type: boolean
         provider:
           description: the tracker, such as gitea
           maxLength: 63
@@ -6450,6 +6472,9 @@ components:
         dir:
           description: "stranded: the worktree's directory"
           type: string
+        document:
+          description: "outbox_rejected: the _id of one of the documents"
+          type: string
         effect:
           description: the latest of the effects
           type: string
@@ -6469,6 +6494,8 @@ components:
             - needs_input
             - hook_failing
             - webhook_refused
+            - payload_omitted
+            - outbox_rejected
             - reference_broken
             - subscription_failing
             - subscription_paused
@@ -6480,7 +6507,7 @@ components:
             - paused
           type: string
         next_step:
-          description: "stranded: what to do"
+          description: "stranded, outbox_rejected: what to do"
           type: string
         projection:
           type: string
@@ -6499,6 +6526,9 @@ components:
         since:
           format: date-time
           type: string
+        socket:
+          description: "hook_failing: the hook connects to Slack in Socket Mode"
+          type: boolean
         status:
           format: int64
           type: integer
@@ -6622,6 +6652,18 @@ components:
       required:
         - field
         - message
+      type: object
+    Webhook:
+      additionalProperties: false
+      properties:
+        omitted:
+          description: why the event lacks the webhook's payload
+          enum:
+            - too_large
+            - invalid
+            - secret
+            - outdated
+          type: string
       type: object
   securitySchemes:
     token:
