@@ -1,5 +1,5 @@
 // Package socket receives the events of Slack hooks that have an app-level token, over connections that it
-// opens to Slack (Socket Mode, ADR 39).
+// opens to Slack (Socket Mode, ADR 40).
 //
 // The replica with the lease in a hook's state holds its connection. Correctness does not depend on the
 // lease: an event is stored before it is acknowledged, and its id makes a repeat harmless.
