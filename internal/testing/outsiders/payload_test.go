@@ -2,12 +2,14 @@ package outsiders
 
 import (
 	"encoding/json"
+	"net/http"
 	"net/url"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -70,5 +72,30 @@ func TestW15_AnApprovalCoversOnlyThePayloadOfItsText(t *testing.T) {
 				require.Equal(t, edits, comments[0].Body == "Keys: 0")
 			})
 		}
+	}
+}
+
+// A bot's token may read its held launches. Their payloads are for the people who decide.
+func TestW15_ABotCannotReadAHeldPayload(t *testing.T) {
+	t.Parallel()
+	for provider, newIssue := range providers {
+		t.Run(provider, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, newIssue)
+			w.withPayloads()
+			w.trigger("new", `"outsiders":"hold","on":{"kinds":["card.created"]},"bot":"agent"`)
+			w.Open(eve, "todo")
+			held := w.latest("new")
+			require.Equal(t, trigger.StateHeld, held.State)
+			read := func(role trigger.Role, botID string) json.RawMessage {
+				_, token, err := api.TokenCreate(t.Context(), w.Mem, api.TokenParams{Name: string(role), Role: role, TenantID: tenantID, BotID: botID})
+				require.NoError(t, err)
+				got := w.Get(t, token, "/v1/tenants/"+tenantID+"/effects/"+url.PathEscape(held.ID))
+				require.Equal(t, http.StatusOK, got.Status)
+				return decode[api.EffectDetail](t, got).Event.Data
+			}
+			require.Empty(t, read(trigger.RoleBot, held.BotID))
+			require.NotEmpty(t, read(trigger.RoleViewer, ""))
+		})
 	}
 }

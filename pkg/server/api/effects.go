@@ -373,6 +373,9 @@ func (a *API) registerEffects(api huma.API) {
 			return nil, a.fail(err)
 		}
 		out := newEffectDetail(row)
+		if out.Event.Webhook != nil && caller(ctx).Role == trigger.RoleBot { // it gets a payload only in a launch (W15, outsiders)
+			out.Event.Data = nil
+		}
 		wait, err := ops.WaitFor(ctx, a.Store, row)
 		if err != nil {
 			return nil, a.fail(err)
