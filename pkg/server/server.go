@@ -207,13 +207,14 @@ func New(p Params) (*Server, error) {
 		s.access = access.New(p.Store, p.Sealer, p.Trackers, p.Logger)
 		trust = &provider.TrustCache{Store: p.Store, Logger: p.Logger, LookUp: s.lookUpTrust}
 	}
-	outward := &outward{Server: s, board: engine.NewBoard(p.Store, p.Logger), base: s.base}
+	outward := &outward{Server: s, base: s.base}
 	s.engine = engine.New(engine.Params{
 		Store: p.Store, Launcher: p.Launcher, Outward: outward, Trust: trust, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
 		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled,
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake
+	outward.board = s.engine.Board
 	outward.commands = outbound.Commands{Store: p.Store, Dead: dead, Runs: s.engine.Runs}
 	checker, connector := s.wireTrackers(trust)
 	s.api = api.New(api.Params{
