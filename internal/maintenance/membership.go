@@ -120,6 +120,13 @@ func (m *Membership) Prefers(key string) bool {
 	return true
 }
 
+// Alone reports whether this replica knows of no other one.
+func (m *Membership) Alone() bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return len(m.live) <= 1
+}
+
 // weight is the rendezvous weight of a replica for a key. FNV's last bytes
 // hardly spread, hence the finalizer (that of MurmurHash3, by A. Appleby).
 func weight(name, key string) uint64 {

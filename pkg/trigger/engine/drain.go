@@ -110,9 +110,10 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 		return Drained{}, wrap(err)
 	}
 	to := head.Cursor + int64(batch.n)
+	hold := t.nextTurn(head, int64(batch.n) == size)
 	// If another replica has moved the cursor, it did the same work. It also continues
-	// with the rest: otherwise both would do everything twice.
-	moved, err := t.advance(ctx, head, to)
+	// with the rest: otherwise both would do everything twice. But it may have given this one the turn.
+	moved, err := t.advance(ctx, head, to, hold)
 	if err != nil {
 		return Drained{}, fmt.Errorf("advance cursor %s from %d to %d: %w", tenantID, head.Cursor, to, err)
 	}
@@ -126,18 +127,14 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 		t.countBatch(&batch)
 		t.flag(ctx, batch.failing)
 	}
-	return Drained{Moved: true, More: moved && (to < last || hole)}, nil
+	return Drained{Moved: true, More: moved && (to < last || hole) || !moved && hold > 0}, nil
 }
 
 // advance moves the cursor. It returns false if another replica has moved it since the
-// head was read. A replica that writes events starts the turn of the next event's writer.
-func (t *Tail) advance(ctx context.Context, head *trigger.Head, to int64) (bool, error) {
+// head was read. hold is the turn of the next event's writer.
+func (t *Tail) advance(ctx context.Context, head *trigger.Head, to int64, hold time.Duration) (bool, error) {
 	next := *head
 	next.Cursor = to
-	var hold time.Duration
-	if writes, _ := t.handover.turn(head); writes {
-		hold = turnHold
-	}
 	return t.Heads.HeadUpdate(ctx, head, &next, hold)
 }
 

@@ -90,7 +90,7 @@ func (t *Tail) writeFailed(ctx context.Context, head *trigger.Head, events []tri
 	if err := t.write(ctx, head.TenantID, out.rows, nil); err != nil {
 		return errors.Join(cause, err)
 	}
-	if _, err := t.advance(ctx, head, events[0].Seq); err != nil {
+	if _, err := t.advance(ctx, head, events[0].Seq, 0); err != nil {
 		return errors.Join(cause, err)
 	}
 	t.countBatch(&out)

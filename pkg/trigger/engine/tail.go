@@ -80,6 +80,7 @@ type Tail struct {
 
 	// keyed, if set, reports whether new rows get a key.
 	keyed   func(ctx context.Context) (bool, error)
+	alone   func() bool // no other replica runs; set if the relay reserves seqs
 	waits   *waiting.Waits
 	finder  links.Finder
 	service startstop.Service
@@ -93,6 +94,7 @@ type Tail struct {
 	warned  cache.Seen                                        // warnings that are logged once
 	closed  cache.Map[string, int64]                          // the highest hole that was closed, by tenant
 	boards  cache.Map[trigger.Key, remembered[tracker.Board]] // see mayFinish
+	looks   cache.Map[string, *time.Timer]                    // by tenant; see awaitsTurn
 	meter   tailMeter
 	// handover has the events of this replica's relay.
 	handover handover

@@ -68,6 +68,15 @@ func (h *handover) turn(head *trigger.Head) (later, next bool) {
 	return len(t.own) > 0, slices.ContainsFunc(t.own, func(r seqRange) bool { return r.first <= head.Cursor+1 })
 }
 
+// nextTurn returns how long the events after a batch are left to their writer. A full batch is part of a
+// backlog, whose writer may be gone. A replica that writes nothing, or is alone, starts no turn either.
+func (t *Tail) nextTurn(head *trigger.Head, full bool) time.Duration {
+	if writes, _ := t.handover.turn(head); !writes || full || t.alone() {
+		return 0
+	}
+	return turnHold
+}
+
 // awaitsTurn reports whether the tenant is left to another replica for now. If this one has later events, it
 // looks again soon, or less often if reading the head took long (T6, fair between tenants).
 func (t *Tail) awaitsTurn(head *trigger.Head, took time.Duration) bool {
@@ -79,7 +88,8 @@ func (t *Tail) awaitsTurn(head *trigger.Head, took time.Duration) bool {
 		return false
 	}
 	if later {
-		time.AfterFunc(max(turnLook, 2*took), func() { t.Wake(head.TenantID) })
+		start := func() *time.Timer { return time.AfterFunc(turnHold, func() { t.Wake(head.TenantID) }) }
+		t.looks.GetOrCreate(head.TenantID, tenantsMax, start).Reset(max(turnLook, 2*took))
 	}
 	return true
 }

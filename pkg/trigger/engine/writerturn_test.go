@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -64,7 +65,7 @@ type replicaOf struct {
 }
 
 // startReplicas starts n replicas on a store with 200 cards. Each command takes 4 ms.
-func startReplicas(t *testing.T, n int) (*wholePath, []replicaOf) {
+func startReplicas(t *testing.T, n int, timing engine.Timing) (*wholePath, []replicaOf) {
 	t.Helper()
 	p := startWholePath(t)
 	touchAll(t, p.Board, 200, 0)
@@ -75,7 +76,7 @@ func startReplicas(t *testing.T, n int) (*wholePath, []replicaOf) {
 	for i := range n {
 		store := &reservingStore{meteredStore: &meteredStore{Store: p.store.Store, calls: make(map[string]int)}, heads: &heads}
 		store.delay.Store(int64(2 * time.Millisecond))
-		e := engine.New(engine.Params{Store: store, Launcher: p, Name: "replica" + strconv.Itoa(i)})
+		e := engine.New(engine.Params{Store: store, Launcher: p, Name: "replica" + strconv.Itoa(i), Timing: timing})
 		require.NoError(t, e.Start(t.Context()))
 		t.Cleanup(e.Stop)
 		replicas = append(replicas, replicaOf{e, store})
@@ -98,7 +99,7 @@ func TestReplicasLeaveFreshEventsToTheirWriter(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				p, replicas := startReplicas(t, 3)
+				p, replicas := startReplicas(t, 3, engine.Timing{})
 				var edits sync.WaitGroup
 				for i := range 200 {
 					time.Sleep(c.pause)
@@ -135,7 +136,7 @@ func TestT1_AFrozenWriterLosesItsTurn(t *testing.T) {
 			t.Run(strconv.Itoa(frozen)+" "+strconv.FormatInt(later, 10), func(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
-					p, replicas := startReplicas(t, 2)
+					p, replicas := startReplicas(t, 2, engine.Timing{})
 					writer, other := replicas[frozen], replicas[1-frozen]
 					writer.store.frozen.Store(true)
 					touchAll(t, writer.Board, 1, 0)
@@ -150,4 +151,57 @@ func TestT1_AFrozenWriterLosesItsTurn(t *testing.T) {
 			})
 		}
 	}
+}
+
+// Events that no running tail has reserved come from a crash, or from a program that only writes.
+func TestNobodyWaitsForAnAbsentWriter(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ replicas, foreign, rounds int }{
+		"a backlog":      {2, 20, 1},
+		"a lone replica": {1, 1, 20},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				p, replicas := startReplicas(t, c.replicas, engine.Timing{TailBatch: 5})
+				for range c.rounds {
+					touchAll(t, engine.NewBoard(p.store.Store, zerolog.Nop()), c.foreign, 0)
+					touchAll(t, replicas[0].Board, 1, 0)
+				}
+				time.Sleep(150 * time.Millisecond)
+				require.Equal(t, c.rounds*(c.foreign+1), replicas[0].store.take()["matches"])
+			})
+		})
+	}
+}
+
+func TestT6_AReplicaThatAwaitsItsTurnLooksAtAFixedRate(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		_, replicas := startReplicas(t, 2, engine.Timing{})
+		replicas[0].store.frozen.Store(true)
+		touchAll(t, replicas[0].Board, 1, 0)
+		touchAll(t, replicas[1].Board, 20, 5*time.Millisecond)
+		replicas[1].store.take()
+		time.Sleep(240 * time.Millisecond)
+		require.LessOrEqual(t, replicas[1].store.take()["HeadGet"], 21, "a read of 4 ms, and a rest of 8")
+	})
+}
+
+// After the end of a turn, or beside an older version, another replica may match a part of the batch.
+func TestAnOvertakenWriterContinues(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p, replicas := startReplicas(t, 2, engine.Timing{})
+		head, err := p.store.Store.HeadGet(t.Context(), "acme")
+		require.NoError(t, err)
+		touchAll(t, engine.NewBoard(p.store.Store, zerolog.Nop()), 1, 0)
+		touchAll(t, replicas[0].Board, 1, 0)
+		time.Sleep(5 * time.Millisecond) // it has read the head
+		_, err = p.store.Store.HeadUpdate(t.Context(), head, &trigger.Head{Cursor: head.Cursor + 1}, 500*time.Millisecond)
+		require.NoError(t, err)
+		touchAll(t, replicas[1].Board, 1, 0)
+		time.Sleep(150 * time.Millisecond)
+		require.EqualValues(t, 3, p.launched.Load())
+	})
 }
