@@ -369,3 +369,15 @@ func TestSocket_TakesNoRequestsAndKeepsItsToken(t *testing.T) {
 	require.Equal(t, http.StatusOK, status, text)
 	w.app.Await(0)
 }
+
+// The Signing Secret is never sent to the server, so a new server does not remove it.
+func TestSocket_AnotherServerKeepsTheSigningSecret(t *testing.T) {
+	t.Parallel()
+	w := startSocket(t, boardmem.New()).connect()
+	for _, fields := range []string{`"server":"` + w.app.URL + `","secret":"` + secret + `"`, `"server":"` + slacktest.New(t).URL + `"`} {
+		status, text := w.request("PUT "+home+"/hooks/slack", `{"name":"slack","provider":"webhook","auth":"slack","token":"`+slacktest.Token+`",`+fields+`}`,
+			"Authorization", "Bearer "+w.admin, "Content-Type", "application/json", "If-Match", "*")
+		require.Equal(t, http.StatusOK, status, text)
+		require.NotEmpty(t, decode[api.Hook](w.replica, text).Path, fields)
+	}
+}

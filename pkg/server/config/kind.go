@@ -164,7 +164,9 @@ var (
 				h.Token = ""
 				h.Credential = ""
 			}
-			if elsewhere { // the new server gets to know the secret when its webhook is made
+			// The new server gets to know the secret when its webhook is made. Slack's secret is never sent.
+			staysSlack := was.Auth == trigger.AuthSlack && h.Auth == trigger.AuthSlack
+			if elsewhere && !staysSlack {
 				h.Secret, h.NextSecret, h.RotatingSince = "", "", time.Time{}
 			}
 			found := append(checkHook(&h.HookSpec), refs.checkColumns(h)...)
