@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"encoding/json"
 	"maps"
 	"os"
@@ -41,12 +42,25 @@ const readersConnection = `connections:
     token: {env: GITEA_TOKEN}
 `
 
+// readersPayloads is a connection that gives the events of the board work their payloads.
+const readersPayloads = `connections:
+  - name: jira-eng
+    provider: jira
+    server: https://acme.atlassian.net
+    repositories: [ENG]
+    board: work
+    columns: {open: todo, closed: done}
+    payload: true
+    secret: {env: JIRA_WEBHOOK_SECRET}
+`
+
 type exampleStore struct {
 	*boardmem.Store
 	sealer trigger.Sealer
 }
 
-// applyExample applies a triggers.yaml, which must cause no error and no warning, and returns the triggers that it stored.
+// applyExample applies a triggers.yaml, and returns the triggers that it stored. It must cause no error, and no warning
+// but the one that every trigger gets that reads a payload.
 func applyExample(t *testing.T, store exampleStore, text string) (triggers []*trigger.Subscription) {
 	t.Helper()
 	file, err := apply.Parse("triggers.yaml", []byte(text))
@@ -59,9 +73,15 @@ func applyExample(t *testing.T, store exampleStore, text string) (triggers []*tr
 	})
 	require.NoError(t, err, text)
 	for _, change := range result.Changes {
-		require.Empty(t, change.Warnings, text)
-		if stored, ok := change.After.(*trigger.Subscription); ok {
+		stored, ok := change.After.(*trigger.Subscription)
+		if ok {
 			triggers = append(triggers, stored)
+		}
+		if ok && stored.PayloadField() != "" {
+			require.Len(t, change.Warnings, 1, text)
+			require.Contains(t, fmt.Sprint(change.Warnings[0]), "An event that polling found", text)
+		} else {
+			require.Empty(t, change.Warnings, text)
 		}
 	}
 	return triggers
@@ -85,6 +105,9 @@ func TestDocsYAML(t *testing.T) {
 			store := exampleStore{boardmem.New(), newSealer(t)}
 			applyExample(t, store, readersTenant)
 			applyExample(t, store, readersConnection)
+			if page.Path == "docs/trackers.md" || page.Path == "docs/reference/payloads.md" {
+				applyExample(t, store, readersPayloads)
+			}
 			var triggers []*trigger.Subscription
 			for _, block := range blocks {
 				var keys map[string]yaml.Node
