@@ -87,6 +87,9 @@ func (r *replica) boardID() string {
 
 func (r *replica) setTrigger(name, verb string) {
 	r.Helper()
+	if verb == "resume" {
+		r.idle() // a row that is held during the resume waits for the lane sweep, and idle would not
+	}
 	r.call(http.StatusOK, "POST "+home+"/subscriptions/"+name+"/"+verb, "{}")
 }
 
