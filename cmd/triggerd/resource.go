@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/internal/wording"
 )
 
@@ -417,6 +418,9 @@ func secretFrom(path string, body item, field string) error {
 		return err
 	}
 	secret := strings.TrimRight(string(text), "\r\n")
+	if field == "token" { // unlike a signing secret, it is text without spaces around it
+		secret = strings.TrimSpace(string(yamlinput.UTF8(text)))
+	}
 	if secret == "" {
 		return fmt.Errorf("%s is empty: it must contain the %s", path, field)
 	}

@@ -18,3 +18,16 @@ func TestAnEmptySecretFileIsRefused(t *testing.T) {
 	require.NoError(t, secretFrom(file, body, "token"))
 	require.Equal(t, "ghp_1", body["token"])
 }
+
+func TestATokenFileMayHaveSpacesAndAByteOrderMark(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "token")
+	for _, text := range []string{"xapp-1 \r\n", " xapp-1\n \n", "\ufeffxapp-1\r\n", "\xff\xfex\x00a\x00p\x00p\x00-\x001\x00\r\x00\n\x00"} {
+		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+		body := item{}
+		require.NoError(t, secretFrom(file, body, "token"))
+		require.Equal(t, "xapp-1", body["token"])
+		require.NoError(t, secretFrom(file, body, "secret"))
+		require.NotEqual(t, "xapp-1", body["secret"], "a signing secret may have any bytes")
+	}
+}
