@@ -121,15 +121,26 @@ func (s *Store) OutboxRejected(ctx context.Context, tenantIDs []string) (out []t
 
 func decodeRejection(cur *mongo.Cursor) (trigger.OutboxRejection, error) {
 	const shown = 300 // the sender may have written any of these
-	id, err := appendJSON(nil, cur.Current.Lookup("_id"))
-	if err != nil {
-		id = []byte(cur.Current.Lookup("_id").String())
-	}
 	return trigger.OutboxRejection{
 		TenantID: fmt.Sprintf("%.*s", shown, textOf(cur.Current, fieldRejected)),
 		Cause:    fmt.Sprintf("%.*s", shown, cmp.Or(textOf(cur.Current, fieldCause), errOutboxTooLarge.Error())),
-		FirstID:  fmt.Sprintf("%.*s", shown, id),
+		FirstID:  fmt.Sprintf("%.*s", shown, shellID(cur.Current.Lookup("_id"))),
 	}, nil
+}
+
+// shellID returns an _id as one types it in mongosh, where a string finds no ObjectId or UUID.
+func shellID(id bson.RawValue) string {
+	text, err := appendJSON(nil, id)
+	subtype, _, _ := id.BinaryOK()
+	switch {
+	case err != nil:
+		return id.String()
+	case id.Type == bson.TypeObjectID:
+		return fmt.Sprintf("ObjectId(%s)", text)
+	case subtype == bson.TypeBinaryUUID:
+		return fmt.Sprintf("UUID(%s)", text)
+	}
+	return string(text)
 }
 
 // purgeOutbox deletes a tenant's rejected documents. Its waiting ones are rejected once its deletion has begun.

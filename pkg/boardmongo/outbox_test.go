@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
@@ -154,4 +155,22 @@ func BenchmarkOutboxBacklog(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "events/s")
 	b.ReportMetric(longest.Seconds(), "s-delay-of-others")
+}
+
+func TestARejectedDocumentHasItsIDAsMongoshTakesIt(t *testing.T) {
+	t.Parallel()
+	store := testdb.Store(t)
+	object, random := bson.NewObjectID(), uuid.New()
+	var docs []any
+	for i, id := range []any{"order-7", 8, object, bson.Binary{Subtype: bson.TypeBinaryUUID, Data: random[:]}} {
+		docs = append(docs, bson.M{"_id": id, "_rejected": "home", "_cause": fmt.Sprint(i)})
+	}
+	insertAll(t, store, "event_outbox", docs)
+	rejected, err := store.OutboxRejected(t.Context(), nil)
+	require.NoError(t, err)
+	var ids []string
+	for _, r := range rejected {
+		ids = append(ids, r.FirstID)
+	}
+	require.ElementsMatch(t, []string{`"order-7"`, "8", `ObjectId("` + object.Hex() + `")`, `UUID("` + random.String() + `")`}, ids)
 }
