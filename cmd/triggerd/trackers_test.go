@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -24,4 +25,19 @@ func TestConnectPrintsTheURLAndTheSecretOnTheirOwnLines(t *testing.T) {
 	r := command(t, "connect", "jira", "https://jira.example/browse/ENG")
 	require.Equal(t, exitDone, r.code, r)
 	require.Contains(t, r.out, "\n  URL     "+made.Address+"\n  Secret  of-a-test\n")
+}
+
+func TestGitHubConnectAsksForPayloads(t *testing.T) {
+	var sent api.ConnectBody
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_ = json.NewDecoder(r.Body).Decode(&sent) // other requests have no body
+		w.WriteHeader(http.StatusUnprocessableEntity)
+	}))
+	t.Setenv("TRIGGERD_SERVER", srv.URL)
+	t.Setenv("TRIGGERD_TENANT", "acme")
+	t.Setenv("TRIGGERD_TOKEN", api.TokenPrefix+strings.Repeat("x", 43))
+	t.Setenv("GITHUB_TOKEN", "of-a-test")
+	r := command(t, "github", "connect", "octo/hello", "--payload")
+	srv.Close()
+	require.True(t, sent.Payload, r)
 }

@@ -179,6 +179,37 @@ func TestBotsGetAJiraPayloadByteForByte(t *testing.T) {
 	})
 }
 
+// Jira sends null for a priority that is not set, and no key if the field is hidden.
+func TestAJiraIssueWithoutAPriorityDoesNotMatch(t *testing.T) {
+	t.Parallel()
+	r, _ := startWithBot(t, boardmem.New(), jiraHook+example(t, "docs/trackers.md", "urgent.yaml"))
+	for i, priority := range []string{`"priority": null,`, ""} {
+		r.signed("jira", strings.Replace(jiraCreated(i+1, "Highest", ""), `"priority": {"name": "Highest", "id": "1"},`, priority, 1))
+		require.Contains(t, r.why(fmt.Sprint("APP-", i+1)), "found false")
+	}
+	require.Empty(t, list[api.Effect](r, "/effects"), "no poison row")
+}
+
+// A move on Jira has a payload. One in triggerd has none, so its preview promises no launch.
+func TestAPreviewHasNoPayload(t *testing.T) {
+	t.Parallel()
+	urgent := strings.Replace(example(t, "docs/trackers.md", "urgent.yaml"), "kinds: [card.created]", "to: done", 1)
+	r, bodies := startWithBot(t, boardmem.New(), jiraHook+urgent)
+	r.signed("jira", jiraCreated(1, "Low", ""))
+	preview := decode[api.Page[ops.Preview]](r, r.call(http.StatusOK, "POST "+home+"/cards/APP-1/preview", `{"column":"done"}`)).Items[0]
+	require.Empty(t, preview.Starts)
+	require.Empty(t, preview.Waits)
+	require.Len(t, preview.Lacks, 1)
+	require.Equal(t, "the event has no payload: no webhook caused it", preview.Lacks[0].Condition.Short)
+
+	moved := strings.NewReplacer(
+		"issue_created", "issue_updated", `"updated": "2026-01-02`, `"updated": "2026-01-03`, `{"id": "1", "name": "todo"}`, `{"id": "2", "name": "done"}`,
+		`"more": []`, `"changelog": {"id": "1", "items": [{"field": "status", "from": "1", "fromString": "todo", "to": "2", "toString": "done"}]}`,
+	).Replace(jiraCreated(1, "Highest", ""))
+	r.signed("jira", moved)
+	require.Contains(t, receive(t, bodies), `"data":`+moved+",")
+}
+
 // The webhook was captured from Gitea.
 func TestGiteaTriggerOnAMilestone(t *testing.T) {
 	t.Parallel()
