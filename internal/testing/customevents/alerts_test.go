@@ -87,10 +87,16 @@ func (r *replica) boardID() string {
 
 func (r *replica) setTrigger(name, verb string) {
 	r.Helper()
-	if verb == "resume" {
-		r.idle() // a row that is held during the resume waits for the lane sweep, and idle would not
-	}
 	r.call(http.StatusOK, "POST "+home+"/subscriptions/"+name+"/"+verb, "{}")
+	if verb != "resume" {
+		return
+	}
+	// A row that is held during the resume waits for the lane sweep, which idle would not wait for.
+	r.idle()
+	require.Eventually(r, func() bool {
+		held, err := r.store.EffectList(r.Context(), trigger.EffectQuery{TenantID: tenant, EffectFilter: trigger.EffectFilter{State: trigger.StateHeld}, Limit: 1})
+		return err == nil && len(held) == 0
+	}, servertest.Wait, servertest.Tick)
 }
 
 func onBothRecipes(t *testing.T, test func(r *replica)) {
