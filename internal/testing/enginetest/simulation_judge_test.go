@@ -135,6 +135,8 @@ func (s *simulation) unjustified(row *trigger.Effect, takers []*trigger.Effect) 
 			ok = sent != nil && sent.started > 0
 		case trigger.OutcomeCardLeft:
 			ok = row.Left != nil // judgeLeave has more to say
+		case trigger.OutcomeStopped:
+			ok = row.Left != nil && sent != nil && sent.started > 0 // it was told to stop, and reported a deferral (W20)
 		case trigger.OutcomeCardGone:
 			ok = changed(tracker.KindDeleted)
 		case trigger.OutcomeLabelTakenOff:
