@@ -123,3 +123,6 @@ func (s *Store) ResendCardWrite(ctx context.Context, tenantID, cardID string, re
 		conditions: bson.D{{Key: "rev", Value: rev}}, update: setUnset(mark, nil), proof: mark,
 	})
 }
+
+// Busy makes the store delay its writes, as it does under load.
+func (s *Store) Busy() { s.writes.Delay = func() time.Duration { return time.Millisecond } }

@@ -18,8 +18,8 @@ const (
 	guessAfter = 3
 	// maxGuesses is the most tenants for which a store keeps a guess.
 	maxGuesses = 10_000
-	// headWritesKept is how many writes of a head can be proven. Others may follow one before it is resent.
-	headWritesKept = 12
+	// headWritesKept is the length of a head's last_writes. Others may follow a write before it is resent or read.
+	headWritesKept = 16
 )
 
 // seqGuess is what a store knows of a head's seq from its own allocations.
@@ -56,18 +56,24 @@ func (g *seqGuesses) begin(tenantID string, n int64) (before int64, likely bool,
 }
 
 // advanceSeq applies set, which adds n to a head's seq, and returns the new seq, and the cursor if known.
-// findAndModify can't share a command. A compare-and-swap can, so it is tried first while no other replica allocates.
+// findAndModify can't share a command, so it comes last. A compare-and-swap can, while no other replica
+// allocates. Otherwise a busy store writes the head and reads it back, both in shared commands.
 func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bson.D) (seq, cursor int64, err error) {
 	before, likely, end := s.seqs.begin(tenantID, n)
 	defer func() { end(seq) }()
+	applied := false
 	if likely && s.hasBulkWrite.Load() {
-		applied, err := s.updateHead(ctx, tenantID, set, numberIs("seq", before))
-		if applied {
-			return before + n, 0, nil
-		}
-		if err != nil && !errors.Is(err, errUnconfirmed) { // that leaves a hole at worst (T3)
-			return 0, 0, err
-		}
+		applied, err = s.updateHead(ctx, tenantID, set, numberIs("seq", before))
+	}
+	if !applied && err == nil && s.hasBulkWrite.Load() && s.writes.Delay() > 0 {
+		before, cursor, err = s.updateAndReadHead(ctx, tenantID, set)
+		applied = err == nil
+	}
+	if applied {
+		return before + n, cursor, nil
+	}
+	if err != nil && !errors.Is(err, errUnconfirmed) { // that leaves a hole at worst (T3)
+		return 0, 0, err
 	}
 	head, err := s.advanceHead(ctx, tenantID, "seq", mongo.Pipeline{{{Key: "$set", Value: set}}})
 	if err != nil {
@@ -76,14 +82,43 @@ func (s *Store) advanceSeq(ctx context.Context, tenantID string, n int64, set bs
 	return head.Seq, head.Cursor, nil
 }
 
-// updateHead sets fields of a head to expressions, if it meets the conditions. As the proof of the write, it
-// adds a random number to the head's last_writes.
-func (s *Store) updateHead(ctx context.Context, tenantID string, set bson.D, conditions ...bson.D) (bool, error) {
+// updateAndReadHead sets fields of a head, and returns the seq that the write found, and the cursor.
+// The write records that seq after its proof. It is not applied a second time while the proof is there.
+func (s *Store) updateAndReadHead(ctx context.Context, tenantID string, set bson.D) (before, cursor int64, err error) {
 	id := rand.Int64() //nolint:gosec // no secret
-	ids := bson.D{{Key: "$concatArrays", Value: bson.A{bson.A{id}, bson.D{{Key: "$ifNull", Value: bson.A{"$last_writes", bson.A{}}}}}}}
-	set = append(slices.Clip(set), bson.E{Key: "last_writes", Value: bson.D{{Key: "$slice", Value: bson.A{ids, headWritesKept}}}})
-	return s.write(ctx, write{
-		tenantID: tenantID, coll: collHeads, keys: []string{tenantID}, proof: bson.D{{Key: "last_writes", Value: id}},
+	fresh := bson.D{{Key: "$not", Value: bson.D{{Key: "$in", Value: bson.A{id, lastWrites}}}}}
+	if _, err := s.write(ctx, headWrite(tenantID, bson.A{id, "$seq"}, set, fresh)); err != nil {
+		return 0, 0, err
+	}
+	docs, err := s.findShared(ctx, lookup{coll: collHeads, field: "_id"}, tenantID, tenantID)
+	head, err := decodeOne[struct {
+		Cursor     int64   `json:"cursor"`
+		LastWrites []int64 `json:"last_writes"`
+	}](collHeads, docs, err)
+	if err != nil {
+		return 0, 0, err
+	}
+	at := slices.Index(head.LastWrites, id)
+	if at < 0 || at+1 == len(head.LastWrites) {
+		return 0, 0, errUnconfirmed
+	}
+	return head.LastWrites[at+1], head.Cursor, nil
+}
+
+// updateHead sets fields of a head to expressions, if it meets the conditions.
+func (s *Store) updateHead(ctx context.Context, tenantID string, set bson.D, conditions ...bson.D) (bool, error) {
+	return s.write(ctx, headWrite(tenantID, bson.A{rand.Int64()}, set, conditions...)) //nolint:gosec // no secret
+}
+
+var lastWrites = bson.D{{Key: "$ifNull", Value: bson.A{"$last_writes", bson.A{}}}}
+
+// headWrite returns a conditional update of a head, which adds numbers to its last_writes. The first is a
+// random one, as the proof of the write.
+func headWrite(tenantID string, numbers bson.A, set bson.D, conditions ...bson.D) write {
+	all := bson.D{{Key: "$concatArrays", Value: bson.A{numbers, lastWrites}}}
+	set = append(slices.Clip(set), bson.E{Key: "last_writes", Value: bson.D{{Key: "$slice", Value: bson.A{all, headWritesKept}}}})
+	return write{
+		tenantID: tenantID, coll: collHeads, keys: []string{tenantID}, proof: bson.D{{Key: "last_writes", Value: numbers[0]}},
 		update: replaceIf(bson.D{{Key: "$mergeObjects", Value: bson.A{"$$ROOT", set}}}, conditions...),
-	})
+	}
 }

@@ -155,7 +155,6 @@ func (g *Group[In, Out]) next(q queue, f *flight[In, Out]) {
 		next := &flight[In, Out]{began: time.Now(), send: f.send}
 		g.flights[q] = next
 		go func() {
-			loop.GrowStack()
 			g.sendWaiting(calls, limit, next.send)
 			g.finish(q, next)
 		}()
@@ -242,7 +241,9 @@ const (
 type Pace struct {
 	// PerCall is the delay, in commands, for each call beyond the first that an average command serves.
 	PerCall float64
-	Max     time.Duration
+	// Growth adds that much to PerCall for each such call, which spares a light load.
+	Growth float64
+	Max    time.Duration
 	// Enough is the number of calls from which a larger command saves little, and a delay only limits the rate.
 	Enough int
 }
@@ -274,7 +275,7 @@ func (l *Load) Record(calls int, took time.Duration) {
 func (l *Load) Delay(p Pace) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delay := min(time.Duration(p.PerCall*l.extra*float64(l.took)), p.Max)
+	delay := min(time.Duration((p.PerCall+p.Growth*l.extra)*l.extra*float64(l.took)), p.Max)
 	if delay < minDelay || l.latest >= p.Enough || time.Since(l.at) > loadMaxAge {
 		return 0
 	}

@@ -239,6 +239,10 @@ func TestDelayFollowsTheLoad(t *testing.T) {
 				load.Record(c.calls, c.took)
 			}
 			require.Equal(t, c.delay, load.Delay(pace).Round(ms/10), "%d calls in %s", c.calls, c.took)
+			growing := batch.Pace{Growth: 0.5, Max: time.Minute, Enough: 100}
+			if c.calls == 4 {
+				require.Equal(t, 3*c.delay, load.Delay(growing).Round(ms/10))
+			}
 			time.Sleep(time.Second)
 			require.Zero(t, load.Delay(pace), "after a pause")
 			load.Record(1, c.took)
