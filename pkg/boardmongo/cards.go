@@ -259,18 +259,12 @@ func (s *Store) CardPendingRemove(ctx context.Context, tenantID string, cards []
 
 // CardsPending implements tracker.CardStore.
 func (s *Store) CardsPending(ctx context.Context, before time.Time, limit int) ([]tracker.PendingCard, error) {
-	due, found := s.pendingFloor.bounds(s, before)
 	cards, err := findAll[tracker.PendingCard](ctx, s, collCards,
-		bson.D{{Key: "pending_at", Value: due}},
+		bson.D{{Key: "pending_at", Value: upTo(before)}},
 		options.Find().SetSort(asc("pending_at")).SetLimit(int64(limit)).SetProjection(asc("tenant_id", "id", "pending_at")))
 	if err != nil {
 		return nil, fmt.Errorf("list cards with pending events: %w", err)
 	}
-	var first time.Time
-	if len(cards) > 0 {
-		first = cards[0].PendingAt
-	}
-	found(first)
 	return cards, nil
 }
 

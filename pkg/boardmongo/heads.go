@@ -40,17 +40,11 @@ func (s *Store) advanceHead(ctx context.Context, tenantID, field string, update 
 // HeadsDirty implements trigger.Heads. It decodes only the fields that it returns, so that
 // a damaged head holds up no other tenant (T6, fair between tenants).
 func (s *Store) HeadsDirty(ctx context.Context, now time.Time, limit int) ([]trigger.Head, error) {
-	due, found := s.dirtyFloor.bounds(s, now)
-	heads, err := findAll[trigger.Head](ctx, s, collHeads, bson.D{{Key: "dirty", Value: true}, {Key: "drain_after", Value: due}},
+	heads, err := findAll[trigger.Head](ctx, s, collHeads, bson.D{{Key: "dirty", Value: true}, {Key: "drain_after", Value: upTo(now)}},
 		options.Find().SetSort(asc("drain_after")).SetLimit(int64(limit)).SetProjection(asc("tenant_id", "drain_after")))
 	if err != nil {
 		return nil, fmt.Errorf("list dirty heads: %w", err)
 	}
-	var first time.Time
-	if len(heads) > 0 {
-		first = heads[0].DrainAfter
-	}
-	found(first)
 	return heads, nil
 }
 

@@ -66,8 +66,6 @@ type Store struct {
 	writes            batch.Group[write, bool]
 	seqs              seqGuesses
 
-	dirtyFloor, pendingFloor pollFloor
-
 	tables
 	deprecatedMethods
 }
