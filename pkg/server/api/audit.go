@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -37,31 +36,14 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 			return
 		}
 		e := a.auditEntry(ctx)
-		rctx := ctx.Context()
-		begin := sync.OnceValue(func() error {
-			err := loop.Safely(func() error { return a.Store.Audit().Save(rctx, &e) })
-			if err != nil {
-				a.Logger.Warn().Err(err).Msg("audit: a call could not be recorded and was rejected")
-				return huma.Error503ServiceUnavailable(unavailable)
-			}
-			return nil
-		})
-		if op.Metadata["reads_during_audit"] == true {
-			go func() {
-				loop.GrowStack()
-				_ = begin() // awaitAudit gets the result
-			}()
-			ctx = huma.WithValue(ctx, auditBeginKey{}, begin)
-		} else if begin() != nil {
+		if err := loop.Safely(func() error { return a.Store.Audit().Save(ctx.Context(), &e) }); err != nil {
+			a.Logger.Warn().Err(err).Msg("audit: a call could not be recorded and was rejected")
 			ctx.SetHeader("Retry-After", retryAfter)
 			_ = huma.WriteErr(api, ctx, http.StatusServiceUnavailable, unavailable)
 			return
 		}
 		var changes []change
 		next(huma.WithValue(ctx, changesKey{}, &changes))
-		if begin() != nil {
-			return
-		}
 		end := auditEnd(ctx.Status(), changes)
 		end.EndedAt, end.Truncated = a.Store.Now(), end.Truncated || e.Truncated
 		e.AuditEnd, e.Revision = end, e.Revision+1
@@ -73,20 +55,6 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 			a.Logger.Warn().Err(err).Str("operation", e.Operation).Str("tenant", e.TenantID).Str("entry", e.ID).Msg("audit: the result of a call could not be recorded")
 		}
 	}
-}
-
-// readsDuringAudit lets an operation start while its audit entry is being written. It must call awaitAudit
-// before it writes anything.
-func readsDuringAudit(o *huma.Operation) { mark(o, "reads_during_audit", true) }
-
-type auditBeginKey struct{}
-
-// awaitAudit waits until the call is in the audit log. It returns the error response if that has failed.
-func awaitAudit(ctx context.Context) error {
-	if begin, ok := ctx.Value(auditBeginKey{}).(func() error); ok {
-		return begin()
-	}
-	return nil
 }
 
 func (a *API) auditEntry(ctx huma.Context) trigger.AuditEntry {

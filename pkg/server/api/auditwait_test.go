@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"net/http/httptest"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -12,25 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// callsAwaitingAudit returns the number of goroutines that wait in awaitAudit. It reads their stacks,
-// because sync.Once blocks on a mutex, which synctest.Wait doesn't count as blocked.
-func callsAwaitingAudit() (n int) {
-	stacks := make([]byte, 8<<20)
-	for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
-		if strings.Contains(stack, "api.awaitAudit(") && strings.Contains(stack, "sync.(*Once).doSlow(") {
-			n++
-		}
-	}
-	return n
-}
 
 // stoppedClock gives all changes the same time.
 type stoppedClock struct {
@@ -41,9 +27,8 @@ type stoppedClock struct {
 func (c stoppedClock) Now() time.Time { return c.now }
 
 // A position that was chosen before the audit write would be chosen by each call that waits for one.
-//
-//nolint:paralleltest // callsAwaitingAudit would see the calls of other tests
 func TestAMoveChoosesItsPositionAfterTheAuditWrite(t *testing.T) {
+	t.Parallel()
 	b := setup(t)
 	editor := b.role(t, trigger.RoleEditor, "acme", "e")
 	b.newCard(t, "slow")
@@ -62,17 +47,15 @@ func TestAMoveChoosesItsPositionAfterTheAuditWrite(t *testing.T) {
 	var slow sync.WaitGroup
 	slow.Go(func() { move("slow") })
 	<-started
-	assert.Eventually(t, func() bool { return callsAwaitingAudit() == 1 }, servertest.Wait, time.Millisecond)
 	move("fast")
 	close(released)
 	slow.Wait()
 	require.Greater(t, b.card2(t, "slow").Position, b.card2(t, "fast").Position)
 }
 
-// A call that reads during its audit write changes no card until that write has succeeded.
-//
-//nolint:paralleltest // callsAwaitingAudit would see the calls of other tests
+// A call changes no card until its audit write has succeeded.
 func TestNoCardIsWrittenBeforeItsAuditEntry(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, path, body string
 		makesRoom        bool
@@ -86,6 +69,7 @@ func TestNoCardIsWrittenBeforeItsAuditEntry(t *testing.T) {
 	} {
 		for outcome, auditErr := range map[string]error{"fails": servertest.ErrFault, "succeeds": nil} {
 			t.Run(c.name+"/audit "+outcome, func(t *testing.T) {
+				t.Parallel()
 				b := setup(t)
 				editor := b.role(t, trigger.RoleEditor, "acme", "e")
 				b.newCard(t, "c1")
@@ -104,13 +88,14 @@ func TestNoCardIsWrittenBeforeItsAuditEntry(t *testing.T) {
 				}
 				before := revs()
 
-				released := make(chan struct{})
+				saving, released := make(chan struct{}, 2), make(chan struct{})
 				release := sync.OnceFunc(func() { close(released) })
 				b.Store.On("AuditSave", func(context.Context) error {
+					saving <- struct{}{}
 					<-released
 					return auditErr
 				})
-				var wrote, returned atomic.Bool
+				var wrote atomic.Bool
 				b.Store.On("CardsWrite", func(context.Context) error {
 					wrote.Store(true)
 					return nil
@@ -122,17 +107,9 @@ func TestNoCardIsWrittenBeforeItsAuditEntry(t *testing.T) {
 				var call sync.WaitGroup
 				defer call.Wait()
 				defer release()
-				call.Go(func() {
-					defer returned.Store(true)
-					b.api.ServeHTTP(response, req)
-				})
+				call.Go(func() { b.api.ServeHTTP(response, req) })
 
-				ctx, cancel := context.WithTimeout(t.Context(), servertest.Wait)
-				defer cancel()
-				for !wrote.Load() && !returned.Load() && callsAwaitingAudit() == 0 {
-					require.NoError(t, ctx.Err(), "the call did not reach awaitAudit")
-					runtime.Gosched()
-				}
+				servertest.Recv(t, saving)
 				require.False(t, wrote.Load(), "a card was written while the audit write was pending")
 				release()
 				call.Wait()

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -32,7 +31,7 @@ func (a *API) changer(ctx context.Context, tenantID, cardID string, match *Match
 		}
 		*before = card.Clone()
 		event, err := f(ctx, card, now)
-		if err = cmp.Or(awaitAudit(ctx), err); err != nil || event == nil {
+		if err != nil || event == nil {
 			return nil, nil, err
 		}
 		event.Actor = actor(ctx)
@@ -219,15 +218,12 @@ func (a *API) registerCardChanges(api huma.API) {
 			if err != nil || none && card.ColumnID == columnID {
 				return nil, err
 			}
-			if err := awaitAudit(ctx); err != nil { // first, because positions go stale and moveTo may move other cards
-				return nil, err
-			}
 			if none {
 				return tracker.Edit{Column: columnID, Position: a.Board.Bottom(card, columnID, now)}.Apply(card)
 			}
 			return a.moveTo(ctx, card, columnID, place, now)
 		})
-	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody, readsDuringAudit)
+	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody)
 
 	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/reorder", func(ctx context.Context, in *struct {
 		CardInput
@@ -262,7 +258,7 @@ func (a *API) registerCardChanges(api huma.API) {
 			}
 		}
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, a.labeling(&in.Body))
-	}, named("label-card", "Add labels to a card and remove others, in one change."), labelsBody, readsDuringAudit)
+	}, named("label-card", "Add labels to a card and remove others, in one change."), labelsBody)
 
 	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/assignees", func(ctx context.Context, in *struct {
 		CardInput
@@ -274,7 +270,7 @@ func (a *API) registerCardChanges(api huma.API) {
 			return nil, a.fail(inBody(err))
 		}
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, editing(tracker.Edit{Assign: texts[string](in.Body.Add), Unassign: texts[string](in.Body.Remove)}))
-	}, named("assign-card", "Add assignees to a card and remove others, in one change."), labelsBody, readsDuringAudit)
+	}, named("assign-card", "Add assignees to a card and remove others, in one change."), labelsBody)
 
 	huma.Delete(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct {
 		CardInput
