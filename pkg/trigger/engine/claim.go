@@ -10,7 +10,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -333,7 +332,6 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 	half := cmp.Or(w.AttemptDeadline, AttemptDeadlineDefault) / 2
 	until := time.Now().Add(min(queueWait, half-time.Since(claimedAt)))
 	w.inflight.Go(func() {
-		loop.GrowStack()
 		v, readAt := w.evaluator(rows, w.wake.Nudge), time.Now()
 		if k != nil && time.Since(k.at) <= viewMaxAge {
 			v.adopt(k, rows)
@@ -344,10 +342,7 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 		}
 		execute := func(row trigger.Effect, noSlot bool) {
 			a := attempt{lane: lane, row: row, evaluator: v, claimedAt: claimedAt, noSlot: noSlot}
-			w.inflight.Go(func() {
-				loop.GrowStack()
-				w.execute(run, a)
-			})
+			w.inflight.Go(func() { w.execute(run, a) })
 		}
 		for _, row := range rows[:first] {
 			execute(row, false)

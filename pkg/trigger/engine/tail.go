@@ -38,6 +38,14 @@ const (
 	// stepInAfter is how long a tenant waits for its preferred replica before others
 	// drain it.
 	stepInAfter = 2 * time.Second
+	// After a replica has found events that their writer left, it looks for more every
+	// pollBusy, until it finds none for busyFor. It waits at least pollRest times as long as a poll
+	// takes, up to the usual interval, so that a slow database gets no extra polls.
+	pollRest = 10
+	pollBusy = 25 * time.Millisecond
+	busyFor  = time.Second
+	// leaveToWriter is how long polls leave a new event to a writer that has reserved no turn.
+	leaveToWriter = 25 * time.Millisecond
 )
 
 // Tail turns each tenant's log into rows. It repeats four steps:
@@ -96,8 +104,9 @@ type Tail struct {
 	boards  cache.Map[trigger.Key, remembered[tracker.Board]] // see mayFinish
 	looks   cache.Map[string, *time.Timer]                    // by tenant; see awaitsTurn
 	meter   tailMeter
-	// handover has the events of this replica's relay.
-	handover handover
+	// handover has the events of this replica's relay. busyUntil is the end of frequent polls.
+	handover  handover
+	busyUntil time.Time
 	// evals counts the evaluations of subscriptions, and evalErrs those that failed.
 	evals, evalErrs atomic.Int64
 	storm           storms
@@ -154,7 +163,6 @@ func (t *Tail) run(ctx context.Context) {
 				<-slots
 				done()
 			}()
-			loop.GrowStack()
 			t.serve(ctx, tenant, why)
 		})
 	}
@@ -179,23 +187,32 @@ func (t *Tail) run(ctx context.Context) {
 		})
 	}
 	poll := cmp.Or(t.Poll, PollDefault)
-	var next time.Time // when to poll
+	var idle, busy time.Time // when to poll next, without and with events of other replicas
+	next := func() time.Time {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if busy.Before(t.busyUntil) && busy.Before(idle) {
+			return busy
+		}
+		return idle
+	}
 	for ctx.Err() == nil {
 		for _, tenant := range t.takeWoken() {
 			drain(tenant, causeWoken, func() {})
 		}
-		if !time.Now().Before(next) {
+		if began := time.Now(); !began.Before(next()) {
 			due, preferred, err := t.due(ctx)
 			if err != nil && ctx.Err() == nil {
 				t.Logger.Warn().Err(err).Msg("tail: could not list tenants with work")
 			}
-			next = time.Now().Add(loop.Jitter(poll))
+			idle = time.Now().Add(loop.Jitter(poll))
+			busy = began.Add(max(pollBusy, pollRest*time.Since(began)))
 			for _, tenant := range due[:preferred] {
 				drain(tenant, causePolled, func() {})
 			}
 			stepIn(due[preferred:])
 		}
-		t.wake.Wait(ctx, time.Until(next))
+		t.wake.Wait(ctx, time.Until(next()))
 	}
 }
 
@@ -207,6 +224,14 @@ const (
 	causePolled             // it prefers this replica
 	causeOverdue            // it has waited too long for another replica
 )
+
+// pollOften starts or extends a period of frequent polls.
+func (t *Tail) pollOften() {
+	t.mu.Lock()
+	t.busyUntil = time.Now().Add(busyFor)
+	t.mu.Unlock()
+	t.wake.Nudge()
+}
 
 // takeWoken returns the woken tenants that are not being drained. The others stay woken.
 func (t *Tail) takeWoken() (out []string) {
@@ -256,7 +281,7 @@ func (t *Tail) due(ctx context.Context) (tenants []string, n int, err error) {
 	now := t.Clock.Now()
 	skipped := t.skippedTenants()
 	// The list still has the skipped tenants: ask for that many more.
-	dirty, err := t.Heads.HeadsDirty(ctx, now, tenantsPerRound+len(skipped))
+	dirty, err := t.Heads.HeadsDirty(ctx, now.Add(-leaveToWriter), tenantsPerRound+len(skipped))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -313,6 +338,9 @@ func (t *Tail) serve(ctx context.Context, tenant string, why drainCause) {
 	var d Drained
 	if err == nil && !t.awaitsTurn(head, time.Since(began)) {
 		d, err = t.drain(ctx, head)
+	}
+	if why != causeWoken && (d.Moved || d.Retry > 0) {
+		t.pollOften()
 	}
 	switch {
 	case err != nil && ctx.Err() != nil:
