@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// cleanupDelay is how long relayed events stay on their cards. It is far below SweepAfterDefault.
-	cleanupDelay = time.Second
+	// cleanupDelay is how long relayed events stay on their cards. It is well below SweepAfterDefault.
+	cleanupDelay = 2 * time.Second
 	// cleanupTimeout bounds a cleanup. A sweeper removes what it leaves.
 	cleanupTimeout = 3 * time.Second
 	// rememberedMax bounds each of the maps with which a board saves commands.

@@ -191,11 +191,11 @@ func TestConcurrentChangesOfATenantShareTheirCommands(t *testing.T) {
 		require.NoError(t, err)
 		p.store.delay.Store(int64(time.Millisecond))
 		touchAll(t, p.Board, 100, 0)
-		time.Sleep(time.Second)
+		time.Sleep(3 * time.Second)
 		require.Less(t, p.store.take()["CardNumbersTake"], 10)
 
 		touchAll(t, p.Board, 100, 0)
-		time.Sleep(time.Second)
+		time.Sleep(3 * time.Second)
 		calls := p.store.take()
 		require.Equal(t, 2, calls["SeqAllocate"], "the first change, and all others")
 		require.Equal(t, 1, calls["CardPendingRemove"])
@@ -268,7 +268,7 @@ func TestE3_RelayedEventsLeaveTheirCards(t *testing.T) {
 			touchAll(t, p.Board, 1, 0)
 			require.Less(t, p.pending(t, "c0"), tracker.PendingMax/8)
 		}
-		time.Sleep(time.Second)
+		time.Sleep(2 * time.Second)
 		require.Zero(t, p.pending(t, "c0"))
 		touchAll(t, p.Board, 1, 0)
 		require.Equal(t, 1, p.pending(t, "c0"))
