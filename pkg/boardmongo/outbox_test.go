@@ -3,7 +3,7 @@ package boardmongo_test
 import (
 	"context"
 	"encoding/json"
-	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -48,7 +48,7 @@ func TestOutboxDataBecomesPlainJSON(t *testing.T) {
 		data any
 		want string
 	}{{json.RawMessage(typed), plain}, {nil, "{}"}, {json.RawMessage(nil), "{}"}, {"text", `"text"`}, {struct{ N int }{7}, `{"n":7}`}} {
-		require.NoError(t, insertEvent(t, store.Database(), boardmongo.OutboxEvent{ID: fmt.Sprint(i), TenantID: "home", Kind: "a.b", Data: c.data}))
+		require.NoError(t, insertEvent(t, store.Database(), boardmongo.OutboxEvent{ID: strconv.Itoa(i), TenantID: "home", Kind: "a.b", Data: c.data}))
 		require.Equal(t, c.want, string(waitingIn(t, store)[i].Event.Data))
 	}
 }
@@ -163,7 +163,7 @@ func TestARejectedDocumentHasItsIDAsMongoshTakesIt(t *testing.T) {
 	object, random := bson.NewObjectID(), uuid.New()
 	var docs []any
 	for i, id := range []any{"order-7", 8, object, bson.Binary{Subtype: bson.TypeBinaryUUID, Data: random[:]}} {
-		docs = append(docs, bson.M{"_id": id, "_rejected": "home", "_cause": fmt.Sprint(i)})
+		docs = append(docs, bson.M{"_id": id, "_rejected": "home", "_cause": strconv.Itoa(i)})
 	}
 	insertAll(t, store, "event_outbox", docs)
 	rejected, err := store.OutboxRejected(t.Context(), nil)

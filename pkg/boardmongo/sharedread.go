@@ -49,15 +49,15 @@ func (s *Store) findShared(ctx context.Context, l lookup, tenantID string, value
 func (s *Store) findTogether(ctx context.Context, tenantID string, queries ...query) ([][]bson.Raw, error) {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
-	var key string
+	var key strings.Builder
 	for _, q := range queries {
-		key += q.coll + " " + q.field + " " + s.shardKey(q.coll, tenantID) + ";"
+		key.WriteString(q.coll + " " + q.field + " " + s.shardKey(q.coll, tenantID) + ";")
 	}
 	group := &s.reads
 	if queries[0].coll == collTokens {
 		group = &s.tokenReads
 	}
-	return group.Do(ctx, key, tenantID, queries, func(ctx context.Context, calls []*batch.Call[[]query, [][]bson.Raw]) error {
+	return group.Do(ctx, key.String(), tenantID, queries, func(ctx context.Context, calls []*batch.Call[[]query, [][]bson.Raw]) error {
 		var merged []query
 		for i, q := range queries {
 			var all []string

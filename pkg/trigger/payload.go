@@ -2,13 +2,12 @@ package trigger
 
 import (
 	"bytes"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -124,7 +123,7 @@ func EncodeVerbatim(value any, parts ...*json.RawMessage) (string, error) {
 	var pairs []string
 	for _, part := range parts {
 		if raw := *part; json.Valid(raw) {
-			mark := `"` + uuid.NewString() + `"`
+			mark := `"` + rand.Text() + `"`
 			pairs = append(pairs, mark, string(raw))
 			*part = json.RawMessage(mark)
 			defer func() { *part = raw }()

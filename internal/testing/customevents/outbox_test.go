@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -212,7 +212,7 @@ func TestE7_OutboxSendsInOrderDespiteACrashAndOthersFloods(t *testing.T) {
 	for i := range 120 { // more than a page
 		floods = append(floods, bson.M{"tenant_id": "flood", "kind": "a.b"}, bson.M{"tenantId": tenant})
 		own = append(own, bson.M{"_id": i, "tenant_id": tenant, "kind": "a.b", "data": i})
-		want = append(want, fmt.Sprint(i))
+		want = append(want, strconv.Itoa(i))
 	}
 	r.call(http.StatusCreated, "POST "+home+"/cards", `{"board":"work","column":"todo","title":"A"}`)
 	own[95]["card"] = "work-1" // it is sent by itself

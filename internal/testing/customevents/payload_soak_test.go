@@ -24,6 +24,7 @@ func TestSoakGiteaMilestone(t *testing.T) {
 	gitea := giteatest.StartGitea(t)
 	for name, hasToken := range map[string]bool{"without a token": false, "with a token": true} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			repo := gitea.Repo(t)
 			r, bodies := startWithBot(t, testdb.Store(t), giteaHook(gitea.URL, repo.Name)+example(t, "docs/reference/payloads.md", "release.yaml"))
 			if hasToken {

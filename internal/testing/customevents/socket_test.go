@@ -127,17 +127,18 @@ func (w *socketWorld) until(what string, holds func() bool) {
 	}
 }
 
-func (w *socketWorld) troubles() (text string) {
+func (w *socketWorld) troubles() string {
 	w.Helper()
 	hooks, err := w.store.Hooks().List(w.Context(), tenant)
 	require.NoError(w, err)
 	troubles, err := ops.HookTroubles(w.Context(), w.store, hooks)
 	require.NoError(w, err)
+	var text strings.Builder
 	for i := range troubles {
-		text += fmt.Sprintf("%s: %s\n", troubles[i].Kind, troubles[i].Cause)
+		fmt.Fprintf(&text, "%s: %s\n", troubles[i].Kind, troubles[i].Cause)
 	}
-	w.requireNoSecret(text)
-	return text
+	w.requireNoSecret(text.String())
+	return text.String()
 }
 
 func (w *socketWorld) awaitTrouble(cause string) {

@@ -193,7 +193,7 @@ func TestAnOvertakenWriterContinues(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p, replicas := startReplicas(t, 2, engine.Timing{})
-		head, err := p.store.Store.HeadGet(t.Context(), "acme")
+		head, err := p.store.HeadGet(t.Context(), "acme")
 		require.NoError(t, err)
 		touchAll(t, engine.NewBoard(p.store.Store, zerolog.Nop()), 1, 0)
 		touchAll(t, replicas[0].Board, 1, 0)
