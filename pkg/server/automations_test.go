@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -228,6 +229,11 @@ func (a *automation) createsWeekly() {
 		require.Eventually(a.t, func() bool {
 			sub, err := a.store.Subscriptions().Get(a.t.Context(), "home", "chores")
 			return err == nil && sub.Schedule.NextAt.After(due)
+		}, servertest.Wait, servertest.Tick)
+		// A schedule skips a time while its previous row is in progress.
+		require.Eventually(a.t, func() bool {
+			rows, err := a.store.EffectList(a.t.Context(), trigger.EffectQuery{TenantID: "home", Limit: 10})
+			return err == nil && !slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.State != trigger.StateDone })
 		}, servertest.Wait, servertest.Tick)
 	}
 }

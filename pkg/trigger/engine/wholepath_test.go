@@ -263,7 +263,7 @@ func TestE2_AnEditRelaysEarlierEventsFirst(t *testing.T) {
 func TestE3_RelayedEventsLeaveTheirCards(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p := startWholePath(t)
+		p := startWholePath(t, func(s *trigger.Subscription) { s.MaxPerCard = new(0) }) // holds would add events
 		for range 2 * tracker.PendingMax {
 			touchAll(t, p.Board, 1, 0)
 			require.Less(t, p.pending(t, "c0"), tracker.PendingMax/8)
