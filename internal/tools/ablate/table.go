@@ -26,7 +26,7 @@ type edit struct{ file, old, new string }
 var (
 	headings = regexp.MustCompile(`(?m)^## (\w+): (.+)$`)
 	diffs    = regexp.MustCompile("(?ms)^```diff\n(.*?)^```$")
-	tests    = regexp.MustCompile("(?m)^Tests: `([^`:]+): ([^`]+)`((?:,\\s`[^`]+`)*)$")
+	tests    = regexp.MustCompile("(?m)^Tests: `([^`:]+): ([^`]+)`((?:,\\s`[^`:]+`)*)$")
 	quoted   = regexp.MustCompile("`([^`]+)`")
 )
 
