@@ -19,16 +19,6 @@ func (s *Store) CardNumbersTake(ctx context.Context, tenantID string, n int) (in
 	return head.CardNumber - int64(n) + 1, nil
 }
 
-// cardNumberMax returns the highest number of the tenant's cards, or 0.
-func (s *Store) cardNumberMax(ctx context.Context, tenantID string) (int64, error) {
-	cards, err := findAll[tracker.Card](ctx, s, collCards, bson.D{{Key: "tenant_id", Value: tenantID}, {Key: "number", Value: exists}},
-		options.Find().SetSort(bson.D{{Key: "number", Value: -1}}).SetLimit(1).SetProjection(asc("number")))
-	if err != nil || len(cards) == 0 {
-		return 0, err
-	}
-	return cards[0].Number, nil
-}
-
 // CardsNamed implements tracker.CardStore. Numbers and addresses have an index each, so
 // there is a query for each.
 func (s *Store) CardsNamed(ctx context.Context, tenantID string, names []tracker.CardName) (out []tracker.Card, err error) {

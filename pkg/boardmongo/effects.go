@@ -133,7 +133,7 @@ func (s *Store) candidates(ctx context.Context, filter bson.D, limit int, reposi
 		filter = append(slices.Clip(filter), ofRepositories(repositories))
 		opts.SetHint(indexRepository).SetSort(asc("not_before"))
 	}
-	return findEach(ctx, s, collEffects, filter, func(cur *mongo.Cursor) (bson.Raw, error) { return slices.Clone(cur.Current), nil }, opts)
+	return findEach(ctx, s, collEffects, filter, rawOf, opts)
 }
 
 // update returns the step as an update document.

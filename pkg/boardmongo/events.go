@@ -48,26 +48,18 @@ func (s *Store) HeadLift(ctx context.Context, tenantID string) (trigger.Lifted, 
 	fail := func(err error) (trigger.Lifted, error) {
 		return trigger.Lifted{}, fmt.Errorf("lift head of %s: %w", tenantID, err)
 	}
-	highest, known, err := s.seqsKnown(ctx, tenantID)
-	if err != nil {
-		return fail(err)
-	}
-	cardNumber, err := s.cardNumberMax(ctx, tenantID)
+	data, err := s.extentOf(ctx, tenantID)
 	if err != nil {
 		return fail(err)
 	}
 	for range 10 {
-		var lowest int64
 		have, err := s.HeadGet(ctx, tenantID)
-		if errors.Is(err, tracker.ErrNotFound) {
-			lowest, err = s.endOfKeys(ctx, collEvents, tenantID, 1)
-		}
-		if err != nil {
+		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 			return fail(err)
 		}
-		next := trigger.LiftHead(have, tenantID, lowest, highest, known)
-		next.CardNumber = max(next.CardNumber, cardNumber)
-		out := trigger.Lifted{Created: have == nil, Log: highest > 0, To: next.Seq}
+		next := trigger.LiftHead(have, tenantID, data.firstEvent, data.lastEvent, data.lastMentioned)
+		next.CardNumber = max(next.CardNumber, data.lastCard)
+		out := trigger.Lifted{Created: have == nil, Log: data.lastEvent > 0, To: next.Seq}
 		if have != nil {
 			out.From = have.Seq
 			if next.Seq == have.Seq && next.Dirty == have.Dirty && next.CardNumber == have.CardNumber {
@@ -103,55 +95,60 @@ func (s *Store) headPut(ctx context.Context, have *trigger.Head, next trigger.He
 	return err == nil, err
 }
 
-// seqsKnown returns the highest seq in a tenant's log, and the highest that its rows,
-// subscriptions or projections mention.
-func (s *Store) seqsKnown(ctx context.Context, tenantID string) (highest, known int64, err error) {
-	if highest, err = s.endOfKeys(ctx, collEvents, tenantID, -1); err != nil {
-		return 0, 0, err
-	}
-	if known, err = s.endOfKeys(ctx, collEffects, tenantID, -1); err != nil {
-		return 0, 0, err
-	}
-	for _, at := range []struct{ coll, field string }{
-		{collSubscriptions, "active_from_seq"}, {collSubscriptions, "guard.from_seq"}, {collSubscriptions, "schedule.last_seq"}, {collProjections, "active_from_seq"},
-	} {
-		// $gt skips documents whose field is not a number.
-		found, err := findAll[seqsSeen](ctx, s, at.coll, bson.D{
-			{Key: "tenant_id", Value: tenantID}, {Key: at.field, Value: bson.D{{Key: "$gt", Value: 0}}},
-		}, options.Find().SetSort(bson.D{{Key: at.field, Value: -1}}).SetLimit(1).SetProjection(asc(at.field)))
-		if err != nil {
-			return 0, 0, err
-		}
-		for _, f := range found {
-			known = max(known, f.ActiveFrom, f.Guard.From, f.Schedule.Last)
-		}
-	}
-	return highest, known, nil
+// extent is how far a tenant's data reaches. A field is 0 if there is no such data.
+type extent struct {
+	firstEvent, lastEvent int64
+	lastMentioned         int64 // the highest seq in a row, subscription or projection
+	lastCard              int64 // the highest number of a card
 }
 
-// seqsSeen are the seqs that a subscription or a projection refers to.
-type seqsSeen struct {
-	ActiveFrom int64 `json:"active_from_seq"`
-	Guard      struct {
-		From int64 `json:"from_seq"`
-	} `json:"guard"`
-	Schedule struct {
-		Last int64 `json:"last_seq"`
-	} `json:"schedule"`
-}
-
-// endOfKeys returns the lowest (order 1) or highest (-1) seq of a tenant's events or rows;
-// 0 if there are none. It reads the seq from the _id, so a damaged document does no harm.
-func (s *Store) endOfKeys(ctx context.Context, coll, tenantID string, order int) (seq int64, err error) {
+// extentOf reads a tenant's extent. It takes one command, because a replica that starts needs it for each tenant.
+// The seqs of events and rows come from their keys, so a damaged document does no harm.
+func (s *Store) extentOf(ctx context.Context, tenantID string) (out extent, err error) {
 	prefix := docKey(tenantID, "")
-	keys, err := s.findKeys(ctx, coll, s.byID(coll, tenantID, withPrefix(prefix)), options.Find().SetSort(bson.D{{Key: "_id", Value: order}}).SetLimit(1))
-	if err != nil || len(keys) == 0 {
-		return 0, err
+	ends := []struct {
+		coll, field string
+		order       int
+		into        *int64
+	}{
+		{collEvents, "_id", 1, &out.firstEvent},
+		{collEvents, "_id", -1, &out.lastEvent},
+		{collEffects, "_id", -1, &out.lastMentioned},
+		{collSubscriptions, "active_from_seq", -1, &out.lastMentioned},
+		{collSubscriptions, "guard.from_seq", -1, &out.lastMentioned},
+		{collSubscriptions, "schedule.last_seq", -1, &out.lastMentioned},
+		{collProjections, "active_from_seq", -1, &out.lastMentioned},
+		{collCards, "number", -1, &out.lastCard},
 	}
-	if _, err := fmt.Sscanf(strings.TrimPrefix(keys[0], prefix), "%d", &seq); err != nil {
-		return 0, fmt.Errorf("%s: %w", coll, err)
+	var all mongo.Pipeline
+	for i, end := range ends {
+		// $gt skips documents whose field is not a number.
+		filter := bson.D{{Key: "tenant_id", Value: tenantID}, {Key: end.field, Value: bson.D{{Key: "$gt", Value: 0}}}}
+		if end.field == "_id" {
+			filter = s.byID(end.coll, tenantID, bson.D{{Key: "$gte", Value: prefix + "0"}, {Key: "$lt", Value: prefixEnd(prefix + "9")}})
+		}
+		all = append(all, branch(i, end.coll, mongo.Pipeline{
+			{{Key: "$match", Value: filter}},
+			{{Key: "$sort", Value: bson.D{{Key: end.field, Value: end.order}}}},
+			{{Key: "$limit", Value: 1}},
+			{{Key: "$project", Value: bson.D{{Key: "_id", Value: "$" + end.field}}}},
+		})...)
 	}
-	return seq, nil
+	docs, err := readEach(ctx, s, collEvents, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+		return c.Aggregate(ctx, all)
+	})
+	if err != nil {
+		return extent{}, err
+	}
+	for _, raw := range docs {
+		end := ends[branchOf(raw, len(ends))]
+		n, ok := raw.Lookup("_id").AsInt64OK()
+		if _, err := fmt.Sscanf(strings.TrimPrefix(textOf(raw, "_id"), prefix), "%d", &n); err != nil && !ok {
+			return extent{}, fmt.Errorf("%s: the highest %s is not a whole number: %s", end.coll, end.field, raw.Lookup("_id"))
+		}
+		*end.into = max(*end.into, n)
+	}
+	return out, nil
 }
 
 // withPrefix is the condition for all keys with a prefix.

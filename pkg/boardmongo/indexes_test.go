@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -418,18 +419,42 @@ func TestIndexesAreUsed(t *testing.T) {
 	mon.reset()
 	_, err = store.HeadLift(ctx, tenant)
 	require.NoError(t, err)
-	for _, find := range mon.finds() {
+	finds := mon.finds()
+	require.Len(t, finds, 3, "one read of the tenant's data, and the read and the write of its head")
+	for _, find := range finds {
 		p := planOf(t, store, find.body)
 		t.Logf("%-24s %-13s %s", "HeadLift", find.name+" "+find.coll, p)
 		require.Empty(t, p.Scans)
-		if find.coll != "trigger_subscriptions" && find.coll != "projections" {
+		if find.coll == "tenant_heads" {
+			require.Equal(t, []string{"_id_"}, p.Indexes)
+		}
+	}
+	for coll, stages := range branches(finds[0].coll, finds[0].body) {
+		p := planOf(t, store, bson.D{{Key: "aggregate", Value: coll}, {Key: "pipeline", Value: stages}, {Key: "cursor", Value: bson.D{}}})
+		if coll != "trigger_subscriptions" && coll != "projections" {
 			index := "_id_"
-			if find.coll == "cards" {
+			if coll == "cards" {
 				index = "tenant_number"
 			}
 			require.Equal(t, []string{index}, p.Indexes)
 			require.False(t, p.Sorts, "no log is sorted for its ends")
 		}
+	}
+}
+
+// branches returns the collection and the stages of each branch of an aggregate with $unionWith.
+func branches(coll string, aggregate bson.D) iter.Seq2[string, bson.A] {
+	return func(yield func(string, bson.A) bool) {
+		var first bson.A
+		for _, stage := range aggregate[slices.IndexFunc(aggregate, func(e bson.E) bool { return e.Key == "pipeline" })].Value.(bson.A) {
+			op := stage.(bson.D)[0]
+			if op.Key != "$unionWith" {
+				first = append(first, stage)
+			} else if union := op.Value.(bson.D); !yield(union[0].Value.(string), union[1].Value.(bson.A)) {
+				return
+			}
+		}
+		yield(coll, first)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestT4_LiftOfABusyTenant(t *testing.T) {
 	lifting, err := boardmongo.Connect(ctx, boardmongo.Params{
 		URI: testdb.URI(t), Database: others.Database().Name(),
 		Monitor: &event.CommandMonitor{Succeeded: func(_ context.Context, e *event.CommandSucceededEvent) {
-			if e.CommandName != "find" {
+			if e.CommandName != "find" && e.CommandName != "aggregate" {
 				return
 			}
 			seq, err := others.SeqAllocate(ctx, "acme", 1, false)
@@ -61,7 +61,21 @@ func TestT4_LiftReadsNoDamagedDocument(t *testing.T) {
 		_, err := store.Database().Collection(coll).InsertOne(ctx, bson.D{{Key: "_id", Value: key}, {Key: "seq", Value: "three"}, {Key: "id", Value: 4}})
 		require.NoError(t, err)
 	}
+	for _, key := range []string{"acme/", "acme/-x", "acme/x"} {
+		_, err := store.Database().Collection("board_events").InsertOne(ctx, bson.D{{Key: "_id", Value: key}, {Key: "eid", Value: key}})
+		require.NoError(t, err)
+	}
 	got, err := store.HeadLift(ctx, "acme")
 	require.NoError(t, err)
 	require.Equal(t, trigger.Lifted{Created: true, Log: true, To: 9}, got)
+}
+
+// Such a value sorts like a number, so it hides the highest readable one.
+func TestT4_LiftRejectsASeqThatItCannotRead(t *testing.T) {
+	t.Parallel()
+	store := testdb.Store(t)
+	_, err := store.Database().Collection("trigger_subscriptions").InsertOne(t.Context(), bson.M{"_id": "acme/s", "tenant_id": "acme", "active_from_seq": bson.A{900}})
+	require.NoError(t, err)
+	_, err = store.HeadLift(t.Context(), "acme")
+	require.ErrorContains(t, err, "trigger_subscriptions: the highest active_from_seq is not a whole number")
 }

@@ -84,36 +84,24 @@ func (s *Store) findTogether(ctx context.Context, tenantID string, queries ...qu
 // foundBy is a collection, and a value of its query.
 type foundBy struct{ coll, value string }
 
-// queryField is the index of a document's query, in the result of a union. The first query's have none.
-const queryField = "_query"
-
 // lookUp sends the read, and returns the documents by value.
 func (s *Store) lookUp(ctx context.Context, tenantID string, queries []query) (map[foundBy][]bson.Raw, error) {
-	coll := queries[0].coll
-	ctx, cancel, err := s.readOp(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", coll, err)
-	}
-	defer cancel()
-	var cur *mongo.Cursor
-	if len(queries) == 1 {
-		cur, err = s.db.Collection(coll).Find(ctx, s.filterFor(queries[0], tenantID), queries[0].findOptions())
-	} else {
-		cur, err = s.db.Collection(coll).Aggregate(ctx, s.union(queries, tenantID), options.Aggregate().SetBatchSize(findBatch))
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", coll, err)
-	}
-	docs, err := readCursor(ctx, coll, cur, func(cur *mongo.Cursor) (bson.Raw, error) { return slices.Clone(cur.Current), nil })
+	docs, err := readEach(ctx, s, queries[0].coll, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+		if len(queries) == 1 {
+			return c.Find(ctx, s.filterFor(queries[0], tenantID), queries[0].findOptions())
+		}
+		return c.Aggregate(ctx, s.union(queries, tenantID), options.Aggregate().SetBatchSize(findBatch))
+	})
 	found := make(map[foundBy][]bson.Raw, len(docs))
 	for _, raw := range docs {
-		i, _ := raw.Lookup(queryField).AsInt64OK()
-		q := queries[min(max(int(i), 0), len(queries)-1)]
+		q := queries[branchOf(raw, len(queries))]
 		by := foundBy{q.coll, q.valueOf(raw)}
 		found[by] = append(found[by], raw)
 	}
 	return found, err
 }
+
+func rawOf(cur *mongo.Cursor) (bson.Raw, error) { return slices.Clone(cur.Current), nil }
 
 // single reports whether the query has one value of a unique field. The server then skips query planning,
 // unless a batch size is set.
@@ -161,13 +149,27 @@ func (s *Store) union(queries []query, tenantID string) (all mongo.Pipeline) {
 		if q.projection != nil {
 			stages = append(stages, bson.D{{Key: "$project", Value: q.projection}})
 		}
-		if i > 0 {
-			stages = append(stages, bson.D{{Key: "$set", Value: bson.D{{Key: queryField, Value: i}}}})
-			stages = mongo.Pipeline{{{Key: "$unionWith", Value: bson.D{{Key: "coll", Value: q.coll}, {Key: "pipeline", Value: stages}}}}}
-		}
-		all = append(all, stages...)
+		all = append(all, branch(i, q.coll, stages)...)
 	}
 	return all
+}
+
+// branchField is the index of a document's branch, in the result of a union. The first branch's have none.
+const branchField = "_query"
+
+// branch returns the stages that add the results of the i-th pipeline to a union.
+func branch(i int, coll string, stages mongo.Pipeline) mongo.Pipeline {
+	if i == 0 {
+		return stages
+	}
+	stages = append(stages, bson.D{{Key: "$set", Value: bson.D{{Key: branchField, Value: i}}}})
+	return mongo.Pipeline{{{Key: "$unionWith", Value: bson.D{{Key: "coll", Value: coll}, {Key: "pipeline", Value: stages}}}}}
+}
+
+// branchOf returns which of n branches has found a document.
+func branchOf(raw bson.Raw, n int) int {
+	i, _ := raw.Lookup(branchField).AsInt64OK()
+	return min(max(int(i), 0), n-1)
 }
 
 // valueOf returns the value by which the lookup has found a document.

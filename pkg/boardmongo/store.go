@@ -225,21 +225,23 @@ func findAll[T any](ctx context.Context, s *Store, coll string, filter bson.D, o
 
 // findEach is findAll with a function that decodes the cursor's current document.
 func findEach[T any](ctx context.Context, s *Store, coll string, filter bson.D, decode func(*mongo.Cursor) (T, error), opts ...options.Lister[options.FindOptions]) ([]T, error) {
+	opts = append([]options.Lister[options.FindOptions]{options.Find().SetBatchSize(findBatch)}, opts...)
+	return readEach(ctx, s, coll, decode, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+		return c.Find(ctx, filter, opts...)
+	})
+}
+
+// readEach sends a read of a collection, and decodes all documents of its cursor.
+func readEach[T any](ctx context.Context, s *Store, coll string, decode func(*mongo.Cursor) (T, error), send func(context.Context, *mongo.Collection) (*mongo.Cursor, error)) ([]T, error) {
 	ctx, cancel, err := s.readOp(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", coll, err)
 	}
 	defer cancel()
-	opts = append([]options.Lister[options.FindOptions]{options.Find().SetBatchSize(findBatch)}, opts...)
-	cur, err := s.db.Collection(coll).Find(ctx, filter, opts...)
+	cur, err := send(ctx, s.db.Collection(coll))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", coll, err)
 	}
-	return readCursor(ctx, coll, cur, decode)
-}
-
-// readCursor decodes all documents of a cursor, and closes it.
-func readCursor[T any](ctx context.Context, coll string, cur *mongo.Cursor, decode func(*mongo.Cursor) (T, error)) ([]T, error) {
 	defer func() { _ = cur.Close(context.WithoutCancel(ctx)) }()
 	out := make([]T, 0, cur.RemainingBatchLength())
 	for cur.Next(ctx) {
