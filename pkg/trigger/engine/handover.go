@@ -152,11 +152,3 @@ func (h *handover) moved(tenantID string, cursor int64) {
 		t.cursor = cursor
 	}
 }
-
-// inserting reports whether this replica is inserting events of the tenant.
-func (h *handover) inserting(tenantID string) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	t, _ := h.tenants.Get(tenantID)
-	return t != nil && t.inserting > 0
-}

@@ -289,7 +289,6 @@ func (t *Tail) due(ctx context.Context) (tenants []string, n int, err error) {
 	for _, d := range dirty {
 		switch {
 		case skipped[d.TenantID]:
-		case t.handover.inserting(d.TenantID) && !overdue(now, d.DrainAfter): // the relay will wake the tail
 		case t.Prefers == nil || t.Prefers(d.TenantID):
 			tenants = append(tenants, d.TenantID)
 		case overdue(now, d.DrainAfter):

@@ -15,7 +15,7 @@ const (
 	// turnHold is how long a turn lasts at most, and so the longest delay that a dead writer adds.
 	turnHold = 500 * time.Millisecond
 	// turnLook is the least time between two reads of the head by a replica that waits for its turn.
-	turnLook = 8 * time.Millisecond
+	turnLook = 15 * time.Millisecond
 	// clockMargin is how far a replica's estimate of the database's time is expected to lag.
 	clockMargin = 20 * time.Millisecond
 	// ownMax bounds a tenant's remembered allocations.
@@ -89,7 +89,7 @@ func (t *Tail) awaitsTurn(head *trigger.Head, took time.Duration) bool {
 	}
 	if later {
 		start := func() *time.Timer { return time.AfterFunc(turnHold, func() { t.Wake(head.TenantID) }) }
-		t.looks.GetOrCreate(head.TenantID, tenantsMax, start).Reset(max(turnLook, 2*took))
+		t.looks.GetOrCreate(head.TenantID, tenantsMax, start).Reset(max(turnLook, 4*took))
 	}
 	return true
 }

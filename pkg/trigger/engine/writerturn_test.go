@@ -184,7 +184,7 @@ func TestT6_AReplicaThatAwaitsItsTurnLooksAtAFixedRate(t *testing.T) {
 		touchAll(t, replicas[1].Board, 20, 5*time.Millisecond)
 		replicas[1].store.take()
 		time.Sleep(240 * time.Millisecond)
-		require.LessOrEqual(t, replicas[1].store.take()["HeadGet"], 21, "a read of 4 ms, and a rest of 8")
+		require.LessOrEqual(t, replicas[1].store.take()["HeadGet"], 13, "a read of 4 ms, and a rest of 16")
 	})
 }
 
