@@ -19,7 +19,7 @@ const (
 	// maxGuesses is the most tenants for which a store keeps a guess.
 	maxGuesses = 10_000
 	// headWritesKept is the length of a head's last_writes. Others may follow a write before it is resent or read.
-	headWritesKept = 16
+	headWritesKept = 32
 )
 
 // seqGuess is what a store knows of a head's seq from its own allocations.
