@@ -13,9 +13,10 @@ func (s *Store) pace() {
 		return func() time.Duration { return s.writes.Load.Delay(p) }
 	}
 	// Five writes precede a launch, one after the other.
-	s.writes.Delay = delay(batch.Pace{PerCall: 0.25, Growth: 0.15, Max: 8 * time.Millisecond})
+	s.writes.Delay = delay(batch.Pace{PerCall: 0.25, Max: 6 * time.Millisecond})
 	// The callers that one write has served read at almost the same time.
 	s.reads.Delay = delay(batch.Pace{PerCall: 0.05, Max: 1200 * time.Microsecond})
-	// Requests arrive one by one. Those that share the read of their tokens share their next reads too.
-	s.tokenReads.Delay = delay(batch.Pace{PerCall: 0.5, Growth: 3.5, Max: batch.MaxWait})
+	// Requests arrive one by one. Those that share the read of their tokens share their next reads too. A delay
+	// makes more calls share a command, so with a steeper growth it would sustain itself under a light load.
+	s.tokenReads.Delay = delay(batch.Pace{PerCall: 0.5, Growth: 0.35, Max: 30 * time.Millisecond, Gather: 750 * time.Millisecond})
 }

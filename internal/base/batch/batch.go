@@ -14,7 +14,7 @@ import (
 const (
 	// MaxCalls is the most calls that share a command.
 	MaxCalls = 500
-	// MaxWait is how long a command delays the next one at most. After that, both are in flight.
+	// MaxWait is how long a command delays the next one at most, unless its group's Delay is longer. After that, both are in flight.
 	MaxWait = 50 * time.Millisecond
 	// StallAfter is the least time after which a shared command is canceled, and its calls are sent
 	// separately. On a slow database it is stallFactor times the usual duration of a command.
@@ -116,7 +116,7 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 	c.done = make(chan struct{})
 	f.waiting = append(f.waiting, c)
 	if f.timer == nil {
-		f.timer = time.AfterFunc(MaxWait-time.Since(f.began), func() { g.next(q, f) })
+		f.timer = time.AfterFunc(max(MaxWait, g.delay())-time.Since(f.began), func() { g.next(q, f) })
 	}
 	return q, nil
 }
@@ -234,6 +234,8 @@ const (
 	loadMaxAge = 250 * time.Millisecond
 	// minDelay is the shortest delay. A timer for less would take longer than that.
 	minDelay = 500 * time.Microsecond
+	// gatherCalls is the least divisor of Pace.Gather, and so bounds the delay on a slow database.
+	gatherCalls = 6
 )
 
 // Pace says how long commands are delayed under load, so that more calls share each. The delay is measured
@@ -244,6 +246,8 @@ type Pace struct {
 	// Growth adds that much to PerCall for each such call, which spares a light load.
 	Growth float64
 	Max    time.Duration
+	// Gather, if set, raises Max to Gather divided by the calls of an average command, because few calls take longer to gather.
+	Gather time.Duration
 	// Enough is the number of calls from which a larger command saves little, and a delay only limits the rate.
 	Enough int
 }
@@ -275,7 +279,8 @@ func (l *Load) Record(calls int, took time.Duration) {
 func (l *Load) Delay(p Pace) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delay := min(time.Duration((p.PerCall+p.Growth*l.extra)*l.extra*float64(l.took)), p.Max)
+	limit := max(p.Max, time.Duration(float64(p.Gather)/max(gatherCalls, 1+l.extra)))
+	delay := min(time.Duration((p.PerCall+p.Growth*l.extra)*l.extra*float64(l.took)), limit)
 	if delay < minDelay || l.latest >= p.Enough || time.Since(l.at) > loadMaxAge {
 		return 0
 	}

@@ -251,6 +251,27 @@ func TestDelayFollowsTheLoad(t *testing.T) {
 	})
 }
 
+func TestFewCallsAreGatheredForLonger(t *testing.T) {
+	pace := batch.Pace{PerCall: 100, Max: 30 * ms, Gather: 600 * ms, Enough: 100}
+	run(t, func(t *testing.T, _ *database) {
+		for calls, delay := range map[int]time.Duration{2: 100 * ms, 10: 60 * ms, 40: 30 * ms} {
+			var load batch.Load
+			for range 100 {
+				load.Record(calls, 4*ms)
+			}
+			require.Equal(t, delay, load.Delay(pace).Round(ms), "%d calls", calls)
+		}
+	})
+}
+
+func TestADelayMayExceedMaxWait(t *testing.T) {
+	run(t, func(t *testing.T, d *database) {
+		d.group.Delay = func() time.Duration { return 2 * batch.MaxWait }
+		<-d.start(t.Context(), "a")
+		require.Equal(t, 2*batch.MaxWait, (<-d.start(t.Context(), "b")).took)
+	})
+}
+
 func TestADelayedCommandServesTheNextCallsToo(t *testing.T) {
 	run(t, func(t *testing.T, d *database) {
 		d.group.Delay = func() time.Duration { return 5 * ms }
