@@ -84,8 +84,24 @@ func (w *world) await(what string, cond func() bool) {
 	}
 }
 
-// unfinished says what is still to be done; "" if nothing is.
+// unfinished says what is still to be done; "" if nothing is. Its reads are no snapshot: a row may add an
+// event and end after the log was read. So it looks twice, and the log must not grow meanwhile.
 func (w *world) unfinished(owed int) string {
+	w.t.Helper()
+	before := w.kinds()
+	for range 2 {
+		if work := w.findWork(owed); work != "" {
+			return work
+		}
+	}
+	if !maps.Equal(before, w.kinds()) {
+		return "the log is still growing"
+	}
+	return ""
+}
+
+// findWork looks for work on cards, in the log, in rows and in schedules, in that order.
+func (w *world) findWork(owed int) string {
 	w.t.Helper()
 	pending, err := w.store.CardsPending(w.t.Context(), w.store.Now().Add(time.Hour), 1)
 	require.NoError(w.t, err)
