@@ -136,7 +136,14 @@ func (s *simulation) unjustified(row *trigger.Effect, takers []*trigger.Effect) 
 		case trigger.OutcomeCardLeft:
 			ok = row.Left != nil // judgeLeave has more to say
 		case trigger.OutcomeStopped:
-			ok = row.Left != nil && sent != nil && sent.started > 0 // it was told to stop, and reported a deferral (W20)
+			// Its card has left, before or after its run reported a deferral (W20). In the second case, the
+			// stop belongs to the deferred generation, and the row's own has not started.
+			stopped := *row
+			if steps := row.LatestRun().Steps; len(steps) > 1 && steps[len(steps)-2].State == trigger.RunDeferred {
+				stopped.Generation = steps[len(steps)-1].Generation
+			}
+			sent = s.bots.sent[stopped.IdempotencyKey()]
+			ok = row.Left != nil && sent != nil && sent.started > 0
 		case trigger.OutcomeCardGone:
 			ok = changed(tracker.KindDeleted)
 		case trigger.OutcomeLabelTakenOff:
