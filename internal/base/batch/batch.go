@@ -239,13 +239,14 @@ const (
 )
 
 // Pace says how long commands are delayed under load, so that more calls share each. The delay is measured
-// in the duration of a command. So it begins where the database gets busy, whatever the machine's speed.
+// in the duration of a command. So it begins where the database gets busy.
 type Pace struct {
 	// PerCall is the delay, in commands, for each call beyond the first that an average command serves.
 	PerCall float64
-	// Growth adds that much to PerCall for each such call, which spares a light load.
-	Growth float64
-	Max    time.Duration
+	// Quick is the part of a command's duration that does not count. A database that responds so quickly
+	// has time to spare.
+	Quick time.Duration
+	Max   time.Duration
 	// Gather, if set, raises Max to Gather divided by the calls of an average command, because few calls take longer to gather.
 	Gather time.Duration
 	// Enough is the number of calls from which a larger command saves little, and a delay only limits the rate.
@@ -280,7 +281,7 @@ func (l *Load) Delay(p Pace) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	limit := max(p.Max, time.Duration(float64(p.Gather)/max(gatherCalls, 1+l.extra)))
-	delay := min(time.Duration((p.PerCall+p.Growth*l.extra)*l.extra*float64(l.took)), limit)
+	delay := min(time.Duration(p.PerCall*l.extra*float64(l.took-p.Quick)), limit)
 	if delay < minDelay || l.latest >= p.Enough || time.Since(l.at) > loadMaxAge {
 		return 0
 	}

@@ -239,14 +239,23 @@ func TestDelayFollowsTheLoad(t *testing.T) {
 				load.Record(c.calls, c.took)
 			}
 			require.Equal(t, c.delay, load.Delay(pace).Round(ms/10), "%d calls in %s", c.calls, c.took)
-			growing := batch.Pace{Growth: 0.5, Max: time.Minute, Enough: 100}
-			if c.calls == 4 {
-				require.Equal(t, 3*c.delay, load.Delay(growing).Round(ms/10))
-			}
 			time.Sleep(time.Second)
 			require.Zero(t, load.Delay(pace), "after a pause")
 			load.Record(1, c.took)
 			require.Zero(t, load.Delay(pace), "after a pause and a lone call")
+		}
+	})
+}
+
+func TestAQuickDatabaseGetsNoDelay(t *testing.T) {
+	pace := batch.Pace{PerCall: 1, Quick: 5 * ms, Max: time.Second, Enough: 100}
+	run(t, func(t *testing.T, _ *database) {
+		for took, delay := range map[time.Duration]time.Duration{ms: 0, 5 * ms: 0, 8 * ms: 30 * ms} {
+			var load batch.Load
+			for range 100 {
+				load.Record(11, took)
+			}
+			require.Equal(t, delay, load.Delay(pace).Round(ms), "commands of %s", took)
 		}
 	})
 }
