@@ -7,12 +7,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 const (
-	// cleanupDelay is how long relayed events stay on their cards. It is well below SweepAfterDefault.
-	cleanupDelay = 2 * time.Second
+	// cleanupDelay is about how long relayed events stay on their cards. It is well below SweepAfterDefault. Jitter
+	// keeps the commands of tenants that became busy together from arriving in bursts.
+	cleanupDelay = 1600 * time.Millisecond
 	// cleanupTimeout bounds a cleanup. A sweeper removes what it leaves.
 	cleanupTimeout = 3 * time.Second
 	// rememberedMax bounds each of the maps with which a board saves commands.
@@ -71,7 +73,7 @@ func (c *cleanup) add(card *tracker.Card, eid string) bool {
 		t = &tenantCleanup{cards: make(map[string]*tracker.Card)}
 		c.tenants[tenantID] = t
 		c.running.Add(1)
-		t.timer = time.AfterFunc(cleanupDelay, func() { c.remove(store, tenantID) })
+		t.timer = time.AfterFunc(loop.Jitter(cleanupDelay), func() { c.remove(store, tenantID) })
 	}
 	if t.cards[card.ID] == nil {
 		t.cards[card.ID] = &tracker.Card{TenantID: card.TenantID, ID: card.ID}
