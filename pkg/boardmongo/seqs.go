@@ -19,6 +19,7 @@ const (
 	// maxGuesses is the most tenants for which a store keeps a guess.
 	maxGuesses = 10_000
 	// headWritesKept is the length of a head's last_writes. Others may follow a write before it is resent or read.
+	// It suffices because a relay combines the concurrent allocations of a tenant.
 	headWritesKept = 32
 )
 
