@@ -103,18 +103,10 @@ func (s *Store) lookUp(ctx context.Context, tenantID string, queries []query) (m
 
 func rawOf(cur *mongo.Cursor) (bson.Raw, error) { return slices.Clone(cur.Current), nil }
 
-// single reports whether the query has one value of a unique field. The server then skips query planning,
-// unless a batch size is set.
-func (q query) single() bool { return len(q.values) == 1 && q.and == nil && q.field != keyPrefix }
-
 func (s *Store) filterFor(q query, tenantID string) bson.D {
-	var match any = in(q.values)
-	if q.single() {
-		match = q.values[0]
-	}
 	switch q.field {
 	case "_id":
-		return append(s.byID(q.coll, tenantID, match), q.and...)
+		return append(s.byID(q.coll, tenantID, in(q.values)), q.and...)
 	case keyPrefix:
 		ranges := make(bson.A, len(q.values))
 		for i, id := range q.values {
@@ -122,16 +114,13 @@ func (s *Store) filterFor(q query, tenantID string) bson.D {
 		}
 		return append(bson.D{{Key: "$or", Value: ranges}}, q.and...)
 	}
-	return append(bson.D{{Key: q.field, Value: match}}, q.and...)
+	return append(bson.D{{Key: q.field, Value: in(q.values)}}, q.and...)
 }
 
 func (q query) findOptions() *options.FindOptionsBuilder {
-	opts := options.Find()
+	opts := options.Find().SetBatchSize(findBatch)
 	if q.projection != nil {
 		opts.SetProjection(q.projection)
-	}
-	if !q.single() {
-		opts.SetBatchSize(findBatch)
 	}
 	if q.field == keyPrefix {
 		opts.SetSort(asc("_id")).SetHint(indexID)

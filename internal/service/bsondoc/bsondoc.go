@@ -3,51 +3,27 @@
 package bsondoc
 
 import (
-	"bufio"
 	"bytes"
-	"sync"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 )
 
-// The driver's buffers are reused, because they are larger than most documents.
-var (
-	encoders = sync.Pool{New: func() any { return newEncoder() }}
-	readers  = sync.Pool{New: func() any { return bufio.NewReader(nil) }}
-)
-
-type encoder struct {
-	*bson.Encoder
-	out bytes.Buffer
-}
-
-func newEncoder() *encoder {
-	e := &encoder{}
-	e.Encoder = bson.NewEncoder(bson.NewDocumentWriter(&e.out))
-	e.UseJSONStructTags()
-	e.OmitZeroStruct()
-	return e
-}
-
 // Marshal encodes v.
 func Marshal(v any) ([]byte, error) {
-	e := encoders.Get().(*encoder)
-	if err := e.Encode(v); err != nil {
-		return nil, err // the encoder is left inside the document, so it is not reused
+	var out bytes.Buffer
+	enc := bson.NewEncoder(bson.NewDocumentWriter(&out))
+	enc.UseJSONStructTags()
+	enc.OmitZeroStruct()
+	if err := enc.Encode(v); err != nil {
+		return nil, err
 	}
-	raw := bytes.Clone(e.out.Bytes())
-	e.out.Reset()
-	encoders.Put(e)
-	return raw, nil
+	return out.Bytes(), nil
 }
 
 // Unmarshal decodes raw into v, which does not refer to raw afterwards. Fields that the document lacks keep
 // their values.
 func Unmarshal(raw []byte, v any) error {
-	r := readers.Get().(*bufio.Reader)
-	defer readers.Put(r)
-	r.Reset(bytes.NewReader(raw))
-	dec := bson.NewDecoder(bson.NewDocumentReader(r))
+	dec := bson.NewDecoder(bson.NewDocumentReader(bytes.NewReader(raw)))
 	dec.UseJSONStructTags()
 	return dec.Decode(v)
 }

@@ -337,9 +337,6 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 			v.adopt(k, rows)
 			readAt = k.at
 		}
-		if run.loop.Err() == nil {
-			v.prepare(run.attempts, rows)
-		}
 		execute := func(row trigger.Effect, noSlot bool) {
 			a := attempt{lane: lane, row: row, evaluator: v, claimedAt: claimedAt, noSlot: noSlot}
 			w.inflight.Go(func() { w.execute(run, a) })

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
-	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -134,28 +133,6 @@ func (c *claimView) cardGet(ctx context.Context, tenantID, id string) (*tracker.
 	return card, nil
 }
 
-// prepare fills the cache for the rows of a claim, with concurrent reads. It ignores
-// errors: the row that needs the value reads it again.
-func (v *Evaluator) prepare(ctx context.Context, rows []trigger.Effect) {
-	row := &rows[0]
-	if !row.Job().ForBot() {
-		return
-	}
-	var reads sync.WaitGroup
-	defer reads.Wait()
-	for _, read := range []func() error{
-		func() error {
-			_, err := v.Config.Subscriptions().Get(ctx, row.TenantID, row.SubscriptionID)
-			return err
-		},
-		func() error { _, err := v.Config.Bots().Get(ctx, row.TenantID, row.BotID); return err },
-		func() error { _, err := v.card(ctx, row); return err },
-		func() error { _, err := v.tenant(ctx, row.TenantID); return err },
-	} {
-		reads.Go(func() { _ = loop.Safely(read) })
-	}
-}
-
 func (c *claimView) Subscriptions() trigger.Table[trigger.Subscription] { return c.subs }
 func (c *claimView) Bots() trigger.Table[trigger.Bot]                   { return c.bots }
 
@@ -210,7 +187,7 @@ type remembered[T any] struct {
 }
 
 // get returns the value of a key, and reads it if it is not remembered.
-func (r *recent[K, T]) get(key K, read func() (*T, error)) (*T, error) {
+func (r *recent[K, T]) get(key K, maxAge time.Duration, read func() (*T, error)) (*T, error) {
 	if have, _ := r.all.Get(key); time.Now().Before(have.until) {
 		return have.value, nil
 	}
@@ -218,7 +195,7 @@ func (r *recent[K, T]) get(key K, read func() (*T, error)) (*T, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.all.Put(key, remembered[T]{value, time.Now().Add(recentFor)}, recentMax)
+	r.all.Put(key, remembered[T]{value, time.Now().Add(maxAge)}, recentMax)
 	return value, nil
 }
 
@@ -234,6 +211,6 @@ func (w *botWatch) of(ctx context.Context, v *Evaluator, lane rows.Lane) *trigge
 	if !ok {
 		return nil
 	}
-	bot, _ := w.get(lane, func() (*trigger.Bot, error) { return v.Config.Bots().Get(ctx, lane.TenantID, id) })
+	bot, _ := w.get(lane, recentFor, func() (*trigger.Bot, error) { return v.Config.Bots().Get(ctx, lane.TenantID, id) })
 	return bot
 }

@@ -51,15 +51,10 @@ func (t *Tail) mayFinish(ctx context.Context, e *trigger.Event) bool {
 		return e.Kind == tracker.KindDeleted
 	}
 	key := trigger.Key{TenantID: e.TenantID, ID: e.After.BoardID}
-	board, _ := t.boards.Get(key)
-	if time.Now().After(board.until) {
-		read, err := t.waits.Store.Boards().Get(ctx, key.TenantID, key.ID)
-		if err != nil {
-			return true
-		}
-		board = remembered[tracker.Board]{read, time.Now().Add(boardsFor)}
-		t.boards.Put(key, board, recentMax)
+	board, err := t.boards.get(key, boardsFor, func() (*tracker.Board, error) { return t.waits.Store.Boards().Get(ctx, key.TenantID, key.ID) })
+	if err != nil {
+		return true
 	}
-	column := board.value.Column(e.After.ColumnID)
+	column := board.Column(e.After.ColumnID)
 	return column == nil || column.Terminal
 }

@@ -68,7 +68,7 @@ func (h *handover) begin(tenantID string, epoch int64) func([]trigger.Event, []*
 		t = &tenantHandover{}
 		if h.open {
 			if evicted := h.tenants.Put(tenantID, t, recentMax); evicted != nil {
-				h.size -= len(evicted.events) + len(evicted.cards)
+				h.drop(evicted)
 			}
 		}
 	}

@@ -29,7 +29,7 @@ func TestW10_AStopDoesNotWaitForRoom(t *testing.T) {
 		}
 		loop, stop := context.WithCancel(t.Context())
 		w := &EffectWorker{Name: "w", Clock: wallClock{}, Epochs: noEpochs{}, pool: pool}
-		_, err := w.bots.get(lane, func() (*trigger.Bot, error) { return &trigger.Bot{}, nil }) // no limit
+		_, err := w.bots.get(lane, recentFor, func() (*trigger.Bot, error) { return &trigger.Bot{}, nil }) // no limit
 		require.NoError(t, err)
 		run := &workerRun{loop: loop, attempts: t.Context()}
 		pauses, err := rows.ReadPauses(t.Context(), noPauses{}, w.Clock, nil)

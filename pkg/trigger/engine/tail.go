@@ -99,10 +99,10 @@ type Tail struct {
 	single  cache.Map[string, bool] // tenants to drain one event at a time (writeFailed)
 	skipped map[string]time.Time    // tenants left to other replicas, and until when
 	cache   subscriptionCache
-	warned  cache.Seen                                        // warnings that are logged once
-	closed  cache.Map[string, int64]                          // the highest hole that was closed, by tenant
-	boards  cache.Map[trigger.Key, remembered[tracker.Board]] // see mayFinish
-	looks   cache.Map[string, *time.Timer]                    // by tenant; see awaitsTurn
+	warned  cache.Seen                         // warnings that are logged once
+	closed  cache.Map[string, int64]           // the highest hole that was closed, by tenant
+	boards  recent[trigger.Key, tracker.Board] // see mayFinish
+	looks   cache.Map[string, *time.Timer]     // by tenant; see awaitsTurn
 	meter   tailMeter
 	// handover has the events of this replica's relay. busyUntil is the end of frequent polls.
 	handover  handover
