@@ -7,7 +7,6 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
-	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -24,18 +23,12 @@ type tally struct {
 // tallies counts the documents that match a filter, by group. It stops at most documents.
 // The query names its index, so that the server reads no other documents.
 func (s *Store) tallies(ctx context.Context, coll, index string, filter bson.D, most int, group bson.D) ([]tally, error) {
-	ctx, cancel := s.op(ctx)
-	defer cancel()
-	cur, err := s.db.Collection(coll).Aggregate(ctx, mongo.Pipeline{
+	out, err := aggregate[tally](ctx, s, coll, index, mongo.Pipeline{
 		{{Key: "$match", Value: filter}},
 		{{Key: "$limit", Value: most}},
 		{{Key: "$group", Value: append(group, bson.E{Key: "n", Value: bson.D{{Key: "$sum", Value: 1}}})}},
-	}, options.Aggregate().SetHint(index))
+	})
 	if err != nil {
-		return nil, fmt.Errorf("count %s for the fleet: %w", coll, err)
-	}
-	var out []tally
-	if err := cur.All(ctx, &out); err != nil {
 		return nil, fmt.Errorf("count %s for the fleet: %w", coll, err)
 	}
 	return out, nil

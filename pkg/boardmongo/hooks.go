@@ -6,29 +6,20 @@ import (
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
-	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // HooksConnected implements trigger.ConnectedHooks. One command reads both indexes.
-func (s *Store) HooksConnected(ctx context.Context) (refs []trigger.HookRef, err error) {
+func (s *Store) HooksConnected(ctx context.Context) ([]trigger.HookRef, error) {
 	ref := bson.D{{Key: "$project", Value: append(asc("tenant_id", "id", "revision"), bson.E{Key: "_id", Value: 0})}}
 	// A nested pipeline takes no hint: the condition on provider selects its index.
 	others := bson.D{{Key: "$match", Value: bson.D{{Key: "provider", Value: bson.D{{Key: "$gt", Value: ""}}}, {Key: "credential", Value: exists}}}}
-	ctx, cancel, err := s.readOp(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("list the connected hooks: %w", err)
-	}
-	defer cancel()
-	cur, err := s.db.Collection(collHooks).Aggregate(ctx, mongo.Pipeline{
+	refs, err := aggregate[trigger.HookRef](ctx, s, collHooks, indexToken, mongo.Pipeline{
 		{{Key: "$match", Value: bson.D{{Key: "token", Value: exists}}}},
 		ref,
 		{{Key: "$unionWith", Value: bson.D{{Key: "coll", Value: collHooks}, {Key: "pipeline", Value: bson.A{others, ref}}}}},
-	}, options.Aggregate().SetBatchSize(findBatch).SetHint(indexToken))
-	if err == nil {
-		err = cur.All(ctx, &refs)
-	}
+	})
 	if err != nil {
 		return nil, fmt.Errorf("list the connected hooks: %w", err)
 	}

@@ -99,10 +99,16 @@ var anyTenant = bson.E{Key: "tenant_id", Value: bson.D{{Key: "$gt", Value: ""}}}
 
 // LanesLate implements trigger.Lanes.
 func (s *Store) LanesLate(ctx context.Context) ([]trigger.LaneMark, error) {
-	octx, cancel := s.op(ctx)
-	defer cancel()
+	type group struct {
+		ID struct {
+			TenantID string `bson:"tenant_id"`
+			Lane     string `bson:"lane"`
+		} `bson:"_id"`
+		Due     time.Time `bson:"due"`
+		Undated int       `bson:"undated"`
+	}
 	// Without the hint a server may use the index over_tenant, which has all done rows.
-	cur, err := s.db.Collection(collEffects).Aggregate(octx, mongo.Pipeline{
+	groups, err := aggregate[group](ctx, s, collEffects, indexLive, mongo.Pipeline{
 		{{Key: "$match", Value: bson.D{
 			anyTenant,
 			{Key: "state", Value: in([]trigger.State{trigger.StatePending, trigger.StateClaimed})},
@@ -113,19 +119,8 @@ func (s *Store) LanesLate(ctx context.Context) ([]trigger.LaneMark, error) {
 			{Key: "due", Value: bson.D{{Key: "$min", Value: bson.D{{Key: "$cond", Value: bson.A{dated, "$not_before", nil}}}}}},
 			{Key: "undated", Value: bson.D{{Key: "$sum", Value: bson.D{{Key: "$cond", Value: bson.A{dated, 0, 1}}}}}},
 		}}},
-	}, options.Aggregate().SetBatchSize(findBatch).SetHint(indexLive))
+	})
 	if err != nil {
-		return nil, fmt.Errorf("lanes with live rows: %w", err)
-	}
-	var groups []struct {
-		ID struct {
-			TenantID string `bson:"tenant_id"`
-			Lane     string `bson:"lane"`
-		} `bson:"_id"`
-		Due     time.Time `bson:"due"`
-		Undated int       `bson:"undated"`
-	}
-	if err := cur.All(octx, &groups); err != nil {
 		return nil, fmt.Errorf("lanes with live rows: %w", err)
 	}
 	for i := range groups {

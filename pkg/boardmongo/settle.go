@@ -27,20 +27,16 @@ type alike struct {
 func (s *Store) settleModels(settles []trigger.Settle) []mongo.WriteModel {
 	var models []mongo.WriteModel
 	groups := make(map[alike][]trigger.Settle)
-	var order []alike
 	for _, st := range settles {
 		if st.To != trigger.StateDone || st.Error != nil || st.Rendered != "" || st.HandBack || st.Heard != nil || st.FreesSlot || !st.DoubtUntil.IsZero() {
 			models = append(models, mongo.NewUpdateOneModel().SetHint(indexID).SetFilter(fenceFilter(st.Fence, st.Step())).SetUpdate(update(st.Step())))
 			continue
 		}
 		k := alike{s.shardKey(collEffects, st.TenantID), st.Outcome, st.MaybeSent, st.RunID != ""}
-		if groups[k] == nil {
-			order = append(order, k)
-		}
 		groups[k] = append(groups[k], st)
 	}
-	for _, k := range order {
-		models = append(models, s.settleAlike(groups[k]))
+	for _, group := range groups {
+		models = append(models, s.settleAlike(group))
 	}
 	return models
 }
@@ -68,10 +64,7 @@ func (s *Store) settleAlike(group []trigger.Settle) mongo.WriteModel {
 		{Key: "state", Value: in(all.Step().From)},
 		{Key: "$expr", Value: bson.D{{Key: "$gte", Value: bson.A{index, 0}}}},
 	}))
-	if all.RunID == "" {
-		return model.SetUpdate(update(all.Step()))
-	}
-	// Each row gets its own run id, so the update is a pipeline.
+	// The update is a pipeline, so that each row can get its own run id.
 	run := bson.D{{Key: "$arrayElemAt", Value: bson.A{literal(runs), index}}}
 	set, unset := fields(all.Step())
 	for i := range set {

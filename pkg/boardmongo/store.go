@@ -231,6 +231,13 @@ func findEach[T any](ctx context.Context, s *Store, coll string, filter bson.D, 
 	})
 }
 
+// aggregate returns the results of a pipeline, which uses the named index.
+func aggregate[T any](ctx context.Context, s *Store, coll, index string, stages mongo.Pipeline) ([]T, error) {
+	return decodeAll[T](readEach(ctx, s, coll, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+		return c.Aggregate(ctx, stages, options.Aggregate().SetBatchSize(findBatch).SetHint(index))
+	}))
+}
+
 // readEach sends a read of a collection, and decodes all documents of its cursor.
 func readEach[T any](ctx context.Context, s *Store, coll string, decode func(*mongo.Cursor) (T, error), send func(context.Context, *mongo.Collection) (*mongo.Cursor, error)) ([]T, error) {
 	ctx, cancel, err := s.readOp(ctx)

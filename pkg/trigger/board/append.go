@@ -29,8 +29,7 @@ var ErrStale = fmt.Errorf("their source data was read more than %s ago: read it 
 // read is when the caller read the data that the events are made from. More than
 // StaleAfter later, Append refuses new events with ErrStale (E2, once in the log).
 func (r *Relay) Append(ctx context.Context, tenantID string, events []trigger.Event, read time.Time) (map[string]int64, error) {
-	p := newProgress()
-	p.readAt = read
+	p := newProgress(read)
 	for i := range events {
 		e := &events[i]
 		switch {
@@ -58,16 +57,14 @@ func (r *Relay) Append(ctx context.Context, tenantID string, events []trigger.Ev
 // AppendNew is Append for one event, whose emitter compares it with an earlier one itself. inserted is
 // false if the log already had an event with its eid.
 func (r *Relay) AppendNew(ctx context.Context, e trigger.Event, read time.Time) (seq int64, inserted bool, err error) {
-	p := newProgress()
-	p.readAt = read
+	p := newProgress(read)
 	err = r.appendSome(ctx, e.TenantID, []trigger.Event{e}, p)
 	return p.seqs[e.EID], p.inserted[e.EID], err
 }
 
 // AppendAllNew is AppendNew for up to 500 events with different eids. It returns the eids that it has inserted.
 func (r *Relay) AppendAllNew(ctx context.Context, tenantID string, events []trigger.Event, read time.Time) (inserted map[string]bool, err error) {
-	p := newProgress()
-	p.readAt = read
+	p := newProgress(read)
 	err = r.appendSome(ctx, tenantID, events, p)
 	return p.inserted, err
 }

@@ -82,13 +82,14 @@ func (r *Relay) insertAll(ctx context.Context, tenantID string, calls []*insertC
 	if len(events) == 0 {
 		return nil
 	}
-	done := func([]trigger.Event, []*tracker.Card) {}
-	if r.Inserting != nil {
-		done = r.Inserting(tenantID)
+	if r.Wake != nil {
+		defer r.Wake(tenantID)
 	}
 	var inserted []trigger.Event
-	defer r.wake(tenantID)
-	defer func() { done(inserted, cards) }()
+	if r.Inserting != nil {
+		done := r.Inserting(tenantID)
+		defer func() { done(inserted, cards) }()
+	}
 	first, err := r.allocate(ctx, tenantID, len(events), lost)
 	if err != nil {
 		return err
@@ -139,7 +140,7 @@ func (r *Relay) fill(ctx context.Context, tenantID string, events []trigger.Even
 // was written, with its pending events. If another relay was faster, the log's unique index rejects the
 // event (E2, once in the log).
 func (r *Relay) relayWritten(ctx context.Context, card *tracker.Card, readAt time.Time) error {
-	p := newProgress()
+	p := newProgress(readAt)
 	last := len(card.Pending) - 1
 	unknown := func(e tracker.BoardEvent) bool {
 		_, ok := r.logged.Get(e.EID)

@@ -61,7 +61,7 @@ func (r *Relay) Card(ctx context.Context, tenantID, cardID string) (map[string]i
 // CardMany relays the pending events of several cards of one tenant, with a few commands.
 // The events get seqs in the order of the cards.
 func (r *Relay) CardMany(ctx context.Context, tenantID string, cardIDs []string) (map[string]int64, error) {
-	return r.cards(ctx, tenantID, cardIDs, newProgress())
+	return r.cards(ctx, tenantID, cardIDs, newProgress(loop.WallTime()))
 }
 
 func (r *Relay) cards(ctx context.Context, tenantID string, cardIDs []string, p *progress) (map[string]int64, error) {
@@ -104,8 +104,8 @@ type progress struct {
 	failed   map[string]int64 // the seqs of the last insert, if it failed
 }
 
-func newProgress() *progress {
-	return &progress{seqs: make(map[string]int64), inserted: make(map[string]bool), failed: make(map[string]int64)}
+func newProgress(readAt time.Time) *progress {
+	return &progress{readAt: readAt, seqs: make(map[string]int64), inserted: make(map[string]bool), failed: make(map[string]int64)}
 }
 
 // batches splits a list of cards into batches with about relayBatch events.
@@ -260,10 +260,4 @@ func LiftHead(ctx context.Context, heads trigger.Heads, log zerolog.Logger, tena
 		log.Warn().Str("tenant", tenantID).Int64("from_seq", l.From).Int64("seq", l.To).Msg("the tenant's allocator was behind its log, cursor, rows or triggers; advanced it")
 	}
 	return nil
-}
-
-func (r *Relay) wake(tenantID string) {
-	if r.Wake != nil {
-		r.Wake(tenantID)
-	}
 }
