@@ -20,6 +20,7 @@ var simFlow = trigger.SubscriptionSpec{
 		NeedsInput: &trigger.CardAction{Comment: "asks"},
 		Succeeded:  &trigger.CardAction{Move: "review", Comment: "succeeded"},
 		Failed:     &trigger.CardAction{Move: "open", Comment: "failed"},
+		Stopped:    &trigger.CardAction{Comment: "stopped"},
 	},
 }
 
