@@ -129,6 +129,9 @@ func (p *Pool) roomForDueLocked(lane rows.Lane, now time.Time) (n int, stoppedUn
 	if n == 0 && stoppedUntil.IsZero() && p.lanes[lane] == 0 && p.busy < p.size {
 		n = 1
 	}
+	if len(p.claims[lane]) > 0 {
+		n = 0 // the rows in its queue go first
+	}
 	if n == 0 {
 		p.paceLocked(lane).backlog = true
 	}

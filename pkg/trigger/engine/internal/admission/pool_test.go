@@ -97,6 +97,44 @@ func TestW5_ADueRowGoesBeforeNewOnes(t *testing.T) {
 	})
 }
 
+// New rows arrive one by one, faster than their bot takes them. If all were queued, a retry behind them would wait
+// until it is handed back.
+func TestW5_SingleRowsShareTheQueueOfTheirLane(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, lane := NewPool(8, time.Second, time.Minute), rows.Lane{TenantID: "acme", Name: "bot"}
+		for range paceKnown {
+			s.RecordDuration(lane, queueFor/5)
+		}
+		require.Equal(t, 3, s.Reserve(lane, 8, false).Slots)
+		for range 100 {
+			if n, _ := admitted(t.Context(), s, lane, 1); n == 1 {
+				go s.Await(t.Context(), lane, time.Now(), time.Now().Add(time.Minute))
+				synctest.Wait()
+			}
+		}
+		require.Equal(t, 3*5, s.Gauges().Queued)
+	})
+}
+
+func TestW5_AClaimLeavesAFreeSlotToQueuedRows(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, lane := quickLane()
+		require.Equal(t, 24, s.Reserve(lane, 64, true).Slots)
+		go s.Await(t.Context(), lane, time.Now(), time.Now().Add(time.Minute))
+		synctest.Wait()
+		s.mu.Lock()
+		s.releaseLocked(Reservation{Lane: lane, Slots: 1}) // the queued row has not woken yet
+		s.mu.Unlock()
+		require.Zero(t, s.Reserve(lane, 64, true).Size())
+
+		s.Release(Reservation{Lane: lane, Slots: 1})
+		synctest.Wait()
+		require.Equal(t, 1, s.Reserve(lane, 64, true).Slots)
+	})
+}
+
 // TestPreclaimsWaitForRoom: the rows of a fast lane wait until there is room for all of
 // them, but not longer than preclaimWait, and not after the tail was stopped.
 func TestPreclaimsWaitForRoom(t *testing.T) {
