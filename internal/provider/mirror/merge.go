@@ -195,7 +195,7 @@ func (g *merge) update() *tracker.BoardEvent {
 		}
 	}
 	if !g.d.Partial && !at.Before(up.Seen) {
-		g.card.SetAttachments(g.d.Issue.Attachments)
+		g.card.SetAttachments(g.attachments(at))
 	}
 	if complete && !at.Before(up.Seen) {
 		up.Seen, g.card.External = at, new(g.d.Issue.External) // the repository may have been renamed
@@ -210,6 +210,16 @@ func (g *merge) update() *tracker.BoardEvent {
 		return f.Value == "" && !isStatus(key) && f.At.Before(up.Seen.Add(-time.Second))
 	})
 	return g.changeEvent()
+}
+
+// attachments returns the files to take from a snapshot of that time. One of the same second as the mirror's
+// may be older, so it removes none from the issue, unless the tracker was asked later.
+func (g *merge) attachments(at time.Time) map[string][]tracker.Attachment {
+	files := maps.Clone(g.d.Issue.Attachments)
+	if at.Equal(g.card.Upstream.Seen) && at.Equal(g.d.Issue.UpdatedAt) && len(files[""]) < len(g.card.AttachmentsOf("")) {
+		delete(files, "")
+	}
+	return files
 }
 
 // fact returns the last known change of a field.
