@@ -54,7 +54,6 @@ type Janitor struct {
 	// Events and Rows are the retentions.
 	Events, Rows time.Duration
 
-	relay         *board.Relay
 	begun, lifted bool
 	// pages has the page sizes of tenants that failed: halved after each failure,
 	// doubled after each success.
@@ -65,11 +64,11 @@ type Janitor struct {
 }
 
 // NewJanitor returns a janitor with the retentions of events and rows.
-func NewJanitor(s trigger.Store, m *Membership, relay *board.Relay, events, rows time.Duration) *Janitor {
-	j := &Janitor{Cards: s, Log: s, Heads: s, Outbox: s, Tenants: s.Tenants(), Clock: s, Logger: m.Logger, Events: events, Rows: rows, relay: relay}
+func NewJanitor(s trigger.Store, m *Membership, events, rows time.Duration) *Janitor {
+	j := &Janitor{Cards: s, Log: s, Heads: s, Outbox: s, Tenants: s.Tenants(), Clock: s, Logger: m.Logger, Events: events, Rows: rows}
 	j.Loop = loop.New(loop.Config{
 		Logger: m.Logger, Interval: JanitorEveryDefault, Failed: "janitor: a round failed; will retry",
-		Task: "janitor", Prefers: m.Prefers, Delay: BeatEveryDefault, // until the replicas know each other
+		Task: "janitor", Prefers: m.Prefers, Delay: 2 * BeatEveryDefault, // until the replicas know each other; beats have jitter
 	}, j.round)
 	return j
 }
@@ -82,7 +81,7 @@ func (j *Janitor) round(ctx context.Context) (err error) {
 	}
 	j.begun = true
 	if !j.lifted {
-		failed := j.liftAll(ctx)
+		failed := liftAll(ctx, j.Heads, j.Tenants, j.Logger)
 		if j.lifted = failed == nil; !j.lifted && ctx.Err() == nil {
 			j.Logger.Error().Err(failed).Msg("janitor: the heads of some tenants could not be checked; will retry")
 		}
@@ -352,17 +351,17 @@ func (j *Janitor) which(ctx context.Context, tenantID string, ids []string, meet
 // liftAll lifts the heads of all tenants (T4, restored heads), also if some fail. A
 // relay lifts a head before its first allocation; liftAll finds restored tenants
 // that emit nothing.
-func (j *Janitor) liftAll(ctx context.Context) error {
+func liftAll(ctx context.Context, heads trigger.Heads, tenants trigger.Table[trigger.Tenant], log zerolog.Logger) error {
 	var errs []error
 	for after := ""; ctx.Err() == nil; {
-		page, err := j.Tenants.Page(ctx, "", after, janitorTenants)
+		page, err := tenants.Page(ctx, "", after, janitorTenants)
 		if err != nil {
 			return errors.Join(append(errs, fmt.Errorf("lift heads: %w", err))...)
 		}
 		for _, t := range page {
 			after = t.ID
-			if t.DeletingAt.IsZero() && !j.relay.HasLifted(t.ID) {
-				errs = append(errs, board.LiftHead(ctx, j.Heads, j.Logger, t.ID))
+			if t.DeletingAt.IsZero() {
+				errs = append(errs, board.LiftHead(ctx, heads, log, t.ID))
 			}
 		}
 		if len(page) < janitorTenants {

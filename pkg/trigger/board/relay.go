@@ -229,16 +229,10 @@ func (r *Relay) fillTimeout(ctx context.Context) time.Duration {
 // liftedMax bounds Relay.lifted.
 const liftedMax = 100_000
 
-// HasLifted reports whether this relay has lifted the tenant's head (see LiftHead).
-func (r *Relay) HasLifted(tenantID string) bool {
-	lifted, _ := r.lifted.Get(tenantID)
-	return lifted
-}
-
 // allocate allocates n seqs and returns the first one. Before the first allocation for a
 // tenant, and if the tenant has no head, it lifts the head (T4, restored heads).
 func (r *Relay) allocate(ctx context.Context, tenantID string, n int, lost bool) (int64, error) {
-	if r.HasLifted(tenantID) {
+	if lifted, _ := r.lifted.Get(tenantID); lifted {
 		first, err := r.Log.SeqAllocate(ctx, tenantID, n, lost)
 		if !errors.Is(err, tracker.ErrNotFound) {
 			return first, err

@@ -126,7 +126,7 @@ func New(p Params) *Engine {
 		Lanes:     waiting.NewLaneSweeper(s, members, releaser),
 		Announcer: runs.NewAnnouncer(s, members, relay, botRuns, waits),
 		Scheduler: waiting.NewScheduler(members, waits),
-		Janitor:   maintenance.NewJanitor(s, members, relay, t.EventRetention, t.RowRetention),
+		Janitor:   maintenance.NewJanitor(s, members, t.EventRetention, t.RowRetention),
 		Reaper:    maintenance.NewReaper(s, members, cmp.Or(t.Lease, LeaseDefault)),
 		Fleet:     maintenance.NewFleetWatch(s, members, t.FleetEvery),
 		Clock:     maintenance.NewClockWatch(s, log),
