@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -17,15 +16,15 @@ import (
 // keeps those of a newer one. Structs are edited field by field, lists and maps as a
 // whole.
 func edit(v any, leftOut ...string) (set bson.D, unset []string, err error) {
-	values, err := valuesOf(v)
+	values, err := bsondoc.Marshal(v)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, path := range knownPaths(reflect.Indirect(reflect.ValueOf(v)).Type()) {
+	for _, path := range fieldPaths(reflect.Indirect(reflect.ValueOf(v)).Type()) {
 		if slices.Contains(leftOut, path) {
 			continue
 		}
-		if value := values.at(path); !value.IsZero() {
+		if value := valueAt(values, path); !value.IsZero() {
 			set = append(set, bson.E{Key: path, Value: value})
 		} else {
 			unset = append(unset, path)
@@ -36,45 +35,19 @@ func edit(v any, leftOut ...string) (set bson.D, unset []string, err error) {
 
 // withoutUnchanged returns an edit without the fields that are already the same in prev.
 func withoutUnchanged(prev any, set bson.D, unset []string) (bson.D, []string, error) {
-	was, err := valuesOf(prev)
+	was, err := bsondoc.Marshal(prev)
 	if err != nil {
 		return nil, nil, err
 	}
 	set = slices.DeleteFunc(set, func(e bson.E) bool {
 		value, ok := e.Value.(bson.RawValue)
-		return ok && value.Equal(was.at(e.Key))
+		return ok && value.Equal(valueAt(was, e.Key))
 	})
-	return set, slices.DeleteFunc(unset, func(path string) bool { return was.at(path).IsZero() }), nil
+	return set, slices.DeleteFunc(unset, func(path string) bool { return valueAt(was, path).IsZero() }), nil
 }
 
-// fieldValues has the encoded fields of a document, by name.
-type fieldValues map[string]bson.RawValue
-
-func valuesOf(v any) (fieldValues, error) {
-	raw, err := bsondoc.Marshal(v)
-	if err != nil {
-		return nil, err
-	}
-	elements, err := bson.Raw(raw).Elements()
-	values := make(fieldValues, len(elements))
-	for _, e := range elements {
-		values[e.Key()] = e.Value()
-	}
-	return values, err
-}
-
-// at returns the value at a path, or the zero value.
-func (f fieldValues) at(path string) bson.RawValue {
-	name, rest, nested := strings.Cut(path, ".")
-	if !nested {
-		return f[name]
-	}
-	inner, ok := f[name].DocumentOK()
-	if !ok {
-		return bson.RawValue{}
-	}
-	return inner.Lookup(strings.Split(rest, ".")...)
-}
+// valueAt returns the value at a path, or the zero value.
+func valueAt(raw bson.Raw, path string) bson.RawValue { return raw.Lookup(strings.Split(path, ".")...) }
 
 // setUnset returns the update that sets and unsets fields. It leaves out an empty
 // modifier, which a server refuses.
@@ -86,17 +59,6 @@ func setUnset(set bson.D, unset []string) (update bson.D) {
 		update = append(update, bson.E{Key: "$unset", Value: asc(unset...)})
 	}
 	return update
-}
-
-var pathsByType sync.Map
-
-// knownPaths is fieldPaths, computed once for each type.
-func knownPaths(t reflect.Type) []string {
-	paths, ok := pathsByType.Load(t)
-	if !ok {
-		paths, _ = pathsByType.LoadOrStore(t, fieldPaths(t))
-	}
-	return paths.([]string)
 }
 
 // fieldPaths returns the paths of all fields of a struct, also of those within others.
