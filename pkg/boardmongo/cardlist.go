@@ -151,7 +151,7 @@ func (s *Store) CardComments(ctx context.Context, tenantID, cardID string) ([]tr
 		Comments []tracker.Comment `json:"comments"`
 	}
 	got, err := findOne[card](ctx, s, collCards, s.byID(collCards, tenantID, docKey(tenantID, cardID)),
-		options.FindOne().SetProjection(bson.D{{Key: "_id", Value: 1}, {Key: "comments", Value: 1}}))
+		options.Find().SetProjection(bson.D{{Key: "_id", Value: 1}, {Key: "comments", Value: 1}}))
 	if err != nil {
 		return nil, fmt.Errorf("comments of card %s/%s: %w", tenantID, cardID, err)
 	}

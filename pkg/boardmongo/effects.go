@@ -384,7 +384,7 @@ func (s *Store) EffectNextDue(ctx context.Context, tenantID, lane string) (time.
 		{Key: "state", Value: in([]trigger.State{trigger.StatePending, trigger.StateClaimed})},
 		{Key: "kind", Value: knownKinds},
 		{Key: "not_before", Value: bson.D{{Key: "$gt", Value: time.Unix(0, 0)}}}, // a damaged row may have no time
-	}, options.FindOne().SetSort(asc("not_before")).SetProjection(asc("not_before")).SetHint(indexLive))
+	}, options.Find().SetSort(asc("not_before")).SetProjection(asc("not_before")).SetHint(indexLive))
 	if errors.Is(err, tracker.ErrNotFound) {
 		return time.Time{}, false, nil
 	}

@@ -86,9 +86,7 @@ func (s *Store) headPut(ctx context.Context, have *trigger.Head, next trigger.He
 			{Key: "seq", Value: next.Seq}, {Key: "cursor", Value: next.Cursor}, {Key: "dirty", Value: next.Dirty}, {Key: "drain_after", Value: next.DrainAfter},
 		}}, {Key: "$max", Value: bson.D{{Key: "card_number", Value: next.CardNumber}}}})
 	}
-	ctx, cancel := s.op(ctx)
-	defer cancel()
-	_, err := s.db.Collection(collHeads).InsertOne(ctx, doc[trigger.Head]{next.TenantID, next})
+	err := insertShared(ctx, s, write{tenantID: next.TenantID, coll: collHeads, alone: true}, doc[trigger.Head]{next.TenantID, next})
 	if mongo.IsDuplicateKeyError(err) {
 		return false, nil // another replica has created it
 	}
@@ -193,9 +191,7 @@ func (s *Store) EventFillVoids(ctx context.Context, tenantID string, seqs []int6
 		void.LoggedAt = now
 		docs[i] = doc[trigger.Event]{void.ID(), void}
 	}
-	ctx, cancel := s.op(ctx)
-	defer cancel()
-	_, err := s.db.Collection(collEvents).InsertMany(ctx, docs, options.InsertMany().SetOrdered(false))
+	err := insertShared(ctx, s, write{tenantID: tenantID, coll: collEvents, alone: true, unordered: true}, docs...)
 	if err != nil && !onlyDuplicates(err) {
 		return fmt.Errorf("fill %d holes of %s: %w", len(seqs), tenantID, err)
 	}

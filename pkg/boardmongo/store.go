@@ -8,7 +8,6 @@ package boardmongo
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,7 +23,6 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/writeconcern"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -193,21 +191,9 @@ func (s *Store) byID(coll, tenantID string, id any) bson.D {
 }
 
 // findOne returns the document that the filter names, or tracker.ErrNotFound.
-func findOne[T any](ctx context.Context, s *Store, coll string, filter bson.D, opts ...options.Lister[options.FindOneOptions]) (*T, error) {
-	ctx, cancel, err := s.readOp(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", coll, err)
-	}
-	defer cancel()
-	var d doc[T]
-	err = s.db.Collection(coll).FindOne(ctx, filter, opts...).Decode(&d)
-	if errors.Is(err, mongo.ErrNoDocuments) {
-		return nil, fmt.Errorf("%s: %w", coll, tracker.ErrNotFound)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", coll, err)
-	}
-	return &d.V, nil
+func findOne[T any](ctx context.Context, s *Store, coll string, filter bson.D, opts ...options.Lister[options.FindOptions]) (*T, error) {
+	docs, err := findEach(ctx, s, coll, filter, rawOf, append(opts, options.Find().SetLimit(1))...)
+	return decodeOne[T](coll, docs, err)
 }
 
 // findBatch is the number of documents in one answer. By default the first answer has only

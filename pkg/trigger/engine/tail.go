@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"math/rand/v2"
 	"runtime/debug"
 	"sync"
@@ -288,7 +289,7 @@ func (t *Tail) due(ctx context.Context) (tenants []string, n int, err error) {
 	var others []string
 	for _, d := range dirty {
 		switch {
-		case skipped[d.TenantID]:
+		case !skipped[d.TenantID].IsZero():
 		case t.Prefers == nil || t.Prefers(d.TenantID):
 			tenants = append(tenants, d.TenantID)
 		case overdue(now, d.DrainAfter):
@@ -391,18 +392,11 @@ func (t *Tail) skip(tenant string, d time.Duration) {
 	t.skipped[tenant] = time.Now().Add(d)
 }
 
-func (t *Tail) skippedTenants() map[string]bool {
+func (t *Tail) skippedTenants() map[string]time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	out := make(map[string]bool, len(t.skipped))
-	for tenant, until := range t.skipped {
-		if time.Now().After(until) {
-			delete(t.skipped, tenant)
-		} else {
-			out[tenant] = true
-		}
-	}
-	return out
+	maps.DeleteFunc(t.skipped, func(_ string, until time.Time) bool { return time.Now().After(until) })
+	return maps.Clone(t.skipped)
 }
 
 func (t *Tail) warnAborted(tenant string, err error) {
