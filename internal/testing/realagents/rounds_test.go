@@ -74,6 +74,11 @@ func (w *week) reviewWhileACheckFails(t *testing.T) {
 	if !w.kills { // a retry receives the review too
 		require.Equal(t, 3, w.rounds(t))
 	}
+	// If that retry follows the commit for the check, it makes another for the review.
+	commitOf := func(file string) string { return w.git(t, "rev-list -1 "+w.branch(t)+" -- "+file) }
+	if w.rounds(t) == 2 && commitOf("lint.txt") != commitOf("login.txt") {
+		w.retryCommits++
+	}
 }
 
 func (w *week) moveTheBase(t *testing.T) {
@@ -165,7 +170,7 @@ func (w *week) merge(t *testing.T) {
 	t.Helper()
 	rounds := w.rounds(t)
 	commits := strings.Fields(w.git(t, "rev-list --first-parent main.."+w.branch(t)))
-	require.Len(t, commits, rounds, "each round has work, and makes one commit")
+	require.Len(t, commits, rounds+w.retryCommits, "each round has work, and makes one commit:\n%s", w.git(t, "log --stat --first-parent main.."+w.branch(t)))
 	w.pull.Merge(t, giteatest.Owner)
 	w.await(t, "the issue to be closed", func() bool { return w.issue.State(t).Closed })
 	w.await(t, "the card to be done", func() bool { return w.Read(t, w.issue.card).Column == "done" })

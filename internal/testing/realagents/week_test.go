@@ -55,6 +55,8 @@ type week struct {
 	pull  *giteatest.Issue
 	// said counts people's comments on both, and replies the commands among them that triggerd answers.
 	said, replies int
+	// retryCommits counts the commits for feedback that only the retry of a round received.
+	retryCommits int
 
 	runnerCommand string
 
