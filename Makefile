@@ -36,6 +36,7 @@ demo: build ## Watch sample GitHub deliveries fire two triggers (embedded store)
 
 # The tests whose subject is concurrency run with the race detector. `make soak` runs more of them with it.
 # They need a build of their own, which is faster without inlining.
+RACE := -race -gcflags='all=-l -dwarf=false'
 RACE_PACKAGES := ./internal/testing/enginetest ./internal/loop ./internal/base/startstop ./internal/stream ./pkg/boardmem ./pkg/trigger/board ./pkg/trigger/engine ./pkg/trigger/engine/internal/admission
 RACE_SUBJECTS := (E1|E2|W1|W2|W4|W10|Streams)_
 RACE_TESTS := ^Test$(RACE_SUBJECTS)|^Test(Embedded|FileStore)$$/^Test$(RACE_SUBJECTS)|^Test(StartStop|StopWaits|Loop|Preclaims|NoWrite)
@@ -46,7 +47,7 @@ test: tools bin/testdb ## All suites, the random ones with fixed seeds; installs
 	bin/testdb $(GO_TEST) -p 3 -parallel 4 $$(go list ./... | grep -v '/internal/testing/e2e/pages$$\|/internal/testing/models/')
 	$(GO_TEST) -parallel 3 ./internal/testing/e2e/pages # by itself: a browser keeps the processors busy
 	cd internal/tools/wholepath && $(GO_TEST) .
-	CGO_ENABLED=1 $(GO_TEST) -race -gcflags='all=-l -dwarf=false' -parallel 4 -run '$(RACE_TESTS)' $(RACE_PACKAGES)
+	CGO_ENABLED=1 $(GO_TEST) $(RACE) -parallel 4 -run '$(RACE_TESTS)' $(RACE_PACKAGES)
 
 .PHONY: soak
 soak: tools bin/testdb ## The long tests, within an hour (PARTS="cuts chaos" runs some; PARTS=list names all)
@@ -69,7 +70,7 @@ bin/testdb:
 .PHONY: chaos
 chaos: export CHAOS_MINUTES ?= 3
 chaos: npm-packages ## Break replicas and a database for 3 minutes (CHAOS_MINUTES=20), while people and bots work
-	CGO_ENABLED=1 $(GO_TEST) -race -timeout 0 -v -run 'TestChaos$$' ./internal/testing/e2e
+	CGO_ENABLED=1 $(GO_TEST) $(RACE) -timeout 0 -v -run 'TestChaos$$' ./internal/testing/e2e
 
 FUZZTIME ?= 30s
 

@@ -2,5 +2,5 @@
 
 package chaos
 
-// buildFlags are those of the tests themselves.
-var buildFlags = []string{"-race"}
+// buildFlags are those of the tests themselves (RACE in the Makefile), so that both share their compiled packages.
+var buildFlags = []string{"-race", "-gcflags=all=-l -dwarf=false"}
