@@ -128,8 +128,7 @@ func (p *Pool) roomForDueLocked(lane rows.Lane, now time.Time) (n int, stoppedUn
 	n, stoppedUntil = p.roomLocked(lane, now)
 	if n == 0 && stoppedUntil.IsZero() && p.lanes[lane] == 0 && p.busy < p.size {
 		n = 1
-	}
-	if len(p.claims[lane]) > 0 {
+	} else if len(p.claims[lane]) > 0 {
 		n = 0 // the rows in its queue go first
 	}
 	if n == 0 {

@@ -135,6 +135,20 @@ func TestW5_AClaimLeavesAFreeSlotToQueuedRows(t *testing.T) {
 	})
 }
 
+func TestW9_QueuedRowsDontKeepTheirLaneFromTheLastSlot(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s, lane := quickLane()
+		for i := range 63 {
+			s.Take(rows.Lane{TenantID: "other", Name: strconv.Itoa(i)})
+		}
+		require.Equal(t, 1, s.enqueue(lane, 1))
+		go s.Await(t.Context(), lane, time.Now(), time.Now().Add(time.Minute))
+		synctest.Wait()
+		require.Equal(t, 1, s.Reserve(lane, 64, false).Slots)
+	})
+}
+
 // TestPreclaimsWaitForRoom: the rows of a fast lane wait until there is room for all of
 // them, but not longer than preclaimWait, and not after the tail was stopped.
 func TestPreclaimsWaitForRoom(t *testing.T) {

@@ -114,7 +114,7 @@ func (p *Pool) enqueueLocked(lane rows.Lane, want int) (n int, full bool) {
 	}
 	laneSlots := max(1, min(p.size*3/8, p.size/max(1, len(p.lanes))))
 	finished := int(queueFor/max(p.paceLocked(lane).mean, time.Microsecond)) * laneSlots
-	share := min(want, finished-len(p.claims[lane]), laneQueueMax) // each of those claims has a row in the queue
+	share := min(want, finished-len(p.claims[lane]), laneQueueMax) // a waiting claim has at least one row in the queue
 	n = max(0, min(share, queueMax-p.queued))
 	p.queued += n
 	return n, n < share
