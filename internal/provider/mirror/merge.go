@@ -212,12 +212,15 @@ func (g *merge) update() *tracker.BoardEvent {
 	return g.changeEvent()
 }
 
-// attachments returns the files to take from a snapshot of that time. One of the same second as the mirror's
-// may be older, so it removes none from the issue, unless the tracker was asked later.
+// attachments returns the files to take from a snapshot of that time. A snapshot from the same second as the last
+// one may be older, so it removes no file from the issue, unless the tracker was asked later.
 func (g *merge) attachments(at time.Time) map[string][]tracker.Attachment {
 	files := maps.Clone(g.d.Issue.Attachments)
-	if at.Equal(g.card.Upstream.Seen) && at.Equal(g.d.Issue.UpdatedAt) && len(files[""]) < len(g.card.AttachmentsOf("")) {
-		delete(files, "")
+	if listed, ok := files[""]; ok && at.Equal(g.card.Upstream.Seen) && at.Equal(g.d.Issue.UpdatedAt) {
+		unlisted := slices.DeleteFunc(g.card.AttachmentsOf(""), func(have tracker.Attachment) bool {
+			return slices.ContainsFunc(listed, func(a tracker.Attachment) bool { return a.URL == have.URL })
+		})
+		files[""] = slices.Concat(listed, unlisted)
 	}
 	return files
 }
