@@ -84,7 +84,7 @@ func (g *growth) idle(ctx context.Context) error {
 	// After the loops' first rounds, and the check of all heads, which is made once.
 	for _, w := range worlds {
 		for sent := int64(checking); sent >= checking; {
-			before, window := w.meter.read(), max(g.IdleFor/10, 2*engine.BeatEveryDefault) // it begins after one beat
+			before, window := w.meter.read(), max(g.IdleFor/10, 3*engine.BeatEveryDefault) // it begins after two beats
 			if err := retry.Sleep(ctx, window); err != nil {
 				return err
 			}
