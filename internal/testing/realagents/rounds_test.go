@@ -170,7 +170,7 @@ func (w *week) merge(t *testing.T) {
 	t.Helper()
 	rounds := w.rounds(t)
 	commits := strings.Fields(w.git(t, "rev-list --first-parent main.."+w.branch(t)))
-	require.Len(t, commits, rounds+w.retryCommits, "each round has work, and makes one commit:\n%s", w.git(t, "log --stat --first-parent main.."+w.branch(t)))
+	require.Len(t, commits, rounds+w.retryCommits, "one commit for each round, and for a retry with new feedback:\n%s", w.git(t, "log --stat --first-parent main.."+w.branch(t)))
 	w.pull.Merge(t, giteatest.Owner)
 	w.await(t, "the issue to be closed", func() bool { return w.issue.State(t).Closed })
 	w.await(t, "the card to be done", func() bool { return w.Read(t, w.issue.card).Column == "done" })
