@@ -138,8 +138,9 @@ func list[T any](r *replica, path string) []T {
 // idle waits until every event is matched, and every row has been attempted or waits for a held one.
 func (r *replica) idle() {
 	r.Helper()
-	for deadline := time.Now().Add(servertest.Wait); ; time.Sleep(servertest.Tick) {
-		require.True(r, time.Now().Before(deadline), "the replica does not become idle")
+	// A look copies all rows while the store is locked, so the pauses grow.
+	for began := time.Now(); ; time.Sleep(servertest.Tick + time.Since(began)/4) {
+		require.Less(r, time.Since(began), servertest.Wait, "the replica does not become idle")
 		before, err := r.store.HeadGet(r.Context(), tenant)
 		require.NoError(r, err)
 		all := trigger.EffectQuery{TenantID: tenant, Limit: 5000}
