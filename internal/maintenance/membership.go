@@ -38,6 +38,8 @@ type Membership struct {
 
 	mu   sync.RWMutex
 	live []string
+	// starting says that live is from the first heartbeat, which misses replicas that start a moment later.
+	starting bool
 	// revision is that of this replica's heartbeat.
 	revision int64
 	since    time.Time // of the first heartbeat
@@ -53,9 +55,11 @@ func NewMembership(s trigger.Store, log zerolog.Logger, name string, describe fu
 // Beat writes one heartbeat and reads those of the others. While that fails, this replica
 // is the preferred one for everything.
 func (m *Membership) Beat(ctx context.Context) error {
+	starting := m.since.IsZero()
 	live, err := m.beat(ctx, m.Clock.Now())
 	m.mu.Lock()
 	m.live = live
+	m.starting = starting
 	m.mu.Unlock()
 	return err
 }
@@ -120,11 +124,11 @@ func (m *Membership) Prefers(key string) bool {
 	return true
 }
 
-// Alone reports whether this replica knows of no other one.
+// Alone reports whether this replica knows of no other one, and has not just started.
 func (m *Membership) Alone() bool {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return len(m.live) <= 1
+	return len(m.live) <= 1 && !m.starting
 }
 
 // weight is the rendezvous weight of a replica for a key. FNV's last bytes

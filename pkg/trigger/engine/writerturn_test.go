@@ -64,8 +64,16 @@ type replicaOf struct {
 	store *reservingStore
 }
 
-// startReplicas starts n replicas on a store with 200 cards. Each command takes 4 ms.
+// startReplicas starts n replicas, and waits until all know each other.
 func startReplicas(t *testing.T, n int, timing engine.Timing) (*wholePath, []replicaOf) {
+	t.Helper()
+	p, replicas := startOneByOne(t, n, timing)
+	time.Sleep(5 * time.Second)
+	return p, replicas
+}
+
+// startOneByOne starts n replicas on a store with 200 cards. Each command takes 4 ms.
+func startOneByOne(t *testing.T, n int, timing engine.Timing) (*wholePath, []replicaOf) {
 	t.Helper()
 	p := startWholePath(t)
 	touchAll(t, p.Board, 200, 0)
@@ -80,8 +88,8 @@ func startReplicas(t *testing.T, n int, timing engine.Timing) (*wholePath, []rep
 		require.NoError(t, e.Start(t.Context()))
 		t.Cleanup(e.Stop)
 		replicas = append(replicas, replicaOf{e, store})
+		time.Sleep(100 * time.Millisecond) // its first heartbeat misses the next replica
 	}
-	time.Sleep(5 * time.Second) // until all know each other
 	return p, replicas
 }
 
@@ -127,6 +135,25 @@ func TestReplicasLeaveFreshEventsToTheirWriter(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestReplicasThatStartTogetherTakeTurns(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p, replicas := startOneByOne(t, 2, engine.Timing{})
+		var edits sync.WaitGroup
+		for i := range 200 {
+			time.Sleep(5 * time.Millisecond)
+			edits.Go(func() {
+				_, err := replicas[i%2].Board.Edit(t.Context(), "acme", "c"+strconv.Itoa(i), touch)
+				assert.NoError(t, err)
+			})
+		}
+		edits.Wait()
+		time.Sleep(150 * time.Millisecond)
+		require.EqualValues(t, 200, p.launched.Load())
+		require.Equal(t, 200, replicas[0].store.take()["matches"]+replicas[1].store.take()["matches"], "each event is matched once")
+	})
 }
 
 func TestT1_AFrozenWriterLosesItsTurn(t *testing.T) {
