@@ -161,8 +161,8 @@ func TestW18_Order(t *testing.T) {
 	})
 	ordered(t, "decisions", trigger.OrderTrigger, func(t *testing.T, w *orderWorld) {
 		w.fails(errRejected, 1)
+		w.fire(2) // before the start, so that the report of the failure takes none of their seqs
 		w.StartAll(t)
-		w.fire(2)
 		Pass(time.Second)
 		require.Equal(t, []int64{2}, w.sent(), "a failed launch blocks nothing")
 		w.fails(errDown, 1, 4) // event 3 reports the failure

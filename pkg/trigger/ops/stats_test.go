@@ -92,6 +92,8 @@ func TestDryRun_ByTime(t *testing.T) {
 	require.Equal(t, 4, got.Cards)
 	_, cards = run(b.Explainer(), ops.DryRunParams{Since: time.Hour, CardID: "near"})
 	require.Equal(t, []string{"near"}, cards)
+	logged := b.Real.Now()
+	require.Eventually(t, func() bool { return b.Real.Now().Sub(logged) > time.Millisecond }, time.Minute, time.Millisecond, "the store's clock counts milliseconds")
 	_, cards = run(b.Explainer(), ops.DryRunParams{Since: time.Nanosecond})
 	require.Empty(t, cards, "all events are older")
 
