@@ -88,8 +88,8 @@ func newest(lists ...[]trigger.HookDelivery) []trigger.HookDelivery {
 	all := slices.Concat(lists...)
 	slices.SortStableFunc(all, func(x, y trigger.HookDelivery) int { return y.At.Compare(x.At) })
 	type key struct { // several webhooks deliver an event with the same id
-		id, why     string
-		webhook, at int64
+		id, status, why string
+		webhook, at     int64
 	}
 	type kind struct {
 		status string
@@ -103,7 +103,7 @@ func newest(lists ...[]trigger.HookDelivery) []trigger.HookDelivery {
 		known[d.Webhook] = known[d.Webhook] || d.Status != trigger.DeliveryRefused
 	}
 	return slices.DeleteFunc(all, func(d trigger.HookDelivery) bool {
-		k := key{d.ID, d.Why, d.Webhook, d.At.UnixNano()}
+		k := key{d.ID, d.Status, d.Why, d.Webhook, d.At.UnixNano()}
 		if d.ID != "" && seen[k] { // the answer to an earlier write was lost
 			return true
 		}
