@@ -140,6 +140,7 @@ func (r *replica) idle() {
 	r.Helper()
 	// A look copies all rows while the store is locked, so the pauses grow.
 	for began := time.Now(); ; time.Sleep(min(servertest.Tick+time.Since(began)/4, time.Second)) {
+		require.Less(r, time.Since(began), servertest.Wait, "the replica does not become idle")
 		before, err := r.store.HeadGet(r.Context(), tenant)
 		require.NoError(r, err)
 		all := trigger.EffectQuery{TenantID: tenant, Limit: 5000}
@@ -152,7 +153,6 @@ func (r *replica) idle() {
 		if before.Cursor == after.Seq && len(again) == len(rows) && !busy(rows) {
 			return
 		}
-		require.Less(r, time.Since(began), servertest.Wait, "the replica does not become idle")
 	}
 }
 
