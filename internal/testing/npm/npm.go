@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // dir is resolved at startup, before a test can change the working directory.
@@ -34,9 +36,10 @@ func notInstalled(err error) error {
 	return fmt.Errorf("the tests' npm packages are not installed, run `make npm-packages`: %w", err)
 }
 
-// Require fails the test if the packages are not installed.
+// Require fails the test if the packages are not installed. With -short, it leaves the test out.
 func Require(t testing.TB) {
 	t.Helper()
+	tier.Needs(t, "npm packages")
 	if _, err := os.Stat(dir); err != nil {
 		t.Fatal(notInstalled(err))
 	}
@@ -45,6 +48,7 @@ func Require(t testing.TB) {
 // Modules returns the directory of the packages that scripts can load, for NODE_PATH.
 func Modules(t testing.TB) string {
 	t.Helper()
+	tier.Needs(t, "npm packages")
 	modules := filepath.Join(dir, "node_modules")
 	if _, err := os.Stat(modules); err != nil {
 		t.Fatal(notInstalled(err))
@@ -82,6 +86,7 @@ var examples = map[string]func() ([]Example, error){
 // Examples returns all deliveries of one kind of server. They are shared: don't modify them.
 func Examples(t testing.TB, server string) []Example {
 	t.Helper()
+	tier.Needs(t, "npm packages")
 	all, err := examples[server]()
 	require.NoError(t, err)
 	return all

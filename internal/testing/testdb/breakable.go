@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // Breakable is a database that a test can stop and start again, without effect on other
@@ -28,6 +29,7 @@ type Breakable struct {
 // connections, but not whether acknowledged writes survive a crash.
 func Crashing(tb testing.TB) *Breakable {
 	tb.Helper()
+	tier.Needs(tb, "MongoDB")
 	server, err := StartServer(tb.Context(), "")
 	if errors.Is(err, ErrNoMongod) {
 		tb.Logf("there is no mongod to crash: connections are cut instead")

@@ -11,6 +11,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // Cluster is a sharded cluster with authentication and one mongos, for one test.
@@ -26,6 +28,7 @@ type Cluster struct {
 // StartCluster starts a shard for each number of members. It ends with the test.
 func StartCluster(tb testing.TB, members ...int) *Cluster {
 	tb.Helper()
+	tier.Needs(tb, "MongoDB")
 	key := KeyFile(tb)
 	config := StartReplicaSet(tb, ReplicaSetParams{Name: "configs", Members: 1, KeyFile: key, Args: []string{"--configsvr"}})
 	mongod, err := Mongod(tb.Context())

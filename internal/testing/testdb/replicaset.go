@@ -17,6 +17,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // ReplicaSetParams describes a ReplicaSet.
@@ -51,6 +53,7 @@ func KeyFile(tb testing.TB) string {
 // StartReplicaSet starts a replica set, and returns when it has a primary. It ends with the test.
 func StartReplicaSet(tb testing.TB, p ReplicaSetParams) *ReplicaSet {
 	tb.Helper()
+	tier.Needs(tb, "MongoDB")
 	rs := &ReplicaSet{Name: cmp.Or(p.Name, "rs0"), tb: tb}
 	args := append([]string{
 		"--replSet", rs.Name, "--keyFile", cmp.Or(p.KeyFile, KeyFile(tb)), "--wiredTigerCacheSizeGB", "0.5", "--oplogSize", "200",

@@ -19,11 +19,13 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/internal/testing/freeport"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 const (
 	replicaSet   = "test"
-	startTimeout = time.Minute // on a busy machine
+	startTimeout = wait.Deadline
 )
 
 // EnvVersion is the environment variable that selects a version of conda-forge's MongoDB, such as 6.0,
@@ -95,6 +97,7 @@ func newServer(ctx context.Context, port string, args []string) (*Server, error)
 // anyone on this machine create the first one.
 func WithAuth(tb testing.TB) *Server {
 	tb.Helper()
+	tier.Needs(tb, "MongoDB")
 	server, err := StartServer(tb.Context(), "", "--keyFile", KeyFile(tb))
 	if err != nil {
 		tb.Fatalf("start a test database with roles: %v", err)

@@ -1,6 +1,6 @@
 // Package testdb provides tests with a real MongoDB: the server of
 // TRIGGERD_TEST_MONGO_URI, otherwise the one that `make testdb` runs. Without a server the
-// tests are not skipped: they fail, and say how to start one.
+// tests are not skipped: they fail, and say how to start one. Only -short leaves them out.
 package testdb
 
 import (
@@ -13,13 +13,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/uuid"
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
 
@@ -33,7 +34,7 @@ var find = sync.OnceValues(func() (string, error) {
 	if uri := os.Getenv(EnvURI); uri != "" {
 		return uri, nil
 	}
-	conn, err := (&net.Dialer{Timeout: 5 * time.Second}).Dial("tcp", "127.0.0.1:"+Port)
+	conn, err := (&net.Dialer{Timeout: wait.Deadline}).Dial("tcp", "127.0.0.1:"+Port)
 	if err != nil {
 		return "", errors.New("run `make test`, which starts one, or run `make testdb` in another terminal")
 	}
@@ -43,6 +44,7 @@ var find = sync.OnceValues(func() (string, error) {
 // URI returns the URI of the test database, or fails the test.
 func URI(tb testing.TB) string {
 	tb.Helper()
+	tier.Needs(tb, "MongoDB")
 	uri, err := find()
 	if err != nil {
 		tb.Fatalf("no test database: %v", err)
@@ -70,7 +72,7 @@ func drop(uri string, names ...string) error {
 	if len(names) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Deadline)
 	defer cancel()
 	client, err := mongo.Connect(options.Client().ApplyURI(uri)) // a store would reject some formats
 	if err != nil {
@@ -97,6 +99,7 @@ var used struct {
 // empty, and has its schema.
 func Store(tb testing.TB) *boardmongo.Store {
 	tb.Helper()
+	tier.Needs(tb, "MongoDB")
 	used.Lock()
 	used.holders++
 	var name string
@@ -142,7 +145,7 @@ func Store(tb testing.TB) *boardmongo.Store {
 
 func connect(tb testing.TB, name string) *boardmongo.Store {
 	tb.Helper()
-	ctx, cancel := context.WithTimeout(tb.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(tb.Context(), wait.Deadline)
 	defer cancel()
 	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: URI(tb), Database: name})
 	if err != nil {
@@ -153,7 +156,7 @@ func connect(tb testing.TB, name string) *boardmongo.Store {
 
 func closeStore(tb testing.TB, store *boardmongo.Store) {
 	tb.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Deadline)
 	defer cancel()
 	if err := store.Close(ctx); err != nil {
 		tb.Errorf("close test database: %v", err)
@@ -162,7 +165,7 @@ func closeStore(tb testing.TB, store *boardmongo.Store) {
 
 // empty removes all documents but the format marker.
 func empty(store *boardmongo.Store) error {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Deadline)
 	defer cancel()
 	names, err := store.Database().ListCollectionNames(ctx, bson.D{{Key: "name", Value: bson.D{{Key: "$ne", Value: "schema"}}}})
 	for _, coll := range names {
