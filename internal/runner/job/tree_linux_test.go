@@ -10,12 +10,14 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"syscall"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/botkit"
 )
 
@@ -92,20 +94,46 @@ func TestDescendants_EndWithAKilledRunner(t *testing.T) {
 	require.Error(t, runner.Wait())
 	select {
 	case <-reported:
-	case <-time.After(time.Minute):
+	case <-time.After(wait.Deadline):
 		t.Fatal("the watchdog sent no report")
 	}
 	require.False(t, alive(pid), "the run is reported after its processes have ended")
 }
 
-func TestExec_Errors(t *testing.T) {
+func processGroups(session int) []int {
+	groups, _ := tree{session: session}.groups()
+	return groups
+}
+
+func TestScript_EndsWithItsRunner(t *testing.T) {
 	t.Parallel()
-	for line, want := range map[string]error{
-		"true":          nil,
-		"exit 3":        &ExitError{Code: 3},
-		"kill -TERM $$": &ExitError{Signal: syscall.SIGTERM},
-		"no-such-tool":  &ExitError{Code: exitNotFound},
-	} {
-		require.Equal(t, want, execute(t.Context(), line, "", &botkit.Run{}, io.Discard), line)
+	reports := make(chan string, 1)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		reports <- string(body)
+	}))
+	defer server.Close()
+	self, err := os.Executable()
+	require.NoError(t, err)
+	runner := exec.CommandContext(t.Context(), self)
+	const script = `trap "" TERM; timeout 600 sh -c 'trap "" TERM; echo $0; sleep 600' $$; true`
+	runner.Env = append(os.Environ(), scriptEnv+"="+script, ReportURLEnv+"="+server.URL)
+	out, err := runner.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, runner.Start())
+	line, err := bufio.NewReader(out).ReadString('\n')
+	require.NoError(t, err)
+	session, err := strconv.Atoi(strings.TrimSpace(line))
+	require.NoError(t, err)
+	require.Len(t, processGroups(session), 2, "the script leads a session, which has no terminal, and timeout has its own group")
+
+	require.NoError(t, runner.Process.Kill())
+	require.Error(t, runner.Wait())
+	select {
+	case report := <-reports:
+		require.Contains(t, report, "was killed or crashed")
+	case <-time.After(wait.Deadline):
+		t.Fatal("the watchdog sent no report")
 	}
+	require.Eventually(t, func() bool { return len(processGroups(session)) == 0 }, wait.Deadline, 10*time.Millisecond)
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 // Dialect is the agent whose messages and defaults are imitated.
@@ -165,6 +167,6 @@ func (a *Agent) Prompts() []string { return a.Texts("session/prompt") }
 // Await waits for n events of a kind, and returns their texts.
 func (a *Agent) Await(kind string, n int) []string {
 	a.t.Helper()
-	require.Eventually(a.t, func() bool { return len(a.Texts(kind)) >= n }, time.Minute, 10*time.Millisecond, "%d of %s", n, kind)
+	require.Eventually(a.t, func() bool { return len(a.Texts(kind)) >= n }, wait.Deadline, 10*time.Millisecond, "%d of %s", n, kind)
 	return a.Texts(kind)
 }

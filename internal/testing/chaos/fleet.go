@@ -18,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -174,7 +175,7 @@ func (f *Fleet) Check(t *testing.T, tenantID string, accepted func() []string, o
 // Eventually waits for a condition of the database.
 func Eventually(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(3 * time.Minute) // after an error of the database, a launch waits for up to a minute
+	deadline := time.Now().Add(wait.Deadline) // after an error of the database, a launch waits for up to a minute
 	for {
 		began := time.Now()
 		if cond() {

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,6 +17,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 // Binary is the built triggerd. Build sets it.
@@ -25,8 +29,14 @@ var Binary string
 const noWait = "GORACE=atexit_sleep_ms=0"
 
 // Build builds triggerd, with the race detector if the tests have it. Call it in TestMain.
-// The returned function removes what was built.
+// The returned function removes what was built. With -short it builds nothing, and Run and Serve skip their test.
 func Build() (remove func()) {
+	if !flag.Parsed() {
+		flag.Parse()
+	}
+	if testing.Short() {
+		return func() {}
+	}
 	dir, err := os.MkdirTemp("", "triggerd")
 	if err != nil {
 		panic(err)
@@ -56,7 +66,8 @@ func Run(t *testing.T, env []string, args ...string) (stdout, stderr string, cod
 // RunBinary is Run with another build of triggerd.
 func RunBinary(t *testing.T, binary string, env []string, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	tier.Slow(t)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Deadline)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Env = environ(t, env)
@@ -92,6 +103,7 @@ func Serve(t *testing.T, env []string, name string, args ...string) *Replica {
 // ServeBinary is Serve with another build of triggerd.
 func ServeBinary(t *testing.T, binary string, env []string, name string, args ...string) *Replica {
 	t.Helper()
+	tier.Slow(t)
 	r := &Replica{Name: name, exited: make(chan struct{})}
 	r.cmd = exec.Command(binary, append([]string{"serve", "--listen", "127.0.0.1:0", "--name", name, "--public-url", "http://triggerd.example", "--bot-networks", "127.0.0.0/8"}, args...)...)
 	r.cmd.Env = environ(t, env)
@@ -124,7 +136,7 @@ func ServeBinary(t *testing.T, binary string, env []string, name string, args ..
 	case r.Addr = <-ready:
 	case <-r.exited:
 		require.Fail(t, "serve ended", r.Logged())
-	case <-time.After(time.Minute):
+	case <-time.After(wait.Deadline):
 		require.Fail(t, "serve is not ready", r.Logged())
 	}
 	return r
@@ -152,7 +164,7 @@ func (r *Replica) Printed(t *testing.T, expression string) (found string) {
 			found = groups[1]
 		}
 		return groups != nil
-	}, time.Minute, 5*time.Millisecond, expression)
+	}, wait.Deadline, 5*time.Millisecond, expression)
 	return found
 }
 
@@ -176,7 +188,7 @@ func (r *Replica) Stop(t *testing.T) {
 	_ = r.cmd.Process.Signal(syscall.SIGCONT) // it may be frozen
 	select {
 	case <-r.exited:
-	case <-time.After(time.Minute):
+	case <-time.After(wait.Deadline):
 		require.Fail(t, "SIGTERM does not end the replica", r.Logged())
 	}
 	require.Zero(t, r.cmd.ProcessState.ExitCode(), r.Logged())

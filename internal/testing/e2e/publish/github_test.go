@@ -1,4 +1,4 @@
-//go:build linux
+//go:build unix
 
 package publish_test
 
@@ -22,6 +22,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -120,6 +121,7 @@ func proxyTo(address func() string) *httputil.ReverseProxy {
 
 func newTeam(t *testing.T) *team {
 	t.Helper()
+	tier.Slow(t)
 	m := &team{site: &site{T: t, forge: forgetest.Start(t, forgetest.GitHub), dir: t.TempDir()}, gh: githubtest.New(t)}
 	forge := strings.TrimPrefix(m.forge.URL, "http://")
 	m.forge.URL = m.gh.URL

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build unix
 
 // Package publish_test runs the built binary as a server and as runners, in clones of a forge's stand-in.
 package publish_test
@@ -26,6 +26,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -69,6 +71,7 @@ type site struct {
 
 func newSite(t *testing.T, kind forgetest.Kind) *site {
 	t.Helper()
+	tier.Slow(t)
 	s := &site{T: t, forge: forgetest.Start(t, kind), dir: t.TempDir()}
 	s.repo = s.forge.Repo(t, "octo/hello")
 	s.write("triggers.yaml", config)
@@ -174,7 +177,7 @@ func (s *site) newCard(title string) {
 
 func (s *site) await(what string, done func() bool) {
 	s.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Deadline); !done(); time.Sleep(20 * time.Millisecond) {
 		require.True(s, time.Now().Before(deadline), "waiting for %s", what)
 	}
 }

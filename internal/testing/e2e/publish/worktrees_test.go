@@ -1,4 +1,4 @@
-//go:build linux
+//go:build unix
 
 package publish_test
 
@@ -130,7 +130,7 @@ func TestPublish_RunsNoProgramOfTheAgent(t *testing.T) {
 			cp "$P" .husky/$hook; cp "$P" "$common/hooks/$hook"; cp "$P" "$SITE/other.git/hooks/$hook"
 		done
 		printf '*.txt filter=own\n*.md merge=own diff=x\n*.bin filter=x\n' > .gitattributes; echo '* filter=x' > nested/.gitattributes
-		echo text > a.txt; echo x > a.bin; sed -i s/1/mine/ both.md; echo b > nested/a
+		echo text > a.txt; echo x > a.bin; printf 'mine\n2\n3\n4\n' > both.md; echo b > nested/a
 		printf '[submodule "a b"]\npath = nested\nignore = none\n' > .gitmodules
 		for config in "git config" "git config --worktree" "git config --global" "git -C nested config"; do
 			for key in core.fsmonitor filter.x.clean filter.x.smudge diff.x.textconv diff.external gpg.program credential.helper core.askPass core.alternateRefsCommand; do
@@ -140,7 +140,7 @@ func TestPublish_RunsNoProgramOfTheAgent(t *testing.T) {
 		done
 		echo "gitdir: $PWD/nested/.git" > .git
 		`+pause)
-	s.whilePaused(func() { s.repo.Push(t, branch, "sed -i s/4/theirs/ both.md") })
+	s.whilePaused(func() { s.repo.Push(t, branch, `printf '1\n2\n3\ntheirs\n' > both.md`) })
 	run := s.require(succeeded, s.ended(0))
 	require.Empty(t, s.read("ran"))
 	require.Equal(t, "TEXT", s.show(branch, "a.txt"), "the user's filter runs, as the user's checkout has it")

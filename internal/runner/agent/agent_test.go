@@ -1,3 +1,5 @@
+//go:build unix
+
 package agent
 
 import (
@@ -14,6 +16,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/testing/acptest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -207,7 +210,7 @@ func TestWork_StopCancelsAndThenSignals(t *testing.T) {
 		script := does(step{Hang: true})
 		script.IgnoresCancel = ignores
 		c := newCard(t, script, Params{})
-		c.timeouts.cancel = time.Minute
+		c.timeouts.cancel = wait.Deadline
 		if ignores {
 			c.timeouts.cancel = 0
 			c.timeouts.exit = 0
@@ -240,7 +243,7 @@ func TestCheck(t *testing.T) {
 	newer := `read -r _; echo '{"jsonrpc": "2.0", "id": 1, "result": {"protocolVersion": 9}}'`
 	require.ErrorContains(t, check(newCard(t, acptest.Script{}, Params{Agent: newer})), "version 9 of ACP")
 
-	hangs := newCard(t, acptest.Script{}, Params{Agent: "sleep 60"})
+	hangs := newCard(t, acptest.Script{}, Params{Agent: "sleep 600"})
 	hangs.timeouts.handshake = 50 * time.Millisecond
 	require.ErrorContains(t, check(hangs), "did not respond to initialize within 50ms")
 }

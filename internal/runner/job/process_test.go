@@ -1,17 +1,14 @@
+//go:build unix
+
 package job
 
 import (
-	"bufio"
 	"context"
 	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
-	"os/exec"
-	"strconv"
 	"strings"
+	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -32,11 +29,6 @@ func execute(ctx context.Context, line, dir string, run *botkit.Run, out io.Writ
 	return j.Exec(ctx, Command{Line: line, Stdout: out})
 }
 
-func processGroups(session int) []int {
-	groups, _ := tree{session: session}.groups()
-	return groups
-}
-
 func TestMain(m *testing.M) {
 	if script := os.Getenv(scriptEnv); script != "" {
 		var run botkit.Run
@@ -45,39 +37,6 @@ func TestMain(m *testing.M) {
 		return
 	}
 	m.Run()
-}
-
-func TestScript_EndsWithItsRunner(t *testing.T) {
-	t.Parallel()
-	reports := make(chan string, 1)
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body)
-		reports <- string(body)
-	}))
-	defer server.Close()
-	self, err := os.Executable()
-	require.NoError(t, err)
-	runner := exec.CommandContext(t.Context(), self)
-	const script = `trap "" TERM; timeout 60 sh -c 'trap "" TERM; echo $0; sleep 60' $$; true`
-	runner.Env = append(os.Environ(), scriptEnv+"="+script, ReportURLEnv+"="+server.URL)
-	out, err := runner.StdoutPipe()
-	require.NoError(t, err)
-	require.NoError(t, runner.Start())
-	line, err := bufio.NewReader(out).ReadString('\n')
-	require.NoError(t, err)
-	session, err := strconv.Atoi(strings.TrimSpace(line))
-	require.NoError(t, err)
-	require.Len(t, processGroups(session), 2, "the script leads a session, which has no terminal, and timeout has its own group")
-
-	require.NoError(t, runner.Process.Kill())
-	require.Error(t, runner.Wait())
-	select {
-	case report := <-reports:
-		require.Contains(t, report, "was killed or crashed")
-	case <-time.After(time.Minute):
-		t.Fatal("the watchdog sent no report")
-	}
-	require.Eventually(t, func() bool { return len(processGroups(session)) == 0 }, time.Second, 10*time.Millisecond)
 }
 
 // Python buffers what it prints to a pipe, and loses it when the script is stopped.
@@ -104,5 +63,17 @@ func TestScript_RelativePathFromAWorktree(t *testing.T) {
 		var out strings.Builder
 		require.NoError(t, execute(t.Context(), "./agent.sh it", dir, &botkit.Run{}, &out), name)
 		require.Equal(t, "found it", out.String())
+	}
+}
+
+func TestExec_Errors(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]error{
+		"true":          nil,
+		"exit 3":        &ExitError{Code: 3},
+		"kill -TERM $$": &ExitError{Signal: syscall.SIGTERM},
+		"no-such-tool":  &ExitError{Code: exitNotFound},
+	} {
+		require.Equal(t, want, execute(t.Context(), line, "", &botkit.Run{}, io.Discard), line)
 	}
 }
