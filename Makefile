@@ -15,7 +15,8 @@ export CGO_ENABLED := 0
 export GOFLAGS := $(shell go env GOFLAGS) -trimpath
 
 # -count=1: the test cache does not know the programs that tests build and run.
-GO_TEST := go test -vet=off -count=1 -timeout 10m
+# The timeout only ends a package that hangs, so it is far longer than a slow or busy machine needs.
+GO_TEST := go test -vet=off -count=1 -timeout 60m
 
 .PHONY: help
 help: ## List the targets
@@ -41,10 +42,18 @@ RACE_PACKAGES := ./internal/testing/enginetest ./internal/loop ./internal/base/s
 RACE_SUBJECTS := (E1|E2|W1|W2|W4|W10|Streams)_
 RACE_TESTS := ^Test$(RACE_SUBJECTS)|^Test(Embedded|FileStore)$$/^Test$(RACE_SUBJECTS)|^Test(StartStop|StopWaits|Loop|Preclaims|NoWrite)
 
+# All packages but the browser's tests and the exhaustive models.
+SUITES := $$(go list ./... | grep -Ev '/internal/testing/(e2e/pages$$|models/)')
+
+.PHONY: quick
+quick: export RAPID_SEED := $(or $(RAPID_SEED),1)
+quick: ## The fast tests that need only Go and git
+	$(GO_TEST) -short -p 3 -parallel 4 $(SUITES)
+
 .PHONY: test
 test: export RAPID_SEED ?= 1
 test: tools bin/testdb ## All suites, the random ones with fixed seeds; installs what they need
-	bin/testdb $(GO_TEST) -p 3 -parallel 4 $$(go list ./... | grep -v '/internal/testing/e2e/pages$$\|/internal/testing/models/')
+	bin/testdb $(GO_TEST) -p 3 -parallel 4 $(SUITES)
 	$(GO_TEST) -parallel 3 ./internal/testing/e2e/pages # by itself: a browser keeps the processors busy
 	cd internal/tools/wholepath && $(GO_TEST) .
 	CGO_ENABLED=1 $(GO_TEST) $(RACE) -parallel 4 -run '$(RACE_TESTS)' $(RACE_PACKAGES)
