@@ -124,6 +124,10 @@ func writeOverlay(temp string, guards []*guard) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
+	files[deadlinePath], err = withShortDeadline()
+	if err != nil {
+		return "", err
+	}
 	replace := make(map[string]string)
 	for name, text := range files {
 		at, err := filepath.Abs(name)
@@ -143,13 +147,30 @@ func writeOverlay(temp string, guards []*guard) (path string, err error) {
 	return path, os.WriteFile(path, list, 0o600)
 }
 
+const deadlinePath = "internal/testing/wait/wait.go"
+
+var deadline = regexp.MustCompile(`(?m)^const Deadline = .*$`)
+
+// withShortDeadline returns the file of the tests' deadline with a shorter one. Without their guard,
+// many tests fail by waiting until then.
+func withShortDeadline() (string, error) {
+	text, err := os.ReadFile(deadlinePath)
+	if err != nil {
+		return "", err
+	}
+	if !deadline.Match(text) {
+		return "", fmt.Errorf("%s does not declare Deadline", deadlinePath)
+	}
+	return deadline.ReplaceAllString(string(text), "const Deadline = 45 * time.Second"), nil
+}
+
 // run runs some tests and returns their output.
 func (p *program) run(ctx context.Context, tests []string, env ...string) (string, error) {
 	names := make([]string, len(tests))
 	for i, name := range tests {
 		names[i] = "^" + strings.ReplaceAll(name, "/", "$/^") + "$"
 	}
-	test := exec.CommandContext(ctx, p.path, "-test.v", "-test.timeout=2m", "-test.run", strings.Join(names, "|")) //nolint:gosec // from the table
+	test := exec.CommandContext(ctx, p.path, "-test.v", "-test.timeout=5m", "-test.run", strings.Join(names, "|")) //nolint:gosec // from the table
 	env = append(env, "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+p.overlay)                                      // some tests build triggerd
 	test.Dir, test.Env = p.dir, append(os.Environ(), env...)
 	out, err := test.CombinedOutput()
