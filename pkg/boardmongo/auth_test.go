@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -111,7 +111,7 @@ func checkSenderRole(t *testing.T, sender *mongo.Database, readWriteURI string) 
 	}
 
 	start(t, engineOn(t, store).EventOutbox)
-	eventually(t, time.Minute, "the outbox is read", func() bool { return len(waitingIn(t, store)) == 0 })
+	wait.Until(t, "the outbox is read", func() bool { return len(waitingIn(t, store)) == 0 })
 	events, err := store.EventList(ctx, "home", 0, 10)
 	require.NoError(t, err)
 	require.Len(t, events, 1)

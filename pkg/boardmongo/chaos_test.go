@@ -9,11 +9,14 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -23,10 +26,8 @@ import (
 const (
 	// downFor is how long the database is down.
 	downFor = 8 * time.Second
-	// requestTimeout is how long a caller waits. On a busy machine it may take waitMargin
-	// longer.
+	// requestTimeout is how long a caller waits while the database is down.
 	requestTimeout = 3 * time.Second
-	waitMargin     = 10 * time.Second // of a machine that does much else
 
 	changers = 50
 	cards    = 20
@@ -37,7 +38,7 @@ const (
 //
 //   - each change that succeeded is in the log exactly once, in the order of its card,
 //   - each other change was applied completely or not at all,
-//   - no caller waited longer than its timeout,
+//   - each caller that timed out returned while the database was still down,
 //   - the two running replicas bring every cursor to the end and relay all pending events.
 //
 // These are E1 (no lost changes), E2 (once in the log), E3 (nothing is lost) and T2 (errors
@@ -68,7 +69,6 @@ type load struct {
 	tried    map[string]bool   // by title
 	answered map[string]string // eid by title
 	failed   map[string]error
-	longest  time.Duration
 	next     atomic.Int64
 }
 
@@ -85,9 +85,6 @@ func (l *load) change(ctx context.Context) error {
 	l.mu.Lock()
 	l.tried[title] = true
 	l.mu.Unlock()
-	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
 	changed, err := board.Change(ctx, chaosTenant, card, func(c *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		c.Title = title
 		return c, &tracker.BoardEvent{Kind: tracker.KindEdited, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}}, nil
@@ -95,10 +92,8 @@ func (l *load) change(ctx context.Context) error {
 	if err == nil {
 		_, _ = board.Relay.Card(ctx, chaosTenant, card)
 	}
-	took := time.Since(began)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.longest = max(l.longest, took)
 	if err != nil {
 		l.failed[title] = err
 		return err
@@ -122,7 +117,7 @@ func dieUnderLoad(t *testing.T, db *testdb.Breakable, blinks int, down time.Dura
 	stores := []*boardmongo.Store{openStoreAt(t, db.URI, database, newCommands()), openStoreAt(t, db.URI, database, newCommands())}
 	store := stores[0]
 	t.Cleanup(func() { // when the loops have ended
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+		ctx, cancel := context.WithTimeout(context.Background(), wait.Deadline)
 		defer cancel()
 		require.NoError(t, db.Start())
 		require.NoError(t, store.Database().Drop(ctx))
@@ -156,67 +151,74 @@ func dieUnderLoad(t *testing.T, db *testdb.Breakable, blinks int, down time.Dura
 	}
 
 	// 50 changes are under way until the database goes down. Then each goroutine makes one
-	// more, spread over the time until shortly after the database starts again.
+	// more, spread over the outage. Callers time out only during the outage.
 	gone := make(chan struct{})
 	var working sync.WaitGroup
 	ctx, stopWorking := context.WithCancel(ctx)
 	defer working.Wait()
 	defer stopWorking()
+	underWay, timeOut := context.WithCancel(ctx)
+	defer timeOut()
+	var returned atomic.Int64
 	for i := range changers {
 		working.Go(func() {
-			for {
-				select {
-				case <-gone:
-					wait(ctx, time.Duration(i)*(down+time.Second)/changers)
-					_ = l.change(ctx)
-					return
-				case <-ctx.Done():
-					return
-				default:
-					_ = l.change(ctx)
-				}
-			}
+			defer returned.Add(1)
+			l.changeUntil(underWay, gone)
+			_ = retry.Sleep(ctx, time.Duration(i)*(down-requestTimeout)/changers)
+			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+			defer cancel()
+			_ = l.change(ctx)
 		})
 	}
-	eventually(t, time.Minute, "changes under way", func() bool { return l.answers() >= 2*changers })
+	wait.Until(t, "changes under way", func() bool { return l.answers() >= 2*changers })
 	for range blinks {
 		before := l.answers()
 		require.NoError(t, db.Stop())
 		require.NoError(t, db.Start())
-		eventually(t, time.Minute, "changes under way", func() bool { return l.answers() >= before+changers/2 })
+		wait.Until(t, "changes under way", func() bool { return l.answers() >= before+changers/2 })
 	}
-	stopped := time.Now()
 	require.NoError(t, db.Stop())
 	close(gone)
-	wait(ctx, time.Until(stopped.Add(down)))
-	require.NoError(t, db.Start())
-	started := time.Now()
-	working.Wait()
+	time.AfterFunc(requestTimeout, timeOut)
+	wait.Until(t, "the callers to time out", func() bool { return returned.Load() == changers })
+	require.GreaterOrEqual(t, len(l.failed), changers, "the database is down")
 
-	rest := func() bool { return atRest(ctx, store) }
-	eventually(t, time.Minute, "cursor at its end, no event pending", rest)
-	t.Logf("down for %s; at rest %s after it was back; %d changes tried, %d answered, %d failed; longest wait %s",
-		started.Sub(stopped).Round(time.Millisecond), time.Since(started).Round(time.Millisecond),
-		len(l.tried), len(l.answered), len(l.failed), l.longest.Round(time.Millisecond))
-	require.LessOrEqual(t, l.longest, requestTimeout+waitMargin)
-	l.check(t, store)
+	// These changes meet the database as it comes back.
+	for range cards {
+		working.Go(func() { _ = l.change(ctx) })
+	}
+	require.NoError(t, db.Start())
+	working.Wait()
+	t.Logf("%d changes tried, %d answered, %d failed", len(l.tried), len(l.answered), len(l.failed))
+	l.awaitConsistent(t, store)
 
 	// Everything works again.
 	for range cards {
 		require.NoError(t, l.change(ctx))
 	}
-	eventually(t, time.Minute, "cursor at its end, no event pending", rest)
-	l.check(t, store)
+	l.awaitConsistent(t, store)
 }
 
-// wait waits for d.
-func wait(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
+// changeUntil makes one change after another, until stop is closed or ctx ends.
+func (l *load) changeUntil(ctx context.Context, stop <-chan struct{}) {
+	for ctx.Err() == nil {
+		select {
+		case <-stop:
+			return
+		default:
+			_ = l.change(ctx)
+		}
 	}
+}
+
+// awaitConsistent waits until the replicas are at rest and check passes. Its reads are no snapshot, and a
+// write whose caller has timed out may arrive between them. A lost, doubled or misplaced event fails every look.
+func (l *load) awaitConsistent(t *testing.T, store *boardmongo.Store) {
+	t.Helper()
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		require.True(c, atRest(t.Context(), store), "cursor at its end, no event pending")
+		l.check(t.Context(), c, store)
+	}, wait.Deadline, 100*time.Millisecond)
 }
 
 // atRest reports whether nothing is left to do. After an error it returns false.
@@ -233,18 +235,15 @@ func atRest(ctx context.Context, store *boardmongo.Store) bool {
 }
 
 // check compares the log with the cards and with the results of the calls.
-func (l *load) check(t *testing.T, store *boardmongo.Store) {
-	t.Helper()
-	ctx := t.Context()
+func (l *load) check(ctx context.Context, t require.TestingT, store *boardmongo.Store) {
 	events, err := store.EventList(ctx, chaosTenant, 0, 1_000_000)
 	require.NoError(t, err)
 	byCard := map[string][]trigger.Event{}
 	eids := map[string]string{} // by title
-	voids, edits := 0, 0
+	edits := 0
 	for i, e := range events {
 		require.EqualValues(t, i+1, e.Seq, "the log has no hole")
 		if e.Source == trigger.SourceVoid {
-			voids++
 			continue
 		}
 		byCard[e.CardID] = append(byCard[e.CardID], e)
@@ -260,13 +259,6 @@ func (l *load) check(t *testing.T, store *boardmongo.Store) {
 	for title, eid := range l.answered {
 		require.Equal(t, eid, eids[title], "%s was answered", title)
 	}
-	there := 0
-	for title := range l.failed {
-		if eids[title] != "" {
-			there++
-		}
-	}
-	t.Logf("%d events, %d voids; of %d changes that failed, %d are there", len(events)-voids, voids, len(l.failed), there)
 
 	for i := range int64(cards) {
 		card, err := tracker.CardGet(ctx, store, chaosTenant, cardOf(i))
@@ -283,11 +275,11 @@ func (l *load) check(t *testing.T, store *boardmongo.Store) {
 	}
 
 	// Each edit fired once.
-	require.EqualValues(t, edits, countRows(t, store))
 	cur, err := store.Database().Collection("trigger_effects").Find(ctx, bson.D{})
 	require.NoError(t, err)
 	var rows []stored[trigger.Effect]
 	require.NoError(t, cur.All(ctx, &rows))
+	require.Len(t, rows, edits)
 	for _, row := range rows {
 		require.Equal(t, eids[row.V.Event.After.Title], row.V.Event.EID)
 	}

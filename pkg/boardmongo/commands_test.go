@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/bench/explain"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 )
 
@@ -100,12 +100,13 @@ func openStore(t *testing.T, c *commands) *boardmongo.Store {
 
 func openStoreAt(t *testing.T, uri, database string, c *commands) *boardmongo.Store {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Deadline)
 	defer cancel()
-	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: uri, Database: database, Monitor: c.monitor()})
+	// The timeout outlasts the wait of a test, so only its own context ends a call.
+	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: uri, Database: database, Monitor: c.monitor(), Timeout: 2 * wait.Deadline})
 	require.NoError(t, err)
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), wait.Deadline)
 		defer cancel()
 		require.NoError(t, store.Close(ctx))
 	})

@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -36,12 +37,6 @@ func start(t *testing.T, l loop) (stop func()) {
 func engineOn(t *testing.T, s *boardmongo.Store) *engine.Engine {
 	t.Helper()
 	return engine.New(engine.Params{Store: s, Logger: testLog(t), Name: "r1", Timing: engine.Timing{FleetEvery: 2 * time.Second}})
-}
-
-// eventually waits until a condition is true.
-func eventually(t *testing.T, within time.Duration, what string, cond func() bool) {
-	t.Helper()
-	require.Eventually(t, cond, within, 50*time.Millisecond, what)
 }
 
 func testLog(t *testing.T) zerolog.Logger {
@@ -140,7 +135,7 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 	}
 	const rounds = 3
 	// After a slow round a loop rests 20 times as long.
-	eventually(t, 5*time.Minute, "rounds of each loop", func() bool {
+	wait.Until(t, "rounds of each loop", func() bool {
 		for i := range counts {
 			for j, l := range loops {
 				if counts[i][j].count() < rounds*len(l.perRound) {
@@ -328,7 +323,7 @@ func drainByReplicas(t *testing.T, replicas int, age time.Duration, batch int) (
 		stops = append(stops, start(t, members[i]), start(t, tails[i]))
 	}
 	began := time.Now()
-	eventually(t, 3*time.Minute, "every cursor at its end", func() bool {
+	wait.Until(t, "every cursor at its end", func() bool {
 		n, err := admin.Database().Collection("tenant_heads").CountDocuments(t.Context(),
 			bson.D{{Key: "dirty", Value: false}, {Key: "cursor", Value: perTenant}})
 		return err == nil && n == int64(len(tenants))

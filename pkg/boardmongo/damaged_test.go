@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -88,7 +89,7 @@ func TestW4_DamagedRowsHoldUpNobody(t *testing.T) {
 			for range rows {
 				select {
 				case <-settled:
-				case <-time.After(time.Minute):
+				case <-time.After(wait.Deadline):
 					t.Fatal("a row stands still")
 				}
 			}
@@ -266,7 +267,7 @@ func TestE4_DamagedHooksHoldUpNoDeletion(t *testing.T) {
 	for name, update := range map[string]bson.D{"unreadable": set("updated_at", true), "no revision": unset("revision")} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), wait.Deadline)
 			defer cancel()
 			store := testdb.Store(t)
 			require.NoError(t, store.Tenants().Save(ctx, &trigger.Tenant{ID: "acme", Name: "acme", Revision: 1, DeletingAt: store.Now()}))

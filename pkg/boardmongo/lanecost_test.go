@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/event"
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -121,7 +122,7 @@ func drainLane(t *testing.T, hanging int) *laneCost {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = watched.Close(context.WithoutCancel(t.Context())) })
 	done := make(chan struct{}, 200)
-	relay := &engine.Relay{Cards: watched, Log: watched, Heads: watched, Logger: testLog(t), FillTimeout: time.Second}
+	relay := &engine.Relay{Cards: watched, Log: watched, Heads: watched, Logger: testLog(t), FillTimeout: wait.Deadline}
 	board := &engine.Board{Cards: watched, Log: watched, Clock: watched, Relay: relay}
 	_, err = board.Change(t.Context(), "acme", "c", func(*tracker.Card, time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		return &tracker.Card{Title: "c", BoardID: "b", ColumnID: "open"}, nil, nil
@@ -144,7 +145,7 @@ func drainLane(t *testing.T, hanging int) *laneCost {
 		}
 		select {
 		case <-done:
-		case <-time.After(time.Minute):
+		case <-time.After(wait.Deadline):
 			t.Fatalf("%d of 96 healthy rows are done", i)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -64,23 +65,25 @@ func TestWritesAreAcknowledgedFromTheJournal(t *testing.T) {
 
 func TestConnectNamesTheHostAndNotThePassword(t *testing.T) {
 	t.Parallel()
-	for _, uri := range []string{
-		"mongodb://user:s3cr%21et@127.0.0.1:1/?serverSelectionTimeoutMS=100",
-		"mongodb://user:s3cr%21et@127.0.0.1:1/?authMechanism=PLAIN",
-		"mongodb://user:s3cr%21et@127.0.0.1:1,127.0.0.1:2/?nonsense=1",
-		"mongodb://user:s3cr%21et@:1:2:3/",
-		"mongodb://user:s3cr!et%zz@127.0.0.1:1/",
-		"s3cr%21et@127.0.0.1:1",
-	} {
-		began := time.Now()
-		_, err := boardmongo.Connect(context.Background(), boardmongo.Params{URI: uri, Timeout: 300 * time.Millisecond})
-		require.Error(t, err, uri)
-		require.Less(t, time.Since(began), 10*time.Second)
-		require.NotContains(t, err.Error(), "s3cr", uri)
-		if u, perr := url.Parse(uri); perr == nil && strings.HasSuffix(uri, "100") {
-			require.Contains(t, err.Error(), u.Host)
+	synctest.Test(t, func(t *testing.T) {
+		for _, uri := range []string{
+			"mongodb://user:s3cr%21et@127.0.0.1:1/?serverSelectionTimeoutMS=100",
+			"mongodb://user:s3cr%21et@127.0.0.1:1/?authMechanism=PLAIN",
+			"mongodb://user:s3cr%21et@127.0.0.1:1,127.0.0.1:2/?nonsense=1",
+			"mongodb://user:s3cr%21et@:1:2:3/",
+			"mongodb://user:s3cr!et%zz@127.0.0.1:1/",
+			"s3cr%21et@127.0.0.1:1",
+		} {
+			began := time.Now()
+			_, err := boardmongo.Connect(context.Background(), boardmongo.Params{URI: uri, Timeout: 300 * time.Millisecond})
+			require.Error(t, err, uri)
+			require.Less(t, time.Since(began), 10*time.Second)
+			require.NotContains(t, err.Error(), "s3cr", uri)
+			if u, perr := url.Parse(uri); perr == nil && strings.HasSuffix(uri, "100") {
+				require.Contains(t, err.Error(), u.Host)
+			}
 		}
-	}
+	})
 }
 
 // A duplicate key does not prove that the other replica's row will stay: a primary that has
