@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/brokertest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -65,7 +66,7 @@ func testBroker(t *testing.T, b brokertest.Broker) {
 		_, err := l.Launch(t.Context(), amqpRequest(b, toQueue))
 		failed, _ := errors.AsType[*trigger.LaunchError](err)
 		return failed != nil && failed.Definite && !failed.Permanent && strings.HasSuffix(failed.Message, "connection refused")
-	}, time.Minute, time.Millisecond)
+	}, wait.Deadline, time.Millisecond)
 	b.Start(t)
 	publishes()
 
@@ -85,7 +86,7 @@ func testBroker(t *testing.T, b brokertest.Broker) {
 		_, err := l.Launch(t.Context(), amqpRequest(b, toQueue))
 		blocked, _ = errors.AsType[*trigger.LaunchError](err)
 		return blocked != nil && blocked.Said == "low on memory"
-	}, 20*time.Second, time.Millisecond)
+	}, wait.Deadline, time.Millisecond)
 	require.Contains(t, blocked.Message, "it has blocked publishers")
 	require.False(t, blocked.Definite, "the broker may read the message after the alarm")
 	require.False(t, blocked.Permanent)

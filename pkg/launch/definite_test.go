@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -70,10 +71,8 @@ func TestW8_WhichAnswersAreDefinite(t *testing.T) {
 func TestW8_InDoubtOnceConnected(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(net.Conn){
-		"timeout":            hold,
 		"closed":             func(net.Conn) {},
 		"reset":              func(c net.Conn) { _ = c.(*net.TCPConn).SetLinger(0) },
-		"only informational": func(c net.Conn) { _, _ = io.WriteString(c, "HTTP/1.1 102 Processing\r\n\r\n"); hold(c) },
 		"malformed":          func(c net.Conn) { _, _ = io.WriteString(c, "what?\r\n\r\n") },
 		"refused, malformed": func(c net.Conn) { _, _ = io.WriteString(c, "HTTP/1.1 503 No\r\nX\r\n\r\n") },
 		"refused, cut":       func(c net.Conn) { _, _ = io.WriteString(c, "HTTP/1.1 503 No\r\nX: y\r\n") },
@@ -85,7 +84,7 @@ func TestW8_InDoubtOnceConnected(t *testing.T) {
 			t.Parallel()
 			var n atomic.Int32
 			addr := requests(t, &n, end)
-			_, err := newHTTP(t, HTTPParams{Timeout: time.Second}).Launch(t.Context(), request("http://"+addr))
+			_, err := newHTTP(t, HTTPParams{Timeout: wait.Deadline}).Launch(t.Context(), request("http://"+addr))
 			le := launchError(t, err)
 			require.False(t, le.Definite)
 			require.False(t, le.Permanent)

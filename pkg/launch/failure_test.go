@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/freeport"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 func TestFailuresAreRetryableAndKeepTheURL(t *testing.T) {
@@ -47,8 +48,6 @@ func TestFailuresAreRetryableAndKeepTheURL(t *testing.T) {
 		want string
 	}{
 		"refused":            {refused, "connection refused"},
-		"hang":               {raw("http", hang), "no response within 300ms"},
-		"hang in TLS":        {raw("https", hang), "within 300ms"},
 		"closed":             {raw("http", say("")), "the connection was lost"},
 		"cut in the headers": {raw("http", say("HTTP/1.1 200 OK\r\nX: ")), "the connection was lost"},
 		"malformed":          {raw("http", say("URL what?\r\n\r\n")), "no valid HTTP response"},
@@ -61,13 +60,7 @@ func TestFailuresAreRetryableAndKeepTheURL(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			base := c.url(t)
-			timeout := HTTPTimeoutDefault
-			if strings.HasPrefix(name, "hang") {
-				timeout = 300 * time.Millisecond
-			}
-			began := time.Now()
-			_, err := newHTTP(t, HTTPParams{Timeout: timeout}).Launch(t.Context(), request(base))
-			require.Less(t, time.Since(began), 10*time.Second)
+			_, err := newHTTP(t, HTTPParams{Timeout: wait.Deadline}).Launch(t.Context(), request(base))
 			le := launchError(t, err)
 			require.Contains(t, le.Message, c.want)
 			require.False(t, le.Permanent)

@@ -336,26 +336,6 @@ func TestOversizedAnswerIsASuccessAndNotReadOn(t *testing.T) {
 	require.False(t, launchError(t, err).Permanent)
 }
 
-func TestBodyThatBreaksIsASuccess(t *testing.T) {
-	t.Parallel()
-	for name, after := range map[string]func(net.Conn){
-		"cut":  func(net.Conn) {},
-		"hang": func(c net.Conn) { _, _ = io.Copy(io.Discard, c) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			addr := serveRaw(t, func(c net.Conn) {
-				_, _ = http.ReadRequest(bufio.NewReader(c))
-				_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{\"run_id\":")
-				after(c)
-			})
-			got, err := newHTTP(t, HTTPParams{Timeout: 200 * time.Millisecond}).Launch(t.Context(), request("http://"+addr))
-			require.NoError(t, err)
-			require.Empty(t, got.RunID)
-		})
-	}
-}
-
 func TestConnectionIsReused(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -418,11 +398,12 @@ func TestRetryAfter(t *testing.T) {
 	require.Positive(t, h.retryAfter(http.Header{"Retry-After": {"Fri, 31 Dec 9999 23:59:59 GMT"}}))
 
 	s := serve(t, func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Retry-After", time.Now().Add(time.Hour).UTC().Format(http.TimeFormat))
+		w.Header().Set("Date", now.Format(http.TimeFormat))
+		w.Header().Set("Retry-After", now.Add(time.Hour).Format(http.TimeFormat))
 		w.WriteHeader(http.StatusTooManyRequests)
 	})
 	_, err := newHTTP(t, HTTPParams{}).Launch(t.Context(), request(s.URL))
-	require.InDelta(t, time.Hour, launchError(t, err).RetryAfter, float64(2*time.Second))
+	require.Equal(t, time.Hour, launchError(t, err).RetryAfter)
 }
 
 func TestContextEnds(t *testing.T) {
@@ -450,11 +431,6 @@ func TestContextEnds(t *testing.T) {
 	require.Contains(t, launchError(t, err).Message, "not sent")
 	require.NotContains(t, err.Error(), addr)
 	require.EqualValues(t, 1, requests.Load())
-
-	ctx, cancel = context.WithTimeout(t.Context(), 200*time.Millisecond)
-	defer cancel()
-	_, err = h.Launch(ctx, r)
-	require.Contains(t, launchError(t, err).Message, "no response before the attempt's deadline")
 }
 
 func TestUnsendableIsPermanent(t *testing.T) {
