@@ -3,6 +3,7 @@ package server
 import (
 	"bytes"
 	"encoding/json"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/pipenet"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -70,6 +72,18 @@ func start(t *testing.T, opts ...option) *bundle {
 	t.Helper()
 	b := build(t, opts...)
 	require.NoError(t, b.server.Start(t.Context()))
+	t.Cleanup(b.server.Stop)
+	b.URL = "http://" + b.server.Addr()
+	return b
+}
+
+// startVirtual starts the replica inside synctest.Test, where b.Client reaches it in memory.
+func (b *bundle) startVirtual(t *testing.T) *bundle {
+	t.Helper()
+	require.NoError(t, b.server.Start(t.Context()))
+	require.NoError(t, b.server.listener.Close()) // a wait on a real socket would stop the clock
+	require.ErrorIs(t, <-b.server.Failed(), net.ErrClosed)
+	b.Client.Transport = pipenet.Serve(t, b.server.http)
 	t.Cleanup(b.server.Stop)
 	b.URL = "http://" + b.server.Addr()
 	return b

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -28,7 +29,12 @@ type talk struct {
 
 func startTalk(t *testing.T, opts ...option) *talk {
 	t.Helper()
-	b := &talk{bundle: start(t, opts...)}
+	return talkOn(t, start(t, opts...))
+}
+
+func talkOn(t *testing.T, started *bundle) *talk {
+	t.Helper()
+	b := &talk{bundle: started}
 	b.admin = b.token(t, "")
 	b.post(t, "bots", `{"name":"coder","url":"http://bot.invalid/","reports":true}`)
 	return b
@@ -349,12 +355,29 @@ func TestW16_AWaitingReport(t *testing.T) {
 	require.Equal(t, 1, b.rowOf(t, launch).Run.Acknowledged)
 
 	ask("Which test?")
-	began := time.Now()
 	other.Stop()
-	require.Less(t, time.Since(began), 10*time.Second, "the report would wait for 25 s")
 	cancel()
 	require.Equal(t, " context canceled", servertest.Recv(t, answers))
 	require.Equal(t, "Which test?", b.rowOf(t, launch).Question())
+}
+
+func TestW16_AWaitingReportDoesNotDelayAStop(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := talkOn(t, build(t).startVirtual(t))
+		launch := b.begin(t)
+		const stopAfter = 5 * time.Second
+		stopped := make(chan struct{})
+		time.AfterFunc(stopAfter, func() {
+			b.server.Stop()
+			close(stopped)
+		})
+		began := time.Now()
+		b.report(t, launch, `{"state": "needs_input", "text": "Which test?", "after": 0, "wait": 25}`)
+		waited := time.Since(began)
+		servertest.Recv(t, stopped)
+		require.Equal(t, stopAfter, waited)
+	})
 }
 
 // A script prints a question and more lines, and exits. The next run does the work.

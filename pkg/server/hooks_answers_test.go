@@ -114,7 +114,7 @@ func TestAnActionIsWrittenBackWithoutAnEcho(t *testing.T) {
 	b.gh.Wait()
 	before := len(b.Events(t))
 	issue.Comment("mona", "/close")
-	require.Eventually(t, func() bool { return len(issue.Comments()) == 2 }, 3*servertest.Wait, servertest.Tick)
+	require.Eventually(t, func() bool { return len(issue.Comments()) == 2 }, servertest.Wait, servertest.Tick)
 	require.True(t, issue.Closed())
 	require.Equal(t, []string{"wontfix"}, issue.Labels())
 	card := b.card(t, issue.URL())

@@ -4,26 +4,26 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
-	"github.com/triggerd/triggerd/pkg/launch"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// soon limits how long stopping may take. It is much more than stopping needs, and less
+// soon limits how long stopping may take in virtual time. It is much more than stopping needs, and less
 // than any timeout that could hide a fault.
 const soon = 15 * time.Second
 
@@ -146,10 +146,7 @@ func TestW10_StopFinishesWhatIsInFlight(t *testing.T) {
 		defer close(stopped)
 		b.server.Stop()
 	}()
-	deadline := time.Now().Add(servertest.Wait)
-	for b.get(t, "", "/readyz").Status == http.StatusOK {
-		require.True(t, time.Now().Before(deadline), "/readyz still answers 200")
-	}
+	wait.Until(t, "/readyz to fail", func() bool { return b.get(t, "", "/readyz").Status != http.StatusOK })
 	require.Equal(t, http.StatusOK, b.get(t, "", "/healthz").Status, "requests are still answered")
 	// Deliveries are still stored, and other replicas launch their bots.
 	other := servertest.Changed(t, "issues.opened", map[string]any{"issue.number": 2})
@@ -175,38 +172,32 @@ func TestW10_StopGivesAHangingBotUp(t *testing.T) {
 	for _, grace := range []time.Duration{0, 100 * time.Millisecond} {
 		t.Run(grace.String(), func(t *testing.T) {
 			t.Parallel()
-			asked := make(chan struct{}, 1)
-			bot := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-				_, _ = io.Copy(io.Discard, r.Body) // otherwise the end of the connection is not noticed
-				asked <- struct{}{}
-				<-r.Context().Done()
-			}))
-			t.Cleanup(bot.Close)
-			launcher := launch.NewHTTP(launch.HTTPParams{Networks: launch.Loopback})
-			t.Cleanup(launcher.Close)
-			b := start(t, withTiming(func(timing *Timing) { timing.Grace = grace }), withLaunch(launcher.Launch))
-			b.Subscribe(t)
-			saved, err := b.Mem.Bots().Get(t.Context(), "acme", servertest.BotID)
-			require.NoError(t, err)
-			saved.URL = bot.URL
-			saved.Revision++
-			require.NoError(t, b.Mem.Bots().Save(t.Context(), saved))
+			synctest.Test(t, func(t *testing.T) {
+				asked := make(chan struct{}, 1)
+				hangs := withLaunch(func(ctx context.Context, _ trigger.LaunchRequest) (trigger.Launched, error) {
+					asked <- struct{}{}
+					<-ctx.Done()
+					return trigger.Launched{}, &trigger.LaunchError{Message: "cancelled", Cause: ctx.Err()}
+				})
+				b := build(t, withTiming(func(timing *Timing) { timing.Grace = grace }), hangs).startVirtual(t)
+				b.Subscribe(t)
 
-			require.Equal(t, "accepted", b.deliver(t, delivery{body: servertest.Payload(t, "issues.opened")}).hook(t).Status)
-			servertest.Recv(t, asked)
-			at := time.Now()
-			b.server.Stop()
-			took := time.Since(at)
-			require.GreaterOrEqual(t, took, grace)
-			require.Less(t, took, grace+soon)
+				require.Equal(t, "accepted", b.deliver(t, delivery{body: servertest.Payload(t, "issues.opened")}).hook(t).Status)
+				servertest.Recv(t, asked)
+				at := time.Now()
+				b.server.Stop()
+				took := time.Since(at)
+				require.GreaterOrEqual(t, took, grace)
+				require.Less(t, took, grace+soon)
 
-			s := servertest.Recv(t, b.Settled)
-			require.Equal(t, trigger.StatePending, s.To)
-			row, err := b.Mem.EffectGet(t.Context(), "acme", s.EffectID)
-			require.NoError(t, err)
-			require.Equal(t, trigger.StatePending, row.State)
-			require.Equal(t, 1, row.Attempts, "the attempt was started, so it counts")
-			require.Len(t, row.Errors, 1)
+				s := servertest.Recv(t, b.Settled)
+				require.Equal(t, trigger.StatePending, s.To)
+				row, err := b.Mem.EffectGet(t.Context(), "acme", s.EffectID)
+				require.NoError(t, err)
+				require.Equal(t, trigger.StatePending, row.State)
+				require.Equal(t, 1, row.Attempts, "the attempt was started, so it counts")
+				require.Len(t, row.Errors, 1)
+			})
 		})
 	}
 }
@@ -214,31 +205,33 @@ func TestW10_StopGivesAHangingBotUp(t *testing.T) {
 // Requests that hang longer than the grace period are cut off, too.
 func TestStopCutsAHangingRequestOff(t *testing.T) {
 	t.Parallel()
-	b := start(t, withTiming(func(timing *Timing) { timing.Grace = 100 * time.Millisecond }))
-	asked, cut := make(chan struct{}), make(chan error, 1)
-	b.Store.On("HookGet", func(ctx context.Context) error {
-		close(asked)
-		<-ctx.Done()
-		cut <- ctx.Err()
-		return ctx.Err()
-	})
-	req := b.request(t, delivery{body: servertest.Payload(t, "issues.opened")})
-	failed := make(chan error, 1)
-	go func() {
-		resp, err := b.Client.Do(req)
-		if err == nil {
-			if _ = resp.Body.Close(); resp.StatusCode == http.StatusServiceUnavailable {
-				err = errors.New("the answer was faster than the cut")
+	synctest.Test(t, func(t *testing.T) {
+		b := build(t, withTiming(func(timing *Timing) { timing.Grace = 100 * time.Millisecond })).startVirtual(t)
+		asked, cut := make(chan struct{}), make(chan error, 1)
+		b.Store.On("HookGet", func(ctx context.Context) error {
+			close(asked)
+			<-ctx.Done()
+			cut <- ctx.Err()
+			return ctx.Err()
+		})
+		req := b.request(t, delivery{body: servertest.Payload(t, "issues.opened")})
+		failed := make(chan error, 1)
+		go func() {
+			resp, err := b.Client.Do(req)
+			if err == nil {
+				if _ = resp.Body.Close(); resp.StatusCode == http.StatusServiceUnavailable {
+					err = errors.New("the answer was faster than the cut")
+				}
 			}
-		}
-		failed <- err
-	}()
-	servertest.Recv(t, asked)
-	at := time.Now()
-	b.server.Stop()
-	require.Less(t, time.Since(at), soon)
-	require.ErrorIs(t, servertest.Recv(t, cut), context.Canceled, "cancelled by Stop, not by its own timeout")
-	require.Error(t, servertest.Recv(t, failed), "GitHub lists the delivery as failed, and it can be redelivered")
+			failed <- err
+		}()
+		servertest.Recv(t, asked)
+		at := time.Now()
+		b.server.Stop()
+		require.Less(t, time.Since(at), soon)
+		require.ErrorIs(t, servertest.Recv(t, cut), context.Canceled, "cancelled by Stop, not by its own timeout")
+		require.Error(t, servertest.Recv(t, failed), "GitHub lists the delivery as failed, and it can be redelivered")
+	})
 }
 
 func TestHealthAndReadiness(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -61,55 +62,57 @@ func (b *bundle) stream(t *testing.T, token, query, lastID string) (messages cha
 // the last event.
 func TestStream(t *testing.T) {
 	t.Parallel()
-	b := start(t)
-	b.Subscribe(t)
-	viewer := b.token(t, "acme")
-	all := b.stream(t, viewer, "?after=0", "")
-	require.Equal(t, "accepted", b.deliver(t, delivery{body: servertest.Payload(t, "issues.opened")}).hook(t).Status)
-	first := servertest.Recv(t, all)
-	require.Equal(t, []string{"1", "event"}, []string{first.id, first.event})
-	var event trigger.Event
-	require.NoError(t, json.Unmarshal([]byte(first.data), &event))
-	require.Equal(t, tracker.KindCreated, event.Kind)
-	for effect := (api.Effect{}); effect.State != trigger.StateDone; {
-		m := servertest.Recv(t, all)
-		require.Equal(t, []string{"", "effect"}, []string{m.id, m.event})
-		require.NoError(t, json.Unmarshal([]byte(m.data), &effect))
-		require.Equal(t, "greet", effect.Subscription)
-	}
-	other := servertest.Changed(t, "issues.opened", map[string]any{"issue.number": 2})
-	require.Equal(t, "accepted", b.deliver(t, delivery{body: other}).hook(t).Status)
-	second := func(messages chan message) {
-		next := servertest.Recv(t, messages)
-		for next.event == "effect" {
-			next = servertest.Recv(t, messages)
+	synctest.Test(t, func(t *testing.T) {
+		b := build(t).startVirtual(t)
+		b.Subscribe(t)
+		viewer := b.token(t, "acme")
+		all := b.stream(t, viewer, "?after=0", "")
+		require.Equal(t, "accepted", b.deliver(t, delivery{body: servertest.Payload(t, "issues.opened")}).hook(t).Status)
+		first := servertest.Recv(t, all)
+		require.Equal(t, []string{"1", "event"}, []string{first.id, first.event})
+		var event trigger.Event
+		require.NoError(t, json.Unmarshal([]byte(first.data), &event))
+		require.Equal(t, tracker.KindCreated, event.Kind)
+		for effect := (api.Effect{}); effect.State != trigger.StateDone; {
+			m := servertest.Recv(t, all)
+			require.Equal(t, []string{"", "effect"}, []string{m.id, m.event})
+			require.NoError(t, json.Unmarshal([]byte(m.data), &effect))
+			require.Equal(t, "greet", effect.Subscription)
 		}
-		require.Equal(t, "2", next.id)
-	}
-	second(all)
-	second(b.stream(t, viewer, "?after=0", "1"))
+		other := servertest.Changed(t, "issues.opened", map[string]any{"issue.number": 2})
+		require.Equal(t, "accepted", b.deliver(t, delivery{body: other}).hook(t).Status)
+		second := func(messages chan message) {
+			next := servertest.Recv(t, messages)
+			for next.event == "effect" {
+				next = servertest.Recv(t, messages)
+			}
+			require.Equal(t, "2", next.id)
+		}
+		second(all)
+		second(b.stream(t, viewer, "?after=0", "1"))
 
-	// It ends when the replica stops, which does not wait for readers (W10, clean stop).
-	at := time.Now()
-	b.server.Stop()
-	require.Less(t, time.Since(at), soon)
-	for range all {
-		continue // until it is closed
-	}
+		// It ends when the replica stops, which does not wait for readers (W10, clean stop).
+		at := time.Now()
+		b.server.Stop()
+		require.Less(t, time.Since(at), soon)
+		for range all {
+			continue // until it is closed
+		}
+	})
 }
 
 // The server's timeouts don't cut a stream.
 func TestStreamOutlivesTimeouts(t *testing.T) {
 	t.Parallel()
-	b := build(t)
-	b.server.http.ReadTimeout, b.server.http.WriteTimeout = 100*time.Millisecond, 100*time.Millisecond
-	require.NoError(t, b.server.Start(t.Context()))
-	defer b.server.Stop()
-	b.URL = "http://" + b.server.Addr()
-	all := b.stream(t, b.token(t, "acme"), "", "")
-	time.Sleep(300 * time.Millisecond) // it is the passing time that would cut it
-	require.Equal(t, "accepted", b.deliver(t, delivery{body: servertest.Payload(t, "issues.opened")}).hook(t).Status)
-	require.Equal(t, "1", servertest.Recv(t, all).id)
+	synctest.Test(t, func(t *testing.T) {
+		b := build(t)
+		b.server.http.ReadTimeout, b.server.http.WriteTimeout = 100*time.Millisecond, 100*time.Millisecond
+		b.startVirtual(t)
+		all := b.stream(t, b.token(t, "acme"), "", "")
+		time.Sleep(300 * time.Millisecond) // it is the passing time that would cut it
+		require.Equal(t, "accepted", b.deliver(t, delivery{body: servertest.Payload(t, "issues.opened")}).hook(t).Status)
+		require.Equal(t, "1", servertest.Recv(t, all).id)
+	})
 }
 
 func TestStreamsOfATokenAreLimited(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/npm"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -39,7 +40,7 @@ const (
 )
 
 // Wait limits how long a test waits for a signal. It is far more than any test needs.
-const Wait = 30 * time.Second
+const Wait = wait.Deadline
 
 // Tick is how often a test polls if there is no signal to wait for.
 const Tick = 5 * time.Millisecond
@@ -291,13 +292,7 @@ func (b *Bundle) Card(t *testing.T) *tracker.Card {
 // Recv receives a value, or fails the test after Wait.
 func Recv[T any](t *testing.T, c <-chan T) T {
 	t.Helper()
-	select {
-	case v := <-c:
-		return v
-	case <-time.After(Wait):
-		require.Fail(t, "nothing received within "+Wait.String())
-		return *new(T)
-	}
+	return wait.Receive(t, "a value", c)
 }
 
 // Log is a log that a test can read while the server writes to it.

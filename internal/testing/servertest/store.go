@@ -58,6 +58,9 @@ func (f *Store) fault(name string) func(context.Context) error {
 
 func (f *Store) checkInjected(t *testing.T) {
 	t.Helper()
+	if t.Skipped() {
+		return
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for name := range f.unused {

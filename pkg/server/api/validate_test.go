@@ -11,12 +11,14 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/pipenet"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -250,34 +252,35 @@ func TestMalformedChunksAreTheCallersError(t *testing.T) {
 // The time for a body ends with the body: an operation may take longer, such as a fetch that waits.
 func TestBodyTimeout(t *testing.T) {
 	t.Parallel()
-	const timeout = 50 * time.Millisecond
-	mux := http.NewServeMux()
-	api := humago.New(mux, huma.DefaultConfig("", ""))
-	api.UseMiddleware((&API{}).validate(api))
-	huma.Post(api, "/slow", func(ctx context.Context, _ *struct {
-		Body struct {
-			Name string `json:"name,omitempty"`
+	synctest.Test(t, func(t *testing.T) {
+		const timeout = 50 * time.Millisecond
+		mux := http.NewServeMux()
+		api := humago.New(mux, huma.DefaultConfig("", ""))
+		api.UseMiddleware((&API{}).validate(api))
+		huma.Post(api, "/slow", func(ctx context.Context, _ *struct {
+			Body struct {
+				Name string `json:"name,omitempty"`
+			}
+		},
+		) (*struct{}, error) {
+			select {
+			case <-ctx.Done():
+				return nil, huma.Error500InternalServerError("cancelled")
+			case <-time.After(5 * timeout):
+				return nil, nil
+			}
+		}, smallBody, func(o *huma.Operation) { o.BodyReadTimeout = timeout })
+		transport := pipenet.Serve(t, &http.Server{Handler: mux})
+		for sent, status := range map[string]int{`{"name":"x"}`: http.StatusNoContent, `{"name":`: http.StatusRequestTimeout} {
+			conn, err := transport.DialContext(t.Context(), "tcp", "")
+			require.NoError(t, err)
+			defer func() { _ = conn.Close() }()
+			_, err = fmt.Fprintf(conn, "POST /slow HTTP/1.1\r\nHost: h\r\nContent-Type: application/json\r\nContent-Length: 12\r\n\r\n%s", sent)
+			require.NoError(t, err)
+			resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
+			require.NoError(t, err)
+			require.NoError(t, resp.Body.Close())
+			require.Equal(t, status, resp.StatusCode, sent)
 		}
-	},
-	) (*struct{}, error) {
-		select {
-		case <-ctx.Done():
-			return nil, huma.Error500InternalServerError("cancelled")
-		case <-time.After(5 * timeout):
-			return nil, nil
-		}
-	}, smallBody, func(o *huma.Operation) { o.BodyReadTimeout = timeout })
-	server := httptest.NewServer(mux)
-	defer server.Close()
-	for sent, status := range map[string]int{`{"name":"x"}`: http.StatusNoContent, `{"name":`: http.StatusRequestTimeout} {
-		conn, err := net.Dial("tcp", server.Listener.Addr().String())
-		require.NoError(t, err)
-		defer func() { _ = conn.Close() }()
-		_, err = fmt.Fprintf(conn, "POST /slow HTTP/1.1\r\nHost: h\r\nContent-Type: application/json\r\nContent-Length: 12\r\n\r\n%s", sent)
-		require.NoError(t, err)
-		resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
-		require.NoError(t, err)
-		require.NoError(t, resp.Body.Close())
-		require.Equal(t, status, resp.StatusCode, sent)
-	}
+	})
 }

@@ -130,11 +130,12 @@ func TestAttention(t *testing.T) {
 	panel = v.post(t, ask, "digest", digest, "rate", "")
 	require.Contains(t, panel.Body, "The selection changed in the meantime")
 	require.Equal(t, trigger.StateFailed, s.state(t, failed[1]))
+	before := s.Mem.Now()
 	panel = v.post(t, ask, "digest", digestField.FindStringSubmatch(panel.Body)[1], "rate", "5")
 	require.Contains(t, panel.Body, "4 launches queued.")
 	row, err := s.Mem.EffectGet(t.Context(), "acme", failed[4])
 	require.NoError(t, err)
-	require.WithinDuration(t, s.Mem.Now().Add(36*time.Second), row.NotBefore, 10*time.Second, "5 a minute")
+	require.WithinRange(t, row.NotBefore.Add(-36*time.Second), before, s.Mem.Now(), "5 a minute")
 
 	t.Log("by boxes")
 	chosen := s.effect(t, 20, trigger.StateFailed, nil)

@@ -5,15 +5,16 @@ import (
 	"compress/gzip"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -92,25 +93,27 @@ func TestBoard(t *testing.T) {
 // A card moves by the menu's page, and the next page says what this started.
 func TestMoveWithoutAScript(t *testing.T) {
 	t.Parallel()
-	s := setup(t)
-	s.work(t)
-	s.run(t)
-	card := s.newCard(t, "backlog", "Fix the door", "ship-it")
-	v := s.as(t, trigger.RoleEditor)
-	page := v.get(t, "/w/acme/cards/"+card.Name()+"/move")
-	require.Contains(t, page.Body, `<span class="fires">Launches implementer, consumes <s class="label">ship-it</s></span>`)
-	require.Contains(t, page.Body, "Current column")
-	got := v.post(t, "/w/acme/cards/"+card.Name()+"/move", "column", "ready")
-	require.Equal(t, "/w/acme/boards/work", got.Path)
-	require.Contains(t, got.Body, "implementer starts. It consumes ship-it.")
-	require.Contains(t, got.Body, "Open run")
+	synctest.Test(t, func(t *testing.T) {
+		s := setupVirtual(t)
+		s.work(t)
+		s.run(t)
+		card := s.newCard(t, "backlog", "Fix the door", "ship-it")
+		v := s.as(t, trigger.RoleEditor)
+		page := v.get(t, "/w/acme/cards/"+card.Name()+"/move")
+		require.Contains(t, page.Body, `<span class="fires">Launches implementer, consumes <s class="label">ship-it</s></span>`)
+		require.Contains(t, page.Body, "Current column")
+		got := v.post(t, "/w/acme/cards/"+card.Name()+"/move", "column", "ready")
+		require.Equal(t, "/w/acme/boards/work", got.Path)
+		require.Contains(t, got.Body, "implementer starts. It consumes ship-it.")
+		require.Contains(t, got.Body, "Open run")
 
-	got = v.post(t, "/w/acme/cards/"+card.Name()+"/move", "column", "doing")
-	require.Contains(t, got.Body, "Nothing starts.")
-	got = v.post(t, "/w/acme/cards/"+card.Name()+"/move", "column", "elsewhere")
-	require.Equal(t, 422, got.Status)
-	require.Contains(t, got.Body, "It can’t move there: the board work has no such column, only [backlog, ready, doing (In progress), done].")
-	require.Equal(t, 403, s.as(t, trigger.RoleViewer).script(t, "/w/acme/cards/"+card.Name()+"/move", "column", "done").Status)
+		got = v.post(t, "/w/acme/cards/"+card.Name()+"/move", "column", "doing")
+		require.Contains(t, got.Body, "Nothing starts.")
+		got = v.post(t, "/w/acme/cards/"+card.Name()+"/move", "column", "elsewhere")
+		require.Equal(t, 422, got.Status)
+		require.Contains(t, got.Body, "It can’t move there: the board work has no such column, only [backlog, ready, doing (In progress), done].")
+		require.Equal(t, 403, s.as(t, trigger.RoleViewer).script(t, "/w/acme/cards/"+card.Name()+"/move", "column", "done").Status)
+	})
 }
 
 // script sends a form as app.js does.
@@ -124,50 +127,56 @@ func (v *visitor) script(t *testing.T, path string, values ...string) seen {
 // The script gets the answers for a card, its place, and its new face.
 func TestMoveByAScript(t *testing.T) {
 	t.Parallel()
-	s := setup(t)
-	s.work(t)
-	s.run(t)
-	first, card := s.newCard(t, "ready", "First"), s.newCard(t, "backlog", "Second")
-	v := s.as(t, trigger.RoleEditor)
-	menu := v.get(t, "/w/acme/cards/"+card.ID+"/moves").Body
-	require.Contains(t, menu, `Nothing starts: it has no <span class="label">ship-it</span>`)
-	require.NotContains(t, menu, "<html")
-	require.JSONEq(t, `{"text":"Nothing starts.","next":"/w/acme/boards/work"}`, v.script(t, "/w/acme/cards/"+card.ID+"/move", "column", "ready", "before", first.ID).Body)
-	face := v.get(t, "/w/acme/boards/work/cards/"+card.ID).Body
-	require.True(t, strings.HasPrefix(face, `<li class="card" id="card-`+card.ID), face)
-	body := v.get(t, "/w/acme/boards/work").Body
-	require.Less(t, strings.Index(body, "Second"), strings.Index(body, "First"))
-	v.script(t, "/w/acme/cards/"+card.ID+"/move", "at", "bottom")
-	body = v.get(t, "/w/acme/boards/work").Body
-	require.Greater(t, strings.Index(body, "Second"), strings.Index(body, "First"))
-	refused := v.script(t, "/w/acme/cards/"+card.ID+"/move", "column", "ready", "before", card.ID)
-	require.Equal(t, 422, refused.Status)
-	require.Contains(t, refused.Body, "another card in the column")
+	synctest.Test(t, func(t *testing.T) {
+		s := setupVirtual(t)
+		s.work(t)
+		s.run(t)
+		first, card := s.newCard(t, "ready", "First"), s.newCard(t, "backlog", "Second")
+		v := s.as(t, trigger.RoleEditor)
+		menu := v.get(t, "/w/acme/cards/"+card.ID+"/moves").Body
+		require.Contains(t, menu, `Nothing starts: it has no <span class="label">ship-it</span>`)
+		require.NotContains(t, menu, "<html")
+		require.JSONEq(t, `{"text":"Nothing starts.","next":"/w/acme/boards/work"}`, v.script(t, "/w/acme/cards/"+card.ID+"/move", "column", "ready", "before", first.ID).Body)
+		face := v.get(t, "/w/acme/boards/work/cards/"+card.ID).Body
+		require.True(t, strings.HasPrefix(face, `<li class="card" id="card-`+card.ID), face)
+		body := v.get(t, "/w/acme/boards/work").Body
+		require.Less(t, strings.Index(body, "Second"), strings.Index(body, "First"))
+		v.script(t, "/w/acme/cards/"+card.ID+"/move", "at", "bottom")
+		body = v.get(t, "/w/acme/boards/work").Body
+		require.Greater(t, strings.Index(body, "Second"), strings.Index(body, "First"))
+		refused := v.script(t, "/w/acme/cards/"+card.ID+"/move", "column", "ready", "before", card.ID)
+		require.Equal(t, 422, refused.Status)
+		require.Contains(t, refused.Body, "another card in the column")
+	})
 }
 
 func TestNewCardAndNewBoard(t *testing.T) {
 	t.Parallel()
-	s := setup(t)
-	s.run(t)
-	v := s.as(t, trigger.RoleEditor)
-	got := v.post(t, "/w/acme/new-board", "name", "Доска", "columns", "To do, Done")
-	require.Equal(t, 422, got.Status)
-	require.Contains(t, got.Body, `value="Доска"`)
-	got = v.post(t, "/w/acme/new-board", "name", "plan", "columns", "To do, In progress, Done")
-	require.Equal(t, "/w/acme/boards/plan", got.Path, got.Body)
-	require.Contains(t, got.Body, "No cards yet")
-	require.Contains(t, got.Body, `data-column="in-progress"`)
-	got = v.post(t, "/w/acme/boards/plan/new-card", "title", "", "column", "to-do", "labels", "bug")
-	require.Equal(t, 422, got.Status)
-	require.Contains(t, got.Body, `value="bug"`)
-	got = v.post(t, "/w/acme/boards/plan/new-card", "title", "Fix it", "column", "to-do", "labels", "bug, ship-it")
-	require.Equal(t, "/w/acme/boards/plan", got.Path, got.Body)
-	require.Contains(t, got.Body, "Nothing starts.")
-	require.Contains(t, got.Body, `<span class="label">ship-it</span>`)
+	synctest.Test(t, func(t *testing.T) {
+		s := setupVirtual(t)
+		s.run(t)
+		v := s.as(t, trigger.RoleEditor)
+		got := v.post(t, "/w/acme/new-board", "name", "Доска", "columns", "To do, Done")
+		require.Equal(t, 422, got.Status)
+		require.Contains(t, got.Body, `value="Доска"`)
+		got = v.post(t, "/w/acme/new-board", "name", "plan", "columns", "To do, In progress, Done")
+		require.Equal(t, "/w/acme/boards/plan", got.Path, got.Body)
+		require.Contains(t, got.Body, "No cards yet")
+		require.Contains(t, got.Body, `data-column="in-progress"`)
+		got = v.post(t, "/w/acme/boards/plan/new-card", "title", "", "column", "to-do", "labels", "bug")
+		require.Equal(t, 422, got.Status)
+		require.Contains(t, got.Body, `value="bug"`)
+		got = v.post(t, "/w/acme/boards/plan/new-card", "title", "Fix it", "column", "to-do", "labels", "bug, ship-it")
+		require.Equal(t, "/w/acme/boards/plan", got.Path, got.Body)
+		require.Contains(t, got.Body, "Nothing starts.")
+		require.Contains(t, got.Body, `<span class="label">ship-it</span>`)
+	})
 }
 
-// A board with 2,000 cards and their runs opens and moves cards quickly, and its page is small.
+// A board with 2,000 cards and their runs opens and moves cards with little work, and its page is small.
+// The work is counted in allocations of the whole process, so the test is not parallel.
 func TestLargeBoard(t *testing.T) {
+	tier.Slow(t)
 	s := setup(t)
 	s.work(t)
 	var cards []*tracker.Card
@@ -187,29 +196,22 @@ func TestLargeBoard(t *testing.T) {
 	_, err := s.Mem.EffectMaterialize(t.Context(), "acme", rows)
 	require.NoError(t, err)
 	v := s.as(t, trigger.RoleEditor)
-	quickest := func(f func(i int)) time.Duration {
-		times := make([]time.Duration, 7)
-		for i := range times {
-			began := time.Now()
-			f(i)
-			times[i] = time.Since(began)
-		}
-		return slices.Min(times)
-	}
 	var page string
 	token := s.token(t, trigger.RoleEditor)
-	opens := quickest(func(int) { page = v.get(t, "/w/acme/boards/work").Body })
+	opens := testing.AllocsPerRun(3, func() { page = v.get(t, "/w/acme/boards/work").Body })
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, err = w.Write([]byte(page))
 	require.NoError(t, err)
 	require.NoError(t, w.Close())
-	moves := quickest(func(i int) {
+	i := 0
+	moves := testing.AllocsPerRun(3, func() {
+		i += 4 // the next card of the backlog
 		require.Equal(t, 200, s.Send(t, token, http.MethodPost, "/v1/tenants/acme/cards/"+cards[i].ID+"/move", "", `{"column":"doing"}`).Status)
 	})
-	t.Logf("a board with 2,000 cards opens in %s and has %d kB compressed; a move takes %s", opens, packed.Len()/1000, moves)
-	require.Less(t, opens, 300*time.Millisecond*slowdown)
+	t.Logf("a board with 2,000 cards opens with %.0f allocations and has %d kB compressed; a move takes %.0f", opens, packed.Len()/1000, moves)
+	require.Less(t, opens, 300_000.0)
 	require.Less(t, packed.Len(), 200_000)
-	require.Less(t, moves, 50*time.Millisecond*slowdown)
+	require.Less(t, moves, float64(len(cards)))
 	require.Contains(t, page, "Show 400 older")
 }

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -62,26 +63,28 @@ const shipTrigger = `{"name":"ship","bot":"implementer","on":{"board":"issues"},
 // From an unmet condition by one click to a run.
 func TestCard_TheWayToYes(t *testing.T) {
 	t.Parallel()
-	s := setup(t)
-	s.run(t)
-	token := s.token(t, trigger.RoleEditor)
-	s.do(t, token, http.MethodPost, "/subscriptions", shipTrigger, nil)
-	card := "/w/acme/cards/" + s.cardIn(t, token, "Take a <b>name</b>", "todo", "bug")
-	editor, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
+	synctest.Test(t, func(t *testing.T) {
+		s := setupVirtual(t)
+		s.run(t)
+		token := s.token(t, trigger.RoleEditor)
+		s.do(t, token, http.MethodPost, "/subscriptions", shipTrigger, nil)
+		card := "/w/acme/cards/" + s.cardIn(t, token, "Take a <b>name</b>", "todo", "bug")
+		editor, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
 
-	got := editor.until(t, card, "Nothing started")
-	got.shows(t, "Why didn’t it start?", "One condition is not met: it has no ship-it", "Add ship-it", "Launches implementer, consumes ship-it.", "Nothing started: it has no ship-it")
-	require.Contains(t, got.Body, "Take a &lt;b&gt;name&lt;/b&gt;")
-	require.NotContains(t, got.Body, "Take a <b>")
-	require.NotContains(t, viewer.get(t, card).Body, `method="post" action="`+card, "viewers change nothing")
+		got := editor.until(t, card, "Nothing started")
+		got.shows(t, "Why didn’t it start?", "One condition is not met: it has no ship-it", "Add ship-it", "Launches implementer, consumes ship-it.", "Nothing started: it has no ship-it")
+		require.Contains(t, got.Body, "Take a &lt;b&gt;name&lt;/b&gt;")
+		require.NotContains(t, got.Body, "Take a <b>")
+		require.NotContains(t, viewer.get(t, card).Body, `method="post" action="`+card, "viewers change nothing")
 
-	got = editor.post(t, card+"/labels", "add", "ship-it")
-	require.Equal(t, card, got.Path)
-	got.shows(t, "implementer starts.", "ship fired")
-	servertest.Recv(t, s.Settled)
-	got = editor.until(t, card, "Run again")
-	got.shows(t, "Triggers for this card", "ship started at", "ship fired and consumed ship-it", "Launched implementer")
-	require.NotContains(t, got.Body, "removed <span", "the launch tells it")
+		got = editor.post(t, card+"/labels", "add", "ship-it")
+		require.Equal(t, card, got.Path)
+		got.shows(t, "implementer starts.", "ship fired")
+		servertest.Recv(t, s.Settled)
+		got = editor.until(t, card, "Run again")
+		got.shows(t, "Triggers for this card", "ship started at", "ship fired and consumed ship-it", "Launched implementer")
+		require.NotContains(t, got.Body, "removed <span", "the launch tells it")
+	})
 }
 
 func TestCard_Changes(t *testing.T) {

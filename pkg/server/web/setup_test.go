@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/pipenet"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -29,12 +30,26 @@ type site struct {
 	api    *api.API
 	pages  *Pages
 	engine *engine.Engine
+	// transport is the model for those of visitors.
+	transport *http.Transport
+	server    *httptest.Server
 }
 
 // setup serves the pages. The engine runs only after run.
 func setup(t *testing.T) *site {
 	t.Helper()
 	return setupWith(t, nil)
+}
+
+// setupVirtual is setup inside synctest.Test. A test needs it to read what a change has started,
+// because a page waits for that only for startedWait.
+func setupVirtual(t *testing.T) *site {
+	t.Helper()
+	s := setup(t)
+	s.server.Close() // a wait on a real socket would stop the clock
+	s.transport = pipenet.Serve(t, &http.Server{Handler: s.api})
+	s.Client.Transport = s.transport
+	return s
 }
 
 // setupWith is setup with an identity provider, unless that is nil.
@@ -46,7 +61,7 @@ func setupWith(t *testing.T, provider *OpenID) *site {
 // setupAt is setupWith for a server with a public URL.
 func setupAt(t *testing.T, publicURL string, provider *OpenID) *site {
 	t.Helper()
-	s := &site{Bundle: servertest.New(t)}
+	s := &site{Bundle: servertest.New(t), transport: &http.Transport{}}
 	log := zerolog.New(s.Logs)
 	s.engine = engine.New(engine.Params{
 		Store: s.Store, Sealer: s.Sealer, Logger: log, Name: "replica-1",
@@ -68,10 +83,10 @@ func setupAt(t *testing.T, publicURL string, provider *OpenID) *site {
 	for _, prefix := range Prefixes {
 		s.api.Handle(prefix, s.pages.ServeHTTP)
 	}
-	srv := httptest.NewServer(s.api)
-	t.Cleanup(srv.Close)
-	connector.PublicURL = srv.URL
-	s.URL = srv.URL
+	s.server = httptest.NewServer(s.api)
+	t.Cleanup(s.server.Close)
+	connector.PublicURL = s.server.URL
+	s.URL = s.server.URL
 	return s
 }
 
@@ -115,7 +130,7 @@ func (s *site) visit(t *testing.T) *visitor {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
 	require.NoError(t, err)
-	transport := &http.Transport{}
+	transport := s.transport.Clone()
 	t.Cleanup(transport.CloseIdleConnections)
 	return &visitor{s, &http.Client{Jar: jar, Transport: transport}}
 }
