@@ -13,6 +13,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/bench"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -30,7 +32,7 @@ func TestMain(m *testing.M) {
 
 func params() bench.Params {
 	return bench.Params{
-		Timeout: 30 * time.Second, Events: 120, Tenants: 3, Bots: 2, Subscriptions: 2, MatchRatio: 0.5, Replicas: 2, Slots: 16, Slices: 3,
+		Timeout: wait.Deadline, Events: 120, Tenants: 3, Bots: 2, Subscriptions: 2, MatchRatio: 0.5, Replicas: 2, Slots: 16, Slices: 3,
 		Rate: 50, RateFor: time.Second,
 	}
 }
@@ -38,19 +40,22 @@ func params() bench.Params {
 // TestBench: a run finds each effect done and launched once, on both stores and
 // by both launchers, and reports what it promises.
 func TestBench(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, set := range map[string]func(*bench.Params){
 		"memory":       func(*bench.Params) {},
 		"memory, http": func(p *bench.Params) { p.HTTP = true },
 		"file":         func(p *bench.Params) { p.File = true },
-		"mongodb": func(p *bench.Params) {
-			p.MongoURI, p.Database, p.Baseline = testdb.URI(t), "bench_"+uuid.NewString()[:8], true
-		},
+		"mongodb":      func(p *bench.Params) { p.Baseline = true },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := params()
 			set(&p)
+			if p.Baseline {
+				p.MongoURI = testdb.URI(t)
+				p.Database = "bench_" + uuid.NewString()[:8]
+			}
 			report, err := bench.Run(t.Context(), p)
 			require.NoError(t, err)
 			require.Positive(t, report.EmitPerS)

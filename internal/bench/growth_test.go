@@ -21,6 +21,7 @@ import (
 	"github.com/triggerd/triggerd/internal/bench"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server"
@@ -65,7 +66,7 @@ func growthParams(t *testing.T) bench.GrowthParams {
 	t.Helper()
 	uri := testdb.URI(t)
 	return bench.GrowthParams{
-		MongoURI: uri, Database: "bench_" + uuid.NewString()[:8], Timeout: 30 * time.Second, Rounds: 1, IdleFor: 3 * time.Second, ServeFor: time.Second,
+		MongoURI: uri, Database: "bench_" + uuid.NewString()[:8], Timeout: wait.Deadline, Rounds: 1, IdleFor: 3 * time.Second, ServeFor: time.Second,
 		Serve: func(ctx context.Context, database string, env []string) *exec.Cmd {
 			exe, err := os.Executable()
 			require.NoError(t, err)

@@ -13,13 +13,14 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func transport(t *testing.T) *launch.HTTP {
 	t.Helper()
-	h := launch.NewHTTP(launch.HTTPParams{Timeout: 10 * time.Second, Networks: launch.Loopback})
+	h := launch.NewHTTP(launch.HTTPParams{Timeout: wait.Deadline, Networks: launch.Loopback})
 	t.Cleanup(h.Close)
 	return h
 }
@@ -173,14 +174,14 @@ func TestChangesOfAnIssue(t *testing.T) {
 
 	labels, at, err := c.AddLabels(ctx, "octo/hello", number, []string{"a/b ?", "ready"})
 	require.NoError(t, err)
-	require.WithinDuration(t, i.UpdatedAt(), at, 2*time.Second)
+	require.WithinRange(t, at, i.UpdatedAt().Add(-2*time.Second), time.Now())
 	require.Len(t, labels, 3)
 	require.NotZero(t, labels[0].ID)
 	require.Equal(t, "bug", labels[0].Name)
 	for range 2 { // the second time it is gone
 		at, err = c.RemoveLabel(ctx, "octo/hello", number, "a/b ?")
 		require.NoError(t, err)
-		require.WithinDuration(t, i.UpdatedAt(), at, 2*time.Second)
+		require.WithinRange(t, at, i.UpdatedAt().Add(-2*time.Second), time.Now())
 		require.Equal(t, []string{"bug", "ready"}, i.Labels())
 	}
 	sent := gh.Count("")

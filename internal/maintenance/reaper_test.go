@@ -63,24 +63,25 @@ func TestReaper_WhatComesBackIsRemoved(t *testing.T) {
 // TestReaper_QuietCountsAnew: what one reaper saw before another one took over, whose pass
 // may have found something, does not count.
 func TestReaper_QuietCountsAnew(t *testing.T) {
-	b := enginetest.Embedded(t)
-	ctx := t.Context()
-	b.CreateFullTenant(t, enginetest.Tenant)
-	b.MarkDeleted(t, enginetest.Tenant)
-	first, second := b.Reaper(enginetest.NoStep), b.Reaper(enginetest.NoStep)
-	first.Quiet = 50 * time.Millisecond
-	time.Sleep(2 * time.Millisecond)
-	require.NoError(t, first.Reap(ctx)) // finds all
-	require.NoError(t, first.Reap(ctx)) // finds nothing: quiet from now on
-	time.Sleep(first.Quiet + 5*time.Millisecond)
+	enginetest.EmbeddedVirtual(t, func(t *testing.T, b *enginetest.Bundle) {
+		ctx := t.Context()
+		b.CreateFullTenant(t, enginetest.Tenant)
+		b.MarkDeleted(t, enginetest.Tenant)
+		first, second := b.Reaper(enginetest.NoStep), b.Reaper(enginetest.NoStep)
+		first.Quiet = 50 * time.Millisecond
+		time.Sleep(2 * time.Millisecond)
+		require.NoError(t, first.Reap(ctx)) // finds all
+		require.NoError(t, first.Reap(ctx)) // finds nothing: quiet from now on
+		time.Sleep(first.Quiet + 5*time.Millisecond)
 
-	row := enginetest.Effect(1, trigger.LaneBot("bot1"), b.Real.Now())
-	_, err := b.Real.EffectMaterialize(ctx, enginetest.Tenant, []trigger.Effect{row})
-	require.NoError(t, err)
-	b.ExpireReaperLease(t, enginetest.Tenant)
-	require.NoError(t, second.Reap(ctx)) // finds the row
-	b.ExpireReaperLease(t, enginetest.Tenant)
-	require.NoError(t, first.Reap(ctx))
-	_, err = b.Real.Tenants().Get(ctx, "", enginetest.Tenant)
-	require.NoError(t, err, "something came back just now")
+		row := enginetest.Effect(1, trigger.LaneBot("bot1"), b.Real.Now())
+		_, err := b.Real.EffectMaterialize(ctx, enginetest.Tenant, []trigger.Effect{row})
+		require.NoError(t, err)
+		b.ExpireReaperLease(t, enginetest.Tenant)
+		require.NoError(t, second.Reap(ctx)) // finds the row
+		b.ExpireReaperLease(t, enginetest.Tenant)
+		require.NoError(t, first.Reap(ctx))
+		_, err = b.Real.Tenants().Get(ctx, "", enginetest.Tenant)
+		require.NoError(t, err, "something came back just now")
+	})
 }

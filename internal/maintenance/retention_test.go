@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -71,7 +72,7 @@ func TestR4_RowOutlivesItsEvent(t *testing.T) {
 	require.Eventually(t, func() bool {
 		_, err := b.Real.EffectGet(ctx, enginetest.Tenant, rows[0].ID)
 		return err != nil
-	}, 2*time.Minute, 50*time.Millisecond, "a done row goes when its event is gone")
+	}, wait.Deadline, 50*time.Millisecond, "a done row goes when its event is gone")
 	_, err = b.Real.EffectGet(ctx, enginetest.Tenant, rows[0].ID)
 	require.ErrorIs(t, err, tracker.ErrNotFound)
 	require.Equal(t, trigger.StateFailed, b.Row(t, rows[1].ID).State, "a failed row never goes")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -79,7 +80,7 @@ func FuzzFile(f *testing.F) {
 		select {
 		case <-done:
 			require.Less(t, allocated()-before, uint64(32<<20))
-		case <-time.After(5 * time.Second):
+		case <-time.After(wait.Deadline):
 			panic("the file is read for ever")
 		}
 	})

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -173,7 +174,7 @@ func TestNoWriteReturnsAfterClose(t *testing.T) {
 	require.Eventually(t, func() bool {
 		stacks := make([]byte, 1<<20)
 		return bytes.Contains(stacks[:runtime.Stack(stacks, true)], []byte("[select (no cases)]"))
-	}, time.Minute, time.Millisecond)
+	}, wait.Deadline, time.Millisecond)
 	select {
 	case <-returned:
 		require.Fail(t, "the call returned")

@@ -164,7 +164,7 @@ func automatic(t *testing.T) []transition {
 		steps:       cancels,
 	}, {
 		name:        "resume",
-		meaning:     "The trigger was resumed, with or without `--discard`. An ordered row then waits for its turn",
+		meaning:     "The trigger was resumed, with or without `--discard`. An ordered row then waits for the earlier ones",
 		constructor: "ReleaseStep",
 		steps: stepsTo(func(to trigger.State) trigger.Step { return trigger.ReleaseStep(to, false, at) },
 			trigger.StatePending, trigger.StateWaiting, trigger.StateDiscarded),

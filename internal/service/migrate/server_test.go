@@ -14,7 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
-	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server"
@@ -55,18 +55,10 @@ func (r *replica) Launch(_ context.Context, req trigger.LaunchRequest) (trigger.
 	return trigger.Launched{}, err
 }
 
-// until polls in the test's own goroutine, so that done may fail the test.
-func until(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for end := time.Now().Add(servertest.Wait); !done(); time.Sleep(4 * servertest.Tick) {
-		require.True(t, time.Now().Before(end), "waited for %s", what)
-	}
-}
-
 // launched waits until the card has no work left, and returns its launches since the migration.
 func (r *replica) launched(t *testing.T, cardID string) []trigger.LaunchRequest {
 	t.Helper()
-	until(t, "the rows of "+cardID, func() bool {
+	wait.Until(t, "the rows of "+cardID, func() bool {
 		if len(card(t, r.store, cardID).Pending) > 0 {
 			return false
 		}
@@ -222,7 +214,7 @@ func (r *replica) checkImport(t *testing.T) {
 	hook.Revision++
 	require.NoError(t, r.store.Hooks().Save(ctx, hook))
 	var cards []tracker.Card
-	until(t, "the third issue and its blocker", func() bool {
+	wait.Until(t, "the third issue and its blocker", func() bool {
 		page, err := r.store.CardList(ctx, tracker.CardListParams{TenantID: "acme", BoardID: hook.BoardID, Limit: 10})
 		require.NoError(t, err)
 		cards = page.Cards

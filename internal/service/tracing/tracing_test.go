@@ -13,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/triggerd/triggerd/internal/testing/otlptest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -98,7 +99,7 @@ func TestStart(t *testing.T) {
 	}
 	on := begin()
 	emit(on, "one")
-	stop := func(on *Tracing) { on.Stop(time.Now().Add(30 * time.Second)) }
+	stop := func(on *Tracing) { on.Stop(time.Now().Add(wait.Deadline)) }
 	stop(on)
 	spans := c.Spans("one")
 	require.Len(t, spans, 1)
@@ -149,10 +150,10 @@ func TestStart(t *testing.T) {
 	began := time.Now()
 	on.Stop(began) // for a while all the same
 	took := time.Since(began)
+	wait.Receive(t, "the request that hangs", hung)
 	close(hang)
-	require.NotEmpty(t, hung)
 	require.GreaterOrEqual(t, took, flushLeast-100*time.Millisecond)
-	require.Less(t, took, time.Minute)
+	require.Less(t, took, wait.Deadline)
 	require.Contains(t, log.String(), "tracing: the last spans were lost")
 }
 

@@ -6,11 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -18,9 +17,7 @@ import (
 // rejected returns why status and Needs attention name a hook, once it has recorded n deliveries.
 func (r *replica) rejected(name string, n int) string {
 	r.Helper()
-	for deadline := time.Now().Add(servertest.Wait); len(list[trigger.HookDelivery](r, "/hooks/"+name+"/deliveries")) < n; time.Sleep(servertest.Tick) {
-		require.True(r, time.Now().Before(deadline), "the deliveries are not recorded")
-	}
+	wait.Until(r, "the recorded deliveries", func() bool { return len(list[trigger.HookDelivery](r, "/hooks/"+name+"/deliveries")) >= n })
 	cause := func(troubles []ops.Trouble) string {
 		if i := slices.IndexFunc(troubles, func(t ops.Trouble) bool { return t.Kind == ops.TroubleWebhook && t.Hook == name }); i >= 0 {
 			return troubles[i].Cause

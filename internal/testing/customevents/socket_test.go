@@ -282,6 +282,7 @@ type deaf struct{ io.ReadCloser }
 
 func (deaf) Write(p []byte) (int, error) { return len(p), nil }
 
+// The stand-in keeps a silent connection for longer than the test waits, so only triggerd can end it.
 func TestSocket_ADeadConnectionIsReplaced(t *testing.T) {
 	t.Parallel()
 	w := startSocket(t, boardmem.New())
@@ -292,7 +293,6 @@ func TestSocket_ADeadConnectionIsReplaced(t *testing.T) {
 		}
 	}))
 	w.connect().until("another connection", func() bool { return len(w.app.Opens()) > 1 })
-	require.Less(t, time.Since(w.app.Opens()[0]), 20*time.Second, "Slack has closed it, not triggerd")
 }
 
 func TestSocket_EditsTakeEffect(t *testing.T) {

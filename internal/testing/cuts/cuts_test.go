@@ -20,6 +20,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -76,7 +78,7 @@ func (w *world) kinds() map[tracker.Kind]int {
 // await waits for a condition of the database.
 func (w *world) await(what string, cond func() bool) {
 	w.t.Helper()
-	for deadline := time.Now().Add(15 * time.Second); !cond(); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Deadline); !cond(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			w.t.Errorf("%s did not come", what)
 			return
@@ -191,31 +193,33 @@ func tell(t *testing.T, p *place, s *story, c cut) (commands map[string]int, hit
 	}
 
 	// The first replica has a long wait between its rounds, and gets no second one.
+	// Once it is cut off, its stop lasts as long as its store timeout.
 	l := p.line(c)
 	l.proxy.begin(c)
-	first := newReplica(l, "first", link{w.bots, l.proxy.isDead}, engine.Timing{Poll: time.Hour})
+	first := newReplica(l, "first", link{w.bots, l.proxy.isDead}, engine.Timing{Poll: time.Hour, StoreTimeout: 2 * time.Second})
 	stopped := make(chan struct{})
 	stop := first.start(t, first.Tail, first.Worker, first.Announcer, first.Scheduler)
 	l.proxy.await("find pauses", "find tenant_heads", "find trigger_effects", "find trigger_subscriptions")
-	for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); {
+	for range firstLooks {
 		left := steps(first, func() { l.proxy.quiet(15 * time.Millisecond) })
 		if l.proxy.isHit() {
 			l.proxy.quiet(60 * time.Millisecond) // the worker tries again after 50 ms
 			break
 		}
-		if left == nil && w.unfinished(s.owed) == "" {
-			l.proxy.quiet(15 * time.Millisecond)
+		finished := left == nil && w.unfinished(s.owed) == ""
+		l.proxy.quiet(15 * time.Millisecond)
+		if finished {
 			break
 		}
 	}
 	var problems []string
 	if !l.proxy.isDead() {
-		lane := w.unmarked()
-		for try := 0; lane != "" && try < 50; try++ { // on a busy machine the mark may be on its way
-			time.Sleep(20 * time.Millisecond)
+		var lane string
+		w.await("the mark of each lane", func() bool {
 			lane = w.unmarked()
-		}
-		if lane != "" {
+			return lane == "" || l.proxy.isDead()
+		})
+		if lane != "" && !l.proxy.isDead() {
 			problems = append(problems, "the first replica left "+lane+" unmarked")
 		}
 	}
@@ -282,6 +286,8 @@ const (
 	sample  = 30
 	// parallel is how many stories run at the same time. They mostly wait.
 	parallel = 8
+	// firstLooks is how often the first replica is found idle and unfinished before the second takes over.
+	firstLooks = 150
 )
 
 func TestMain(m *testing.M) {
@@ -294,6 +300,7 @@ func TestMain(m *testing.M) {
 
 // TestCuts runs each story once for each command and kind of cut.
 func TestCuts(t *testing.T) {
+	tier.Needs(t, "MongoDB")
 	only, all := os.LookupEnv(cutsEnv)
 	type job struct {
 		*story

@@ -17,6 +17,8 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore"
 	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/wiremessage"
+
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 // kind says what becomes of a command.
@@ -127,7 +129,7 @@ func (p *proxy) counts() map[string]int {
 
 // await waits until a command of each of these kinds was answered, or one was cut.
 func (p *proxy) await(commands ...string) {
-	for deadline := time.After(10 * time.Second); ; {
+	for deadline := time.After(wait.Deadline); ; {
 		p.mu.Lock()
 		missing := slices.ContainsFunc(commands, func(c string) bool { return p.seen[c] == 0 })
 		ready := p.hit || !missing && p.inFlight == 0

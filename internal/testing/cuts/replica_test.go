@@ -109,7 +109,8 @@ type replica struct {
 func newReplica(store trigger.Store, name string, bots trigger.Launcher, timing engine.Timing) *replica {
 	r := &replica{store: store, log: new(bytes.Buffer)}
 	log := zerolog.New(zerolog.SyncWriter(r.log))
-	timing.Grace, timing.HoleWait, timing.StoreTimeout = time.Millisecond, time.Millisecond, 2*time.Second
+	timing.Grace = time.Millisecond
+	timing.HoleWait = time.Millisecond
 	r.Engine = engine.New(engine.Params{Store: store, Launcher: bots, Sealer: plain{}, Logger: log, Name: name, Timing: timing})
 	r.dead = ops.NewDeadLetters(store, r.Board, log)
 	r.dead.Wake = r.Worker.Wake

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -91,7 +92,7 @@ func (b *Bundle) TestA1_CrashAtEveryStep(t *testing.T) {
 		require.Eventually(t, func() bool {
 			_, err := b.Tail.Drain(ctx, Tenant)
 			return err == nil && b.Head(t).Cursor == b.Head(t).Seq
-		}, time.Minute, time.Millisecond)
+		}, wait.Deadline, time.Millisecond)
 		from := b.Head(t).Seq
 		launch := b.claimNow(t)
 		seen := 0

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -101,7 +102,7 @@ func (b *Bundle) TestAnnounce_CrashAtEveryStep(t *testing.T) {
 			require.NoError(t, err)
 			head := b.Head(t)
 			return head.Cursor == head.Seq
-		}, time.Minute, time.Millisecond)
+		}, wait.Deadline, time.Millisecond)
 		require.NoError(t, b.Announcer().Announce(ctx, b.Now()))
 		open, err := b.Real.EffectsUnannounced(ctx, b.Now().Add(time.Hour), 10)
 		require.NoError(t, err)

@@ -7,12 +7,14 @@ import (
 	"io"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -44,7 +46,7 @@ func (b *Bundle) another(t *testing.T) *Bundle {
 func newBundle(t *testing.T, store trigger.Store) *Bundle {
 	t.Helper()
 	b := &Bundle{Faults: &Faults{Store: store}, Real: store, Launches: &launches{}}
-	b.Relay = &engine.Relay{Cards: b.Faults, Log: b.Faults, Heads: b.Faults, FillTimeout: 10 * time.Second}
+	b.Relay = &engine.Relay{Cards: b.Faults, Log: b.Faults, Heads: b.Faults, FillTimeout: wait.Deadline}
 	b.Board = &engine.Board{Cards: b.Faults, Log: b.Faults, Clock: b.Faults, Relay: b.Relay}
 	b.Tail = b.newTail(io.Discard)
 	return b
@@ -291,6 +293,17 @@ func Embedded(t *testing.T) *Bundle {
 	b := newBundle(t, boardmem.New())
 	b.open = openEmbedded
 	return b
+}
+
+// EmbeddedVirtual is Embedded in virtual time, for a test whose result depends on how much time passes.
+func EmbeddedVirtual(t *testing.T, test func(t *testing.T, b *Bundle)) {
+	t.Helper()
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := newBundle(t, boardmem.New())
+		b.open = openEmbedded
+		test(t, b)
+	})
 }
 
 // Outcomes describes the rows in the order of their events: subscription, card and outcome.

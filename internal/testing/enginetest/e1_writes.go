@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -196,7 +197,7 @@ func (b *Bundle) TestE1_LostAnswerIsResolvedByReading(t *testing.T) {
 					next := card.Clone()
 					next.Rev, next.LastWrite = card.Rev+1, "other"
 					require.NoError(t, b.Real.CardsWrite(t.Context(), tracker.CardWrite{PrevIncarnation: card.Incarnation, PrevRev: card.Rev, Next: next})[0])
-					plain := engine.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real, FillTimeout: time.Second}
+					plain := engine.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real, FillTimeout: wait.Deadline}
 					_, rerr := plain.Card(t.Context(), Tenant, id)
 					require.NoError(t, rerr)
 				}

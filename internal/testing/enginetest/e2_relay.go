@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -93,7 +94,7 @@ func (b *Bundle) TestE2_TwoRelaysOfOneCardKeepItsOrder(t *testing.T) {
 	b.Create(t, "c1", "open")
 	// The first relay has seen one event and is held up before it inserts;
 	// meanwhile the card changes and another relay relays both.
-	plain := &engine.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real, FillTimeout: time.Second}
+	plain := &engine.Relay{Cards: b.Real, Log: b.Real, Heads: b.Real, FillTimeout: wait.Deadline}
 	once := sync.Once{}
 	b.SetHook(func(op string) {
 		if op == "EventInsertMany" {

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -83,7 +84,7 @@ func hear(t *testing.T, told <-chan trigger.State, n int) {
 	for i := range n {
 		select {
 		case <-told:
-		case <-time.After(30 * time.Second):
+		case <-time.After(wait.Deadline):
 			require.Failf(t, "waited in vain", "%d of %d", i, n)
 		}
 	}
@@ -148,5 +149,5 @@ func TestMeters_OfABreaker(t *testing.T) {
 	require.Eventually(t, func() bool {
 		g := worker.Gauges()
 		return g.Open == 1 && g.HalfOpen == 0 && g.Busy == 0 && g.Free == 64
-	}, 30*time.Second, 5*time.Millisecond)
+	}, wait.Deadline, 5*time.Millisecond)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -112,7 +113,7 @@ func (p *process) run(t *testing.T, n int) {
 		case <-p.died:
 			p.kill()
 			return
-		case <-time.After(30 * time.Second):
+		case <-time.After(wait.Deadline):
 			t.Fatalf("%d of %d rows came to rest\n%s", i, n, p.log)
 		}
 	}
@@ -142,7 +143,7 @@ func (p *process) preclaim(t *testing.T, id string, before func()) {
 			}
 		case <-p.died:
 			p.kill()
-		case <-time.After(30 * time.Second):
+		case <-time.After(wait.Deadline):
 			t.Fatalf("%s did not come to rest\n%s", id, p.log)
 		}
 		return

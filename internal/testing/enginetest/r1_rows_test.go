@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -31,7 +32,7 @@ func TestR2_UnknownKindIsNeverDropped(t *testing.T) {
 	require.Eventually(t, func() bool {
 		_, err := b.Real.EffectGet(ctx, Tenant, known.ID)
 		return err != nil
-	}, 2*time.Minute, 50*time.Millisecond)
+	}, wait.Deadline, 50*time.Millisecond)
 	require.Equal(t, trigger.StateDone, b.Row(t, future.ID).State)
 }
 

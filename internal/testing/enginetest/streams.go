@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -31,7 +32,7 @@ func (b *Bundle) TestStreams_NothingIsSkippedOrDoubled(t *testing.T) {
 		require.NoError(t, replicas[i].Start(t.Context()))
 		defer replicas[i].Stop()
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Deadline)
 	defer cancel()
 	var writing, reading sync.WaitGroup
 	last := make(chan int64, 1) // the seq after which no reader has to read on

@@ -130,25 +130,26 @@ func (b *Bundle) cursors(t *testing.T, names ...string) {
 }
 
 func TestT6_AFailingTenantBacksOffAlone(t *testing.T) {
-	b := Embedded(t)
-	ctx := t.Context()
-	for i := range 4 {
-		b.other(t, fmt.Sprint("t", i))
-	}
-	tries := make(chan struct{}, 1000)
-	b.Tail.Config = onlyFor{b.Faults, "t1", func() error { tries <- struct{}{}; return ErrCut }}
-	b.Tail.Parallel, b.Tail.Poll = 1, 10*time.Millisecond
-	require.NoError(t, b.Tail.Start(ctx))
-	b.cursors(t, "t0", "t2", "t3")
-	<-tries
-	head, err := b.Real.HeadGet(ctx, "t1")
-	require.NoError(t, err)
-	require.Zero(t, head.Cursor)
-	require.Eventually(t, func() bool {
-		dirty, err := b.Real.HeadsDirty(ctx, b.Real.Now(), 10)
-		return err == nil && len(dirty) == 0
-	}, 20*time.Second, 5*time.Millisecond, "it backs off")
-	b.Tail.Stop()
+	EmbeddedVirtual(t, func(t *testing.T, b *Bundle) {
+		ctx := t.Context()
+		for i := range 4 {
+			b.other(t, fmt.Sprint("t", i))
+		}
+		tries := make(chan struct{}, 1000)
+		b.Tail.Config = onlyFor{b.Faults, "t1", func() error { tries <- struct{}{}; return ErrCut }}
+		b.Tail.Parallel, b.Tail.Poll = 1, 10*time.Millisecond
+		require.NoError(t, b.Tail.Start(ctx))
+		b.cursors(t, "t0", "t2", "t3")
+		<-tries
+		head, err := b.Real.HeadGet(ctx, "t1")
+		require.NoError(t, err)
+		require.Zero(t, head.Cursor)
+		require.Eventually(t, func() bool {
+			dirty, err := b.Real.HeadsDirty(ctx, b.Real.Now(), 10)
+			return err == nil && len(dirty) == 0
+		}, 20*time.Second, 5*time.Millisecond, "it backs off")
+		b.Tail.Stop()
+	})
 }
 
 func TestT6_APanicStaysWithItsTenant(t *testing.T) {
@@ -173,30 +174,29 @@ func TestT6_APanicStaysWithItsTenant(t *testing.T) {
 }
 
 func TestT6_PreferredReplicaFirstOthersStepIn(t *testing.T) {
-	b := Embedded(t)
-	ctx := t.Context()
-	b.other(t, "mine")
-	b.other(t, "theirs")
-	b.Tail.Prefers = func(tn string) bool { return tn == "mine" }
-	b.Tail.Poll = 5 * time.Millisecond
-	require.NoError(t, b.Tail.Start(ctx))
-	b.cursors(t, "mine")
-	head, err := b.Real.HeadGet(ctx, "theirs")
-	require.NoError(t, err)
-	if head.Cursor == 0 { // else this machine was slower than the patience
-		require.Less(t, b.Real.Now().Sub(head.DrainAfter), 4*time.Second)
-	}
-	b.Pass(3 * time.Second) // nobody came: this replica steps in
-	b.cursors(t, "theirs")
-	// An emit in this process is drained here at once, whoever is preferred.
-	_, err = b.Allocate(ctx, "theirs", 1)
-	require.NoError(t, err)
-	e := b.LateEvent(2)
-	e.TenantID = "theirs"
-	require.NoError(t, b.Real.EventInsertMany(ctx, "theirs", []trigger.Event{e}))
-	b.Tail.Wake("theirs")
-	b.cursors(t, "theirs")
-	b.Tail.Stop()
+	EmbeddedVirtual(t, func(t *testing.T, b *Bundle) {
+		ctx := t.Context()
+		b.other(t, "mine")
+		b.other(t, "theirs")
+		b.Tail.Prefers = func(tn string) bool { return tn == "mine" }
+		b.Tail.Poll = 5 * time.Millisecond
+		require.NoError(t, b.Tail.Start(ctx))
+		b.cursors(t, "mine")
+		head, err := b.Real.HeadGet(ctx, "theirs")
+		require.NoError(t, err)
+		require.Zero(t, head.Cursor, "it is left to the preferred replica")
+		b.Pass(3 * time.Second) // nobody came: this replica steps in
+		b.cursors(t, "theirs")
+		// An emit in this process is drained here at once, whoever is preferred.
+		_, err = b.Allocate(ctx, "theirs", 1)
+		require.NoError(t, err)
+		e := b.LateEvent(2)
+		e.TenantID = "theirs"
+		require.NoError(t, b.Real.EventInsertMany(ctx, "theirs", []trigger.Event{e}))
+		b.Tail.Wake("theirs")
+		b.cursors(t, "theirs")
+		b.Tail.Stop()
+	})
 }
 
 // Bots that have nothing to do cost no writes, whether they fetch their launches or not.

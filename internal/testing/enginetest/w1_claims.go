@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -46,7 +47,7 @@ func (b *Bundle) TestWorker_RunsToRest(t *testing.T) {
 			if s.To == trigger.StateDone {
 				done++
 			}
-		case <-time.After(30 * time.Second):
+		case <-time.After(wait.Deadline):
 			t.Fatalf("%d of %d rows done", done, 2*cards)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -62,7 +63,7 @@ func (b *Bundle) TestW2_LostFenceEndsTheAttemptWithoutASettle(t *testing.T) {
 		require.NoError(t, w.Start(t.Context()))
 		select {
 		case <-lost:
-		case <-time.After(30 * time.Second):
+		case <-time.After(wait.Deadline):
 			t.Error("no attempt")
 		}
 		w.Stop()
@@ -139,9 +140,5 @@ func (b *Bundle) TestW2_StaleWorkerChangesNothing(t *testing.T) {
 
 func recv(t *testing.T, c <-chan struct{}) {
 	t.Helper()
-	select {
-	case <-c:
-	case <-time.After(30 * time.Second):
-		t.Fatal("no signal")
-	}
+	wait.Receive(t, "a signal", c)
 }

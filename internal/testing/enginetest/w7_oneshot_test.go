@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -120,7 +121,7 @@ func (b *Bundle) takers(t *testing.T) *trigger.Effect {
 		if id == "bot1" && looks > 1 { // the first look is the claim's
 			select {
 			case <-waited:
-			case <-time.After(20 * time.Second):
+			case <-time.After(wait.Deadline):
 				t.Error("the other taker does not wait")
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -85,7 +86,7 @@ func (b *Bundle) Work(t *testing.T, n int, with ...func(*Bundle, *engine.EffectW
 	for i := range n {
 		select {
 		case <-ended:
-		case <-time.After(30 * time.Second):
+		case <-time.After(wait.Deadline):
 			t.Fatalf("%d of %d rows ended", i, n)
 		}
 	}

@@ -17,6 +17,8 @@ import (
 	commonpb "go.opentelemetry.io/proto/otlp/common/v1"
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 // Span is a span as it came in, with the resource that sent it.
@@ -128,6 +130,6 @@ func (c *Collector) Spans(name string) (out []Span) {
 // Await waits until n spans of a name have come, and returns them.
 func (c *Collector) Await(t testing.TB, name string, n int) []Span {
 	t.Helper()
-	require.Eventually(t, func() bool { return len(c.Spans(name)) >= n }, 30*time.Second, 5*time.Millisecond, "%d spans %q", n, name)
+	require.Eventually(t, func() bool { return len(c.Spans(name)) >= n }, wait.Deadline, 5*time.Millisecond, "%d spans %q", n, name)
 	return c.Spans(name)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -47,6 +48,7 @@ func (s *Store) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigge
 // Compare calls use with partial and with whole rows. It compares the results that use passes to see, as JSON.
 func Compare(t *testing.T, use func(t *testing.T, w *World, see func(result any, err error))) {
 	t.Helper()
+	tier.Slow(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		run := func(seed uint64, store *Store) (results []string) {

@@ -35,6 +35,7 @@ func startClient(t *testing.T, s *Slack, token string) (next func() string) {
 
 func TestSlacksOwnClientCanUseIt(t *testing.T) {
 	t.Parallel()
+	npm.Require(t)
 	s := New(t)
 	require.Equal(t, "failed invalid_auth", startClient(t, s, "xapp-unknown")())
 	next := startClient(t, s, Token)

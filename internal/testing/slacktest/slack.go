@@ -18,6 +18,8 @@ import (
 	"github.com/coder/websocket"
 	"github.com/coder/websocket/wsjson"
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 const (
@@ -29,7 +31,9 @@ const (
 	ConnectionsMax = 10
 
 	pingEvery = 10 * time.Second
-	awaitMax  = time.Minute
+	awaitMax  = wait.Deadline
+	// pongTimeout outlasts the wait of a test, so that a client has to notice a dead connection itself.
+	pongTimeout = 2 * wait.Deadline
 )
 
 // Slack is one app in one workspace.
@@ -168,8 +172,8 @@ func (c *connection) ping(ctx context.Context) {
 			return
 		case <-time.After(pingEvery):
 		}
-		wait, cancel := context.WithTimeout(ctx, pingEvery)
-		if c.ws.Ping(wait) != nil {
+		limited, cancel := context.WithTimeout(ctx, pongTimeout)
+		if c.ws.Ping(limited) != nil {
 			_ = c.ws.CloseNow()
 		}
 		cancel()

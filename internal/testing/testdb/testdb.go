@@ -147,7 +147,7 @@ func connect(tb testing.TB, name string) *boardmongo.Store {
 	tb.Helper()
 	ctx, cancel := context.WithTimeout(tb.Context(), wait.Deadline)
 	defer cancel()
-	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: URI(tb), Database: name})
+	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: URI(tb), Database: name, Timeout: wait.Deadline})
 	if err != nil {
 		tb.Fatalf("open test database: %v", err)
 	}

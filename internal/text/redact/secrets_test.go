@@ -8,6 +8,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 // The tokens are assembled here, so that scanners don't take this file for a leak.
@@ -78,13 +81,14 @@ func TestSecretsMasksKnownValues(t *testing.T) {
 	require.Equal(t, `"***"`, Secrets(`"line 1\nline 2"`, "line 1\nline 2"))
 }
 
-// A quadratic search would take minutes for these texts.
+// A quadratic search would take longer than the deadline for these texts.
 func TestSecretsTakesLinearTime(t *testing.T) {
 	t.Parallel()
+	tier.Slow(t)
 	start := time.Now()
 	for _, part := range []string{`\`, "://a:", "eyJ", "/r/a/1", "-----BEGIN PRIVATE" + " KEY", "?token=a "} {
-		text := strings.Repeat(part, 128<<10/len(part))
+		text := strings.Repeat(part, 256<<10/len(part))
 		require.NotContains(t, Secrets(text+" ghp_"+random, "aaaab"), random)
 	}
-	require.Less(t, time.Since(start), time.Minute)
+	require.Less(t, time.Since(start), wait.Deadline)
 }

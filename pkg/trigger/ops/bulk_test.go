@@ -201,37 +201,38 @@ func TestBulk_TwoRunnersDecideEachRowOnce(t *testing.T) {
 }
 
 func TestBulk_KeepsToItsBudgetAndItsRate(t *testing.T) {
-	b := enginetest.Embedded(t)
-	createFailures(t, b, 30)
-	bulk := b.PrepareBulk(t, trigger.ActionReplay, trigger.StateFailed)
-	dead := b.DeadLetters()
-	dead.BulkRate = 20
-	began := time.Now()
-	got, err := dead.BulkRun(t.Context(), enginetest.Tenant, bulk.ID, bulk.Digest, time.Millisecond)
-	require.NoError(t, err)
-	require.Equal(t, 10, got.Next, "a page, and then the budget was over")
-	require.GreaterOrEqual(t, time.Since(began), 400*time.Millisecond, "20 a second at most")
-	// The caller goes: what was decided is counted.
-	ctx, cancel := context.WithCancel(t.Context())
-	decided := 0
-	b.SetHook(func(op string) {
-		if op == "EffectUpdateMany decide" {
-			if decided++; decided == 3 {
-				cancel()
+	enginetest.EmbeddedVirtual(t, func(t *testing.T, b *enginetest.Bundle) {
+		createFailures(t, b, 30)
+		bulk := b.PrepareBulk(t, trigger.ActionReplay, trigger.StateFailed)
+		dead := b.DeadLetters()
+		dead.BulkRate = 20
+		began := time.Now()
+		got, err := dead.BulkRun(t.Context(), enginetest.Tenant, bulk.ID, bulk.Digest, time.Millisecond)
+		require.NoError(t, err)
+		require.Equal(t, 10, got.Next, "a page, and then the budget was over")
+		require.GreaterOrEqual(t, time.Since(began), 400*time.Millisecond, "20 a second at most")
+		// The caller goes: what was decided is counted.
+		ctx, cancel := context.WithCancel(t.Context())
+		decided := 0
+		b.SetHook(func(op string) {
+			if op == "EffectUpdateMany decide" {
+				if decided++; decided == 3 {
+					cancel()
+				}
 			}
-		}
+		})
+		got, err = dead.BulkRun(ctx, enginetest.Tenant, bulk.ID, bulk.Digest, 0)
+		require.NoError(t, err)
+		require.GreaterOrEqual(t, got.Next, 12)
+		require.LessOrEqual(t, got.Next, 13)
+		b.SetHook(nil)
+		kept, err := b.DeadLetters().BulkGet(t.Context(), enginetest.Tenant, bulk.ID)
+		require.NoError(t, err)
+		require.Equal(t, got, kept)
+		got, err = b.DeadLetters().BulkRun(t.Context(), enginetest.Tenant, bulk.ID, bulk.Digest, 0)
+		require.NoError(t, err)
+		require.Equal(t, 30, got.Applied)
 	})
-	got, err = dead.BulkRun(ctx, enginetest.Tenant, bulk.ID, bulk.Digest, 0)
-	require.NoError(t, err)
-	require.GreaterOrEqual(t, got.Next, 12)
-	require.LessOrEqual(t, got.Next, 13)
-	b.SetHook(nil)
-	kept, err := b.DeadLetters().BulkGet(t.Context(), enginetest.Tenant, bulk.ID)
-	require.NoError(t, err)
-	require.Equal(t, got, kept)
-	got, err = b.DeadLetters().BulkRun(t.Context(), enginetest.Tenant, bulk.ID, bulk.Digest, 0)
-	require.NoError(t, err)
-	require.Equal(t, 30, got.Applied)
 }
 
 func TestBulk_TenantsAreApart(t *testing.T) {

@@ -3,6 +3,7 @@ package ops_test
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -177,69 +178,71 @@ func TestCauses_SayWhetherTheBotAnswers(t *testing.T) {
 // A bulk decision leaves out what would not launch now, and says why.
 func TestBulk_LeavesOutWhatNoLongerMatches(t *testing.T) {
 	t.Parallel()
-	w := &waiting{Store: boardmem.New()}
-	ctx := t.Context()
-	require.NoError(t, w.Subscriptions().Save(ctx, &trigger.Subscription{
-		TenantID: "acme", ID: "ship~aaaaaa", Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{BotID: "fixer~aaaaaa", If: trigger.Conditions{LabelsAll: []string{"docs"}}},
-	}))
-	dead := ops.NewDeadLetters(w, engine.NewBoard(w, zerolog.Nop()), zerolog.Nop())
-	card := func(id string, labels ...string) {
-		require.NoError(t, w.CardsWrite(ctx, tracker.CardWrite{Next: &tracker.Card{TenantID: "acme", ID: id, Incarnation: "i", Rev: 1, LastWrite: id, Labels: labels}})[0])
-	}
-	fail := failedWith("connection refused", 0)
-	meets := w.row(t, trigger.StateFailed, time.Hour, fail)
-	card("card-1", "Docs")
-	lacks := w.row(t, trigger.StateFailed, time.Hour, fail)
-	card("card-2", "bug")
-	gone := w.row(t, trigger.StateFailed, time.Hour, fail)
-	deleted := w.row(t, trigger.StateFailed, time.Hour, func(e *trigger.Effect) { fail(e); e.SubscriptionID = "old~aaaaaa" })
-	card("card-4", "docs")
-	spent := w.row(t, trigger.StateFailed, time.Hour, func(e *trigger.Effect) {
-		fail(e)
-		e.Consume, e.ConsumeMarked = []string{"docs"}, true
-		e.Event.After.Labels = []string{"docs"}
-	})
-	card("card-5")
-
-	p := ops.BulkParams{TenantID: "acme", Action: trigger.ActionReplay, Filter: trigger.EffectFilter{State: trigger.StateFailed}, By: "ann", Matching: true, PerMinute: 2}
-	dry, err := dead.BulkDryRun(ctx, p)
-	require.NoError(t, err)
-	_, err = dead.BulkGet(ctx, "acme", dry.ID)
-	require.ErrorIs(t, err, tracker.ErrNotFound, "nothing is stored")
-	require.Equal(t, []string{meets, spent}, dry.Sample)
-	require.Equal(t, 3, dry.LeftOut)
-	why := make(map[string]trigger.BulkLeftOut)
-	for _, l := range dry.LeftOutSample {
-		why[l.ID] = l
-	}
-	require.Equal(t, trigger.OutcomeNoLongerMatches, why[lacks].Outcome)
-	require.Contains(t, why[lacks].Why, "docs")
-	require.Equal(t, trigger.OutcomeCardGone, why[gone].Outcome)
-	require.Equal(t, trigger.OutcomeSubscriptionGone, why[deleted].Outcome)
-
-	t.Log("launches begin as fast as was asked for")
-	bulk, err := dead.BulkPrepare(ctx, p)
-	require.NoError(t, err)
-	require.Equal(t, dry.Digest, bulk.Digest)
-	done, err := dead.BulkRun(ctx, "acme", bulk.ID, bulk.Digest, 0)
-	require.NoError(t, err)
-	require.Equal(t, 2, done.Applied)
-	for i, id := range []string{meets, spent} {
-		row, err := w.EffectGet(ctx, "acme", id)
-		require.NoError(t, err)
-		require.Equal(t, trigger.StatePending, row.State)
-		require.WithinDuration(t, bulk.CreatedAt.Add(time.Duration(i)*30*time.Second), row.NotBefore, 5*time.Second)
-	}
-
-	t.Log("by ids, and by cause")
-	cause := w.causes(t, ops.CausesParams{})[0]
-	for _, only := range []trigger.Selection{{IDs: []string{lacks, meets, "acme/000000000099|x"}}, {Causes: []string{cause.ID}}, {IDs: []string{lacks}, Causes: []string{"0"}}, {Text: "Title 2"}} {
-		got, err := dead.BulkDryRun(ctx, ops.BulkParams{TenantID: "acme", Action: trigger.ActionDiscard, Filter: trigger.EffectFilter{State: trigger.StateFailed}, Only: only, By: "ann"})
-		require.NoError(t, err)
-		want := []string{lacks}
-		if only.Causes != nil && only.IDs == nil {
-			want = []string{lacks, gone, deleted}
+	synctest.Test(t, func(t *testing.T) {
+		w := &waiting{Store: boardmem.New()}
+		ctx := t.Context()
+		require.NoError(t, w.Subscriptions().Save(ctx, &trigger.Subscription{
+			TenantID: "acme", ID: "ship~aaaaaa", Revision: 1, SubscriptionSpec: trigger.SubscriptionSpec{BotID: "fixer~aaaaaa", If: trigger.Conditions{LabelsAll: []string{"docs"}}},
+		}))
+		dead := ops.NewDeadLetters(w, engine.NewBoard(w, zerolog.Nop()), zerolog.Nop())
+		card := func(id string, labels ...string) {
+			require.NoError(t, w.CardsWrite(ctx, tracker.CardWrite{Next: &tracker.Card{TenantID: "acme", ID: id, Incarnation: "i", Rev: 1, LastWrite: id, Labels: labels}})[0])
 		}
-		require.Equal(t, want, got.Sample, "%+v", only)
-	}
+		fail := failedWith("connection refused", 0)
+		meets := w.row(t, trigger.StateFailed, time.Hour, fail)
+		card("card-1", "Docs")
+		lacks := w.row(t, trigger.StateFailed, time.Hour, fail)
+		card("card-2", "bug")
+		gone := w.row(t, trigger.StateFailed, time.Hour, fail)
+		deleted := w.row(t, trigger.StateFailed, time.Hour, func(e *trigger.Effect) { fail(e); e.SubscriptionID = "old~aaaaaa" })
+		card("card-4", "docs")
+		spent := w.row(t, trigger.StateFailed, time.Hour, func(e *trigger.Effect) {
+			fail(e)
+			e.Consume, e.ConsumeMarked = []string{"docs"}, true
+			e.Event.After.Labels = []string{"docs"}
+		})
+		card("card-5")
+
+		p := ops.BulkParams{TenantID: "acme", Action: trigger.ActionReplay, Filter: trigger.EffectFilter{State: trigger.StateFailed}, By: "ann", Matching: true, PerMinute: 2}
+		dry, err := dead.BulkDryRun(ctx, p)
+		require.NoError(t, err)
+		_, err = dead.BulkGet(ctx, "acme", dry.ID)
+		require.ErrorIs(t, err, tracker.ErrNotFound, "nothing is stored")
+		require.Equal(t, []string{meets, spent}, dry.Sample)
+		require.Equal(t, 3, dry.LeftOut)
+		why := make(map[string]trigger.BulkLeftOut)
+		for _, l := range dry.LeftOutSample {
+			why[l.ID] = l
+		}
+		require.Equal(t, trigger.OutcomeNoLongerMatches, why[lacks].Outcome)
+		require.Contains(t, why[lacks].Why, "docs")
+		require.Equal(t, trigger.OutcomeCardGone, why[gone].Outcome)
+		require.Equal(t, trigger.OutcomeSubscriptionGone, why[deleted].Outcome)
+
+		t.Log("launches begin as fast as was asked for")
+		bulk, err := dead.BulkPrepare(ctx, p)
+		require.NoError(t, err)
+		require.Equal(t, dry.Digest, bulk.Digest)
+		done, err := dead.BulkRun(ctx, "acme", bulk.ID, bulk.Digest, 0)
+		require.NoError(t, err)
+		require.Equal(t, 2, done.Applied)
+		for i, id := range []string{meets, spent} {
+			row, err := w.EffectGet(ctx, "acme", id)
+			require.NoError(t, err)
+			require.Equal(t, trigger.StatePending, row.State)
+			require.WithinDuration(t, bulk.CreatedAt.Add(time.Duration(i)*30*time.Second), row.NotBefore, 5*time.Second)
+		}
+
+		t.Log("by ids, and by cause")
+		cause := w.causes(t, ops.CausesParams{})[0]
+		for _, only := range []trigger.Selection{{IDs: []string{lacks, meets, "acme/000000000099|x"}}, {Causes: []string{cause.ID}}, {IDs: []string{lacks}, Causes: []string{"0"}}, {Text: "Title 2"}} {
+			got, err := dead.BulkDryRun(ctx, ops.BulkParams{TenantID: "acme", Action: trigger.ActionDiscard, Filter: trigger.EffectFilter{State: trigger.StateFailed}, Only: only, By: "ann"})
+			require.NoError(t, err)
+			want := []string{lacks}
+			if only.Causes != nil && only.IDs == nil {
+				want = []string{lacks, gone, deleted}
+			}
+			require.Equal(t, want, got.Sample, "%+v", only)
+		}
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -77,7 +78,7 @@ func TestExplain_Retrying(t *testing.T) {
 	defer w.Stop()
 	select {
 	case <-tried:
-	case <-time.After(30 * time.Second):
+	case <-time.After(wait.Deadline):
 		t.Fatal("no attempt")
 	}
 	got := b.RequireExplained(t, "c1", "s1", ops.AnswerRetrying, "attempt 1 failed", "status 503", "due at 20")

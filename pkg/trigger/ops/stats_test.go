@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -93,7 +94,7 @@ func TestDryRun_ByTime(t *testing.T) {
 	_, cards = run(b.Explainer(), ops.DryRunParams{Since: time.Hour, CardID: "near"})
 	require.Equal(t, []string{"near"}, cards)
 	logged := b.Real.Now()
-	require.Eventually(t, func() bool { return b.Real.Now().Sub(logged) > time.Millisecond }, time.Minute, time.Millisecond, "the store's clock counts milliseconds")
+	require.Eventually(t, func() bool { return b.Real.Now().Sub(logged) > time.Millisecond }, wait.Deadline, time.Millisecond, "the store's clock counts milliseconds")
 	_, cards = run(b.Explainer(), ops.DryRunParams{Since: time.Nanosecond})
 	require.Empty(t, cards, "all events are older")
 

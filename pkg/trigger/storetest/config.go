@@ -127,9 +127,11 @@ func (b *suite) TestTimesKeepMilliseconds(t *testing.T) {
 	got, err := b.store.Tenants().Get(ctx, "", tenant)
 	require.NoError(t, err)
 	require.Equal(t, want, got.UpdatedAt.UTC())
+	before := time.Now()
 	now := b.store.Now()
 	require.Equal(t, now, now.UTC().Truncate(time.Millisecond))
-	require.WithinDuration(t, time.Now(), now, 5*time.Second)
+	const skew = 5 * time.Second
+	require.WithinRange(t, now, before.Add(-skew), time.Now().Add(skew))
 }
 
 // TestConfig_PagesOfSubscriptions: by id, not by name; of one tenant, whose neighbours'

@@ -26,20 +26,22 @@ func must[T any](v T, err error) T {
 
 func TestDeprecatedMethods(t *testing.T) {
 	t.Parallel()
-	mem := boardmem.New()
-	mongo := testdb.Store(t)
-	for name, c := range map[string]struct {
-		store trigger.Store
-		old   legacystore.Methods
-	}{"memory": {mem, legacystore.New(mem)}, "mongo": {mongo, legacystore.New(mongo)}} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			require.NoError(t, c.old.Ping(t.Context()))
-			for _, check := range []func(*testing.T, trigger.Store, legacystore.Methods){checkResources, checkInstallation, checkRecords, checkLog, checkRows} {
-				check(t, c.store, c.old)
-			}
-		})
+	checkAll := func(t *testing.T, store trigger.Store, old legacystore.Methods) {
+		require.NoError(t, old.Ping(t.Context()))
+		for _, check := range []func(*testing.T, trigger.Store, legacystore.Methods){checkResources, checkInstallation, checkRecords, checkLog, checkRows} {
+			check(t, store, old)
+		}
 	}
+	t.Run("memory", func(t *testing.T) {
+		t.Parallel()
+		store := boardmem.New()
+		checkAll(t, store, legacystore.New(store))
+	})
+	t.Run("mongo", func(t *testing.T) {
+		t.Parallel()
+		store := testdb.Store(t)
+		checkAll(t, store, legacystore.New(store))
+	})
 }
 
 func checkResources(t *testing.T, _ trigger.Store, old legacystore.Methods) {

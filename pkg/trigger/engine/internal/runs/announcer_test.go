@@ -398,21 +398,22 @@ func (a dueTold) EffectsUnannounced(ctx context.Context, due time.Time, limit in
 
 // The preferred replica tells of what is there; the others of what has waited.
 func TestAnnounce_OthersStepInLater(t *testing.T) {
-	b := enginetest.Embedded(t)
-	for _, preferred := range []bool{true, false} {
-		out := dueTold{b.Faults, make(chan time.Duration, 100)}
-		a := engine.New(engine.Params{Store: b.Faults}).Announcer
-		a.Outbox, a.Interval, a.Prefers = out, time.Hour, func(string) bool { return preferred }
-		require.NoError(t, a.Start(t.Context()))
-		for range 2 { // at once, and when it is woken
-			select {
-			case ago := <-out.due:
-				require.Equal(t, preferred, ago < 10*time.Second, ago)
-			case <-time.After(30 * time.Second):
-				t.Fatal("it did not look")
+	enginetest.EmbeddedVirtual(t, func(t *testing.T, b *enginetest.Bundle) {
+		for _, preferred := range []bool{true, false} {
+			out := dueTold{b.Faults, make(chan time.Duration, 100)}
+			a := engine.New(engine.Params{Store: b.Faults}).Announcer
+			a.Outbox, a.Interval, a.Prefers = out, time.Hour, func(string) bool { return preferred }
+			require.NoError(t, a.Start(t.Context()))
+			for range 2 { // at once, and when it is woken
+				select {
+				case ago := <-out.due:
+					require.Equal(t, preferred, ago < 10*time.Second, ago)
+				case <-time.After(30 * time.Second):
+					t.Fatal("it did not look")
+				}
+				a.Wake()
 			}
-			a.Wake()
+			a.Stop()
 		}
-		a.Stop()
-	}
+	})
 }
