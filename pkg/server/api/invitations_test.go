@@ -120,49 +120,50 @@ func acceptOn(ctx context.Context, store trigger.Store, code string) int {
 }
 
 func TestInvitationRaces(t *testing.T) {
-t.Parallel()
-t.Run("embedded", func(t *testing.T) {
-t.Parallel()
-raceInvitations(t, boardmem.New())
-})
-t.Run("MongoDB", func(t *testing.T) {
-t.Parallel()
-raceInvitations(t, testdb.Store(t))
-})
+	t.Parallel()
+	t.Run("embedded", func(t *testing.T) {
+		t.Parallel()
+		raceInvitations(t, boardmem.New())
+	})
+	t.Run("MongoDB", func(t *testing.T) {
+		t.Parallel()
+		mongo := testdb.Store(t)
+		raceInvitations(t, mongo)
+		kept, err := mongo.Database().Collection("api_tokens").CountDocuments(t.Context(), bson.M{"expire_at": bson.M{"$exists": false}})
+		require.NoError(t, err)
+		require.EqualValues(t, 1, kept, "MongoDB must not delete the token when its invitation would have been deleted")
+	})
 }
 
 func raceInvitations(t *testing.T, store trigger.Store) {
-t.Helper()
-		ctx := t.Context()
-		invite := func() (*trigger.Token, string) {
-			token, code, err := TokenCreate(ctx, store, TokenParams{Name: "maria", Role: trigger.RoleAdmin, Invitation: true})
-			require.NoError(t, err)
-			return token, code
-		}
-
-		// Both replicas find the invitation valid before either writes.
-		_, code := invite()
-		var found, done sync.WaitGroup
-		found.Add(2)
-		statuses := make([]int, 2)
-		for i := range statuses {
-			done.Go(func() {
-				statuses[i] = acceptOn(ctx, afterLookup{store, func() {
-					found.Done()
-					found.Wait()
-				}}, code)
-			})
-		}
-		done.Wait()
-		require.ElementsMatch(t, []int{200, 401}, statuses)
-
-		token, code := invite()
-		require.Equal(t, 401, acceptOn(ctx, afterLookup{store, func() {
-			token.RevokedAt = store.Now()
-			token.Revision++
-			require.NoError(t, store.Tokens().Save(ctx, token))
-		}}, code), "%s: a revocation after the look-up wins")
+	t.Helper()
+	ctx := t.Context()
+	invite := func() (*trigger.Token, string) {
+		token, code, err := TokenCreate(ctx, store, TokenParams{Name: "maria", Role: trigger.RoleAdmin, Invitation: true})
+		require.NoError(t, err)
+		return token, code
 	}
-	kept, err := mongo.Database().Collection("api_tokens").CountDocuments(t.Context(), bson.M{"expire_at": bson.M{"$exists": false}})
-	require.NoError(t, err)
+
+	// Both replicas find the invitation valid before either writes.
+	_, code := invite()
+	var found, done sync.WaitGroup
+	found.Add(2)
+	statuses := make([]int, 2)
+	for i := range statuses {
+		done.Go(func() {
+			statuses[i] = acceptOn(ctx, afterLookup{store, func() {
+				found.Done()
+				found.Wait()
+			}}, code)
+		})
+	}
+	done.Wait()
+	require.ElementsMatch(t, []int{200, 401}, statuses)
+
+	token, code := invite()
+	require.Equal(t, 401, acceptOn(ctx, afterLookup{store, func() {
+		token.RevokedAt = store.Now()
+		token.Revision++
+		require.NoError(t, store.Tokens().Save(ctx, token))
+	}}, code), "a revocation after the look-up wins")
 }
