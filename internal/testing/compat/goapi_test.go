@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // release is the commit of a released version, which names its folder in testdata.
@@ -18,12 +20,13 @@ const (
 	release010 release = "ced786f"
 	release020 release = "d13e297"
 	release030 release = "9640295"
+	release040 release = "ca4acbf0"
 )
 
 // eachRelease runs a parallel subtest for each release that must keep working without exceptions.
 func eachRelease(t *testing.T, test func(t *testing.T, r release)) {
 	t.Helper()
-	for _, r := range []release{release020, release030} {
+	for _, r := range []release{release020, release030, release040} {
 		t.Run(string(r), func(t *testing.T) {
 			t.Parallel()
 			test(t, r)
@@ -37,6 +40,7 @@ func (r release) baseline(name string) string { return filepath.Join("testdata",
 // goBreaks returns apidiff's report of the changes since a release.
 func goBreaks(t *testing.T, r release) []string {
 	t.Helper()
+	tier.Slow(t)
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "-modfile", "apidiff/go.mod", "apidiff",
 		"-m", "-incompatible", r.baseline("go-api.zip"), "github.com/triggerd/triggerd/pkg")
 	var stderr bytes.Buffer

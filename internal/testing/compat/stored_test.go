@@ -19,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -31,6 +32,8 @@ type fixture struct {
 	BotSecret    string    `json:"bot_secret"`
 	ViewerToken  string    `json:"viewer_token"`
 	RevokedToken string    `json:"revoked_token"`
+	// Invitation has not been accepted yet. Releases before 0.4.0 have none.
+	Invitation string `json:"invitation"`
 	// UnreadCard has an event in the log that no tail has read.
 	UnreadCard string `json:"unread_card"`
 	// Pending has the bodies of launches that wait for a retry, by idempotency key.
@@ -67,11 +70,19 @@ func TestCompat_StoredData(t *testing.T) {
 
 				sealer, err := seal.Load(f.SealKey, "")
 				require.NoError(t, err)
-				f.checkTokens(t, api.New(api.Params{Store: store, Sealer: sealer}))
+				handler := api.New(api.Params{Store: store, Sealer: sealer})
+				f.checkTokens(t, handler)
 				u := f.start(t, store, sealer)
 				u.checkOwed(t)
 				if r != release020 {
 					u.checkUnfinished(t)
+				}
+				if r == release040 {
+					u.checkInvitation(t, handler)
+					u.checkRound(t)
+				}
+				if r == release040 && name == "mongo" {
+					u.awaitCard(t, f.Cards["outbox"], "the event in the outbox", func(c *tracker.Card) bool { return c.HasLabel("paid") })
 				}
 			})
 		})
@@ -118,6 +129,18 @@ func (f *fixture) checkTokens(t *testing.T, handler http.Handler) {
 	}
 }
 
+// checkInvitation checks that the release's invitation works once.
+func (f *fixture) checkInvitation(t *testing.T, handler http.Handler) {
+	t.Helper()
+	for _, want := range []int{http.StatusOK, http.StatusUnauthorized} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/invitation/accept", nil)
+		r.Header.Set("Authorization", "Bearer "+f.Invitation)
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, r)
+		require.Equal(t, want, w.Code, w.Body.String())
+	}
+}
+
 // shifted returns a BSON value with all its times moved.
 func shifted(v any, by time.Duration) any {
 	switch v := v.(type) {
@@ -141,6 +164,16 @@ func openFile(t *testing.T, r release, shift time.Duration) trigger.Store {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "triggerd.db")
 	require.NoError(t, os.WriteFile(path, r.gunzip(t, "file.db.gz"), 0o600))
+	rewriteDocuments(t, path, func(doc bson.D) bson.D { return shifted(doc, shift).(bson.D) })
+	store, err := boardmem.Open(path)
+	require.NoError(t, err)
+	t.Cleanup(func() { assert.NoError(t, store.Close()) })
+	return store
+}
+
+// rewriteDocuments changes each document of an embedded store's file.
+func rewriteDocuments(t *testing.T, path string, change func(bson.D) bson.D) {
+	t.Helper()
 	db, err := bbolt.Open(path, 0o600, nil)
 	require.NoError(t, err)
 	require.NoError(t, db.Update(func(tx *bbolt.Tx) error {
@@ -156,7 +189,7 @@ func openFile(t *testing.T, r release, shift time.Duration) trigger.Store {
 				return err
 			}))
 			for key, doc := range docs {
-				raw, err := bson.Marshal(shifted(doc, shift))
+				raw, err := bson.Marshal(change(doc))
 				require.NoError(t, err)
 				require.NoError(t, bucket.Put([]byte(key), raw))
 			}
@@ -164,10 +197,6 @@ func openFile(t *testing.T, r release, shift time.Duration) trigger.Store {
 		})
 	}))
 	require.NoError(t, db.Close())
-	store, err := boardmem.Open(path)
-	require.NoError(t, err)
-	t.Cleanup(func() { assert.NoError(t, store.Close()) })
-	return store
 }
 
 func openMongo(t *testing.T, r release, shift time.Duration) trigger.Store {

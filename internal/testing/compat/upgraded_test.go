@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -51,7 +52,7 @@ func (u *upgraded) next(t *testing.T) (r trigger.LaunchRequest) {
 	select {
 	case r = <-u.launched:
 		assert.Equal(t, u.BotSecret, string(r.Secret))
-	case <-time.After(time.Minute):
+	case <-time.After(wait.Deadline):
 		require.FailNow(t, "a launch that the release owed was not sent")
 	}
 	return r
@@ -68,11 +69,11 @@ func (f *fixture) keysOf(cases ...string) (keys []string) {
 }
 
 // checkOwed checks the launches that need nobody's help: retries with the same bytes, the unread event,
-// a timer that has run out, and those that waited for their turn.
+// a timer and a deferral that have run out, and those that waited for their turn.
 func (u *upgraded) checkOwed(t *testing.T) {
 	t.Helper()
 	line := u.keysOf("ordered-1", "ordered-2", "ordered-3")
-	owed := slices.Concat(slices.Collect(maps.Keys(u.Pending)), u.keysOf("timer", "ordered-2", "ordered-3"))
+	owed := slices.Concat(slices.Collect(maps.Keys(u.Pending)), u.keysOf("timer", "deferred", "ordered-2", "ordered-3"))
 	var sent []string
 	for range len(owed) + 1 {
 		r := u.next(t)
@@ -131,11 +132,29 @@ func (u *upgraded) checkUnfinished(t *testing.T) {
 	require.Empty(t, u.launched)
 }
 
+// checkRound releases a round, which gets the review and the webhook's payload that the release stored.
+func (u *upgraded) checkRound(t *testing.T) {
+	t.Helper()
+	row, err := u.store.EffectGet(t.Context(), tenant, u.Keys["round"])
+	require.NoError(t, err)
+	decision := trigger.Decision{TenantID: tenant, EffectID: row.ID, Action: trigger.ActionRelease, By: "cli:mona"}
+	_, err = ops.NewDeadLetters(u.store, u.Board, zerolog.Nop()).Decide(t.Context(), decision)
+	require.NoError(t, err)
+	round := u.next(t)
+	require.Equal(t, u.Keys["round"], round.Key)
+	var body trigger.LaunchBody
+	require.NoError(t, json.Unmarshal([]byte(round.Body), &body))
+	require.Len(t, body.Event.Feedback, 1)
+	require.Len(t, body.Event.Feedback[0].Reviews, 1)
+	require.Equal(t, "Please add a test.", body.Event.Feedback[0].Reviews[0].Text)
+	require.Contains(t, round.Body, `"action": "submitted"`, "the payload keeps its bytes")
+}
+
 // awaitCard waits for an action to change a card.
 func (u *upgraded) awaitCard(t *testing.T, cardID, action string, applied func(*tracker.Card) bool) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		card, err := tracker.CardGet(t.Context(), u.store, tenant, cardID)
 		return err == nil && applied(card)
-	}, time.Minute, 10*time.Millisecond, action)
+	}, wait.Deadline, 10*time.Millisecond, action)
 }

@@ -6,8 +6,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -83,34 +81,12 @@ func TestSoakOldestMongoDB(t *testing.T) {
 }
 
 // releases are the commits of the releases that can run beside this version, the previous one first.
-var releases = []string{"9640295", "d13e297"}
-
-// buildReleased builds a release from the repository's history. TRIGGERD_TEST_RELEASED may name the binary of the previous one.
-func buildReleased(t *testing.T, released string) string {
-	t.Helper()
-	if binary := os.Getenv("TRIGGERD_TEST_RELEASED"); binary != "" && released == releases[0] {
-		return binary
-	}
-	root, err := testdb.Root()
-	require.NoError(t, err)
-	dir := t.TempDir()
-	for _, args := range [][]string{
-		{"git", "-C", root, "archive", "-o", filepath.Join(dir, "source.tar"), released},
-		{"tar", "-xf", "source.tar"},
-		{"go", "build", "-buildvcs=false", "-o", "triggerd", "./cmd/triggerd"},
-	} {
-		cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-		cmd.Dir = dir
-		out, err := cmd.CombinedOutput()
-		require.NoError(t, err, "%s: %s", args, out)
-	}
-	return filepath.Join(dir, "triggerd")
-}
+var releases = []string{"ca4acbf0", "9640295", "d13e297"}
 
 // A rolling upgrade under load. The bot rejects some first attempts, so each version retries launches of the other.
 func TestSoakBesideThePreviousRelease(t *testing.T) {
 	for _, commit := range releases {
-		t.Run(commit, func(t *testing.T) { upgradeUnderLoad(t, buildReleased(t, commit)) })
+		t.Run(commit, func(t *testing.T) { upgradeUnderLoad(t, chaos.BuildRelease(t, commit)) })
 	}
 }
 

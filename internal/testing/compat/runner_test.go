@@ -1,0 +1,116 @@
+package compat_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/acptest"
+	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+)
+
+// The cards that a runner leaves to its successor. Each has first.txt in its worktree.
+const (
+	publishedCard   = "work-1" // it has a pull request, and grantedCommand is always allowed
+	unpublishedCard = "work-2" // its work is committed and its result saved, but the push has failed
+	crashedCard     = "work-3" // its agent has exited, and nothing is committed
+	stoppedCard     = "work-4" // it was stopped after its agent had committed own.txt
+	finishedCard    = "work-5" // it has a pull request, and needs no more work
+)
+
+const (
+	cardBody       = "The login fails."
+	firstResult    = "The first round is done."
+	grantedCommand = "echo checked >>checks.txt"
+)
+
+// A runner continues the cards of a released one, from the files that it has left.
+func TestCompat_Runner(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	t.Cleanup(chaos.Build())
+	m := newMachine(t)
+	m.restore(release040)
+	m.continueCards(versions{server: chaos.Binary, runner: chaos.Binary})
+}
+
+// leftWork is what a card had before the upgrade.
+type leftWork struct{ card, dir, branch, commit, session string }
+
+func (m *machine) left(card string) leftWork {
+	w := leftWork{card: card, dir: m.worktree(card)}
+	w.branch = forgetest.Shell(m.t, w.dir, "git branch --show-current")
+	w.commit = forgetest.Shell(m.t, w.dir, "git rev-parse HEAD")
+	text, err := os.ReadFile(w.dir + ".state/agent.json")
+	require.NoError(m.t, err)
+	var saved struct{ Session struct{ ID string } }
+	require.NoError(m.t, json.Unmarshal(text, &saved))
+	w.session = saved.Session.ID
+	return w
+}
+
+// continueCards takes each card to its pull request, and checks that nothing was lost or repeated.
+func (m *machine) continueCards(v versions) {
+	t := m.t
+	published := m.left(publishedCard)
+	unpublished := m.left(unpublishedCard)
+	crashed := m.left(crashedCard)
+	stopped := m.left(stoppedCard)
+	finished := m.left(finishedCard)
+	done := acptest.Step{Say: "The second round is done."}
+	agent := acptest.New(t, acptest.Script{Dialect: acptest.Claude, Turns: []acptest.Turn{
+		{Steps: []acptest.Step{{Write: "second.txt", Text: "second\n"}, done}},
+		{When: "check it again", Steps: []acptest.Step{{Run: grantedCommand}, done}},
+	}})
+	stop := m.start(v, agent)
+
+	m.run("launches", "retry", unpublishedCard)
+	m.requirePublished(unpublished, "start", "first.txt")
+	require.Empty(t, agent.Prompts(), "a saved result is only published")
+	require.Contains(t, m.pull(unpublishedCard).Body, firstResult)
+
+	m.repo.Push(t, published.branch, "echo reviewed >person.txt")
+	m.run("cards", "comment", publishedCard, "/fix check it again")
+	m.requirePublished(published, "fix", "checks.txt", "first.txt", "person.txt")
+	require.Equal(t, "checked\nchecked", m.repo.Git(t, "show", published.branch+":checks.txt"), "the permission still holds")
+	require.NotContains(t, agent.Prompts()[0], cardBody, "the conversation gets only what is new")
+
+	m.run("launches", "retry", crashedCard)
+	m.requirePublished(crashed, "start", "first.txt", "second.txt")
+
+	m.run("cards", "comment", stoppedCard, "/fix continue")
+	m.requirePublished(stopped, "fix", "first.txt", "own.txt", "second.txt")
+
+	require.Equal(t, []string{published.session, crashed.session, stopped.session}, agent.Texts("session/resume"))
+	require.Empty(t, agent.Texts("session/new"))
+
+	m.run("cards", "move", finishedCard, "--to", "done")
+	m.await("the removal of a finished card's worktree and state", func() bool {
+		files, err := filepath.Glob(finished.dir + "*")
+		return err == nil && len(files) == 0
+	})
+	require.Equal(t, finished.commit, m.repo.Git(t, "rev-parse", finished.branch))
+	require.Len(t, m.repo.Branches(t), 5)
+	stop()
+}
+
+// requirePublished checks that a run succeeds in the card's worktree, and that its branch then adds exactly these files.
+func (m *machine) requirePublished(w leftWork, trigger string, files ...string) {
+	t := m.t
+	t.Helper()
+	launch := m.awaitRun(w.card, trigger, "succeeded")
+	pull := m.pull(w.card)
+	require.Equal(t, pull.URL, launch.Run.URL)
+	require.Equal(t, w.branch, pull.Head)
+	require.Equal(t, w.dir, m.worktree(w.card))
+	require.Equal(t, files, strings.Fields(m.repo.Git(t, "diff", "--name-only", "main", w.branch)))
+	require.Equal(t, "first", m.repo.Git(t, "show", w.branch+":first.txt"))
+	require.Contains(t, m.repo.Git(t, "rev-list", w.branch), w.commit, "earlier commits stay")
+	require.Equal(t, "once", forgetest.Shell(t, w.dir, "cat setup.log"), "the setup is not repeated")
+}
