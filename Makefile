@@ -133,9 +133,13 @@ lines: ## Count the lines of product code (REV=commit counts another commit)
 # The linter's cache holds paths. If checkouts shared it, each would be told about the files of another.
 .PHONY: lint
 lint: export GOLANGCI_LINT_CACHE = $(CURDIR)/bin/lint-cache
-lint: $(LINTER) ## Lint, and hold the import direction
+lint: conditions $(LINTER) ## Lint, and hold the import direction
 	$(LINTER) run --allow-parallel-runners --build-tags soak ./...
 	cd internal/tools/wholepath && $(CURDIR)/$(LINTER) run --allow-parallel-runners
+
+.PHONY: conditions
+conditions: ## The part of lint that rejects && mixed with || without parentheses, in lines added after 0.4.0
+	go run ./internal/tools/conditions ca4acbf0
 
 .PHONY: fmt
 fmt: $(LINTER) ## Format
