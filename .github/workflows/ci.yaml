@@ -12,8 +12,23 @@ jobs:
   ci:
     runs-on: ubuntu-24.04
     container: golang:1.26-bookworm # the tests install Debian's packages
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # make lint compares with an earlier release
       - uses: ./.github/actions/prepare
       - run: .ci/run
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: make quick
+      - name: Compile all tests, including the long ones
+        run: go test -trimpath -vet=off -tags soak -exec true ./...
+        env:
+          CGO_ENABLED: "0"

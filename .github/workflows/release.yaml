@@ -8,9 +8,11 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     container: golang:1.26-bookworm
-    timeout-minutes: 45
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # make lint compares with an earlier release
       - uses: ./.github/actions/prepare
       - name: Take the notes from the changelog
         run: |
