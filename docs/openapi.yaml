@@ -6678,6 +6678,15 @@ paths:
   /v1/apply:
     post:
       operationId: apply-fleet
+      parameters:
+        - description: the tenant that top-level lists create if there is none yet; home by default
+          explode: false
+          in: query
+          name: first_tenant
+          schema:
+            description: the tenant that top-level lists create if there is none yet; home by default
+            maxLength: 63
+            type: string
       requestBody:
         content:
           application/json:

@@ -33,8 +33,12 @@ type ApplySecret struct {
 func (a *API) registerApply(api huma.API) {
 	single := newCallLimit(1, true)
 	bounded := func(o *huma.Operation) { o.MaxBodyBytes = applyBodyMaxBytes; single.apply(o) }
-	huma.Post(api, "/v1/apply", func(ctx context.Context, in *struct{ Body ApplyBody }) (*one[apply.Result], error) {
-		return a.apply(ctx, "", &in.Body)
+	huma.Post(api, "/v1/apply", func(ctx context.Context, in *struct {
+		FirstTenant string `query:"first_tenant" maxLength:"63" doc:"the tenant that top-level lists create if there is none yet; home by default"`
+		Body        ApplyBody
+	},
+	) (*one[apply.Result], error) {
+		return a.applyTo(ctx, apply.Params{FirstTenant: in.FirstTenant}, &in.Body)
 	}, named("apply-fleet", "Apply a triggers.yaml to all tenants that it describes, or its top-level lists to the only tenant. For admins."), bounded, forAdmins)
 	huma.Post(api, "/v1/tenants/{tenant}/apply", func(ctx context.Context, in *struct {
 		TenantInput
@@ -53,12 +57,17 @@ func (a *API) registerApply(api huma.API) {
 }
 
 func (a *API) apply(ctx context.Context, tenant string, body *ApplyBody) (*one[apply.Result], error) {
+	return a.applyTo(ctx, apply.Params{Tenant: tenant}, body)
+}
+
+// applyTo applies a file to the tenants that the Tenant and FirstTenant of scope choose.
+func (a *API) applyTo(ctx context.Context, scope apply.Params, body *ApplyBody) (*one[apply.Result], error) {
 	file, err := apply.Parse("file", []byte(body.File))
 	if err != nil {
 		return nil, a.refusedFile(err)
 	}
 	p := apply.Params{
-		Store: a.Store, Sealer: a.Sealer, Clock: a.Store, Tenant: tenant, DryRun: body.DryRun,
+		Store: a.Store, Sealer: a.Sealer, Clock: a.Store, Tenant: scope.Tenant, FirstTenant: scope.FirstTenant, DryRun: body.DryRun,
 		Secrets: make(map[apply.SecretRef]string, len(body.Secrets)),
 	}
 	for _, s := range body.Secrets {

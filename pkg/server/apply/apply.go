@@ -41,6 +41,9 @@ type Params struct {
 	// there, and keeps its name. A file's top-level lists apply to it, or else
 	// to the store's only tenant.
 	Tenant string
+	// FirstTenant is the tenant that top-level lists create in a store that has
+	// none; home by default. If it is set, they apply to no other tenant.
+	FirstTenant string
 	// DryRun checks everything and says what would be changed.
 	DryRun bool
 }

@@ -65,21 +65,41 @@ func newPlan(ctx context.Context, f *File, p Params, c *checked) (*plan, error) 
 	return pl, nil
 }
 
+const (
+	// defaultTenant is the default of Params.FirstTenant.
+	defaultTenant = "home"
+	// tenantsNamed is how many tenants an error lists.
+	tenantsNamed = 10
+)
+
 // currentTenant returns the tenant to which top-level lists apply.
 func (pl *plan) currentTenant(ctx context.Context) (string, error) {
 	if pl.Tenant != "" {
 		return pl.Tenant, nil
 	}
-	tenants, err := pl.Store.Tenants().Page(ctx, "", "", 2)
-	switch {
-	case err != nil:
-		return "", fmt.Errorf("apply %s: list the tenants: %w", pl.file.name, err)
-	case len(tenants) == 0:
-		return "", Errors{pl.file.errorf("", "the file names no tenant, and there is no tenant yet: create one, or move the lists into an entry of tenants")}
-	case len(tenants) > 1:
-		return "", Errors{pl.file.errorf("", "the file names no tenant, and there are several tenants: apply it to one, or move the lists into an entry of tenants")}
+	if pl.FirstTenant != "" && !tracker.ValidName(pl.FirstTenant) {
+		return "", tracker.Fieldf("first_tenant", "must match [a-z0-9][a-z0-9-]{0,62}")
 	}
-	return tenants[0].ID, nil
+	tenants, err := pl.Store.Tenants().Page(ctx, "", "", tenantsNamed+1)
+	if err != nil {
+		return "", fmt.Errorf("apply %s: list the tenants: %w", pl.file.name, err)
+	}
+	var ids []string
+	for _, tenant := range tenants {
+		ids = append(ids, tenant.ID)
+	}
+	if len(ids) > tenantsNamed {
+		ids[tenantsNamed] = "…"
+	}
+	switch {
+	case len(ids) == 0:
+		return cmp.Or(pl.FirstTenant, defaultTenant), nil
+	case len(ids) > 1:
+		return "", Errors{pl.file.errorf("", "the file names no tenant, and there are several tenants (%s): apply it to one, or move the lists into an entry of tenants", strings.Join(ids, ", "))}
+	case pl.FirstTenant != "" && pl.FirstTenant != ids[0]:
+		return "", Errors{pl.file.errorf("", "the first tenant can't be created, because the tenant %s exists: create yours, and apply the file to it", ids[0])}
+	}
+	return ids[0], nil
 }
 
 func (pl *plan) errorf(path, format string, args ...any) {
@@ -102,7 +122,8 @@ type tenantPlan struct {
 
 func (t *tenantPlan) planAll(ctx context.Context) error {
 	stored, err := t.Store.Tenants().Get(ctx, "", t.spec.ID)
-	if err != nil && !errors.Is(err, tracker.ErrNotFound) || err != nil && (t.Tenant != "" || t.file.IsTopLevel()) {
+	mayCreate := t.Tenant == "" && errors.Is(err, tracker.ErrNotFound)
+	if err != nil && !mayCreate {
 		return err
 	}
 	if err != nil {
