@@ -340,6 +340,17 @@ func (s *Server) Addr() string { return s.listener.Addr().String() }
 // minutes. Only this replica knows it.
 func (s *Server) SignInLink() string { return s.base + s.pages.SignInLink() }
 
+// SharedSignInLink is like SignInLink, but every replica accepts the link: it is stored as an
+// invitation to a session.
+func (s *Server) SharedSignInLink(ctx context.Context) (string, error) {
+	p := api.TokenParams{Name: "admin", Role: trigger.RoleAdmin, TTL: 10 * time.Minute, Session: true, Invitation: true}
+	_, code, err := api.TokenCreate(ctx, s.p.Store, p)
+	if err != nil {
+		return "", err
+	}
+	return s.base + "/sign-in/" + code, nil
+}
+
 // Failed returns a channel that receives the error if serving HTTP fails.
 func (s *Server) Failed() <-chan error { return s.failed }
 

@@ -20,6 +20,9 @@ const InvitationPath = "/sign-in/invitation?code="
 // invitationAge is how long an invitation is valid by default.
 const invitationAge = 7 * 24 * time.Hour
 
+// linkSessionAge is how long the session of a shared sign-in link lasts, like any other in the web UI.
+const linkSessionAge = 30 * 24 * time.Hour
+
 const invitationRefused = "the invitation is unknown, expired, revoked or already accepted: ask for a new one"
 
 // invitationHash returns the hash under which an invitation is stored. No API token has it, also on a
@@ -50,6 +53,9 @@ func (a *API) invitationAccept(ctx context.Context) (*one[MadeToken], error) {
 	token.Hash = tokenHash(text)
 	token.Invitation = false
 	token.ExpiresAt = time.Time{}
+	if token.Session {
+		token.ExpiresAt = a.Store.Now().Add(linkSessionAge)
+	}
 	token.Revision++
 	switch err := a.Store.Tokens().Save(ctx, &token); {
 	case errors.Is(err, tracker.ErrConflict):

@@ -6,6 +6,7 @@ import (
 	"crypto/subtle"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -57,11 +58,7 @@ func (p *Pages) signInByLink(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusMethodNotAllowed)
 		return
 	}
-	token := ""
-	ok, err := p.link.use(r.PathValue("code"), time.Now(), func() (err error) {
-		token, err = p.NewToken(r, api.TokenParams{Name: "admin", Role: trigger.RoleAdmin, TTL: sessionAge})
-		return err
-	})
+	token, err := p.useLink(r, r.PathValue("code"))
 	next := "/"
 	if token != "" {
 		p.startSession(w, r, token, sessionAge)
@@ -72,14 +69,43 @@ func (p *Pages) signInByLink(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	switch {
+	case isStatus(err, http.StatusTooManyRequests): // not logged, because anybody can cause it
+		p.respond(p.newCall(w, r), errorPage(http.StatusTooManyRequests, "open the link again in a moment"))
 	case err != nil:
 		p.Logger.Error().Err(err).Msg("a sign-in link failed") // without its path, which signs in
 		p.respond(p.newCall(w, r), errorPage(http.StatusServiceUnavailable, "open the link again in a moment"))
-	case ok || p.session(r) != "":
+	case token != "" || p.session(r) != "":
 		p.newCall(w, r).redirect(next)
 	default:
 		p.respond(p.newCall(w, r), errorPage(http.StatusGone, "a sign-in link works once, within ten minutes. Restart triggerd to get a new one, or sign in with a token"))
 	}
+}
+
+// useLink consumes the code of a sign-in link, and returns the session's token; "" if the code is not valid.
+func (p *Pages) useLink(r *http.Request, code string) (token string, err error) {
+	if strings.HasPrefix(code, api.TokenPrefix) {
+		token, err = acceptSharedLink(r.Context(), p.client(r, code))
+		if isStatus(err, http.StatusUnauthorized) {
+			return "", nil
+		}
+		return token, err
+	}
+	_, err = p.link.use(code, time.Now(), func() (err error) {
+		token, err = p.NewToken(r, api.TokenParams{Name: "admin", Role: trigger.RoleAdmin, TTL: sessionAge})
+		return err
+	})
+	return token, err
+}
+
+// acceptSharedLink accepts an invitation to a session, which is how replicas share a sign-in link.
+// It leaves a colleague's invitation alone: that must be confirmed, and shows its token.
+func acceptSharedLink(ctx context.Context, invited *client.Client) (string, error) {
+	var made api.MadeToken
+	if _, err := invited.Get(ctx, client.Path("invitation"), nil, &made.Token); err != nil || !made.Session {
+		return "", err
+	}
+	err := invited.Post(ctx, client.Path("invitation", "accept"), nil, &made)
+	return made.Text, err
 }
 
 // firstPage returns the page to begin with. On a new server it is a practice board, which
