@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,7 +28,7 @@ type applyCmd struct {
 	FileFlag string `name:"file" short:"f" help:"The file, instead of the argument." placeholder:"FILE"`
 	DryRun   bool   `help:"Show what would change, without changing anything."`
 	Check    bool   `env:"-" help:"Like --dry-run, but exit with 2 if anything would change."`
-	Tenant   string `help:"The tenant for a file with top-level lists; by default that of the login or the token, or the only one." placeholder:"ID"`
+	Tenant   string `help:"The tenant for a file with top-level lists; by default that of the login or the token, or the only one. If there is no tenant yet, it is created." placeholder:"ID"`
 	outputFlag
 	apiFlags
 }
@@ -81,6 +82,10 @@ func (c *applyCmd) resolveTenant(ctx context.Context, file *apply.File) (err err
 	}
 	if c.Tenant == "" {
 		c.Tenant, err = c.defaultTenant(ctx)
+		if errors.Is(err, errNoTenantYet) {
+			c.Tenant = firstTenant
+			return nil
+		}
 		return err
 	}
 	return checkTenant(c.Tenant)
@@ -89,6 +94,11 @@ func (c *applyCmd) resolveTenant(ctx context.Context, file *apply.File) (err err
 // post has the API apply the file. Top-level lists go to the given tenant. Other files are applied
 // as an admin, or else as an editor of the one tenant that they describe.
 func (f *triggersFile) post(ctx context.Context, a *apiClient, tenant string, body api.ApplyBody) (result apply.Result, err error) {
+	if f.file.IsTopLevel() && a.hasNoTenant(ctx) {
+		request := client.Request{Method: http.MethodPost, Path: client.Path("apply"), Query: url.Values{"first_tenant": {tenant}}, Body: body}
+		_, err = a.Do(ctx, request, &result)
+		return result, err
+	}
 	if f.file.IsTopLevel() {
 		err = a.Post(ctx, tenantPath(tenant, "apply"), body, &result)
 		return result, noTenant(tenant, err)
@@ -168,7 +178,7 @@ func (f *triggersFile) readFile(path string) ([]byte, error) {
 }
 
 type exportCmd struct {
-	Tenant string `help:"Only this tenant. By default all tenants, which requires an admin's token." placeholder:"ID"`
+	Tenant string `help:"Only this tenant. By default that of the login or the token, or else all tenants." placeholder:"ID"`
 	apiFlags
 }
 

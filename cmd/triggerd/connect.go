@@ -44,8 +44,8 @@ type apiFlags struct {
 	fallback login
 	// deprecatedFields is client.Params.DeprecatedFields (applyDeprecated).
 	deprecatedFields bool
-	// tenantMissing is set if the command has to create its tenant (firstCommand).
-	tenantMissing bool
+	// tenantIfNone is the tenant to create if there is none at all (firstCommand).
+	tenantIfNone string
 }
 
 // apiClient is what commands call.
@@ -103,6 +103,18 @@ func (a *apiClient) closest(ctx context.Context, gone *missingError) (name strin
 // open opens the API that the flags choose; of a database with its schema
 // applied, if the command may be the first one there.
 func (c *apiFlags) open(ctx context.Context, std streams, schema bool) (*apiClient, error) {
+	a, err := c.openTarget(ctx, std, schema)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.createFirstTenant(ctx, a); err != nil {
+		a.Close()
+		return nil, err
+	}
+	return a, nil
+}
+
+func (c *apiFlags) openTarget(ctx context.Context, std streams, schema bool) (*apiClient, error) {
 	var set []string
 	for _, f := range []struct{ name, value string }{
 		{"--server (TRIGGERD_SERVER)", c.Server}, {"--mongo-uri (TRIGGERD_MONGO_URI)", c.MongoURI}, {"--data (TRIGGERD_DATA)", c.Data},
@@ -303,17 +315,7 @@ func (f *tenantFlag) of(ctx context.Context, c *apiFlags, std streams, do func(*
 	if err := checkTenant(f.Tenant); err != nil {
 		return err
 	}
-	return c.with(ctx, std, func(a *apiClient) error {
-		if c.tenantMissing {
-			err := a.Create(ctx, client.Path("tenants"), api.NewTenantBody{ID: f.Tenant, Name: "Home"}, nil)
-			if err != nil && !isStatus(err, http.StatusConflict) {
-				return err
-			}
-			c.tenantMissing = false
-			a.note("Created the tenant %s, because the server had none.", f.Tenant)
-		}
-		return do(a)
-	})
+	return c.with(ctx, std, do)
 }
 
 // path is that of something of the tenant's.

@@ -8,12 +8,15 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // The variables that tell a script about its run.
@@ -27,8 +30,14 @@ var (
 	// errNoTenant is a usage error.
 	errNoTenant = errors.New("missing flags: --tenant=ID (TRIGGERD_TENANT)")
 	// errNoTenantYet is errNoTenant on a server that has none.
-	errNoTenantYet = fmt.Errorf("%w. There is no tenant yet: `triggerd tenants create NAME` creates one", errNoTenant)
+	errNoTenantYet error = &noDefaultTenantError{"There is no tenant yet: `triggerd apply` or `triggerd tenants create NAME` creates one"}
 )
+
+// noDefaultTenantError is errNoTenant, with the reason why there is no default.
+type noDefaultTenantError struct{ reason string }
+
+func (e *noDefaultTenantError) Error() string { return errNoTenant.Error() + ". " + e.reason }
+func (e *noDefaultTenantError) Unwrap() error { return errNoTenant }
 
 // inRun reports whether this process belongs to a run's script.
 func inRun() bool { return os.Getenv(reportURLEnv) != "" }
@@ -43,27 +52,61 @@ func applyDefaults(ctx context.Context, command any) error {
 	if err := c.resolve(ctx); err != nil {
 		return err
 	}
-	var err error
+	_, first := command.(firstCommand)
 	switch command := command.(type) {
+	case *initCmd: // it asks for the tenant, or creates it
+		if err := c.fillTenant(ctx, &command.Tenant, false); !errors.Is(err, errNoTenant) {
+			return err
+		}
 	case interface{ optionalTenant() *string }:
-		*command.optionalTenant() = cmp.Or(*command.optionalTenant(), c.fallback.Tenant)
+		return c.fillOwnTenant(ctx, command.optionalTenant())
 	case interface{ requiredTenant() *string }:
-		if tenant := command.requiredTenant(); tenant != nil && *tenant == "" {
-			*tenant, err = c.defaultTenant(ctx)
-			if _, first := command.(firstCommand); first && errors.Is(err, errNoTenantYet) {
-				*tenant = firstTenant
-				c.tenantMissing = true
-				return nil
-			}
-		}
+		return c.fillTenant(ctx, command.requiredTenant(), first)
 	case interface{ usualTenant() *string }:
-		if tenant := command.usualTenant(); tenant != nil && *tenant == "" {
-			if *tenant, err = c.defaultTenant(ctx); errors.Is(err, errNoTenant) {
-				return nil
-			}
+		err := c.fillTenant(ctx, command.usualTenant(), first)
+		if unclear, ok := errors.AsType[*noDefaultTenantError](err); ok {
+			return tracker.Fieldf("--tenant", "is required. %s", unclear.reason)
 		}
+		return err
 	}
-	return err
+	return nil
+}
+
+// fillTenant sets an empty tenant to the default. tenant is nil if the command needs none, and
+// first is set for a firstCommand.
+func (c *apiFlags) fillTenant(ctx context.Context, tenant *string, first bool) (err error) {
+	if tenant == nil {
+		return nil
+	}
+	if *tenant == "" {
+		*tenant, err = c.defaultTenant(ctx)
+		if !first || !errors.Is(err, errNoTenantYet) {
+			return err
+		}
+		*tenant = firstTenant
+	}
+	if first {
+		c.tenantIfNone = *tenant
+	}
+	return nil
+}
+
+// fillOwnTenant sets an empty tenant to that of the login or the token. An admin's token has none, so
+// the command still covers all tenants.
+func (c *apiFlags) fillOwnTenant(ctx context.Context, tenant *string) error {
+	*tenant = cmp.Or(*tenant, c.fallback.Tenant)
+	if *tenant != "" || c.Server == "" {
+		return nil
+	}
+	return c.with(ctx, streams{io.Discard, io.Discard}, func(a *apiClient) error {
+		var me api.Me
+		_, err := a.Get(ctx, client.Path("me"), nil, &me)
+		*tenant = me.Tenant
+		if _, rejected := errors.AsType[*client.Error](err); rejected {
+			return nil // the command's own request decides
+		}
+		return err
+	})
 }
 
 func (c *apiFlags) connection() *apiFlags { return c }
@@ -75,18 +118,27 @@ func (c *pausesCmd) optionalTenant() *string { return &c.Tenant }
 
 func (f *tenantFlag) requiredTenant() *string { return &f.Tenant }
 
-// firstTenant is the id of a new server's tenant, as in the web UI.
-const firstTenant = "home"
+// Whether a usual tenant is required depends on the arguments. It is nil if they need none, or if a
+// default would change the command's meaning.
+func (c *launchArg) usualTenant() *string {
+	if !needsTenant(c.ID) {
+		return nil
+	}
+	return &c.Tenant
+}
 
-// firstCommand is a command that people run first. On a server without a tenant, it creates firstTenant.
-type firstCommand interface{ createsTenant() }
+func (c *actFlags) usualTenant() *string {
+	if c.All || c.Bulk != "" || slices.ContainsFunc(c.IDs, needsTenant) {
+		return &c.Tenant
+	}
+	return nil
+}
 
-func (*connectCmd) createsTenant()       {}
-func (*githubConnectCmd) createsTenant() {}
-
-// Whether a usual tenant is required depends on the arguments, and the command checks that itself. It
-// is nil if a default would change the command's meaning.
-func (t *effectTenant) usualTenant() *string { return &t.Tenant }
+// needsTenant reports whether a text names a launch within a tenant, and not by its full id.
+func needsTenant(launch string) bool {
+	_, short := trigger.ParseShortID(launch)
+	return short || namesCard(launch)
+}
 
 func (c *scopeFlags) usualTenant() *string {
 	if c.Bot == "" || c.Fleet || os.Getenv("TRIGGERD_TENANT") != "" {
@@ -148,31 +200,39 @@ func (c *apiFlags) defaultTenant(ctx context.Context) (string, error) {
 	if c.fallback.Tenant != "" {
 		return c.fallback.Tenant, nil
 	}
-	if c.MongoURI != "" {
-		return "", errNoTenant
-	}
 	var me api.Me
-	var tenants struct {
-		Items []struct {
-			ID string `json:"tenant_id"`
-		}
-	}
 	err := c.with(ctx, streams{io.Discard, io.Discard}, func(a *apiClient) error {
 		_, err := a.Get(ctx, client.Path("me"), nil, &me)
 		if err == nil && me.Tenant == "" {
-			_, err = a.Get(ctx, client.Path("tenants"), nil, &tenants)
+			me.Tenant, err = a.onlyTenant(ctx)
 		}
 		return err
 	})
-	switch {
-	case err != nil || me.Tenant != "":
-		return me.Tenant, err
-	case len(tenants.Items) == 0:
-		return "", errNoTenantYet
-	case len(tenants.Items) > 1:
-		return "", fmt.Errorf("%w. There are several tenants: `triggerd tenants ls` lists them", errNoTenant)
+	return me.Tenant, err
+}
+
+// tenantsNamed is how many tenants an error lists.
+const tenantsNamed = 10
+
+// onlyTenant returns the id of the only tenant, or a noDefaultTenantError.
+func (a *apiClient) onlyTenant(ctx context.Context) (string, error) {
+	var tenants api.Page[ops.TenantStatus]
+	if _, err := a.Get(ctx, client.Path("tenants"), nil, &tenants); err != nil {
+		return "", err
 	}
-	return tenants.Items[0].ID, nil
+	var ids []string
+	for _, tenant := range tenants.Items {
+		ids = append(ids, tenant.TenantID)
+	}
+	switch {
+	case len(ids) == 0:
+		return "", errNoTenantYet
+	case len(ids) == 1:
+		return ids[0], nil
+	case len(ids) > tenantsNamed:
+		ids = append(ids[:tenantsNamed], "and more that `triggerd tenants ls` lists")
+	}
+	return "", &noDefaultTenantError{"There are several tenants: " + strings.Join(ids, ", ")}
 }
 
 // runRefusal explains the rejection of a call that used the run's credential. Other errors stay.

@@ -24,7 +24,7 @@ var (
 // words splits the arguments of a shell command, up to a comment, an operator or a redirection.
 func words(line string) (args []string) {
 	for _, word := range shellToken.FindAllString(line, -1) {
-		if strings.ContainsAny(word[:1], "#&|<>);") {
+		if strings.ContainsAny(word[:1], "#&|<>);") || strings.HasPrefix(word, "2>") {
 			break
 		}
 		args = append(args, strings.Trim(word, `'"`))

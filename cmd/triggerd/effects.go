@@ -112,7 +112,7 @@ func (f *filterFlags) body() api.BulkFilter {
 
 // effectTenant is the tenant of effects that are named by their short ids.
 type effectTenant struct {
-	Tenant string `help:"The tenant." placeholder:"ID"`
+	Tenant string `help:"The tenant; by default that of the login or the token, or the only one." placeholder:"ID"`
 }
 
 // launchArg names a launch.

@@ -42,8 +42,6 @@ func (initCmd) Help() string {
 The command is safe to repeat: it creates what is missing, and overwrites nothing. The exit code is 3 if a step of the connection fails.`
 }
 
-func (c *initCmd) usualTenant() *string { return &c.Tenant }
-
 // Run sets up a repository. What it can check without the server comes before the first change.
 func (c *initCmd) Run(ctx context.Context, std streams) error {
 	top, err := git.Tree{Dir: "."}.Run(ctx, "rev-parse", "--show-toplevel")
@@ -90,18 +88,19 @@ func (c *initCmd) Run(ctx context.Context, std streams) error {
 
 // chooseTenant names the tenant if neither the flag nor the defaults have.
 func (c *initCmd) chooseTenant(ctx context.Context, a *apiClient) error {
-	if c.Tenant == "" {
-		others, _, err := a.List(ctx, client.Path("tenants"), nil, 1)
-		if err != nil {
-			return err
-		}
-		c.Tenant = firstTenant
-		if len(others) > 0 {
-			if c.Tenant = prompt(a.streams, "There are several tenants. Which one is this repository for?"); c.Tenant == "" {
-				return fmt.Errorf("%w. There are several tenants: `triggerd tenants ls` lists them", errNoTenant)
-			}
-		}
+	if c.Tenant != "" {
+		return checkTenant(c.Tenant)
 	}
+	tenant, err := a.onlyTenant(ctx)
+	if errors.Is(err, errNoTenantYet) {
+		tenant = firstTenant
+	} else if several, ok := errors.AsType[*noDefaultTenantError](err); ok {
+		tenant = prompt(a.streams, several.reason+". Which one is this repository for?")
+	}
+	if tenant == "" {
+		return err
+	}
+	c.Tenant = tenant
 	return checkTenant(c.Tenant)
 }
 

@@ -143,7 +143,7 @@ func (t *effectTenant) onLaunch(ctx context.Context, a *apiClient, text, verb st
 // effectPath returns the path of a launch, or of a call on it. For a card's name it only checks the tenant.
 func (t *effectTenant) effectPath(id, verb string) (string, error) {
 	tenantID := t.Tenant
-	if _, short := trigger.ParseShortID(id); !short && !namesCard(id) {
+	if !needsTenant(id) {
 		// As a bot gets it, with the tenant.
 		var rest string
 		tenantID, rest, _ = strings.Cut(id, "/")

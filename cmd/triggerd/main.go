@@ -163,7 +163,7 @@ func runContext(ctx context.Context, args []string, std streams) int {
 		fmt.Fprintf(std.err, "triggerd: %s\n%s\n", text, usageHint(command, args))
 		return exitUsage
 	}
-	err = runCommand(ctx, kctx)
+	err = runCommand(ctx, kctx, std)
 	if _, wrong := errors.AsType[usageError](err); wrong || errors.Is(err, errNoTenant) {
 		fmt.Fprintf(std.err, "triggerd: %s\n%s\n", err, usageHint(kctx.Selected(), nil))
 		return exitUsage
@@ -175,11 +175,12 @@ func runContext(ctx context.Context, args []string, std streams) int {
 }
 
 // runCommand completes the flags of a parsed command, and runs it.
-func runCommand(ctx context.Context, kctx *kong.Context) error {
+func runCommand(ctx context.Context, kctx *kong.Context, std streams) error {
 	if err := applyAliases(kctx); err != nil {
 		return err
 	}
 	applyDeprecated(kctx.Selected())
+	chooseTarget(ctx, kctx, std)
 	if err := applyDefaults(ctx, kctx.Selected().Target.Addr().Interface()); err != nil {
 		return err
 	}

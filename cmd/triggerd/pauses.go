@@ -108,7 +108,7 @@ func (c *resumeCmd) Run(ctx context.Context, std streams) error {
 }
 
 type pausesCmd struct {
-	Tenant string `help:"Only this tenant's pauses, including those of triggers. By default all pauses, which requires an admin's token." placeholder:"ID"`
+	Tenant string `help:"Only this tenant's pauses, including those of triggers. By default that of the login or the token, or else all pauses." placeholder:"ID"`
 	Fleet  bool   `env:"-" help:"All pauses, even if TRIGGERD_TENANT names a tenant."`
 	listFlags
 	apiFlags

@@ -50,9 +50,8 @@ func (f timingFlags) timing(store time.Duration) server.Timing {
 
 type serveCmd struct {
 	listenFlags
-	Apply string `help:"A triggers.yaml to apply before serving." placeholder:"FILE"`
-	// SignInLink needs no other replica, because the link is in this one's memory.
-	SignInLink bool   `help:"Print a link that signs you in as an admin, once and within ten minutes. Not with --mongo-uri."`
+	Apply      string `help:"A triggers.yaml to apply before serving." placeholder:"FILE"`
+	SignInLink bool   `help:"Print a link that signs you in as an admin, once and within ten minutes."`
 	Name       string `help:"Name of this replica, recorded on the launches that it claims; generated if empty." placeholder:"NAME"`
 	// BotNetworks are in addition to public addresses.
 	PublicURL   string         `name:"public-url" help:"The URL at which people, GitHub and bots reach this server, with its sub-path if it has one; http://localhost:PORT if empty." placeholder:"URL"`
@@ -67,9 +66,6 @@ type serveCmd struct {
 func (c *serveCmd) check() error {
 	if c.PublicURL != "" && launch.CheckURL(c.PublicURL) != nil {
 		return tracker.Fieldf("--public-url", "must be an http:// or https:// URL, such as https://triggerd.example.com")
-	}
-	if c.SignInLink && c.MongoURI != "" {
-		return tracker.Fieldf("--sign-in-link", "does not work with --mongo-uri, because other replicas would not know the link: sign in with a token from `triggerd tokens create NAME --role admin`")
 	}
 	if _, err := c.openID(c.PublicURL); err != nil {
 		return err
@@ -149,6 +145,8 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 	}
 	if c.MongoURI == "" {
 		err = firstToken(ctx, store, std) // not before: it is shown only once
+	} else {
+		c.explainFirstToken(ctx, store, std)
 	}
 	var published *os.File
 	if err == nil && c.MongoURI == "" && configDir(ctx) != "" {
@@ -158,7 +156,7 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 		}
 	}
 	if err == nil && c.SignInLink {
-		err = std.say("open this link to sign in; it works once, within ten minutes: %s", replica.SignInLink())
+		err = c.printSignInLink(ctx, replica, std)
 	}
 	if err == nil {
 		select {

@@ -176,10 +176,6 @@ func TestSignInLink(t *testing.T) {
 	p.interrupt()
 	p.end(t)
 	require.NotContains(t, p.err.String(), filepath.Base(link), "the log")
-
-	r := command(t, "serve", "--sign-in-link", "--mongo-uri", nobody)
-	require.Equal(t, exitFailed, r.code)
-	require.Contains(t, r.err, "triggerd tokens create")
 }
 
 func TestLogFlags(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 var errTroubles = errors.New("problems were found")
 
 type statusCmd struct {
-	Tenant string `help:"The tenant. By default all tenants, which requires an admin token." placeholder:"ID"`
+	Tenant string `help:"The tenant. By default that of the login or the token, or else all tenants." placeholder:"ID"`
 	Fleet  bool   `env:"-" help:"All tenants, even if TRIGGERD_TENANT names one."`
 	outputFlag
 	apiFlags
