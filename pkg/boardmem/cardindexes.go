@@ -3,6 +3,7 @@ package boardmem
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -34,7 +35,7 @@ func newCardDocs(s *Store) cardDocs {
 			return []string{placeTerm(c.TenantID, "", c.Key()), placeTerm(c.TenantID, c.BotID, c.Key())}
 		}),
 		byNumber:  d.index(func(c *card) []string { return termIf(c.Number != 0, c.TenantID, number(c.Number)) }),
-		byAddress: d.index(func(c *card) []string { return termIf(c.External != nil, c.Address()) }),
+		byAddress: d.index(addressTerms),
 		byBlocker: d.index(func(c *card) []string {
 			return termsOf(c.BlockedBy, func(b tracker.Blocker) string { return b.CardID })
 		}),
@@ -103,4 +104,11 @@ func (s *Store) cardIDs(ix *index[tracker.Card], tenantID string, values ...stri
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
+}
+
+// addressTerms returns the terms of an issue's address and of its short name.
+func addressTerms(c *tracker.Card) []string {
+	address := c.Address()
+	_, number, numbered := strings.Cut(address, "#")
+	return append(termIf(c.External != nil, address), termIf(numbered, "#"+number)...)
 }

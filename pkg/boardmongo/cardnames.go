@@ -3,6 +3,8 @@ package boardmongo
 import (
 	"context"
 	"fmt"
+	"regexp"
+	"strings"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
@@ -23,12 +25,19 @@ func (s *Store) CardNumbersTake(ctx context.Context, tenantID string, n int) (in
 // there is a query for each.
 func (s *Store) CardsNamed(ctx context.Context, tenantID string, names []tracker.CardName) (out []tracker.Card, err error) {
 	var numbers, addresses bson.A
+	var endings []string
 	for _, name := range names {
-		if name.Address != "" {
+		switch {
+		case name.IsShort():
+			endings = append(endings, regexp.QuoteMeta(name.Address))
+		case name.Address != "":
 			addresses = append(addresses, name.Address)
-		} else {
+		default:
 			numbers = append(numbers, name.Number)
 		}
+	}
+	if len(endings) > 0 { // this reads the tenant's keys in the index, but only the cards that match
+		addresses = append(addresses, bson.Regex{Pattern: "(" + strings.Join(endings, "|") + ")$"})
 	}
 	for _, by := range []struct {
 		field  string
@@ -41,7 +50,7 @@ func (s *Store) CardsNamed(ctx context.Context, tenantID string, names []tracker
 			{Key: "tenant_id", Value: tenantID},
 			{Key: by.field, Value: bson.D{{Key: "$exists", Value: true}, {Key: "$in", Value: by.values}}},
 			{Key: "deleted", Value: bson.D{{Key: "$ne", Value: true}}},
-		}, options.Find().SetProjection(asc("id", "board_id", "number", "external", "upstream.seen", "created_at")))
+		}, options.Find().SetProjection(asc("id", "board_id", "former_boards", "number", "external", "upstream.seen", "created_at")))
 		if err != nil {
 			return nil, fmt.Errorf("find cards of %s by %s: %w", tenantID, by.field, err)
 		}

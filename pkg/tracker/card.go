@@ -66,6 +66,8 @@ type Card struct {
 	// Number is unique among the tenant's cards, and never used again. The card of an issue
 	// has none: it has the issue's address.
 	Number int64 `json:"number,omitempty"`
+	// FormerBoards has the names of the boards that a card with a Number has left, oldest first.
+	FormerBoards []string `json:"former_boards,omitempty"`
 	// Upstream is the state of the card's issue on GitHub.
 	Upstream Upstream `json:"upstream,omitempty,omitzero"`
 	// Author is the author of the card's issue, if that may be an outsider, and AuthorEdit the latest
@@ -254,6 +256,7 @@ func (c *Card) Clone() *Card {
 	out.Upstream.Facts, out.Upstream.Sent = maps.Clone(c.Upstream.Facts), slices.Clone(c.Upstream.Sent)
 	out.Pending = slices.Clone(c.Pending)
 	out.ActionMarks = slices.Clone(c.ActionMarks)
+	out.FormerBoards = slices.Clone(c.FormerBoards)
 	out.Moves = slices.Clone(c.Moves)
 	out.Approvals = slices.Clone(c.Approvals)
 	out.BlockedBy = slices.Clone(c.BlockedBy)

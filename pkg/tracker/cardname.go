@@ -43,18 +43,22 @@ func (c *Card) Address() string {
 
 // CardName is a name of a card, as people write it. Either Number or Address is set.
 type CardName struct {
-	// Number is Card.Number. It alone identifies the card: the board in a name may be one
-	// on which the card was earlier.
+	// Number is Card.Number. It alone finds the card, and CardIDs then checks the board.
 	Number int64
-	// Address is the address of an issue in lower case, since GitHub ignores case.
+	// Address is the address of an issue in lower case, since GitHub ignores case. That of a
+	// short name, such as #12 or hello#12, is only "#12".
 	Address string
 	// Host is where the issue is, or "" for any host.
 	Host string
 }
 
+// IsShort reports whether the name is an issue's number without its full repository.
+func (n CardName) IsShort() bool { return strings.HasPrefix(n.Address, "#") }
+
 var (
 	cardIDForm  = regexp.MustCompile(`^[A-Za-z0-9@~-]+$`)
 	numberForm  = regexp.MustCompile(`^(?i)[a-z0-9][a-z0-9_-]{0,62}-([1-9][0-9]{0,14})$`)
+	shortForm   = regexp.MustCompile(`^[A-Za-z0-9._-]*(#[1-9][0-9]{0,14})$`)
 	repoForm    = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*/[A-Za-z0-9._-]+$`)
 	addressForm = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*/[A-Za-z0-9._-]+#[1-9][0-9]{0,14}$`)
 )
@@ -98,6 +102,9 @@ func ParseCard(text string) (id string, name CardName, ok bool) {
 		name.Address = strings.ToLower(text)
 		return "", name, true
 	}
+	if short := shortForm.FindStringSubmatch(text); short != nil {
+		return "", CardName{Address: short[1]}, true
+	}
 	if n := numberForm.FindStringSubmatch(text); n != nil {
 		name.Number, _ = strconv.ParseInt(n[1], 10, 64) // the form has no larger number
 		return "", name, true
@@ -114,6 +121,9 @@ type CardFinder interface {
 // as it is, without looking whether the card exists. It also returns a name as it is if no
 // card has it: a look-up by it as an id finds no card. A text of another form gives a
 // FieldError, and so does an address on several hosts.
+//
+// The board in a name must be the card's present or a former one. A short name that fits several
+// cards names none. SuggestCards finds what such a text may have meant.
 func CardIDs(ctx context.Context, store CardFinder, tenantID, field string, texts []string) ([]string, error) {
 	asked := make(map[string]CardName)
 	for _, text := range texts {
@@ -159,7 +169,16 @@ func CardIDs(ctx context.Context, store CardFinder, tenantID, field string, text
 			if on := hosts[name.Address]; name.Host == "" && len(on) > 1 {
 				return nil, Fieldf(field, "%s is an issue on %s: use its URL", text, strings.Join(on, " and on "))
 			}
-			ids[i] = cmp.Or(found[name], text)
+			id := found[name]
+			switch {
+			case name.IsShort():
+				id = onlyIssue(cards, text)
+			case name.Number != 0:
+				if id, err = numberedCard(ctx, store, tenantID, cards, boardIn(text), name.Number); err != nil {
+					return nil, err
+				}
+			}
+			ids[i] = cmp.Or(id, text)
 			if name.Address == "" && !local[text] {
 				unsure[i] = local[strings.ToLower(text)]
 			}

@@ -14,6 +14,8 @@ func TestParseCard(t *testing.T) {
 	for text, want := range map[string]tracker.CardName{
 		"octo/hello#12":            {Address: "octo/hello#12"},
 		"Octo/Hello.World_2-x#12":  {Address: "octo/hello.world_2-x#12"},
+		"#7":                       {Address: "#7"},
+		"Hello#12":                 {Address: "#12"},
 		"work-7":                   {Number: 7},
 		"Work-7":                   {Number: 7},
 		"q3-2026-7":                {Number: 7},
@@ -37,7 +39,7 @@ func TestParseCard(t *testing.T) {
 		require.Equal(t, id, got)
 	}
 	for _, text := range []string{
-		"", " ", "octo/hello", "octo/hello#", "octo/hello#0", "octo/hello#x", "hello#12", "a/b/c#12", "octo/hello#12 ", "#7", "work 7", "é-7",
+		"", " ", "octo/hello", "octo/hello#", "octo/hello#0", "octo/hello#x", "#0", "a/b/c#12", "octo/hello#12 ", "#", "work 7", "é-7",
 		"https://github.com/octo/hello", "https://github.com/octo/hello/pulls/12", "https://github.com/octo/hello/issues/0", "https://github.com/octo/hello/issues/12/x", "ftp://github.com/octo/hello/issues/12",
 		"octo/hello#" + strings.Repeat("9", 16),
 	} {

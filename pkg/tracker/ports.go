@@ -69,7 +69,8 @@ type CardStore interface {
 	// CardsNamed returns the cards with one of the names, in any order and without deleted
 	// ones. It ignores the names' hosts. An address may have several cards, if a repository
 	// got the name of another one. The cards need to have only what a name is made of: ID,
-	// BoardID, Number, External, Upstream.Seen and CreatedAt. It needs indexes by number and address.
+	// BoardID, FormerBoards, Number, External, Upstream.Seen and CreatedAt. It needs indexes by number and address.
+	// For a short name (CardName.IsShort), it returns either all cards whose address ends with it, or none.
 	CardsNamed(ctx context.Context, tenantID string, names []CardName) ([]Card, error)
 	// CardCount counts the cards of a column, or of the whole board if columnID is empty,
 	// up to CardCountMax and without deleted ones.

@@ -66,6 +66,9 @@ func (a *API) blocking(tenantID string, e tracker.Edit, names *[]CardText) edit 
 			switch at := slices.IndexFunc(exist, func(c *tracker.Card) bool { return c.ID == id }); {
 			case slices.Contains(had, id):
 			case at < 0:
+				if why := a.misnamed(ctx, tenantID, id); why != "" {
+					return nil, tracker.Fieldf(field, "%s", why)
+				}
 				return nil, tracker.Fieldf(field, "there is no card %s", (*names)[i])
 			default:
 				if path := found.Path(exist[at], card); path != nil {

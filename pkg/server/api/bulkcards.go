@@ -206,7 +206,19 @@ func (a *API) changeCards(ctx, wctx context.Context, tenantID string, ids []stri
 			}
 		}
 	}
+	a.suggestNames(wctx, tenantID, out.Items)
 	return &one[BulkChanged]{out}, nil
+}
+
+// suggestNames says what the first names that were not found may have meant. Each costs a search.
+func (a *API) suggestNames(ctx context.Context, tenantID string, results []CardResult) {
+	searches := 10
+	for i := range results {
+		if r := &results[i]; r.Result == "not_found" && searches > 0 {
+			r.Detail = a.misnamed(ctx, tenantID, r.ID)
+			searches--
+		}
+	}
 }
 
 func (a *API) cardResult(r *engine.CardChanged) CardResult {

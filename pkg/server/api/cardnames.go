@@ -3,6 +3,8 @@ package api
 import (
 	"context"
 	"errors"
+	"math"
+	"net/http"
 	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -27,7 +29,11 @@ func (a *API) cardNames(api huma.API) func(huma.Context, func(huma.Context)) {
 			if text == "" {
 				break
 			}
-			ids, err := tracker.CardIDs(ctx.Context(), cardFinder{a.Store}, ctx.Param("tenant"), p.In+"."+cardParam, []string{text})
+			id, err := a.cardID(ctx.Context(), ctx.Param("tenant"), p.In+"."+cardParam, CardText(text))
+			if field, ok := errors.AsType[*tracker.FieldError](err); ok && field.Code == tracker.CodeNotFound {
+				_ = huma.WriteErr(api, ctx, http.StatusNotFound, field.Want, field)
+				return
+			}
 			if err != nil {
 				if problem, ok := errors.AsType[*Problem](a.fail(err)); ok {
 					for name, values := range problem.GetHeaders() {
@@ -37,7 +43,7 @@ func (a *API) cardNames(api huma.API) func(huma.Context, func(huma.Context)) {
 				}
 				return
 			}
-			ctx = paramContext{ctx, cardParam, ids[0]}
+			ctx = paramContext{ctx, cardParam, id}
 			break
 		}
 		next(ctx)
@@ -78,7 +84,8 @@ func (CardText) Schema(huma.Registry) *huma.Schema {
 	return &huma.Schema{Type: huma.TypeString, MaxLength: &most, Description: tracker.CardNameHelp}
 }
 
-// cardID returns the id of the card that a field of the body names, or "" for "".
+// cardID returns the id of the card that a field names, or "" for "". A name of no card is returned as it
+// is, unless there is another to suggest.
 func (a *API) cardID(ctx context.Context, tenantID, field string, text CardText) (string, error) {
 	if text == "" {
 		return "", nil
@@ -87,10 +94,31 @@ func (a *API) cardID(ctx context.Context, tenantID, field string, text CardText)
 	if err != nil {
 		return "", err
 	}
+	if ids[0] == string(text) {
+		if why := a.misnamed(ctx, tenantID, ids[0]); why != "" {
+			return "", &tracker.FieldError{Field: field, Want: why, Code: tracker.CodeNotFound}
+		}
+	}
 	return ids[0], nil
 }
 
-// cardFinder implements tracker.KeyFinder.
+// misnamed returns a message with the cards that an unresolved text may have meant. It returns "" if it finds
+// none, if the text is a card's id, or if the caller may not list cards.
+func (a *API) misnamed(ctx context.Context, tenantID, text string) string {
+	if caller(ctx).Role == trigger.RoleBot {
+		return ""
+	}
+	suggestion, err := tracker.SuggestCards(ctx, a.Store, tenantID, text)
+	if err != nil || suggestion == "" {
+		return ""
+	}
+	if _, err := tracker.CardGet(ctx, a.Store, tenantID, text); !errors.Is(err, tracker.ErrNotFound) {
+		return ""
+	}
+	return "no card has exactly this name: " + suggestion
+}
+
+// cardFinder implements tracker.KeyFinder and tracker.BoardHistory.
 type cardFinder struct{ trigger.Store }
 
 func (f cardFinder) IsKeyPrefix(ctx context.Context, tenantID, prefix string) (bool, error) {
@@ -98,5 +126,15 @@ func (f cardFinder) IsKeyPrefix(ctx context.Context, tenantID, prefix string) (b
 	return slices.ContainsFunc(hooks, func(h trigger.Hook) bool {
 		p := providers.Of(&h.HookSpec)
 		return p != nil && p.Info().Keys && h.Follows(prefix)
+	}), err
+}
+
+// boardHistoryMax is how many of a card's latest events are searched for a former board.
+const boardHistoryMax = 200
+
+func (f cardFinder) WasOnBoard(ctx context.Context, tenantID, cardID, board string) (bool, error) {
+	events, err := f.EventListByCard(ctx, tenantID, cardID, math.MaxInt64, boardHistoryMax)
+	return slices.ContainsFunc(events, func(e trigger.Event) bool {
+		return e.Before != nil && tracker.NameOf(e.Before.BoardID) == board
 	}), err
 }

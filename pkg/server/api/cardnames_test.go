@@ -34,7 +34,8 @@ func TestCardsByName(t *testing.T) {
 		{strings.ToUpper(issueName), servertest.IssueCard()},
 		{"https://github.com/Codertocat/Hello-World/issues/1", servertest.IssueCard()},
 		{made.Name, made.ID},
-		{"earlier-board" + strings.TrimPrefix(made.Name, "issues"), made.ID},
+		{"#1", servertest.IssueCard()},
+		{"hello-world#1", servertest.IssueCard()},
 		{made.ID, made.ID},
 	} {
 		path := acme + "/cards/" + url.PathEscape(c.name)
@@ -66,7 +67,7 @@ func TestCardsByName(t *testing.T) {
 	third := as[Card](t, 201, b.send(t, e, "POST", acme+"/cards", "", `{"board":"issues","column":"todo","title":"Third"}`))
 	require.NotEqual(t, other.Name, third.Name)
 
-	for _, bad := range []string{"hello#1", "a b", "https://github.com/octo/hello/wiki/1", strings.Repeat("x", 256)} {
+	for _, bad := range []string{"hello#x", "a b", "https://github.com/octo/hello/wiki/1", strings.Repeat("x", 256)} {
 		a := b.get(t, e, acme+"/cards/"+url.PathEscape(bad))
 		refusedField(t, a, "path.card")
 		require.Contains(t, a.Body, "octo/hello#12")
@@ -86,7 +87,7 @@ func TestNamesOfOthersCardsAreNotFound(t *testing.T) {
 	require.Equal(t, 200, b.get(t, bot, acme+"/cards/"+b.card2(t, "carried").Name()).Status)
 	missing := b.get(t, bot, acme+"/cards/issues-99")
 	require.Equal(t, 404, missing.Status)
-	for _, name := range []string{hidden, issue} {
+	for _, name := range []string{hidden, issue, "other-" + hidden, "%231", "1"} {
 		got := b.get(t, bot, acme+"/cards/"+name)
 		require.Equal(t, missing.Status, got.Status, name)
 		require.Equal(t, missing.Body, got.Body, name)

@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -96,6 +97,9 @@ func fieldSentence(field, text string) string {
 
 // refusal says why the API has rejected a request.
 func refusal(err *client.Error) string {
+	if err.Problem && err.Status == http.StatusNotFound { // its field is no form's
+		return wording.Sentence(err.Detail)
+	}
 	if len(err.Fields) == 0 {
 		return wording.Sentence(err.Error())
 	}

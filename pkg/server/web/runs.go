@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"html/template"
 	"maps"
@@ -75,7 +76,9 @@ func (p *Pages) runs(c *call) (*page, error) {
 		}
 	}
 	if isStatus(err, http.StatusUnprocessableEntity) || isStatus(err, http.StatusNotFound) && data.Filter["card"] != "" {
-		data.Problem, err = wording.Sentence(err.Error()), nil
+		rejected, _ := errors.AsType[*client.Error](err)
+		data.Problem = refusal(rejected)
+		err = nil
 	}
 	return &page{Template: "runs", Title: "Runs", Tab: "runs", Data: data}, err
 }

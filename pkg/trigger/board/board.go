@@ -226,6 +226,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 		}
 	} else {
 		next.Incarnation, next.Rev, next.CreatedAt = card.Incarnation, card.Rev+1, card.CreatedAt
+		next.TrackBoard(live)
 	}
 	next.TrackLabels(now)
 	if live != nil && (next.Title != live.Title || next.Body != live.Body || next.GainedAttachment(live)) {

@@ -125,7 +125,7 @@ func (b *suite) TestCardsNamed(t *testing.T) {
 	b.put(t, tracker.Card{ID: "n12", BoardID: "work~k3f9x2", ColumnID: "open", Title: "t", Number: 12})
 	b.put(t, tracker.Card{TenantID: "other", ID: "n13", BoardID: "work~k3f9x2", ColumnID: "open", Title: "t", Number: 13})
 
-	require.Equal(t, []string{"n12", "i12", "", "i12", "n12", ""},
+	require.Equal(t, []string{"n12", "i12", "", "i12", "", ""},
 		b.named(t, tenant, "work-12", "octo/hello#12", "octo/hello#13", "https://github.com/OCTO/hello/issues/12", "earlier-board-12", "work-13"))
 	require.Equal(t, []string{"o12", "o13", "n13", ""}, b.named(t, "other", "octo/hello#12", "Octo/hello#13", "work-13", "work-12"))
 	require.Equal(t, []string{"", ""}, b.named(t, "acm", "octo/hello#12", "work-12"))

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
@@ -76,7 +75,7 @@ func (x Events) append(ctx context.Context, p *SendParams) (*trigger.SentEvent, 
 		setCard(&e, card)
 	case c.Card != "" && !p.CardOptional:
 		if expected, err := x.expectsCard(ctx, p.TenantID, c.Card); !expected {
-			return nil, cmp.Or(err, tracker.Fieldf("card", "no card has this name, id or link"))
+			return nil, cmp.Or(err, x.unknownCard(ctx, p))
 		}
 	}
 	if card == nil {
@@ -92,6 +91,20 @@ func (x Events) append(ctx context.Context, p *SendParams) (*trigger.SentEvent, 
 		}
 	}
 	return &trigger.SentEvent{Seq: seq, Duplicate: !inserted, CardID: e.CardID, Card: e.Card}, nil
+}
+
+// unknownCard returns the error of an event whose card does not exist. A bot gets no suggestion, because it
+// may not list cards.
+func (x Events) unknownCard(ctx context.Context, p *SendParams) error {
+	const unknown = "no card has this name, id or link"
+	suggestion, err := tracker.SuggestCards(ctx, x.Store, p.TenantID, p.Event.Card)
+	switch {
+	case err != nil:
+		return err
+	case suggestion == "" || p.Actor.Kind == tracker.ActorBot:
+		return tracker.Fieldf("card", unknown)
+	}
+	return tracker.Fieldf("card", "%s: %s", unknown, suggestion)
 }
 
 // newEvent returns the event for the log, still without its card.
@@ -203,18 +216,15 @@ func (f Finder) Find(ctx context.Context, tenantID, text string, seq int64) (*tr
 	if text == "" {
 		return nil, nil
 	}
-	if _, name, ok := tracker.ParseCard(text); ok {
+	// A text such as build#7 may be the link of a card that does not exist yet, so it must not mean an issue.
+	if _, name, ok := tracker.ParseCard(text); ok && !name.IsShort() {
 		ids, err := tracker.CardIDs(ctx, f.Store, tenantID, "card", []string{text})
 		if err != nil {
 			return nil, err
 		}
 		card, err := f.Board.CardGet(ctx, tenantID, ids[0])
-		// Elsewhere the number alone counts. Here build-7 may be a link, and must not mean work-7.
-		if err == nil && (name.Number == 0 || strings.EqualFold(text, card.Name())) {
-			return card, nil
-		}
-		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
-			return nil, err
+		if !errors.Is(err, tracker.ErrNotFound) {
+			return card, err
 		}
 	}
 	if _, ok := f.Store.(trigger.LinkIndex); !ok {
