@@ -2698,6 +2698,10 @@ components:
           type: boolean
         notice:
           $ref: "#/components/schemas/Notice"
+        occurred_at:
+          description: when the change, or the one that led to it, happened at its source
+          format: date-time
+          type: string
         on_behalf_of:
           type: string
         payload:

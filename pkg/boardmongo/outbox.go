@@ -26,12 +26,20 @@ const (
 	// outboxPage is how many documents one command reads, and outboxPages how many commands OutboxRejected sends.
 	outboxPage  = 100
 	outboxPages = 50
+	// outboxCountMax keeps OutboxCount from timing out.
+	outboxCountMax = 1_000_000
 
 	codeDocumentTooLarge = 10334
 	codeUpdateTooLarge   = 17419
 )
 
-var _ trigger.EventOutbox = (*Store)(nil)
+var (
+	_ trigger.EventOutbox   = (*Store)(nil)
+	_ trigger.OutboxCounter = (*Store)(nil)
+)
+
+// notRejected matches the documents whose mark is no string, so that a wrong mark is rejected, not hidden.
+var notRejected = bson.E{Key: fieldRejected, Value: bson.D{{Key: "$not", Value: bson.D{{Key: "$gte", Value: ""}}}}}
 
 // outboxFind returns the options for one response, so at most 16 MiB, in the order of the index. A sort would
 // read the whole backlog once any document has had an array as its tenant_id.
@@ -45,11 +53,26 @@ func (s *Store) OutboxWaiting(ctx context.Context, after *string, except []strin
 	if after != nil {
 		tenants = append(tenants, bson.E{Key: "$gt", Value: *after})
 	}
-	noString := bson.D{{Key: "$not", Value: bson.D{{Key: "$gte", Value: ""}}}} // so a wrong mark is rejected, not hidden
-	filter := bson.D{{Key: fieldRejected, Value: noString}, {Key: "tenant_id", Value: tenants}}
+	filter := bson.D{notRejected, {Key: "tenant_id", Value: tenants}}
 	return findEach(ctx, s, collOutbox, filter, func(cur *mongo.Cursor) (trigger.OutboxEntry, error) {
 		return outboxEntry(slices.Clone(cur.Current)), nil
 	}, outboxFind())
+}
+
+// OutboxCount implements trigger.OutboxCounter.
+func (s *Store) OutboxCount(ctx context.Context, tenantID string) (int, error) {
+	type total struct {
+		N int `json:"n"`
+	}
+	totals, err := aggregate[total](ctx, s, collOutbox, indexOutbox, mongo.Pipeline{
+		{{Key: "$match", Value: bson.D{notRejected, {Key: "tenant_id", Value: tenantID}}}},
+		{{Key: "$limit", Value: outboxCountMax}},
+		{{Key: "$count", Value: "n"}},
+	})
+	if err != nil || len(totals) == 0 {
+		return 0, err
+	}
+	return totals[0].N, nil
 }
 
 // asRead matches a document unless it has changed since it was read. Of a document that may not fit into

@@ -69,6 +69,7 @@ func readOutboxEvent(e *trigger.OutboxEntry, doc bson.Raw) error {
 	for _, field := range fields {
 		name, value := field.Key(), field.Value()
 		switch {
+		case isMapperField(name):
 		case !slices.Contains([]string{"_id", "tenant_id", "kind", "card", "data", fieldRejected, fieldCause}, name):
 			return tracker.Fieldf(fmt.Sprintf("%.40q", name), "unknown field: a document has _id, tenant_id, kind, card and data")
 		case name == "_id":
@@ -86,6 +87,7 @@ func readOutboxEvent(e *trigger.OutboxEntry, doc bson.Raw) error {
 	if !tracker.ValidName(e.TenantID) {
 		return tracker.Fieldf("tenant_id", "must be a tenant's id, which matches [a-z0-9][a-z0-9-]{0,62}")
 	}
+	e.CreatedAt = createdAt(doc.Lookup("_id"), fields)
 	e.Event.Kind = tracker.Kind(textOf(doc, "kind"))
 	e.Event.Card = textOf(doc, "card")
 	return e.Event.Normalize()

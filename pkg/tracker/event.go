@@ -145,6 +145,9 @@ type BoardEvent struct {
 	// TrackerAt is when the change was made, by the external tracker's clock. It is set if it may
 	// have to be compared with Card.AuthorEdit.
 	TrackerAt time.Time `json:"tracker_at,omitempty,omitzero"`
+	// OccurredAt is when the change happened at its source, if that is known. What a trigger does in
+	// response has the same time. The storm guard counts by it, so that a backlog is no storm.
+	OccurredAt time.Time `json:"occurred_at,omitempty,omitzero" doc:"when the change, or the one that led to it, happened at its source"`
 
 	BoardID string `json:"board_id,omitempty"`
 	CardID  string `json:"card_id,omitempty"`
@@ -180,7 +183,7 @@ type BoardEvent struct {
 	// Action is set if a trigger's action made the change.
 	Action *ActionRef `json:"action,omitempty"`
 	// Bulk identifies the call that made this change, if it changed several cards. The
-	// storm guard counts all changes of one call as one.
+	// storm guard counts all changes of one call as one, and likewise what triggers do in response.
 	Bulk string `json:"bulk,omitempty"`
 	// ProjectedSeq is set if a projection made the change. It is the seq of the event
 	// that began the chain of projections.

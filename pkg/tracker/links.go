@@ -207,7 +207,7 @@ func (c *Card) TrackPull(pr *PullRequest, closes bool) *BoardEvent {
 		notice.Result = "unlinked"
 	case pr.State == PullMerged && (!pr.Old || was.State != ""):
 		// It has no Account: merging requires write access.
-		return &BoardEvent{Kind: KindMerged, Actor: pr.MergedBy, TrackerAt: pr.MergedAt, Notice: notice}
+		return &BoardEvent{Kind: KindMerged, Actor: pr.MergedBy, TrackerAt: pr.MergedAt, OccurredAt: pr.MergedAt, Notice: notice}
 	}
 	return &BoardEvent{Kind: KindLinksChanged, Actor: Actor{Kind: ActorSystem, ID: "links"}, Notice: notice}
 }

@@ -123,7 +123,7 @@ func (pr *PullRequest) news(link *Link, mark *PullMark, since time.Time) (all []
 		n.Commit = cmp.Or(n.Commit, f.Head)
 		n.PullRequest = pr.URL
 		by = cmp.Or(by, Actor{Kind: ActorSystem, ID: "links"})
-		all = append(all, pullNews{key, &BoardEvent{Kind: kind, Actor: by, TrackerAt: at, Notice: &n}})
+		all = append(all, pullNews{key, &BoardEvent{Kind: kind, Actor: by, TrackerAt: at, OccurredAt: at, Notice: &n}})
 	}
 	for i := range f.Reviews {
 		r := &f.Reviews[i]

@@ -1,6 +1,9 @@
 package trigger
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // EventOutbox is implemented by a store into which other programs insert custom events, within their own
 // transactions (ADR 39).
@@ -17,6 +20,13 @@ type EventOutbox interface {
 	OutboxRejected(ctx context.Context, tenantIDs []string) ([]OutboxRejection, error)
 }
 
+// OutboxCounter is an optional interface of an EventOutbox. Without it, the storm guard counts a backlog as if
+// it had just been inserted.
+type OutboxCounter interface {
+	// OutboxCount counts a tenant's documents that are not rejected.
+	OutboxCount(ctx context.Context, tenantID string) (int, error)
+}
+
 // OutboxEntry is a document of an EventOutbox.
 type OutboxEntry struct {
 	// TenantID is the tenant that the document names, which may not exist. It is empty if it names none.
@@ -24,6 +34,8 @@ type OutboxEntry struct {
 	Event    CustomEvent
 	// Scope separates ids of different types, such as 1 and "1".
 	Scope string
+	// CreatedAt is when the sender created the document; zero if it does not say.
+	CreatedAt time.Time
 	// Invalid says why the document is no event.
 	Invalid error
 	// Stored is the document as it was read.

@@ -64,12 +64,15 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 		case card == nil:
 			event := g.create()
 			g.attribute(nil, event)
+			event.OccurredAt = g.occurredAt(nil)
 			return g.card, event, nil
 		case d.Gone() && card.BoardID != m.BoardID:
 			return nil, nil, nil // only a hook of the card's own board deletes it
 		case d.Gone():
 			card.Deleted = true
-			return card, &tracker.BoardEvent{Kind: tracker.KindDeleted, Actor: d.Sender.Actor(g.HookID), Cause: m.Cause, FromColumn: card.ColumnID}, nil
+			return card, &tracker.BoardEvent{
+				Kind: tracker.KindDeleted, Actor: d.Sender.Actor(g.HookID), Cause: m.Cause, FromColumn: card.ColumnID, OccurredAt: g.occurredAt(card),
+			}, nil
 		}
 		was := card.Clone()
 		event := g.update()
@@ -80,9 +83,26 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 		case event == nil && was.ColumnID != card.ColumnID: // projections need an event
 			event = g.imported()
 			event.FromColumn = was.ColumnID
+		case event != nil:
+			event.OccurredAt = g.occurredAt(was)
 		}
 		return card, event, nil
 	}
+}
+
+// occurredAt returns when the tracker says that the change was made; zero if it does not say. was is the card
+// before the delivery, or nil.
+func (g *merge) occurredAt(was *tracker.Card) time.Time {
+	at := g.d.changedAt()
+	if status := g.d.Status; g.d.Partial && status != nil && status.SetAt.After(at) {
+		at = status.SetAt // a move on a project does not update the issue
+	}
+	// A time that the card has known for a while is that of an earlier change. Deleting a label, for
+	// example, changes many issues at once and updates none.
+	if was != nil && at.Unix() == was.Upstream.Seen.Unix() && g.now.Sub(was.UpdatedAt) > time.Minute {
+		return time.Time{}
+	}
+	return at
 }
 
 // withAuthorOf returns the change with the author that the card knows, if the delivery only guesses. Where

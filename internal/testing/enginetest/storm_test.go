@@ -347,3 +347,33 @@ func TestStorm_DiscardGivesUpWhatIsHeld(t *testing.T) {
 	require.Equal(t, 2, n)
 	require.Equal(t, states{trigger.StateDone: 2, trigger.StatePending: 2, trigger.StateDiscarded: 37}, b.statesOf(t, "s1"))
 }
+
+// A poll's delay spreads a minute's events over two, and a source's clock may be ahead.
+func TestStorm_NeitherADelayNorAFutureTimeHidesIt(t *testing.T) {
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(10))
+	b.storm(t, 6, noon.Add(57*time.Second), time.Second, func(_ int, e *trigger.Event) { e.OccurredAt = noon })
+	b.storm(t, 5, noon, 0, func(i int, e *trigger.Event) { e.OccurredAt = noon.AddDate(0, 0, i) })
+	b.Drain(t)
+	b.byGuard(t, "s1", 10, "2026-11-30T12:00Z")
+}
+
+func TestStorm_OldEventsAreCountedWithoutASearch(t *testing.T) {
+	b := Embedded(t)
+	b.Subscribe(t, "s1", "bug", perMinute(2))
+	outbox := &asking{EffectOutbox: b.Faults}
+	b.Tail.Outbox = outbox
+	now := b.Now()
+	late := func(n, years int) {
+		b.storm(t, n, now, 0, func(_ int, e *trigger.Event) { e.OccurredAt = noon.AddDate(-30-years, 0, 0) })
+		b.Drain(t)
+	}
+	for years := range 5 {
+		late(2, years)
+	}
+	require.Zero(t, outbox.n)
+	require.False(t, b.Sub(t, "s1").Paused)
+	b.Tail = newBundle(t, b.Real).Tail // it has to ask the store
+	late(1, 0)
+	b.byGuard(t, "s1", 2, "1996-11-30T12:00Z")
+}

@@ -23,6 +23,8 @@ type Notice struct {
 	AppID int64
 	// RunID is the id of a workflow run.
 	RunID string
+	// At is when it happened; zero if the delivery does not say.
+	At time.Time
 
 	verdict     string // a review's result if its author is trusted
 	association string // of a review's author
@@ -109,12 +111,14 @@ type noticeBody struct {
 		Conclusion string                   `json:"conclusion"`
 		HTMLURL    string                   `json:"html_url"`
 		Pulls      boundedList[pullRequest] `json:"pull_requests"`
+		UpdatedAt  time.Time                `json:"updated_at"`
 	} `json:"workflow_run"`
 	Review *struct {
-		ID      int64  `json:"id"`
-		State   string `json:"state"`
-		HTMLURL string `json:"html_url"`
-		By      string `json:"author_association"`
+		ID      int64     `json:"id"`
+		State   string    `json:"state"`
+		HTMLURL string    `json:"html_url"`
+		By      string    `json:"author_association"`
+		At      time.Time `json:"submitted_at"`
 	} `json:"review"`
 	Pull *pullRequest `json:"pull_request"`
 }
@@ -134,13 +138,16 @@ func ParseNotice(body []byte) (*Notice, error) {
 	case b.Action == "completed" && check != nil:
 		n.Kind, n.ID, n.AppID = tracker.KindCheckRun, fmt.Sprintf("%d/%d", check.ID, check.CompletedAt.Unix()), check.App.ID
 		n.Notice, pulls = tracker.Notice{Name: check.Name, Result: check.Conclusion, URL: check.HTMLURL}, check.Pulls
+		n.At = check.CompletedAt
 	case b.Action == "completed" && run != nil:
 		n.Kind, n.RunID = tracker.KindWorkflowRun, strconv.FormatInt(run.ID, 10)
 		n.ID = fmt.Sprintf("%d/%d", run.ID, run.Attempt)
 		n.Notice, pulls = tracker.Notice{Name: cmp.Or(run.Name, run.Path), Result: run.Conclusion, URL: run.HTMLURL}, run.Pulls
+		n.At = run.UpdatedAt
 	case b.Action == "submitted" && review != nil && b.Pull != nil:
 		n.Kind, n.ID = tracker.KindReview, strconv.FormatInt(review.ID, 10)
 		n.Notice = tracker.Notice{Result: strings.ToLower(review.State), URL: review.HTMLURL}
+		n.At = review.At
 		n.association = cmp.Or(review.By, "NONE")
 		pulls = append(pulls, *b.Pull)
 	default:

@@ -1,6 +1,7 @@
 package board
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -32,6 +33,8 @@ type TrackerComment struct {
 	// BeforeEdit is set if the card has a text that the author may not have seen. An edit with the same time
 	// then counts as later than a command.
 	BeforeEdit bool
+	// OccurredAt is when the comment was written, if At is only when it arrived.
+	OccurredAt time.Time
 }
 
 // AddTrackerComment adds a comment from an external tracker to the card, unless the card has it or
@@ -63,6 +66,7 @@ func (b *Board) AddTrackerComment(ctx context.Context, tenantID, cardID string, 
 		}
 		event := card.TakeComment(c.Comment)
 		event.TrackerAt = c.At
+		event.OccurredAt = cmp.Or(c.OccurredAt, c.At)
 		event.Cause = c.Cause
 		switch {
 		case c.Quiet, c.Command && (c.ByOutsider() || c.Actor.Kind != tracker.ActorHuman):

@@ -381,6 +381,7 @@ func attribute(e *tracker.BoardEvent, row *trigger.Effect, actor tracker.Actor) 
 	e.Actor = actor
 	e.Cause = row.Event.Cause.Then(row.SubscriptionID, row.CardID)
 	rows.InheritAccount(e, row)
+	rows.InheritOccurrence(e, row)
 }
 
 // board returns a board, or a permanent error if it was deleted.

@@ -162,7 +162,8 @@ func (v *Evaluator) renderBody(
 	// A bot could mistake the presumed trust for the verified one.
 	event.Account = tracker.Account{}
 	event.TrackerAt = time.Time{}
-	event.OnBehalfOf = "" // it is only for routing
+	event.OccurredAt = time.Time{} // it is only for the storm guard
+	event.OnBehalfOf = ""          // it is only for routing
 	body := trigger.LaunchBody{
 		Type: "launch", ReportURL: v.Reports.Mark(row), EffectID: row.ID, TenantID: row.TenantID,
 		Event:        trigger.LaunchEvent{ID: row.Event.ID(), Event: event, Conversation: conversation},

@@ -168,11 +168,13 @@ func (m *mirrorWrite) create(ctx context.Context) (*tracker.Card, *tracker.Board
 }
 
 func (m *mirrorWrite) event(kind tracker.Kind, from, to string, seq int64) *tracker.BoardEvent {
-	return &tracker.BoardEvent{
+	e := &tracker.BoardEvent{
 		Kind: kind, Actor: projectionActor(m.projection), FromColumn: from, ToColumn: to,
 		Cause: m.row.Event.Cause.Then(m.projection.ID, m.row.CardID), ProjectedSeq: seq, Account: m.row.Event.Account, OnBehalfOf: m.row.Event.Person(),
 		MirrorsDecision: to == m.column && m.row.Event.Decides() && !rows.EditedSinceDecision(m.row, m.source),
 	}
+	rows.InheritOccurrence(e, m.row)
+	return e
 }
 
 // target returns the id of the card to write. If the source is itself a mirror of a card

@@ -30,8 +30,25 @@ func perMinute(s *trigger.Subscription) int {
 	return *s.MaxPerMinute
 }
 
-// minuteOf returns the number of the match's minute, by the time of the row's event.
-func minuteOf(row *trigger.Effect) int64 { return row.Event.At.Unix() / 60 }
+// stormMinute identifies the matches that count together. Both fields are numbers of minutes.
+type stormMinute struct {
+	// occurred is when the events happened at their source.
+	occurred int64
+	// arrived is when triggerd learned of them, or occurred if that is the minute before. The guard
+	// remembers and searches by it, so that an old event does not make it read all rows since.
+	arrived int64
+}
+
+// minuteOf returns the minute in which a row's match counts.
+func minuteOf(row *trigger.Effect) stormMinute {
+	e := &row.Event
+	arrived := e.At.Unix() / 60
+	occurred := min(cmp.Or(e.OccurredAt, e.At).Unix()/60, arrived)
+	if occurred == arrived-1 {
+		arrived = occurred
+	}
+	return stormMinute{occurred: occurred, arrived: arrived}
+}
 
 // storms remembers the matches of a tail's tenants, so that the storm guard need not read
 // them from the store for each batch. For events that other replicas drained, it knows
@@ -49,10 +66,10 @@ type tenantStorm struct {
 
 // stormCount holds the matches of one subscription.
 type stormCount struct {
-	from   int64                     // matches up to this seq don't count
-	floor  int64                     // the first minute that is remembered
-	unseen int64                     // events that other replicas drained; their matches are missing
-	units  map[int64]map[string]bool // matches by minute; those of one bulk change count once
+	from   int64                           // matches up to this seq don't count
+	floor  int64                           // the first minute that is remembered
+	unseen int64                           // events that other replicas drained; their matches are missing
+	units  map[stormMinute]map[string]bool // matches by minute; those of one bulk change count once
 }
 
 // at returns a copy of the tenant's matches, for a batch after the cursor.
@@ -165,7 +182,10 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches [
 	}
 	c.units = cloneUnits(c.units)
 	if c.needsStore(fresh, perMinute(s)) {
-		low := slices.Min(slices.Collect(maps.Keys(fresh.units)))
+		low := int64(math.MaxInt64)
+		for m := range fresh.units {
+			low = min(low, m.arrived)
+		}
 		c = stormCount{from: from, floor: low}
 		for row, err := range g.earlier(ctx, s.ID) {
 			if err != nil {
@@ -175,7 +195,7 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches [
 			if row.EventSeq <= from || !logged.IsZero() && logged.Before(time.Unix(low*60, 0).Add(-stormLate)) {
 				break
 			}
-			if counts(s, row) && minuteOf(row) >= low {
+			if counts(s, row) && minuteOf(row).arrived >= low {
 				c.add(row)
 			}
 		}
@@ -186,7 +206,7 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches [
 		}
 		if c.add(row) > perMinute(s) {
 			delete(g.known.counts, s.ID) // the count starts again after the resume
-			return i, minuteOf(row), nil
+			return i, minuteOf(row).occurred, nil
 		}
 	}
 	c.trim()
@@ -210,7 +230,8 @@ func (g *guarding) earlier(ctx context.Context, subscriptionID string) iter.Seq2
 // exceed the limit.
 func (c *stormCount) needsStore(fresh stormCount, limit int) bool {
 	for minute, units := range fresh.units {
-		if minute < c.floor || c.unseen > 0 && int64(len(c.units[minute])+len(units))+c.unseen > int64(limit) {
+		mayExceed := c.unseen > 0 && int64(len(c.units[minute])+len(units))+c.unseen > int64(limit)
+		if minute.arrived < c.floor || mayExceed {
 			return true
 		}
 	}
@@ -222,7 +243,7 @@ func (c *stormCount) needsStore(fresh stormCount, limit int) bool {
 func (c *stormCount) add(row *trigger.Effect) int {
 	minute := minuteOf(row)
 	if c.units == nil {
-		c.units = make(map[int64]map[string]bool)
+		c.units = make(map[stormMinute]map[string]bool)
 	}
 	if c.units[minute] == nil {
 		c.units[minute] = make(map[string]bool)
@@ -231,8 +252,8 @@ func (c *stormCount) add(row *trigger.Effect) int {
 	return len(c.units[minute])
 }
 
-func cloneUnits(units map[int64]map[string]bool) map[int64]map[string]bool {
-	out := make(map[int64]map[string]bool, len(units))
+func cloneUnits(units map[stormMinute]map[string]bool) map[stormMinute]map[string]bool {
+	out := make(map[stormMinute]map[string]bool, len(units))
 	for m, u := range units {
 		out[m] = maps.Clone(u)
 	}
@@ -243,13 +264,13 @@ func cloneUnits(units map[int64]map[string]bool) map[int64]map[string]bool {
 func (c *stormCount) trim() {
 	latest := int64(math.MinInt64)
 	for m := range c.units {
-		latest = max(latest, m)
+		latest = max(latest, m.arrived)
 	}
 	if latest == math.MinInt64 {
 		return
 	}
 	c.floor = max(c.floor, latest-stormMinutes+1)
-	maps.DeleteFunc(c.units, func(m int64, _ map[string]bool) bool { return m < c.floor })
+	maps.DeleteFunc(c.units, func(m stormMinute, _ map[string]bool) bool { return m.arrived < c.floor })
 }
 
 // pause pauses the subscription. It returns tracker.ErrConflict if the subscription was

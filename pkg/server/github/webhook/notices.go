@@ -102,7 +102,7 @@ func (h *Handler) noticeEvent(ctx context.Context, hook *trigger.Hook, n *github
 		EID:  fmt.Sprintf("%s:%s:%s:%s", trigger.SourceCustom, n.Kind, card.ID, n.ID),
 		Kind: n.Kind, At: now, Actor: n.Actor(hook.ID), Account: n.Account(hook.ID, card.Card), Notice: new(n.Notice),
 		BoardID: card.BoardID, CardID: card.ID, Card: card.Name(), CardRev: card.Rev, Before: is, After: is,
-		TraceParent: tracker.TraceParentOf(ctx),
+		TraceParent: tracker.TraceParentOf(ctx), OccurredAt: n.At,
 	}}
 	e.TakeWebhook(ctx, card.Card)
 	e.MovePayload()

@@ -33,6 +33,9 @@ type SendParams struct {
 	CardOptional bool
 	// Comment, if set, is added to the event's card under CommentID, once.
 	Comment, CommentID string
+	// OccurredAt and Bulk are as in tracker.BoardEvent. By default, OccurredAt is the timestamp in the event's data.
+	OccurredAt time.Time
+	Bulk       string
 }
 
 // Send appends an event, unless the log has it (E7, custom events count once). It returns a
@@ -42,14 +45,14 @@ func (x Events) Send(ctx context.Context, p SendParams) (*trigger.SentEvent, err
 	sent, err := x.append(ctx, &p)
 	// A repeat adds the comment if an earlier attempt ended before that.
 	if err == nil && p.Comment != "" && sent.CardID != "" {
-		err = x.comment(ctx, p.TenantID, sent.CardID, tracker.Comment{ID: p.CommentID, Actor: p.Actor, At: x.Store.Now(), Body: p.Comment})
+		err = x.comment(ctx, p.TenantID, sent.CardID, p.occurredAt(), tracker.Comment{ID: p.CommentID, Actor: p.Actor, At: x.Store.Now(), Body: p.Comment})
 	}
 	return sent, err
 }
 
 // comment adds an event's comment to a card, unless the card has it or was deleted.
-func (x Events) comment(ctx context.Context, tenantID, cardID string, comment tracker.Comment) error {
-	_, err := x.Board.AddTrackerComment(ctx, tenantID, cardID, board.TrackerComment{Comment: comment})
+func (x Events) comment(ctx context.Context, tenantID, cardID string, occurredAt time.Time, comment tracker.Comment) error {
+	_, err := x.Board.AddTrackerComment(ctx, tenantID, cardID, board.TrackerComment{Comment: comment, OccurredAt: occurredAt})
 	if errors.Is(err, tracker.ErrNotFound) {
 		return nil
 	}
@@ -113,6 +116,7 @@ func (x Events) newEvent(ctx context.Context, p *SendParams) trigger.Event {
 	return trigger.Event{TenantID: p.TenantID, Source: trigger.SourceExternal, Data: c.Data, CardRef: c.Card, BoardEvent: tracker.BoardEvent{
 		EID:  fmt.Sprintf("%s:%s:%s", trigger.SourceExternal, p.Scope, c.ID),
 		Kind: c.Kind, At: x.Store.Now(), Actor: p.Actor, TraceParent: tracker.TraceParentOf(ctx),
+		OccurredAt: p.occurredAt(), Bulk: p.Bulk,
 	}}
 }
 
@@ -256,7 +260,7 @@ func (f Finder) FindAgain(ctx context.Context, e *trigger.Event, commentID strin
 	if e.LateComment == "" {
 		return nil
 	}
-	return Events(f).comment(ctx, e.TenantID, card.ID, tracker.Comment{ID: commentID, Actor: e.Actor, At: e.At, Body: e.LateComment})
+	return Events(f).comment(ctx, e.TenantID, card.ID, e.OccurredAt, tracker.Comment{ID: commentID, Actor: e.Actor, At: e.At, Body: e.LateComment})
 }
 
 // HasLines reports whether the store has the indexes that the lines of links need.

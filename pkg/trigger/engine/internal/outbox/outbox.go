@@ -39,11 +39,16 @@ type Reader struct {
 	mu      sync.Mutex
 	// busy has the tenants that polls leave out: their page is being sent, or they pause.
 	busy map[string]bool
+
+	// Only poll uses these.
+	polledAt time.Time           // when the latest complete pass ended
+	backlogs map[string]*backlog // by tenant
 }
 
 // New returns a reader for the store of events.
 func New(events links.Events, logger zerolog.Logger) *Reader {
 	r := &Reader{events: events, logger: logger, slots: make(chan struct{}, slots), busy: make(map[string]bool)}
+	r.backlogs = make(map[string]*backlog)
 	var rounds []func(context.Context) error
 	if outbox, ok := events.Store.(trigger.EventOutbox); ok {
 		r.outbox = outbox
@@ -56,9 +61,22 @@ func New(events links.Events, logger zerolog.Logger) *Reader {
 	return r
 }
 
-// poll passes once over the tenants that have documents, and starts to send a page of each. It keeps no position
-// among a tenant's documents, because transactions commit in any order.
+// poll makes one pass, and forgets the backlogs of the tenants that have no more documents.
 func (r *Reader) poll(ctx context.Context) error {
+	r.mu.Lock()
+	active := maps.Clone(r.busy)
+	r.mu.Unlock()
+	if err := r.pass(ctx, active); err != nil {
+		return err
+	}
+	maps.DeleteFunc(r.backlogs, func(tenantID string, _ *backlog) bool { return !active[tenantID] })
+	r.polledAt = r.events.Store.Now()
+	return nil
+}
+
+// pass starts to send a page of each tenant that has documents, and adds the tenant to active. It keeps no position
+// among a tenant's documents, because transactions commit in any order.
+func (r *Reader) pass(ctx context.Context, active map[string]bool) error {
 	for after := (*string)(nil); ; {
 		r.mu.Lock()
 		busy := slices.Collect(maps.Keys(r.busy))
@@ -74,6 +92,7 @@ func (r *Reader) poll(ctx context.Context) error {
 		tenants := slices.Sorted(maps.Keys(pages))
 		for _, tenantID := range tenants {
 			if !slices.Contains(busy, tenantID) { // a query can't leave out the documents without a tenant
+				active[tenantID] = true
 				r.begin(ctx, tenantID, pages[tenantID])
 			}
 		}
@@ -87,6 +106,9 @@ func (r *Reader) poll(ctx context.Context) error {
 
 // begin waits for a slot, and sends a page in the background.
 func (r *Reader) begin(ctx context.Context, tenantID string, page []trigger.OutboxEntry) {
+	readAt := r.events.Store.Now()
+	waited := cmp.Or(r.backlogs[tenantID], &backlog{servedAt: r.polledAt})
+	r.backlogs[tenantID] = waited
 	r.slots <- struct{}{}
 	r.mu.Lock()
 	r.busy[tenantID] = true
@@ -94,7 +116,13 @@ func (r *Reader) begin(ctx context.Context, tenantID string, page []trigger.Outb
 	r.senders.Go(func() {
 		var alone bool
 		err := loop.Safely(func() (err error) {
-			alone, err = r.send(ctx, tenantID, page)
+			if err := waited.measure(ctx, r.outbox, tenantID, readAt); err != nil {
+				return err
+			}
+			if alone, err = r.send(ctx, tenantID, page, waited); err == nil {
+				waited.left -= len(page)
+				waited.servedAt = r.events.Store.Now()
+			}
 			return err
 		})
 		<-r.slots
@@ -113,14 +141,14 @@ func (r *Reader) begin(ctx context.Context, tenantID string, page []trigger.Outb
 
 // send sends a tenant's documents in order, deletes the sent ones, and rejects the invalid ones. alone is false if
 // another replica seems to work on them too.
-func (r *Reader) send(ctx context.Context, tenantID string, page []trigger.OutboxEntry) (alone bool, err error) {
+func (r *Reader) send(ctx context.Context, tenantID string, page []trigger.OutboxEntry, waited *backlog) (alone bool, err error) {
 	viewer, unusable, err := r.checkTenant(ctx, tenantID)
 	if err != nil {
 		return false, err
 	}
 	var sent []trigger.OutboxEntry
 	if unusable == nil {
-		sent, err = r.sendValid(ctx, page)
+		sent, err = r.sendValid(ctx, page, waited)
 	}
 	deleted, deleteErr := r.outbox.OutboxDelete(ctx, sent)
 	var rejectErr error
@@ -148,14 +176,16 @@ func (r *Reader) checkTenant(ctx context.Context, tenantID string) (viewer strin
 }
 
 // sendValid returns the entries that are in the log, also after an error. It sets Invalid on those that Send rejects.
-func (r *Reader) sendValid(ctx context.Context, page []trigger.OutboxEntry) (sent []trigger.OutboxEntry, err error) {
+func (r *Reader) sendValid(ctx context.Context, page []trigger.OutboxEntry, waited *backlog) (sent []trigger.OutboxEntry, err error) {
 	actor := tracker.Actor{Kind: tracker.ActorSystem, ID: "event_outbox"}
 	var entries []*trigger.OutboxEntry
 	var events []links.SendParams
 	for i := range page {
 		if e := &page[i]; e.Invalid == nil {
 			entries = append(entries, e)
-			events = append(events, links.SendParams{TenantID: e.TenantID, Event: e.Event, Scope: e.Scope, Actor: actor})
+			event := links.SendParams{TenantID: e.TenantID, Event: e.Event, Scope: e.Scope, Actor: actor}
+			waited.date(&event, i, e.CreatedAt, r.events.Store.Now())
+			events = append(events, event)
 		}
 	}
 	var isNew []bool // of the first events

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -178,6 +179,18 @@ func InheritAccount(e *tracker.BoardEvent, row *trigger.Effect) {
 		e.Account = row.Event.Account
 		e.TrackerAt = row.Event.TrackerAt
 	}
+}
+
+// InheritOccurrence makes the storm guard count an event that a row causes like the row's own event, so that
+// working off a backlog is no storm for the next trigger. From the second pass of a loop on, events count anew.
+func InheritOccurrence(e *tracker.BoardEvent, row *trigger.Effect) {
+	for _, link := range row.Event.Cause.Chain {
+		if link.SubscriptionID == row.SubscriptionID {
+			return
+		}
+	}
+	e.OccurredAt = cmp.Or(row.Event.OccurredAt, row.Event.At)
+	e.Bulk = row.Event.Bulk
 }
 
 // InheritAuthor attributes a change that a row's action or run makes to the author of the row's card,

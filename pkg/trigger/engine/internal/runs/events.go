@@ -117,6 +117,7 @@ func rowEvent(row *trigger.Effect, kind tracker.Kind, eid string, at time.Time, 
 			Before: row.Event.After, After: row.Event.After, Bulk: row.Event.Bulk, Cause: cause, TraceParent: row.Event.TraceParent,
 		},
 	}
+	rows.InheritOccurrence(&e.BoardEvent, row)
 	if kind != trigger.KindEffectHeld { // the notification of a hold must not be held in turn
 		rows.InheritAccount(&e.BoardEvent, row)
 	}
