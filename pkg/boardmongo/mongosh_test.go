@@ -22,8 +22,17 @@ type shellQuery struct {
 // parseShell parses the part of mongosh's syntax that the docs use: one statement with literals,
 // new Date(), ISODate('…') and Long('…'). It returns an error for anything else, so that no
 // query in the docs is left untested.
-func parseShell(text string, now time.Time) (q shellQuery, err error) {
+func parseShell(text string, now time.Time) (shellQuery, error) {
 	p := &shell{rest: text, now: now}
+	q, err := p.query()
+	if err == nil && p.peek() != 0 {
+		err = fmt.Errorf("more than the query: %.40q", p.rest)
+	}
+	return q, err
+}
+
+// query parses a statement up to its end, or up to a method that runs in the shell and not on the server.
+func (p *shell) query() (q shellQuery, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("%v, before %.40q", r, p.rest)
@@ -42,12 +51,11 @@ func parseShell(text string, now time.Time) (q shellQuery, err error) {
 			q.sort = p.call()[0].(bson.D)
 		case "limit":
 			q.limit = int64(p.call()[0].(int32))
+		case "forEach", "map", "toArray":
+			return q, nil
 		default:
 			panic("." + name + " is not known")
 		}
-	}
-	if p.peek() != 0 {
-		panic("more than one statement")
 	}
 	return q, nil
 }
