@@ -25,16 +25,20 @@ const (
 	FastDefault = 15 * time.Second
 	// turnsMax is how many hooks a replica polls concurrently.
 	turnsMax = 4
+	// turnShare and turnLimit don't depend on the interval: a tracker is no faster for being polled more often.
+	turnShare = 20 * time.Second
+	turnLimit = 2 * time.Minute
 )
 
-// Timing has the durations that follow from the interval of polls.
+// Timing has the durations of polls.
 type Timing struct {
 	Every time.Duration
 	// Settle is how long a tracker has to deliver a change before it counts as missed.
 	Settle time.Duration
-	// TurnMax is how long a turn continues while others wait. Its last requests end after Limit, and its
-	// lease after Lease.
-	TurnMax, Limit, Lease time.Duration
+	// TurnMax is how long a turn continues while others wait. Its last requests end after Limit.
+	TurnMax, Limit time.Duration
+	// Lease is how long the other replicas wait for one that has died during a turn.
+	Lease time.Duration
 	// StepIn is how long a hook waits for its preferred replica.
 	StepIn time.Duration
 	// Retry is the wait after the tracker or the store has failed.
@@ -45,7 +49,7 @@ type Timing struct {
 func TimingFor(every time.Duration) Timing {
 	short := min(every, provider.PollEveryDefault)
 	lease := max(short*3/5, 3*time.Second)
-	return Timing{Every: every, Settle: short / 5, TurnMax: lease / 9, Limit: lease * 2 / 3, Lease: lease, StepIn: short / 10, Retry: short / 5}
+	return Timing{Every: every, Settle: short / 5, TurnMax: turnShare, Limit: turnLimit, Lease: lease, StepIn: short / 10, Retry: short / 5}
 }
 
 // Poller polls a hook for one turn. It returns the errors of the store as a *StoreError.

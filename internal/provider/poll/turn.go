@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -51,7 +52,9 @@ type Turn struct {
 
 	scheduler *Scheduler
 	entry     *entry
-	state     *trigger.HookState
+
+	saving sync.Mutex // guards the revision of state
+	state  *trigger.HookState
 }
 
 // State returns the state that has a hook's HookFollow. A new one begins now: only later changes count as
@@ -160,7 +163,10 @@ func (s *Scheduler) isFast(ctx context.Context, hook *trigger.Hook, follow *trig
 // poll calls the Poller of the hook's provider.
 func (t *Turn) poll(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, t.Timing.Limit)
+	var keeper sync.WaitGroup
+	defer keeper.Wait()
 	defer cancel()
+	keeper.Go(func() { t.keepLease(ctx) })
 	if own := t.scheduler.Own[providers.NameOf(&t.Hook.HookSpec)]; own != nil {
 		return own(ctx, t)
 	}
@@ -205,6 +211,8 @@ func (t *Turn) renew(ctx context.Context) error {
 
 // save stores Follow. A stop does not cancel it, so that the turn can release its lease.
 func (t *Turn) save(ctx context.Context, now time.Time) error {
+	t.saving.Lock()
+	defer t.saving.Unlock()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
 	defer cancel()
 	t.state.Revision++

@@ -1,6 +1,7 @@
 package providertest
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -120,23 +122,37 @@ func TestOneIssueFailsNoPoll(t *testing.T) {
 	}
 }
 
+// hanging is a transport whose requests for a path fail as if they had reached their deadline.
+type hanging struct {
+	next http.RoundTripper
+	path string
+	// allowed is the time that the latest of those had left.
+	allowed time.Duration
+}
+
+func (h *hanging) RoundTrip(r *http.Request) (*http.Response, error) {
+	if !strings.HasSuffix(r.URL.Path, h.path) {
+		return h.next.RoundTrip(r)
+	}
+	deadline, _ := r.Context().Deadline()
+	h.allowed = time.Until(deadline)
+	expired, cancel := context.WithTimeout(r.Context(), 0)
+	defer cancel()
+	return h.next.RoundTrip(r.WithContext(expired))
+}
+
 func TestAHangingIssueFailsNoPoll(t *testing.T) {
 	t.Parallel()
 	w := newGiteaWorld(t, false)
-	w.repo.Intercept(func(_ http.ResponseWriter, r *http.Request) bool {
-		hangs := strings.HasSuffix(r.URL.Path, "/issues/1/timeline")
-		if hangs {
-			<-r.Context().Done()
-		}
-		return hangs
-	})
+	w.replica.Stop()
+	transport := &hanging{next: w.api.Next, path: "/issues/1/timeline"}
+	w.api.Next = transport
 	bad := w.repo.Open(t, writer, "bad")
 	w.repo.Open(t, writer, "good").Label(t, writer, "agent")
-	w.replica.Stop()
-	w.start(time.Second) // a turn then ends before a request times out
-	w.await(func() bool {
-		return strings.Contains(w.state(trigger.HookFollowID(hookID)).Follow.Problem, bad.Name()) && w.fired()["good: labeled"] == 1
-	})
+	require.Contains(t, w.pollOnce(), bad.Name())
+	require.Equal(t, map[string]int{"good: labeled": 1}, w.fired())
+	require.Positive(t, transport.allowed)
+	require.LessOrEqual(t, transport.allowed, poll.TimingFor(time.Hour).Limit/3, "the other issues keep most of the turn")
 }
 
 func TestAnOptionalPartFailsNoPoll(t *testing.T) {
