@@ -3,6 +3,7 @@ package inbound
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,7 +67,24 @@ func (c *Cards) TrackFeedback(ctx context.Context, from PullSource, pr *tracker.
 		}
 		author = cmp.Or(known, pr).Author.Presumed
 	}
-	return links.TrackFeedback(ctx, hook.TenantID, &report, author)
+	if from.Asked.IsZero() {
+		return links.TrackFeedback(ctx, hook.TenantID, &report, author)
+	}
+	return links.TrackReading(ctx, hook.TenantID, &report, author)
+}
+
+// readingsMax is how often one attempt reads a pull request.
+const readingsMax = 5
+
+// RereadOnOverlap calls read, which reads a pull request and passes it to TrackFeedback. It repeats that if a
+// concurrent poll or look-up has stored different feedback.
+func RereadOnOverlap(read func() error) (err error) {
+	for range readingsMax {
+		if err = read(); !errors.Is(err, engine.ErrOverlap) {
+			break
+		}
+	}
+	return err
 }
 
 // actor marks an account of the hook's bots.

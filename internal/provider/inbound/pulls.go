@@ -29,16 +29,21 @@ func (a *applier) applyPull(ctx context.Context) error {
 	if !a.hook.LinkPullRequests || a.m.OnlyExisting {
 		return nil
 	}
-	asked := a.Store.Now()
-	read, unread := a.readPull(ctx)
-	if pull := cmp.Or(read, a.report.Pull); pull.State != "" {
-		pullCtx := ctx
-		if read != nil {
-			pullCtx = InLookUp(ctx)
+	var unread error
+	err := RereadOnOverlap(func() error {
+		asked := a.Store.Now()
+		var read *tracker.PullRequest
+		read, unread = a.readPull(ctx)
+		switch {
+		case cmp.Or(read, a.report.Pull).State == "":
+			return nil
+		case read == nil:
+			return a.trackPull(ctx, *a.report.Pull, time.Time{})
 		}
-		if err := a.trackPull(pullCtx, *pull, asked); err != nil {
-			return err
-		}
+		return a.trackPull(InLookUp(ctx), *read, asked)
+	})
+	if err != nil {
+		return err
 	}
 	comments := slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot })
 	cards, err := a.links().Cards(ctx, a.hook.TenantID, a.report.Pull.URL)

@@ -205,3 +205,6 @@ func LookAtWaiting(ctx context.Context, store trigger.Store, key trigger.Subscri
 func ResolveLinks(ctx context.Context, store trigger.Tables, tenantID string, card *tracker.Card, had []tracker.Link) error {
 	return links.Resolve(ctx, store, tenantID, card, had)
 }
+
+// ErrOverlap asks the caller of Links.TrackReading to read the pull request again.
+var ErrOverlap = links.ErrOverlap

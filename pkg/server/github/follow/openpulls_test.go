@@ -36,7 +36,12 @@ type reviewing struct {
 
 func newReviewing(t testing.TB, token func(*githubtest.GitHub) string) *reviewing {
 	t.Helper()
-	v := &reviewing{world: newWorld(t, newMem())}
+	return reviewingIn(newWorld(t, newMem()), token)
+}
+
+func reviewingIn(w *world, token func(*githubtest.GitHub) string) *reviewing {
+	w.t.Helper()
+	v := &reviewing{world: w}
 	v.repo = v.connectLinking()
 	v.connect(func(h *trigger.HookSpec) { h.Comments = true })
 	v.repo.Grant("eve", "read")
@@ -49,7 +54,7 @@ func newReviewing(t testing.TB, token func(*githubtest.GitHub) string) *reviewin
 	}}
 	v.repo.Open("mona", githubtest.IssueSpec{})
 	v.pull = v.repo.OpenPull("mona", closing("Closes #1"))
-	require.Empty(t, v.news())
+	require.Empty(w.t, v.news())
 	return v
 }
 

@@ -83,6 +83,12 @@ func (h *Handler) deferChecks(ctx context.Context, d *delivery, f *github.Feedba
 	if err != nil {
 		return false, err
 	}
+	var reading map[string]bool
+	if !f.Passed && len(urls) > 0 { // before the feedback is read: a look-up stores that before it ends
+		if reading, err = h.pullsInLookUp(ctx, d.Hook); err != nil {
+			return false, err
+		}
+	}
 	for _, url := range urls {
 		repo, number := provider.ParsePull(url)
 		if !strings.EqualFold(repo, d.Repository.FullName) {
@@ -94,7 +100,8 @@ func (h *Handler) deferChecks(ctx context.Context, d *delivery, f *github.Feedba
 		}
 		// A commit can have a hundred check runs. One that passes matters only if another has failed.
 		failed := known != nil && slices.ContainsFunc(known.Feedback.Checks, func(c tracker.Check) bool { return c.State == tracker.CheckFailed })
-		if f.Passed && !failed || known != nil && known.Feedback.Head != f.Head {
+		otherCommit := known != nil && known.Feedback.Head != f.Head && !reading[tracker.LinkKey(url)]
+		if otherCommit || (f.Passed && !failed) {
 			continue
 		}
 		if err := h.deferPull(ctx, d, number, ""); err != nil {
@@ -103,6 +110,37 @@ func (h *Handler) deferChecks(ctx context.Context, d *delivery, f *github.Feedba
 		used = true
 	}
 	return used, nil
+}
+
+// claimedMax is how many of a tenant's claimed rows are searched for look-ups, whose ids sort first.
+const claimedMax = 100
+
+// pullsInLookUp returns the link keys of the cards for which a look-up is in progress. That of a push may already
+// have read the checks of the new head, which is not stored yet.
+func (h *Handler) pullsInLookUp(ctx context.Context, hook *trigger.Hook) (map[string]bool, error) {
+	q := trigger.EffectQuery{TenantID: hook.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateClaimed}, Limit: claimedMax}
+	rows, err := h.Store.EffectList(ctx, q.Select(trigger.ViewStatus))
+	if err != nil {
+		return nil, err
+	}
+	keys := make(map[string]bool)
+	for i := range rows {
+		row := &rows[i]
+		if row.Job() != trigger.JobLookUp || row.HookID != hook.ID || row.CardID == "" {
+			continue
+		}
+		card, err := tracker.CardGet(ctx, h.Store, hook.TenantID, row.CardID)
+		if errors.Is(err, tracker.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		for j := range card.Links {
+			keys[card.Links[j].Key] = true
+		}
+	}
+	return keys, nil
 }
 
 func (h *Handler) deferPull(ctx context.Context, d *delivery, number int64, cardID string) error {

@@ -35,7 +35,15 @@ type Result struct {
 
 // Read reads a pull request and applies it. A merge before since is no news. Errors of GitHub are
 // *trigger.LaunchErrors, and any other is the store's.
-func (r *Reader) Read(ctx context.Context, c *githubapi.Client, repo string, number int64, since time.Time) (*Result, error) {
+func (r *Reader) Read(ctx context.Context, c *githubapi.Client, repo string, number int64, since time.Time) (out *Result, err error) {
+	err = inbound.RereadOnOverlap(func() error {
+		out, err = r.readOnce(ctx, c, repo, number, since)
+		return err
+	})
+	return out, err
+}
+
+func (r *Reader) readOnce(ctx context.Context, c *githubapi.Client, repo string, number int64, since time.Time) (*Result, error) {
 	from := inbound.PullSource{Hook: r.Hook, Follow: r.Follow, Trust: r.Trust, Asked: r.Store.Now()}
 	p, err := c.PullDetails(ctx, repo, number)
 	if err != nil {

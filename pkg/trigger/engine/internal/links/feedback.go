@@ -15,13 +15,26 @@ import (
 // feedbackRefresh is how often unchanged feedback is stored again, so that its receipt does not expire.
 const feedbackRefresh = 24 * time.Hour
 
+// ErrOverlap rejects a reading of a pull request during which a different one was stored. Either may have the
+// tracker's later response, so only a new reading can tell.
+var ErrOverlap = fmt.Errorf("the pull request was read concurrently: %w", tracker.ErrConflict)
+
 // TrackFeedback is TrackPull for a report with a Feedback, which must have only trusted people's reviews.
 // author is the trust of the pull request's author. The feedback is stored before any of its events, so a
 // launch can read what fired it.
 func (l Links) TrackFeedback(ctx context.Context, tenantID string, pr *tracker.PullRequest, author tracker.Trust) ([]tracker.Changed, error) {
+	return l.trackFeedback(ctx, tenantID, pr, author, false)
+}
+
+// TrackReading is TrackFeedback for a caller that can read the pull request again, which it does after ErrOverlap.
+func (l Links) TrackReading(ctx context.Context, tenantID string, pr *tracker.PullRequest, author tracker.Trust) ([]tracker.Changed, error) {
+	return l.trackFeedback(ctx, tenantID, pr, author, true)
+}
+
+func (l Links) trackFeedback(ctx context.Context, tenantID string, pr *tracker.PullRequest, author tracker.Trust, repeatable bool) ([]tracker.Changed, error) {
 	verified := *pr
 	verified.Author.Presumed = author
-	if err := l.saveFeedback(ctx, tenantID, &verified); err != nil {
+	if err := l.saveFeedback(ctx, tenantID, &verified, repeatable); err != nil {
 		return nil, fmt.Errorf("store the feedback on %s: %w", pr.URL, err)
 	}
 	// Reviews come before the merge that followed them.
@@ -40,13 +53,22 @@ func (l Links) TrackFeedback(ctx context.Context, tenantID string, pr *tracker.P
 }
 
 // saveFeedback merges a report into the stored one, unless that was asked for later.
-func (l Links) saveFeedback(ctx context.Context, tenantID string, pr *tracker.PullRequest) error {
+func (l Links) saveFeedback(ctx context.Context, tenantID string, pr *tracker.PullRequest, repeatable bool) error {
 	for range retry.Attempts(ctx) {
 		known, err := feedbackReceipt(ctx, l.Store, tenantID, pr.URL)
-		if err != nil || known.Pull != nil && pr.Feedback.AskedAt.Before(known.Pull.Feedback.AskedAt) {
+		if err != nil {
 			return err
 		}
 		next, changed := pr.MergeFeedback(known.Pull)
+		if known.Pull != nil {
+			overlaps := known.At.Truncate(time.Millisecond).After(pr.Feedback.AskedAt)
+			if repeatable && changed && overlaps {
+				return ErrOverlap
+			}
+			if pr.Feedback.AskedAt.Before(known.Pull.Feedback.AskedAt) {
+				return nil
+			}
+		}
 		now := l.Store.Now()
 		if !changed && now.Sub(known.At) < feedbackRefresh {
 			return nil
