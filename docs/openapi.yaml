@@ -4654,7 +4654,7 @@ components:
       additionalProperties: false
       properties:
         code:
-          description: "overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After"
+          description: "overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. address_denied: the tracker's address is outside --bot-networks"
           type: string
         detail:
           type: string
@@ -4675,7 +4675,7 @@ components:
       additionalProperties: false
       properties:
         code:
-          description: "not_found: the field refers to something that does not exist"
+          description: "not_found: the field refers to something that does not exist. address_denied: the tracker's address is outside --bot-networks"
           type: string
         field:
           type: string

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // connect connects the repository unless that is done, and returns its board. The error is errTroubles
@@ -107,11 +107,9 @@ func keptConnection(h *api.Hook) []string {
 	return lines
 }
 
-// unreachable adds the setting that lets the server call a forge in a private network. This process has
-// read the repository with the same token, so a server that can't has not reached it.
+// unreachable adds the setting that lets the server call a forge in a private network, if it has denied that.
 func unreachable(ctx context.Context, r *repository, err error) error {
-	rejected := !r.forge.IsGitHub() && client.Rejects(err, "follow")
-	if !rejected && !isStatus(err, http.StatusBadGateway) {
+	if !client.HasCode(err, tracker.CodeAddressDenied) {
 		return err
 	}
 	addresses, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", git.ParseURL(r.page).Host())

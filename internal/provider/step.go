@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -24,6 +25,7 @@ type Step struct {
 	Text  string // the result
 	Do    string // what to do
 	Link  string // where to do it
+	Code  string // classifies a failure, as CodeOf does
 }
 
 // State is the state of a Step.
@@ -83,9 +85,17 @@ func Rejected(hook *trigger.Hook, name string, err error, text, do, link string)
 	case failure.Busy:
 		return Step{Name: name, State: Waits, Text: hook.Title() + " is rate limiting this token", Do: fmt.Sprintf("Retry in %s", max(failure.RetryAfter, time.Second).Round(time.Second))}
 	case !failure.Permanent:
-		return Step{Name: name, State: Failed, Text: failure.Message, Do: "Retry. Can this server reach " + hook.ServerURL() + "?"}
+		return Step{Name: name, State: Failed, Text: failure.Message, Do: "Retry. Can this server reach " + hook.ServerURL() + "?", Code: CodeOf(err)}
 	case failure.Said != "":
 		text += ". It says: “" + failure.Said + "”"
 	}
 	return Step{Name: name, State: Failed, Text: text, Do: do, Link: link}
+}
+
+// CodeOf returns the API's code for the error of a request to a tracker; "" if it has none.
+func CodeOf(err error) string {
+	if errors.Is(err, trigger.ErrAddressDenied) {
+		return tracker.CodeAddressDenied
+	}
+	return ""
 }

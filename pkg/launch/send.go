@@ -2,6 +2,7 @@ package launch
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptrace"
@@ -44,7 +45,11 @@ func (h *HTTP) send(req *http.Request) (*http.Response, *trigger.LaunchError) {
 	resp, err := h.transport.RoundTrip(once)
 	if err != nil {
 		defer cancel()
-		return nil, &trigger.LaunchError{Message: h.failure(req.Context(), ctx, err), Definite: !connected}
+		failed := &trigger.LaunchError{Message: h.failure(req.Context(), ctx, err), Definite: !connected}
+		if errors.Is(err, errNetwork) {
+			failed.Cause = trigger.ErrAddressDenied
+		}
+		return nil, failed
 	}
 	resp.Body = &body{resp.Body, cancel}
 	return resp, nil

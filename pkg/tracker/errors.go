@@ -22,12 +22,15 @@ var (
 type FieldError struct {
 	Field string
 	Want  string
-	// Code classifies the error for programs. It is CodeNotFound, or empty.
+	// Code classifies the error for programs. It is CodeNotFound, CodeAddressDenied, or empty.
 	Code string
 }
 
 // CodeNotFound is the code of a field that refers to something that does not exist.
 const CodeNotFound = "not_found"
+
+// CodeAddressDenied is the code of an error about an address that the server may not call.
+const CodeAddressDenied = "address_denied"
 
 // FieldNotFound returns the FieldError of a field that refers to a missing board, bot or the like.
 func FieldNotFound(field, kind string) *FieldError {

@@ -2,6 +2,7 @@ package trigger
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -75,6 +76,9 @@ type Stopper interface {
 	// Stop returns an error if the bot was not told. The request is as for Follow.
 	Stop(ctx context.Context, r LaunchRequest) error
 }
+
+// ErrAddressDenied is the Cause of a LaunchError whose request was for an address outside the allowed networks.
+var ErrAddressDenied = errors.New("the address is outside the allowed networks")
 
 // LaunchError says why a launch did not succeed.
 type LaunchError struct {

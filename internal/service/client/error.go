@@ -31,6 +31,8 @@ type Error struct {
 	Location string
 	// Host is who answered.
 	Host string
+	// code is that of the problem document.
+	code string
 	// needsSlashes is set if an older server rejected a path with a comma for a slash (urlpath.Segment).
 	needsSlashes bool
 }
@@ -65,6 +67,15 @@ func Rejects(err error, field string) bool {
 	return ok && e.Status == http.StatusUnprocessableEntity && slices.ContainsFunc(e.Fields, func(f Field) bool { return f.Field == "body."+field })
 }
 
+// HasCode reports whether the API's error, or one of its fields, has a code.
+func HasCode(err error, code string) bool {
+	e, ok := errors.AsType[*Error](err)
+	if !ok {
+		return false
+	}
+	return e.code == code || slices.ContainsFunc(e.Fields, func(f Field) bool { return f.Code == code })
+}
+
 // again reports whether the call may be repeated after RetryAfter.
 func (e *Error) again() bool {
 	return (e.Status == http.StatusServiceUnavailable || e.Status == http.StatusTooManyRequests) && e.RetryAfter >= 0 && e.RetryAfter <= waitMax
@@ -89,6 +100,7 @@ func newError(resp *http.Response, text []byte) *Error {
 	}
 	if json.Unmarshal(text, &doc) == nil {
 		e.Problem, e.Detail, e.Fields = true, doc.Detail, doc.Errors
+		e.code = doc.Code
 		e.Overloaded = doc.Code == "overloaded"
 	}
 	return e

@@ -186,7 +186,7 @@ func (a *API) tryTracker(ctx context.Context, p provider.Translator, spec *trigg
 	for _, s := range client.Connect(ctx, provider.Setup{}) {
 		field := map[string]string{"token": "token", "repositories": "follow"}[s.Name]
 		if s.State == provider.Failed && field != "" {
-			return nil, tracker.Fieldf(field, "does not work: %s", strings.TrimSuffix(s.Text+". "+s.Do, ". "))
+			return nil, &tracker.FieldError{Field: field, Want: "does not work: " + strings.TrimSuffix(s.Text+". "+s.Do, ". "), Code: s.Code}
 		}
 	}
 	statuses, err := client.Statuses(ctx)

@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
@@ -321,7 +322,9 @@ func fieldRefused(field, want string, err error) error {
 	case refused.Permanent && refused.Said != "":
 		want += " (" + refused.Said + ")"
 	case !refused.Permanent:
-		return huma.NewError(http.StatusBadGateway, refused.Message)
+		problem := newProblem(http.StatusBadGateway, refused.Message)
+		problem.Code = provider.CodeOf(err)
+		return problem
 	}
 	return tracker.Fieldf(field, "%s", want)
 }

@@ -22,14 +22,14 @@ type Problem struct {
 	Status int            `json:"status"`
 	Detail string         `json:"detail,omitempty"`
 	Errors []ProblemField `json:"errors,omitempty"`
-	Code   string         `json:"code,omitempty" doc:"overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After"`
+	Code   string         `json:"code,omitempty" doc:"overloaded: the replica has rejected the request before it changed anything, so it can be repeated after Retry-After. address_denied: the tracker's address is outside --bot-networks"`
 }
 
 // ProblemField is one wrong field.
 type ProblemField struct {
 	Field   string `json:"field"`
 	Message string `json:"message"`
-	Code    string `json:"code,omitempty" doc:"not_found: the field refers to something that does not exist"`
+	Code    string `json:"code,omitempty" doc:"not_found: the field refers to something that does not exist. address_denied: the tracker's address is outside --bot-networks"`
 	// Line is the line of the field, if the request contained a file.
 	Line int `json:"line,omitempty"`
 }
