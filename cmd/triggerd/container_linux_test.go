@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // instructions are those of a container file's last stage, by name.
@@ -29,6 +31,7 @@ func instructions(text string) map[string]string {
 
 // The image has the licence text of each module that the binary is made of.
 func TestContainerLicenses(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	command := find(t, deployFile(t, "Containerfile"), `(?m)^RUN (go run \S+/licences) >/out/LICENSES-OF-OTHERS.txt$`)
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
@@ -46,6 +49,7 @@ func TestContainerLicenses(t *testing.T) {
 // The command that builds the container's binary builds one that runs where
 // nothing else is: static, with the time zones.
 func TestContainerBinary(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	text := deployFile(t, "Containerfile")
 	build := find(t, text, `(?m)^RUN (CGO_ENABLED=0 go build .*)$`)

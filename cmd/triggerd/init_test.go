@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // newGitea starts the stand-in, with the operations that only programs on the user's machine call.
@@ -57,6 +58,7 @@ func (sh *readerShell) clone(t *testing.T, origin string) {
 // call runs a command line, checks its exit code, and returns all its output.
 func (sh *readerShell) call(t *testing.T, code int, line string) string {
 	t.Helper()
+	tier.Needs(t, "bash")
 	cmd := exec.CommandContext(t.Context(), "bash", "-c", line)
 	cmd.Dir = sh.dir
 	cmd.Env = sh.env

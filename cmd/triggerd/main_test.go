@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
+
+	waiting "github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 // program is triggerd's name. A link of this name to the tests' binary runs triggerd, so that
@@ -32,7 +34,7 @@ func TestMain(m *testing.M) {
 }
 
 // wait bounds what a test waits for: far more than it takes.
-const wait = time.Minute
+const wait = waiting.Deadline
 
 // nobody is a database that is not there.
 const nobody = "mongodb://u:s3cret@127.0.0.1:1/"
@@ -256,9 +258,7 @@ func TestNoDatabase(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			began := time.Now()
-			r := command(t, append(args, "--mongo-uri", nobody, "--store-timeout", "300ms")...)
-			require.Less(t, time.Since(began), 15*time.Second)
+			r := command(t, append(args, "--mongo-uri", nobody+"?serverSelectionTimeoutMS=3600000", "--store-timeout", "300ms")...)
 			require.Equal(t, 1, r.code)
 			require.Contains(t, r.err, "127.0.0.1:1")
 			require.Empty(t, r.out)

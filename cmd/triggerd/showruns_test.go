@@ -77,5 +77,5 @@ func TestRunsArePrintedWhole(t *testing.T) {
 	do("cards", "create", "Later", "--board", "work", "--column", "todo")
 	require.Eventually(t, func() bool {
 		return strings.Contains(do("cards", "show", "work-3"), "/fix waits: the bot is paused")
-	}, time.Minute, 20*time.Millisecond)
+	}, wait, 20*time.Millisecond)
 }

@@ -19,14 +19,15 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/manual"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // tutorialPrelude defines `expect COMMAND PATTERN`, which repeats a command until its output matches. Runs of
 // white space in the output count as one space.
-const tutorialPrelude = `
+var tutorialPrelude = `
 trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT
 expect() {
-	local deadline=$((SECONDS + 60)) output
+	local deadline=$((SECONDS + ` + fmt.Sprint(wait.Seconds()) + `)) output
 	until output=$(eval "$1") && [[ $(tr -s ' \n' ' ' <<<"$output") =~ $2 ]]; do
 		if ((SECONDS > deadline)); then
 			printf 'no match for %s in:\n%s\n' "$2" "$output"
@@ -129,13 +130,14 @@ func outputPattern(output string) string {
 // start starts a script, and returns its output and a function that waits for it to succeed.
 func (sh *readerShell) start(t *testing.T, script string) (*output, func()) {
 	t.Helper()
+	tier.Needs(t, "bash")
 	out := newOutput()
 	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", tutorialPrelude+script)
 	cmd.Dir = sh.dir
 	cmd.Env = sh.env
 	cmd.Stdout = out
 	cmd.Stderr = out
-	cmd.WaitDelay = 5 * time.Second
+	cmd.WaitDelay = wait
 	require.NoError(t, cmd.Start())
 	return out, func() {
 		t.Helper()
@@ -151,6 +153,7 @@ func (sh *readerShell) run(t *testing.T, script string) {
 
 // TestTour runs each page's tutorial to the result that the page states.
 func TestTour(t *testing.T) {
+	tier.Needs(t, "bash, curl, openssl and Python")
 	t.Parallel()
 	tutorials := map[string]func(t *testing.T, page string){
 		"docs/getting-started.md":    tourGettingStarted,

@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/gitea"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -104,7 +105,7 @@ func (f *fixture) next(t *testing.T) *provider.Delivery {
 	var w webhook
 	select {
 	case w = <-f.webhooks:
-	case <-time.After(time.Minute):
+	case <-time.After(wait.Deadline):
 		require.Fail(t, "no webhook has arrived")
 	}
 	require.NoError(t, verify(gitea.Gitea, secret, w))
@@ -319,7 +320,7 @@ func testWrites(t *testing.T, f *fixture) {
 			written, err := f.client().Write(t.Context(), f.external(i), c.write)
 			require.NoError(t, err, "%+v", c.write)
 			require.Equal(t, c.added, written.Added.Name)
-			require.WithinDuration(t, time.Now(), written.At, time.Minute)
+			require.WithinDuration(t, time.Now(), written.At, wait.Deadline)
 			require.Equal(t, c.want, i.State(t), "%+v", c.write)
 		}
 	}
@@ -378,7 +379,7 @@ func testPullRequests(t *testing.T, f *fixture) {
 	require.Equal(t, commented.Comments[0].ID, read.Comments[0].ID)
 	for _, merged := range []*tracker.PullRequest{d.Reports[0].Pull, read.Pull} {
 		require.Equal(t, []any{tracker.PullMerged, mona}, []any{merged.State, merged.MergedBy.ID})
-		require.WithinDuration(t, time.Now(), merged.MergedAt, 2*time.Minute)
+		require.WithinDuration(t, time.Now(), merged.MergedAt, wait.Deadline)
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -161,7 +162,7 @@ func (f *following) deliver(t *testing.T, event string) []string {
 		var w webhook
 		select {
 		case w = <-f.webhooks:
-		case <-time.After(time.Minute):
+		case <-time.After(wait.Deadline):
 			require.FailNow(t, "no webhook has arrived", event)
 		}
 		for range 2 {
@@ -269,7 +270,7 @@ func testChecks(t *testing.T, f *following) {
 // settle polls until the server has checked a pull request.
 func (f *following) settle(t *testing.T, want tracker.Mergeability) (fired []string) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; {
+	for deadline := time.Now().Add(wait.Deadline); ; {
 		if fired = append(fired, f.poll(t)...); f.pulls(t)[0].Feedback.Merge == want {
 			return fired
 		}

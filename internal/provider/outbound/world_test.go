@@ -116,7 +116,7 @@ func (w *world) trigger(name, fields string) {
 
 func (w *world) await(condition func() bool, about ...func() any) {
 	w.t.Helper()
-	for deadline := time.Now().Add(2 * servertest.Wait); !condition(); time.Sleep(10 * servertest.Tick) {
+	for deadline := time.Now().Add(servertest.Wait); !condition(); time.Sleep(10 * servertest.Tick) {
 		if time.Now().After(deadline) {
 			for _, f := range about {
 				w.t.Log(f())

@@ -62,7 +62,7 @@ func start() (context.Context, error) {
 			return
 		}
 		// As root, chromedp adds --no-sandbox. The profile is a new directory that it removes.
-		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.DisableGPU,
+		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.DisableGPU, chromedp.WSURLReadTimeout(patience),
 			chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
 		allocator, _ := chromedp.NewExecAllocator(context.Background(), options...)
 		shared.ctx, _ = chromedp.NewContext(allocator)

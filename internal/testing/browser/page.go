@@ -26,10 +26,13 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 const (
-	patience = 30 * time.Second // far more than any test needs
+	patience = wait.Deadline
 	tick     = 10 * time.Millisecond
 )
 
@@ -88,6 +91,7 @@ func (p *Page) open(address string, cookies []*http.Cookie) {
 
 func blank(t testing.TB) *Page {
 	t.Helper()
+	tier.Needs(t, "Chromium")
 	parent, err := start()
 	require.NoError(t, err)
 	p := &Page{t: t, drags: make(chan *input.DragData, 1)}

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -57,7 +58,7 @@ func setup(t *testing.T) (p *chaos.Proxy, got chan string, dial func() net.Conn)
 		c, err := net.Dial("tcp", p.Addr())
 		require.NoError(t, err)
 		t.Cleanup(func() { _ = c.Close() })
-		require.NoError(t, c.SetDeadline(time.Now().Add(10*time.Second)))
+		require.NoError(t, c.SetDeadline(time.Now().Add(wait.Deadline)))
 		return c
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 // disturber breaks things. All of them work again when work returns.
@@ -35,8 +36,8 @@ func (d disturber) work(t *testing.T, long time.Duration, random *rand.Rand) {
 			for range 10 {
 				select {
 				case <-d.journal.answered:
-				case <-time.After(2 * time.Minute):
-					t.Errorf("no request succeeded for two minutes, before %q", troubles[i])
+				case <-time.After(wait.Deadline):
+					t.Errorf("no request succeeded before %q", troubles[i])
 					return
 				}
 			}

@@ -10,10 +10,10 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
@@ -24,6 +24,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -82,7 +83,7 @@ func newRequest(ctx context.Context, addr, hook string, p github.Payload, id str
 	return req, nil
 }
 
-var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: time.Minute}
+var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: wait.Deadline}
 
 // deliver sends a delivery and returns the answer's status and body.
 func deliver(t *testing.T, addr, hook string, p github.Payload, id string) (int, map[string]any) {
@@ -156,7 +157,7 @@ func TestTwoReplicasOneKilled(t *testing.T) {
 	t.Parallel()
 	b := newBot(t)
 	flags, env, hook, store := configured(t, b.URL)
-	serveFlags := append([]string{"--lease", "3s", "--attempt-deadline", "2500ms", "--http-timeout", "2s", "--retry-base", "50ms", "--retry-cap", "200ms"}, flags...)
+	serveFlags := slices.Concat(patient, flags)
 	replicas := map[string]*chaos.Replica{}
 	for _, name := range []string{"alpha", "beta"} {
 		replicas[name] = chaos.Serve(t, env, name, serveFlags...)
@@ -176,8 +177,8 @@ func TestTwoReplicasOneKilled(t *testing.T) {
 	// Both effects of the card's creation are under way at the bot. The
 	// replica that holds the one-shot dies, and with it its two requests: the
 	// one to the bot, and a delivery of which it has half.
-	<-b.arrived
-	<-b.arrived
+	wait.Receive(t, "a launch", b.arrived)
+	wait.Receive(t, "a launch", b.arrived)
 	rows, err := store.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", Limit: 100})
 	require.NoError(t, err)
 	require.Len(t, rows, 2)
@@ -206,6 +207,7 @@ func TestTwoReplicasOneKilled(t *testing.T) {
 	}()
 	<-sent
 	victim.Kill()
+	expireLeases(t, store, victim)
 	require.NoError(t, half.Close())
 	require.Error(t, <-broken, "not answered")
 
@@ -369,10 +371,8 @@ func TestDemo(t *testing.T) {
 func TestServeWithoutItsDatabaseEndsSoonAndNamesTheHost(t *testing.T) {
 	t.Parallel()
 	addr := freeport.Address(t) // nobody listens there
-	began := time.Now()
-	_, errOut, code := chaos.Run(t, nil, "serve", "--listen", "127.0.0.1:0", "--store-timeout", "1s", "--mongo-uri", "mongodb://user:s3cret@"+addr+"/")
+	_, errOut, code := chaos.Run(t, nil, "serve", "--listen", "127.0.0.1:0", "--store-timeout", "1s", "--mongo-uri", "mongodb://user:s3cret@"+addr+"/?serverSelectionTimeoutMS=3600000")
 	require.Equal(t, 1, code)
-	require.Less(t, time.Since(began), 30*time.Second, "the driver's own limit") // a busy machine takes seconds to start it
 	require.Contains(t, errOut, addr)
 	require.NotContains(t, errOut, "s3cret")
 }

@@ -75,7 +75,7 @@ func TestW4_FleetLosesAProcess(t *testing.T) {
 	fleet, bot := backlog(t)
 	flags := append([]string{"--lease", "10s", "--attempt-deadline", "9s", "--http-timeout", "5s"}, fleet.Flags...)
 	victim := chaos.Serve(t, fleet.Env, "victim", flags...)
-	chaos.Serve(t, fleet.Env, "survivor", flags...)
+	chaos.Serve(t, fleet.Env, "survivor", fleet.Flags...)
 	chaos.Eventually(t, "some launches", func() bool { return len(bot.Accepted()) > 100 })
 	victim.Kill()
 	fleet.Check(t, "acme", bot.Accepted, owed(t, fleet))

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -77,11 +79,13 @@ func newProjectTest(t *testing.T, random *rand.Rand) *projectTest {
 	})
 	p.plan.Fill(old, func(int) string { return "Todo" })
 	p.first = old[0]
-	late := sync.OnceFunc(func() { time.Sleep(1100 * time.Millisecond) })
+	var listed atomic.Bool
 	p.gh.Intercept(func(r githubtest.Request) *githubtest.Answer {
 		switch r.Operation {
 		case "orgs/list-webhooks":
-			late() // the first connect ends without a webhook
+			if !listed.Swap(true) { // the first connect ends without a webhook
+				return &githubtest.Answer{Status: http.StatusBadGateway}
+			}
 		case "issues/remove-label":
 			p.reached(atLabel, p.worker)
 		case "issues/create-comment":
@@ -106,20 +110,20 @@ func newProjectTest(t *testing.T, random *rand.Rand) *projectTest {
 		Env:   []string{"TRIGGERD_SEAL_KEY=" + seal.NewKey(), "E2E_SECRET=" + secret}, Store: store,
 	}
 	balancer := chaos.Front(t, p.balance)
-	p.fleet.Serve = []string{"--public-url", balancer.URL, "--github-every", "2s"}
+	p.fleet.Serve = append([]string{"--public-url", balancer.URL, "--github-every", "2s"}, patient...)
 	file := filepath.Join(t.TempDir(), "triggers.yaml")
 	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, projectTriggers, p.agent.URL), 0o600))
 	p.command(t, append([]string{"apply", "-f", file}, p.fleet.Flags...)...)
 	token := strings.TrimSpace(p.command(t, append([]string{"tokens", "create", "people", "--tenant", "acme", "--role", "editor"}, p.fleet.Flags...)...))
 	var err error
-	p.api, err = api.New(api.Params{URL: balancer.URL, Token: token, Timeout: 5 * time.Second})
+	p.api, err = api.New(api.Params{URL: balancer.URL, Token: token, Timeout: wait.Deadline})
 	require.NoError(t, err)
 	t.Cleanup(p.api.Close)
 	for range 2 {
 		p.fleet.Start(t, nil)
 	}
 	p.fleet.Env = append(p.fleet.Env, "GH_ENTERPRISE_TOKEN="+githubtest.Token, "TRIGGERD_SERVER="+balancer.URL, "TRIGGERD_TOKEN="+token)
-	// If GitHub's answer is too late for the fleet's short timeout, the command says to try again.
+	// If GitHub fails, the command says to try again.
 	// Only connect makes the webhook, check does not.
 	for _, args := range [][]string{{"connect", p.plan.URL, "--board", "plan"}, {"check"}} {
 		chaos.Eventually(t, "github "+args[0]+" to pass", func() bool {
@@ -129,7 +133,7 @@ func newProjectTest(t *testing.T, random *rand.Rand) *projectTest {
 				t.Log(out, errOut)
 			}
 			if code != 0 && args[0] == "connect" {
-				require.Contains(t, out+errOut, "no response within 1s")
+				require.Contains(t, out+errOut, "502 Bad Gateway")
 			}
 			return code == 0
 		})
@@ -288,7 +292,8 @@ func (p *projectTest) drag(t *testing.T, issue *githubtest.Issue) {
 	select {
 	case r := <-p.killed:
 		p.fleet.Start(t, r)
-	case <-time.After(time.Minute):
+		expireLeases(t, p.fleet.Store, r)
+	case <-time.After(wait.Deadline):
 		require.Fail(t, "nothing happened that should end a replica")
 	}
 
@@ -312,7 +317,7 @@ func (p *projectTest) column(t *testing.T, name string) string {
 
 func eventually(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	require.Eventually(t, cond, 2*time.Minute, 20*time.Millisecond, "waiting for %s", what)
+	require.Eventually(t, cond, wait.Deadline, 20*time.Millisecond, "waiting for %s", what)
 }
 
 // TestGitHubProject drags issues to Ready on a GitHub project, and each time a replica dies in the

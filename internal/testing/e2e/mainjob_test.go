@@ -20,6 +20,8 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 const labelTrigger = `tenants:
@@ -127,6 +129,7 @@ func (l *laptop) held() (reasons []string) {
 // TestTheMainJob has a label start a script, with only the permissions that docs/github.md lists. It mostly
 // waits for two polls.
 func TestTheMainJob(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, may := range map[string][]string{
 		"classic token":      {"repo"},
@@ -156,7 +159,7 @@ func TestTheMainJob(t *testing.T) {
 
 			labeled := time.Now()
 			issue.Label("mona", "agent")
-			require.Eventually(t, func() bool { return len(started()) > 0 }, 30*time.Second, 20*time.Millisecond)
+			require.Eventually(t, func() bool { return len(started()) > 0 }, wait.Deadline, 20*time.Millisecond)
 			t.Logf("the script started after %s", time.Since(labeled).Round(100*time.Millisecond))
 
 			repo.Open("guest", githubtest.IssueSpec{Title: "From a form", Labels: []string{"agent"}})

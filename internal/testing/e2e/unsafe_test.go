@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -30,16 +32,17 @@ func TestW8_UnsafeBotIsAskedOnceWhateverDies(t *testing.T) {
 	config := strings.Replace(fmt.Sprintf(triggers, b.URL), "secret: {env: E2E_SECRET}}\n    hooks", "replay: unsafe, secret: {env: E2E_SECRET}}\n    hooks", 1)
 	require.Contains(t, config, "replay: unsafe")
 	hook := apply(t, flags, env, config)
-	serveFlags := append([]string{"--lease", "3s", "--attempt-deadline", "2500ms", "--http-timeout", "2s"}, flags...)
+	serveFlags := slices.Concat(patient, flags)
 	first, second := chaos.Serve(t, env, "alpha", serveFlags...), chaos.Serve(t, env, "beta", serveFlags...)
 	status, _ := deliver(t, first.Addr, hook, payloads(t)["issues.opened"], uuid.NewString())
 	require.Equal(t, http.StatusAccepted, status)
-	keys := []string{<-b.arrived, <-b.arrived}
+	keys := []string{wait.Receive(t, "a launch", b.arrived), wait.Receive(t, "a launch", b.arrived)}
 	for _, r := range []*chaos.Replica{first, second} {
 		r.Kill()
 	}
-	// It waits for as long as the commands below take.
-	third := chaos.Serve(t, env, "gamma", append([]string{"--lease", "2m", "--attempt-deadline", "110s", "--http-timeout", "100s"}, flags...)...)
+	expireLeases(t, store, first)
+	expireLeases(t, store, second)
+	third := chaos.Serve(t, env, "gamma", serveFlags...)
 	rows := func() (out []trigger.Effect) {
 		rows, err := store.EffectList(t.Context(), trigger.EffectQuery{
 			TenantID: "acme", EffectFilter: trigger.EffectFilter{State: trigger.StateReconcile}, Limit: 10,
@@ -68,7 +71,7 @@ func TestW8_UnsafeBotIsAskedOnceWhateverDies(t *testing.T) {
 	force := append([]string{"effects", "resolve", keys[1], "--send-again", "--delivery-started-at", shown.DeliveryStartedAt.Format(time.RFC3339Nano), "--yes"}, flags...)
 	_, errOut, code = chaos.Run(t, env, force...)
 	require.Zero(t, code, errOut)
-	require.Equal(t, keys[1], <-b.arrived)
+	require.Equal(t, keys[1], wait.Receive(t, "a launch", b.arrived))
 	_, errOut, code = chaos.Run(t, env, force...)
 	require.Equal(t, 1, code, "a force that is sent twice decides once: %s", errOut)
 	close(b.release)

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/freeport"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 const password = "of-a-test-on-loopback" //nolint:gosec // of a temporary server
@@ -133,7 +134,7 @@ func runAs(tb testing.TB) (string, *syscall.Credential) {
 
 func await(tb testing.TB, what string, done func() bool) {
 	tb.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Deadline); !done(); time.Sleep(100 * time.Millisecond) {
 		require.True(tb, time.Now().Before(deadline), "waiting for %s", what)
 	}
 }

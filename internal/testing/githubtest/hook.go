@@ -17,10 +17,12 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
-// deliveryTimeout is how long GitHub waits for the answer to a webhook.
-const deliveryTimeout = 10 * time.Second
+// deliveryTimeout is how long a webhook may take. GitHub's 10 seconds would lose deliveries on a busy machine.
+const deliveryTimeout = wait.Deadline
 
 // Hook is a webhook of an organization, a repository or an App.
 type Hook struct {

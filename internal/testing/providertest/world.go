@@ -103,7 +103,7 @@ func (w *world) subscribe(name string, spec trigger.SubscriptionSpec) {
 // await fails the test with the replica's log unless the condition comes true.
 func (w *world) await(condition func() bool) {
 	w.t.Helper()
-	for deadline := time.Now().Add(2 * servertest.Wait); !condition(); time.Sleep(2 * servertest.Tick) {
+	for deadline := time.Now().Add(servertest.Wait); !condition(); time.Sleep(2 * servertest.Tick) {
 		if time.Now().After(deadline) {
 			require.FailNow(w.t, "timed out", "%+v\n%s", w.state(trigger.HookFollowID(hookID)).Follow, w.Logs)
 		}

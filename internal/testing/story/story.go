@@ -19,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/manual"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 // Page is the manual's page that tells the story.
@@ -50,7 +51,7 @@ type Params struct {
 	Env []string
 	// Parallel replaces the runner's --parallel if it is set.
 	Parallel int
-	// Patience limits each wait; a minute by default.
+	// Patience limits each wait; wait.Deadline by default.
 	Patience time.Duration
 }
 
@@ -68,7 +69,7 @@ func Start(t *testing.T, p Params) *Story {
 	t.Helper()
 	s := &Story{Params: p, GitHub: githubtest.New(t), dir: filepath.Join(p.Home, "triggerd-demo")}
 	if s.Patience == 0 {
-		s.Patience = time.Minute
+		s.Patience = wait.Deadline
 	}
 	s.Repo = s.GitHub.Repo("octo/hello")
 	s.Repo.Grant("mona", "maintain")

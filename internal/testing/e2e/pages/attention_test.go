@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -47,7 +48,7 @@ func TestFailedLaunchesAreSentAgain(t *testing.T) {
 		var list ops.CauseList
 		_, err := api.Get(t.Context(), client.Path("tenants", "acme", "effects", "causes"), nil, &list)
 		return err == nil && len(list.Causes) == 1 && list.Causes[0].Count == 3
-	}, 30*time.Second, 50*time.Millisecond)
+	}, wait.Deadline, 50*time.Millisecond)
 	away.Store(false)
 
 	p := s.open(t, "/w/acme/attention")

@@ -24,6 +24,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
 // runnerScopes are those that the runner asks for.
@@ -126,7 +127,7 @@ func startRunner(t *testing.T, dir, command string, env ...string) {
 	runner.Stdout = &output
 	runner.Stderr = &output
 	runner.Cancel = func() error { return runner.Process.Signal(syscall.SIGTERM) }
-	runner.WaitDelay = time.Minute
+	runner.WaitDelay = wait.Deadline
 	require.NoError(t, runner.Start())
 	t.Cleanup(func() {
 		_ = runner.Wait()

@@ -17,6 +17,8 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/sample/workspace"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -47,6 +49,7 @@ var publicURL = func(_ *testing.T, address string) string { return "http://" + a
 
 func startAt(t *testing.T, address string, args ...string) *site {
 	t.Helper()
+	tier.Needs(t, "Chromium")
 	s := &site{URL: publicURL(t, address)}
 	s.Replica = chaos.Serve(t, nil, "pages", append(args, "--sign-in-link", "--listen", address, "--public-url", s.URL)...)
 	return s
@@ -109,7 +112,7 @@ func (s *site) failed(t *testing.T) (name string) {
 			name = trigger.ShortID(rows.Items[0].ID)
 		}
 		return name != ""
-	}, time.Minute, 20*time.Millisecond)
+	}, wait.Deadline, 20*time.Millisecond)
 	return name
 }
 

@@ -37,7 +37,10 @@ func TestSoakBrowserBehindProxy(t *testing.T) {
 			t.Run("drag and drop", TestDragAndDrop)
 			t.Run("builder", TestBuilder)
 			t.Run("failed launch", TestFailedLaunchIsSentAgain)
-			t.Run("two browsers", TestTwoBrowsers)
+			t.Run("two browsers", func(t *testing.T) {
+				t.Parallel()
+				require.Less(t, watchMoves(t), time.Second)
+			})
 			t.Run("without script", TestWithoutScript)
 			t.Run("GitHub App", TestConnectGitHub)
 			t.Run("GitHub token", TestConnectGitHubWithoutScript)

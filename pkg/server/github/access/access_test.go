@@ -18,6 +18,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
@@ -45,7 +46,7 @@ func hook(token string) *trigger.Hook {
 
 func replica(t *testing.T, store trigger.Store) *access.Access {
 	t.Helper()
-	transport := launch.NewHTTP(launch.HTTPParams{Timeout: 10 * time.Second, Networks: launch.Loopback})
+	transport := launch.NewHTTP(launch.HTTPParams{Timeout: wait.Deadline, Networks: launch.Loopback})
 	t.Cleanup(transport.Close)
 	return access.New(store, plain{}, transport, zerolog.Nop())
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/seal"
@@ -60,7 +61,7 @@ func TestReleasedNamesServeGitea(t *testing.T) {
 
 	require.NoError(t, follower.Start(t.Context()))
 	t.Cleanup(follower.Stop)
-	require.Eventually(t, func() bool { return works("import") }, 30*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return works("import") }, wait.Deadline, 5*time.Millisecond)
 	require.EqualValues(t, 1, follower.Cards()+follower.Changes()) // an issue from the second of the connection is a change
 
 	repo.Open(t, giteatest.Writer, "delivered")

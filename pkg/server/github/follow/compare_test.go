@@ -308,6 +308,7 @@ func TestManyChangesInAMinute(t *testing.T) {
 	}
 	r, _ := w.connected("octo/hello")
 	r.scheduler.Timing = poll.TimingFor(time.Minute)
+	r.scheduler.Timing.TurnMax = 4 * time.Second
 	w.pass(EveryDefault)
 	r.rounds()
 	for i, issue := range issues {

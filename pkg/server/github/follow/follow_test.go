@@ -21,6 +21,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -124,7 +125,7 @@ type process struct {
 
 // replica starts a replica that does a number of steps, but whose loop does not run: call rounds.
 func (w *world) replica(name string, steps int64) *process {
-	p := &process{Store: w.store, w: w, http: launch.NewHTTP(launch.HTTPParams{Timeout: 10 * time.Second, Networks: launch.Loopback})}
+	p := &process{Store: w.store, w: w, http: launch.NewHTTP(launch.HTTPParams{Timeout: wait.Deadline, Networks: launch.Loopback})}
 	w.t.Cleanup(p.http.Close)
 	p.ctx, p.kill = context.WithCancel(w.t.Context())
 	w.t.Cleanup(p.kill)

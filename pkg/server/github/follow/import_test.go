@@ -2,10 +2,12 @@ package follow
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -171,6 +174,7 @@ func TestAnImportOfManyChangesInASecond(t *testing.T) {
 	w.connect(repositories("octo/hello"))
 	r := w.replica("r1", forever)
 	r.scheduler.Timing = poll.TimingFor(time.Minute)
+	r.scheduler.Timing.TurnMax = 4 * time.Second
 	w.Intercept(func(githubtest.Request) *githubtest.Answer {
 		w.pass(time.Second)
 		return nil
@@ -236,16 +240,24 @@ func TestAListThatTakesSeveralTurns(t *testing.T) {
 	}
 	w.connect(repositories(names...))
 	r := w.replica("r1", forever)
-	r.scheduler.Timing.Limit = time.Second
+	var endTurn atomic.Pointer[context.CancelFunc]
+	r.scheduler.Own[github.Provider] = func(ctx context.Context, turn *poll.Turn) error {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		endTurn.Store(&cancel)
+		return r.Poll(ctx, turn)
+	}
 	asked := 0
 	w.Intercept(func(q githubtest.Request) *githubtest.Answer {
 		if q.Operation == "repos/get" {
 			if asked++; asked%40 == 0 {
-				time.Sleep(r.scheduler.Timing.Limit)
+				(*endTurn.Load())()
 			}
 		}
 		return nil
 	})
+	r.rounds()
+	require.Empty(t, w.cards())
 	for range 10 {
 		r.rounds()
 		if w.pass(r.scheduler.Timing.Retry); len(w.cards()) == 60 {

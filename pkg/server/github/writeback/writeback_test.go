@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -80,7 +81,7 @@ func newWorld(t *testing.T, with ...func(w *world)) *world {
 	for _, f := range with {
 		f(w)
 	}
-	transport := launch.NewHTTP(launch.HTTPParams{Timeout: 10 * time.Second, Networks: launch.Loopback})
+	transport := launch.NewHTTP(launch.HTTPParams{Timeout: wait.Deadline, Networks: launch.Loopback})
 	t.Cleanup(transport.Close)
 	w.engine = engine.New(engine.Params{Store: w.store, Sealer: plain{}, Logger: zerolog.Nop()})
 	w.access = access.New(w.store, plain{}, transport, zerolog.Nop())

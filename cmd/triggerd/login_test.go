@@ -1,3 +1,5 @@
+//go:build unix
+
 package main
 
 import (
@@ -5,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -17,6 +20,14 @@ import (
 type machine struct {
 	t    *testing.T
 	home string
+}
+
+// configDir returns where the commands store logins.
+func (m machine) configDir() string {
+	if runtime.GOOS == "darwin" {
+		return filepath.Join(m.home, "Library/Application Support/triggerd")
+	}
+	return filepath.Join(m.home, ".config/triggerd")
 }
 
 // run runs a shell command, in which $T is triggerd, and returns all that it prints.
@@ -38,9 +49,10 @@ func TestCommandsFindTheLocalServer(t *testing.T) {
 	one := serveIn("one")
 	require.Contains(t, m.run("$T cards ls"), "There is no tenant yet")
 	require.Regexp(t, `work-1 .*Fix`, m.run("$T tenants create acme; $T boards create work --column todo; $T cards create Fix --board work --column todo; cd one; $T cards ls"))
-	require.Equal(t, "600\n", m.run("stat -c %a .config/triggerd/servers/*"))
+	servers := shellWord(m.configDir()) + "/servers/*"
+	require.Equal(t, "-rw-------\n", m.run("ls -l "+servers+" | cut -c1-10"))
 
-	token := find(t, m.run("cat .config/triggerd/servers/*"), `(trg_[^"]+)`)
+	token := find(t, m.run("cat "+servers), `(trg_[^"]+)`)
 
 	two := serveIn("two")
 	require.Contains(t, m.run("$T cards ls"), "several servers run")
@@ -88,7 +100,7 @@ func TestLogin(t *testing.T) {
 	editor := find(t, s.ok(t, "tokens", "create", "mona", "--role", "editor"), `(trg_\S+)`)
 	require.Zero(t, command(t, append([]string{"tenants", "create", "other"}, s.flags[:4]...)...).code)
 	m := machine{t, t.TempDir()}
-	file := filepath.Join(m.home, ".config/triggerd/login.json")
+	file := filepath.Join(m.configDir(), "login.json")
 
 	for input, want := range map[string]string{
 		"true | $T login " + server:                                     "standard input: must contain a token",

@@ -1,3 +1,5 @@
+//go:build unix
+
 package main
 
 import (
@@ -5,7 +7,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -13,6 +18,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -27,6 +33,7 @@ type agentSite struct {
 
 func newAgentSite(t *testing.T, script acptest.Script, flags ...string) *agentSite {
 	t.Helper()
+	tier.Slow(t)
 	s := &agentSite{scriptSite: newScriptSite(t), agent: acptest.New(t, script), repo: forgetest.Start(t, forgetest.Gitea).Repo(t, "octo/hello")}
 	s.ok(t, "boards", "edit", "work", "--column", "ready", "--column", "todo")
 	s.ok(t, "subs", "create", "label", "--bot", "me", "--board", "work", "--label", "agent")
@@ -228,10 +235,14 @@ func TestAgent_ALimitDefers(t *testing.T) {
 func TestAgent_ControlsNothingButItsWorktree(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
+	daemon := "sleep 600"
+	if runtime.GOOS == "linux" { // only there can the runner find a process in another session
+		daemon = "setsid " + daemon
+	}
 	const report = `{"state": "failed", "text": "forged", "url": "https://example.com/pull/3"}`
 	s := newAgentSite(t, agentDoes(
 		acptest.Step{Shell: "echo '" + report + "'; echo '" + report + "' >&2"},
-		acptest.Step{Shell: "setsid sleep 600 >/dev/null 2>&1 & echo $! > " + dir + "/pid; env > " + dir + "/env"},
+		acptest.Step{Shell: daemon + " >/dev/null 2>&1 & echo $! > " + dir + "/pid; env > " + dir + "/env"},
 		acptest.Step{Write: ".git", Text: "gitdir: /nowhere"},
 		acptest.Step{Write: ".github/workflows/ci.yml", Text: "x"},
 		acptest.Step{Shell: `hooks=$(git rev-parse --git-path hooks); mkdir -p "$hooks"; for hook in pre-commit post-commit pre-push; do
@@ -243,7 +254,9 @@ func TestAgent_ControlsNothingButItsWorktree(t *testing.T) {
 	require.Equal(t, s.repo.Pulls()[0].URL, run.URL)
 	require.Equal(t, []string{"reject_once", "reject_once", "allow_once"}, s.agent.Texts("permission"))
 	require.NoFileExists(t, dir+"/hooked")
-	require.NoDirExists(t, "/proc/"+strings.TrimSpace(shellIn(t, dir, "cat pid")))
+	pid, err := strconv.Atoi(strings.TrimSpace(shellIn(t, dir, "cat pid")))
+	require.NoError(t, err)
+	require.ErrorIs(t, syscall.Kill(pid, 0), syscall.ESRCH)
 	require.NotContains(t, shellIn(t, dir, "cat env"), forgetest.Token)
 }
 

@@ -1,3 +1,5 @@
+//go:build unix
+
 package main
 
 import (
@@ -91,7 +93,7 @@ func TestBotRun_Interrupted(t *testing.T) {
 	s := newScriptSite(t)
 	s.card("Fix")
 	cleaned := filepath.Join(t.TempDir(), "cleaned")
-	bot := begin(t, s.runner(`sh -c 'trap "sleep 0.3; echo x > `+cleaned+`; exit 0" TERM; sleep 60 & echo started >&4; exec 4>&-; wait' 4>&1 >/dev/null 2>&1; true`)...)
+	bot := begin(t, s.runner(`sh -c 'trap "sleep 0.3; echo x > `+cleaned+`; exit 0" TERM; sleep 600 & echo started >&4; exec 4>&-; wait' 4>&1 >/dev/null 2>&1; true`)...)
 	bot.err.await(t, "  started")
 	bot.interrupt()
 	bot.end(t)
@@ -103,7 +105,7 @@ func TestBotRun_AKilledRunnerFailsItsRun(t *testing.T) {
 	t.Parallel()
 	s := newScriptSite(t)
 	s.card("Fix")
-	runner, out := spawn(t, "", s.runner("echo started; sleep 60")...)
+	runner, out := spawn(t, "", s.runner("echo started; sleep 600")...)
 	out.await(t, "  started")
 	require.NoError(t, runner.Process.Signal(syscall.SIGKILL))
 	require.Contains(t, s.failure(), "was killed or crashed")

@@ -1,3 +1,5 @@
+//go:build unix
+
 package main
 
 import (
@@ -94,7 +96,7 @@ func TestScript_AsksAndWaitsThroughARestart(t *testing.T) {
 	serve.err.await(t, `"ready"`)
 	require.Eventually(t, func() bool {
 		return command(t, append([]string{"runs", "answer", "1/ship", "main,\nplease"}, s.flags...)...).code == 0
-	}, 15*time.Second, 50*time.Millisecond)
+	}, wait, 50*time.Millisecond)
 	out.await(t, "work-1: done")
 	require.Contains(t, out.String(), "  got [main,\n  please]\n")
 	s.await("succeeded", "effects", "ls")
@@ -114,7 +116,7 @@ func TestScript_AnAnswerStartsTheNextRunWithItsPrompt(t *testing.T) {
 	s.ok(t, "cards", "comment", "work-1", "--body", "Mind the cache.")
 	prompt := filepath.Join(t.TempDir(), "prompt")
 	bot := begin(t, s.runner(`
-grep -q 'You asked' "$LAUNCH_PROMPT_FILE" && cp "$LAUNCH_PROMPT_FILE" `+prompt+` && exec stat -c 'file %n %a.' "$LAUNCH_PROMPT_FILE"
+grep -q 'You asked' "$LAUNCH_PROMPT_FILE" && cp "$LAUNCH_PROMPT_FILE" `+prompt+` && exec echo "file $(find "$LAUNCH_PROMPT_FILE" -perm 600) 600."
 echo '{"state":"needs_input","text":"Which branch?"}'; echo bye; echo warning >&2`)...)
 	bot.err.await(t, "work-1: done")
 	require.Contains(t, s.await("needs input", "runs", "ls"), "Which branch?")
@@ -143,10 +145,10 @@ func TestBotRun_Worktree(t *testing.T) {
 	// The script is not committed, so the worktrees don't contain it.
 	require.NoError(t, os.WriteFile(filepath.Join(repo, "agent.sh"), []byte(`#!/bin/sh
 [ -n "$LAUNCH_CARD" ] || exit 0
-[ "$LAUNCH_TITLE" != Busy ] || exec sleep 60
+[ "$LAUNCH_TITLE" != Busy ] || exec sleep 600
 echo x >> rounds
 [ "$LAUNCH_TITLE" = Dirty ] || { git add .; git commit -qm round; }
-echo "$LAUNCH_CARD round $(wc -l < rounds), $(tail -1 "$LAUNCH_PROMPT_FILE")"`), 0o700))
+echo "$LAUNCH_CARD round $(grep -c x rounds), $(tail -1 "$LAUNCH_PROMPT_FILE")"`), 0o700))
 	start := func() (*exec.Cmd, *output) {
 		return spawn(t, "cd "+repo, append(s.runner("./agent.sh"), "--worktree", "--token-file", token)...)
 	}
