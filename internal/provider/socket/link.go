@@ -57,7 +57,7 @@ func (l *link) run(ctx context.Context) {
 	for retry.Sleep(ctx, loop.Jitter(wait)) == nil {
 		began := time.Now()
 		err := l.connect(ctx, &open)
-		if err == nil && time.Since(began) > l.patience() {
+		if err == nil && time.Since(began) > patience {
 			wait = 0
 			continue
 		}
@@ -183,7 +183,7 @@ func (c *connection) deliver(ctx context.Context, m *message) {
 	if m.AcceptsResponse {
 		ack.Payload = response
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.patience())
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	_ = wsjson.Write(ctx, c.ws, ack) // an error also ends read
 }
@@ -193,7 +193,7 @@ func (c *connection) deliver(ctx context.Context, m *message) {
 func (c *connection) ping(ctx context.Context) {
 	for retry.Sleep(ctx, 2*c.Tick) == nil {
 		before := c.received.Load()
-		wait, cancel := context.WithTimeout(ctx, c.patience())
+		wait, cancel := context.WithTimeout(ctx, patience)
 		err := c.ws.Ping(wait)
 		cancel()
 		if err != nil && ctx.Err() == nil && c.received.Load() == before {

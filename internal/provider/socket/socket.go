@@ -24,8 +24,8 @@ import (
 const (
 	// TickDefault is the Tick of a replica with default flags.
 	TickDefault = 2500 * time.Millisecond
-	// leaseMin leaves a busy replica time to renew its lease, however short the tick is.
-	leaseMin = 2 * time.Second
+	// patience is how long a lease lasts, and how long Slack may take to respond to a ping, however short the tick is.
+	patience = 3 * TickDefault
 	// releaseTimeout limits how long a replica that stops tries to release a lease.
 	releaseTimeout = 2 * time.Second
 )
@@ -39,14 +39,11 @@ type Params struct {
 	Name string
 	// Transport is a launch.HTTP.
 	Transport http.RoundTripper
-	// Tick is how often a hook is read and its lease renewed. The other intervals follow from it.
+	// Tick is how often a hook is read and its lease renewed, at most TickDefault. The other intervals follow from it.
 	Tick time.Duration
 	// Deliver is inbound.Handler.Deliver.
 	Deliver func(ctx context.Context, ref trigger.HookRef, body []byte) (response []byte, err error)
 }
-
-// patience is how long a lease lasts, and how long Slack may take to respond to a ping.
-func (p *Params) patience() time.Duration { return max(3*p.Tick, leaseMin) }
 
 // Sockets keeps hooks connected. It does no work until Keep names one.
 type Sockets struct {
@@ -142,7 +139,7 @@ func (k *keeper) round(ctx context.Context) error {
 	}
 	k.report(hook, follow, now)
 	follow.By = k.Name
-	follow.Until = now.Add(k.patience())
+	follow.Until = now.Add(patience)
 	if err := k.save(ctx, state); err != nil {
 		return err
 	}
