@@ -11,11 +11,14 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // A script on this machine is a bot: for cards, for schedules, if it fails, and if a person stops
 // it.
 func TestBotRun(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := begin(t, "serve", "--in-memory", "--listen", "127.0.0.1:0")
 	p.out.await(t, "admin token")

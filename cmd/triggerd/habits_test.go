@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -25,7 +27,22 @@ type pullServer struct {
 
 func newPullServer(t *testing.T) *pullServer {
 	t.Helper()
-	p := begin(t, "serve", "--in-memory", "--listen", "127.0.0.1:0")
+	data := filepath.Join(t.TempDir(), "triggerd.db")
+	empty, err := boardmem.Open(data)
+	require.NoError(t, err)
+	require.NoError(t, empty.Close())
+	require.Contains(t, command(t, "apply", "--data", data, writeTriggers(t, `tenants:
+  - id: acme
+    boards: [{name: work, columns: [{id: todo}, {id: ready}]}]
+    bots: [{name: coder, kind: pull}]
+    triggers:
+      - {name: fix, on: {board: work, to: ready}, bot: coder, then: {succeeded: {add_labels: [fixed]}}}
+      - {name: stale, on: {board: work}, if: {columns: [ready]}, for: 3d, do: {comment: Stale}}
+`)).out, "5 created")
+	skipBackfill(t, data, "stale")
+	key := filepath.Join(t.TempDir(), "key")
+	require.NoError(t, os.WriteFile(key, []byte(strings.Repeat("ab", 32)), 0o600))
+	p := begin(t, "serve", "--data", data, "--seal-key-file", key, "--listen", "127.0.0.1:0")
 	t.Cleanup(func() { p.end(t) })
 	p.out.await(t, "admin token")
 	p.err.await(t, `"ready"`)
@@ -33,15 +50,21 @@ func newPullServer(t *testing.T) *pullServer {
 	file := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(file, []byte(s.token), 0o600))
 	s.operator = &operator{flags: []string{"--server", s.url, "--token-file", file}}
-	require.Contains(t, s.ok(t, "apply", writeTriggers(t, `tenants:
-  - id: acme
-    boards: [{name: work, columns: [{id: todo}, {id: ready}]}]
-    bots: [{name: coder, kind: pull}]
-    triggers:
-      - {name: fix, on: {board: work, to: ready}, bot: coder, then: {succeeded: {add_labels: [fixed]}}}
-      - {name: stale, on: {board: work}, if: {columns: [ready]}, for: 3d, do: {comment: Stale}}
-`)), "5 created")
 	return s
+}
+
+// skipBackfill marks a new timer as started for all cards. The scheduler would otherwise add events for those
+// that a test has created by its next round.
+func skipBackfill(t *testing.T, data, name string) {
+	t.Helper()
+	store, err := boardmem.Open(data)
+	require.NoError(t, err)
+	sub, err := store.Subscriptions().Get(t.Context(), "acme", name)
+	require.NoError(t, err)
+	moved, err := store.ScheduleMove(t.Context(), sub, trigger.ScheduleStatus{Backfill: trigger.Backfill{Done: true}})
+	require.NoError(t, err)
+	require.True(t, moved)
+	require.NoError(t, store.Close())
 }
 
 // fetch takes the next launch as a runner, and returns its report URL.
@@ -73,6 +96,7 @@ func (s *pullServer) expect(t *testing.T, line string, code int, pattern string)
 }
 
 func TestHabits_FirstGuesses(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newPullServer(t)
 	s.expect(t, "cards create Foo", 0, "card work-1 created in todo")
@@ -159,6 +183,7 @@ func TestLaunchesLs_ShowsAgentsFirst(t *testing.T) {
 }
 
 func TestRunsWatch(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newPullServer(t)
 	put := func(reportURL, text string) {

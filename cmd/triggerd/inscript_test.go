@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // await repeats a command until its output contains the text, and returns that output.
@@ -50,6 +52,7 @@ func stopRunner(t *testing.T, runner *exec.Cmd) {
 }
 
 func TestScript_UsesOnlyItsRunsCredential(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newScriptSite(t, "--may", "read,move,label,comment")
 	s.ok(t, "boards", "edit", "work", "--column", "ready", "--column", "Review")
@@ -82,6 +85,7 @@ TRIGGERD_TOKEN=$(cat `+s.flags[3]+`) triggerd cards ls | grep -c work-`)
 }
 
 func TestScript_AsksAndWaitsThroughARestart(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data.db")
 	serve := begin(t, "serve", "--data", data, "--listen", "127.0.0.1:0")
@@ -132,6 +136,7 @@ echo '{"state":"needs_input","text":"Which branch?"}'; echo bye; echo warning >&
 }
 
 func TestBotRun_Worktree(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newScriptSite(t)
 	board := filepath.Join(t.TempDir(), "board.yaml")

@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func TestFirstConnectAndInvitation(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	admin, maria := machine{t, t.TempDir()}, machine{t, t.TempDir()}
 	_, out := spawn(t, "export HOME="+admin.home+"; cd", "serve", "--listen", "127.0.0.1:0", "--sign-in-link")

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // machine runs commands as processes that share a home directory, and start in it.
@@ -39,6 +41,7 @@ func (m machine) run(script string) string {
 }
 
 func TestCommandsFindTheLocalServer(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	m := machine{t, t.TempDir()}
 	serveIn := func(dir string) *os.Process {
@@ -92,6 +95,7 @@ func TestWithScheme(t *testing.T) {
 }
 
 func TestLogin(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newScriptSite(t)
 	server := s.flags[1]

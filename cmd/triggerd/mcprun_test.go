@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -56,6 +57,7 @@ func TestMCP_OffersWhatTheRunMayUse(t *testing.T) {
 }
 
 func TestMCP_WorksWhileTheLookUpHangs(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newScriptSite(t)
 	s.card("Fix")

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -241,6 +242,7 @@ func TestAuditShowsNames(t *testing.T) {
 // A create whose answer is lost is sent again, and makes nothing twice. What was
 // in that answer alone is told of.
 func TestLostAnswersMakeNothingTwice(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	store := boardmem.New()
 	require.NoError(t, store.Tenants().Save(t.Context(), &trigger.Tenant{ID: "acme", Name: "acme", Revision: 1}))

@@ -9,11 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func testLargeBodies(t *testing.T, f *fixture) {
+	tier.Slow(t)
 	f.Do(t, outsider, http.MethodPost, f.Path("issues"), object{"title": "Large", "body": strings.Repeat("ä", 150<<10)}, nil)
 	for range 3 { // together, they exceed the limit of a response
 		f.Do(t, outsider, http.MethodPost, f.Path("issues"), object{"title": "Larger", "body": strings.Repeat("word ", 6<<20/5)}, nil)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -153,6 +154,7 @@ func TestACommandIsAppliedAndAnsweredOnce(t *testing.T) {
 }
 
 func TestAPollApprovesNoEditAfterTheCommand(t *testing.T) {
+	tier.Slow(t)
 	var old *giteatest.Issue
 	w := newWorld(t, false, func(w *world) {
 		old = w.repo.Open(t, writer, "Old")

@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/botkit"
 )
@@ -106,6 +107,7 @@ func processGroups(session int) []int {
 }
 
 func TestScript_EndsWithItsRunner(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	reports := make(chan string, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 var providers = map[string]func(*world) issue{"github": newGitHub, "gitea": newGitea, "linear": newLinear, "jira": newJira}
@@ -132,6 +134,7 @@ func allows(on []string, provider string) bool { return len(on) == 0 || slices.C
 
 // Each provider, each thing that an outsider can do there, and each kind of event that can follow.
 func TestW15_OutsidersOnEveryTracker(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for provider, newIssue := range providers {
 		t.Run(provider, func(t *testing.T) {

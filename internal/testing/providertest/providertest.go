@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -64,6 +65,7 @@ type Webhook struct {
 // Run runs the suite. Each of its tests gets a new Subject.
 func Run(t *testing.T, newSubject func(*testing.T) Subject) {
 	t.Helper()
+	tier.Slow(t)
 	const writing = "changes are written back once"
 	for name, test := range map[string]func(*world){
 		"each trigger fires once":        (*world).firesOnce,

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -195,6 +196,7 @@ func v1(at time.Time) string {
 }
 
 func TestAnyOrderOfAnyHistoryEndsInTheIssueAsItIs(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	id, err := uuid.Parse(v1(now))
 	require.NoError(t, err)

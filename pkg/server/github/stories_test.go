@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -124,6 +125,7 @@ func (s *story) check() {
 }
 
 func TestRandomStories(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	first := random.Seed(t)
 	for _, m := range []Mapping{mapping, withProject()} {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -25,6 +26,7 @@ func (c *clocked) Now() time.Time { return c.now }
 // Many more requests wait than GitHub takes in an hour. They come back when they were told to, few at a
 // time, and all get a turn in about the time that GitHub's limits need.
 func TestAllGetTheirTurn(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		use   githubapi.Use

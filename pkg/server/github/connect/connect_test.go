@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
@@ -41,6 +42,7 @@ func (g *gitHub) RoundTrip(r *http.Request) (*http.Response, error) {
 // Whoever may look at a hook can't use up the requests of its token: not on several replicas, and not with
 // several hooks.
 func TestLooksLeaveMostRequests(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		gh, store := &gitHub{}, boardmem.New()
