@@ -304,6 +304,7 @@ func TestEffectsBulk(t *testing.T) {
 	require.Contains(t, r.err, "skipped")
 	require.Equal(t, trigger.StateHeld, o.row(t, late[0]).State)
 
+	o.ok(t, "tenants", "create", "other") // so that there is no default
 	for says, args := range map[string][]string{
 		"--state: must be failed to replay":        {"replay", "--all", "--tenant", "acme", "--state", "held"},
 		"--state: is required with --all":          {"replay", "--all", "--tenant", "acme"},
@@ -379,6 +380,7 @@ func TestPauseCommands(t *testing.T) {
 	all, err := o.store.Pauses().List(t.Context(), "")
 	require.NoError(t, err)
 	require.Empty(t, all)
+	o.ok(t, "tenants", "create", "other") // so that there is no default
 	for _, what := range []string{"pause", "resume"} {
 		for says, args := range map[string][]string{
 			"--fleet":               {},
@@ -437,6 +439,7 @@ func TestSubsResumeDiscards(t *testing.T) {
 func TestAnEditorsToken(t *testing.T) {
 	t.Parallel()
 	o := newOps(t)
+	o.ok(t, "tenants", "create", "other") // so that there is no default
 	require.Contains(t, o.refused(t, "token", "create", "x", "--role", "editor"), "tenant")
 	token := strings.TrimSpace(o.ok(t, "token", "create", "x", "--role", "editor", "--tenant", "acme"))
 	require.True(t, strings.HasPrefix(token, api.TokenPrefix))

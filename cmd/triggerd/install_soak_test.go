@@ -73,15 +73,8 @@ func TestSoakInstall(t *testing.T) {
 	t.Run("go install", func(t *testing.T) {
 		dir := t.TempDir()
 		command := find(t, manual.Read(t, "docs/install.md").Text, `(?m)^(go install .*)$`)
-		// The made-up version gets a module cache of its own, whose proxy is the real cache.
-		modules := strings.TrimSpace(bashIn(t, root, "go mod download >/dev/null 2>&1 && go env GOMODCACHE"))
-		// Only triggerd's packages are compiled again, which is faster without inlining.
-		const flags = " -modcacherw '-gcflags=github.com/triggerd/triggerd/...=-dwarf=false -l'"
-		bashIn(t, dir, `git clone --quiet --no-tags "$ROOT" clone && git -C clone tag v0.98.7 && `+command,
-			"ROOT="+root, "GOBIN="+dir, "GOFLAGS="+os.Getenv("GOFLAGS")+flags,
-			"GOMODCACHE="+dir+"/modules", "GOPROXY=file://"+modules+"/cache/download", "GONOPROXY=github.com/triggerd/triggerd", "GOSUMDB=off",
-			"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+dir+"/clone.insteadOf", "GIT_CONFIG_VALUE_0=https://github.com/triggerd/triggerd",
-			"GIT_ALLOW_PROTOCOL=file")
+		bashIn(t, dir, `git clone --quiet --no-tags "$ROOT" clone && cd clone && git tag v0.98.7 && `+command,
+			"ROOT="+root, "GOBIN="+dir, "GOFLAGS="+os.Getenv("GOFLAGS")+" -buildvcs=true")
 		followGettingStarted(t, dir, "v0.98.7")
 	})
 }

@@ -165,7 +165,6 @@ func TestWrongCalls(t *testing.T) {
 		"no such level":              {[]string{"serve", "--log-level", "loud"}, []string{"--log-level", "debug"}},
 		"no such role":               {[]string{"token", "create", "x", "--role", "root", "--mongo-uri", nobody}, []string{"--role", "viewer"}},
 		"apply without a file":       {[]string{"apply", "--mongo-uri", nobody}, []string{"--file"}},
-		"effects of nobody":          {[]string{"effects", "ls", "--mongo-uri", nobody}, []string{"--tenant"}},
 		"no effect":                  {[]string{"effects", "show", "--mongo-uri", nobody}, []string{"<launch>"}},
 		"schema without a database":  {[]string{"schema", "apply"}, []string{"--mongo-uri"}},
 		"a URI in the wrong place":   {[]string{"serve", nobody}, []string{"unexpected argument mongodb://***@127.0.0.1:1/"}},

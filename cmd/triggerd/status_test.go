@@ -41,7 +41,9 @@ $`, r.out)
 	require.Contains(t, all, "    triggerd resume --tenant acme --bot fixer\n")
 	require.Len(t, parsed[ops.HealthReport](t, o.run(t, "status", "-o", "json").out).Troubles, 2)
 	require.Contains(t, o.missing(t, "status", "--tenant", "nobody"), "there is no tenant nobody")
-	require.Contains(t, atServer(t, trigger.RoleViewer).refused(t, "status"), "--tenant: is required, because the token is not an admin token")
+	viewer := atServer(t, trigger.RoleViewer)
+	require.Contains(t, viewer.ok(t, "status"), "tenant acme")
+	require.Contains(t, viewer.refused(t, "status", "--fleet"), "--tenant: is required, because the token is not an admin token")
 }
 
 func TestStatusOfAnEventThatAwaitsItsCard(t *testing.T) {
