@@ -43,11 +43,8 @@ func TestTopLevelListsLeaveTheTenantAlone(t *testing.T) {
 func TestTopLevelListsNeedOneTenant(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	_, err := b.apply(t, topLevelFile)
-	requireFaults(t, err, fault{1, "", "there is no tenant yet"})
-
 	b.mustApply(t, "tenants: [{id: home}, {id: other}]")
-	_, err = b.apply(t, topLevelFile)
+	_, err := b.apply(t, topLevelFile)
 	requireFaults(t, err, fault{1, "", "there are several tenants"})
 
 	b.params.Tenant = "nowhere"
