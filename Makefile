@@ -45,10 +45,15 @@ RACE_TESTS := ^Test$(RACE_SUBJECTS)|^Test(Embedded|FileStore)$$/^Test$(RACE_SUBJ
 # All packages but the browser's tests and the exhaustive models.
 SUITES := $$(go list ./... | grep -Ev '/internal/testing/(e2e/pages$$|models/)')
 
+# With -short, these skip their tests, and linking them would take seconds.
+NEVER_QUICK := /internal/testing/(cuts|e2e|e2e/publish|githubtest|slacktest)$$
+
+# Much of the time goes into linking, which is faster with fewer garbage collections.
 .PHONY: quick
+quick: export GOGC := 400
 quick: export RAPID_SEED := $(or $(RAPID_SEED),1)
 quick: ## The fast tests that need only Go and git
-	$(GO_TEST) -short -p 3 -parallel 4 $(SUITES)
+	$(GO_TEST) -short -p 4 -parallel 8 $$(grep -Ev '$(NEVER_QUICK)' <<<"$(SUITES)")
 
 .PHONY: test
 test: export RAPID_SEED ?= 1

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -99,6 +100,7 @@ func pairOf(s *Store, pair int64) int64 {
 // What a call has written or shown is in the file after a SIGKILL, and no call is there by
 // half.
 func TestKill(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	kills, r := random.Longer(25), rand.New(rand.NewPCG(random.Seed(t), 0))
 	path := filepath.Join(t.TempDir(), "triggerd.db")

@@ -19,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
@@ -32,6 +33,7 @@ const (
 
 // Each example of docs/automations.md is applied as printed, and runs to the result that the page states.
 func TestAutomations(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	scenarios := map[string]func(*automation){
 		"Call a service":       (*automation).callsService,

@@ -10,12 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
 func TestW15_OutsidersCommentsCrowdOutNothing(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := startTalk(t, func(_ *bundle, p *Params) { p.Settled = nil }) // the worker would block on the full channel
 	b.post(t, "bots", `{"name":"writer","url":"http://bot.invalid/","reports":true,"may":["comment"]}`)
@@ -48,6 +50,7 @@ func TestW15_OutsidersCommentsCrowdOutNothing(t *testing.T) {
 
 // The card has forgotten the ids of the first outsiders' comments, and remembers only their time.
 func TestW15_ALateCommentIsNotTakenForADroppedOne(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := startTalk(t)
 	cardID := b.begin(t).Card.ID

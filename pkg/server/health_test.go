@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -257,6 +258,7 @@ func alertsFor(file alertFile, kind, severity string) (alerts []string) {
 }
 
 func TestHealth_StatusAndMetricsAgree(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	rules := readAlerts(t)
 	for _, c := range situations() {

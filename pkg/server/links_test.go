@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -116,6 +117,7 @@ func TestLinkFollowsThePullRequest(t *testing.T) {
 }
 
 func TestMergeFiresOnceInAnyOrder(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, order := range [][]int{{0, 1, 2}, {2, 1, 0}, {1, 0, 2}, {1}} { // opened, merged, the issue closed
 		t.Run(fmt.Sprint(order), func(t *testing.T) {
@@ -204,6 +206,7 @@ func TestWithoutLinkingNothingIsWritten(t *testing.T) {
 }
 
 func TestOutsidersLinkedPullRequestIsHeld(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		author, reviewer string // no reviewer: a check ends

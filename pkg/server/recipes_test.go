@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -194,6 +195,7 @@ var recipe = regexp.MustCompile("(?s)```yaml\n(bots:\n  - name: ([a-z]+)\n    ur
 
 // Each recipe of docs/recipes.md starts its service.
 func TestRecipes(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	page := manual.Read(t, "docs/recipes.md")
 	_, subscription, ok := strings.Cut(page.Section(t, "Add a trigger"), "```yaml\n")

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -192,6 +193,7 @@ func TestQuestions_OfAnOlderRunner(t *testing.T) {
 }
 
 func TestW16_FinishingACardClosesItsQuestion(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	move := func(column string) func(*testing.T, *talk) {
 		return func(t *testing.T, b *talk) {

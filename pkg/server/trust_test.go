@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -27,6 +28,7 @@ func (b *talk) settled(t *testing.T, name string) (state trigger.State) {
 
 // In each case the issue's text reaches the trigger "next" through another trigger.
 func TestOutsidersTextIsNotPassedOnAsTrusted(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const (
 		onLabel = `{"name":"next","bot":"coder","if":{"labels_all":["go"]}}`

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -110,6 +111,7 @@ func onBothRecipes(t *testing.T, test func(r *replica)) {
 }
 
 func TestE8_TwoAlertmanagersOnTwoReplicas(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	onBothRecipes(t, func(r *replica) {
 		var managers sync.WaitGroup
@@ -129,6 +131,7 @@ func TestE8_TwoAlertmanagersOnTwoReplicas(t *testing.T) {
 }
 
 func TestE8_TheCreatingTriggerIsPaused(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	onBothRecipes(t, func(r *replica) {
 		r.setTrigger("alert-firing", "pause")
@@ -179,6 +182,7 @@ func TestRecipeAlertsInGroups(t *testing.T) {
 }
 
 func TestRecipeAlertsInALargeOutage(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	r := start(t, boardmem.New(), recipe(t, "alerts.yaml"), "ALERTS_SECRET")
 	const hosts = 250
@@ -221,6 +225,7 @@ subscriptions:
 `
 
 func TestE8_AProblemReturns(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, paused := range []string{"down", "up"} {
 		t.Run(paused, func(t *testing.T) {

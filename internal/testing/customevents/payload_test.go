@@ -25,6 +25,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/archive"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -234,6 +235,7 @@ func (r *replica) why(card string) string {
 }
 
 func TestAnOmittedPayloadBlocksNothing(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct{ more, why string }{
 		"too large":           {`"` + strings.Repeat("x", trigger.EventDataMaxBytes) + `"`, "exceeds 128 KiB"},

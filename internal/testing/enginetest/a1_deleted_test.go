@@ -7,12 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // The worker stops during an attempt, and the card is deleted before the next one.
 func TestA1_TheOutcomeSurvivesTheCard(t *testing.T) {
+	tier.Slow(t)
 	const beforeWrite, afterWrite = "CardsWrite:before", "EffectSettleMany:before"
 	comments := trigger.CardAction{Comment: "seen"}
 	consumes := func(s *trigger.Subscription) { s.Consume = []string{"bug"} }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -36,6 +37,7 @@ func (s *hooked) EventSeqsByEID(ctx context.Context, tenantID string, eids []str
 // A relay that stood still for longer than events are kept, after it had read its
 // card, does not emit the card's event a second time.
 func TestE2_RelayThatStoodStillEmitsNothingTwice(t *testing.T) {
+	tier.Slow(t)
 	launched := 0
 	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		launched++
@@ -98,6 +100,7 @@ func (s *slowOutbox) EffectsUnannounced(ctx context.Context, due time.Time, limi
 // An announcer that stood still for longer than events are kept, after it had read
 // a failed row, does not announce it a second time.
 func TestE2_AnnouncerThatStoodStillTellsNothingTwice(t *testing.T) {
+	tier.Slow(t)
 	told := 0
 	Virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 		if strings.HasSuffix(r.Bot.URL, "/pager") {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -126,6 +127,7 @@ func pending(t *testing.T, r *Replica, with ...func(*trigger.Subscription)) {
 
 // Whatever write a failover interrupts, the launches of a healthy replica go out once, soon after the election.
 func TestW4_AFailoverDelaysNoLaunchByALease(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	claims := func(t *testing.T, r *Replica, fail func()) {
 		pending(t, r)

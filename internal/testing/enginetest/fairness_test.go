@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -19,6 +20,7 @@ import (
 // Bots hang until their timeout. The launches of another bot, of the same tenant
 // or of a third one, wait for less than a second all the same (W9).
 func TestW9_HangingBotsDoNotHoldUpOthers(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name          string
@@ -84,6 +86,7 @@ func TestW9_HangingBotsDoNotHoldUpOthers(t *testing.T) {
 // cards have 250 KiB. Launches of another tenant, and of another bot of the same
 // one, begin within a second all the same (W9, fair shares).
 func TestW9_LargeLaunchesOfOneTenantLeaveRoom(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, healthy := range []string{"other", "large"} {
 		t.Run("a healthy bot of tenant "+healthy, func(t *testing.T) {
@@ -131,6 +134,7 @@ func TestW9_LargeLaunchesOfOneTenantLeaveRoom(t *testing.T) {
 // for another bot, which answers within 300 ms, are launched all the same as fast as
 // it takes them (W9).
 func TestW9_ABurstBesideHangingBots(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name    string
@@ -193,6 +197,7 @@ func TestW9_ABurstBesideHangingBots(t *testing.T) {
 // 58 bots of one tenant were sent 96 launches of 1.5 MiB each, which is more than
 // there are places. Launches of another tenant begin within a second (W9).
 func TestW9_MoreLargeLaunchesThanPlaces(t *testing.T) {
+	tier.Slow(t)
 	var launched chan struct{} // of the scenario's virtual time
 	Virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 		if strings.Contains(r.Bot.URL, "slow") {
@@ -237,6 +242,7 @@ func TestW9_MoreLargeLaunchesThanPlaces(t *testing.T) {
 // A bot is sent more cards a second than it can take. Launches that failed and are due again
 // are not overtaken by cards that come after that (W5).
 func TestW5_ARetryIsNotHeldUpByNewRows(t *testing.T) {
+	tier.Slow(t)
 	var mu sync.Mutex
 	made, due := make(map[string]time.Time), make(map[string]time.Time) // by card
 	overtakenBy := make(map[string]int)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -31,6 +32,7 @@ func (b *flakyBot) Launch(_ context.Context, r trigger.LaunchRequest) (trigger.L
 // The label is spent by an attempt that fails. Whoever pauses, disables or deletes
 // the subscription then has stopped the launch: the row is held and says why.
 func TestW6_StoppedSubscriptionHoldsASpentOneShot(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		reason trigger.Reason

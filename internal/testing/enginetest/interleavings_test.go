@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -210,6 +211,7 @@ func TestW6_AnotherLaunchMayTakeTheLabel(t *testing.T) {
 // A launch has used its label and waits for its bot. People go on working with
 // other labels of the card.
 func TestW7_OtherLabelsCancelNoLaunch(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, n := range []int{50, 101} {
 		t.Run(strconv.Itoa(n), func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -215,6 +216,7 @@ func TestW7_ACardMadeAgainKeepsItsLabel(t *testing.T) {
 // A person takes the label off while the launch waits. Within a minute after it
 // was set that changes nothing; later it cancels the launch.
 func TestW7_TakingTheLabelOffCancelsTheLaunch(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name  string
@@ -270,6 +272,7 @@ func TestW7_TakingTheLabelOffCancelsTheLaunch(t *testing.T) {
 // A launch that has waited for more than an hour asks for the card as it is now,
 // with the label that the launch itself has used.
 func TestW6_AfterAnHourTheCardMustStillMatch(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name        string
@@ -421,6 +424,7 @@ func TestW5_ARowThatBacksOffIsNotWoken(t *testing.T) {
 // What fails before anything is sent uses up no attempt. It is tried less and less
 // often, down to once a minute.
 func TestW5_WhatUsesNoAttemptWaitsByItsAge(t *testing.T) {
+	tier.Slow(t)
 	launched := &launchCounts{}
 	Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
 		sealer := &brokenSealer{}

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -178,6 +179,7 @@ func TestOutward_StoryOfALaunch(t *testing.T) {
 
 // GitHub has an outage of a day. Launches go on, nothing is paused, and then all is written.
 func TestOutward_AnOutageHoldsUpNoLaunch(t *testing.T) {
+	tier.Slow(t)
 	var launched atomic.Int64
 	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		launched.Add(1)
@@ -394,6 +396,7 @@ func TestOutward_AFailureWaitsForAPerson(t *testing.T) {
 
 // A run takes days, and now and then GitHub fails. These failures don't add up.
 func TestOutward_FailuresOfDaysDoNotAddUp(t *testing.T) {
+	tier.Slow(t)
 	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
 		r.ReportingBot(t, "bot", func(s *trigger.BotSpec) { s.SilentAfter = "9d" })
 		r.Subscribe(t, Tenant, "s1", "bot", "bug")
@@ -440,6 +443,7 @@ func TestOutward_FailuresEndNoLoop(t *testing.T) {
 
 // Errors of the store don't count as GitHub's.
 func TestOutward_ErrorsOfTheStore(t *testing.T) {
+	tier.Slow(t)
 	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
 		CreateHook(t, r.Store)
 		o := r.withOutside()

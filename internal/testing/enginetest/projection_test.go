@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -362,6 +363,7 @@ func TestProjection_LaterSeqIsPassedOn(t *testing.T) {
 // anywhere and by stale workers; and looks, at rest, whether all boards show
 // the latest of the moves. Each run gets a store of its own.
 func TestProjection_Converges(t *testing.T) {
+	tier.Slow(t)
 	b := Embedded(t)
 	for range 300 {
 		converge(t, b.another(t), 1)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -112,6 +113,7 @@ func ruleOf(err error) string {
 // Replicas crash, stand still and are wrong about the time, calls fail, are slow and arrive late, bots
 // do what they want, and people go on working. In the end each guarantee holds.
 func TestSimulation(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	first := random.Seed(t)
 	histories := random.Longer(uint64(40))
@@ -150,6 +152,7 @@ func TestSimulation(t *testing.T) {
 
 // A seed repeats its history, call by call.
 func TestSimulation_ASeedRepeatsItsHistory(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	first := random.Seed(t)
 	for seed := first; seed < first+random.Longer(uint64(4)); seed++ {
@@ -175,6 +178,7 @@ func (s overwriting) CardsWrite(ctx context.Context, ws ...tracker.CardWrite) []
 
 // Without a guard a simulation fails, and few steps are left of its history.
 func TestSimulation_FindsAFaultAndShrinksIt(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	broken := func(s *simulation) { s.store.Store = overwriting{s.store.Store} }
 	for seed := random.Seed(t); ; seed++ {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -144,6 +145,7 @@ func (h *history) step(t *testing.T, discards bool) {
 // guard: in the end each event that fires it has a row that may launch, unless it
 // was given up, and none is held.
 func TestStorm_NothingIsLost(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	first := random.Seed(t)
 	for seed := first; seed < first+random.Longer(uint64(300)); seed++ {

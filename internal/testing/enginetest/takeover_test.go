@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -168,6 +169,7 @@ func (m *mortal) EffectSettleMany(ctx context.Context, settles []trigger.Settle)
 // One row kills each replica that tries it, as soon as it is sent or while it waits
 // for its bot. It is given up in the end, and the rows beside it lose few attempts (W4).
 func TestW4_ARowThatKillsCostsItsNeighboursFewAttempts(t *testing.T) {
+	tier.Slow(t)
 	t.Run("immediately", func(t *testing.T) { rowThatKills(t, 0, 100*time.Millisecond, 8) })
 	t.Run("late", func(t *testing.T) { rowThatKills(t, 3*time.Second, 5*time.Second, 32) })
 }

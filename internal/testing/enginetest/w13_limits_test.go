@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -230,6 +231,7 @@ func TestW13_AFailedPlanDoesNotCount(t *testing.T) {
 
 // Launches that were tried for some days while their bot was busy don't all begin on one day.
 func TestW13_ADaysLaunchesAfterBusyDays(t *testing.T) {
+	tier.Slow(t)
 	var back atomic.Bool
 	today := 0
 	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
@@ -283,6 +285,7 @@ func TestW13_HeldLaunchesDoNotUseUpTheDay(t *testing.T) {
 // Launches that a replica takes over from a dead one count, too. When the limit is raised, the
 // others begin within ten minutes.
 func TestW13_ADaysLaunchesAfterATakeover(t *testing.T) {
+	tier.Slow(t)
 	Virtual(t, AcceptsAll, func(t *testing.T, r *Replica) {
 		r.LimitPerDay(t, 1)
 		r.Bot(t, Tenant, "bot")
@@ -354,6 +357,7 @@ func TestW13_NothingIsSentUncounted(t *testing.T) {
 
 // A bot that accepts nothing for five days is paused, and an event says so, once.
 func TestW5_ABotThatIsAwayForDaysIsPaused(t *testing.T) {
+	tier.Slow(t)
 	var back atomic.Bool
 	Virtual(t, func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) {
 		if !back.Load() {
@@ -402,6 +406,7 @@ func TestW5_ABotThatIsAwayForDaysIsPaused(t *testing.T) {
 // With max_running: 2, three replicas that are killed at random never give a third row a slot,
 // and all slots are free in the end.
 func TestW13_TheLimitHolds(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	launches, seed := random.Longer(60), random.Seed(t)
 	synctest.Test(t, func(t *testing.T) {

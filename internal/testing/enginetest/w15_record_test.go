@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -33,6 +34,7 @@ func (r *Replica) requireApprovedLaunch(t *testing.T) {
 }
 
 func TestW15_ACrashLosesNeitherTheApprovalNorTheLabel(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for n, died := 0, true; died; n++ {
 		synctest.Test(t, func(t *testing.T) {

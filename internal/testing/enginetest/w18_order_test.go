@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -368,6 +369,7 @@ func TestW18_ABacklogDrainsAtOnce(t *testing.T) {
 
 // A replica dies at each of its writes in turn, while the rest of the line has been left alone for a while.
 func TestW18_CrashAtEveryStep(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for n, died := 0, true; died; n++ {
 		synctest.Test(t, func(t *testing.T) {

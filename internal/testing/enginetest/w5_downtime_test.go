@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -17,6 +18,7 @@ import (
 // After hours in which triggerd was stopped or the bot was paused, a launch that failed before is
 // still tried for as long as the bot wants.
 func TestW5_TimeWithoutAttemptsDoesNotCount(t *testing.T) {
+	tier.Slow(t)
 	for name, idle := range map[string]func(t *testing.T, r *Replica, stop func()){
 		"stopped": func(t *testing.T, r *Replica, stop func()) {
 			t.Helper()
@@ -67,6 +69,7 @@ func (r *Replica) retrying(t *testing.T) {
 
 // A bot that fails, and is busy for hours in between, has its launches for three hours and not much longer.
 func TestW5_TheWaitsOfABusyBotCount(t *testing.T) {
+	tier.Slow(t)
 	var n atomic.Int64
 	Virtual(t, func(_ context.Context, l trigger.LaunchRequest) (trigger.Launched, error) {
 		switch {

@@ -19,6 +19,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 const (
@@ -104,6 +106,7 @@ func untypedUses(t *testing.T, packages map[string]goPackage, checked func(path 
 }
 
 func TestTypedRow(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	packages := listPackages(t, module+"cmd/...", module+"pkg/...")
 	require.Contains(t, packages, triggerPkg+"/engine")
@@ -112,6 +115,7 @@ func TestTypedRow(t *testing.T) {
 }
 
 func TestTypedRow_FindsEachUse(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const path = "internal/testing/style/testdata/rowstrings"
 	require.ElementsMatch(t, []string{

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -85,6 +86,7 @@ func TestLimitsCountTheStore(t *testing.T) {
 }
 
 func TestALargeFile(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := setup(t)
 	text := "tenants:\n- id: acme\n  bots: [{name: bot, url: 'http://bot', secret: {env: IMPLEMENTER_SECRET}}]\n  subscriptions:\n" +
@@ -115,6 +117,7 @@ func expressions(from, n int) string {
 // What is new or changed is compiled, and bounded by its size; what the store
 // has already is neither.
 func TestExpressionsOfOneApplyAreBounded(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := setup(t)
 	_, err := b.apply(t, expressions(0, 40))
@@ -126,6 +129,7 @@ func TestExpressionsOfOneApplyAreBounded(t *testing.T) {
 
 // Replicas keep the expressions of all subscriptions, so those of a tenant have a limit, too.
 func TestExpressionsOfATenantAreBounded(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := setup(t)
 	b.mustApply(t, expressions(0, 25))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -96,6 +97,7 @@ func TestBotHealthLooksPastLaunchesThatWereNotSent(t *testing.T) {
 }
 
 func TestALaunchCounterHasNoLimit(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	got, err := ops.ReadOverview(t.Context(), storeLaunches(t, 21_000, 0), "acme")
 	require.NoError(t, err)

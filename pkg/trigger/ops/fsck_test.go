@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -19,6 +20,7 @@ import (
 
 // A store in which much is going on has nothing wrong with it.
 func TestFsck_ABusyStoreIsWell(t *testing.T) {
+	tier.Slow(t)
 	hangsOrFails := func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 		switch rand.N(10) {
 		case 0:

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -63,6 +64,7 @@ func columnsByTitle(t *testing.T, store trigger.Store) map[string]string {
 
 // The first event precedes every card, so it must not finish one, however often its batch is repeated.
 func TestE8_CrashAtEveryStep(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for n, died := 0, true; died; n++ {
 		synctest.Test(t, func(t *testing.T) {

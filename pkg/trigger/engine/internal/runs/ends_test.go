@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -216,6 +217,7 @@ func (w *slowToFind) Follow(ctx context.Context, r trigger.LaunchRequest) (trigg
 
 // More launches are in doubt than can be looked for at the same time.
 func TestW8_ManyLaunchesInDoubt(t *testing.T) {
+	tier.Slow(t)
 	enginetest.Virtual(t, enginetest.AcceptsAll, func(t *testing.T, r *enginetest.Replica) {
 		w := &slowToFind{}
 		r.Runs.Launcher, r.Worker.Evaluator.Launcher = w, w
@@ -238,6 +240,7 @@ func TestW8_ManyLaunchesInDoubt(t *testing.T) {
 
 // A bot that is down uses up the launches of its tenant's day: no other bot of the tenant launches.
 func TestW13_ABotThatIsDownLeavesTheDayToOthers(t *testing.T) {
+	tier.Slow(t)
 	enginetest.Virtual(t, func(_ context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
 		if r.BotID == "down" {
 			return trigger.Launched{}, &trigger.LaunchError{Message: "connection refused", Definite: true}

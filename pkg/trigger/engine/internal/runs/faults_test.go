@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -144,6 +145,7 @@ func TestRuns_SealKeyRotated(t *testing.T) {
 
 // Two subscriptions of one bot with max_running: 1 want a label. A replica dies with the worse-ranked one.
 func TestRuns_RankAndSlot(t *testing.T) {
+	tier.Slow(t)
 	enginetest.Virtual(t, enginetest.AcceptsAll, func(t *testing.T, r *enginetest.Replica) {
 		r.ReportingBot(t, "bot", func(s *trigger.BotSpec) { s.RunningMax = 1 })
 		r.Subscribe(t, enginetest.Tenant, "a", "bot", "ship", func(s *trigger.Subscription) { s.Consume = []string{"ship"}; s.Rank = 2 })

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -226,6 +227,7 @@ func (w *slowWorkflow) Follow(ctx context.Context, r trigger.LaunchRequest) (tri
 
 // More runs than can be asked for at the same time all have their turn.
 func TestRuns_ManyWorkflows(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const runs = 150
