@@ -209,8 +209,8 @@ func TestFlagsOfCommands(t *testing.T) {
 	require.Contains(t, o.ok(t, in("pause", "--bot", "fixer")...), "bot fixer of tenant acme is paused")
 	o.ok(t, in("cards", "move", card, "--to", "b")...)
 	require.Contains(t, o.ok(t, in("resume", "--bot", "fixer")...), "bot fixer of tenant acme is resumed")
-	for _, args := range [][]string{{"cards", "show", "work#1"}, {"cards", "move", card, "work#1", "--to", "b"}, {"subs", "explain", "--card", "work#1"}, {"subs", "dry-run", "ship", "--card", "work#1"}} {
-		require.Equal(t, "triggerd: work#1 is not a card name: use the form work-7 or octo/hello#12\n", o.refused(t, in(args...)...))
+	for _, args := range [][]string{{"cards", "show", "work#x"}, {"cards", "move", card, "work#x", "--to", "b"}, {"subs", "explain", "--card", "work#x"}, {"subs", "dry-run", "ship", "--card", "work#x"}} {
+		require.Equal(t, "triggerd: work#x is not a card name: use the form work-7 or octo/hello#12\n", o.refused(t, in(args...)...))
 	}
 	require.Equal(t, "triggerd: --column needs --board\n", o.refused(t, in("cards", "ls", "--column", "a")...))
 	for says, args := range map[string][]string{

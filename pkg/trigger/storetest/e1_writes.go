@@ -24,7 +24,7 @@ func (b *suite) TestE1_WriteIsOfTheWholeCard(t *testing.T) {
 		Author: tracker.Account{Login: "eve", HookID: "h1", Repo: "r", Presumed: tracker.Outsider}, AuthorEdit: tracker.TextEdit{Rev: 1, At: at},
 		OpenedBy: "eve", Dropped: tracker.DroppedComments{Trusted: tracker.DropRecord{Latest: []tracker.DroppedComment{{ID: "github-2", At: at}}, Until: at}},
 		Approvals: []tracker.Approval{{Rev: 1}, {For: tracker.Setting{Label: "bug"}, Rev: 1, At: at}},
-		Position:  "V", CommentCount: 1, CommentBytes: 2, Number: 3,
+		Position:  "V", CommentCount: 1, CommentBytes: 2, Number: 3, FormerBoards: []string{"b0"},
 		Labelings: []tracker.Labeling{{Label: "bug", Rev: 1, At: at}},
 		Upstream:  tracker.Upstream{Seen: at, Facts: map[string]tracker.Fact{"label/1": {Value: "bug", At: at, Delivery: "d", Quiet: true}}}, Deleted: true,
 		BlockedBy:   []tracker.Blocker{{CardID: "c2", Tracker: true}},
