@@ -261,6 +261,7 @@ func TestAgent_ControlsNothingButItsWorktree(t *testing.T) {
 }
 
 func TestAgent_ChecksItsFlagsAndProgramAtStart(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newScriptSite(t)
 	clone := forgetest.Start(t, forgetest.Other).Repo(t, "octo/hello").Clone(t)

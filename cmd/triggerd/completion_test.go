@@ -8,11 +8,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Not parallel: the names come from the server that the environment names.
 func TestCompletion(t *testing.T) {
+	tier.Slow(t)
 	o := atServer(t, trigger.RoleAdmin)
 	o.ok(t, "boards", "create", "work", "--column", "todo, ready", "--tenant", "acme")
 	o.ok(t, "boards", "create", "plan", "--column", "later, ready", "--tenant", "acme")

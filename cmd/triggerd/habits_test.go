@@ -151,6 +151,7 @@ func TestHabits_FirstGuesses(t *testing.T) {
 }
 
 func TestLaunchesLs_ShowsAgentsFirst(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newPullServer(t)
 	s.ok(t, "cards", "create", "Slow", "--column", "ready")

@@ -7,9 +7,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func TestScript_CommandsMaskTheRunnersSecrets(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newScriptSite(t, "--may", "read,label,comment")
 	s.card("Fix")

@@ -12,9 +12,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func TestLocalTokenIsNotSentAfterItsServerHasStopped(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	m := machine{t, t.TempDir()}
 	setup := "export HOME=" + m.home + "; cd"

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -127,6 +128,7 @@ func (w *world) mirror() *tracker.Card {
 
 // An approval outlasts its rows and events, and one from an earlier release is found in them.
 func TestW15_WhatApprovesAText(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, tc := range approvers {
 		for since, pass := range map[string]func(*world){

@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -87,6 +88,7 @@ func (w giteaWorld) hook() *trigger.Hook {
 }
 
 func TestOneIssueFailsNoPoll(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const timeline = "/issues/1/timeline"
 	for name, fault := range map[string]func(giteaWorld){
