@@ -103,9 +103,6 @@ func checkCards(texts ...string) error {
 func (c *cardFlags) missing(err error) error { return noCard(c.Tenant, c.ID, err) }
 
 func noCard(tenant, id string, err error) error {
-	if rejected, ok := errors.AsType[*client.Error](err); ok && len(rejected.Fields) > 0 { // it suggests a name
-		return missing(err, "%s: %s", id, rejected.Fields[0].Message)
-	}
 	return missing(err, "there is no card %s of tenant %s: `triggerd cards ls --tenant %s` lists them", id, tenant, tenant)
 }
 

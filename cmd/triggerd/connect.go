@@ -226,6 +226,9 @@ func (e *missingError) Error() string { return e.what }
 // errors stay.
 func missing(err error, format string, args ...any) error {
 	if isStatus(err, http.StatusNotFound) {
+		if rejected, _ := errors.AsType[*client.Error](err); len(rejected.Fields) > 0 { // the server says what is missing
+			return &missingError{what: rejected.Detail}
+		}
 		return &missingError{what: fmt.Sprintf(format, args...)}
 	}
 	return err
