@@ -11,6 +11,8 @@ func TestCommandsSuggestACardsRealName(t *testing.T) {
 	o := newOps(t)
 	o.ok(t, "boards", "create", "practice", "--column", "ready", "--tenant", "acme")
 	o.ok(t, "cards", "create", "Keep me", "--board", "practice", "--column", "ready", "--tenant", "acme")
+	o.ok(t, "bots", "create", "coder", "--kind", "pull", "--tenant", "acme")
+	o.ok(t, "triggers", "create", "ship", "--bot", "coder", "--board", "practice", "--to", "ready", "--tenant", "acme")
 	for _, name := range []string{"app-1", "#1"} {
 		for _, command := range [][]string{{"cards", "delete"}, {"launches", "ls", "--card"}, {"triggers", "explain", "--card"}, {"triggers", "dry-run", "ship", "--card"}} {
 			said := o.missing(t, append(command, name, "--tenant", "acme")...)

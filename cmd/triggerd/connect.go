@@ -73,7 +73,7 @@ func (c *apiFlags) with(ctx context.Context, std streams, f func(*apiClient) err
 	defer a.Close()
 	err = f(a)
 	if gone, ok := errors.AsType[*missingError](err); ok && gone.list != "" {
-		if name := a.closest(ctx, gone); name != "" {
+		if name := a.closest(ctx, gone); name != "" && name != gone.name {
 			gone.what += ". Did you mean " + name + "?"
 		}
 	}
