@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -161,6 +162,11 @@ func (w *world) firesOnce() {
 	require.Subset(w.t, all, fired, "nothing fires twice")
 	if w.Token != "" {
 		w.poll(all)
+	}
+	for _, e := range w.Events(w.t) {
+		if e.Kind == tracker.KindLabeled || e.Kind == tracker.KindMoved || e.Kind == tracker.KindCommented {
+			require.NotZero(w.t, e.OccurredAt, "the storm guard needs the time of %s on the tracker", e.Kind)
+		}
 	}
 }
 
