@@ -1,11 +1,12 @@
 // Package forgetest has stand-ins for the forges to which a runner publishes. Each serves real git
-// repositories over HTTP, and the part of the REST API that concerns pull requests.
+// repositories over HTTP, Git LFS, and the part of the REST API that concerns pull requests.
 //
 // The responses of Gitea have the shape and the statuses of Gitea 1.25. Those of GitHub follow its REST
 // API's documentation, at the address that an Enterprise Server has.
 package forgetest
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/http/cgi" //nolint:gosec // it runs git for a test
@@ -83,6 +84,7 @@ func Start(tb testing.TB, kind Kind) *Forge {
 		}
 	})
 	f.routes(mux)
+	f.lfsRoutes(mux)
 	next := http.StripPrefix(prefix, mux)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if intercept := f.intercept.Load(); intercept != nil && *intercept != nil {
@@ -106,6 +108,7 @@ type Repo struct {
 
 	forge *Forge
 	pulls []*Pull
+	lfs   sync.Map // the contents of Git LFS objects, by their ids
 }
 
 // Repo creates a repository. Its default branch, main, has a commit with README.md and a .gitignore for /build.
@@ -168,6 +171,10 @@ type Pull struct {
 	HeadRepo, Head, Base  string
 	Closed, Merged        bool
 	headCommit, deletedAs string
+	// Reviewers has a login for each accepted request for a review.
+	Reviewers []string
+
+	author string
 }
 
 // Pulls returns the pull requests, oldest first.
@@ -184,7 +191,7 @@ func (r *Repo) Pulls() (pulls []Pull) {
 func (r *Repo) Open(head *Repo, branch string) Pull {
 	r.forge.mu.Lock()
 	defer r.forge.mu.Unlock()
-	return *r.open(&Pull{Title: "By a person", HeadRepo: head.Name, Head: branch, Base: "main"})
+	return *r.open(&Pull{author: "mona", Title: "By a person", HeadRepo: head.Name, Head: branch, Base: "main"})
 }
 
 func (r *Repo) open(p *Pull) *Pull {
@@ -192,6 +199,15 @@ func (r *Repo) open(p *Pull) *Pull {
 	p.URL = fmt.Sprintf("%s/%s/%s/%d", r.forge.URL, r.Name, map[Kind]string{Gitea: "pulls", GitHub: "pull"}[r.forge.Kind], p.Number)
 	r.pulls = append(r.pulls, p)
 	return p
+}
+
+// Edit lets a person change the text of a pull request. An empty argument changes nothing.
+func (r *Repo) Edit(number int, title, body string) {
+	r.forge.mu.Lock()
+	defer r.forge.mu.Unlock()
+	p := r.pulls[number-1]
+	p.Title = cmp.Or(title, p.Title)
+	p.Body = cmp.Or(body, p.Body)
 }
 
 // Close closes a pull request without a merge.

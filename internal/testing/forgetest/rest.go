@@ -41,13 +41,9 @@ func (f *Forge) routes(mux *http.ServeMux) {
 			"permissions": object{"admin": false, "push": push, "pull": true},
 		}
 	})
-	f.route(mux, "GET /repos/{owner}/{name}/pulls/{number}", func(c *call) (int, any) {
-		n, _ := strconv.Atoi(c.PathValue("number"))
-		if n < 1 || n > len(c.repo.pulls) {
-			return f.notFound()
-		}
-		return http.StatusOK, f.object(c.repo, c.repo.pulls[n-1])
-	})
+	f.route(mux, "GET /repos/{owner}/{name}/pulls/{number}", f.onPull(func(c *call, p *Pull) (int, any) { return http.StatusOK, f.object(c.repo, p) }))
+	f.route(mux, "PATCH /repos/{owner}/{name}/pulls/{number}", f.onPull(f.edit))
+	f.route(mux, "POST /repos/{owner}/{name}/pulls/{number}/requested_reviewers", f.onPull(f.requestReview))
 	f.route(mux, "GET /repos/{owner}/{name}/pulls", f.list)
 	f.route(mux, "POST /repos/{owner}/{name}/pulls", f.create)
 }
@@ -156,7 +152,7 @@ func (f *Forge) create(c *call) (int, any) {
 	if err := json.NewDecoder(c.Body).Decode(&in); err != nil || in.Title == "" || len([]rune(in.Title)) > 256 && f.Kind == GitHub {
 		return f.problem(http.StatusUnprocessableEntity, "[Title]: Required", "Validation Failed")
 	}
-	p := &Pull{Title: in.Title, Body: in.Body, HeadRepo: c.repo.Name, Head: in.Head, Base: in.Base}
+	p := &Pull{author: Login, Title: in.Title, Body: in.Body, HeadRepo: c.repo.Name, Head: in.Head, Base: in.Base}
 	if owner, branch, ok := strings.Cut(in.Head, ":"); ok {
 		_, name, _ := strings.Cut(c.repo.Name, "/")
 		p.HeadRepo = owner + "/" + name
@@ -178,4 +174,57 @@ func (f *Forge) create(c *call) (int, any) {
 		return invalid(object{"code": "custom", "message": "No commits between " + p.Base + " and " + p.Head})
 	}
 	return http.StatusCreated, f.object(c.repo, c.repo.open(p))
+}
+
+// onPull passes the pull request that the path names to an operation.
+func (f *Forge) onPull(handle func(*call, *Pull) (int, any)) func(*call) (int, any) {
+	return func(c *call) (int, any) {
+		n, _ := strconv.Atoi(c.PathValue("number"))
+		if n < 1 || n > len(c.repo.pulls) {
+			return f.notFound()
+		}
+		return handle(c, c.repo.pulls[n-1])
+	}
+}
+
+// edit keeps a description that is left out, and clears one that is empty.
+func (f *Forge) edit(c *call, p *Pull) (int, any) {
+	in := struct{ Title, Body string }{Body: p.Body}
+	if err := json.NewDecoder(c.Body).Decode(&in); err != nil {
+		return f.problem(http.StatusUnprocessableEntity, err.Error(), "Invalid request.")
+	}
+	if f.Kind == GitHub && len([]rune(in.Title)) > 256 {
+		return invalid(object{"code": "invalid", "field": "title"})
+	}
+	p.Title = cmp.Or(in.Title, p.Title)
+	p.Body = in.Body
+	if f.Kind == Gitea {
+		return http.StatusCreated, f.object(c.repo, p)
+	}
+	return http.StatusOK, f.object(c.repo, p)
+}
+
+// collaborators may review in all repositories. Gitea would also accept others in a public one.
+var collaborators = []string{Login, "mona", "maria"}
+
+func (f *Forge) requestReview(c *call, p *Pull) (int, any) {
+	var in struct{ Reviewers []string }
+	if err := json.NewDecoder(c.Body).Decode(&in); err != nil {
+		return f.problem(http.StatusUnprocessableEntity, err.Error(), "Invalid request.")
+	}
+	reviews := []object{}
+	for _, login := range in.Reviewers {
+		switch {
+		case strings.EqualFold(login, p.author):
+			return f.problem(http.StatusUnprocessableEntity, "poster of pr can't be reviewer", "Review cannot be requested from pull request author.")
+		case !slices.Contains(collaborators, strings.ToLower(login)):
+			return f.problem(http.StatusUnprocessableEntity, "Reviewer can't read", "Reviews may only be requested from collaborators.")
+		}
+		reviews = append(reviews, object{"state": "REQUEST_REVIEW", "user": object{"login": login}})
+	}
+	p.Reviewers = slices.Concat(p.Reviewers, in.Reviewers)
+	if f.Kind == Gitea {
+		return http.StatusCreated, reviews
+	}
+	return http.StatusCreated, f.object(c.repo, p)
 }
