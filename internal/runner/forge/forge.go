@@ -1,4 +1,4 @@
-// Package forge finds and opens pull requests on GitHub, Gitea and Forgejo, whose REST APIs agree in that.
+// Package forge finds, opens and edits pull requests on GitHub, Gitea and Forgejo, whose REST APIs agree in that.
 package forge
 
 import (
@@ -36,6 +36,9 @@ const (
 
 // ErrDenied says that a repository does not exist, or that the token may not see it.
 var ErrDenied = errors.New("access is denied")
+
+// ErrIssuesOff says that a repository's issues are turned off, as those of a new fork are.
+var ErrIssuesOff = errors.New("turned off")
 
 // Forge is a server with pull requests.
 type Forge struct {
@@ -93,6 +96,25 @@ func Discover(ctx context.Context, server string) (*Forge, error) {
 		return f, nil
 	}
 	return nil, nil
+}
+
+// DiscoverAny returns the first forge at some addresses, but prefers one that is known by its host, which takes no
+// request. If there is none, the error is that of the addresses that could not be reached.
+func DiscoverAny(ctx context.Context, servers ...string) (*Forge, error) {
+	for _, server := range servers {
+		if f := New("", server); f.IsGitHub() {
+			return f, nil
+		}
+	}
+	var failures []error
+	for _, server := range servers {
+		f, err := Discover(ctx, server)
+		if f != nil {
+			return f, nil
+		}
+		failures = append(failures, err)
+	}
+	return nil, errors.Join(failures...)
 }
 
 // IsGitHub reports whether the forge is github.com or GitHub Enterprise.
@@ -159,7 +181,7 @@ func (f *Forge) Page(ctx context.Context, repository string) (string, error) {
 	}
 	err := f.get(ctx, "/repos/"+repository, &repo)
 	if repo.HasIssues != nil && !*repo.HasIssues {
-		return "", fmt.Errorf("the issues of %s are turned off: turn them on at %s/settings", repository, repo.URL)
+		return "", fmt.Errorf("the issues of %s are %w: turn them on at %s/settings", repository, ErrIssuesOff, repo.URL)
 	}
 	if rejected, ok := errors.AsType[*statusError](err); ok && !isTemporary(err) {
 		return "", fmt.Errorf("%w: %w", ErrDenied, rejected) // without the advice for a runner

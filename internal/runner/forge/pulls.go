@@ -16,6 +16,8 @@ const findPagesMax = 20
 type Pull struct {
 	Number   int64  `json:"number"`
 	URL      string `json:"html_url"`
+	Title    string `json:"title"`
+	Body     string `json:"body"`
 	State    string `json:"state"`
 	MergedAt string `json:"merged_at"`
 	Head     struct {
@@ -105,4 +107,34 @@ func (f *Forge) Open(ctx context.Context, p OpenParams) (pull *Pull, err error) 
 		return found, nil
 	}
 	return nil, err
+}
+
+// PullText is the title and the description of a pull request.
+type PullText struct {
+	Title string `json:"title,omitempty"`
+	Body  string `json:"body,omitempty"`
+}
+
+// Edit changes the text of a pull request. An empty field stays as it is. The forge may trim or shorten what it stores.
+func (f *Forge) Edit(ctx context.Context, repository string, number int64, text PullText) error {
+	if text == (PullText{}) {
+		return nil
+	}
+	body, err := json.Marshal(text)
+	if err != nil {
+		return err
+	}
+	path := fmt.Sprintf("/repos/%s/pulls/%d", repository, number)
+	return retrying(ctx, func() error { return f.send(ctx, http.MethodPatch, path, body, new(json.RawMessage)) })
+}
+
+// RequestReview asks a person for a review, also one who has already reviewed. Forges reject the pull request's
+// author, and a person without access.
+func (f *Forge) RequestReview(ctx context.Context, repository string, number int64, login string) error {
+	body, err := json.Marshal(map[string][]string{"reviewers": {login}})
+	if err != nil {
+		return err
+	}
+	path := fmt.Sprintf("/repos/%s/pulls/%d/requested_reviewers", repository, number)
+	return retrying(ctx, func() error { return f.send(ctx, http.MethodPost, path, body, new(json.RawMessage)) })
 }
