@@ -30,6 +30,8 @@ type repository struct {
 	hook *api.Hook
 	// runnerFlags say what the runner can't read from origin.
 	runnerFlags string
+	// tokenSource is set if the user has entered the token.
+	tokenSource string
 }
 
 // findRepository finds the repository, its forge and a token that may see it. It changes nothing.
@@ -40,7 +42,7 @@ func (c *initCmd) findRepository(ctx context.Context, std streams, top string, h
 	}
 	origin := append(remotes, git.Remote{})[0]
 	r := &repository{}
-	remote, err := c.chooseRemote(std, origin, r)
+	remote, err := c.chooseRemote(ctx, std, top, origin, r)
 	if err != nil {
 		return nil, err
 	}
@@ -53,22 +55,65 @@ func (c *initCmd) findRepository(ctx context.Context, std streams, top string, h
 	if r.project != "" && !r.forge.IsGitHub() {
 		return nil, fmt.Errorf("only a repository on GitHub can use a project, and %s is on %s", remote.Repository, r.forge.Product)
 	}
-	r.name = remote.Repository
-	r.page = r.forge.Server + "/" + r.name
 	r.forge.FindToken(ctx)
-	if r.hook = hookOf(hooks, r); r.hook == nil || !r.hook.HasToken {
-		if err := r.signIn(ctx, std); err != nil {
-			return nil, err
-		}
-		r.hook = hookOf(hooks, r) // it may know the repository by the forge's own address
+	if upstream := upstreamOf(remote, remotes); upstream != "" {
+		err = r.useForkOrUpstream(ctx, std, hooks, remote.Repository, upstream)
+	} else {
+		err = r.use(ctx, std, hooks, remote.Repository)
 	}
-	if origin.Server != remote.Server || r.forge.Server != forge.New(r.forge.Product, origin.Server).Server {
+	if err != nil {
+		return nil, err
+	}
+	if len(remotes) > 1 && origin.Name != "origin" {
+		std.note("The runner pushes to origin, which this clone lacks. Choose a remote, as in `git remote rename %s origin`.", shellWord(origin.Name))
+	}
+	isForge := func(server string) bool { return forge.New(r.forge.Product, server).Server == r.forge.Server }
+	if !slices.ContainsFunc(origin.Servers(), isForge) {
 		r.runnerFlags += " --forge-url " + shellWord(r.forge.Server)
 	}
 	if !slices.ContainsFunc(remotes, func(o git.Remote) bool { return o.Repository == r.name }) {
 		r.runnerFlags += " --repository " + r.name
 	}
 	return r, nil
+}
+
+// upstreamOf returns the repository of the remote upstream, if chosen may be a fork of it. It returns "" for a
+// repository that the user has named.
+func upstreamOf(chosen git.Remote, remotes []git.Remote) string {
+	if chosen.Name == "" {
+		return ""
+	}
+	for _, remote := range remotes {
+		if remote.Name == "upstream" && remote.SameHost(chosen) && remote.Repository != chosen.Repository {
+			return remote.Repository
+		}
+	}
+	return ""
+}
+
+// useForkOrUpstream selects a fork that has issues of its own, or else its upstream.
+func (r *repository) useForkOrUpstream(ctx context.Context, std streams, hooks []api.Hook, fork, upstream string) error {
+	err := r.use(ctx, std, hooks, fork)
+	if errors.Is(err, forge.ErrIssuesOff) {
+		std.note("Using upstream, %s, because %s has no issues.", upstream, fork)
+		return r.use(ctx, std, hooks, upstream)
+	}
+	std.note("To use the issues of upstream instead of those of %s, run `triggerd init %s`.", fork, shellWord(r.forge.Server+"/"+upstream))
+	return err
+}
+
+// use selects a repository of the forge. It checks the token, unless a connection already has one.
+func (r *repository) use(ctx context.Context, std streams, hooks []api.Hook, name string) error {
+	r.name = name
+	r.page = r.forge.Server + "/" + name
+	if r.hook = hookOf(hooks, r); r.hook != nil && r.hook.HasToken {
+		return nil
+	}
+	if err := r.signIn(ctx, std); err != nil {
+		return err
+	}
+	r.hook = hookOf(hooks, r) // it may know the repository by the forge's own address
+	return nil
 }
 
 // checkAtRoot rejects a forge whose address has a path.
@@ -80,7 +125,7 @@ func checkAtRoot(server string) error {
 }
 
 // chooseRemote returns the repository that the arguments name, or else origin. It sets r.project.
-func (c *initCmd) chooseRemote(std streams, origin git.Remote, r *repository) (git.Remote, error) {
+func (c *initCmd) chooseRemote(ctx context.Context, std streams, top string, origin git.Remote, r *repository) (git.Remote, error) {
 	var named []string
 	for _, text := range c.Follow {
 		if a, _ := githubaddr.Parse(text); a.Project != "" && r.project == "" {
@@ -97,10 +142,16 @@ func (c *initCmd) chooseRemote(std streams, origin git.Remote, r *repository) (g
 	case len(named) == 0:
 		named = []string{prompt(std, "This clone has no remote on a forge. What is the URL of its repository?")}
 	}
-	remote := git.ParseURL(named[0])
+	remote := git.Tree{Dir: top}.RemoteAt(ctx, named[0])
 	if tracker.IsRepo(named[0]) { // as in github connect
 		server := cmp.Or(c.TrackerServer, origin.Server, "https://"+cmp.Or(os.Getenv(gitHubHostEnv), "github.com"))
 		remote = git.ParseURL(strings.TrimRight(server, "/") + "/" + named[0])
+		if server == origin.Server { // which may be an ssh alias
+			name := remote.Repository
+			remote = origin
+			remote.Name = ""
+			remote.Repository = name
+		}
 	}
 	if remote.Repository == "" {
 		return remote, errors.New("found no repository on a forge: run `git remote add origin URL`, or pass its URL, as in `triggerd init https://github.com/octo/hello`")
@@ -110,32 +161,30 @@ func (c *initCmd) chooseRemote(std streams, origin git.Remote, r *repository) (g
 
 // findForge returns the forge of a remote. An ssh remote shows neither its scheme nor its port.
 func (c *initCmd) findForge(ctx context.Context, std streams, remote git.Remote, hooks []api.Hook) (*forge.Forge, error) {
-	server := remote.Server
+	servers := remote.Servers()
 	if c.TrackerServer != "" {
 		u, err := url.Parse(strings.TrimRight(c.TrackerServer, "/"))
 		if err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
 			return nil, tracker.Fieldf("--tracker-server", "must be a URL without credentials, such as https://git.example.com")
 		}
-		server = u.Scheme + "://" + strings.ToLower(u.Host) + u.Path
+		servers = []string{u.Scheme + "://" + strings.ToLower(u.Host) + u.Path}
 	}
 	exact := remote.HTTP || c.TrackerServer != ""
-	for i := range hooks {
-		h := &hooks[i]
-		known := git.Remote{Server: h.ServerURL()}
-		if slices.Contains([]string{"github", "gitea", "forgejo"}, h.Provider) && (known.Server == server || !exact && known.Host() == remote.Host()) {
-			return forge.New(h.Provider, known.Server), nil
+	for _, server := range servers {
+		if known := c.knownForge(server, exact, hooks); known != nil {
+			return known, nil
 		}
 	}
-	if c.Tracker != "" {
-		return forge.New(c.Tracker, server), nil
+	if c.Tracker != "" && len(servers) == 1 {
+		return forge.New(c.Tracker, servers[0]), nil
 	}
-	if host := os.Getenv(gitHubHostEnv); host != "" && strings.HasSuffix(server, "://"+strings.ToLower(host)) {
-		return forge.New("github", server), nil
-	}
-	found, err := forge.Discover(ctx, server)
+	found, err := forge.DiscoverAny(ctx, servers...)
+	server := strings.Join(servers, " or ")
 	switch {
 	case found != nil:
-		return found, nil
+		return forge.New(cmp.Or(c.Tracker, found.Product), found.Server), nil
+	case c.Tracker != "":
+		return forge.New(c.Tracker, servers[0]), nil
 	case !exact:
 		problem := "no GitHub, Gitea or Forgejo was found at " + server
 		if c.TrackerServer = prompt(std, "The remote uses ssh, and "+problem+". What is the forge's web address?"); c.TrackerServer != "" {
@@ -146,6 +195,23 @@ func (c *initCmd) findForge(ctx context.Context, std streams, remote git.Remote,
 		return nil, fmt.Errorf("%w. If the forge has another web address, pass it with --tracker-server", err)
 	}
 	return nil, fmt.Errorf("%s is not GitHub, Gitea or Forgejo. If it is, pass --tracker with its name, or --tracker-server with its web address", server)
+}
+
+// knownForge returns the forge that a connection or GH_HOST has at an address, or nil. Unless the address is exact,
+// a connection to the same host counts.
+func (c *initCmd) knownForge(server string, exact bool, hooks []api.Hook) *forge.Forge {
+	for i := range hooks {
+		h := &hooks[i]
+		known := git.Remote{Server: h.ServerURL()}
+		matches := known.Server == server || (!exact && known.SameHost(git.Remote{Server: server}))
+		if matches && slices.Contains([]string{"github", "gitea", "forgejo"}, h.Provider) {
+			return forge.New(h.Provider, known.Server)
+		}
+	}
+	if host := os.Getenv(gitHubHostEnv); host != "" && strings.HasSuffix(server, "://"+strings.ToLower(host)) {
+		return forge.New(cmp.Or(c.Tracker, "github"), server)
+	}
+	return nil
 }
 
 // hookOf returns the connection that has the repository's issues, or nil.
@@ -162,7 +228,7 @@ func hookOf(hooks []api.Hook, r *repository) *api.Hook {
 // signIn checks that there is a token that may see the repository, and adopts the forge's own URL of it.
 func (r *repository) signIn(ctx context.Context, std streams) (err error) {
 	f := r.forge
-	source := f.TokenSource()
+	source := cmp.Or(r.tokenSource, f.TokenSource())
 	advice := "Create " + provider.GuideOf(gitea.Gitea).Token + " at " + f.Server + "/user/settings/applications"
 	if f.IsGitHub() {
 		advice = "Run `gh auth login`, or create a token with the scope repo at " + f.Server + "/settings/tokens"
@@ -173,6 +239,7 @@ func (r *repository) signIn(ctx context.Context, std streams) (err error) {
 			return err
 		}
 		source = "your input"
+		r.tokenSource = source
 	}
 	if f.Token == "" {
 		return fmt.Errorf("there is no token for %s. %s, and put it in %s", f.Server, advice, f.TokenSource())
