@@ -27,6 +27,15 @@ type Story struct {
 	Omitted int          `json:"omitted,omitempty"`
 	// StartedBy is the id of the comment or answer that started this run, if one did.
 	StartedBy string `json:"started_by,omitempty"`
+	// Stopped has the launches of this bot whose last run was stopped, oldest first.
+	Stopped []StoppedLaunch `json:"stopped,omitempty"`
+}
+
+// StoppedLaunch is a launch whose last run was stopped.
+type StoppedLaunch struct {
+	EffectID string `json:"effect_id"`
+	// StartedBy is the id of the comment that started the launch, if one did.
+	StartedBy string `json:"started_by,omitempty"`
 }
 
 // StoryKind is the kind of a StoryEntry.
@@ -96,6 +105,9 @@ func NewStory(row *Effect, card *tracker.Card, comments []tracker.Comment, launc
 			answers = append(answers, e)
 		}
 		ends = append(ends, launch.ends()...)
+		if launch.BotID == row.BotID && launch.wasStopped() {
+			s.Stopped = append(s.Stopped, StoppedLaunch{EffectID: launch.ID, StartedBy: launch.Event.CommentID})
+		}
 	}
 	s.keepLatest(inOrder(written, answers, ends))
 	return s
@@ -125,6 +137,16 @@ func (e *Effect) ends() (entries []StoryEntry) {
 		}
 	}
 	return entries
+}
+
+// wasStopped reports whether the row's last run ended with a stop.
+func (e *Effect) wasStopped() bool {
+	for _, step := range slices.Backward(e.LatestRun().Steps) {
+		if step.State != RunGoing && step.State != RunNeedsInput {
+			return step.State == RunStopped
+		}
+	}
+	return false
 }
 
 // keepLatest sets the entries to the latest that fit. A question is a run's text: if it does not fit, its answer
