@@ -11,6 +11,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"regexp"
@@ -39,7 +40,19 @@ type Tree struct {
 
 	env    []string
 	config []setting
+	// answers has the output of the commands that match constantQuery. It may be nil.
+	answers map[string]string
 }
+
+// Remembering returns a tree that does not repeat a successful query about given commits. It is for one run, and
+// not safe for concurrent use.
+func (t Tree) Remembering() Tree {
+	t.answers = make(map[string]string)
+	return t
+}
+
+// constantQuery matches the commands that only read objects, and name each by its id.
+var constantQuery = regexp.MustCompile(`^(rev-parse|merge-base|diff-tree)( -[\w=-]+)*( [0-9a-f]{40,64}(\^\{commit\})?)+( --)?$`)
 
 // With returns the tree with one more setting.
 func (t Tree) With(key, value string) Tree {
@@ -47,9 +60,23 @@ func (t Tree) With(key, value string) Tree {
 	return t
 }
 
+// WithEnv returns the tree with more variables, each as NAME=VALUE.
+func (t Tree) WithEnv(variables ...string) Tree {
+	t.env = slices.Concat(t.env, variables)
+	return t
+}
+
 // Run returns the output of a command, without its last line break. An error contains git's message.
 func (t Tree) Run(ctx context.Context, args ...string) (string, error) {
-	return t.Pipe(ctx, "", args...)
+	line := strings.Join(args, " ")
+	if out, known := t.answers[line]; known {
+		return out, nil
+	}
+	out, err := t.Pipe(ctx, "", args...)
+	if err == nil && t.answers != nil && constantQuery.MatchString(line) {
+		t.answers[line] = out
+	}
+	return out, err
 }
 
 // Succeeds reports whether a command exits with 0.
@@ -60,17 +87,51 @@ func (t Tree) Succeeds(ctx context.Context, args ...string) bool {
 
 // Resolve returns the commit that a name stands for; "" if there is none.
 func (t Tree) Resolve(ctx context.Context, name string) string {
+	if name == "" {
+		return ""
+	}
 	commit, _ := t.Run(ctx, "rev-parse", "--verify", "--quiet", "--end-of-options", name+"^{commit}")
 	return commit
 }
 
 // Contains reports whether a commit is in the history of tip.
 func (t Tree) Contains(ctx context.Context, tip, commit string) bool {
-	return t.Succeeds(ctx, "merge-base", "--is-ancestor", commit, tip)
+	if tip == "" || commit == "" {
+		return false
+	}
+	return tip == commit || t.Succeeds(ctx, "merge-base", "--is-ancestor", commit, tip)
+}
+
+// MergeBase returns the newest ancestor of a commit that one of the others has too; "" if there is none.
+func (t Tree) MergeBase(ctx context.Context, commit string, others ...string) string {
+	ancestor, _ := t.Run(ctx, append([]string{"merge-base", commit}, others...)...)
+	return ancestor
+}
+
+// Changed returns the paths in which two commits or trees differ. The options are those of `git diff-tree`.
+func (t Tree) Changed(ctx context.Context, from, to string, options ...string) ([]string, error) {
+	args := []string{"diff-tree", "-r", "-z", "--name-only", "--ignore-submodules=none"}
+	out, err := t.Run(ctx, slices.Concat(args, options, []string{from, to, "--"})...)
+	return Paths(out), err
 }
 
 // Pipe is Run with a standard input.
 func (t Tree) Pipe(ctx context.Context, input string, args ...string) (string, error) {
+	var out strings.Builder
+	err := t.stream(ctx, input, &out, args...)
+	return strings.TrimSuffix(out.String(), "\n"), err
+}
+
+// ExitError is the error of a command that git has ended with a failure.
+type ExitError struct {
+	Code int
+	text string
+}
+
+func (e *ExitError) Error() string { return e.text }
+
+// stream runs a command, and writes its output to out.
+func (t Tree) stream(ctx context.Context, input string, out io.Writer, args ...string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout, fmt.Errorf("it has not ended within %.0f minutes", commandTimeout.Minutes()))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "git", args...) //nolint:gosec // no argument is a card's or an agent's text
@@ -79,16 +140,20 @@ func (t Tree) Pipe(ctx context.Context, input string, args ...string) (string, e
 	cmd.Stdin = strings.NewReader(input)
 	cmd.WaitDelay = exitGrace
 	detach(cmd)
-	out, err := cmd.Output()
+	var stderr strings.Builder
+	cmd.Stdout = out
+	cmd.Stderr = &stderr
+	err := cmd.Run()
 	switch exit, exited := errors.AsType[*exec.ExitError](err); {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay): // such as ssh's shared connection, which stays
 		err = nil
 	case ctx.Err() != nil:
 		err = fmt.Errorf("git %s: %w", args[0], context.Cause(ctx))
 	case exited:
-		err = fmt.Errorf("git %s: %s", args[0], cmp.Or(message(string(exit.Stderr)), exit.String()))
+		text := fmt.Sprintf("git %s: %s", args[0], cmp.Or(message(stderr.String()), exit.String()))
+		err = &ExitError{Code: exit.ExitCode(), text: text}
 	}
-	return strings.TrimSuffix(string(out), "\n"), err
+	return err
 }
 
 func (t Tree) environ() []string {

@@ -23,6 +23,8 @@ type Repo struct {
 	// Worktrees contains the directories in which agents work. It is beside the checkout, because agents'
 	// sandboxes protect .git, and tools would search a directory inside the checkout.
 	Worktrees string
+	// HasLFS is set if Git LFS is installed.
+	HasLFS bool
 
 	common string // the directory that all worktrees share
 }
@@ -36,6 +38,7 @@ var (
 		{"core.fsmonitor", ""},
 		{"submodule.recurse", "false"},
 		{"rerere.enabled", "false"},
+		{"core.logAllRefUpdates", "true"}, // the log of a remote's branch shows what was once pushed
 		{"gc.auto", "0"},
 		{"maintenance.auto", "false"},
 	}
@@ -65,6 +68,7 @@ func Open(ctx context.Context, dir string) (*Repo, error) {
 		return nil, err
 	}
 	r.common = absolute(r.Dir, r.common)
+	r.HasLFS = r.Succeeds(ctx, "lfs", "version")
 	formatFile, err := r.readConfig(ctx)
 	if err != nil {
 		return nil, err
@@ -83,7 +87,7 @@ func Open(ctx context.Context, dir string) (*Repo, error) {
 // readConfig reads the user's configuration, and returns the part that has to be in a file.
 func (r *Repo) readConfig(ctx context.Context) (formatFile string, err error) {
 	out, err := r.Run(ctx, "config", "--list", "-z")
-	config := slices.Clone(defaults)
+	config := slices.Concat(defaults, r.lfsDefaults())
 	for _, entry := range Paths(out) {
 		key, value, hasValue := strings.Cut(entry, "\n")
 		if !hasValue {
@@ -91,6 +95,9 @@ func (r *Repo) readConfig(ctx context.Context) (formatFile string, err error) {
 		}
 		switch {
 		case omitted.MatchString(key), strings.Contains(value, r.Worktrees):
+		case strings.HasPrefix(key, "filter.lfs.") && !r.HasLFS: // it would fail every checkout
+		case key == "lfs.storage":
+			config = append(config, setting{key, absolute(r.common, value)})
 		case format.MatchString(key):
 			section, name, _ := strings.Cut(key, ".")
 			formatFile += fmt.Sprintf("[%s]\n%s = %s\n", section, name, strconv.Quote(value))
