@@ -69,7 +69,7 @@ soak: tools bin/testdb ## The long tests, within an hour (PARTS="cuts chaos" run
 
 .PHONY: tools
 tools:
-	@scripts/install-tools cc=build-essential chromium-headless-shell curl openssl python3
+	@scripts/install-tools cc=build-essential chromium-headless-shell curl git-lfs ssh=openssh-client openssl python3
 	@scripts/install-npm-packages
 
 .PHONY: npm-packages

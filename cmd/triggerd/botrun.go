@@ -90,7 +90,7 @@ func (c *botRunCmd) Run(ctx context.Context, std streams) error {
 	if !c.ownToken() {
 		p.CheckServer = c.fallback.checkServer
 	}
-	if p.Worktrees, err = c.worktrees(ctx, std, &p.Job); err != nil {
+	if p.Worktrees, err = c.worktrees(ctx, std, token, &p.Job); err != nil {
 		return err
 	}
 	if p.Agent, err = c.agent(ctx, std, p.Job); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner"
+	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/deliver"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
@@ -25,11 +26,46 @@ type worktreeFlags struct {
 	Setup       string `env:"-" help:"With --agent or --pull-request: a shell command that runs once in each new worktree, on the base." placeholder:"COMMAND"`
 	Repository  names  `env:"-" help:"With --agent or --pull-request: take the cards of this repository, instead of those that the remotes name. Repeatable." placeholder:"OWNER/NAME"`
 	ForgeURL    string `env:"-" name:"forge-url" help:"With --pull-request: the web address of origin's forge, if the URL of origin does not show it." placeholder:"URL"`
+
+	Check         string `env:"-" help:"With --agent or --pull-request: a shell command that the finished commit has to pass, such as 'make test'. An agent gets its failure back twice, and then a person is asked." placeholder:"COMMAND"`
+	CheckTimeout  string `env:"-" help:"With --check: how long it may take; by default 30m." placeholder:"TIME"`
+	Signoff       bool   `env:"-" help:"With --pull-request: add your Signed-off-by to every commit that is pushed."`
+	BranchPrefix  string `env:"-" help:"With --agent or --pull-request: what the names of new branches begin with, instead of triggerd/." placeholder:"PREFIX"`
+	RequestReview bool   `env:"-" help:"With --pull-request: request a review from the person who started the card, and after a round from those who requested changes."`
+	Rewrite       bool   `env:"-" help:"With --pull-request: let the agent replace the pushed commits by one, on a branch to which nobody else has pushed."`
+}
+
+const (
+	needsDelivery    = "requires --agent or --pull-request"
+	needsPullRequest = "requires --pull-request"
+)
+
+// checkPublishFlags is checkWorktreeFlags for the flags that concern a repository's rules.
+func (c *botRunCmd) checkPublishFlags() error {
+	switch {
+	case c.Check != "" && !c.delivers():
+		return tracker.Fieldf("--check", needsDelivery)
+	case c.CheckTimeout != "" && c.Check == "":
+		return tracker.Fieldf("--check-timeout", "requires --check")
+	case c.CheckTimeout != "" && trigger.Duration(c.CheckTimeout, 0) <= 0:
+		return tracker.Fieldf("--check-timeout", "must be a time, such as 45m")
+	case c.BranchPrefix != "" && !c.delivers():
+		return tracker.Fieldf("--branch-prefix", needsDelivery)
+	case c.Signoff && !c.PullRequest:
+		return tracker.Fieldf("--signoff", needsPullRequest)
+	case c.RequestReview && !c.PullRequest:
+		return tracker.Fieldf("--request-review", needsPullRequest)
+	case c.Rewrite && !c.PullRequest:
+		return tracker.Fieldf("--rewrite", needsPullRequest)
+	}
+	if c.BranchPrefix != "" && strings.TrimRight(c.BranchPrefix, "/-_.") == c.BranchPrefix {
+		c.BranchPrefix += "/"
+	}
+	return nil
 }
 
 // checkWorktreeFlags checks the flags, and brings their values into the form that the runner uses.
 func (c *botRunCmd) checkWorktreeFlags() error {
-	const needsDelivery = "requires --agent or --pull-request"
 	forge, err := url.Parse(c.ForgeURL)
 	switch {
 	case c.PullRequest && c.Exec == "" && c.Agent == "":
@@ -43,7 +79,7 @@ func (c *botRunCmd) checkWorktreeFlags() error {
 	case c.Repository != nil && !c.delivers():
 		return tracker.Fieldf("--repository", needsDelivery)
 	case c.ForgeURL != "" && !c.PullRequest:
-		return tracker.Fieldf("--forge-url", "requires --pull-request")
+		return tracker.Fieldf("--forge-url", needsPullRequest)
 	case c.ForgeURL != "" && (err != nil || forge.Host == "" || forge.User != nil || forge.Scheme != "https" && forge.Scheme != "http"):
 		return tracker.Fieldf("--forge-url", "must be a URL without credentials, such as https://git.example.com")
 	}
@@ -54,12 +90,12 @@ func (c *botRunCmd) checkWorktreeFlags() error {
 	if c.Repository != nil && len(c.Repository) == 0 || slices.Contains(c.Repository, "") {
 		return tracker.Fieldf("--repository", "must be OWNER/NAME, such as octo/hello")
 	}
-	return nil
+	return c.checkPublishFlags()
 }
 
 // worktrees checks the flags, and opens the worktrees; nil if there are none. It adds the variables that
 // commands must not inherit to jobs.
-func (c *botRunCmd) worktrees(ctx context.Context, std streams, jobs *job.Params) (*runner.Worktrees, error) {
+func (c *botRunCmd) worktrees(ctx context.Context, std streams, token string, jobs *job.Params) (*runner.Worktrees, error) {
 	if err := c.checkWorktreeFlags(); err != nil || !c.Worktree && !c.delivers() {
 		return nil, err
 	}
@@ -87,6 +123,9 @@ func (c *botRunCmd) worktrees(ctx context.Context, std streams, jobs *job.Params
 		deliverer, err = deliver.New(ctx, deliver.Params{
 			Set: set, Remotes: remotes, Repositories: c.Repository, Print: std.note,
 			Base: c.Base, Setup: c.Setup, ForgeURL: c.ForgeURL, PullRequest: c.PullRequest,
+			Check: c.Check, CheckTimeout: trigger.Duration(c.CheckTimeout, 0), BranchPrefix: c.BranchPrefix,
+			SignOff: c.Signoff, RequestReview: c.RequestReview, Rewrite: c.Rewrite,
+			Agent: c.Agent != "", Permissions: agent.Permissions(c.Permissions), Token: token,
 		})
 		if err != nil {
 			return nil, err

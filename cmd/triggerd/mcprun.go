@@ -15,6 +15,7 @@ import (
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
+	"github.com/triggerd/triggerd/internal/runner/change"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -69,6 +70,13 @@ func addRunTools(server *mcp.Server) error {
 	addTool(server, "report", "Show progress, usage or the URL of the result on the run's card.", toolWrites, func(ctx context.Context, in reportArgs, std streams) error {
 		return cmp.Or(in.send(ctx, run), std.say("reported"))
 	})
+	if file := os.Getenv(change.FileEnv); file != "" {
+		const describe = "Name your change by the repository's rules. triggerd uses this when it commits your work and opens or updates the pull request. " +
+			"All arguments are optional, and a later call replaces those that it gives."
+		addTool(server, "describe_change", describe, toolWrites, func(_ context.Context, in change.Change, std streams) error {
+			return cmp.Or(change.Add(file, in), std.say("recorded"))
+		})
+	}
 	return nil
 }
 

@@ -43,7 +43,6 @@ type conversation struct {
 
 	mu    sync.Mutex
 	state state
-	usage trigger.RunUsage
 	turn  *turn // nil between prompts
 }
 
@@ -65,6 +64,9 @@ func (c *conversation) converse(ctx context.Context) error {
 	text := paragraphs(c.instructions(), c.job.Prompt())
 	if s := c.session(); !s.Told.IsZero() {
 		text = paragraphs(laterRound, c.job.PromptSince(s.Told, s.Feedback...))
+		if c.job.Continues {
+			text = paragraphs(c.job.Request, summarize)
+		}
 	}
 	result := "The agent ended its turn without a message."
 	for {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/coder/acp-go-sdk"
 
@@ -135,13 +134,13 @@ func (c *conversation) ask(ctx context.Context, t *turn, call toolCall) bool {
 		t.notShown = true
 		return false
 	}
-	switch strings.ToLower(strings.Trim(answer.Text, " \t\r\n.!*_`'\"“”")) {
-	case "yes":
-		return true
-	case "always":
-		c.save(func(s *state) { s.Always = append(s.Always, call.digest()) })
-		return true
+	if !Consents(answer.Text) {
+		t.denials = append(t.denials, answer)
+		return false
 	}
-	t.denials = append(t.denials, answer)
-	return false
+	if plainAnswer(answer.Text) == "always" {
+		c.save(func(s *state) { s.Always = append(s.Always, call.digest()) })
+	}
+	_ = AddGrants(c.job.StateDir, call.grants(c.dir)) // otherwise the person is asked again before the push
+	return true
 }

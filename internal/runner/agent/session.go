@@ -13,6 +13,7 @@ import (
 	"github.com/coder/acp-go-sdk"
 
 	"github.com/triggerd/triggerd/internal/base/atomicfile"
+	"github.com/triggerd/triggerd/internal/runner/change"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/pkg/botkit"
 )
@@ -54,7 +55,7 @@ func loadState(j *job.Job, command string) (s state) {
 	if j.StateDir == "" || json.Unmarshal(raw, &s) != nil {
 		return state{}
 	}
-	if s.Session.Command != command {
+	if s.Session.Command != command || j.NewConversation {
 		s.Session = session{}
 	}
 	return s
@@ -174,6 +175,9 @@ func (c *conversation) servers() []acp.McpServer {
 	env := []acp.EnvVariable{{Name: job.ReportURLEnv, Value: c.job.Run.ReportURL}}
 	if card := c.job.Run.Card; card != nil {
 		env = append(env, acp.EnvVariable{Name: job.CardEnv, Value: card.Name})
+	}
+	if c.job.Base != "" {
+		env = append(env, acp.EnvVariable{Name: change.FileEnv, Value: c.job.ChangeFile()})
 	}
 	return []acp.McpServer{{Stdio: &acp.McpServerStdio{Name: serverName, Command: job.Self(), Args: []string{"mcp", "--run-only"}, Env: env}}}
 }

@@ -75,7 +75,7 @@ func (c toolCall) serverIn(meta acp.Meta) string {
 }
 
 // ownTool matches the names that agents give to the tools of triggerd's MCP server.
-var ownTool = regexp.MustCompile(`^(mcp__triggerd__|mcp_triggerd_|triggerd_)(ask|report|get_card|move_card|label_card|comment_card)$`)
+var ownTool = regexp.MustCompile(`^(mcp__triggerd__|mcp_triggerd_|triggerd_)(ask|report|describe_change|get_card|move_card|label_card|comment_card)$`)
 
 // isOwn reports whether the call is one of triggerd's tools.
 func (c toolCall) isOwn() bool {

@@ -94,8 +94,8 @@ func (c *conversation) endTurn(response acp.PromptResponse) {
 
 // addUsage adds to the run's usage. The caller holds c.mu.
 func (c *conversation) addUsage(more trigger.RunUsage) {
-	c.usage = *c.usage.Add(&more)
-	c.job.Run.SetUsage(c.usage)
+	c.job.Usage = *c.job.Usage.Add(&more)
+	c.job.Run.SetUsage(c.job.Usage)
 }
 
 // update implements client. Outside a turn, updates are the history that session/load replays.

@@ -1,4 +1,8 @@
 // Package deliver puts the right code into a card's worktree before a run, and publishes the run's work after it.
+//
+// The card's branch on the remote is the truth, and a round adds only its own work to it. At each step it observes
+// the refs, the pull request and how the last run ended (observe.go), decides with a pure function (plan.go), and
+// applies that decision with the operations of package worktree, each of which happens completely or not at all.
 package deliver
 
 import (
@@ -7,15 +11,16 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/forge"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
@@ -23,6 +28,8 @@ import (
 
 // staleLockAge is the age at which the lock file of a remote's ref is taken for that of a killed git.
 const staleLockAge = 2 * time.Second
+
+const defaultCheckTimeout = 30 * time.Minute
 
 // Params configures a Deliverer. Most fields are flags of `triggerd bots run`.
 type Params struct {
@@ -32,6 +39,17 @@ type Params struct {
 	Repositories          []string
 	Base, Setup, ForgeURL string
 	PullRequest           bool
+	// BranchPrefix replaces worktree.DefaultBranchRoot.
+	BranchPrefix                    string
+	SignOff, RequestReview, Rewrite bool
+	Check                           string
+	// CheckTimeout is defaultCheckTimeout if it is zero.
+	CheckTimeout time.Duration
+	// Agent is set if the task is an agent, which can repair its work, and has these Permissions.
+	Agent       bool
+	Permissions agent.Permissions
+	// Token is the runner's for triggerd. It is never pushed.
+	Token string
 	// Print shows the runner's user what the checks have found.
 	Print func(format string, args ...any)
 }
@@ -50,7 +68,6 @@ type Deliverer struct {
 
 	// fetching is held during a fetch: two would compete for the locks of refs.
 	fetching chan struct{}
-	bases    sync.Map // by the remote's name
 }
 
 // New checks the remote, the base and the forge's token. An error says how to fix what is missing.
@@ -59,8 +76,15 @@ func New(ctx context.Context, p Params) (*Deliverer, error) {
 	if err := d.repo.CheckVersion(ctx); err != nil {
 		return nil, err
 	}
+	d.CheckTimeout = cmp.Or(p.CheckTimeout, defaultCheckTimeout)
+	d.BranchPrefix = cmp.Or(p.BranchPrefix, worktree.DefaultBranchRoot)
+	p.Set.UseBranchRoot(d.BranchPrefix)
+	example := p.Set.BranchPrefix + "card-0123456789ab"
+	if !branchName.MatchString(example) || !d.repo.Succeeds(ctx, "check-ref-format", "--branch", example) {
+		return nil, errors.New("--branch-prefix: must begin a valid name of a branch, such as bots/")
+	}
 	switch {
-	case len(p.Remotes) > 0 && p.Remotes[0].Name == "origin":
+	case len(p.Remotes) > 0 && p.Remotes[0].Name == "origin", len(p.Remotes) == 1 && p.PullRequest:
 		d.origin = p.Remotes[0]
 	case p.PullRequest:
 		return nil, errors.New("--pull-request pushes to origin, which this repository lacks: run `git remote add origin URL`")
@@ -72,15 +96,37 @@ func New(ctx context.Context, p Params) (*Deliverer, error) {
 			return nil, fmt.Errorf("--pull-request: %w", err)
 		}
 	}
-	_, err := d.baseOn(ctx, d.remoteOf(d.defaultRepository()))
-	return d, err
+	if _, err := d.baseOn(ctx, d.remoteOf(d.defaultRepository())); err != nil {
+		return nil, err
+	}
+	if d.needsToken.Load() { // Git LFS needs it too, to download files
+		d.repo.Tree = d.withTokenHelper(d.repo.Tree)
+	}
+	return d, d.checkClone(ctx)
+}
+
+// checkClone finds the clone's submodules, and says what the user may not expect of the worktrees.
+func (d *Deliverer) checkClone(ctx context.Context) error {
+	missing, err := d.Set.FindSubmodules(ctx)
+	if len(missing) > 0 {
+		d.Print("The submodule %s stays empty, because this clone lacks it. To get it, run `git submodule update --init --recursive`, and restart this command.", worktree.List(missing))
+	}
+	if !d.repo.HasLFS && d.repo.Succeeds(ctx, "grep", "--quiet", "--cached", "filter=lfs", "--", "*.gitattributes") {
+		d.Print("This repository uses Git LFS, but git-lfs is not installed. Worktrees get pointers instead of its files, and work that changes one is not published.")
+	}
+	if below, _ := (git.Tree{}).Run(ctx, "rev-parse", "--show-prefix"); below != "" {
+		d.Print("The agent and all commands run at the root of each worktree, not in %[1]s. To run a command there, begin it with `cd %[1]s &&`.", strings.TrimSuffix(below, "/"))
+	}
+	return err
 }
 
 // signIn finds origin's forge and its token, and names the account.
 func (d *Deliverer) signIn(ctx context.Context) (err error) {
-	if server := cmp.Or(d.ForgeURL, d.origin.Server); server != "" {
-		d.forge, err = forge.Discover(ctx, server)
+	servers := d.origin.Servers()
+	if d.ForgeURL != "" {
+		servers = []string{d.ForgeURL}
 	}
+	d.forge, err = forge.DiscoverAny(ctx, servers...)
 	repository := cmp.Or(d.origin.Repository, d.defaultRepository())
 	switch {
 	case err != nil && (d.origin.HTTP || d.ForgeURL != ""): // the host of an ssh remote need not have a web server
@@ -138,11 +184,8 @@ type base struct {
 
 var symbolicHead = regexp.MustCompile(`(?m)^ref: refs/heads/(\S+)\tHEAD$`)
 
-// baseOn returns the base for the cards of a remote. It asks the remote once, and again after a failed fetch.
+// baseOn returns the base for the cards of a remote. It asks the remote, whose default branch may have changed.
 func (d *Deliverer) baseOn(ctx context.Context, remote git.Remote) (b base, err error) {
-	if known, ok := d.bases.Load(remote.Name); ok {
-		return known.(base), nil
-	}
 	wanted := strings.TrimPrefix(strings.TrimPrefix(d.Base, "refs/heads/"), remote.Name+"/")
 	var refs string
 	if remote.Name != "" {
@@ -165,7 +208,6 @@ func (d *Deliverer) baseOn(ctx context.Context, remote git.Remote) (b base, err 
 		return b, fmt.Errorf("the remote %[1]s has no default branch: push one with `git push %[1]s HEAD`, or name a branch with --base", remote.Name)
 	}
 	b.ref = cmp.Or(b.ref, trackingRef(remote, b.branch))
-	d.bases.Store(remote.Name, b)
 	return b, nil
 }
 
@@ -196,7 +238,6 @@ func (d *Deliverer) fetch(ctx context.Context, remote git.Remote, branches ...st
 		_, err = d.remotely(ctx, remote, args...)
 	}
 	if err != nil {
-		d.bases.Delete(remote.Name) // its default branch may have changed
 		return fmt.Errorf("fetch from %s: %w", remote.Name, err)
 	}
 	return nil
@@ -205,7 +246,7 @@ func (d *Deliverer) fetch(ctx context.Context, remote git.Remote, branches ...st
 // remotely runs a command that contacts a remote: with git's own credentials or, if it fails before it has any
 // output, with the token of that remote's forge.
 func (d *Deliverer) remotely(ctx context.Context, remote git.Remote, args ...string) (string, error) {
-	if d.forge == nil || !remote.HTTP || remote.Server != d.forge.Server {
+	if !d.isOnForge(remote) {
 		return d.repo.Run(ctx, args...)
 	}
 	authorization := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+d.forge.Token))
@@ -221,4 +262,18 @@ func (d *Deliverer) remotely(ctx context.Context, remote git.Remote, args ...str
 		d.needsToken.Store(true)
 	}
 	return out, err
+}
+
+// isOnForge reports whether git reaches a remote at the forge's web address, where the token is valid.
+func (d *Deliverer) isOnForge(remote git.Remote) bool {
+	return d.forge != nil && remote.HTTP && remote.Server == d.forge.Server
+}
+
+// withTokenHelper returns a tree whose credentials for the forge are the token. Git LFS would send a header
+// beside the one that the forge gives it for each file.
+func (d *Deliverer) withTokenHelper(tree git.Tree) git.Tree {
+	server, _ := url.Parse(d.forge.Server)
+	key := "credential." + server.Scheme + "://" + server.Host + ".helper"
+	const helper = `!f() { echo username=x-access-token; echo "password=$` + forge.TokenEnv + `"; }; f`
+	return tree.WithEnv(forge.TokenEnv+"="+d.forge.Token).With(key, "").With(key, helper) // no other helper may store it
 }

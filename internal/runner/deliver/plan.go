@@ -1,224 +1,191 @@
 package deliver
 
-import (
-	"context"
-	"fmt"
-	"path/filepath"
-	"regexp"
-	"slices"
-	"strconv"
-	"strings"
+// The functions of this file decide what a round does. They are pure: observe.go collects their input, and the
+// other files apply their result.
 
-	"github.com/triggerd/triggerd/internal/runner/forge"
+// lastRun is how the run ended whose work the worktree holds, and how this launch relates to it.
+type lastRun struct {
+	// stopped is set if a person has stopped it, and finished if only its publishing has failed.
+	stopped, finished bool
+	// sameLaunch is set if this run is its retry, and asked if a person has started this launch on purpose.
+	sameLaunch, asked bool
+}
+
+// inheritance is what a run does with the work that it finds.
+type inheritance int
+
+const (
+	// adoptWork makes it this run's, so that a stop withdraws it too.
+	adoptWork inheritance = iota
+	// buildOnWork leaves it to be published, whatever happens to this run.
+	buildOnWork
+	resumeStoppedWork
+	setStoppedWorkAside
 )
 
-// A card's branches are named triggerd/BOT/CARD-HASH. The hash is the same for all bots. Each pull request
-// has a series of branches, one for each bot; from the second series on, its number follows the hash.
-const branchRoot = "triggerd/"
+func planInheritance(last lastRun) inheritance {
+	wanted := last.sameLaunch || last.asked
+	switch {
+	case last.stopped && wanted:
+		return resumeStoppedWork
+	case last.stopped:
+		return setStoppedWorkAside
+	case last.finished && !last.sameLaunch:
+		return buildOnWork
+	}
+	return adoptWork
+}
 
-var (
-	branchName = regexp.MustCompile(`^` + branchRoot + `[a-z0-9-]+/[a-z0-9-]+?(-[0-9a-f]{12})(?:-(\d{1,6}))?$`)
-	pullURL    = regexp.MustCompile(`/([^/]+/[^/]+)/pulls?/(\d+)\b`)
+// position is where the worktree stands against the card's branch, which is the truth.
+type position struct {
+	// tip is the commit of that branch, or of the base if there is none. known is the one that the work is based on.
+	tip, known string
+	// onBase is set if the card has no such branch.
+	onBase bool
+	// extends is set if tip contains known, takenIn if the work contains tip, and merging if its next commit will.
+	extends, takenIn, merging bool
+	// unresolved is set while the worktree has conflicts or an unfinished rebase.
+	unresolved bool
+	// keepsCommits is set if the work is in commits that are to stay as they are.
+	keepsCommits bool
+}
+
+// catchUp is how the worktree gets what others have pushed.
+type catchUp int
+
+const (
+	stay catchUp = iota
+	// noteTip only records that the work has the tip.
+	noteTip
+	mergeTip
+	// replayWork applies only the unpublished changes to the tip.
+	replayWork
 )
 
-// seriesOf returns the number of a branch's series; 0 if it is no branch of the card.
-func (r *Round) seriesOf(branch string) int {
-	parts := branchName.FindStringSubmatch(branch)
-	if parts == nil || parts[1] != r.tree.Suffix {
-		return 0
-	}
-	n, _ := strconv.Atoi(parts[2])
-	return max(n, 1)
-}
-
-// plan says which code a round works on.
-type plan struct {
-	// branch is the bot's own, and takesIn the ref of the card's branch, if there is one.
-	branch, takesIn string
-	// follows is set if that is another bot's local branch.
-	follows string
-}
-
-func (r *Round) pullBranch() string { return r.pull.BranchIn(r.d.account.Repository) }
-
-// findNamedPull reads the pull request that the launch names: the one that a run has reported, or else the
-// card itself. It ignores one from a fork, and a reported one that is not from a branch of the card.
-func (r *Round) findNamedPull(ctx context.Context) (err error) {
-	if reported := pullURL.FindStringSubmatch(r.card.PullRequest); r.forge() != nil && reported != nil && strings.EqualFold(reported[1], r.repository) {
-		number, _ := strconv.ParseInt(reported[2], 10, 64)
-		if r.pull, err = r.forge().Get(ctx, r.repository, number); err != nil || r.pull != nil && r.seriesOf(r.pullBranch()) > 0 {
-			return err
-		}
-		r.pull = nil
-	}
-	if r.card.External == nil || !r.card.External.PullRequest {
-		return nil
-	}
-	if r.cardIsOnForge() {
-		if r.pull, err = r.forge().Get(ctx, r.repository, r.card.External.Number); err != nil {
-			return err
-		}
-	}
-	if r.pull == nil || slices.Contains([]string{"", r.base.branch, r.base.defaultBranch}, r.pullBranch()) {
-		r.pull = nil
-		r.note("The worktree does not have the commits of this pull request: only --pull-request checks one out, and only from a branch of origin other than the base.")
-	}
-	return nil
-}
-
-// cardIsOnForge reports whether the card is an issue or a pull request of the repository on the forge.
-func (r *Round) cardIsOnForge() bool {
-	issue := r.card.External
-	return r.forge() != nil && issue != nil && issue.Key == "" && (r.forge().Has(issue.URL) || issue.URL == "")
-}
-
-// plan chooses the branch, the target and the pull request. With keep, it starts no new series.
-func (r *Round) plan(ctx context.Context, keep bool) (plan, error) {
-	local, pushed, err := r.branches(ctx)
-	if err != nil {
-		return plan{}, err
-	}
-	series := r.currentSeries(slices.Concat(local, pushed))
-	others := func(branch string) bool { return r.seriesOf(branch) != series }
-	local = slices.DeleteFunc(local, others)
-	pushed = slices.DeleteFunc(pushed, others)
-	p := plan{branch: r.ownBranch(series, slices.Concat(local, pushed))}
-	r.target = p.branch
+func planCatchUp(p position) catchUp {
 	switch {
-	case r.pull != nil:
-		r.target = r.pullBranch()
-	case len(pushed) > 0 && !slices.Contains(pushed, p.branch):
-		r.target = pushed[0]
+	case p.unresolved, p.known == "":
+		return stay
+	case !p.extends: // a merge would bring back what a person has removed
+		return replayWork
+	case p.onBase:
+		return stay
+	case p.takenIn:
+		return noteTip
+	case p.merging, p.tip == p.known:
+		return stay
+	case p.keepsCommits:
+		return mergeTip
 	}
-	if ref := trackingRef(r.d.origin, r.target); r.d.repo.Resolve(ctx, ref) != "" {
-		p.takesIn = ref
-	}
-	// A branch that origin lacks may have been deleted there after a merge.
-	if r.pull == nil && (p.takesIn != "" || slices.Contains(local, p.branch) && (r.tree.IsNew() || r.tree.State.Shared != "")) {
-		if err := r.findPull(ctx); err != nil {
-			return p, err
-		}
-	}
+	return replayWork
+}
+
+// draft is the work that a task has left.
+type draft struct {
+	// rewritten is set if the agent has rewritten commits that are not its own, and conflicted if it had conflicts.
+	rewritten, conflicted bool
+	// refused is set if a commit of the work could not be published, and the task has run since.
+	refused bool
+	// named is set if the agent has supplied a commit message, and committed if it has left nothing to commit.
+	named, committed bool
+}
+
+// planFold reports whether the unpublished commits are folded into one, so that only their files count.
+func planFold(d draft) bool {
+	tainted := d.rewritten || d.conflicted || d.refused
+	renamed := d.named && d.committed
+	return tainted || renamed
+}
+
+// outcome is the committed work, against the card's branch on origin.
+type outcome struct {
+	// pushed is set if origin has that branch, and news if it lacks a commit of the work.
+	pushed, news bool
+	// empty is set if the work does not differ from the base.
+	empty bool
+	// needsNone is set if the agent has said that nothing has to change, or if there is no card to ask on.
+	needsNone bool
+	// reworded is set if the agent has rewritten pushed commits with git, and squash if it asks to replace them.
+	reworded, squash bool
+	// mayRewrite is the flag, and sole is set if nobody else has ever pushed to the branch.
+	mayRewrite, sole bool
+}
+
+// delivery is what becomes of the committed work.
+type delivery int
+
+const (
+	pushWork delivery = iota
+	squashAndPush
+	// pushUnrewritten pushes the changed files, and says that the pushed commits stay.
+	pushUnrewritten
+	// describeOnly updates the pull request without a push.
+	describeOnly
+	endUnchanged
+	askWhatToDo
+	askHowToReword
+)
+
+func planDelivery(o outcome) delivery {
+	outdatesBranch := o.pushed && o.news
+	maySquash := !o.pushed || (o.mayRewrite && o.sole)
+	wantsRewrite := o.pushed && (o.squash || o.reworded)
 	switch {
-	case !keep && (r.pull.Ended() || r.pull == nil && r.merged(ctx, p)):
-		r.leavePull()
-		r.target = r.ownBranch(series+1, nil)
-		return plan{branch: r.target}, nil
-	case p.takesIn == "":
-		if p.follows = r.followed(ctx, p.branch, series, local); p.follows != "" {
-			p.takesIn = "refs/heads/" + p.follows
-		}
+	case o.empty && o.needsNone && !outdatesBranch:
+		return endUnchanged
+	case o.empty:
+		return askWhatToDo
+	case o.squash && maySquash:
+		return squashAndPush
+	case wantsRewrite && o.news:
+		return pushUnrewritten
+	case wantsRewrite:
+		return askHowToReword
+	case o.news:
+		return pushWork
 	}
-	return p, nil
+	return describeOnly
 }
 
-// leavePull forgets an ended pull request. The agent's conversation remembers its work, so the prompt says so.
-func (r *Round) leavePull() {
-	if r.pull != nil {
-		r.note("The pull request %s was %s, so this run is on a new branch from the base.", r.pull.URL, howEnded(r.pull))
-	}
-	r.pull = nil
-}
+// fault is why work is not published as it is. The values are stored.
+type fault string
 
-// branches returns the card's branches here and on origin.
-func (r *Round) branches(ctx context.Context) (local, pushed []string, err error) {
-	pattern := branchRoot + "*/*" + r.tree.Suffix + "*"
-	refs, err := r.d.repo.Run(ctx, "for-each-ref", "--format=%(refname)", "refs/heads/"+pattern, trackingRef(r.d.origin, pattern))
-	for ref := range strings.FieldsSeq(refs) {
-		if branch, ok := strings.CutPrefix(ref, "refs/heads/"); ok {
-			local = append(local, branch)
-		} else {
-			pushed = append(pushed, strings.TrimPrefix(ref, trackingRef(r.d.origin, "")))
-		}
-	}
-	return local, pushed, err
-}
+const (
+	// A person may allow work with these.
+	failedCheck       fault = "check"
+	largeFile         fault = "size"
+	protectedChange   fault = "protected"
+	untouchedConflict fault = "untouched"
+	// These have to be fixed.
+	forbidden    fault = "forbidden"
+	rejectedPush fault = "rejected"
+	newConflict  fault = "conflict"
+)
 
-// currentSeries returns the series of an open pull request, or else the latest. It forgets an ended pull
-// request of an earlier one.
-func (r *Round) currentSeries(branches []string) int {
-	latest := max(1, r.seriesOf(r.card.Branch))
-	for _, branch := range branches {
-		latest = max(latest, r.seriesOf(branch))
-	}
-	if r.pull == nil {
-		return latest
-	}
-	series := max(1, r.seriesOf(r.pullBranch()))
-	if r.pull.Ended() && series < latest {
-		r.leavePull()
-		return latest
-	}
-	return series
-}
+// repairsMax is how often an agent gets its work back before a person is asked.
+const repairsMax = 2
 
-// ownBranch returns the bot's branch in a series. An existing one keeps the name that the card had then.
-func (r *Round) ownBranch(series int, existing []string) string {
-	for _, branch := range existing {
-		if strings.HasPrefix(branch, r.d.Set.BranchPrefix) {
-			return branch
-		}
-	}
-	first := r.d.Set.BranchPrefix + filepath.Base(r.tree.Dir)
-	if series == 1 {
-		return first
-	}
-	return fmt.Sprintf("%s-%d", first, series)
-}
+// remedy is what happens after a fault.
+type remedy int
 
-// findPull reads the target's pull request, if there is a forge.
-func (r *Round) findPull(ctx context.Context) error {
-	var pull *forge.Pull
-	var err error
-	if r.pull != nil {
-		pull, err = r.forge().Get(ctx, r.repository, r.pull.Number)
-	} else if r.forge() != nil {
-		pull, err = r.forge().Find(ctx, r.repository, r.head())
-	}
-	if err != nil {
-		return fmt.Errorf("read the card's pull request: %w", err)
-	}
-	r.pull = pull
-	return nil
-}
+const (
+	failRun remedy = iota
+	// handBack prompts the agent, and counts as a repair. handOver does so for what others have caused.
+	handBack
+	handOver
+	askPerson
+)
 
-func (r *Round) head() forge.Head {
-	return forge.Head{Repository: r.d.account.Repository, Branch: r.target}
-}
-
-// merged reports whether the base has all changes of the card's branch. Without a pull request, that is the
-// only sign of a merge.
-func (r *Round) merged(ctx context.Context, p plan) bool {
-	repo := r.d.repo
-	tip := p.takesIn
-	if tip == "" {
-		if tip = repo.Resolve(ctx, "refs/heads/"+p.branch); tip == "" || tip == r.tree.State.Start || r.tree.State.Preparing {
-			return false
-		}
+func planRemedy(f fault, hasAgent bool, repairs int) remedy {
+	switch {
+	case f == protectedChange, f == untouchedConflict:
+		return askPerson
+	case !hasAgent:
+		return failRun
+	case f == newConflict:
+		return handOver
+	case repairs < repairsMax:
+		return handBack
 	}
-	if repo.Contains(ctx, r.BaseCommit, tip) {
-		return true
-	}
-	tree, err := repo.Run(ctx, "merge-tree", "--write-tree", r.BaseCommit, tip) // for a squash; fails before git 2.38
-	return err == nil && repo.Succeeds(ctx, "diff-tree", "--quiet", r.BaseCommit, tree, "--")
-}
-
-// followed returns the other bot's unpushed branch that a branch takes in; "" if there is none. The first bot
-// with commits follows nobody.
-func (r *Round) followed(ctx context.Context, branch string, series int, local []string) string {
-	other := r.card.Branch
-	if other == branch || r.seriesOf(other) != series {
-		other = ""
-	}
-	switch known := r.tree.State.Follows; {
-	case slices.Contains(local, branch) && !r.d.repo.Contains(ctx, r.BaseCommit, "refs/heads/"+branch), other == "":
-		other = known
-	case !slices.Contains(local, other):
-		r.note("The worktree does not have the commits of %s, because that branch was not pushed.", other)
-		other = known
-	}
-	if !slices.Contains(local, other) {
-		return ""
-	}
-	return other
+	return askPerson
 }

@@ -3,14 +3,17 @@ package deliver
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/forge"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -34,6 +37,13 @@ type Round struct {
 	pull   *forge.Pull
 	// onlyMerges is set if a clean merge of the base is all that the launch needs.
 	onlyMerges bool
+
+	record record
+	// result is nil until the task has finished its work. repairs counts how often the agent has got that back.
+	result  *result
+	repairs int
+	// gaps say what the published work lacks.
+	gaps []string
 }
 
 // Round returns the round of a job in a locked worktree, which need not exist yet.
@@ -43,50 +53,71 @@ func (d *Deliverer) Round(j *job.Job, tree *worktree.Worktree) *Round {
 	if repository == "" || strings.EqualFold(repository, d.origin.Repository) {
 		r.repository = d.account.Repository // it may have been renamed
 	}
+	tree.Load(recordFile, &r.record)
 	return r
 }
 
+// note adds a sentence to the prompt and the card, once.
 func (r *Round) note(format string, args ...any) {
-	note := fmt.Sprintf(format, args...)
-	r.job.Notes = append(r.job.Notes, note)
-	fmt.Fprintf(r.job.Terminal, "  %s\n", note)
+	if note := fmt.Sprintf(format, args...); !slices.Contains(r.job.Notes, note) {
+		r.job.Notes = append(r.job.Notes, note)
+		fmt.Fprintf(r.job.Terminal, "  %s\n", redact.OneLine(note))
+	}
+}
+
+// notice is a note that also follows the result, so that the issue shows it.
+func (r *Round) notice(format string, args ...any) {
+	r.note(format, args...)
+	if notice := fmt.Sprintf(format, args...); !slices.Contains(r.record.Notices, notice) {
+		r.record.Notices = append(r.record.Notices, notice)
+	}
+}
+
+// gap is a note about what the published work lacks. It precedes the result, so that this is no plain success.
+func (r *Round) gap(format string, args ...any) {
+	r.note(format, args...)
+	r.gaps = append(r.gaps, "Warning: "+fmt.Sprintf(format, args...))
+}
+
+// progress shows a step of the runner in the run's output and the terminal.
+func (r *Round) progress(text string) {
+	fmt.Fprintln(r.job.Run.Output(), "triggerd:", text)
+	fmt.Fprintf(r.job.Terminal, "  %s\n", trigger.Summary(text))
+	if r.d.Agent { // a script's last line is its result
+		r.job.Run.Say(text)
+	}
 }
 
 // forge returns the forge that has the card's repository; nil if pull requests can't be opened there.
 func (r *Round) forge() *forge.Forge {
-	if r.source.Host() != r.d.origin.Host() {
+	if !r.source.SameHost(r.d.origin) {
 		return nil
 	}
 	return r.d.forge
 }
 
 // Prepare gives the worktree the card's current code.
-func (r *Round) Prepare(ctx context.Context) (err error) {
-	saved := r.loadResult() != nil
-	if r.base, err = r.d.baseOn(ctx, r.source); err != nil {
+func (r *Round) Prepare(ctx context.Context) error {
+	last := r.observeLastRun()
+	r.withdrawRequests()
+	if !last.stopped {
+		r.result = r.loadResult()
+	}
+	chosen, err := r.observeRemote(ctx)
+	if err != nil {
 		return err
 	}
-	if err := r.findNamedPull(ctx); err != nil {
-		return fmt.Errorf("read the card's pull request: %w", err)
+	if r.tree.IsNew() || chosen.branch != r.tree.Branch {
+		r.result = nil // the worktree is about to get other work
 	}
-	if err := r.fetch(ctx); err != nil {
+	local := context.WithoutCancel(ctx)
+	if err := r.repair(local); err != nil {
 		return err
 	}
-	plan, err := r.plan(ctx, saved)
-	if err := cmp.Or(context.Cause(ctx), err); err != nil { // an interrupted git finds no branch
+	if err := r.inherit(local, last); err != nil {
 		return err
 	}
-	r.tree.Unlock()
-	if err := r.tree.RecoverMerge(ctx, plan.branch != r.tree.Branch); err != nil {
-		return err
-	}
-	if r.tree.IsNew() || plan.branch != r.tree.Branch {
-		saved = false
-	}
-	if !saved {
-		Forget(r.tree.StateDir) // the worktree is about to get other work
-	}
-	if err := r.checkOut(ctx, plan); err != nil {
+	if err := r.checkOut(ctx, chosen); err != nil {
 		return err
 	}
 	r.job.Branch = r.tree.Branch
@@ -94,22 +125,77 @@ func (r *Round) Prepare(ctx context.Context) (err error) {
 		r.job.PullRequest = r.pull.URL
 		r.job.Run.Link(r.pull.URL)
 	}
-	if saved {
+	if r.result != nil {
 		return nil
 	}
-	if plan.takesIn != "" && !r.tree.Unfinished() { // otherwise push takes it in, once the work is committed
-		if err := r.tree.TakeIn(ctx, plan.takesIn); err != nil {
-			return err
-		}
+	_, err = r.catchUp(ctx)
+	if _, conflicts := errors.AsType[*refusal](err); conflicts && r.d.Agent {
+		err = nil // its prompt names them
+	}
+	if err != nil {
+		return err
+	}
+	if err := r.markStart(local); err != nil {
+		return err
 	}
 	return r.mergeBase(ctx)
 }
 
+// observeRemote reads the base, the card's branches and its pull request, and chooses the branch to work on.
+func (r *Round) observeRemote(ctx context.Context) (chosen checkout, err error) {
+	if r.base, err = r.d.baseOn(ctx, r.source); err != nil {
+		return chosen, err
+	}
+	if err := r.findNamedPull(ctx); err != nil {
+		return chosen, fmt.Errorf("read the card's pull request: %w", err)
+	}
+	if err := r.fetch(ctx); err != nil {
+		return chosen, err
+	}
+	chosen, err = r.chooseBranch(ctx, r.result != nil)
+	if err := cmp.Or(context.Cause(ctx), err); err != nil { // an interrupted git finds no branch
+		return chosen, err
+	}
+	if r.pull != nil && !r.pull.Ended() && r.pull.Base.Ref != r.base.branch {
+		return chosen, r.useBase(ctx, "")
+	}
+	return chosen, nil
+}
+
+// repair cleans up after a run that has not ended in order.
+func (r *Round) repair(ctx context.Context) error {
+	r.tree.Unlock()
+	if r.tree.IsNew() {
+		return nil
+	}
+	if err := r.tree.Recover(ctx); err != nil {
+		return err
+	}
+	if err := r.tree.Rejoin(ctx); err != nil {
+		return err
+	}
+	r.settleStart(ctx)
+	return r.tree.DropAbortedMerge(ctx)
+}
+
+// settleStart says which local commits the round leaves alone. Without a push, those of earlier runs are final.
+func (r *Round) settleStart(ctx context.Context) {
+	state := &r.tree.State
+	if r.d.PullRequest {
+		state.Settled = ""
+	} else if state.Settled == "" {
+		state.Settled = r.tree.Resolve(ctx, "refs/heads/"+r.tree.Branch)
+	}
+}
+
 // fetch gets the base and the card's branches, in one command if they are on one remote.
 func (r *Round) fetch(ctx context.Context) error {
-	ofOrigin := []string{branchRoot + "*"}
-	if r.pull != nil && !r.pull.Ended() && !strings.HasPrefix(r.pullBranch(), branchRoot) {
-		ofOrigin = append(ofOrigin, r.pullBranch())
+	var ofOrigin []string
+	for _, root := range r.branchRoots() {
+		ofOrigin = append(ofOrigin, root+"*")
+	}
+	if r.pull != nil && !r.pull.Ended() {
+		ofOrigin = append(ofOrigin, r.pullBranch()+"*") // a pattern is no error if the branch was just deleted
 	}
 	if r.source == r.d.origin {
 		ofOrigin = append(ofOrigin, r.base.branch)
@@ -122,11 +208,12 @@ func (r *Round) fetch(ctx context.Context) error {
 	if r.BaseCommit = r.d.repo.Resolve(ctx, r.base.ref); r.BaseCommit == "" {
 		return fmt.Errorf("the base %s does not exist any more: restart the runner with another --base", r.base.ref)
 	}
+	r.job.Base = r.BaseCommit
 	return nil
 }
 
 // checkOut creates the worktree if necessary, and puts it on the planned branch.
-func (r *Round) checkOut(ctx context.Context, p plan) error {
+func (r *Round) checkOut(ctx context.Context, p checkout) error {
 	isNew := r.tree.IsNew()
 	if isNew {
 		if err := r.tree.Prepare(ctx, r.BaseCommit, func() error { return r.setUp(ctx) }); err != nil {
@@ -135,16 +222,18 @@ func (r *Round) checkOut(ctx context.Context, p plan) error {
 	}
 	if former := r.tree.Branch; isNew || p.branch != former {
 		unpushed := !isNew && r.tree.State.Shared != "" && !r.tree.Contains(ctx, r.tree.State.Shared, "refs/heads/"+former)
+		r.record.Before = nil
+		if err := r.saveRecord(); err != nil {
+			return err
+		}
 		keptOn, err := r.tree.Switch(ctx, p.branch, cmp.Or(p.takesIn, r.BaseCommit))
 		if err != nil {
 			return err
 		}
 		if keptOn != "" || unpushed {
-			r.note("The branch %s has unpublished work of an earlier run, which the new branch lacks.", former)
+			r.notice("The branch %s has unpublished work of an earlier run, which the new branch lacks.", cmp.Or(keptOn, former))
 		}
-	}
-	if p.follows == r.tree.State.Follows {
-		return nil
+		r.settleStart(ctx)
 	}
 	r.tree.State.Follows = p.follows
 	return r.tree.SaveState()

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/runner/change"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -60,6 +61,15 @@ type Job struct {
 	Notes []string
 	// Request is the runner's own last paragraph of the prompt, if it has one.
 	Request string
+	// Guide is the part of the prompt that says how to name the change.
+	Guide string
+	// Base is the base's commit. It is set if the runner commits the work.
+	Base string
+	// Continues is set if the task has already run in this job, so that only Request is new to its conversation.
+	// NewConversation is set if the card's conversation remembers a request that was withdrawn.
+	Continues, NewConversation bool
+	// Usage is what an agent has used in this job.
+	Usage trigger.RunUsage
 
 	// private has the prompt, and a link to this program for the PATH.
 	private  string
@@ -73,7 +83,8 @@ func Begin(run *botkit.Run, p Params) (_ *Job, err error) {
 	if j.private, err = os.MkdirTemp("", "triggerd-run-"); err != nil {
 		return nil, fmt.Errorf("%w: write the prompt file: %w", botkit.ErrBroken, err)
 	}
-	if err = os.Symlink(Self(), filepath.Join(j.private, "triggerd")); err == nil {
+	err = errors.Join(os.Symlink(Self(), filepath.Join(j.private, "triggerd")), os.Mkdir(filepath.Dir(j.ChangeFile()), 0o700))
+	if err == nil {
 		j.watchdog, err = startWatchdog(j.environ(), j.private)
 	}
 	if err != nil {
@@ -88,6 +99,10 @@ func (j *Job) End() {
 	j.watchdog.stop()
 	_ = os.RemoveAll(j.private)
 }
+
+// ChangeFile returns the path of the file in which the task describes its change. Its directory has nothing
+// else, so a sandbox can make that writable.
+func (j *Job) ChangeFile() string { return filepath.Join(j.private, "out", "change.json") }
 
 // Self returns the path of this program.
 func Self() string {
@@ -148,5 +163,8 @@ func (j *Job) environ() []string {
 		return strings.HasPrefix(name, "TRIGGERD_") || slices.Contains(j.Hidden, name)
 	})
 	env = append(env, CardEnv+"="+card.Name, "LAUNCH_TITLE="+card.Title, "LAUNCH_KEY="+j.Run.Key, ReportURLEnv+"="+j.Run.ReportURL)
+	if j.Base != "" {
+		env = append(env, "LAUNCH_BASE="+j.Base, change.FileEnv+"="+j.ChangeFile())
+	}
 	return append(env, "LAUNCH_PROMPT_FILE="+filepath.Join(j.private, promptFile), "PATH="+j.private+":"+cmp.Or(os.Getenv("PATH"), defaultPath))
 }

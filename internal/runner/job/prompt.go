@@ -35,7 +35,7 @@ func (j *Job) PromptSince(since time.Time, seen ...string) string {
 	} else if !since.IsZero() && launch.Event.Comment == nil {
 		parts = append(parts, joinLines(fmt.Sprintln("Event:", launch.Event.Kind)))
 	}
-	parts = append(parts, j.work(), launch.Event.TranscriptSince(since, seen...), j.Request)
+	parts = append(parts, j.work(), j.Guide, launch.Event.TranscriptSince(since, seen...), j.Request)
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "\n\n") + "\n"
 }
 

@@ -22,6 +22,9 @@ func (t *Tail) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
+// Raw returns the end of the output as it was written. It may have secrets, and begin inside one.
+func (t *Tail) Raw() string { return string(t.data) }
+
 // Suffix returns a colon and the end of the output, on one line and without secrets; "" if there is no output.
 func (t *Tail) Suffix() string {
 	text := redact.OneLine(redact.Secrets(string(t.data), redact.EnvironSecrets(os.Environ())...))

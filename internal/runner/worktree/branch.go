@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-
-	"github.com/triggerd/triggerd/internal/runner/git"
 )
 
 // unfinishedWork is the message of a commit that keeps an earlier run's changes out of the way of others.
@@ -35,6 +34,9 @@ func (w *Worktree) Prepare(ctx context.Context, commit string, setup func() erro
 		return err
 	}
 	w.State.Preparing = true
+	w.State.Merge = nil
+	w.State.Undo = nil
+	w.State.Submodules = nil
 	w.State.Leftovers = make(map[string]string)
 	if err := w.SaveState(); err != nil {
 		return err
@@ -47,11 +49,14 @@ func (w *Worktree) Prepare(ctx context.Context, commit string, setup func() erro
 	if _, err := w.Run(ctx, "checkout", "--quiet", "--force", "--detach", commit); err != nil {
 		return err
 	}
+	if err := w.UpdateSubmodules(ctx); err != nil {
+		return err
+	}
 	if err := setup(); err != nil {
 		return err
 	}
-	untracked, err := w.Run(ctx, "ls-files", "-z", "--others", "--exclude-standard")
-	for _, path := range git.Paths(untracked) {
+	untracked, err := w.untracked(ctx)
+	for _, path := range untracked {
 		w.State.Leftovers[path] = w.fingerprint(path)
 	}
 	return err
@@ -66,87 +71,93 @@ func (w *Worktree) Switch(ctx context.Context, branch, start string) (keptOn str
 	if w.Resolve(ctx, "refs/heads/"+branch) == "" {
 		args = []string{"switch", "--quiet", "--no-track", "--create", branch, start}
 	}
-	switch {
-	case w.State.Preparing:
-		_, err = w.Run(ctx, append(args, "--discard-changes")...)
-	case !w.Succeeds(ctx, "symbolic-ref", "--quiet", "HEAD") || !w.Succeeds(ctx, args...):
-		keptOn = w.Branch
-		if err = w.Commit(ctx, unfinishedWork); err == nil {
-			_, err = w.Run(ctx, args...)
+	switchTo := func(options ...string) error {
+		if _, err := w.withoutSubmodules(ctx).Run(ctx, slices.Concat(args, options)...); err != nil {
+			return err
+		}
+		if branch != w.State.Branch {
+			w.State = State{Leftovers: w.State.Leftovers, Submodules: w.State.Submodules, Branch: branch, Start: w.Resolve(ctx, start)}
+		}
+		w.Branch = branch
+		w.State.Preparing = false
+		return nil
+	}
+	if w.State.Preparing {
+		if err := switchTo("--discard-changes"); err != nil {
+			return "", err
+		}
+		return "", w.SaveState()
+	}
+	if w.State.Merge != nil || w.Unfinished() { // its markers belong on no branch
+		if keptOn, err = w.SetAside(ctx, w.CleanAt(w.Resolve(ctx, "refs/heads/"+w.Branch))); err != nil {
+			return "", err
 		}
 	}
-	if err != nil {
-		return "", err
+	if w.step(ctx, func(Checkpoint) error { return switchTo() }) == nil {
+		return keptOn, nil
 	}
-	if branch != w.State.Branch {
-		w.State = State{Leftovers: w.State.Leftovers, Branch: branch, Start: w.Resolve(ctx, start)}
-	}
-	w.Branch = branch
-	w.State.Preparing = false
-	return keptOn, w.SaveState()
-}
-
-// TakeIn gives the worktree's branch the commits of a ref, which is then among its ancestors. After a
-// conflict, it has none of them.
-func (w *Worktree) TakeIn(ctx context.Context, ref string) error {
-	ctx = context.WithoutCancel(ctx)
-	tip := w.Resolve(ctx, ref)
-	shared := w.State.Shared
-	// With nothing of its own, the branch also follows a person's rebase.
-	follows := tip != shared && w.Resolve(ctx, "HEAD") == shared && w.Resolve(ctx, "refs/heads/"+w.Branch) == shared &&
-		w.Succeeds(ctx, "switch", "--quiet", "--no-track", "--force-create", w.Branch, tip)
-	if !follows && !w.Contains(ctx, "HEAD", tip) {
+	keptOn = w.Branch
+	return keptOn, w.step(ctx, func(Checkpoint) error {
 		if err := w.Commit(ctx, unfinishedWork); err != nil {
 			return err
 		}
-		if w.Resolve(ctx, shared) != "" && !w.Contains(ctx, "HEAD", shared) { // the agent has rewritten it, so its version counts
-			if err := w.merge(ctx, shared, "--strategy=ours"); err != nil {
-				return err
-			}
-		}
-		if err := w.merge(ctx, ref); err != nil {
+		return switchTo()
+	})
+}
+
+// Rejoin returns to the worktree's branch, with the work that the agent has done on another or on none. That
+// other branch, which may be the user's, stays as it is.
+func (w *Worktree) Rejoin(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	ref := "refs/heads/" + w.Branch
+	if current, _ := w.Run(ctx, "symbolic-ref", "--quiet", "HEAD"); current == ref || w.Rebasing() {
+		return nil
+	}
+	head := w.Resolve(ctx, "HEAD")
+	tip := w.Resolve(ctx, ref)
+	if tip == "" || w.Contains(ctx, head, tip) {
+		return w.place(ctx, head, w.mergeHeads()...)
+	}
+	return w.step(ctx, func(was Checkpoint) error {
+		if err := w.combine(ctx, w.Branch, head, tip); err != nil {
 			return err
 		}
-	}
-	if tip == shared {
-		return nil
-	}
-	w.State.Shared = tip
-	return w.SaveState()
+		return w.placeOn(ctx, append([]string{tip, head}, was.Merging...))
+	})
 }
 
-// merge merges a ref into a worktree without changes, or leaves it as it was.
-func (w *Worktree) merge(ctx context.Context, ref string, options ...string) error {
-	name := strings.TrimPrefix(strings.TrimPrefix(ref, "refs/heads/"), "refs/remotes/")
-	conflicts, err := w.startMerge(ctx, name, ref, options...)
-	if err == nil {
-		return nil
-	}
-	_, _ = w.Run(ctx, "merge", "--abort") // fails if the merge has not begun
-	if conflicts == "" {
+// place puts the branch and HEAD at a commit, and names the further parents of the next commit. It changes no file.
+func (w *Worktree) place(ctx context.Context, commit string, merging ...string) error {
+	if err := w.setMergeHeads(merging); err != nil {
 		return err
 	}
-	return fmt.Errorf("the work conflicts with %s in %s. Nothing is lost: run `git merge %s` in %s, resolve that, and retry", name, list(conflicts), name, w.Dir)
+	if _, err := w.Run(ctx, "update-ref", "refs/heads/"+w.Branch, commit); err != nil {
+		return err
+	}
+	_, err := w.Run(ctx, "symbolic-ref", "HEAD", "refs/heads/"+w.Branch)
+	return err
 }
 
-// startMerge merges a ref that people know by a name. After an error, it also returns the files with conflicts.
-func (w *Worktree) startMerge(ctx context.Context, name, ref string, options ...string) (conflicts string, err error) {
-	_, err = w.withoutSubmodules(ctx).Run(ctx, append([]string{"merge", "--quiet", "--ff", "--no-edit", "--no-log", "--no-stat", "--no-autostash", "-m", "Merge " + name, ref}, options...)...)
+// placeOn is place for the commits that the next one has to contain.
+func (w *Worktree) placeOn(ctx context.Context, ancestors []string) error {
+	parents, err := w.independent(ctx, ancestors...)
 	if err != nil {
-		conflicts, _ = w.Run(ctx, "diff-index", "--cached", "--name-only", "-z", "--diff-filter=U", "HEAD", "--")
+		return err
 	}
-	return conflicts, err
+	return w.place(ctx, parents[0], parents[1:]...)
 }
 
-// withoutSubmodules returns the tree with settings that override those of .gitmodules. With "ignore = none" there,
-// a merge would run `git status` in a submodule, and with it the filters of that submodule's own configuration.
-func (w *Worktree) withoutSubmodules(ctx context.Context) git.Tree {
-	tree := w.Tree
-	keys, _ := w.Run(ctx, "config", "--file=.gitmodules", "--list", "--name-only", "-z") // fails without that file
-	for _, key := range git.Paths(keys) {
-		if submodule, ok := strings.CutSuffix(key, ".path"); ok && strings.HasPrefix(key, "submodule.") {
-			tree = tree.With(submodule+".ignore", "dirty")
-		}
+// independent returns those of some commits that none of the others contains, in order. It ignores empty names.
+func (w *Worktree) independent(ctx context.Context, commits ...string) ([]string, error) {
+	commits = slices.Compact(strings.Fields(strings.Join(commits, " ")))
+	switch len(commits) {
+	case 0:
+		return nil, fmt.Errorf("the branch %s has no commit in common with its base", w.Branch)
+	case 1:
+		return commits, nil
 	}
-	return tree
+	out, err := w.Run(ctx, append([]string{"merge-base", "--independent"}, commits...)...)
+	kept := strings.Fields(out)
+	slices.SortFunc(kept, func(a, b string) int { return slices.Index(commits, a) - slices.Index(commits, b) })
+	return kept, err
 }

@@ -38,6 +38,7 @@ func TestCommitFindsTheAgentsWork(t *testing.T) {
 	} {
 		w := prepared(t, s, script)
 		sh(t, w.Dir, script)
+		require.NoError(t, w.Rejoin(t.Context()), script)
 		require.NoError(t, w.Commit(t.Context(), "# Title"), script)
 		require.Equal(t, w.Branch, sh(t, w.Dir, "git status --porcelain -uall; git branch --show-current"), script)
 		require.Equal(t, want, sh(t, w.Dir, `git ls-files -- . ':!.gitignore' | tr '\n' ' '`), script)
@@ -45,28 +46,30 @@ func TestCommitFindsTheAgentsWork(t *testing.T) {
 		require.False(t, w.Unfinished())
 	}
 	require.Equal(t, "first", sh(t, s.Repo.Dir, "git log --format=%s users"), "the user's branch gets no commit")
-
-	for script, why := range map[string]string{
-		"echo 2 > one; git stash -q; echo 3 > one; git commit -qam 3; git stash pop || git add one": "conflict markers are left in one",
-		"GIT_SEQUENCE_EDITOR='echo break >' git rebase -qi @":                                       "a rebase is unfinished",
-	} {
-		w := prepared(t, s, script)
-		sh(t, w.Dir, script)
-		require.ErrorContains(t, w.Commit(t.Context(), "Title"), why)
-	}
 }
 
-func TestTakeInAfterARewrite(t *testing.T) {
+func observe(t *testing.T, w *Worktree) History {
+	t.Helper()
+	h, err := w.Observe(t.Context(), w.State.Start, "")
+	require.NoError(t, err)
+	return h
+}
+
+func TestReplayAfterARewrite(t *testing.T) {
 	s := newSet(t)
+	replay := func(w *Worktree, onto string) {
+		require.NoError(t, w.Replay(t.Context(), observe(t, w), ReplayParams{From: w.State.Shared, Onto: w.Resolve(t.Context(), onto)}))
+	}
 	w := prepared(t, s, "by the agent")
 	sh(t, w.Dir, "git switch -qc theirs; echo x > b; git add b; git commit -qm b; git switch -q -; echo amended > one; git commit -qa --amend -m one")
-	require.NoError(t, w.TakeIn(t.Context(), "refs/heads/theirs"))
+	require.True(t, observe(t, w).Rewritten)
+	replay(w, "theirs")
 	require.Equal(t, "amended\nx", sh(t, w.Dir, "git merge-base --is-ancestor theirs HEAD; cat one b"))
 
 	w = prepared(t, s, "by a person")
 	rebased := sh(t, w.Dir, "git switch -qc rebased; echo amended > one; git commit -qa --amend -m one; git switch -q -; echo x > draft; git rev-parse rebased")
-	require.NoError(t, w.TakeIn(t.Context(), "refs/heads/rebased"))
-	require.Equal(t, rebased+"\nx", sh(t, w.Dir, "git rev-parse HEAD; cat draft"))
+	replay(w, "rebased")
+	require.Equal(t, rebased+"\namended\nx", sh(t, w.Dir, "git rev-parse HEAD; cat one draft"))
 }
 
 func TestSwitchKeepsChangesThatAreInTheWay(t *testing.T) {

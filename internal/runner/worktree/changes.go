@@ -3,14 +3,19 @@ package worktree
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/runner/untrusted"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -26,22 +31,74 @@ func (w *Worktree) status(ctx context.Context, options ...string) (paths []strin
 	return paths, err
 }
 
-// changes returns the files that are not committed, except those that are as the setup has left them. The
+// changes returns the files that are not committed, except those that are as the runner has left them. The
 // path of a nested repository ends with a slash.
 func (w *Worktree) changes(ctx context.Context) ([]string, error) {
 	paths, err := w.status(ctx, "--untracked-files=all")
-	return slices.DeleteFunc(paths, func(path string) bool {
-		left, ok := w.State.Leftovers[path]
-		return ok && left == w.fingerprint(path)
-	}), err
+	return slices.DeleteFunc(paths, w.isLeftover), err
 }
 
+func (w *Worktree) untracked(ctx context.Context) ([]string, error) {
+	out, err := w.Run(ctx, "ls-files", "-z", "--others", "--exclude-standard")
+	return git.Paths(out), err
+}
+
+// isLeftover reports whether a file is as the setup has left it.
+func (w *Worktree) isLeftover(path string) bool {
+	left, ok := w.State.Leftovers[path]
+	return ok && (left == w.stamp(path) || left == w.fingerprint(path))
+}
+
+// fingerprint changes with a file. That of an environment file is its content's, so that an agent can restore it.
 func (w *Worktree) fingerprint(path string) string {
+	if envFile.MatchString(path) {
+		return w.digest(path)
+	}
+	return w.stamp(path)
+}
+
+func (w *Worktree) stamp(path string) string {
 	info, err := os.Lstat(filepath.Join(w.Dir, path))
 	if err != nil {
 		return ""
 	}
 	return fmt.Sprint(info.Size(), info.ModTime().UnixNano())
+}
+
+// digest identifies the content of a file, or the target of a link.
+func (w *Worktree) digest(path string) string {
+	name := filepath.Join(w.Dir, path)
+	sum := sha256.New()
+	if target, err := os.Readlink(name); err == nil {
+		fmt.Fprint(sum, "link to ", target)
+	} else if file, err := untrusted.Open(name); err == nil {
+		defer func() { _ = file.Close() }()
+		fmt.Fprint(sum, "file with ")
+		_, _ = io.Copy(sum, file)
+	}
+	return hex.EncodeToString(sum.Sum(nil))
+}
+
+// envFile matches the files in which projects keep their local settings and secrets.
+var envFile = regexp.MustCompile(`(^|/)\.env(\.[^/]+)?$`)
+
+// IsSetupEnv reports whether a path is an environment file that the setup has created. The runner never stages one.
+func (w *Worktree) IsSetupEnv(path string) bool {
+	_, left := w.State.Leftovers[path]
+	return left && envFile.MatchString(path)
+}
+
+// Unstaged returns the changed files that the runner does not commit: the setup's environment files, and nested repositories.
+func (w *Worktree) Unstaged(ctx context.Context) (envFiles, repositories []string, err error) {
+	paths, err := w.untracked(ctx)
+	for _, path := range slices.DeleteFunc(paths, w.isLeftover) {
+		if w.IsSetupEnv(path) {
+			envFiles = append(envFiles, path)
+		} else if strings.HasSuffix(path, "/") {
+			repositories = append(repositories, path)
+		}
+	}
+	return envFiles, repositories, err
 }
 
 // Work describes the worktree. Its new commits are those that none of the bases has.
@@ -62,103 +119,64 @@ func (w *Worktree) Work(ctx context.Context, bases ...string) (trigger.RunWork, 
 	return work, err
 }
 
-func (w *Worktree) merging() bool { return exists(filepath.Join(w.GitDir, "MERGE_HEAD")) }
-
-func (w *Worktree) rebasing() bool {
-	return exists(filepath.Join(w.GitDir, "rebase-merge")) || exists(filepath.Join(w.GitDir, "rebase-apply"))
-}
-
-// Unfinished reports whether the worktree is in the middle of a merge or a rebase.
-func (w *Worktree) Unfinished() bool { return w.merging() || w.rebasing() }
-
-// Commit commits what is uncommitted, also to conclude a merge. If the agent has left the worktree's branch,
-// that branch gets its commits.
-func (w *Worktree) Commit(ctx context.Context, message string) error {
-	ctx = context.WithoutCancel(ctx)
-	if w.rebasing() {
-		return fmt.Errorf("a rebase is unfinished in %s", w.Dir)
+// stage adds the changes to the index, and returns its tree. It avoids `git add`, which would run git in each
+// submodule.
+func (w *Worktree) stage(ctx context.Context) (tree string, err error) {
+	out, err := w.Run(ctx, "status", "--porcelain", "-z", "--no-renames", "--ignore-submodules=dirty", "--untracked-files=all")
+	if err != nil {
+		return "", err
 	}
-	ref := "refs/heads/" + w.Branch
-	current, _ := w.Run(ctx, "symbolic-ref", "--quiet", "HEAD")
-	if current == ref {
-		return w.commitChanges(ctx, message)
-	}
-	if _, err := w.Run(ctx, "update-ref", "--no-deref", "HEAD", "HEAD"); err != nil { // the other branch may be the user's
-		return err
-	}
-	if err := w.commitChanges(ctx, message); err != nil {
-		return err
-	}
-	if w.Resolve(ctx, ref) != "" {
-		if err := w.merge(ctx, ref); err != nil {
-			return err
+	var paths []string
+	for _, entry := range git.Paths(out) {
+		code, path := entry[:len("XY")], entry[len("XY "):]
+		switch {
+		case code[1] == ' ': // it is staged
+		case code == "??" && !w.isNewWork(path):
+		case code[1] == 'M' && w.keepsGitlink(ctx, path):
+		default:
+			paths = append(paths, path)
 		}
 	}
-	_, err := w.Run(ctx, "checkout", "--quiet", "-B", w.Branch)
-	return err
+	if err := w.requireLFS(ctx, paths); err != nil {
+		return "", err
+	}
+	if err := w.updateIndex(ctx, paths, "--add", "--remove", "--replace"); err != nil {
+		return "", err
+	}
+	return w.Run(ctx, "write-tree")
 }
 
-// commitChanges avoids `git add`, which would run git in each submodule. A nested repository stays uncommitted.
-func (w *Worktree) commitChanges(ctx context.Context, message string) error {
-	paths, err := w.changes(ctx)
-	if err != nil {
-		return err
-	}
-	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "/") })
-	if _, err := w.Pipe(ctx, strings.Join(paths, "\x00"), "update-index", "--add", "--remove", "--replace", "-z", "--stdin"); err != nil {
-		return err
-	}
-	if !w.merging() && w.Succeeds(ctx, "diff-index", "--cached", "--quiet", "HEAD", "--") {
+// isNewWork reports whether an untracked file belongs in a commit.
+func (w *Worktree) isNewWork(path string) bool {
+	isRepository := strings.HasSuffix(path, "/")
+	return !isRepository && !w.isLeftover(path) && !w.IsSetupEnv(path)
+}
+
+func (w *Worktree) updateIndex(ctx context.Context, paths []string, options ...string) error {
+	if len(paths) == 0 {
 		return nil
 	}
-	if err := w.checkMarkers(ctx); err != nil {
-		return err
-	}
-	_, err = w.Pipe(ctx, message, "commit", "--quiet", "--allow-empty", "--cleanup=whitespace", "--file=-")
+	_, err := w.Pipe(ctx, strings.Join(paths, "\x00"), slices.Concat([]string{"update-index"}, options, []string{"-z", "--stdin"})...)
 	return err
 }
 
-// The lines that mark a conflict. The inner one is also common in other texts, such as below a heading.
-const (
-	outerMarker = "^(<{7,}|>{7,}|[|]{7,}) "
-	innerMarker = "^={7}[[:space:]]*$"
-)
-
-// checkMarkers returns an error if a staged file gains a conflict marker.
-func (w *Worktree) checkMarkers(ctx context.Context) error {
-	found, err := w.gaining(ctx, outerMarker)
-	if m := w.State.Merge; m != nil && found == "" && err == nil {
-		found, err = w.gaining(ctx, innerMarker, m.Conflicts...)
+// requireLFS returns an error if a file belongs in Git LFS, and that is not installed.
+func (w *Worktree) requireLFS(ctx context.Context, paths []string) error {
+	if w.set.Repo.HasLFS {
+		return nil
 	}
-	if found == "" {
-		return err
+	tracked, err := w.InLFS(ctx, paths)
+	tracked = slices.DeleteFunc(tracked, func(path string) bool { return !exists(filepath.Join(w.Dir, path)) })
+	if len(tracked) > 0 {
+		return fmt.Errorf("the work changes %s: %w", List(tracked), git.ErrNoLFS)
 	}
-	return fmt.Errorf("conflict markers are left in %s. The work stays in %s", list(found), w.Dir)
+	return err
 }
 
-// gaining returns the staged files, of all or some, that have a matching line which no parent of the commit has.
-func (w *Worktree) gaining(ctx context.Context, pattern string, paths ...string) (string, error) {
-	parents := []string{"HEAD"}
-	if w.merging() {
-		parents = append(parents, "MERGE_HEAD")
-	}
-	for _, parent := range parents {
-		changed, err := w.Run(ctx, append([]string{"--literal-pathspecs", "diff-index", "--cached", "--text", "--name-only", "-z", "-G" + pattern, parent, "--"}, paths...)...)
-		if changed == "" {
-			return "", err
-		}
-		paths = git.Paths(changed) // they may also lose one
-	}
-	// grep fails if it finds nothing.
-	found, _ := w.Run(ctx, append([]string{"--literal-pathspecs", "grep", "--cached", "--no-color", "-Elz", "-e", pattern, "--"}, paths...)...)
-	return found, nil
-}
-
-// list names the first files in the output of a command with -z.
-func list(out string) string {
-	paths := git.Paths(out)
+// List names the first of some files.
+func List(paths []string) string {
 	if len(paths) > namedFilesMax {
-		paths = append(paths[:namedFilesMax], "…")
+		return strings.Join(paths[:namedFilesMax], ", ") + ", …"
 	}
 	return strings.Join(paths, ", ")
 }

@@ -2,129 +2,171 @@ package worktree
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/base/atomicfile"
 	"github.com/triggerd/triggerd/internal/runner/git"
 )
 
-// BaseMerge is a merge of the base that is not concluded.
-type BaseMerge struct {
-	// Base names the branch. Theirs is its commit, and Ours that of the worktree before the merge.
-	Base   string `json:"base"`
-	Ours   string `json:"ours"`
-	Theirs string `json:"theirs"`
-	// Conflicts are the files to resolve. It is empty until git has finished, and so before any agent has run.
-	Conflicts []string `json:"conflicts,omitempty"`
+// MergeParams describes a merge.
+type MergeParams struct {
+	// Name is what people call Commit, and Message is that of the merge.
+	Name, Commit, Message string
+	// Strict makes a conflict an error, which leaves the worktree as it was.
+	Strict bool
 }
 
-// MergeBase merges the commit of a base branch. Conflicts stay in the files, and in State.Merge.
-func (w *Worktree) MergeBase(ctx context.Context, base, commit string) error {
+// Merge merges a commit. If the worktree has conflicts or uncommitted work, the merge stays open.
+func (w *Worktree) Merge(ctx context.Context, h History, p MergeParams) error {
 	ctx = context.WithoutCancel(ctx)
-	if err := w.Commit(ctx, unfinishedWork); err != nil {
-		return err
-	}
-	w.State.Merge = &BaseMerge{Base: base, Ours: w.Resolve(ctx, "HEAD"), Theirs: commit}
-	if err := w.SaveState(); err != nil {
-		return err
-	}
-	conflicts, mergeErr := w.startMerge(ctx, base, commit)
-	if w.State.Merge.Conflicts = git.Paths(conflicts); conflicts != "" {
-		return w.SaveState()
-	}
-	if mergeErr != nil {
-		_, _ = w.Run(ctx, "merge", "--abort") // fails if the merge has not begun
-	}
-	if err := w.forgetMerge(); err != nil {
-		return err
-	}
-	return mergeErr
-}
-
-func (w *Worktree) forgetMerge() error {
-	w.State.Merge = nil
-	return w.SaveState()
-}
-
-// RecoverMerge repairs what a crash or an agent has left of State.Merge, and forgets it if it has to start again.
-// With abandon, the conflicts no longer need to be resolved.
-func (w *Worktree) RecoverMerge(ctx context.Context, abandon bool) error {
-	ctx = context.WithoutCancel(ctx)
-	m := w.State.Merge
-	switch {
-	case m == nil || w.IsNew():
-		w.State.Merge = nil
-		return nil
-	case len(m.Conflicts) == 0 && w.Resolve(ctx, "HEAD") == m.Ours:
-		// All work was committed. Going through Theirs removes the new files that git had written.
-		for _, args := range [][]string{{"read-tree", "--reset", "-u", m.Theirs}, {"reset", "--quiet", "--hard", m.Ours}} {
-			if _, err := w.Run(ctx, args...); err != nil {
-				return err
-			}
-		}
-		return w.forgetMerge()
-	case len(m.Conflicts) == 0:
-		return w.forgetMerge()
-	}
-	if err := w.uncommitMarkers(ctx); err != nil {
-		return err
-	}
-	if abandon && w.merging() && w.Commit(ctx, unfinishedWork) != nil {
-		if _, err := w.Run(ctx, "merge", "--abort"); err != nil {
-			return fmt.Errorf("an earlier run has left a merge unfinished: finish it in %s, and retry (%w)", w.Dir, err)
-		}
-	}
-	if !w.merging() && !w.Contains(ctx, "HEAD", m.Theirs) {
-		return w.forgetMerge()
-	}
-	return nil
-}
-
-// Conclude is Commit after a run. It also makes sure that the branch has the base of State.Merge.
-func (w *Worktree) Conclude(ctx context.Context, message string) error {
-	ctx = context.WithoutCancel(ctx)
-	m := w.State.Merge
-	if m == nil {
-		return w.Commit(ctx, message)
-	}
-	if err := w.uncommitMarkers(ctx); err != nil {
-		return err
-	}
-	if err := w.Commit(ctx, message); err != nil {
-		return err
-	}
-	if !w.Contains(ctx, "HEAD", m.Theirs) {
-		if _, err := w.startMerge(ctx, m.Base, m.Theirs); err != nil {
-			_, _ = w.Run(ctx, "merge", "--abort")
-			return fmt.Errorf("the merge of %s was aborted, so the conflict remains. A retry merges it again", m.Base)
-		}
-	}
-	return w.forgetMerge()
-}
-
-// uncommitMarkers takes back the agent's commits since State.Merge began, if one has a conflict marker. Their
-// changes stay in the worktree, and the merge is open again.
-func (w *Worktree) uncommitMarkers(ctx context.Context) error {
-	m, ref := w.State.Merge, "refs/heads/"+w.Branch
-	found, err := w.Run(ctx, "log", "--format=%H", "--no-show-signature", "--no-ext-diff", "--no-textconv", "--text", "--diff-merges=first-parent", "--no-patch",
-		"-G"+outerMarker+"|"+innerMarker, "--ignore-missing", "HEAD", ref, "--not", m.Ours, m.Theirs, "--")
-	if found == "" {
-		return err
-	}
-	if w.Contains(ctx, "HEAD", m.Theirs) {
-		err := atomicfile.Write(filepath.Join(w.GitDir, "MERGE_HEAD"), func(out io.Writer) error {
-			_, err := fmt.Fprintln(out, m.Theirs)
-			return err
-		})
+	return w.step(ctx, func(was Checkpoint) error {
+		uncommitted, err := w.Changed(ctx, h.Head, was.Files)
 		if err != nil {
 			return err
 		}
+		parent, err := w.Scratch(ctx, h.Head, append([]string{h.Head}, h.Merging...)...)
+		if err != nil {
+			return err
+		}
+		if err := w.combine(ctx, p.Name, parent, p.Commit); err != nil {
+			return err
+		}
+		conflict := w.State.Merge
+		if conflict != nil && p.Strict {
+			return fmt.Errorf("the work conflicts with %s in %s. Nothing is lost: run `git merge %[1]s` in %[3]s, resolve that, and retry",
+				p.Name, List(conflict.Conflicts), w.Dir)
+		}
+		if err := w.placeOn(ctx, append([]string{h.Head, p.Commit}, h.Merging...)); err != nil {
+			return err
+		}
+		if conflict != nil || len(uncommitted)+len(h.Merging) > 0 {
+			return nil
+		}
+		if err := w.Commit(ctx, p.Message); err != nil {
+			return err
+		}
+		if len(h.Commits) == 0 && !h.Rewritten { // the merge has nobody's work
+			w.State.Settled = w.Resolve(ctx, "HEAD")
+		}
+		return nil
+	})
+}
+
+// ReplayParams describes a replay.
+type ReplayParams struct {
+	// From is the commit above which the work lies. Name is what people call Onto.
+	From, Onto, Name string
+	// IsBase is set if Onto is the base, and not a shared commit.
+	IsBase bool
+}
+
+// Replay moves the branch to another commit, and applies only the worktree's own changes there. They are then
+// uncommitted, and may have conflicts.
+func (w *Worktree) Replay(ctx context.Context, h History, p ReplayParams) error {
+	ctx = context.WithoutCancel(ctx)
+	return w.step(ctx, func(Checkpoint) error {
+		theirs, err := w.Scratch(ctx, p.Onto, p.From)
+		if err != nil {
+			return err
+		}
+		if err := w.combine(ctx, p.Name, p.From, theirs); err != nil {
+			return err
+		}
+		ancestors := []string{p.Onto}
+		if h.Base != "" && !w.Contains(ctx, p.From, h.Base) { // the work includes a merge of the base
+			ancestors = append(ancestors, h.Base)
+			if err := w.completeBase(ctx, h.Base, p); err != nil {
+				return err
+			}
+		}
+		if w.State.Merge != nil {
+			w.State.Merge.Theirs = p.Onto
+		}
+		if err := w.placeOn(ctx, ancestors); err != nil {
+			return err
+		}
+		w.keepMessages(h)
+		w.State.Settled = ""
+		w.State.Shared = p.Onto
+		if p.IsBase {
+			w.State.Shared = ""
+			w.State.Start = p.Onto
+		}
+		return nil
+	})
+}
+
+// completeBase adds the changes of the base that a replay has lost with an earlier merge. A commit that has the
+// base as a parent, but lacks them, would revert them there.
+func (w *Worktree) completeBase(ctx context.Context, base string, p ReplayParams) error {
+	if w.Contains(ctx, p.Onto, w.MergeBase(ctx, base, p.From)) {
+		return nil
 	}
-	if _, err := w.Run(ctx, "symbolic-ref", "HEAD", ref); err != nil {
+	return w.combine(ctx, p.Name, p.Onto, base)
+}
+
+// combine merges a commit into the worktree's files, as if those were committed on parent. It adds conflicts to
+// State.Merge, and leaves HEAD detached.
+func (w *Worktree) combine(ctx context.Context, name, parent, theirs string) error {
+	ours, err := w.snapshot(ctx, parent)
+	if err != nil {
 		return err
 	}
-	_, err = w.Run(ctx, "update-ref", ref, m.Ours)
-	return err
+	if err := w.setMergeHeads(nil); err != nil {
+		return err
+	}
+	if _, err := w.Run(ctx, "update-ref", "--no-deref", "HEAD", ours); err != nil {
+		return err
+	}
+	_, err = w.withoutSubmodules(ctx).Run(ctx, "merge", "--quiet", "--ff", "--no-commit", "--no-stat", "--no-autostash", "--no-verify-signatures", theirs)
+	exit, exited := errors.AsType[*git.ExitError](err)
+	if !exited || exit.Code != 1 || len(w.mergeHeads()) == 0 { // it has succeeded, or was interrupted
+		return err
+	}
+	return w.noteConflicts(ctx, Merge{Base: name, Ours: parent, Theirs: theirs})
 }
+
+// withoutSubmodules returns the tree with settings that override those of .gitmodules. With "ignore = none" there,
+// a merge would run `git status` in a submodule, and with it the filters of that submodule's own configuration.
+func (w *Worktree) withoutSubmodules(ctx context.Context) git.Tree {
+	tree := w.Tree
+	for name := range declaredSubmodules(ctx, w.Tree) {
+		tree = tree.With("submodule."+name+".ignore", "dirty")
+	}
+	return tree
+}
+
+// mergeHeads returns the commits of the open merge, if there is one.
+func (w *Worktree) mergeHeads() []string {
+	text, _ := os.ReadFile(filepath.Join(w.GitDir, "MERGE_HEAD"))
+	return commitID.FindAllString(string(text), -1)
+}
+
+func (w *Worktree) setMergeHeads(commits []string) error {
+	path := filepath.Join(w.GitDir, "MERGE_HEAD")
+	if len(commits) == 0 {
+		return os.RemoveAll(path)
+	}
+	return writeLine(path, strings.Join(commits, "\n"))
+}
+
+// writeLine replaces one of git's files. It follows no link.
+func writeLine(path, text string) error {
+	return atomicfile.Write(path, func(out io.Writer) error {
+		_, err := fmt.Fprintln(out, text)
+		return err
+	})
+}
+
+// Rebasing reports whether the worktree is in the middle of a rebase.
+func (w *Worktree) Rebasing() bool {
+	return exists(filepath.Join(w.GitDir, "rebase-merge")) || exists(filepath.Join(w.GitDir, "rebase-apply"))
+}
+
+// Unfinished reports whether the worktree is in the middle of a merge or a rebase.
+func (w *Worktree) Unfinished() bool { return len(w.mergeHeads()) > 0 || w.Rebasing() }

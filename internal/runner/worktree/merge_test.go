@@ -16,66 +16,65 @@ func diverged(t *testing.T, s *Set, id string) (w *Worktree, base string) {
 	return w, sh(t, w.Dir, "git switch -q --detach @~; echo theirs > one; echo '<<<<<<< example' > guide; git add .; git commit -qm base; git rev-parse HEAD; git switch -q -")
 }
 
-func requireMerged(t *testing.T, w *Worktree, base, about string) {
+func mergeBase(t *testing.T, w *Worktree, base string) {
 	t.Helper()
-	require.NoError(t, w.Conclude(t.Context(), "Title"), about)
-	require.Nil(t, w.State.Merge, about)
-	require.Equal(t, "both", sh(t, w.Dir, "git merge-base --is-ancestor "+base+" HEAD; test -e guide; git status --porcelain -uall; git show "+w.Branch+":one"), about)
-	require.NotRegexp(t, "<<<|===|>>>", sh(t, w.Dir, "git log -m -p --format= -- one"), about)
+	require.NoError(t, w.Merge(t.Context(), observe(t, w), MergeParams{Name: "main", Commit: base}))
+	require.Equal(t, []string{"one"}, w.State.Merge.Conflicts)
 }
 
-func TestW23_NoConflictMarkerIsCommitted(t *testing.T) {
+func conflicts(t *testing.T, w *Worktree) Conflicts {
+	t.Helper()
+	c, err := w.Conflicts(t.Context(), observe(t, w))
+	require.NoError(t, err)
+	return c
+}
+
+func TestConflictsAreThoseThatGitHasReported(t *testing.T) {
 	s := newSet(t)
-	for script, why := range map[string]string{
-		"echo both > one":                                                "",
-		"echo both > one; git commit -qam merged":                        "",
-		"git commit -qam merged; echo both > one; git commit -qam fixed": "",
-		"true":                   "conflict markers are left in one",
-		"git commit -qam merged": "conflict markers are left in one",
-		"git commit -qam merged; git switch -qc other":            "conflict markers are left in one",
-		"grep -v '^[<>]' one > two; mv two one":                   "conflict markers are left in one",
-		"echo '* -diff' > .gitattributes; git commit -qam merged": "conflict markers are left in one",
-		"git merge --abort":                                       "the merge of main was aborted",
-	} {
-		w, base := diverged(t, s, script)
-		require.NoError(t, w.MergeBase(t.Context(), "main", base))
-		require.Equal(t, []string{"one"}, w.State.Merge.Conflicts)
-		sh(t, w.Dir, script)
-		if why != "" {
-			require.ErrorContains(t, w.Conclude(t.Context(), "Title"), why, script)
-			require.Equal(t, w.State.Shared, w.Resolve(t.Context(), w.Branch), script)
-			require.NoError(t, w.RecoverMerge(t.Context(), false))
-			if w.State.Merge == nil {
-				require.NoError(t, w.MergeBase(t.Context(), "main", base))
-			}
-			sh(t, w.Dir, "rm -f .gitattributes; echo both > one")
-		}
-		requireMerged(t, w, base, script)
-	}
+	w := prepared(t, s, "c1")
+	sh(t, w.Dir, "echo '<<<<<<< example' > guide")
+	require.Empty(t, conflicts(t, w).Marked)
+	sh(t, w.Dir, "echo 2 > one; git stash -q; echo 3 > one; git commit -qam 3; git stash pop || git add one")
+	require.Equal(t, []string{"one"}, conflicts(t, w).Marked)
 }
 
 func TestW23_AnInterruptedMergeLosesNothing(t *testing.T) {
 	s := newSet(t)
-	for _, script := range []string{"true", "echo '<<<<<<< HEAD' > one; echo half > guide", "git merge $base || true"} {
-		w, base := diverged(t, s, script)
-		sh(t, w.Dir, "echo draft > draft")
-		require.NoError(t, w.Commit(t.Context(), unfinishedWork))
-		w.State.Merge = &BaseMerge{Base: "main", Ours: w.Resolve(t.Context(), "HEAD"), Theirs: base}
-		sh(t, w.Dir, "base="+base+"; "+script)
-		require.NoError(t, w.RecoverMerge(t.Context(), false))
-		require.NoError(t, w.MergeBase(t.Context(), "main", base), script)
-		sh(t, w.Dir, "echo both > one; test -e draft")
-		require.NoError(t, w.RecoverMerge(t.Context(), false)) // the agent was interrupted too
-		requireMerged(t, w, base, script)
+	for version, begin := range map[string]func(w *Worktree, base string){
+		"current": func(w *Worktree, _ string) {
+			_, err := w.begin(t.Context())
+			require.NoError(t, err)
+		},
+		"0.4.0": func(w *Worktree, base string) {
+			require.NoError(t, w.Commit(t.Context(), unfinishedWork))
+			w.State.Merge = &Merge{Base: "main", Ours: w.Resolve(t.Context(), "HEAD"), Theirs: base}
+		},
+	} {
+		for _, script := range []string{"true", "echo '<<<<<<< HEAD' > one; echo half > guide; : > draft", "git merge $base || true"} {
+			w, base := diverged(t, s, version+script)
+			sh(t, w.Dir, "echo draft > draft")
+			begin(w, base)
+			sh(t, w.Dir, "base="+base+"; "+script)
+			require.NoError(t, w.Recover(t.Context()))
+			require.Equal(t, "one\ndraft", sh(t, w.Dir, "test ! -e guide; cat one draft"), script)
+			mergeBase(t, w, base)
+			sh(t, w.Dir, "echo both > one")
+			require.NoError(t, w.Recover(t.Context())) // the agent was interrupted too
+			require.Zero(t, conflicts(t, w), script)
+			require.NoError(t, w.Commit(t.Context(), "Title"))
+			merged := "git merge-base --is-ancestor " + base + " HEAD; test -e guide; git status --porcelain -uall; git show @:one @:draft"
+			require.Equal(t, "both\ndraft", sh(t, w.Dir, merged), script)
+		}
 	}
 }
 
 func TestAnAbandonedMergeFreesTheWorktree(t *testing.T) {
 	s := newSet(t)
 	w, base := diverged(t, s, "c1")
-	require.NoError(t, w.MergeBase(t.Context(), "main", base))
-	require.NoError(t, w.RecoverMerge(t.Context(), true))
-	_, err := w.Switch(t.Context(), w.Branch+"-2", base)
+	mergeBase(t, w, base)
+	sh(t, w.Dir, "echo x > draft")
+	keptOn, err := w.Switch(t.Context(), w.Branch+"-2", base)
 	require.NoError(t, err)
 	require.Nil(t, w.State.Merge)
+	require.Equal(t, "theirs\nx", sh(t, w.Dir, "git status --porcelain -uall; cat one; git show "+keptOn+":draft"))
 }

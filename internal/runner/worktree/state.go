@@ -23,10 +23,20 @@ type State struct {
 	Follows string `json:"follows,omitempty"`
 	// Shared is the latest commit that was taken in or pushed.
 	Shared string `json:"shared,omitempty"`
+	// Settled is a local commit that stays as it is, although it is not shared.
+	Settled string `json:"settled,omitempty"`
 	// Replaced is the commit that the remote's branch had before the latest push.
 	Replaced string `json:"replaced,omitempty"`
-	// Merge is set from the start of a merge of the base until a run has concluded it.
-	Merge *BaseMerge `json:"merge,omitempty"`
+	// Sole has the commits at which the remote's branch can be if only this worktree has ever pushed to it.
+	Sole []string `json:"sole,omitempty"`
+	// Messages are those of the agent's commits that were folded, and are not yet shared.
+	Messages []string `json:"messages,omitempty"`
+	// Merge is set from a conflict until its resolution is committed.
+	Merge *Merge `json:"merge,omitempty"`
+	// Undo is set while the runner changes the worktree's files. If a run finds it, that step was interrupted.
+	Undo *Checkpoint `json:"undo,omitempty"`
+	// Submodules has the commit at which the runner has left each submodule; "" while it writes the files.
+	Submodules map[string]string `json:"submodules,omitempty"`
 }
 
 // SaveState stores State.

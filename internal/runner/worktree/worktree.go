@@ -26,6 +26,9 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/git"
 )
 
+// DefaultBranchRoot precedes the bot in the name of a branch, unless the user has chosen another prefix.
+const DefaultBranchRoot = "triggerd/"
+
 const (
 	recordSuffix = ".card"
 	stateSuffix  = ".state"
@@ -43,7 +46,8 @@ type Set struct {
 	// DiscardIgnored lets Remove delete ignored files.
 	DiscardIgnored bool
 
-	tenant string
+	tenant, bot string
+	submodules  []submodule
 	// changing is held while a worktree is added or removed: git fails if it meets a half-written one.
 	changing sync.Mutex
 }
@@ -54,8 +58,16 @@ func Open(ctx context.Context, dir, tenant, bot string) (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Set{Dir: filepath.Join(repo.Worktrees, tenant, bot), Repo: repo, BranchPrefix: "triggerd/" + bot + "/", tenant: tenant}
+	s := &Set{Dir: filepath.Join(repo.Worktrees, tenant, bot), Repo: repo, BranchPrefix: DefaultBranchRoot + bot + "/", tenant: tenant, bot: bot}
 	return s, os.MkdirAll(s.Dir, 0o750)
+}
+
+// UseBranchRoot replaces DefaultBranchRoot for new branches.
+func (s *Set) UseBranchRoot(root string) { s.BranchPrefix = root + s.bot + "/" }
+
+// Owns reports whether a branch is one of the bot's.
+func (s *Set) Owns(branch string) bool {
+	return strings.HasPrefix(branch, s.BranchPrefix) || strings.HasPrefix(branch, DefaultBranchRoot+s.bot+"/")
 }
 
 // Worktree is a worktree that is in use.
@@ -137,7 +149,8 @@ func (s *Set) tryLock(cardID, name string) (*Worktree, error) {
 	w := &Worktree{Suffix: s.suffix(cardID), StateDir: dir + stateSuffix, set: s, record: record}
 	w.Load(stateFile, &w.State)
 	w.Branch = cmp.Or(w.State.Branch, s.BranchPrefix+name)
-	w.Tree, _ = s.Repo.Worktree(dir) // it may not exist yet
+	tree, _ := s.Repo.Worktree(dir) // it may not exist yet
+	w.Tree = tree.Remembering()
 	w.Dir = dir
 	return w, nil
 }
@@ -154,7 +167,7 @@ func (s *Set) name(ctx context.Context, cardID, cardName string) (string, error)
 		return name, nil
 	}
 	suffix := s.suffix(cardID)
-	branch, err := s.Repo.Run(ctx, "for-each-ref", "--count=1", "--format=%(refname:lstrip=4)", "refs/heads/"+s.BranchPrefix+"*"+suffix)
+	branch, err := s.Repo.Run(ctx, "for-each-ref", "--count=1", "--format=%(refname:lstrip=-1)", "refs/heads/"+s.BranchPrefix+"*"+suffix)
 	slug := notSlug.ReplaceAllString(strings.ToLower(cardName), "-")
 	slug = strings.Trim(slug[max(0, len(slug)-slugMaxBytes):], "-")
 	return cmp.Or(branch, cmp.Or(slug, "card")+suffix), err
@@ -207,7 +220,7 @@ func (w *Worktree) add(ctx context.Context, repo git.Tree, args ...string) error
 	_, err := repo.Run(ctx, append([]string{"worktree", "add", "--quiet"}, args...)...)
 	tree, missing := w.set.Repo.Worktree(w.Dir)
 	if missing == nil {
-		w.Tree = tree
+		w.Tree = tree.Remembering()
 	}
 	return cmp.Or(err, missing)
 }
@@ -285,7 +298,7 @@ func (e StrandedError) Error() string { return string(e) }
 var (
 	// hiddenFile matches an entry of `git ls-files -v --stage` for a file whose changes `git status` does not show.
 	hiddenFile = regexp.MustCompile(`(?s)^[a-zS] [^\t]+\t(.+)`)
-	submodule  = regexp.MustCompile(`(?s)^. 160000 [^\t]+\t(.+)`)
+	gitlink    = regexp.MustCompile(`(?s)^. 160000 [^\t]+\t(.+)`)
 )
 
 // checkClean returns what would be lost with a worktree.
@@ -312,11 +325,12 @@ func (w *Worktree) checkClean(ctx context.Context) error {
 		if file := hiddenFile.FindStringSubmatch(entry); file != nil && exists(filepath.Join(w.Dir, file[1])) {
 			return fmt.Errorf("git is set to overlook changes to %s", file[1])
 		}
-		if dir := submodule.FindStringSubmatch(entry); dir != nil {
-			if files, _ := os.ReadDir(filepath.Join(w.Dir, dir[1])); len(files) > 0 || exists(filepath.Join(w.GitDir, "modules")) {
-				return fmt.Errorf("it has the submodule %s", dir[1])
-			}
+		if dir := gitlink.FindStringSubmatch(entry); dir != nil && w.hasUnknownRepository(dir[1]) {
+			return fmt.Errorf("it has the submodule %s", dir[1])
 		}
+	}
+	if edited := w.EditedSubmodules(ctx); len(edited) > 0 {
+		return StrandedError("it has changes inside the submodule " + edited[0])
 	}
 	if w.set.DiscardIgnored {
 		return nil

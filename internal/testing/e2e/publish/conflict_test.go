@@ -3,6 +3,8 @@
 package publish_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -47,4 +49,39 @@ func TestW23_TheRunnerMergesTheBase(t *testing.T) {
 	require.Contains(t, s.read("prompt"), `no conflict marker is left: ["a"]`)
 	require.Equal(t, "both", s.show(pull.Head, "a"))
 	require.Equal(t, s.repo.Git(t, "rev-parse", "release"), s.repo.Git(t, "rev-parse", pull.Head+"^2"))
+}
+
+func TestW23_NoConflictMarkerIsCommitted(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.runner(s.repo.Clone(t), "--pull-request")
+	branch := s.round(succeeded, "echo ours > one").Work.Branch
+	s.automatic(s.repo.Pulls()[0])
+	const left = "conflict markers are left in one"
+	for n, c := range []struct{ script, why string }{
+		{"echo both > one", ""},
+		{"echo both > one; " + commit, ""},
+		{commit + "; echo both > one; " + commit, ""},
+		{"true", left},
+		{"git reset -q", left},
+		{commit + "; git switch -qc other", left},
+		{"grep -v '^[<>]' one > two; mv two one", left},
+		{"echo '* -diff' > .gitattributes; " + commit, left},
+		{"git merge --abort", "the merge of main was aborted"},
+		{"git merge --abort; GIT_SEQUENCE_EDITOR='echo break >' git rebase -qi @", "a rebase is unfinished"},
+	} {
+		s.repo.Push(t, "main", fmt.Sprintf("echo theirs %d > one; echo '<<<<<<< example' >> guide", n))
+		script := c.script
+		if c.why != "" {
+			require.Contains(t, s.round(failed, script).Text, c.why, script)
+			script = "rm -f .gitattributes; echo both > one"
+		}
+		if strings.Contains(c.why, "rebase") {
+			s.round(succeeded, "git rebase --abort")
+		}
+		s.round(succeeded, script)
+		require.Equal(t, "both", s.show(branch, "one"), c.script)
+		require.Equal(t, s.repo.Git(t, "rev-parse", "main"), s.repo.Git(t, "rev-parse", branch+"^2"), c.script)
+	}
+	require.NotRegexp(t, "<<<|===|>>>", s.repo.Git(t, "log", "-m", "-p", "--full-history", "--format=", branch, "--", "one"))
 }

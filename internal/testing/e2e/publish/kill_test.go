@@ -3,6 +3,9 @@
 package publish_test
 
 import (
+	"crypto/sha256"
+	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -159,4 +162,67 @@ func TestPublish_ServerKilled(t *testing.T) {
 			s.requireDelivered(s.ended(0), 0)
 		})
 	}
+}
+
+// The steps of a later round that rewrites the branch and its pull request.
+func TestPublish_RunnerKilledAtEachStepOfARewrite(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	git, err := exec.LookPath("git")
+	require.NoError(t, err)
+	s.write("git", killingGit)
+	s.write("check", "")
+	s.repo.Push(t, "main", "echo '*.png filter=lfs -text' > .gitattributes")
+	clone := s.repo.Clone(t)
+	start := func() *runner {
+		return s.runner(clone, "PATH="+s.dir+":"+os.Getenv("PATH"), "REAL_GIT="+git,
+			"--pull-request", "--signoff", "--rewrite", "--check", `echo x > junk; echo x >> README.md; sh "$SITE/check"`)
+	}
+	r := start()
+	branch := s.round(succeeded, work).Work.Branch
+	for _, step := range []string{"after update-ref", "after commit-tree", "in check", "before read-tree", "before lfs", "after title", "after push", "after body"} {
+		require.NoError(t, os.Remove(filepath.Join(s.dir, "runs")))
+		victim := r.Process
+		switch _, what, _ := strings.Cut(step, " "); what {
+		case "check":
+			s.write("check", fmt.Sprint("kill -KILL ", victim.Pid))
+		case "title", "body":
+			s.afterEdit(what, func() { _ = victim.Kill() })
+		default:
+			s.write("step", step+"\n")
+		}
+		s.start("ship", "echo "+step+" > a.png"+describes(fmt.Sprintf(`{"squash": true, "commit_message": %q, "title": %[1]q, "description": %[1]q}`, step)))
+		require.EqualError(t, r.Wait(), "signal: killed", step)
+		s.require(failed, s.ended(0))
+		s.write("check", "")
+		s.forge.Intercept(nil)
+		r = start()
+		require.Empty(t, s.require(succeeded, s.retry()).Work.Notes, step)
+
+		require.Len(t, s.read("runs"), 1, "%s: a retry only publishes", step)
+		require.Equal(t, []string{branch}, s.repo.Branches(t), step)
+		require.Equal(t, []string{step}, s.subjects(branch))
+		require.Equal(t, []string{"a", "a.png"}, s.files(branch), step)
+		require.Len(t, s.repo.Pulls(), 1, step)
+		require.Equal(t, step, s.repo.Pulls()[0].Title)
+		require.Regexp(t, "(?s)"+step+".*passed on "+s.repo.Git(t, "rev-parse", branch), s.repo.Pulls()[0].Body)
+		_, uploaded := s.repo.LFSObject(fmt.Sprintf("%x", sha256.Sum256([]byte(step+"\n"))))
+		require.True(t, uploaded, step)
+	}
+}
+
+// afterEdit calls do when the forge has changed a field of a pull request, before its response is sent.
+func (s *site) afterEdit(field string, do func()) {
+	s.forge.Intercept(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		if r.Method != http.MethodPatch {
+			next.ServeHTTP(w, r)
+			return
+		}
+		var body strings.Builder
+		r.Body = io.NopCloser(io.TeeReader(r.Body, &body))
+		next.ServeHTTP(w, r)
+		if strings.Contains(body.String(), strconv.Quote(field)) {
+			do()
+		}
+	})
 }

@@ -120,6 +120,7 @@ func (s *site) addConflict(r *http.Response) error {
 	body, err := io.ReadAll(r.Body)
 	feedback, _ := json.Marshal(conflict)
 	body = bytes.Replace(body, []byte(`"kind":"card.commented"`), fmt.Appendf(nil, `"kind":"pull_request.conflicted","feedback":[%s]`, feedback), 1)
+	body = bytes.Replace(body, []byte(`"command":`), []byte(`"no_command":`), 1)
 	r.Body = io.NopCloser(bytes.NewReader(bytes.Replace(body, []byte(`"started_by"`), []byte(`"ignored"`), 1)))
 	r.Header.Del("Content-Length")
 	return err
@@ -177,7 +178,7 @@ func (s *site) newCard(title string) {
 
 func (s *site) await(what string, done func() bool) {
 	s.Helper()
-	for deadline := time.Now().Add(wait.Deadline); !done(); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(wait.Deadline); !done(); time.Sleep(60 * time.Millisecond) {
 		require.True(s, time.Now().Before(deadline), "waiting for %s", what)
 	}
 }

@@ -1,0 +1,106 @@
+package deliver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/runner/agent"
+	"github.com/triggerd/triggerd/internal/runner/job"
+	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	// checkOutputMaxBytes is how much a check may print.
+	checkOutputMaxBytes = 64 << 20
+	// shownMaxBytes is how much of a text a prompt or a question shows.
+	shownMaxBytes = 6 << 10
+	// quotedMaxBytes leaves room for the rest of a question.
+	quotedMaxBytes = trigger.DetailMaxBytes * 3 / 4
+)
+
+const repairAdvice = "Fix that in the files, or correct the commit message with the tool `describe_change`. " +
+	"triggerd then replaces the unpublished commits by one, so you need no git command."
+
+// check runs the user's command on a commit, unless that has passed it, or a person has allowed its failure.
+func (r *Round) check(ctx context.Context, commit string) error {
+	if r.d.Check == "" {
+		return nil
+	}
+	accepted := func() bool { return r.result.Failure == "" || r.result.Allowed[failedCheck] != "" }
+	if r.result.Checked == commit && accepted() {
+		return nil
+	}
+	output, err := r.runCheck(ctx, commit)
+	if err != nil || accepted() {
+		return err
+	}
+	reason := fmt.Sprintf("the check %s failed (%s)", code(r.mask(r.d.Check)), r.result.Failure)
+	return &refusal{fault: failedCheck, reason: reason, detail: quoteEnd("The end of its output:", output), advice: repairAdvice}
+}
+
+// runCheck runs the command, undoes what it leaves in the worktree, and saves its outcome with the result.
+func (r *Round) runCheck(ctx context.Context, commit string) (output string, err error) {
+	r.progress("Checking: " + r.mask(r.d.Check))
+	var failure error
+	var last job.Tail
+	err = r.tree.Borrow(ctx, func() {
+		timed, cancel := context.WithTimeoutCause(ctx, r.d.CheckTimeout, fmt.Errorf("it did not end within the --check-timeout of %s", r.d.CheckTimeout))
+		defer cancel()
+		running, end := context.WithCancelCause(timed)
+		defer end(nil)
+		out := io.MultiWriter(r.job.Run.Output(), &last, &floodGuard{end: end})
+		failure = r.job.Exec(running, job.Command{Line: r.d.Check, Stdout: out})
+	})
+	if err := cmp.Or(context.Cause(ctx), err); err != nil {
+		return "", err
+	}
+	r.result.Checked = commit
+	r.result.Failure = ""
+	if failure != nil {
+		r.result.Failure = failure.Error()
+	}
+	return r.mask(redact.Terminal(last.Raw())), r.saveResult()
+}
+
+// floodGuard ends a command that prints too much.
+type floodGuard struct {
+	written int
+	end     context.CancelCauseFunc
+}
+
+// Write implements io.Writer.
+func (g *floodGuard) Write(data []byte) (int, error) {
+	if g.written += len(data); g.written > checkOutputMaxBytes {
+		g.end(fmt.Errorf("it printed more than %d MiB", checkOutputMaxBytes>>20))
+	}
+	return len(data), nil
+}
+
+// quoteEnd returns a label, and the end of an untrusted text as a block of code.
+func quoteEnd(label, text string) string {
+	text = strings.TrimSpace(text)
+	for {
+		quoted, _ := agent.Quote(label, text)
+		if len(quoted) <= shownMaxBytes {
+			return quoted
+		}
+		text = "…" + strings.ToValidUTF8(text[len(text)/8:], "")
+	}
+}
+
+// code returns a line as inline code in Markdown.
+func code(text string) string {
+	text = redact.OneLine(text)
+	fence := "`"
+	for strings.Contains(text, fence) {
+		fence += "`"
+	}
+	if fence != "`" {
+		text = " " + text + " "
+	}
+	return fence + text + fence
+}

@@ -1,0 +1,135 @@
+package deliver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// errOvertaken means that the branch has changed on origin since the runner fetched it.
+var errOvertaken = errors.New("somebody else has changed the branch meanwhile")
+
+var (
+	// rejection matches the line of `git push --porcelain` for a ref that was not updated.
+	rejection = regexp.MustCompile(`(?m)^!\t\S+\t(\[([a-z ]+)\].*)$`)
+	// These match git's reasons for a remote's rejection that don't concern the commits.
+	lostRace      = regexp.MustCompile(`cannot lock ref|failed to (lock|update ref)|incorrect old value`)
+	remoteProblem = regexp.MustCompile(`(?i)unpacker error|unable to |internal server error|permission denied|\(fail(ure|ed)\)|email privacy`)
+)
+
+// lfsBatch is how many objects one command uploads.
+const lfsBatch = 500
+
+// vetAndPush pushes the branch if it passes the guards and the check. tip is its commit on origin, if it has one.
+func (r *Round) vetAndPush(ctx context.Context, tip string, rewrites bool) error {
+	if r.target == r.base.branch || r.target == r.base.defaultBranch {
+		return fmt.Errorf("the card's branch %s is the base, to which the runner never pushes", r.target)
+	}
+	published := strings.Fields(tip + " " + r.BaseCommit)
+	if r.d.SignOff {
+		if err := r.tree.SignOff(ctx, published...); err != nil {
+			return fmt.Errorf("sign off the commits: %w", err)
+		}
+	}
+	commit := r.tree.Resolve(ctx, "HEAD")
+	keepsTip := tip == "" || rewrites || r.tree.Contains(ctx, commit, tip)
+	if commit == "" || !keepsTip { // an empty source would delete the branch
+		return cmp.Or(context.Cause(ctx), fmt.Errorf("the branch in %s lacks the commits of %s", r.tree.Dir, r.target))
+	}
+	lfsObjects, err := r.guardContent(ctx, commit, published)
+	if err != nil {
+		return err
+	}
+	if err := r.check(ctx, commit); err != nil {
+		return err
+	}
+	if err := r.guardProtected(ctx, commit, tip); err != nil {
+		return err
+	}
+	if err := r.mayPublish(ctx); err != nil {
+		return err
+	}
+	if err := r.uploadLFS(ctx, lfsObjects); err != nil {
+		return err
+	}
+	if err := r.requireOpenPull(ctx); err != nil {
+		return err
+	}
+	if err := r.updateTitle(ctx); err != nil { // the checks that the push starts have to see it
+		return err
+	}
+	return r.push(ctx, commit, tip)
+}
+
+// uploadLFS uploads objects of Git LFS. It runs in the user's checkout, so no .lfsconfig of the agent applies.
+func (r *Round) uploadLFS(ctx context.Context, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	if !r.d.repo.HasLFS {
+		return fmt.Errorf("the work has pointers to large files: %w", git.ErrNoLFS)
+	}
+	for batch := range slices.Chunk(ids, lfsBatch) {
+		args := append([]string{"lfs", "push", "--object-id", r.d.origin.Name}, batch...)
+		_, err := r.d.repo.Run(ctx, args...)
+		if err != nil && r.d.isOnForge(r.d.origin) {
+			_, err = r.d.withTokenHelper(r.d.repo.Tree).Run(ctx, args...)
+		}
+		if err != nil {
+			return fmt.Errorf("nothing was pushed, because the files of Git LFS could not be uploaded: %w", err)
+		}
+	}
+	return r.mayPublish(ctx)
+}
+
+// push moves origin's branch from tip to a commit. The lease also protects a branch that a person has just reset
+// to an earlier commit, which git would fast-forward.
+func (r *Round) push(ctx context.Context, commit, tip string) error {
+	state := &r.tree.State
+	sole := tip == "" || slices.Contains(state.Sole, tip)
+	state.Sole = nil
+	if sole {
+		state.Sole = strings.Fields(commit + " " + tip)
+	}
+	state.Replaced = tip
+	r.result.Pushing = commit
+	r.record.Before = nil
+	if err := errors.Join(r.tree.SaveState(), r.saveResult(), r.saveRecord()); err != nil {
+		return err
+	}
+	ref := "refs/heads/" + r.target
+	out, err := r.d.remotely(ctx, r.d.origin, "push", "--porcelain", "--no-follow-tags", "--no-recurse-submodules",
+		"--force-with-lease="+ref+":"+tip, r.d.origin.Name, commit+":"+ref)
+	if err != nil {
+		return r.pushError(out, err)
+	}
+	state.Shared = commit
+	state.Settled = ""
+	state.Messages = nil
+	if sole {
+		state.Sole = []string{commit}
+	}
+	return r.tree.SaveState()
+}
+
+// pushError returns the error for a failed push with an output.
+func (r *Round) pushError(out string, err error) error {
+	found := rejection.FindStringSubmatch(out)
+	switch {
+	case found == nil:
+		return fmt.Errorf("push to origin: %w", err)
+	case found[2] == "rejected", lostRace.MatchString(found[1]):
+		return fmt.Errorf("push to origin: %w: %w", errOvertaken, err)
+	case found[2] != "remote rejected", remoteProblem.MatchString(found[1]):
+		return fmt.Errorf("origin rejected the push: %s: %w", found[1], err)
+	}
+	reason := tracker.ClipWithin(r.mask(fmt.Sprintf("origin rejected the push: %s: %s", found[1], err)), shownMaxBytes)
+	return &refusal{fault: rejectedPush, reason: reason, advice: repairAdvice}
+}

@@ -1,0 +1,104 @@
+package deliver
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/runner/change"
+	"github.com/triggerd/triggerd/internal/runner/worktree"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The files in a worktree's StateDir.
+const (
+	recordFile = "round.json"
+	resultFile = "result.json"
+)
+
+// record says whose work a worktree holds, and what the runner has published for it.
+type record struct {
+	// Launch is the last one that has run here, and Requests are the ids of the comment or reviews that started it.
+	Launch   string   `json:"launch,omitempty"`
+	Requests []string `json:"requests,omitempty"`
+	// Stopped is set if its run was stopped. Withdrawn has the Requests whose work was set aside.
+	Stopped   bool     `json:"stopped,omitempty"`
+	Withdrawn []string `json:"withdrawn,omitempty"`
+	// Before is the worktree without the work that a stop withdraws. If it is nil, that is all unpublished work.
+	Before *worktree.Checkpoint `json:"before,omitempty"`
+	// Change is what the agent has said about the unpublished work.
+	Change change.Change `json:"change,omitzero"`
+	// Refused is a commit that could not be published. It moves to Repairs when a task runs, until the next commit.
+	Refused string `json:"refused,omitempty"`
+	Repairs string `json:"repairs,omitempty"`
+	// Notices are sentences for the next result, which also reaches the issue.
+	Notices []string `json:"notices,omitempty"`
+	// Titles and Bodies have the digests of what the pull request says unless a person has edited it.
+	Titles []string `json:"titles,omitempty"`
+	Bodies []string `json:"bodies,omitempty"`
+	// Starter is the login of the person who started the card, until their review is requested.
+	Starter string `json:"starter,omitempty"`
+}
+
+// result is the result of a run whose success triggerd has yet to accept.
+type result struct {
+	Launch string    `json:"launch"`
+	At     time.Time `json:"at"`
+	Text   string    `json:"text"`
+	// Feedback has the FeedbackIDs of the run's launch.
+	Feedback []string `json:"feedback,omitempty"`
+	// Repairs counts how often the agent has got the work back since a person last answered.
+	Repairs int `json:"repairs,omitempty"`
+	// Reworded is set if the agent had rewritten shared commits.
+	Reworded bool `json:"reworded,omitempty"`
+	// Checked is the last commit on which the check has run, and Failure its error, if it failed.
+	Checked string `json:"checked,omitempty"`
+	Failure string `json:"failure,omitempty"`
+	// Allowed names the person who has allowed publishing in spite of each fault.
+	Allowed map[fault]string `json:"allowed,omitempty"`
+	// Pushing is the last commit whose push has begun.
+	Pushing string `json:"pushing,omitempty"`
+}
+
+func (r *Round) saveRecord() error {
+	if err := r.tree.Save(recordFile, r.record); err != nil {
+		return fmt.Errorf("save the round: %w", err)
+	}
+	return nil
+}
+
+func (r *Round) saveResult() error {
+	if err := r.tree.Save(resultFile, r.result); err != nil {
+		return fmt.Errorf("save the result: %w", err)
+	}
+	return nil
+}
+
+func (r *Round) launch() string { return r.job.Run.EffectID + " " + r.job.Run.Event.EID }
+
+// loadResult returns the saved result of an earlier run of this launch; nil if there is none, or if a person
+// has written something since, or the pull request has new feedback.
+func (r *Round) loadResult() *result {
+	var saved result
+	if !r.tree.Load(resultFile, &saved) || saved.Launch != r.launch() {
+		return nil
+	}
+	event := &r.job.Run.Event
+	if slices.ContainsFunc(event.FeedbackIDs(), func(id string) bool { return !slices.Contains(saved.Feedback, id) }) ||
+		slices.ContainsFunc(event.Answers, func(a trigger.Reply) bool { return a.At.After(saved.At) }) ||
+		slices.ContainsFunc(event.Comments, func(c trigger.LaunchComment) bool { return c.At.After(saved.At) }) {
+		return nil
+	}
+	return &saved
+}
+
+// forgetResult makes the work unfinished again.
+func (r *Round) forgetResult() {
+	r.result = nil
+	Forget(r.tree.StateDir)
+}
+
+// Forget removes the saved result from a worktree's StateDir, so that the next run does the work again.
+func Forget(stateDir string) { _ = os.Remove(filepath.Join(stateDir, resultFile)) }
