@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func parse(t *testing.T, text, zone string) *cron.Schedule {
@@ -111,6 +112,7 @@ func randomField(r *rand.Rand, least, most int) string {
 // T10, schedules: whatever the schedule, the time and the zone, the next time is later, nothing
 // is due in between, and what is due each day is due within 49 hours.
 func TestT10_NextIsLaterWhateverTheZone(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	checks, r := random.Longer(20_000), rand.New(rand.NewPCG(random.Seed(t), 0))
 	checked := 0

@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -106,6 +107,7 @@ func (b *Bundle) TestStorm_CrashAtEveryWrite(t *testing.T) { b.inBatches(t, stor
 
 func stormCrash(t *testing.T, b *Bundle, batch int) {
 	t.Helper()
+	tier.Slow(t)
 	const limit, n = 10, 15
 	for cuts := batch % b.stride(); ; cuts += b.stride() {
 		id := fmt.Sprint("s", cuts)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -25,6 +26,7 @@ func (b *Bundle) TestW7_W8_CrashAtEveryStepOfAPreclaimedRow(t *testing.T) { b.cr
 
 func (b *Bundle) crashes(t *testing.T, preclaimed bool) {
 	t.Helper()
+	tier.Slow(t)
 	for i, mode := range []string{"plain", "one-shot", "unsafe", "unsafe one-shot", "promote", "promote one-shot"} {
 		for j, meanwhile := range slices.Sorted(maps.Keys(meanwhiles)) {
 			// In memory all combinations run. On a database a sample runs that has each mode

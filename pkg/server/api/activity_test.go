@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -124,6 +125,7 @@ func TestReplicas(t *testing.T) {
 
 // More launches than are read are not passed over in silence.
 func TestOverviewOfManyLaunches(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := setup(t)
 	at := b.Mem.Now().Add(-time.Minute)

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -55,6 +56,7 @@ func TestAMoveChoosesItsPositionAfterTheAuditWrite(t *testing.T) {
 
 // A call changes no card until its audit write has succeeded.
 func TestNoCardIsWrittenBeforeItsAuditEntry(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name, path, body string

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -74,6 +75,7 @@ func TestBoardView(t *testing.T) {
 
 // A board whose cards have very much text shows fewer of them, and still counts all.
 func TestBoardViewIsBounded(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := setup(t)
 	labels := make([]string, tracker.LabelsMax)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -18,6 +19,7 @@ import (
 // Whatever is sent as a cursor, a list takes only those that it has made itself: each reads as a place
 // in the list, and the place has this cursor.
 func FuzzCursors(f *testing.F) {
+	tier.Slow(f)
 	f.Add("acme", newCursor("effects", "acme/000000000012|greet~k3f9x2"))
 	f.Add("acme", newCursor("events/c1", "12"))
 	f.Add("acme", newCursor("events/c1", "+12"))

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -16,6 +17,7 @@ import (
 // outcome: pending and held ones by themselves, failed ones after a replay (W6,
 // conditions).
 func TestW6_DeletionsEndWhatWasOwed(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := setup(t)
 	ctx := t.Context()

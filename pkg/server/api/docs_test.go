@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -62,6 +63,7 @@ var curlLine = regexp.MustCompile(`^curl -H "\$AUTH"(?: -X ([A-Z]+))? "\$API(/[^
 
 // An editor can make the example calls for launches.
 func TestCallsOfTheOpsDocs(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	text := manual.Read(t, apiExamples).Section(t, "Launches")
 	// By itself, curl's -d sends the Content-Type of a form.

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -102,6 +103,7 @@ func (c *countedList) EffectList(ctx context.Context, p trigger.EffectQuery) ([]
 // With a filter that no index serves, each page reads a limited number of rows. Pages may be
 // short, but together they have all matching rows.
 func TestAFilteredListReadsABoundedNumberOfRows(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	counted := &countedList{}
 	b := setup(t)

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -175,6 +176,7 @@ func (b *bundle) lists(t *testing.T) map[string]listOf {
 // While items are created, changed and deleted between pages, each other item is listed
 // exactly once, even if all have the same time.
 func TestPagesOfEachList(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	names := setup(t).lists(t)
 	for _, item := range setup(t).api.openapi.Paths {
@@ -319,6 +321,7 @@ func TestCursors(t *testing.T) {
 
 // Pages of large items end early, and the cursors lead to every item.
 func TestPagesOfLargeItems(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := setup(t)
 	e := b.role(t, trigger.RoleEditor, "acme", "ed")

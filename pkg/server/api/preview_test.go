@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -28,6 +29,7 @@ import (
 // What a change starts is exactly what its preview said: random cards are moved and labelled on
 // random boards with random subscriptions, while the engine runs.
 func TestPreviewSaysWhatStarts(t *testing.T) {
+	tier.Slow(t)
 	length, seed := random.Longer(5), random.Seed(t)
 	seen, boards := make(map[ops.Answer]int), 0
 	defer func() {

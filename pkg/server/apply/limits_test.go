@@ -143,6 +143,7 @@ func TestExpressionsOfATenantAreBounded(t *testing.T) {
 // TestExpressionsAreCompiledOnce counts allocations, which an apply makes for
 // little else.
 func TestExpressionsAreCompiledOnce(t *testing.T) { // not parallel: testing.AllocsPerRun
+	tier.Slow(t)
 	b := setup(t)
 	const n = 5
 	text := expressions(0, n)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -196,6 +197,7 @@ func TestAttention_Hooks(t *testing.T) {
 
 // A decision about many launches is made step by step. Whoever looks sees how far it is.
 func TestAttention_GoesOnWithMany(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := setup(t)
 	s.Subscribe(t)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -248,6 +249,7 @@ func editorSite(t *testing.T, boards int) (*site, *visitor) {
 // After any sequence of edits, the saved trigger is the one that the page showed: in its controls, which
 // the page of the saved trigger must repeat, and as YAML.
 func TestEditor_SavesWhatItShows(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for boards := 1; boards <= 2; boards++ {
 		t.Run(fmt.Sprint(boards, " boards"), func(t *testing.T) {
@@ -331,6 +333,7 @@ func (e *editor) savesWhatItShows(s *site, r *rand.Rand, name string) (saved boo
 
 // A save that changes nothing keeps everything, and the page names what it has no input for.
 func TestEditor_KeepsWhatItCannotShow(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s, v := editorSite(t, 2)
 	for i := range richTriggers {
@@ -349,6 +352,7 @@ func TestEditor_KeepsWhatItCannotShow(t *testing.T) {
 }
 
 func TestEditor_RemovedStaysRemovedAndHiddenComesBack(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s, v := editorSite(t, 2)
 	want := s.savedTrigger(t, "rich-0")

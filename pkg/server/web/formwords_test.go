@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/html"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -111,6 +112,7 @@ func TestFormWords_LeaveUsersTextAlone(t *testing.T) {
 }
 
 func TestForms_SayWhatIsWrongInTheirOwnWords(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s, v := editorSite(t, 2)
 	card := "/w/acme/cards/" + s.cardIn(t, s.token(t, trigger.RoleEditor), "One", "todo")

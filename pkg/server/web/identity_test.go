@@ -7,11 +7,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // The ID token of the stand-in has a verified address and the group devs, unless a case replaces them.
 func TestOpenIDClaims(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	type values = map[string]any
 	bare := values{"email": nil, "email_verified": nil, "groups": nil}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func TestMarkdown(t *testing.T) {
@@ -68,6 +70,7 @@ func TestMarkdown_CostlyTextsStayAsTheyAre(t *testing.T) {
 
 // Whatever a card says, the page gets only harmless elements and attributes.
 func FuzzMarkdown(f *testing.F) {
+	tier.Slow(f)
 	for _, text := range []string{
 		"[x](https://a.b \"t\" onclick=x)", "<https://a.b/\"><script>", "![x][y]\n\n[y]: data:text/html,x", "| a |\n|:-:|\n| <i> |", "&lt;script&gt; &#60;img&#62;", "# a {onclick=x}",
 		"<img alt='\"><x>' src='https://a.b/\"><x>'><a href=//a.b>", "```\"><script>\n```", "[a]: https://x.y/'\"<>\n[a]", "www.example.com/<x>", "~~a~~ <!-- b --> <?php ?> <![CDATA[x]]>",

@@ -18,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -141,6 +142,7 @@ func TestOpenID(t *testing.T) {
 }
 
 func TestOpenIDRefuses(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(i *issuer)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -95,6 +96,7 @@ func everyRow(t *testing.T, later time.Time) map[string]func(*trigger.Effect) {
 }
 
 func TestNoPageSpeaksToMachines(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := setup(t)
 	s.Subscribe(t)

@@ -6,11 +6,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func TestThePracticeBoardPlaysTheStory(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := setup(t)
 	launcher := launch.New(launch.HTTPParams{})

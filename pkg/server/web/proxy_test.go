@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -81,6 +82,7 @@ var attribute = regexp.MustCompile(`\s([a-z-]+)="([^"]*)"`)
 
 // Every address on every reachable page stays below the public URL and needs no %2F.
 func TestCrawlBehindProxy(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, mode := range proxyModes {
 		t.Run(name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -36,6 +37,7 @@ func (b *bundle) emitIn(t *testing.T, tenant string, n int) {
 // the slots execute them. The rows of another lane still get their turn, and so do older
 // due rows of the same lanes.
 func TestW9_PreclaimsLeaveOtherLanesTheirTurns(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -277,6 +278,7 @@ func TestW11_ALaneIsNotClearedByWhatTwoPrimariesSaid(t *testing.T) {
 // TestW9_LanesThatWaitDoNotFillThePage: more lanes wait for their bots than one round
 // reads. A lane that becomes due later is still served.
 func TestW9_LanesThatWaitDoNotFillThePage(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const lanes = 200
 	synctest.Test(t, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -310,6 +311,7 @@ func TestW9_OneHangingLaneLeavesItsTenantRoom(t *testing.T) {
 // TestW9_BreakerClosesWithTheFirstSuccess: no row runs out of attempts during a bot's
 // outage.
 func TestW9_BreakerClosesWithTheFirstSuccess(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -94,6 +95,7 @@ func startOneByOne(t *testing.T, n int, timing engine.Timing) (*wholePath, []rep
 }
 
 func TestReplicasLeaveFreshEventsToTheirWriter(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		writers int
