@@ -96,8 +96,8 @@ func TestW7_OneSettingLaunchesOnceForAllEvents(t *testing.T) {
 			Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
 				r.Bot(t, Tenant, "bot")
 				r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel, func(s *trigger.Subscription) { s.On.Kinds = []tracker.Kind{tracker.KindMoved} })
-				r.StartCore(t)
 				resume := r.paused(t, "bot")
+				r.StartCore(t)
 				r.CreateCard(t, Tenant, "c", ShipIt)
 				for _, column := range []string{"ready", "open", "ready"} {
 					r.move(t, "c", column)
@@ -199,8 +199,8 @@ func TestW7_ACardMadeAgainKeepsItsLabel(t *testing.T) {
 	Virtual(t, launched.bots, func(t *testing.T, r *Replica) {
 		r.Bot(t, Tenant, "bot")
 		r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel)
-		r.StartCore(t)
 		resume := r.paused(t, "bot")
+		r.StartCore(t)
 		r.CreateCard(t, Tenant, "c", ShipIt)
 		_, err := r.Board.Delete(t.Context(), Tenant, "c", Mona)
 		require.NoError(t, err)
@@ -235,11 +235,11 @@ func TestW7_TakingTheLabelOffCancelsTheLaunch(t *testing.T) {
 			Virtual(t, bot.Launch, func(t *testing.T, r *Replica) {
 				r.Bot(t, Tenant, "bot")
 				r.Subscribe(t, Tenant, "s1", "bot", ShipIt, ConsumesLabel)
-				r.StartCore(t)
 				resume := func() {}
 				if !c.down {
 					resume = r.paused(t, "bot")
 				}
+				r.StartCore(t)
 				r.CreateCard(t, Tenant, "c", ShipIt)
 				Pass(time.Second)
 				if c.down {
@@ -345,8 +345,8 @@ func TestW7_AWaitingRowThatFailedBeforeIsWoken(t *testing.T) {
 		r.Bot(t, Tenant, "b")
 		r.Subscribe(t, Tenant, "first", "a", ShipIt, ConsumesLabel)
 		r.Subscribe(t, Tenant, "second", "b", ShipIt, ConsumesLabel, Ranked(1))
-		r.StartCore(t)
 		resumeA, resumeB := r.paused(t, "a"), r.paused(t, "b")
+		r.StartCore(t)
 		r.CreateCard(t, Tenant, "c", ShipIt)
 		Pass(time.Second)
 		r.Edit(t, "second", func(s *trigger.Subscription) { s.When = "int(card.title) == 1" })
