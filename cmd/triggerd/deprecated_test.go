@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -53,6 +54,7 @@ func TestCompat_FirstReleaseVariable(t *testing.T) {
 }
 
 func TestCompat_FirstReleaseFlags(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	current := commandLine(t)
 	for _, fact := range current {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/manual"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -100,6 +101,7 @@ func findCommand(node *kong.Node, args []string) (*kong.Node, error) {
 
 // Every command in a shell block parses, and every command named in prose exists with its flags.
 func TestDocsCommandsParse(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	parser, err := newParser(&cli{}, nil)
 	require.NoError(t, err)

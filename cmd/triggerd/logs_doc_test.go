@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 const logsDoc = "../../docs/reference/logs.md"
@@ -138,6 +140,7 @@ func wrongLogKeys(calls []logCall, known map[string]bool) (out []string) {
 // Each key of a log line is in docs/reference/logs.md, each message with its level
 // too, and nothing else is.
 func TestLogsDoc(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	text, err := os.ReadFile(logsDoc)
 	require.NoError(t, err)

@@ -16,11 +16,13 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/launch"
 )
 
 // A hostile server's list has long texts, and always another page.
 func TestAListTakesLittleMemory(t *testing.T) { // not parallel: it counts what is in use
+	tier.Slow(t)
 	var page strings.Builder
 	for i := range 100 {
 		fmt.Fprintf(&page, `,{"id":%d,"full_name":"octo/%d","node_id":"%s"}`, i+1, i, strings.Repeat("x", 80_000))

@@ -11,9 +11,11 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func TestAnOversizedPageOfIssuesIsReadInSmallerOnes(t *testing.T) {
+	tier.Slow(t)
 	issue := `{"body":"` + strings.Repeat(`\u0001`, 65536) + `"}`
 	server := roundTrip(func(r *http.Request) (*http.Response, error) {
 		n, err := strconv.Atoi(r.URL.Query().Get("per_page"))

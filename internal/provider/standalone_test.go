@@ -24,6 +24,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/lineartest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -33,6 +34,7 @@ import (
 
 // The second list is that of this test's own binary, which shows what TestTrackersWorkAlone runs on.
 func TestNothingDependsOnTheServer(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, packages := range [][]string{{"./..."}, {"-test", "."}} {
 		deps, err := exec.CommandContext(t.Context(), "go", append([]string{"list", "-deps"}, packages...)...).CombinedOutput()

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -72,6 +73,7 @@ func (b *Bundle) applyActions(ctx context.Context) error {
 // A process dies at every step from a run's report to its last action. A person then undoes all that
 // they can see, and another process finishes the work.
 func (b *Bundle) TestA1_CrashAtEveryStep(t *testing.T) {
+	tier.Slow(t)
 	ctx := t.Context()
 	require.NoError(t, b.Real.Boards().Save(ctx, WorkBoard()))
 	require.NoError(t, b.Real.Bots().Save(ctx, &trigger.Bot{TenantID: Tenant, ID: "bot1", Revision: 1, BotSpec: trigger.BotSpec{Reports: true}}))

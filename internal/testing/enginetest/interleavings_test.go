@@ -20,6 +20,7 @@ func (r *Replica) discardSub(t *testing.T, id string) {
 
 // What was discarded stays so, whatever becomes of the subscription later.
 func TestStorm_ALaterResumeLaunchesNothingThatWasDiscarded(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, again := range map[string]func(t *testing.T, r *Replica){
 		"another pause": func(t *testing.T, r *Replica) { r.PauseSub(t, "s1"); Pass(time.Hour); r.ResumeSub(t, "s1") },
@@ -187,6 +188,7 @@ func TestW7_SecondDoesNotWaitForOneThatIsGivenUp(t *testing.T) {
 // A plain launch waits for its bot while another subscription's one-shot takes the
 // label off. No person has changed anything, so both launch.
 func TestW6_AnotherLaunchMayTakeTheLabel(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for name, wait := range map[string]time.Duration{"control": 50 * time.Minute, "after an hour": 70 * time.Minute} {
 		t.Run(name, func(t *testing.T) {

@@ -335,6 +335,7 @@ func (u unsavable) Save(ctx context.Context, v *trigger.Usage) error {
 
 // What can't be counted waits.
 func TestW13_NothingIsSentUncounted(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		store := &uncountable{Store: boardmem.New()}
