@@ -64,9 +64,9 @@ func (b *anthropicBody) request() (r request) {
 }
 
 func (*anthropicBody) call(r request, s step) (name string, input object) {
-	write, file, shell, ask := "write", "filePath", "bash", "triggerd_ask"
+	write, file, shell, mcp := "write", "filePath", "bash", "triggerd_"
 	if slices.Contains(r.tools, "Bash") { // Claude Code
-		write, file, shell, ask = "Write", "file_path", "Bash", "mcp__triggerd__ask"
+		write, file, shell, mcp = "Write", "file_path", "Bash", "mcp__triggerd__"
 	}
 	switch {
 	case s.write != "":
@@ -74,7 +74,9 @@ func (*anthropicBody) call(r request, s step) (name string, input object) {
 	case s.run != "":
 		return shell, object{"command": s.run, "description": "Run a command"}
 	case s.ask != "":
-		return ask, object{"question": s.ask}
+		return mcp + "ask", object{"question": s.ask}
+	case s.describe != nil:
+		return mcp + "describe_change", s.describe
 	}
 	return "", nil
 }
@@ -164,6 +166,8 @@ func (*openAIBody) call(s step) (name string, input any) {
 		}
 	case s.ask != "":
 		return "mcp__triggerd__ask", object{"question": s.ask}
+	case s.describe != nil:
+		return "mcp__triggerd__describe_change", s.describe
 	}
 	return "", nil
 }
@@ -239,6 +243,8 @@ func (*googleBody) call(s step) (name string, input object) {
 		return "run_shell_command", object{"command": s.run}
 	case s.ask != "":
 		return "mcp_triggerd_ask", object{"question": s.ask}
+	case s.describe != nil:
+		return "mcp_triggerd_describe_change", s.describe
 	}
 	return "", nil
 }

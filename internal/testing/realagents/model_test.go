@@ -31,6 +31,8 @@ type step struct {
 	run string
 	// ask is a question for triggerd's MCP tool.
 	ask string
+	// describe has the arguments for its tool describe_change.
+	describe object
 }
 
 var (

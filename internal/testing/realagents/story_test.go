@@ -20,6 +20,7 @@ import (
 )
 
 const (
+	ownTitle  = "fix(login): submit the form"
 	lastWords = "Which do you want?"
 	result    = "The button now **submits** the form.\n\n- It keeps the session.\n- The tests pass.\n\nAnything else, @writer?"
 )
@@ -27,6 +28,7 @@ const (
 var (
 	longQuestion = "There are two options:\n\n1. Keep the sessions" + strings.Repeat(", and their cookies", 30) + ".\n2. **Delete** them.\n\n" + lastWords
 	writeLogin   = step{say: "I start with the form.", write: "login.txt", content: "fixed\n"}
+	nameChange   = step{describe: object{"title": ownTitle}}
 )
 
 // reachCommand prints what a command can reach of the machine.
@@ -62,7 +64,7 @@ func TestSoakAgents(t *testing.T) {
 // wholeStory takes an issue from its label to a merged pull request, and stops the run of another.
 func wholeStory(t *testing.T, m *machine) {
 	t.Helper()
-	m.model.script("ship", writeLogin, step{run: m.reachCommand()}, step{ask: longQuestion}, step{run: "make test"}, step{say: result})
+	m.model.script("ship", writeLogin, step{run: m.reachCommand()}, step{ask: longQuestion}, step{run: "make test"}, nameChange, step{say: result})
 	m.model.script("fix", step{run: "make test; touch denied.txt"}, step{say: "That was denied."})
 	m.model.script("instead", step{write: "cache.txt", content: "cached\n"}, step{say: "It uses the cache."})
 	m.model.script("hang", writeLogin, step{run: "make test WAIT=900"}, step{say: "The tests hang."})
@@ -102,7 +104,7 @@ func firstRound(t *testing.T, m *machine, i issue) pullRequest {
 	require.Len(t, pulls, 1)
 	pull := pulls[0]
 	require.Equal(t, pull.URL, run.URL)
-	require.Contains(t, pull.Title, "Fix the login")
+	require.Equal(t, ownTitle, pull.Title)
 	require.Contains(t, pull.Body, "The button now **submits** the form.\n\n- It keeps the session.")
 	require.NotContains(t, pull.Body, " @writer")
 	require.Regexp(t, fmt.Sprintf(`(?i)(closes|fixes) (%s)?#%d\b`, regexp.QuoteMeta(m.repo.Name), i.Number), pull.Body)
@@ -162,6 +164,7 @@ func lateAnswer(t *testing.T, m *machine) {
 	pulls := m.pullRequests(t)
 	require.Len(t, pulls, 1)
 	require.Equal(t, pulls[0].URL, run.URL)
+	require.Equal(t, "Fix the login", pulls[0].Title)
 }
 
 // usageLimit queues 13 cards while the model responds with 429, until two runs have been deferred.
@@ -222,7 +225,7 @@ func (m *machine) awaitDeferred(t *testing.T, issues []issue, n int) {
 // sandbox runs the page's sandbox, with its local card.
 func sandbox(t *testing.T, m *machine) {
 	t.Helper()
-	m.model.script("ship", writeLogin, step{run: m.reachCommand()}, step{ask: story.Question}, step{run: "make test"}, step{say: result})
+	m.model.script("ship", writeLogin, step{run: m.reachCommand()}, step{ask: story.Question}, step{run: "make test"}, nameChange, step{say: result})
 	m.write(t, "sandbox", codeBlock(t, page, "exec bwrap"))
 	m.configureAgent(t, "agent-home")
 	setup, runner, _ := strings.Cut(codeBlock(t, page, "--agent '~/sandbox"), "triggerd bots run")
@@ -246,6 +249,7 @@ func sandbox(t *testing.T, m *machine) {
 	pulls := m.pullRequests(t)
 	require.Len(t, pulls, 1)
 	require.Equal(t, pulls[0].URL, run.URL)
+	require.Equal(t, ownTitle, pulls[0].Title)
 	require.Equal(t, []string{"cache.txt", "login.txt"}, m.changes(t, pulls[0]))
 	require.Empty(t, m.processes(t))
 }
