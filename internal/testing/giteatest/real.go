@@ -32,6 +32,7 @@ HTTP_PORT = %d
 ROOT_URL = http://127.0.0.1:%[2]d/
 DISABLE_SSH = true
 OFFLINE_MODE = true
+LFS_START_SERVER = true
 [database]
 DB_TYPE = sqlite3
 SQLITE_JOURNAL_MODE = WAL
@@ -137,4 +138,12 @@ func await(tb testing.TB, what string, done func() bool) {
 	for deadline := time.Now().Add(wait.Deadline); !done(); time.Sleep(100 * time.Millisecond) {
 		require.True(tb, time.Now().Before(deadline), "waiting for %s", what)
 	}
+}
+
+// Render returns the HTML of a comment's Markdown. The stand-in does not support it.
+func (s *Server) Render(tb testing.TB, markdown string) string {
+	tb.Helper()
+	status, html := request(tb, "token "+s.all[Owner], http.MethodPost, s.URL+"/api/v1/markdown", Object{"Mode": "comment", "Text": markdown})
+	require.Equal(tb, http.StatusOK, status, "%s", html)
+	return string(html)
 }

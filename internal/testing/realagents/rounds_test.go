@@ -27,6 +27,7 @@ func TestSoakRounds(t *testing.T) {
 		t.Run(programs[n].name+"/"+way.String(), func(t *testing.T) {
 			t.Parallel()
 			w := newWeek(t, gitea, programs[n], way)
+			w.start(t, w.runnerCommand)
 			w.begin(t)
 			w.reviewWhileACheckFails(t)
 			w.moveTheBase(t)

@@ -89,7 +89,6 @@ func newWeek(t *testing.T, gitea *giteatest.Server, p program, way way) *week {
 
 	w.runnerCommand = strings.NewReplacer("--agent claude", "--agent "+p.name, "make test", "sh work.sh").
 		Replace(regexp.MustCompile(`triggerd bots run .*`).FindString(printed))
-	w.start(t, w.runnerCommand)
 	return w
 }
 
