@@ -48,10 +48,13 @@ func TestAutomations(t *testing.T) {
 		"Flag stale cards":     (*automation).flagsStale,
 	}
 	page := manual.Read(t, "docs/automations.md")
-	require.Len(t, page.Blocks, 1+len(scenarios), "the board, and one block for each scenario")
+	require.Len(t, page.Blocks, 2+len(scenarios), "the board, the nightly chore, and one block for each scenario")
 	examples := make(map[string]string)
 	for i, section := range strings.Split(page.Text, "\n## ")[1:] {
 		heading, _, _ := strings.Cut(section, "\n")
+		if heading == "Run a nightly chore" { // it needs a runner: see TestNightlyChore
+			continue
+		}
 		require.Contains(t, scenarios, heading, "an example without a scenario")
 		examples[heading] = page.Blocks[1+i].Text
 	}
