@@ -63,6 +63,7 @@ type Deliverer struct {
 	// forge is origin's, and is nil unless pull requests are opened.
 	forge   *forge.Forge
 	account forge.Account
+	secrets *secrets
 	// needsToken is set once git's own credentials have failed, and the forge's token has not.
 	needsToken atomic.Bool
 
@@ -72,7 +73,8 @@ type Deliverer struct {
 
 // New checks the remote, the base and the forge's token. An error says how to fix what is missing.
 func New(ctx context.Context, p Params) (*Deliverer, error) {
-	d := &Deliverer{Params: p, repo: p.Set.Repo, fetching: make(chan struct{}, 1)}
+	d := &Deliverer{Params: p, repo: p.Set.Repo, secrets: newSecrets(), fetching: make(chan struct{}, 1)}
+	d.secrets.add("the runner's token", p.Token)
 	if err := d.repo.CheckVersion(ctx); err != nil {
 		return nil, err
 	}
@@ -92,6 +94,8 @@ func New(ctx context.Context, p Params) (*Deliverer, error) {
 		p.Print("New branches start from HEAD, because this repository has no origin. To add one: git remote add origin URL")
 	}
 	if p.PullRequest {
+		// A push has to be logged in its tracking ref, also in a clone of a single branch.
+		d.repo.Tree = d.repo.With("remote."+d.origin.Name+".fetch", "+refs/heads/*:"+trackingRef(d.origin, "*"))
 		if err := d.signIn(ctx); err != nil {
 			return nil, fmt.Errorf("--pull-request: %w", err)
 		}
@@ -142,6 +146,7 @@ func (d *Deliverer) signIn(ctx context.Context) (err error) {
 	if d.account, err = d.forge.SignIn(ctx, repository); err != nil {
 		return err
 	}
+	d.secrets.add("the forge's token", d.forge.Token)
 	name := cmp.Or(d.account.Login, "the token's account (the token may not read its name, which on Gitea takes the scope read:user)")
 	d.Print("Pull requests on %s are opened by %s. That account can't approve its own pull requests, so another has to review them.", d.forge.Server, name)
 	return nil

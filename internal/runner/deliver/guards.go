@@ -34,14 +34,18 @@ type content struct {
 // guardContent refuses commits that have what must not be pushed. It returns their objects of Git LFS.
 func (r *Round) guardContent(ctx context.Context, commit string, published []string) (lfsObjects []string, err error) {
 	c := content{leaks: make(map[string]string)}
-	secrets := r.secrets()
+	names := r.secrets()
+	secrets := slices.Collect(maps.Keys(names))
 	if err := r.tree.Objects(ctx, commit, published, func(o git.Object) error { return c.add(o, r.d.repo, secrets) }); err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(c.leaks, func(secret, _ string) bool {
+	var leaks []string
+	for secret, where := range c.leaks {
 		_, missing := r.tree.Pipe(ctx, secret, "grep", "--quiet", "--fixed-strings", "-f", "-", r.BaseCommit, "--")
-		return missing == nil
-	})
+		if missing != nil {
+			leaks = append(leaks, fmt.Sprintf("%s (%s)", where, names[secret]))
+		}
+	}
 	c.large = slices.DeleteFunc(c.large, func(path string) bool { return r.wasLarge(ctx, path, published) })
 	envFiles, _, err := r.tree.Unstaged(ctx)
 	if err != nil {
@@ -61,8 +65,8 @@ func (r *Round) guardContent(ctx context.Context, commit string, published []str
 	switch {
 	case err != nil:
 		return nil, err
-	case len(c.leaks) > 0:
-		return nil, refuse(forbidden, "its commits have the value of a secret in %s", slices.Collect(maps.Values(c.leaks)))
+	case len(leaks) > 0:
+		return nil, refuse(forbidden, "its commits have the value of a secret in %s", leaks)
 	case len(envFiles) > 0:
 		return nil, refuse(forbidden, "it changes %s, which --setup has created and may have secrets: restore that file, delete it or add it to .gitignore", envFiles)
 	case len(misplaced) > 0 && !r.d.repo.HasLFS:

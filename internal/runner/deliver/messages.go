@@ -90,13 +90,22 @@ func (r *Round) cardTitle() string { return cmp.Or(r.card.Title, r.job.Run.Subsc
 
 // cleanTitle returns a text as the title of a pull request.
 func (r *Round) cleanTitle(text string) string {
-	return clipRunes(disarm.Plain(redact.OneLine(r.mask(text))), change.TitleMaxRunes)
+	return clipRunes(disarmBelowScope(redact.OneLine(r.mask(text))), change.TitleMaxRunes)
 }
 
 // cleanMessage returns a text as a commit message.
 func (r *Round) cleanMessage(text string) string {
 	subject, body, _ := strings.Cut(r.mask(text), "\n")
-	return disarm.Plain(paragraphs(subject, wrap(strings.Trim(body, "\n"))))
+	return disarmBelowScope(paragraphs(subject, wrap(strings.Trim(body, "\n"))))
+}
+
+// packageScope matches the beginning of a subject whose scope is a package of npm, which linters compare exactly.
+var packageScope = regexp.MustCompile(`^[a-z]+\(@[a-z0-9-]+/[a-z0-9.-]+\)!?: `)
+
+// disarmBelowScope disarms a title or a commit message, except for its packageScope.
+func disarmBelowScope(text string) string {
+	scope := packageScope.FindString(text)
+	return scope + disarm.Plain(text[len(scope):])
 }
 
 var (

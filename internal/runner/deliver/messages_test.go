@@ -30,3 +30,7 @@ func TestRoundSubject(t *testing.T) {
 	assert.Equal(t, "use the cache", roundSubject(command, "Done."))
 	assert.Equal(t, "Address the review", roundSubject(review, "## Summary\n\nIt is renamed."))
 }
+
+func TestAPackageStaysAScope(t *testing.T) {
+	assert.Equal(t, "chore(@app/ui): ask @\u2060mona", disarmBelowScope("chore(@app/ui): ask @mona"))
+}

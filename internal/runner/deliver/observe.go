@@ -95,6 +95,9 @@ func (r *Round) observePosition(ctx context.Context, h worktree.History) (positi
 
 func (r *Round) observeDraft(ctx context.Context, h worktree.History) (draft, error) {
 	d := draft{rewritten: h.Rewritten, conflicted: r.tree.State.Merge != nil, refused: r.record.Repairs != "", named: r.record.Change.CommitMessage != ""}
+	if !d.refused && r.record.Refused != "" { // a person may have repaired it
+		d.refused, _ = r.tree.Differs(ctx, r.record.Refused)
+	}
 	if n := len(h.Commits); n == 0 || !h.Commits[n-1].ByAgent() {
 		return d, nil
 	}

@@ -84,7 +84,7 @@ func planCatchUp(p position) catchUp {
 type draft struct {
 	// rewritten is set if the agent has rewritten commits that are not its own, and conflicted if it had conflicts.
 	rewritten, conflicted bool
-	// refused is set if a commit of the work could not be published, and the task has run since.
+	// refused is set if a commit of the work could not be published, and the task or a person has worked on it since.
 	refused bool
 	// named is set if the agent has supplied a commit message, and committed if it has left nothing to commit.
 	named, committed bool

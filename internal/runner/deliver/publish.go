@@ -40,8 +40,13 @@ func (r *Round) publishOnce(ctx context.Context) error {
 	if r.pull.Ended() {
 		return unreadable
 	}
+	shared := r.tree.State.Shared
 	if err := cmp.Or(r.commit(ctx), unreadable); err != nil {
 		return err
+	}
+	pushedByTask := r.result.Pushing == "" && r.tree.State.Shared != shared && r.tree.State.Shared == r.tree.Resolve(ctx, "HEAD")
+	if pushedByTask && r.d.Check != "" {
+		r.gap("The runner has not pushed the branch's last commit, so the check has not run on it.")
 	}
 	if !r.d.PullRequest {
 		return r.settle(ctx)
@@ -152,7 +157,11 @@ func (r *Round) findGaps(ctx context.Context) error {
 		r.gap("The changes inside the submodule %s are not published. They stay in the runner's worktree.", worktree.List(edited))
 	}
 	_, nested, err := r.tree.Unstaged(ctx)
-	if len(nested) > 0 {
+	if err != nil {
+		return err
+	}
+	committed, err := r.tree.UndeclaredGitlinks(ctx, r.BaseCommit)
+	if nested = append(nested, committed...); len(nested) > 0 {
 		r.gap("%s is a git repository of its own, so its files are not published.", worktree.List(nested))
 	}
 	return err

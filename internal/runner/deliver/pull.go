@@ -194,16 +194,24 @@ func (r *Round) description(text string) string {
 	return paragraphs(r.reference(), text)
 }
 
-// footer returns the paragraph about the check; "" if none has run.
+// footer returns the paragraph about what the work lacks, and about the check; "" if there is nothing to say.
 func (r *Round) footer() string {
-	if r.result.Checked == "" {
+	var sentences []string
+	for _, gap := range r.gaps {
+		sentences = append(sentences, disarm.Markdown(redact.OneLine(r.mask(gap))))
+	}
+	switch command := code(r.mask(r.d.Check)); {
+	case r.result.Checked == "":
+	case r.result.Failure == "":
+		sentences = append(sentences, fmt.Sprintf("%s passed on %s.", command, r.result.Checked))
+	default:
+		by := code(r.result.Allowed[failedCheck])
+		sentences = append(sentences, fmt.Sprintf("%s **failed** on %s, and %s allowed publishing anyway.", command, r.result.Checked, by))
+	}
+	if len(sentences) == 0 {
 		return ""
 	}
-	verdict := fmt.Sprintf("passed on %s.", r.result.Checked)
-	if r.result.Failure != "" {
-		verdict = fmt.Sprintf("**failed** on %s, and %s allowed publishing anyway.", r.result.Checked, code(r.result.Allowed[failedCheck]))
-	}
-	return fmt.Sprintf("%s%s %s [See the run](<%s>)", footerStart, code(r.mask(r.d.Check)), verdict, r.page("runs", r.job.Run.EffectID))
+	return fmt.Sprintf("%s%s [See the run](<%s>)", footerStart, strings.Join(sentences, " "), r.page("runs", r.job.Run.EffectID))
 }
 
 // reference returns the line that closes the card's issue, or links to a card of another kind.

@@ -22,6 +22,8 @@ var (
 	// These match git's reasons for a remote's rejection that don't concern the commits.
 	lostRace      = regexp.MustCompile(`cannot lock ref|failed to (lock|update ref)|incorrect old value`)
 	remoteProblem = regexp.MustCompile(`(?i)unpacker error|unable to |internal server error|permission denied|\(fail(ure|ed)\)|email privacy`)
+	// pushNoise matches what git adds to the message of a remote.
+	pushNoise = regexp.MustCompile(`\b(git push|remote|error): |failed to push some refs to .*`)
 )
 
 // lfsBatch is how many objects one command uploads.
@@ -130,6 +132,7 @@ func (r *Round) pushError(out string, err error) error {
 	case found[2] != "remote rejected", remoteProblem.MatchString(found[1]):
 		return fmt.Errorf("origin rejected the push: %s: %w", found[1], err)
 	}
-	reason := tracker.ClipWithin(r.mask(fmt.Sprintf("origin rejected the push: %s: %s", found[1], err)), shownMaxBytes)
+	said := strings.TrimSpace(pushNoise.ReplaceAllString(err.Error(), ""))
+	reason := tracker.ClipWithin(r.mask(strings.TrimSuffix("origin rejected the push: "+found[1]+": "+said, ": ")), shownMaxBytes)
 	return &refusal{fault: rejectedPush, reason: reason, advice: repairAdvice}
 }

@@ -120,6 +120,9 @@ func (r *Round) Prepare(ctx context.Context) error {
 	if err := r.checkOut(ctx, chosen); err != nil {
 		return err
 	}
+	for _, text := range r.tree.SetupEnvFiles() { // before the task can remove one
+		r.d.secrets.addEnvFile(text)
+	}
 	r.job.Branch = r.tree.Branch
 	if r.pull != nil && !r.pull.Ended() {
 		r.job.PullRequest = r.pull.URL

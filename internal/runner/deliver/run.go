@@ -44,6 +44,7 @@ func (r *Round) Run(ctx context.Context, task job.Task) error {
 		}
 		run.SetResult(paragraphs(slices.Concat(r.gaps, []string{r.result.Text}, r.record.Notices)...))
 		r.record.Before = nil
+		r.record.Refused = ""
 		r.record.Change = change.Change{NoChange: r.record.Change.NoChange} // a retry may have to report this again
 		r.record.Notices = nil
 		return r.saveRecord()

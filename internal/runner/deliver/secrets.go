@@ -1,47 +1,74 @@
 package deliver
 
 import (
+	"maps"
 	"os"
-	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
-	"github.com/triggerd/triggerd/internal/runner/untrusted"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
-// envFileMaxBytes is the size of the largest environment file whose secrets the runner reads.
-const envFileMaxBytes = 1 << 20
+// plainWord matches the placeholders of a development set-up, such as "password".
+var plainWord = regexp.MustCompile(`^[A-Za-z_-]{0,12}$`)
 
-// secrets returns the values that the runner knows to be secret: its variables, its tokens, and the variables in
-// the environment files of the setup.
-func (r *Round) secrets() []string {
-	variables := os.Environ()
-	for path := range r.tree.State.Leftovers {
-		if r.tree.IsSetupEnv(path) {
-			text, _ := untrusted.Read(filepath.Join(r.tree.Dir, path), envFileMaxBytes)
-			variables = append(variables, parseEnvFile(string(text))...)
-		}
-	}
-	secrets := append(redact.EnvironSecrets(variables), r.d.Token, r.job.Run.ReportURL)
-	if r.d.forge != nil {
-		secrets = append(secrets, r.d.forge.Token)
-	}
-	return slices.DeleteFunc(secrets, func(secret string) bool {
-		return secret == "" || strings.HasPrefix(secret, "-----") // every key has the same first and last line
-	})
+// secrets are the values that the runner knows to be secret. It is safe for concurrent use.
+type secrets struct {
+	mu sync.Mutex
+	// names says what each value is.
+	names map[string]string
 }
 
-// parseEnvFile returns the lines of an environment file as NAME=VALUE.
-func parseEnvFile(text string) (variables []string) {
+func newSecrets() *secrets {
+	s := &secrets{names: make(map[string]string)}
+	for _, variable := range os.Environ() {
+		s.addVariable(variable)
+	}
+	return s
+}
+
+func (s *secrets) add(name, value string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if value != "" && !strings.HasPrefix(value, "-----") { // every key has the same first and last line
+		s.names[value] = name
+	}
+}
+
+// addVariable adds the value of NAME=VALUE, if that is a secret's name.
+func (s *secrets) addVariable(variable string) {
+	name, _, _ := strings.Cut(variable, "=")
+	for _, value := range redact.EnvironSecrets([]string{variable}) {
+		s.add(name, value)
+	}
+}
+
+// addEnvFile adds the variables of an environment file.
+func (s *secrets) addEnvFile(text string) {
 	for line := range strings.Lines(text) {
 		name, value, _ := strings.Cut(strings.TrimPrefix(line, "export "), "=")
-		variables = append(variables, strings.TrimSpace(name)+"="+strings.Trim(value, " \t\r\n'\""))
+		value, _, _ = strings.Cut(value, " #")
+		if value = strings.Trim(value, " \t\r\n'\""); !plainWord.MatchString(value) {
+			s.addVariable(strings.TrimSpace(name) + "=" + value)
+		}
 	}
-	return variables
+}
+
+// secrets returns the names of the runner's and the run's secrets, by their values.
+func (r *Round) secrets() map[string]string {
+	known := r.d.secrets
+	known.mu.Lock()
+	defer known.mu.Unlock()
+	names := maps.Clone(known.names)
+	if url := r.job.Run.ReportURL; url != "" {
+		names[url] = "the run's credential"
+	}
+	return names
 }
 
 // mask masks secrets, also those that the run does not know because they are not from a variable.
 func (r *Round) mask(text string) string {
-	return redact.Secrets(redact.Controls(text), r.secrets()...)
+	return redact.Secrets(redact.Controls(text), slices.Collect(maps.Keys(r.secrets()))...)
 }

@@ -3,6 +3,7 @@ package git
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -55,7 +56,10 @@ func (t Tree) InLFS(ctx context.Context, paths []string) (tracked []string, err 
 	}
 	out, err := t.Pipe(ctx, strings.Join(paths, "\x00"), "check-attr", "-z", "--stdin", "filter")
 	for entry := range slices.Chunk(strings.Split(out, "\x00"), 3) { // the path, the attribute and its value
-		if len(entry) == 3 && entry[2] == "lfs" {
+		if len(entry) < 3 || entry[2] != "lfs" {
+			continue
+		}
+		if _, err := os.Readlink(filepath.Join(t.Dir, entry[0])); err != nil { // git filters no link
 			tracked = append(tracked, entry[0])
 		}
 	}

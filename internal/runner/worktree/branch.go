@@ -55,11 +55,7 @@ func (w *Worktree) Prepare(ctx context.Context, commit string, setup func() erro
 	if err := setup(); err != nil {
 		return err
 	}
-	untracked, err := w.untracked(ctx)
-	for _, path := range untracked {
-		w.State.Leftovers[path] = w.fingerprint(path)
-	}
-	return err
+	return w.noteLeftovers(ctx)
 }
 
 // Switch makes a branch the worktree's, and creates it at start if it is missing. Uncommitted changes move

@@ -3,19 +3,13 @@ package worktree
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/git"
-	"github.com/triggerd/triggerd/internal/runner/untrusted"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -43,64 +37,6 @@ func (w *Worktree) untracked(ctx context.Context) ([]string, error) {
 	return git.Paths(out), err
 }
 
-// isLeftover reports whether a file is as the setup has left it.
-func (w *Worktree) isLeftover(path string) bool {
-	left, ok := w.State.Leftovers[path]
-	return ok && (left == w.stamp(path) || left == w.fingerprint(path))
-}
-
-// fingerprint changes with a file. That of an environment file is its content's, so that an agent can restore it.
-func (w *Worktree) fingerprint(path string) string {
-	if envFile.MatchString(path) {
-		return w.digest(path)
-	}
-	return w.stamp(path)
-}
-
-func (w *Worktree) stamp(path string) string {
-	info, err := os.Lstat(filepath.Join(w.Dir, path))
-	if err != nil {
-		return ""
-	}
-	return fmt.Sprint(info.Size(), info.ModTime().UnixNano())
-}
-
-// digest identifies the content of a file, or the target of a link.
-func (w *Worktree) digest(path string) string {
-	name := filepath.Join(w.Dir, path)
-	sum := sha256.New()
-	if target, err := os.Readlink(name); err == nil {
-		fmt.Fprint(sum, "link to ", target)
-	} else if file, err := untrusted.Open(name); err == nil {
-		defer func() { _ = file.Close() }()
-		fmt.Fprint(sum, "file with ")
-		_, _ = io.Copy(sum, file)
-	}
-	return hex.EncodeToString(sum.Sum(nil))
-}
-
-// envFile matches the files in which projects keep their local settings and secrets.
-var envFile = regexp.MustCompile(`(^|/)\.env(\.[^/]+)?$`)
-
-// IsSetupEnv reports whether a path is an environment file that the setup has created. The runner never stages one.
-func (w *Worktree) IsSetupEnv(path string) bool {
-	_, left := w.State.Leftovers[path]
-	return left && envFile.MatchString(path)
-}
-
-// Unstaged returns the changed files that the runner does not commit: the setup's environment files, and nested repositories.
-func (w *Worktree) Unstaged(ctx context.Context) (envFiles, repositories []string, err error) {
-	paths, err := w.untracked(ctx)
-	for _, path := range slices.DeleteFunc(paths, w.isLeftover) {
-		if w.IsSetupEnv(path) {
-			envFiles = append(envFiles, path)
-		} else if strings.HasSuffix(path, "/") {
-			repositories = append(repositories, path)
-		}
-	}
-	return envFiles, repositories, err
-}
-
 // Work describes the worktree. Its new commits are those that none of the bases has.
 func (w *Worktree) Work(ctx context.Context, bases ...string) (trigger.RunWork, error) {
 	if !w.Exists() || w.State.Preparing {
@@ -126,18 +62,23 @@ func (w *Worktree) stage(ctx context.Context) (tree string, err error) {
 	if err != nil {
 		return "", err
 	}
-	var paths []string
+	var paths, deleted []string
 	for _, entry := range git.Paths(out) {
 		code, path := entry[:len("XY")], entry[len("XY "):]
 		switch {
 		case code[1] == ' ': // it is staged
 		case code == "??" && !w.isNewWork(path):
 		case code[1] == 'M' && w.keepsGitlink(ctx, path):
+		case code[1] == 'D' && code[0] != 'U': // its directory may have become a link
+			deleted = append(deleted, path)
 		default:
 			paths = append(paths, path)
 		}
 	}
 	if err := w.requireLFS(ctx, paths); err != nil {
+		return "", err
+	}
+	if err := w.updateIndex(ctx, deleted, "--force-remove"); err != nil {
 		return "", err
 	}
 	if err := w.updateIndex(ctx, paths, "--add", "--remove", "--replace"); err != nil {

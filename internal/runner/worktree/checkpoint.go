@@ -82,8 +82,9 @@ func (w *Worktree) Borrow(ctx context.Context, use func()) error {
 	if err != nil {
 		return err
 	}
+	edited := w.EditedSubmodules(ctx)
 	use()
-	return w.restore(ctx, was)
+	return errors.Join(w.restore(ctx, was), w.cleanSubmodules(ctx, edited))
 }
 
 // Recover undoes a step that was interrupted. What that has half written is nobody's work.
@@ -179,7 +180,8 @@ func (w *Worktree) restore(ctx context.Context, c Checkpoint) error {
 
 // restoreFiles leaves the files of a tree, and those that no commit would get.
 func (w *Worktree) restoreFiles(ctx context.Context, files string) error {
-	if err := w.updateIndex(ctx, slices.Collect(maps.Keys(w.State.Leftovers)), "--force-remove"); err != nil {
+	ofSetup := slices.DeleteFunc(slices.Collect(maps.Keys(w.State.Leftovers)), w.isNewWork)
+	if err := w.updateIndex(ctx, ofSetup, "--force-remove"); err != nil {
 		return err
 	}
 	if _, err := w.Run(ctx, "read-tree", "--reset", "-u", files); err != nil {

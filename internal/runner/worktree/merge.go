@@ -117,7 +117,7 @@ func (w *Worktree) combine(ctx context.Context, name, parent, theirs string) err
 	if err != nil {
 		return err
 	}
-	if err := w.setMergeHeads(nil); err != nil {
+	if err := errors.Join(w.setMergeHeads(nil), w.yieldLeftovers(ctx, ours, theirs)); err != nil {
 		return err
 	}
 	if _, err := w.Run(ctx, "update-ref", "--no-deref", "HEAD", ours); err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -288,4 +289,31 @@ func (w *Worktree) hasUnknownRepository(path string) bool {
 	}
 	files, _ := os.ReadDir(filepath.Join(w.Dir, path))
 	return len(files) > 0 || exists(filepath.Join(w.GitDir, "modules", path))
+}
+
+// cleanSubmodules undoes the edits inside all submodules except some.
+func (w *Worktree) cleanSubmodules(ctx context.Context, except []string) error {
+	for _, path := range w.EditedSubmodules(ctx) {
+		if slices.Contains(except, path) {
+			continue
+		}
+		sub := w.set.submodule(path)
+		for _, args := range [][]string{{"read-tree", "--reset", "-u", w.wanted(ctx, sub)}, {"clean", "--quiet", "--force", "-d"}} {
+			if _, err := w.filesOf(sub).Run(ctx, args...); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// UndeclaredGitlinks returns the repositories that were committed since a base, but that .gitmodules does not name.
+// Nobody else gets their files.
+func (w *Worktree) UndeclaredGitlinks(ctx context.Context, base string) ([]string, error) {
+	added, err := w.Changed(ctx, base, "HEAD", "--diff-filter=A")
+	declared := slices.Collect(maps.Values(declaredSubmodules(ctx, w.Tree)))
+	return slices.DeleteFunc(added, func(path string) bool {
+		info, err := os.Lstat(filepath.Join(w.Dir, path))
+		return err != nil || !info.IsDir() || slices.Contains(declared, path)
+	}), err
 }

@@ -71,13 +71,13 @@ func TestW22_TheCommitsAreGuarded(t *testing.T) {
 	s := newSite(t, forgetest.Gitea)
 	s.rejectBadFiles()
 	s.repo.Push(t, "main", "echo image: postgres > compose.yaml")
-	a := s.agent(s.repo.Clone(t), "MODEL_API_KEY=hunter2hunter2", "DB_PASSWORD=postgres", "--setup", "echo MAIL_SECRET=swordfish > .env")
+	a := s.agent(s.repo.Clone(t), "MODEL_API_KEY=hunter2hunter2", "DB_PASSWORD=postgres", "--setup", "echo MAIL_SECRET=swordfish42 > .env")
 	for _, c := range []struct{ script, reason, repair string }{
 		{`printf '\0%s' "$MODEL_API_KEY" > debug.log`, "a secret in debug.log", "rm debug.log"},
-		{`echo "$MODEL_API_KEY" > old; ` + commit + "; rm old", "a secret in .env, old", ""},
+		{`echo "$MODEL_API_KEY" > old; ` + commit + "; rm old", `old \(MODEL_API_KEY\)`, ""},
 		{`git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m "$MODEL_API_KEY"`, "a secret in a commit message", ""},
-		{"cp .env settings", "a secret in settings", "rm settings"},
-		{"echo PORT=3000 >> .env", "it changes .env", "echo MAIL_SECRET=swordfish > .env"},
+		{"mv .env settings", "a secret in settings", "rm settings"},
+		{"echo PORT=3000 >> .env", "it changes .env", "echo MAIL_SECRET=swordfish42 > .env"},
 		{"dd if=/dev/zero of=app bs=1048576 count=51", "above 50 MiB outside Git LFS: app", "echo /app >> .gitignore"},
 		{"echo x > bad", "origin rejected the push", "rm bad"},
 	} {

@@ -105,3 +105,30 @@ func TestW23_AnUntouchedConflictIsAQuestion(t *testing.T) {
 	require.Equal(t, []string{"guide.md", "logo.png"}, s.files(branch))
 	require.Equal(t, "Merge branch 'main' into "+branch, s.subjects(branch)[1])
 }
+
+func TestPublish_FilesOfTheSetupHaveNoOwner(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.runner(s.repo.Clone(t), "--pull-request", "--setup", "touch one.lock two.lock")
+	branch := s.round(succeeded, "echo x > a").Work.Branch
+	s.start("ship", "echo stopped >> one.lock; "+pause)
+	s.whilePaused(func() { s.act("stop", "{}") })
+	s.require(trigger.RunStopped, s.ended(0))
+	s.repo.Push(t, branch, "echo theirs > two.lock")
+	s.automatic(s.repo.Pulls()[0])
+	s.round(succeeded, "cat two.lock >> one.lock")
+	require.Equal(t, "theirs", s.show(branch, "one.lock"))
+}
+
+func TestPublish_ARecreatedWorktreeKnowsWhatWasPushed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	clone := s.repo.Clone(t)
+	forgetest.Shell(t, clone, "git remote set-branches origin main")
+	s.runner(clone, "--pull-request")
+	work := s.round(succeeded, "echo x > a; echo y > secret").Work
+	forgetest.Shell(t, clone, `rm -r "$1" "$1.state"`, work.Dir)
+	s.repo.Push(t, work.Branch, "git reset -q @~; rm secret")
+	s.round(succeeded, "echo x > b")
+	require.Equal(t, []string{"a", "b"}, s.files(work.Branch))
+}

@@ -22,7 +22,7 @@ func TestRepository_GitLFS(t *testing.T) {
 	s.write("git-lfs", "#!/bin/sh\nexit 127\n")
 	r := s.runner(clone, "PATH="+s.dir+":"+os.Getenv("PATH"), "--pull-request")
 	require.Contains(t, r.printed(), "git-lfs is not installed")
-	run := s.round(failed, "echo pixels > logo.png; git config --file .lfsconfig lfs.url "+s.forge.URL+"/elsewhere")
+	run := s.round(failed, "echo pixels > logo.png; ln -s logo.png icon.png; git config --file .lfsconfig lfs.url "+s.forge.URL+"/elsewhere")
 	require.Regexp(t, "logo.png: that needs Git LFS.*Install git-lfs", run.Text)
 	r.stop()
 
@@ -53,7 +53,7 @@ func TestRepository_Submodules(t *testing.T) {
 	s.repo.Push(t, "main", "git submodule -q add "+library.URL+" vendor/library")
 	clone := s.repo.Clone(t)
 	forgetest.Shell(t, clone, "git submodule -q update --init")
-	s.runner(clone, "--pull-request", "--setup", "git submodule update --init")
+	s.runner(clone, "--pull-request", "--setup", "git submodule update --init", "--check", "touch vendor/library/out.o")
 	bumpBase := func(version string) {
 		library.Push(t, "main", "echo "+version+" > version")
 		s.repo.Push(t, "main", "git submodule -q update --init --remote")
@@ -135,4 +135,25 @@ func TestRepository_ASubmoduleOfTheSetupRevertsNothing(t *testing.T) {
 	s.automatic(s.repo.Pulls()[0])
 	s.round(succeeded, "echo x > b")
 	require.Equal(t, []string{"a", "b"}, s.files(branch))
+}
+
+func TestRepository_WhatScriptsDo(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.rejectBadFiles()
+	s.repo.Push(t, "main", "echo .env >> .gitignore; mkdir d; echo x > d/a")
+	clone := s.repo.Clone(t)
+	forgetest.Shell(t, clone, `git remote set-url origin "$1"`, strings.Replace(s.repo.URL, "://", "://mona:"+forgetest.Token+"@", 1))
+	s.runner(clone, "--pull-request", "--check", "true", "--setup", "echo API_KEY=swordfish42 > .env")
+	require.Contains(t, s.round(failed, "cp .env copy").Text, "a secret in copy (API_KEY)")
+
+	work := s.round(failed, "rm copy; mv d e; ln -s e d; echo y > bad").Work
+	forgetest.Shell(t, work.Dir, "rm bad")
+	s.require(succeeded, s.retry())
+	require.Equal(t, "e", s.show(work.Branch, "d"))
+
+	require.Contains(t, s.round(succeeded, "echo x > b; "+commit+"; git push -q origin HEAD").Text, "the check has not run")
+	const nested = "Warning: app is a git repository of its own"
+	require.Contains(t, s.round(succeeded, "git init -q app; cd app; echo x > a; "+commit+"; cd ..; "+commit).Text, nested)
+	require.Contains(t, s.repo.Pulls()[0].Body, nested)
 }
