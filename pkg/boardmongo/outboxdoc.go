@@ -69,7 +69,7 @@ func readOutboxEvent(e *trigger.OutboxEntry, doc bson.Raw) error {
 	for _, field := range fields {
 		name, value := field.Key(), field.Value()
 		switch {
-		case isMapperField(name):
+		case isMapperField(name), value.Type == bson.TypeNull && name != "_id":
 		case !slices.Contains([]string{"_id", "tenant_id", "kind", "card", "data", fieldRejected, fieldCause}, name):
 			return tracker.Fieldf(fmt.Sprintf("%.40q", name), "unknown field: a document has _id, tenant_id, kind, card and data")
 		case name == "_id":

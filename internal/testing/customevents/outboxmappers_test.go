@@ -25,7 +25,7 @@ func TestOutboxIgnoresOnlyTheFieldsOfMappers(t *testing.T) {
 		"Beanie":      {"_class_id": "Event.Paid", "revision_id": nil},
 		"C#":          {"_t": bson.A{"Event", "Paid"}, "CreatedAt": bson.A{int64(1), 0}},
 		"Morphia":     {"_t": "Event", "className": "shop.Event"},
-		"Laravel":     {"created_at": now, "updated_at": now},
+		"Laravel":     {"created_at": now, "updated_at": now, "deleted_at": nil},
 	}
 	for name, doc := range mappers {
 		maps.Copy(doc, failure(name, 1))
