@@ -56,6 +56,7 @@ quick: ## The fast tests that need only Go and git
 	$(GO_TEST) -short -p 4 -parallel 8 $$(grep -Ev '$(NEVER_QUICK)' <<<"$(SUITES)")
 
 .PHONY: test
+test: export GOGC ?= 400
 test: export RAPID_SEED ?= 1
 test: tools bin/testdb ## All suites, the random ones with fixed seeds; installs what they need
 	bin/testdb $(GO_TEST) -p 3 -parallel 4 $(SUITES)

@@ -27,7 +27,7 @@ const (
 	// The answer would be lost.
 	askPatience = 9 * time.Minute
 	// rightsTimeout is how long the list of tools waits for the run's rights.
-	rightsTimeout = 2 * time.Second
+	rightsTimeout = 5 * time.Second
 )
 
 var errNoAnswerYet = errors.New("no answer yet. The question stays open: ask it again, or end your turn, and the answer starts a new run")

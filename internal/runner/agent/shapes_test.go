@@ -88,7 +88,7 @@ func TestUsage_KeepsTokensBesideACostInCredits(t *testing.T) {
 	var usage *trigger.RunUsage
 	inTurn(t, Params{}, func(c *conversation) {
 		sendUpdate(t, c, `{"sessionUpdate": "usage_update", "used": 1, "size": 2, "cost": {"amount": 3, "currency": "credits"}}`)
-		usage = &c.usage
+		usage = &c.job.Usage
 	})
 	require.NoError(t, usage.Check(), "an invalid usage is not reported at all")
 }
