@@ -41,8 +41,14 @@ func atEmptyServer(t *testing.T) *operator {
 // onEmptyTargets runs a test on a server and on MongoDB, both without a tenant.
 func onEmptyTargets(t *testing.T, name string, test func(*testing.T, *operator)) {
 	t.Helper()
-	t.Run(name+" on a server", func(t *testing.T) { test(t, atEmptyServer(t)) })
-	t.Run(name+" on a database", func(t *testing.T) { test(t, atEmptyDatabase(t)) })
+	t.Run(name+" on a server", func(t *testing.T) {
+		t.Parallel()
+		test(t, atEmptyServer(t))
+	})
+	t.Run(name+" on a database", func(t *testing.T) {
+		t.Parallel()
+		test(t, atEmptyDatabase(t))
+	})
 }
 
 func TestFirstStartCreatesOnlyTheFirstTenant(t *testing.T) {

@@ -23,6 +23,12 @@ var foreignText = []string{
 	"internal/provider/gitea/checks.go",    // the header Content-Range
 	"internal/provider/linear/client.go",   // the types of Linear's errors
 	"internal/provider/report.go",          // the marker in comments on trackers, which is a format
+	"internal/runner/deliver/pull.go",      // the footer of a description, which is a format
+	"internal/runner/deliver/push.go",      // git push
+	"internal/runner/deliver/secrets.go",   // .env files
+	"internal/runner/git/lfs.go",           // the pointers of Git LFS
+	"internal/runner/git/ssh.go",           // ssh -G
+	"internal/runner/worktree/history.go",  // the trailers of commits
 	"internal/text/yamlinput/yamlinput.go", // the YAML parser
 	"pkg/trigger/match/when.go",            // the CEL compiler
 	"pkg/launch/failure.go",                // crypto/tls

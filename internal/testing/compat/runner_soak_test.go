@@ -22,6 +22,7 @@ import (
 
 // The server and the runner are upgraded in either order, and cards continue across each step.
 func TestSoakRunnerBesideThePreviousRelease(t *testing.T) {
+	t.Parallel()
 	t.Cleanup(chaos.Build())
 	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
 	bothOld := versions{server: previous, runner: previous}

@@ -127,7 +127,7 @@ func (h *history) begin(what, line string) (file string, asked bool) {
 		h.automatic(h.pull)
 	}
 	file = h.newFile("work")
-	habit := []string{"", "", commit, commit + " --amend"}[h.rand.IntN(4)]
+	habit := []string{"", "", commit, commit + " --amend || true"}[h.rand.IntN(4)] // git amends nothing during a merge
 	h.Logf("%s: %s, asked: %t, with %q", what, file, asked, habit)
 	h.start("ship", fmt.Sprintf("rm -f bad; echo %[1]s > %[1]s\n%[2]s\n%[3]s\necho > \"$SITE/%[1]s\"", file, habit, line))
 	return file, asked
