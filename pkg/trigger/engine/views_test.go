@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -53,7 +54,7 @@ func TestFields_StormGuard(t *testing.T) {
 			for row, err := range g.earlier(t.Context(), w.Subs[i].ID) {
 				see([]any{row.EventSeq, row.Event.LoggedAt, counts(&w.Subs[i], row), count.add(row)}, err)
 			}
-			see(count.units, nil)
+			see(fmt.Sprint(count.units), nil) // JSON has no keys that are structs
 		}
 	})
 }
