@@ -12,7 +12,7 @@ import (
 // inherit deals with the work that earlier runs have left, and makes this launch the worktree's owner.
 func (r *Round) inherit(ctx context.Context, last lastRun) error {
 	if r.record.Launch == "" && last.finished { // version 0.4.0 did not store why its push had failed
-		r.record.Refused = r.tree.State.Start
+		r.record.Refused = r.d.repo.Resolve(ctx, "refs/heads/"+r.tree.Branch)
 	}
 	if last.stopped && !r.tree.IsNew() {
 		if err := r.findStoppedWork(ctx); err != nil {
