@@ -45,8 +45,8 @@ RACE_TESTS := ^Test$(RACE_SUBJECTS)|^Test(Embedded|FileStore)$$/^Test$(RACE_SUBJ
 # All packages but the browser's tests and the exhaustive models.
 SUITES := $$(go list ./... | grep -Ev '/internal/testing/(e2e/pages$$|models/)')
 
-# With -short, these skip their tests, and linking them would take seconds.
-NEVER_QUICK := /internal/testing/(cuts|e2e|e2e/publish|githubtest|slacktest)$$
+# These suites play whole stories, and their tests are slow or need more than Go and git.
+NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/publish|githubtest|outsiders|providertest|slacktest)$$
 
 # Much of the time goes into linking, which is faster with fewer garbage collections.
 .PHONY: quick

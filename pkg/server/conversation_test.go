@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -287,11 +288,15 @@ func TestQuestions_SucceededActsOnlyAfterTheAnswer(t *testing.T) {
 	b.report(t, run, `{"state":"succeeded","keep_question":true}`)
 	reaches("review")
 	var columns []string
-	for _, e := range b.Events(t) {
-		if e.Kind == tracker.KindMoved {
-			columns = append(columns, e.ToColumn)
+	require.Eventually(t, func() bool { // a card changes before its event is in the log
+		columns = nil
+		for _, e := range b.Events(t) {
+			if e.Kind == tracker.KindMoved {
+				columns = append(columns, e.ToColumn)
+			}
 		}
-	}
+		return slices.Contains(columns, "review")
+	}, servertest.Wait, servertest.Tick)
 	require.Equal(t, []string{"doing", "waiting", "doing", "review"}, columns)
 }
 

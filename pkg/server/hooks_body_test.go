@@ -145,6 +145,7 @@ func TestBodyOfExactlyTheLimit(t *testing.T) {
 func TestE6_BodiesInFlightAreBounded(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
+	small := servertest.Payload(t, "issues.opened")
 	held, release := make(chan struct{}), make(chan struct{})
 	var all sync.WaitGroup
 	for range (64 << 20) / github.IssueMaxBytes {
@@ -158,7 +159,6 @@ func TestE6_BodiesInFlightAreBounded(t *testing.T) {
 		all.Go(func() { b.server.http.Handler.ServeHTTP(httptest.NewRecorder(), req) })
 		<-held
 	}
-	small := servertest.Payload(t, "issues.opened")
 	large := delivery{body: append(bytes.Repeat([]byte(" "), 64<<10), small...)}
 	for range 2 * logged {
 		requireUnavailable(t, b.deliver(t, large))

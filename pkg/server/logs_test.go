@@ -19,6 +19,7 @@ func TestQuietAtInfo(t *testing.T) {
 	b := build(t, func(b *bundle, p *Params) { p.Logger = p.Logger.Level(zerolog.InfoLevel) })
 	b.Subscribe(t)
 	require.NoError(t, b.server.Start(t.Context()))
+	t.Cleanup(b.server.Stop)
 	b.URL = "http://" + b.server.Addr()
 	token := b.token(t, "")
 	const effects = 60

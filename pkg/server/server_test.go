@@ -57,6 +57,7 @@ func TestStartAndStop(t *testing.T) {
 	b := build(t)
 	b.server.Stop() // without effect before Start
 	require.NoError(t, b.server.Start(t.Context()))
+	t.Cleanup(b.server.Stop)
 	addr := b.server.Addr()
 	b.URL = "http://" + addr
 	require.Equal(t, http.StatusOK, b.get(t, "", "/readyz").Status)
@@ -331,6 +332,7 @@ func TestTheLogIsJSON(t *testing.T) {
 	b := build(t)
 	b.Subscribe(t)
 	require.NoError(t, b.server.Start(t.Context()))
+	t.Cleanup(b.server.Stop)
 	b.URL = "http://" + b.server.Addr()
 	require.Equal(t, "accepted", b.deliver(t, delivery{body: servertest.Payload(t, "issues.opened")}).hook(t).Status)
 	servertest.Recv(t, b.Settled)

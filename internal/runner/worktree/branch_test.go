@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // prepared returns a new worktree whose branch has the commit "one", which counts as pushed.
@@ -24,6 +26,7 @@ func prepared(t *testing.T, s *Set, id string) *Worktree {
 }
 
 func TestCommitFindsTheAgentsWork(t *testing.T) {
+	tier.Slow(t)
 	s := newSet(t)
 	sh(t, s.Repo.Dir, "git branch users")
 	for script, want := range map[string]string{

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // diverged returns a worktree, and a commit of the base that conflicts with it in "one". That also adds a file
@@ -39,6 +41,7 @@ func TestConflictsAreThoseThatGitHasReported(t *testing.T) {
 }
 
 func TestW23_AnInterruptedMergeLosesNothing(t *testing.T) {
+	tier.Slow(t)
 	s := newSet(t)
 	for version, begin := range map[string]func(w *Worktree, base string){
 		"current": func(w *Worktree, _ string) {
