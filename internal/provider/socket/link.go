@@ -133,7 +133,7 @@ func (c *connection) read(ctx context.Context) error {
 	lost := errNoHello
 	silent := time.AfterFunc(helloTimeout, func() { _ = c.ws.CloseNow() })
 	defer silent.Stop()
-	for {
+	for ctx.Err() == nil {
 		text, err := c.next(ctx)
 		if err != nil {
 			return lost
@@ -156,6 +156,8 @@ func (c *connection) read(ctx context.Context) error {
 			c.deliver(ctx, &m)
 		}
 	}
+	_ = c.ws.Close(websocket.StatusGoingAway, "") // without the handshake, a reset can discard the last acknowledgement
+	return lost
 }
 
 // next returns the next message, cut at messageMaxBytes.
@@ -193,7 +195,8 @@ func (c *connection) deliver(ctx context.Context, m *message) {
 func (c *connection) ping(ctx context.Context) {
 	for retry.Sleep(ctx, 2*c.Tick) == nil {
 		before := c.received.Load()
-		wait, cancel := context.WithTimeout(ctx, patience)
+		// A cancelled write would close the connection before an event in progress is acknowledged.
+		wait, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
 		err := c.ws.Ping(wait)
 		cancel()
 		if err != nil && ctx.Err() == nil && c.received.Load() == before {
