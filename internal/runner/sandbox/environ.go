@@ -1,0 +1,73 @@
+package sandbox
+
+import (
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+var (
+	// pathVariables name a toolchain or certificates. They are passed on, and their paths are visible.
+	pathVariables = []string{
+		"GOROOT", "JAVA_HOME", "NVM_DIR", "PYENV_ROOT", "RUSTUP_HOME", "VOLTA_HOME", "ASDF_DATA_DIR", "MISE_DATA_DIR",
+		"SSL_CERT_FILE", "SSL_CERT_DIR", "NODE_EXTRA_CA_CERTS", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "GIT_SSL_CAINFO", "PIP_CERT",
+	}
+	plainVariables = []string{
+		"USER", "LOGNAME", "SHELL", "TERM", "TZ", "LANG", "LANGUAGE", "LC_*", "CI", "GOTOOLCHAIN", "PYENV_VERSION", "RUSTUP_TOOLCHAIN",
+	}
+	// userDirectories would lead an agent from the bot's home to the user's, which it can't see.
+	userDirectories = []string{"CLAUDE_CONFIG_DIR", "CODEX_HOME", "GEMINI_CLI_HOME", "OPENCODE_CONFIG_DIR"}
+	proxyVariables  = []string{"HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy", "YARN_HTTP_PROXY", "YARN_HTTPS_PROXY"}
+
+	variableForm = regexp.MustCompile(`(?s)^[A-Za-z_]\w*(\*|=[^\x00]*)?$`)
+)
+
+// environ returns the variables of all commands.
+func environ(p Params) (env []string, err error) {
+	withheld := func(name string) bool {
+		return strings.HasPrefix(name, "TRIGGERD_") || slices.Contains(p.Withheld, name)
+	}
+	patterns := slices.Concat(plainVariables, pathVariables)
+	var assigned []string
+	for _, entry := range p.Env {
+		switch name, _, hasValue := strings.Cut(entry, "="); {
+		case !variableForm.MatchString(entry):
+			return nil, tracker.Fieldf("--sandbox-env", "must be NAME, PREFIX* or NAME=VALUE: repeat it for several")
+		case withheld(name):
+			return nil, tracker.Fieldf("--sandbox-env", "can't pass %s, which is the runner's own", name)
+		case !hasValue:
+			patterns = append(patterns, name)
+		case len(redact.EnvironSecrets([]string{entry})) > 0: // only those of the environment are masked
+			return nil, tracker.Fieldf("--sandbox-env", "must not have the value of a secret: export %s, and give only its name", name)
+		default:
+			assigned = append(assigned, entry)
+		}
+	}
+	for _, variable := range os.Environ() {
+		name, _, _ := strings.Cut(variable, "=")
+		if matchesAny(patterns, name) && !withheld(name) && !slices.Contains(userDirectories, name) {
+			env = append(env, variable)
+		}
+	}
+	env = append(env, assigned...)
+	for _, name := range proxyVariables {
+		env = append(env, name+"=http://"+proxyAddress)
+	}
+	const direct = "localhost,127.0.0.1,::1"
+	return append(env, "HOME="+Home, "NO_PROXY="+direct, "no_proxy="+direct), nil
+}
+
+func matchesAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		matches, _ := path.Match(pattern, name)
+		return matches
+	})
+}
+
+// Environ returns the variables that commands get instead of the runner's, except PATH.
+func (s *Sandbox) Environ() []string { return slices.Clone(s.env) }

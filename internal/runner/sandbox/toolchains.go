@@ -1,0 +1,84 @@
+package sandbox
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+var (
+	// homeToolchains are the paths in the user's home directory where programs expect their installations. The
+	// directories around them may have tokens.
+	homeToolchains = []string{
+		".nvm", ".volta", ".asdf", ".tool-versions", ".pyenv", ".rbenv", ".rustup", ".sdkman/candidates",
+		".local/lib", ".local/share/mise", ".local/share/fnm",
+	}
+	// homePrograms are where the links in ~/.local/bin and the like lead. The bot's home can have its own.
+	homePrograms = []string{
+		".bun/install/global", ".local/pipx", ".local/share/pipx", ".local/share/pnpm", ".local/share/pypoetry/venv",
+		".local/share/claude/versions", ".local/share/uv/python", ".local/share/uv/tools",
+	}
+	// programDirs are the names of the directories in the PATH that have nothing but programs.
+	programDirs = []string{"bin", "sbin", ".bin", "shims"}
+	// prefixMarks are beside the bin of an installation of Go, Java, conda and a virtual environment of Python.
+	prefixMarks = []string{"pkg/tool", "lib/modules", "conda-meta", "pyvenv.cfg"}
+)
+
+// toolchains returns the paths outside the system that commands need for reading. Many don't exist.
+func toolchains(home string, commands []string) (paths []string) {
+	for _, name := range slices.Concat(homeToolchains, homePrograms) {
+		paths = append(paths, filepath.Join(home, name))
+	}
+	for _, name := range pathVariables {
+		paths = append(paths, filepath.SplitList(os.Getenv(name))...)
+	}
+	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
+		paths = append(paths, installation(filepath.Clean(dir))...)
+		paths = append(paths, installation(resolved(dir))...)
+	}
+	for _, line := range append([]string{"git", "go", "node", "npm", "python3"}, commands...) {
+		if program := programOf(line); program != "" {
+			paths = append(paths, program)
+			paths = append(paths, installation(filepath.Dir(resolved(program)))...)
+		}
+	}
+	return paths
+}
+
+// installation returns what the programs in a directory need.
+func installation(dir string) []string {
+	const modules = "/node_modules/"
+	if before, _, found := strings.Cut(dir+"/", modules); found {
+		return []string{before + modules}
+	}
+	if !slices.Contains(programDirs, filepath.Base(dir)) {
+		return nil
+	}
+	prefix := filepath.Dir(dir)
+	paths := []string{dir}
+	for _, pattern := range []string{"lib/node_modules", "include/node", "lib/python3*", "lib/libpython3*", "lib/libnode*", "libexec"} {
+		found, _ := filepath.Glob(filepath.Join(prefix, pattern))
+		paths = append(paths, found...)
+	}
+	isMarked := slices.ContainsFunc(prefixMarks, func(mark string) bool { return resolved(filepath.Join(prefix, mark)) != "" })
+	if isMarked && filepath.Base(prefix) != ".local" {
+		paths = append(paths, prefix)
+	}
+	return paths
+}
+
+// programOf returns the path of the program with which a command line begins; "" if there is none.
+func programOf(line string) string {
+	words := strings.Fields(line)
+	if len(words) == 0 {
+		return ""
+	}
+	path, err := exec.LookPath(words[0])
+	if err != nil {
+		return ""
+	}
+	path, _ = filepath.Abs(path)
+	return path
+}
