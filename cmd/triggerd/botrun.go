@@ -30,8 +30,11 @@ type botRunCmd struct {
 	MaxDuration string `env:"-" help:"For the bot that this command creates: how long a run may take, such as 2h." placeholder:"TIME"`
 	RetryRuns   int    `env:"-" help:"For the bot that this command creates: how often a failed run is started again." placeholder:"N"`
 	Instance    string `name:"runner" env:"-" help:"Name of this runner, shown to operators; by default derived from the host name." placeholder:"NAME"`
+	DryRun      bool   `env:"-" help:"Check the agent, the forge and the server, run --setup and --check on the base, and exit. It takes no card."`
 	agentFlags
 	worktreeFlags
+	Sandbox bool `env:"-" help:"Confine the agent, --exec, --setup and --check with bubblewrap, on Linux. Commands then need no permission. Implies --worktree."`
+	sandboxFlags
 	apiFlags
 }
 
@@ -93,7 +96,11 @@ func (c *botRunCmd) Run(ctx context.Context, std streams) error {
 	if p.Worktrees, err = c.worktrees(ctx, std, token, &p.Job); err != nil {
 		return err
 	}
-	if p.Agent, err = c.agent(ctx, std, p.Job); err != nil {
+	p.Agent, err = c.agent(ctx, std, p.Job)
+	if c.DryRun {
+		err = errors.Join(err, c.dryRun(ctx, std, p))
+	}
+	if err != nil {
 		return err
 	}
 	if c.Exec == "" && c.Agent == "" {
@@ -111,6 +118,10 @@ func (c *botRunCmd) Run(ctx context.Context, std streams) error {
 	})
 	if err != nil {
 		return err
+	}
+	if c.DryRun {
+		std.note("The dry run has passed. It took no card, and sent the model no prompt.")
+		return nil
 	}
 	std.note("%s is waiting for launches. Press Ctrl-C to stop.", c.Bot)
 	return runner.New(p).Run(ctx)
@@ -201,7 +212,8 @@ func (c *botRunCmd) make(ctx context.Context, a *apiClient) error {
 		Status struct{ Revision int64 } `json:"status"`
 	}
 	_, err := a.Get(ctx, tenantPath(c.Tenant, "bots", c.Bot), nil, &bot)
-	if err == nil && bot.Kind == trigger.BotPull && bot.SilentAfter == formerSilentAfter && bot.Status.Revision == 1 {
+	outdated := bot.Kind == trigger.BotPull && bot.SilentAfter == formerSilentAfter && bot.Status.Revision == 1
+	if err == nil && outdated && !c.DryRun {
 		c.raiseSilentAfter(ctx, a)
 	}
 	if err == nil && (c.MaxDuration != "" && trigger.Duration(c.MaxDuration, 0) != trigger.Duration(bot.MaxDuration, 0) || c.RetryRuns != 0 && c.RetryRuns != bot.RetryRuns) {
@@ -209,6 +221,10 @@ func (c *botRunCmd) make(ctx context.Context, a *apiClient) error {
 	}
 	if !isStatus(err, http.StatusNotFound) {
 		return err
+	}
+	if c.DryRun {
+		a.note("The bot %s does not exist yet, so no trigger launches it. `triggerd init` creates both.", c.Bot)
+		return nil
 	}
 	spec := item{"name": c.Bot, "kind": trigger.BotPull, "silent_after": silentAfter}
 	if c.MaxDuration != "" {

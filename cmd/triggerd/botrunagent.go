@@ -2,17 +2,18 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/job"
-	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // agentFlags are the flags of `bots run` that go with --agent.
 type agentFlags struct {
 	Allow       []string `env:"-" sep:"none" help:"With --agent: a command that the agent may run with any arguments, such as 'make test'. Repeat it for several." placeholder:"COMMAND"`
-	Permissions string   `env:"-" help:"With --agent: what happens to its other requests: ask on the card (the default), allow or deny." placeholder:"MODE"`
+	Permissions string   `env:"-" help:"With --agent: what happens to its other requests: ask on the card, allow or deny. The default is ask, or allow with --sandbox." placeholder:"MODE"`
+	Model       string   `env:"-" help:"With --agent: its model; an unknown name lists the choices. A trigger's args.model then overrides it." placeholder:"NAME"`
 }
 
 // agent checks the flags and the agent's program, and returns the agent's task; nil without --agent.
@@ -22,24 +23,29 @@ func (c *botRunCmd) agent(ctx context.Context, std streams, jobs job.Params) (jo
 		return nil, tracker.Fieldf("--allow", "requires --agent")
 	case c.Agent == "" && c.Permissions != "":
 		return nil, tracker.Fieldf("--permissions", "requires --agent")
+	case c.Agent == "" && c.Model != "":
+		return nil, tracker.Fieldf("--model", "requires --agent")
 	case c.Agent == "":
 		return nil, nil
 	}
 	a, err := agent.New(agent.Params{
 		Agent: c.Agent, Allow: c.Allow, Permissions: agent.Permissions(c.Permissions), PullRequest: c.PullRequest, Version: version,
+		Check: c.Check, Model: c.Model, Sandboxed: c.Sandbox,
 	})
 	if err != nil {
 		return nil, err
 	}
-	j, err := job.Begin(&botkit.Run{}, jobs)
-	if err != nil {
+	check := a.Check
+	if c.DryRun {
+		check = a.Rehearse
+	}
+	if err := job.WithoutRun(jobs, func(j *job.Job) error { return check(ctx, j) }); err != nil {
+		if exit, ok := errors.AsType[*job.ExitError](err); ok && c.Sandbox && exit.Code != 0 {
+			std.note("If the agent starts outside the sandbox, name the directory of its installation with --sandbox-read.")
+		}
 		return nil, err
 	}
-	defer j.End()
-	if err := a.Check(ctx, j); err != nil {
-		return nil, err
-	}
-	if c.Permissions == string(agent.Allow) {
+	if c.Permissions == string(agent.Allow) && !c.Sandbox {
 		std.note("With --permissions allow, the agent can run any command as you, and so can whoever writes its cards.")
 	}
 	return a.Work, nil

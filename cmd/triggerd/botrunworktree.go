@@ -96,6 +96,9 @@ func (c *botRunCmd) checkWorktreeFlags() error {
 // worktrees checks the flags, and opens the worktrees; nil if there are none. It adds the variables that
 // commands must not inherit to jobs.
 func (c *botRunCmd) worktrees(ctx context.Context, std streams, token string, jobs *job.Params) (*runner.Worktrees, error) {
+	if err := c.checkSandboxFlags(); err != nil {
+		return nil, err
+	}
 	if err := c.checkWorktreeFlags(); err != nil || !c.Worktree && !c.delivers() {
 		return nil, err
 	}
@@ -125,12 +128,18 @@ func (c *botRunCmd) worktrees(ctx context.Context, std streams, token string, jo
 			Base: c.Base, Setup: c.Setup, ForgeURL: c.ForgeURL, PullRequest: c.PullRequest,
 			Check: c.Check, CheckTimeout: trigger.Duration(c.CheckTimeout, 0), BranchPrefix: c.BranchPrefix,
 			SignOff: c.Signoff, RequestReview: c.RequestReview, Rewrite: c.Rewrite,
-			Agent: c.Agent != "", Permissions: agent.Permissions(c.Permissions), Token: token,
+			Agent: c.Agent != "", Permissions: agent.Permissions(c.Permissions), Token: token, Patient: !c.DryRun,
 		})
 		if err != nil {
 			return nil, err
 		}
 		jobs.Hidden = append(jobs.Hidden, deliverer.TokenVariables()...)
+	}
+	if c.Sandbox {
+		set.Confined = true
+		if err := c.confine(ctx, std, set.Repo, jobs); err != nil {
+			return nil, err
+		}
 	}
 	return runner.NewWorktrees(runner.WorktreeParams{
 		Set: set, Repositories: repositories, Deliverer: deliverer,

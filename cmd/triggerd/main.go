@@ -171,6 +171,9 @@ func runContext(ctx context.Context, args []string, std streams) int {
 	if err != nil && !errors.Is(err, errSilent) && !errors.Is(err, errDiffers) && !errors.Is(err, errTroubles) {
 		fmt.Fprintln(std.err, "triggerd:", plainLines(redact.Secrets(strings.TrimSpace(advice(flagged(err, kctx.Flags()))))))
 	}
+	if code, ok := errors.AsType[commandExit](err); ok {
+		return int(code)
+	}
 	return exitCode(err)
 }
 

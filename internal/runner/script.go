@@ -20,7 +20,7 @@ func scriptTask(command string) job.Task {
 		j.Run.KeepQuestions()
 		out := &scriptOutput{run: j.Run, log: j.Run.Output(), terminal: j.Terminal}
 		out.ignored = func() { warning.Do(func() { fmt.Fprintln(j.Terminal, ignoredWarning) }) }
-		err := j.Exec(ctx, job.Command{Line: command, Stdin: bytes.NewReader(j.Run.Raw), Stdout: out})
+		err := j.Exec(ctx, job.Command{Line: command, Stdin: bytes.NewReader(j.Launch()), Stdout: out})
 		out.flush()
 		exit, exited := errors.AsType[*job.ExitError](err)
 		switch {

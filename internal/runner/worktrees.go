@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/deliver"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
@@ -72,7 +73,16 @@ func (t *Worktrees) configure(puller *botkit.Puller) {
 
 // wrap returns a task that runs another in the worktree of its card.
 func (t *Worktrees) wrap(do job.Task) job.Task {
-	return func(ctx context.Context, j *job.Job) error { return t.work(ctx, j, do) }
+	return func(ctx context.Context, j *job.Job) error { return t.verdict(ctx, t.work(ctx, j, do)) }
+}
+
+// verdict turns a run's error into a deferral if the surroundings are to blame, and the runner delivers the work.
+func (t *Worktrees) verdict(ctx context.Context, err error) error {
+	delivers := t != nil && t.Deliverer != nil
+	if !delivers || err == nil || ctx.Err() != nil {
+		return err
+	}
+	return cause.Verdict(cmp.Or(cause.FullDisk(t.Set.Dir, os.TempDir()), err))
 }
 
 // instanceID returns an id that is the same after a restart. Under a new name, the runner would
@@ -109,7 +119,14 @@ func (t *Worktrees) work(ctx context.Context, j *job.Job, do job.Task) error {
 	j.Dir = tree.Dir
 	j.StateDir = tree.StateDir
 	j.Branch = tree.Branch
+	if err := tree.Reclaim(ctx, j); err != nil {
+		tree.Release()
+		return err
+	}
 	base, err := work(ctx, j, tree, do)
+	if refusals := j.Box.Refusals(); refusals != "" && err != nil && ctx.Err() == nil {
+		err = fmt.Errorf("%w\n\n%s", err, refusals)
+	}
 	tree.Release()
 	if j.Run.Card == nil {
 		if _, err := t.Set.Remove(ctx, id); err == nil {
@@ -131,8 +148,8 @@ func (t *Worktrees) workPlain(ctx context.Context, j *job.Job, tree *worktree.Wo
 	}
 	base = t.Set.Repo.Resolve(ctx, "HEAD")
 	j.Run.SetWork(trigger.RunWork{Dir: tree.Dir, Branch: tree.Branch, Notes: notes})
-	err = do(ctx, j)
-	reportWork(ctx, j.Run, tree, notes, "", base, "refs/remotes/origin/HEAD") // a script may have pulled
+	err = tree.Lend(ctx, j, func() error { return do(ctx, j) })
+	reportWork(ctx, j, tree, notes, "", base, "refs/remotes/origin/HEAD") // a script may have pulled
 	return base, err
 }
 
@@ -146,20 +163,23 @@ func (t *Worktrees) workAndDeliver(ctx context.Context, j *job.Job, tree *worktr
 		j.Run.SetWork(trigger.RunWork{Dir: tree.Dir, Branch: tree.Branch, Notes: j.Notes})
 		err = round.Run(ctx, do)
 	}
-	reportWork(ctx, j.Run, tree, j.Notes, round.Replaced, cmp.Or(round.BaseCommit, tree.State.Start, "HEAD"))
+	reportWork(ctx, j, tree, j.Notes, round.Replaced, cmp.Or(round.BaseCommit, tree.State.Start, "HEAD"))
 	return round.BaseCommit, err
 }
 
 // reportWork records the state of the worktree with the run, also if that was stopped.
-func reportWork(ctx context.Context, run *botkit.Run, tree *worktree.Worktree, notes []string, replaced string, bases ...string) {
+func reportWork(ctx context.Context, j *job.Job, tree *worktree.Worktree, notes []string, replaced string, bases ...string) {
 	work, err := tree.Work(context.WithoutCancel(ctx), bases...)
 	work.Notes = notes
+	if refusals := j.Box.Refusals(); refusals != "" {
+		work.Notes = append(work.Notes, refusals)
+	}
 	work.Replaced = replaced
 	if err != nil {
 		work.Notes = append(work.Notes, fmt.Sprintf("The worktree could not be inspected: %s.", err))
 	}
 	if work.Dir != "" || len(work.Notes) > 0 {
-		run.SetWork(work)
+		j.Run.SetWork(work)
 	}
 }
 

@@ -3,6 +3,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/job"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -31,8 +34,13 @@ type Params struct {
 	Agent string
 	// Allow has the commands that are granted with any further arguments.
 	Allow []string
-	// Permissions is Ask if it is empty.
+	// Check is the runner's check, which is granted too.
+	Check string
+	// Permissions is Ask if it is empty, or Allow in a sandbox.
 	Permissions Permissions
+	Sandboxed   bool
+	// Model is the id or name of a model, if the user has chosen one.
+	Model string
 	// PullRequest tells the agent that the runner opens a pull request.
 	PullRequest bool
 	// Version is triggerd's.
@@ -59,9 +67,11 @@ type Agent struct {
 
 // New returns an Agent. Its errors name the flags of `bots run`.
 func New(p Params) (*Agent, error) {
-	p.Agent = strings.TrimSpace(p.Agent)
-	if name := strings.ToLower(p.Agent); slices.Contains(Names, name) {
-		p.Agent = name
+	p.Agent = canonical(p.Agent)
+	p.Model = strings.TrimSpace(p.Model)
+	p.Check = strings.TrimSpace(p.Check)
+	if p.Sandboxed {
+		p.Permissions = cmp.Or(p.Permissions, Allow)
 	}
 	switch {
 	case p.Agent == "":
@@ -72,8 +82,12 @@ func New(p Params) (*Agent, error) {
 	a := &Agent{params: p, program: programOf(p.Agent), timeouts: timeouts{
 		handshake: 45 * time.Second, setup: 2 * time.Minute, silence: 30 * time.Minute, cancel: 2 * time.Second, exit: time.Second,
 	}}
+	if p.Sandboxed && p.Permissions == Allow {
+		a.program.mode = cmp.Or(a.program.sandbox.mode, a.program.mode)
+	}
+	a.allowed = commandsOf(parseLine(p.Check)...)
 	for _, line := range p.Allow {
-		words := unwrapLine(line)
+		words := parseRule(line)
 		if len(words) == 0 {
 			return nil, tracker.Fieldf("--allow", "must be one command without variables or redirections, such as 'make test', not %q: repeat the flag for several", line)
 		}
@@ -82,13 +96,29 @@ func New(p Params) (*Agent, error) {
 	return a, nil
 }
 
-// Check starts the agent, and ends it after the handshake. An error says how to fix it.
+// Check starts the agent, and ends it after the handshake and the choice of its model. An error says how to fix it.
 func (a *Agent) Check(ctx context.Context, j *job.Job) error {
-	p, err := newConversation(a, j, func(error) {}).start(ctx, noDisplay{})
-	if err == nil {
-		p.close(0)
+	err := a.try(ctx, j, a.params.Model != "")
+	if kind := cause.Of(err); kind == cause.Login || cause.Passes(err) { // launches wait for that
+		return nil
 	}
 	return err
+}
+
+// Rehearse is like Check, but always starts a conversation, for which most agents need their login.
+func (a *Agent) Rehearse(ctx context.Context, j *job.Job) error { return a.try(ctx, j, true) }
+
+func (a *Agent) try(ctx context.Context, j *job.Job, converses bool) error {
+	c := newConversation(a, j, func(error) {})
+	p, err := c.start(ctx, noDisplay{})
+	if err != nil {
+		return err
+	}
+	defer p.close(0)
+	if !converses {
+		return nil
+	}
+	return c.open(ctx, p)
 }
 
 // noDisplay is the display of a process that has no run.
@@ -105,9 +135,15 @@ func (a *Agent) Work(ctx context.Context, j *job.Job) error {
 	c := newConversation(a, j, abort)
 	err := c.converse(ctx)
 	if errors.Is(err, errResumeBroke) {
-		return c.converse(ctx)
+		err = c.converse(ctx)
 	}
-	return err
+	if _, ofCard := errors.AsType[promptError](err); !ofCard {
+		return err
+	}
+	fmt.Fprintln(j.Run.Output(), "triggerd: starting a new conversation, because", err)
+	c.secondTry = true
+	c.save(func(s *state) { s.Session = session{} })
+	return c.converse(ctx)
 }
 
 // fix returns what to do about a program that does not complete the handshake.
@@ -128,9 +164,13 @@ func (a *Agent) instructions() string {
 		"When you end your turn, " + publishes + ", so don't commit, push or open a pull request yourself. " +
 		"Your last message is the result that people read: say what you changed, and how you tested it. " +
 		"If you need a decision, call triggerd's tool `ask`, which waits for a person's answer."
-	if len(a.params.Allow) > 0 && a.params.Permissions != Allow {
-		text += " These commands need no permission, with any arguments, if you run one alone, without cd, pipes, redirections or variables: `" +
-			strings.Join(a.params.Allow, "`, `") + "`."
+	if a.params.Sandboxed {
+		text += " You are in a sandbox, which reaches only the hosts that its operator has allowed. Git has the remote's branches, but can't fetch."
+	}
+	granted := slices.DeleteFunc(append([]string{a.params.Check}, a.params.Allow...), func(line string) bool { return line == "" })
+	if len(granted) > 0 && a.params.Permissions != Allow {
+		text += " These commands need no permission, with any arguments, also after cd and before head, tail or grep, but without variables or files to redirect to: `" +
+			redact.Secrets(strings.Join(granted, "`, `")) + "`."
 	}
 	return text
 }

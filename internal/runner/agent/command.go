@@ -2,7 +2,6 @@ package agent
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
@@ -21,19 +20,29 @@ var (
 	escapedQuoted = regexp.MustCompile("\\\\([$`\"\\\\])")
 )
 
-// parseCommand returns the words of a line that is exactly one command, without a substitution, a redirection, an
-// assignment or a comment; otherwise nil. expands is set if a shell may replace a word, such as by the names of files.
-func parseCommand(line string) (words []string, expands bool) {
+// parseLine returns the statements of a command line; nil if shells may read it in different ways.
+func parseLine(line string) []*syntax.Stmt {
 	if len(line) > commandMaxBytes || visible(line) != line { // parsers disagree on characters such as a carriage return
-		return nil, false
+		return nil
 	}
 	file, err := syntax.NewParser(syntax.KeepComments(true)).Parse(strings.NewReader(line), "")
-	if err != nil || len(file.Stmts) != 1 || len(file.Last) > 0 {
-		return nil, false
+	if err != nil || len(file.Last) > 0 {
+		return nil
 	}
-	s := file.Stmts[0]
+	return file.Stmts
+}
+
+// isPlain reports whether a statement runs in the foreground, and has neither a negation nor a comment.
+func isPlain(s *syntax.Stmt) bool {
+	detached := s.Background || s.Coprocess
+	return !detached && !s.Negated && len(s.Comments) == 0
+}
+
+// wordsOf returns the words of one command without a substitution or an assignment; otherwise nil. expands is set
+// if a shell may replace a word, such as by the names of files.
+func wordsOf(s *syntax.Stmt) (words []string, expands bool) {
 	call, ok := s.Cmd.(*syntax.CallExpr)
-	if !ok || s.Negated || s.Background || s.Coprocess || len(s.Redirs)+len(s.Comments)+len(call.Assigns) > 0 {
+	if !ok || !isPlain(s) || len(call.Assigns) > 0 {
 		return nil, false
 	}
 	for _, arg := range call.Args {
@@ -93,16 +102,13 @@ func unwrap(words []string) []string {
 
 // unwrapLine is unwrap for a command line.
 func unwrapLine(line string) []string {
-	words, expands := parseCommand(line)
+	statements := parseLine(line)
+	if len(statements) != 1 || len(statements[0].Redirs) > 0 {
+		return nil
+	}
+	words, expands := wordsOf(statements[0])
 	if _, ok := wrapped(words); ok && expands { // a file's name could become a part of the inner line
 		return nil
 	}
 	return unwrap(words)
-}
-
-// allows reports whether a command begins with one of the allowed ones.
-func (a *Agent) allows(words []string) bool {
-	return slices.ContainsFunc(a.allowed, func(allowed []string) bool {
-		return len(words) >= len(allowed) && slices.Equal(words[:len(allowed)], allowed)
-	})
 }

@@ -3,9 +3,9 @@ package agent
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -13,8 +13,8 @@ import (
 
 	"github.com/coder/acp-go-sdk"
 
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/job"
-	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -38,6 +38,8 @@ type conversation struct {
 	abort        context.CancelCauseFunc
 	capabilities acp.AgentCapabilities
 	explanations int
+	// secondTry is set once a prompt has failed for the card. It gets no images, which may have been the cause.
+	secondTry bool
 	// asking is held while a person is asked.
 	asking chan struct{}
 
@@ -47,8 +49,7 @@ type conversation struct {
 }
 
 func newConversation(a *Agent, j *job.Job, abort context.CancelCauseFunc) *conversation {
-	dir, _ := filepath.Abs(j.Dir)
-	return &conversation{Agent: a, job: j, dir: dir, abort: abort, asking: make(chan struct{}, 1), state: loadState(j, a.program.command)}
+	return &conversation{Agent: a, job: j, dir: j.WorkDir(), abort: abort, asking: make(chan struct{}, 1), state: loadState(j, a.program.command)}
 }
 
 // converse runs one process of the agent, and prompts it until nothing is left to answer.
@@ -62,8 +63,8 @@ func (c *conversation) converse(ctx context.Context) error {
 		return err
 	}
 	text := paragraphs(c.instructions(), c.job.Prompt())
-	if s := c.session(); !s.Told.IsZero() {
-		text = paragraphs(laterRound, c.job.PromptSince(s.Told, s.Feedback...))
+	if given := c.session().Given; !given.IsZero() {
+		text = paragraphs(laterRound, c.job.PromptAfter(given))
 		if c.job.Continues {
 			text = paragraphs(c.job.Request, summarize)
 		}
@@ -75,7 +76,6 @@ func (c *conversation) converse(ctx context.Context) error {
 			return err
 		}
 		result = cmp.Or(t.message.String(), result)
-		told := time.Now()
 		unheard, err := c.job.Run.Unheard(ctx)
 		if err != nil {
 			return fmt.Errorf("read the comments on the card: %w", err)
@@ -86,10 +86,7 @@ func (c *conversation) converse(ctx context.Context) error {
 		if t.stop != acp.StopReasonEndTurn {
 			return errors.New("the agent gave up, because its requests were denied: see --allow and --permissions")
 		}
-		c.save(func(s *state) {
-			s.Session.Told = told
-			s.Session.Feedback = c.job.Run.Event.FeedbackIDs()
-		})
+		c.save(func(s *state) { s.Session.Given = c.job.Given() })
 		c.job.Run.SetResult(result)
 		return nil
 	}
@@ -112,6 +109,7 @@ func (c *conversation) followUp(t *turn, replies []trigger.Reply) string {
 		return explanation
 	}
 	slices.SortStableFunc(replies, func(a, b trigger.Reply) int { return cmp.Compare(a.N, b.N) })
+	c.job.Heard = append(c.job.Heard, replies...)
 	return paragraphs(explanation, job.PromptOf(replies), summarize)
 }
 
@@ -124,14 +122,15 @@ func paragraphs(texts ...string) string {
 
 // prompt runs one turn. Without an error, the agent has ended it normally, or because of a denial.
 func (c *conversation) prompt(ctx context.Context, p *process, text string) (*turn, error) {
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
+	content, err := c.content(ctx, text)
+	if err := cmp.Or(context.Cause(ctx), err); err != nil {
+		return nil, err
 	}
 	t := c.beginTurn(ctx)
 	waiting, giveUp := context.WithCancelCause(context.WithoutCancel(ctx))
 	var watcher sync.WaitGroup
 	watcher.Go(func() { giveUp(c.watch(ctx, waiting, p)) })
-	request := acp.PromptRequest{SessionId: c.session().ID, Prompt: []acp.ContentBlock{acp.TextBlock(text)}}
+	request := acp.PromptRequest{SessionId: c.session().ID, Prompt: content}
 	response, err := call[acp.PromptResponse](waiting, p, acp.AgentMethodSessionPrompt, request)
 	giveUp(nil)
 	watcher.Wait()
@@ -141,11 +140,13 @@ func (c *conversation) prompt(ctx context.Context, p *process, text string) (*tu
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case isRejected:
-		return nil, c.deferral(rejected)
+		return nil, c.failedPrompt(rejected)
 	case err != nil:
 		return nil, err
 	case isNotice(message):
-		return nil, &botkit.DeferredError{Text: "The model is not available: " + message}
+		return nil, cause.Blame(cause.Limit, errors.New("the model is not available: "+message))
+	case t.failed:
+		return nil, c.failedPrompt(rejection{&acp.RequestError{Message: message}})
 	case t.stop != acp.StopReasonEndTurn && !t.endedByDenial():
 		c.job.Run.SetResult(message)
 		return nil, fmt.Errorf("the agent stopped early, with the reason %q", t.stop)
@@ -180,11 +181,24 @@ func (c *conversation) watch(ctx, waiting context.Context, p *process) error {
 	return context.Cause(ctx)
 }
 
-// deferral returns the error that defers a launch after the agent has rejected a request.
-func (c *conversation) deferral(rejected rejection) error {
-	text := "The agent reported an error: " + rejected.Error()
-	if rejected.Code == codeAuthRequired && c.program.login != "" {
-		text += ". To log in, run on the runner's machine: " + c.program.login
+// content returns a prompt with the images that it links to.
+func (c *conversation) content(ctx context.Context, text string) ([]acp.ContentBlock, error) {
+	if !c.capabilities.PromptCapabilities.Image {
+		return []acp.ContentBlock{acp.TextBlock(text)}, nil
 	}
-	return &botkit.DeferredError{Text: text}
+	images, notes, err := c.job.Images(ctx, text)
+	if c.secondTry && len(images) > 0 {
+		images = nil
+		notes = []string{"The attached images are left out, because a prompt with them has failed."}
+	}
+	for _, note := range notes {
+		if !slices.Contains(c.job.Notes, note) {
+			c.job.Notes = append(c.job.Notes, note)
+		}
+	}
+	content := []acp.ContentBlock{acp.TextBlock(paragraphs(text, strings.Join(notes, "\n")))}
+	for _, image := range images {
+		content = append(content, acp.TextBlock("This is "+image.Link+":"), acp.ImageBlock(base64.StdEncoding.EncodeToString(image.Data), image.MediaType))
+	}
+	return content, err
 }

@@ -98,7 +98,7 @@ func (a *Agent) grants(dir string, call toolCall) bool {
 	case call.isOwn():
 		return true
 	case call.kind == acp.ToolKindExecute:
-		return a.allows(call.words()) && allInside(call.arguments(dirKey), false)
+		return a.allows(dir, call)
 	case call.server != "" || call.has(commandKeys...) || len(paths) == 0 || !allInside(call.arguments(dirKey), false):
 		return false
 	case call.kind == acp.ToolKindRead, call.kind == acp.ToolKindSearch:

@@ -7,15 +7,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"time"
 
 	"github.com/coder/acp-go-sdk"
 
 	"github.com/triggerd/triggerd/internal/base/atomicfile"
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/change"
 	"github.com/triggerd/triggerd/internal/runner/job"
-	"github.com/triggerd/triggerd/pkg/botkit"
 )
 
 const (
@@ -23,8 +21,6 @@ const (
 	stateFile = "agent.json"
 	// serverName is the name under which an agent knows triggerd's MCP server.
 	serverName = "triggerd"
-	// codeAuthRequired is ACP's error code for a missing login.
-	codeAuthRequired = -32000
 )
 
 // errResumeBroke says that the agent has died or hung while it resumed a session, which is now forgotten.
@@ -41,10 +37,8 @@ type state struct {
 type session struct {
 	Command string        `json:"command"`
 	ID      acp.SessionId `json:"id"`
-	// Told is the time up to which it knows the card's story; zero until it has completed a run.
-	Told time.Time `json:"told,omitzero"`
-	// Feedback has the FeedbackIDs that it knew then.
-	Feedback []string `json:"feedback,omitempty"`
+	// Given is zero until it has completed a run.
+	Given job.Given `json:"given,omitzero"`
 	// Cost is the total that the agent has last reported for it.
 	Cost float64 `json:"cost,omitempty"`
 }
@@ -101,67 +95,51 @@ func (c *conversation) start(ctx context.Context, d display) (*process, error) {
 	}
 	err = fmt.Errorf("start `%s`: %w. %s", c.program.command, err, c.fix())
 	if exit, ok := errors.AsType[*job.ExitError](err); ok && exit.NotStarted() {
-		return nil, notStarted{err}
+		return nil, cause.Blame(cause.Machine, err)
 	}
 	return nil, err
 }
 
-// notStarted is a botkit.ErrBroken that keeps its own text.
-type notStarted struct{ error }
-
-func (notStarted) Unwrap() error { return botkit.ErrBroken }
-
-// open resumes the card's session or starts a new one, and sets its mode.
+// open resumes the card's session or starts a new one, and sets its model and mode.
 func (c *conversation) open(ctx context.Context, p *process) error {
-	modes, resumed, err := c.resume(ctx, p)
+	offers, resumed, err := c.resume(ctx, p)
 	if err != nil {
 		return err
 	}
 	if !resumed {
 		request := acp.NewSessionRequest{Cwd: c.dir, McpServers: c.servers()}
-		created, err := callWithin[acp.NewSessionResponse](ctx, p, c.timeouts.setup, acp.AgentMethodSessionNew, request)
-		if rejected, ok := errors.AsType[rejection](err); ok && rejected.Code == codeAuthRequired {
-			return c.deferral(rejected)
+		if offers, err = callWithin[opened](ctx, p, c.timeouts.setup, acp.AgentMethodSessionNew, request); err != nil {
+			return fmt.Errorf("start a conversation: %w", c.blame(err))
 		}
-		if err != nil {
-			return fmt.Errorf("start a conversation: %w", err)
-		}
-		modes = created.Modes
-		c.save(func(s *state) { s.Session = session{Command: c.program.command, ID: created.SessionId} })
+		c.save(func(s *state) { s.Session = session{Command: c.program.command, ID: offers.SessionID} })
 	}
-	mode := c.program.mode
-	offered := modes != nil && slices.ContainsFunc(modes.AvailableModes, func(m acp.SessionMode) bool { return m.Id == mode })
-	if mode == "" || !offered && !slices.Contains(Names, c.params.Agent) { // a command line may only resemble a known agent's
-		return nil
+	if err := c.setModel(ctx, p, &offers); err != nil {
+		return err
 	}
-	request := acp.SetSessionModeRequest{SessionId: c.session().ID, ModeId: mode}
-	if _, err := callWithin[acp.SetSessionModeResponse](ctx, p, c.timeouts.setup, acp.AgentMethodSessionSetMode, request); err != nil {
-		return fmt.Errorf("set the mode %q, in which the agent asks for permission: %w. %s", mode, err, c.fix())
-	}
-	return nil
+	return c.setMode(ctx, p, &offers)
 }
 
 // resume continues the stored session, if the agent still has it.
-func (c *conversation) resume(ctx context.Context, p *process) (modes *acp.SessionModeState, resumed bool, err error) {
+func (c *conversation) resume(ctx context.Context, p *process) (loaded opened, resumed bool, err error) {
 	method := acp.AgentMethodSessionResume // it has the parameters of session/load, and does not replay the history
 	if c.capabilities.SessionCapabilities.Resume == nil {
 		method = acp.AgentMethodSessionLoad
 	}
 	id := c.session().ID
 	if id == "" || method == acp.AgentMethodSessionLoad && !c.capabilities.LoadSession {
-		return nil, false, nil
+		return loaded, false, nil
 	}
 	request := acp.LoadSessionRequest{SessionId: id, Cwd: c.dir, McpServers: c.servers()}
-	loaded, err := callWithin[acp.LoadSessionResponse](ctx, p, c.timeouts.setup, method, request)
+	loaded, err = callWithin[opened](ctx, p, c.timeouts.setup, method, request)
 	if err == nil || ctx.Err() != nil {
-		return loaded.Modes, true, err
+		return loaded, true, err
 	}
 	fmt.Fprintln(c.job.Run.Output(), "triggerd: starting a new conversation, because the earlier one could not be resumed:", err)
 	if _, ok := errors.AsType[rejection](err); ok {
-		return nil, false, nil
+		return loaded, false, nil
 	}
 	c.save(func(s *state) { s.Session = session{} })
-	return nil, false, errResumeBroke
+	return loaded, false, errResumeBroke
 }
 
 func (c *conversation) session() session {
@@ -172,7 +150,10 @@ func (c *conversation) session() session {
 
 // servers returns triggerd's MCP server. Agents don't pass their own environment on to it.
 func (c *conversation) servers() []acp.McpServer {
-	env := []acp.EnvVariable{{Name: job.ReportURLEnv, Value: c.job.Run.ReportURL}}
+	if c.job.ReportURL() == "" {
+		return []acp.McpServer{}
+	}
+	env := []acp.EnvVariable{{Name: job.ReportURLEnv, Value: c.job.ReportURL()}}
 	if card := c.job.Run.Card; card != nil {
 		env = append(env, acp.EnvVariable{Name: job.CardEnv, Value: card.Name})
 	}

@@ -21,7 +21,8 @@ type program struct {
 	// install and login are commands for its user.
 	install, login string
 	// notice matches the beginning of the agent's own message about a limit or an overload.
-	notice *regexp.Regexp
+	notice  *regexp.Regexp
+	sandbox needs
 }
 
 var programs = map[string]program{
@@ -30,6 +31,7 @@ var programs = map[string]program{
 		mode:    "default",
 		install: "npm install --global @agentclientprotocol/claude-agent-acp",
 		login:   "claude auth login",
+		sandbox: claudeNeeds,
 		notice: notice(
 			`You['’]ve (hit|reached) your [\w -]{0,30}limit($|[.!]| [·∙])`, `(You['’]re|Your org is) out of (extra )?usage`,
 			`Claude (AI )?usage limit reached`, `(5-hour|Weekly|Session) limit reached [·∙]`,
@@ -41,6 +43,7 @@ var programs = map[string]program{
 		mode:    "workspace-write",
 		install: "npm install --global @agentclientprotocol/codex-acp",
 		login:   "codex login",
+		sandbox: codexNeeds,
 		notice: notice(
 			`You['’]ve hit your usage limit($|\.| for )`, `Quota exceeded\. Check your plan`, `rate limit exceeded: `,
 			`(exceeded retry limit, last status:|unexpected status) (429|5\d\d)`, `stream disconnected before completion`,
@@ -53,6 +56,7 @@ var programs = map[string]program{
 		env:     []string{"GEMINI_CLI_TRUST_WORKSPACE=true"},
 		install: "npm install --global @google/gemini-cli",
 		login:   "gemini",
+		sandbox: geminiNeeds,
 		notice:  notice(`You have exhausted your (daily quota|capacity) on this model`, `Rate limit exceeded\. Try again later`),
 	},
 	"opencode": {
@@ -62,6 +66,7 @@ var programs = map[string]program{
 			`"list":"allow","todowrite":"allow","skill":"allow","question":"deny","task":"deny"}`},
 		install: "npm install --global opencode-ai",
 		login:   "opencode auth login",
+		sandbox: opencodeNeeds,
 	},
 }
 

@@ -119,21 +119,25 @@ func (c toolCall) line() (line, key string) {
 	return "", ""
 }
 
-// words returns the one simple command that the call runs; nil if it may do anything else.
-func (c toolCall) words() []string {
-	if c.kind != acp.ToolKindExecute || c.server != "" || c.has("env", "environment", "shell") || c.has("command") && c.has("cmd") {
-		return nil
+// command returns what the call runs, as either a line or words. Both are empty if it may do anything else.
+func (c toolCall) command() (line string, words []string) {
+	ambiguous := c.has("env", "environment", "shell") || (c.has("command") && c.has("cmd"))
+	if c.kind != acp.ToolKindExecute || c.server != "" || ambiguous {
+		return "", nil
 	}
-	var words, args []string
-	if line, _ := c.line(); line != "" {
+	switch line, _ = c.line(); {
+	case line != "" && !c.has("args"):
+		return line, nil
+	case line != "":
 		words = unwrapLine(line)
-	} else if json.Unmarshal(c.input["command"], &words) != nil && json.Unmarshal(c.input["cmd"], &words) != nil {
-		return nil
+	case json.Unmarshal(c.input["command"], &words) != nil && json.Unmarshal(c.input["cmd"], &words) != nil:
+		return "", nil
 	}
-	if len(words) == 0 || c.has("args") && json.Unmarshal(c.input["args"], &args) != nil {
-		return nil
+	var args []string
+	if len(words) == 0 || (c.has("args") && json.Unmarshal(c.input["args"], &args) != nil) {
+		return "", nil
 	}
-	return unwrap(append(words, args...))
+	return "", append(words, args...)
 }
 
 // The names of the arguments that are a directory to run in, and of all that are paths.

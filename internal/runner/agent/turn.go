@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -35,6 +36,8 @@ type turn struct {
 	denials []trigger.Reply
 	// denied is set if a request was denied after the last message, and notShown if one could not be shown.
 	denied, notShown bool
+	// failed is set if the last message is an error. Codex reports one so, and then ends the turn as usual.
+	failed bool
 }
 
 // endedByDenial reports whether the agent has stopped at a denial, instead of telling its model, as Codex and opencode do.
@@ -125,6 +128,11 @@ func (c *conversation) update(n acp.SessionNotification) {
 			ToolCallId: v.ToolCallId, Meta: v.Meta, Name: v.Name, Title: v.Title, Kind: v.Kind, Status: v.Status,
 			RawInput: v.RawInput, Locations: v.Locations, Content: v.Content,
 		})
+	case u.SessionInfoUpdate != nil:
+		var codex struct{ ThreadStatus *struct{ Type string } }
+		if json.Unmarshal(value(u.SessionInfoUpdate.Meta)["codex"], &codex) == nil && codex.ThreadStatus != nil {
+			t.failed = codex.ThreadStatus.Type == "systemError"
+		}
 	case u.UsageUpdate != nil && u.UsageUpdate.Cost != nil:
 		c.addCost(*u.UsageUpdate.Cost)
 	}

@@ -5,9 +5,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/agent"
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -45,17 +47,18 @@ func (r *Round) check(ctx context.Context, commit string) error {
 // runCheck runs the command, undoes what it leaves in the worktree, and saves its outcome with the result.
 func (r *Round) runCheck(ctx context.Context, commit string) (output string, err error) {
 	r.progress("Checking: " + r.mask(r.d.Check))
-	var failure error
+	var failure, lendErr error
 	var last job.Tail
 	err = r.tree.Borrow(ctx, func() {
-		timed, cancel := context.WithTimeoutCause(ctx, r.d.CheckTimeout, fmt.Errorf("it did not end within the --check-timeout of %s", r.d.CheckTimeout))
-		defer cancel()
-		running, end := context.WithCancelCause(timed)
-		defer end(nil)
-		out := io.MultiWriter(r.job.Run.Output(), &last, &floodGuard{end: end})
-		failure = r.job.Exec(running, job.Command{Line: r.d.Check, Stdout: out})
+		lendErr = r.tree.Lend(ctx, r.job, func() error {
+			_ = r.job.Box.Unreachable() // that was an earlier command's
+			if failure = r.d.execCheck(ctx, r.job, io.MultiWriter(r.job.Run.Output(), &last)); failure == nil {
+				return nil
+			}
+			return r.checkObstacle()
+		})
 	})
-	if err := cmp.Or(context.Cause(ctx), err); err != nil {
+	if err := cmp.Or(context.Cause(ctx), lendErr, err); err != nil {
 		return "", err
 	}
 	r.result.Checked = commit
@@ -64,6 +67,24 @@ func (r *Round) runCheck(ctx context.Context, commit string) (output string, err
 		r.result.Failure = failure.Error()
 	}
 	return r.mask(redact.Terminal(last.Raw())), r.saveResult()
+}
+
+// execCheck runs the user's check within its limits.
+func (d *Deliverer) execCheck(ctx context.Context, j *job.Job, out io.Writer) error {
+	timed, cancel := context.WithTimeoutCause(ctx, d.CheckTimeout, fmt.Errorf("it did not end within the --check-timeout of %s", d.CheckTimeout))
+	defer cancel()
+	running, end := context.WithCancelCause(timed)
+	defer end(nil)
+	return j.Exec(running, job.Command{Line: d.Check, Stdout: io.MultiWriter(out, &floodGuard{end: end})})
+}
+
+// checkObstacle returns the fault of the surroundings for which a check has failed, if the runner has seen one.
+// The output does not count, because tests print all kinds of errors.
+func (r *Round) checkObstacle() error {
+	if err := r.job.Box.Unreachable(); err != nil {
+		return cause.Blame(cause.Outage, fmt.Errorf("the check could not reach a host of --sandbox-host: %w", err))
+	}
+	return cause.FullDisk(r.tree.StateDir, os.TempDir())
 }
 
 // floodGuard ends a command that prints too much.

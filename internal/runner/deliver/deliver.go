@@ -21,6 +21,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/runner/agent"
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/forge"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
@@ -29,7 +30,10 @@ import (
 // staleLockAge is the age at which the lock file of a remote's ref is taken for that of a killed git.
 const staleLockAge = 2 * time.Second
 
-const defaultCheckTimeout = 30 * time.Minute
+const (
+	defaultCheckTimeout = 30 * time.Minute
+	reconnectPause      = 5 * time.Second
+)
 
 // Params configures a Deliverer. Most fields are flags of `triggerd bots run`.
 type Params struct {
@@ -48,6 +52,8 @@ type Params struct {
 	// Agent is set if the task is an agent, which can repair its work, and has these Permissions.
 	Agent       bool
 	Permissions agent.Permissions
+	// Patient lets New wait for a forge that is away.
+	Patient bool
 	// Token is the runner's for triggerd. It is never pushed.
 	Token string
 	// Print shows the runner's user what the checks have found.
@@ -96,17 +102,41 @@ func New(ctx context.Context, p Params) (*Deliverer, error) {
 	if p.PullRequest {
 		// A push has to be logged in its tracking ref, also in a clone of a single branch.
 		d.repo.Tree = d.repo.With("remote."+d.origin.Name+".fetch", "+refs/heads/*:"+trackingRef(d.origin, "*"))
-		if err := d.signIn(ctx); err != nil {
-			return nil, fmt.Errorf("--pull-request: %w", err)
-		}
 	}
-	if _, err := d.baseOn(ctx, d.remoteOf(d.defaultRepository())); err != nil {
+	if err := d.connect(ctx); err != nil {
 		return nil, err
 	}
 	if d.needsToken.Load() { // Git LFS needs it too, to download files
 		d.repo.Tree = d.withTokenHelper(d.repo.Tree)
 	}
 	return d, d.checkClone(ctx)
+}
+
+// connect checks the forge and the remote. A runner that has cards to continue waits out an outage, since its
+// settings have worked before.
+func (d *Deliverer) connect(ctx context.Context) error {
+	for first := true; ; first = false {
+		err := d.connectOnce(ctx)
+		if !d.Patient || !cause.Passes(err) || len(d.Set.Cards()) == 0 {
+			return err
+		}
+		if first {
+			d.Print("Waiting for the forge: %s", err)
+		}
+		if err := retry.Sleep(ctx, max(reconnectPause, time.Until(cause.RetryAt(err)))); err != nil {
+			return err
+		}
+	}
+}
+
+func (d *Deliverer) connectOnce(ctx context.Context) error {
+	if d.PullRequest {
+		if err := d.signIn(ctx); err != nil {
+			return fmt.Errorf("--pull-request: %w", err)
+		}
+	}
+	_, err := d.baseOn(ctx, d.remoteOf(d.defaultRepository()))
+	return err
 }
 
 // checkClone finds the clone's submodules, and says what the user may not expect of the worktrees.
@@ -146,7 +176,6 @@ func (d *Deliverer) signIn(ctx context.Context) (err error) {
 	if d.account, err = d.forge.SignIn(ctx, repository); err != nil {
 		return err
 	}
-	d.secrets.add("the forge's token", d.forge.Token)
 	name := cmp.Or(d.account.Login, "the token's account (the token may not read its name, which on Gitea takes the scope read:user)")
 	d.Print("Pull requests on %s are opened by %s. That account can't approve its own pull requests, so another has to review them.", d.forge.Server, name)
 	return nil
@@ -195,7 +224,8 @@ func (d *Deliverer) baseOn(ctx context.Context, remote git.Remote) (b base, err 
 	var refs string
 	if remote.Name != "" {
 		if refs, err = d.remotely(ctx, remote, "ls-remote", "--symref", "--", remote.Name, "HEAD", "refs/heads/"+wanted); err != nil {
-			return b, fmt.Errorf("the remote %[1]s can't be read: make `git ls-remote %[1]s` work without a prompt (%w)", remote.Name, err)
+			err = fmt.Errorf("the remote %[1]s can't be read: make `git ls-remote %[1]s` work without a prompt (%w)", remote.Name, err)
+			return b, cause.Blame(cmp.Or(cause.Of(err), cause.Login), err) // no card has a part in this command
 		}
 	}
 	if head := symbolicHead.FindStringSubmatch(refs); head != nil {
@@ -254,17 +284,26 @@ func (d *Deliverer) remotely(ctx context.Context, remote git.Remote, args ...str
 	if !d.isOnForge(remote) {
 		return d.repo.Run(ctx, args...)
 	}
-	authorization := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+d.forge.Token))
-	withToken := d.repo.With("http."+remote.Server+"/.extraHeader", authorization).With("http.followRedirects", "false")
 	if d.needsToken.Load() {
-		return withToken.Run(ctx, args...)
+		return d.runWithToken(ctx, args...)
 	}
 	out, err := d.repo.Run(ctx, args...)
 	if err == nil || out != "" {
 		return out, err
 	}
-	if out, err = withToken.Run(ctx, args...); err == nil {
+	passes := cause.Passes(err) // then git's own credentials are not to blame
+	if out, err = d.runWithToken(ctx, args...); err == nil && !passes {
 		d.needsToken.Store(true)
+	}
+	return out, err
+}
+
+// runWithToken runs a command with the forge's token. If that is rejected, the next command may have a new one.
+func (d *Deliverer) runWithToken(ctx context.Context, args ...string) (string, error) {
+	authorization := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+d.forge.CurrentToken()))
+	out, err := d.repo.With("http."+d.forge.Server+"/.extraHeader", authorization).With("http.followRedirects", "false").Run(ctx, args...)
+	if cause.Of(err) == cause.Login {
+		d.forge.Renew(ctx)
 	}
 	return out, err
 }
@@ -280,5 +319,5 @@ func (d *Deliverer) withTokenHelper(tree git.Tree) git.Tree {
 	server, _ := url.Parse(d.forge.Server)
 	key := "credential." + server.Scheme + "://" + server.Host + ".helper"
 	const helper = `!f() { echo username=x-access-token; echo "password=$` + forge.TokenEnv + `"; }; f`
-	return tree.WithEnv(forge.TokenEnv+"="+d.forge.Token).With(key, "").With(key, helper) // no other helper may store it
+	return tree.WithEnv(forge.TokenEnv+"="+d.forge.CurrentToken()).With(key, "").With(key, helper) // no other helper may store it
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -58,6 +59,9 @@ func (r *Round) vetAndPush(ctx context.Context, tip string, rewrites bool) error
 	if err := r.mayPublish(ctx); err != nil {
 		return err
 	}
+	if err := r.requireSameBase(ctx); err != nil {
+		return err
+	}
 	if err := r.uploadLFS(ctx, lfsObjects); err != nil {
 		return err
 	}
@@ -68,6 +72,21 @@ func (r *Round) vetAndPush(ctx context.Context, tip string, rewrites bool) error
 		return err
 	}
 	return r.push(ctx, commit, tip)
+}
+
+// requireSameBase returns errOvertaken if the base was rewritten during the check. The push's lease
+// covers only the card's branch.
+func (r *Round) requireSameBase(ctx context.Context) error {
+	if r.d.Check == "" {
+		return nil
+	}
+	if err := r.d.fetch(ctx, r.source, r.base.branch); err != nil {
+		return err
+	}
+	if !r.tree.Contains(ctx, r.d.repo.Resolve(ctx, r.base.ref), r.BaseCommit) {
+		return errOvertaken
+	}
+	return nil
 }
 
 // uploadLFS uploads objects of Git LFS. It runs in the user's checkout, so no .lfsconfig of the agent applies.
@@ -102,6 +121,7 @@ func (r *Round) push(ctx context.Context, commit, tip string) error {
 	}
 	state.Replaced = tip
 	r.result.Pushing = commit
+	before := r.record.Before
 	r.record.Before = nil
 	if err := errors.Join(r.tree.SaveState(), r.saveResult(), r.saveRecord()); err != nil {
 		return err
@@ -110,7 +130,11 @@ func (r *Round) push(ctx context.Context, commit, tip string) error {
 	out, err := r.d.remotely(ctx, r.d.origin, "push", "--porcelain", "--no-follow-tags", "--no-recurse-submodules",
 		"--force-with-lease="+ref+":"+tip, r.d.origin.Name, commit+":"+ref)
 	if err != nil {
-		return r.pushError(out, err)
+		err = r.pushError(out, err)
+		if _, refused := errors.AsType[*refusal](err); refused { // so a stop still withdraws only this run's work
+			r.record.Before = before
+		}
+		return err
 	}
 	state.Shared = commit
 	state.Settled = ""
@@ -130,7 +154,7 @@ func (r *Round) pushError(out string, err error) error {
 	case found[2] == "rejected", lostRace.MatchString(found[1]):
 		return fmt.Errorf("push to origin: %w: %w", errOvertaken, err)
 	case found[2] != "remote rejected", remoteProblem.MatchString(found[1]):
-		return fmt.Errorf("origin rejected the push: %s: %w", found[1], err)
+		return cause.Blame(cause.Outage, fmt.Errorf("origin rejected the push: %s: %w", found[1], err))
 	}
 	said := strings.TrimSpace(pushNoise.ReplaceAllString(err.Error(), ""))
 	reason := tracker.ClipWithin(r.mask(strings.TrimSuffix("origin rejected the push: "+found[1]+": "+said, ": ")), shownMaxBytes)

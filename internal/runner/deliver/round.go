@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -52,6 +51,9 @@ func (d *Deliverer) Round(j *job.Job, tree *worktree.Worktree) *Round {
 	r := &Round{d: d, job: j, tree: tree, card: cmp.Or(j.Run.Card, &trigger.LaunchCard{}), source: d.remoteOf(repository), repository: repository}
 	if repository == "" || strings.EqualFold(repository, d.origin.Repository) {
 		r.repository = d.account.Repository // it may have been renamed
+	}
+	if d.forge != nil {
+		j.Attachments = d.forge
 	}
 	tree.Load(recordFile, &r.record)
 	return r
@@ -247,9 +249,5 @@ func (r *Round) setUp(ctx context.Context) error {
 	if r.d.Setup == "" {
 		return nil
 	}
-	var last job.Tail
-	if err := r.job.Exec(ctx, job.Command{Line: r.d.Setup, Stdout: io.MultiWriter(r.job.Run.Output(), &last)}); err != nil {
-		return fmt.Errorf("--setup failed: %w%s", err, last.Suffix())
-	}
-	return nil
+	return r.tree.Lend(ctx, r.job, func() error { return r.d.setUp(ctx, r.job, r.job.Run.Output()) })
 }

@@ -110,7 +110,7 @@ func (r *Round) runTask(ctx context.Context, task job.Task) error {
 		return err
 	}
 	r.job.Guide = r.guide(ctx)
-	err := task(ctx, r.job)
+	err := r.tree.Lend(ctx, r.job, func() error { return task(ctx, r.job) })
 	r.tree.Unlock()
 	r.job.NewConversation = false
 	r.job.Continues = true

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // plainWord matches the placeholders of a development set-up, such as "password".
@@ -62,8 +63,11 @@ func (r *Round) secrets() map[string]string {
 	known.mu.Lock()
 	defer known.mu.Unlock()
 	names := maps.Clone(known.names)
-	if url := r.job.Run.ReportURL; url != "" {
-		names[url] = "the run's credential"
+	if _, credential, ok := strings.Cut(r.job.Run.ReportURL, trigger.ReportPath); ok { // a sandbox has it behind another address
+		names[credential] = "the run's credential"
+	}
+	if r.d.forge != nil {
+		names[r.d.forge.CurrentToken()] = "the forge's token"
 	}
 	return names
 }

@@ -15,9 +15,11 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -33,6 +35,9 @@ const (
 	probeTimeout     = 10 * time.Second
 	responseMaxBytes = 16 << 20
 )
+
+// errUnreadable says that a response is cut off, or is another server's page.
+var errUnreadable = errors.New("read the response")
 
 // ErrDenied says that a repository does not exist, or that the token may not see it.
 var ErrDenied = errors.New("access is denied")
@@ -51,6 +56,10 @@ type Forge struct {
 	tokenEnvs   []string // the product's usual variables
 	tokenSource string
 	publicHost  string // in the forge's own links
+	// renewed replaces Token.
+	renewed atomic.Pointer[string]
+	// limit is the latest response that has named a time for the next request.
+	limit atomic.Pointer[cause.Error]
 }
 
 // New returns the forge of a product, in any case, at an address.
@@ -87,7 +96,7 @@ func Discover(ctx context.Context, server string) (*Forge, error) {
 		return New("Forgejo", server), nil
 	case about.Version != "", hasStatus(err, http.StatusForbidden) && rejected.Message != "" && rejected.Documentation == "": // it requires signing in
 		return f, nil
-	case isTemporary(err):
+	case cause.Passes(err) && !errors.Is(err, errUnreadable):
 		return nil, err
 	}
 	f = New(gitHub, server)
@@ -183,7 +192,7 @@ func (f *Forge) Page(ctx context.Context, repository string) (string, error) {
 	if repo.HasIssues != nil && !*repo.HasIssues {
 		return "", fmt.Errorf("the issues of %s are %w: turn them on at %s/settings", repository, ErrIssuesOff, repo.URL)
 	}
-	if rejected, ok := errors.AsType[*statusError](err); ok && !isTemporary(err) {
+	if rejected, ok := errors.AsType[*statusError](err); ok && !cause.Passes(err) {
 		return "", fmt.Errorf("%w: %w", ErrDenied, rejected) // without the advice for a runner
 	}
 	return repo.URL, err
@@ -204,17 +213,39 @@ func (f *Forge) FindToken(ctx context.Context) {
 			return
 		}
 	}
-	if f.Product != gitHub {
-		return
+	if f.Product == gitHub {
+		f.Token = f.askGH(ctx)
+		f.tokenSource = fromGH
 	}
+}
+
+const fromGH = "`gh auth token`"
+
+// askGH returns the token of GitHub's own tool; "" if it has none.
+func (f *Forge) askGH(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	gh := exec.CommandContext(ctx, "gh", "auth", "token", "--hostname", hostOf(f.Server)) //nolint:gosec // the host of the user's remote
 	gh.Env = append(os.Environ(), "GH_TOKEN=", "GITHUB_TOKEN=")                           // they are for github.com alone
-	if out, err := gh.Output(); err == nil {
-		f.Token = strings.TrimSpace(string(out))
-		f.tokenSource = "`gh auth token`"
+	out, err := gh.Output()
+	if err != nil {
+		return ""
 	}
+	return strings.TrimSpace(string(out))
+}
+
+// CurrentToken returns Token, or what Renew has replaced it with.
+func (f *Forge) CurrentToken() string { return *cmp.Or(f.renewed.Load(), &f.Token) }
+
+// Renew asks again for a token that is from GitHub's own tool, and reports whether there is a new one.
+func (f *Forge) Renew(ctx context.Context) bool {
+	if f.tokenSource != fromGH {
+		return false
+	}
+	rejected := f.CurrentToken()
+	token := cmp.Or(f.askGH(ctx), rejected)
+	f.renewed.Store(&token)
+	return token != rejected
 }
 
 // tokenAdvice says how to get a token.
@@ -222,7 +253,7 @@ func (f *Forge) tokenAdvice() string {
 	if f.Product == gitHub {
 		return fmt.Sprintf("Run `gh auth login --hostname %s`, or `export %s=TOKEN` with a token that may write contents and pull requests, and restart the runner", hostOf(f.Server), TokenEnv)
 	}
-	return fmt.Sprintf("Create one with the scopes write:repository and read:user at %s/user/settings/applications, run `export %s=TOKEN`, and restart the runner", f.Server, TokenEnv)
+	return fmt.Sprintf("Create one with the scopes write:repository, read:issue and read:user at %s/user/settings/applications, run `export %s=TOKEN`, and restart the runner", f.Server, TokenEnv)
 }
 
 // statusError is a response with an error's status.
@@ -246,16 +277,12 @@ func hasStatus(err error, statuses ...int) bool {
 	return ok && slices.Contains(statuses, rejected.status)
 }
 
-func isTemporary(err error) bool {
-	_, unreachable := errors.AsType[*url.Error](err)
-	rejected, ok := errors.AsType[*statusError](err)
-	return unreachable || ok && rejected.status >= http.StatusInternalServerError
-}
-
-// retrying calls do until its error is not temporary, a few times at most.
+// retrying calls do again during an outage of unknown length, a few times at most.
 func retrying(ctx context.Context, do func() error) error {
 	for n := 1; ; n++ {
-		if err := do(); !isTemporary(err) || n == attempts || retry.Sleep(ctx, time.Duration(n)*retryPause) != nil {
+		err := do()
+		mayBeBrief := cause.Of(err) == cause.Outage && cause.RetryAt(err).IsZero()
+		if !mayBeBrief || n == attempts || retry.Sleep(ctx, time.Duration(n)*retryPause) != nil {
 			return err
 		}
 	}
@@ -274,6 +301,9 @@ var client = &http.Client{Timeout: requestTimeout, CheckRedirect: func(next *htt
 }}
 
 func (f *Forge) send(ctx context.Context, method, path string, body []byte, into any) error {
+	if limit := f.limit.Load(); limit != nil && time.Now().Before(limit.Until) {
+		return limit
+	}
 	request, err := http.NewRequestWithContext(ctx, method, f.api+path, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -282,24 +312,42 @@ func (f *Forge) send(ctx context.Context, method, path string, body []byte, into
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", "triggerd")
 	if f.Token != "" {
-		request.Header.Set("Authorization", "token "+f.Token)
+		request.Header.Set("Authorization", "token "+f.CurrentToken())
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return fmt.Errorf("%s can't be reached: %w", f.Server, err)
+		return cause.Blame(cause.Outage, fmt.Errorf("%s can't be reached: %w", f.Server, err))
 	}
 	defer func() { _ = response.Body.Close() }()
 	decoder := json.NewDecoder(io.LimitReader(response.Body, responseMaxBytes))
 	if response.StatusCode/100 == 2 {
 		if err := decoder.Decode(into); err != nil {
-			return fmt.Errorf("read the response of %s: %w", f.Server, err)
+			return cause.Blame(cause.Outage, fmt.Errorf("%w of %s: %w", errUnreadable, f.Server, err))
 		}
 		return nil
 	}
 	rejected := &statusError{status: response.StatusCode}
 	_ = decoder.Decode(rejected) // a proxy's page has no message
-	if hasStatus(rejected, http.StatusUnauthorized, http.StatusForbidden) {
-		return fmt.Errorf("%s rejects the token of %s (%w). %s", f.Product, f.tokenSource, rejected, f.tokenAdvice())
+	return f.blame(ctx, response, rejected)
+}
+
+// blame returns the error for a rejected request, with its cause.
+func (f *Forge) blame(ctx context.Context, response *http.Response, rejected *statusError) error {
+	err := fmt.Errorf("%s responded with %w", f.Server, rejected)
+	kind, until := cause.OfResponse(response, rejected.Message, time.Now())
+	switch {
+	case kind == cause.Card:
+		return err
+	case rejected.status == http.StatusUnauthorized && f.Renew(ctx):
+		return cause.Blame(cause.Outage, err) // so it is sent again
+	case kind == cause.Login:
+		return cause.Blame(kind, fmt.Errorf("%s rejects the token of %s (%w). %s", f.Product, f.tokenSource, rejected, f.tokenAdvice()))
+	case kind == cause.Limit:
+		err = fmt.Errorf("the rate limit of %s is reached (%w)", f.Server, rejected)
 	}
-	return fmt.Errorf("%s responded with %w", f.Server, rejected)
+	marked := &cause.Error{Err: err, Kind: kind, Until: until}
+	if !until.IsZero() {
+		f.limit.Store(marked)
+	}
+	return marked
 }

@@ -20,6 +20,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -118,7 +119,7 @@ func (t Tree) Changed(ctx context.Context, from, to string, options ...string) (
 // Pipe is Run with a standard input.
 func (t Tree) Pipe(ctx context.Context, input string, args ...string) (string, error) {
 	var out strings.Builder
-	err := t.stream(ctx, input, &out, args...)
+	err := t.stream(ctx, strings.NewReader(input), &out, args...)
 	return strings.TrimSuffix(out.String(), "\n"), err
 }
 
@@ -131,13 +132,13 @@ type ExitError struct {
 func (e *ExitError) Error() string { return e.text }
 
 // stream runs a command, and writes its output to out.
-func (t Tree) stream(ctx context.Context, input string, out io.Writer, args ...string) error {
+func (t Tree) stream(ctx context.Context, input io.Reader, out io.Writer, args ...string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout, fmt.Errorf("it has not ended within %.0f minutes", commandTimeout.Minutes()))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "git", args...) //nolint:gosec // no argument is a card's or an agent's text
 	cmd.Dir = t.Dir
 	cmd.Env = t.environ()
-	cmd.Stdin = strings.NewReader(input)
+	cmd.Stdin = input
 	cmd.WaitDelay = exitGrace
 	detach(cmd)
 	var stderr strings.Builder
@@ -149,15 +150,33 @@ func (t Tree) stream(ctx context.Context, input string, out io.Writer, args ...s
 		err = nil
 	case ctx.Err() != nil:
 		err = fmt.Errorf("git %s: %w", args[0], context.Cause(ctx))
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) && slices.Contains(remoteCommands, args[0]) {
+			err = cause.Blame(cause.Outage, err)
+		}
 	case exited:
 		text := fmt.Sprintf("git %s: %s", args[0], cmp.Or(message(stderr.String()), exit.String()))
-		err = &ExitError{Code: exit.ExitCode(), text: text}
+		err = cause.Blame(causeOf(args[0], text), &ExitError{Code: exit.ExitCode(), text: text})
 	}
 	return err
 }
 
+var (
+	remoteCommands = []string{"fetch", "ls-remote", "push", "lfs"}
+	// named matches the URLs, refs and files in a message, whose names may sound like a cause.
+	named = regexp.MustCompile(`(://|refs/)\S+|[\w.-]+(/[\w.-]+)+`)
+)
+
+// causeOf returns whose fault the failure of a command is. Any checkout may download files of Git LFS.
+func causeOf(command, text string) cause.Kind {
+	if slices.Contains(remoteCommands, command) || strings.Contains(text, "smudge") {
+		return cause.OfMessage(named.ReplaceAllString(text, "_"))
+	}
+	return cause.OfLocal(text)
+}
+
 func (t Tree) environ() []string {
 	env := slices.Concat(os.Environ(), t.env, []string{"GIT_TERMINAL_PROMPT=0", "GCM_INTERACTIVE=never", "SSH_ASKPASS_REQUIRE=never", "GIT_OPTIONAL_LOCKS=0"})
+	env = append(env, "LANGUAGE=en") // for causeOf
 	if len(t.config) == 0 {
 		return env
 	}

@@ -28,7 +28,7 @@ func (t Tree) Objects(ctx context.Context, commit string, others []string, visit
 	from, to := io.Pipe()
 	defer func() { _ = from.Close() }()
 	go func() {
-		to.CloseWithError(t.stream(ctx, list, to, "cat-file", "--batch=%(objectname) %(objecttype) %(objectsize) %(rest)"))
+		to.CloseWithError(t.stream(ctx, strings.NewReader(list), to, "cat-file", "--batch=%(objectname) %(objecttype) %(objectsize) %(rest)"))
 	}()
 	in := bufio.NewReader(from)
 	for {

@@ -3,8 +3,10 @@
 package job
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/change"
+	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -45,6 +48,8 @@ type Params struct {
 	Hidden []string
 	// EndDetached also ends the processes that have left a command's session, when the command exits by itself.
 	EndDetached bool
+	// Sandbox, if set, confines all commands.
+	Sandbox *sandbox.Sandbox
 }
 
 // Job is a launch in progress.
@@ -70,6 +75,13 @@ type Job struct {
 	Continues, NewConversation bool
 	// Usage is what an agent has used in this job.
 	Usage trigger.RunUsage
+	// Heard has what people have written during the job, and its agent has been prompted with.
+	Heard []trigger.Reply
+	// Attachments is nil if the runner has no forge.
+	Attachments Attachments
+	// Box is the job's sandbox, if it has one. Mounts has the worktree there.
+	Box    *sandbox.Box
+	Mounts []sandbox.Mount
 
 	// private has the prompt, and a link to this program for the PATH.
 	private  string
@@ -91,11 +103,62 @@ func Begin(run *botkit.Run, p Params) (_ *Job, err error) {
 		_ = os.RemoveAll(j.private)
 		return nil, fmt.Errorf("start the run's watchdog: %w", err)
 	}
+	if p.Sandbox == nil {
+		return j, nil
+	}
+	box := sandbox.BoxParams{Sockets: filepath.Join(j.private, "ports"), ReportURL: run.ReportURL, Log: io.Discard}
+	if run.ReportURL != "" {
+		box.Log = io.MultiWriter(run.Output(), p.Terminal)
+	}
+	if j.Box, err = p.Sandbox.Open(box); err != nil {
+		j.End()
+		return nil, err
+	}
 	return j, nil
+}
+
+// WithoutRun calls use with a job that belongs to no launch. It has no output but the terminal.
+func WithoutRun(p Params, use func(*Job) error) error {
+	j, err := Begin(&botkit.Run{}, p)
+	if err != nil {
+		return err
+	}
+	defer j.End()
+	return use(j)
+}
+
+// ReportURL returns the address at which the job's commands reach its run.
+func (j *Job) ReportURL() string {
+	if j.Box != nil {
+		return j.Box.ReportURL
+	}
+	return j.Run.ReportURL
+}
+
+// Launch returns the launch as JSON. In a sandbox, it has the report URL that works there.
+func (j *Job) Launch() []byte {
+	var fields map[string]json.RawMessage
+	if j.Box == nil || json.Unmarshal(j.Run.Raw, &fields) != nil || fields["report_url"] == nil {
+		return j.Run.Raw
+	}
+	inside, _ := json.Marshal(j.ReportURL())
+	return bytes.ReplaceAll(j.Run.Raw, fields["report_url"], inside)
+}
+
+// WorkDir returns the absolute path of the directory in which commands start, as they see it.
+func (j *Job) WorkDir() string {
+	if j.Box != nil && j.Dir == "" {
+		return sandbox.Home
+	}
+	dir, _ := filepath.Abs(j.Dir)
+	return dir
 }
 
 // End releases what Begin has acquired.
 func (j *Job) End() {
+	if j.Box != nil {
+		j.Box.Close()
+	}
 	j.watchdog.stop()
 	_ = os.RemoveAll(j.private)
 }
@@ -119,6 +182,8 @@ type Command struct {
 	Stdout, Stderr io.Writer
 	// Env is added to the job's environment.
 	Env []string
+	// WholeOutput lets slow writers take their time. It needs a sandbox, which no process outlives.
+	WholeOutput bool
 }
 
 // ExitError is the error of a command that has failed.
@@ -149,20 +214,28 @@ func (j *Job) Exec(ctx context.Context, c Command) error {
 	}
 	c.Line = commandIn(j.Dir, c.Line)
 	c.Env = append(j.environ(), c.Env...)
+	if j.Box != nil {
+		own := []sandbox.Mount{{Path: j.private}, {Path: filepath.Dir(j.ChangeFile()), Writable: true}}
+		c.Line = j.Box.Line(c.Line, j.WorkDir(), append(own, j.Mounts...))
+	}
 	return j.execute(ctx, c)
 }
 
 // environ returns the environment of the job's commands.
 func (j *Job) environ() []string {
 	card := cmp.Or(j.Run.Card, &trigger.LaunchCard{})
+	inherited := os.Environ()
+	if j.Box != nil {
+		inherited = j.Box.Environ()
+	}
 	// Python would buffer what it prints to a pipe, and lose it at a signal. The user's own value wins.
-	env := append([]string{"PYTHONUNBUFFERED=1"}, os.Environ()...)
+	env := append([]string{"PYTHONUNBUFFERED=1"}, inherited...)
 	// An agent that processes untrusted text must not find triggerd's token.
 	env = slices.DeleteFunc(env, func(v string) bool {
 		name, _, _ := strings.Cut(v, "=")
 		return strings.HasPrefix(name, "TRIGGERD_") || slices.Contains(j.Hidden, name)
 	})
-	env = append(env, CardEnv+"="+card.Name, "LAUNCH_TITLE="+card.Title, "LAUNCH_KEY="+j.Run.Key, ReportURLEnv+"="+j.Run.ReportURL)
+	env = append(env, CardEnv+"="+card.Name, "LAUNCH_TITLE="+card.Title, "LAUNCH_KEY="+j.Run.Key, ReportURLEnv+"="+j.ReportURL())
 	if j.Base != "" {
 		env = append(env, "LAUNCH_BASE="+j.Base, change.FileEnv+"="+j.ChangeFile())
 	}

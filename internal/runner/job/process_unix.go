@@ -57,6 +57,9 @@ func (j *Job) execute(ctx context.Context, c Command) error {
 		processes.reaper = 0
 	}
 	processes.terminate(stopGrace)
+	if c.WholeOutput && ctx.Err() == nil {
+		out.copying.Wait()
+	}
 	return err
 }
 

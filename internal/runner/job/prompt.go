@@ -13,29 +13,32 @@ import (
 )
 
 // Prompt returns the story of the job's card as text for an agent. The most recent request comes last.
-func (j *Job) Prompt() string { return j.PromptSince(time.Time{}) }
+func (j *Job) Prompt() string { return j.PromptAfter(Given{}) }
 
-// PromptSince returns what is new since a time, for a conversation that has seen the rest, and the feedback
-// with some ids.
-func (j *Job) PromptSince(since time.Time, seen ...string) string {
+// PromptAfter returns what is new to a conversation.
+func (j *Job) PromptAfter(given Given) string {
 	launch := &j.Run.LaunchBody
 	visible := func(text string) string { return text }
 	if mayHideText(launch) {
 		visible = tracker.WithoutHTMLComments
 	}
 	parts := []string{"# " + joinLines(visible(launch.About()))}
-	if launch.Card != nil {
-		parts = append(parts, issue(launch, since, visible)...)
+	switch card := launch.Card; {
+	case card == nil:
+	case given.Issue != j.issueDigest():
+		parts = append(parts, issue(launch, visible)...)
+	case card.External != nil:
+		parts = append(parts, card.External.URL)
 	}
 	for _, name := range slices.Sorted(maps.Keys(launch.Args)) { // they may repeat the card's text
 		parts = append(parts, trigger.PromptField(name+":", visible(launch.Args[name])))
 	}
 	if n := launch.Event.Notice; n != nil {
 		parts = append(parts, joinLines(fmt.Sprintln("Event:", launch.Event.Kind, tracker.WithoutHTMLComments(n.Name), n.Result, n.URL)))
-	} else if !since.IsZero() && launch.Event.Comment == nil {
+	} else if !given.IsZero() && launch.Event.Comment == nil {
 		parts = append(parts, joinLines(fmt.Sprintln("Event:", launch.Event.Kind)))
 	}
-	parts = append(parts, j.work(), j.Guide, launch.Event.TranscriptSince(since, seen...), j.Request)
+	parts = append(parts, j.work(), j.Guide, j.eventWithout(given).TranscriptSince(time.Time{}, given.Feedback...), PromptOf(j.Heard), j.Request)
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "\n\n") + "\n"
 }
 
@@ -48,16 +51,12 @@ func PromptOf(replies []trigger.Reply) string {
 	return strings.Join(parts, "\n\n")
 }
 
-// issue returns the address and the text of a launch's card. It leaves out a text that is known not to have
-// changed since a time.
-func issue(launch *trigger.LaunchBody, since time.Time, visible func(string) string) []string {
+// issue returns the address and the text of a launch's card.
+func issue(launch *trigger.LaunchBody, visible func(string) string) []string {
 	card, story := launch.Card, launch.Event.Story
 	var page, heading string
 	if card.External != nil {
 		page = card.External.URL
-	}
-	if story != nil && !since.IsZero() && !story.EditedAt.After(since) {
-		return []string{page}
 	}
 	if card.Author != nil && card.Author.Name != "" {
 		heading = fmt.Sprintf("Written by %s:", card.Author)

@@ -157,6 +157,7 @@ func (w *Worktree) restore(ctx context.Context, c Checkpoint) error {
 	w.Unlock()
 	for _, operation := range []string{"rebase-merge", "rebase-apply", "sequencer", "CHERRY_PICK_HEAD", "REVERT_HEAD"} {
 		_ = os.RemoveAll(filepath.Join(w.GitDir, operation))
+		_ = os.RemoveAll(filepath.Join(w.privateDir(), operation))
 	}
 	if err := w.restoreFiles(ctx, c.Files); err != nil {
 		return err

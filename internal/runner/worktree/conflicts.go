@@ -119,7 +119,7 @@ func (w *Worktree) Conflicts(ctx context.Context, h History) (c Conflicts, err e
 	if err != nil {
 		return c, err
 	}
-	paths := slices.Collect(maps.Keys(staged))
+	paths := append(slices.Collect(maps.Keys(staged)), w.State.Conflicted...)
 	if m := w.State.Merge; m != nil {
 		c.Aborted = !w.Includes(ctx, h, m.Theirs)
 		paths = append(paths, m.Conflicts...)
@@ -153,9 +153,11 @@ func (w *Worktree) DropAbortedMerge(ctx context.Context) error {
 
 // ForgetConflicts records that all conflicts are resolved or abandoned.
 func (w *Worktree) ForgetConflicts(ctx context.Context) error {
-	if _, err := w.Run(ctx, "update-index", "--clear-resolve-undo"); err != nil || w.State.Merge == nil {
+	noted := w.State.Merge != nil || w.State.Conflicted != nil
+	if _, err := w.Run(ctx, "update-index", "--clear-resolve-undo"); err != nil || !noted {
 		return err
 	}
+	w.State.Conflicted = nil
 	w.State.Merge = nil
 	return w.SaveState()
 }

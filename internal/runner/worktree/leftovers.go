@@ -41,7 +41,7 @@ func (w *Worktree) yieldLeftovers(ctx context.Context, ours, theirs string) erro
 	added, err := w.Changed(ctx, ours, theirs, "--diff-filter=A")
 	for _, path := range added {
 		if w.isLeftover(path) {
-			_ = os.Remove(filepath.Join(w.Dir, path)) // otherwise the merge names it
+			_ = os.Remove(w.direct(path)) // otherwise the merge names it
 			delete(w.State.Leftovers, path)
 		}
 	}
@@ -54,14 +54,24 @@ func (w *Worktree) SetupEnvFiles() (texts []string) {
 		if !w.IsSetupEnv(path) {
 			continue
 		}
-		name := filepath.Join(w.Dir, path)
-		if w.isLeftover(path) { // so a link is not the agent's
+		name := w.direct(path)
+		if w.isLeftover(path) && !w.set.Confined { // so a link is not the agent's
 			name, _ = filepath.EvalSymlinks(name)
 		}
 		text, _ := untrusted.Read(name, envFileMaxBytes)
 		texts = append(texts, string(text))
 	}
 	return texts
+}
+
+// direct returns the absolute path of a file; "" if a link leads to its directory.
+func (w *Worktree) direct(path string) string {
+	for dir := filepath.Dir(path); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Readlink(filepath.Join(w.Dir, dir)); err == nil {
+			return ""
+		}
+	}
+	return filepath.Join(w.Dir, path)
 }
 
 // isLeftover reports whether a file is as the setup has left it.
@@ -88,7 +98,7 @@ func (w *Worktree) stamp(path string) string {
 
 // digest identifies the content of a file, or the target of a link.
 func (w *Worktree) digest(path string) string {
-	name := filepath.Join(w.Dir, path)
+	name := w.direct(path)
 	sum := sha256.New()
 	if target, err := os.Readlink(name); err == nil {
 		fmt.Fprint(sum, "link to ", target)

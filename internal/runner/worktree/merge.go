@@ -165,7 +165,10 @@ func writeLine(path, text string) error {
 
 // Rebasing reports whether the worktree is in the middle of a rebase.
 func (w *Worktree) Rebasing() bool {
-	return exists(filepath.Join(w.GitDir, "rebase-merge")) || exists(filepath.Join(w.GitDir, "rebase-apply"))
+	in := func(dir string) bool {
+		return exists(filepath.Join(dir, "rebase-merge")) || exists(filepath.Join(dir, "rebase-apply"))
+	}
+	return in(w.GitDir) || (w.set.Confined && in(w.privateDir()))
 }
 
 // Unfinished reports whether the worktree is in the middle of a merge or a rebase.

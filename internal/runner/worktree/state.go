@@ -33,6 +33,10 @@ type State struct {
 	Messages []string `json:"messages,omitempty"`
 	// Merge is set from a conflict until its resolution is committed.
 	Merge *Merge `json:"merge,omitempty"`
+	// Conflicted has the paths that have had a conflict in the sandbox, until they are committed.
+	Conflicted []string `json:"conflicted,omitempty"`
+	// Loan is set while a sandbox has the worktree.
+	Loan *Loan `json:"loan,omitempty"`
 	// Undo is set while the runner changes the worktree's files. If a run finds it, that step was interrupted.
 	Undo *Checkpoint `json:"undo,omitempty"`
 	// Submodules has the commit at which the runner has left each submodule; "" while it writes the files.

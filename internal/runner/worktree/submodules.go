@@ -27,7 +27,7 @@ type submodule struct {
 
 // declaredSubmodules returns the paths in a tree's .gitmodules, by name.
 func declaredSubmodules(ctx context.Context, tree git.Tree) map[string]string {
-	if !exists(filepath.Join(tree.Dir, ".gitmodules")) {
+	if info, err := os.Lstat(filepath.Join(tree.Dir, ".gitmodules")); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
 	out, _ := tree.Run(ctx, "config", "--file=.gitmodules", "-z", "--get-regexp", `^submodule\..*\.path$`) // fails if there is none

@@ -45,6 +45,8 @@ type Set struct {
 	BranchPrefix string
 	// DiscardIgnored lets Remove delete ignored files.
 	DiscardIgnored bool
+	// Confined is set if commands run in a sandbox, so that no link in a worktree is the user's.
+	Confined bool
 
 	tenant, bot string
 	submodules  []submodule

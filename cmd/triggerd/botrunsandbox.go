@@ -1,0 +1,93 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/runner"
+	"github.com/triggerd/triggerd/internal/runner/agent"
+	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/runner/job"
+	"github.com/triggerd/triggerd/internal/runner/sandbox"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// sandboxFlags are the flags of `bots run` and `bots shell` that widen the sandbox.
+type sandboxFlags struct {
+	SandboxHost names    `env:"-" help:"A host that commands in the sandbox may reach, besides the model's. * stands for any public host, and localhost:5432 forwards that port. Repeatable." placeholder:"HOST[:PORT]"`
+	SandboxRead []string `env:"-" sep:"none" help:"A file or directory that commands in the sandbox may read. Repeatable." placeholder:"PATH"`
+	SandboxEnv  []string `env:"-" sep:"none" help:"A variable that commands in the sandbox get: NAME, PREFIX* or NAME=VALUE. Repeatable." placeholder:"NAME"`
+}
+
+// params returns the sandbox of a bot in a clone. agentName may be empty.
+func (f *sandboxFlags) params(ctx context.Context, repo *git.Repo, bot, agentName string) sandbox.Params {
+	command, hosts, env := agent.Needs(agentName)
+	local, _ := findLogin(configDir(ctx), "") // without one, there is no data file to hide
+	return sandbox.Params{
+		Hosts: slices.Concat(hosts, f.SandboxHost), Env: slices.Concat(env, f.SandboxEnv), Read: f.SandboxRead,
+		Home: filepath.Join(repo.Worktrees, ".home", tracker.NameOf(bot)), Commands: []string{command},
+		Private: []string{repo.Dir, repo.CommonPath(""), repo.Worktrees, configDir(ctx), local.Data, local.Data + ".key"},
+	}
+}
+
+// checkSandboxFlags rejects the flags that would suggest a sandbox where there is none.
+func (c *botRunCmd) checkSandboxFlags() error {
+	const needsSandbox = "requires --sandbox"
+	switch {
+	case c.Sandbox && c.Forward != "":
+		return tracker.Fieldf("--sandbox", "requires --agent or --exec")
+	case c.Sandbox:
+		c.Worktree = true
+	case len(c.SandboxHost) > 0:
+		return tracker.Fieldf("--sandbox-host", needsSandbox)
+	case len(c.SandboxRead) > 0:
+		return tracker.Fieldf("--sandbox-read", needsSandbox)
+	case len(c.SandboxEnv) > 0:
+		return tracker.Fieldf("--sandbox-env", needsSandbox)
+	}
+	return nil
+}
+
+// confine gives the jobs their sandbox, and checks that a command can run in it.
+func (c *botRunCmd) confine(ctx context.Context, std streams, repo *git.Repo, jobs *job.Params) (err error) {
+	p := c.params(ctx, repo, c.Bot, c.Agent)
+	p.Commands = append(p.Commands, c.Exec, c.Setup, c.Check)
+	p.Withheld = jobs.Hidden
+	if tokenFile, err := filepath.Abs(c.TokenFile); err == nil && c.TokenFile != "" {
+		p.Private = append(p.Private, tokenFile)
+	}
+	if jobs.Sandbox, err = sandbox.New(ctx, p); err != nil {
+		return err
+	}
+	var last job.Tail
+	err = job.WithoutRun(*jobs, func(j *job.Job) error { return j.Exec(ctx, job.Command{Line: "git --version", Stdout: &last}) })
+	if err != nil {
+		return fmt.Errorf("--sandbox: git can't run in the sandbox: %w%s", err, last.Suffix())
+	}
+	std.note("Commands run in a sandbox, with %s as their home directory.", p.Home)
+	if os.Geteuid() == 0 {
+		std.note("As root, they can read root's files in /etc and /opt. Prefer an ordinary user.")
+	}
+	return nil
+}
+
+// dryRun runs the set-up and the check on the base.
+func (c *botRunCmd) dryRun(ctx context.Context, std streams, p runner.Params) error {
+	if !c.delivers() {
+		return nil
+	}
+	return job.WithoutRun(p.Job, func(j *job.Job) error {
+		err := p.Worktrees.Deliverer.Rehearse(ctx, j)
+		if refusals := j.Box.Refusals(); refusals != "" {
+			std.note("%s", refusals)
+		}
+		if _, failed := errors.AsType[*job.ExitError](err); failed && c.Sandbox {
+			std.note("If the command works outside the sandbox, it may need --sandbox-read or --sandbox-env. Try it with `triggerd bots shell`.")
+		}
+		return err
+	})
+}

@@ -1,0 +1,71 @@
+package agent
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/coder/acp-go-sdk"
+)
+
+// needs is what an agent requires in a sandbox.
+type needs struct {
+	// hosts are those of its model and its login. Each of urls is a variable that can name another.
+	hosts, urls []string
+	// env has the patterns of the variables with its key and settings.
+	env []string
+	// mode replaces the usual one. Codex's own sandbox does not work inside another.
+	mode acp.SessionModeId
+	// login is a command that needs no browser in the sandbox.
+	login string
+}
+
+var (
+	claudeNeeds = needs{
+		hosts: []string{"api.anthropic.com", "console.anthropic.com", "platform.claude.com", "claude.ai"},
+		urls:  []string{"ANTHROPIC_BASE_URL"},
+		env:   []string{"ANTHROPIC_*", "CLAUDE_*"},
+		login: "claude-agent-acp --cli auth login",
+	}
+	codexNeeds = needs{
+		hosts: []string{"api.openai.com", "auth.openai.com", "chatgpt.com"},
+		urls:  []string{"OPENAI_BASE_URL"},
+		env:   []string{"OPENAI_*", "CODEX_*"},
+		mode:  "agent-full-access",
+		login: "codex-acp cli login --device-auth",
+	}
+	geminiNeeds = needs{
+		hosts: []string{"generativelanguage.googleapis.com", "cloudcode-pa.googleapis.com", "oauth2.googleapis.com"},
+		urls:  []string{"GOOGLE_GEMINI_BASE_URL"},
+		env:   []string{"GEMINI_*", "GOOGLE_GEMINI_*", "GOOGLE_API_KEY", "GOOGLE_CLOUD_PROJECT"},
+		login: "env NO_BROWSER=true gemini",
+	}
+	opencodeNeeds = needs{
+		hosts: slices.Concat([]string{"opencode.ai", "models.dev"}, claudeNeeds.hosts, codexNeeds.hosts, geminiNeeds.hosts),
+		urls:  slices.Concat(claudeNeeds.urls, codexNeeds.urls),
+		env:   []string{"OPENCODE_*", "ANTHROPIC_*", "OPENAI_*", "GEMINI_API_KEY", "GOOGLE_GENERATIVE_AI_API_KEY"},
+		login: "opencode auth login",
+	}
+)
+
+// Needs returns the command line for a value of --agent, and the hosts and variables that a sandbox has to allow
+// for it. Only a known agent has any.
+func Needs(name string) (command string, hosts, env []string) {
+	p := programOf(canonical(name))
+	hosts = slices.Clone(p.sandbox.hosts)
+	for _, variable := range p.sandbox.urls {
+		if url := os.Getenv(variable); url != "" {
+			hosts = append(hosts, url)
+		}
+	}
+	return p.command, hosts, p.sandbox.env
+}
+
+// canonical returns a value of --agent with a known name in lower case.
+func canonical(value string) string {
+	value = strings.TrimSpace(value)
+	if name := strings.ToLower(value); slices.Contains(Names, name) {
+		return name
+	}
+	return value
+}

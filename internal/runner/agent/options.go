@@ -1,0 +1,130 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coder/acp-go-sdk"
+)
+
+// methodSetModel selects a model of an agent that has no config options, such as Gemini CLI.
+const methodSetModel = "session/set_model"
+
+// opened is the response to session/new, session/load and session/resume. The SDK's types lack the list of models.
+type opened struct {
+	SessionID     acp.SessionId
+	ConfigOptions []configOption
+	Modes         struct{ AvailableModes []choice }
+	Models        struct{ AvailableModels []choice }
+}
+
+type configOption struct {
+	ID, Category string
+	Options      []choice
+}
+
+// choice is a value of a config option, a group of such values, a mode or a model.
+type choice struct {
+	Value, ID, ModelID, Name string
+	Options                  []choice
+}
+
+func (c choice) id() string { return cmp.Or(c.Value, c.ID, c.ModelID) }
+
+// selection has the parameters of the three methods that select a mode or a model.
+type selection struct {
+	SessionID acp.SessionId `json:"sessionId"`
+	ConfigID  string        `json:"configId,omitempty"`
+	Value     string        `json:"value,omitempty"`
+	ModeID    string        `json:"modeId,omitempty"`
+	ModelID   string        `json:"modelId,omitempty"`
+}
+
+// option returns the id and the values of the config option of a category or, if there is none, "" and others.
+func (o *opened) option(category string, others []choice) (id string, choices []choice) {
+	i := slices.IndexFunc(o.ConfigOptions, func(c configOption) bool { return cmp.Or(c.Category, c.ID) == category })
+	if i < 0 {
+		return "", others
+	}
+	for _, c := range o.ConfigOptions[i].Options {
+		if choices = append(choices, c.Options...); c.id() != "" {
+			choices = append(choices, c)
+		}
+	}
+	return o.ConfigOptions[i].ID, choices
+}
+
+// choose sets a config option or, if the agent has none for the purpose, calls an older method.
+func (c *conversation) choose(ctx context.Context, p *process, option, olderMethod string, s selection) error {
+	method := olderMethod
+	if option != "" {
+		method = acp.AgentMethodSessionSetConfigOption
+		s = selection{ConfigID: option, Value: s.ModeID + s.ModelID}
+	}
+	s.SessionID = c.session().ID
+	_, err := callWithin[json.RawMessage](ctx, p, c.timeouts.setup, method, s)
+	return err
+}
+
+// setMode puts a known agent into the mode in which the runner decides its requests.
+func (c *conversation) setMode(ctx context.Context, p *process, session *opened) error {
+	mode := string(c.program.mode)
+	option, modes := session.option("mode", session.Modes.AvailableModes)
+	offered := slices.ContainsFunc(modes, func(m choice) bool { return m.id() == mode })
+	onlyResembles := !offered && !slices.Contains(Names, c.params.Agent)
+	if mode == "" || onlyResembles {
+		return nil
+	}
+	if err := c.choose(ctx, p, option, acp.AgentMethodSessionSetMode, selection{ModeID: mode}); err != nil {
+		return fmt.Errorf("set the mode %q, which decides when the agent asks for permission: %w. %s", mode, err, c.fix())
+	}
+	return nil
+}
+
+// setModel selects the model of --model, or the one with which the trigger overrides that.
+func (c *conversation) setModel(ctx context.Context, p *process, session *opened) error {
+	if c.params.Model == "" {
+		return nil
+	}
+	field := "--model"
+	name := c.params.Model
+	if override := strings.TrimSpace(c.job.Run.Args["model"]); override != "" {
+		field = "the trigger's args.model"
+		name = override
+	}
+	option, models := session.option("model", session.Models.AvailableModels)
+	id, err := findModel(models, name)
+	if err == nil {
+		err = c.choose(ctx, p, option, methodSetModel, selection{ModelID: id})
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", field, c.blame(err))
+	}
+	return nil
+}
+
+// findModel returns the id of the model that has an id or a name, in any case.
+func findModel(models []choice, name string) (string, error) {
+	var ids []string
+	var named string
+	for _, model := range models {
+		if strings.EqualFold(model.id(), name) {
+			return model.id(), nil
+		}
+		if strings.EqualFold(model.Name, name) {
+			named = cmp.Or(named, model.id())
+		}
+		ids = append(ids, model.id())
+	}
+	switch {
+	case named != "":
+		return named, nil
+	case len(ids) == 0:
+		return "", fmt.Errorf("the agent offers no choice of models, so select %q in its own settings", name)
+	}
+	return "", fmt.Errorf("the agent has no model %q. Its models are: %s", name, strings.Join(ids, ", "))
+}
