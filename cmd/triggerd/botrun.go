@@ -19,8 +19,9 @@ import (
 )
 
 type botRunCmd struct {
+	configFlag
 	tenantFlag
-	Bot         string `env:"-" required:"" help:"The bot; it is created if it does not exist." placeholder:"BOT"`
+	Bot         string `env:"-" help:"The bot; it is created if it does not exist. With this flag, .git/triggerd.yaml is ignored." placeholder:"BOT"`
 	Exec        string `env:"-" xor:"do" help:"A shell command. It reads the launch from standard input, its output is shown beside the card, and its exit code is the run's result." placeholder:"COMMAND"`
 	Agent       string `env:"-" xor:"do" help:"A coding agent: claude, codex, gemini, opencode, or the command line of any agent that speaks the Agent Client Protocol. Implies --worktree." placeholder:"NAME"`
 	Forward     string `env:"-" xor:"do" help:"URL of a local server that receives each launch like a bot of the kind http." placeholder:"URL"`
@@ -40,9 +41,14 @@ type botRunCmd struct {
 
 // Help implements kong.HelpProvider.
 func (botRunCmd) Help() string {
-	return `With --agent, a coding agent works on each card in its own git worktree, and asks on the card before it runs a command that --allow does not name. With --pull-request, this command then commits, pushes and opens the pull request.
+	return `Without --bot, it reads its flags from the clone's .git/triggerd.yaml, which "triggerd init" writes.
 
-    triggerd bots run --bot agent --agent claude --pull-request --allow 'make test'
+    triggerd bots run --dry-run
+    triggerd bots run
+
+With --agent, a coding agent works on each card in its own git worktree. Without --sandbox, it asks on the card before it runs a command that --allow or --check does not name. With --pull-request, this command then commits, pushes and opens the pull request.
+
+    triggerd bots run --bot agent --agent claude --pull-request --sandbox --check 'make test'
 
 The command of --exec gets the launch as JSON, and these variables: LAUNCH_CARD (the card's name; empty if a schedule launched it), LAUNCH_TITLE, LAUNCH_PROMPT_FILE (a prompt for an agent), LAUNCH_KEY and LAUNCH_REPORT_URL. It does not inherit your TRIGGERD_ variables, such as the token, and needs none for "triggerd runs ask", "triggerd mcp", and the commands for its own card. It has no terminal. If a person stops the run, or this command exits, it receives SIGTERM, and SIGKILL ten seconds later. The last 64 KiB of its output are kept with the run.
 
@@ -53,6 +59,9 @@ The command of --exec gets the launch as JSON, and these variables: LAUNCH_CARD 
 
 // Validate implements kong's hook: one flag has to say what works on a launch.
 func (c *botRunCmd) Validate() error {
+	if c.Bot == "" {
+		return errNoBot
+	}
 	if c.Agent+c.Exec+c.Forward == "" {
 		return errors.New("missing flags: --agent=NAME, --exec=COMMAND or --forward=URL")
 	}

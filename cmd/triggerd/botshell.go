@@ -16,18 +16,28 @@ import (
 
 type botShellCmd struct {
 	Command []string `arg:"" optional:"" passthrough:"partial" help:"A command to run instead of a shell."`
-	Bot     string   `env:"-" required:"" help:"The bot whose home directory the shell gets." placeholder:"BOT"`
+	Bot     string   `env:"-" help:"The bot whose home directory the shell gets." placeholder:"BOT"`
 	Agent   string   `env:"-" help:"The agent whose hosts and variables the shell gets." placeholder:"NAME"`
 	Sandbox bool     `env:"-" hidden:"" help:"The shell is always in the sandbox."`
+	configFlag
 	sandboxFlags
 }
 
 // Help implements kong.HelpProvider.
 func (botShellCmd) Help() string {
-	return `Run it in the runner's clone. The shell starts in a temporary worktree of HEAD, which is removed afterwards. The bot's home directory stays. It needs no server.
+	return `Run it in the runner's clone. It reads .git/triggerd.yaml, unless --bot names another bot. The shell starts in a temporary worktree of HEAD, which is removed afterwards. The bot's home directory stays. It needs no server.
 
-    triggerd bots shell --bot agent --agent claude
-    triggerd bots shell --bot agent -- make test`
+    triggerd bots shell
+    triggerd bots shell -- make test
+    triggerd bots shell --bot other --agent claude`
+}
+
+// Validate implements kong's hook.
+func (c *botShellCmd) Validate() error {
+	if c.Bot == "" {
+		return errNoBot
+	}
+	return nil
 }
 
 // Run runs a shell or a command in a bot's sandbox.
@@ -40,7 +50,10 @@ func (c *botShellCmd) Run(ctx context.Context, std streams) error {
 		return err
 	}
 	jobs := job.Params{Terminal: std.err, EndDetached: true}
-	if jobs.Sandbox, err = sandbox.New(ctx, c.params(ctx, set.Repo, c.Bot, c.Agent)); err != nil {
+	p := c.params(ctx, set.Repo, c.Bot, c.Agent)
+	p.Commands = append(p.Commands, c.file.text("exec"), c.file.text("setup"), c.file.text("check"))
+	p.Private = append(p.Private, c.file.text("token-file"))
+	if jobs.Sandbox, err = sandbox.New(ctx, p); err != nil {
 		return err
 	}
 	command := job.Command{Line: c.line(), Stdin: os.Stdin, Stdout: std.out, Stderr: std.err, WholeOutput: true}

@@ -44,11 +44,17 @@ func parse(t *testing.T, args []string) (*cli, *kong.Context) {
 	return &c, ctx
 }
 
+// sampleRunnerFile stands for the .git/triggerd.yaml of a reader who has run `triggerd init`.
+const sampleRunnerFile = "testdata/runner.yaml"
+
 // parseCall parses a complete command line, including required flags and the types of values.
 func parseCall(parser *kong.Kong, args []string) error {
 	command, err := findCommand(parser.Model.Node, args)
 	if err != nil {
 		return err
+	}
+	if flagNamed(command, "config") != nil && !slices.Contains(args, "--bot") {
+		args = slices.Insert(args, 2, "--config", sampleRunnerFile)
 	}
 	for _, flag := range slices.Concat(command.AllFlags(false)...) {
 		flag.Set = false // kong remembers the flags of earlier calls

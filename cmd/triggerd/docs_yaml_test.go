@@ -116,6 +116,8 @@ func TestDocsYAML(t *testing.T) {
 				case path.Dir(block.Title) == ".github/workflows":
 					checkWorkflow(t, store, triggers, block.Text)
 				case block.Title == "alertmanager.yml": // TestSoakAlertmanager runs it
+				case block.Title == ".git/triggerd.yaml":
+					checkRunnerFile(t, block.Text)
 				case block.Title == "draft.yaml":
 					checkDraft(t, store, block.Text)
 				case keys["spec"].Kind == yaml.MappingNode:
@@ -127,6 +129,15 @@ func TestDocsYAML(t *testing.T) {
 		})
 	}
 	require.Greater(t, checked, 25)
+}
+
+func checkRunnerFile(t *testing.T, text string) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "triggerd.yaml")
+	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+	c, _ := parse(t, []string{"bots", "run", "--config", file})
+	require.NoError(t, c.Bots.Run.checkSandboxFlags())
+	require.NoError(t, c.Bots.Run.checkWorktreeFlags())
 }
 
 // checkDraft checks one trigger, as `triggers dry-run -f` reads it.

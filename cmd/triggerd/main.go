@@ -43,7 +43,7 @@ const (
 
 // cli has the commands, the everyday ones first. Their aliases are in aliases.go.
 type cli struct {
-	Init     initCmd    `cmd:"" group:"everyday" help:"Set up the repository of this clone: connect it, and write and apply triggers.yaml."`
+	Init     initCmd    `cmd:"" group:"everyday" help:"Set up the repository of this clone: connect it, add the workflow, and write the runner's settings."`
 	Status   statusCmd  `cmd:"" group:"everyday" help:"Show what needs attention, and what to do."`
 	Cards    cardsCmd   `cmd:"" group:"everyday" help:"Create, move, label, assign and comment on cards."`
 	Runs     runsCmd    `cmd:"" group:"everyday" help:"List, watch, answer and stop runs."`
@@ -101,6 +101,7 @@ const description = `Move a card, and your agent starts.
     triggerd serve                                    run a server; it prints a token
     triggerd login https://triggerd.example.com       or use a server elsewhere
     triggerd init                                     in a clone: set up its repository
+    triggerd bots run                                 and start its agent
     triggerd triggers ls                              what launches which bot
     triggerd launches ls                              what was launched
     triggerd runs watch work-7                        follow the run of a card
@@ -178,7 +179,13 @@ func runContext(ctx context.Context, args []string, std streams) int {
 }
 
 // runCommand completes the flags of a parsed command, and runs it.
-func runCommand(ctx context.Context, kctx *kong.Context, std streams) error {
+func runCommand(ctx context.Context, kctx *kong.Context, std streams) (err error) {
+	if command, ok := kctx.Selected().Target.Addr().Interface().(interface{ config() *configFlag }); ok {
+		for _, note := range command.config().notes {
+			std.note("%s", redact.URI(note, ""))
+		}
+		defer func() { err = command.config().file.locate(err) }()
+	}
 	if err := applyAliases(kctx); err != nil {
 		return err
 	}
