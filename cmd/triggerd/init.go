@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,6 +39,8 @@ type initCmd struct {
 // Help implements kong.HelpProvider.
 func (initCmd) Help() string {
 	return `Run it in a clone of a repository on GitHub, Gitea or Forgejo, while a server is running. The forge's token is read from TRIGGERD_FORGE_TOKEN, GITHUB_TOKEN, GH_ENTERPRISE_TOKEN, GITEA_TOKEN or FORGEJO_TOKEN, or from gh. Otherwise you are prompted for it.
+
+It writes triggers.yaml, with the workflow, and .git/triggerd.yaml, with the flags of "triggerd bots run".
 
 The command is safe to repeat: it creates what is missing, and overwrites nothing. The exit code is 3 if a step of the connection fails.`
 }
@@ -117,7 +120,10 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	if err != nil {
 		return err
 	}
-	written, err := c.createFile(plan.File)
+	if fileHas(c.File, plan.Former.File) {
+		plan = plan.Former
+	}
+	written, err := createFile(c.File, plan.File, 0o666) // it belongs in the repository, and has no secret
 	if err != nil {
 		return tracker.Fieldf("--file", "can't be written: %s", err.Error())
 	}
@@ -145,15 +151,21 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 			}
 		}
 	}
-	return a.sayAll(append(lines,
-		"", "Start the agent in this clone, with your own test command:", "",
-		"  "+workflow.RunnerCommand(plan.Bot, "claude")+c.serverFlags(ctx)+repo.runnerFlags, "",
-		"Then "+plan.Start(ctx)+": "+cmp.Or(repo.project, repo.page+"/issues")))
+	if plan.Unlimited {
+		lines = append(lines, "The bot "+plan.Bot+" has no time limit. For an agent, set `max_duration: 1h` and `may: [read, comment]` in its triggers.yaml, or with `triggerd bots edit`.")
+	}
+	if err := a.sayAll(append(lines, repo.forge.Permissions(repo.project != ""), "")); err != nil {
+		return err
+	}
+	if lines, err = setUpRunner(ctx, plan.Bot, slices.Concat(c.serverFlags(ctx), repo.runnerFlags)); err != nil {
+		return err
+	}
+	return a.sayAll(append(lines, "", "Then "+plan.Start(ctx)+": "+cmp.Or(repo.project, repo.page+"/issues")))
 }
 
-// createFile writes the file unless it exists, and reports whether it has.
-func (c *initCmd) createFile(text string) (bool, error) {
-	f, err := os.OpenFile(c.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666) //nolint:gosec // it belongs in the repository, and has no secret
+// createFile writes a file unless it exists, and reports whether it has.
+func createFile(path, text string, mode fs.FileMode) (bool, error) {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if errors.Is(err, fs.ErrExist) {
 		return false, nil
 	}
@@ -162,7 +174,7 @@ func (c *initCmd) createFile(text string) (bool, error) {
 	}
 	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Close()); err != nil {
-		_ = os.Remove(c.File) // the next attempt would keep half of it
+		_ = os.Remove(path) // the next attempt would keep half of it
 	}
 	return true, err
 }
@@ -177,23 +189,23 @@ func fileHas(path, text string) bool {
 }
 
 // serverFlags returns the flags with which another command in this shell finds the same server and tenant.
-func (c *initCmd) serverFlags(ctx context.Context) (flags string) {
+func (c *initCmd) serverFlags(ctx context.Context) (flags []runnerFlag) {
 	usual := apiFlags{Server: os.Getenv("TRIGGERD_SERVER")}
 	if _ = usual.resolve(ctx); usual.Server != c.Server {
-		flags += " --server " + shellWord(c.Server)
+		flags = append(flags, runnerFlag{"server", c.Server})
 	}
-	if c.TokenFile != "" {
-		flags += " --token-file " + shellWord(c.TokenFile)
+	if path, err := filepath.Abs(c.TokenFile); err == nil && c.TokenFile != "" {
+		flags = append(flags, runnerFlag{"token-file", path})
 	}
 	if c.InsecureHTTP && !c.fallback.InsecureHTTP {
-		flags += " --insecure-http"
+		flags = append(flags, runnerFlag{name: "insecure-http"})
 	}
 	tenant := os.Getenv("TRIGGERD_TENANT")
 	if tenant == "" {
 		tenant, _ = c.defaultTenant(ctx)
 	}
 	if tenant != c.Tenant {
-		flags += " --tenant " + c.Tenant
+		flags = append(flags, runnerFlag{"tenant", c.Tenant})
 	}
 	return flags
 }

@@ -55,6 +55,21 @@ func (sh *readerShell) clone(t *testing.T, origin string) {
 	sh.run(t, "git init -q --template=; git remote add origin '"+origin+"'")
 }
 
+// pushAll commits the clone's files, and pushes them to a local repository that stands for origin's URL.
+func (sh *readerShell) pushAll(t *testing.T, origin string) {
+	t.Helper()
+	bare := t.TempDir()
+	sh.run(t, "git init -q --bare --template= -b main "+bare+"; git config url."+bare+".insteadOf "+origin+"; git add -A\n"+
+		"git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m Start; git push -q origin HEAD:main")
+}
+
+// installAgent puts a scripted Claude Code in the PATH. Call it before clone.
+func (sh *readerShell) installAgent(t *testing.T, turns ...acptest.Turn) {
+	t.Helper()
+	agent := acptest.New(t, acptest.Script{Dialect: acptest.Claude, Turns: turns})
+	sh.env = append(sh.env, "PATH="+agent.Bin+":"+sh.dir+":"+os.Getenv("PATH"))
+}
+
 // call runs a command line, checks its exit code, and returns all its output.
 func (sh *readerShell) call(t *testing.T, code int, line string) string {
 	t.Helper()
@@ -88,24 +103,31 @@ func TestInitOnGitea(t *testing.T) {
 	// A token that can't write leaves half a connection, which the next attempt repairs.
 	readOnly := gitea.Token(t, giteatest.Robot, "read:issue", "read:repository")
 	require.Contains(t, sh.call(t, exitTroubles, "GITEA_TOKEN="+readOnly+" triggerd init --board work"), "may not change the issues")
-	out := sh.call(t, exitDone, "mkdir docs; cd docs; "+robotToken(t, gitea)+" triggerd init")
-	require.Contains(t, out, "\n  triggerd bots run --bot agent --agent claude --pull-request --allow 'make test'\n")
+	variable := robotToken(t, gitea)
+	out := sh.call(t, exitDone, "mkdir docs; cd docs; "+variable+" triggerd init")
+	require.Contains(t, out, "\n  triggerd bots run --dry-run\n  triggerd bots run\n")
+	require.Contains(t, out, "write:issue, write:repository, read:organization and read:user")
+	require.Contains(t, sh.call(t, exitDone, "ls -l .git/triggerd.yaml"), "-rw-------")
 	require.Contains(t, out, "add the label Status/Ready to an issue")
 	require.True(t, slices.ContainsFunc(repo.Labels(t), func(l giteatest.Label) bool { return l.Name == "Status/Ready" }))
 	require.Regexp(t, "Ready, In progress, Review,.* Done", sh.call(t, exitDone, "triggerd boards show work"))
-	require.NotRegexp(t, "in-the-url|write:issue", sh.call(t, exitDone, "cat triggers.yaml; triggerd export")+out)
+	written := sh.call(t, exitDone, "cat triggers.yaml .git/triggerd.yaml; triggerd export")
+	for _, secret := range []string{"in-the-url", readOnly, strings.TrimPrefix(variable, "GITEA_TOKEN=")} {
+		require.NotContains(t, written+out, secret)
+	}
 	sh.call(t, exitDone, "triggerd apply -f triggers.yaml --check")
 
 	// Again, without a token and by ssh, after changes by hand.
 	sh.run(t, "triggerd triggers edit start --max-per-card 1; triggerd hooks edit gitea --no-commands; git remote set-url origin git@127.0.0.1:"+repo.Name)
-	before := sh.call(t, exitDone, "triggerd export; cat triggers.yaml")
+	sh.run(t, "echo 'check: ./mine' >> .git/triggerd.yaml")
+	before := sh.call(t, exitDone, "triggerd export; cat triggers.yaml .git/triggerd.yaml")
 	out = sh.call(t, exitDone, "triggerd init")
 	require.Contains(t, out, "Kept the connection gitea")
 	require.Contains(t, out, "edit gitea --commands`")
 	require.Contains(t, out, "bot agent, trigger start,")
 	require.Contains(t, out, "--forge-url "+shellWord(gitea.URL))
 	require.Contains(t, sh.call(t, exitFailed, "triggerd init --board other"), "omit --board")
-	require.Equal(t, before, sh.call(t, exitDone, "triggerd export; cat triggers.yaml"))
+	require.Equal(t, before, sh.call(t, exitDone, "triggerd export; cat triggers.yaml .git/triggerd.yaml"))
 
 	// A second repository, whose own file would send a variable to a bot.
 	sh.clone(t, gitea.Repo(t).Page())
@@ -162,6 +184,9 @@ func TestInitOnGitHub(t *testing.T) {
 	out := sh.call(t, exitDone, "triggerd init -f plan.yaml --tenant other "+project.URL)
 	require.Contains(t, out, "move an issue to Ready: "+project.URL)
 	require.Contains(t, out, " --tenant other\n")
+	out = sh.call(t, exitDone, "rm .git/triggerd.yaml; triggerd init -f plan.yaml --tenant other "+project.URL)
+	require.Contains(t, out, "\n  triggerd bots run\n")
+	require.Contains(t, sh.call(t, exitDone, "cat .git/triggerd.yaml"), "\ntenant: other\n")
 }
 
 // tourGettingStarted plays the page on the stand-in for Gitea, with a scripted agent. It acts as the reader

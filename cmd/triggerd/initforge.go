@@ -12,8 +12,6 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/provider/gitea"
 	"github.com/triggerd/triggerd/internal/runner/forge"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/text/githubaddr"
@@ -29,7 +27,7 @@ type repository struct {
 	// hook is the connection that already follows it, or nil.
 	hook *api.Hook
 	// runnerFlags say what the runner can't read from origin.
-	runnerFlags string
+	runnerFlags []runnerFlag
 	// tokenSource is set if the user has entered the token.
 	tokenSource string
 }
@@ -69,10 +67,10 @@ func (c *initCmd) findRepository(ctx context.Context, std streams, top string, h
 	}
 	isForge := func(server string) bool { return forge.New(r.forge.Product, server).Server == r.forge.Server }
 	if !slices.ContainsFunc(origin.Servers(), isForge) {
-		r.runnerFlags += " --forge-url " + shellWord(r.forge.Server)
+		r.runnerFlags = append(r.runnerFlags, runnerFlag{"forge-url", r.forge.Server})
 	}
 	if !slices.ContainsFunc(remotes, func(o git.Remote) bool { return o.Repository == r.name }) {
-		r.runnerFlags += " --repository " + r.name
+		r.runnerFlags = append(r.runnerFlags, runnerFlag{"repository", r.name})
 	}
 	return r, nil
 }
@@ -229,7 +227,7 @@ func hookOf(hooks []api.Hook, r *repository) *api.Hook {
 func (r *repository) signIn(ctx context.Context, std streams) (err error) {
 	f := r.forge
 	source := cmp.Or(r.tokenSource, f.TokenSource())
-	advice := "Create " + provider.GuideOf(gitea.Gitea).Token + " at " + f.Server + "/user/settings/applications"
+	advice := "Create an access token with the scopes " + forge.GiteaScopes + " at " + f.Server + "/user/settings/applications"
 	if f.IsGitHub() {
 		advice = "Run `gh auth login`, or create a token with the scope repo at " + f.Server + "/settings/tokens"
 	}

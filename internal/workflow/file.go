@@ -29,6 +29,8 @@ type file struct {
 	Board, Bot, Label string
 	// HasBot is set if the file defines the bot.
 	HasBot bool
+	// Former selects the text of version 0.4.0.
+	Former bool
 	// Names has the name of each step that the file defines.
 	Names map[string]string
 }

@@ -25,8 +25,12 @@ const startLabel = "agent"
 // steps are the triggers of the template, in order.
 var steps = []string{"start", "fix", "revise", "finish", "back"}
 
-// usualBot is the bot of the template.
-var usualBot = trigger.BotSpec{Kind: trigger.BotPull, RetryRuns: 2}
+var (
+	// usualBot is the bot of the template.
+	usualBot = trigger.BotSpec{Kind: trigger.BotPull, RetryRuns: 2, MaxDuration: "1h", May: []trigger.Right{trigger.RightRead, trigger.RightComment}}
+	// formerBot is that of version 0.4.0.
+	formerBot = trigger.BotSpec{Kind: trigger.BotPull, RetryRuns: 2}
+)
 
 // Plan is the workflow of one board, and what the tenant has of it.
 type Plan struct {
@@ -38,6 +42,10 @@ type Plan struct {
 	Kept, Missing []string
 	// FollowsPulls is set if one of the tenant's connections links pull requests.
 	FollowsPulls bool
+	// Unlimited is set if the bot will have no max_duration.
+	Unlimited bool
+	// Former is the plan of version 0.4.0, for a repository that has committed its File.
+	Former *Plan
 
 	api      *client.Client
 	tenant   string
@@ -65,9 +73,7 @@ func NewPlan(ctx context.Context, c *client.Client, tenant, board string) (_ *Pl
 	}
 	stored := p.planBot(bots)
 	whole := file{Stages: p.stages, Board: p.board.Name, Bot: p.Bot, Label: startLabel, Names: make(map[string]string)}
-	whole.HasBot = stored == nil || reflect.DeepEqual(stored.BotSpec, usualBot) // or else applying the file would reset it
 	missing := whole
-	missing.HasBot = stored == nil
 	missing.Names = make(map[string]string)
 	prefix := prefixFor(p.board.Name, triggers)
 	for _, step := range steps {
@@ -86,10 +92,28 @@ func NewPlan(ctx context.Context, c *client.Client, tenant, board string) (_ *Pl
 			p.Missing = append(p.Missing, "trigger "+name)
 		}
 	}
+	former := *p
+	p.Former = &former
+	if err := p.render(whole, missing, stored, &usualBot); err != nil {
+		return nil, err
+	}
+	whole.Former = true
+	missing.Former = true
+	return p, former.render(whole, missing, stored, &formerBot)
+}
+
+// render sets the plan's texts. bot is the one that they define, and stored the tenant's, or nil.
+func (p *Plan) render(whole, missing file, stored *api.Bot, bot *trigger.BotSpec) (err error) {
+	whole.HasBot = stored == nil || reflect.DeepEqual(&stored.BotSpec, bot) // or else applying the file would reset it
+	missing.HasBot = stored == nil
+	if stored != nil {
+		bot = &stored.BotSpec
+	}
+	p.Unlimited = bot.MaxDuration == ""
 	if p.File, err = whole.text(); err == nil && (missing.HasBot || len(missing.Names) > 0) {
 		p.newParts, err = missing.text()
 	}
-	return p, err
+	return err
 }
 
 // planBoard reads the board and its connection, and finds the stages.
@@ -225,9 +249,9 @@ func (p *Plan) spelled(ctx context.Context, label string) string {
 	return label
 }
 
-// RunnerCommand returns the command that runs a coding agent as a bot.
+// RunnerCommand returns the command that runs a coding agent as a bot, in a clone without the file of `triggerd init`.
 func RunnerCommand(bot, agent string) string {
-	return "triggerd bots run --bot " + bot + " --agent " + agent + " --pull-request --allow 'make test'"
+	return "triggerd bots run --bot " + bot + " --agent " + agent + " --pull-request --sandbox --check 'make test'"
 }
 
 // Hooks returns a tenant's connections.

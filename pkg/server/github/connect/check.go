@@ -44,7 +44,8 @@ func (k *check) signIn(ctx context.Context) bool {
 		need := permissionsFor(&k.Hook.HookSpec)
 		delete(need, "checks") // only Apps can have it
 		k.fineGrained = true
-		k.Add("permissions", provider.Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(need, nil), ", "), "", "")
+		k.Add("permissions", provider.Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(need, nil), ", ")+
+			". If a runner shares it, it also needs Contents: write and Pull requests: write", "", "")
 		return true
 	}
 	var missing []string
@@ -55,7 +56,8 @@ func (k *check) signIn(ctx context.Context) bool {
 		missing = append(missing, "project")
 	}
 	if len(missing) > 0 {
-		k.Add("permissions", provider.Failed, "The token lacks the scope "+strings.Join(missing, " and "), "Add it to the token", server+"/settings/tokens")
+		k.Add("permissions", provider.Failed, "The token lacks the scope "+strings.Join(missing, " and "),
+			"Add it to the token. For one from gh, run `gh auth refresh -s "+strings.Join(missing, ",")+"`, and connect again", server+"/settings/tokens")
 	} else {
 		k.Add("permissions", provider.OK, "The token has the scopes that it needs", "", "")
 	}
