@@ -48,6 +48,8 @@ type Card struct {
 	Attachments []Attachment `json:"attachments,omitempty"`
 	// EditedAt is when the title, the body or the issue's attachments last changed.
 	EditedAt time.Time `json:"edited_at,omitempty,omitzero"`
+	// EditedBy is who last changed the title or the body. It has no ID if the tracker does not say.
+	EditedBy Actor `json:"edited_by,omitempty,omitzero"`
 	// Labels and Assignees keep the spelling in which they were added. No two entries
 	// are equal under Fold.
 	Labels    []string `json:"labels,omitempty"`

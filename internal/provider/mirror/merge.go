@@ -77,6 +77,7 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 		was := card.Clone()
 		event := g.update()
 		g.attribute(was, event)
+		g.noteEditor(was)
 		switch {
 		case event == nil && reflect.DeepEqual(was, card):
 			return nil, nil, nil

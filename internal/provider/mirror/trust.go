@@ -109,6 +109,23 @@ func (g *merge) noteEdit(was *tracker.Card, sender tracker.Account) bool {
 	return brought
 }
 
+// noteEditor records who has changed the card's text, as far as the tracker says.
+func (g *merge) noteEditor(was *tracker.Card) {
+	d := g.d
+	var editor provider.Person
+	switch {
+	case d.OldBody != nil && d.Issue.Body == g.card.Body && g.card.EditedBy == editor.Actor(g.HookID):
+		editor = d.Sender // another delivery's snapshot has overtaken this one
+	case was.Body == g.card.Body && was.Title == g.card.Title:
+		return
+	case d.Action == provider.Edited, d.Action == provider.Changed:
+		editor = d.Sender
+	case was.Body != g.card.Body:
+		editor = d.edits.bodyBy
+	}
+	g.card.EditedBy = editor.Actor(g.HookID)
+}
+
 // edits is what an issue's history says about edits of its title and body.
 type edits struct {
 	// authorAt is the end of the second of the author's latest edit, so that it counts as later than
@@ -116,6 +133,8 @@ type edits struct {
 	authorAt time.Time
 	// bodyKnown says that the history names the person who last edited the body.
 	bodyKnown bool
+	// bodyBy is that person, or a bot.
+	bodyBy provider.Person
 	// unexplainedAt is the time of the issue's latest change, if that may have been an edit of the body which
 	// the history does not list. It matters for a new card, whose body can't be compared with an earlier one.
 	unexplainedAt time.Time
@@ -135,6 +154,7 @@ func (f *Found) edits() (out edits) {
 		known := p.By.Login != "" && !p.By.Bot
 		if p.Kind == provider.Edited {
 			out.bodyKnown = known
+			out.bodyBy = p.By
 		}
 		if p.Kind == provider.Edited && !known || (p.Kind == provider.Edited || p.Kind == provider.Renamed) && p.By.Login == f.Now.Issue.Author.Login {
 			out.authorAt = duration.Later(out.authorAt, p.At.Truncate(time.Second).Add(time.Second-time.Millisecond))

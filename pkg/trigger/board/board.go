@@ -231,6 +231,9 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 	next.TrackLabels(now)
 	if live != nil && (next.Title != live.Title || next.Body != live.Body || next.GainedAttachment(live)) {
 		next.EditedAt = now
+		if event != nil && event.Actor.Via == "" { // a tracker's event may be about another person's change
+			next.EditedBy = event.Actor
+		}
 	}
 	if next.Position == "" && live == nil || live != nil && live.ColumnID != next.ColumnID && live.Position == next.Position {
 		// By default a card goes to the bottom of its column.

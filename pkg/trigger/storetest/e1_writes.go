@@ -29,6 +29,7 @@ func (b *suite) TestE1_WriteIsOfTheWholeCard(t *testing.T) {
 		Upstream:  tracker.Upstream{Seen: at, Facts: map[string]tracker.Fact{"label/1": {Value: "bug", At: at, Delivery: "d", Quiet: true}}}, Deleted: true,
 		BlockedBy:   []tracker.Blocker{{CardID: "c2", Tracker: true}},
 		Attachments: []tracker.Attachment{{Name: "crash.log", URL: "https://git.example.com/attachments/1"}},
+		EditedBy:    tracker.Actor{Kind: tracker.ActorHuman, ID: "mona", Name: "Mona", Via: "hook:h1"},
 		EditedAt:    at, Pulls: []tracker.PullMark{{Key: "pull", Author: tracker.Trusted, Fired: []string{"review/1"}, Reviewed: true}},
 		CreatedAt: at, UpdatedAt: at,
 	}
