@@ -2316,6 +2316,9 @@ components:
           description: what the bot reported about its run
         run_id:
           type: string
+        runner_absent:
+          description: "running: its unattended runner has stopped reporting"
+          type: boolean
         skipped:
           $ref: "#/components/schemas/SkippedMove"
           description: why an action did not move the card
@@ -2557,6 +2560,9 @@ components:
           description: what the bot reported about its run
         run_id:
           type: string
+        runner_absent:
+          description: "running: its unattended runner has stopped reporting"
+          type: boolean
         skipped:
           $ref: "#/components/schemas/SkippedMove"
           description: why an action did not move the card
@@ -2617,6 +2623,20 @@ components:
         updated_from:
           format: date-time
           type: string
+      type: object
+    EndedProcess:
+      additionalProperties: false
+      properties:
+        id:
+          description: what the ids of its fetches began with, before a hyphen
+          maxLength: 1000
+          pattern: ^[A-Za-z0-9]{8,27}$
+          type: string
+        shut_down:
+          description: it was shut down, so its runs are deferred; otherwise they are lost
+          type: boolean
+      required:
+        - id
       type: object
     Ending:
       additionalProperties: false
@@ -2936,6 +2956,12 @@ components:
         busy:
           description: return immediately and without launches. An instance without a free slot uses this to renew the other fields
           type: boolean
+        ended:
+          description: earlier processes of this instance that are certainly gone. The runs that they still hold end
+          items:
+            $ref: "#/components/schemas/EndedProcess"
+          maxItems: 20
+          type: array
         fetch:
           description: "a new id for each fetch. Reuse it until you get a response: a retry returns the same launches"
           maxLength: 1000
@@ -3621,6 +3647,8 @@ components:
             - review
             - trouble
             - stranded
+            - absent
+            - deferred
           type: string
         launch:
           description: the effect's id
@@ -4990,10 +5018,17 @@ components:
         "n":
           format: int64
           type: integer
+        permission:
+          enum:
+            - allowed
+            - denied
+          type: string
         question:
           type: string
         text:
           type: string
+        unused:
+          type: boolean
         url:
           type: string
       required:
@@ -5070,6 +5105,8 @@ components:
           type: string
         earlier_usage:
           $ref: "#/components/schemas/RunUsage"
+        edit:
+          $ref: "#/components/schemas/RunText"
         exited:
           type: boolean
         followed:
@@ -5085,6 +5122,9 @@ components:
           items:
             $ref: "#/components/schemas/Reply"
           type: array
+        runner_at:
+          format: date-time
+          type: string
         started_at:
           format: date-time
           type: string
@@ -5180,6 +5220,29 @@ components:
         - "n"
         - at
         - state
+      type: object
+    RunText:
+      additionalProperties: false
+      properties:
+        at:
+          format: date-time
+          type: string
+        attachments:
+          items:
+            $ref: "#/components/schemas/Attachment"
+          type: array
+        body:
+          type: string
+        by:
+          type: string
+        rev:
+          format: int64
+          type: integer
+        title:
+          type: string
+      required:
+        - rev
+        - title
       type: object
     RunUsage:
       additionalProperties: false
@@ -5516,6 +5579,9 @@ components:
           description: what the bot reported about its run
         run_id:
           type: string
+        runner_absent:
+          description: "running: its unattended runner has stopped reporting"
+          type: boolean
         skipped:
           $ref: "#/components/schemas/SkippedMove"
           description: why an action did not move the card
@@ -6233,6 +6299,9 @@ components:
           description: what the bot reported about its run
         run_id:
           type: string
+        runner_absent:
+          description: "running: its unattended runner has stopped reporting"
+          type: boolean
         skipped:
           $ref: "#/components/schemas/SkippedMove"
           description: why an action did not move the card

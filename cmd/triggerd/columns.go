@@ -151,7 +151,11 @@ func itemAs[T any](i item) *T {
 
 // whyEffect says in a few words what came of an effect, and why.
 func whyEffect(i item) string {
-	row := effectOf(i).Row()
+	e := effectOf(i)
+	if e.RunnerAbsent {
+		return wording.Absent.Text
+	}
+	row := e.Row()
 	if last := i.str("last_error"); last != "" { // an entry of a trigger's log
 		row.Errors = []trigger.AttemptError{{Message: last}}
 	}

@@ -56,6 +56,14 @@ func TestMCP_OffersWhatTheRunMayUse(t *testing.T) {
 	require.Regexp(t, `(?s)"state": "pending".*"input_tokens": 1200.*"wait": "deferred"`, s.ok(t, "runs", "show", "1/ship", "-o", "json"))
 }
 
+func TestMCP_AnAgentThatMayNotMoveItsCard(t *testing.T) {
+	t.Parallel()
+	s := newScriptSite(t, "--may", "read,comment")
+	s.card("Fix")
+	tools := connectTools(t, []string{reportURLEnv + "=" + s.fetchRun(), cardEnv + "=work-1"}, "--run-only")
+	require.ElementsMatch(t, []string{"get_card", "comment_card", "ask", "report"}, tools.names())
+}
+
 func TestMCP_WorksWhileTheLookUpHangs(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -10,7 +10,6 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 type runsAskCmd struct {
@@ -67,6 +66,6 @@ func (c *runsAnswerCmd) Run(ctx context.Context, std streams) error {
 		if err := a.Create(ctx, path, api.AnswerBody{Text: strings.Join(c.Text, " ")}, &out); err != nil {
 			return err
 		}
-		return a.say("%s", wording.Answered(out.Effect.Bot, out.Effect.State == trigger.StatePending))
+		return a.say("%s", wording.Answered(out.Effect.Bot, out.Effect.Row(), out.ID))
 	})
 }

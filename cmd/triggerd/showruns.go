@@ -25,7 +25,11 @@ func printBlock(w io.Writer, heading, text string) error {
 func printRunTexts(w io.Writer, e *api.Effect) error {
 	var blocks [][2]string
 	for _, answer := range e.Row().Answers() {
-		blocks = append(blocks, [2]string{"Earlier question", answer.Question}, [2]string{"Answer by " + answer.By, answer.Text})
+		heading := "Answer by " + answer.By
+		if answer.Permission != "" {
+			heading += ", who " + answer.Did()
+		}
+		blocks = append(blocks, [2]string{"Earlier question", answer.Question}, [2]string{heading, answer.Text})
 	}
 	switch question := e.Row().Question(); {
 	case question != "":
@@ -64,7 +68,7 @@ func printCardRuns(w io.Writer, card *api.CardDetail) error {
 // printWaits says what the first pending launches wait for.
 func printWaits(ctx context.Context, a *apiClient, tenant string, effects []api.Effect) error {
 	const launchesMax = 3
-	pending := slices.DeleteFunc(slices.Clone(effects), func(e api.Effect) bool { return e.State != trigger.StatePending })
+	pending := slices.DeleteFunc(slices.Clone(effects), func(e api.Effect) bool { return e.State != trigger.StatePending && !e.RunnerAbsent })
 	for _, e := range pending[:min(len(pending), launchesMax)] {
 		var detail api.EffectDetail
 		_, _ = a.Get(ctx, tenantPath(tenant, "effects", e.ID), nil, &detail) // a run's credential may read only the card

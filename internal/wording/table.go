@@ -186,6 +186,7 @@ var waits = map[WaitCode]Entry{
 	WaitBotPaused:    {Held, "launches_paused", "the bot is paused", "{by} paused it: {note}.", ""},
 	WaitCircuitOpen:  {Held, "launches_paused", "the bot's circuit breaker is open", "It stays open until {until}: {note}. Resume the bot to retry now.", ""},
 	WaitSameCard:     {Queued, "waits", "the bot is still working on this card", "It starts when the launch {launch} ends. If the bot has crashed, `triggerd launches discard {launch}` ends that one now.", ""},
+	WaitRunnerAbsent: Absent,
 	WaitBotFull:      {Queued, "waits", "the bot has no free slot", "max_running allows {limit}. It starts when a run ends, or when an editor raises max_running.", ""},
 	WaitWorkerBusy:   {Queued, "waits", "the bot's runner is busy", "It starts when the runner finishes another launch, or its pause after a deferred run ends.", ""},
 	WaitNoWorker:     {Queued, "waits", "no runner is running for the bot", "Last seen: {seen}. Start one with `triggerd bots run --bot {bot}`.", ""},

@@ -59,14 +59,6 @@ func Ago(at time.Time) string {
 // Time returns a time in UTC, as RFC 3339.
 func Time(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// Answered confirms an answer to a bot's question. resumed is set if it starts a new run.
-func Answered(bot string, resumed bool) string {
-	if resumed {
-		return bot + " starts a new run with your answer"
-	}
-	return bot + " gets your answer"
-}
-
 // Cycle describes cards of which each is blocked by the next; "" for none.
 func Cycle(names []string) string {
 	if len(names) == 0 {

@@ -34,6 +34,7 @@ const (
 	AnswerHere     = "To answer, write a comment here. It counts if you have triage or write access."
 	AnswerOnCard   = "Answer on the card in triggerd."
 	Asked          = "asked"
+	AnsweredHere   = "answered"
 	AnsweredOnCard = "answered in triggerd"
 	CloseBlocked   = "could not close this issue, because it depends on an open issue. Close that one or remove the dependency, then close this one."
 
@@ -50,6 +51,8 @@ const (
 	EditedSince      = "approved nothing, because this issue may have been edited after your comment. Read it again, then comment `/triggerd approve`."
 	ApproveOnIssue   = "waits for an approval on the issue. Read the issue, and comment `/triggerd approve` there."
 	OutsiderAsked    = "was not released, because an outsider's comment asked for it. Write that request yourself, or release it on the card in triggerd."
+	StillAsks        = "has an open question, which `/triggerd approve` does not answer."
+	SayYes           = "To allow the request, answer `yes`."
 	Released         = "was released, and starts soon."
 	Restarted        = "will start again soon."
 
@@ -79,11 +82,7 @@ func PostOf(row *trigger.Effect, s Situation) Post {
 	p := Post{Says: e.Bot}
 	switch row.State {
 	case trigger.StateRunning:
-		if p.Why = stopCause(row); p.Why != "" {
-			p.Says = takenBack.Bot
-		} else {
-			p.Quote = run.Text
-		}
+		p = runPost(row, s)
 	case trigger.StateFailed:
 		if row.Reason == trigger.ReasonRunFailed {
 			p.Quote = run.FullText()
@@ -118,6 +117,19 @@ func Retriable(row *trigger.Effect) bool {
 // launch has that text, which the tracker may no longer show (W15, outsiders).
 func Approvable(row *trigger.Effect) bool {
 	return row.Event.Comment == nil || row.Event.Account.Presumed != tracker.Outsider
+}
+
+// runPost returns the texts of a run in progress.
+func runPost(row *trigger.Effect, s Situation) Post {
+	switch cause := stopCause(row); {
+	case cause != "":
+		return Post{Says: takenBack.Bot, Why: cause}
+	case s.Wait != WaitRunnerAbsent:
+		return Post{Says: lookUp(row).Bot, Quote: row.LatestRun().Text}
+	case row.Question() != "":
+		return Post{Says: asking.Bot, Why: ", and " + Absent.Text}
+	}
+	return Post{Says: Absent.Bot, Why: Colon(Absent.Text), Next: Absent.More}
 }
 
 func donePost(row *trigger.Effect, e Entry) Post {

@@ -38,6 +38,8 @@ type fetchRequest struct {
 	// A server before 0.4.0 rejects these.
 	Repositories []string           `json:"repositories,omitempty"`
 	Stranded     []trigger.Stranded `json:"stranded,omitempty"`
+	// A server before 0.5.0 rejects this.
+	Ended []trigger.EndedProcess `json:"ended,omitempty"`
 }
 
 // The limits of what a fetch reports as stranded.
@@ -51,7 +53,7 @@ const (
 var errNoRouting = errors.New("the server is older than 0.4.0, and can't route launches by repository: upgrade all of its replicas")
 
 // fetch sends one fetch. A busy one gets no launches, and only renews the kept cards.
-func (p *Puller) fetch(ctx context.Context, api *client.Client, id string, busy bool) (got fetched, err error) {
+func (p *Puller) fetch(ctx context.Context, api *client.Client, self *process, id string, busy bool) (got fetched, err error) {
 	if p.CheckServer != nil {
 		if err := p.CheckServer(); err != nil {
 			return got, err
@@ -69,7 +71,14 @@ func (p *Puller) fetch(ctx context.Context, api *client.Client, id string, busy 
 	request.Repositories = p.Repositories
 	request.Stranded = p.stranded()
 	path := client.Path("tenants", p.Tenant, "bots", p.Bot, "fetch")
+	if request.Ended = self.ended; len(request.Ended) > 0 {
+		request.Wait = int(keepWait.Seconds())
+	}
 	err = api.Post(ctx, path, request, &got)
+	if client.Rejects(err, "ended") { // their runs time out, unless a newer replica gets a fetch
+		request.Ended = nil
+		err = api.Post(ctx, path, request, &got)
+	}
 	if refused, ok := errors.AsType[*client.Error](err); ok && len(request.Stranded) > 0 &&
 		(refused.Status == http.StatusUnprocessableEntity || refused.Status == http.StatusRequestEntityTooLarge) {
 		request.Stranded = nil // an older server still has launches to give
@@ -79,6 +88,7 @@ func (p *Puller) fetch(ctx context.Context, api *client.Client, id string, busy 
 		return got, fmt.Errorf("%w (%w)", errNoRouting, err)
 	}
 	if err == nil {
+		self.fetched()
 		p.dropMisrouted(&got)
 	}
 	return got, err

@@ -42,14 +42,14 @@ func serverRejecting(t *testing.T, unknown ...string) *client.Client {
 
 func TestFetchFromAnOlderServer(t *testing.T) {
 	t.Parallel()
-	api := serverRejecting(t, "stranded", "repositories")
+	api := serverRejecting(t, "ended", "stranded", "repositories")
 	p := &Puller{Tenant: "acme", Bot: "me", Stranded: func() []trigger.Stranded { return []trigger.Stranded{{CardID: "c1"}} }}
-	got, err := p.fetch(t.Context(), api, "id", false)
+	got, err := p.fetch(t.Context(), api, &process{ended: []trigger.EndedProcess{{ID: "earlier"}}}, "id", false)
 	require.NoError(t, err)
 	require.Len(t, got.Launches, 1)
 
 	p.Repositories = []string{"octo/app"}
-	got, err = p.fetch(t.Context(), api, "id", false)
+	got, err = p.fetch(t.Context(), api, &process{}, "id", false)
 	require.ErrorIs(t, err, errNoRouting)
 	require.Empty(t, got.Launches)
 }
@@ -59,13 +59,13 @@ func TestW19_AMisroutedLaunchIsNotStarted(t *testing.T) {
 	api := serverRejecting(t)
 	var failure error
 	p := &Puller{Tenant: "acme", Bot: "me", Repositories: []string{"octo/app"}, Failed: func(_ *Run, err error) { failure = err }}
-	got, err := p.fetch(t.Context(), api, "id", false)
+	got, err := p.fetch(t.Context(), api, &process{}, "id", false)
 	require.NoError(t, err)
 	require.Empty(t, got.Launches)
 	require.ErrorContains(t, failure, "octo/docs")
 
 	p.Repositories = []string{"https://github.com/OCTO/docs.git"}
-	got, err = p.fetch(t.Context(), api, "id", false)
+	got, err = p.fetch(t.Context(), api, &process{}, "id", false)
 	require.NoError(t, err)
 	require.Len(t, got.Launches, 1)
 }

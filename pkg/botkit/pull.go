@@ -11,8 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -58,6 +56,12 @@ type Puller struct {
 	Stranded func() []trigger.Stranded
 	// CheckServer, if set, is called before each fetch. After an error the fetch fails, and Token is not sent.
 	CheckServer func() error
+	// Unattended is for long work that no person watches. A shutdown and ErrBroken defer a run instead of failing
+	// it, Unheard also returns edits of the card, and reports have trigger.Report.Unattended. Keep Beat below 10 seconds.
+	Unattended bool
+	// StateDir, if set, is a local directory in which the processes of this Instance register. After a crash or a
+	// power cut, the next one then ends the runs that were left behind.
+	StateDir string
 }
 
 const (
@@ -81,7 +85,7 @@ const (
 
 // awaitSlot waits for a free slot and the end of a pause, and returns false if ctx ends first. Meanwhile it
 // renews what the instance has registered, such as its kept cards, which would otherwise be released.
-func (p *Puller) awaitSlot(ctx context.Context, api *client.Client, slots *slots) bool {
+func (p *Puller) awaitSlot(ctx context.Context, api *client.Client, self *process, slots *slots) bool {
 	registers := p.Keeps != nil || len(p.For) > 0 || len(p.Repositories) > 0 || p.Stranded != nil
 	for ctx.Err() == nil {
 		_, left := slots.paused()
@@ -97,7 +101,7 @@ func (p *Puller) awaitSlot(ctx context.Context, api *client.Client, slots *slots
 		case <-ctx.Done():
 		case <-time.After(wait):
 			if registers && left <= 0 || left > keepWait {
-				got, _ := p.fetch(ctx, api, uuid.NewString(), true) // the runs report an outage
+				got, _ := p.fetch(ctx, api, self, self.newFetchID(), true) // the runs report an outage
 				p.finished(ctx, got.Finished)
 			}
 		}
@@ -119,13 +123,15 @@ func (p *Puller) Run(ctx context.Context, work Work) error {
 		return fmt.Errorf("server: %w", err)
 	}
 	defer api.Close()
+	self := register(ctx, p.StateDir)
+	defer self.close()
 	var runs sync.WaitGroup
 	defer runs.Wait()
 	var broken atomic.Int64 // runs in a row that ended with ErrBroken
 	slots := newSlots(p)
-	id, pause, reached := uuid.NewString(), fetchPause, false
-	for p.awaitSlot(ctx, api, slots) {
-		got, err := p.fetch(ctx, api, id, false)
+	id, pause, reached := self.newFetchID(), fetchPause, false
+	for p.awaitSlot(ctx, api, self, slots) {
+		got, err := p.fetch(ctx, api, self, id, false)
 		if err != nil {
 			if refused := (*client.Error)(nil); ctx.Err() != nil {
 				return nil
@@ -141,7 +147,7 @@ func (p *Puller) Run(ctx context.Context, work Work) error {
 			pause = min(2*pause, fetchPauseMax)
 			continue
 		}
-		id, pause, reached = uuid.NewString(), fetchPause, true
+		id, pause, reached = self.newFetchID(), fetchPause, true
 		for _, l := range got.Launches { // one, since Max is not given
 			run, err := newRun(l.Key, l.Body, time.Duration(got.SilentAfter)*time.Second, p.Beat, p.Token)
 			if err != nil {
@@ -180,6 +186,9 @@ func (p *Puller) execute(ctx context.Context, run *Run, slots *slots, work Work)
 		}
 	}
 	run.deferred = slots.extend
+	if p.Unattended {
+		run.makeUnattended(ctx.Done())
+	}
 	if why, left := slots.paused(); left > 0 {
 		err := retry(ctx, beginWithin, func(ctx context.Context) error {
 			_, err := run.report(ctx, trigger.Report{State: trigger.RunDeferred, Until: time.Now().Add(handBackFor), Text: why})
@@ -189,7 +198,13 @@ func (p *Puller) execute(ctx context.Context, run *Run, slots *slots, work Work)
 			return err
 		}
 	}
-	return run.begin(ctx, func(ctx context.Context, run *Run) error { return slots.record(work(ctx, run)) })
+	return run.begin(ctx, func(ctx context.Context, run *Run) error {
+		err := work(ctx, run)
+		if p.Unattended {
+			return run.unattendedEnd(ctx, slots, err)
+		}
+		return slots.record(err)
+	})
 }
 
 func (p *Puller) failed(run *Run, err error) {
@@ -223,6 +238,9 @@ func (r *Run) begin(ctx context.Context, work Work) error {
 		stop, err = r.report(ctx, trigger.Report{State: trigger.RunGoing})
 		return err
 	})
+	if err != nil && r.shutsDown(0) { // triggerd may have accepted the report
+		return r.do(ctx, func(context.Context, *Run) error { return shutDownError() })
+	}
 	if err != nil || stop {
 		return err
 	}

@@ -172,6 +172,7 @@ type reportResponse struct {
 	Stop     *bool
 	Question string
 	Replies  []trigger.Reply
+	Edit     *trigger.RunText
 	Deferred struct {
 		Until time.Time
 		Text  string
@@ -183,6 +184,8 @@ func (r reportResponse) stops() bool { return r.Stop != nil && *r.Stop }
 // exchange sends a report once.
 func (r *Run) exchange(ctx context.Context, report trigger.Report) (reportResponse, error) {
 	report.KeepComments = report.State == trigger.RunSucceeded && r.inbox.backlog.read.Load()
+	report.Unattended = r.unattended
+	report.CardRev = r.cardRev.Load()
 	body, err := encodeReport(report)
 	if err != nil {
 		return reportResponse{}, err

@@ -13,7 +13,8 @@ import (
 // DeferredError is what Work returns to end a run without a result, such as at a model's usage limit. The
 // launch resumes later, and a Puller starts nothing until then.
 type DeferredError struct {
-	// Until is when to resume. If it is zero, the pause doubles from 30 seconds to 32 minutes.
+	// Until is when to resume. If it is zero, the pause doubles from 30 seconds to 32 minutes. With
+	// Puller.Unattended, it grows from 10 seconds to 5 minutes.
 	Until time.Time
 	// Text says why.
 	Text string
@@ -62,6 +63,7 @@ func (r *Run) endReport(err, cause error) (trigger.Report, error) {
 	case defers:
 		end.State = trigger.RunDeferred
 		end.Text = deferred.Text
+		end.ShutDown = errors.Is(err, ErrShutDown)
 		if end.Until = deferred.Until; end.Until.After(time.Now()) { // JSON has no year after 9999
 			end.Until = trigger.DeferUntil(end.Until, 0, time.Now()).UTC()
 		}

@@ -39,7 +39,8 @@ var ErrUnreachable = errors.New("triggerd could not be reached")
 var ErrGoesOn = errors.New("the run continues elsewhere")
 
 // ErrBroken is wrapped by an error of Work if no launch can succeed at present. The run fails, and a
-// Puller waits before it fetches the next launch: 30 seconds at first, and up to 32 minutes.
+// Puller waits before it fetches the next launch: 30 seconds at first, and up to 32 minutes. An unattended one
+// defers the run instead.
 var ErrBroken = errors.New("the bot cannot run")
 
 const (
@@ -83,6 +84,12 @@ type Run struct {
 	open atomic.Pointer[string]
 	// sending is held while news are sent, so that they keep their order.
 	sending sync.Mutex
+
+	// unattended is Puller.Unattended. Then shutdown is closed when the Puller shuts down, and cardRev is
+	// trigger.Report.CardRev.
+	unattended bool
+	shutdown   <-chan struct{}
+	cardRev    atomic.Int64
 
 	// These observers may be nil.
 	outage          func(*Run, error)

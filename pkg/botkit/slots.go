@@ -11,6 +11,7 @@ import (
 // slots decides when a Puller may start another launch. It is safe for concurrent use.
 type slots struct {
 	parallel, parallelWaiting int
+	unattended                bool
 	// changed gets a signal when a slot may have become free.
 	changed chan struct{}
 
@@ -23,7 +24,7 @@ type slots struct {
 
 func newSlots(p *Puller) *slots {
 	return &slots{
-		parallel: max(1, p.Parallel), parallelWaiting: max(0, p.ParallelWaiting),
+		parallel: max(1, p.Parallel), parallelWaiting: max(0, p.ParallelWaiting), unattended: p.Unattended,
 		changed: make(chan struct{}, 1), runs: make(map[*Run]bool),
 	}
 }
@@ -94,6 +95,9 @@ func (s *slots) record(err error) error {
 		return err
 	}
 	timed := DeferredError{Until: trigger.DeferUntil(deferred.Until, s.deferrals, now), Text: deferred.Text}
+	if s.unattended && deferred.Until.IsZero() {
+		timed.Until = now.Add(probeAfter(s.deferrals))
+	}
 	if !paused {
 		s.deferrals++
 	} else if !deferred.Until.After(now) {

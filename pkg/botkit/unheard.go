@@ -22,7 +22,8 @@ type backlog struct {
 }
 
 // Unheard returns the comments of this run that don't launch its bot anyway, and the answers that none of its
-// processes has received: in order, and each once. It does not wait.
+// processes has received: in order, and each once. It does not wait. With Puller.Unattended, it also returns a trusted
+// person's latest edit of the card, as a reply with a Title.
 //
 // After KeepQuestions, a run that has called it does not succeed with an unheard comment: that starts a new run.
 func (r *Run) Unheard(ctx context.Context) ([]trigger.Reply, error) {
@@ -30,7 +31,8 @@ func (r *Run) Unheard(ctx context.Context) ([]trigger.Reply, error) {
 	r.inbox.backlog.mu.Lock()
 	defer r.inbox.backlog.mu.Unlock()
 	before := r.inbox.backlog.listed
-	if _, err := r.collect(ctx); err != nil {
+	response, err := r.collect(ctx)
+	if err != nil {
 		return nil, err
 	}
 	replies := r.inbox.backlog.replies
@@ -38,19 +40,22 @@ func (r *Run) Unheard(ctx context.Context) ([]trigger.Reply, error) {
 	if len(replies) > 0 || r.inbox.backlog.listed > before {
 		r.acknowledge(ctx, new(r.inbox.backlog.listed))
 	}
+	if response.Edit != nil {
+		replies = slices.Insert(replies, 0, r.takeEdit(*response.Edit))
+	}
 	return replies, nil
 }
 
-// collect adds the new replies to the backlog, whose lock the caller holds, and returns the open question. Other
+// collect adds the new replies to the backlog, whose lock the caller holds, and returns the response. Other
 // processes acknowledge a comment along with their answer, so it reads all replies, and then the unacknowledged ones.
-func (r *Run) collect(ctx context.Context) (question string, err error) {
+func (r *Run) collect(ctx context.Context) (reportResponse, error) {
 	all, err := r.insist(ctx, trigger.Report{After: new(0)})
 	if err != nil || len(all.Replies) == 0 {
-		return all.Question, err
+		return all, err
 	}
 	unread, err := r.insist(ctx, trigger.Report{})
 	if err != nil {
-		return "", err
+		return all, err
 	}
 	for _, reply := range all.Replies {
 		received := !reply.Missed && !slices.ContainsFunc(unread.Replies, func(u trigger.Reply) bool { return u.N == reply.N })
@@ -59,7 +64,7 @@ func (r *Run) collect(ctx context.Context) (question string, err error) {
 		}
 		r.inbox.backlog.listed = max(r.inbox.backlog.listed, reply.N)
 	}
-	return all.Question, nil
+	return all, nil
 }
 
 // insist sends what is queued and then a report. It outlasts an outage for as long as the run does.
@@ -97,6 +102,9 @@ func (r *Run) Status(ctx context.Context) (Status, error) {
 // after the question was posted answers it. If ctx ends first, the question is withdrawn. A question that was
 // open before is open again afterwards. Calls must not be concurrent.
 //
+// With Puller.Unattended, it asks for a permission: people are told what trigger.Reply.Allows says. A shutdown
+// then leaves the question open, and the next run gets its answer by asking the same.
+//
 // A server older than 0.4.0 treats it as any question. It is an error if such a server has cut it.
 func (r *Run) Confirm(ctx context.Context, question string) (trigger.Reply, error) {
 	ask, err := r.question(question)
@@ -108,7 +116,7 @@ func (r *Run) Confirm(ctx context.Context, question string) (trigger.Reply, erro
 		sleep(ctx, time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
 	}
 	r.inbox.backlog.mu.Lock()
-	displaced, err := r.collect(ctx)
+	before, err := r.collect(ctx)
 	in := &inbox{cursor: new(r.inbox.backlog.listed)}
 	r.inbox.backlog.mu.Unlock()
 	if err != nil {
@@ -119,8 +127,9 @@ func (r *Run) Confirm(ctx context.Context, question string) (trigger.Reply, erro
 	defer cancel()
 	switch {
 	case errors.Is(err, ErrStopped), errors.Is(context.Cause(ctx), ErrStopped):
-	case displaced != "":
-		_, _ = r.insist(after, trigger.Report{State: trigger.RunNeedsInput, Text: displaced})
+	case err != nil && r.shutsDown(signalLag):
+	case before.Question != "":
+		_, _ = r.insist(after, trigger.Report{State: trigger.RunNeedsInput, Text: before.Question})
 	case err != nil:
 		_, _ = r.insist(after, trigger.Report{State: trigger.RunGoing})
 	}

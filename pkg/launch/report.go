@@ -35,7 +35,7 @@ func ParseReport(body []byte) (*trigger.Report, error) {
 			if m := notANumber.FindSubmatch(body); m != nil {
 				return nil, tracker.Fieldf("usage."+string(m[1]), "must be a finite number")
 			}
-			return nil, tracker.Fieldf("body", "must be a JSON object whose state, text, url and run_id are strings, after and wait integers, and keep_question a boolean")
+			return nil, tracker.Fieldf("body", "must be a JSON object whose state, text, url and run_id are strings, after, wait and card_rev integers, and keep_question, unattended and shut_down booleans")
 		}
 	}
 	if r.State == "" && r.Text != "" {

@@ -32,6 +32,8 @@ type reportAnswer struct {
 	Deferred *reportDeferral `json:"deferred,omitempty"`
 	// Replies are those after the report's cursor.
 	Replies []trigger.Reply `json:"replies,omitempty"`
+	// Edit is the card's text, if a trusted person has changed it since the report's card_rev.
+	Edit *trigger.RunText `json:"edit,omitempty"`
 }
 
 type reportDeferral struct {
@@ -113,7 +115,7 @@ func (s *Server) answerReport(ctx context.Context, reported *trigger.Effect, gen
 	if row.Generation != generation || row.State != reported.State {
 		return reportAnswer{Stop: true}
 	}
-	return reportAnswer{Stop: row.Stopping(), Question: row.Question(), Replies: row.RepliesAfter(report.After)}
+	return reportAnswer{Stop: row.Stopping(), Question: row.Question(), Replies: row.RepliesAfter(report.After), Edit: row.EditAfter(report.CardRev)}
 }
 
 // output replaces the output of a run with the request's body. The URL is that of the run's reports.

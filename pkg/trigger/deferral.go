@@ -22,7 +22,7 @@ const (
 
 // Deferral describes the consecutive deferrals of a launch.
 type Deferral struct {
-	// Since is the time of the first, and Count their number.
+	// Since is the time of the first, and Count their number. Those for a shutdown don't count.
 	Since time.Time `json:"since"`
 	Count int       `json:"count"`
 	// Until is when the latest ends.
@@ -55,9 +55,15 @@ func (e *Effect) ResumesDeferred() bool {
 func (e *Effect) Deferred() bool { return e.State == StatePending && e.ResumesDeferred() }
 
 // nextDeferral returns the row's Deferral after one more.
-func (e *Effect) nextDeferral(until time.Time, bot *BotSpec, at time.Time) Deferral {
-	d := *cmp.Or(e.LatestRun().Deferral, &Deferral{Since: at})
-	d.Until = DeferUntil(until, d.Count, at).Truncate(time.Millisecond)
+func (e *Effect) nextDeferral(r *Report, bot *BotSpec, at time.Time) Deferral {
+	d := *cmp.Or(e.LatestRun().Deferral, &Deferral{})
+	if d.Count == 0 {
+		d.Since = at
+	}
+	if r.ShutDown {
+		return Deferral{Since: d.Since, Count: d.Count, Until: at}
+	}
+	d.Until = DeferUntil(r.Until, d.Count, at).Truncate(time.Millisecond)
 	d.Count++
 	return d.limitedBy(bot)
 }
@@ -78,9 +84,14 @@ func (d Deferral) set(set map[string]any, generation int) {
 	maps.Copy(set, unattempted(generation))
 	set["not_before"] = d.Until
 	set["announce_at"] = d.FailsAt
-	set["launch_anyway"] = true
 	set["made_good_by"] = ""
-	// The plan has the first body, without the answers and comments since. Its label stays consumed.
+	renderAgain(set)
+}
+
+// renderAgain makes a step drop the row's plan, which has the first body, without the answers and comments since.
+// Its label stays consumed, so the trigger's conditions no longer apply.
+func renderAgain(set map[string]any) {
+	set["launch_anyway"] = true
 	set["plan"] = (*LaunchPlan)(nil)
 	set["consume"] = []string(nil)
 	set["consume_marked"] = false
@@ -93,6 +104,7 @@ func (r *Run) deferred(report *Report, d Deferral) *Run {
 	next.Detail = report.FullText()
 	next.URL = r.URL
 	next.Deferral = &d
+	next.RunnerAt = r.RunnerAt
 	return next
 }
 

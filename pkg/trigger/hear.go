@@ -116,7 +116,7 @@ func (e *Effect) Hear(report *Report, bot *BotSpec, at time.Time) Heard {
 	}
 	var deferral Deferral
 	if r.State == RunDeferred {
-		if deferral = e.nextDeferral(r.Until, bot, at); deferral.expired(at) {
+		if deferral = e.nextDeferral(&r, bot, at); deferral.expired(at) {
 			r = r.deferredTooLong(bot)
 		}
 	}
@@ -134,6 +134,7 @@ func (e *Effect) Hear(report *Report, bot *BotSpec, at time.Time) Heard {
 	if r.After != nil {
 		h.Run.Acknowledged = max(h.Run.Acknowledged, min(*r.After, h.Run.lastReply()))
 	}
+	h.Run.noteUsed(e.Generation)
 	switch state := h.Run.State; state {
 	case RunGoing:
 		h.To, h.SilentAt = StateRunning, at.Add(bot.SilentFor())
@@ -200,8 +201,9 @@ func (h *Heard) set(set map[string]any, at time.Time) {
 func (e *Effect) ReportStep(r *Report, generation int, bot *BotSpec, at time.Time) (step Step, needsSlot bool, err error) {
 	state := e.LatestRun().State
 	launched := e.Outcome == OutcomeLaunched || state != ""
+	e = e.withUnusedAnswer(r)
 	if e.asksAgain(r) {
-		r = &Report{After: r.After, Claim: r.Claim}
+		r = &Report{After: r.After, Claim: r.Claim, Unattended: r.Unattended}
 	}
 	told := e.told(r, bot)
 	changes := state != told || r.State == RunNeedsInput && e.Run.asksAnother(new(r.Clean()))
@@ -228,8 +230,11 @@ func (e *Effect) ReportStep(r *Report, generation int, bot *BotSpec, at time.Tim
 
 // LoseStep returns the step for a run of which nothing was heard until its time was over.
 func (e *Effect) LoseStep(at time.Time) Step {
-	quiet := fmt.Sprintf("no report for %.0f min", at.Sub(e.LatestRun().HeardAt).Minutes())
-	h := e.Hear(&Report{State: RunLost, Text: quiet}, &BotSpec{}, at)
+	return e.loseStep(fmt.Sprintf("no report for %.0f min", at.Sub(e.LatestRun().HeardAt).Minutes()), at)
+}
+
+func (e *Effect) loseStep(why string, at time.Time) Step {
+	h := e.Hear(&Report{State: RunLost, Text: why}, &BotSpec{}, at)
 	h.Run.HeardAt, h.Run.Followed = e.LatestRun().HeardAt, e.LatestRun().Followed
 	step := Step{From: []State{StateRunning}, Set: map[string]any{}}
 	h.set(step.Set, at)
@@ -250,7 +255,7 @@ func (e *Effect) nextUpdate(at time.Time) time.Time {
 }
 
 // StopStep returns the step that notes that a person wants the run to stop. A run whose process has
-// exited ends at once, and so does a deferred launch.
+// exited or is absent ends at once, and so does a deferred launch.
 func (e *Effect) StopStep(by string, at time.Time) Step {
 	run := e.LatestRun()
 	run.StopBy, run.StopAt = by, at
@@ -262,7 +267,10 @@ func (e *Effect) StopStep(by string, at time.Time) Step {
 	if run.hasPendingInput() {
 		step.Set["announce_at"] = at
 	}
-	if run.Exited {
+	if run.Unattended() {
+		step.Set["announce_at"] = run.BeforeDeadline(e.AnnounceAt)
+	}
+	if run.Exited || e.RunnerAbsent(at) {
 		row := *e
 		row.Run = &run
 		h := row.Hear(&Report{State: RunStopped}, &BotSpec{}, at)

@@ -13,6 +13,8 @@ type Author struct {
 	// Name is empty if it is unknown.
 	Name     string `json:"name,omitempty"`
 	Outsider bool   `json:"outsider,omitempty"`
+	// Approved is set if a trusted person has approved this text of an outsider's card. Only bots of the kind pull get it.
+	Approved bool `json:"approved,omitempty"`
 }
 
 // plainName matches the names that can't be mistaken for the text around them.

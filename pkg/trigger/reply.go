@@ -35,10 +35,29 @@ type Reply struct {
 	Question string `json:"question,omitempty"`
 	// Confirms is set if the question was asked with Report.Confirm.
 	Confirms bool `json:"confirms,omitempty"`
+	// Permission says what the answer has decided, if the question was a runner's request for permission.
+	Permission Permission `json:"permission,omitempty" enum:"allowed,denied"`
+	// Unused is set until an unattended run acknowledges the answer. A later run that asks the same question gets it.
+	Unused bool `json:"unused,omitempty"`
+	// Title is set if the reply stands for an edit of the card (RunText.Reply). Text is then the card's body.
+	Title string `json:"-"`
 	// Missed is set if the run asked another question before it had acknowledged this answer.
 	Missed bool `json:"missed,omitempty"`
 	// Launches is set if the comment launches the run's bot anyway.
 	Launches bool `json:"launches,omitempty"`
+}
+
+// Did says what the reply's author has done, such as "answered" or "denied the request".
+func (r Reply) Did() string {
+	switch {
+	case r.Permission != "":
+		return string(r.Permission) + " the request"
+	case r.answers():
+		return "answered"
+	case r.Title != "":
+		return "edited the card"
+	}
+	return "commented"
 }
 
 // Question returns the open question of the row's run; "" if there is none.
@@ -157,6 +176,8 @@ func (e *Effect) ReplyStep(reply Reply, bot *BotSpec, now time.Time) (Step, erro
 	reply.N = run.lastReply() + 1
 	reply.Generation = e.Generation
 	reply.Confirms = reply.answers() && run.Confirm
+	reply.Permission = run.decide(&reply)
+	reply.Unused = reply.answers() && run.Unattended()
 	run.Replies = makeRoom(append(slices.Clone(run.Replies), reply))
 	row := *e
 	row.Run = &run
@@ -165,7 +186,7 @@ func (e *Effect) ReplyStep(reply Reply, bot *BotSpec, now time.Time) (Step, erro
 	case reply.answers() && run.Exited:
 		return row.resumeStep(&reply, at)
 	case reply.answers():
-		h := row.Hear(&Report{State: RunGoing, Text: reply.By + " answered"}, bot, now)
+		h := row.Hear(&Report{State: RunGoing, Text: reply.By + " " + reply.Did()}, bot, now)
 		h.set(step.Set, at)
 	}
 	return step, nil
@@ -182,6 +203,9 @@ func (e *Effect) missedAnswer(r *Report) *Reply {
 			return &reply
 		}
 	}
+	if edit := e.EditAfter(r.CardRev); edit != nil && r.KeepComments {
+		return new(edit.Reply())
+	}
 	return nil
 }
 
@@ -193,7 +217,7 @@ func (e *Effect) resumeStep(answer *Reply, at time.Time) (Step, error) {
 	// SeenAt keeps the answer from counting as an approval of the card's text (W15, outsiders).
 	rerun := Decision{ID: answer.ID, Action: ActionRerun, By: answer.By, Note: "answered the question", At: at, SeenAt: e.UpdatedAt}
 	if !answer.answers() {
-		rerun.Note = "commented as the run ended"
+		rerun.Note = answer.Did() + " as the run ended"
 	}
 	step, err := rerun.Step(&ended)
 	if err != nil {

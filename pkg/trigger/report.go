@@ -39,6 +39,13 @@ type Report struct {
 	KeepComments bool `json:"keep_comments,omitempty"`
 	// Confirm says that only a reply that was certainly written after the question was posted answers it.
 	Confirm bool `json:"confirm,omitempty"`
+	// Unattended is set in each report of a runner that sends one every few seconds, and works without a person.
+	// Its absence is noticed, Confirm asks for a permission, and a run that exceeds max_duration is not retried.
+	Unattended bool `json:"unattended,omitempty"`
+	// ShutDown, with RunDeferred, says that only the runner ends: the launch is due at once, whatever retry_for says.
+	ShutDown bool `json:"shut_down,omitempty"`
+	// CardRev is the revision of the card's text that the runner has. It asks for a later edit (Run.Edit).
+	CardRev int64 `json:"card_rev,omitempty"`
 	// AskAgain, if set, is when a Follower should be asked for the run again.
 	AskAgain time.Duration `json:"-"`
 	// Claim, if set, is the claim id of the launch that the bot has fetched.

@@ -80,6 +80,8 @@ type Run struct {
 	Deferral  *Deferral `json:"deferral,omitempty"`
 	StartedAt time.Time `json:"started_at,omitempty,omitzero"`
 	HeardAt   time.Time `json:"heard_at,omitempty,omitzero"`
+	// RunnerAt is the time of the latest report with Report.Unattended.
+	RunnerAt time.Time `json:"runner_at,omitempty,omitzero"`
 	// WorkedMS is how long the run had gone on at HeardAt, without its waits for an answer, and Deadline
 	// is when it exceeds max_duration. Both are set only if its bot has that limit.
 	WorkedMS int64     `json:"worked_ms,omitempty"`
@@ -97,6 +99,8 @@ type Run struct {
 	// those up to the number Acknowledged.
 	Replies      []Reply `json:"replies,omitempty"`
 	Acknowledged int     `json:"acknowledged,omitempty"`
+	// Edit is the card's text after the latest edit by a trusted person during the run, if its runner asks for those.
+	Edit *RunText `json:"edit,omitempty"`
 	// Exited is set if the bot's process ended while its question was open. The row keeps running,
 	// without a slot, until the answer starts a new run.
 	Exited bool `json:"exited,omitempty"`
@@ -155,6 +159,10 @@ func (r *Run) next(report *Report, runID string, generation int, at time.Time) *
 	changes := report.State != "" && report.State != next.State || r.asksAnother(report)
 	if next.Deferral != nil && next.StartedAt.IsZero() { // the text is the reason of the deferral
 		next.Text = ""
+		next.RunnerAt = time.Time{}
+	}
+	if report.Unattended {
+		next.RunnerAt = at
 	}
 	if changes || report.Text != "" || next.Text == "" {
 		next.Detail = ""

@@ -40,8 +40,12 @@ func (e *Effect) PastDeadline(now time.Time) bool {
 	return e.State == StateRunning && !deadline.IsZero() && !now.Before(deadline)
 }
 
-// BeforeDeadline returns the time, or the run's deadline if that is earlier.
+// BeforeDeadline returns the time, or the run's deadline if that is earlier. After a request to stop, the
+// absence of its runner is a deadline too.
 func (r *Run) BeforeDeadline(at time.Time) time.Time {
+	if r.Unattended() && !r.StopAt.IsZero() && r.absentAt().Before(at) {
+		at = r.absentAt()
+	}
 	if r != nil && !r.Deadline.IsZero() && r.Deadline.Before(at) {
 		return r.Deadline
 	}
@@ -70,6 +74,10 @@ func (e *Effect) RetryStep(fails Step, bot *BotSpec) (step Step, ok bool) {
 	if !failed.RunFailed() || e.RunFailed() || e.Retries >= bot.RetryRuns || e.Stopping() || mayStillRun {
 		return fails, false
 	}
+	endless := failed.Reason == ReasonRunFailed && e.Overran(bot, failed.UpdatedAt) && !e.RunnerAbsent(failed.UpdatedAt)
+	if endless && e.Run.Unattended() {
+		return fails, false
+	}
 	run := failed.Run.anew()
 	run.Steps = slices.Clone(run.Steps)
 	run.Steps[len(run.Steps)-1].State = RunRetried
@@ -79,6 +87,9 @@ func (e *Effect) RetryStep(fails Step, bot *BotSpec) (step Step, ok bool) {
 		"state": StatePending, "reason": Reason(""), "not_before": failed.UpdatedAt.Add(min(retryRunAfter<<e.Retries, retryRunAfterMax)),
 		"retries": e.Retries + 1, "run": run,
 	})
+	if e.ConsumeMarked && e.Run.Unattended() && len(run.Replies) > 0 {
+		renderAgain(step.Set)
+	}
 	return step, true
 }
 

@@ -112,6 +112,15 @@ func automatic(t *testing.T) []transition {
 		constructor: "Effect.LoseStep",
 		steps:       []trigger.Step{running.LoseStep(at)},
 	}, {
+		name:        "runner restarted",
+		meaning:     "Its earlier process had left the launch behind",
+		constructor: "Effect.OrphanStep",
+		steps: []trigger.Step{
+			(&trigger.Effect{State: trigger.StateClaimed}).OrphanStep(trigger.EndedProcess{}, at),
+			running.OrphanStep(trigger.EndedProcess{}, at),
+			running.OrphanStep(trigger.EndedProcess{ShutDown: true}, at),
+		},
+	}, {
 		name:        "run retried",
 		meaning:     "The run failed or was lost, and [`retry_runs`](../bots.md#time-limit-and-retries) starts the next. The run's step is `retried`",
 		constructor: "Effect.RetryStep",

@@ -99,7 +99,14 @@ func (e *LaunchEvent) commandText(comment *StoryEntry) string {
 }
 
 // Transcript returns the reply as plain text for a prompt, after its question if it has one.
-func (r Reply) Transcript() string { return new(r.entry()).text() }
+func (r Reply) Transcript() string {
+	entry := r.entry()
+	if r.Title == "" {
+		return entry.text()
+	}
+	heading := "The card was edited by " + Author{Name: r.By}.String() + ". This text replaces the earlier one."
+	return heading + "\n" + PromptField("Title:", r.Title) + "\n" + PromptPost("Description:", r.Text, r.URL, entry.Attachments)
+}
 
 // text returns the entry as a prompt shows it.
 func (e *StoryEntry) text() string {

@@ -18,7 +18,7 @@ const (
 	ViewSummary
 	// ViewWhole has everything but the request bodies, which only EffectGet and claims return.
 	ViewWhole
-	// ViewTile is ViewSummary with the history and all of the run but its detail. It is for showing many rows.
+	// ViewTile is ViewSummary with the history and all of the run but its detail and edit. It is for showing many rows.
 	ViewTile
 )
 
@@ -38,7 +38,7 @@ var viewFields = [...][]string{
 
 // withoutLarge returns the fields of a row without its bodies and long texts, and without the omitted ones.
 func withoutLarge(omitted ...string) []string {
-	omitted = append(omitted, "plan", "rendered", "run.detail", "cue.run.detail",
+	omitted = append(omitted, "plan", "rendered", "run.detail", "run.edit", "cue.run.detail",
 		"event.before", "event.after", "event.payload", "event.data", "event.comment", "event.late_comment", "event.notice")
 	return append(fieldsExcept(reflect.TypeFor[Effect](), "", omitted...), "event.after.title")
 }

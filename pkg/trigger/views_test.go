@@ -53,6 +53,7 @@ func TestViews_LeaveOutOnlyTheLargeParts(t *testing.T) {
 	require.Equal(t, want, views[trigger.ViewWhole])
 
 	want.Run.Detail = ""
+	want.Run.Edit = nil
 	want.Cue.Run.Detail = ""
 	want.Event.Before = nil
 	want.Event.After = &tracker.Snapshot{Title: row.Title()}

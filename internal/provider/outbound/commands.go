@@ -95,6 +95,7 @@ func (c *command) run(ctx context.Context) error {
 		err = c.stop(ctx)
 	case "approve":
 		err = c.approve(ctx)
+		c.pointToQuestions()
 	case "retry":
 		err = c.retry(ctx)
 	default:
@@ -237,6 +238,21 @@ func (c *command) approve(ctx context.Context) error {
 	}
 	c.sayIfSilent(nothingHeld)
 	return nil
+}
+
+// pointToQuestions says how to answer the open questions, for which a person may have meant an approval.
+func (c *command) pointToQuestions() {
+	for i := range c.launches {
+		row := &c.launches[i]
+		var post wording.Post
+		if !addQuestion(&post, row, c.bots[row.BotID], c.hook) {
+			continue
+		}
+		if row.Run.Confirm {
+			post.Next += " " + wording.SayYes
+		}
+		c.say(nameOf(row), wording.StillAsks+" "+post.Next)
+	}
 }
 
 // retry starts each bot's latest launch again, if that has failed or was stopped. It approves no text.

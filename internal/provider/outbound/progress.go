@@ -181,36 +181,48 @@ func gone(err error) bool {
 func (r *report) comments(asks bool) []Part {
 	posted, steps := &r.Row.Posted, r.launch.LatestRun().Steps
 	if !asks || !r.Hook.Comments || len(steps) == 0 {
-		return append(r.answer(), r.comment(&posted.Comment, r.key(), r.text))
+		return append(r.answer(&posted.Question), r.comment(&posted.Comment, r.key(), r.text))
 	}
+	var earlier []Part
 	if asked := steps[len(steps)-1].N; asked != posted.Asked {
+		earlier = r.answer(new(posted.Question)) // the next question may follow an answer at once
 		posted.Asked = asked
 		posted.Question = trigger.Post{}
 	}
 	brief := launchText(r.launch, wording.Post{Says: r.news.Says}, r.Base)
-	return []Part{r.comment(&posted.Comment, r.key(), brief), r.question(r.text)}
+	return append(earlier, r.comment(&posted.Comment, r.key(), brief), r.question(&posted.Question, r.text))
 }
 
-func (r *report) question(text string) Part {
-	return r.comment(&r.Row.Posted.Question, digestOf(r.launch.BaseKey(), strconv.Itoa(r.Row.Posted.Asked)), text)
+func (r *report) question(post *trigger.Post, text string) Part {
+	return r.comment(post, digestOf(r.launch.BaseKey(), strconv.Itoa(r.Row.Posted.Asked)), text)
 }
 
-// answer returns the comment of the latest question with its answer, if that was not given on the tracker.
-func (r *report) answer() []Part {
+// answer returns the comment of the latest question with its answer, if that was not given on the tracker, and
+// with what the answer has decided.
+func (r *report) answer(post *trigger.Post) []Part {
 	posted, steps, answers := &r.Row.Posted, r.launch.LatestRun().Steps, r.launch.Answers()
 	asked := slices.IndexFunc(steps, func(s trigger.RunStep) bool { return s.N == posted.Asked })
-	if idOf(&posted.Question) == "" || asked < 0 {
+	if idOf(post) == "" || asked < 0 {
 		return nil
 	}
 	at := slices.IndexFunc(answers, func(a trigger.Reply) bool {
-		return a.Generation == steps[asked].Generation && !a.At.Before(steps[asked].At)
+		same := steps[asked].Text == "" || steps[asked].Text == trigger.Summary(a.Question)
+		return same && !a.At.Before(steps[asked].At)
 	})
-	if at < 0 || answers[at].URL != "" {
+	if at < 0 || (answers[at].URL != "" && answers[at].Permission == "") {
 		return nil
 	}
 	answer := &answers[at]
-	return []Part{r.question(render(bold(nameOf(r.launch))+" "+wording.Asked+":\n\n"+answer.Question) + "\n\n" +
-		render(bold(wording.Person(answer.By))+" "+wording.AnsweredOnCard+":\n\n"+answer.Text))}
+	text := render(bold(nameOf(r.launch)) + " " + wording.Asked + ":\n\n" + answer.Question)
+	answered := wording.AnsweredOnCard
+	if answer.URL != "" {
+		answered = wording.AnsweredHere
+	}
+	text += "\n\n" + render(bold(wording.Person(answer.By))+" "+answered+":\n\n"+answer.Text)
+	if answer.Permission != "" {
+		text += "\n\n" + bold(wording.Decided(answer))
+	}
+	return []Part{r.question(post, text)}
 }
 
 // comment returns the comment that is found by a key. provider.IsOwnComment recognizes its form. It is posted where

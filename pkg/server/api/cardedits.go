@@ -59,7 +59,11 @@ func (a *API) changeCardFrom(ctx context.Context, in *CardInput, from *tracker.C
 	if err != nil {
 		return nil, a.fail(inBody(err))
 	}
-	return &tagged[Card]{etag(changed.Card.Rev), newCard(changed.Card)}, nil
+	card, err := a.readable(ctx, changed.Card)
+	if err != nil {
+		return nil, a.fail(err)
+	}
+	return &tagged[Card]{etag(card.Rev), newCard(card)}, nil
 }
 
 // cardChange applies an edit, records it in the audit log, and relays its event.

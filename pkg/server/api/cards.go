@@ -210,6 +210,9 @@ func (a *API) registerCards(api huma.API) {
 		if err == nil && callingRun(ctx) == nil {
 			err = checkBot(ctx, card.BotID)
 		}
+		if err == nil {
+			card, err = a.readable(ctx, card)
+		}
 		if err != nil {
 			return nil, a.fail(err)
 		}
@@ -227,7 +230,7 @@ func (a *API) registerCards(api huma.API) {
 		for i := range rows {
 			if checkBot(ctx, rows[i].BotID) == nil {
 				shown = append(shown, &rows[i])
-				out.Effects = append(out.Effects, newEffect(&rows[i]))
+				out.Effects = append(out.Effects, readableEffect(ctx, &rows[i], card))
 			}
 		}
 		out.RunURL = ops.LatestRunURL(shown)

@@ -104,3 +104,20 @@ func (a *API) refuseRun(ctx huma.Context, run *engine.Credential) (why string, e
 func lacksRight(run *engine.Credential, right trigger.Right) string {
 	return fmt.Sprintf("runs of the bot %s lack the right %q: add it to the bot's field may", run.Bot.Name(), right)
 }
+
+// readable returns a card as the caller may read it. A run gets no unapproved text (W15, outsiders).
+func (a *API) readable(ctx context.Context, card *tracker.Card) (*tracker.Card, error) {
+	if run := callingRun(ctx); run != nil {
+		return a.Runs.ApprovedCard(ctx, run, card)
+	}
+	return card, nil
+}
+
+// readableEffect is readable for an effect of such a card. Its event may have a title that nobody has approved.
+func readableEffect(ctx context.Context, row *trigger.Effect, card *tracker.Card) Effect {
+	e := newEffect(row)
+	if callingRun(ctx) != nil && !card.TextAuthor().IsZero() {
+		e.Title = card.Title
+	}
+	return e
+}

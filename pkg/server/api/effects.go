@@ -47,6 +47,7 @@ type Effect struct {
 	RunID        string                 `json:"run_id,omitempty"`
 	Run          *trigger.Run           `json:"run,omitempty" doc:"what the bot reported about its run"`
 	Worker       string                 `json:"worker,omitempty"`
+	RunnerAbsent bool                   `json:"runner_absent,omitempty" doc:"running: its unattended runner has stopped reporting"`
 	NotBefore    *time.Time             `json:"not_before,omitempty" doc:"pending: the time of the next attempt; waiting: when it is due; claimed: when the lease expires; running: when the run counts as lost without another report"`
 	Blockers     []string               `json:"blockers,omitempty" doc:"waiting: the names of the unfinished cards that block its card"`
 	Behind       string                 `json:"behind,omitempty" doc:"waiting: the id of the earlier launch that must be sent first"`
@@ -380,6 +381,7 @@ func (a *API) registerEffects(api huma.API) {
 		if err != nil {
 			return nil, a.fail(err)
 		}
+		out.RunnerAbsent = row.RunnerAbsent(a.Store.Now())
 		out.Waits = wait.String()
 		out.Wait = string(wait.Code)
 		out.Blockers = row.Blockers // Waits has named them

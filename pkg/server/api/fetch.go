@@ -36,6 +36,8 @@ type FetchBody struct {
 
 	Repositories []string           `json:"repositories,omitempty" maxItems:"100" maxLength:"255" doc:"fetch only the launches of these repositories, each as OWNER/NAME or a URL"`
 	Stranded     []trigger.Stranded `json:"stranded,omitempty" maxItems:"20" doc:"the worktrees of finished cards that need attention, until the instance omits them or has not fetched for 90 seconds"`
+
+	Ended []trigger.EndedProcess `json:"ended,omitempty" maxItems:"20" doc:"earlier processes of this instance that are certainly gone. The runs that they still hold end"`
 }
 
 // FetchedLaunch is a launch for the instance that fetched it. Work begins when the first report to
@@ -164,7 +166,7 @@ func (a *API) registerFetch(api huma.API) {
 
 // parse returns the fetch with its people and repositories in the form in which they are compared.
 func (b *FetchBody) parse() (f engine.Fetch, err error) {
-	f = engine.Fetch{ID: b.Fetch, Instance: b.Instance, Max: b.Max, Keeps: b.Keeps, Busy: b.Busy}
+	f = engine.Fetch{ID: b.Fetch, Instance: b.Instance, Max: b.Max, Keeps: b.Keeps, Busy: b.Busy, Ended: b.Ended}
 	for i, text := range b.Repositories {
 		repository := trigger.ParseRepository(text)
 		if repository == "" {

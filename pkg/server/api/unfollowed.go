@@ -12,6 +12,9 @@ import (
 
 // completeEffects adds to effects what their rows don't store.
 func (a *API) completeEffects(ctx context.Context, tenantID string, effects []Effect) error {
+	for i := range effects {
+		effects[i].RunnerAbsent = effects[i].Row().RunnerAbsent(a.Store.Now())
+	}
 	return errors.Join(a.nameBlockers(ctx, tenantID, effects), a.noteUnfollowed(ctx, tenantID, effects))
 }
 

@@ -5,7 +5,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // runAnswer answers the question of a run. The field's name contains the launch's id, because a live
@@ -17,6 +16,6 @@ func (p *Pages) runAnswer(c *call) (string, error) {
 	if err := c.api.Create(c.Context(), c.path("effects", effect, "answer"), body, &out); err != nil {
 		return "", err
 	}
-	c.say(wording.Answered(out.Effect.Bot, out.Effect.State == trigger.StatePending) + ".")
+	c.say(wording.Answered(out.Effect.Bot, out.Effect.Row(), out.ID) + ".")
 	return "", nil
 }

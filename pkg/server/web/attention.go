@@ -147,7 +147,10 @@ func (p *Pages) attention(c *call) (*page, error) {
 					late.Deferred = &e.Effect
 				}
 			}
-			data.Late = append(data.Late, late)
+			listed := slices.ContainsFunc(data.Items, func(i inboxItem) bool { return i.Launch == t.Effect })
+			if !listed || late.Wait != string(wording.WaitDeferred) {
+				data.Late = append(data.Late, late)
+			}
 		}
 	}
 	if data.Bots, err = c.bots(); err != nil {

@@ -128,6 +128,9 @@ func (d *cardPage) questions(log []api.TimelineEntry) map[string][]came {
 	for _, id := range slices.Sorted(maps.Keys(launches)) {
 		for _, answer := range launches[id].Row().Answers() {
 			what := phrase{strong(launches[id].Bot), " had asked: ", quoted(message(answer.Question))}
+			if answer.Permission != "" {
+				what = append(phrase{strong(wording.Decided(&answer)), " "}, what...)
+			}
 			found[answer.ID] = append(found[answer.ID], came{Icon: "asks", What: what.html()})
 		}
 	}
@@ -391,6 +394,9 @@ func (t *told) outcome(e *api.Effect) came {
 	line := came{Class: "now " + s.Class, Icon: s.Class, At: *cmp.Or(e.DoneAt, &e.UpdatedAt), Effect: e, Facts: t.runFacts(e)}
 	words := phrase{strong(s.Word)}
 	switch {
+	case e.RunnerAbsent:
+		words = append(words, ": ", latest)
+		line.At = e.Run.RunnerAt
 	case e.State == trigger.StateRunning:
 		if s.Class == "running" && e.AcceptedAt != nil {
 			words = phrase{strong("Running"), " for ", since(e.AcceptedAt)}

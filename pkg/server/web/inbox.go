@@ -34,6 +34,10 @@ func (i inboxItem) Status() state {
 		return toReview
 	case i.Kind == ops.InboxStranded:
 		return state{"stranded", "Stranded"}
+	case i.Kind == ops.InboxAbsent:
+		return state(wording.Absent.Status)
+	case i.Kind == ops.InboxDeferred:
+		return state(wording.Deferred)
 	}
 	kind := waitKindOf(i.State)
 	return state{kind.Class, kind.Title}
@@ -52,6 +56,10 @@ func (i inboxItem) Says() string {
 		return resultName(i.Pull.URL) + " is ready for review"
 	case i.Kind == ops.InboxStranded:
 		return "Its worktree still has work" + wording.Colon(i.Summary)
+	case i.Kind == ops.InboxAbsent:
+		return actor + " " + wording.Absent.Bot + wording.Colon(i.Summary) + "."
+	case i.Kind == ops.InboxDeferred:
+		return actor + " will continue later" + wording.Colon(i.Summary) + "."
 	case i.State == trigger.StateHeld:
 		return actor + " is held: " + holdText(i.Reason)
 	case i.State == trigger.StateReconcile:

@@ -248,7 +248,7 @@ func progress(e *api.EffectDetail) (out []happened) {
 	for _, reply := range e.Run.Replies {
 		text := phrase{strong(reply.By), " wrote: ", flowing(message(reply.Text))}
 		if reply.Question != "" {
-			text = append(text, template.HTML(`<div class="soft">`), "In answer to: ", quoted(message(reply.Question)), template.HTML(`</div>`))
+			text = append(text, template.HTML(`<div class="soft">`), strings.TrimLeft(wording.Decided(&reply)+" In answer to: ", " "), quoted(message(reply.Question)), template.HTML(`</div>`))
 		}
 		out = append(out, happened{"note", text, reply.At})
 	}

@@ -14,7 +14,12 @@ import (
 type state struct{ Class, Word string }
 
 // stateOf returns the badge of an effect.
-func stateOf(e *api.Effect) state { return state(wording.Of(e.Row()).Status) }
+func stateOf(e *api.Effect) state {
+	if e.RunnerAbsent && e.Row().Question() == "" {
+		return state(wording.Absent.Status)
+	}
+	return state(wording.Of(e.Row()).Status)
+}
 
 // latest says what is the matter with an effect: what its bot does, why it waits, or how it ended.
 func latest(e *api.Effect) template.HTML { return latestWords(e).html() }
@@ -22,6 +27,10 @@ func latest(e *api.Effect) template.HTML { return latestWords(e).html() }
 func latestWords(e *api.Effect) phrase {
 	text := clause(e)
 	switch {
+	case e.RunnerAbsent:
+		return phrase{wording.Sentence(wording.AbsentWait(e.Worker).String())}
+	case e.Row().Deferred() && e.Run.Unattended() && e.Run.Deferral.Count == 0: // only for a shutdown
+		return phrase{"Resumes when a runner is free. ", linked(wording.Sentence(e.Run.Text))}
 	case e.Row().Deferred() && !e.Run.Deferral.FailsAt.IsZero():
 		return phrase{"Can’t resume before ", at(e.NotBefore), ", so it fails at ", at(e.Run.Deferral.FailsAt), " unless the bot is given longer to retry", ". ", linked(wording.Sentence(e.Run.Text))}
 	case e.Row().Deferred():

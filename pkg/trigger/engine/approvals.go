@@ -59,7 +59,7 @@ func (c *textCheck) hold(ctx context.Context, bot trigger.BotKind) (trigger.Reas
 	strict := sub.Outsiders != ""
 	edited := rows.EditedSinceDecision(c.row, c.text)
 	switch {
-	case c.approved() || c.m.OutsidersFor(&c.row.Event, bot) == trigger.OutsidersAllow && allowsEdits(c.row, sub, bot, c.text):
+	case c.approved(), c.m.OutsidersFor(&c.row.Event, bot) == trigger.OutsidersAllow && rows.AllowsEdits(c.row, sub, bot, c.text):
 		return "", nil
 	case strict:
 		if err := c.findAuthor(ctx); err != nil {

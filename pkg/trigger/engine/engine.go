@@ -94,7 +94,7 @@ func New(p Params) *Engine {
 	releaser := &Releaser{Outbox: s, Lanes: s, Config: s, Clock: s, Logger: log, Wake: worker.Wake}
 	waits := &waiting.Waits{Store: s, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer}
 	botRuns := runs.New(runs.Params{
-		Store: s, Board: cards, Logger: log, Launcher: p.Launcher, Sealer: p.Sealer, WakeWorker: worker.Wake, WakeAnnouncer: wakeAnnouncer,
+		Store: s, Board: cards, Logger: log, Launcher: p.Launcher, Sealer: p.Sealer, Trust: p.Trust, WakeWorker: worker.Wake, WakeAnnouncer: wakeAnnouncer,
 		Worker: workerPort{worker}, Signals: &worker.pulls, Matchers: &evaluator.matchers,
 	})
 

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/runs"
 )
 
 const (
@@ -43,6 +44,8 @@ type Fetch struct {
 	Stranded []trigger.Stranded
 	// Busy is set if the instance wants no launches, and only renews the other fields.
 	Busy bool
+	// Ended has earlier processes of the instance, whose runs end first.
+	Ended []trigger.EndedProcess
 }
 
 // Fetched is a launch that an instance got. It has it for fetchLease. Its first report makes it a
@@ -65,6 +68,9 @@ func (w *EffectWorker) Fetch(ctx context.Context, bot *trigger.Bot, f Fetch) ([]
 		return nil, tracker.Fieldf("repositories[0]", "needs a store that implements trigger.QueueIndex")
 	}
 	instance, err := w.registerInstance(context.WithoutCancel(ctx), bot, f) // ctx limits the waiting alone
+	if err == nil && w.Runs != nil {
+		err = w.Runs.EndOrphans(context.WithoutCancel(ctx), bot, f.Instance, f.Ended)
+	}
 	if err != nil || f.Busy {
 		return nil, err
 	}
@@ -183,7 +189,7 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	if err != nil {
 		return nil, err
 	}
-	p.Worker, p.ClaimID, p.Limit, p.LeaseEnd = f.Instance, "fetch-"+f.ID, f.Max, p.Now.Add(fetchLease)
+	p.Worker, p.ClaimID, p.Limit, p.LeaseEnd = f.Instance, runs.FetchClaim(f.ID), f.Max, p.Now.Add(fetchLease)
 	var claimed []trigger.Effect
 	// Of a fetch that is not repeated, what is claimed has had its attempt, whose result is being saved.
 	for i := range holders {

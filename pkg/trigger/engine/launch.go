@@ -179,6 +179,9 @@ func (v *Evaluator) renderBody(
 		}
 	}
 	if b.Kind == trigger.BotPull && card != nil {
+		if author := body.Card.Author; author != nil {
+			author.Approved = author.Outsider && card.Approved()
+		}
 		if err := rounds.AddStory(ctx, v.Outbox, &body, row, b, card, comments); err != nil {
 			return "", err
 		}

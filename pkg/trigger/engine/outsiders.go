@@ -84,7 +84,7 @@ func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.
 		if reason, err := text.hold(ctx, bot.Kind); reason != "" || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: reason}, err
 		}
-	case rows.EditedSinceDecision(row, text.text) && (policy != trigger.OutsidersAllow || !allowsEdits(row, text.m.Subscription(), bot.Kind, text.text)):
+	case rows.EditedSinceDecision(row, text.text) && (policy != trigger.OutsidersAllow || !rows.AllowsEdits(row, text.m.Subscription(), bot.Kind, text.text)):
 		if outsider, err := v.isOutsider(ctx, row.TenantID, text.text.TextAuthor()); outsider || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsiderEdit}, err
 		}
@@ -96,14 +96,6 @@ func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.
 // 0.3.0 don't record that, and of its trackers only GitHub does not.
 func authorChoosesColumn(card *tracker.Card) bool {
 	return card.Author.ChoosesColumn || card.OpenedBy == "" && card.External != nil && !tracker.IsGitHub(card.External.Provider)
-}
-
-// allowsEdits reports whether a subscription that allows outsiders' events also allows their
-// edits. If it allows them only by default, a maintainer's decision, such as a move, still covers
-// only the text that the maintainer saw.
-func allowsEdits(row *trigger.Effect, sub *trigger.Subscription, bot trigger.BotKind, card *tracker.Card) bool {
-	own := !row.Event.Account.IsZero() && row.Event.Account.Login == card.TextAuthor().Login
-	return sub.Outsiders == trigger.OutsidersAllow || bot == trigger.BotSlack || own
 }
 
 func (v *Evaluator) isOutsider(ctx context.Context, tenantID string, a tracker.Account) (bool, error) {

@@ -371,8 +371,12 @@ func (h *health) effects(ctx context.Context, tenantID string) (out []Trouble, e
 		}
 		out = append(out, t)
 	}
+	absent, err := h.absent(ctx, tenantID)
+	if err != nil {
+		return nil, err
+	}
 	late, err := h.late(ctx, tenantID)
-	return append(out, late...), err
+	return slices.Concat(out, absent, late), err
 }
 
 // troubleOf returns what is not all right with effects that wait for a person.

@@ -38,14 +38,17 @@ const (
 	// InboxTrouble is any other effect with a cause: one that failed, is unconfirmed, or is held by its trigger.
 	InboxTrouble  InboxKind = "trouble"
 	InboxStranded InboxKind = "stranded"
+	// InboxAbsent is a run whose unattended runner has stopped reporting, and InboxDeferred a launch that one has deferred.
+	InboxAbsent   InboxKind = "absent"
+	InboxDeferred InboxKind = "deferred"
 )
 
-var inboxKinds = []InboxKind{InboxQuestion, InboxHold, InboxReview, InboxTrouble, InboxStranded}
+var inboxKinds = []InboxKind{InboxQuestion, InboxHold, InboxReview, InboxTrouble, InboxStranded, InboxAbsent, InboxDeferred}
 
 // InboxItem is one thing that waits for a person.
 type InboxItem struct {
 	ID      string         `json:"id" doc:"stays the same while the item waits; another question of the same run has another id"`
-	Kind    InboxKind      `json:"kind" enum:"question,hold,review,trouble,stranded"`
+	Kind    InboxKind      `json:"kind" enum:"question,hold,review,trouble,stranded,absent,deferred"`
 	At      time.Time      `json:"at,omitempty,omitzero" doc:"since when it waits"`
 	Launch  string         `json:"launch,omitempty" doc:"the effect's id"`
 	State   trigger.State  `json:"state,omitempty"`
@@ -112,9 +115,9 @@ func newInboxItem(kind InboxKind, row *trigger.Effect) InboxItem {
 	return item
 }
 
-// addWaiting adds the rows that have a cause.
+// addWaiting adds the rows that have a cause, or are stalled.
 func (r *inboxReader) addWaiting(ctx context.Context) error {
-	for _, state := range waitingStates {
+	for _, state := range slices.Concat(waitingStates, []trigger.State{trigger.StatePending}) {
 		limit := countRows
 		if r.texts {
 			limit = causeRows
@@ -122,6 +125,10 @@ func (r *inboxReader) addWaiting(ctx context.Context) error {
 		rows, err := newestIn(ctx, r.store, r.tenantID, state, limit, trigger.ViewSummary)
 		if err != nil {
 			return err
+		}
+		r.addStalled(rows)
+		if state == trigger.StatePending {
+			continue
 		}
 		r.AtLeast = r.AtLeast || len(rows) == limit
 		if rows, err = r.withoutReplaced(ctx, rows); err != nil {
@@ -324,7 +331,7 @@ func (r *inboxReader) addTexts(ctx context.Context, items []InboxItem) error {
 	}
 	for i := range items {
 		item := &items[i]
-		if j := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.ID == item.Launch }); j >= 0 {
+		if j := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.ID == item.Launch }); j >= 0 && item.Kind != InboxAbsent {
 			item.Question = rows[j].Question()
 			if comment := rows[j].Event.Comment; comment != nil && item.Kind == InboxHold {
 				item.Comment = comment.Text

@@ -59,6 +59,9 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		if t.Severity == SeverityInfo {
 			group.Cause = string(waits[i].Code)
 		}
+		if waits[i].Code == wording.WaitDeferred {
+			group.Cause += alike(row.Run.Text)
+		}
 		n, seen := groups[group]
 		if !seen {
 			n = len(out)

@@ -25,6 +25,9 @@ func WaitFor(ctx context.Context, store trigger.Store, row *trigger.Effect) (wor
 	if row.State == trigger.StateWaiting {
 		return waitOf(ctx, store, row)
 	}
+	if row.RunnerAbsent(store.Now()) {
+		return wording.AbsentWait(row.Worker), nil
+	}
 	if row.State != trigger.StatePending {
 		return wording.Wait{}, nil
 	}

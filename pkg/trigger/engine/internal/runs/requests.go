@@ -20,6 +20,9 @@ func (r *Runs) Ask(ctx context.Context, row *trigger.Effect) (answered bool, err
 	if row.OwesStop() {
 		return true, r.stopLeft(ctx, row)
 	}
+	if row.Stopping() && row.RunnerAbsent(r.Clock.Now()) {
+		return true, r.stopAbsent(ctx, row)
+	}
 	request, err := r.request(ctx, row)
 	if err != nil {
 		return false, err
@@ -74,12 +77,14 @@ func (r *Runs) Stop(ctx context.Context, tenantID, effectID, by string) (row *tr
 				why = "the bot does not report its runs, so triggerd can't stop them: stop it where it runs"
 			}
 			return nil, false, &trigger.RefusedError{Op: "stop", ID: effectID, Why: why}
-		case !row.LatestRun().StopAt.IsZero():
+		case !row.LatestRun().StopAt.IsZero() && !row.RunnerAbsent(r.Clock.Now()):
 			return row, r.sendStop(ctx, row), nil
 		}
 		switch next, err := r.deliverStep(ctx, row, row.StopStep(by, r.Clock.Now())); {
 		case err != nil:
 			return nil, false, err
+		case next != nil && row.RunnerAbsent(next.UpdatedAt):
+			return next, true, nil
 		case next != nil: // after an exit or a deferral there is nobody to tell
 			return next, next.Run.Exited || row.Deferred() && row.Unsent() || r.sendStop(ctx, next), nil
 		}

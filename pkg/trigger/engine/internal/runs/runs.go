@@ -56,6 +56,7 @@ type Runs struct {
 	worker   Worker
 	signals  *rows.Signals
 	matchers *rows.Matchers
+	trust    trigger.TrustChecker
 
 	links   links.Links // zero unless New has set it
 	endings rows.Counter
@@ -70,6 +71,7 @@ type Params struct {
 
 	Launcher                  trigger.Launcher
 	Sealer                    trigger.Sealer
+	Trust                     trigger.TrustChecker
 	WakeWorker, WakeAnnouncer func()
 	// Worker, Signals and Matchers are set together, in an engine.
 	Worker   Worker
@@ -82,7 +84,7 @@ func New(p Params) *Runs {
 	return &Runs{
 		Outbox: p.Store, Lanes: p.Store, Config: p.Store, Clock: p.Store, Logger: p.Logger,
 		Launcher: p.Launcher, Sealer: p.Sealer, Wake: p.WakeWorker, Announce: p.WakeAnnouncer,
-		worker: p.Worker, signals: p.Signals, matchers: p.Matchers, links: links.Links{Store: p.Store, Board: p.Board},
+		worker: p.Worker, signals: p.Signals, matchers: p.Matchers, trust: p.Trust, links: links.Links{Store: p.Store, Board: p.Board},
 	}
 }
 
@@ -98,6 +100,9 @@ func (r *Runs) Report(ctx context.Context, tenantID, effectID string, generation
 		row, bot, err := r.readRun(ctx, tenantID, effectID)
 		if err == nil {
 			err = row.CheckClaim(report.Claim)
+		}
+		if err == nil && report.CardRev > 0 {
+			err = r.noteEdit(ctx, row)
 		}
 		if err != nil {
 			return nil, fail(err)

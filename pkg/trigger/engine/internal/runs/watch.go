@@ -34,9 +34,11 @@ const (
 	pollLater = 3 * time.Second
 )
 
-// overdue reports whether the row's run has to be stopped, for on_leave or max_duration.
+// overdue reports whether the row's run has to be stopped, for on_leave or max_duration, or in place of its runner.
 func (a *Announcer) overdue(row *trigger.Effect) bool {
-	return row.OwesStop() || row.PastDeadline(a.Clock.Now())
+	now := a.Clock.Now()
+	unheard := row.Stopping() && row.RunnerAbsent(now)
+	return row.OwesStop() || row.PastDeadline(now) || unheard
 }
 
 // silent reports whether nothing was heard of the row's run in time.

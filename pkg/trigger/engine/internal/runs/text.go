@@ -1,0 +1,110 @@
+package runs
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// trustTimeout limits the look-up of an editor's access, which must not make a report time out.
+const trustTimeout = 3 * time.Second
+
+// withheldBody replaces a body of which no approved version is stored.
+const withheldBody = "An outsider has edited this text, and nobody has approved that. The launch has the approved text."
+
+// knownText returns the latest text of its card that the row's run was given; nil if the row does not store it.
+func knownText(row *trigger.Effect) *trigger.RunText {
+	if edit := row.LatestRun().Edit; edit != nil {
+		return edit
+	}
+	body := row.Rendered
+	if row.Plan != nil {
+		body = cmp.Or(row.Plan.Body, body)
+	}
+	var launch trigger.LaunchBody
+	if json.Unmarshal([]byte(body), &launch) != nil || launch.Card == nil || launch.Card.Rev == 0 {
+		return nil
+	}
+	story := cmp.Or(launch.Event.Story, &trigger.Story{})
+	return &trigger.RunText{Rev: launch.Card.Rev, Title: launch.Card.Title, Body: launch.Card.Body, Attachments: story.Attachments}
+}
+
+// unapproved reports whether a possible outsider has edited the card since a run got its text, and nobody has
+// approved that. known may be nil.
+func unapproved(row *trigger.Effect, card *tracker.Card, known *trigger.RunText) bool {
+	arrivedSince := known != nil && card.AuthorEdit.Rev > known.Rev
+	return (arrivedSince || rows.EditedSinceDecision(row, card)) && !card.Approved()
+}
+
+// byOutsider reports whether the card has an outsider's text. While the tracker can't be asked, it may have.
+func (r *Runs) byOutsider(ctx context.Context, card *tracker.Card) bool {
+	author := card.TextAuthor()
+	if author.IsZero() || r.trust == nil {
+		return author.Presumed == tracker.Outsider
+	}
+	ctx, cancel := context.WithTimeout(ctx, trustTimeout)
+	defer cancel()
+	trust, err := r.trust.Trust(ctx, card.TenantID, author)
+	return err != nil || trust == tracker.Outsider
+}
+
+// noteEdit sets Run.Edit of a row that was just read, if a trusted person has changed the card's text. The step
+// of the report stores it. Comparing texts also finds an edit that had no event of its own.
+func (r *Runs) noteEdit(ctx context.Context, row *trigger.Effect) error {
+	if row.State != trigger.StateRunning || row.CardID == "" || r.links.Board == nil {
+		return nil
+	}
+	card, err := r.links.Board.CardGet(ctx, row.TenantID, row.CardID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil
+	}
+	if err != nil || card.EditedBy.Kind != tracker.ActorHuman || rows.CardRecreated(row, card) {
+		return err
+	}
+	known := knownText(row)
+	if known == nil || (known.Title == card.Title && known.Body == card.Body) {
+		return nil
+	}
+	editor := card.EditedBy
+	mayBeAuthor := editor.Via != "" && (editor.ID == "" || editor.ID == card.TextAuthor().Login)
+	if (mayBeAuthor || unapproved(row, card, known)) && r.byOutsider(ctx, card) {
+		return nil
+	}
+	row.Run = new(row.LatestRun())
+	row.Run.Edit = &trigger.RunText{
+		Rev: card.Rev, Title: card.Title, Body: card.Body, Attachments: card.AttachmentsOf(""), By: trigger.AuthorName(editor), At: card.EditedAt,
+	}
+	return nil
+}
+
+// ApprovedCard returns a run's card as the run may read it: with the text that it was given, in place of an
+// outsider's edit that would hold its launch (W15, outsiders).
+func (r *Runs) ApprovedCard(ctx context.Context, run *Credential, card *tracker.Card) (*tracker.Card, error) {
+	row := run.Row
+	known := knownText(row)
+	if !unapproved(row, card, known) {
+		return card, nil
+	}
+	sub, err := rows.Subscription(ctx, r.Config.Subscriptions(), row)
+	if err != nil {
+		return nil, err
+	}
+	allowsEvents := sub != nil && match.Stored(sub).OutsidersFor(&row.Event, run.Bot.Kind) == trigger.OutsidersAllow
+	if (allowsEvents && rows.AllowsEdits(row, sub, run.Bot.Kind, card)) || !r.byOutsider(ctx, card) {
+		return card, nil
+	}
+	known = cmp.Or(known, &trigger.RunText{Title: card.Name(), Body: withheldBody})
+	approved := card.Clone()
+	approved.Title = known.Title
+	approved.Body = known.Body
+	approved.Attachments = known.Attachments
+	approved.BotArgs = nil // they may repeat the text
+	return approved, nil
+}
