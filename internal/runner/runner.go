@@ -5,8 +5,10 @@ package runner
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/google/uuid"
 
@@ -67,6 +69,9 @@ func New(p Params) *Runner {
 		task = p.Worktrees.wrap(task)
 		id = p.Worktrees.instanceID()
 		p.Worktrees.configure(puller)
+		if p.Worktrees.Deliverer != nil {
+			makeUnattended(puller, p, id)
+		}
 	}
 	work := p.Forward.work()
 	if task != nil {
@@ -75,6 +80,19 @@ func New(p Params) *Runner {
 	host, _ := os.Hostname()
 	puller.Instance = cmp.Or(p.Instance, host+"-"+id)
 	return &Runner{puller: puller, work: work, events: p.Events}
+}
+
+// makeUnattended lets a runner's cards outlast its restarts. id identifies its worktrees.
+func makeUnattended(puller *botkit.Puller, p Params, id string) {
+	puller.Unattended = true
+	puller.StateDir = filepath.Join(p.Worktrees.Set.Repo.GitDir, "triggerd-runners", id)
+	puller.Failed = func(run *botkit.Run, err error) {
+		if errors.Is(err, botkit.ErrShutDown) {
+			fmt.Fprintf(p.Job.Terminal, "%s: %s\n", Name(run), err)
+			return
+		}
+		p.Events.Failed(run, err)
+	}
 }
 
 // asJob returns the work that executes a task as a job.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/atomicfile"
 	"github.com/triggerd/triggerd/internal/runner/untrusted"
+	"github.com/triggerd/triggerd/internal/text/consent"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -23,14 +24,10 @@ const grantsFile = "grants.json"
 func Protected(path string) bool { return protected.MatchString(path) }
 
 // Consents reports whether a person's answer grants what they were asked.
-func Consents(answer string) bool {
-	word := plainAnswer(answer)
-	return word == "yes" || word == "always"
-}
+func Consents(answer string) bool { return consent.Of(answer) != consent.None }
 
-func plainAnswer(answer string) string {
-	return strings.ToLower(strings.Trim(answer, " \t\r\n.!*_`'\"“”"))
-}
+// plainAnswer returns "yes" or "always" for a consent, and otherwise "".
+func plainAnswer(answer string) string { return string(consent.Of(answer)) }
 
 // Quote returns a label and an untrusted text as a question shows them, and whether masking hides nothing but
 // secrets in it.

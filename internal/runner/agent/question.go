@@ -19,7 +19,7 @@ import (
 )
 
 const howToAnswer = "Answer **yes** to allow it once, or **always** to allow exactly this request on this card. " +
-	"Any other answer denies it, and goes to the agent."
+	"An answer with a condition, or any other, denies it and goes to the agent."
 
 // question returns the Markdown that asks for permission. It fails if a person would not see the whole request.
 func (c toolCall) question() (string, error) {
