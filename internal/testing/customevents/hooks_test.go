@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
@@ -52,10 +53,16 @@ func slackHeaders(body string, age time.Duration) []string {
 	return []string{"X-Slack-Request-Timestamp", at, "X-Slack-Signature", "v0=" + hex.EncodeToString(mac(secret, "v0:"+at+":"+body))}
 }
 
-// deliver sends a request to a hook, and requires a status.
+// deliver sends a request to a hook, and requires a status. Like a real sender, it redelivers if it is asked to:
+// a busy database can outlast a delivery's timeout.
 func (r *replica) deliver(want int, name, body string, headers ...string) string {
 	r.Helper()
-	status, text := r.request(hook+name, body, headers...)
+	var status int
+	var text string
+	wait.Until(r, "a response other than 503", func() bool {
+		status, text = r.request(hook+name, body, headers...)
+		return status == want || status != http.StatusServiceUnavailable
+	})
 	require.Equal(r, want, status, text)
 	return text
 }

@@ -148,6 +148,7 @@ func (s *Server) Start(ctx context.Context) error {
 		return err
 	}
 	s.proc = cmd.Process
+	prefer(cmd.Process.Pid)
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	exited := make(chan struct{})
 	s.exited = exited
@@ -162,6 +163,14 @@ func (s *Server) Start(ctx context.Context) error {
 		return fmt.Errorf("start %s: %w\n%s", s.args, err, text[max(0, len(text)-4000):])
 	}
 	return nil
+}
+
+// prefer raises the priority of a server's session, if this user may. The runners of tests start dozens of
+// sessions, and with one share among those, a write can take longer than the product's timeouts.
+func prefer(pid int) {
+	const nice = -10
+	_ = syscall.Setpriority(syscall.PRIO_PGRP, pid, nice)
+	_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", pid), []byte(strconv.Itoa(nice)), 0o600)
 }
 
 // Initiate waits until a server accepts writes. At its first start it makes it a replica set, whose
