@@ -24,7 +24,13 @@ type Asset struct {
 // Attach adds a file to the issue.
 func (i *Issue) Attach(tb testing.TB, by, name string) Asset {
 	tb.Helper()
-	return i.Repo.attach(tb, by, fmt.Sprint("issues/", i.Number), name)
+	return i.AttachContent(tb, by, name, "text")
+}
+
+// AttachContent is Attach for a file whose content matters.
+func (i *Issue) AttachContent(tb testing.TB, by, name, content string) Asset {
+	tb.Helper()
+	return i.Repo.attach(tb, by, fmt.Sprint("issues/", i.Number), name, content)
 }
 
 // CommentWithFile adds a comment. The owner then adds a file to it, which outsiders can do only in the web form.
@@ -32,12 +38,12 @@ func (i *Issue) CommentWithFile(tb testing.TB, by, text, name string) Asset {
 	tb.Helper()
 	var comment entry
 	i.Do(tb, by, http.MethodPost, "/comments", Object{"body": text}, &comment)
-	return i.Repo.attach(tb, Owner, fmt.Sprint("issues/comments/", comment.ID), name)
+	return i.Repo.attach(tb, Owner, fmt.Sprint("issues/comments/", comment.ID), name, "text")
 }
 
-func (r *Repo) attach(tb testing.TB, by, to, name string) (a Asset) {
+func (r *Repo) attach(tb testing.TB, by, to, name, content string) (a Asset) {
 	tb.Helper()
-	const form = "--B\r\nContent-Disposition: form-data; name=\"attachment\"; filename=\"file.log\"\r\n\r\ntext\r\n--B--\r\n"
+	form := "--B\r\nContent-Disposition: form-data; name=\"attachment\"; filename=\"file.log\"\r\n\r\n" + content + "\r\n--B--\r\n"
 	address := r.URL + "/api/v1" + r.Path(to+"/assets?name="+url.QueryEscape(name))
 	req, err := http.NewRequestWithContext(tb.Context(), http.MethodPost, address, strings.NewReader(form))
 	require.NoError(tb, err)

@@ -30,6 +30,9 @@ var Scopes = []string{"write:issue", "write:repository", "read:organization"}
 
 // Server is Gitea or the stand-in.
 type Server struct {
+	// Without kills a real Gitea, and starts it again after a function.
+	Without func(meanwhile func())
+
 	URL   string
 	token func(tb testing.TB, login string, scopes []string) string
 	all   map[string]string // by login, tokens with all scopes

@@ -95,13 +95,17 @@ func StartGitea(tb testing.TB) *Server {
 	for _, login := range []string{Owner, Writer, Robot, Outsider} {
 		require.NoError(tb, command("admin", "user", "create", "--username", login, "--password", password, "--email", login+"@example.com", "--must-change-password=false").Run())
 	}
-	server := command("web")
-	require.NoError(tb, server.Start())
-	tb.Cleanup(func() { _ = server.Wait() })
-	await(tb, "Gitea to listen", func() bool {
-		conn, err := new(net.Dialer).DialContext(tb.Context(), "tcp", address.String())
-		return err == nil && conn.Close() == nil
-	})
+	start := func() *exec.Cmd {
+		server := command("web")
+		require.NoError(tb, server.Start())
+		tb.Cleanup(func() { _ = server.Wait() })
+		await(tb, "Gitea to listen", func() bool {
+			conn, err := new(net.Dialer).DialContext(tb.Context(), "tcp", address.String())
+			return err == nil && conn.Close() == nil
+		})
+		return server
+	}
+	server := start()
 	url := "http://" + address.String()
 	s := newServer(tb, url, func(tb testing.TB, login string, scopes []string) string {
 		tb.Helper()
@@ -112,6 +116,12 @@ func StartGitea(tb testing.TB) *Server {
 		require.NoError(tb, json.Unmarshal(text, &token))
 		return token.SHA1
 	})
+	s.Without = func(meanwhile func()) {
+		require.NoError(tb, server.Process.Kill())
+		_ = server.Wait()
+		meanwhile()
+		server = start()
+	}
 	s.Do(tb, Owner, http.MethodPost, "/orgs", Object{"username": Org}, nil)
 	return s
 }

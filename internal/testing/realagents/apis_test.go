@@ -156,10 +156,12 @@ func (b *openAIBody) request() (r request) {
 	return r
 }
 
-func (*openAIBody) call(s step) (name string, input any) {
+func (*openAIBody) call(r request, s step) (name string, input any) {
 	switch {
 	case s.write != "":
 		return "apply_patch", fmt.Sprintf("*** Begin Patch\n*** Add File: %s\n+%s\n*** End Patch", s.write, strings.TrimSpace(s.content))
+	case s.run != "" && r.confined:
+		return "exec_command", object{"cmd": s.run, "yield_time_ms": 30000}
 	case s.run != "":
 		return "exec_command", object{
 			"cmd": s.run, "yield_time_ms": 30000, "sandbox_permissions": "require_escalated", "justification": "It needs the network.",
@@ -172,7 +174,7 @@ func (*openAIBody) call(s step) (name string, input any) {
 	return "", nil
 }
 
-func (b *openAIBody) respond(_ request, s step) (events []object, whole object) {
+func (b *openAIBody) respond(r request, s step) (events []object, whole object) {
 	id := "resp_" + rand.Text()
 	events = []object{{"type": "response.created", "response": object{"id": id}}}
 	var output []object
@@ -180,7 +182,7 @@ func (b *openAIBody) respond(_ request, s step) (events []object, whole object) 
 		text := []object{{"type": "output_text", "text": s.say}}
 		output = append(output, object{"type": "message", "id": "msg_" + rand.Text(), "role": "assistant", "content": text})
 	}
-	if name, input := b.call(s); name != "" {
+	if name, input := b.call(r, s); name != "" {
 		script := fmt.Sprintf("// @exec: {\"yield_time_ms\": 3600000}\ntext(JSON.stringify(await tools.%s(%s)))", name, asJSON(input))
 		call := object{"type": "custom_tool_call", "call_id": "call_" + rand.Text(), "name": "exec", "input": script}
 		for _, tool := range b.tools() {

@@ -63,23 +63,30 @@ type machine struct {
 // newMachine starts a server, which Gitea can reach if it is public.
 func newMachine(t *testing.T, gitea *giteatest.Server, p program, public bool) *machine {
 	t.Helper()
+	m := newClone(t, gitea, p)
+	address := freeport.Address(t)
+	m.serveFlags = []string{"--data", filepath.Join(m.Home, "triggerd.db"), "--listen", address, "--public-url", map[bool]string{true: "http://" + address}[public]}
+	m.serve(t)
+	var err error
+	m.API, err = client.New(client.Params{URL: "http://" + address, Token: m.replica.Printed(t, `(trg_[\w-]+)`)})
+	require.NoError(t, err)
+	return m
+}
+
+// newClone returns a machine without a server.
+func newClone(t *testing.T, gitea *giteatest.Server, p program) *machine {
+	t.Helper()
 	home, err := os.MkdirTemp("/home", p.name) //nolint:usetesting // Codex's sandbox may write below /tmp
 	require.NoError(t, err)
 	m := &machine{program: p, model: startModel(t, p), repo: gitea.Repo(t)}
 	m.Story = &story.Story{Params: story.Params{Home: home, Env: []string{"HOME=" + home}, Patience: 4 * time.Minute}}
-	token := gitea.Token(t, giteatest.Robot, "write:repository", "read:user")
+	token := gitea.Token(t, giteatest.Robot, "write:repository", "read:issue", "read:user")
 	m.env = append(os.Environ(), "HOME="+home, "GITEA_TOKEN="+token)
 	for _, variable := range p.env {
 		m.env = append(m.env, strings.ReplaceAll(variable, "MODEL", m.model.url))
 	}
 	m.configureAgent(t, ".")
 	m.clone(t, token)
-
-	address := freeport.Address(t)
-	m.serveFlags = []string{"--data", filepath.Join(home, "triggerd.db"), "--listen", address, "--public-url", map[bool]string{true: "http://" + address}[public]}
-	m.serve(t)
-	m.API, err = client.New(client.Params{URL: "http://" + address, Token: m.replica.Printed(t, `(trg_[\w-]+)`)})
-	require.NoError(t, err)
 	return m
 }
 
@@ -156,7 +163,7 @@ func (m *machine) shell(t *testing.T, script string) string {
 // startRunner starts the page's runner with this machine's agent.
 func (m *machine) startRunner(t *testing.T) {
 	t.Helper()
-	m.start(t, strings.Replace(codeBlock(t, page, "--agent claude"), "--agent claude", "--agent "+m.program.name, 1))
+	m.start(t, strings.Replace(codeBlock(t, page, "--agent claude --pull-request --allow 'make test'"), "--agent claude", "--agent "+m.program.name, 1))
 }
 
 // start runs a runner until the test ends, and waits until it fetches.

@@ -3,6 +3,8 @@
 package realagents_test
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -33,11 +35,16 @@ type step struct {
 	ask string
 	// describe has the arguments for its tool describe_change.
 	describe object
+	// reject responds with the status 400 and blockedText.
+	reject bool
 }
 
+const blockedText = "Output blocked by content filtering policy"
+
 var (
-	playName     = regexp.MustCompile(`play:(\w+)`)
-	worktreePath = regexp.MustCompile(`/home/[\w./-]+\.worktrees/home/agent/[\w.-]*\w`)
+	instructionText = regexp.MustCompile(`rules of \w+\.md`)
+	playName        = regexp.MustCompile(`play:(\w+)`)
+	worktreePath    = regexp.MustCompile(`/home/[\w./-]+\.worktrees/home/agent/[\w.-]*\w`)
 )
 
 // The roles of a conversation's entries. The APIs have several names for the model's own.
@@ -54,6 +61,12 @@ type request struct {
 	tools   []string
 	// dir is the worktree that the request mentions.
 	dir string
+	// model contains the name of the model.
+	model string
+	// instructions names the instruction files whose text it has.
+	instructions []string
+	// hasImage is set if it has a PNG, and confined if the agent is in the runner's sandbox.
+	hasImage, confined bool
 }
 
 // has reports whether an entry of a role contains a text.
@@ -91,6 +104,8 @@ type model struct {
 	retryAfter string
 	// limited makes every response a 429.
 	limited atomic.Bool
+	// confined keeps Codex from asking to leave a sandbox of its own.
+	confined atomic.Bool
 	// decide replaces the plays, if it is set.
 	decide atomic.Pointer[func(request) step]
 
@@ -134,14 +149,26 @@ func (m *model) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	raw, _ := io.ReadAll(r.Body)
-	var options struct{ Stream bool }
+	var options struct {
+		Stream bool
+		Model  string
+	}
 	if json.Unmarshal(raw, body) != nil || json.Unmarshal(raw, &options) != nil {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
 	req := body.request()
 	req.dir = string(worktreePath.Find(raw))
+	req.model = cmp.Or(options.Model, r.URL.Path)
+	req.hasImage = bytes.Contains(raw, []byte("iVBORw0KGgo"))
+	req.instructions = instructionText.FindAllString(string(raw), -1)
+	req.confined = m.confined.Load()
 	next := m.next(req)
+	if next.reject {
+		w.WriteHeader(http.StatusBadRequest)
+		_ = json.NewEncoder(w).Encode(object{"type": "error", "error": object{"type": "invalid_request_error", "message": blockedText}})
+		return
+	}
 	if m.limited.Load() {
 		if m.retryAfter != "" {
 			w.Header().Set("Retry-After", m.retryAfter)
@@ -181,6 +208,13 @@ func (m *model) next(r request) step {
 		return step{say: "The prompt names no play."}
 	}
 	return steps[min(done, len(steps)-1)]
+}
+
+// forget drops the requests so far.
+func (m *model) forget() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.requests = nil
 }
 
 // saw reports whether the model has received a request that matches.

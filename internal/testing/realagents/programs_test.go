@@ -40,16 +40,18 @@ type program struct {
 	// retryAfter is the Retry-After of a 429, in seconds. Agents wait and retry by themselves, so each gets the
 	// value after which it soonest reports the limit.
 	retryAfter string
+	// model is one of its models, and not the default.
+	model string
 }
 
 var programs = []program{
 	{
-		name: "claude", command: "claude-agent-acp", retryAfter: "3600",
+		name: "claude", model: "haiku", command: "claude-agent-acp", retryAfter: "3600",
 		env: []string{"ANTHROPIC_BASE_URL=MODEL", "ANTHROPIC_API_KEY=made-up-key", "CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC=1"},
 	},
 	{
-		name: "codex", command: "codex-acp", retryAfter: "1",
-		env: []string{"SCRIPTED_API_KEY=made-up-key"},
+		name: "codex", model: "gpt-6.2-astra", command: "codex-acp", retryAfter: "1",
+		env: []string{"CODEX_SCRIPTED_API_KEY=made-up-key"},
 		files: map[string]string{".codex/config.toml": `model_provider = "scripted"
 check_for_update_on_startup = false
 [analytics]
@@ -57,11 +59,11 @@ enabled = false
 [model_providers.scripted]
 name = "scripted"
 base_url = "MODEL/v1"
-env_key = "SCRIPTED_API_KEY"
+env_key = "CODEX_SCRIPTED_API_KEY"
 `},
 	},
 	{
-		name: "gemini", command: "gemini --acp",
+		name: "gemini", model: "gemini-2.5-pro", command: "gemini --acp",
 		env: []string{"GOOGLE_GEMINI_BASE_URL=MODEL", "GEMINI_API_KEY=made-up-key"},
 		files: map[string]string{".gemini/settings.json": `{
 	"security": {"auth": {"selectedType": "gemini-api-key"}},
@@ -70,14 +72,16 @@ env_key = "SCRIPTED_API_KEY"
 }`},
 	},
 	{
-		name: "opencode", command: "opencode acp", retryAfter: "1",
+		name: "opencode", model: "anthropic/seeing", command: "opencode acp", retryAfter: "1",
 		env: []string{
 			"ANTHROPIC_API_KEY=made-up-key", "OPENCODE_DISABLE_AUTOUPDATE=1", "OPENCODE_DISABLE_MODELS_FETCH=1",
 			"OPENCODE_DISABLE_DEFAULT_PLUGINS=1", "OPENCODE_DISABLE_LSP_DOWNLOAD=1", "npm_config_offline=true",
 		},
 		files: map[string]string{".config/opencode/opencode.json": `{
 	"model": "anthropic/scripted",
-	"provider": {"anthropic": {"options": {"baseURL": "MODEL/v1"}, "models": {"scripted": {}}}}
+	"provider": {"anthropic": {"options": {"baseURL": "MODEL/v1"}, "models": {
+		"scripted": {}, "seeing": {"attachment": true, "modalities": {"input": ["text", "image"], "output": ["text"]}}
+	}}}
 }`},
 	},
 }

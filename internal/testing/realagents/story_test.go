@@ -49,7 +49,7 @@ func TestSoakAgents(t *testing.T) {
 	for _, scenario := range []struct {
 		name string
 		play func(*testing.T, *machine)
-	}{{"limit", usageLimit}, {"late", lateAnswer}, {"story", wholeStory}, {"sandbox", sandbox}} {
+	}{{"limit", usageLimit}, {"late", lateAnswer}, {"story", wholeStory}, {"sandbox", sandbox}, {"confined", confined}} {
 		for _, p := range programs {
 			t.Run(p.name+"/"+scenario.name, func(t *testing.T) {
 				t.Parallel()
@@ -222,15 +222,13 @@ func (m *machine) awaitDeferred(t *testing.T, issues []issue, n int) {
 	})
 }
 
-// sandbox runs the page's sandbox, with its local card.
+// sandbox runs the script that the manual of 0.4.0 had for a sandbox, with the page's local card.
 func sandbox(t *testing.T, m *machine) {
 	t.Helper()
 	m.model.script("ship", writeLogin, step{run: m.reachCommand()}, step{ask: story.Question}, step{run: "make test"}, nameChange, step{say: result})
-	m.write(t, "sandbox", codeBlock(t, page, "exec bwrap"))
+	m.shell(t, "install /opt/src/internal/testing/realagents/testdata/sandbox-0.4.0.sh ~/sandbox; mkdir ~/agent-home")
 	m.configureAgent(t, "agent-home")
-	setup, runner, _ := strings.Cut(codeBlock(t, page, "--agent '~/sandbox"), "triggerd bots run")
-	m.shell(t, setup)
-	m.start(t, "triggerd bots run"+strings.Replace(runner, "claude-agent-acp", m.program.command, 1))
+	m.start(t, "triggerd bots run --bot agent --agent '~/sandbox "+m.program.command+"' --pull-request --allow 'make test' --check '~/sandbox make test'")
 
 	created := m.shell(t, strings.NewReplacer("does nothing.", "does nothing. play:ship", "--board hello", "--board "+story.Board).
 		Replace(codeBlock(t, page, "triggerd cards create")))
@@ -249,7 +247,7 @@ func sandbox(t *testing.T, m *machine) {
 	pulls := m.pullRequests(t)
 	require.Len(t, pulls, 1)
 	require.Equal(t, pulls[0].URL, run.URL)
-	require.Equal(t, ownTitle, pulls[0].Title)
+	require.Equal(t, "Fix the login", pulls[0].Title, "that script hides the change file")
 	require.Equal(t, []string{"cache.txt", "login.txt"}, m.changes(t, pulls[0]))
 	require.Empty(t, m.processes(t))
 }

@@ -5,7 +5,6 @@ package realagents_test
 import (
 	"math/rand/v2"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -87,8 +86,7 @@ func newWeek(t *testing.T, gitea *giteatest.Server, p program, way way) *week {
 	w.replica.Stop(t)
 	w.serve(t)
 
-	w.runnerCommand = strings.NewReplacer("--agent claude", "--agent "+p.name, "make test", "sh work.sh").
-		Replace(regexp.MustCompile(`triggerd bots run .*`).FindString(printed))
+	w.runnerCommand = "triggerd bots run --bot agent --agent " + p.name + " --pull-request --allow 'sh work.sh'"
 	return w
 }
 
