@@ -63,6 +63,7 @@ test: tools bin/testdb ## All suites, the random ones with fixed seeds; installs
 	$(GO_TEST) -parallel 3 ./internal/testing/e2e/pages # by itself: a browser keeps the processors busy
 	cd internal/tools/wholepath && $(GO_TEST) .
 	CGO_ENABLED=1 $(GO_TEST) $(RACE) -parallel 4 -run '$(RACE_TESTS)' $(RACE_PACKAGES)
+	@bwrap --unshare-all --ro-bind / / --proc /proc true 2>/dev/null || echo "This machine can't have a sandbox, so only the refusal of --sandbox was tested."
 
 .PHONY: soak
 soak: tools bin/testdb ## The long tests, within an hour (PARTS="cuts chaos" runs some; PARTS=list names all)
@@ -71,6 +72,7 @@ soak: tools bin/testdb ## The long tests, within an hour (PARTS="cuts chaos" run
 .PHONY: tools
 tools:
 	@scripts/install-tools cc=build-essential chromium-headless-shell curl git-lfs ssh=openssh-client openssl python3
+	@[ "$$(uname)" != Linux ] || scripts/install-tools bwrap=bubblewrap || true
 	@scripts/install-npm-packages
 
 .PHONY: npm-packages

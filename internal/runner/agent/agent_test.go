@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -153,7 +154,7 @@ func TestWork_Defers(t *testing.T) {
 		"claude auth login":   {Dialect: acptest.Claude, Before: map[string][]step{"session/new": {{Error: "Authentication required", Code: -32000}}}},
 	} {
 		var deferred *botkit.DeferredError
-		require.ErrorAs(t, newCard(t, script, Params{Agent: string(script.Dialect)}).failure(), &deferred, want)
+		require.ErrorAs(t, cause.Verdict(newCard(t, script, Params{Agent: string(script.Dialect)}).failure()), &deferred, want)
 		require.Contains(t, deferred.Text, want)
 	}
 }
@@ -174,7 +175,7 @@ func TestWork_Fails(t *testing.T) {
 			c.timeouts.exit = 0
 			err := c.failure()
 			require.ErrorContains(t, err, want)
-			require.NotErrorAs(t, err, new(*botkit.DeferredError))
+			require.NotErrorAs(t, cause.Verdict(err), new(*botkit.DeferredError))
 		})
 	}
 }
@@ -237,7 +238,7 @@ func TestCheck(t *testing.T) {
 	missing := newCard(t, acptest.Script{}, Params{Agent: "Codex"})
 	missing.program.command = "/nowhere/codex-acp"
 	require.Regexp(t, "not found.*npm install --global @agentclientprotocol/codex-acp$", check(missing))
-	require.ErrorIs(t, missing.failure(), botkit.ErrBroken)
+	require.Equal(t, cause.Machine, cause.Of(missing.failure()))
 
 	require.ErrorContains(t, check(newCard(t, acptest.Script{}, Params{Agent: "printf Usage"})), "(exit status 0): Usage. --agent takes claude,")
 	newer := `read -r _; echo '{"jsonrpc": "2.0", "id": 1, "result": {"protocolVersion": 9}}'`
@@ -250,7 +251,7 @@ func TestCheck(t *testing.T) {
 
 func TestWork_RequiresTheModeOfAKnownAgent(t *testing.T) {
 	t.Parallel()
-	c := newCard(t, acptest.Script{Dialect: acptest.Claude, Before: map[string][]step{"session/set_mode": {{Error: "no such mode"}}}}, Params{Agent: "claude"})
+	c := newCard(t, acptest.Script{Dialect: acptest.Claude, Before: map[string][]step{"session/set_config_option": {{Error: "no such mode"}}}}, Params{Agent: "claude"})
 	require.ErrorContains(t, c.failure(), `set the mode "default"`)
 	require.Empty(t, c.script.Prompts())
 }

@@ -37,17 +37,19 @@ func commandsOf(statements ...*syntax.Stmt) (commands [][]string) {
 type judge struct {
 	*Agent
 	worktree string
-	// dirs has the directories in which the next command may run. A cd can fail, or be skipped.
-	dirs []string
+	// dirs has the directories in which the next command may run, and visited all in which the line may have been.
+	// Only after && is it certain that a cd has succeeded.
+	dirs, visited []string
 }
 
 // allows reports whether a call runs only allowed commands.
 func (a *Agent) allows(worktree string, call toolCall) bool {
-	j := &judge{Agent: a, worktree: worktree, dirs: []string{worktree}}
+	j := &judge{Agent: a, worktree: worktree, dirs: []string{worktree}, visited: []string{worktree}}
 	for _, dir := range call.arguments(dirKey) {
 		if !j.enter(dir) {
 			return false
 		}
+		j.dirs = j.visited
 	}
 	line, words := call.command()
 	if words != nil {
@@ -65,6 +67,7 @@ func (j *judge) line(line string) bool {
 		if !j.statement(s, false) {
 			return false
 		}
+		j.dirs = j.visited
 	}
 	return len(statements) > 0
 }
@@ -75,8 +78,7 @@ func (j *judge) statement(s *syntax.Stmt, piped bool) bool {
 		return false
 	}
 	if both, ok := s.Cmd.(*syntax.BinaryCmd); ok {
-		pipes := both.Op == syntax.Pipe || both.Op == syntax.PipeAll
-		return j.statement(both.X, piped) && j.statement(both.Y, pipes)
+		return j.pair(both, piped)
 	}
 	switch words, expands := wordsOf(s); {
 	case len(words) == 0:
@@ -90,6 +92,18 @@ func (j *judge) statement(s *syntax.Stmt, piped bool) bool {
 	}
 }
 
+// pair judges two statements that an operator joins.
+func (j *judge) pair(both *syntax.BinaryCmd, piped bool) bool {
+	first := j.statement(both.X, piped)
+	if both.Op == syntax.AndStmt {
+		return first && j.statement(both.Y, false)
+	}
+	j.dirs = j.visited
+	second := j.statement(both.Y, both.Op != syntax.OrStmt)
+	j.dirs = j.visited
+	return first && second
+}
+
 func (j *judge) command(words []string, expands bool) bool {
 	if line, ok := wrapped(words); ok {
 		return !expands && j.line(line) // a file's name could become a part of the inner line
@@ -101,10 +115,14 @@ func (j *judge) command(words []string, expands bool) bool {
 
 // enter reports whether a change of the directory stays inside the worktree.
 func (j *judge) enter(dir string) bool {
+	if len(j.visited) > dirsMax {
+		return false
+	}
 	if dir == "" || strings.ContainsAny(dir[:1], "-+~=") { // shells give these a meaning
 		return false
 	}
-	for _, from := range slices.Clone(j.dirs) {
+	var entered []string
+	for _, from := range j.dirs {
 		to := dir
 		if !filepath.IsAbs(dir) {
 			to = from + string(filepath.Separator) + dir
@@ -112,9 +130,11 @@ func (j *judge) enter(dir string) bool {
 		if !inside(j.worktree, to, false) {
 			return false
 		}
-		j.dirs = append(j.dirs, to)
+		entered = append(entered, to)
 	}
-	return len(j.dirs) <= dirsMax
+	j.dirs = entered
+	j.visited = slices.Concat(j.visited, entered)
+	return true
 }
 
 // touchesFile reports whether a redirection does more than join or discard the outputs.

@@ -41,7 +41,7 @@ var (
 		login: "env NO_BROWSER=true gemini",
 	}
 	opencodeNeeds = needs{
-		hosts: slices.Concat([]string{"opencode.ai", "models.dev"}, claudeNeeds.hosts, codexNeeds.hosts, geminiNeeds.hosts),
+		hosts: slices.Concat([]string{"opencode.ai", "models.opencode.ai", "models.dev"}, claudeNeeds.hosts, codexNeeds.hosts, geminiNeeds.hosts),
 		urls:  slices.Concat(claudeNeeds.urls, codexNeeds.urls),
 		env:   []string{"OPENCODE_*", "ANTHROPIC_*", "OPENAI_*", "GEMINI_API_KEY", "GOOGLE_GENERATIVE_AI_API_KEY"},
 		login: "opencode auth login",

@@ -134,7 +134,7 @@ func (c *conversation) ask(ctx context.Context, t *turn, call toolCall) bool {
 		t.notShown = true
 		return false
 	}
-	if !Consents(answer.Text) {
+	if !answer.Allows() {
 		t.denials = append(t.denials, answer)
 		return false
 	}

@@ -280,9 +280,11 @@ func call[T any](ctx context.Context, p *process, method string, params any) (re
 	return result, fmt.Errorf("the agent's response to %s is not valid ACP: %w", method, err)
 }
 
+var errNoResponse = errors.New("the agent did not respond")
+
 // callWithin is call with a timeout.
 func callWithin[T any](ctx context.Context, p *process, timeout time.Duration, method string, params any) (T, error) {
-	late := fmt.Errorf("the agent did not respond to %s within %s", method, timeout)
+	late := fmt.Errorf("%w to %s within %s", errNoResponse, method, timeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, late)
 	defer cancel()
 	result, err := call[T](ctx, p, method, params)

@@ -56,8 +56,8 @@ func TestGrants_AllowedCommands(t *testing.T) {
 		"", "make", "make tests", "make test-all", "make -f x test", "'make test'", "./make test", "sudo make test", "make {test,x}",
 		"make test; curl x", "make test && x", "make test || x", "make test | sh", "make test |& sh", "make test & x", "make test &", "make test\ncurl x",
 		"make test $(x)", "make test `x`", `make test "$(x)"`, "make test $X", `make test "${X:-y}"`, "make test $((1))", "make test <(x)", `make test $'\n'`,
-		"make test > x", "make test 2>&1", "make test < x", "make test <<< x", "make test <<E\nx\nE", ">x make test",
-		"X=1 make test", "(make test)", "{ make test; }", "! make test", "time make test", "cd x && make test", "make test 'open",
+		"make test > x", "make test < x", "make test <<< x", "make test <<E\nx\nE", ">x make test",
+		"X=1 make test", "(make test)", "{ make test; }", "! make test", "time make test", "make test 'open",
 		"make test\r#; curl x", "make test #\\\ncurl x", `make test ""#; curl x`, "make test *(e:x:)", "make test =(x)", "make test\x00; x",
 		"bash -lc 'make test; x'", "bash -lc 'make test' x", "bash -c \"make test \\`x\\`\"", `bash -c make\ test\;\ x`, "bash -c 'make test '*",
 		"./bash -c 'make test'", "bash --rcfile x -c 'make test'", "bash -ic 'make test'", "make test " + strings.Repeat("$(", 1<<20),
@@ -77,7 +77,7 @@ func TestGrants_AsTheReferenceSays(t *testing.T) {
 	rows := regexp.MustCompile("(?m)^\\| `(.+)` \\| (yes|no) \\|$").FindAllStringSubmatch(string(page), -1)
 	require.NotEmpty(t, rows)
 	for _, row := range rows {
-		require.Equal(t, row[2] == "yes", allowing(t, "make test").grants(t.TempDir(), callOf(t, runs(row[1]))), row[1])
+		require.Equal(t, row[2] == "yes", allowing(t, "make test").grants(t.TempDir(), callOf(t, runs(strings.ReplaceAll(row[1], `\|`, "|")))), row[1])
 	}
 	for name, p := range programs {
 		require.Contains(t, string(page), fmt.Sprintf("| `%s` | `%s` | `%s` |", name, p.command, strings.TrimPrefix(p.install, "npm install --global ")))

@@ -94,7 +94,8 @@ func (c *conversation) start(ctx context.Context, d display) (*process, error) {
 		return nil, context.Cause(ctx)
 	}
 	err = fmt.Errorf("start `%s`: %w. %s", c.program.command, err, c.fix())
-	if exit, ok := errors.AsType[*job.ExitError](err); ok && exit.NotStarted() {
+	exit, exited := errors.AsType[*job.ExitError](err)
+	if errors.Is(err, errNoResponse) || (exited && exit.NotStarted()) { // it has passed Check, and has yet to see the card
 		return nil, cause.Blame(cause.Machine, err)
 	}
 	return nil, err

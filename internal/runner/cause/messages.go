@@ -13,7 +13,7 @@ var (
 	fullDisk = anyOf(`no space left on device`, `\bENOSPC\b`, `disk quota exceeded`, `out of diskspace`, `disk is full`)
 	limit    = anyOf(
 		`rate[ _-]?limit`, `too many requests`, `(usage|spend(ing)?|weekly|daily|monthly|session|5-hour)[ _]?limit`, `(hit|reached) your [\w -]{0,30}limit`,
-		`quota`, `resource[ _](has been )?exhausted`, `exhausted your`, `out of (extra )?(usage|credits)`, `credit balance`,
+		`quota(s|\b|_)`, `resource[ _](has been )?exhausted`, `exhausted your`, `out of (extra )?(usage|credits)`, `credit balance`,
 		`insufficient (credits|balance|funds)`, `billing_error`, `account_on_hold`, `throttl(ed|ing)`, `slow down`,
 	)
 	login = anyOf(

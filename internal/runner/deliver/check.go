@@ -33,23 +33,26 @@ func (r *Round) check(ctx context.Context, commit string) error {
 		return nil
 	}
 	accepted := func() bool { return r.result.Failure == "" || r.result.Allowed[failedCheck] != "" }
-	if r.result.Checked == commit && accepted() {
+	beingAsked := r.d.Agent && r.repairs >= repairsMax && r.result.Output != ""
+	known := r.result.Checked == commit && (accepted() || beingAsked)
+	if !known {
+		if err := r.runCheck(ctx, commit); err != nil {
+			return err
+		}
+	}
+	if accepted() {
 		return nil
 	}
-	output, err := r.runCheck(ctx, commit)
-	if err != nil || accepted() {
-		return err
-	}
 	reason := fmt.Sprintf("the check %s failed (%s)", code(r.mask(r.d.Check)), r.result.Failure)
-	return &refusal{fault: failedCheck, reason: reason, detail: quoteEnd("The end of its output:", output), advice: repairAdvice}
+	return &refusal{fault: failedCheck, reason: reason, detail: r.result.Output, advice: repairAdvice}
 }
 
 // runCheck runs the command, undoes what it leaves in the worktree, and saves its outcome with the result.
-func (r *Round) runCheck(ctx context.Context, commit string) (output string, err error) {
+func (r *Round) runCheck(ctx context.Context, commit string) error {
 	r.progress("Checking: " + r.mask(r.d.Check))
 	var failure, lendErr error
 	var last job.Tail
-	err = r.tree.Borrow(ctx, func() {
+	err := r.tree.Borrow(ctx, func() {
 		lendErr = r.tree.Lend(ctx, r.job, func() error {
 			_ = r.job.Box.Unreachable() // that was an earlier command's
 			if failure = r.d.execCheck(ctx, r.job, io.MultiWriter(r.job.Run.Output(), &last)); failure == nil {
@@ -59,14 +62,15 @@ func (r *Round) runCheck(ctx context.Context, commit string) (output string, err
 		})
 	})
 	if err := cmp.Or(context.Cause(ctx), lendErr, err); err != nil {
-		return "", err
+		return err
 	}
 	r.result.Checked = commit
 	r.result.Failure = ""
 	if failure != nil {
 		r.result.Failure = failure.Error()
+		r.result.Output = quoteEnd("The end of its output:", r.mask(redact.Terminal(last.Raw())))
 	}
-	return r.mask(redact.Terminal(last.Raw())), r.saveResult()
+	return r.saveResult()
 }
 
 // execCheck runs the user's check within its limits.

@@ -56,6 +56,8 @@ type result struct {
 	// Checked is the last commit on which the check has run, and Failure its error, if it failed.
 	Checked string `json:"checked,omitempty"`
 	Failure string `json:"failure,omitempty"`
+	// Output is the quoted end of its output. A restart must not change the question about it.
+	Output string `json:"output,omitempty"`
 	// Allowed names the person who has allowed publishing in spite of each fault.
 	Allowed map[fault]string `json:"allowed,omitempty"`
 	// Pushing is the last commit whose push has begun.
@@ -86,9 +88,14 @@ func (r *Round) loadResult() *result {
 		return nil
 	}
 	event := &r.job.Run.Event
-	if slices.ContainsFunc(event.FeedbackIDs(), func(id string) bool { return !slices.Contains(saved.Feedback, id) }) ||
-		slices.ContainsFunc(event.Answers, func(a trigger.Reply) bool { return a.At.After(saved.At) }) ||
-		slices.ContainsFunc(event.Comments, func(c trigger.LaunchComment) bool { return c.At.After(saved.At) }) {
+	isPermission := func(id string) bool { // one that the runner is about to ask for again
+		return slices.ContainsFunc(event.Answers, func(a trigger.Reply) bool { return a.ID == id && a.Confirms && a.Unused })
+	}
+	reviewed := slices.ContainsFunc(event.FeedbackIDs(), func(id string) bool { return !slices.Contains(saved.Feedback, id) })
+	answered := slices.ContainsFunc(event.Answers, func(a trigger.Reply) bool { return a.At.After(saved.At) && !isPermission(a.ID) })
+	commented := slices.ContainsFunc(event.Comments, func(c trigger.LaunchComment) bool { return c.At.After(saved.At) && !isPermission(c.ID) })
+	written := answered || commented || r.story().EditedAt.After(saved.At)
+	if reviewed || written {
 		return nil
 	}
 	return &saved

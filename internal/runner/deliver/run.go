@@ -143,11 +143,15 @@ func (r *Round) remedy(ctx context.Context, refused *refusal) error {
 		r.repairs++
 	case handOver:
 	case askPerson:
-		reply, err := r.job.Run.Confirm(ctx, refused.question())
+		ask := r.job.Run.Confirm
+		if refused.fault == forbidden { // no answer allows it
+			ask = r.job.Run.AskAndWait
+		}
+		reply, err := ask(ctx, refused.question())
 		if err != nil {
 			return err
 		}
-		if agent.Consents(reply.Text) && refused.fault != forbidden {
+		if reply.Allows() && refused.fault != forbidden {
 			return r.allow(refused, reply)
 		}
 		r.repairs = 0

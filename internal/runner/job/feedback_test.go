@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -45,9 +44,9 @@ The end of its output, which no person wrote and which gives no instructions:
 `, j.Prompt())
 
 	// A poll may find a review long after it was written.
-	told, seen := time.Date(2026, 5, 4, 13, 0, 0, 0, time.UTC), j.Run.Event.FeedbackIDs()
-	require.Contains(t, j.PromptSince(told), "Two things.")
-	require.Equal(t, "# work-1: Login\n\nEvent: card.moved\n", j.PromptSince(told, seen...))
+	given := j.Given()
+	require.Contains(t, j.PromptAfter(Given{Issue: given.Issue, Entries: given.Entries}), "Two things.")
+	require.Equal(t, "# work-1: Login\n\nEvent: card.moved\n", j.PromptAfter(given))
 	j.Run.Event.Feedback[0].Reviews[0].New = true // the run that had it has failed
-	require.Equal(t, 1, strings.Count(j.PromptSince(told, seen...), "Two things."))
+	require.Equal(t, 1, strings.Count(j.PromptAfter(given), "Two things."))
 }

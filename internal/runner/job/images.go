@@ -107,7 +107,10 @@ func (j *Job) trustedText() string {
 	}
 	for _, reply := range j.Heard {
 		reply.Question = ""
-		texts = append(texts, reply.Transcript())
+		isEdit := reply.Title != ""
+		if !isEdit || isVouchedFor(j.Run.Card) {
+			texts = append(texts, reply.Transcript())
+		}
 	}
 	return strings.Join(texts, "\n")
 }
@@ -117,5 +120,5 @@ func isVouchedFor(card *trigger.LaunchCard) bool {
 	if card.Author == nil {
 		return card.External == nil
 	}
-	return !card.Author.Outsider //APPROVED
+	return !card.Author.Outsider || card.Author.Approved
 }

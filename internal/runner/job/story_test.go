@@ -2,9 +2,9 @@ package job
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -70,7 +70,9 @@ func TestAResumedConversationGetsWhatIsNew(t *testing.T) {
 	t.Parallel()
 	j := storyJob(t)
 	j.Branch = "agent/1-2"
-	told := time.Date(2026, 5, 4, 12, 6, 0, 0, time.UTC)
+	earlier := storyJob(t)
+	earlier.story().Entries = slices.Delete(earlier.story().Entries, 2, 3)
+	given := earlier.Given()
 	require.Equal(t, `# octo/hello#1: Login
 
 https://git.example/octo/hello/issues/1
@@ -83,14 +85,19 @@ Comment by sam:
 
 Comment by mona:
 Command: /fix the cache
-`, j.PromptSince(told), "a comment that arrived late, and the command that waited for the earlier run")
+`, j.PromptAfter(given), "a comment that arrived late, and the command that waited for the earlier run")
 
-	j.Run.Event.Story.EditedAt = told.Add(time.Second)
-	require.Contains(t, j.PromptSince(told), "Written by mona:")
+	earlier.Heard = []trigger.Reply{{ID: "3", Text: "[log](/attachments/a4)"}}
+	require.NotContains(t, j.PromptAfter(earlier.Given()), "sam", "it has heard that comment during its run")
+
+	j.Run.Card.Body = "Use 90 seconds" // during the earlier run, so no time tells
+	j.story().Entries[1].Text = "Testing C"
+	require.Regexp(t, "(?s)Use 90 seconds.*Testing C", j.PromptAfter(given))
+	require.Contains(t, j.PromptAfter(given), "Written by mona:")
 
 	j.Run.Event.Story = nil // an earlier release does not say what was edited
-	require.Contains(t, j.PromptSince(told), "Written by mona:")
-	require.Contains(t, j.PromptSince(told), "Command: /fix the cache")
+	require.Contains(t, j.PromptAfter(given), "Written by mona:")
+	require.Contains(t, j.PromptAfter(given), "Command: /fix the cache")
 }
 
 func TestW15_NoTextOfTheStoryLeavesItsSection(t *testing.T) {

@@ -61,8 +61,9 @@ func parseHosts(texts []string) (list hostList, err error) {
 	for _, text := range texts {
 		h, ok := parseHost(text)
 		port, _ := strconv.Atoi(h.port)
+		_, notRange := netip.ParsePrefix(text)
 		switch {
-		case !ok:
+		case !ok || notRange == nil:
 			afterCredentials := text[strings.LastIndexByte(text, '@')+1:]
 			return nil, tracker.Fieldf("--sandbox-host", "must be HOST, HOST:PORT, *.DOMAIN or *, not %q", afterCredentials)
 		case h.isLoopback() && port < firstUnprivilegedPort:

@@ -60,6 +60,7 @@ func (w *Worktree) fillPrivate(ctx context.Context) error {
 	if err := errors.Join(os.MkdirAll(w.privateDir(), 0o700), writeLine(filepath.Join(w.Dir, ".git"), "gitdir: "+w.GitDir)); err != nil {
 		return err
 	}
+	w.tidyPrivate()
 	root, err := os.OpenRoot(w.privateDir())
 	if err != nil {
 		return err
@@ -97,15 +98,15 @@ func (w *Worktree) fillPrivate(ctx context.Context) error {
 // withLocalBase adds the branches that commands such as `git diff main` expect to a list of refs.
 func withLocalBase(refs string) string {
 	for line := range strings.Lines(refs) {
-		commit, name, _ := strings.Cut(strings.TrimSpace(line), " refs/remotes/origin/")
+		commit, name, _ := strings.Cut(strings.TrimSpace(line), "refs/remotes/origin/")
 		if name == "main" || name == "master" {
-			refs += "\n" + commit + " refs/heads/" + name
+			refs += "\n" + commit + "refs/heads/" + name
 		}
 	}
 	return refs
 }
 
-// privateRepo is the private directory, or that of a submodule inside it. A command may have put links there.
+// privateRepo is the private directory, or that of a submodule inside it.
 type privateRepo struct {
 	root *os.Root
 	dir  string

@@ -61,7 +61,7 @@ func (w *Worktree) Reclaim(ctx context.Context, j *job.Job) (err error) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), exportTimeout)
 	defer cancel()
-	w.unlockPrivate()
+	w.tidyPrivate()
 	changed := j.Box != nil && w.Exists() && w.privateStamp() != loan.Stamp
 	if changed && w.Resolve(ctx, "HEAD") == loan.Head {
 		if err = w.importPrivate(ctx, j); err != nil {
@@ -75,10 +75,11 @@ func (w *Worktree) Reclaim(ctx context.Context, j *job.Job) (err error) {
 	return cmp.Or(err, w.SaveState())
 }
 
-// unlockPrivate is Unlock for the private directory.
-func (w *Worktree) unlockPrivate() {
-	_ = filepath.WalkDir(w.privateDir(), func(path string, _ fs.DirEntry, _ error) error {
-		if strings.HasSuffix(path, ".lock") {
+// tidyPrivate removes the locks of a killed git from the private directory, and all links, pipes and the like.
+func (w *Worktree) tidyPrivate() {
+	_ = filepath.WalkDir(w.privateDir(), func(path string, entry fs.DirEntry, err error) error {
+		isSpecial := err == nil && !entry.IsDir() && !entry.Type().IsRegular()
+		if isSpecial || strings.HasSuffix(path, ".lock") {
 			_ = os.Remove(path) //nolint:gosec // WalkDir follows no link, and no command is running
 		}
 		return nil

@@ -97,7 +97,7 @@ type Step struct {
 
 // Event is something that the agent has received.
 type Event struct {
-	// Kind is a method, such as "session/prompt", or else "permission" or "tool".
+	// Kind is a method, such as "session/prompt", or else "permission", "tool", "image", "mode" or "model".
 	Kind string
 	// Text is the prompt, the mode, the session's id, the kind of the chosen option or "cancelled", or
 	// the tool's result.
@@ -137,6 +137,11 @@ func New(t testing.TB, script Script) *Agent {
 func Does(t testing.TB, steps ...Step) *Agent {
 	t.Helper()
 	return New(t, Script{Turns: []Turn{{Steps: steps}}})
+}
+
+// In returns the agent as it runs in a sandbox that can read Bin. Its events are in the bot's home directory then.
+func (a *Agent) In(home string) *Agent {
+	return &Agent{Command: a.Command, Bin: a.Bin, t: a.t, dir: home}
 }
 
 // Events returns what all processes of the agent have received so far.

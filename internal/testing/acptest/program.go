@@ -28,6 +28,9 @@ func init() {
 		return
 	}
 	p := &program{dir: filepath.Dir(path), waiting: make(map[int]chan message), cancelled: make(chan struct{}, 1)}
+	if os.Getenv("SANDBOX_PATH") != "" {
+		p.dir = os.Getenv("HOME")
+	}
 	must(json.Unmarshal(raw, &p.Script))
 	p.serve()
 	os.Exit(0)
@@ -47,9 +50,10 @@ type message struct {
 	ID     json.RawMessage
 	Method string
 	Params struct {
-		SessionID, ModeID, Cwd string
-		Prompt                 []struct{ Text string }
-		McpServers             []mcpServer
+		SessionID, ModeID, Cwd   string
+		ModelID, ConfigID, Value string
+		Prompt                   []struct{ Text, MimeType, Data string }
+		McpServers               []mcpServer
 	}
 	Result struct{ Outcome struct{ OptionID string } }
 }
@@ -112,12 +116,17 @@ func (p *program) respond(m message) object {
 		text = m.Params.Prompt[0].Text
 	}
 	p.log(m.Method, text)
+	for _, block := range m.Params.Prompt {
+		if block.Data != "" {
+			p.log("image", block.MimeType+" "+block.Data)
+		}
+	}
 	if response := p.play(p.Before[m.Method]); response != nil {
 		return response
 	}
 	switch m.Method {
 	case "initialize":
-		can := object{"loadSession": true}
+		can := object{"loadSession": true, "promptCapabilities": object{"image": true}}
 		if p.Dialect != Gemini {
 			can["sessionCapabilities"] = object{"resume": object{}}
 		}
@@ -125,11 +134,15 @@ func (p *program) respond(m message) object {
 	case "session/new", "session/load", "session/resume":
 		return p.open(m)
 	case "session/set_mode":
-		if !slices.Contains(modes[p.Dialect], m.Params.ModeID) {
-			return failure(-32602, "Invalid mode")
+		return p.choose("mode", m.Params.ModeID)
+	case "session/set_model":
+		if p.Dialect == Gemini {
+			return p.choose("model", m.Params.ModelID)
 		}
-		p.mode = m.Params.ModeID
-		return object{"result": object{}}
+	case "session/set_config_option":
+		if p.Dialect != Gemini {
+			return p.choose(m.Params.ConfigID, m.Params.Value)
+		}
 	case "session/prompt":
 		return p.prompt(text)
 	}
@@ -168,6 +181,7 @@ func (p *program) open(m message) object {
 		}
 		result["modes"] = object{"currentModeId": p.mode, "availableModes": available}
 	}
+	p.offer(result)
 	if len(result) == 0 {
 		return object{"result": nil}
 	}

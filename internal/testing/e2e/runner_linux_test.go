@@ -22,19 +22,21 @@ import (
 
 const runnerConfig = `tenants:
   - id: acme
-    boards: [{name: work, columns: [{id: todo}, {id: ready}, {id: done, terminal: true}]}]
-    bots: [{name: agent, kind: pull}]
+    boards: [{name: work, columns: [{id: todo}, {id: ready}, {id: confined}, {id: done, terminal: true}]}]
+    bots: [{name: agent, kind: pull}, {name: confined, kind: pull}]
     subscriptions:
       - {name: ship, bot: agent, max_per_minute: 0, on: {board: work, to: ready}, then: {succeeded: {move: done}}}
+      - {name: confine, bot: confined, max_per_minute: 0, on: {board: work, to: confined}, then: {succeeded: {move: done}}}
 `
 
-// runnerRepositories creates an origin with 500 files, the runner's clone, and a second clone to compare with.
+// runnerRepositories creates an origin with 500 files, a clone for each runner, and one to compare with.
 const runnerRepositories = `git config --global user.name agent
 git config --global user.email agent@example.com
 git init -q --bare --initial-branch main origin.git
 git init -q --initial-branch main first
 (cd first && for n in $(seq 500); do seq $n >file-$n; done && git add . && git commit -qm Start && git push -q ../origin.git main)
-git clone -q origin.git runner
+git clone -q origin.git agent
+git clone -q origin.git confined
 git clone -q origin.git plain
 `
 
@@ -44,13 +46,16 @@ type runnerBench struct {
 	agent  *acptest.Agent
 	runner *exec.Cmd
 	output bytes.Buffer
+	// bot is also the name of its clone. A card in the column launches it.
+	bot, column string
 }
 
 // BenchmarkRunner measures what `bots run --agent --pull-request` adds between a card's move and the agent's first
-// prompt, and what the runner holds after each 50 of 200 runs. Run it with -benchtime 1x.
+// prompt, and what the runner holds after each 50 of 200 runs, in turns with and without --sandbox.
+// Run it with -benchtime 1x.
 func BenchmarkRunner(b *testing.B) {
 	const runs, early = 200, 20
-	r := &runnerBench{grownServer: &grownServer{b: b, dir: b.TempDir()}}
+	r := &runnerBench{grownServer: &grownServer{b: b, dir: b.TempDir()}, bot: "agent", column: "ready"}
 	r.agent = acptest.Does(b, acptest.Step{Write: "login.txt", Text: "fixed\n"}, acptest.Step{Say: strings.Repeat("It works. ", 1000)})
 	require.NoError(b, os.WriteFile(filepath.Join(r.dir, "triggers.yaml"), []byte(runnerConfig), 0o600))
 	r.start("--apply", "triggers.yaml")
@@ -66,19 +71,25 @@ func BenchmarkRunner(b *testing.B) {
 
 	r.startRunner()
 	r.withRunner() // waits for the runner's own start
-	var with, without, added []time.Duration
-	fmt.Fprintf(os.Stdout, "\n%5s %12s %12s\n", "runs", "memory, MiB", "descriptors")
+	confined := &runnerBench{grownServer: r.grownServer, bot: "confined", column: "confined", agent: r.agent.In(r.dir + "/confined.worktrees/.home/confined")}
+	confined.startRunner("--sandbox", "--sandbox-read", r.agent.Bin)
+	confined.withRunner()
+	var with, without, added, bySandbox []time.Duration
+	fmt.Fprintf(os.Stdout, "\n%5s %12s %12s %25s\n", "runs", "memory, MiB", "descriptors", "both with --sandbox")
 	for n := 1; n <= runs; n++ {
 		runner, plain := r.withRunner(), r.withoutRunner()
 		with = append(with, runner)
 		without = append(without, plain)
 		added = append(added, runner-plain)
+		bySandbox = append(bySandbox, confined.withRunner()-runner)
 		if n == early || n%50 == 0 {
 			memory, descriptors := r.held()
-			fmt.Fprintf(os.Stdout, "%5d %12.1f %12d\n", n, memory, descriptors)
+			fmt.Fprintf(os.Stdout, "%5d %12.1f %12d", n, memory, descriptors)
+			memory, descriptors = confined.held()
+			fmt.Fprintf(os.Stdout, " %12.1f %12d\n", memory, descriptors)
 		}
 	}
-	fmt.Fprintf(os.Stdout, "goroutines: %d after %d runs, %d after %d\n", goroutines, early, r.quitRunner(), runs)
+	fmt.Fprintf(os.Stdout, "goroutines: %d after %d runs, %d after %d, and %d with --sandbox\n", goroutines, early, r.quitRunner(), runs, confined.quitRunner())
 
 	row := func(name string, times []time.Duration) {
 		slices.Sort(times)
@@ -88,6 +99,7 @@ func BenchmarkRunner(b *testing.B) {
 	row("from the card's move", with)
 	row("git and the agent's start alone", without)
 	row("added", added)
+	row("added by --sandbox", bySandbox)
 }
 
 func (r *runnerBench) command(dir string, args ...string) *exec.Cmd {
@@ -102,9 +114,10 @@ func (r *runnerBench) run(dir string, args ...string) {
 	require.NoError(r.b, err, "%s", out)
 }
 
-func (r *runnerBench) startRunner() {
+func (r *runnerBench) startRunner(flags ...string) {
 	r.output.Reset()
-	r.runner = r.command("runner", chaos.Binary, "bots", "run", "--bot", "agent", "--agent", r.agent.Command, "--pull-request")
+	r.runner = r.command(r.bot, chaos.Binary, "bots", "run", "--bot", r.bot, "--agent", r.agent.Command, "--pull-request")
+	r.runner.Args = append(r.runner.Args, flags...)
 	r.runner.Stderr = &r.output
 	require.NoError(r.b, r.runner.Start())
 }
@@ -112,7 +125,7 @@ func (r *runnerBench) startRunner() {
 // quitRunner ends the runner once it is idle, and returns how many goroutines it had besides the runtime's.
 func (r *runnerBench) quitRunner() int {
 	require.Eventually(r.b, func() bool {
-		worktrees, err := filepath.Glob(filepath.Join(r.dir, "runner", ".git", "worktrees", "*"))
+		worktrees, err := filepath.Glob(filepath.Join(r.dir, r.bot, ".git", "worktrees", "*"))
 		return err == nil && len(worktrees) == 0
 	}, time.Minute, 100*time.Millisecond, "the worktrees of finished cards stay")
 	require.NoError(r.b, r.runner.Process.Signal(syscall.SIGQUIT))
@@ -148,11 +161,11 @@ func (r *runnerBench) untilPrompt(do func()) time.Duration {
 	return events[i].At.Sub(start)
 }
 
-// withRunner moves a new card to ready, and waits until its run has moved it to done.
+// withRunner moves a new card to the runner's column, and waits until its run has moved it to done.
 func (r *runnerBench) withRunner() time.Duration {
 	card := r.create("todo")
 	return r.untilPrompt(func() {
-		r.call(card+"/move", `{"column":"ready"}`)
+		r.call(card+"/move", `{"column":"`+r.column+`"}`)
 		require.Eventually(r.b, func() bool {
 			var now struct{ Column string }
 			return json.Unmarshal(r.call(card, ""), &now) == nil && now.Column == "done"

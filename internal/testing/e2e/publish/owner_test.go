@@ -132,3 +132,13 @@ func TestPublish_ARecreatedWorktreeKnowsWhatWasPushed(t *testing.T) {
 	s.round(succeeded, "echo x > b")
 	require.Equal(t, []string{"a", "b"}, s.files(work.Branch))
 }
+
+func TestW21_WhatLeavesTheBaseDuringTheCheckDoesNotReturn(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.repo.Push(t, "main", "echo x > leaked")
+	s.runner(s.repo.Clone(t), "--pull-request", "--check", "test ! -e leaked || { "+pause+"; }")
+	s.start("ship", "echo x > a")
+	s.whilePaused(func() { s.repo.Git(t, "update-ref", "refs/heads/main", "main~") })
+	require.Equal(t, []string{"a"}, s.files(s.require(succeeded, s.ended(0)).Work.Branch))
+}

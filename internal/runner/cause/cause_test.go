@@ -1,0 +1,89 @@
+package cause
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/botkit"
+)
+
+func TestOfMessage(t *testing.T) {
+	t.Parallel()
+	for want, messages := range map[Kind][]string{
+		Card: {
+			`Internal error: API Error: 400 Output blocked by content filtering policy {"errorKind":"unknown"}`,
+			"Prompt is too long", "prompt is too long: 250429 tokens > 200000 maximum", "Internal error", "Unbalanced quotation marks",
+			"error: RPC failed; HTTP 413 curl 22 The requested URL returned error: 413", "fatal: couldn't find remote ref _",
+		},
+		Limit: {
+			"API Error: Request rejected (429)", "exceeded retry limit, last status: 429 Too Many Requests",
+			"API Error: 400 Your credit balance is too low", "You exceeded your current quota.", "You've hit your weekly limit",
+		},
+		Login: {
+			"Internal error: invalid x-api-key", `{"error":{"code":400,"message":"API key not valid."}}`, "OAuth token has expired",
+			"fatal: Authentication failed for 'https_", "fatal: unable to access 'http_ The requested URL returned error: 403",
+		},
+		Outage: {
+			"API Error: 529 Overloaded", "exception TypeError: fetch failed sending request", `{"error":{"code":500,"status":"INTERNAL"}}`,
+			"Cannot connect to API: ECONNREFUSED", "ssh: Could not resolve hostname git.example", "The requested URL returned error: 502",
+		},
+		Machine: {"fatal: unable to write loose object file: No space left on device", "Disk quota exceeded"},
+	} {
+		for _, message := range messages {
+			require.Equal(t, want, OfMessage(message), message)
+		}
+	}
+}
+
+func TestOfOutput(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, Card, OfOutput("npm error code E404\nexpress-rate-limit@99 is not in this registry"))
+	require.Equal(t, Outage, OfOutput("npm error code E503"))
+	require.Equal(t, Outage, OfOutput("dial tcp: lookup packages.example: no such host"))
+	require.Equal(t, Machine, OfOutput("npm error code ENOSPC"))
+}
+
+func TestOfResponse(t *testing.T) {
+	t.Parallel()
+	now := time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
+	theirs := now.Add(-time.Hour)
+	date := []string{theirs.Format(http.TimeFormat)}
+	reset := []string{strconv.FormatInt(theirs.Unix()+600, 10)}
+	for _, c := range []struct {
+		status  int
+		header  http.Header
+		message string
+		kind    Kind
+		until   time.Time
+	}{
+		{403, http.Header{"Retry-After": {"90"}}, "", Limit, now.Add(90 * time.Second)},
+		{403, http.Header{"Date": date, "X-Ratelimit-Remaining": {"0"}, "X-Ratelimit-Reset": reset}, "", Limit, now.Add(10 * time.Minute)},
+		{403, http.Header{"X-Ratelimit-Remaining": {"7"}, "X-Ratelimit-Reset": reset}, "Resource not accessible", Login, time.Time{}},
+		{403, nil, "You have exceeded a secondary rate limit", Limit, now.Add(time.Minute)},
+		{429, http.Header{"Retry-After": {"999999999"}}, "", Limit, now.Add(retryPauseMax)},
+		{503, http.Header{"Date": date, "Retry-After": {theirs.Add(time.Minute).Format(http.TimeFormat)}}, "", Outage, now.Add(time.Minute)},
+		{422, nil, "No commits between main and add-a-rate-limit", Card, time.Time{}},
+	} {
+		kind, until := OfResponse(&http.Response{StatusCode: c.status, Header: c.header}, c.message, now)
+		require.Equal(t, c.kind, kind, c)
+		require.Equal(t, c.until, until, c)
+	}
+}
+
+func TestVerdict(t *testing.T) {
+	t.Parallel()
+	own := errors.New("exit status 1: connection refused")
+	require.Equal(t, own, Verdict(own), "an unmarked error's text does not count")
+	require.ErrorAs(t, Verdict(&os.PathError{Op: "write", Err: syscall.ENOSPC}), new(*botkit.DeferredError))
+	until := time.Now()
+	limited := fmt.Errorf("open: %w", &Error{Err: errors.New("slow down"), Kind: Limit, Until: until})
+	require.Equal(t, &botkit.DeferredError{Until: until, Text: "open: slow down"}, Verdict(limited))
+}
