@@ -97,7 +97,7 @@ func newNight(t *testing.T) *night {
 	}
 	n.env = append(n.env,
 		"OPENAI_BASE_URL="+n.model.url+"/v1",
-		"PATH="+strings.Replace(os.Getenv("PATH"), "/opt/agents/node", n.Home+"/.nvm/versions/node/v22", 1),
+		"PATH="+strings.Replace(os.Getenv("PATH"), "/opt/agents/node/", n.Home+"/.nvm/versions/node/v22/", 1),
 		"GITEA_TOKEN="+n.repo.Token(t, giteatest.Robot, "write:issue", "write:repository", "read:organization", "read:user"))
 	n.shell(t, nightProject)
 	t.Log(n.shell(t, "triggerd init; cat .git/triggerd.yaml; triggerd bots run --dry-run"))
