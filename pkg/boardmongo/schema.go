@@ -11,7 +11,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// The collections (docs/dev/architecture.md).
+// The collections (see the package comment).
 const (
 	collTenants       = "tenants"
 	collBoards        = "boards"

@@ -1,8 +1,3 @@
-// Package boardmongo is the store on MongoDB 6.0 or newer. It needs neither
-// transactions nor change streams. Reads and writes use majority concern, and every command
-// has a timeout. If the answer to a write is lost, a read finds out whether it was applied.
-//
-// This package is meant for import; see docs/embedding.md.
 package boardmongo
 
 import (

@@ -1,7 +1,3 @@
-// Package server runs one replica. It serves the API (package api), inbound webhooks
-// and metrics, and runs the engine.
-//
-// This package is meant for import; see docs/embedding.md.
 package server
 
 import (
