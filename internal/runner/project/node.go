@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -69,7 +70,10 @@ func (s *survey) nodeRegistries(ctx context.Context) {
 		}
 	}
 	own := s.npmSettings(ctx, nil)
+	own["registry"] = cmp.Or(own["registry"], os.Getenv("npm_config_registry"), os.Getenv("NPM_CONFIG_REGISTRY"))
+	addHiddenRegistries(own, registryLines+"\n"+readText(own["userconfig"]))
 	inside := s.npmSettings(ctx, s.withoutNodeSettings())
+	addHiddenRegistries(inside, registryLines)
 	switch s.nodeManager() {
 	case "pnpm":
 		if registry := s.ask(ctx, nil, "pnpm", "config", "get", "registry"); webURL.MatchString(registry) {
@@ -79,7 +83,7 @@ func (s *survey) nodeRegistries(ctx context.Context) {
 		s.yarnRegistries(ctx)
 	}
 	if own["registry"] == "" {
-		s.note("npm did not name its registry: it is not installed, or the URL has credentials. Add the host to `sandbox-host`, and npm_config_registry to `sandbox-env`.")
+		s.noteUnknown("npm")
 	}
 	s.allow(own["registry"])
 	for _, key := range slices.Sorted(maps.Keys(own)) {
@@ -91,6 +95,15 @@ func (s *survey) nodeRegistries(ctx context.Context) {
 		if slices.Contains(s.Hosts, match[1]) {
 			s.noteCredentials(".npmrc")
 		}
+	}
+}
+
+// addHiddenRegistries adds those of an .npmrc that npm does not print, because their URLs have credentials.
+func addHiddenRegistries(settings map[string]string, npmrc string) {
+	for _, line := range npmRegistry.FindAllString(npmrc, -1) {
+		key, value, _ := strings.Cut(line, "=")
+		key = strings.TrimSpace(key)
+		settings[key] = cmp.Or(settings[key], strings.Trim(value, ` "'`))
 	}
 }
 
