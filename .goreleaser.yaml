@@ -37,6 +37,7 @@ nfpms:
       - {src: bin/release/manual, dst: /usr/share/doc/triggerd, type: tree}
       - {src: bin/release/manual/LICENSE, dst: /usr/share/doc/triggerd/copyright, packager: deb}
       - {src: bin/release/manual/deploy/triggerd.service, dst: /usr/lib/systemd/system/triggerd.service}
+      - {src: bin/release/manual/deploy/triggerd-runner@.service, dst: /usr/lib/systemd/user/triggerd-runner@.service}
       - {src: bin/release/manual/deploy/package/completion.bash, dst: /usr/share/bash-completion/completions/triggerd}
       - {src: bin/release/manual/deploy/package/completion.fish, dst: /usr/share/fish/vendor_completions.d/triggerd.fish}
       - {src: bin/release/manual/deploy/package/completion.zsh, dst: /usr/share/zsh/vendor-completions/_triggerd, packager: deb}

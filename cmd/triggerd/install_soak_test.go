@@ -54,6 +54,7 @@ func TestSoakInstall(t *testing.T) {
 		bashIn(t, dir, `mkdir -p var/lib/dpkg/{info,updates} && touch var/lib/dpkg/status && `+dpkg+`--install "$DIST"/*.deb`, dist)
 		requireManual(t, filepath.Join(dir, "usr/share/doc/triggerd"))
 		require.FileExists(t, filepath.Join(dir, "usr/lib/systemd/system/triggerd.service"))
+		require.FileExists(t, filepath.Join(dir, "usr/lib/systemd/user/triggerd-runner@.service"))
 		require.Equal(t, "600\n", bashIn(t, dir, "stat -c %a etc/triggerd/seal.key"))
 		require.Equal(t, "serve\n", bashIn(t, dir, `PATH=$PWD/usr/bin:$PATH && source usr/share/bash-completion/completions/triggerd &&
 			COMP_WORDS=(triggerd serv) COMP_CWORD=1 && _triggerd && echo "${COMPREPLY[@]}"`))

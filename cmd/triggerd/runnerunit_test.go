@@ -1,0 +1,20 @@
+package main
+
+import (
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestRunnerUnit(t *testing.T) {
+	t.Parallel()
+	unit := deployFile(t, "triggerd-runner@.service")
+	parser, err := newParser(&cli{}, []string{"bots"})
+	require.NoError(t, err)
+	require.NoError(t, parseCall(parser, words(find(t, unit, `\nExecStart=/usr/bin/env triggerd (.*)`))))
+	for _, line := range []string{"KillMode=mixed", "StartLimitIntervalSec=0", "RestartPreventExitStatus=" + strconv.Itoa(exitUsage)} {
+		require.Contains(t, unit, "\n"+line+"\n")
+	}
+	require.NotRegexp(t, `(?m)^(Restrict|Protect|Private|SystemCall)`, unit, "bubblewrap has to create namespaces and mounts")
+}
