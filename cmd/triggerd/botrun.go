@@ -63,7 +63,7 @@ func (c *botRunCmd) Validate() error {
 		return errNoBot
 	}
 	if c.Agent+c.Exec+c.Forward == "" {
-		return errors.New("missing flags: --agent=NAME, --exec=COMMAND or --forward=URL")
+		return errors.New("missing flags: --agent=NAME, --exec=COMMAND or --forward=URL. Without --bot, flags are also read from .git/triggerd.yaml")
 	}
 	return nil
 }

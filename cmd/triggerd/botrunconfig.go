@@ -146,7 +146,7 @@ func (f runnerFile) anchorPaths(top string) {
 }
 
 func (f runnerFile) isFor(bot string) bool {
-	return !f.has("bot") || tracker.NameOf(f.text("bot")) == tracker.NameOf(bot)
+	return !f.has("bot") || strings.EqualFold(tracker.NameOf(f.text("bot")), tracker.NameOf(bot))
 }
 
 // isOn reports whether a flag, or else its key, has a value that turns it on.
