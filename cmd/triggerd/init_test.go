@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/sandboxtest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
@@ -61,13 +63,6 @@ func (sh *readerShell) pushAll(t *testing.T, origin string) {
 	bare := t.TempDir()
 	sh.run(t, "git init -q --bare --template= -b main "+bare+"; git config url."+bare+".insteadOf "+origin+"; git add -A\n"+
 		"git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m Start; git push -q origin HEAD:main")
-}
-
-// installAgent puts a scripted Claude Code in the PATH. Call it before clone.
-func (sh *readerShell) installAgent(t *testing.T, turns ...acptest.Turn) {
-	t.Helper()
-	agent := acptest.New(t, acptest.Script{Dialect: acptest.Claude, Turns: turns})
-	sh.env = append(sh.env, "PATH="+agent.Bin+":"+sh.dir+":"+os.Getenv("PATH"))
 }
 
 // call runs a command line, checks its exit code, and returns all its output.
@@ -200,16 +195,23 @@ func tourGettingStarted(t *testing.T, page string) {
 	sh := newUser(t, "--bot-networks", "127.0.0.0/8")
 	sh.env = append(sh.env, robotToken(t, gitea))
 	sh.clone(t, repo.Page()+".git")
-	bare := t.TempDir()
-	sh.run(t, "git init -q --bare --template= -b main "+bare+"; git config url."+bare+".insteadOf "+repo.Page()+".git\n"+
-		"git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m Start; git push -q origin HEAD:main")
+	sh.write(t, "Makefile", "test:\n\t@echo checked\n")
+	sh.pushAll(t, repo.Page()+".git")
+	prelude := "PATH=" + agent.Bin + ":$PATH\n"
+	if sandboxtest.Available(t) {
+		prelude = "PATH=" + agent.Installed() + ":$PATH\n"
+		agent = agent.In(filepath.Join(sh.dir+".worktrees", ".home", "agent"))
+	} else if runtime.GOOS == "linux" { // the reader has to turn it off
+		require.Contains(t, sh.call(t, exitFailed, prelude+"triggerd init >/dev/null && triggerd bots run"), "bubblewrap")
+		sh.run(t, "sed -i 's/^sandbox: true/sandbox: false/' .git/triggerd.yaml")
+	}
 
 	script := strings.NewReplacer("octo/hello", repo.Name, "--board hello", "--board "+filepath.Base(repo.Name)).Replace(sh.script(t, page))
 	script = strings.Replace(script, "\nexpect ", "\necho the reader adds the label\nexpect ", 1)
 	at := strings.LastIndex(script, "\nexpect ")
 	merged := filepath.Join(t.TempDir(), "merged")
 	review := "\necho the reader reviews\nuntil [ -e " + shellWord(merged) + " ]; do sleep 0.1; done"
-	out, finish := sh.start(t, "PATH="+agent.Bin+":$PATH\n"+script[:at]+review+script[at:])
+	out, finish := sh.start(t, prelude+script[:at]+review+script[at:])
 	out.await(t, "the reader adds the label")
 	issue.Label(t, giteatest.Owner, "status/Ready")
 	out.await(t, "the reader reviews")

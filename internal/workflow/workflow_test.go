@@ -158,3 +158,14 @@ func TestOtherStatusLabelsAreNoStages(t *testing.T) {
 	require.Equal(t, Stages{"backlog", "ready", "in-progress", "testing", "done"}, plan.stages)
 	require.Equal(t, "add the label status/Ready to an issue", plan.Start(t.Context()))
 }
+
+func TestTheBotIsLimited(t *testing.T) {
+	t.Parallel()
+	h := newTenant(t, "boards:\n"+board("app", usual))
+	require.False(t, h.add("app").Unlimited)
+	var bot api.Bot
+	_, err := h.Get(t.Context(), client.Path("tenants", "home", "bots", "agent"), nil, &bot)
+	require.NoError(t, err)
+	require.Equal(t, "1h", bot.MaxDuration)
+	require.Equal(t, []trigger.Right{trigger.RightRead, trigger.RightComment}, bot.May)
+}

@@ -108,6 +108,8 @@ func (s *standIn) issueRoutes() {
 		c.send("issues", "deleted", nil)
 		return nil
 	})
+	s.route("PATCH", "pulls/{index}", "repository", nil, s.edit)
+	s.route("POST", "pulls/{index}/requested_reviewers", "repository", writers, func(*call) any { return []Object{} })
 	s.route("POST", "pulls/{index}/merge", "repository", writers, func(c *call) any {
 		c.issue.State = stateClosed
 		c.issue.Pull = &merge{true, &c.now}

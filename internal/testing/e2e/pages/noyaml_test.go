@@ -24,6 +24,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/sandboxtest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 )
 
@@ -88,12 +89,21 @@ func withoutYAML(t *testing.T, repo *giteatest.Repo) {
 	agent := acptest.New(t, acptest.Script{Dialect: acptest.Claude, Turns: []acptest.Turn{{When: title, Steps: []acptest.Step{
 		{Tool: "ask", Args: map[string]string{"question": question}},
 		{Write: "bell.txt", Text: "ring ring"},
+		{Write: "Makefile", Text: "test:\n\tgrep ring bell.txt\n"},
 		{Say: "It rings twice now."},
 	}}}})
 	clone := filepath.Join(t.TempDir(), "clone")
 	forgetest.Shell(t, home, `git clone -q "$1.git" "$2"`, repo.Page(), clone)
-	startRunner(t, clone, command, "HOME="+home, "PATH="+filepath.Dir(chaos.Binary)+":"+agent.Bin+":"+os.Getenv("PATH"),
-		"GITEA_TOKEN="+repo.Token(t, giteatest.Robot, runnerScopes...))
+	path := filepath.Dir(chaos.Binary) + ":" + agent.Bin + ":" + os.Getenv("PATH")
+	env := []string{"HOME=" + home, "PATH=" + path, "GITEA_TOKEN=" + repo.Token(t, giteatest.Robot, runnerScopes...)}
+	if sandboxtest.Available(t) {
+		env = append(env, "PATH="+agent.Installed()+":"+path)
+		agent = agent.In(filepath.Join(clone+".worktrees", ".home", "agent"))
+	} else {
+		require.Contains(t, forgetest.Shell(t, clone, `! env -i "$@" `+command+" 2>&1", env...), "--sandbox: ")
+		command = strings.Replace(command, " --sandbox", "", 1)
+	}
+	startRunner(t, clone, command, env...)
 	<-longHidden
 	issue.Label(t, giteatest.Owner, "status/Ready")
 

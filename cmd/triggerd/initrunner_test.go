@@ -1,0 +1,65 @@
+//go:build unix
+
+package main
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/runner/sandbox"
+)
+
+func TestInit_ProposesWhatTheMachineHas(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	for _, c := range []struct {
+		install, agent, note string
+		probed               error
+		sandbox              bool
+	}{
+		{"vim", "claude", "There is no sandbox", sandbox.ErrUnsupported, false},
+		{"codex", "codex", "npm install --global @agentclientprotocol/codex-acp", nil, true},
+		{"gemini", "gemini", "the remedy", errors.New("the remedy"), true},
+		{"codex-acp", "codex", "triggerd bots shell -- codex-acp", nil, true},
+	} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, c.install), nil, 0o700))
+		settings, notes := proposeRunner(t.Context(), dir, "agent", c.probed)
+		require.Equal(t, c.agent, settings.Agent)
+		require.Equal(t, c.sandbox, settings.Sandbox)
+		require.Contains(t, strings.Join(notes, "\n"), c.note)
+	}
+}
+
+func TestInit_WritesWhatTheRunnerReads(t *testing.T) {
+	settings := runnerSettings{Bot: "agent", Agent: "claude", Setup: "echo '*: a' #1", Sandbox: true, SandboxHost: []string{"[::1]:4873"}}
+	text, err := settings.text([]runnerFlag{{"tenant", "null"}, {name: "insecure-http"}, {"repository", "octo/hello"}})
+	require.NoError(t, err)
+	enterClone(t, text)
+	c := parsedRunner(t, "")
+	require.Equal(t, settings.Setup, c.Setup)
+	require.EqualValues(t, settings.SandboxHost, c.SandboxHost)
+	require.Equal(t, "null", c.Tenant)
+	require.True(t, c.InsecureHTTP)
+	require.Equal(t, names{"octo/hello"}, c.Repository)
+}
+
+func TestInit_AppliesTheFileOfTheLastRelease(t *testing.T) {
+	t.Parallel()
+	released, err := os.ReadFile("testdata/init-0.4.0.yaml")
+	require.NoError(t, err)
+	gitea := newGitea(t)
+	sh := newUser(t, "--bot-networks", "127.0.0.0/8")
+	sh.env = append(sh.env, robotToken(t, gitea))
+	sh.clone(t, gitea.Repo(t).Page())
+	sh.write(t, "triggers.yaml", string(released))
+	for _, want := range []string{"Created: bot agent", "Kept, without changes: bot agent"} {
+		out := sh.call(t, exitDone, "triggerd init --board hello && triggerd apply -f triggers.yaml --check && rm .git/triggerd.yaml")
+		require.Contains(t, out, want)
+		require.Contains(t, out, "has no time limit")
+	}
+}
