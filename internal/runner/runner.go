@@ -75,7 +75,8 @@ func New(p Params) *Runner {
 	}
 	work := p.Forward.work()
 	if task != nil {
-		work = asJob(task, p.Job)
+		do := asJob(task, p.Job)
+		work = func(ctx context.Context, run *botkit.Run) error { return p.Worktrees.verdict(ctx, do(ctx, run)) }
 	}
 	host, _ := os.Hostname()
 	puller.Instance = cmp.Or(p.Instance, host+"-"+id)

@@ -73,7 +73,7 @@ func (t *Worktrees) configure(puller *botkit.Puller) {
 
 // wrap returns a task that runs another in the worktree of its card.
 func (t *Worktrees) wrap(do job.Task) job.Task {
-	return func(ctx context.Context, j *job.Job) error { return t.verdict(ctx, t.work(ctx, j, do)) }
+	return func(ctx context.Context, j *job.Job) error { return t.work(ctx, j, do) }
 }
 
 // verdict turns a run's error into a deferral if the surroundings are to blame, and the runner delivers the work.

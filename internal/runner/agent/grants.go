@@ -13,7 +13,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/atomicfile"
 	"github.com/triggerd/triggerd/internal/runner/untrusted"
-	"github.com/triggerd/triggerd/internal/text/consent"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -22,12 +21,6 @@ const grantsFile = "grants.json"
 
 // Protected reports whether a change of a path in a worktree needs a permission.
 func Protected(path string) bool { return protected.MatchString(path) }
-
-// Consents reports whether a person's answer grants what they were asked.
-func Consents(answer string) bool { return consent.Of(answer) != consent.None }
-
-// plainAnswer returns "yes" or "always" for a consent, and otherwise "".
-func plainAnswer(answer string) string { return string(consent.Of(answer)) }
 
 // Quote returns a label and an untrusted text as a question shows them, and whether masking hides nothing but
 // secrets in it.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/coder/acp-go-sdk"
 
+	"github.com/triggerd/triggerd/internal/text/consent"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -138,7 +139,7 @@ func (c *conversation) ask(ctx context.Context, t *turn, call toolCall) bool {
 		t.denials = append(t.denials, answer)
 		return false
 	}
-	if plainAnswer(answer.Text) == "always" {
+	if consent.Of(answer.Text) == consent.Always {
 		c.save(func(s *state) { s.Always = append(s.Always, call.digest()) })
 	}
 	_ = AddGrants(c.job.StateDir, call.grants(c.dir)) // otherwise the person is asked again before the push

@@ -49,6 +49,15 @@ func loadState(j *job.Job, command string) (s state) {
 	if j.StateDir == "" || json.Unmarshal(raw, &s) != nil {
 		return state{}
 	}
+	var old struct {
+		Session struct {
+			Told     string
+			Feedback []string
+		}
+	}
+	if json.Unmarshal(raw, &old) == nil && old.Session.Told != "" {
+		s.Session.Given = j.GivenByOldRunner(old.Session.Feedback)
+	}
 	if s.Session.Command != command || j.NewConversation {
 		s.Session = session{}
 	}

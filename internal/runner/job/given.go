@@ -36,6 +36,15 @@ func (j *Job) Given() Given {
 	return g
 }
 
+// GivenByOldRunner returns what is certain of a conversation that has completed a run under version 0.4.0. That
+// stored only a time, so any edit of the issue may be new to it.
+func (j *Job) GivenByOldRunner(feedback []string) Given {
+	if j.Run.Event.Story == nil || !j.story().EditedAt.IsZero() {
+		return Given{}
+	}
+	return Given{Issue: j.issueDigest(), Feedback: feedback}
+}
+
 func (j *Job) story() *trigger.Story { return cmp.Or(j.Run.Event.Story, &trigger.Story{}) }
 
 // issueDigest identifies a version of the card's text. An edit that restores an earlier text gives a new version,

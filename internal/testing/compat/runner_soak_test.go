@@ -98,9 +98,10 @@ func (m *machine) beginCards(v versions) {
 	stop()
 }
 
+// rejectPushes fails a push for its size, which no release takes for an outage.
 func rejectPushes(w http.ResponseWriter, r *http.Request, next http.Handler) {
 	if strings.Contains(r.URL.RequestURI(), "git-receive-pack") {
-		http.Error(w, "Forbidden", http.StatusForbidden)
+		w.WriteHeader(http.StatusRequestEntityTooLarge)
 		return
 	}
 	next.ServeHTTP(w, r)

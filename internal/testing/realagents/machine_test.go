@@ -204,8 +204,18 @@ type issue struct {
 // queue opens an issue, and labels it as ready once it has a card.
 func (m *machine) queue(t *testing.T, title, body string) issue {
 	t.Helper()
+	return m.label(t, m.open(t, title, body))
+}
+
+func (m *machine) open(t *testing.T, title, body string) *giteatest.Issue {
+	t.Helper()
 	i := &giteatest.Issue{Repo: m.repo}
 	m.repo.Do(t, giteatest.Owner, http.MethodPost, m.repo.Path("issues"), giteatest.Object{"title": title, "body": body}, i)
+	return i
+}
+
+func (m *machine) label(t *testing.T, i *giteatest.Issue) issue {
+	t.Helper()
 	card := &story.Card{Name: i.Name()}
 	m.Await(t, "the card of "+i.Name(), func() bool {
 		_, err := m.API.Get(t.Context(), card.Path(), nil, new(api.CardDetail))

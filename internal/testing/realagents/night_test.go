@@ -56,11 +56,14 @@ type night struct {
 func TestSoakNight(t *testing.T) {
 	t.Parallel()
 	n := newNight(t)
+	blocked := n.open(t, "Add a code of conduct", "play:blocked")
+	var opened []*giteatest.Issue
 	for i := range nightCards {
-		n.issues = append(n.issues, n.queue(t, fmt.Sprint("Compute answer ", i), "play:night"))
-		if i == 1 {
-			n.rejected = n.queue(t, "Add a code of conduct", "play:blocked")
-		}
+		opened = append(opened, n.open(t, fmt.Sprint("Compute answer ", i), "play:night"))
+	}
+	n.rejected = n.label(t, blocked)
+	for _, i := range opened {
+		n.issues = append(n.issues, n.label(t, i))
 	}
 	troubles := map[string]func(*testing.T){"claude": n.limitTheModel, "codex": n.loseTheForge, "gemini": n.cutThePower}
 	for shift, p := range programs {

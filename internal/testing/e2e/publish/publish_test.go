@@ -128,21 +128,15 @@ func TestPublish_RetryOnlyPublishes(t *testing.T) {
 	s.require(failed, s.ended(s.act("rerun", "{}")+1))
 	require.Len(t, s.read("runs"), 3, "nor does a run that has a new comment")
 	require.NoError(t, os.RemoveAll(filepath.Join(s.repo.Dir, "hooks")))
-	for status, message := range map[int]string{
-		http.StatusUnauthorized: "GitHub rejects the token of TRIGGERD_FORGE_TOKEN (401 Unauthorized). Run `gh auth login",
-		http.StatusBadGateway:   "responded with 502 Bad Gateway",
-	} {
-		s.forge.Intercept(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
-			if strings.Contains(r.URL.Path, "/api/") {
-				w.WriteHeader(status)
-			} else {
-				next.ServeHTTP(w, r)
-			}
-		})
-		require.Contains(t, s.require(failed, s.retry()).Text, message)
-	}
+	s.reject("/api/", http.StatusUnauthorized)
+	s.act("replay", "{}")
+	awaitText := func(text string) { s.await(text, func() bool { return strings.Contains(s.latest().Run.Text, text) }) }
+	awaitText("GitHub rejects the token of TRIGGERD_FORGE_TOKEN (401 Unauthorized). Run `gh auth login")
+	s.reject("/api/", http.StatusBadGateway)
+	awaitText("responded with 502 Bad Gateway")
 	s.forge.Intercept(nil)
-	require.Equal(t, "The second result", s.require(succeeded, s.retry()).Text)
+	awaitText("The second result")
+	s.require(succeeded, s.latest().Run)
 	require.Len(t, s.read("runs"), 3)
 	require.Contains(t, s.repo.Pulls()[0].Body, "The second result")
 

@@ -182,7 +182,7 @@ func InheritAccount(e *tracker.BoardEvent, row *trigger.Effect) {
 }
 
 // InheritOccurrence makes the storm guard count an event that a row causes like the row's own event, so that
-// working off a backlog is no storm for the next trigger. From the second pass of a loop on, events count anew.
+// working off a backlog is no storm for the next trigger. From the second pass of a loop on, events count at their own time.
 func InheritOccurrence(e *tracker.BoardEvent, row *trigger.Effect) {
 	for _, link := range row.Event.Cause.Chain {
 		if link.SubscriptionID == row.SubscriptionID {
