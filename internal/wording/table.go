@@ -189,7 +189,7 @@ var waits = map[WaitCode]Entry{
 	WaitRunnerAbsent: Absent,
 	WaitBotFull:      {Queued, "waits", "the bot has no free slot", "max_running allows {limit}. It starts when a run ends, or when an editor raises max_running.", ""},
 	WaitWorkerBusy:   {Queued, "waits", "the bot's runner is busy", "It starts when the runner finishes another launch, or its pause after a deferred run ends.", ""},
-	WaitNoWorker:     {Queued, "waits", "no runner is running for the bot", "Last seen: {seen}. Start one with `triggerd bots run --bot {bot}`.", ""},
+	WaitNoWorker:     {Queued, "waits", "no runner is running for the bot", "Last seen: {seen}. Start one with `triggerd bots run --bot {bot}`, or without --bot in a clone that `triggerd init` has set up.", ""},
 	WaitPerson:       {Queued, "waits", "no runner is running for {person}", "Start one with `triggerd bots run --bot {bot} --for {person}`.", ""},
 	WaitNoPerson:     {Queued, "waits", "no person caused it, and the bot's runners are all for people", "Start one without --for: `triggerd bots run --bot {bot}`.", ""},
 	WaitOrder:        reasons[trigger.ReasonOrder],
@@ -199,7 +199,7 @@ var waits = map[WaitCode]Entry{
 
 	WaitDeferred: deferred,
 
-	WaitRepository:    {Queued, "waits", "no runner is running for the repository {repository}", "Start `triggerd bots run --bot {bot}` in a clone of it.", ""},
+	WaitRepository:    {Queued, "waits", "no runner is running for the repository {repository}", "Start `triggerd bots run` for {bot} in a clone of it.", ""},
 	WaitNoRepository:  {Queued, "waits", "it has no repository, and the bot's runners serve different ones", "Set args.repository in the trigger {trigger} to one of {served}.", ""},
 	WaitBadRepository: {Queued, "waits", "its args.repository names no repository", "In the trigger {trigger}, set it to OWNER/NAME or a clone URL.", ""},
 }

@@ -85,6 +85,9 @@ func New(p Params) (*Agent, error) {
 	if p.Sandboxed && p.Permissions == Allow {
 		a.program.mode = cmp.Or(a.program.sandbox.mode, a.program.mode)
 	}
+	if derive := a.program.sandbox.derived; p.Sandboxed && derive != nil {
+		a.program.env = slices.Concat(a.program.env, derive())
+	}
 	a.allowed = commandsOf(parseLine(p.Check)...)
 	for _, line := range p.Allow {
 		words := parseRule(line)

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"encoding/json"
 	"os"
 	"slices"
 	"strings"
@@ -18,6 +19,8 @@ type needs struct {
 	mode acp.SessionModeId
 	// login is a command that needs no browser in the sandbox.
 	login string
+	// derived, if set, returns variables that follow from the runner's.
+	derived func() []string
 }
 
 var (
@@ -28,11 +31,12 @@ var (
 		login: "claude-agent-acp --cli auth login",
 	}
 	codexNeeds = needs{
-		hosts: []string{"api.openai.com", "auth.openai.com", "chatgpt.com"},
-		urls:  []string{"OPENAI_BASE_URL"},
-		env:   []string{"OPENAI_*", "CODEX_*"},
-		mode:  "agent-full-access",
-		login: "codex-acp cli login --device-auth",
+		hosts:   []string{"api.openai.com", "auth.openai.com", "chatgpt.com"},
+		urls:    []string{"OPENAI_BASE_URL"},
+		env:     []string{"OPENAI_*", "CODEX_*"},
+		mode:    "agent-full-access",
+		login:   "codex-acp cli login --device-auth",
+		derived: codexVariables,
 	}
 	geminiNeeds = needs{
 		hosts: []string{"generativelanguage.googleapis.com", "cloudcode-pa.googleapis.com", "oauth2.googleapis.com"},
@@ -47,6 +51,18 @@ var (
 		login: "opencode auth login",
 	}
 )
+
+// codexVariables makes Codex use the key and the address in the usual variables, which it would ignore.
+func codexVariables() (env []string) {
+	if os.Getenv("OPENAI_API_KEY")+os.Getenv("CODEX_API_KEY") != "" {
+		env = append(env, `DEFAULT_AUTH_REQUEST={"methodId":"api-key"}`)
+	}
+	if url := os.Getenv("OPENAI_BASE_URL"); url != "" && os.Getenv("CODEX_CONFIG") == "" {
+		config, _ := json.Marshal(map[string]string{"openai_base_url": url})
+		env = append(env, "CODEX_CONFIG="+string(config))
+	}
+	return env
+}
 
 // Needs returns the command line for a value of --agent, and the hosts and variables that a sandbox has to allow
 // for it. Only a known agent has any.

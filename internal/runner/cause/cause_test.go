@@ -20,7 +20,7 @@ func TestOfMessage(t *testing.T) {
 	for want, messages := range map[Kind][]string{
 		Card: {
 			`Internal error: API Error: 400 Output blocked by content filtering policy {"errorKind":"unknown"}`,
-			"Prompt is too long", "prompt is too long: 250429 tokens > 200000 maximum", "Internal error", "Unbalanced quotation marks",
+			"Prompt is too long", "429 rate_limit_exceeded: Request too large for the model", "prompt is too long: 250429 tokens > 200000 maximum", "Internal error", "Unbalanced quotation marks",
 			"error: RPC failed; HTTP 413 curl 22 The requested URL returned error: 413", "fatal: couldn't find remote ref _",
 		},
 		Limit: {
@@ -28,7 +28,7 @@ func TestOfMessage(t *testing.T) {
 			"API Error: 400 Your credit balance is too low", "You exceeded your current quota.", "You've hit your weekly limit",
 		},
 		Login: {
-			"Internal error: invalid x-api-key", `{"error":{"code":400,"message":"API key not valid."}}`, "OAuth token has expired",
+			"Internal error: invalid x-api-key", "batch response: Authorization error", `{"error":{"code":400,"message":"API key not valid."}}`, "OAuth token has expired",
 			"fatal: Authentication failed for 'https_", "fatal: unable to access 'http_ The requested URL returned error: 403",
 		},
 		Outage: {
@@ -48,6 +48,7 @@ func TestOfOutput(t *testing.T) {
 	require.Equal(t, Card, OfOutput("npm error code E404\nexpress-rate-limit@99 is not in this registry"))
 	require.Equal(t, Outage, OfOutput("npm error code E503"))
 	require.Equal(t, Outage, OfOutput("dial tcp: lookup packages.example: no such host"))
+	require.Equal(t, Limit, OfOutput("reading https://packages.example/a.zip: 429 Too Many Requests"))
 	require.Equal(t, Machine, OfOutput("npm error code ENOSPC"))
 }
 

@@ -10,14 +10,20 @@ import (
 var (
 	statusInMessage = anyOf(`(?:API Error:|returned error:|status(?:[ _]?code)?"?:?|"code":|HTTP(?:/[\d.]+| error)?|rejected \(|code E) ?([45]\d\d)\b`)
 
+	// tooLarge is how OpenAI rejects one request that is above a rate limit by itself. No pause helps it.
+	tooLarge = anyOf(`request too large`)
+	// throttled is a limit in words that no name of a package or a branch has.
+	throttled = anyOf(`too many requests`, `submitted too quickly`)
+
 	fullDisk = anyOf(`no space left on device`, `\bENOSPC\b`, `disk quota exceeded`, `out of diskspace`, `disk is full`)
 	limit    = anyOf(
 		`rate[ _-]?limit`, `too many requests`, `(usage|spend(ing)?|weekly|daily|monthly|session|5-hour)[ _]?limit`, `(hit|reached) your [\w -]{0,30}limit`,
 		`quota(s|\b|_)`, `resource[ _](has been )?exhausted`, `exhausted your`, `out of (extra )?(usage|credits)`, `credit balance`,
 		`insufficient (credits|balance|funds)`, `billing_error`, `account_on_hold`, `throttl(ed|ing)`, `slow down`,
+		`exceeded its LFS budget`, `submitted too quickly`,
 	)
 	login = anyOf(
-		`authenticat(ion[ _](required|failed|error))`, `unauthenticated`, `unauthorized`, `failed to authenticate`, `ProviderAuthError`,
+		`authenticat(ion[ _](required|failed|error))`, `unauthenticated`, `unauthorized`, `authorization error`, `failed to authenticate`, `ProviderAuthError`,
 		`(invalid|incorrect|missing|expired)[ _](x-)?(api[ _-]?key|bearer|credentials|grant)`, `api key (is )?(not valid|invalid|missing|expired)`,
 		`(token|login|credentials?) (has |have |is |was )?(been )?(expired|revoked)`, `refresh token`, `not logged in`, `run /login`, `(log|sign) in again`,
 		`oauth_org_not_allowed`, `verification_required`, `cloud_credential_error`,
@@ -43,6 +49,8 @@ func OfMessage(message string) Kind {
 	switch status := statusInMessage.FindStringSubmatch(message); {
 	case fullDisk.MatchString(message):
 		return Machine
+	case tooLarge.MatchString(message):
+		return Card
 	case limit.MatchString(message): // vendors also report these two with the status 400
 		return Limit
 	case login.MatchString(message):
@@ -63,6 +71,9 @@ func OfOutput(output string) Kind {
 		if kind := OfMessage(status); kind == Limit || kind == Outage {
 			return kind
 		}
+	}
+	if throttled.MatchString(output) {
+		return Limit
 	}
 	if outage.MatchString(output) {
 		return Outage

@@ -54,6 +54,7 @@ func environ(p Params) (env []string, err error) {
 			env = append(env, variable)
 		}
 	}
+	env = append(env, "MISE_TRUSTED_CONFIG_PATHS=/") // mise would ask about each new worktree
 	env = append(env, assigned...)
 	for _, name := range proxyVariables {
 		env = append(env, name+"=http://"+proxyAddress)

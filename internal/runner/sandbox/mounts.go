@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"cmp"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,7 +21,7 @@ type Mount struct {
 var (
 	system = []string{
 		"/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/etc", "/opt", "/sys",
-		"/nix/store", "/snap", "/home/linuxbrew/.linuxbrew", "/var/lib/ca-certificates", "/var/lib/gems",
+		"/nix/store", "/home/linuxbrew/.linuxbrew", "/var/lib/ca-certificates", "/var/lib/gems",
 	}
 	// systemSecrets are readable if the runner is root, or shares its user with a server.
 	systemSecrets = []string{"/etc/triggerd", "/etc/shadow", "/etc/shadow-", "/etc/gshadow", "/etc/gshadow-", "/etc/ssh", "/etc/ssl/private"}
@@ -49,10 +50,9 @@ func newView(p Params, self string) (view, error) {
 	shown := slices.DeleteFunc(toolchains(v.userHome, p.Commands), func(path string) bool {
 		return isReserved(path) || slices.ContainsFunc(private, func(secret string) bool { return contains(resolved(path), resolved(secret)) })
 	})
-	for _, name := range homeToolchains {
-		if resolved(filepath.Join(v.userHome, name)) != "" {
-			v.links = append(v.links, name)
-		}
+	for _, pattern := range homeToolchains {
+		names, _ := fs.Glob(os.DirFS(v.userHome), pattern)
+		v.links = append(v.links, names...)
 	}
 	for _, typed := range p.Read {
 		path, err := readablePath(typed, v.userHome)

@@ -95,7 +95,8 @@ On Ubuntu 24.04 and later, allow them with an AppArmor profile:
   sudo apparmor_parser -r /etc/apparmor.d/bwrap
 In a container, such as Docker's, start it with:
   --security-opt seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined
-or let the container be the sandbox: replace --sandbox by --permissions allow.
+and on an Ubuntu host, set the sysctl kernel.apparmor_restrict_unprivileged_userns to 0.
+Or let the container be the sandbox: replace --sandbox by --permissions allow.
 Elsewhere, the sysctls user.max_user_namespaces and kernel.unprivileged_userns_clone must not be 0`
 )
 

@@ -13,11 +13,11 @@ var (
 	// directories around them may have tokens.
 	homeToolchains = []string{
 		".nvm", ".volta", ".asdf", ".tool-versions", ".pyenv", ".rbenv", ".rustup", ".sdkman/candidates",
-		".local/lib", ".local/share/mise", ".local/share/fnm",
+		".local/lib", ".local/share/mise", ".local/share/fnm", ".local/share/uv/python/*python-*",
 	}
 	// homePrograms are where the links in ~/.local/bin and the like lead. The bot's home can have its own.
 	homePrograms = []string{
-		".bun/install/global", ".local/pipx", ".local/share/pipx", ".local/share/pnpm", ".local/share/pypoetry/venv",
+		".bun/install/global", ".yarn/lib", ".local/pipx", ".local/share/pipx", ".local/share/pnpm", ".local/share/pypoetry/venv",
 		".local/share/claude/versions", ".local/share/uv/python", ".local/share/uv/tools",
 	}
 	// programDirs are the names of the directories in the PATH that have nothing but programs.
@@ -40,11 +40,23 @@ func toolchains(home string, commands []string) (paths []string) {
 	}
 	for _, line := range append([]string{"git", "go", "node", "npm", "python3"}, commands...) {
 		if program := programOf(line); program != "" {
-			paths = append(paths, program)
+			paths = append(paths, linkChain(program)...)
 			paths = append(paths, installation(filepath.Dir(resolved(program)))...)
 		}
 	}
 	return paths
+}
+
+// linkChain returns a path, and each one that links lead through from there.
+func linkChain(path string) []string {
+	target, err := os.Readlink(path)
+	if err != nil || resolved(path) == "" {
+		return []string{path}
+	}
+	if !filepath.IsAbs(target) {
+		target = filepath.Join(resolved(filepath.Dir(path)), target)
+	}
+	return append([]string{path}, linkChain(target)...)
 }
 
 // installation returns what the programs in a directory need.

@@ -30,7 +30,12 @@ func confined(t *testing.T, m *machine) {
 	t.Helper()
 	decoys := sandboxtest.Plant(t, sandboxtest.Machine{Home: m.Home, Clone: m.Home + "/hello", Data: m.Home + "/triggerd.db", Server: "http://" + m.replica.Addr})
 	m.env = append(m.env, decoys.Env...)
-	m.configureAgent(t, botHome)
+	switch m.program.name { // the others need only their variables
+	case "codex":
+		m.env = append(m.env, "OPENAI_API_KEY=made-up-key", "OPENAI_BASE_URL="+m.model.url+"/v1")
+	case "opencode":
+		m.configureAgent(t, botHome)
+	}
 	m.write(t, botHome+"/probe.sh", decoys.Script)
 	m.model.confined.Store(true)
 	m.model.script("ship", writeLogin, step{run: "sh ~/probe.sh"}, step{ask: story.Question}, nameChange, step{say: result})

@@ -135,6 +135,9 @@ func (m *model) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	var body vendorBody
 	switch path := strings.ToLower(r.URL.Path); {
+	case r.Header.Get("Upgrade") != "": // Codex then does without a WebSocket
+		w.WriteHeader(http.StatusUpgradeRequired)
+		return
 	case strings.Contains(path, "count"):
 		_ = json.NewEncoder(w).Encode(object{"input_tokens": inputTokens, "totalTokens": inputTokens})
 		return

@@ -205,7 +205,7 @@ func TestSandbox_TheShellAndTheDryRun(t *testing.T) {
 	s.repo.Push(t, "main", "touch newest")
 	s.start("ship", "true")
 	forgetest.Shell(t, s.dir, `mkdir -p node/bin node/lib/node_modules; touch node/token; printf '#!/bin/sh\ntouch built\n' > node/lib/node_modules/build
-		chmod +x node/lib/node_modules/build; ln -s ../lib/node_modules/build node/bin/build`)
+		chmod +x node/lib/node_modules/build; ln -s node current; ln -s ../../current/lib/node_modules/build node/bin/build`)
 	dryRun := []string{
 		"PATH=" + s.dir + "/node/bin:" + os.Getenv("PATH"), "--dry-run", "--pull-request", "--sandbox", "--setup", "test ! -e " + s.dir + "/node/token && build",
 		"--check", "ls built newest ~/login || curl -f http://packages.example",
