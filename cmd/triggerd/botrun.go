@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/runner"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -182,13 +184,14 @@ func printEvents(std streams) runner.Events {
 				std.note("%s: stopped", runner.Name(run))
 				return
 			}
+			masked := redact.Secrets(err.Error(), redact.EnvironSecrets(os.Environ())...)
 			broken := errors.Is(err, botkit.ErrBroken)
 			if deferred, ok := errors.AsType[*botkit.DeferredError](err); ok && !broken {
-				std.note("%s: deferred: %s", runner.Name(run), err)
+				std.note("%s: deferred: %s", runner.Name(run), masked)
 				std.note("Nothing starts here until %s, unless you restart this command.", deferred.Until.Local().Format(time.DateTime))
 				return
 			}
-			std.note("%s: failed: %s", runner.Name(run), err)
+			std.note("%s: failed: %s", runner.Name(run), masked)
 			if exit, ok := errors.AsType[*job.ExitError](err); ok && exit.NotStarted() {
 				std.note("The shell could not start a command. Check --exec, --agent or --setup.")
 			}

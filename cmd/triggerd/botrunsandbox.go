@@ -26,11 +26,14 @@ type sandboxFlags struct {
 // params returns the sandbox of a bot in a clone. agentName may be empty.
 func (f *sandboxFlags) params(ctx context.Context, repo *git.Repo, bot, agentName string) sandbox.Params {
 	command, hosts, env := agent.Needs(agentName)
-	local, _ := findLogin(configDir(ctx), "") // without one, there is no data file to hide
+	private := []string{repo.Dir, repo.CommonPath(""), repo.Worktrees, configDir(ctx)}
+	for _, server := range localLogins(configDir(ctx)) {
+		private = append(private, server.Data, server.Data+".key")
+	}
 	return sandbox.Params{
 		Hosts: slices.Concat(hosts, f.SandboxHost), Env: slices.Concat(env, f.SandboxEnv), Read: f.SandboxRead,
 		Home: filepath.Join(repo.Worktrees, ".home", tracker.NameOf(bot)), Commands: []string{command},
-		Private: []string{repo.Dir, repo.CommonPath(""), repo.Worktrees, configDir(ctx), local.Data, local.Data + ".key"},
+		Private: private,
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strings"
 
 	"golang.org/x/term"
@@ -72,6 +73,11 @@ func (c *botShellCmd) Run(ctx context.Context, std streams) error {
 		}
 		return err
 	})
+}
+
+// forgeTokenVariables returns the variables that may have a runner's token. A prefix in --sandbox-env passes none.
+func forgeTokenVariables() []string {
+	return []string{"GH_TOKEN", "GITHUB_TOKEN", "GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN", "GITEA_TOKEN", "FORGEJO_TOKEN"}
 }
 
 // commandExit is the exit code of a user's command, which has printed its own error.

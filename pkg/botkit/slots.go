@@ -74,6 +74,9 @@ func (s *slots) paused() (why string, left time.Duration) {
 func (s *slots) extend(d DeferredError) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if latest := time.Now().Add(probePauseMax); s.unattended && d.Until.After(latest) { // one card's agent can name any time
+		d.Until = latest
+	}
 	if d.Until.After(s.pause.Until) {
 		s.pause = d
 	}

@@ -59,10 +59,12 @@ type timeouts struct {
 
 // Agent runs one agent's program for each job. It is safe for concurrent use.
 type Agent struct {
-	params   Params
-	program  program
-	allowed  [][]string
-	timeouts timeouts
+	params  Params
+	program program
+	allowed [][]string
+	// checkSteps are allowed too, but without further arguments: one may be "rm -rf dist".
+	checkSteps [][]string
+	timeouts   timeouts
 }
 
 // New returns an Agent. Its errors name the flags of `bots run`.
@@ -88,7 +90,10 @@ func New(p Params) (*Agent, error) {
 	if derive := a.program.sandbox.derived; p.Sandboxed && derive != nil {
 		a.program.env = slices.Concat(a.program.env, derive())
 	}
-	a.allowed = commandsOf(parseLine(p.Check)...)
+	a.checkSteps = commandsOf(parseLine(p.Check)...)
+	if only := unwrapLine(p.Check); len(only) > 0 {
+		a.allowed = append(a.allowed, only)
+	}
 	for _, line := range p.Allow {
 		words := parseRule(line)
 		if len(words) == 0 {

@@ -108,6 +108,9 @@ func (j *judge) command(words []string, expands bool) bool {
 	if line, ok := wrapped(words); ok {
 		return !expands && j.line(line) // a file's name could become a part of the inner line
 	}
+	if slices.ContainsFunc(j.checkSteps, func(step []string) bool { return slices.Equal(step, words) }) {
+		return true
+	}
 	return slices.ContainsFunc(j.allowed, func(allowed []string) bool {
 		return len(words) >= len(allowed) && slices.Equal(words[:len(allowed)], allowed)
 	})

@@ -10,6 +10,8 @@ import (
 var (
 	statusInMessage = anyOf(`(?:API Error:|returned error:|status(?:[ _]?code)?"?:?|"code":|HTTP(?:/[\d.]+| error)?|rejected \(|code E) ?([45]\d\d)\b`)
 
+	// named matches the URLs, refs and files in a message, whose names may sound like a cause.
+	named = regexp.MustCompile(`(://|refs/)[^\s"]+|[\w.-]+(/[A-Za-z_.][\w.-]*)+`)
 	// tooLarge is how OpenAI rejects one request that is above a rate limit by itself. No pause helps it.
 	tooLarge = anyOf(`request too large`)
 	// throttled is a limit in words that no name of a package or a branch has.
@@ -46,6 +48,7 @@ func anyOf(patterns ...string) *regexp.Regexp {
 
 // OfMessage returns the cause that the error message of another program names.
 func OfMessage(message string) Kind {
+	message = named.ReplaceAllString(message, "_")
 	switch status := statusInMessage.FindStringSubmatch(message); {
 	case fullDisk.MatchString(message):
 		return Machine

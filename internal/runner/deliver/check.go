@@ -18,6 +18,8 @@ import (
 const (
 	// checkOutputMaxBytes is how much a check may print.
 	checkOutputMaxBytes = 64 << 20
+	// obstructedMax deferrals take about three minutes. After them, the unreachable host may be a coincidence.
+	obstructedMax = 8
 	// shownMaxBytes is how much of a text a prompt or a question shows.
 	shownMaxBytes = 6 << 10
 	// quotedMaxBytes leaves room for the rest of a question.
@@ -85,8 +87,9 @@ func (d *Deliverer) execCheck(ctx context.Context, j *job.Job, out io.Writer) er
 // checkObstacle returns the fault of the surroundings for which a check has failed, if the runner has seen one.
 // The output does not count, because tests print all kinds of errors.
 func (r *Round) checkObstacle() error {
-	if err := r.job.Box.Unreachable(); err != nil {
-		return cause.Blame(cause.Outage, fmt.Errorf("the check could not reach a host of --sandbox-host: %w", err))
+	if err := r.job.Box.Unreachable(); err != nil && r.result.Obstructed < obstructedMax {
+		r.result.Obstructed++
+		return cmp.Or(r.saveResult(), cause.Blame(cause.Outage, fmt.Errorf("the check could not reach a host of --sandbox-host: %w", err)))
 	}
 	return cause.FullDisk(r.tree.StateDir, os.TempDir())
 }

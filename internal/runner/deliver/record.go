@@ -58,6 +58,8 @@ type result struct {
 	Failure string `json:"failure,omitempty"`
 	// Output is the quoted end of its output. A restart must not change the question about it.
 	Output string `json:"output,omitempty"`
+	// Obstructed counts the failures of the check that were deferred for an unreachable host.
+	Obstructed int `json:"obstructed,omitempty"`
 	// Allowed names the person who has allowed publishing in spite of each fault.
 	Allowed map[fault]string `json:"allowed,omitempty"`
 	// Pushing is the last commit whose push has begun.

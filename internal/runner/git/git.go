@@ -160,16 +160,12 @@ func (t Tree) stream(ctx context.Context, input io.Reader, out io.Writer, args .
 	return err
 }
 
-var (
-	remoteCommands = []string{"fetch", "ls-remote", "push", "lfs"}
-	// named matches the URLs, refs and files in a message, whose names may sound like a cause.
-	named = regexp.MustCompile(`(://|refs/)\S+|[\w.-]+(/[\w.-]+)+`)
-)
+var remoteCommands = []string{"fetch", "ls-remote", "push", "lfs"}
 
 // causeOf returns whose fault the failure of a command is. Any checkout may download files of Git LFS.
 func causeOf(command, text string) cause.Kind {
 	if slices.Contains(remoteCommands, command) || strings.Contains(text, "smudge") {
-		return cause.OfMessage(named.ReplaceAllString(text, "_"))
+		return cause.OfMessage(text)
 	}
 	return cause.OfLocal(text)
 }

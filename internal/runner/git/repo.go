@@ -27,6 +27,8 @@ type Repo struct {
 	HasLFS bool
 
 	common string // the directory that all worktrees share
+	// unnested has the variables for innerGit.
+	unnested []string
 }
 
 var (
@@ -74,7 +76,7 @@ func Open(ctx context.Context, dir string) (*Repo, error) {
 		return nil, err
 	}
 	view := filepath.Join(r.common, "triggerd")
-	if err := r.writeView(view, formatFile); err != nil {
+	if err := errors.Join(r.writeView(view, formatFile), r.installInnerGit(ctx, filepath.Join(view, "programs"))); err != nil {
 		return nil, fmt.Errorf("prepare %s: %w", view, err)
 	}
 	r.env = []string{
@@ -156,7 +158,9 @@ func (r *Repo) Worktree(dir string) (Tree, error) {
 		link, _ := os.ReadFile(filepath.Join(gitDir, "gitdir"))
 		found, err := os.Stat(filepath.Dir(absolute(gitDir, string(link)))) //nolint:gosec // the path is only compared
 		if err == nil && os.SameFile(found, want) {
-			return Tree{Dir: dir, GitDir: gitDir, config: r.config, env: append(slices.Clip(r.env), "GIT_DIR="+gitDir, "GIT_WORK_TREE="+dir)}, nil
+			tree := r.On(dir).WithEnv("GIT_DIR=" + gitDir)
+			tree.GitDir = gitDir
+			return tree, nil
 		}
 	}
 	return Tree{}, fmt.Errorf("%s is no worktree of %s: move it away, or run `git worktree repair` for it", dir, r.Dir)

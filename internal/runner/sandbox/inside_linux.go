@@ -9,9 +9,12 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -27,12 +30,25 @@ const (
 // The hidden command is handled before main, so that it works in every binary that can start a sandbox.
 func init() {
 	if len(os.Args) >= 4 && os.Args[1] == insideArg && os.Getpid() == 1 {
+		closeInherited()
 		furnishHome(os.Args[3], os.Args[4:])
 		code, err := runInside(os.Args[2])
 		if err != nil {
 			fmt.Fprintln(os.Stderr, "triggerd's sandbox:", err)
 		}
 		os.Exit(code)
+	}
+}
+
+// closeInherited closes the files that the runner's own parent has left open. An open directory would lead outside.
+func closeInherited() {
+	entries, _ := os.ReadDir("/proc/self/fd")
+	for _, entry := range entries {
+		fd, _ := strconv.Atoi(entry.Name())
+		flags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFD, 0)
+		if err == nil && fd > unix.Stderr && flags&unix.FD_CLOEXEC == 0 { // those of Go's runtime have that flag
+			_ = unix.Close(fd)
+		}
 	}
 }
 

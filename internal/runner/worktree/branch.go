@@ -68,7 +68,7 @@ func (w *Worktree) Switch(ctx context.Context, branch, start string) (keptOn str
 		args = []string{"switch", "--quiet", "--no-track", "--create", branch, start}
 	}
 	switchTo := func(options ...string) error {
-		if _, err := w.withoutSubmodules(ctx).Run(ctx, slices.Concat(args, options)...); err != nil {
+		if _, err := w.Run(ctx, slices.Concat(args, options)...); err != nil {
 			return err
 		}
 		if branch != w.State.Branch {

@@ -123,22 +123,12 @@ func (w *Worktree) combine(ctx context.Context, name, parent, theirs string) err
 	if _, err := w.Run(ctx, "update-ref", "--no-deref", "HEAD", ours); err != nil {
 		return err
 	}
-	_, err = w.withoutSubmodules(ctx).Run(ctx, "merge", "--quiet", "--ff", "--no-commit", "--no-stat", "--no-autostash", "--no-verify-signatures", theirs)
+	_, err = w.Run(ctx, "merge", "--quiet", "--ff", "--no-commit", "--no-stat", "--no-autostash", "--no-verify-signatures", theirs)
 	exit, exited := errors.AsType[*git.ExitError](err)
 	if !exited || exit.Code != 1 || len(w.mergeHeads()) == 0 { // it has succeeded, or was interrupted
 		return err
 	}
 	return w.noteConflicts(ctx, Merge{Base: name, Ours: parent, Theirs: theirs})
-}
-
-// withoutSubmodules returns the tree with settings that override those of .gitmodules. With "ignore = none" there,
-// a merge would run `git status` in a submodule, and with it the filters of that submodule's own configuration.
-func (w *Worktree) withoutSubmodules(ctx context.Context) git.Tree {
-	tree := w.Tree
-	for name := range declaredSubmodules(ctx, w.Tree) {
-		tree = tree.With("submodule."+name+".ignore", "dirty")
-	}
-	return tree
 }
 
 // mergeHeads returns the commits of the open merge, if there is one.

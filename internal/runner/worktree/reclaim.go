@@ -62,6 +62,7 @@ func (w *Worktree) Reclaim(ctx context.Context, j *job.Job) (err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), exportTimeout)
 	defer cancel()
 	w.tidyPrivate()
+	w.tidyFiles()
 	changed := j.Box != nil && w.Exists() && w.privateStamp() != loan.Stamp
 	if changed && w.Resolve(ctx, "HEAD") == loan.Head {
 		if err = w.importPrivate(ctx, j); err != nil {
@@ -81,6 +82,18 @@ func (w *Worktree) tidyPrivate() {
 		isSpecial := err == nil && !entry.IsDir() && !entry.Type().IsRegular()
 		if isSpecial || strings.HasSuffix(path, ".lock") {
 			_ = os.Remove(path) //nolint:gosec // WalkDir follows no link, and no command is running
+		}
+		return nil
+	})
+}
+
+// tidyFiles removes named pipes, at which git would wait forever, and a link through which it would read its
+// submodules. It can commit neither.
+func (w *Worktree) tidyFiles() {
+	_ = filepath.WalkDir(w.Dir, func(path string, entry fs.DirEntry, err error) error {
+		is := func(kind fs.FileMode) bool { return err == nil && entry.Type() == kind }
+		if is(fs.ModeNamedPipe) || (is(fs.ModeSymlink) && entry.Name() == ".gitmodules") {
+			_ = os.Remove(path) //nolint:gosec // as above
 		}
 		return nil
 	})

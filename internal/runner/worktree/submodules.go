@@ -73,10 +73,7 @@ func (s *Set) submodule(path string) *submodule {
 
 // filesOf returns the worktree's files of a submodule, as a tree of the clone's repository.
 func (w *Worktree) filesOf(sub *submodule) git.Tree {
-	dir := filepath.Join(w.Dir, sub.path)
-	tree := sub.repo.WithEnv("GIT_WORK_TREE="+dir, "GIT_INDEX_FILE="+filepath.Join(w.GitDir, sub.gitDir, "index"))
-	tree.Dir = dir
-	return tree
+	return sub.repo.On(filepath.Join(w.Dir, sub.path)).WithEnv("GIT_INDEX_FILE=" + filepath.Join(w.GitDir, sub.gitDir, "index"))
 }
 
 // headOf returns the commit of the worktree's submodule; "" if it is not checked out. It reads no object.
@@ -84,8 +81,7 @@ func (w *Worktree) headOf(ctx context.Context, sub *submodule) string {
 	if !exists(filepath.Join(w.Dir, sub.path, ".git")) {
 		return ""
 	}
-	head, _ := git.Tree{Dir: w.GitDir}.Run(ctx, "--git-dir="+sub.gitDir, "rev-parse", "--verify", "--quiet", "HEAD")
-	return head
+	return git.HeadOf(ctx, filepath.Join(w.GitDir, sub.gitDir))
 }
 
 // wanted returns the commit that the index names for a submodule; "" if the worktree has no such submodule.
@@ -259,7 +255,7 @@ func (w *Worktree) isOutdatedRepository(ctx context.Context, path string) bool {
 	if _, err := os.Lstat(gitDir); err != nil {
 		return false
 	}
-	head, _ := git.Tree{Dir: w.GitDir}.Run(ctx, "--git-dir="+gitDir, "rev-parse", "--verify", "--quiet", "HEAD")
+	head := git.HeadOf(ctx, gitDir)
 	found, _ := w.Run(ctx, "--literal-pathspecs", "log", "--all", "-1", "--no-show-signature", "--format=%H", "--find-object="+head, "--", path)
 	return found != ""
 }

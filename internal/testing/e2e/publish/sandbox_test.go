@@ -151,7 +151,7 @@ func TestW25_NothingFromTheSandboxIsTrusted(t *testing.T) {
 	require.Contains(t, s.failure(`echo x > a; ln -s "$OUT/exclude" "$LAUNCH_CHANGE_FILE"`), "it is a link")
 	require.Contains(t, s.failure(`echo "$LAUNCH_REPORT_URL" > a`), "the run's credential")
 	require.Contains(t, s.failure(`echo --all > "$(git rev-parse --git-dir)/MERGE_HEAD"`), "no object")
-	s.round(succeeded, `echo x > a; git add a; test ! -w .git; git config core.fsmonitor "touch $OUT/ran"; git branch planted
+	s.round(succeeded, `echo x > a; git add a; test ! -w .git; git config core.fsmonitor "touch $OUT/ran"; git branch planted; mkdir d; mkfifo d/.gitignore
 		cd "$(git rev-parse --git-dir)"; rm -rf info; ln -s "$OUT" info; ln -sf "$OUT/new" shallow`)
 	require.Equal(t, "exclude\n"+private, forgetest.Shell(t, outside, "ls; cat exclude"))
 	require.Empty(t, forgetest.Shell(t, clone, "git branch --list planted"))
@@ -213,13 +213,18 @@ func TestSandbox_TheShellAndTheDryRun(t *testing.T) {
 	require.Regexp(t, "(?s)refused connections to `packages.example`.*--check fails on the base", s.refusal(clone, dryRun...))
 
 	shell := s.command(clone)
-	shell.Args = []string{"triggerd", "bots", "shell", "--bot", "coder"}
-	shell.Stdin = strings.NewReader("touch ~/login new; git status -s; exit 7")
+	shell.Args = []string{"triggerd", "bots", "shell", "--bot", "coder", "--sandbox-env", "GITEA_*"}
+	shell.Stdin = strings.NewReader("touch ~/login new; git status -s; env | grep GITEA_; ls /proc/[0-9]*/fd/*/token 2>/dev/null; exit 7")
+	inherited, err := os.Open(s.dir + "/node")
+	require.NoError(t, err)
+	defer func() { _ = inherited.Close() }()
+	shell.ExtraFiles = []*os.File{9: inherited}
+	shell.Env = append(shell.Env, "GITEA_TOKEN=secret")
 	out, _ := shell.CombinedOutput()
 	require.Equal(t, "?? new\n", string(out))
 	require.Equal(t, 7, shell.ProcessState.ExitCode())
 
-	out, err := s.command(clone, dryRun...).CombinedOutput()
+	out, err = s.command(clone, dryRun...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.Empty(t, s.latest().Run.State, "it takes no card")
 	require.NotContains(t, forgetest.Shell(t, clone, "git worktree list; git branch; git status -s"), "trial")

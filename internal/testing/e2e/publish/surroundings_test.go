@@ -124,13 +124,13 @@ func TestW26_ARejectedCardFailsAlone(t *testing.T) {
 	})
 	a := acptest.New(t, acptest.Script{Turns: []acptest.Turn{
 		{Steps: []acptest.Step{{Write: "a", Text: "a"}}},
-		{When: "Fix the login", Steps: []acptest.Step{{Error: "API Error: 400 Could not process image"}}},
+		{When: "Fix the login", Steps: []acptest.Step{{Error: "API Error: 400 Could not process image src/quota.png for hunter2hunter2"}}},
 	}})
-	r := s.runner(s.repo.Clone(t), "--pull-request", "--agent", a.Command)
+	r := s.runner(s.repo.Clone(t), "MODEL_API_KEY=hunter2hunter2", "--pull-request", "--agent", a.Command)
 	s.start("ship ![]("+s.forge.URL+"/attachments/a1)", "")
 	require.Contains(t, s.require(failed, s.ended(0)).Text, "Could not process image")
 	require.Equal(t, []string{"image/png iVBORw0KGgo="}, a.Texts("image"), "the second try has no images")
 	s.newCard("Another")
 	s.round(succeeded, "")
-	require.NotContains(t, r.printed(), "deferred")
+	require.NotRegexp(t, "deferred|hunter2", r.printed())
 }

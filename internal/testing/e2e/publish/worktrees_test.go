@@ -131,7 +131,7 @@ func TestPublish_RunsNoProgramOfTheAgent(t *testing.T) {
 		done
 		printf '*.txt filter=own\n*.md merge=own diff=x\n*.bin filter=x\n' > .gitattributes; echo '* filter=x' > nested/.gitattributes
 		echo text > a.txt; echo x > a.bin; printf 'mine\n2\n3\n4\n' > both.md; echo b > nested/a
-		printf '[submodule "a b"]\npath = nested\nignore = none\n' > .gitmodules
+		printf '[submodule "a b"]\npath = nested\nignore = none\n' > modules; ln -s modules .gitmodules; echo .gitmodules > .gitignore
 		for config in "git config" "git config --worktree" "git config --global" "git -C nested config"; do
 			for key in core.fsmonitor filter.x.clean filter.x.smudge diff.x.textconv diff.external gpg.program credential.helper core.askPass core.alternateRefsCommand; do
 				$config $key "$P"
