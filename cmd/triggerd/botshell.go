@@ -51,6 +51,7 @@ func (c *botShellCmd) Run(ctx context.Context, std streams) error {
 		return err
 	}
 	jobs := job.Params{Terminal: std.err, EndDetached: true}
+	jobs.Hidden = slices.DeleteFunc(forgeTokenVariables(), func(name string) bool { return slices.Contains(c.SandboxEnv, name) })
 	p := c.params(ctx, set.Repo, c.Bot, c.Agent)
 	p.Commands = append(p.Commands, c.file.text("exec"), c.file.text("setup"), c.file.text("check"))
 	p.Private = append(p.Private, c.file.text("token-file"))

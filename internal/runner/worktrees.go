@@ -124,9 +124,6 @@ func (t *Worktrees) work(ctx context.Context, j *job.Job, do job.Task) error {
 		return err
 	}
 	base, err := work(ctx, j, tree, do)
-	if refusals := j.Box.Refusals(); refusals != "" && err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("%w\n\n%s", err, refusals)
-	}
 	tree.Release()
 	if j.Run.Card == nil {
 		if _, err := t.Set.Remove(ctx, id); err == nil {

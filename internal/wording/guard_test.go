@@ -28,6 +28,7 @@ var foreignText = []string{
 	"internal/runner/deliver/secrets.go",   // .env files
 	"internal/runner/git/lfs.go",           // the pointers of Git LFS
 	"internal/runner/git/ssh.go",           // ssh -G
+	"internal/runner/project/node.go",      // the placeholder of npm init
 	"internal/runner/worktree/history.go",  // the trailers of commits
 	"internal/text/yamlinput/yamlinput.go", // the YAML parser
 	"pkg/trigger/match/when.go",            // the CEL compiler

@@ -87,8 +87,8 @@ func New(p Params) (*Agent, error) {
 	if p.Sandboxed && p.Permissions == Allow {
 		a.program.mode = cmp.Or(a.program.sandbox.mode, a.program.mode)
 	}
-	if derive := a.program.sandbox.derived; p.Sandboxed && derive != nil {
-		a.program.env = slices.Concat(a.program.env, derive())
+	if p.Sandboxed && a.program.sandbox.isCodex {
+		a.program.env = slices.Concat(a.program.env, codexVariables())
 	}
 	a.checkSteps = commandsOf(parseLine(p.Check)...)
 	if only := unwrapLine(p.Check); len(only) > 0 {

@@ -19,8 +19,8 @@ type needs struct {
 	mode acp.SessionModeId
 	// login is a command that needs no browser in the sandbox.
 	login string
-	// derived, if set, returns variables that follow from the runner's.
-	derived func() []string
+	// isCodex is set for the agent that needs codexVariables.
+	isCodex bool
 }
 
 var (
@@ -36,7 +36,7 @@ var (
 		env:     []string{"OPENAI_*", "CODEX_*"},
 		mode:    "agent-full-access",
 		login:   "codex-acp cli login --device-auth",
-		derived: codexVariables,
+		isCodex: true,
 	}
 	geminiNeeds = needs{
 		hosts: []string{"generativelanguage.googleapis.com", "cloudcode-pa.googleapis.com", "oauth2.googleapis.com"},

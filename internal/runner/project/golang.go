@@ -40,9 +40,6 @@ func (s *survey) goRegistries(ctx context.Context) {
 		server, _, _ := strings.Cut(withoutCredentials(database[len(database)-1]), "+")
 		s.allowGoServer(server)
 	}
-	if own["GOPROXY"] == defaults["GOPROXY"] {
-		s.note("Go's default proxy redirects large modules to another host. If the dry run names one, add it to `sandbox-host`.")
-	}
 	if own["GONOPROXY"] != "" || own["GOPROXY"] == "direct" {
 		s.note("Go fetches some modules without a proxy. Add their hosts to `sandbox-host`, and any login in `triggerd bots shell`.")
 	}

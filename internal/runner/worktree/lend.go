@@ -38,6 +38,9 @@ func (w *Worktree) Lend(ctx context.Context, j *job.Job, use func() error) error
 	}
 	j.Mounts = w.mounts()
 	err := use()
+	if refusals := j.Box.Refusals(); err != nil && refusals != "" && j.ReportURL() != "" { // they may be why the run fails
+		err = fmt.Errorf("%w. %s", err, strings.TrimSuffix(refusals, "."))
+	}
 	return cmp.Or(err, w.Reclaim(ctx, j))
 }
 
