@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/job"
@@ -40,8 +41,8 @@ func (c *botRunCmd) agent(ctx context.Context, std streams, jobs job.Params) (jo
 		check = a.Rehearse
 	}
 	if err := job.WithoutRun(jobs, func(j *job.Job) error { return check(ctx, j) }); err != nil {
-		if exit, ok := errors.AsType[*job.ExitError](err); ok && c.Sandbox && exit.Code != 0 {
-			std.note("If the agent starts outside the sandbox, name the directory of its installation with --sandbox-read.")
+		if _, exited := errors.AsType[*job.ExitError](err); exited && c.Sandbox {
+			err = fmt.Errorf("%w\nIf it starts outside the sandbox, name the directory of its installation with --sandbox-read", err)
 		}
 		return nil, err
 	}

@@ -29,7 +29,8 @@ var (
 		`(invalid|incorrect|missing|expired)[ _](x-)?(api[ _-]?key|bearer|credentials|grant)`, `api key (is )?(not valid|invalid|missing|expired)`,
 		`(token|login|credentials?) (has |have |is |was )?(been )?(expired|revoked)`, `refresh token`, `not logged in`, `run /login`, `(log|sign) in again`,
 		`oauth_org_not_allowed`, `verification_required`, `cloud_credential_error`,
-		`could not read (username|password)`, `permission denied \(publickey`, `host key verification failed`, `credentials for \S+ not found`,
+		`could not read (username|password)`, `permission denied \(publickey`, `host key verification failed`, `does not appear to be a git repository`, `repository not found`,
+		`credentials for \S+ not found`,
 	)
 	outage = anyOf(
 		`overloaded`, `at capacity`, `high demand`, `server[ _]error`, `server had an error`, `bad gateway`, `gateway time-?out`,

@@ -224,6 +224,9 @@ func (d *Deliverer) baseOn(ctx context.Context, remote git.Remote) (b base, err 
 	var refs string
 	if remote.Name != "" {
 		if refs, err = d.remotely(ctx, remote, "ls-remote", "--symref", "--", remote.Name, "HEAD", "refs/heads/"+wanted); err != nil {
+			if cause.Passes(err) {
+				return b, fmt.Errorf("the remote %s can't be read: %w", remote.Name, err)
+			}
 			err = fmt.Errorf("the remote %[1]s can't be read: make `git ls-remote %[1]s` work without a prompt (%w)", remote.Name, err)
 			return b, cause.Blame(cmp.Or(cause.Of(err), cause.Login), err) // no card has a part in this command
 		}

@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -78,6 +79,22 @@ func (r *Round) saveResult() error {
 		return fmt.Errorf("save the result: %w", err)
 	}
 	return nil
+}
+
+// recoverChange keeps an agent's change file beside the worktree, and records what a crashed run has left in it.
+// A resumed conversation does not say that again.
+func (r *Round) recoverChange() error {
+	if !r.d.Agent {
+		return nil
+	}
+	r.job.ChangeDir = filepath.Join(r.tree.StateDir, "out")
+	if described, malformed := r.record.Change.WithFile(r.job.ChangeFile()); malformed == nil && described != r.record.Change {
+		r.record.Change = described
+		if err := r.saveRecord(); err != nil {
+			return err
+		}
+	}
+	return errors.Join(os.RemoveAll(r.job.ChangeFile()), os.MkdirAll(r.job.ChangeDir, 0o700))
 }
 
 func (r *Round) launch() string { return r.job.Run.EffectID + " " + r.job.Run.Event.EID }

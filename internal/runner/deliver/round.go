@@ -100,6 +100,9 @@ func (r *Round) forge() *forge.Forge {
 
 // Prepare gives the worktree the card's current code.
 func (r *Round) Prepare(ctx context.Context) error {
+	if err := r.recoverChange(); err != nil {
+		return err
+	}
 	last := r.observeLastRun()
 	r.withdrawRequests()
 	if !last.stopped {

@@ -75,6 +75,8 @@ type Job struct {
 	Continues, NewConversation bool
 	// Usage is what an agent has used in this job.
 	Usage trigger.RunUsage
+	// ChangeDir, if set, has the change file, which then outlasts a crash.
+	ChangeDir string
 	// Heard has what people have written during the job, and its agent has been prompted with.
 	Heard []trigger.Reply
 	// Attachments is nil if the runner has no forge.
@@ -165,7 +167,9 @@ func (j *Job) End() {
 
 // ChangeFile returns the path of the file in which the task describes its change. Its directory has nothing
 // else, so a sandbox can make that writable.
-func (j *Job) ChangeFile() string { return filepath.Join(j.private, "out", "change.json") }
+func (j *Job) ChangeFile() string {
+	return filepath.Join(cmp.Or(j.ChangeDir, filepath.Join(j.private, "out")), "change.json")
+}
 
 // Self returns the path of this program.
 func Self() string {

@@ -237,7 +237,7 @@ func (n *night) cutThePower(t *testing.T) {
 func (n *night) checkTheMorning(t *testing.T) {
 	t.Helper()
 	for _, i := range n.issues {
-		n.awaitSuccess(t, i.card, 1)
+		n.Await(t, i.Name()+" in review", func() bool { return slices.Equal(i.State(t).Labels, []string{"status/Review"}) })
 	}
 	pulls := n.pullRequests(t)
 	require.Len(t, pulls, nightCards)

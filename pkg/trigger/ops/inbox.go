@@ -43,7 +43,7 @@ const (
 	InboxDeferred InboxKind = "deferred"
 )
 
-var inboxKinds = []InboxKind{InboxQuestion, InboxHold, InboxReview, InboxTrouble, InboxStranded, InboxAbsent, InboxDeferred}
+var inboxKinds = []InboxKind{InboxQuestion, InboxHold, InboxAbsent, InboxDeferred, InboxReview, InboxTrouble, InboxStranded}
 
 // InboxItem is one thing that waits for a person.
 type InboxItem struct {

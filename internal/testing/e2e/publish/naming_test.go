@@ -116,3 +116,21 @@ func TestW21_OnlyRewriteReplacesPushedCommits(t *testing.T) {
 	require.Contains(t, s.subjects(branch), "by a person")
 	require.Equal(t, []string{"a", "b", "c", "d"}, s.files(branch))
 }
+
+func TestNaming_AnAgentsNameOutlastsACrash(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	clone := s.repo.Clone(t)
+	a := acptest.New(t, acptest.Script{Turns: []acptest.Turn{
+		{Steps: []acptest.Step{{Write: "a", Text: "a"}}},
+		{Once: true, Steps: []acptest.Step{{Tool: "describe_change", Args: map[string]string{"title": "fix: a"}}, {Hang: true}}},
+	}})
+	first := s.runner(clone, "--pull-request", "--agent", a.Command)
+	s.start("ship", "")
+	a.Await("tool", 1)
+	require.NoError(t, first.Process.Kill())
+	s.require(failed, s.ended(0))
+	s.runner(clone, "--pull-request", "--agent", a.Command)
+	s.require(succeeded, s.retry())
+	require.Equal(t, "fix: a", s.repo.Pulls()[0].Title)
+}
