@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,17 +35,34 @@ func toolchains(home string, commands []string) (paths []string) {
 	for _, name := range pathVariables {
 		paths = append(paths, filepath.SplitList(os.Getenv(name))...)
 	}
+	var programs []string
+	for _, line := range append([]string{"git", "go", "node", "npm", "python3"}, commands...) {
+		programs = append(programs, programOf(line)...)
+	}
 	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
 		paths = append(paths, installation(filepath.Clean(dir))...)
 		paths = append(paths, installation(resolved(dir))...)
-	}
-	for _, line := range append([]string{"git", "go", "node", "npm", "python3"}, commands...) {
-		if program := programOf(line); program != "" {
-			paths = append(paths, linkChain(program)...)
-			paths = append(paths, installation(filepath.Dir(resolved(program)))...)
+		if contains(home, dir) {
+			programs = append(programs, linkedPrograms(dir)...)
 		}
 	}
-	return paths
+	for _, program := range programs {
+		paths = append(paths, linkChain(program)...)
+		paths = append(paths, installation(filepath.Dir(resolved(program)))...)
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
+// linkedPrograms returns the links in a directory that lead to a program.
+func linkedPrograms(dir string) (links []string) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if path, err := exec.LookPath(filepath.Join(dir, entry.Name())); err == nil && entry.Type() == fs.ModeSymlink {
+			links = append(links, path)
+		}
+	}
+	return links
 }
 
 // linkChain returns a path, and each one that links lead through from there.
@@ -81,16 +99,13 @@ func installation(dir string) []string {
 	return paths
 }
 
-// programOf returns the path of the program with which a command line begins; "" if there is none.
-func programOf(line string) string {
-	words := strings.Fields(line)
-	if len(words) == 0 {
-		return ""
-	}
-	path, err := exec.LookPath(words[0])
+// programOf returns the path of the program with which a command line begins, if there is one.
+func programOf(line string) []string {
+	name, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+	path, err := exec.LookPath(name)
 	if err != nil {
-		return ""
+		return nil
 	}
 	path, _ = filepath.Abs(path)
-	return path
+	return []string{path}
 }
