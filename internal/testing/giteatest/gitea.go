@@ -33,9 +33,10 @@ type Server struct {
 	// Without kills a real Gitea, and starts it again after a function.
 	Without func(meanwhile func())
 
-	URL   string
-	token func(tb testing.TB, login string, scopes []string) string
-	all   map[string]string // by login, tokens with all scopes
+	URL    string
+	client *http.Client
+	token  func(tb testing.TB, login string, scopes []string) string
+	all    map[string]string // by login, tokens with all scopes
 
 	intercept *atomic.Pointer[Interceptor] // nil for Gitea
 	handler   http.Handler                 // nil for Gitea
@@ -43,7 +44,7 @@ type Server struct {
 
 func newServer(tb testing.TB, url string, token func(testing.TB, string, []string) string) *Server {
 	tb.Helper()
-	s := &Server{URL: url, token: token, all: make(map[string]string)}
+	s := &Server{URL: url, client: http.DefaultClient, token: token, all: make(map[string]string)}
 	for _, login := range []string{Owner, Writer, Robot, Outsider} {
 		s.all[login] = s.Token(tb, login, "all")
 	}
@@ -62,7 +63,7 @@ type Object = map[string]any
 // Do sends a request as an account, and decodes its response into into, unless that is nil.
 func (s *Server) Do(tb testing.TB, login, method, path string, body, into any) {
 	tb.Helper()
-	status, text := request(tb, "token "+s.all[login], method, s.URL+"/api/v1"+path, body)
+	status, text := requestWith(tb, s.client, "token "+s.all[login], method, s.URL+"/api/v1"+path, body)
 	require.Less(tb, status, 300, "%s %s: %s", method, path, text)
 	if into != nil {
 		require.NoError(tb, json.Unmarshal(text, into))
@@ -71,13 +72,18 @@ func (s *Server) Do(tb testing.TB, login, method, path string, body, into any) {
 
 func request(tb testing.TB, authorization, method, url string, body any) (status int, response []byte) {
 	tb.Helper()
+	return requestWith(tb, http.DefaultClient, authorization, method, url, body)
+}
+
+func requestWith(tb testing.TB, client *http.Client, authorization, method, url string, body any) (status int, response []byte) {
+	tb.Helper()
 	text, err := json.Marshal(body)
 	require.NoError(tb, err)
 	req, err := http.NewRequestWithContext(tb.Context(), method, url, bytes.NewReader(text))
 	require.NoError(tb, err)
 	req.Header.Set("Authorization", authorization)
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := client.Do(req)
 	require.NoError(tb, err)
 	defer func() { _ = resp.Body.Close() }()
 	response, err = io.ReadAll(resp.Body)

@@ -95,7 +95,7 @@ type standIn struct {
 // StandIn starts a stand-in that ends with the test. Unlike Gitea, it sends webhooks before its response.
 func StandIn(tb testing.TB, now func() time.Time) *Server {
 	tb.Helper()
-	s := &standIn{mux: http.NewServeMux(), now: now, repos: make(map[string]*repository)}
+	s := newStandIn(now)
 	intercept := new(atomic.Pointer[Interceptor])
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if f := intercept.Load(); f == nil || *f == nil || !(*f)(w, r) {
@@ -103,7 +103,19 @@ func StandIn(tb testing.TB, now func() time.Time) *Server {
 		}
 	}))
 	tb.Cleanup(server.Close)
-	s.url = server.URL
+	out := s.server(tb, server.URL)
+	out.intercept = intercept
+	return out
+}
+
+func newStandIn(now func() time.Time) *standIn {
+	return &standIn{mux: http.NewServeMux(), now: now, repos: make(map[string]*repository)}
+}
+
+// server adds the routes, and returns the stand-in as a server at a URL.
+func (s *standIn) server(tb testing.TB, url string) *Server {
+	tb.Helper()
+	s.url = url
 	s.repositoryRoutes()
 	s.issueRoutes()
 	s.pullRoutes()
@@ -111,7 +123,6 @@ func StandIn(tb testing.TB, now func() time.Time) *Server {
 	out := newServer(tb, s.url, func(_ testing.TB, login string, scopes []string) string {
 		return login + "~" + strings.Join(scopes, ",")
 	})
-	out.intercept = intercept
 	out.handler = s.mux
 	return out
 }

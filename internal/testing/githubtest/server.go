@@ -139,7 +139,7 @@ func (c *call) answer() Answer {
 	if a := c.refusal(); a != nil {
 		return *a
 	}
-	a := c.perform()
+	a := c.revalidate(c.perform())
 	if lost := slices.Index(gh.lose, c.lostName()); lost >= 0 {
 		gh.lose = slices.Delete(gh.lose, lost, lost+1)
 		gh.lost++
