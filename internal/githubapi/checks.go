@@ -116,6 +116,7 @@ func listOf[T any](ctx context.Context, c *Client, path string, query url.Values
 // ownApp. It leaves out the kinds that the token may not read, and fails if those are all three. A workflow run is
 // among them while it has no check runs, or is the only sign of further ones.
 func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp int64) (all []CommitCheck, _ error) {
+	c = c.conditional()
 	of := "repos/" + repo + "/commits/" + url.PathEscape(commit)
 	runs, runsErr := listOf[result](ctx, c, "repos/"+repo+"/actions/runs", url.Values{"head_sha": {commit}, "exclude_pull_requests": {"true"}})
 	checks, checksErr := listOf[result](ctx, c, of+"/check-runs", url.Values{})
