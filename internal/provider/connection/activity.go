@@ -69,8 +69,8 @@ func (k *Check) AddSync(ctx context.Context, webhooks bool) error {
 	if err != nil {
 		return err
 	}
-	if f := state.Follow; f != nil && f.Revision != k.Hook.Revision { // the edit may have solved it
-		f.Problem = ""
+	if f := state.Follow; f != nil {
+		f.Problem = ops.SyncProblem(k.Hook, f, k.Store.Now())
 	}
 	k.addImport(k.Store.Now(), state.Follow, webhooks)
 	return k.addWrites(ctx)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // Hook is a hook (docs/reference/webhooks.md).
@@ -63,6 +65,7 @@ func (a *API) followed(ctx context.Context, hook *trigger.Hook, status *HookStat
 		return err
 	}
 	f := state.Follow
+	f.Problem = cmp.Or(ops.SyncProblem(hook, f, a.Store.Now()), f.Problem)
 	status.GitHub = &HookGitHub{Repositories: len(f.Imported) + len(f.ItemsOf) + len(f.Cursors), AskedAt: f.AskedAt, NextAt: f.NextAt, Missed: f.Missed, MissedAt: f.MissedAt, Problem: f.Problem}
 	if im := f.Import; !im.BeganAt.IsZero() {
 		status.GitHub.Import = &HookImport{im.BeganAt, im.EndedAt, im.Done, max(im.Total, im.Done)}

@@ -1,0 +1,30 @@
+package ops
+
+import (
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// pollLateAfter is longer than a replica needs to replace a dead one, and than one turn of an import.
+const pollLateAfter = 45 * time.Second
+
+// SyncProblem says why a hook's cards may be behind its tracker: a poll is overdue, or the latest one had a
+// problem. It is "" if neither. A problem from before the hook's latest edit does not count.
+func SyncProblem(hook *trigger.Hook, follow *trigger.HookFollow, now time.Time) string {
+	problem, due := follow.Problem, follow.NextAt
+	if follow.Revision != hook.Revision {
+		problem = ""
+		due = slices.MaxFunc([]time.Time{hook.UpdatedAt, follow.AskedAt}, time.Time.Compare)
+	}
+	if hook.IsSocket() || follow.NextAt.IsZero() || now.Sub(due) < pollLateAfter {
+		return problem
+	}
+	late := "polling is " + wording.Span(now.Sub(due)) + " late"
+	if problem != "" {
+		return late + "; " + problem
+	}
+	return late + ": check that a server is running, and that " + hook.Title() + " responds quickly"
+}
