@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/service/tracing"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -33,7 +34,7 @@ type timingFlags struct {
 	ShutdownDelay   time.Duration `help:"How long a shutdown keeps serving after /readyz fails, so that a load balancer can remove the replica. --grace follows." default:"0s"`
 	Poll            time.Duration `help:"How often to look for work without a notification, with jitter." default:"200ms"`
 	HoleWait        time.Duration `help:"How long the tail waits for the event of a seq before it skips that seq." default:"3s"`
-	GitHubEvery     time.Duration `name:"github-every" help:"How often to poll GitHub for changes that it did not deliver. Unless it is set, connections that receive no webhooks are polled every 15s." default:"5m"`
+	GitHubEvery     time.Duration `name:"github-every" help:"How often to poll GitHub for changes that it did not deliver. Unless it is set, connections that receive no webhooks are polled every 15s, or 4s on Gitea and Forgejo." default:"5m"`
 	EventRetention  time.Duration `help:"Minimum retention of events." default:"168h"`
 	RowRetention    time.Duration `name:"launch-retention" env:"TRIGGERD_LAUNCH_RETENTION,TRIGGERD_ROW_RETENTION" help:"Minimum retention of finished launches." default:"168h"`
 	Slots           int           `help:"Maximum number of concurrent launches." default:"64"`
@@ -81,6 +82,7 @@ const ballastBytes = 32 << 20
 func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) error {
 	timing := c.timing(c.StoreTimeout)
 	timing.GitHubPoll = gitHubPoll(parsed)
+	timing.UnmeteredPoll = min(timing.GitHubPoll, poll.UnmeteredDefault)
 	if err := timing.Validate(); err != nil {
 		return err
 	}

@@ -76,6 +76,8 @@ type Timing struct {
 	GitHubEvery time.Duration
 	// GitHubPoll replaces GitHubEvery for hooks that get no webhooks. If it is 0, GitHubEvery applies to all.
 	GitHubPoll time.Duration
+	// UnmeteredPoll, if set, shortens GitHubPoll for trackers without an hourly limit: Gitea and Forgejo.
+	UnmeteredPoll time.Duration
 	// ShutdownDelay is how long Stop keeps the replica working after /readyz has begun to fail, so
 	// that a load balancer can remove it first. The grace period follows.
 	ShutdownDelay time.Duration
@@ -113,6 +115,8 @@ func (t Timing) Validate() error {
 		return tracker.Fieldf("--github-every", "must be at least 1s")
 	case t.GitHubPoll != 0 && t.GitHubPoll < time.Second:
 		return tracker.Fieldf("GitHubPoll", "must be 0, or at least 1s")
+	case t.UnmeteredPoll != 0 && (t.UnmeteredPoll < time.Second || t.UnmeteredPoll > t.GitHubPoll):
+		return tracker.Fieldf("UnmeteredPoll", "must be 0, or between 1s and GitHubPoll")
 	case t.HTTPTimeout >= t.AttemptDeadline:
 		return tracker.Fieldf("--http-timeout", "must be shorter than --attempt-deadline (%s)", t.AttemptDeadline)
 	case t.AttemptDeadline >= t.Lease:

@@ -35,6 +35,7 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 	}
 	poller := &follow.Poller{
 		Store: p.Store, Board: board, Client: s.access.Background, Apply: receiver.Apply, Gone: receiver.Gone, Trust: trust, GitHubNow: s.access.Now,
+		Backoff: s.access.Backoff,
 	}
 	receiver.GitHub = s.access.Client
 	receiver.Columns = poller.Columns
@@ -44,12 +45,14 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 	})
 	s.polls = poll.New(poll.Params{
 		Store: p.Store, Logger: p.Logger, Name: p.Name, Prefers: s.engine.Members.Prefers, Every: p.Timing.GitHubEvery, Fast: p.Timing.GitHubPoll,
+		Unmetered: p.Timing.UnmeteredPoll,
 		NoAddress: func(hook *trigger.Hook) bool { return !connection.Reaches(hook.Server, p.PublicURL, p.PublicURL != "") },
 		Trackers:  s.webhooks.Poll, Own: map[string]poll.Poller{github.Name: poller.Poll}, Socket: s.sockets.Keep,
 	})
 	checker := &connection.Checker{
 		Store: p.Store, Sealer: p.Sealer, Transport: p.Trackers, PublicURL: s.base, PollEvery: cmp.Or(p.Timing.GitHubPoll, p.Timing.GitHubEvery),
 		Cache: new(connection.Cache), Own: map[string]func(*connection.Check) connection.Inspector{github.Name: connect.Inspector(s.access)},
+		UnmeteredPoll: p.Timing.UnmeteredPoll,
 	}
 	return checker, &connect.Connector{Store: p.Store, Access: s.access, Transport: p.Trackers}
 }

@@ -43,6 +43,8 @@ type Checker struct {
 	PublicURL string
 	// PollEvery is how often a hook that gets no webhooks is polled; provider.PollEveryDefault if 0.
 	PollEvery time.Duration
+	// UnmeteredPoll, if set, shortens PollEvery for a provider.Unmetered.
+	UnmeteredPoll time.Duration
 	// Own returns the inspectors of the providers that bring their own, by name.
 	Own map[string]func(*Check) Inspector
 	// Cache is required.
@@ -225,7 +227,7 @@ func Unreachable(address string) string {
 
 // AddPolling adds the step of a hook that works by polling. why is the reason that it gets no webhooks.
 func (k *Check) AddPolling(why, do string) {
-	every := cmp.Or(k.PollEvery, provider.PollEveryDefault)
+	every := provider.PollInterval(providers.Of(&k.Hook.HookSpec), k.Hook, cmp.Or(k.PollEvery, provider.PollEveryDefault), k.UnmeteredPoll)
 	interval := every.String()
 	switch {
 	case every > time.Minute && every%time.Minute == 0:

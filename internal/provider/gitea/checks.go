@@ -35,15 +35,15 @@ var (
 	logTime = regexp.MustCompile(`(?m)^\d{4}-\d\d-\d\dT[\d:.]+Z `)
 )
 
-// readChecks sets the checks of f.Head. A log that can't be read is left out.
-func (c *client) readChecks(ctx context.Context, repo string, f, known *tracker.PullFeedback) error {
+// listChecks returns the checks of a commit, without their logs.
+func (c *client) listChecks(ctx context.Context, repo, commit string) ([]tracker.Check, error) {
 	var checks []tracker.Check
 	for n := 1; n <= pagesMax; n++ {
 		var page struct{ Statuses []commitStatus }
-		path := fmt.Sprintf("/repos/%s/commits/%s/status?limit=%d&page=%d", repo, url.PathEscape(f.Head), pageMax, n)
+		path := fmt.Sprintf("/repos/%s/commits/%s/status?limit=%d&page=%d", repo, url.PathEscape(commit), pageMax, n)
 		resp, err := c.shortening().call(ctx, http.MethodGet, path, nil, &page)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		had := len(checks)
 		for _, s := range page.Statuses {
@@ -54,6 +54,15 @@ func (c *client) readChecks(ctx context.Context, repo string, f, known *tracker.
 		if total, ok := totalOf(resp); len(checks) == had || ok && len(checks) >= total {
 			break
 		}
+	}
+	return checks, nil
+}
+
+// readChecks sets the checks of f.Head. A log that can't be read is left out.
+func (c *client) readChecks(ctx context.Context, repo string, f, known *tracker.PullFeedback) error {
+	checks, err := c.listChecks(ctx, repo, f.Head)
+	if err != nil {
+		return err
 	}
 	f.Checks = checks
 	f.ChecksKnown = true

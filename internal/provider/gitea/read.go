@@ -35,14 +35,28 @@ type cursor struct {
 }
 
 // Changed implements provider.Client.
-func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Page, _ error) {
-	var at cursor
+func (c *client) Changed(ctx context.Context, q provider.Query) (provider.Page, error) {
+	return c.changed(ctx, q, cursorOf(q), c.Hook.LinkPullRequests)
+}
+
+// ChangedIssues implements provider.IssueLister.
+func (c *client) ChangedIssues(ctx context.Context, q provider.Query) ([]provider.Report, error) {
+	page, err := c.changed(ctx, q, cursor{Since: cursorOf(q).Since}, false)
+	return page.Reports, err
+}
+
+func cursorOf(q provider.Query) (at cursor) {
 	_ = json.Unmarshal([]byte(q.Cursor), &at) // without a cursor, the import begins
+	return at
+}
+
+// changed returns the page at a cursor, with or without pull requests.
+func (c *client) changed(ctx context.Context, q provider.Query, at cursor, pulls bool) (out provider.Page, _ error) {
 	filter := "state=open"
 	if !at.Since.IsZero() {
 		filter = "state=all&" + sinceParam(at.Since)
 	}
-	if !c.Hook.LinkPullRequests {
+	if !pulls {
 		filter += "&type=issues"
 	}
 	var issues []issue

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -18,6 +19,8 @@ const (
 	blockersPage = 25
 	// blockersFailures is after how many failed issues it leaves the rest of them to the next poll.
 	blockersFailures = 3
+	// reportedBlockersEvery is how often it does so for a provider.BlockerReporter.
+	reportedBlockersEvery = 30 * time.Minute
 )
 
 // Turn is a hook's turn to be polled, under a lease.
@@ -29,6 +32,10 @@ type Turn struct {
 	Every time.Duration
 	// Fast is set if the hook gets no webhooks, and so is polled more often.
 	Fast bool
+	// Interval is the time between polls. Pull requests that don't fit into it are left to the next one.
+	Interval time.Duration
+	// Memory, if set, is kept between turns.
+	Memory *Memory
 	// Again, if the turn sets it, is the longest wait until the next one.
 	Again time.Duration
 	// Pause extends the lease. An error ends the turn.
@@ -39,6 +46,10 @@ type Turn struct {
 	Imported, Changes int64
 
 	client provider.Client
+	began  time.Time
+	// applying is held while an issue is applied. Whether a comment saw an outsider's edit is decided by the report
+	// that brings both, so readAhead must not interleave another.
+	applying *sync.Mutex
 	// failures has the errors of the issues that this turn has tried, by their ids.
 	failures map[string]error
 }
@@ -53,6 +64,8 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 		return err
 	}
 	follow, began := t.Follow, h.Store.Now()
+	t.begin(began)
+	defer h.readAhead(ctx, t)()
 	if !follow.ListedAt.After(t.Hook.UpdatedAt) || follow.AskedAt.IsZero() || began.Sub(follow.ListedAt) >= t.Every {
 		if err := h.readStatuses(ctx, t); err != nil {
 			return err
@@ -90,6 +103,16 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 		return err
 	}
 	return cmp.Or(h.readOpenPulls(ctx, t), failed)
+}
+
+// begin prepares the turn. An edit of the hook empties its memory, because another token may see more.
+func (t *Turn) begin(now time.Time) {
+	t.began = now
+	t.applying = new(sync.Mutex)
+	t.Memory = cmp.Or(t.Memory, new(Memory))
+	if t.Memory.pulls == nil || t.Memory.revision != t.Hook.Revision {
+		*t.Memory = Memory{revision: t.Hook.Revision, pulls: make(map[string]*watchedPull)}
+	}
 }
 
 // alignCursors gives each of the hook's repositories a cursor, and drops the others. A renamed repository is
@@ -173,6 +196,10 @@ func (h *Handler) readChanges(ctx context.Context, t *Turn, cursor *trigger.Hook
 			cursor.Imported = true
 			cursor.ReadAt = asked
 		}
+		empty := !page.More && len(page.Reports)+len(page.LookUp) == 0
+		if empty && h.Store.Now().Sub(t.began) < time.Second {
+			return nil // the end of the turn stores the cursor
+		}
 		if err := t.Pause(ctx); err != nil || !page.More {
 			return err
 		}
@@ -184,8 +211,9 @@ func (h *Handler) applyPage(ctx context.Context, t *Turn, page *provider.Page, a
 	if learned {
 		t.Follow.ListedAt = time.Time{} // only the list of statuses has their order and their labels
 	}
+	page.Reports = issuesFirst(page.Reports)
 	for i := 0; err == nil && i < len(page.Reports); i++ {
-		if r := &page.Reports[i]; t.isUnread(&r.Issue.External) { // the page lacks its earlier history
+		if r := &page.Reports[i]; isUnread(t.Follow, &r.Issue.External) { // the page lacks its earlier history
 			err = h.readIssue(ctx, t, r.Issue.External, importing)
 		} else {
 			err = t.record(ctx, r.Issue.External, h.applyPolled(ctx, t, r, asked, importing))
@@ -197,25 +225,56 @@ func (h *Handler) applyPage(ctx context.Context, t *Turn, page *provider.Page, a
 	return h.readIssues(ctx, t, page.LookUp, importing)
 }
 
-func (h *Handler) applyPolled(ctx context.Context, t *Turn, r *provider.Report, asked time.Time, importing bool) error {
+func issuesFirst(reports []provider.Report) []provider.Report {
+	var issues, pulls []provider.Report
+	for i := range reports {
+		if reports[i].Pull == nil {
+			issues = append(issues, reports[i])
+		} else {
+			pulls = append(pulls, reports[i])
+		}
+	}
+	return append(issues, pulls...)
+}
+
+func (h *Handler) polledApplier(t *Turn, r *provider.Report) *applier {
 	a := h.newApplier(t.Hook, t.Follow, r)
 	a.client = t.client
 	a.polled = true
-	err := a.apply(ctx, a.found(asked))
-	t.count(a, asked)
+	return a
+}
+
+func (h *Handler) applyPolled(ctx context.Context, t *Turn, r *provider.Report, asked time.Time, importing bool) error {
+	a := h.polledApplier(t, r)
+	err := t.apply(ctx, a, asked)
 	if a.created && importing { // pages repeat issues, and also have pull requests
 		t.Follow.Import.Done++
 	}
-	return err
+	if err != nil || a.read == nil {
+		return err
+	}
+	t.Memory.listedAt = time.Time{} // it may be closed, or an outsider's
+	return h.remember(ctx, t, t.Memory.watch(a.read.URL), a.read, !importing)
 }
 
-func (t *Turn) count(a *applier, at time.Time) {
+// apply applies a report that was asked for at a time, and counts its events.
+func (t *Turn) apply(ctx context.Context, a *applier, asked time.Time) error {
+	if a.report.Pull == nil {
+		t.applying.Lock()
+		defer t.applying.Unlock()
+	}
+	err := a.apply(ctx, a.found(asked))
 	if a.imported {
 		t.Imported++
 	}
-	if a.events > 0 {
-		t.Changes += a.events
-		t.Follow.Missed += a.events
+	t.countChanges(a.events, asked)
+	return err
+}
+
+func (t *Turn) countChanges(events int64, at time.Time) {
+	if events > 0 {
+		t.Changes += events
+		t.Follow.Missed += events
 		t.Follow.MissedAt = at
 	}
 }
@@ -225,9 +284,15 @@ func (h *Handler) readBlockers(ctx context.Context, t *Turn) error {
 	if !t.Hook.Blockers {
 		return nil
 	}
+	if _, ok := t.client.(provider.BlockerReporter); ok && t.began.Sub(t.Memory.blockersAt) < reportedBlockersEvery {
+		return nil
+	}
 	cards, next, err := h.unfinished(ctx, t.Hook, t.Follow.BlockersAfter)
 	if err != nil {
 		return err
+	}
+	if next == nil || !t.Memory.blockersAt.IsZero() { // the first pass does not rest: blockers may just have been turned on
+		t.Memory.blockersAt = t.began
 	}
 	if t.Follow.BlockersAfter = next; len(cards) == 0 { // also before an error, so that no issue holds up the others
 		return nil
@@ -235,6 +300,7 @@ func (h *Handler) readBlockers(ctx context.Context, t *Turn) error {
 	if err := h.compareBlockers(ctx, t, cards); err == nil || endsPoll(ctx, err) {
 		return err
 	}
+	t.Memory.blockersAt = time.Time{}
 	failures := 0
 	for i := range cards { // one at a time, to find the issues that fail
 		failure := h.compareBlockers(ctx, t, cards[i:i+1])
@@ -312,13 +378,13 @@ func nameOf(issue *tracker.External) string {
 	return (&tracker.Card{External: issue}).Name()
 }
 
-func (t *Turn) isUnread(issue *tracker.External) bool {
-	return slices.ContainsFunc(t.Follow.Unread, func(x tracker.External) bool { return x.ID == issue.ID })
+func isUnread(follow *trigger.HookFollow, issue *tracker.External) bool {
+	return slices.ContainsFunc(follow.Unread, func(x tracker.External) bool { return x.ID == issue.ID })
 }
 
 // record stores the result of an attempt at an issue. It returns the error if the poll can't continue.
 func (t *Turn) record(ctx context.Context, issue tracker.External, err error) error {
-	again := t.isUnread(&issue)
+	again := isUnread(t.Follow, &issue)
 	if endsPoll(ctx, err) || err != nil && !again && len(t.Follow.Unread) >= unreadMax {
 		return err
 	}
@@ -340,7 +406,7 @@ func (h *Handler) readIssue(ctx context.Context, t *Turn, issue tracker.External
 	defer cancel()
 	asked := h.Store.Now()
 	report, err := t.client.Read(part, &issue, connectedAt(t.Hook, t.Follow, issue.Repo).Truncate(time.Second))
-	if report != nil && (err == nil || importing || t.isUnread(&issue)) {
+	if report != nil && (err == nil || importing || isUnread(t.Follow, &issue)) {
 		if _, err := h.learn(ctx, t.Hook, t.Follow, []provider.Report{*report}); err != nil {
 			return err
 		}

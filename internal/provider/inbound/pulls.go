@@ -13,12 +13,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// How many open pull requests one poll reads, with and without webhooks.
-const (
-	pullsPerPoll     = 50
-	pullsPerFastPoll = 10
-)
-
 func (a *applier) links() engine.Links {
 	return engine.Links{Store: a.Store, Board: a.Board, Hook: a.hook}
 }
@@ -34,6 +28,7 @@ func (a *applier) applyPull(ctx context.Context) error {
 		asked := a.Store.Now()
 		var read *tracker.PullRequest
 		read, unread = a.readPull(ctx)
+		a.read = read
 		switch {
 		case cmp.Or(read, a.report.Pull).State == "":
 			return nil
@@ -108,51 +103,6 @@ func pullReport(url string) *provider.Report {
 	repo, number := provider.ParsePull(url)
 	issue := provider.Issue{External: tracker.External{Repo: repo, Number: number, URL: url, PullRequest: true}}
 	return &provider.Report{Issue: issue, Partial: true, Pull: &tracker.PullRequest{URL: url}}
-}
-
-// readOpenPulls reads the next of the hook's open, linked pull requests. They change without notice: no webhook
-// reports a moved base, and no list of changes a finished check.
-func (h *Handler) readOpenPulls(ctx context.Context, t *Turn) error {
-	if _, ok := t.client.(provider.PullReader); !ok {
-		return nil
-	}
-	links := engine.Links{Store: h.Store, Hook: t.Hook}
-	urls, err := links.OpenPulls(ctx)
-	if err != nil {
-		return err
-	}
-	urls = slices.DeleteFunc(urls, func(url string) bool {
-		repo, _ := tracker.ParsePullURL(url)
-		return url <= t.Follow.PullsAfter || !t.Hook.Follows(repo)
-	})
-	limit := pullsPerPoll
-	if t.Fast {
-		limit = pullsPerFastPoll
-	}
-	for i, url := range urls {
-		if i == limit {
-			return nil
-		}
-		if i > 0 {
-			if err := t.Pause(ctx); err != nil {
-				return err
-			}
-		}
-		t.Follow.PullsAfter = url // also before an error, so that none holds up the others
-		r := pullReport(url)
-		if err := t.tolerate(ctx, nameOf(&r.Issue.External), h.applyPolled(ctx, t, r, h.Store.Now(), false)); err != nil {
-			return err
-		}
-		known, err := links.Feedback(ctx, t.Hook.TenantID, url)
-		if err != nil {
-			return err
-		}
-		if known != nil && known.Feedback.Merge == tracker.MergeDoubtful && h.Store.Now().Sub(known.Feedback.DoubtedAt) < tracker.MergeDoubtFor {
-			t.Again = tracker.MergeDoubtFor
-		}
-	}
-	t.Follow.PullsAfter = ""
-	return nil
 }
 
 // readCommit reads the pull requests whose head is a commit.

@@ -37,6 +37,8 @@ type applier struct {
 	created, imported bool
 	// otherText is set if the card may have another text than the authors of the report's comments saw.
 	otherText bool
+	// read is the report's pull request with its feedback, if that was read.
+	read *tracker.PullRequest
 }
 
 func (h *Handler) newApplier(hook *trigger.Hook, follow *trigger.HookFollow, r *provider.Report) *applier {

@@ -18,7 +18,7 @@ import (
 // Two replicas poll a tracker whose responses take 15 seconds.
 func TestASlowTrackerIsPolledAtAnyInterval(t *testing.T) {
 	t.Parallel()
-	const response = 15 * time.Second
+	const response = 15*time.Second + 50*time.Millisecond // no lease ends with the turn, where the other replica would catch up
 	for _, every := range []time.Duration{time.Second, 10 * time.Second, time.Minute, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			store := boardmem.New()

@@ -2,7 +2,8 @@
 // hook's provider imports issues and finds the changes that no webhook has delivered.
 //
 // Every replica polls, and each may die at any point. A lease in the hook's state keeps two from polling
-// one hook. Correctness does not depend on it: all writes are conditional, and can be repeated.
+// one hook. It lasts seconds, and is renewed during the turn. Correctness does not depend on it: all writes are
+// conditional, and can be repeated. The state's NextAt stays in the past until a turn ends, which shows a late poll.
 package poll
 
 import (
@@ -23,6 +24,12 @@ import (
 const (
 	// FastDefault is how often `triggerd serve` polls a hook that gets no webhooks.
 	FastDefault = 15 * time.Second
+	// UnmeteredDefault replaces it for a provider.Unmetered.
+	UnmeteredDefault = 4 * time.Second
+	// stepInMax limits Timing.StepIn, because the preferred replica may have just died.
+	stepInMax = 5 * time.Second
+	// wakeSlack lets a timer end after its time on the store's clock too.
+	wakeSlack = 5 * time.Millisecond
 	// turnsMax is how many hooks a replica polls concurrently.
 	turnsMax = 4
 	// turnShare and turnLimit don't depend on the interval: a tracker is no faster for being polled more often.
@@ -48,8 +55,8 @@ type Timing struct {
 // TimingFor returns the Timing for an interval.
 func TimingFor(every time.Duration) Timing {
 	short := min(every, provider.PollEveryDefault)
-	lease := max(short*3/5, 3*time.Second)
-	return Timing{Every: every, Settle: short / 5, TurnMax: turnShare, Limit: turnLimit, Lease: lease, StepIn: short / 10, Retry: short / 5}
+	lease := min(max(short*3/5, 3*time.Second), leaseMax)
+	return Timing{Every: every, Settle: short / 5, TurnMax: turnShare, Limit: turnLimit, Lease: lease, StepIn: min(short/10, stepInMax), Retry: short / 5}
 }
 
 // Poller polls a hook for one turn. It returns the errors of the store as a *StoreError.
@@ -67,6 +74,8 @@ type Params struct {
 	Every time.Duration
 	// Fast, if set, replaces Every for hooks that get no webhooks.
 	Fast time.Duration
+	// Unmetered, if set, shortens Fast for a provider.Unmetered.
+	Unmetered time.Duration
 	// NoAddress, if set, reports whether the server has no known address for a hook's webhooks.
 	NoAddress func(hook *trigger.Hook) bool
 	// Trackers is inbound.Handler.Poll, which polls each provider.Tracker. Without it, their hooks are not listed.
@@ -100,6 +109,7 @@ type entry struct {
 
 	// Only the turn uses these.
 	polled bool // by this replica
+	fast   bool // in its latest turn here
 	memory Memory
 }
 
@@ -197,7 +207,7 @@ func (s *Scheduler) run(ctx context.Context, e *entry) {
 	s.mu.Lock()
 	ref := e.HookRef
 	s.mu.Unlock()
-	next := s.Store.Now().Add(s.Timing.Retry) // also after a panic
+	next := s.Store.Now().Add(s.storeRetry(e)) // also after a panic
 	defer func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -205,6 +215,7 @@ func (s *Scheduler) run(ctx context.Context, e *entry) {
 		e.measure()
 		if e.HookRef == ref {
 			e.due = next
+			time.AfterFunc(next.Sub(s.Store.Now())+wakeSlack, s.Wake) // the loop's own interval would delay it
 		}
 	}()
 	t, due, err := s.begin(ctx, ref, e)
@@ -213,10 +224,19 @@ func (s *Scheduler) run(ctx context.Context, e *entry) {
 		s.logStoreError(ref.TenantID, ref.ID, err)
 	case t != nil:
 		e.polled = true
+		e.fast = t.Fast
 		next = t.end(ctx, t.poll(ctx))
 	case err == nil:
 		next = due
 	}
+}
+
+// storeRetry returns the wait after the store has failed. It is short unless webhooks arrive meanwhile.
+func (s *Scheduler) storeRetry(e *entry) time.Duration {
+	if e.fast || !e.polled {
+		return min(s.Timing.Retry, s.Timing.Lease)
+	}
+	return s.Timing.Retry
 }
 
 func (s *Scheduler) logStoreError(tenantID, hookID string, err error) {

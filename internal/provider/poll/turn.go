@@ -47,6 +47,8 @@ type Turn struct {
 	FastMin time.Duration
 	// Again, if set, is the longest wait for the next catch-up.
 	Again time.Duration
+	// Rest is the least wait for the next turn, even if work is left. A Poller sets it while a rate limit is low.
+	Rest time.Duration
 	// Problems are shown in the hook's status after the turn.
 	Problems []string
 
@@ -55,6 +57,8 @@ type Turn struct {
 
 	saving sync.Mutex // guards the revision of state
 	state  *trigger.HookState
+	// extendedFrom is the end of the lease before an extension whose result is unknown; otherwise zero.
+	extendedFrom time.Time
 }
 
 // State returns the state that has a hook's HookFollow. A new one begins now: only later changes count as
@@ -88,7 +92,7 @@ func (s *Scheduler) begin(ctx context.Context, ref trigger.HookRef, e *entry) (*
 		return nil, now, err
 	}
 	follow := state.Follow
-	if due := s.dueAt(hook, follow, e); due.After(now) {
+	if due := s.dueAt(hook, state, e); due.After(now) {
 		return nil, due, nil
 	}
 	t := &Turn{Hook: hook, Follow: follow, Timing: s.Timing, Began: now, scheduler: s, entry: e, state: state}
@@ -108,7 +112,9 @@ func (s *Scheduler) begin(ctx context.Context, ref trigger.HookRef, e *entry) (*
 	if follow.Revision != hook.Revision { // the edit may have solved it, and this turn may take a while
 		follow.Problem = ""
 	}
-	follow.NextAt = now // if this replica dies, another one continues when the lease expires
+	if follow.By == "" { // otherwise the previous turn has not ended, and is still due
+		follow.NextAt = now // if this replica dies, another one continues when the lease expires
+	}
 	follow.Revision = hook.Revision
 	err = t.renew(ctx)
 	if errors.Is(err, tracker.ErrConflict) {
@@ -127,7 +133,8 @@ func pullsSince(hook *trigger.Hook, follow *trigger.HookFollow, e *entry) time.T
 }
 
 // dueAt returns when this replica may take the lease of a hook.
-func (s *Scheduler) dueAt(hook *trigger.Hook, follow *trigger.HookFollow, e *entry) time.Time {
+func (s *Scheduler) dueAt(hook *trigger.Hook, state *trigger.HookState, e *entry) time.Time {
+	follow := state.Follow
 	due := follow.NextAt
 	if follow.Revision != hook.Revision {
 		due = hook.UpdatedAt
@@ -137,8 +144,8 @@ func (s *Scheduler) dueAt(hook *trigger.Hook, follow *trigger.HookFollow, e *ent
 	} else if started := e.since.Add(s.Timing.Settle); !e.polled && started.Before(due) {
 		due = started // webhooks may have been lost until this replica started
 	}
-	if follow.By != s.Name && follow.Until.After(due) {
-		due = follow.Until
+	if end := leaseEnd(state); follow.By != s.Name && end.After(due) {
+		due = end
 	}
 	return due
 }
@@ -178,7 +185,10 @@ func (t *Turn) pollTracker(ctx context.Context) error {
 	if t.Hook.Blockers {
 		t.FastMin = blockersEvery
 	}
-	turn := &inbound.Turn{Hook: t.Hook, Follow: t.Follow, Every: t.Timing.Every, Fast: t.Fast, Pause: t.Pause, Note: t.Note}
+	turn := &inbound.Turn{
+		Hook: t.Hook, Follow: t.Follow, Every: t.Timing.Every, Fast: t.Fast, Interval: t.Interval(),
+		Memory: MemoryOf[inbound.Memory](t), Pause: t.Pause, Note: t.Note,
+	}
 	err := t.scheduler.Trackers(ctx, turn)
 	t.Again = turn.Again
 	t.scheduler.imported.Add(turn.Imported)
@@ -187,6 +197,14 @@ func (t *Turn) pollTracker(ctx context.Context) error {
 		return err
 	}
 	return &StoreError{err}
+}
+
+// Interval returns the time between the hook's polls.
+func (t *Turn) Interval() time.Duration {
+	if !t.Fast {
+		return t.Timing.Every
+	}
+	return max(t.FastMin, provider.PollInterval(providers.Of(&t.Hook.HookSpec), t.Hook, t.scheduler.Fast, t.scheduler.Unmetered))
 }
 
 // Pause stores Follow, and renews the lease. The turn has to end after any error, which is ErrLater if
@@ -215,6 +233,12 @@ func (t *Turn) save(ctx context.Context, now time.Time) error {
 	defer t.saving.Unlock()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), trigger.StoreTimeoutDefault)
 	defer cancel()
+	if !t.extendedFrom.IsZero() {
+		if _, err := t.reload(ctx); err != nil {
+			return err
+		}
+		t.extendedFrom = time.Time{}
+	}
 	t.state.Revision++
 	t.state.At = now
 	return t.scheduler.Store.HookStates().Save(ctx, t.state)
@@ -239,28 +263,28 @@ func (t *Turn) end(ctx context.Context, err error) time.Time {
 			return now // another replica continues, or a webhook has stored new statuses
 		}
 		s.logStoreError(t.Hook.TenantID, t.Hook.ID, err)
-		return now.Add(t.Timing.Retry)
+		return now.Add(s.storeRetry(t.entry))
 	}
 	if s.Fast != 0 && !follow.MissedAt.Before(t.Began) {
 		t.Fast = true // this turn has found that webhooks are lost
 	}
-	follow.NextAt = now
+	follow.NextAt = now.Add(t.Rest)
 	if !stopped && !errors.Is(err, ErrLater) {
 		wait := t.explain(err)
+		if t.Rest > max(wait, time.Minute) {
+			t.Problems = append(t.Problems, t.Hook.Title()+"'s rate limit is low, so polling is slower until it resets")
+		}
 		problem := tracker.Clip(strings.Join(t.Problems, "; "), problemMaxBytes)
 		if problem != "" && problem != follow.Problem {
 			s.Logger.Warn().Str("tenant", t.Hook.TenantID).Str("hook", t.Hook.ID).Str("why", problem).Msg("hook: can't sync with the tracker")
 		}
 		follow.Problem = problem
-		follow.NextAt = now.Add(wait)
-		if t.Fast {
-			time.AfterFunc(wait, s.Wake) // the loop's own interval would delay each poll
-		}
+		follow.NextAt = now.Add(max(wait, t.Rest))
 	}
 	follow.By = ""
 	follow.Until = time.Time{}
 	if err := t.save(ctx, now); err != nil {
-		return now.Add(t.Timing.Retry)
+		return now.Add(s.storeRetry(t.entry))
 	}
 	return follow.NextAt
 }
@@ -270,8 +294,8 @@ func (t *Turn) explain(err error) time.Duration {
 	fast := max(t.scheduler.Fast, t.FastMin)
 	switch failure, ok := errors.AsType[*trigger.LaunchError](err); {
 	case err == nil:
-		if t.Fast {
-			return fast
+		if t.Fast { // counted from the start, so that pull requests delay no label; a slow tracker still gets a break
+			return max(t.Interval()-t.scheduler.Store.Now().Sub(t.Began), t.Interval()/8)
 		}
 		if t.Again > 0 {
 			return min(t.Again, t.Timing.Every)

@@ -66,9 +66,23 @@ func (a *Access) Client(ctx context.Context, hook *trigger.Hook, owner string) (
 	return a.client(ctx, hook, owner, false)
 }
 
-// Background returns a client for work that can wait. It leaves a fifth of the hourly limit to others.
+// Background returns a client for work that can wait. It leaves the last hundredth of the hourly limit to
+// others. Work that observes Backoff does not get that far.
 func (a *Access) Background(ctx context.Context, hook *trigger.Hook, owner string) (*githubapi.Client, error) {
 	return a.client(ctx, hook, owner, true)
+}
+
+// Backoff returns how long a hook's background work should pause, so that a low hourly limit lasts until its reset.
+// It is 0 while a fifth of the limit is left.
+func (a *Access) Backoff(hook *trigger.Hook) (wait time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if s := a.hooks[hook.TenantID+"/"+hook.ID]; s != nil {
+		for _, l := range s.limits {
+			wait = max(wait, time.UnixMilli(l.backoffUntil.Load()).Sub(a.store.Now()))
+		}
+	}
+	return wait
 }
 
 // App returns the hook's GitHub App, or ErrNone if it has none.

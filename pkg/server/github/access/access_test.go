@@ -300,7 +300,7 @@ func TestPauses(t *testing.T) {
 	})
 }
 
-func TestBackgroundWorkLeavesAFifth(t *testing.T) {
+func TestBackgroundWorkSlowsDownAndLeavesAReserve(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		reset, left := time.Now().Add(20*time.Minute), 5000
@@ -313,13 +313,27 @@ func TestBackgroundWorkLeavesAFifth(t *testing.T) {
 		require.NoError(t, err)
 		patient, err := a.Background(t.Context(), hook("token"), "")
 		require.NoError(t, err)
+		for left > 1000 {
+			_, err = patient.Repository(t.Context(), "octo/hello")
+			require.NoError(t, err)
+		}
+		require.Zero(t, a.Backoff(hook("token")))
+		for time.Until(reset) > time.Minute { // polls that would take 2,280 requests at their usual interval
+			for range 30 {
+				_, err = patient.Repository(t.Context(), "octo/hello")
+				require.NoError(t, err)
+			}
+			require.Less(t, a.Backoff(hook("token")), 90*time.Second)
+			time.Sleep(max(15*time.Second, a.Backoff(hook("token"))))
+		}
+		require.Greater(t, left, 150)
 		for {
 			if _, err = patient.Repository(t.Context(), "octo/hello"); err != nil {
 				break
 			}
 		}
-		require.Equal(t, 20*time.Minute, busy(t, err).RetryAfter.Round(time.Second))
-		require.Equal(t, 999, left)
+		require.WithinDuration(t, reset, time.Now().Add(busy(t, err).RetryAfter), time.Second)
+		require.Equal(t, 50, left)
 		for left > 0 {
 			_, err = urgent.Repository(t.Context(), "octo/hello")
 			require.NoError(t, err)

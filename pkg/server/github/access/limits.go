@@ -29,6 +29,9 @@ const (
 	createGap   = time.Hour / 400
 	// pauseMax is more than GitHub's longest limit.
 	pauseMax = time.Hour + time.Minute
+	// Background work slows down below a lowShare of the hourly limit, and leaves a reservedShare to writes.
+	lowShare      = 5
+	reservedShare = 100
 	// answerTimeout limits how long it takes to store what GitHub has said.
 	answerTimeout = 5 * time.Second
 )
@@ -37,12 +40,14 @@ const (
 type limits struct {
 	store trigger.Store
 	log   zerolog.Logger
+	// backoffUntil is when background work has made up for its requests under a low limit, in Unix milliseconds.
+	backoffUntil atomic.Int64
 
 	busy   chan struct{} // full while a request uses the fields below
 	state  trigger.HookState
 	quota  trigger.HookQuota // of state
 	readAt time.Time
-	// scarceUntil is when the hour ends of which less than a fifth is left.
+	// scarceUntil is when the hour ends of which only the reserve is left.
 	scarceUntil time.Time
 	// retryAt is when the latest request that had no turn was told to come again, by its use.
 	retryAt [githubapi.Create + 1]time.Time
@@ -201,8 +206,8 @@ func (l *limits) reserve(ctx context.Context, use githubapi.Use) (turn time.Time
 // Answered implements githubapi.Pacer.
 func (p *pacer) Answered(ctx context.Context, said githubapi.Limits) {
 	p.ahead.Store(int64(said.Now.Sub(p.store.Now())))
-	scarce := said.Hourly > 0 && said.Left < said.Hourly/5
-	if !scarce && said.Wait == 0 {
+	low := said.Hourly > 0 && said.Left < said.Hourly/lowShare
+	if !low && said.Wait == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerTimeout)
@@ -210,7 +215,9 @@ func (p *pacer) Answered(ctx context.Context, said githubapi.Limits) {
 	p.busy <- struct{}{}
 	defer func() { <-p.busy }()
 	now := p.store.Now()
-	if scarce {
+	if spare := said.Left - said.Hourly/reservedShare; low && spare > 0 {
+		p.slowDown(now, spare, said.Reset)
+	} else if low {
 		p.scarceUntil = duration.Later(p.scarceUntil, now.Add(min(said.Reset, pauseMax)))
 	}
 	if said.Wait == 0 {
@@ -229,4 +236,15 @@ func (p *pacer) Answered(ctx context.Context, said githubapi.Limits) {
 	})
 	p.quota.NotBefore = duration.Later(p.quota.NotBefore, now.Add(pause))
 	p.log.Warn().Err(err).Time("until", p.quota.NotBefore).Msg("GitHub: a rate limit is exhausted; requests wait")
+}
+
+// slowDown charges a background request, at a rate that would use half of the spare ones until the reset. The
+// account's other connections and tools need the rest.
+func (p *pacer) slowDown(now time.Time, spare int, reset time.Duration) {
+	if !p.background {
+		return
+	}
+	owed := max(0, time.UnixMilli(p.backoffUntil.Load()).Sub(now))
+	gap := 2 * reset / time.Duration(spare)
+	p.backoffUntil.Store(now.Add(max(owed, min(owed+gap, reset))).UnixMilli())
 }

@@ -81,6 +81,10 @@ func (t *turn) keepPlace(id int64) {
 // compareIssues looks for issues that were changed since the last time, and whose cards don't show
 // that. Changes that GitHub may still deliver are left for the next time.
 func (t *turn) compareIssues(ctx context.Context) error {
+	if t.quiet = t.isQuiet(ctx); t.quiet {
+		t.AskedAt = t.Began
+		return nil
+	}
 	if t.ComparingTo.IsZero() {
 		t.ComparingTo = t.settled(t.Began)
 	}
@@ -90,6 +94,7 @@ func (t *turn) compareIssues(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		t.noteComparison(len(changed) > 0)
 		for _, r := range changed {
 			if err := t.compareRepository(ctx, r, to); err != nil && !t.leave(ctx, r, err) {
 				return err

@@ -54,6 +54,8 @@ type Poller struct {
 	Trust trigger.TrustChecker
 	// GitHubNow, if set, returns the time on the clock of a hook's GitHub.
 	GitHubNow func(hook *trigger.Hook) time.Time
+	// Backoff, if set, returns how long a hook's polls have to pause because its rate limit is low.
+	Backoff func(hook *trigger.Hook) time.Duration
 
 	// Tests set these to replace the constants.
 	keptMax, skippedMax int
@@ -67,6 +69,8 @@ type turn struct {
 	*lists
 	// settle is how old a change must be to count as missed.
 	settle time.Duration
+	// quiet is set if conditional requests have shown that no issue has changed.
+	quiet bool
 	// tenantHooks are the tenant's hooks, once they are needed.
 	tenantHooks []trigger.Hook
 	failed      map[int64]bool // repositories that GitHub does not show
@@ -85,6 +89,14 @@ func (f *Poller) Poll(ctx context.Context, given *poll.Turn) error {
 	t.FastMin = time.Duration(t.idlePoints()) * pointGap
 	if skipped := t.skipped(); skipped != "" {
 		t.Problems = append(t.Problems, skipped)
+	}
+	if err != nil || len(t.Problems) > 0 {
+		t.completeAt = time.Time{}
+	} else if !t.quiet {
+		t.completeAt = t.Began
+	}
+	if f.Backoff != nil {
+		t.Rest = f.Backoff(t.Hook)
 	}
 	return err
 }

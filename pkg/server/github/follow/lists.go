@@ -36,6 +36,7 @@ type lists struct {
 
 	itemList
 	watchedPulls
+	quietness
 	sweep sweep
 }
 

@@ -22,15 +22,22 @@ import (
 )
 
 // Open pull requests change without notice: no webhook reports a moved base, and no list a finished check. So each
-// poll compares their stamps, which costs one point. Checks cost three requests for each pull request, so those
-// take turns, and the recently active get more of them.
+// full poll compares their stamps, which costs one point. Checks take three conditional requests for each pull request,
+// so those take turns, and the recently active get more of them.
 
 const (
-	// checksGap is the time in which the checks of one pull request may be read. That makes 720 requests an hour.
+	// checksGap is the time in which the checks of one pull request may be read.
 	checksGap = 15 * time.Second
+	// activeMax is how many active pull requests a poll checks besides. They are active for activeFor after a
+	// change, or for runningFor while a check is pending.
+	activeMax  = 3
+	activeFor  = time.Minute
+	runningFor = time.Hour
 	// checksWait is the longest wait for a turn, unless many wait. It is a quietShare of the time without a change.
 	checksWait = 5 * time.Minute
 	quietShare = 20
+	// idleWait replaces it once finished checks have not changed for checksWait. A denied request is never free.
+	idleWait = 10 * time.Minute
 	// rereadEvery is how often an unchanged pull request is applied again, for cards that were linked since.
 	rereadEvery = 6 * time.Hour
 	// mergeWait is how long GitHub gets to find out whether a pull request can be merged.
@@ -43,20 +50,31 @@ type watchedPulls struct {
 	// sweptAt is when they were last compared, and waitedAt when that last had to wait for GitHub.
 	sweptAt, waitedAt time.Time
 	stampRequests     int
+	// merging is set if GitHub was trying a merge in the latest comparison.
+	merging bool
 }
 
 type watched struct {
 	repository, number int64
 	stamp              githubapi.PullStamp
 	checks             uint64 // their digest
+	running            bool   // a check is pending
 	// failure is why the latest reading was incomplete. It is repeated in the turn of the checks.
 	failure                                error
 	listedAt, changedAt, readAt, checkedAt time.Time
 }
 
+func (w *watched) active(now time.Time) bool {
+	unchanged := now.Sub(w.changedAt)
+	return unchanged < activeFor || (w.running && unchanged < runningFor)
+}
+
 // due returns how overdue the checks are; less than 1 if they are not.
 func (w *watched) due(now time.Time) float64 {
 	wait := min(checksWait, max(now.Sub(w.changedAt), checksGap)/quietShare)
+	if now.Sub(w.changedAt) >= checksWait && !w.running && w.failure == nil {
+		wait = idleWait
+	}
 	return float64(now.Sub(w.checkedAt)) / float64(wait)
 }
 
@@ -111,6 +129,7 @@ func (t *turn) readPull(ctx context.Context, w *watched) error {
 		t.awaitMerge(&read.Stamp)
 		w.stamp = read.Stamp
 		w.checks = digest(read.Checks)
+		w.running = slices.ContainsFunc(read.Checks, func(c githubapi.CommitCheck) bool { return c.State == tracker.CheckPending })
 		err = read.Unread
 	}
 	if err != nil && !skippable(ctx, err) {
@@ -126,7 +145,11 @@ func (t *turn) readPull(ctx context.Context, w *watched) error {
 // awaitMerge has the next poll come soon if GitHub has only begun to try a merge. Otherwise the base of a busy
 // repository would have moved again at each catch-up.
 func (t *turn) awaitMerge(stamp *githubapi.PullStamp) {
-	if stamp.State == "OPEN" && stamp.Mergeable == "UNKNOWN" && t.Began.Sub(t.waitedAt) >= t.Timing.Every {
+	if stamp.State != "OPEN" || stamp.Mergeable != "UNKNOWN" {
+		return
+	}
+	t.merging = true
+	if t.Began.Sub(t.waitedAt) >= t.Timing.Every {
 		t.waitedAt = t.Began
 		t.Again = mergeWait
 	}
@@ -170,11 +193,20 @@ func (t *turn) compareOpenPulls(ctx context.Context) error {
 	if err != nil {
 		return &poll.StoreError{Err: err}
 	}
+	active := slices.ContainsFunc(open, func(w *watched) bool { return w.active(t.Began) })
+	settled := t.quiet && !t.merging && !active
+	if settled && len(open) <= githubapi.PullsMax {
+		next = slices.DeleteFunc(next, func(w *watched) bool { return !w.readAt.IsZero() })
+	}
+	t.merging = false
 	changed, err := t.changedPulls(ctx, next)
 	if err != nil {
 		return err
 	}
-	for _, w := range changed {
+	for i, w := range changed {
+		if i > 0 && t.nextIsDue() {
+			break
+		}
 		if err := t.readPull(ctx, w); err != nil {
 			return err
 		}
@@ -182,13 +214,30 @@ func (t *turn) compareOpenPulls(ctx context.Context) error {
 			return err
 		}
 	}
+	return t.compareDueChecks(ctx, open)
+}
+
+// nextIsDue reports whether further pull requests would delay the next fast poll, and so its labels and comments.
+func (t *turn) nextIsDue() bool {
+	return t.Fast && t.Store.Now().Sub(t.Began) >= t.Interval()*3/4
+}
+
+// compareDueChecks compares the checks of the active pull requests, and of those that have waited longest.
+func (t *turn) compareDueChecks(ctx context.Context, open []*watched) error {
 	now := t.Store.Now()
+	extra := activeMax
 	turns := max(1, int(min(t.Began.Sub(t.sweptAt), checksWait)/checksGap))
 	t.sweptAt = t.Began
 	open = slices.DeleteFunc(open, func(w *watched) bool { return w.readAt.IsZero() })
 	slices.SortStableFunc(open, func(a, b *watched) int { return cmp.Compare(b.due(now), a.due(now)) })
 	for i, w := range open {
-		if i < turns && w.due(now) >= 1 && t.Store.Now().Sub(t.Began) < t.Timing.Limit/2 {
+		due := i < turns && w.due(now) >= 1
+		urgent := w.active(now) && w.checkedAt.Before(t.Began) && !t.nextIsDue()
+		if !due && urgent && extra > 0 {
+			extra--
+			due = true
+		}
+		if due && t.Store.Now().Sub(t.Began) < t.Timing.Limit/2 {
 			if err := t.compareChecks(ctx, w); err != nil {
 				return err
 			}
