@@ -84,7 +84,7 @@ linters:
         tracker:
           files: ["**/pkg/tracker/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/text/githubaddr]
+          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/text/address]
           deny:
             - {pkg: net/http, desc: the board does no I/O}
             - {pkg: os, desc: the board does no I/O}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/deliver"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -66,7 +66,7 @@ func (c *botRunCmd) checkPublishFlags() error {
 
 // checkWorktreeFlags checks the flags, and brings their values into the form that the runner uses.
 func (c *botRunCmd) checkWorktreeFlags() error {
-	forge, err := url.Parse(c.ForgeURL)
+	server := address.ParseServer(c.ForgeURL)
 	switch {
 	case c.PullRequest && c.Exec == "" && c.Agent == "":
 		return tracker.Fieldf("--pull-request", "requires --agent or --exec")
@@ -80,10 +80,10 @@ func (c *botRunCmd) checkWorktreeFlags() error {
 		return tracker.Fieldf("--repository", needsDelivery)
 	case c.ForgeURL != "" && !c.PullRequest:
 		return tracker.Fieldf("--forge-url", needsPullRequest)
-	case c.ForgeURL != "" && (err != nil || forge.Host == "" || forge.User != nil || forge.Scheme != "https" && forge.Scheme != "http"):
+	case c.ForgeURL != "" && server == "":
 		return tracker.Fieldf("--forge-url", "must be a URL without credentials, such as https://git.example.com")
 	}
-	c.ForgeURL = strings.TrimRight(c.ForgeURL, "/")
+	c.ForgeURL = server
 	for i, text := range c.Repository {
 		c.Repository[i] = trigger.ParseRepository(text)
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/runner/forge"
 	"github.com/triggerd/triggerd/internal/runner/git"
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -126,7 +126,7 @@ func checkAtRoot(server string) error {
 func (c *initCmd) chooseRemote(ctx context.Context, std streams, top string, origin git.Remote, r *repository) (git.Remote, error) {
 	var named []string
 	for _, text := range c.Follow {
-		if a, _ := githubaddr.Parse(text); a.Project != "" && r.project == "" {
+		if a, _ := address.ParseAtRoot(text); a.Project != "" && r.project == "" {
 			r.project = a.Server + a.Project
 		} else {
 			named = append(named, text)
@@ -161,11 +161,10 @@ func (c *initCmd) chooseRemote(ctx context.Context, std streams, top string, ori
 func (c *initCmd) findForge(ctx context.Context, std streams, remote git.Remote, hooks []api.Hook) (*forge.Forge, error) {
 	servers := remote.Servers()
 	if c.TrackerServer != "" {
-		u, err := url.Parse(strings.TrimRight(c.TrackerServer, "/"))
-		if err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
+		servers = []string{address.ParseServer(c.TrackerServer)}
+		if servers[0] == "" {
 			return nil, tracker.Fieldf("--tracker-server", "must be a URL without credentials, such as https://git.example.com")
 		}
-		servers = []string{u.Scheme + "://" + strings.ToLower(u.Host) + u.Path}
 	}
 	exact := remote.HTTP || c.TrackerServer != ""
 	for _, server := range servers {

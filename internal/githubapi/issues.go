@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -325,8 +325,8 @@ func (c *Client) SetAssignee(ctx context.Context, repo string, number int64, log
 		verb = "assign"
 	}
 	sent := login
-	if isAccount(login, githubaddr.Copilot) {
-		sent = githubaddr.CopilotAssignee
+	if isAccount(login, address.Copilot) {
+		sent = address.CopilotAssignee
 	}
 	issue, header, err := do[struct {
 		Assignees [100]struct {
@@ -350,7 +350,7 @@ func (c *Client) SetAssignee(ctx context.Context, repo string, number int64, log
 }
 
 // isAccount reports whether two logins belong to one account.
-func isAccount(a, b string) bool { return strings.EqualFold(githubaddr.Login(a), githubaddr.Login(b)) }
+func isAccount(a, b string) bool { return strings.EqualFold(address.Login(a), address.Login(b)) }
 
 // Pull is what the list of issues lacks about a pull request.
 type Pull struct {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -42,8 +42,8 @@ func notFound(message string) error {
 
 // Project returns the project at an address such as https://github.com/orgs/octo/projects/5. An App or
 // a fine-grained token can't see a person's project.
-func (c *Client) Project(ctx context.Context, address string) (*Project, error) {
-	a, _ := githubaddr.Parse(address) // GitHub reports an invalid one as not found
+func (c *Client) Project(ctx context.Context, page string) (*Project, error) {
+	a, _ := address.ParseAtRoot(page) // GitHub reports an invalid one as not found
 	number, _ := strconv.Atoi(path.Base(a.Project))
 	got, err := query[struct {
 		Owner struct {

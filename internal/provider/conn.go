@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -124,7 +124,7 @@ const PollEveryDefault = 5 * time.Minute
 // webhook since a time, or follows a person's project, for which there are none.
 func NoWebhooks(hook *trigger.Hook, deliveries *trigger.HookState, since time.Time) bool {
 	accepted := deliveries.Accepted()
-	return hook.HasToken() && (githubaddr.IsUserProject(hook.Project) || accepted == nil || accepted.At.Before(since))
+	return hook.HasToken() && (address.IsUserProject(hook.Project) || accepted == nil || accepted.At.Before(since))
 }
 
 // EndsPoll reports whether the error of one part of a poll, such as an issue, would also fail the others:

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -178,7 +178,7 @@ var (
 	// issue's URL, which may be that of a Markdown link. Either may be emphasized.
 	closing = regexp.MustCompile(`(?i)\b_*(?:close[sd]?|fix(?:e[sd])?|resolve[sd]?)` +
 		emphasis + `(?:` + space + `*:` + emphasis + space + `*|` + space + `+)` + emphasis +
-		`(?:(?:([\w.-]+/[\w.-]+)?#|gh-)(\d+)|(?:<|\[[^\]\n]*\]\()?(https?://[^\s/]+/[\w.-]+/[\w.-]+/issues/\d+))_*\b`)
+		`(?:(?:([\w.-]+/[\w.-]+)?#|gh-)(\d+)|(?:<|\[[^\]\n]*\]\()?(` + address.IssueURLPattern + `))_*\b`)
 	// notProse matches HTML comments and code, where templates have examples of those keywords.
 	notProse = regexp.MustCompile("(?s)<!--.*?(?:-->|$)|```.*?(?:```|$)|~~~.*?(?:~~~|$)|`[^`\n]*`")
 )
@@ -188,10 +188,12 @@ var (
 func Closes(hook *trigger.Hook, repository, text string) (urls []string) {
 	for _, m := range closing.FindAllStringSubmatch(notProse.ReplaceAllString(text, "\n"), -1) {
 		url := cmp.Or(m[3], fmt.Sprintf("%s/%s/issues/%s", hook.ServerURL(), cmp.Or(m[1], repository), m[2]))
-		a, err := githubaddr.Parse(url)
+		a, err := address.Parse(url)
 		_, _, isCard := tracker.ParseCard(url)
 		followed := strings.EqualFold(a.Repository(), repository) || hook.Owns(a.Repository())
-		if err == nil && isCard && followed && hook.IsOn(a.Server) && !slices.Contains(urls, url) && len(urls) < closesMax {
+		isOurs := err == nil && followed && address.Site(a.Server) == address.Site(hook.ServerURL())
+		fits := !slices.Contains(urls, url) && len(urls) < closesMax
+		if isCard && isOurs && fits {
 			urls = append(urls, url)
 		}
 	}

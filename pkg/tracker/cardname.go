@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 )
 
 // Name returns what people call the card: "octo/hello#12" or "ENG-1" if it is the card of an issue,
@@ -48,7 +48,7 @@ type CardName struct {
 	// Address is the address of an issue in lower case, since GitHub ignores case. That of a
 	// short name, such as #12 or hello#12, is only "#12".
 	Address string
-	// Host is where the issue is, or "" for any host.
+	// Host is where the issue is, with the sub-path of its server, or "" for any host.
 	Host string
 }
 
@@ -94,9 +94,9 @@ func ParseCard(text string) (id string, name CardName, ok bool) {
 	if len(text) == uuidLength && uuid.Validate(text) == nil { // its end may look like a card's number
 		return text, name, true
 	}
-	if a, err := githubaddr.Parse(text); err == nil && a.Server != "" && a.Issue != "" {
+	if a, err := address.Parse(text); err == nil && a.Server != "" && a.Issue != "" {
 		text = a.Repository() + "#" + a.Issue
-		_, name.Host, _ = strings.Cut(strings.ToLower(a.Server), "://")
+		name.Host = address.Site(a.Server)
 	}
 	if addressForm.MatchString(text) {
 		name.Address = strings.ToLower(text)
@@ -155,7 +155,7 @@ func CardIDs(ctx context.Context, store CardFinder, tenantID, field string, text
 		found[name] = c.ID
 		if name.Address != "" {
 			if u, err := url.Parse(c.External.URL); err == nil {
-				name.Host = strings.ToLower(u.Host)
+				name.Host = strings.ToLower(u.Host + address.SubPath(address.ServerOfIssue(c.External.URL)))
 				found[name] = c.ID
 				if !slices.Contains(hosts[name.Address], name.Host) {
 					hosts[name.Address] = append(hosts[name.Address], name.Host)

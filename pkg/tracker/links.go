@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 )
 
 // Limits of Card.Links.
@@ -38,7 +38,8 @@ const (
 // Link is an entry of Card.Links: a short string that names something elsewhere.
 type Link struct {
 	Value string `json:"value"`
-	// Key is LinkKey(Value). Stores find cards by it.
+	// Key is LinkKey(Value). Stores find cards by it. Up to 0.4.0, it was Value itself for a pull request
+	// on a server with a sub-path. Such a key stays, and is found by that spelling.
 	Key string `json:"key"`
 	// Reported is set if a run reported the link. Closing is set if it only exists because a pull
 	// request says that it closes the card's issue.
@@ -74,14 +75,8 @@ type PullRequest struct {
 // ParsePullURL returns the repository and the canonical URL of the pull request that a link names.
 // Both are empty if it names none.
 func ParsePullURL(link string) (repository, url string) {
-	a, err := githubaddr.Parse(link)
-	if err != nil || a.Server == "" || a.Issue == "" {
-		return "", ""
-	}
-	for _, list := range []string{"/pull/", "/pulls/"} { // GitHub's, and Gitea's
-		if strings.Contains(link, list+a.Issue) {
-			return a.Repository(), a.Server + "/" + a.Repository() + list + a.Issue
-		}
+	if a, _ := address.Parse(link); a.Pull != "" {
+		return a.Repository(), a.Pull
 	}
 	return "", ""
 }
@@ -97,7 +92,7 @@ func LinkKey(link string) string {
 // Link returns the card's entry for a link, or nil.
 func (c *Card) Link(link string) *Link {
 	key := LinkKey(link)
-	if i := slices.IndexFunc(c.Links, func(l Link) bool { return l.Key == key }); i >= 0 {
+	if i := slices.IndexFunc(c.Links, func(l Link) bool { return l.Key == key || l.Key == link }); i >= 0 {
 		return &c.Links[i]
 	}
 	return nil
@@ -124,6 +119,7 @@ func (c *Card) setLinks(values *[]string) error {
 			return Fieldf(fmt.Sprintf("links[%d]", i), "must be one line of 1 to %d bytes", linkMaxBytes)
 		}
 		keep[LinkKey(value)] = true
+		keep[value] = true // see Link.Key
 		if c.Link(value) == nil {
 			c.Links = append(c.Links, Link{Value: value, Key: LinkKey(value)})
 		}

@@ -4,15 +4,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 )
 
 // ParsePerson returns the login in a mention ("@octocat") or in the address of a profile on
 // github.com, and "Copilot" for that account's other logins. It returns other texts as they are.
-func ParsePerson(text string) string { return githubaddr.Login(parseLogin(text)) }
+func ParsePerson(text string) string { return address.Login(parseLogin(text)) }
 
 func parseLogin(text string) string {
-	if a, err := githubaddr.Parse(text); err == nil && a.Server == githubaddr.DotCom && a.Name == "" && a.Project == "" {
+	if a, err := address.ParseAtRoot(text); err == nil && a.Server == address.DotCom && a.Name == "" && a.Project == "" {
 		return a.Owner
 	}
 	if login := strings.TrimLeft(text, "@ "); login != "" && strings.HasPrefix(strings.TrimSpace(text), "@") {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -332,19 +333,10 @@ func (s *HookSpec) Serves(issue *tracker.External) bool {
 }
 
 // IsOn reports whether an address is on the hook's server.
-func (s *HookSpec) IsOn(address string) bool { return HostOf(address) == HostOf(s.ServerURL()) }
+func (s *HookSpec) IsOn(link string) bool { return address.IsOn(s.ServerURL(), link) }
 
 // HostOf returns the host of a web address, in lower case; "" if it is none.
-func HostOf(address string) string {
-	scheme, host, _ := strings.Cut(address, "://")
-	if scheme != "https" && scheme != "http" {
-		return ""
-	}
-	if end := strings.IndexAny(host, "/?#"); end >= 0 {
-		host = host[:end]
-	}
-	return strings.ToLower(host)
-}
+func HostOf(link string) string { return address.Host(link) }
 
 // HookColumns are the columns of a hook's board for open and closed issues.
 type HookColumns struct {

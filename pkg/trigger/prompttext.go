@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -56,26 +57,11 @@ func PromptSection(heading, text string) string {
 // PromptPost is PromptSection for an issue or a comment on a tracker, where it has the address page. Its files
 // follow it, and its links to them become absolute.
 func PromptPost(heading, text, page string, files []tracker.Attachment) string {
-	lines := []string{PromptSection(heading, absoluteLinks(text, page))}
+	lines := []string{PromptSection(heading, address.ResolveAttachments(page, text))}
 	for _, file := range files {
 		lines = append(lines, "Attachment "+strconv.Quote(file.Name)+": "+file.URL)
 	}
 	return strings.Join(lines, "\n")
-}
-
-var (
-	// issuePage matches the address of an issue or pull request, which starts with that of its server.
-	issuePage = regexp.MustCompile(`^(https?://\S+?)/[^/]+/[^/]+/(?:issues|pulls?)/\d+`)
-	// attachmentLink matches the start of a relative link to an attachment, in Markdown or HTML.
-	attachmentLink = regexp.MustCompile(`(\]\(<?|\]: +|\b(?:src|href)=["'])(?:/[\w.-]+/[\w.-]+/|\.?/)?((?:user-)?attachments/)`)
-)
-
-func absoluteLinks(text, page string) string {
-	m := issuePage.FindStringSubmatch(page)
-	if m == nil {
-		return text
-	}
-	return attachmentLink.ReplaceAllString(text, "${1}"+strings.ReplaceAll(m[1], "$", "$$")+"/${2}")
 }
 
 // PromptField is PromptSection for a text that is usually short: its first line follows the label.

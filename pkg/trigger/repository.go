@@ -1,9 +1,9 @@
 package trigger
 
 import (
-	"regexp"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -18,29 +18,9 @@ const (
 	RepositoryInvalid = "?"
 )
 
-var (
-	// serverPart matches what precedes the path in a web address or a clone URL.
-	serverPart = regexp.MustCompile(`^(?:(?:https?|ssh|git|git\+ssh)://[^/]+/|[^/:]{2,}:/?|(?:www\.)?github\.com/)`)
-	// pagePart matches the path of a page of a repository, and captures that of the repository.
-	pagePart = regexp.MustCompile(`^((?:[^/]+/){2,}?)(?:-|issues|pulls?|tree|blob|src|commits?)(?:/.*)?$`)
-	// repositoryPart matches a path that is not a file's, and captures its last two names.
-	repositoryPart = regexp.MustCompile(`^(?:\w[\w.-]*/)*(\w[\w.-]{0,99}/[\w.-]{1,100})$`)
-)
-
 // ParseRepository returns OWNER/NAME in lower case, given that, a clone URL or the address of a page. It
 // returns "" for anything else, such as an absolute path. The host is not part of the result.
-func ParseRepository(text string) string {
-	path := strings.ToLower(strings.TrimSpace(text))
-	if end := strings.IndexAny(path, "?#"); end >= 0 {
-		path = path[:end]
-	}
-	path = pagePart.ReplaceAllString(serverPart.ReplaceAllString(path, ""), "$1")
-	found := repositoryPart.FindStringSubmatch(strings.TrimSuffix(strings.TrimRight(path, "/"), ".git"))
-	if found == nil {
-		return ""
-	}
-	return found[1]
-}
+func ParseRepository(text string) string { return address.RoutingKey(text) }
 
 // issueRepository returns the repository of an issue in lower case. It returns "" for nil, and for the
 // issue of a tracker without repositories.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -81,7 +82,7 @@ func (e *LaunchEvent) commandIndex(entries []StoryEntry) int {
 
 // commandText returns the event's command, after what its comment quotes.
 func (e *LaunchEvent) commandText(comment *StoryEntry) string {
-	command := absoluteLinks("/"+e.Command.Name+" "+e.Command.Text, comment.URL)
+	command := address.ResolveAttachments(comment.URL, "/"+e.Command.Name+" "+e.Command.Text)
 	if e.CommandBy != nil {
 		return PromptField(fmt.Sprintf("Command by %s:", e.CommandBy), e.CommandBy.Visible(command))
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -27,8 +28,6 @@ type commitStatus struct {
 }
 
 var (
-	// jobPage matches the end of a job's URL, which has the number of its run.
-	jobPage = regexp.MustCompile(`/actions/runs/(\d+)/jobs/\d+$`)
 	// canceled matches the description of a canceled job, whose status is a failure.
 	canceled = regexp.MustCompile(`^(Has been cancelled|Canceled after )`)
 	// logTime matches the time before each line of a log.
@@ -68,7 +67,7 @@ func (c *client) readChecks(ctx context.Context, repo string, f, known *tracker.
 	f.ChecksKnown = true
 	logs := 0
 	for _, failed := range f.FailedChecks() {
-		if logs == tracker.CheckLogsMax || !jobPage.MatchString(failed.URL) {
+		if logs == tracker.CheckLogsMax || address.RunOfJob(failed.URL) == "" {
 			continue
 		}
 		if logs++; known.Head != f.Head || known.LogOf(failed) == "" {
@@ -79,15 +78,13 @@ func (c *client) readChecks(ctx context.Context, repo string, f, known *tracker.
 }
 
 func (c *client) check(s commitStatus) tracker.Check {
-	out := tracker.Check{Name: s.Context, State: tracker.CheckPassed, URL: s.URL, Summary: redact.Secrets(s.Description, c.Token), FinishedAt: s.UpdatedAt.UTC()}
-	if strings.HasPrefix(s.URL, "/") {
-		out.URL = c.Hook.ServerURL() + s.URL
-	}
+	out := tracker.Check{Name: s.Context, State: tracker.CheckPassed, Summary: redact.Secrets(s.Description, c.Token), FinishedAt: s.UpdatedAt.UTC()}
+	out.URL = address.Absolute(c.Hook.ServerURL(), s.URL)
 	switch s.State {
 	case statusPending:
 		out.State = tracker.CheckPending
 	case "failure", "error":
-		if !jobPage.MatchString(s.URL) || !canceled.MatchString(s.Description) {
+		if address.RunOfJob(s.URL) == "" || !canceled.MatchString(s.Description) {
 			out.State = tracker.CheckFailed
 		}
 	}
@@ -98,7 +95,7 @@ func (c *client) check(s commitStatus) tracker.Check {
 // job's run, which may differ from its id. Only the repository's owners may list runs.
 func (c *client) log(ctx context.Context, repo, commit, page string) string {
 	actions := "/repos/" + repo + "/actions"
-	runID := jobPage.FindStringSubmatch(page)[1]
+	runID := address.RunOfJob(page)
 	var listed struct {
 		Runs []struct {
 			ID  int64  `json:"id"`

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -106,7 +106,7 @@ func parseRepository(text string) (server, name string) {
 	if tracker.IsRepo(text) {
 		return "", text
 	}
-	a, err := githubaddr.Parse(text)
+	a, err := address.ParseAtRoot(text)
 	if err != nil || a.Server == "" || !tracker.IsRepo(a.Repository()) {
 		return "", ""
 	}

@@ -10,16 +10,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/runner/forge"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 )
 
 // A card's branches are named triggerd/BOT/CARD-HASH, or have another prefix. The hash is the same for all bots. Each
 // pull request has a series of branches, one for each bot; from the second series on, its number follows the hash.
-var (
-	branchName = regexp.MustCompile(`^[\w./@+-]+/[a-z0-9-]+?(-[0-9a-f]{12})(?:-(\d{1,6}))?$`)
-	pullURL    = regexp.MustCompile(`/([^/]+/[^/]+)/pulls?/(\d+)\b`)
-)
+var branchName = regexp.MustCompile(`^[\w./@+-]+/[a-z0-9-]+?(-[0-9a-f]{12})(?:-(\d{1,6}))?$`)
 
 // seriesOf returns the number of a branch's series; 0 if it is no branch of the card.
 func (r *Round) seriesOf(branch string) int {
@@ -44,8 +42,8 @@ func (r *Round) pullBranch() string { return r.pull.BranchIn(r.d.account.Reposit
 // findNamedPull reads the pull request that the launch names: the one that a run has reported, or else the
 // card itself. It ignores one from a fork, and a reported one that is not from a branch of the card.
 func (r *Round) findNamedPull(ctx context.Context) (err error) {
-	if reported := pullURL.FindStringSubmatch(r.card.PullRequest); r.forge() != nil && reported != nil && strings.EqualFold(reported[1], r.repository) {
-		number, _ := strconv.ParseInt(reported[2], 10, 64)
+	repository, number := provider.ParsePull(r.card.PullRequest)
+	if r.forge() != nil && number != 0 && strings.EqualFold(repository, r.repository) {
 		if r.pull, err = r.forge().Get(ctx, r.repository, number); err != nil || (r.pull != nil && r.seriesOf(r.pullBranch()) > 0) {
 			return err
 		}

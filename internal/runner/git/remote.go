@@ -2,10 +2,10 @@ package git
 
 import (
 	"context"
-	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/address"
 )
 
 // Remote is a remote of the repository.
@@ -21,13 +21,7 @@ type Remote struct {
 }
 
 // Host returns the name of the remote's host; "" for a local path.
-func (r Remote) Host() string {
-	u, err := url.Parse(r.Server)
-	if err != nil {
-		return ""
-	}
-	return u.Hostname()
-}
+func (r Remote) Host() string { return address.Hostname(r.Server) }
 
 // Servers returns the addresses that the remote's forge may have, in the order to try; none for a local path. The
 // host in an ssh URL may be an alias, or the forge's name while ssh connects to a host without a web server.
@@ -66,10 +60,7 @@ func (t Tree) resolveRemote(ctx context.Context, configured, effective string) R
 	if remote.Server == "" || ParseURL(configured).HTTP {
 		return remote
 	}
-	host := t.sshHostOf(ctx, effective)
-	if host == "ssh.github.com" { // GitHub's ssh on port 443
-		host = "github.com"
-	}
+	host := address.WebHost(t.sshHostOf(ctx, effective))
 	if host != remote.Host() {
 		remote.sshHost = host
 	}
@@ -108,26 +99,11 @@ func parseRemote(configured, effective string) Remote {
 	return named
 }
 
-var (
-	scpStyle = regexp.MustCompile(`^((?:[^/@]+@)?[^/:]+):/?([^/].*)$`)
-	// repositoryPath matches the path of a forge, if it has one, and OWNER/NAME.
-	repositoryPath = regexp.MustCompile(`^(.*)/([\w.-]+/[\w.-]+?)(?:\.git)?/*$`)
-)
-
 // ParseURL reads the URL of a clone, and drops its credentials. A local path gives the zero value.
 func ParseURL(text string) Remote {
-	u, err := url.Parse(scpStyle.ReplaceAllString(text, "ssh://$1/$2"))
-	if err != nil || u.Host == "" {
+	a, web := address.ParseClone(text)
+	if a.Server == "" {
 		return Remote{}
 	}
-	path := repositoryPath.FindStringSubmatch(u.Path)
-	if path == nil {
-		return Remote{}
-	}
-	remote := Remote{Repository: strings.ToLower(path[2]), HTTP: u.Scheme == "http" || u.Scheme == "https"}
-	remote.Server = "https://" + strings.ToLower(u.Hostname())
-	if remote.HTTP {
-		remote.Server = u.Scheme + "://" + strings.ToLower(u.Host) + path[1]
-	}
-	return remote
+	return Remote{Repository: strings.ToLower(a.Repository()), Server: a.Server, HTTP: web}
 }

@@ -3,12 +3,13 @@ package git
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"os"
 	"os/exec"
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/text/address"
 )
 
 // sshConfigTimeout limits `ssh -G`, which runs the commands of "Match exec".
@@ -21,8 +22,8 @@ var (
 )
 
 // sshHostOf returns the host to which git's ssh would connect for a URL; "" if it is no ssh URL, or ssh can't say.
-func (t Tree) sshHostOf(ctx context.Context, address string) string {
-	u, err := url.Parse(scpStyle.ReplaceAllString(address, "ssh://$1/$2"))
+func (t Tree) sshHostOf(ctx context.Context, remoteURL string) string {
+	u, err := address.GitURL(remoteURL)
 	if err != nil || !strings.Contains(u.Scheme, "ssh") { // also git+ssh
 		return ""
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
 	"github.com/yuin/goldmark/text"
+
+	"github.com/triggerd/triggerd/internal/text/address"
 )
 
 const (
@@ -24,12 +26,12 @@ const (
 var (
 	keyword = regexp.MustCompile(`(?i)(?:clos|resolv|complet)(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|reopen(?:s|ed)?`)
 	// reference matches what follows a keyword that names an issue: of GitHub, Gitea, Linear or Jira.
-	reference = regexp.MustCompile(`^(?:[*_~]|</?\w+>)*[\s\p{Zs}:](?:\W|_|</?\w+>)*(?:\[[^\]]*\]\()?\S*(?:[#!]\d|(?i:gh)-\d|/(?:issues|pulls?)/\d|[A-Z]-\d)`)
+	reference = regexp.MustCompile(`^(?:[*_~]|</?\w+>)*[\s\p{Zs}:](?:\W|_|</?\w+>)*(?:\[[^\]]*\]\()?\S*(?:[#!]\d|(?i:gh)-\d|` + address.NumberedPattern + `|[A-Z]-\d)`)
 	// command matches a line that starts with /name, also in emphasis or a code span, but not with a path.
 	command = regexp.MustCompile("(?m)^([\\s\\p{Zs}\\p{Cf}`*]*/)([\\pL\\pN][\\pL\\pM\\pN_-]*[:,.!?`*]*(?:$|[ \\t\\r\\f\\p{Zs}]))")
 	skipsCI = regexp.MustCompile(`(?i)\[(?:(?:skip|no) (?:ci|actions)|(?:ci|actions) skip)\]|skip-checks:`)
 	mention = regexp.MustCompile(`(^|[^a-zA-Z0-9])@+([^\s@\x{2060}])`)
-	address = regexp.MustCompile(`https?://[^\s<>()\[\]]+`)
+	webURL  = regexp.MustCompile(`https?://[^\s<>()\[\]]+`)
 	// markup matches an image, Gitea's [[image]], an entity, an autolink, or the start of other HTML.
 	markup = regexp.MustCompile(`!*\[(?:\\?\[)+|!+\[|&(?:#|\w+;)|<https?://[^\s<>]+>|<[a-zA-Z/!?]`)
 	// extended matches a footnote, a definition or a formula. Behind one, forges disagree with parser on what is code.
@@ -74,7 +76,7 @@ func directives(s string) string {
 
 // mentions disarms mentions. URLs and e-mail addresses keep working.
 func mentions(s string) string {
-	s = address.ReplaceAllStringFunc(s, func(url string) string { return mention.ReplaceAllString(url, "${1}%40${2}") })
+	s = webURL.ReplaceAllStringFunc(s, func(url string) string { return mention.ReplaceAllString(url, "${1}%40${2}") })
 	for mention.MatchString(s) { // matches can overlap
 		s = mention.ReplaceAllString(s, "${1}@"+joiner+"${2}")
 	}

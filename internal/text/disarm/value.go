@@ -8,7 +8,7 @@ import (
 var (
 	// inline matches a URL, which stays as it is, or a character with a meaning inside a line. An underscore
 	// within a word has none.
-	inline = regexp.MustCompile(address.String() + "|[\\\\`*\\[\\]~|$]|\\b_+|_+\\b")
+	inline = regexp.MustCompile(webURL.String() + "|[\\\\`*\\[\\]~|$]|\\b_+|_+\\b")
 	// blockStart matches the marker of a heading, a quotation or a list.
 	blockStart = regexp.MustCompile(`(?m)^[ \t]*(\d*)(>|(?:#+|[-+=]+|\b[.)])(?:\s|$))`)
 )
@@ -16,7 +16,7 @@ var (
 // Literal returns Markdown that shows a value as it is, wherever it is inserted. URLs remain links.
 func Literal(s string) string {
 	s = inline.ReplaceAllStringFunc(directives(s), func(m string) string {
-		if address.MatchString(m) {
+		if webURL.MatchString(m) {
 			return m
 		}
 		return `\` + strings.Join(strings.Split(m, ""), `\`)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -66,7 +66,7 @@ func checkHook(s *trigger.HookSpec) (found []tracker.FieldError) {
 		if begin := at.Scheme + "://" + at.Host + "/"; len(s.Project) < len(begin) || !strings.EqualFold(s.Project[:len(begin)], begin) {
 			fault("project", "must be on the same server as the connection: its URL begins with %s", begin)
 		}
-		if s.AppID != 0 && githubaddr.IsUserProject(s.Project) {
+		if s.AppID != 0 && address.IsUserProject(s.Project) {
 			fault("project", "GitHub Apps can't read personal projects: use an organization's project, or a classic token with the scope project instead of app_id")
 		}
 	}

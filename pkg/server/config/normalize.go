@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/duration"
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -98,11 +98,11 @@ func normalizeWorkflow(s *trigger.BotSpec) error {
 	if s.GitHub.Repository == "" {
 		return nil
 	}
-	a, err := githubaddr.Parse(s.GitHub.Repository)
+	a, err := address.ParseAtRoot(s.GitHub.Repository)
 	switch {
 	case err != nil || !tracker.IsRepo(a.Repository()):
 		return tracker.Fieldf(field, "must be OWNER/NAME, such as octo/hello, or the URL of a repository")
-	case s.URL == "" && cmp.Or(a.Server, githubaddr.DotCom) != githubaddr.DotCom:
+	case s.URL == "" && cmp.Or(a.Server, address.DotCom) != address.DotCom:
 		return tracker.Fieldf(field, "is not on github.com: set url to the API of its server")
 	}
 	s.GitHub.Repository = a.Repository()
@@ -117,7 +117,7 @@ func normalizeHook(s *trigger.HookSpec) []tracker.FieldError {
 	}
 	var errs []error
 	if s.Project != "" {
-		a, err := githubaddr.Parse(s.Project)
+		a, err := address.ParseAtRoot(s.Project)
 		project := cmp.Or(a.Server, s.ServerURL()) + a.Project
 		if err != nil || a.Project == "" {
 			errs = append(errs, tracker.Fieldf("project", "must be the URL of a project, such as https://github.com/orgs/octo/projects/5"))
@@ -127,7 +127,7 @@ func normalizeHook(s *trigger.HookSpec) []tracker.FieldError {
 	}
 	s.Repositories = slices.Clone(s.Repositories) // other copies of the spec share the list
 	for i, text := range s.Repositories {
-		a, err := githubaddr.Parse(text)
+		a, err := address.ParseAtRoot(text)
 		switch {
 		case err != nil || a.Project != "" || a.Server == "" && a.Name == "": // checkHook rejects it
 		case a.Server != "" && !s.IsOn(a.Server):

@@ -9,7 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -125,11 +125,11 @@ func (l *Label) named() provider.Named {
 }
 
 func (u *User) named() provider.Named {
-	return provider.Named{ID: strconv.FormatInt(u.ID, 10), Name: githubaddr.Login(u.Login)}
+	return provider.Named{ID: strconv.FormatInt(u.ID, 10), Name: address.Login(u.Login)}
 }
 
 func (u *User) person() provider.Person {
-	return provider.Person{ID: strconv.FormatInt(u.ID, 10), Login: githubaddr.Login(u.Login), Bot: u.isBot()}
+	return provider.Person{ID: strconv.FormatInt(u.ID, 10), Login: address.Login(u.Login), Bot: u.isBot()}
 }
 
 // ghost is GitHub's login for a deleted account, and for a sender that it can't identify.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -112,7 +112,7 @@ func (p *Pages) connectSave(c *call) (string, error) {
 		if field, ok := errors.AsType[*tracker.FieldError](err); ok {
 			return "", wrong("follow", field.Want)
 		}
-		if githubaddr.IsUserProject(parsed.Project) {
+		if address.IsUserProject(parsed.Project) {
 			return "", wrong("follow", "is a user’s project, which GitHub Apps can’t read: sign in with a classic token that has the scope project")
 		}
 		if parsed.Project != "" {

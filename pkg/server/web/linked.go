@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/address"
 )
 
 // linked is a part of a phrase: text in which web addresses become links.
@@ -28,16 +30,14 @@ func (l linked) html() template.HTML {
 	return template.HTML(b.String() + template.HTMLEscapeString(text[from:])) //nolint:gosec // all text is escaped
 }
 
-var pullRequestPath = regexp.MustCompile(`/(?:pulls?|merge_requests|pull-requests)/(\d+)(?:/|$)`)
-
 // resultName returns a short name for a run's link: "Pull request #7", or its host.
-func resultName(address string) string {
-	u, err := url.Parse(address)
+func resultName(link string) string {
+	u, err := url.Parse(link)
 	if err != nil {
 		return "Result"
 	}
-	if m := pullRequestPath.FindStringSubmatch(u.Path); m != nil {
-		return "Pull request #" + m[1]
+	if number := address.PullNumber(u.Path); number != "" {
+		return "Pull request #" + number
 	}
 	return cmp.Or(u.Host, "Result")
 }

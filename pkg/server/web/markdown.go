@@ -16,6 +16,8 @@ import (
 	"github.com/yuin/goldmark/renderer"
 	"github.com/yuin/goldmark/renderer/html"
 	"github.com/yuin/goldmark/util"
+
+	"github.com/triggerd/triggerd/internal/text/address"
 )
 
 // markdown shows a text from a card: paragraphs, lists, code, tables and links to the web. Anybody
@@ -160,10 +162,7 @@ func (q quietRenderer) absolute(to string) string {
 	if err != nil || q.page == "" || to == "" || onTheWeb.MatchString(to) {
 		return to
 	}
-	if id, ok := strings.CutPrefix(strings.TrimPrefix(to, "/"), "attachments/"); ok {
-		to = "../../../attachments/" + id // the page is ROOT/OWNER/NAME/issues/N
-	}
-	resolved, err := page.Parse(to)
+	resolved, err := page.Parse(address.ResolveAttachment(q.page, to))
 	if err != nil {
 		return to
 	}

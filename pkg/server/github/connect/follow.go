@@ -8,7 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/connection"
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -29,13 +29,13 @@ func ParseFollow(what []string) (f Follow, err error) {
 		fault := func(want string) error {
 			return tracker.Fieldf("follow["+strconv.Itoa(i)+"]", "%s", want)
 		}
-		a, err := githubaddr.Parse(text)
+		a, err := address.ParseAtRoot(text)
 		if err != nil {
 			return Follow{}, fault(err.Error())
 		}
 		if a.Server != "" {
 			server := a.Server
-			if server == githubaddr.DotCom {
+			if server == address.DotCom {
 				server = ""
 			}
 			if f.HasAddress && !strings.EqualFold(server, f.Server) {

@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/provider/connection"
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // ofOrganization reports whether the hook's project belongs to an organization, and not to a person.
 func ofOrganization(s *trigger.HookSpec) bool {
-	return s.Project != "" && !githubaddr.IsUserProject(s.Project)
+	return s.Project != "" && !address.IsUserProject(s.Project)
 }
 
 // sendsNothing reports whether GitHub has no webhooks for what the hook follows: a person's project.

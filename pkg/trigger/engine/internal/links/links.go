@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -45,9 +46,19 @@ func (l Links) Cards(ctx context.Context, tenantID, link string) ([]*tracker.Car
 	if !ok {
 		return nil, nil
 	}
-	ids, err := index.CardsLinked(ctx, tenantID, tracker.LinkKey(link))
+	key := tracker.LinkKey(link)
+	ids, err := index.CardsLinked(ctx, tenantID, key)
 	if err != nil {
 		return nil, err
+	}
+	if key != link && address.SubPath(address.ServerOfIssue(link)) != "" { // see tracker.Link.Key
+		earlier, err := index.CardsLinked(ctx, tenantID, link)
+		if err != nil {
+			return nil, err
+		}
+		ids = slices.Concat(ids, earlier)
+		slices.Sort(ids)
+		ids = slices.Compact(ids)
 	}
 	return board.ReadCards(ctx, l.Store, tenantID, ids)
 }

@@ -1,17 +1,17 @@
-package githubaddr_test
+package address_test
 
 import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/text/githubaddr"
+	"github.com/triggerd/triggerd/internal/text/address"
 )
 
-func TestParse(t *testing.T) {
+func TestParseAtRoot(t *testing.T) {
 	t.Parallel()
-	const com, ghe = githubaddr.DotCom, "https://git.example.com"
-	for want, texts := range map[githubaddr.Address][]string{
+	const com, ghe = address.DotCom, "https://git.example.com"
+	for want, texts := range map[address.Address][]string{
 		{Owner: "octo"}:                {"octo", "@octo", " octo/ "},
 		{Owner: "octo", Name: "*"}:     {"octo/*"},
 		{Owner: "octo", Name: "hello"}: {"octo/hello", "octo/hello.git", "octo/hello#12"},
@@ -25,14 +25,17 @@ func TestParse(t *testing.T) {
 		},
 		{Server: com, Owner: "octo", Name: "projects"}: {"https://github.com/octo/projects"},
 		{Server: com, Owner: "octo", Name: "hello", Issue: "12"}: {
-			"github.com/octo/hello/issues/12/", "https://www.github.com/octo/hello/pull/12/files", "https://github.com/octo/hello/issues/12#issuecomment-3",
+			"github.com/octo/hello/issues/12/", "https://github.com/octo/hello/issues/12#issuecomment-3",
+		},
+		{Server: com, Owner: "octo", Name: "hello", Issue: "12", Pull: com + "/octo/hello/pull/12"}: {
+			"https://www.github.com/octo/hello/pull/12/files",
 		},
 		{Server: com, Owner: "octo", Project: "/orgs/octo/projects/5"}: {"https://www.github.com/orgs/octo/projects/5/views/1?layout=board"},
 		{Owner: "mona", Project: "/users/mona/projects/5"}:             {"users/mona/projects/5"},
 		{Server: ghe, Owner: "octo", Name: "hello"}:                    {ghe + "/octo/hello", "git.example.com/octo/hello", "git@git.example.com:octo/hello.git"},
 	} {
 		for _, text := range texts {
-			got, err := githubaddr.Parse(text)
+			got, err := address.ParseAtRoot(text)
 			require.NoError(t, err, text)
 			require.Equal(t, want, got, text)
 		}
@@ -42,7 +45,7 @@ func TestParse(t *testing.T) {
 		"https://gist.github.com/octo/1": "not a GitHub URL", "ftp://git.example.com/octo/hello": "not a GitHub URL", "https://": "not a GitHub URL",
 		"https://github.com/orgs/octo/projects": "list of projects", "https://github.com/mona?tab=projects": "list of projects",
 	} {
-		_, err := githubaddr.Parse(text)
+		_, err := address.ParseAtRoot(text)
 		require.ErrorContains(t, err, want, text)
 	}
 }
@@ -56,6 +59,6 @@ func TestIsUserProject(t *testing.T) {
 		"https://github.com/users/mona":                 false,
 		"":                                              false,
 	} {
-		require.Equal(t, want, githubaddr.IsUserProject(text), text)
+		require.Equal(t, want, address.IsUserProject(text), text)
 	}
 }
