@@ -160,7 +160,7 @@ var CardNamespace = uuid.NewSHA1(uuid.NameSpaceURL, []byte("https://github.com/t
 
 // CardID returns the id of the card of the issue with an External.ID.
 func CardID(hook *trigger.Hook, issueID string) string {
-	name := fmt.Sprintf("%s\x00%s\x00%s\x00%s", hook.TenantID, hook.Provider, trigger.HostOf(hook.ServerURL()), issueID)
+	name := fmt.Sprintf("%s\x00%s\x00%s\x00%s", hook.TenantID, hook.Provider, address.Site(hook.ServerURL()), issueID)
 	return uuid.NewSHA1(CardNamespace, []byte(name)).String()
 }
 

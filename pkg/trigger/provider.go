@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -42,11 +43,16 @@ func (h *Hook) IsSocket() bool { return h.Provider == ProviderWebhook && h.HasTo
 
 // Owner returns the owner of the hook's secrets, for a Sealer. Older versions take every hook for
 // GitHub's. They can't open the secret of another provider's, and so accept none of its webhooks.
+// The same keeps them from a tracker with a sub-path, whose cards they would create again with other ids.
 func (h *Hook) Owner() string {
 	if h.IsGitHub() {
 		return HookOwner(h.TenantID, h.ID)
 	}
-	return HookOwner(h.TenantID, h.ID) + "/" + h.Provider
+	owner := HookOwner(h.TenantID, h.ID) + "/" + h.Provider
+	if h.Provider == ProviderWebhook {
+		return owner
+	}
+	return owner + address.SubPath(h.Server)
 }
 
 // ConnectedHooks is an optional interface of a Store. Without it, only GitHub's hooks can have a token.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -47,6 +48,7 @@ func (c *client) checkAccess(ctx context.Context, repo string) provider.Step {
 		HasIssues bool   `json:"has_issues"`
 	}
 	err := c.get(ctx, "/repos/"+repo, &r)
+	own, _ := address.ParseClone(r.URL)
 	tokens := c.Hook.ServerURL() + "/user/settings/applications"
 	switch {
 	case hasStatus(err, http.StatusUnauthorized, http.StatusForbidden):
@@ -59,8 +61,8 @@ func (c *client) checkAccess(ctx context.Context, repo string) provider.Step {
 		if name, _ := c.Renamed(ctx, repo); name != "" {
 			return provider.Step{Name: "repositories", State: provider.Failed, Text: repo + " was renamed", Do: "Connect " + c.Hook.ServerURL() + "/" + name}
 		}
-		return provider.Rejected(c.Hook, "repositories", err, c.Hook.Title()+" does not show "+repo, "Give the token's account access to it, or fix its name", "")
-	case !c.Hook.IsOn(r.URL):
+		return provider.Rejected(c.Hook, "repositories", err, c.Hook.Title()+" does not show "+repo, "Give the token's account access to it, or fix its name or the server's URL", "")
+	case address.Site(own.Server) != address.Site(c.Hook.ServerURL()):
 		return provider.Step{Name: "repositories", State: provider.Failed, Text: "The server's own URL of " + repo + " is " + r.URL, Do: "Connect that URL: webhooks and links use it"}
 	case !r.HasIssues:
 		return provider.Step{Name: "repositories", State: provider.Failed, Text: repo + " has no issues: they are turned off", Do: "Turn them on in its settings", Link: r.URL + "/settings"}

@@ -6,8 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
@@ -26,14 +24,7 @@ const (
 	Forgejo Provider = "forgejo"
 )
 
-var (
-	_ provider.Tracker = Gitea
-
-	// serverForm is strict because messages suggest commands that contain the server.
-	serverForm = regexp.MustCompile(`^https?://[A-Za-z0-9.:\[\]-]+$`)
-	// repositoryPath matches the path of a repository, or of one of its pages.
-	repositoryPath = regexp.MustCompile(`^/[^/]+/[^/]+(?:/(?:issues|pulls|labels|projects|src|settings)(?:/.*)?)?/?$`)
-)
+var _ provider.Tracker = Gitea
 
 // Info implements provider.Provider.
 func (p Provider) Info() provider.Info {
@@ -77,12 +68,12 @@ func (Provider) Check(spec *trigger.HookSpec) (found []tracker.FieldError) {
 	var names []string
 	for i, text := range spec.Repositories {
 		field := fmt.Sprintf("repositories[%d]", i)
-		server, name := parseRepository(text)
+		server, name := parseRepository(spec.Server, text)
 		spec.Server = cmp.Or(spec.Server, server)
 		switch {
 		case name == "":
 			fault(field, "must be one repository, such as octo/hello or https://git.example.com/octo/hello")
-		case server != "" && !spec.IsOn(server):
+		case server != "" && address.Site(server) != address.Site(spec.Server):
 			fault(field, "is on another server than the connection: connect it separately")
 		case !tracker.ContainsFold(names, name):
 			names = append(names, name)
@@ -92,26 +83,23 @@ func (Provider) Check(spec *trigger.HookSpec) (found []tracker.FieldError) {
 		return found
 	}
 	spec.Repositories = names
-	if !serverForm.MatchString(spec.Server) || spec.IsOn(trigger.GitHubServer) {
-		fault("server", "must be the URL of the "+spec.Title()+" server without a path, such as https://git.example.com")
+	if !address.IsServer(spec.Server) || address.IsOn(address.DotCom, spec.Server) {
+		fault("server", "must be the URL of the "+spec.Title()+" server, such as https://git.example.com or https://example.com/git")
 	}
 	spec.StatusLabels = strings.TrimRight(strings.TrimSpace(spec.StatusLabels), "/*")
 	return found
 }
 
 // parseRepository reads octo/hello, the URL of a repository's page, or a clone URL. The name is empty if
-// the text is none of these.
-func parseRepository(text string) (server, name string) {
+// the text is none of these. known is the connection's server, if it has one yet.
+func parseRepository(known, text string) (server, name string) {
 	text = strings.TrimSpace(text)
 	if tracker.IsRepo(text) {
 		return "", text
 	}
-	a, err := address.ParseAtRoot(text)
+	a, err := address.ParseOn(known, text)
 	if err != nil || a.Server == "" || !tracker.IsRepo(a.Repository()) {
 		return "", ""
-	}
-	if u, err := url.Parse(text); err == nil && u.Host != "" && !repositoryPath.MatchString(u.Path) {
-		return "", "" // perhaps on a server below a path, whose first part is no owner
 	}
 	return a.Server, a.Repository()
 }

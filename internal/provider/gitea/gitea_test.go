@@ -36,9 +36,12 @@ func TestCheck(t *testing.T) {
 	for _, c := range []struct{ server, repository, field string }{
 		{"", "octo/hello", "server"},
 		{"", "https://github.com/octo/hello", "server"},
-		{server + "/gitea", "octo/hello", "server"},
+		{server + "/a b", "octo/hello", "server"},
+		{"https://github.com/git", "octo/hello", "server"},
 		{"https://me:pw@git.example.com", "octo/hello", "server"},
-		{"", server + "/gitea/octo/hello", "repositories[0]"},
+		{server, server + "/gitea/octo/hello", "repositories[0]"},
+		{server + "/git", server + "/gitea/octo/hello", "repositories[0]"},
+		{server + "/git", server + "/git/octo", "repositories[0]"},
 		{server, "octo/*", "repositories[0]"},
 		{server, "octo", "repositories[0]"},
 		{server, "../..", "repositories[0]"},
@@ -47,6 +50,24 @@ func TestCheck(t *testing.T) {
 		faults := gitea.Gitea.Check(&trigger.HookSpec{Server: c.server, Repositories: []string{c.repository}})
 		require.Len(t, faults, 1, "%+v", c)
 		require.Equal(t, c.field, faults[0].Field, "%+v", c)
+	}
+}
+
+func TestCheckWithASubPath(t *testing.T) {
+	t.Parallel()
+	for _, server := range []string{"https://example.com/git", "http://example.com:3000/tools/git"} {
+		for text, given := range map[string]string{
+			server + "/octo/hello":           "",
+			server + "/octo/hello.git":       "",
+			server + "/octo/hello/pulls/3":   "",
+			server + "/octo/hello/labels":    server,
+			"octo/hello":                     server + "/",
+			"git@example.com:octo/hello.git": server,
+		} {
+			spec := trigger.HookSpec{Server: given, Repositories: []string{text}}
+			require.Empty(t, gitea.Gitea.Check(&spec), text)
+			require.Equal(t, trigger.HookSpec{Server: server, Repositories: []string{"octo/hello"}}, spec, text)
+		}
 	}
 }
 

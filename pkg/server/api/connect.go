@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -114,7 +115,8 @@ func trackerSpec(p provider.Translator, hooks []trigger.Hook, in *TrackerBody) (
 func (a *API) followRenames(ctx context.Context, p provider.Translator, hooks []trigger.Hook, spec *trigger.HookSpec, in *TrackerBody) (found bool) {
 	for i := range hooks {
 		h := &hooks[i]
-		elsewhere := h.Provider != spec.Provider || !h.IsOn(spec.ServerURL()) || in.Board != "" && tracker.NameOf(h.BoardID) != in.Board
+		otherBoard := in.Board != "" && tracker.NameOf(h.BoardID) != in.Board
+		elsewhere := h.Provider != spec.Provider || !sameServer(h, spec) || otherBoard
 		if elsewhere || len(in.Follow) == 0 {
 			continue
 		}
@@ -147,11 +149,15 @@ func (a *API) renamer(p provider.Translator, hook *trigger.Hook, token string) p
 	return renamer
 }
 
+func sameServer(hook *trigger.Hook, spec *trigger.HookSpec) bool {
+	return address.Site(hook.ServerURL()) == address.Site(spec.ServerURL())
+}
+
 // hookOfAll returns the hook that already follows all that a spec names, or nil.
 func hookOfAll(hooks []trigger.Hook, spec *trigger.HookSpec) *trigger.Hook {
 	for i := range hooks {
 		lacks := func(r string) bool { return !tracker.ContainsFold(hooks[i].Repositories, r) }
-		if hooks[i].IsOn(spec.ServerURL()) && !slices.ContainsFunc(spec.Repositories, lacks) {
+		if sameServer(&hooks[i], spec) && !slices.ContainsFunc(spec.Repositories, lacks) {
 			return &hooks[i]
 		}
 	}
