@@ -2,7 +2,7 @@
 //
 // It follows no redirect. Each error is a *trigger.LaunchError: it says whether GitHub has certainly
 // not done what it was asked for, and whether to try again. It contains neither the token nor a path
-// or query. Repositories are OWNER/NAME.
+// or query. Package rest classifies the responses. Repositories are OWNER/NAME.
 package githubapi
 
 import (
@@ -21,6 +21,7 @@ import (
 	"github.com/google/go-github/v88/github"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/triggerd/triggerd/internal/base/rest"
 	"github.com/triggerd/triggerd/internal/text/jsonclip"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -47,9 +48,6 @@ var (
 	longOfGitHub = semaphore.NewWeighted(longBytes)
 	longOfOthers = semaphore.NewWeighted(longBytes)
 )
-
-// limitedWait is how long GitHub wants to be left alone if it does not say so itself.
-const limitedWait = time.Minute
 
 // Client calls the API with one token. It is safe for concurrent use.
 type Client struct {
@@ -353,9 +351,8 @@ var errTooLarge = errors.New("the response is too large")
 // failure returns the error of a call.
 func (e *exchange) failure(err error) *trigger.LaunchError {
 	var (
-		lost    *trigger.LaunchError
-		refusal *github.ErrorResponse
-		query   *queryError
+		lost  *trigger.LaunchError
+		query *queryError
 	)
 	switch {
 	case errors.As(e.err, &lost):
@@ -370,10 +367,12 @@ func (e *exchange) failure(err error) *trigger.LaunchError {
 	if errors.As(err, &query) {
 		code = query.status()
 	}
-	if limited(e.answer.Header, code, err) {
+	verdict := rest.Classify(code, e.answer.Header, reasonOf(err))
+	if verdict.Kind == rest.Limit {
 		l := &e.limits
 		if l.Wait == 0 {
-			l.Wait, l.Guessed = limitedWait, true
+			l.Wait = verdict.Wait
+			l.Guessed = true
 		}
 		return &trigger.LaunchError{
 			Message:  fmt.Sprintf("GitHub at %s is rate limiting this token", e.host),
@@ -381,10 +380,11 @@ func (e *exchange) failure(err error) *trigger.LaunchError {
 		}
 	}
 	f := &trigger.LaunchError{
-		Message:   strings.TrimSpace(fmt.Sprintf("GitHub at %s returned %d %s", e.host, code, http.StatusText(code))),
-		Permanent: code/100 == 3 || code/100 == 4,
-		Definite:  code/100 == 3 || code/100 == 4 || code == http.StatusServiceUnavailable,
-		Status:    code,
+		Message:    strings.TrimSpace(fmt.Sprintf("GitHub at %s returned %d %s", e.host, code, http.StatusText(code))),
+		Permanent:  verdict.Permanent,
+		Definite:   verdict.Definite,
+		RetryAfter: min(verdict.Wait, pauseMax),
+		Status:     code,
 	}
 	if code/100 == 2 && e.body.N == 0 && e.maxBytes >= listMaxBytes {
 		f.Message = fmt.Sprintf("GitHub at %s sent a response that is larger than %d MiB", e.host, e.maxBytes>>20)
@@ -398,15 +398,9 @@ func (e *exchange) failure(err error) *trigger.LaunchError {
 		f.Cause = sso
 		return f
 	}
-	said := ""
-	switch {
-	case query != nil:
+	said := reasonOf(err)
+	if query != nil {
 		said = query.Message
-	case errors.As(err, &refusal):
-		said = refusal.Message
-		if len(refusal.Errors) > 0 && refusal.Errors[0].Message != "" {
-			said += ": " + refusal.Errors[0].Message
-		}
 	}
 	if needs := e.answer.Header.Get("X-Accepted-GitHub-Permissions"); needs != "" && code == http.StatusForbidden {
 		said += " (it needs " + needs + ")"
@@ -415,11 +409,19 @@ func (e *exchange) failure(err error) *trigger.LaunchError {
 	return f
 }
 
-// limited reports whether GitHub refuses a request because there were too many.
-func limited(header http.Header, code int, err error) bool {
-	_, secondary := errors.AsType[*github.AbuseRateLimitError](err)
-	return code == http.StatusTooManyRequests ||
-		code == http.StatusForbidden && (secondary || header.Get(github.HeaderRateRemaining) == "0" || header.Get("Retry-After") != "")
+// reasonOf returns the message of a rejection.
+func reasonOf(err error) string {
+	if _, ok := errors.AsType[*github.AbuseRateLimitError](err); ok {
+		return "secondary rate limit" // go-github drops the link by which it has recognized that
+	}
+	refusal, ok := errors.AsType[*github.ErrorResponse](err)
+	switch {
+	case !ok:
+		return ""
+	case len(refusal.Errors) > 0 && refusal.Errors[0].Message != "":
+		return refusal.Message + ": " + refusal.Errors[0].Message
+	}
+	return refusal.Message
 }
 
 // pauseMax is more than GitHub's longest limit.
@@ -436,11 +438,6 @@ func limitsOf(header http.Header) (l Limits) {
 	if reset := number(github.HeaderRateReset); reset > 0 {
 		l.Reset = min(max(time.Second, time.Unix(int64(reset), 0).Sub(l.Now)), pauseMax)
 	}
-	switch {
-	case header.Get("Retry-After") != "":
-		l.Wait = time.Duration(min(max(1, number("Retry-After")), int(pauseMax/time.Second))) * time.Second
-	case header.Get(github.HeaderRateRemaining) == "0":
-		l.Wait = l.Reset
-	}
+	l.Wait = min(rest.Wait(header), pauseMax)
 	return l
 }

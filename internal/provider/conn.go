@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/rest"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -18,9 +18,8 @@ import (
 
 const (
 	responseMaxBytes = 16 << 20
-	// A rate limit without Retry-After lasts limitedWait. None lasts longer than limitedMax.
-	limitedWait = time.Minute
-	limitedMax  = time.Hour
+	// limitedMax bounds the time that a tracker can ask to wait.
+	limitedMax = time.Hour
 )
 
 // Conn is a hook's access to its tracker.
@@ -84,20 +83,8 @@ func (c Conn) Do(req *http.Request, into any) (out Response, _ error) {
 	out.Body, err = io.ReadAll(io.LimitReader(resp.Body, responseMaxBytes))
 	code := resp.StatusCode
 	switch {
-	case code == http.StatusTooManyRequests:
-		seconds, _ := strconv.Atoi(resp.Header.Get("Retry-After"))
-		return out, c.RateLimited(time.Duration(seconds) * time.Second)
 	case code/100 != 2:
-		var said struct {
-			Message string `json:"message"`
-		}
-		_ = json.Unmarshal(out.Body, &said) // the reason is optional
-		rejected := code/100 == 3 || code/100 == 4
-		return out, &trigger.LaunchError{
-			Message:   fmt.Sprintf("%s returned %d %s", where, code, http.StatusText(code)),
-			Permanent: rejected && code != http.StatusRequestTimeout, Definite: rejected || code == http.StatusServiceUnavailable,
-			Status: code, Said: redact.Line(said.Message, c.Token),
-		}
+		return out, c.statusError(where, code, out)
 	case len(out.Body) == responseMaxBytes:
 		return out, &trigger.LaunchError{Message: fmt.Sprintf("%s returned more than the limit of %d MiB", where, responseMaxBytes>>20), Status: code}
 	case err != nil, into != nil && json.Unmarshal(out.Body, into) != nil:
@@ -106,10 +93,27 @@ func (c Conn) Do(req *http.Request, into any) (out Response, _ error) {
 	return out, nil
 }
 
+// statusError returns the error for a response with an error's status.
+func (c Conn) statusError(where string, status int, response Response) error {
+	var said struct {
+		Message string `json:"message"`
+	}
+	_ = json.Unmarshal(response.Body, &said) // the reason is optional
+	verdict := rest.Classify(status, response.Header, said.Message)
+	if verdict.Kind == rest.Limit {
+		return c.RateLimited(verdict.Wait)
+	}
+	return &trigger.LaunchError{
+		Message:   fmt.Sprintf("%s returned %d %s", where, status, http.StatusText(status)),
+		Permanent: verdict.Permanent, Definite: verdict.Definite, RetryAfter: min(verdict.Wait, limitedMax),
+		Status: status, Said: redact.Line(said.Message, c.Token),
+	}
+}
+
 // RateLimited returns the error for a request that was rejected by a rate limit. wait is 0 if unknown.
 func (c Conn) RateLimited(wait time.Duration) error {
 	if wait <= 0 {
-		wait = limitedWait
+		wait = rest.LimitWait
 	}
 	return &trigger.LaunchError{
 		Message:  c.Hook.Title() + " is rate limiting this token",

@@ -9,10 +9,10 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/rest"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -109,8 +109,7 @@ func (c *client) classify(e *graphQLError, header http.Header, secret string) er
 	switch {
 	case x.Code == "RATELIMITED" || x.Type == "ratelimited":
 		// The limit refills continuously, so waiting for its reset would be too long.
-		seconds, _ := strconv.Atoi(header.Get("Retry-After"))
-		return c.RateLimited(time.Duration(seconds) * time.Second)
+		return c.RateLimited(rest.Wait(header))
 	case x.Code == "AUTHENTICATION_ERROR" || x.Type == "authentication error":
 		failure = rejected(http.StatusUnauthorized, "Linear does not accept the token")
 	case x.Code == "FORBIDDEN" || x.Type == "forbidden":
