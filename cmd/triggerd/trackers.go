@@ -13,7 +13,6 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 type connectCmd struct {
@@ -71,11 +70,11 @@ func trackerToken(std streams, p provider.Provider) (string, error) {
 	if _, ok := p.(provider.Tracker); !ok {
 		return "", nil
 	}
-	env := strings.ToUpper(p.Info().Name) + "_TOKEN"
+	env := p.Info().TokenEnvs[0]
 	if token := strings.TrimSpace(os.Getenv(env)); token != "" || !term.IsTerminal(int(os.Stdin.Fd())) {
 		return token, nil
 	}
-	std.note("On %s, create %s. Enter it (%s), or nothing to keep the stored token or use none:", tracker.ProviderTitle(p.Info().Name), provider.GuideOf(p).Token, env)
+	std.note("On %s, create %s. Enter it (%s), or nothing to keep the stored token or use none:", p.Info().Title, provider.GuideOf(p).Token, env)
 	return readHidden()
 }
 

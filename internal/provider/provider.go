@@ -50,6 +50,10 @@ type Tracker interface {
 type Info struct {
 	// Name is the value of a hook's provider field.
 	Name string
+	// Title is that name as people write it. pkg/tracker, which can't ask a provider, derives the same.
+	Title string
+	// TokenEnvs are the variables in which commands look for a token. The first is the provider's own.
+	TokenEnvs []string
 	// Server is the default of a hook's server field.
 	Server string
 	// Accepted is the HTTP status for a delivery that was not rejected; 202 if 0.
@@ -157,6 +161,12 @@ type Custom struct {
 type Client interface {
 	// Connect checks the token, the repositories and the webhooks.
 	Connect(ctx context.Context, setup Setup) []Step
+	Reader
+	Writer
+}
+
+// Reader reads issues, for polls and look-ups.
+type Reader interface {
 	// Statuses returns the statuses that are the board's columns, in order; nil if there are none.
 	Statuses(ctx context.Context) ([]Status, error)
 	// Changed returns the next page of what has changed in one of the hook's repositories.
@@ -170,7 +180,6 @@ type Client interface {
 	Blockers(ctx context.Context, issues []*tracker.External) ([][]string, error)
 	// Trust looks up a person's access. After a permanent error, account.Presumed applies.
 	Trust(ctx context.Context, account tracker.Account) (tracker.Trust, error)
-	Writer
 }
 
 // Renamer is an optional interface of a Client whose repositories can be renamed.

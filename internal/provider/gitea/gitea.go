@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,7 +29,15 @@ var _ provider.Tracker = Gitea
 
 // Info implements provider.Provider.
 func (p Provider) Info() provider.Info {
-	return provider.Info{Name: string(p), Pulls: true, StatusIsLabel: true, Outsiders: provider.OutsiderRights{ChooseColumn: true}}
+	info := provider.Info{
+		Name: string(p), Title: "Gitea", TokenEnvs: []string{"GITEA_TOKEN", "FORGEJO_TOKEN"},
+		Pulls: true, StatusIsLabel: true, Outsiders: provider.OutsiderRights{ChooseColumn: true},
+	}
+	if p == Forgejo {
+		info.Title = "Forgejo"
+		slices.Reverse(info.TokenEnvs)
+	}
+	return info
 }
 
 // Guide implements provider.Guided.

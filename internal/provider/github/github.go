@@ -32,11 +32,25 @@ const (
 	HeaderSignature = "X-Hub-Signature-256"
 )
 
+// These variables can have the token for github.com, and for an Enterprise Server. The first that is set counts.
+// GitHub's own tool reads the same ones.
+var (
+	TokenEnvs           = []string{"GH_TOKEN", "GITHUB_TOKEN"}
+	EnterpriseTokenEnvs = []string{"GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN"}
+)
+
+// HostEnv names the server of what is given without an address.
+const HostEnv = "GH_HOST"
+
 // Provider implements provider.Provider.
 type Provider struct{}
 
 // Info describes GitHub.
-func (Provider) Info() provider.Info { return provider.Info{Name: Name, Pulls: true} }
+func (Provider) Info() provider.Info {
+	return provider.Info{
+		Name: Name, Title: "GitHub", TokenEnvs: TokenEnvs, Pulls: true,
+	}
+}
 
 // Envelope reads a delivery's headers. The bodies of unused events are only hashed.
 func (Provider) Envelope(_ *trigger.Hook, header http.Header) provider.Envelope {

@@ -111,7 +111,7 @@ func needsTrust(c provider.Comment) bool {
 
 // applyDelivered applies a webhook's reports, and describes the last card that they concern. client is nil
 // unless the tracker may be called.
-func (h *Handler) applyDelivered(ctx context.Context, d *Request, reports []provider.Report, client provider.Client) (*Answer, error) {
+func (h *Handler) applyDelivered(ctx context.Context, d *Request, reports []provider.Report, client provider.Reader) (*Answer, error) {
 	if len(reports) == 0 {
 		return Ignored(notFollowed)
 	}
@@ -163,7 +163,7 @@ func (h *Handler) resume(ctx context.Context, d *Request) error {
 	if err := h.addBlockers(ctx, d.Hook, later.Reports); err != nil {
 		return d.NotStored(err)
 	}
-	var client provider.Client
+	var client provider.Reader
 	if d.Hook.HasToken() {
 		client, _ = h.Client(d.Hook) // the reports can be applied without it
 	}

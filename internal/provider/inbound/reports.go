@@ -26,7 +26,7 @@ type applier struct {
 	// since is when the news of a report that was asked for begins; zero for a webhook.
 	since time.Time
 	// client is set if the tracker may be called, and polled if a poll has found the report.
-	client provider.Client
+	client provider.Reader
 	polled bool
 
 	// cardID is the card that the report concerns, kind that of its last event, and events their number.

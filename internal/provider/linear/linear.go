@@ -28,7 +28,8 @@ var _ provider.Tracker = Provider{}
 // Info implements provider.Provider. Linear counts every status but 200 as a failure.
 func (Provider) Info() provider.Info {
 	return provider.Info{
-		Name: "linear", Server: site, Accepted: http.StatusOK, Keys: true, Trash: true,
+		Name: "linear", Title: "Linear", TokenEnvs: []string{"LINEAR_TOKEN"},
+		Server: site, Accepted: http.StatusOK, Keys: true, Trash: true,
 		Outsiders: provider.OutsiderRights{ChooseColumn: true, ChangeOthers: true},
 	}
 }

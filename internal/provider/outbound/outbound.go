@@ -102,7 +102,7 @@ func (a *Attempt) Write(ctx context.Context, launch *trigger.Effect, open func(*
 
 // isDeleted reports whether a write has failed because the issue no longer exists. Gitea responds to some
 // such writes with the status 500.
-func (a *Attempt) isDeleted(ctx context.Context, client provider.Client, err error) bool {
+func (a *Attempt) isDeleted(ctx context.Context, client provider.Reader, err error) bool {
 	failure, ok := errors.AsType[*trigger.LaunchError](err)
 	if !ok || failure.Status != http.StatusNotFound && failure.Status != http.StatusInternalServerError {
 		return false

@@ -30,7 +30,7 @@ type Provider struct{}
 
 // Info implements provider.Provider. Slack's commands need the status 200.
 func (Provider) Info() provider.Info {
-	return provider.Info{Name: trigger.ProviderWebhook, Accepted: http.StatusOK}
+	return provider.Info{Name: trigger.ProviderWebhook, Title: "Webhook", Accepted: http.StatusOK}
 }
 
 // Envelope implements provider.Provider.

@@ -7,7 +7,6 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // trackerChoice is another tracker than GitHub that people can connect.
@@ -21,7 +20,7 @@ type trackerChoice struct {
 func choiceOf(p provider.Provider) trackerChoice {
 	info := p.Info()
 	_, hasClient := p.(provider.Tracker)
-	return trackerChoice{Guide: provider.GuideOf(p), Name: info.Name, Title: tracker.ProviderTitle(info.Name), HasClient: hasClient, HasServer: info.Server != ""}
+	return trackerChoice{Guide: provider.GuideOf(p), Name: info.Name, Title: info.Title, HasClient: hasClient, HasServer: info.Server != ""}
 }
 
 // Trackers returns the other trackers than GitHub.
