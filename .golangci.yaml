@@ -60,7 +60,7 @@ linters:
             - {pkg: github.com/triggerd/triggerd/pkg/server/github, desc: GitHub is one provider among others}
             - {pkg: github.com/triggerd/triggerd/pkg/server/api, desc: the API builds on providers}
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the server builds on providers}
-            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: providers run in the server}
+            - {pkg: github.com/triggerd/triggerd/internal/runner, desc: the runner builds on providers}
         runner:
           files: ["**/internal/runner/**", "!$test"]
           list-mode: lax

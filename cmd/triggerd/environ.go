@@ -8,7 +8,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/triggerd/triggerd/internal/runner/forge"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/text/spelling"
 )
@@ -38,7 +38,7 @@ func checkEnvironment(app *kong.Application, environ []string) error {
 
 // variables returns the names of those that the commands read.
 func variables(app *kong.Application) []string {
-	names := []string{tokenEnv, seal.KeyEnv, openIDSecretEnv, forge.TokenEnv}
+	names := []string{tokenEnv, seal.KeyEnv, openIDSecretEnv, provider.TokenEnv}
 	for _, leaf := range app.Leaves(false) {
 		for _, f := range leaf.Flags {
 			names = append(names, f.Envs...)

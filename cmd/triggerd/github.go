@@ -15,20 +15,11 @@ import (
 	"golang.org/x/term"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/github"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 )
-
-// These variables can have the token for github.com, and for an Enterprise Server. The first that is set counts.
-// GitHub's own tool reads the same ones, and takes gitHubHostEnv for the server of what is named without
-// an address.
-var (
-	gitHubTokenEnvs     = []string{"GH_TOKEN", "GITHUB_TOKEN"}
-	enterpriseTokenEnvs = []string{"GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN"}
-)
-
-const gitHubHostEnv = "GH_HOST"
 
 type githubCmd struct {
 	Connect githubConnectCmd `cmd:"" help:"Connect repositories, an organization or a project: their issues become cards."`
@@ -85,7 +76,7 @@ func (c *githubConnectCmd) Run(ctx context.Context, std streams) error {
 // whatToFollow reads the arguments. What has no address is on the server that GH_HOST names, if it does.
 func (c *githubConnectCmd) whatToFollow() (*connect.Follow, error) {
 	follow, err := connect.ParseFollow(c.Follow)
-	if host := os.Getenv(gitHubHostEnv); err == nil && host != "" && !follow.HasAddress {
+	if host := os.Getenv(github.HostEnv); err == nil && host != "" && !follow.HasAddress {
 		for i := range c.Follow {
 			c.Follow[i] = "https://" + host + "/" + c.Follow[i]
 		}
@@ -100,9 +91,9 @@ func gitHubToken(std streams, follow *connect.Follow) (string, error) {
 	if len(follow.Owners()) == 0 {
 		return "", nil // the board only gets webhooks
 	}
-	server, envs := "github.com", gitHubTokenEnvs
+	server, envs := "github.com", github.TokenEnvs
 	if follow.Server != "" {
-		server, envs = follow.Server, enterpriseTokenEnvs
+		server, envs = follow.Server, github.EnterpriseTokenEnvs
 	}
 	for _, env := range envs {
 		if token := strings.TrimSpace(os.Getenv(env)); token != "" {
@@ -110,8 +101,8 @@ func gitHubToken(std streams, follow *connect.Follow) (string, error) {
 		}
 	}
 	if !term.IsTerminal(int(os.Stdin.Fd())) {
-		if follow.Server != "" && slices.ContainsFunc(gitHubTokenEnvs, func(env string) bool { return os.Getenv(env) != "" }) {
-			std.note("%s is for github.com only. The token for %s is in %s.", gitHubTokenEnvs[1], server, enterpriseTokenEnvs[0])
+		if follow.Server != "" && slices.ContainsFunc(github.TokenEnvs, func(env string) bool { return os.Getenv(env) != "" }) {
+			std.note("%s is for github.com only. The token for %s is in %s.", github.TokenEnvs[1], server, github.EnterpriseTokenEnvs[0])
 		}
 		return "", nil
 	}
@@ -332,4 +323,11 @@ func (c *githubCheckCmd) check(ctx context.Context, a *apiClient, hook string) (
 		}
 	}
 	return bad, err
+}
+
+// hasFailed reports whether a step with one of the names has failed; without names, any step.
+func hasFailed(steps []connect.Step, names ...string) bool {
+	return slices.ContainsFunc(steps, func(s connect.Step) bool {
+		return s.State == connect.Failed && (names == nil || slices.Contains(names, s.Name))
+	})
 }

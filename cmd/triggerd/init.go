@@ -16,6 +16,8 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/workflow"
@@ -24,12 +26,12 @@ import (
 )
 
 type initCmd struct {
-	Follow        []string      `arg:"" optional:"" help:"The URL of the repository, if it is not that of origin, and that of a GitHub project to use as the board."`
+	Follow        []string      `arg:"" optional:"" help:"The URL of the repository, if it is not that of origin, and that of a ${project_forges} project to use as the board."`
 	Board         string        `env:"-" help:"The board that receives the cards; by default one named after the repository. It is created if it does not exist." placeholder:"BOARD"`
 	Column        names         `env:"-" help:"A column of a new board; by default Backlog, Ready, In progress, Review and Done." placeholder:"NAME"`
-	Tracker       string        `env:"-" enum:",github,gitea,forgejo" default:"" help:"github, gitea or forgejo, if the server does not say which it is." placeholder:"NAME"`
+	Tracker       string        `env:"-" enum:",${forges}" default:"" help:"${forge_choice}, if the server does not say which it is." placeholder:"NAME"`
 	TrackerServer string        `env:"-" aliases:"forge-url" help:"The web address of the forge, if the URL of origin does not show it." placeholder:"URL"`
-	StatusLabels  string        `env:"-" help:"Gitea and Forgejo: the scope of the exclusive labels that stand for the columns; status by default." placeholder:"SCOPE"`
+	StatusLabels  string        `env:"-" help:"${label_forges}: the scope of the exclusive labels that stand for the columns; status by default." placeholder:"SCOPE"`
 	File          string        `env:"-" short:"f" help:"The file to write; by default triggers.yaml at the top of the clone." placeholder:"FILE"`
 	Wait          time.Duration `env:"-" help:"How long to wait for the import." default:"2m"`
 	Tenant        string        `help:"The tenant; by default that of the login or the token, or the only one. It is created if it does not exist." placeholder:"ID"`
@@ -38,7 +40,12 @@ type initCmd struct {
 
 // Help implements kong.HelpProvider.
 func (initCmd) Help() string {
-	return `Run it in a clone of a repository on GitHub, Gitea or Forgejo, while a server is running. The forge's token is read from TRIGGERD_FORGE_TOKEN, GITHUB_TOKEN, GH_ENTERPRISE_TOKEN, GITEA_TOKEN or FORGEJO_TOKEN, or from gh. Otherwise you are prompted for it.
+	sources := []string{provider.TokenEnv}
+	for _, f := range providers.Forges() {
+		sources = append(sources, f.Info().TokenEnvs...)
+	}
+	return `Run it in a clone of a repository on ` + providers.ForgeTitles("or") + `, while a server is running. The forge's token is read from ` +
+		strings.Join(tracker.UniqueFold(sources), ", ") + `, or the forge's own CLI. Otherwise you are prompted for it.
 
 It writes triggers.yaml, with the workflow, and .git/triggerd.yaml, with the flags of "triggerd bots run".
 
@@ -154,7 +161,7 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	if plan.Unlimited {
 		lines = append(lines, "The bot "+plan.Bot+" has no time limit. For an agent, set `max_duration: 1h` and `may: [read, comment]` in its triggers.yaml, or with `triggerd bots edit`.")
 	}
-	if err := a.sayAll(append(lines, repo.forge.Permissions(repo.project != ""), "")); err != nil {
+	if err := a.sayAll(append(lines, "For the whole workflow, "+repo.forge.Advice(repo.project != "").Permissions, "")); err != nil {
 		return err
 	}
 	if lines, err = setUpRunner(ctx, plan.Bot, slices.Concat(c.serverFlags(ctx), repo.runnerFlags)); err != nil {

@@ -145,7 +145,7 @@ func TestInitNamesWhatItLacks(t *testing.T) {
 	sh.clone(t, "/a/local/path")
 	for args, want := range map[string]string{
 		"":                                      "pass its URL",
-		gitea.URL + "/git/" + repo.Name:         "is below the path /git",
+		gitea.URL + "/git/a/b --tracker github": "is below the path /git",
 		gitea.URL + "/octo/no-issues":           "are turned off",
 		sh.server + "/octo/hello":               "pass --tracker with its name",
 		"a/b --tracker-server http://u:pw@host": "must be a URL",

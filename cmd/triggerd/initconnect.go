@@ -11,16 +11,16 @@ import (
 
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // connect connects the repository unless that is done, and returns its board. The error is errTroubles
 // if only a step has failed.
 func (c *initCmd) connect(ctx context.Context, a *apiClient, r *repository) (board string, _ error) {
-	show := connecting{tenantFlag: tenantFlag{Tenant: c.Tenant}, wait: c.Wait, pings: r.forge.IsGitHub()}
+	show := connecting{tenantFlag: tenantFlag{Tenant: c.Tenant}, wait: c.Wait, pings: r.forge.Info().Forge.OwnRoute}
 	follow := []string{r.page}
 	if r.project != "" {
 		follow = []string{r.project} // with the repository, issues that are not on the project would get cards too
@@ -49,12 +49,12 @@ func (c *initCmd) connect(ctx context.Context, a *apiClient, r *repository) (boa
 	if stored {
 		made, err = c.post(ctx, a, r, follow, "")
 	}
-	if err == nil && r.forge.Token != "" && (!stored || hasFailed(made.Steps, "token", "permissions", "repositories")) {
+	if err == nil && r.forge.Token().Value() != "" && (!stored || hasFailed(made.Steps, "token", "permissions", "repositories")) {
 		if follow == nil { // a token needs something to follow
 			follow = []string{cmp.Or(r.hook.Project, r.page)}
 		}
-		if made, err = c.post(ctx, a, r, follow, r.forge.Token); err == nil && stored {
-			a.note("The connection's token did not work, so it now has the one from %s.", r.forge.TokenSource())
+		if made, err = c.post(ctx, a, r, follow, r.forge.Token().Value()); err == nil && stored {
+			a.note("The connection's token did not work, so it now has the one from %s.", r.forge.Token().Source())
 		}
 	}
 	if err != nil {
@@ -63,13 +63,17 @@ func (c *initCmd) connect(ctx context.Context, a *apiClient, r *repository) (boa
 	return made.Hook.BoardID, show.report(ctx, a, &made)
 }
 
-// post sends the request of `connect` or `github connect`.
+// post sends the request that connects the forge.
 func (c *initCmd) post(ctx context.Context, a *apiClient, r *repository, follow []string, token string) (made api.Connected, err error) {
-	if r.forge.IsGitHub() {
-		err = a.Post(ctx, tenantPath(c.Tenant, "github"), api.ConnectBody{Follow: follow, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server}, &made)
+	if r.forge.Info().Forge.OwnRoute {
+		err = a.Post(ctx, tenantPath(c.Tenant, r.forge.Info().Name), api.ConnectBody{Follow: follow, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server}, &made)
 		return made, err
 	}
-	body := api.TrackerBody{Provider: strings.ToLower(r.forge.Product), Follow: follow, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server}
+	body := api.TrackerBody{Provider: r.forge.Info().Name, Token: token, Board: c.Board, Columns: c.Column, Address: c.Server}
+	for _, page := range follow {
+		own, _ := address.ParseClone(page)
+		body.Follow = append(body.Follow, own.CloneURL())
+	}
 	if r.hook != nil {
 		body.Provider = r.hook.Provider
 	} else {
@@ -80,13 +84,6 @@ func (c *initCmd) post(ctx context.Context, a *apiClient, r *repository, follow 
 	}
 	err = a.Post(ctx, tenantPath(c.Tenant, "connect"), body, &made)
 	return made, err
-}
-
-// hasFailed reports whether a step with one of the names has failed; without names, any step.
-func hasFailed(steps []connect.Step, names ...string) bool {
-	return slices.ContainsFunc(steps, func(s connect.Step) bool {
-		return s.State == connect.Failed && (names == nil || slices.Contains(names, s.Name))
-	})
 }
 
 // keptConnection says that a connection stays as it is, and what of the workflow it can't do.
@@ -124,5 +121,5 @@ func unreachable(ctx context.Context, r *repository, err error) error {
 	}
 	return fmt.Errorf("nothing was connected or written, because the server could not read %s (%w).\n\n"+
 		"%s has a private address, which the server calls only if you allow it. Restart the server with one of these, and run `triggerd init` again:\n"+
-		"  triggerd serve --bot-networks %[4]s\n  TRIGGERD_BOT_NETWORKS=%[4]s make start", r.page, err, r.forge.Product, strings.Join(networks, ","))
+		"  triggerd serve --bot-networks %[4]s\n  TRIGGERD_BOT_NETWORKS=%[4]s make start", r.page, err, r.forge.Info().Title, strings.Join(networks, ","))
 }

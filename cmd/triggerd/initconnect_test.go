@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/runner/forge"
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -31,7 +31,7 @@ func TestInitAdvisesBotNetworksOnlyForADeniedAddress(t *testing.T) {
 			server, err := client.New(client.Params{URL: sh.server, Token: sh.token})
 			require.NoError(t, err)
 			defer server.Close()
-			r := &repository{page: silent.URL + "/octo/hello", forge: &forge.Forge{}}
+			r := &repository{page: silent.URL + "/octo/hello", forge: providers.Publisher("gitea", silent.URL)}
 			follow := []string{r.page}
 			for _, err := range []error{
 				server.Post(t.Context(), tenantPath("acme", "github"), api.ConnectBody{Follow: follow, Token: githubtest.Token}, nil),

@@ -5,31 +5,51 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"slices"
 	"strings"
 
+	"github.com/alecthomas/kong"
 	"golang.org/x/term"
 
-	"github.com/triggerd/triggerd/internal/runner/forge"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
+// forgeVars returns the lists of forges that the flags of init refer to.
+func forgeVars() kong.Vars {
+	var all, withProjects, withLabels []string
+	for _, f := range providers.Forges() {
+		info := f.Info()
+		all = append(all, info.Name)
+		if info.Forge.Projects {
+			withProjects = append(withProjects, info.Title)
+		}
+		if info.StatusIsLabel {
+			withLabels = append(withLabels, info.Title)
+		}
+	}
+	return kong.Vars{
+		"forges":         strings.Join(all, ","),
+		"forge_choice":   strings.ToLower(providers.ForgeTitles("or")),
+		"project_forges": strings.Join(withProjects, " or "),
+		"label_forges":   strings.Join(withLabels, " and "),
+	}
+}
+
 // repository is what init sets up.
 type repository struct {
-	forge *forge.Forge
-	// name is OWNER/NAME, and page its URL. project is the URL of a GitHub project, if one was given.
+	forge provider.Publisher
+	// name is OWNER/NAME, and page its URL. project is the URL of a project, if one was given.
 	name, page, project string
 	// hook is the connection that already follows it, or nil.
 	hook *api.Hook
 	// runnerFlags say what the runner can't read from origin.
 	runnerFlags []runnerFlag
-	// tokenSource is set if the user has entered the token.
-	tokenSource string
 }
 
 // findRepository finds the repository, its forge and a token that may see it. It changes nothing.
@@ -47,13 +67,13 @@ func (c *initCmd) findRepository(ctx context.Context, std streams, top string, h
 	if r.forge, err = c.findForge(ctx, std, remote, hooks); err != nil {
 		return nil, err
 	}
-	if err := checkAtRoot(r.forge.Server); err != nil {
+	if err := r.checkSubPath(r.forge.Server()); err != nil {
 		return nil, err
 	}
-	if r.project != "" && !r.forge.IsGitHub() {
-		return nil, fmt.Errorf("only a repository on GitHub can use a project, and %s is on %s", remote.Repository, r.forge.Product)
+	if r.project != "" && !r.forge.Info().Forge.Projects {
+		return nil, fmt.Errorf("only a repository on %s can use a project, and %s is on %s", forgeVars()["project_forges"], remote.Repository, r.forge.Info().Title)
 	}
-	r.forge.FindToken(ctx)
+	r.forge.Token().Find(ctx)
 	if upstream := upstreamOf(remote, remotes); upstream != "" {
 		err = r.useForkOrUpstream(ctx, std, hooks, remote.Repository, upstream)
 	} else {
@@ -65,9 +85,11 @@ func (c *initCmd) findRepository(ctx context.Context, std streams, top string, h
 	if len(remotes) > 1 && origin.Name != "origin" {
 		std.note("The runner pushes to origin, which this clone lacks. Choose a remote, as in `git remote rename %s origin`.", shellWord(origin.Name))
 	}
-	isForge := func(server string) bool { return forge.New(r.forge.Product, server).Server == r.forge.Server }
+	isForge := func(server string) bool {
+		return providers.Publisher(r.forge.Info().Name, server).Server() == r.forge.Server()
+	}
 	if !slices.ContainsFunc(origin.Servers(), isForge) {
-		r.runnerFlags = append(r.runnerFlags, runnerFlag{"forge-url", r.forge.Server})
+		r.runnerFlags = append(r.runnerFlags, runnerFlag{"forge-url", r.forge.Server()})
 	}
 	if !slices.ContainsFunc(remotes, func(o git.Remote) bool { return o.Repository == r.name }) {
 		r.runnerFlags = append(r.runnerFlags, runnerFlag{"repository", r.name})
@@ -92,18 +114,18 @@ func upstreamOf(chosen git.Remote, remotes []git.Remote) string {
 // useForkOrUpstream selects a fork that has issues of its own, or else its upstream.
 func (r *repository) useForkOrUpstream(ctx context.Context, std streams, hooks []api.Hook, fork, upstream string) error {
 	err := r.use(ctx, std, hooks, fork)
-	if errors.Is(err, forge.ErrIssuesOff) {
+	if errors.Is(err, provider.ErrIssuesOff) {
 		std.note("Using upstream, %s, because %s has no issues.", upstream, fork)
 		return r.use(ctx, std, hooks, upstream)
 	}
-	std.note("To use the issues of upstream instead of those of %s, run `triggerd init %s`.", fork, shellWord(r.forge.Server+"/"+upstream))
+	std.note("To use the issues of upstream instead of those of %s, run `triggerd init %s`.", fork, shellWord(r.forge.Server()+"/"+upstream))
 	return err
 }
 
 // use selects a repository of the forge. It checks the token, unless a connection already has one.
 func (r *repository) use(ctx context.Context, std streams, hooks []api.Hook, name string) error {
 	r.name = name
-	r.page = r.forge.Server + "/" + name
+	r.page = r.forge.Server() + "/" + name
 	if r.hook = hookOf(hooks, r); r.hook != nil && r.hook.HasToken {
 		return nil
 	}
@@ -114,10 +136,10 @@ func (r *repository) use(ctx context.Context, std streams, hooks []api.Hook, nam
 	return nil
 }
 
-// checkAtRoot rejects a forge whose address has a path.
-func checkAtRoot(server string) error {
-	if u, err := url.Parse(server); err == nil && u.Path != "" {
-		return fmt.Errorf("the forge %s is below the path %s, and a connection needs one at the root of its host", server, u.Path)
+// checkSubPath rejects an address with a path, unless the forge can have one.
+func (r *repository) checkSubPath(server string) error {
+	if path := address.SubPath(server); path != "" && !r.forge.Info().Forge.SubPaths {
+		return fmt.Errorf("the forge %s is below the path %s, and a connection to %s needs one at the root of its host", server, path, r.forge.Info().Title)
 	}
 	return nil
 }
@@ -140,9 +162,12 @@ func (c *initCmd) chooseRemote(ctx context.Context, std streams, top string, ori
 	case len(named) == 0:
 		named = []string{prompt(std, "This clone has no remote on a forge. What is the URL of its repository?")}
 	}
+	if a, _ := address.ParseOn(cmp.Or(c.TrackerServer, origin.Server), named[0]); a.Name != "" && address.Host(named[0]) != "" {
+		named[0] = a.CloneURL() // it may be any page of the repository
+	}
 	remote := git.Tree{Dir: top}.RemoteAt(ctx, named[0])
-	if tracker.IsRepo(named[0]) { // as in github connect
-		server := cmp.Or(c.TrackerServer, origin.Server, "https://"+cmp.Or(os.Getenv(gitHubHostEnv), "github.com"))
+	if tracker.IsRepo(named[0]) {
+		server := cmp.Or(c.TrackerServer, origin.Server, providers.DefaultServer())
 		remote = git.ParseURL(strings.TrimRight(server, "/") + "/" + named[0])
 		if server == origin.Server { // which may be an ssh alias
 			name := remote.Repository
@@ -152,13 +177,13 @@ func (c *initCmd) chooseRemote(ctx context.Context, std streams, top string, ori
 		}
 	}
 	if remote.Repository == "" {
-		return remote, errors.New("found no repository on a forge: run `git remote add origin URL`, or pass its URL, as in `triggerd init https://github.com/octo/hello`")
+		return remote, errors.New("found no repository on a forge: run `git remote add origin URL`, or pass its URL, as in `triggerd init https://git.example.com/octo/hello`")
 	}
 	return remote, nil
 }
 
 // findForge returns the forge of a remote. An ssh remote shows neither its scheme nor its port.
-func (c *initCmd) findForge(ctx context.Context, std streams, remote git.Remote, hooks []api.Hook) (*forge.Forge, error) {
+func (c *initCmd) findForge(ctx context.Context, std streams, remote git.Remote, hooks []api.Hook) (provider.Publisher, error) {
 	servers := remote.Servers()
 	if c.TrackerServer != "" {
 		servers = []string{address.ParseServer(c.TrackerServer)}
@@ -173,17 +198,17 @@ func (c *initCmd) findForge(ctx context.Context, std streams, remote git.Remote,
 		}
 	}
 	if c.Tracker != "" && len(servers) == 1 {
-		return forge.New(c.Tracker, servers[0]), nil
+		return providers.Publisher(c.Tracker, servers[0]), nil
 	}
-	found, err := forge.DiscoverAny(ctx, servers...)
+	found, err := providers.Discover(ctx, servers...)
 	server := strings.Join(servers, " or ")
 	switch {
 	case found != nil:
-		return forge.New(cmp.Or(c.Tracker, found.Product), found.Server), nil
+		return providers.Publisher(cmp.Or(c.Tracker, found.Info().Name), found.Server()), nil
 	case c.Tracker != "":
-		return forge.New(c.Tracker, servers[0]), nil
+		return providers.Publisher(c.Tracker, servers[0]), nil
 	case !exact:
-		problem := "no GitHub, Gitea or Forgejo was found at " + server
+		problem := "no " + providers.ForgeTitles("or") + " was found at " + server
 		if c.TrackerServer = prompt(std, "The remote uses ssh, and "+problem+". What is the forge's web address?"); c.TrackerServer != "" {
 			return c.findForge(ctx, std, remote, hooks)
 		}
@@ -191,31 +216,35 @@ func (c *initCmd) findForge(ctx context.Context, std streams, remote git.Remote,
 	case err != nil:
 		return nil, fmt.Errorf("%w. If the forge has another web address, pass it with --tracker-server", err)
 	}
-	return nil, fmt.Errorf("%s is not GitHub, Gitea or Forgejo. If it is, pass --tracker with its name, or --tracker-server with its web address", server)
+	return nil, fmt.Errorf("%s is not %s. If it is, pass --tracker with its name, or --tracker-server with its web address", server, providers.ForgeTitles("or"))
 }
 
-// knownForge returns the forge that a connection or GH_HOST has at an address, or nil. Unless the address is exact,
+// knownForge returns the forge that a connection or a forge's variable has at an address, or nil. Unless the address is exact,
 // a connection to the same host counts.
-func (c *initCmd) knownForge(server string, exact bool, hooks []api.Hook) *forge.Forge {
+func (c *initCmd) knownForge(server string, exact bool, hooks []api.Hook) provider.Publisher {
 	for i := range hooks {
 		h := &hooks[i]
 		known := git.Remote{Server: h.ServerURL()}
 		matches := known.Server == server || (!exact && known.SameHost(git.Remote{Server: server}))
-		if matches && slices.Contains([]string{"github", "gitea", "forgejo"}, h.Provider) {
-			return forge.New(h.Provider, known.Server)
+		if f, isForge := providers.Of(&h.HookSpec).(provider.Forge); matches && isForge {
+			return f.Publisher(known.Server)
 		}
 	}
-	if host := os.Getenv(gitHubHostEnv); host != "" && strings.HasSuffix(server, "://"+strings.ToLower(host)) {
-		return forge.New(cmp.Or(c.Tracker, "github"), server)
+	for _, f := range providers.Forges() {
+		if host := os.Getenv(f.Info().Forge.HostEnv); host != "" && strings.EqualFold(address.Site(server), host) {
+			return providers.Publisher(cmp.Or(c.Tracker, f.Info().Name), server)
+		}
 	}
 	return nil
 }
 
 // hookOf returns the connection that has the repository's issues, or nil.
 func hookOf(hooks []api.Hook, r *repository) *api.Hook {
+	own, _ := address.ParseClone(r.page)
 	for i := range hooks {
 		h := &hooks[i]
-		if h.IsOn(r.page) && len(h.Owners()) > 0 && h.Owns(r.name) && (r.project == "" || strings.EqualFold(h.Project, r.project)) {
+		follows := address.Site(h.ServerURL()) == address.Site(own.Server) && len(h.Owners()) > 0 && h.Owns(r.name)
+		if follows && (r.project == "" || strings.EqualFold(h.Project, r.project)) {
 			return h
 		}
 	}
@@ -223,37 +252,34 @@ func hookOf(hooks []api.Hook, r *repository) *api.Hook {
 }
 
 // signIn checks that there is a token that may see the repository, and adopts the forge's own URL of it.
-func (r *repository) signIn(ctx context.Context, std streams) (err error) {
+func (r *repository) signIn(ctx context.Context, std streams) error {
 	f := r.forge
-	source := cmp.Or(r.tokenSource, f.TokenSource())
-	advice := "Create an access token with the scopes " + forge.GiteaScopes + " at " + f.Server + "/user/settings/applications"
-	if f.IsGitHub() {
-		advice = "Run `gh auth login`, or create a token with the scope repo at " + f.Server + "/settings/tokens"
-	}
-	if f.Token == "" && term.IsTerminal(int(os.Stdin.Fd())) {
-		std.note("%s. Enter it, and set %s for the runner:", advice, source)
-		if f.Token, err = readHidden(); err != nil {
+	advice := f.Advice(r.project != "").Create
+	if f.Token().Value() == "" && term.IsTerminal(int(os.Stdin.Fd())) {
+		std.note("%s. Enter it, and set %s for the runner:", advice, f.Token().Source())
+		entered, err := readHidden()
+		if err != nil {
 			return err
 		}
-		source = "your input"
-		r.tokenSource = source
+		f.Token().Set(entered, "your input")
 	}
-	if f.Token == "" {
-		return fmt.Errorf("there is no token for %s. %s, and put it in %s", f.Server, advice, f.TokenSource())
+	source := f.Token().Source()
+	if f.Token().Value() == "" {
+		return fmt.Errorf("there is no token for %s. %s, and put it in %s", f.Server(), advice, source)
 	}
 	page, err := f.Page(ctx, r.name)
-	if errors.Is(err, forge.ErrDenied) {
+	if errors.Is(err, provider.ErrDenied) {
 		return fmt.Errorf("the token from %s can't read %s: %w. %s", source, r.page, err, advice)
 	}
 	if err != nil {
 		return err
 	}
 	if own := git.ParseURL(page); own.Repository != "" {
-		if err := checkAtRoot(own.Server); err != nil {
+		if err := r.checkSubPath(own.Server); err != nil {
 			return err
 		}
 		r.name = own.Repository
 		r.page = page
 	}
-	return std.say("Found %s on %s, with the token from %s.", r.page, f.Product, source)
+	return std.say("Found %s on %s, with the token from %s.", r.page, f.Info().Title, source)
 }

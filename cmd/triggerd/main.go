@@ -214,6 +214,7 @@ func newParser(c *cli, args []string, options ...kong.Option) (*kong.Kong, error
 	}
 	return kong.New(c, append(options,
 		kong.Name("triggerd"), kong.Description(description), kong.DefaultEnvars("TRIGGERD"), kong.ExplicitGroups(groups),
+		forgeVars(),
 		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decodeDuration)),
 		kong.PostBuild(addAliases), kong.PostBuild(addDeprecatedFlags), kong.PostBuild(addExamples), kong.Help(printHelp),
 		kong.PostBuild(func(k *kong.Kong) error {

@@ -1,6 +1,16 @@
 // Package provider is the interface between triggerd and the services that send it webhooks (ADR 33).
 // A provider only translates: it implements the interfaces here, and is listed in package providers.
 // Packages inbound, poll, connection, mirror and outbound do the rest for all of them.
+//
+// Each interface adds one ability:
+//
+//   - Provider describes the service in Info, and authenticates its webhooks.
+//   - Translator turns a webhook into Reports.
+//   - Tracker has a Client for the server: a Reader, a Writer, and optionally a PullReader. It sends its requests through Conn.
+//   - Forge has a Publisher for the runner and for `triggerd init`, which detect it by its ForgeInfo.
+//
+// The runner imports this package and each provider's, so none of them may import the engine.
+// internal/testing/providertest is the conformance suite.
 package provider
 
 import (
@@ -69,6 +79,8 @@ type Info struct {
 	StatusIsLabel bool
 	// Outsiders says what people without access can do.
 	Outsiders OutsiderRights
+	// Forge is zero unless the provider is a Forge.
+	Forge ForgeInfo
 }
 
 // OutsiderRights says what a tracker lets outsiders do, besides opening issues with labels and assignees,

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
@@ -144,8 +145,8 @@ func (p *Plan) planBoard(ctx context.Context, name string) (err error) {
 		p.stages.Todo = p.hook.Columns.Open
 		p.stages.Done = p.hook.Columns.Closed
 	}
-	// Without a project, GitHub shows no columns. In the first column, every new card would start.
-	if p.hook != nil && p.hook.IsGitHub() && p.hook.Project == "" || p.stages.Ready == p.stages.Todo {
+	// In the first column, every new card would start.
+	if p.lacksProject() || p.stages.Ready == p.stages.Todo {
 		p.stages.Ready = ""
 	}
 	return nil
@@ -270,4 +271,13 @@ func list[T any](ctx context.Context, c *client.Client, path string) ([]T, error
 		err = json.Unmarshal(items[i], &all[i])
 	}
 	return all, err
+}
+
+// lacksProject reports whether the tracker shows no columns, because it has them only on a project.
+func (p *Plan) lacksProject() bool {
+	if p.hook == nil || p.hook.Project != "" {
+		return false
+	}
+	known := providers.Of(&p.hook.HookSpec)
+	return known != nil && known.Info().Forge.Projects
 }

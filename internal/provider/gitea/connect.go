@@ -49,7 +49,7 @@ func (c *client) checkAccess(ctx context.Context, repo string) provider.Step {
 	}
 	err := c.get(ctx, "/repos/"+repo, &r)
 	own, _ := address.ParseClone(r.URL)
-	tokens := c.Hook.ServerURL() + "/user/settings/applications"
+	tokens := tokensPage(c.Hook.ServerURL())
 	switch {
 	case hasStatus(err, http.StatusUnauthorized, http.StatusForbidden):
 		return provider.Rejected(c.Hook, "token", err, c.Hook.Title()+" does not accept the token", "Create "+Gitea.Guide().Token+", and connect again", tokens)

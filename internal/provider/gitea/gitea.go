@@ -1,5 +1,8 @@
 // Package gitea translates between triggerd and Gitea or Forgejo, which share their API. Their projects
 // have no API, so exclusive labels such as status/Ready stand for the columns.
+//
+// webhook.go and translate.go turn webhooks into reports. client.go is the server's client, with read.go, write.go
+// and pulls.go. publisher.go has what the runner and `triggerd init` need: detection, publishing and advice on tokens.
 package gitea
 
 import (
@@ -32,9 +35,11 @@ func (p Provider) Info() provider.Info {
 	info := provider.Info{
 		Name: string(p), Title: "Gitea", TokenEnvs: []string{"GITEA_TOKEN", "FORGEJO_TOKEN"},
 		Pulls: true, StatusIsLabel: true, Outsiders: provider.OutsiderRights{ChooseColumn: true},
+		Forge: provider.ForgeInfo{Probe: probe, Dir: "." + string(p) + "/", SubPaths: true},
 	}
 	if p == Forgejo {
 		info.Title = "Forgejo"
+		info.Forge.Probe = nil // Gitea's finds both
 		slices.Reverse(info.TokenEnvs)
 	}
 	return info

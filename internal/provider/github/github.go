@@ -1,13 +1,16 @@
-// Package github authenticates the webhooks of GitHub. Its translation, polling and checks have released
+// Package github authenticates the webhooks of GitHub, and has what the runner and `triggerd init` need of it:
+// detection, publishing and advice on tokens (publisher.go). Its translation, polling and checks have released
 // names, and so are in pkg/server/github, which plugs them into packages inbound, poll and connection.
 package github
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -48,7 +51,11 @@ type Provider struct{}
 // Info describes GitHub.
 func (Provider) Info() provider.Info {
 	return provider.Info{
-		Name: Name, Title: "GitHub", TokenEnvs: TokenEnvs, Pulls: true,
+		Name: Name, Title: "GitHub", TokenEnvs: slices.Concat(TokenEnvs, EnterpriseTokenEnvs), Pulls: true,
+		Forge: provider.ForgeInfo{
+			Hosted: isHosted, Probe: probe, DefaultHost: address.Host(address.DotCom), HostEnv: HostEnv,
+			Dir: ".github/", Projects: true, OwnRoute: true,
+		},
 	}
 }
 

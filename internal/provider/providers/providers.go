@@ -1,4 +1,5 @@
-// Package providers lists the services that can send webhooks to a hook.
+// Package providers lists the services that can send webhooks to a hook. All is the only such list: the server finds
+// a hook's provider with Of, and the runner and `triggerd init` find a remote's forge with Discover or Publisher.
 package providers
 
 import (

@@ -2,16 +2,15 @@
 // classification serves the model, git, the forge and the set-up.
 //
 // The code that meets an error marks it with Blame. The runner defers a launch for a marked error, and fails the
-// run for any other.
+// run for any other. A forge's errors are already marked, by package rest.
 package cause
 
 import (
 	"errors"
-	"net/http"
-	"strconv"
 	"syscall"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/rest"
 	"github.com/triggerd/triggerd/pkg/botkit"
 )
 
@@ -31,8 +30,6 @@ const (
 type Error struct {
 	Err  error
 	Kind Kind
-	// Until is the earliest time for a retry, if the other side has named one.
-	Until time.Time
 }
 
 func (e *Error) Error() string { return e.Err.Error() }
@@ -56,19 +53,14 @@ func Of(err error) Kind {
 			return Machine
 		}
 	}
-	return Card
+	return ofRequest[rest.KindOf(err)]
 }
 
 // Passes reports whether an error ends by itself.
 func Passes(err error) bool { return Of(err) == Outage || Of(err) == Limit }
 
-// RetryAt returns the Until of a marked error.
-func RetryAt(err error) time.Time {
-	if marked, ok := errors.AsType[*Error](err); ok {
-		return marked.Until
-	}
-	return time.Time{}
-}
+// RetryAt returns the earliest time for a retry, if a forge has named one.
+func RetryAt(err error) time.Time { return rest.RetryAt(err) }
 
 // Verdict returns the error with which a run ends: a deferral for a fault of the surroundings, or else err.
 func Verdict(err error) error {
@@ -79,52 +71,7 @@ func Verdict(err error) error {
 }
 
 // OfStatus returns the cause of an HTTP status.
-func OfStatus(status int) Kind {
-	switch {
-	case status == http.StatusTooManyRequests, status == http.StatusPaymentRequired:
-		return Limit
-	case status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusProxyAuthRequired:
-		return Login
-	case status == http.StatusRequestTimeout, status/100 == 5:
-		return Outage
-	}
-	return Card
-}
+func OfStatus(status int) Kind { return ofRequest[rest.OfStatus(status)] }
 
-// limitPause is what GitHub asks for after a rate limit that names no time.
-const limitPause = time.Minute
-
-// OfResponse returns the cause of a response with a message, and the earliest time for a retry, which may be zero.
-func OfResponse(response *http.Response, message string, now time.Time) (Kind, time.Time) {
-	kind := OfStatus(response.StatusCode)
-	until := retryTime(response.Header, now)
-	soundsLimited := !until.IsZero() || OfMessage(message) == Limit
-	if response.StatusCode == http.StatusForbidden && soundsLimited {
-		kind = Limit
-	}
-	if kind == Limit && until.IsZero() {
-		until = now.Add(limitPause)
-	}
-	return kind, until
-}
-
-// retryPauseMax bounds the time that a response can name.
-const retryPauseMax = 24 * time.Hour
-
-func retryTime(header http.Header, now time.Time) time.Time {
-	sent, err := http.ParseTime(header.Get("Date"))
-	if err != nil {
-		sent = now
-	}
-	after := func(pause time.Duration) time.Time { return now.Add(min(max(pause, time.Second), retryPauseMax)) }
-	if seconds, err := strconv.ParseUint(header.Get("Retry-After"), 10, 32); err == nil {
-		return after(time.Duration(seconds) * time.Second)
-	}
-	if at, err := http.ParseTime(header.Get("Retry-After")); err == nil {
-		return after(at.Sub(sent))
-	}
-	if reset, err := strconv.ParseInt(header.Get("X-RateLimit-Reset"), 10, 64); err == nil && header.Get("X-RateLimit-Remaining") == "0" {
-		return after(time.Unix(reset, 0).Sub(sent))
-	}
-	return time.Time{}
-}
+// ofRequest has the cause for each kind of failed request.
+var ofRequest = map[rest.Kind]Kind{rest.Invalid: Card, rest.Limit: Limit, rest.Outage: Outage, rest.Login: Login}

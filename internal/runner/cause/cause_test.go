@@ -3,15 +3,14 @@ package cause
 import (
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
-	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/rest"
 	"github.com/triggerd/triggerd/pkg/botkit"
 )
 
@@ -52,39 +51,12 @@ func TestOfOutput(t *testing.T) {
 	require.Equal(t, Machine, OfOutput("npm error code ENOSPC"))
 }
 
-func TestOfResponse(t *testing.T) {
-	t.Parallel()
-	now := time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
-	theirs := now.Add(-time.Hour)
-	date := []string{theirs.Format(http.TimeFormat)}
-	reset := []string{strconv.FormatInt(theirs.Unix()+600, 10)}
-	for _, c := range []struct {
-		status  int
-		header  http.Header
-		message string
-		kind    Kind
-		until   time.Time
-	}{
-		{403, http.Header{"Retry-After": {"90"}}, "", Limit, now.Add(90 * time.Second)},
-		{403, http.Header{"Date": date, "X-Ratelimit-Remaining": {"0"}, "X-Ratelimit-Reset": reset}, "", Limit, now.Add(10 * time.Minute)},
-		{403, http.Header{"X-Ratelimit-Remaining": {"7"}, "X-Ratelimit-Reset": reset}, "Resource not accessible", Login, time.Time{}},
-		{403, nil, "You have exceeded a secondary rate limit", Limit, now.Add(time.Minute)},
-		{429, http.Header{"Retry-After": {"999999999"}}, "", Limit, now.Add(retryPauseMax)},
-		{503, http.Header{"Date": date, "Retry-After": {theirs.Add(time.Minute).Format(http.TimeFormat)}}, "", Outage, now.Add(time.Minute)},
-		{422, nil, "No commits between main and add-a-rate-limit", Card, time.Time{}},
-	} {
-		kind, until := OfResponse(&http.Response{StatusCode: c.status, Header: c.header}, c.message, now)
-		require.Equal(t, c.kind, kind, c)
-		require.Equal(t, c.until, until, c)
-	}
-}
-
 func TestVerdict(t *testing.T) {
 	t.Parallel()
 	own := errors.New("exit status 1: connection refused")
 	require.Equal(t, own, Verdict(own), "an unmarked error's text does not count")
 	require.ErrorAs(t, Verdict(&os.PathError{Op: "write", Err: syscall.ENOSPC}), new(*botkit.DeferredError))
 	until := time.Now()
-	limited := fmt.Errorf("open: %w", &Error{Err: errors.New("slow down"), Kind: Limit, Until: until})
+	limited := fmt.Errorf("open: %w", &rest.Error{Err: errors.New("slow down"), Kind: rest.Limit, Until: until})
 	require.Equal(t, &botkit.DeferredError{Until: until, Text: "open: slow down"}, Verdict(limited))
 }

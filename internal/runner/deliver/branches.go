@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/runner/forge"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 )
 
@@ -196,7 +195,7 @@ func (r *Round) ownBranch(series int, existing []string) string {
 
 // findPull reads the target's pull request, if there is a forge.
 func (r *Round) findPull(ctx context.Context) error {
-	var pull *forge.Pull
+	var pull *provider.Pull
 	var err error
 	if r.pull != nil {
 		pull, err = r.forge().Get(ctx, r.repository, r.pull.Number)
@@ -210,8 +209,8 @@ func (r *Round) findPull(ctx context.Context) error {
 	return nil
 }
 
-func (r *Round) head() forge.Head {
-	return forge.Head{Repository: r.d.account.Repository, Branch: r.target}
+func (r *Round) head() provider.Head {
+	return provider.Head{Repository: r.d.account.Repository, Branch: r.target}
 }
 
 // merged reports whether the base has all changes of the card's branch. Without a pull request, that is the

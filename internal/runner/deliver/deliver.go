@@ -20,9 +20,10 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/cause"
-	"github.com/triggerd/triggerd/internal/runner/forge"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 )
@@ -67,8 +68,8 @@ type Deliverer struct {
 	// origin has no name if the repository lacks it.
 	origin git.Remote
 	// forge is origin's, and is nil unless pull requests are opened.
-	forge   *forge.Forge
-	account forge.Account
+	forge   provider.Publisher
+	account provider.Account
 	secrets *secrets
 	// needsToken is set once git's own credentials have failed, and the forge's token has not.
 	needsToken atomic.Bool
@@ -160,15 +161,15 @@ func (d *Deliverer) signIn(ctx context.Context) (err error) {
 	if d.ForgeURL != "" {
 		servers = []string{d.ForgeURL}
 	}
-	d.forge, err = forge.DiscoverAny(ctx, servers...)
+	d.forge, err = providers.Discover(ctx, servers...)
 	repository := cmp.Or(d.origin.Repository, d.defaultRepository())
 	switch {
 	case err != nil && (d.origin.HTTP || d.ForgeURL != ""): // the host of an ssh remote need not have a web server
 		return err
 	case d.forge == nil && d.ForgeURL != "":
-		return fmt.Errorf("--forge-url: %s is not GitHub, Gitea or Forgejo", d.ForgeURL)
+		return fmt.Errorf("--forge-url: %s is not %s", d.ForgeURL, providers.ForgeTitles("or"))
 	case d.forge == nil:
-		d.Print("Branches are pushed without a pull request, because origin is not on GitHub, Gitea or Forgejo. If it is, name its web address with --forge-url.")
+		d.Print("Branches are pushed without a pull request, because origin is not on %s. If it is, name its web address with --forge-url.", providers.ForgeTitles("or"))
 		return nil
 	case repository == "":
 		return errors.New("the URL of origin names no repository: pass --repository OWNER/NAME")
@@ -176,15 +177,15 @@ func (d *Deliverer) signIn(ctx context.Context) (err error) {
 	if d.account, err = d.forge.SignIn(ctx, repository); err != nil {
 		return err
 	}
-	name := cmp.Or(d.account.Login, "the token's account (the token may not read its name, which on Gitea takes the scope read:user)")
-	d.Print("Pull requests on %s are opened by %s. That account can't approve its own pull requests, so another has to review them.", d.forge.Server, name)
+	name := cmp.Or(d.account.Login, "the token's account ("+d.forge.Advice(false).Nameless+")")
+	d.Print("Pull requests on %s are opened by %s. That account can't approve its own pull requests, so another has to review them.", d.forge.Server(), name)
 	return nil
 }
 
 // TokenVariables returns the names of the environment variables that have the forge's token.
 func (d *Deliverer) TokenVariables() (names []string) {
 	for _, variable := range os.Environ() {
-		if name, value, _ := strings.Cut(variable, "="); d.forge != nil && strings.TrimSpace(value) == d.forge.Token {
+		if name, value, _ := strings.Cut(variable, "="); d.forge != nil && strings.TrimSpace(value) == d.forge.Token().Value() {
 			names = append(names, name)
 		}
 	}
@@ -303,24 +304,24 @@ func (d *Deliverer) remotely(ctx context.Context, remote git.Remote, args ...str
 
 // runWithToken runs a command with the forge's token. If that is rejected, the next command may have a new one.
 func (d *Deliverer) runWithToken(ctx context.Context, args ...string) (string, error) {
-	authorization := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+d.forge.CurrentToken()))
-	out, err := d.repo.With("http."+d.forge.Server+"/.extraHeader", authorization).With("http.followRedirects", "false").Run(ctx, args...)
+	authorization := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("x-access-token:"+d.forge.Token().Value()))
+	out, err := d.repo.With("http."+d.forge.Server()+"/.extraHeader", authorization).With("http.followRedirects", "false").Run(ctx, args...)
 	if cause.Of(err) == cause.Login {
-		d.forge.Renew(ctx)
+		d.forge.Token().Renew(ctx)
 	}
 	return out, err
 }
 
 // isOnForge reports whether git reaches a remote at the forge's web address, where the token is valid.
 func (d *Deliverer) isOnForge(remote git.Remote) bool {
-	return d.forge != nil && remote.HTTP && remote.Server == d.forge.Server
+	return d.forge != nil && remote.HTTP && remote.Server == d.forge.Server()
 }
 
 // withTokenHelper returns a tree whose credentials for the forge are the token. Git LFS would send a header
 // beside the one that the forge gives it for each file.
 func (d *Deliverer) withTokenHelper(tree git.Tree) git.Tree {
-	server, _ := url.Parse(d.forge.Server)
+	server, _ := url.Parse(d.forge.Server())
 	key := "credential." + server.Scheme + "://" + server.Host + ".helper"
-	const helper = `!f() { echo username=x-access-token; echo "password=$` + forge.TokenEnv + `"; }; f`
-	return tree.WithEnv(forge.TokenEnv+"="+d.forge.CurrentToken()).With(key, "").With(key, helper) // no other helper may store it
+	const helper = `!f() { echo username=x-access-token; echo "password=$` + provider.TokenEnv + `"; }; f`
+	return tree.WithEnv(provider.TokenEnv+"="+d.forge.Token().Value()).With(key, "").With(key, helper) // no other helper may store it
 }

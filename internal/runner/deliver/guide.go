@@ -3,8 +3,10 @@ package deliver
 import (
 	"context"
 	"regexp"
+	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/runner/change"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -60,7 +62,8 @@ func (r *Round) template(ctx context.Context) string {
 	if !r.d.PullRequest {
 		return ""
 	}
-	files, _ := r.tree.Run(ctx, "ls-tree", "-z", "--name-only", r.BaseCommit, "--", ".", ".forgejo/", ".gitea/", ".github/", "docs/")
+	list := []string{"ls-tree", "-z", "--name-only", r.BaseCommit, "--", ".", "docs/"}
+	files, _ := r.tree.Run(ctx, slices.Concat(list, providers.ForgeDirs())...)
 	for _, path := range git.Paths(files) {
 		if !templateName.MatchString(path) {
 			continue

@@ -124,7 +124,7 @@ func (r *Round) conflict(ctx context.Context) *trigger.LaunchFeedback {
 func (r *Round) useBase(ctx context.Context, reported string) error {
 	branch := cmp.Or(reported, r.base.branch)
 	if r.pull != nil {
-		branch = cmp.Or(r.pull.Base.Ref, branch)
+		branch = cmp.Or(r.pull.Base, branch)
 	}
 	ref := trackingRef(r.source, branch)
 	if ref == r.base.ref {

@@ -6,9 +6,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/triggerd/triggerd/internal/runner/forge"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/pkg/botkit"
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // racesMax is how often the runner starts over because somebody has pushed just before it.
@@ -196,8 +197,8 @@ func (r *Round) requireOpenPull(ctx context.Context) error {
 	return fmt.Errorf("the pull request was %s during the run, so nothing was published. The work stays in %s, and the card's next launch starts a new branch", howEnded(r.pull), r.tree.Dir)
 }
 
-func howEnded(pull *forge.Pull) string {
-	if pull.MergedAt != "" {
+func howEnded(pull *provider.Pull) string {
+	if pull.State == tracker.PullMerged {
 		return "merged"
 	}
 	return "closed"

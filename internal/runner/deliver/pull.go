@@ -10,8 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/runner/agent"
-	"github.com/triggerd/triggerd/internal/runner/forge"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/internal/text/disarm"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -48,12 +49,13 @@ func (r *Round) describe(ctx context.Context) error {
 
 // notePushOnly says that there is no pull request. The people on an issue expect one.
 func (r *Round) notePushOnly() {
-	const text = "The branch %s was pushed to origin. No pull request was opened, because that is possible only on GitHub, Gitea and Forgejo."
+	const text = "The branch %s was pushed to origin. No pull request was opened, because that is possible only on %s."
+	forges := providers.ForgeTitles("and")
 	if r.card.External == nil {
-		r.note(text, r.target)
+		r.note(text, r.target, forges)
 		return
 	}
-	r.gap(text+" If origin is on one of them, start the runner with `--forge-url`.", r.target)
+	r.gap(text+" If origin is on one of them, start the runner with `--forge-url`.", r.target, forges)
 }
 
 // open opens the pull request, unless there is one.
@@ -68,7 +70,7 @@ func (r *Round) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p := forge.OpenParams{
+	p := provider.OpenParams{
 		Repository: r.repository, Head: r.head(), Base: r.base.branch,
 		Title: r.cleanTitle(cmp.Or(r.record.Change.Title, onlySubject(commits), r.cardTitle())),
 		Body:  paragraphs(r.description(cmp.Or(r.record.Change.Description, r.result.Text)), r.footer()),
@@ -109,7 +111,7 @@ func (r *Round) updateTitle(ctx context.Context) error {
 		r.notice("The pull request keeps its title, because somebody else has written it. The agent proposes: %s", code(title))
 		return nil
 	}
-	return r.edit(ctx, &r.record.Titles, &r.pull.Title, forge.PullText{Title: title})
+	return r.edit(ctx, &r.record.Titles, &r.pull.Title, provider.PullText{Title: title})
 }
 
 // updateBody is updateTitle for the description. The footer follows each push, even in a person's text.
@@ -137,9 +139,9 @@ func (r *Round) updateBody(ctx context.Context) error {
 	case textDigest(body) == textDigest(current):
 		return nil
 	case ours:
-		return r.edit(ctx, &r.record.Bodies, &r.pull.Body, forge.PullText{Body: body})
+		return r.edit(ctx, &r.record.Bodies, &r.pull.Body, provider.PullText{Body: body})
 	}
-	return r.edit(ctx, new([]string), &r.pull.Body, forge.PullText{Body: body}) // the text stays the person's
+	return r.edit(ctx, new([]string), &r.pull.Body, provider.PullText{Body: body}) // the text stays the person's
 }
 
 func (r *Round) wroteBody() bool {
@@ -173,7 +175,7 @@ func (r *Round) defaultBodies() []string {
 }
 
 // edit replaces one text of the pull request. Until the forge has confirmed that, both versions are the runner's.
-func (r *Round) edit(ctx context.Context, digests *[]string, current *string, edited forge.PullText) error {
+func (r *Round) edit(ctx context.Context, digests *[]string, current *string, edited provider.PullText) error {
 	text := edited.Title + edited.Body
 	*digests = []string{textDigest(*current), textDigest(text)}
 	if err := r.saveRecord(); err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/runner/forge"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
@@ -33,7 +33,7 @@ type Round struct {
 	base       base
 	// target is the card's branch on origin, and pull its pull request, if it has one.
 	target string
-	pull   *forge.Pull
+	pull   *provider.Pull
 	// onlyMerges is set if a clean merge of the base is all that the launch needs.
 	onlyMerges bool
 
@@ -91,7 +91,7 @@ func (r *Round) progress(text string) {
 }
 
 // forge returns the forge that has the card's repository; nil if pull requests can't be opened there.
-func (r *Round) forge() *forge.Forge {
+func (r *Round) forge() provider.Publisher {
 	if !r.source.SameHost(r.d.origin) {
 		return nil
 	}
@@ -164,7 +164,7 @@ func (r *Round) observeRemote(ctx context.Context) (chosen checkout, err error) 
 	if err := cmp.Or(context.Cause(ctx), err); err != nil { // an interrupted git finds no branch
 		return chosen, err
 	}
-	if r.pull != nil && !r.pull.Ended() && r.pull.Base.Ref != r.base.branch {
+	if r.pull != nil && !r.pull.Ended() && r.pull.Base != r.base.branch {
 		return chosen, r.useBase(ctx, "")
 	}
 	return chosen, nil

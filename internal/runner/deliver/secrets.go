@@ -67,7 +67,7 @@ func (r *Round) secrets() map[string]string {
 		names[credential] = "the run's credential"
 	}
 	if r.d.forge != nil {
-		names[r.d.forge.CurrentToken()] = "the forge's token"
+		names[r.d.forge.Token().Value()] = "the forge's token"
 	}
 	return names
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/runner/forge"
+	"github.com/triggerd/triggerd/internal/provider/gitea"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -36,8 +36,8 @@ func TestImages(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	f := forge.New("Gitea", server.URL)
-	f.Token = "secret"
+	f := gitea.Gitea.Publisher(server.URL)
+	f.Token().Set("secret", "a test")
 	files := server.URL + "/attachments/"
 	j := storyJob(t)
 	j.Attachments = f
