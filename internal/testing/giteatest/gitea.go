@@ -161,7 +161,7 @@ func (r *Repo) Rename(tb testing.TB) {
 func (r *Repo) Hook(tb testing.TB, url, secret string) {
 	tb.Helper()
 	r.Do(tb, Owner, http.MethodPost, r.Path("hooks"), Object{
-		"type": "gitea", "active": true, "events": []string{"issues", "issue_comment", "pull_request"},
+		"type": "gitea", "active": true, "events": []string{"issues", "issue_comment", "pull_request", "status"},
 		"config": Object{"url": url, "content_type": "json", "secret": secret},
 	}, nil)
 }

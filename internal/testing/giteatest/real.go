@@ -29,7 +29,7 @@ const settings = `RUN_USER = %s
 [server]
 HTTP_ADDR = 127.0.0.1
 HTTP_PORT = %d
-ROOT_URL = http://127.0.0.1:%[2]d/
+ROOT_URL = %s/
 DISABLE_SSH = true
 OFFLINE_MODE = true
 LFS_START_SERVER = true
@@ -61,6 +61,12 @@ logger.router.MODE =
 // does not run as root, so it then runs as nobody, who must be able to execute it.
 func StartGitea(tb testing.TB) *Server {
 	tb.Helper()
+	return StartGiteaBelow(tb, "")
+}
+
+// StartGiteaBelow is StartGitea behind a reverse proxy, under a sub-path such as /git.
+func StartGiteaBelow(tb testing.TB, subPath string) *Server {
+	tb.Helper()
 	program, err := exec.LookPath(cmp.Or(os.Getenv("TRIGGERD_TEST_GITEA"), "gitea"))
 	require.NoError(tb, err, "install gitea, or run `make soak PARTS=gitea`")
 	home, err := os.MkdirTemp("", "gitea") //nolint:usetesting // nobody can't enter the test's own directory
@@ -68,8 +74,12 @@ func StartGitea(tb testing.TB) *Server {
 	tb.Cleanup(func() { _ = os.RemoveAll(home) })
 	account, credential := runAs(tb)
 	address := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: freeport.Port(tb)}
+	url := "http://" + address.String()
+	if subPath != "" {
+		url = proxyBelow(tb, url, subPath, false)
+	}
 	config := filepath.Join(home, "app.ini")
-	require.NoError(tb, os.WriteFile(config, fmt.Appendf(nil, settings, account, address.Port), 0o600))
+	require.NoError(tb, os.WriteFile(config, fmt.Appendf(nil, settings, account, address.Port, url), 0o600))
 	if credential != nil {
 		require.NoError(tb, os.Chown(home, int(credential.Uid), int(credential.Gid)))
 		require.NoError(tb, os.Chown(config, int(credential.Uid), int(credential.Gid)))
@@ -106,7 +116,6 @@ func StartGitea(tb testing.TB) *Server {
 		return server
 	}
 	server := start()
-	url := "http://" + address.String()
 	s := newServer(tb, url, func(tb testing.TB, login string, scopes []string) string {
 		tb.Helper()
 		basic := "Basic " + base64.StdEncoding.EncodeToString([]byte(login+":"+password))
