@@ -44,6 +44,15 @@ func TestNothingDependsOnTheServer(t *testing.T) {
 	}
 }
 
+func TestTheRunnerDoesNotDependOnTheEngine(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	deps, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "../runner/...").CombinedOutput()
+	require.NoError(t, err, "%s", deps)
+	require.Contains(t, string(deps), "/internal/provider/providers\n")
+	require.NotContains(t, string(deps), "/pkg/trigger/engine")
+}
+
 const secret = "standalone-secret-0123456789abcdef"
 
 // subject is a stand-in for a tracker.

@@ -94,3 +94,13 @@ func (i giteaIssue) State() providertest.State {
 	}
 	return state
 }
+
+func (i giteaIssue) OpenPull() providertest.Pull {
+	pull := i.issue.Repo.OpenPull(i.t, giteatest.Writer, "A fix", "Fixes "+i.issue.URL)
+	return providertest.Pull{
+		URL:            pull.URL,
+		RequestChanges: func() { pull.Review(i.t, giteatest.Owner, giteatest.RequestChanges, "Not yet") },
+		FailCheck:      func() { pull.Status(i.t, "ci", "failure") },
+		Merge:          func() { pull.Merge(i.t, giteatest.Owner) },
+	}
+}

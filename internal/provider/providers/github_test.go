@@ -53,3 +53,15 @@ func (i gitHubIssue) State() providertest.State {
 	}
 	return state
 }
+
+func (i gitHubIssue) OpenPull() providertest.Pull {
+	i.issue.Repo.Grant("mona", "write")
+	i.issue.Repo.Grant("lisa", "write")
+	pull := i.issue.Repo.OpenPull("mona", githubtest.IssueSpec{Title: "A fix", Body: "Fixes " + i.issue.URL()})
+	return providertest.Pull{
+		URL:            pull.URL(),
+		RequestChanges: func() { pull.Review("lisa", "changes_requested", "Not yet") },
+		FailCheck:      func() { pull.Status("ci", "failure") },
+		Merge:          func() { pull.Merge("lisa") },
+	}
+}

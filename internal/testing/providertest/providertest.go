@@ -1,5 +1,6 @@
 // Package providertest is the conformance suite for trackers. It runs a replica against a stand-in, and
-// checks that lost, repeated and reordered webhooks fire each trigger once.
+// checks that lost, repeated and reordered webhooks fire each trigger once, for issues and for pull requests (Run).
+// Publishing checks what the runner needs of a forge.
 package providertest
 
 import (
@@ -80,6 +81,12 @@ func Run(t *testing.T, newSubject func(*testing.T) Subject) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(newWorld(t, newSubject(t), name == writing))
+		})
+	}
+	for name, lost := range map[string]bool{"pull requests by webhooks": false, "pull requests by polling": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			followsPulls(t, newSubject(t), lost)
 		})
 	}
 	t.Run("an import counts each issue once", func(t *testing.T) {
