@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
@@ -77,8 +78,11 @@ func (c *botShellCmd) Run(ctx context.Context, std streams) error {
 }
 
 // forgeTokenVariables returns the variables that may have a runner's token. A prefix in --sandbox-env passes none.
-func forgeTokenVariables() []string {
-	return []string{"GH_TOKEN", "GITHUB_TOKEN", "GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN", "GITEA_TOKEN", "FORGEJO_TOKEN"}
+func forgeTokenVariables() (names []string) {
+	for _, forge := range providers.Forges() {
+		names = append(names, forge.Info().TokenEnvs...)
+	}
+	return names
 }
 
 // commandExit is the exit code of a user's command, which has printed its own error.

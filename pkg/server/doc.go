@@ -17,7 +17,7 @@
 //   - Reaper*: Deletes the data of deleted tenants. Every 15 s.
 //   - Fleet*: Counts for the fleet metrics. Every 15 s.
 //   - Poller*: Imports issues and polls the tracker, per connection. Every 5 min (--github-every); 15 s without
-//     webhooks.
+//     webhooks, or 4 s on Gitea.
 //   - Sockets: Renews the lease of the hook's connection to Slack (ADR 40), or takes it over. Every 2.5 s, per Slack
 //     hook with a token.
 //   - Membership: Writes this replica's heartbeat, and reads the others'. Every 2 s.
