@@ -245,6 +245,9 @@ func TestAChosenIntervalIsRespected(t *testing.T) {
 		require.EqualValues(t, 10, p.lists.Load())
 		p.pulls[0].Status(t, "test", "failure")
 		require.Contains(t, p.after(time.Minute), tracker.KindChecksFailed)
+		p.after(2 * time.Minute)
+		p.pulls[1].Status(t, "test", "failure")
+		require.Contains(t, p.after(time.Minute), tracker.KindChecksFailed, "also that of an idle pull request")
 	})
 }
 

@@ -52,12 +52,15 @@ func (h *Handler) readPageAhead(ctx context.Context, t *Turn, cursor *trigger.Ho
 	if err != nil || len(reports) == 0 {
 		return err
 	}
-	follow, err := h.followOf(ctx, t.Hook, reports)
+	follow, err := h.followOf(ctx, t.Hook, nil) // learning a status would change the state that the poll holds
 	if err != nil {
 		return err
 	}
 	for i := range reports {
-		if isUnread(follow, &reports[i].Issue.External) { // the report lacks its earlier history
+		status := reports[i].Issue.Status.ID
+		hasColumn := status == "" || slices.ContainsFunc(follow.Statuses, func(s trigger.HookStatus) bool { return s.ID == status })
+		lacksHistory := isUnread(follow, &reports[i].Issue.External)
+		if lacksHistory || !hasColumn {
 			continue
 		}
 		if err := t.apply(ctx, h.newApplier(t.Hook, follow, &reports[i]), asked); endsPoll(ctx, err) {

@@ -32,8 +32,11 @@ const (
 	periodsInterval = 4 * time.Second
 )
 
-// period adapts one of the periods to the interval.
+// period adapts one of the periods to the interval. A catch-up, and a poll at the user's own interval, probe everything.
 func (t *Turn) period(usual time.Duration) time.Duration {
+	if !t.Fast && usual < rereadEvery {
+		return 0
+	}
 	share := float64(t.Interval) / float64(periodsInterval)
 	return time.Duration(float64(usual) * min(1, share))
 }
@@ -213,7 +216,7 @@ func (h *Handler) readWatched(ctx context.Context, t *Turn, w *watchedPull) erro
 	if err != nil {
 		w.failure = err
 		w.notBefore = t.began.Add(t.period(listEvery))
-		return nil // each poll notes it, until a reading succeeds
+		return nil //nolint:nilerr // each poll notes it, until a reading succeeds
 	}
 	return h.remember(ctx, t, w, a.read, false)
 }

@@ -309,10 +309,14 @@ func (t *Turn) explain(err error) time.Duration {
 		t.Note("", err)
 	case ok, errors.Is(err, context.DeadlineExceeded):
 		t.Problems = append(t.Problems, t.Hook.Title()+" returned an unexpected response, and the request will be retried: "+Message(err))
+		wait := t.Timing.Retry
 		if t.Fast {
-			return fast
+			wait = fast
 		}
-		return t.Timing.Retry
+		if ok {
+			return max(wait, failure.RetryAfter)
+		}
+		return wait
 	default:
 		t.Problems = append(t.Problems, Message(err))
 	}

@@ -61,7 +61,7 @@ var (
 
 	// numberedPage and otherPage capture the path of a page's repository, with its sub-path.
 	numberedPage = regexp.MustCompile(`^(.+/.+)/(?:issues|pulls?)` + numberPattern)
-	otherPage    = regexp.MustCompile(`^((?:[^/]+/)+?[^/]+)/(?:` + pagePattern + `|labels|projects|settings|milestones|branches|actions/runs)(?:/|$)`)
+	otherPage    = regexp.MustCompile(`^((?:[^/]+/)+?[^/]+)/(?:` + pagePattern + `|labels|projects|settings|milestones?|branches|actions|activity|compare|releases|tags|wiki)(?:/|$)`)
 	// filePage matches the path of a branch or a file, whose name may look like a page.
 	filePage = regexp.MustCompile(`^(?:[^/]+/){2,}(?:-(?:/|$)|tree/|blob/|(?:src|commits)/(?:branch|tag|commit)(?:/|$))`)
 	// apiServer matches what precedes the owner in an address of a REST API.

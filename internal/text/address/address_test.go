@@ -95,3 +95,14 @@ func TestAttachments(t *testing.T) {
 		require.Equal(t, server+"/octo/app/actions", address.Absolute(server, sub+"/octo/app/actions"))
 	}
 }
+
+func TestEveryTabNamesItsRepository(t *testing.T) {
+	t.Parallel()
+	for _, server := range servers {
+		for _, page := range []string{"wiki", "releases/tag/v1", "actions", "activity", "tags", "compare/a...b", "milestone/3"} {
+			a, err := address.Parse(server + "/octo/hello/" + page)
+			require.NoError(t, err, page)
+			require.Equal(t, server+"/octo/hello.git", a.CloneURL(), page)
+		}
+	}
+}

@@ -36,8 +36,9 @@ const (
 	// checksWait is the longest wait for a turn, unless many wait. It is a quietShare of the time without a change.
 	checksWait = 5 * time.Minute
 	quietShare = 20
-	// idleWait replaces it once finished checks have not changed for checksWait. A denied request is never free.
-	idleWait = 10 * time.Minute
+	// idleWait and idleShare replace them once finished checks have not changed for checksWait. A denied request is never free.
+	idleWait  = 10 * time.Minute
+	idleShare = 4
 	// rereadEvery is how often an unchanged pull request is applied again, for cards that were linked since.
 	rereadEvery = 6 * time.Hour
 	// mergeWait is how long GitHub gets to find out whether a pull request can be merged.
@@ -73,7 +74,7 @@ func (w *watched) active(now time.Time) bool {
 func (w *watched) due(now time.Time) float64 {
 	wait := min(checksWait, max(now.Sub(w.changedAt), checksGap)/quietShare)
 	if now.Sub(w.changedAt) >= checksWait && !w.running && w.failure == nil {
-		wait = idleWait
+		wait = min(idleWait, now.Sub(w.changedAt)/idleShare)
 	}
 	return float64(now.Sub(w.checkedAt)) / float64(wait)
 }
