@@ -93,14 +93,15 @@ func setUpRunner(ctx context.Context, bot string, flags []runnerFlag) ([]string,
 }
 
 // lacking returns the arguments for the flags that the file does not have.
-func (f runnerFile) lacking(flags []runnerFlag) (arguments string) {
+func (f runnerFile) lacking(flags []runnerFlag) string {
+	var arguments strings.Builder
 	for _, flag := range flags {
 		differs := flag.value != "" && f.text(flag.name) != flag.value
 		if differs || !f.has(flag.name) {
-			arguments += flag.argument()
+			arguments.WriteString(flag.argument())
 		}
 	}
-	return arguments
+	return arguments.String()
 }
 
 func startAdvice(arguments string) []string {

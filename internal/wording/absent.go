@@ -5,7 +5,8 @@ const WaitRunnerAbsent WaitCode = "runner_absent"
 
 // Absent has the texts of such a run that may be public.
 var Absent = Entry{
-	Status{"waits", "Runner absent"}, "running", "its runner has stopped reporting",
+	Status{"waits", "Runner absent"},
+	"running", "its runner has stopped reporting",
 	"Restart the runner to continue. A stop ends the run at once.", "is waiting",
 }
 

@@ -26,7 +26,7 @@ func (e rejection) kind() cause.Kind {
 	case named != cause.Card, e.Code == http.StatusInternalServerError:
 		return named
 	}
-	return cause.OfStatus(int(e.Code))
+	return cause.OfStatus(e.Code)
 }
 
 // blame marks an error with which the agent has responded with its cause, and says how to log in if that is one.

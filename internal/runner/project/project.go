@@ -102,10 +102,10 @@ const fileMaxBytes = 8 << 20
 
 // readText returns the beginning of a regular file; "" for anything else.
 func readText(path string) string {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { //nolint:gosec // a file of the user's checkout or home
 		return ""
 	}
-	f, err := os.Open(path)
+	f, err := os.Open(path) //nolint:gosec // as above
 	if err != nil {
 		return ""
 	}

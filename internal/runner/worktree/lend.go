@@ -157,11 +157,12 @@ func (p privateRepo) copyFrom(dir string, names ...string) error {
 	return nil
 }
 
-func (w *Worktree) privateStamp() (stamp string) {
+func (w *Worktree) privateStamp() string {
+	var stamp strings.Builder
 	for _, name := range []string{"HEAD", "logs/HEAD", "MERGE_HEAD", "index", "packed-refs", "refs/heads/" + w.Branch} {
 		if info, err := os.Lstat(filepath.Join(w.privateDir(), name)); err == nil {
-			stamp += fmt.Sprintln(name, info.Size(), info.ModTime().UnixNano())
+			fmt.Fprintln(&stamp, name, info.Size(), info.ModTime().UnixNano())
 		}
 	}
-	return stamp
+	return stamp.String()
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
-// RequiredEnv, if it is set, fails the tests on a machine that can't have a sandbox.
+// RequiredEnv is the variable that fails the tests on a machine that can't have a sandbox.
 const RequiredEnv = "TRIGGERD_TEST_SANDBOX"
 
 // Available reports whether this machine can have a sandbox. If not, a test checks the refusal instead.
