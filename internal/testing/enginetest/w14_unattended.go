@@ -219,7 +219,7 @@ func (b *Bundle) TestW14_AnAbsentRunnersRunStopsAtOnce(t *testing.T) {
 	n.requireShown(ops.InboxAbsent, "its runner laptop has stopped reporting")
 	absent, err := b.Real.EffectGet(t.Context(), Tenant, n.id)
 	require.NoError(t, err)
-	explained, err := ops.NewExplainer(b.Real).Explain(t.Context(), Tenant, absent.CardID, tracker.NameOf(absent.SubscriptionID))
+	explained, err := ops.NewExplainer(b.Faults).Explain(t.Context(), Tenant, absent.CardID, tracker.NameOf(absent.SubscriptionID))
 	require.NoError(t, err)
 	require.Contains(t, explained.Sentence, "runner laptop has stopped reporting")
 	row, _, err := n.runs.Stop(t.Context(), Tenant, n.id, "mona")

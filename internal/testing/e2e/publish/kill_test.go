@@ -197,7 +197,7 @@ func TestPublish_RunnerKilledAtEachStepOfARewrite(t *testing.T) {
 		s.write("check", "")
 		s.forge.Intercept(nil)
 		r = start()
-		require.Empty(t, s.require(succeeded, s.retry()).Work.Notes, step)
+		require.Equal(t, []string{unfollowed}, s.require(succeeded, s.retry()).Work.Notes, step)
 
 		require.Len(t, s.read("runs"), 1, "%s: a retry only publishes", step)
 		require.Equal(t, []string{branch}, s.repo.Branches(t), step)

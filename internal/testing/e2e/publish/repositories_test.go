@@ -70,7 +70,7 @@ func TestRepository_Submodules(t *testing.T) {
 
 	s.conflict.Store(nil)
 	library.Push(t, "main", "echo 4 > version")
-	require.Empty(t, s.round(succeeded, "git submodule -q update --remote").Work.Notes)
+	require.Equal(t, []string{unfollowed}, s.round(succeeded, "git submodule -q update --remote").Work.Notes)
 	require.Equal(t, library.Git(t, "rev-parse", "main"), s.repo.Git(t, "rev-parse", clean.Branch+":vendor/library"))
 
 	s.newCard("An edit inside")

@@ -341,3 +341,6 @@ const (
 	succeeded = trigger.RunSucceeded
 	failed    = trigger.RunFailed
 )
+
+// unfollowed is the server's note on a pull request of a site that has no connection.
+const unfollowed = "No connection follows the pull request, so its merge fires no trigger. Connect octo/hello with `triggerd connect`."
