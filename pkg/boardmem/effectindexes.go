@@ -17,8 +17,9 @@ type effectDocs struct {
 	inLine *index[trigger.Effect]
 	// byState has rows under their state, and under their state with each value of a filter.
 	byState *index[trigger.Effect]
-	// live has the pending and claimed rows by queue and due time, slotted those of them with a slot.
-	live, slotted *index[trigger.Effect]
+	// live has the pending and claimed rows by queue and due time, slotted those of them with a slot, and
+	// followUps the pending follow-ups.
+	live, slotted, followUps *index[trigger.Effect]
 	// byRepository has the pending rows of bots by lane, repository and due time.
 	byRepository *index[trigger.Effect]
 	// over has the rows that the janitor may delete, parked those that wait for an operator, and held
@@ -31,7 +32,7 @@ type effectDocs struct {
 // effectFields are the fields that indexes and filters use.
 var effectFields = []string{
 	"id", "tenant_id", "kind", "lane", "state", "not_before", "subscription_id", "bot_id", "card_id", "slot", "reason", "made_good_by", "updated_at", "announce_at", "order_key",
-	"repository", "created_at", "outcome", "done_at", "run.started_at", "run.usage",
+	"repository", "follow_up", "created_at", "outcome", "done_at", "run.started_at", "run.usage",
 }
 
 func newEffectDocs(s *Store) effectDocs {
@@ -66,6 +67,9 @@ func newEffectDocs(s *Store) effectDocs {
 				return nil
 			}
 			return []string{term(e.TenantID, e.Lane, e.Repository, instant(e.NotBefore))}
+		}),
+		followUps: d.index(func(e *row) []string {
+			return live(e, e.FollowUp && e.State == trigger.StatePending)
 		}),
 		live:    d.index(func(e *row) []string { return live(e, true) }),
 		slotted: d.index(func(e *row) []string { return live(e, e.Slot != "") }),

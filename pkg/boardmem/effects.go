@@ -39,6 +39,11 @@ func (s *Store) due(p trigger.ClaimParams, state trigger.State) []*trigger.Effec
 	if p.Slotted {
 		return selected(p, s.effects.slotted, ofLane)
 	}
+	if p.Slot != "" {
+		if first := selected(p, s.effects.followUps, ofLane); len(first) > 0 {
+			return first
+		}
+	}
 	repositories := p.Routing.Candidates()
 	if len(repositories) == 0 || state != trigger.StatePending {
 		return selected(p, s.effects.live, ofLane)

@@ -177,7 +177,7 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 	if p.Routing != nil {
 		filter = append(filter, routed(p.Routing))
 	}
-	found, err := s.candidates(ctx, filter, p.Limit, p.Routing.Candidates())
+	found, err := s.nextPending(ctx, filter, p)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}

@@ -180,6 +180,14 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.Len(t, found, 1)
 			return err
 		}},
+		{"EffectClaim, for a slot", "trigger_effects", []string{"pending_follow_up", "live_tenant_lane", "_id_", "_id_"}, func() error {
+			slotted := claim
+			slotted.ClaimID = "slotted"
+			slotted.Slot = "free"
+			found, err := store.EffectClaim(ctx, slotted)
+			require.Len(t, found, 1)
+			return err
+		}},
 		{"EffectSettleMany", "trigger_effects", []string{"_id_", "_id_"}, func() error {
 			_, err := store.EffectSettleMany(ctx, []trigger.Settle{{Fence: fence, At: now, To: trigger.StateDone}})
 			return err

@@ -18,6 +18,23 @@ const indexLine = "line"
 // of an instance with repositories use it.
 const indexRepository = "pending_repository"
 
+// indexFollowUp has only the pending follow-ups, so other launches don't pay for it.
+const indexFollowUp = "pending_follow_up"
+
+var isFollowUp = bson.E{Key: "follow_up", Value: true}
+
+// nextPending returns the candidates of a claim. For a slot, that is the oldest follow-up, if there is one.
+func (s *Store) nextPending(ctx context.Context, filter bson.D, p trigger.ClaimParams) ([]bson.Raw, error) {
+	if p.Slot != "" {
+		opts := options.Find().SetHint(indexFollowUp).SetSort(asc("not_before")).SetLimit(1).SetProjection(asc("attempts"))
+		found, err := findEach(ctx, s, collEffects, append(slices.Clip(filter), isFollowUp), rawOf, opts)
+		if err != nil || len(found) > 0 {
+			return found, err
+		}
+	}
+	return s.candidates(ctx, filter, p.Limit, p.Routing.Candidates())
+}
+
 // EffectsInLine implements trigger.QueueIndex.
 func (s *Store) EffectsInLine(ctx context.Context, tenantID, orderKey string, limit int) ([]trigger.Effect, error) {
 	rows, err := s.findRows(ctx, bson.D{

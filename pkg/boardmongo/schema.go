@@ -149,6 +149,7 @@ func indexes() []index {
 			partial: bson.D{{Key: "order_key", Value: exists}, {Key: "state", Value: in(trigger.LineStates())}},
 		},
 		{coll: collEffects, name: indexRepository, keys: asc("repository", "tenant_id", "lane", "not_before"), partial: bson.D{{Key: "state", Value: trigger.StatePending}}},
+		{coll: collEffects, name: indexFollowUp, keys: asc("tenant_id", "lane", "not_before"), partial: bson.D{isFollowUp, {Key: "state", Value: trigger.StatePending}}},
 		{coll: collEffects, name: indexSlot, keys: asc("slot"), unique: true, partial: bson.D{{Key: "slot", Value: exists}}},
 		{coll: collEffects, name: "announce_at", keys: asc("announce_at"), partial: bson.D{{Key: "announce_at", Value: exists}}},
 		// Building it creates the collection, which a transaction across shards can't do.

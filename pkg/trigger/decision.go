@@ -224,6 +224,7 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 		if again {
 			set["generation"], set["run"] = row.Generation+1, row.Run.anew()
 			set["counted_on"] = ""
+			set["follow_up"] = row.MayFollowUp()
 			set["retries"] = 0
 			set["rendered"] = "" // a new launch renders its body again
 		}

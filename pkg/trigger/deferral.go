@@ -80,8 +80,8 @@ func (d Deferral) expired(now time.Time) bool { return !d.FailsAt.IsZero() && !n
 
 // set adds the start of the next generation to the fields that a step sets. As after an answer, it
 // continues work that was already allowed. It adds no decision to the history, so it approves nothing.
-func (d Deferral) set(set map[string]any, generation int) {
-	maps.Copy(set, unattempted(generation))
+func (d Deferral) set(set map[string]any, generation int, followUp bool) {
+	maps.Copy(set, unattempted(generation, followUp))
 	set["not_before"] = d.Until
 	set["announce_at"] = d.FailsAt
 	set["made_good_by"] = ""

@@ -242,6 +242,8 @@ type Effect struct {
 	Blockers []string `json:"-"`
 	// OrderKey is Subscription.OrderKey when the row was written, or a LinkOrderKey.
 	OrderKey string `json:"order_key,omitempty"`
+	// FollowUp is set on a launch that continues its card's work. A claim for a slot takes those first.
+	FollowUp bool `json:"follow_up,omitempty"`
 	// Behind is the id of the first row in the line of a row that awaits its turn. Like Blockers, it is not stored.
 	Behind string `json:"-"`
 	// Person is the tracker.PersonKey of who caused the row or last ran it again; "" if no person did.

@@ -30,6 +30,7 @@ type Heard struct {
 	generation int  // the row's Generation
 	told       int  // the row's Told
 	hasThen    bool // the row's HasThen
+	followUp   bool // the row's MayFollowUp
 }
 
 // followMin and followMax limit how long the engine waits before it asks for a run again.
@@ -120,7 +121,7 @@ func (e *Effect) Hear(report *Report, bot *BotSpec, at time.Time) Heard {
 			r = r.deferredTooLong(bot)
 		}
 	}
-	h := Heard{RunID: cmp.Or(r.RunID, e.RunID), generation: e.Generation, told: e.Told, hasThen: e.HasThen}
+	h := Heard{RunID: cmp.Or(r.RunID, e.RunID), generation: e.Generation, told: e.Told, hasThen: e.HasThen, followUp: e.MayFollowUp()}
 	h.Run = e.Run.next(&r, h.RunID, e.Generation, at)
 	h.Run.Followed = bot.Followed()
 	h.Run.limit(e.LatestRun(), bot, at)
@@ -184,7 +185,7 @@ func (h *Heard) set(set map[string]any, at time.Time) {
 		set["not_before"], set["announce_at"] = h.SilentAt, h.AskAt
 	}
 	if h.To == StatePending {
-		h.Run.Deferral.set(set, h.generation+1)
+		h.Run.Deferral.set(set, h.generation+1, h.followUp)
 	}
 	if row := (Effect{Run: h.Run, Told: h.told, HasThen: h.hasThen}); len(row.News()) > 0 || h.hasThen && h.Outcome == OutcomeLaunched {
 		set["announce_at"] = at

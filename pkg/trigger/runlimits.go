@@ -82,7 +82,7 @@ func (e *Effect) RetryStep(fails Step, bot *BotSpec) (step Step, ok bool) {
 	run.Steps = slices.Clone(run.Steps)
 	run.Steps[len(run.Steps)-1].State = RunRetried
 	step = Step{From: fails.From, Set: maps.Clone(fails.Set)}
-	maps.Copy(step.Set, unattempted(e.Generation+1))
+	maps.Copy(step.Set, unattempted(e.Generation+1, e.MayFollowUp()))
 	maps.Copy(step.Set, map[string]any{
 		"state": StatePending, "reason": Reason(""), "not_before": failed.UpdatedAt.Add(min(retryRunAfter<<e.Retries, retryRunAfterMax)),
 		"retries": e.Retries + 1, "run": run,
@@ -94,9 +94,9 @@ func (e *Effect) RetryStep(fails Step, bot *BotSpec) (step Step, ok bool) {
 }
 
 // unattempted returns the fields of a row whose new generation has had no attempt.
-func unattempted(generation int) map[string]any {
+func unattempted(generation int, followUp bool) map[string]any {
 	return map[string]any{
-		"generation": generation, "run_id": "", "rendered": "", "counted_on": "",
+		"generation": generation, "run_id": "", "rendered": "", "counted_on": "", "follow_up": followUp,
 		"attempts": 0, "lost": 0, "failing_since": time.Time{}, "maybe_sent": false, "left": (*Departure)(nil),
 		"slot": "", "doubt_until": time.Time{},
 	}

@@ -96,6 +96,9 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 	if err := t.deliverComments(ctx, events[:batch.n], &batch); err != nil {
 		return Drained{}, wrap(err)
 	}
+	if err := t.markFollowUps(ctx, batch.rows); err != nil {
+		return Drained{}, wrap(err)
+	}
 	switch err := t.guard(ctx, tenantID, head.Cursor, &batch); {
 	case errors.Is(err, tracker.ErrConflict):
 		return Drained{More: true}, nil // a subscription was changed concurrently: match again
