@@ -29,12 +29,18 @@ const (
 )
 
 // CauseFor returns the chain of causes that the subscription's row for an event continues. With Rounds, a
-// report from outside may follow the subscription's own launch for the card, and the chain does not grow by that.
+// report from outside or another subscription's run may follow its own launch for the card, and the chain does
+// not grow by that.
 func (s *Subscription) CauseFor(e *Event) tracker.Cause {
-	if s.Rounds == 0 || e.Notice == nil && e.Source != SourceExternal || !e.Cause.Has(s.ID, e.CardID) {
+	if s.Rounds == 0 || !e.Cause.Has(s.ID, e.CardID) {
 		return e.Cause
 	}
 	own := tracker.CauseLink{SubscriptionID: s.ID, CardID: e.CardID}
+	fromOutside := e.Notice != nil || e.Source == SourceExternal
+	byOtherRun := e.FollowsRun() && e.Cause.Chain[len(e.Cause.Chain)-1] != own
+	if !fromOutside && !byOtherRun {
+		return e.Cause
+	}
 	cause := tracker.Cause{Chain: slices.DeleteFunc(slices.Clone(e.Cause.Chain), func(l tracker.CauseLink) bool { return l == own })}
 	if depth := e.Cause.Steps() - 1; depth < len(cause.Chain) {
 		cause.Depth = depth

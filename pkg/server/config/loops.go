@@ -20,7 +20,7 @@ func (r *References) warnOfLoops(w *warnings, s *trigger.Subscription) {
 		const cut = "That is cut as a loop, so the trigger does not act or launch a second time"
 		if r.mayFire(s, a, s) {
 			w.add(path, "may fire this trigger again. %s", cut)
-		} else if last := r.leadsBack(s, a); last != nil {
+		} else if last := r.leadsBack(s, a); last != nil && (s.Rounds == 0 || !last.Launches()) {
 			w.add(path, "may fire this trigger again, through the trigger %s. %s", last.Name(), cut)
 		}
 	}
