@@ -75,7 +75,8 @@ func ownChange(row *trigger.Effect, e *tracker.BoardEvent) bool {
 }
 
 // takesBack reports whether a move finishes the card, or is a person's move back to a column before
-// the subscription's.
+// the subscription's: the one that it names, or else its workingColumn. A round that moves no card is also
+// taken back by a move to the first column.
 func (m *Matcher) takesBack(e *tracker.BoardEvent, board *tracker.Board) bool {
 	if board == nil {
 		return false
@@ -87,10 +88,29 @@ func (m *Matcher) takesBack(e *tracker.BoardEvent, board *tracker.Board) bool {
 	own := slices.IndexFunc(board.Columns, func(c tracker.Column) bool {
 		return c.ID == m.sub.On.To || m.sub.On.To == "" && slices.Contains(m.sub.If.Columns, c.ID)
 	})
-	if to < 0 || own >= 0 && m.inColumn(e.After) {
+	movedBack := to >= 0 && e.ByPerson() && to < index(e.Before.ColumnID)
+	isRound := m.sub.On.Command != "" || m.sub.Rounds > 0
+	working := m.workingColumn(board)
+	worksInPlace := isRound && working == "" && m.sub.On.To == ""
+	switch {
+	case worksInPlace && movedBack && to == 0:
+		return true
+	case to < 0, own >= 0 && m.inColumn(e.After):
 		return false
+	case own < 0:
+		own = index(working)
 	}
-	return board.Columns[to].Terminal || e.ByPerson() && to < own && to < index(e.Before.ColumnID)
+	return board.Columns[to].Terminal || (movedBack && to < own)
+}
+
+// workingColumn returns the id of the column to which the start of a run moves its card, or "".
+func (m *Matcher) workingColumn(board *tracker.Board) string {
+	if started := m.sub.Then.Started; started != nil {
+		if column, err := board.FindColumn("move", started.Move); err == nil {
+			return column.ID
+		}
+	}
+	return ""
 }
 
 // inColumn reports whether the card is on the subscription's board and in its column, if it names them.
