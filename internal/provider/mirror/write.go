@@ -126,10 +126,17 @@ func sameField(w provider.Write, s *tracker.Sent) bool {
 }
 
 // unsentMove returns how to bring the issue into the card's column: by the status that stands for
-// the column, or else by its state.
+// the column, or else by its state. A closed issue loses the label of any other column.
 func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 	status, state := card.Upstream.Facts[m.statusKey()].Value, cmp.Or(card.Upstream.Facts[fieldState].Value, stateOpen)
-	if card.BoardID != m.BoardID || card.ColumnID == m.column(status, state) {
+	closed := state == stateClosed && card.ColumnID == m.ClosedColumn
+	labelOutdated := m.StatusIsLabel && status != "" && m.statusColumn(status) != m.ClosedColumn
+	switch {
+	case card.BoardID != m.BoardID:
+		return nil
+	case closed && labelOutdated:
+		return []provider.Write{{Field: provider.WriteStatus}}
+	case card.ColumnID == m.column(status, state):
 		return nil
 	}
 	want := stateOpen

@@ -44,14 +44,23 @@ func WritesBack(hooks []trigger.Hook, hook *trigger.Hook, e *trigger.Event) bool
 	return by != nil && by.ID == hook.ID && writesChange(hook, e)
 }
 
-// writesChange reports whether the event changed something here that the hook writes, or is a command.
+// writesChange reports whether the event changed something here that the hook writes, is a command, or
+// leaves a label to remove.
 func writesChange(hook *trigger.Hook, e *trigger.Event) bool {
 	b, a := e.Before, e.After
 	if e.Source != trigger.SourceBoard || e.Actor.Via != "" || b == nil || e.Kind == tracker.KindDeleted {
-		return e.Kind == tracker.KindCommand
+		return e.Kind == tracker.KindCommand || leavesStatusLabel(hook, e)
 	}
 	return e.Moved() && hook.Writes.Moves != trigger.Off || !sameLabels(b, a) && hook.Writes.Labels != trigger.Off ||
 		hook.Writes.PostsComment(e) || hook.Writes.PostsAssignees(e)
+}
+
+// leavesStatusLabel reports whether the event has closed an issue that may still have the label of its last column.
+func leavesStatusLabel(hook *trigger.Hook, e *trigger.Event) bool {
+	if hook.StatusLabels == "" || hook.Writes.Moves == trigger.Off || e.Kind == tracker.KindImported {
+		return false
+	}
+	return e.Before != nil && e.Moved() && e.After.ColumnID == hook.Columns.Closed
 }
 
 func sameLabels(b, a *tracker.Snapshot) bool {
