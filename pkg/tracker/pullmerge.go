@@ -141,7 +141,7 @@ func (c *Card) ReviewCommands(pr *PullRequest) (commands []Comment) {
 		if at.Before(submitted) { // it was written while its review was pending
 			at = submitted
 		}
-		if r.Edited || TypedCommand(r.Text).Name == "" || slices.ContainsFunc([]time.Time{f.Since, f.CommandsSince, c.Upstream.Since}, at.Before) {
+		if r.Edited || len(TypedCommands(r.Text)) == 0 || slices.ContainsFunc([]time.Time{f.Since, f.CommandsSince, c.Upstream.Since}, at.Before) {
 			return
 		}
 		commands = append(commands, Comment{ID: prefix + r.ID, Actor: r.Actor, At: at, Body: r.Text, URL: cmp.Or(r.URL, pr.URL)})

@@ -45,8 +45,12 @@ var (
 )
 
 func typed(comment string) (text string, byMail bool) {
+	lines, byMail := typedLines(comment)
+	return joinLines(lines), byMail
+}
+
+func typedLines(comment string) (own []commentLine, byMail bool) {
 	lines := visibleLines(comment)
-	var own []commentLine
 	for i := 0; i < len(lines); i++ {
 		if lines[i].code {
 			own = append(own, lines[i])
@@ -67,11 +71,15 @@ func typed(comment string) (text string, byMail bool) {
 			own = append(own, lines[i])
 		}
 	}
+	return withoutSignature(own, byMail), byMail
+}
+
+func joinLines(lines []commentLine) string {
 	var b strings.Builder
-	for _, line := range withoutSignature(own, byMail) {
+	for _, line := range lines {
 		b.WriteString(line.text + "\n")
 	}
-	return strings.TrimSpace(b.String()), byMail
+	return strings.TrimSpace(b.String())
 }
 
 // attributionLines returns how many of the first lines say who wrote a quoted mail: 0, 1, or 2 if the
@@ -131,7 +139,7 @@ func joinTrimmed(lines []commentLine) string {
 }
 
 var (
-	codeFence = regexp.MustCompile("^\\s*(?:(`{3,})[^`]*$|(~{3,}))")
+	codeFence = regexp.MustCompile("^\\s*(?:(?:[-*+]|\\d+[.)]) +)?(?:(`{3,})[^`]*$|(~{3,}))")
 	codeSpan  = regexp.MustCompile("^`+([^`\n]+`+)?")
 )
 

@@ -16,7 +16,7 @@ const (
 
 // Conversation is what people have said about a launch's card.
 type Conversation struct {
-	// Command is set if the event's comment starts with one.
+	// Command is set if the event's comment has one.
 	Command tracker.Command `json:"command,omitzero"`
 	// CommandBy is the author of Command, unless that is a trusted person.
 	CommandBy *Author `json:"command_by,omitempty"`
@@ -63,14 +63,37 @@ func NewConversation(row *Effect, comments []tracker.Comment) Conversation {
 // AuthorName returns what a run calls the author of a comment.
 func AuthorName(a tracker.Actor) string { return cmp.Or(a.Name, a.ID) }
 
-// ParseCommand returns the command with which the event's comment starts; the zero value if there is none.
-// A machine's comment must start with it literally, so that the texts that it quotes start nothing.
+// ParseCommand returns the command of the event's comment; the zero value if there is none. Of several, it is
+// the one that Commanded names, or else the first.
 func (e *Event) ParseCommand() tracker.Command {
+	commands := e.ParseCommands()
+	if len(commands) == 0 {
+		return tracker.Command{}
+	}
+	return commands[max(0, slices.IndexFunc(commands, func(c tracker.Command) bool { return c.Name == e.Commanded }))]
+}
+
+// ParseCommands returns all commands of the event's comment. A machine's comment must start with its command
+// literally, so that the texts that it quotes start nothing.
+func (e *Event) ParseCommands() []tracker.Command {
 	switch {
 	case e.Comment == nil:
-		return tracker.Command{}
+		return nil
 	case e.Actor.Kind == tracker.ActorHuman:
-		return tracker.TypedCommand(e.Comment.Text)
+		return tracker.TypedCommands(e.Comment.Text)
 	}
-	return tracker.ParseCommand(e.Comment.Text)
+	if command := tracker.ParseCommand(e.Comment.Text); command.Name != "" {
+		return []tracker.Command{command}
+	}
+	return nil
+}
+
+// forCommand returns the event as a subscription with that command, which may be empty, sees it.
+func (e *Event) forCommand(command string) *Event {
+	if command == "" {
+		return e
+	}
+	event := *e
+	event.Commanded = tracker.CommandName(command)
+	return &event
 }

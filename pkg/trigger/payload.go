@@ -83,14 +83,18 @@ func (e *Event) WhyNoData() string {
 // EventFor returns the row's event for the subscription's launch or action. An approval covers the card's text
 // and no other, so a payload with an outsider's other text is left out (W15, outsiders). card may be nil.
 func (e *Effect) EventFor(s *Subscription, card *tracker.Card) *Event {
+	seen := &e.Event
+	if s != nil {
+		seen = seen.forCommand(s.On.Command)
+	}
 	w := e.Event.Webhook
 	if w == nil || w.Omitted != "" || card == nil || card.TextAuthor().IsZero() || s.Outsiders == OutsidersAllow || e.Event.Decides() {
-		return &e.Event
+		return seen
 	}
 	if e.Approval() == nil && len(card.Approvals) == 0 || w.Text == tracker.TextDigest(card.Title, card.Body) {
-		return &e.Event
+		return seen
 	}
-	event := e.Event
+	event := *seen
 	event.Data = nil
 	event.Webhook = &tracker.Webhook{Omitted: tracker.OmittedOutdated}
 	return &event

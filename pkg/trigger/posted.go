@@ -10,6 +10,8 @@ type Posted struct {
 	// Question is the comment with the run's latest question, and Asked the number of its step.
 	Question Post `json:"question,omitempty,omitzero"`
 	Asked    int  `json:"asked,omitempty"`
+	// AskedText is that question, which the run forgets if it ends without an answer.
+	AskedText string `json:"asked_text,omitempty"`
 	// Reply is the text of Comment in the row of a command. It is set once the command was applied.
 	Reply string `json:"reply,omitempty"`
 	// Refusal is the comment that says why the tracker has refused a change.

@@ -66,7 +66,7 @@ type SubscriptionSpec struct {
 	Missed     Missed  `json:"missed,omitempty" zero:"once" enum:"once,skip" doc:"what to do about missed scheduled times. once: launch the latest one late; skip: launch none"`
 	Overlap    Overlap `json:"overlap,omitempty" zero:"skip" enum:"skip,queue" doc:"what to do if an earlier launch is still in progress at a scheduled time. skip: launch nothing; queue: the launch waits"`
 	// Rounds lets the subscription follow its own launches (W23, rounds).
-	Rounds int `json:"rounds,omitempty" minimum:"0" maximum:"100" doc:"react to failed checks and conflicts of the bot's own commits too. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round"`
+	Rounds int `json:"rounds,omitempty" minimum:"0" maximum:"100" doc:"react to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round"`
 	// For and WaitForBlockers make rows wait (StateWaiting).
 	For             string `json:"for,omitempty" maxLength:"63" doc:"fire once when the conditions have held this long without a break, such as 90m or 3d"`
 	WaitForBlockers bool   `json:"wait_for_blockers,omitempty" doc:"the launch waits until the cards that block its card are finished or deleted"`
@@ -121,7 +121,7 @@ type EventFilter struct {
 	To      string         `json:"to,omitempty" doc:"the column that the card enters"`
 	Sources []Source       `json:"sources,omitempty" maxItems:"100" doc:"the event is from one of these sources"`
 	// Command is stored without its slash.
-	Command string `json:"command,omitempty" maxLength:"64" doc:"a new comment starts with this command, such as /fix"`
+	Command string `json:"command,omitempty" maxLength:"64" doc:"a new comment has this command, such as /fix"`
 	// Schedule has five fields, as a crontab (package cron).
 	Schedule string `json:"schedule,omitempty" maxLength:"200" format:"multiline" doc:"a cron schedule: minute, hour, day of the month, month and weekday, such as 0 9 * * 1-5"`
 	Zone     string `json:"zone,omitempty" zero:"UTC" maxLength:"63" doc:"the time zone of the schedule, such as Europe/Berlin"`

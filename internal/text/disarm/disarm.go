@@ -27,8 +27,8 @@ var (
 	keyword = regexp.MustCompile(`(?i)(?:clos|resolv|complet)(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|reopen(?:s|ed)?`)
 	// reference matches what follows a keyword that names an issue: of GitHub, Gitea, Linear or Jira.
 	reference = regexp.MustCompile(`^(?:[*_~]|</?\w+>)*[\s\p{Zs}:](?:\W|_|</?\w+>)*(?:\[[^\]]*\]\()?\S*(?:[#!]\d|(?i:gh)-\d|` + address.NumberedPattern + `|[A-Z]-\d)`)
-	// command matches a line that starts with /name, also in emphasis or a code span, but not with a path.
-	command = regexp.MustCompile("(?m)^([\\s\\p{Zs}\\p{Cf}`*]*/)([\\pL\\pN][\\pL\\pM\\pN_-]*[:,.!?`*]*(?:$|[ \\t\\r\\f\\p{Zs}]))")
+	// command matches a line that starts with /name, also after mentions, in emphasis or in a code span, but not with a path.
+	command = regexp.MustCompile("(?m)^([\\s\\p{Zs}\\p{Cf}`*]*(?:@\\S+?[\\t\\p{Zs}]+[`*]*)*/)([\\pL\\pN][\\pL\\pM\\pN_-]*[:,.!?`*]*(?:$|[ \\t\\r\\f\\p{Zs}]))")
 	skipsCI = regexp.MustCompile(`(?i)\[(?:(?:skip|no) (?:ci|actions)|(?:ci|actions) skip)\]|skip-checks:`)
 	mention = regexp.MustCompile(`(^|[^a-zA-Z0-9])@+([^\s@\x{2060}])`)
 	webURL  = regexp.MustCompile(`https?://[^\s<>()\[\]]+`)

@@ -31,6 +31,8 @@ var markdownCases = map[string]string{
 	"fix [it](https://h.example/o/r/issues/7)":  "f°ix [it](https://h.example/o/r/issues/7)",
 	"completes ENG-12\n```\nfixes\n#1\n```":     "c°ompletes ENG-12\n```\nf°ixes\n#1\n```",
 	"/fix it\n/close\n  /lgtm\r\n":              "/°fix it\n/°close\n  /°lgtm\r\n",
+	"Hi,\n@a, @b **/fix** it":                   "Hi,\n@°a, @°b **/°fix** it",
+	"```\n@bot /fix\n```":                       "```\n@bot /°fix\n```",
 	"`/fix` now":                                "`/°fix` now",
 	`[\[a.png]] \[\[b.png]]`:                    `[°\[a.png]] \[°\[b.png]]`,
 	"[^1]: a\n\n    ![x](y) @mona":              "[^1]: a\n\n    [x](y) @°mona",
@@ -45,6 +47,9 @@ func TestMarkdown(t *testing.T) {
 	t.Parallel()
 	for in, want := range markdownCases {
 		require.Equal(t, want, visible(Markdown(in)))
+		for _, out := range []string{Markdown(in), Plain(in), Literal(in), "@maria " + After("@maria ", in)} {
+			require.Empty(t, tracker.TypedCommands(out), out)
+		}
 	}
 }
 

@@ -143,6 +143,7 @@ func (v *Evaluator) renderBody(
 	conversation := trigger.NewConversation(row, comments)
 	conversation.Feedback = feedback
 	event := *row.EventFor(s, card)
+	conversation.Command = event.ParseCommand()
 	if b.Body != "" {
 		transcript := (&trigger.LaunchEvent{Event: row.Event, Conversation: conversation}).TranscriptSince(time.Time{})
 		text, err := v.bot(b).Body(&match.Launch{Event: &event, Card: card, Args: args, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row), Conversation: transcript})

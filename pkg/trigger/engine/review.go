@@ -84,15 +84,30 @@ func (t *Tail) deliverComments(ctx context.Context, events []trigger.Event, batc
 	return nil
 }
 
-// commandedBots returns the bots of the command triggers that the event has fired.
+// commandedBots returns the bots of the command triggers that the start of the event's comment has fired.
 func (b *matchedBatch) commandedBots(e *trigger.Event) (bots []string) {
 	for i := range b.rows {
 		row := &b.rows[i]
-		if sub := b.subs[row.SubscriptionID]; row.EventSeq == e.Seq && sub != nil && sub.Subscription().On.Command != "" {
+		if row.EventSeq == e.Seq && b.commandOf(row) != "" && !b.byLaterCommand(row) {
 			bots = append(bots, row.BotID)
 		}
 	}
 	return bots
+}
+
+// commandOf returns the command of a row's trigger, or "".
+func (b *matchedBatch) commandOf(row *trigger.Effect) string {
+	if sub := b.subs[row.SubscriptionID]; sub != nil {
+		return tracker.CommandName(sub.Subscription().On.Command)
+	}
+	return ""
+}
+
+// byLaterCommand reports whether the row of a comment is for a command with which that does not start. In an answer,
+// such a line is only text.
+func (b *matchedBatch) byLaterCommand(row *trigger.Effect) bool {
+	command := b.commandOf(row)
+	return command != "" && command != tracker.TypedCommand(row.Event.Comment.Text).Name
 }
 
 // launchedBots returns the bots that the event will launch without a person's approval.
@@ -107,12 +122,16 @@ func (b *matchedBatch) launchedBots(e *trigger.Event) (bots []string) {
 	return bots
 }
 
-// endAnswered ends the event's launches of bots whose question it has answered, and drops their
-// progress rows.
+// endAnswered ends the event's launches of bots whose question it has answered, and the rows of an answer's later
+// commands. It drops their progress rows.
 func (b *matchedBatch) endAnswered(e *trigger.Event, bots []string) {
 	var progress []string
 	for i := range b.rows {
-		if row := &b.rows[i]; row.EventSeq == e.Seq && row.Job().ForBot() && slices.Contains(bots, row.BotID) {
+		row := &b.rows[i]
+		if row.EventSeq != e.Seq || len(bots) == 0 {
+			continue
+		}
+		if (row.Job().ForBot() && slices.Contains(bots, row.BotID)) || b.byLaterCommand(row) {
 			row.State = trigger.StateDone
 			row.Outcome = trigger.OutcomeAnswered
 			row.Reason = ""

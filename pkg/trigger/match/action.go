@@ -175,6 +175,7 @@ func actionFacts(e *trigger.Event, card *tracker.Card, run *trigger.RunFacts) *F
 // kinds of changes: the result has the first kind that fires the subscription, or else one that the
 // subscription names.
 func (m *Matcher) Seen(f *Facts) *Facts {
+	f.commanded = m.sub.On.Command
 	if f.e.Action == nil || len(m.Kinds) == 0 {
 		return f
 	}

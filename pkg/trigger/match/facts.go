@@ -21,8 +21,9 @@ type Facts struct {
 	addedList, removedList lazyList
 	// row is the event's report of a row, once it was needed.
 	row *trigger.EffectReport
-	// parsed is the command of the event's comment, once it was needed.
-	parsed *tracker.Command
+	// parsed has the commands of the event's comment, once one was needed. commanded is that of the current subscription.
+	parsed    []tracker.Command
+	commanded string
 	// dataValue is event.data, once it was needed.
 	dataValue ref.Val
 	// dataRead is set if the current evaluation has read it.
@@ -50,7 +51,7 @@ var noSnapshot = &tracker.Snapshot{}
 
 // NewFacts prepares an event for any number of matchers.
 func NewFacts(e *trigger.Event) *Facts {
-	f := &Facts{e: e}
+	f := &Facts{e: e, commanded: e.Commanded}
 	f.after.s, f.before.s = noSnapshot, noSnapshot
 	if e.After != nil {
 		f.after.s = e.After
@@ -103,12 +104,18 @@ func foldAll(list []string) []string {
 	return out
 }
 
-// command returns the command of the event's comment, which is empty if there is none.
+// command returns the subscription's command in the event's comment, or else the first. It is empty if there is none.
 func (f *Facts) command() *tracker.Command {
 	if f.parsed == nil {
-		f.parsed = new(f.e.ParseCommand())
+		f.parsed = append(f.e.ParseCommands(), tracker.Command{})
 	}
-	return f.parsed
+	own := tracker.CommandName(f.commanded)
+	for i := range f.parsed {
+		if own != "" && f.parsed[i].Name == own {
+			return &f.parsed[i]
+		}
+	}
+	return &f.parsed[0]
 }
 
 var noReport = &trigger.EffectReport{}
