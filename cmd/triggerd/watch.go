@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -122,7 +123,7 @@ type watcher struct {
 	id, output, status string
 }
 
-// newOutput returns what has not been printed of the output, of which the server keeps only the end. An
+// newOutput returns what has not been printed of the output, which may have lost its middle. An
 // incomplete line may still change, so it waits for its end or the run's.
 func (w *watcher) newOutput(output string, ended bool) string {
 	if !ended {
@@ -134,6 +135,9 @@ func (w *watcher) newOutput(output string, ended bool) string {
 	w.output = output
 	if printed == "" || output == "" {
 		return output
+	}
+	if !strings.HasPrefix(output, printed) {
+		output = runlog.AfterGap(output)
 	}
 	for i := range len(printed) {
 		if rest, ok := strings.CutPrefix(output, printed[i:]); ok {

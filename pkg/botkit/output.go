@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -20,10 +21,11 @@ const (
 	secretMaxBytes = 16 << 10
 )
 
-// output keeps the end of a run's raw output. Secrets are masked when it is sent, so it does not
+// output keeps the beginning and the end of a run's raw output. Secrets are masked when it is sent, so it does not
 // matter how they were split across writes.
 type output struct {
 	mu      sync.Mutex
+	head    []byte // set once raw has lost its beginning
 	raw     []byte
 	midLine bool // raw begins inside a line, and perhaps inside a secret
 	unsent  bool
@@ -37,6 +39,9 @@ func (o *output) Write(p []byte) (int, error) {
 	o.raw = append(o.raw, p...)
 	o.unsent = true
 	if len(o.raw) > 2*rawBytes {
+		if o.head == nil {
+			o.head = bytes.Clone(o.raw[:2*runlog.HeadBytes+secretMaxBytes])
+		}
 		kept := o.raw[len(o.raw)-rawBytes:]
 		lineEnd := bytes.IndexAny(kept[:secretMaxBytes], "\r\n")
 		o.midLine = lineEnd < 0
@@ -58,8 +63,10 @@ func (o *output) close() {
 func (o *output) take(secrets []string) string {
 	o.mu.Lock()
 	raw, midLine := o.raw, o.midLine
+	head := o.head
 	if !o.unsent {
-		raw = nil
+		o.mu.Unlock()
+		return ""
 	}
 	if !o.closed {
 		raw = raw[:bytes.LastIndexAny(raw, "\r\n")+1]
@@ -71,7 +78,12 @@ func (o *output) take(secrets []string) string {
 		firstLine, _, _ := strings.Cut(text, "\n")
 		text = text[min(len(firstLine), secretMaxBytes):]
 	}
-	return trigger.CleanOutput(text)
+	if head == nil {
+		return runlog.Clip(text)
+	}
+	first := redact.Secrets(redact.Terminal(string(head)), secrets...)
+	whole := max(strings.LastIndexByte(first, '\n')+1, len(first)-secretMaxBytes) // it may end inside a secret
+	return runlog.Join(strings.ToValidUTF8(first[:whole], ""), text)
 }
 
 // sendOutput sends the output if it has changed. A server that keeps no output is no error.

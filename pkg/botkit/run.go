@@ -123,7 +123,7 @@ func (r *Run) Link(url string) {
 	r.news.attach(func(latest *trigger.Report) { latest.URL = url })
 }
 
-// Output returns the writer for the run's log. Its last 64 KiB are shown on the run's page.
+// Output returns the writer for the run's log. The run's page shows 64 KiB of it: the beginning and the end.
 func (r *Run) Output() io.Writer { return r.output }
 
 // do works on the launch, reports while it does, and then reports the end.

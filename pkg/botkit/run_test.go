@@ -17,6 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -246,7 +247,7 @@ func TestRun_SendsNoSecret(t *testing.T) {
 	})
 }
 
-func TestOutput_KeepsTheEnd(t *testing.T) {
+func TestOutput_KeepsBothEnds(t *testing.T) {
 	t.Parallel()
 	kept := func(text string) string {
 		o := new(output)
@@ -255,8 +256,12 @@ func TestOutput_KeepsTheEnd(t *testing.T) {
 		require.LessOrEqual(t, len(o.raw), 2*rawBytes)
 		return o.take([]string{known})
 	}
-	filler := strings.Repeat("é\n", trigger.RunOutputMaxBytes/3-2)
-	require.Equal(t, " a ***\n"+filler, kept(strings.Repeat("earlier\n", 40_000)+"a long a "+known+"\n"+filler), "the limit falls inside the secret")
-	require.Equal(t, "fatal: early EOF", kept(strings.Repeat("Receiving objects\r", 20_000)+"fatal: early EOF"))
-	require.Regexp(t, `^[* ]+$`, kept(strings.Repeat(known+" ", 10_000)), "the raw output begins inside a secret")
+	gap := runlog.Join("", "")
+	long := "first " + known + "\n" + strings.Repeat("a line\n", 50_000) + "last " + known + "\n"
+	require.Equal(t, runlog.Clip(strings.ReplaceAll(long, known, "***")), kept(long))
+	require.Equal(t, gap+"fatal: early EOF", kept(strings.Repeat("Receiving objects\r", 20_000)+"fatal: early EOF"))
+	for shift := range 3 {
+		cut := kept(strings.Repeat(" ", 7*shift) + strings.Repeat(known+" ", 30_000))
+		require.Regexp(t, `^[* \n]+$`, strings.Replace(cut, gap, "", 1), "both cuts fall inside a secret")
+	}
 }

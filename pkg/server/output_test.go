@@ -58,10 +58,12 @@ func TestRunOutput(t *testing.T) {
 	}
 	require.Empty(t, shown())
 
-	rest := strings.Repeat("x", trigger.RunOutputMaxBytes-10)
 	withoutClaim, _, _ := strings.Cut(url, "?")
-	require.Equal(t, http.StatusNoContent, put(path, withoutClaim+"\n"+rest))
-	require.Equal(t, "et/00/***\n"+rest, shown(), "masked, and then cut")
+	require.Equal(t, http.StatusNoContent, put(path, strings.Repeat(withoutClaim+" ", 5000)))
+	require.Len(t, shown(), trigger.RunOutputMaxBytes)
+	head, tail, _ := strings.Cut(shown(), "\n[… the middle of this log is left out: its limit is 64 KiB …]\n…")
+	masked := strings.Repeat(url[:strings.LastIndex(url, "/")]+"/*** ", 5000)
+	require.True(t, strings.HasPrefix(masked, head) && strings.HasSuffix(masked, tail), "masked, and then cut")
 	require.Equal(t, http.StatusNoContent, put(path, "\x1b[31m<b>git clone https://x:hunter2@git.example\n"))
 	require.Equal(t, "<b>git clone https://***@git.example\n", shown())
 	require.NotContains(t, b.Get(t, token, "/v1/tenants/acme/effects").Body, "git clone")
@@ -76,6 +78,18 @@ func TestRunOutput(t *testing.T) {
 	require.Equal(t, http.StatusNoContent, put(path, "just after the end"))
 	require.Equal(t, "just after the end", shown())
 	require.Equal(t, http.StatusOK, b.send(t, token, http.MethodPost, effect+"/replay", "", `{}`).Status)
-	require.Empty(t, shown(), "it is of the run before")
+	require.Equal(t, "just after the end", shown(), "it survives the retry")
 	require.Equal(t, http.StatusGone, put(path, "late"))
+
+	var retry trigger.LaunchBody
+	require.NoError(t, json.Unmarshal([]byte((<-b.Launched).Body), &retry))
+	b.only(t, trigger.StateDone)
+	_, rest, _ := strings.Cut(retry.ReportURL, trigger.ReportPath)
+	b.Store.Fail("RunOutputGet")
+	require.Equal(t, http.StatusServiceUnavailable, put(trigger.ReportPath+rest, "lost"))
+	b.Store.Heal()
+	for _, text := range []string{"again\n", "again\nand more\n"} {
+		require.Equal(t, http.StatusNoContent, put(trigger.ReportPath+rest, text))
+		require.Equal(t, "just after the end\n[… the launch ran again …]\n"+text, shown())
+	}
 }

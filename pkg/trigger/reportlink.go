@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 )
 
 // Signer makes message authentication codes that only the holders of the seal key can make.
@@ -177,18 +177,20 @@ func (e *Effect) RunLasts(generation int, claim string, bot *BotSpec, now time.T
 }
 
 const (
-	// RunOutputMaxBytes is how much of a run's output is kept: the end.
+	// RunOutputMaxBytes is how much of a run's output is kept: the beginning and the end.
 	RunOutputMaxBytes = 64 << 10
 	// outputAfterEnd is how long after the end of its run a bot may still send the output.
 	outputAfterEnd = 10 * time.Minute
 )
 
-// RunOutput is the end of what the latest run of a row printed.
+// RunOutput is the log of a row's latest run that has sent one.
 type RunOutput struct {
 	TenantID   string `json:"tenant_id"`
 	EffectID   string `json:"effect_id"`
 	Generation int    `json:"generation"`
 	Text       string `json:"text"`
+	// Earlier has the logs of the runs before it, within RunOutputMaxBytes too.
+	Earlier string `json:"earlier,omitempty"`
 }
 
 // RunOutputs is an optional interface of a Store. It keeps outputs apart from their rows, so that
@@ -200,15 +202,10 @@ type RunOutputs interface {
 	RunOutputGet(ctx context.Context, tenantID, effectID string) (*RunOutput, error)
 }
 
-// CleanOutput returns output as it may be stored and shown: plain text without secrets, of which
-// the last RunOutputMaxBytes are kept. It masks before it cuts, so no part of a secret remains.
+// CleanOutput returns output as it may be stored and shown: plain text without secrets, and without
+// its middle if it exceeds RunOutputMaxBytes. It masks before it cuts, so no part of a secret remains.
 func CleanOutput(text string) string {
-	text = redact.Secrets(redact.Terminal(text))
-	from := max(0, len(text)-RunOutputMaxBytes)
-	for from < len(text) && !utf8.RuneStart(text[from]) {
-		from++
-	}
-	return text[from:]
+	return runlog.Clip(redact.Secrets(redact.Terminal(text)))
 }
 
 // AcceptsOutput reports whether the holder of a report URL may replace the row's output: during its

@@ -11,6 +11,9 @@ import (
 type RunWork struct {
 	Dir    string `json:"dir,omitempty"`
 	Branch string `json:"branch,omitempty"`
+	// Model is the agent's model, and Conversation the id under which the agent can resume its work.
+	Model        string `json:"model,omitempty"`
+	Conversation string `json:"conversation,omitempty"`
 	// Commits is the number of new commits.
 	Commits int `json:"commits"`
 	// Uncommitted is the number of files with uncommitted changes, and UncommittedFiles names the first of them.
@@ -51,6 +54,7 @@ func (w *RunWork) Masked(known ...string) *RunWork {
 	}
 	return &RunWork{
 		Dir: line(w.Dir, workTextMaxBytes), Branch: line(w.Branch, workNameMaxBytes), Replaced: commitID.FindString(w.Replaced),
+		Model: line(w.Model, workNameMaxBytes), Conversation: line(w.Conversation, workNameMaxBytes),
 		Commits: max(0, w.Commits), Uncommitted: max(w.Uncommitted, len(w.UncommittedFiles)),
 		UncommittedFiles: lines(w.UncommittedFiles, workFilesKept, workNameMaxBytes),
 		Notes:            lines(w.Notes, workNotesKept, workTextMaxBytes),

@@ -8,7 +8,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// runOutput returns the output of the row's current run, or of the deferred one; "" if there is none.
+// runOutput returns the log of all runs of the row; "" if there is none.
 func (a *API) runOutput(ctx context.Context, row *trigger.Effect) (string, error) {
 	outputs, ok := a.Store.(trigger.RunOutputs)
 	if !ok || !row.Job().ForBot() {
@@ -18,8 +18,8 @@ func (a *API) runOutput(ctx context.Context, row *trigger.Effect) (string, error
 	if errors.Is(err, tracker.ErrNotFound) {
 		return "", nil
 	}
-	if err != nil || output.Generation != row.Generation && (!row.ResumesDeferred() || output.Generation != row.Generation-1) {
+	if err != nil {
 		return "", err
 	}
-	return output.Text, nil
+	return output.Earlier + output.Text, nil
 }

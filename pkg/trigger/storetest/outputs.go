@@ -26,7 +26,7 @@ func (b *suite) TestRuns_OutputLivesAsLongAsItsRow(t *testing.T) {
 	}
 	require.ErrorIs(t, get(tenant, done.ID), tracker.ErrNotFound)
 
-	want := &trigger.RunOutput{TenantID: tenant, EffectID: done.ID, Generation: 1, Text: strings.Repeat("é\n", 20_000)}
+	want := &trigger.RunOutput{TenantID: tenant, EffectID: done.ID, Generation: 1, Earlier: "first\n", Text: strings.Repeat("é\n", 20_000)}
 	foreign := &trigger.RunOutput{TenantID: "other", EffectID: "other/000000000001|s1", Text: "theirs"}
 	for _, output := range []*trigger.RunOutput{{TenantID: tenant, EffectID: done.ID, Text: "first"}, want, {TenantID: tenant, EffectID: failed.ID, Text: "why"}, foreign} {
 		require.NoError(t, outputs.RunOutputPut(ctx, output))

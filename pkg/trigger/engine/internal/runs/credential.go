@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -60,5 +61,25 @@ func (r *Runs) SaveOutput(ctx context.Context, output trigger.RunOutput, claim s
 	}
 	output.EffectID = row.ID
 	output.Text = trigger.CleanOutput(output.Text)
+	if output.Earlier, err = earlierLogs(ctx, outputs, row); err != nil {
+		return fail(err)
+	}
 	return outputs.RunOutputPut(ctx, &output)
+}
+
+// earlierLogs returns the logs of the runs before a row's current one (W29, the log).
+func earlierLogs(ctx context.Context, outputs trigger.RunOutputs, row *trigger.Effect) (string, error) {
+	if row.Generation == 0 {
+		return "", nil
+	}
+	stored, err := outputs.RunOutputGet(ctx, row.TenantID, row.ID)
+	switch {
+	case errors.Is(err, tracker.ErrNotFound):
+		return "", nil
+	case err != nil:
+		return "", err
+	case stored.Generation == row.Generation:
+		return stored.Earlier, nil
+	}
+	return runlog.BeforeRerun(stored.Earlier + stored.Text), nil
 }
