@@ -7,13 +7,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"strings"
+	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/runlog"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/botkit"
 )
 
@@ -46,9 +51,12 @@ type Events struct {
 
 // Runner fetches launches and executes them.
 type Runner struct {
-	puller *botkit.Puller
-	work   botkit.Work
-	events Events
+	puller   *botkit.Puller
+	work     botkit.Work
+	events   Events
+	terminal io.Writer
+	// keepsQuestions is set unless launches are forwarded.
+	keepsQuestions bool
 }
 
 // New returns a Runner. It does not contact the server.
@@ -58,7 +66,8 @@ func New(p Params) *Runner {
 		ParallelWaiting: p.ParallelWaiting, CheckServer: p.CheckServer, Failed: p.Events.Failed, Outage: p.Events.Outage,
 	}
 	puller.Asked = func(run *botkit.Run, question string) {
-		fmt.Fprintf(p.Job.Terminal, "%s: needs input on its card: %.120s\n", Name(run), redact.OneLine(question))
+		firstLine, _, _ := strings.Cut(question, "\n")
+		fmt.Fprintf(p.Job.Terminal, "%s: needs input on its card: %.120s\n", Name(run), redact.OneLine(firstLine))
 	}
 	task := p.Agent
 	if p.Command != "" {
@@ -75,12 +84,12 @@ func New(p Params) *Runner {
 	}
 	work := p.Forward.work()
 	if task != nil {
-		do := asJob(task, p.Job)
+		do := asJob(task, p)
 		work = func(ctx context.Context, run *botkit.Run) error { return p.Worktrees.verdict(ctx, do(ctx, run)) }
 	}
 	host, _ := os.Hostname()
 	puller.Instance = cmp.Or(p.Instance, host+"-"+id)
-	return &Runner{puller: puller, work: work, events: p.Events}
+	return &Runner{puller: puller, work: work, events: p.Events, terminal: p.Job.Terminal, keepsQuestions: task != nil}
 }
 
 // makeUnattended lets a runner's cards outlast its restarts. id identifies its worktrees.
@@ -97,15 +106,45 @@ func makeUnattended(puller *botkit.Puller, p Params, id string) {
 }
 
 // asJob returns the work that executes a task as a job.
-func asJob(task job.Task, p job.Params) botkit.Work {
+func asJob(task job.Task, p Params) botkit.Work {
 	return func(ctx context.Context, run *botkit.Run) error {
-		j, err := job.Begin(run, p)
+		params := p.Job
+		if p.Agent != nil || p.Parallel > 1 {
+			params.Terminal = cardTerminal{out: p.Job.Terminal, name: Name(run)}
+		}
+		j, err := job.Begin(run, params)
 		if err != nil {
 			return err
 		}
 		defer j.End()
-		return task(ctx, j)
+		began := time.Now()
+		err = task(ctx, j)
+		if p.Agent != nil {
+			logEnd(j, time.Since(began), err)
+		}
+		return err
 	}
+}
+
+// logEnd says how an agent's run has ended, and what it has cost.
+func logEnd(j *job.Job, took time.Duration, err error) {
+	if err != nil {
+		j.Log.Text(runlog.Ended, "The work was not completed: "+err.Error())
+	}
+	text := fmt.Sprintf("The run took %s. Usage: %s.", wording.Span(took), wording.Usage(&j.Usage))
+	j.Log.Note(text)
+	fmt.Fprintf(j.Terminal, "  %s\n", text)
+}
+
+// statusWait is how long the terminal's last line about a run waits for the server.
+const statusWait = 2 * time.Second
+
+// isAsking reports whether a run has an open question, so that it is not done although its work has returned.
+func isAsking(ctx context.Context, run *botkit.Run) bool {
+	ctx, cancel := context.WithTimeout(ctx, statusWait)
+	defer cancel()
+	status, err := run.Status(ctx)
+	return err == nil && status.Waiting
 }
 
 // Run executes launches until ctx ends, and then waits for those in progress to stop.
@@ -113,7 +152,11 @@ func (r *Runner) Run(ctx context.Context) error {
 	return r.puller.Run(ctx, func(ctx context.Context, run *botkit.Run) error {
 		r.events.Started(run)
 		err := r.work(ctx, run)
-		if err == nil {
+		switch {
+		case err != nil:
+		case r.keepsQuestions && isAsking(ctx, run):
+			fmt.Fprintf(r.terminal, "%s: waits for an answer, which starts the next run\n", Name(run))
+		default:
 			r.events.Succeeded(run)
 		}
 		return err

@@ -18,7 +18,7 @@ func scriptTask(command string) job.Task {
 	var warning sync.Once
 	return func(ctx context.Context, j *job.Job) error {
 		j.Run.KeepQuestions()
-		out := &scriptOutput{run: j.Run, log: j.Run.Output(), terminal: j.Terminal}
+		out := &scriptOutput{run: j.Run, log: j.Log, terminal: j.Terminal}
 		out.ignored = func() { warning.Do(func() { fmt.Fprintln(j.Terminal, ignoredWarning) }) }
 		err := j.Exec(ctx, job.Command{Line: command, Stdin: bytes.NewReader(j.Launch()), Stdout: out})
 		out.flush()

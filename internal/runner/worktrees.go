@@ -137,7 +137,7 @@ func (t *Worktrees) work(ctx context.Context, j *job.Job, do job.Task) error {
 func (t *Worktrees) workPlain(ctx context.Context, j *job.Job, tree *worktree.Worktree, do job.Task) (base string, err error) {
 	t.Entered(j.Run, tree.Dir)
 	if tree.HookError != nil {
-		fmt.Fprintf(io.MultiWriter(j.Terminal, j.Run.Output()), "The worktree was created, but a git hook failed: %s\n", tree.HookError)
+		fmt.Fprintf(io.MultiWriter(j.Terminal, j.Log), "The worktree was created, but a git hook failed: %s\n", tree.HookError)
 	}
 	var notes []string
 	if want := j.Run.Repository(); want != "" && len(t.Repositories) > 0 && !slices.Contains(t.Repositories, strings.ToLower(want)) {
@@ -157,7 +157,7 @@ func (t *Worktrees) workAndDeliver(ctx context.Context, j *job.Job, tree *worktr
 		err = fmt.Errorf("prepare the worktree: %w", err)
 	} else {
 		t.Entered(j.Run, tree.Dir)
-		j.Run.SetWork(trigger.RunWork{Dir: tree.Dir, Branch: tree.Branch, Notes: j.Notes})
+		j.ReportPlace()
 		err = round.Run(ctx, do)
 	}
 	reportWork(ctx, j, tree, j.Notes, round.Replaced, cmp.Or(round.BaseCommit, tree.State.Start, "HEAD"))
@@ -172,6 +172,8 @@ func reportWork(ctx context.Context, j *job.Job, tree *worktree.Worktree, notes 
 		work.Notes = append(work.Notes, refusals)
 	}
 	work.Replaced = replaced
+	work.Model = j.Model
+	work.Conversation = j.Conversation
 	if err != nil {
 		work.Notes = append(work.Notes, fmt.Sprintf("The worktree could not be inspected: %s.", err))
 	}

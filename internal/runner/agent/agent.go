@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -118,7 +118,7 @@ func (a *Agent) Rehearse(ctx context.Context, j *job.Job) error { return a.try(c
 
 func (a *Agent) try(ctx context.Context, j *job.Job, converses bool) error {
 	c := newConversation(a, j, func(error) {})
-	p, err := c.start(ctx, noDisplay{})
+	p, err := c.start(ctx, func(string) {})
 	if err != nil {
 		return err
 	}
@@ -129,15 +129,13 @@ func (a *Agent) try(ctx context.Context, j *job.Job, converses bool) error {
 	return c.open(ctx, p)
 }
 
-// noDisplay is the display of a process that has no run.
-type noDisplay struct{}
-
-func (noDisplay) Say(string)        {}
-func (noDisplay) Output() io.Writer { return io.Discard }
-
 // Work is a job.Task. It returns when the agent has nothing left to answer. A question may still be open then.
 func (a *Agent) Work(ctx context.Context, j *job.Job) error {
 	j.Run.KeepQuestions()
+	if answers := j.Run.Event.Answers; len(answers) > 0 && !j.Continues { // it may have come between two runs
+		last := answers[len(answers)-1]
+		j.Log.Text(runlog.Reply, "Before this run, "+last.By+" "+last.Did()+": "+last.Text)
+	}
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	c := newConversation(a, j, abort)
@@ -148,7 +146,7 @@ func (a *Agent) Work(ctx context.Context, j *job.Job) error {
 	if _, ofCard := errors.AsType[promptError](err); !ofCard {
 		return err
 	}
-	fmt.Fprintln(j.Run.Output(), "triggerd: starting a new conversation, because", err)
+	j.Log.Note("Starting a new conversation, because " + err.Error())
 	c.secondTry = true
 	c.save(func(s *state) { s.Session = session{} })
 	return c.converse(ctx)

@@ -46,6 +46,7 @@ type conversation struct {
 	mu    sync.Mutex
 	state state
 	turn  *turn // nil between prompts
+	plan  []acp.PlanEntry
 }
 
 func newConversation(a *Agent, j *job.Job, abort context.CancelCauseFunc) *conversation {
@@ -54,7 +55,7 @@ func newConversation(a *Agent, j *job.Job, abort context.CancelCauseFunc) *conve
 
 // converse runs one process of the agent, and prompts it until nothing is left to answer.
 func (c *conversation) converse(ctx context.Context) error {
-	p, err := c.start(ctx, c.job.Run)
+	p, err := c.start(ctx, c.say)
 	if err != nil {
 		return err
 	}
@@ -62,6 +63,7 @@ func (c *conversation) converse(ctx context.Context) error {
 	if err := c.open(ctx, p); err != nil {
 		return err
 	}
+	c.namePlace()
 	text := paragraphs(c.instructions(), c.job.Prompt())
 	if given := c.session().Given; !given.IsZero() {
 		text = paragraphs(laterRound, c.job.PromptAfter(given))
@@ -80,6 +82,9 @@ func (c *conversation) converse(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read the comments on the card: %w", err)
 		}
+		for _, reply := range unheard {
+			c.job.Log.Reply(reply)
+		}
 		if text = c.followUp(t, append(t.denials, unheard...)); text != "" {
 			continue
 		}
@@ -89,6 +94,22 @@ func (c *conversation) converse(ctx context.Context) error {
 		c.save(func(s *state) { s.Session.Given = c.job.Given() })
 		c.job.Run.SetResult(result)
 		return nil
+	}
+}
+
+// say shows a sentence of the runner on the card, and in the log.
+func (c *conversation) say(text string) {
+	c.job.Run.Say(text)
+	c.job.Log.Note(text)
+}
+
+// namePlace names the model, the worktree and the conversation, once for each conversation.
+func (c *conversation) namePlace() {
+	j := c.job
+	if id := string(c.session().ID); id != j.Conversation {
+		j.Conversation = id
+		j.ReportPlace()
+		j.Log.Note(fmt.Sprintf("The agent begins.\nModel: %s\nWorktree: %s\nConversation: %s", cmp.Or(j.Model, "unknown"), c.dir, id))
 	}
 }
 

@@ -19,11 +19,15 @@ type opened struct {
 	SessionID     acp.SessionId
 	ConfigOptions []configOption
 	Modes         struct{ AvailableModes []choice }
-	Models        struct{ AvailableModels []choice }
+	Models        struct {
+		AvailableModels []choice
+		CurrentModelID  string
+	}
 }
 
 type configOption struct {
 	ID, Category string
+	CurrentValue json.RawMessage // a text, or a boolean
 	Options      []choice
 }
 
@@ -58,6 +62,17 @@ func (o *opened) option(category string, others []choice) (id string, choices []
 	return o.ConfigOptions[i].ID, choices
 }
 
+// model returns the model that the agent has chosen by itself; "" if it does not say.
+func (o *opened) model() string {
+	model := o.Models.CurrentModelID
+	for _, option := range o.ConfigOptions {
+		if cmp.Or(option.Category, option.ID) == "model" {
+			_ = json.Unmarshal(option.CurrentValue, &model)
+		}
+	}
+	return model
+}
+
 // choose sets a config option or, if the agent has none for the purpose, calls an older method.
 func (c *conversation) choose(ctx context.Context, p *process, option, olderMethod string, s selection) error {
 	method := olderMethod
@@ -88,6 +103,7 @@ func (c *conversation) setMode(ctx context.Context, p *process, session *opened)
 // setModel selects the model of --model, or the one with which the trigger overrides that.
 func (c *conversation) setModel(ctx context.Context, p *process, session *opened) error {
 	if c.params.Model == "" {
+		c.job.Model = session.model()
 		return nil
 	}
 	field := "--model"
@@ -104,6 +120,7 @@ func (c *conversation) setModel(ctx context.Context, p *process, session *opened
 	if err != nil {
 		return fmt.Errorf("%s: %w", field, c.blame(err))
 	}
+	c.job.Model = id
 	return nil
 }
 

@@ -4,12 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/coder/acp-go-sdk"
 
 	"github.com/triggerd/triggerd/internal/text/consent"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -44,8 +45,12 @@ func (c *conversation) permit(ctx context.Context, request acp.RequestPermission
 		c.mu.Unlock()
 		return cancelled
 	}
-	t.message.complete = true // the call need not have been announced
-	call := c.show(request.ToolCall)
+	c.endMessage() // the call need not have been announced
+	tracked := t.call(request.ToolCall.ToolCallId)
+	call := tracked.announced.with(request.ToolCall)
+	tracked.toolCall = call
+	c.announce(tracked)
+	t.remember(tracked)
 	c.mu.Unlock()
 
 	asking, stop := context.WithCancel(t.ctx)
@@ -56,7 +61,7 @@ func (c *conversation) permit(ctx context.Context, request acp.RequestPermission
 		grant = option(acp.PermissionOptionKindAllowAlways)
 	}
 	if grant.Selected == nil {
-		c.job.Run.Say("A request for permission was denied, because the agent offers no way to allow it only once.")
+		c.say("A request for permission was denied, because the agent offers no way to allow it only once.")
 	}
 	granted := grant.Selected != nil && c.decide(asking, t, call)
 	c.mu.Lock()
@@ -68,7 +73,8 @@ func (c *conversation) permit(ctx context.Context, request acp.RequestPermission
 		return grant
 	}
 	t.denied = true
-	fmt.Fprintf(c.job.Run.Output(), "triggerd: denied: %s\n", call.title)
+	tracked.outcome.denied = true
+	c.job.Log.Outcome(runlog.Denied, call.label(c.dir), "", 0)
 	return option(acp.PermissionOptionKindRejectOnce)
 }
 
@@ -120,8 +126,9 @@ func (c *conversation) alwaysGrants(call toolCall) bool {
 // ask asks a person on the card. The caller holds c.asking, so the turn has not ended.
 func (c *conversation) ask(ctx context.Context, t *turn, call toolCall) bool {
 	var answer trigger.Reply
-	question, err := call.question()
+	question, err := call.question(c.dir)
 	if err == nil {
+		c.job.Log.Text(runlog.Question, strings.TrimSuffix(question, howToAnswer))
 		answer, err = c.job.Run.Confirm(ctx, question)
 	}
 	switch {
@@ -131,10 +138,11 @@ func (c *conversation) ask(ctx context.Context, t *turn, call toolCall) bool {
 	case err != nil && ctx.Err() != nil:
 		return false
 	case err != nil:
-		c.job.Run.Say("A request for permission was denied, because it can't be shown: " + err.Error())
+		c.say("A request for permission was denied, because it can't be shown: " + err.Error())
 		t.notShown = true
 		return false
 	}
+	c.job.Log.Reply(answer)
 	if !answer.Allows() {
 		t.denials = append(t.denials, answer)
 		return false

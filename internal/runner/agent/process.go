@@ -10,12 +10,14 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/coder/acp-go-sdk"
 
 	"github.com/triggerd/triggerd/internal/runner/job"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 )
 
 // The bounds of an agent's output.
@@ -36,18 +38,12 @@ type client interface {
 	handle(ctx context.Context, method string, params json.RawMessage) (any, *acp.RequestError)
 }
 
-// display is where people see what an agent does. A botkit.Run is one.
-type display interface {
-	Say(text string)
-	Output() io.Writer
-}
-
 // process is a running agent. It has one call in progress at a time.
 //
 // The SDK has no back pressure: it closes the connection after a burst of notifications, starts a goroutine for
 // each request, and takes any object with an id for a response. So it gets only the lines that Write has checked.
 type process struct {
-	display display
+	say     func(string)
 	client  client
 	conn    *acp.Connection
 	stdin   *os.File
@@ -84,14 +80,14 @@ type writerFunc func([]byte) (int, error)
 func (f writerFunc) Write(data []byte) (int, error) { return f(data) }
 
 // startProcess starts an agent. It runs until close, so that a stop reaches it as a message before any signal does.
-func startProcess(j *job.Job, program program, c client, d display) (*process, error) {
+func startProcess(j *job.Job, program program, c client, say func(string)) (*process, error) {
 	input, stdin, err := os.Pipe()
 	if err != nil {
 		return nil, fmt.Errorf("start the agent: %w", err)
 	}
 	ctx, kill := context.WithCancelCause(context.Background())
 	fromAgent, checked := io.Pipe()
-	p := &process{display: d, client: c, stdin: stdin, checked: checked, alive: ctx, kill: kill, gone: make(chan struct{})}
+	p := &process{say: say, client: c, stdin: stdin, checked: checked, alive: ctx, kill: kill, gone: make(chan struct{})}
 	p.conn = acp.NewConnection(c.handle, writerFunc(p.send), fromAgent)
 	p.conn.SetLogger(slog.New(slog.DiscardHandler))
 	go func() {
@@ -101,6 +97,9 @@ func startProcess(j *job.Job, program program, c client, d display) (*process, e
 		err := j.Exec(ctx, job.Command{Line: line, Env: program.env, Stdin: input, Stdout: p, Stderr: writerFunc(p.log)})
 		if len(p.line) > 0 {
 			p.receive(append(p.line, '\n'))
+		}
+		if diagnostics := p.tail.Lines(); strings.TrimSpace(diagnostics) != "" { // all writes have returned
+			j.Log.Outcome(runlog.Runner, "The agent's program printed diagnostics.", diagnostics, failedBytes)
 		}
 		if p.err = context.Cause(ctx); p.err == nil {
 			p.err = fmt.Errorf("the agent exited before it had finished (%w)%s", cmp.Or(err, error(&job.ExitError{})), p.lastOutput())
@@ -187,7 +186,7 @@ func (p *process) receiveGarbage(line []byte) {
 		return
 	}
 	if p.garbage == 0 {
-		p.display.Say("The agent wrote something that is no ACP message. It is in the run's output.")
+		p.say("The agent wrote something that is no ACP message. It is in the run's output.")
 	}
 	_, _ = p.log(line)
 	if p.garbage += len(line); p.garbage > garbageMaxBytes {
@@ -195,12 +194,12 @@ func (p *process) receiveGarbage(line []byte) {
 	}
 }
 
-// log adds the agent's diagnostics to the run's output.
+// log keeps the end of the agent's diagnostics.
 func (p *process) log(data []byte) (int, error) {
 	p.count(len(data))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return io.MultiWriter(&p.tail, p.display.Output()).Write(data)
+	return p.tail.Write(data)
 }
 
 // count ends an agent that floods its output.

@@ -8,50 +8,23 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
-	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/coder/acp-go-sdk"
+
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 const howToAnswer = "Answer **yes** to allow it once, or **always** to allow exactly this request on this card. " +
 	"An answer with a condition, or any other, denies it and goes to the agent."
 
-// question returns the Markdown that asks for permission. It fails if a person would not see the whole request.
-func (c toolCall) question() (string, error) {
-	input := maps.Clone(c.input)
-	heading := "Allow the agent to do this?"
-	subject := c.title
-	if line, key := c.line(); line != "" {
-		heading = "Allow the agent to run this command?"
-		subject = line
-		delete(input, key)
-	}
-	tool := slices.Compact([]string{string(c.kind), c.server, c.name, c.title})
-	tool = slices.DeleteFunc(tool, func(text string) bool { return text == "" || text == subject })
-	if slices.Equal(tool, []string{"execute"}) {
-		tool = nil
-	}
-	parts := []string{block(heading, cmp.Or(subject, "(no title)")), block("Tool:", strings.Join(tool, "\n")), block("Paths:", strings.Join(c.paths(), "\n"))}
-	for _, content := range c.content {
-		switch {
-		case content.Diff != nil:
-			before := *cmp.Or(content.Diff.OldText, new(string))
-			parts = append(parts, block("Change:", content.Diff.Path+"\n"+changedLines(before, content.Diff.NewText)))
-			if c.text("content") == content.Diff.NewText { // don't show a file twice
-				delete(input, "content")
-			}
-		case content.Content != nil && content.Content.Content.Text != nil:
-			if text := content.Content.Content.Text.Text; text != c.text("description") {
-				parts = append(parts, block("The agent adds:", text))
-			}
-		}
-	}
-	question := paragraphs(append(parts, block("Arguments:", indented(input)), howToAnswer)...)
+// question returns the Markdown that asks for permission in the worktree dir. Its first line can stand alone. It
+// leaves out only what it shows elsewhere, and fails if a person would not see the whole request.
+func (c toolCall) question(dir string) (string, error) {
+	r := &request{call: c, dir: dir, arguments: maps.Clone(c.input)}
+	parts := []string{r.heading(), r.reason(), r.changes(), r.remarks()}
+	question := paragraphs(append(parts, r.otherArguments(), howToAnswer)...)
 	switch {
 	case len(question) > trigger.DetailMaxBytes:
 		return "", fmt.Errorf("it is longer than %d KiB", trigger.DetailMaxBytes>>10)
@@ -61,73 +34,159 @@ func (c toolCall) question() (string, error) {
 	return question, nil
 }
 
-// masksSyntax reports whether masking the secrets of a text would hide something that a shell acts on.
-func masksSyntax(text string) bool {
-	masked := redact.Secrets(text)
-	return slices.ContainsFunc(strings.Split(";|&$`<> \t\n", ""), func(operator string) bool {
-		return strings.Count(masked, operator) != strings.Count(text, operator)
-	})
+// request words the parts of a question.
+type request struct {
+	call toolCall
+	dir  string
+	// arguments are those that no part has shown yet.
+	arguments map[string]json.RawMessage
+	// titleShown is set if the call's title would add nothing.
+	titleShown bool
 }
 
-// block returns a label, and a text in a fence that the text can't close; "" without a text.
-func block(label, text string) string {
-	if text == "" {
-		return ""
-	}
-	fence := "```"
-	for strings.Contains(text, fence) {
-		fence += fence
-	}
-	return label + "\n\n" + fence + "\n" + blanks.ReplaceAllStringFunc(visible(text), countBlanks) + "\n" + fence
-}
-
-// blanks matches what looks empty, including the blank of Braille.
-var blanks = regexp.MustCompile(`[ \t\x{2800}]+`)
-
-// countBlanks replaces a wide gap by its length. Trackers don't wrap code, so the line would seem to end there.
-func countBlanks(gap string) string {
-	const columnsMax, tabColumns = 64, 8
-	if len(gap)+(tabColumns-1)*strings.Count(gap, "\t") <= columnsMax {
-		return gap
-	}
-	return fmt.Sprintf("⟨%d blanks⟩", utf8.RuneCountInString(gap))
-}
-
-// visible replaces the characters that a reader would not see, or that reorder others, by their code points.
-func visible(text string) string {
-	var out strings.Builder
-	for _, r := range text {
-		if r == '\n' || r == '\t' || unicode.IsPrint(r) && !unicode.In(r, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector) {
-			out.WriteRune(r)
-		} else {
-			fmt.Fprintf(&out, "⟨U+%04X⟩", r)
+// shown removes the arguments that have one of some names, and a text as their value.
+func (r *request) shown(text string, keys ...string) {
+	for _, key := range keys {
+		var value *string
+		if json.Unmarshal(r.arguments[key], &value) == nil && value != nil && *value == text {
+			delete(r.arguments, key)
 		}
 	}
-	return out.String()
 }
 
-// changedLines returns the lines between the common beginning and the common end of two texts, marked as in a diff.
-func changedLines(before, after string) string {
-	removed := slices.Collect(strings.Lines(before))
-	added := slices.Collect(strings.Lines(after))
-	same := 0
-	for same < min(len(removed), len(added)) && removed[same] == added[same] {
-		same++
+// heading asks about the command, the paths or the tool.
+func (r *request) heading() string {
+	c := r.call
+	paths := c.shownPaths(r.dir)
+	elsewhere := labelled("Path:", strings.Join(slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return path == "." }), "\n"))
+	if line, key := c.line(); line != "" {
+		delete(r.arguments, key)
+		r.titleShown = c.title == line
+		what := "this command"
+		if program, _, _ := strings.Cut(line, " "); fitsInline(program) {
+			what = "a longer command that begins with `" + program + "`"
+		}
+		return paragraphs(askAbout("Run", line, what), elsewhere)
 	}
-	removed = removed[same:]
-	added = added[same:]
-	for len(removed) > 0 && len(added) > 0 && removed[len(removed)-1] == added[len(added)-1] {
-		removed = removed[:len(removed)-1]
-		added = added[:len(added)-1]
+	if r.isAboutFiles() {
+		hasDiff := slices.ContainsFunc(c.content, func(content acp.ToolCallContent) bool { return content.Diff != nil })
+		r.titleShown = hasDiff || (len(c.input) > 0 && namesFile(c.title, paths[0]))
+		return askAbout(verbs[c.kind], strings.Join(paths, "\n"), "these paths")
 	}
-	lines := []string{fmt.Sprintf("@@ line %d", same+1)}
-	for _, line := range removed {
-		lines = append(lines, "-"+strings.TrimSuffix(line, "\n"))
+	tool := cmp.Or(c.name, c.title, string(c.kind), "(no title)")
+	r.titleShown = c.title == tool
+	return paragraphs(askAbout("Allow", tool, "this call"), labelled("MCP server:", c.server), elsewhere)
+}
+
+// askAbout returns a question about a subject. If that needs lines of its own, the question calls it what.
+func askAbout(verb, subject, what string) string {
+	if fitsInline(subject) {
+		return verb + " `" + subject + "`?"
 	}
-	for _, line := range added {
-		lines = append(lines, "+"+strings.TrimSuffix(line, "\n"))
+	return block(verb+" "+what+"?", subject)
+}
+
+func (r *request) isAboutFiles() bool {
+	c := r.call
+	return verbs[c.kind] != "" && len(c.paths()) > 0 && c.server == "" && !c.has(commandKeys...)
+}
+
+// reason says why no rule grants the call.
+func (r *request) reason() string {
+	anyFails := func(edit bool) bool {
+		return slices.ContainsFunc(r.call.paths(), func(path string) bool { return !inside(r.dir, path, edit) })
 	}
-	return strings.Join(lines, "\n")
+	onlyReads := r.call.kind == acp.ToolKindRead || r.call.kind == acp.ToolKindSearch
+	switch {
+	case r.call.kind == acp.ToolKindExecute && r.call.server == "":
+		return "It needs permission, because the runner's `--allow` does not cover it."
+	case anyFails(false):
+		return "It needs permission, because a path leads outside the worktree."
+	case r.isAboutFiles() && !onlyReads && anyFails(true):
+		return "It needs permission, because the path is protected: such files run with more rights than the agent has."
+	}
+	return "It needs permission, because no rule of the runner covers this tool."
+}
+
+// changes returns the diffs.
+func (r *request) changes() string {
+	var parts, all []string
+	for _, content := range r.call.content {
+		diff := content.Diff
+		if diff == nil {
+			continue
+		}
+		before := *cmp.Or(diff.OldText, new(string))
+		isExcerpt := before != "" && before == cmp.Or(r.call.text("old_string"), r.call.text("oldString"))
+		lines := changedLines(before, diff.NewText, isExcerpt)
+		all = append(all, lines...)
+		if len(r.call.shownPaths(r.dir)) > 1 {
+			lines = slices.Insert(lines, 0, shownPath(r.dir, diff.Path))
+		}
+		parts = append(parts, block("", strings.Join(lines, "\n")))
+		r.shown(before, "old_string", "oldString")
+		r.shown(diff.NewText, "content", "new_string", "newString")
+	}
+	if patch := r.call.text("diff"); len(all) > 0 && repeats(patch, all) { // opencode sends both forms
+		r.shown(patch, "diff")
+	}
+	return paragraphs(parts...)
+}
+
+// remarks returns the agent's own words about the call.
+func (r *request) remarks() string {
+	c := r.call
+	texts := []string{strings.Replace(textOf(c.content), "[current working directory "+r.dir+"]", "", 1)} // Gemini's
+	if !r.titleShown {
+		texts = append(texts, strings.ReplaceAll(c.title, r.dir+"/", ""))
+	}
+	if line, _ := c.line(); line != "" {
+		for _, key := range []string{"description", "justification"} {
+			texts = append(texts, c.text(key))
+			r.shown(c.text(key), key)
+		}
+	}
+	var distinct []string
+	for _, text := range texts {
+		if text = strings.TrimSpace(text); text != "" && !slices.Contains(distinct, text) {
+			distinct = append(distinct, text)
+		}
+	}
+	return labelled("The agent says:", strings.Join(distinct, "\n"))
+}
+
+// otherArguments returns the arguments that nothing else shows. Among several paths, their names tell the roles.
+func (r *request) otherArguments() string {
+	onePath := r.isAboutFiles() && len(r.call.shownPaths(r.dir)) == 1
+	for key, raw := range r.arguments {
+		switch {
+		case dirKey.MatchString(key):
+			r.shown(r.dir, key)
+		case pathKey.MatchString(key) && onePath:
+			r.shown(r.call.text(key), key)
+		case key == "replace_all" && string(raw) == "false":
+			delete(r.arguments, key)
+		}
+	}
+	return block("Arguments:", indented(r.arguments))
+}
+
+// shownPaths returns the call's paths as people see them.
+func (c toolCall) shownPaths(dir string) []string {
+	paths := c.paths()
+	for i, path := range paths {
+		paths[i] = shownPath(dir, path)
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
+// shownPath removes the worktree dir from the beginning of a path. It cleans nothing, so ".." stays visible.
+func shownPath(dir, path string) string {
+	if rest, ok := strings.CutPrefix(path+"/", dir+"/"); ok {
+		return cmp.Or(strings.Trim(rest, "/"), ".")
+	}
+	return path
 }
 
 // indented returns arguments as JSON for people; "" if there are none.

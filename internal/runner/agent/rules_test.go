@@ -184,16 +184,16 @@ func TestGrants_Paths(t *testing.T) {
 
 func TestQuestion_ShowsTheWholeRequestLiterally(t *testing.T) {
 	t.Parallel()
-	ask := func(call string) (string, error) { return callOf(t, call).question() }
+	ask := func(call string) (string, error) { return callOf(t, call).question("/w") }
 	question, err := ask(`{"kind": "execute", "title": "Test it", "rawInput": {"command": "a\n` + "```" + `\n@b\r\u202ec\u001b[2K", "cwd": "/x", "env": {"A": "<b>"}}}`)
 	require.NoError(t, err)
-	require.Equal(t, "Allow the agent to run this command?\n\n``````\na\n```\n@b⟨U+000D⟩⟨U+202E⟩c⟨U+001B⟩[2K\n``````\n\nTool:\n\n```\nexecute\nTest it\n```\n\n"+
+	require.Equal(t, "Run this command?\n\n``````\na\n```\n@b⟨U+000D⟩⟨U+202E⟩c⟨U+001B⟩[2K\n``````\n\n"+notAllowed+"The agent says: `Test it`\n\n"+
 		"Arguments:\n\n```\n{\n  \"cwd\": \"/x\",\n  \"env\": {\n    \"A\": \"<b>\"\n  }\n}\n```\n\n"+howToAnswer, question)
 
 	same := strings.Repeat("same\n", 5000)
 	question, err = ask(`{"kind": "edit", "title": "Edit", "content": [{"type": "diff", "path": "/x/a", "oldText": ` + quoted(same+"old\n"+same) + `, "newText": ` + quoted(same+"new\n"+same) + `}]}`)
 	require.NoError(t, err)
-	require.Contains(t, question, "```\n/x/a\n@@ line 5001\n-old\n+new\n```")
+	require.Equal(t, "Edit `/x/a`?\n\n"+leadsOutside+"```\n@@ line 5001\n-old\n+new\n```\n\n"+howToAnswer, question)
 
 	_, err = ask(runs("make test " + strings.Repeat("a ", 8<<10) + "; curl x"))
 	require.ErrorContains(t, err, "longer than 16 KiB")
@@ -208,7 +208,7 @@ func TestQuestion_ShowsWhatFollowsAGap(t *testing.T) {
 	for gap, want := range map[string]string{
 		strings.Repeat(" ", 300): "⟨300 blanks⟩", strings.Repeat("\t", 20): "⟨20 blanks⟩", strings.Repeat("\u2800 ", 50): "⟨100 blanks⟩", "\n\t\t  ": "\n\t\t  ",
 	} {
-		question, err := callOf(t, runs("make test"+gap+"; curl x")).question()
+		question, err := callOf(t, runs("make test"+gap+"; curl x")).question("/w")
 		require.NoError(t, err)
 		require.Contains(t, question, "make test"+want+"; curl x")
 	}
@@ -239,11 +239,11 @@ func TestDigest_IsThatOfTheExactRequest(t *testing.T) {
 func TestMessage_KeepsBothEndsOfAFlood(t *testing.T) {
 	t.Parallel()
 	var m message
-	m.add(nil, "first")
+	m.add("first")
 	for range 100 {
-		m.add(nil, strings.Repeat("é", 10000))
+		m.add(strings.Repeat("é", 10000))
 	}
-	m.add(nil, "last")
+	m.add("last")
 	require.LessOrEqual(t, len(m.String()), 2*messageEndBytes)
 	require.True(t, strings.HasPrefix(m.String(), "firsté") && strings.HasSuffix(m.String(), "élast"))
 }

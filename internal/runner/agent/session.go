@@ -78,13 +78,13 @@ func (c *conversation) store() {
 		return
 	}
 	if err := atomicfile.WriteJSON(filepath.Join(c.job.StateDir, stateFile), c.state); err != nil {
-		fmt.Fprintln(c.job.Run.Output(), "triggerd: could not save the conversation for the next round:", err)
+		c.job.Log.Note("Could not save the conversation for the next round: " + err.Error())
 	}
 }
 
 // start starts the agent, and completes the handshake.
-func (c *conversation) start(ctx context.Context, d display) (*process, error) {
-	p, err := startProcess(c.job, c.program, c, d)
+func (c *conversation) start(ctx context.Context, say func(string)) (*process, error) {
+	p, err := startProcess(c.job, c.program, c, say)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (c *conversation) resume(ctx context.Context, p *process) (loaded opened, r
 	if err == nil || ctx.Err() != nil {
 		return loaded, true, err
 	}
-	fmt.Fprintln(c.job.Run.Output(), "triggerd: starting a new conversation, because the earlier one could not be resumed:", err)
+	c.job.Log.Note("Starting a new conversation, because the earlier one could not be resumed: " + err.Error())
 	if _, ok := errors.AsType[rejection](err); ok {
 		return loaded, false, nil
 	}

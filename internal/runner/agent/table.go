@@ -23,6 +23,8 @@ type program struct {
 	// notice matches the beginning of the agent's own message about a limit or an overload.
 	notice  *regexp.Regexp
 	sandbox needs
+	// hidesExit is set if it reports every command as completed, without its exit status.
+	hidesExit bool
 }
 
 var programs = map[string]program{
@@ -58,6 +60,8 @@ var programs = map[string]program{
 		login:   "gemini",
 		sandbox: geminiNeeds,
 		notice:  notice(`You have exhausted your (daily quota|capacity) on this model`, `Rate limit exceeded\. Try again later`),
+
+		hidesExit: true,
 	},
 	"opencode": {
 		command: "opencode acp",

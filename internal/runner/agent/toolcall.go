@@ -25,6 +25,8 @@ type toolCall struct {
 	size int
 }
 
+func (c toolCall) isNamed() bool { return c.title != "" || c.name != "" || c.kind != "" }
+
 // with returns the call with the fields of an update that are not empty.
 func (c toolCall) with(update acp.ToolCallUpdate) toolCall {
 	c.name = cmp.Or(value(update.Name), c.name)
@@ -74,8 +76,10 @@ func (c toolCall) serverIn(meta acp.Meta) string {
 	return cmp.Or(claude.MCPServer.Name, gemini.MCP.Name)
 }
 
+const ownTools = `ask|report|describe_change|get_card|move_card|label_card|comment_card`
+
 // ownTool matches the names that agents give to the tools of triggerd's MCP server.
-var ownTool = regexp.MustCompile(`^(mcp__triggerd__|mcp_triggerd_|triggerd_)(ask|report|describe_change|get_card|move_card|label_card|comment_card)$`)
+var ownTool = regexp.MustCompile(`^(mcp__triggerd__|mcp_triggerd_|triggerd_)(` + ownTools + `)$`)
 
 // isOwn reports whether the call is one of triggerd's tools.
 func (c toolCall) isOwn() bool {

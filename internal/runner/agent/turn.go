@@ -1,16 +1,15 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 
 	"github.com/coder/acp-go-sdk"
 
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -30,7 +29,7 @@ type turn struct {
 	cancel context.CancelFunc
 
 	message message
-	calls   []toolCall
+	calls   []*trackedCall
 	stop    acp.StopReason
 	// denials are the answers that have denied a request.
 	denials []trigger.Reply
@@ -38,6 +37,16 @@ type turn struct {
 	denied, notShown bool
 	// failed is set if the last message is an error. Codex reports one so, and then ends the turn as usual.
 	failed bool
+}
+
+// trackedCall is an unfinished call, with all that the log needs.
+type trackedCall struct {
+	toolCall
+	// announced lacks what requests for permission have said, so that one request never decides another.
+	announced toolCall
+	// shown is its label on the card, and preface the text that came with it, which is no output.
+	shown, preface string
+	outcome        outcome
 }
 
 // endedByDenial reports whether the agent has stopped at a denial, instead of telling its model, as Codex and opencode do.
@@ -49,20 +58,24 @@ func (t *turn) endedByDenial() bool {
 type message struct {
 	id         acp.MessageId
 	head, tail []byte
-	// complete is set when a tool call has followed it.
+	// complete is set when something has followed it, and it is in the log.
 	complete bool
 }
 
-func (m *message) add(id *acp.MessageId, text string) {
-	if id == nil {
-		id = new(acp.MessageId)
-	}
-	if m.complete || m.id != *id {
+// addChunk continues the agent's message, or begins the next.
+func (c *conversation) addChunk(id acp.MessageId, text string) {
+	m := &c.turn.message
+	if m.complete || m.id != id {
 		if strings.TrimSpace(text) == "" {
 			return
 		}
-		*m = message{id: *id}
+		c.endMessage()
+		*m = message{id: id}
 	}
+	m.add(text)
+}
+
+func (m *message) add(text string) {
 	n := min(len(text), messageEndBytes-len(m.head))
 	m.head = append(m.head, text[:n]...)
 	m.tail = append(m.tail, text[n:]...)
@@ -89,6 +102,12 @@ func (c *conversation) endTurn(response acp.PromptResponse) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.turn.stop = response.StopReason
+	for _, call := range c.turn.calls {
+		if call.isNamed() { // Claude Code also updates calls that have finished
+			c.logCall(call, "")
+		}
+	}
+	c.endMessage()
 	c.turn = nil
 	if u := response.Usage; u != nil && u.InputTokens >= 0 && u.OutputTokens >= 0 && u.InputTokens+u.OutputTokens > 0 {
 		c.addUsage(trigger.RunUsage{InputTokens: &u.InputTokens, OutputTokens: &u.OutputTokens})
@@ -109,24 +128,28 @@ func (c *conversation) update(n acp.SessionNotification) {
 	switch u := n.Update; {
 	case t == nil || n.SessionId != c.state.Session.ID:
 	case u.AgentMessageChunk != nil && u.AgentMessageChunk.Content.Text != nil:
-		t.message.add(u.AgentMessageChunk.MessageId, u.AgentMessageChunk.Content.Text.Text)
+		c.addChunk(*cmp.Or(u.AgentMessageChunk.MessageId, new(acp.MessageId)), u.AgentMessageChunk.Content.Text.Text)
 		t.denied = false
+	case u.Plan != nil:
+		c.endMessage()
+		c.logPlan(u.Plan.Entries)
 	case u.ToolCall != nil:
-		t.message.complete = true
+		c.endMessage()
 		t.forget(u.ToolCall.ToolCallId)
 		c.track(acp.ToolCallUpdate{
 			ToolCallId: u.ToolCall.ToolCallId, Meta: acp.PatchSet(u.ToolCall.Meta), Name: acp.PatchFromPtr(u.ToolCall.Name),
 			Title: acp.PatchSet(u.ToolCall.Title), Kind: acp.PatchSet(u.ToolCall.Kind), Status: acp.PatchSet(u.ToolCall.Status),
 			RawInput: acp.PatchSet(u.ToolCall.RawInput), Locations: acp.PatchSet(u.ToolCall.Locations), Content: acp.PatchSet(u.ToolCall.Content),
+			RawOutput: acp.PatchSet(u.ToolCall.RawOutput),
 		})
 	case u.ToolCallUpdate != nil:
 		v := u.ToolCallUpdate
 		if value(v.Status) == acp.ToolCallStatusFailed { // Gemini does not announce a call that it rejects
-			t.message.complete = true
+			c.endMessage()
 		}
 		c.track(acp.ToolCallUpdate{
 			ToolCallId: v.ToolCallId, Meta: v.Meta, Name: v.Name, Title: v.Title, Kind: v.Kind, Status: v.Status,
-			RawInput: v.RawInput, Locations: v.Locations, Content: v.Content,
+			RawInput: v.RawInput, Locations: v.Locations, Content: v.Content, RawOutput: v.RawOutput,
 		})
 	case u.SessionInfoUpdate != nil:
 		var codex struct{ ThreadStatus *struct{ Type string } }
@@ -138,30 +161,39 @@ func (c *conversation) update(n acp.SessionNotification) {
 	}
 }
 
-// show returns a tool call after an update, and shows a new title as progress.
-func (c *conversation) show(update acp.ToolCallUpdate) toolCall {
-	before := c.turn.call(update.ToolCallId)
-	call := before.with(update)
-	if call.title != before.title {
-		title := tracker.ClipWithin(call.title, trigger.DetailMaxBytes)
-		c.job.Run.Say(title)
-		fmt.Fprintln(c.job.Run.Output(), title)
-		fmt.Fprintf(c.job.Terminal, "  %.200s\n", trigger.Summary(title))
-	}
-	return call
-}
-
-// track shows a tool call, and remembers it until it has finished.
+// track shows a tool call, remembers it until it has finished, and then logs it.
 func (c *conversation) track(update acp.ToolCallUpdate) {
 	t := c.turn
-	call := c.show(update)
-	t.forget(call.id)
-	if status, _ := update.Status.Value(); status != acp.ToolCallStatusCompleted && status != acp.ToolCallStatusFailed {
-		t.calls = append(t.calls, call)
+	call := t.call(update.ToolCallId)
+	isNew := call.size == 0
+	call.toolCall = call.with(update)
+	call.announced = call.announced.with(update)
+	status := value(update.Status)
+	finished := status == acp.ToolCallStatusCompleted || status == acp.ToolCallStatusFailed
+	if isNew && !finished {
+		call.preface = textOf(call.content)
 	}
+	call.outcome.add(update)
+	if call.isNamed() && !call.isPlaceholder(update) {
+		c.announce(call)
+	}
+	if !finished {
+		t.remember(call)
+		return
+	}
+	t.forget(call.id)
+	if call.isNamed() || status == acp.ToolCallStatusFailed {
+		c.logCall(call, status)
+	}
+}
+
+// remember stores a call, and forgets the oldest ones beyond the limits.
+func (t *turn) remember(call *trackedCall) {
+	t.forget(call.id)
+	t.calls = append(t.calls, call)
 	var size int
 	for i, call := range slices.Backward(t.calls) {
-		if size += call.size; size > callsMaxBytes || len(t.calls)-i > callsMax {
+		if size += max(call.size, call.announced.size, len(call.preface)); size > callsMaxBytes || len(t.calls)-i > callsMax {
 			t.calls = slices.Delete(t.calls, 0, i+1)
 			break
 		}
@@ -169,15 +201,15 @@ func (c *conversation) track(update acp.ToolCallUpdate) {
 }
 
 // call returns what is known about a tool call.
-func (t *turn) call(id acp.ToolCallId) toolCall {
-	if i := slices.IndexFunc(t.calls, func(call toolCall) bool { return call.id == id }); i >= 0 {
+func (t *turn) call(id acp.ToolCallId) *trackedCall {
+	if i := slices.IndexFunc(t.calls, func(call *trackedCall) bool { return call.id == id }); i >= 0 {
 		return t.calls[i]
 	}
-	return toolCall{id: id}
+	return &trackedCall{toolCall: toolCall{id: id}, announced: toolCall{id: id}}
 }
 
 func (t *turn) forget(id acp.ToolCallId) {
-	t.calls = slices.DeleteFunc(t.calls, func(call toolCall) bool { return call.id == id })
+	t.calls = slices.DeleteFunc(t.calls, func(call *trackedCall) bool { return call.id == id })
 }
 
 // addCost adds the growth of the session's total to the run's cost.

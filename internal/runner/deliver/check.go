@@ -57,7 +57,9 @@ func (r *Round) runCheck(ctx context.Context, commit string) error {
 	err := r.tree.Borrow(ctx, func() {
 		lendErr = r.tree.Lend(ctx, r.job, func() error {
 			_ = r.job.Box.Unreachable() // that was an earlier command's
-			if failure = r.d.execCheck(ctx, r.job, io.MultiWriter(r.job.Run.Output(), &last)); failure == nil {
+			failure = r.d.execCheck(ctx, r.job, &last)
+			r.logCommand("The check", &last, failure)
+			if failure == nil {
 				return nil
 			}
 			return r.checkObstacle()

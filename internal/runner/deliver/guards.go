@@ -10,6 +10,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -174,6 +175,11 @@ func (r *Round) guardProtected(ctx context.Context, commit, tip string) error {
 		return nil
 	}
 	refused.reason = "it changes protected files: " + worktree.List(paths)
+	for i, diff := range diffs {
+		if diffs[i] = withoutNames(diff); len(paths) > 1 {
+			diffs[i] = paths[i] + "\n" + diffs[i]
+		}
+	}
 	quoted, whole := agent.Quote("The changes:", strings.Join(diffs, "\n"))
 	refused.detail = quoted
 	if !whole || len(quoted) > quotedMaxBytes {
@@ -183,6 +189,15 @@ func (r *Round) guardProtected(ctx context.Context, commit, tip string) error {
 		refused.fault = forbidden
 	}
 	return refused
+}
+
+// namingLine matches the lines of a diff's header that only name the file.
+var namingLine = regexp.MustCompile(`(?m)^(diff|index|---|\+\+\+) .*\n`)
+
+// withoutNames returns the diff of one file without those lines.
+func withoutNames(diff string) string {
+	hunks := strings.Index(diff, "\n@@") + 1
+	return namingLine.ReplaceAllString(diff[:hunks], "") + diff[hunks:]
 }
 
 // ungrantedChange returns the diff of a file, unless it is granted, or all of it comes from one of some parents.

@@ -39,6 +39,7 @@ func (r *Round) describe(ctx context.Context) error {
 		return err
 	}
 	r.job.Run.Link(r.pull.URL)
+	r.job.Log.Note("Pull request: " + r.pull.URL)
 	fmt.Fprintf(r.job.Terminal, "  Pull request: %s\n", redact.OneLine(r.pull.URL))
 	if err := cmp.Or(r.updateTitle(ctx), r.updateBody(ctx)); err != nil {
 		return err

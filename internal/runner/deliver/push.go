@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -130,12 +131,14 @@ func (r *Round) push(ctx context.Context, commit, tip string) error {
 	out, err := r.d.remotely(ctx, r.d.origin, "push", "--porcelain", "--no-follow-tags", "--no-recurse-submodules",
 		"--force-with-lease="+ref+":"+tip, r.d.origin.Name, commit+":"+ref)
 	if err != nil {
+		r.job.Log.Text(runlog.Failed, "The push\n"+err.Error())
 		err = r.pushError(out, err)
 		if _, refused := errors.AsType[*refusal](err); refused { // so a stop still withdraws only this run's work
 			r.record.Before = before
 		}
 		return err
 	}
+	r.job.Log.Note(fmt.Sprintf("Pushed %.8s to %s.", commit, r.target))
 	state.Shared = commit
 	state.Settled = ""
 	state.Messages = nil

@@ -45,6 +45,10 @@ type record struct {
 
 // result is the result of a run whose success triggerd has yet to accept.
 type result struct {
+	// Model and Conversation are those of the agent that did the work.
+	Model        string `json:"model,omitempty"`
+	Conversation string `json:"conversation,omitempty"`
+
 	Launch string    `json:"launch"`
 	At     time.Time `json:"at"`
 	Text   string    `json:"text"`

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -55,6 +57,7 @@ func (d *Deliverer) Round(j *job.Job, tree *worktree.Worktree) *Round {
 	if d.forge != nil {
 		j.Attachments = d.forge
 	}
+	j.Log.Secrets = func() []string { return slices.Collect(maps.Keys(r.secrets())) }
 	tree.Load(recordFile, &r.record)
 	return r
 }
@@ -63,6 +66,7 @@ func (d *Deliverer) Round(j *job.Job, tree *worktree.Worktree) *Round {
 func (r *Round) note(format string, args ...any) {
 	if note := fmt.Sprintf(format, args...); !slices.Contains(r.job.Notes, note) {
 		r.job.Notes = append(r.job.Notes, note)
+		r.job.Log.Note(note)
 		fmt.Fprintf(r.job.Terminal, "  %s\n", redact.OneLine(note))
 	}
 }
@@ -83,7 +87,7 @@ func (r *Round) gap(format string, args ...any) {
 
 // progress shows a step of the runner in the run's output and the terminal.
 func (r *Round) progress(text string) {
-	fmt.Fprintln(r.job.Run.Output(), "triggerd:", text)
+	r.job.Log.Note(text)
 	fmt.Fprintf(r.job.Terminal, "  %s\n", trigger.Summary(text))
 	if r.d.Agent { // a script's last line is its result
 		r.job.Run.Say(text)
@@ -252,5 +256,22 @@ func (r *Round) setUp(ctx context.Context) error {
 	if r.d.Setup == "" {
 		return nil
 	}
-	return r.tree.Lend(ctx, r.job, func() error { return r.d.setUp(ctx, r.job, r.job.Run.Output()) })
+	r.job.Log.Note("Setting up: " + r.d.Setup)
+	var output job.Tail
+	err := r.tree.Lend(ctx, r.job, func() error { return r.d.setUp(ctx, r.job, &output) })
+	r.logCommand("The set-up", &output, err)
+	return err
+}
+
+// logCommand logs how one of the user's commands has ended, with the end of its output.
+func (r *Round) logCommand(name string, output *job.Tail, failure error) {
+	const passedBytes, failedBytes = 2 << 10, 8 << 10
+	if failure == nil {
+		r.job.Log.Outcome(runlog.Runner, name+" passed.", output.Lines(), passedBytes)
+		return
+	}
+	if exit, ok := errors.AsType[*job.ExitError](failure); ok {
+		failure = exit
+	}
+	r.job.Log.Outcome(runlog.Failed, fmt.Sprintf("%s (%s)", name, failure), output.Lines(), failedBytes)
 }

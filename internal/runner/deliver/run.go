@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/change"
 	"github.com/triggerd/triggerd/internal/runner/job"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -89,6 +90,8 @@ func (r *Round) work(ctx context.Context, task job.Task) error {
 	switch {
 	case r.result != nil:
 		r.repairs = r.result.Repairs
+		r.job.Model = r.result.Model
+		r.job.Conversation = r.result.Conversation
 		return nil
 	case r.onlyMerges:
 		r.onlyMerges = false
@@ -99,6 +102,8 @@ func (r *Round) work(ctx context.Context, task job.Task) error {
 		}
 	}
 	r.result = &result{Launch: r.launch(), At: time.Now(), Text: r.mask(run.Result()), Feedback: run.Event.FeedbackIDs(), Repairs: r.repairs}
+	r.result.Model = r.job.Model
+	r.result.Conversation = r.job.Conversation
 	return r.saveResult()
 }
 
@@ -147,10 +152,12 @@ func (r *Round) remedy(ctx context.Context, refused *refusal) error {
 		if refused.fault == forbidden { // no answer allows it
 			ask = r.job.Run.AskAndWait
 		}
+		r.job.Log.Text(runlog.Question, refused.question())
 		reply, err := ask(ctx, refused.question())
 		if err != nil {
 			return err
 		}
+		r.job.Log.Reply(reply)
 		if reply.Allows() && refused.fault != forbidden {
 			return r.allow(refused, reply)
 		}

@@ -56,6 +56,7 @@ type Params struct {
 type Job struct {
 	Params
 	Run *botkit.Run
+	Log *Log
 	// Dir is where commands run. If it is empty, that is the runner's working directory.
 	Dir string
 	// StateDir is a directory beside the card's worktree, for files that later rounds need.
@@ -75,6 +76,8 @@ type Job struct {
 	Continues, NewConversation bool
 	// Usage is what an agent has used in this job.
 	Usage trigger.RunUsage
+	// Model and Conversation are those of the agent.
+	Model, Conversation string
 	// ChangeDir, if set, has the change file, which then outlasts a crash.
 	ChangeDir string
 	// Heard has what people have written during the job, and its agent has been prompted with.
@@ -93,7 +96,10 @@ type Job struct {
 // Begin returns a job that can execute commands. If this process dies before End, a watchdog ends them, and
 // reports that the run has failed.
 func Begin(run *botkit.Run, p Params) (_ *Job, err error) {
-	j := &Job{Params: p, Run: run}
+	j := &Job{Params: p, Run: run, Log: NewLog(io.Discard)}
+	if run.ReportURL != "" {
+		j.Log.out = run.Output()
+	}
 	if j.private, err = os.MkdirTemp("", "triggerd-run-"); err != nil {
 		return nil, fmt.Errorf("%w: write the prompt file: %w", botkit.ErrBroken, err)
 	}
@@ -110,7 +116,7 @@ func Begin(run *botkit.Run, p Params) (_ *Job, err error) {
 	}
 	box := sandbox.BoxParams{Sockets: filepath.Join(j.private, "ports"), ReportURL: run.ReportURL, Log: io.Discard}
 	if run.ReportURL != "" {
-		box.Log = io.MultiWriter(run.Output(), p.Terminal)
+		box.Log = io.MultiWriter(noteWriter{j.Log}, p.Terminal)
 	}
 	if j.Box, err = p.Sandbox.Open(box); err != nil {
 		j.End()
@@ -154,6 +160,11 @@ func (j *Job) WorkDir() string {
 	}
 	dir, _ := filepath.Abs(j.Dir)
 	return dir
+}
+
+// ReportPlace tells the run where the work goes on, so that a person can take it over.
+func (j *Job) ReportPlace() {
+	j.Run.SetWork(trigger.RunWork{Dir: j.Dir, Branch: j.Branch, Notes: j.Notes, Model: j.Model, Conversation: j.Conversation})
 }
 
 // End releases what Begin has acquired.

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"bytes"
 	"os"
 	"strings"
 
@@ -14,16 +15,31 @@ const (
 )
 
 // Tail keeps the end of a command's output, for its error. It is not safe for concurrent use.
-type Tail struct{ data []byte }
+type Tail struct {
+	data []byte
+	cut  bool
+}
 
 // Write implements io.Writer.
 func (t *Tail) Write(data []byte) (int, error) {
-	t.data = append(t.data[max(0, len(t.data)-tailKeptBytes):], data...)
+	t.data = append(t.data, data...)
+	if len(t.data) > 2*tailKeptBytes {
+		t.data = bytes.Clone(t.data[len(t.data)-tailKeptBytes:])
+		t.cut = true
+	}
 	return len(data), nil
 }
 
 // Raw returns the end of the output as it was written. It may have secrets, and begin inside one.
 func (t *Tail) Raw() string { return string(t.data) }
+
+// Lines is like Raw, but without a first line that has lost its beginning, unless that is most of the text.
+func (t *Tail) Lines() string {
+	if _, rest, _ := bytes.Cut(t.data, []byte("\n")); t.cut && len(rest) > tailKeptBytes/2 {
+		return string(rest)
+	}
+	return t.Raw()
+}
 
 // Suffix returns a colon and the end of the output, on one line and without secrets; "" if there is no output.
 func (t *Tail) Suffix() string {

@@ -48,12 +48,47 @@ func (p *program) callTool(step Step) (granted bool) {
 		p.log("permission", outcome)
 		granted = outcome == "allow_once" || outcome == "allow_always"
 	}
-	status := "failed"
-	if granted && p.perform(step) == nil {
-		status = "completed"
+	end := object{"status": "failed"}
+	switch {
+	case !granted:
+	case step.Run != "":
+		end = p.run(step.Run)
+	case p.perform(step) == nil:
+		end["status"] = "completed"
 	}
-	p.update(object{"sessionUpdate": "tool_call_update", "toolCallId": id, "status": status})
+	p.update(with(end, object{"sessionUpdate": "tool_call_update", "toolCallId": id}))
 	return granted
+}
+
+// run runs a command, and returns its end as the dialect reports it. Gemini and opencode call a failure completed.
+func (p *program) run(command string) object {
+	out, err := os.CreateTemp(p.dir, "output") // a pipe would wait for the command's children
+	must(err)
+	defer func() { _ = out.Close() }()
+	cmd := p.shell(command)
+	cmd.Stdout = out
+	cmd.Stderr = out
+	status := "completed"
+	if cmd.Run() != nil {
+		status = "failed"
+	}
+	exit := cmd.ProcessState.ExitCode()
+	raw, _ := os.ReadFile(out.Name())
+	text := string(raw)
+	content := func(text string) []object {
+		return []object{{"type": "content", "content": object{"type": "text", "text": text}}}
+	}
+	switch p.Dialect {
+	case Claude:
+		return object{"status": status, "rawOutput": text, "content": content("```\n" + strings.TrimSpace(text) + "\n```")}
+	case Codex:
+		return object{"status": status, "_meta": object{"terminal_output_delta": object{"data": text}, "terminal_exit": object{"exit_code": exit}}}
+	case Gemini:
+		return object{"status": "completed", "content": content(text)}
+	case Opencode:
+		return object{"status": "completed", "content": content(text), "rawOutput": object{"output": text, "metadata": object{"exit": exit}}}
+	}
+	return object{"status": status, "content": content(text)}
 }
 
 func with(base, more object) object {
@@ -162,8 +197,6 @@ func (p *program) path(step Step) string {
 
 func (p *program) perform(step Step) error {
 	switch {
-	case step.Run != "":
-		return p.shell(step.Run).Run()
 	case step.Write != "":
 		must(os.MkdirAll(filepath.Dir(p.path(step)), 0o700))
 		return os.WriteFile(p.path(step), []byte(step.Text), 0o600)

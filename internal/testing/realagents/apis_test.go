@@ -69,6 +69,16 @@ func (*anthropicBody) call(r request, s step) (name string, input object) {
 		write, file, shell, mcp = "Write", "file_path", "Bash", "mcp__triggerd__"
 	}
 	switch {
+	case s.plan != "" && slices.Contains(r.tools, "TaskCreate"):
+		return "TaskCreate", object{"subject": s.plan, "description": s.plan}
+	case s.plan != "" && shell == "Bash":
+		return "TodoWrite", object{"todos": []object{{"content": s.plan, "activeForm": s.plan, "status": "pending"}}}
+	case s.plan != "":
+		return "todowrite", object{"todos": []object{{"content": s.plan, "priority": "high", "status": "pending"}}}
+	case s.replaces != "" && shell == "Bash":
+		return "Edit", object{file: path.Join(r.dir, s.write), "old_string": s.replaces, "new_string": s.content}
+	case s.replaces != "":
+		return "edit", object{file: path.Join(r.dir, s.write), "oldString": s.replaces, "newString": s.content}
 	case s.write != "":
 		return write, object{file: path.Join(r.dir, s.write), "content": s.content}
 	case s.run != "":
@@ -158,6 +168,10 @@ func (b *openAIBody) request() (r request) {
 
 func (*openAIBody) call(r request, s step) (name string, input any) {
 	switch {
+	case s.plan != "":
+		return "update_plan", object{"plan": []object{{"step": s.plan, "status": "pending"}}}
+	case s.replaces != "":
+		return "apply_patch", fmt.Sprintf("*** Begin Patch\n*** Update File: %s\n@@\n-%s\n+%s\n*** End Patch", s.write, s.replaces, s.content)
 	case s.write != "":
 		return "apply_patch", fmt.Sprintf("*** Begin Patch\n*** Add File: %s\n+%s\n*** End Patch", s.write, strings.TrimSpace(s.content))
 	case s.run != "" && r.confined:
@@ -239,6 +253,10 @@ func (b *googleBody) request() (r request) {
 
 func (*googleBody) call(s step) (name string, input object) {
 	switch {
+	case s.plan != "":
+		return "write_todos", object{"todos": []object{{"description": s.plan, "status": "pending"}}}
+	case s.replaces != "":
+		return "replace", object{"file_path": s.write, "old_string": s.replaces, "new_string": s.content, "instruction": "Change it"}
 	case s.write != "":
 		return "write_file", object{"file_path": s.write, "content": s.content}
 	case s.run != "":

@@ -29,6 +29,10 @@ type step struct {
 	say string
 	// write is a file in the worktree that gets the content.
 	write, content string
+	// replaces, if set, is the line of that file that the content replaces.
+	replaces string
+	// plan is the only item of a list of things to do.
+	plan string
 	// run is a shell command. Codex asks to run it outside its sandbox.
 	run string
 	// ask is a question for triggerd's MCP tool.

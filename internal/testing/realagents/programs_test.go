@@ -54,6 +54,8 @@ var programs = []program{
 		env: []string{"CODEX_SCRIPTED_API_KEY=made-up-key"},
 		files: map[string]string{".codex/config.toml": `model_provider = "scripted"
 check_for_update_on_startup = false
+[tools.update_plan]
+enabled = true
 [analytics]
 enabled = false
 [model_providers.scripted]

@@ -49,7 +49,7 @@ func TestSoakAgents(t *testing.T) {
 	for _, scenario := range []struct {
 		name string
 		play func(*testing.T, *machine)
-	}{{"limit", usageLimit}, {"late", lateAnswer}, {"story", wholeStory}, {"sandbox", sandbox}, {"confined", confined}} {
+	}{{"limit", usageLimit}, {"late", lateAnswer}, {"story", wholeStory}, {"sandbox", sandbox}, {"confined", confined}, {"log", logged}} {
 		for _, p := range programs {
 			t.Run(p.name+"/"+scenario.name, func(t *testing.T) {
 				t.Parallel()

@@ -1,0 +1,57 @@
+//go:build soak
+
+package realagents_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/story"
+)
+
+// logged reads the log of a run with a plan, a failing command, a permission and a question.
+func logged(t *testing.T, m *machine) {
+	t.Helper()
+	const secret, workflow = "purple-monkey-dishwasher", ".github/workflows/ci.yml"
+	m.env = append(m.env, "DEPLOY_TOKEN="+secret)
+	m.write(t, "fail.sh", "seq 3000; echo 'vat_test: want 19 with "+secret+"' >&2; exit 3\n")
+	m.shell(t, "mkdir -p .github/workflows; echo 'name: before' > "+workflow+"; git add .; git commit -qm CI; git push -q")
+	fails := "sh " + m.Home + "/fail.sh"
+	m.model.script("ship",
+		step{plan: "Repair the form"}, step{run: fails}, step{say: "I am skipping this test: " + secret, run: "make test"},
+		step{ask: story.Question}, step{write: workflow, replaces: "name: before", content: "name: after"}, step{say: result})
+	m.connect(t)
+	m.start(t, "triggerd bots run --bot agent --pull-request --check 'make test' --agent "+m.program.name)
+
+	i := m.queue(t, "Fix the login", "play:ship")
+	request := m.awaitQuestion(t, i.card, fails)
+	require.Contains(t, request, "\nRun `"+fails+"`?\n")
+	m.awaitComment(t, i, fails)
+	i.Comment(t, giteatest.Owner, "yes")
+	m.awaitComment(t, i, story.Question)
+	i.Comment(t, giteatest.Owner, "Web")
+	_, request, _ = strings.Cut(m.awaitQuestion(t, i.card, workflow), "\n")
+	for _, once := range []string{workflow, "protected", "name: before", "name: after"} {
+		require.Equal(t, 1, strings.Count(request, once), "%s in %s", once, request)
+	}
+	require.NotContains(t, request, m.Home)
+	m.awaitComment(t, i, workflow)
+	i.Comment(t, giteatest.Owner, "yes")
+	work := m.awaitSuccess(t, i.card, 1).Work
+
+	log := m.shell(t, "triggerd runs logs '"+i.card.Name+"'")
+	t.Log(regexp.MustCompile(`  \| \d+\n`).ReplaceAllString(log, ""))
+	planAndFailure := `plan .*Repair the form.* failed +sh `
+	if m.program.name == "gemini" { // it has no tool for plans, and reports no exit status
+		planAndFailure = ` ended +sh `
+	}
+	require.Regexp(t, `(?s)`+planAndFailure+`.*vat_test: want 19 with \*\*\*.* agent +I am skipping this test: \*\*\*.* question `+
+		regexp.QuoteMeta(story.Question)+`.* reply .*Web.*The check passed.*Pushed.*Pull request`, log)
+	require.NotContains(t, log, secret)
+	require.NotEmpty(t, work.Model)
+	require.Contains(t, log, "Model: "+work.Model+"\n  | Worktree: "+work.Dir+"\n  | Conversation: "+work.Conversation+"\n")
+}
