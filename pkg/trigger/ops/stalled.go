@@ -9,18 +9,32 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// absent returns a trouble for each run whose runner has stopped reporting.
+// absent returns a trouble for each runner that has runs and has stopped reporting.
 func (h *health) absent(ctx context.Context, tenantID string) (out []Trouble, err error) {
 	if !h.running { // no runner can report
 		return nil, nil
 	}
 	running, err := newestIn(ctx, h, tenantID, trigger.StateRunning, causeRows, trigger.ViewSummary)
+	ofRunner := make(map[[2]string]int)
 	for i := range running {
-		if row := &running[i]; row.RunnerAbsent(h.now) {
-			out = append(out, Trouble{
-				Kind: TroubleWaiting, Severity: SeverityWarning, Tenant: tenantID, Bot: tracker.NameOf(row.BotID), Count: 1,
-				Effect: row.ID, Card: row.Event.Card, Since: &row.Run.RunnerAt, Cause: wording.AbsentWait(row.Worker).String(),
-			})
+		row := &running[i]
+		if !row.RunnerAbsent(h.now) {
+			continue
+		}
+		t := Trouble{
+			Kind: TroubleWaiting, Severity: SeverityWarning, Tenant: tenantID, Bot: tracker.NameOf(row.BotID),
+			Effect: row.ID, Card: row.Event.Card, Since: &row.Run.RunnerAt, Cause: wording.AbsentWait(row.Worker).String(),
+		}
+		runner := [2]string{row.BotID, row.Worker}
+		n, seen := ofRunner[runner]
+		if !seen {
+			n = len(out)
+			ofRunner[runner] = n
+			out = append(out, t)
+		}
+		out[n].Count++
+		if t.Since.Before(*out[n].Since) {
+			out[n].Since = t.Since
 		}
 	}
 	return out, err
