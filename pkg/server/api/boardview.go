@@ -25,7 +25,7 @@ type BoardView struct {
 type BoardColumn struct {
 	tracker.Column
 	Count    int         `json:"count" doc:"how many cards it has, capped at 10000"`
-	Cards    []BoardCard `json:"cards" doc:"by position. If there are too many: the latest of a terminal column, and the first of others"`
+	Cards    []BoardCard `json:"cards" doc:"by position. If there are too many: the latest of a terminal column, the first of others, and those that run or need a person"`
 	Triggers []string    `json:"triggers" doc:"the triggers that name the column"`
 }
 

@@ -344,6 +344,8 @@ func (f cardFace) About() template.HTML {
 		words = phrase{"for an earlier launch"}
 	case f.Run.State == trigger.StateWaiting:
 		words = phrase{"for " + cmp.Or(strings.Join(f.Run.Blockers, ", "), "its blockers")}
+	case f.Run.Row().RunFailed() && f.Run.Generation > 0:
+		words = append(words, ", "+wording.Plural(f.Run.Generation+1, "run"))
 	case f.Run.State == trigger.StateFailed && f.Run.Attempts > 1:
 		words = append(words, ", "+wording.Plural(f.Run.Attempts, "attempt"))
 	case took != "":

@@ -27,6 +27,8 @@ type movesPage struct {
 	Card  api.Card
 	At    string
 	Moves []cardMove
+	// Reversed says that the card's column is shown with its last card at the top.
+	Reversed bool
 }
 
 // moves is the menu as a page, for browsers without a script.
@@ -66,6 +68,9 @@ func (c *call) moves() (*movesPage, error) {
 		move := cardMove{ID: column.ID, Name: column.Title(), Here: column.ID == m.Card.Column}
 		if j := slices.IndexFunc(previews, func(p ops.Preview) bool { return p.Column == column.ID }); j >= 0 {
 			move.Preview = &previews[j]
+		}
+		if move.Here {
+			m.Reversed = column.Terminal
 		}
 		m.Moves = append(m.Moves, move)
 	}

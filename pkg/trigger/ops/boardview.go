@@ -39,6 +39,8 @@ type BoardView struct {
 	Partial bool
 	// since is the time from which on all runs are known.
 	since time.Time
+	// cut is set if a column was too long to read.
+	cut bool
 }
 
 // ColumnView is a column with its cards.
@@ -96,7 +98,7 @@ type BoardViewParams struct {
 }
 
 // BoardView returns the board with its cards. A long column is cut: if its cards are finished the
-// latest are shown, and otherwise the first.
+// latest are shown, and otherwise the first. Cards that run or need a person are never cut.
 func (x *Explainer) BoardView(ctx context.Context, p BoardViewParams) (*BoardView, error) {
 	wrap := func(err error) error { return fmt.Errorf("view of board %s/%s: %w", p.TenantID, p.BoardID, err) }
 	head, err := readHead(ctx, x.store, p.TenantID) // before what it is about
@@ -124,6 +126,7 @@ func (x *Explainer) BoardView(ctx context.Context, p BoardViewParams) (*BoardVie
 			if err := x.fill(ctx, board, c, c.ID == p.Long, &room); err != nil {
 				return nil, wrap(err)
 			}
+			v.cut = v.cut || c.Count > len(c.Cards)
 		}
 	}
 	switch {
@@ -285,6 +288,9 @@ func (x *Explainer) addRuns(ctx context.Context, v *BoardView, cardIDs []string,
 				ofCard[row.CardID] = append(ofCard[row.CardID], row)
 			}
 		}
+	}
+	if err := x.addActive(ctx, v, ofCard); err != nil {
+		return err
 	}
 	var runs []*trigger.Effect
 	for i := range v.Columns {

@@ -5,6 +5,10 @@
 const board = document.getElementById('board'), menu = document.getElementById('moves')
 const columnOf = card => card.closest('.col')
 const listOf = col => col.querySelector('.cards')
+// An active card leads a long column whatever its position, and a terminal column is shown in reverse.
+const leads = card => card.matches('[data-long] [data-active]')
+const reversed = col => 'terminal' in col.dataset
+const topOf = col => [...listOf(col).children].find(card => !leads(card)) ?? null
 
 // The answers for a card, as the menu "Move to…": a button for each column, with a verdict.
 async function answersFor(card) {
@@ -99,12 +103,14 @@ function dragging() {
   board.addEventListener('drop', e => {
     e.preventDefault()
     if (!card || !slot.parentNode) return
-    const near = way => { let c = slot[way]; while (c && (c === card || !c.matches('.card'))) c = c[way]; return c }
+    const near = way => { let c = slot[way]; while (c && (c === card || !c.matches('.card') || leads(c))) c = c[way]; return c }
     const col = slot.closest('.col'), above = near('previousElementSibling'), below = near('nextElementSibling')
     if (col === columnOf(card) && (slot.previousElementSibling === card || slot.nextElementSibling === card)) return
     const values = { column: col.dataset.column }
-    if (below) values.before = below.dataset.card
-    else if (above) values.after = above.dataset.card
+    if (reversed(col) && col !== columnOf(card)) return move(card, col, topOf(col), values)
+    const [before, after] = reversed(col) ? [above, below] : [below, above]
+    if (before) values.before = before.dataset.card
+    else if (after) values.after = after.dataset.card
     move(card, col, below, values)
   })
 
@@ -134,7 +140,8 @@ function menus() {
     menu.hidePopover()
     const { name, value } = e.submitter, own = columnOf(card)
     const col = name === 'column' ? [...board.querySelectorAll('.col')].find(c => c.dataset.column === value) : own
-    move(card, col, value === 'top' && name === 'at' ? listOf(own).firstElementChild : null, { [name]: value })
+    const first = value === 'top' && name === 'at'
+    move(card, col, first === reversed(col) ? null : topOf(col), { [name]: value })
     card.querySelector('.title').focus()
     card.scrollIntoView({ block: 'nearest', inline: 'center' })
   })
