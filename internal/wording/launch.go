@@ -175,6 +175,9 @@ func LastError(errs []trigger.AttemptError) *trigger.AttemptError {
 // rowArgs returns the placeholders that a row can fill in, with their values.
 func rowArgs(row *trigger.Effect) []string {
 	run := row.LatestRun()
+	if question := row.Question(); question != "" && run.Text != "" {
+		run.Text = QuestionLine(question, run.Confirm)
+	}
 	decision := lastDecision(row)
 	var runID, confirmed, blockers, failure string
 	if n := len(run.Steps); n > 0 {

@@ -315,10 +315,7 @@ func (p *Page) mouse(kind input.DispatchMouseEventType, at point, buttons int64)
 // Click clicks on the element that See would find.
 func (p *Page) Click(selector, text string) {
 	p.t.Helper()
-	at := p.point(selector, text)
-	p.mouse(chromedp.MouseMoved, at, 0)
-	p.mouse(chromedp.MousePressed, at, 1)
-	p.mouse(chromedp.MouseReleased, at, 0)
+	p.Rest(selector, text)()
 }
 
 // Fill types the value into the field with this label, in place of what it contains. In a

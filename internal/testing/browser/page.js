@@ -6,9 +6,9 @@
   const says = (e, text) => words(e.innerText).includes(text) || label(e).includes(text) || words(e.title).includes(text)
   const find = (selector, text) => [...document.querySelectorAll(selector)].find(e => visible(e) && says(e, text))
 
-  // Where to put the pointer, once nothing covers the element.
+  // Where to put the pointer, once nothing covers the element and it accepts clicks.
   const point = e => {
-    if (!e) return null
+    if (!e || e.matches('[data-moving]')) return null
     e.scrollIntoViewIfNeeded()
     const r = e.getClientRects()[0]
     const x = (Math.max(r.left, 0) + Math.min(r.right, innerWidth)) / 2

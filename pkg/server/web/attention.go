@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -18,6 +19,9 @@ import (
 
 func (p *Pages) attentionRoutes() {
 	p.form("/w/{tenant}/attention", p.attention, p.attentionAct)
+	p.get("/w/{tenant}/attention/mine", p.rememberLogin)
+	p.act("/w/{tenant}/runs/{effect}/accept", p.runAccept)
+	p.mux.HandleFunc("GET /w/{tenant}/runs/{effect}/outcome", p.signedIn(p.serveOutcome))
 	p.mux.HandleFunc("GET /w/{tenant}/attention/count", p.signedIn(p.serveBadge))
 	p.mux.HandleFunc("GET /w/{tenant}/attention/notifications", p.signedIn(p.serveNotifications))
 }
@@ -36,6 +40,8 @@ type waiting struct {
 	Bots   []api.Bot
 	Kinds  []waitKind
 	All    waitKind
+	// Login is the visitor's on trackers, and Mine the filter for their own items.
+	Login, Mine string
 	// Items are shown one by one, and MoreItems is how many are left out.
 	Items     []inboxItem
 	MoreItems int
@@ -106,7 +112,8 @@ func (c *call) waitFilter() filter { return c.filter("kind", "bot", "since", "te
 
 func (p *Pages) attention(c *call) (*page, error) {
 	q := c.URL.Query()
-	data := &waiting{Filter: c.waitFilter(), Sinces: sinces, Chosen: make(map[string]bool)}
+	data := &waiting{Filter: c.waitFilter(), Sinces: sinces, Chosen: make(map[string]bool), Login: c.login()}
+	data.Mine = c.mine(data.Login)
 	for _, action := range []string{"replay", "discard", "release"} {
 		ids := q[action]
 		if slices.Contains(ids, "chosen") {
@@ -197,7 +204,7 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 	w.All.Count = len(list.Stranded)
 	ofCause := make(map[string]int)
 	for i := range items {
-		item := inboxItem{items[i]}
+		item := newInboxItem(&items[i])
 		byCause := item.Kind == ops.InboxStranded || item.Kind == ops.InboxTrouble && w.Filter["person"] == ""
 		if !byCause && item.matches(w.Filter) && w.count(item.Status().Class, 1, false) {
 			w.Items = append(w.Items, item)
@@ -240,7 +247,7 @@ func (w *waiting) fill(items []ops.InboxItem, list *ops.CauseList) {
 // waitTitle says why effects wait, as a heading.
 func waitTitle(cause *ops.EffectCause) string {
 	if cause.State == trigger.StateHeld {
-		return cause.Subscription + ": " + holdText(cause.Reason)
+		return cause.Subscription + ": " + listing.HoldText(cause.Reason)
 	}
 	return causeTitle(cause)
 }

@@ -128,8 +128,8 @@ func (d *cardPage) questions(log []api.TimelineEntry) map[string][]came {
 	for _, id := range slices.Sorted(maps.Keys(launches)) {
 		for _, answer := range launches[id].Row().Answers() {
 			what := phrase{strong(launches[id].Bot), " had asked: ", quoted(message(answer.Question))}
-			if answer.Permission != "" {
-				what = append(phrase{strong(wording.Decided(&answer)), " "}, what...)
+			if answer.Confirms {
+				what = foldedRequest(&answer)
 			}
 			found[answer.ID] = append(found[answer.ID], came{Icon: "asks", What: what.html()})
 		}
@@ -402,7 +402,7 @@ func (t *told) outcome(e *api.Effect) came {
 			words = phrase{strong("Running"), " for ", since(e.AcceptedAt)}
 		}
 		for _, l := range e.Run.Progress[max(0, len(e.Run.Progress)-3):] {
-			line.Steps = append(line.Steps, linked(l.Text).html())
+			line.Steps = append(line.Steps, linked(progressLine(e.Run, l.Text)).html())
 		}
 		if s.Class == "asks" {
 			line.Steps = nil

@@ -21,6 +21,7 @@ var funcs = template.FuncMap{
 	"stamp": stamp, "recipes": recipes, "coded": coded, "message": func(text string) template.HTML { return flowing(message(text)) },
 	"facts": wording.RunFacts, "usagesum": wording.UsageSum,
 	"question": func(e api.Effect) string { return e.Row().Question() }, "deferred": func(e api.Effect) bool { return e.Row().Deferred() },
+	"unchanged": unchanged, "readfirst": readFirst,
 	"resultname": resultName, "cardlinks": cardLinks, "linked": func(text string) template.HTML { return linked(text).html() },
 	"asset": asset, "page": pageURL, "icon": icon, "avatar": avatar, "robot": robot, "slots": slots, "days": days,
 	"at": at, "since": since, "took": wording.Span, "state": stateOf,

@@ -1,19 +1,17 @@
 package web
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -21,7 +19,9 @@ import (
 var toReview = state{"review", "To review"}
 
 // inboxItem is an item of the inbox with its words.
-type inboxItem struct{ ops.InboxItem }
+type inboxItem struct{ listing.Item }
+
+func newInboxItem(item *ops.InboxItem) inboxItem { return inboxItem{listing.Item{InboxItem: *item}} }
 
 // Status returns the item's badge. Its class is the item's kind in the page's filter.
 func (i inboxItem) Status() state {
@@ -43,29 +43,20 @@ func (i inboxItem) Status() state {
 	return state{kind.Class, kind.Title}
 }
 
-// Name names the item's card, or else its trigger.
-func (i inboxItem) Name() string { return cmp.Or(i.Title, i.Card, i.Trigger, "A change") }
-
-// Says tells on one line what waits.
-func (i inboxItem) Says() string {
-	actor := cmp.Or(i.Bot, i.Trigger, "triggerd")
-	switch {
-	case i.Kind == ops.InboxQuestion:
-		return actor + " asks" + wording.Colon(unmarked(i.Summary))
-	case i.Kind == ops.InboxReview:
-		return resultName(i.Pull.URL) + " is ready for review"
-	case i.Kind == ops.InboxStranded:
-		return "Its worktree still has work" + wording.Colon(i.Summary)
-	case i.Kind == ops.InboxAbsent:
-		return actor + " " + wording.Absent.Bot + wording.Colon(i.Summary) + "."
-	case i.Kind == ops.InboxDeferred:
-		return actor + " will continue later" + wording.Colon(i.Summary) + "."
-	case i.State == trigger.StateHeld:
-		return actor + " is held: " + holdText(i.Reason)
-	case i.State == trigger.StateReconcile:
-		return actor + " may have started: there was no clear response"
+// Key changes with anything that a person decides about, so that a changed request is a new item on the page.
+func (i inboxItem) Key() string {
+	if i.Kind == ops.InboxHold {
+		return textKey(strings.Join([]string{i.ID, i.Title, i.Body, i.Comment}, "\x00"))
 	}
-	return actor + " failed" + wording.Colon(i.Summary)
+	return textKey(i.ID + i.Question)
+}
+
+// QuestionKey identifies the item's question; "" if it has none.
+func (i inboxItem) QuestionKey() string {
+	if i.Question == "" {
+		return ""
+	}
+	return textKey(i.Question)
 }
 
 // Whole reports whether the item has all that a person must read before deciding.
@@ -73,23 +64,13 @@ func (i inboxItem) Whole() bool {
 	return i.Question != "" || i.Kind == ops.InboxHold && (i.CardID == "" || i.CardRev > 0)
 }
 
-// isFor reports whether a person caused the item or is assigned to its card. An email address counts by its first part too.
-func (i inboxItem) isFor(person string) bool {
-	key := tracker.PersonKey(person)
-	login, _, _ := strings.Cut(key, "@")
-	return slices.Contains(i.People, key) || slices.Contains(i.People, login)
-}
-
 // matches applies the page's filter, apart from the kind.
 func (i inboxItem) matches(f filter) bool {
 	age, err := time.ParseDuration(f["since"])
 	text := strings.Join([]string{i.Card, i.Title, i.Summary}, "\n")
-	return (f["person"] == "" || i.isFor(f["person"])) && (f["bot"] == "" || f["bot"] == i.Bot) && (f["only"] == "" || f["only"] == i.Cause) &&
+	return (f["person"] == "" || i.IsFor(f["person"])) && (f["bot"] == "" || f["bot"] == i.Bot) && (f["only"] == "" || f["only"] == i.Cause) &&
 		(err != nil || time.Since(i.At) < age) && strings.Contains(tracker.Fold(text), tracker.Fold(f["text"]))
 }
-
-// holdText says why a launch is held.
-func holdText(reason trigger.Reason) string { return wording.Plain(reason, wording.Hold(reason)).Text }
 
 func (c *call) inbox(texts bool) (inbox ops.Inbox, err error) {
 	query := url.Values{}
@@ -149,7 +130,7 @@ func (p *Pages) serveNotifications(c *call) {
 	}
 	out := []notification{}
 	for i := range inbox.Items {
-		item := inboxItem{inbox.Items[i]}
+		item := newInboxItem(&inbox.Items[i])
 		to := c.to("attention")
 		if item.CardID != "" {
 			to = c.to("cards", item.CardID)

@@ -1,13 +1,11 @@
 package web
 
 import (
-	"cmp"
 	"html/template"
-	"net/url"
 	"regexp"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/wording"
 )
 
 // linked is a part of a phrase: text in which web addresses become links.
@@ -30,14 +28,4 @@ func (l linked) html() template.HTML {
 	return template.HTML(b.String() + template.HTMLEscapeString(text[from:])) //nolint:gosec // all text is escaped
 }
 
-// resultName returns a short name for a run's link: "Pull request #7", or its host.
-func resultName(link string) string {
-	u, err := url.Parse(link)
-	if err != nil {
-		return "Result"
-	}
-	if number := address.PullNumber(u.Path); number != "" {
-		return "Pull request #" + number
-	}
-	return cmp.Or(u.Host, "Result")
-}
+func resultName(link string) string { return wording.LinkName(link) }

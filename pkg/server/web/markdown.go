@@ -34,14 +34,6 @@ func markdownAt(text, page string) template.HTML {
 // stay as they were written: in "<table> or <div>?", the tags are the question.
 func message(text string) template.HTML { return convert(messages, text) }
 
-// markup finds code fences, the marks of headings, and text in bold or as code.
-var markup = regexp.MustCompile("`{3,}\\w* ?|(?:^|\\B)#{2,6} |^# |\\*\\*([^*\\s](?:[^*]*[^*\\s])?)\\*\\*|`([^`]+)`")
-
-// unmarked returns the summary of a question or result, which is Markdown on one line, as plain text.
-func unmarked(summary string) string {
-	return strings.TrimSpace(markup.ReplaceAllString(summary, "$1$2"))
-}
-
 func convert(converter goldmark.Markdown, text string) template.HTML {
 	var out bytes.Buffer
 	if costly(text) || converter.Convert([]byte(text), &out) != nil {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"html/template"
 	"maps"
@@ -26,102 +25,6 @@ func (p *Pages) runRoutes() {
 	p.get("/w/{tenant}/runs/{effect}", p.run)
 	p.act("/w/{tenant}/runs/{effect}/answer", p.runAnswer)
 	p.act("/w/{tenant}/runs/{effect}/{action}", p.runAct)
-}
-
-// runTab is a state that the list can be limited to.
-type runTab struct {
-	wording.Status
-	// Key names the tab in addresses.
-	Key    string
-	states trigger.State
-}
-
-var runTabs = []runTab{
-	{wording.Running, "running", trigger.StateRunning},
-	{wording.NeedsInput, "asks", trigger.StateRunning},
-	{wording.Queued, "queued", trigger.StatePending},
-	{wording.Waiting, "waiting", trigger.StateWaiting},
-	{wording.Held, "held", trigger.StateHeld},
-	{wording.Unconfirmed, "unclear", trigger.StateReconcile},
-	{wording.Failed, "failed", trigger.StateFailed},
-	{wording.Done, "done", trigger.StateDone},
-}
-
-type runList struct {
-	Filter filter
-	Tabs   []runTab
-	Sinces []option
-	Bots   []api.Bot
-	Rows   []api.Effect
-	Next   string
-	// Problem says what is wrong with the filter.
-	Problem string
-}
-
-func (p *Pages) runs(c *call) (*page, error) {
-	data := &runList{Filter: c.filter("state", "bot", "card", "since", "all"), Tabs: runTabs, Sinces: sinces}
-	var err error
-	if data.Bots, err = c.bots(); err != nil {
-		return nil, err
-	}
-	after := c.URL.Query().Get("after")
-	switch i := slices.IndexFunc(runTabs, func(t runTab) bool { return t.Key == data.Filter["state"] }); {
-	case i >= 0:
-		err = data.read(c, runTabs[i].states, after)
-	case after != "":
-		err = data.read(c, "", after)
-	default: // agents at work come first, however old their launches are
-		if err = data.read(c, trigger.StateRunning, ""); err == nil {
-			err = data.read(c, "", "")
-		}
-	}
-	if isStatus(err, http.StatusUnprocessableEntity) || isStatus(err, http.StatusNotFound) && data.Filter["card"] != "" {
-		rejected, _ := errors.AsType[*client.Error](err)
-		data.Problem = refusal(rejected)
-		err = nil
-	}
-	return &page{Template: "runs", Title: "Runs", Tab: "runs", Data: data}, err
-}
-
-// A page of runs reads until it has runsShown rows, at most runsReads times.
-const (
-	runsShown = 25
-	runsReads = 10
-)
-
-// read adds a page of rows in a state, or in any if that is "".
-func (l *runList) read(c *call, state trigger.State, after string) error {
-	query := url.Values{"bot": {l.Filter["bot"]}, "card": {l.Filter["card"]}, "newer_than": {l.Filter["since"]}, "state": {string(state)}, "limit": {"50"}}
-	enough := len(l.Rows) + runsShown
-	l.Next = after
-	for range runsReads {
-		query.Set("after", l.Next)
-		var list api.Page[api.Effect]
-		if _, err := c.api.Get(c.Context(), c.path("effects"), query, &list); err != nil {
-			return err
-		}
-		for i := range list.Items {
-			if l.shows(&list.Items[i]) {
-				l.Rows = append(l.Rows, list.Items[i])
-			}
-		}
-		if l.Next = list.Next; l.Next == "" || len(l.Rows) >= enough {
-			break
-		}
-	}
-	return nil
-}
-
-func (l *runList) shows(e *api.Effect) bool {
-	switch tab := l.Filter["state"]; {
-	case slices.ContainsFunc(l.Rows, func(listed api.Effect) bool { return listed.ID == e.ID }):
-		return false
-	case tab == "running", tab == "asks":
-		return stateOf(e).Class == tab
-	case tab == "waiting", l.Filter["all"] != "":
-		return true
-	}
-	return !wording.Background(e.Job(), e.State, e.Reason) && (!e.Job().IsAction() || !e.State.Over())
 }
 
 // tookOf says how long a run takes, or took.

@@ -36,9 +36,7 @@ func latestWords(e *api.Effect) phrase {
 	case e.Row().Deferred():
 		return phrase{"Resumes at ", at(e.NotBefore), ". ", linked(wording.Sentence(e.Run.Text))}
 	case e.Run != nil && e.Run.Text != "" && e.State == trigger.StateDone && (e.Left == nil || e.Outcome != trigger.OutcomeStopped):
-		return phrase{linked(unmarked(e.Run.Text))}
-	case e.Row().Question() != "":
-		return phrase{linked(unmarked(text))}
+		return phrase{linked(wording.Unmarked(e.Run.Text))}
 	case e.State == trigger.StateRunning:
 		return phrase{linked(text)} // in the bot's own words
 	case e.State == trigger.StatePending && e.Attempts > 0 && len(e.Errors) > 0:

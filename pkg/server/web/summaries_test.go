@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -15,7 +16,7 @@ func TestUnmarked(t *testing.T) {
 		"Run this? ```sh rm **/a **/b ``` Or not?":        "Run this? rm **/a **/b Or not?",
 		"Is `2**3**4` in C# right, as in #7?":             "Is 2**3**4 in C# right, as in #7?",
 	} {
-		require.Equal(t, want, unmarked(summary))
+		require.Equal(t, want, wording.Unmarked(summary))
 	}
 }
 

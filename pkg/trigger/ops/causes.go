@@ -77,6 +77,7 @@ type WaitingEffect struct {
 	Question    string    `json:"question,omitempty" doc:"the run's open question, whole, as Markdown"`
 	// StartedAt is needed to send a launch with an unknown result again.
 	StartedAt *time.Time `json:"delivery_started_at,omitempty"`
+	Runs      int        `json:"runs,omitempty" doc:"after a failed run: how often it has run"`
 }
 
 // CauseList has the causes for which effects wait, the most urgent first.
@@ -194,6 +195,9 @@ func (c *EffectCause) add(row *trigger.Effect, most int) {
 	}
 	e := WaitingEffect{ID: row.ID, CardID: row.CardID, Card: row.Event.Card, Title: row.Title(), Attempts: row.Attempts, At: at, URL: row.LatestRun().URL, AnswerAtURL: row.LatestRun().AnswerAtURL}
 	e.Question = row.Question()
+	if row.RunFailed() {
+		e.Runs = row.Generation + 1
+	}
 	if !row.DeliveryStartedAt.IsZero() {
 		e.StartedAt = &row.DeliveryStartedAt
 	}

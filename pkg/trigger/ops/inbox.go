@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -65,6 +66,7 @@ type InboxItem struct {
 	Pull    *PullStatus    `json:"pull_request,omitempty" doc:"its title, checks and verdicts come only with texts"`
 
 	Permission  bool   `json:"permission,omitempty" doc:"the question was asked with confirm, as a request for permission is"`
+	Unchanged   bool   `json:"unchanged,omitempty" doc:"with texts: the run has exited without a change"`
 	AnswerAtURL bool   `json:"answer_at_url,omitempty" doc:"the question is answered on that page"`
 	Question    string `json:"question,omitempty" doc:"with texts: the whole question, as Markdown"`
 	Body        string `json:"body,omitempty" doc:"with texts: the description that the release of an outsider's hold approves, with the title"`
@@ -333,6 +335,8 @@ func (r *inboxReader) addTexts(ctx context.Context, items []InboxItem) error {
 		item := &items[i]
 		if j := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.ID == item.Launch }); j >= 0 && item.Kind != InboxAbsent {
 			item.Question = rows[j].Question()
+			item.Permission = rows[j].LatestRun().Confirm // it may have asked another question since the first read
+			item.Unchanged = item.CardID != "" && wording.EndedUnchanged(rows[j].Run)
 			if comment := rows[j].Event.Comment; comment != nil && item.Kind == InboxHold {
 				item.Comment = comment.Text
 			}

@@ -21,18 +21,21 @@
   // swap puts fresh in the place of old, and keeps what the reader opened, typed, scrolled to or
   // has the focus on.
   function swap(old, fresh) {
+    keepPlaces(old, fresh)
     times(fresh)
     times(old)
     if (old.isEqualNode(fresh)) return old
     const same = selector => [...old.querySelectorAll(selector)].map((e, i) => [e, e.id && fresh.querySelector('#' + CSS.escape(e.id)) || fresh.querySelectorAll(selector)[i]])
-    for (const [was, is] of same('details')) if (is && is.querySelector('summary')?.textContent === was.querySelector('summary')?.textContent) is.open = was.open
-    for (const was of old.querySelectorAll('input, textarea, select')) {
+    const nameOf = details => details.id || details.querySelector('summary')?.textContent
+    for (const [was, is] of same('details')) if (is && nameOf(is) === nameOf(was)) is.open = was.open
+    for (const was of old.querySelectorAll(':is(input, textarea, select)[name]')) {
       const box = was.type === 'checkbox' || was.type === 'radio'
       const is = [...fresh.querySelectorAll('input, textarea, select')].find(e => e.name === was.name && (!box || e.value === was.value))
       if (is && box) is.checked = was.checked
       else if (is && was.value !== (was.defaultValue ?? is.value)) is.value = was.value
     }
     const focus = same('a, button, input, textarea, select, summary, [tabindex]').find(([was]) => was === document.activeElement)
+    if (focus) focus[1] = counterpart(...focus, fresh)
     const [top, selection] = [old.scrollTop, focus && [focus[0].selectionStart, focus[0].selectionEnd]]
     old.replaceWith(fresh)
     fresh.scrollTop = top
@@ -43,14 +46,25 @@
     return fresh
   }
 
+  // counterpart returns the element that inherits the focus. It never passes to the controls of another request.
+  function counterpart(was, is, fresh) {
+    if (decides(was)) return decidingButtons(fresh).find(button => meaningOf(button) === meaningOf(was))
+    const alike = is && is.id === was.id && is.localName === was.localName
+    return alike && !decides(is) ? is : null
+  }
+
   function parse(html) {
     const t = document.createElement('template')
     t.innerHTML = html
     return t.content.firstElementChild
   }
 
-  // A card's place is by position, then by id.
-  const order = (a, b) => (a.dataset.position < b.dataset.position ? -1 : a.dataset.position > b.dataset.position ? 1 : a.id < b.id ? -1 : 1)
+  // A card's place is by position, then by id. Keep the exceptions in step with boardorder.go.
+  const byPosition = (a, b) => (a.dataset.position < b.dataset.position ? -1 : a.dataset.position > b.dataset.position ? 1 : a.id < b.id ? -1 : 1)
+  function order(col, a, b) {
+    const lead = 'long' in col.dataset ? ('active' in b.dataset) - ('active' in a.dataset) : 0
+    return lead || ('terminal' in col.dataset ? byPosition(b, a) : byPosition(a, b))
+  }
   function card(old, { column: to, html }) {
     const list = html && column(to)?.querySelector('.cards')
     if (html && !list && byID('board')) lists() // a new column
@@ -61,7 +75,7 @@
       fresh.hidden = old.hidden
       fresh = swap(old, fresh)
     }
-    const next = [...list.children].find(c => c !== fresh && c.matches('.card') && order(fresh, c) < 0) ?? null
+    const next = [...list.children].find(c => c !== fresh && c.matches('.card') && order(column(to), fresh, c) < 0) ?? null
     if (fresh.parentNode === list && fresh.nextElementSibling === next) return
     const focus = fresh.contains(document.activeElement) && document.activeElement
     list.insertBefore(fresh, next)
@@ -77,7 +91,7 @@
     if (!answer.ok) throw new Error(answer.status)
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
     for (const fresh of page.querySelectorAll(only ?? '#panel, [data-live][id]')) {
-      put(fresh.id, () => byID(fresh.id), old => { if (old) swap(old, document.adoptNode(fresh)) })
+      put(fresh.id, () => byID(fresh.id), old => { if (old) guarded(() => swap(old, document.adoptNode(fresh))) })
     }
     if (only) return
     showCount(page.getElementById('attention').textContent)
@@ -107,6 +121,8 @@
     return call
   }
   const panel = often(() => read('#panel'), 1000), lists = often(() => read(), 3000)
+  setInterval(() => { if (!document.hidden && document.querySelector('[data-grows]')) lists() }, 5000) // a log grows without events
+  document.addEventListener('decided', () => read().catch(lists))
 
   function open() {
     close()

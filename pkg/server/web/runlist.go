@@ -1,0 +1,51 @@
+package web
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/listing"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
+)
+
+// runList is the data of the page Runs.
+type runList struct {
+	listing.Runs
+	Filter filter
+	Tabs   []listing.RunState
+	Sinces []option
+	Bots   []api.Bot
+	// Problem says what is wrong with the filter.
+	Problem string
+}
+
+func (p *Pages) runs(c *call) (*page, error) {
+	f := c.filter("state", "bot", "card", "since", "all")
+	data := &runList{Filter: f, Tabs: listing.RunStates, Sinces: sinces}
+	var err error
+	if data.Bots, err = c.bots(); err != nil {
+		return nil, err
+	}
+	data.Runs, err = listing.ReadRuns(c.Context(), c.api, &listing.RunFilter{
+		Tenant: c.Tenant, Bot: f["bot"], State: listing.RunStateNamed(f["state"]), Card: f["card"], Since: f["since"], All: f["all"] != "",
+		After: c.URL.Query().Get("after"),
+	})
+	noCard := isStatus(err, http.StatusNotFound) && f["card"] != ""
+	if noCard || isStatus(err, http.StatusUnprocessableEntity) {
+		rejected, _ := errors.AsType[*client.Error](err)
+		data.Problem = refusal(rejected)
+		err = nil
+	}
+	return &page{Template: "runs", Title: "Runs", Tab: "runs", Data: data}, err
+}
+
+// Cost returns what a row has cost; "" if that is unknown.
+func (l *runList) Cost(e api.Effect) string { return wording.RunCost(e.Run) }
+
+// HasCosts reports whether any row has a cost.
+func (l *runList) HasCosts() bool {
+	return slices.ContainsFunc(l.Rows, func(e api.Effect) bool { return l.Cost(e) != "" })
+}
