@@ -27,6 +27,8 @@ type effectDocs struct {
 	over, parked, held *index[trigger.Effect]
 	// counted has the rows that LaunchesCount counts.
 	counted *index[trigger.Effect]
+	// runs has the rows of trigger.RunIndex.
+	runs *index[trigger.Effect]
 }
 
 // effectFields are the fields that indexes and filters use.
@@ -77,6 +79,7 @@ func newEffectDocs(s *Store) effectDocs {
 		parked:  d.index(func(e *row) []string { return termIf(e.State.Parked() || e.State == trigger.StateHeld) }),
 		held:    d.index(func(e *row) []string { return termIf(heldForPause(e), e.SubscriptionID) }),
 		counted: d.index(countedTerms),
+		runs:    d.index(runTerms),
 	}
 }
 

@@ -171,6 +171,9 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 	if p.Slot != "" {
 		p.Limit = 1
 	}
+	if p.Tried {
+		filter = append(filter, tried)
+	}
 	if len(p.NotCards) > 0 {
 		filter = append(filter, bson.E{Key: "card_id", Value: bson.D{{Key: "$nin", Value: slices.Collect(maps.Keys(p.NotCards))}}})
 	}

@@ -1,6 +1,7 @@
 package tracker
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,6 +49,8 @@ type Link struct {
 	// State and Author are those of a pull request, once its tracker has reported it.
 	State  PullState `json:"state,omitempty"`
 	Author Account   `json:"author,omitempty,omitzero"`
+	// EndedAt is when the pull request was merged or closed. Versions up to 0.4.0 drop it.
+	EndedAt time.Time `json:"ended_at,omitempty,omitzero"`
 	// EventSeq is set if an action created the card with the link: the seq of the event that fired it.
 	EventSeq int64 `json:"event_seq,omitempty"`
 }
@@ -70,6 +73,14 @@ type PullRequest struct {
 	Old bool `json:"old,omitempty"`
 	// Feedback is set if the report also has the pull request's head, reviews and checks.
 	Feedback *PullFeedback `json:"feedback,omitempty"`
+}
+
+// EndedAt returns when the pull request was merged or closed, at the latest; zero if it is open.
+func (pr *PullRequest) EndedAt() time.Time {
+	if pr.State == PullOpen {
+		return time.Time{}
+	}
+	return cmp.Or(pr.MergedAt, pr.UpdatedAt)
 }
 
 // ParsePullURL returns the repository and the canonical URL of the pull request that a link names.
@@ -185,13 +196,16 @@ func (c *Card) TrackPull(pr *PullRequest, closes bool) *BoardEvent {
 	var was Link
 	switch l := c.Link(pr.URL); {
 	case l == nil && closes:
-		c.addLink(Link{Value: pr.URL, Closing: true, State: pr.State, Author: pr.Author})
+		c.addLink(Link{Value: pr.URL, Closing: true, State: pr.State, Author: pr.Author, EndedAt: pr.EndedAt()})
 	case l == nil, l.State == PullMerged:
 	case l.Closing && !closes && !pr.ClosesUnknown:
 		was = *l
 		c.Links = slices.DeleteFunc(c.Links, func(o Link) bool { return o == was })
 	default:
 		was = *l
+		if l.State != pr.State {
+			l.EndedAt = pr.EndedAt()
+		}
 		l.State = pr.State
 		l.Author = pr.Author
 	}

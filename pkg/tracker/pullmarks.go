@@ -92,6 +92,7 @@ func (c *Card) TrackFeedback(pr *PullRequest) (event *BoardEvent, changed bool) 
 	}
 	if event != nil && event.Kind == KindPullClosed {
 		link.State = PullClosed
+		link.EndedAt = f.ClosedAt
 	}
 	return event, event != nil || mark.Author != was.Author || mark.OldConflict != was.OldConflict || mark.Reviewed != was.Reviewed
 }

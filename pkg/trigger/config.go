@@ -93,6 +93,8 @@ type BotSpec struct {
 	// and its failure is final.
 	MaxDuration string `json:"max_duration,omitempty" maxLength:"63" doc:"with reports, or a GitHub workflow: how long a run may take, without its waits for an answer, such as 2h. A longer run is stopped and fails"`
 	RetryRuns   int    `json:"retry_runs,omitempty" minimum:"0" maximum:"10" doc:"with reports, or a GitHub workflow: how often a failed or lost run is started again; by default never"`
+	// DailyBudget is ignored by replicas that don't know it.
+	DailyBudget Budget `json:"daily_budget,omitempty,omitzero" doc:"with reports: once runs have used this much in a day (UTC), new launches wait"`
 	// Route is ignored by replicas that don't know it: any instance then gets any launch.
 	Route Route `json:"route,omitempty" zero:"any" enum:"any,actor" doc:"with the kind pull: who gets a launch while no worker runs for the person who caused it. any: a worker that is not for a person; actor: the launch waits"`
 	// May is nil for the default (Allows).

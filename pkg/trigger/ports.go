@@ -156,6 +156,8 @@ type ClaimParams struct {
 	Slot string
 	// Slotted claims only rows that have a slot.
 	Slotted bool
+	// Tried claims only rows that have Begun, or have a FailingSince (W28, budget).
+	Tried bool
 	// NotCards has the cards, by id, whose rows are not claimed.
 	NotCards map[string]bool
 	// Routing, if set, selects among the other rows. Only a QueueIndex gets one.
@@ -164,6 +166,9 @@ type ClaimParams struct {
 
 // Selects reports whether the claim is for a row with such a slot, or without one, and card.
 func (p *ClaimParams) Selects(row *Effect) bool {
+	if p.Tried && !row.Begun() && row.FailingSince.IsZero() {
+		return false
+	}
 	return (p.Slot == "" || row.Slot == "") && (!p.Slotted || row.Slot != "") && !p.NotCards[row.CardID] && p.Routing.Selects(row)
 }
 

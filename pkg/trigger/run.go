@@ -74,6 +74,8 @@ type Run struct {
 	// Usage is the sum over all generations of the row, and EarlierUsage that without the latest.
 	Usage        *RunUsage `json:"usage,omitempty"`
 	EarlierUsage *RunUsage `json:"earlier_usage,omitempty"`
+	// Days has the totals so far, for each day on which they changed. ByDay returns the differences.
+	Days []RunDay `json:"days,omitempty" doc:"the totals so far, for each day in UTC on which they changed"`
 	// Work is the latest state of the worktree that a generation has reported.
 	Work *RunWork `json:"work,omitempty"`
 	// Deferral is set from a deferral until a later run asks a question or ends otherwise.
@@ -172,6 +174,7 @@ func (r *Run) next(report *Report, runID string, generation int, at time.Time) *
 	}
 	next.Text, next.URL = cmp.Or(report.Text, next.Text), cmp.Or(report.URL, next.URL)
 	next.Usage = next.usageAfter(report.Usage)
+	next.Days = withTotal(r.totals(), at, next.Usage, changes && report.State == RunNeedsInput)
 	next.Confirm = report.Confirm && report.State == RunNeedsInput || next.Confirm && !changes
 	next.Work = cmp.Or(report.Work, next.Work)
 	next.HeardAt = at
@@ -217,7 +220,7 @@ func (r *Run) anew() *Run {
 	if r == nil {
 		return nil
 	}
-	return &Run{Steps: r.Steps, Replies: r.Replies, Usage: r.Usage, EarlierUsage: r.Usage, Work: r.Work}
+	return &Run{Steps: r.Steps, Replies: r.Replies, Usage: r.Usage, EarlierUsage: r.Usage, Days: r.totals(), Work: r.Work}
 }
 
 // LatestRun returns what is known about the row's run; it is empty if nothing is.

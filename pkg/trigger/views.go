@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// View is a named set of a row's fields, for EffectQuery.Select. Each view includes ViewStatus.
+// View is a named set of a row's fields, for EffectQuery.Select. Each view but ViewRecord includes ViewStatus.
 type View int
 
 const (
@@ -20,9 +20,11 @@ const (
 	ViewWhole
 	// ViewTile is ViewSummary with the history and all of the run but its detail and edit. It is for showing many rows.
 	ViewTile
+	// ViewRecord has what retention, statistics and budgets read of a run, without any text.
+	ViewRecord
 )
 
-// viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus.
+// viewFields has the EffectQuery.Fields of each view. A field that is added to the row is in all but ViewStatus and ViewRecord.
 var viewFields = [...][]string{
 	ViewStatus: {
 		"id", "tenant_id", "key", "kind", "lane", "hook_id", "launch_id", "cue.moment", "event.kind",
@@ -30,6 +32,10 @@ var viewFields = [...][]string{
 		"state", "outcome", "reason", "generation", "made_good_by", "consume_marked", "left", "claim_id", "slot",
 		"created_at", "updated_at", "not_before", "announce_at", "claimed_at", "done_at", "failing_since", "delivery_started_at", "doubt_until",
 		"run.state", "run.url", "run.started_at", "run.stop_at", "run.usage", "run.work.branch", "run.deferral",
+	},
+	ViewRecord: {
+		"bot_id", "card_id", "created_at", "updated_at", "event.notice.pull_request",
+		"run.state", "run.url", "run.started_at", "run.heard_at", "run.usage", "run.days", "run.work.commits", "run.steps.at", "run.steps.state", "run.steps.url",
 	},
 	ViewSummary: withoutLarge("history", "run.replies", "run.progress", "run.work.uncommitted_files", "run.work.notes"),
 	ViewTile:    withoutLarge(),

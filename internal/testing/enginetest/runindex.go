@@ -1,0 +1,18 @@
+package enginetest
+
+import (
+	"context"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// RunsList implements trigger.RunIndex.
+func (f *Faults) RunsList(ctx context.Context, tenantID, botID, beforeID string, limit int) ([]trigger.Effect, error) {
+	return f.Store.(trigger.RunIndex).RunsList(ctx, tenantID, botID, beforeID, limit)
+}
+
+// RunsWithUsage implements trigger.RunIndex.
+func (f *Faults) RunsWithUsage(ctx context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
+	return f.Store.(trigger.RunIndex).RunsWithUsage(ctx, tenantID, botID, since)
+}

@@ -1,0 +1,53 @@
+package boardmem
+
+import (
+	"context"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+var _ trigger.RunIndex = (*Store)(nil)
+
+var recordFields = newFieldSet(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projection()...)
+
+// The first field of a term in the index runs.
+const (
+	runsOfBot     = "b" // followed by the bot, or "" for all
+	runsWithUsage = "u" // followed by the tenant, the bot and the time of the last write
+)
+
+func runTerms(e *trigger.Effect) []string {
+	if e.Run == nil {
+		return nil
+	}
+	withUsage := termIf(e.Run.Usage != nil, runsWithUsage, e.TenantID, e.BotID, instant(e.UpdatedAt))
+	return append(withUsage, term(runsOfBot, ""), term(runsOfBot, e.BotID))
+}
+
+// RunsList implements trigger.RunIndex.
+func (s *Store) RunsList(_ context.Context, tenantID, botID, beforeID string, limit int) ([]trigger.Effect, error) {
+	within := ofTenant(tenantID, runsOfBot, botID)
+	if beforeID != "" {
+		within = within.before(beforeID)
+	}
+	return s.records(within, limit), nil
+}
+
+// RunsWithUsage implements trigger.RunIndex.
+func (s *Store) RunsWithUsage(_ context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
+	within := prefixed(runsWithUsage, tenantID, botID)
+	within.from = term(runsWithUsage, tenantID, botID, instant(since))
+	return s.records(within, unlimited), nil
+}
+
+// records returns the last rows of a span of the index runs, backwards.
+func (s *Store) records(within span, limit int) []trigger.Effect {
+	defer s.lock()()
+	keys := take(s.effects.runs.keys(within, true), limit)
+	rows := make([]trigger.Effect, len(keys))
+	for i, k := range keys {
+		rows[i] = partial(s.effects.readFields(k, recordFields), recordFields)
+	}
+	return rows
+}

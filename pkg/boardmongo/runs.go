@@ -1,0 +1,64 @@
+package boardmongo
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// indexRuns has the rows with a run, and indexUsage those with usage. Other launches pay for neither.
+const (
+	indexRuns  = "runs"
+	indexUsage = "runs_with_usage"
+)
+
+var _ trigger.RunIndex = (*Store)(nil)
+
+var recordFields = asc(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projection()...)
+
+// tried matches the rows that ClaimParams.Tried selects. Its key is not $or, which a routing uses.
+var tried = bson.E{Key: "$and", Value: bson.A{bson.D{{Key: "$or", Value: bson.A{
+	bson.D{{Key: "run", Value: exists}}, bson.D{{Key: "maybe_sent", Value: true}}, bson.D{{Key: "failing_since", Value: exists}},
+}}}}}
+
+// RunsList implements trigger.RunIndex.
+func (s *Store) RunsList(ctx context.Context, tenantID, botID, beforeID string, limit int) ([]trigger.Effect, error) {
+	first := docKey(tenantID, "")
+	filter := slices.Concat(
+		bson.D{{Key: "tenant_id", Value: tenantID}, {Key: "run", Value: exists}},
+		idBetween(first, cmp.Or(beforeID, prefixEnd(first))),
+		filterBy(trigger.EffectFilter{BotID: botID}),
+	)
+	newest := bson.D{{Key: "_id", Value: -1}}
+	rows, err := s.findRows(ctx, filter, options.Find().SetHint(indexRuns).SetSort(newest).SetLimit(int64(limit)).SetProjection(recordFields))
+	if err != nil {
+		return nil, fmt.Errorf("list the runs of %s: %w", tenantID, err)
+	}
+	return rows, nil
+}
+
+// RunsWithUsage implements trigger.RunIndex.
+func (s *Store) RunsWithUsage(ctx context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
+	filter := slices.Concat(
+		bson.D{{Key: "tenant_id", Value: tenantID}, {Key: "run.usage", Value: exists}},
+		filterBy(trigger.EffectFilter{BotID: botID, UpdatedFrom: since}),
+	)
+	rows, err := s.findRows(ctx, filter, options.Find().SetHint(indexUsage).SetProjection(recordFields))
+	if err != nil {
+		return nil, fmt.Errorf("list the runs of %s with usage: %w", tenantID, err)
+	}
+	// A concurrent write moves its row ahead of the scan, which may then find it again.
+	latest := make(map[string]trigger.Effect, len(rows))
+	for i := range rows {
+		latest[rows[i].ID] = rows[i]
+	}
+	return slices.Collect(maps.Values(latest)), nil
+}

@@ -1,0 +1,77 @@
+package trigger
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// Budget limits what a bot's runs use on one day, in UTC (W28, budget). A zero field is no limit.
+type Budget struct {
+	Cost     float64 `json:"cost,omitempty" exclusiveMinimum:"0" doc:"the cost, such as 20"`
+	Currency string  `json:"currency,omitempty" zero:"USD" maxLength:"63" doc:"only costs in this currency count"`
+	Tokens   int64   `json:"tokens,omitempty" minimum:"1" doc:"input and output tokens together"`
+}
+
+// IsZero reports whether no field is set.
+func (b Budget) IsZero() bool { return b == Budget{} }
+
+// CurrencyOf returns the code of the budget's currency.
+func (b Budget) CurrencyOf() string { return cmp.Or(strings.ToUpper(b.Currency), "USD") }
+
+// Check returns a *tracker.FieldError if a bot may not have this budget.
+func (b Budget) Check() error {
+	switch {
+	case math.IsNaN(b.Cost), b.Cost < 0, b.Cost > usageCostMax:
+		return tracker.Fieldf("daily_budget.cost", "must be above 0, and at most %.0f", usageCostMax)
+	case b.Tokens < 0, b.Tokens > usageTokensMax:
+		return tracker.Fieldf("daily_budget.tokens", "must be from 1 to %.0f", usageTokensMax)
+	case !currencyCode.MatchString(b.Currency):
+		return tracker.Fieldf("daily_budget.currency", "must be a code of three letters, such as USD")
+	case b.Currency != "" && b.Cost == 0 && b.Tokens == 0:
+		return tracker.Fieldf("daily_budget.cost", "is required with a currency")
+	}
+	return nil
+}
+
+// ReachedBy reports whether a day's usage, which may be nil, has reached one of the limits.
+func (b Budget) ReachedBy(used *RunUsage) bool {
+	cost, _ := used.CostIn(b.CurrencyOf())
+	tokens, _ := used.Tokens()
+	return (b.Cost > 0 && cost >= b.Cost) || (b.Tokens > 0 && tokens >= b.Tokens)
+}
+
+// BudgetUsed returns what the bot's runs have reported today; nil if that is nothing. It is summed from the
+// rows, so no crash can lose or double a report. For a bot without a budget, it reads nothing and returns nil.
+func (b *Bot) BudgetUsed(ctx context.Context, outbox EffectOutbox, now time.Time) (used *RunUsage, err error) {
+	if b.DailyBudget.IsZero() {
+		return nil, nil
+	}
+	index, ok := outbox.(RunIndex)
+	if !ok {
+		return nil, errors.New("daily_budget needs a store that implements trigger.RunIndex")
+	}
+	midnight := now.Truncate(duration.Day)
+	rows, err := index.RunsWithUsage(ctx, b.TenantID, b.ID, midnight)
+	if err != nil {
+		return nil, fmt.Errorf("sum today's usage of the bot %s: %w", b.Name(), err)
+	}
+	for i := range rows {
+		for _, day := range rows[i].Run.ByDay() {
+			if !day.At.Before(midnight) {
+				used = used.Add(day.Usage)
+			}
+		}
+	}
+	return used, nil
+}
+
+// Begun reports whether the launch has had a run, or its bot may have started one.
+func (e *Effect) Begun() bool { return e.Run != nil || e.MaybeSent }

@@ -1,0 +1,50 @@
+package storetest
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func (b *suite) TestW28_RunIndex(t *testing.T) {
+	index, ok := b.store.(trigger.RunIndex)
+	if !ok {
+		t.Skip("the store does not implement trigger.RunIndex, so bots can have no budget")
+	}
+	ctx := t.Context()
+	now := b.store.Now()
+	rows := make([]trigger.Effect, 7)
+	for i := range rows {
+		rows[i] = effect(i+1, lane, now)
+		rows[i].BotID = "coder"
+		rows[i].UpdatedAt = now
+	}
+	used := &trigger.Run{Usage: &trigger.RunUsage{Cost: new(1.5)}}
+	rows[0].Run = used
+	rows[1].Run = used
+	rows[1].UpdatedAt = now.Add(-time.Millisecond)
+	rows[2].Run = used
+	rows[2].BotID = "other"
+	rows[3].Run = &trigger.Run{State: trigger.RunGoing}
+	rows[4].MaybeSent = true
+	rows[5].FailingSince = now
+	b.materialize(t, rows...)
+	places := func(found []trigger.Effect, err error) (out []int) {
+		require.NoError(t, err)
+		for i := range found {
+			out = append(out, slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.ID == found[i].ID }))
+		}
+		return out
+	}
+	require.Equal(t, []int{3, 2, 1, 0}, places(index.RunsList(ctx, tenant, "", "", 10)))
+	require.Equal(t, []int{1}, places(index.RunsList(ctx, tenant, "coder", rows[3].ID, 1)))
+	require.Equal(t, []int{0}, places(index.RunsWithUsage(ctx, tenant, "coder", now)))
+	require.Empty(t, places(index.RunsList(ctx, "other", "", "", 10)))
+	require.Empty(t, places(index.RunsWithUsage(ctx, "other", "coder", now)))
+	claim := trigger.ClaimParams{TenantID: tenant, Lane: lane, ClaimID: "c", Now: now, LeaseEnd: now.Add(time.Minute), Limit: 10, Tried: true}
+	require.ElementsMatch(t, []int{0, 1, 2, 3, 4, 5}, places(b.store.EffectClaim(ctx, claim)))
+}
