@@ -53,6 +53,8 @@ type Janitor struct {
 	Logger  zerolog.Logger
 	// Events and Rows are the retentions.
 	Events, Rows time.Duration
+	// Runs is the retention of rows that are a record of work.
+	Runs time.Duration
 
 	begun, lifted bool
 	// pages has the page sizes of tenants that failed: halved after each failure,
@@ -61,6 +63,8 @@ type Janitor struct {
 	// resting has the time until which a tenant has nothing to remove. Asking all
 	// tenants in each round would cost more than all else that an idle replica does.
 	resting map[string]time.Time
+	// bookmarks has the tenants with more than a page of old rows that stay.
+	bookmarks map[string]bookmark
 }
 
 // NewJanitor returns a janitor with the retentions of events and rows.
@@ -94,6 +98,7 @@ func (j *Janitor) Clean(ctx context.Context) error {
 	var errs []error
 	now := j.Clock.Now()
 	maps.DeleteFunc(j.resting, func(_ string, until time.Time) bool { return !now.Before(until) })
+	maps.DeleteFunc(j.bookmarks, func(_ string, b bookmark) bool { return !now.Before(b.until) })
 	after := ""
 	for ctx.Err() == nil {
 		heads, err := j.Heads.HeadList(ctx, after, janitorTenants)
@@ -260,6 +265,7 @@ func (j *Janitor) rows(ctx context.Context, head *trigger.Head) error {
 		return err
 	}
 	before := j.Clock.Now().Add(-cmp.Or(j.Rows, RowRetentionDefault))
+	kept := 0
 	for old, err := range j.oldRows(ctx, head.TenantID, oldestKept(head, first), before) {
 		if err != nil {
 			return err
@@ -268,10 +274,16 @@ func (j *Janitor) rows(ctx context.Context, head *trigger.Head) error {
 		if err != nil {
 			return err
 		}
+		if gone, err = j.withoutRecords(ctx, head.TenantID, gone); err != nil {
+			return err
+		}
 		if len(gone) > 0 {
 			if err := j.Outbox.EffectRemoveMany(ctx, head.TenantID, gone, before); err != nil {
 				return err
 			}
+		}
+		if kept += len(old) - len(gone); kept > janitorPage {
+			j.skipKept(head.TenantID, old[len(old)-1].ID)
 		}
 	}
 	return ctx.Err()
@@ -283,7 +295,8 @@ func (j *Janitor) rows(ctx context.Context, head *trigger.Head) error {
 // cost one page, unless they were written long after their events.
 func (j *Janitor) oldRows(ctx context.Context, tenantID string, below int64, before time.Time) iter.Seq2[[]trigger.EffectSeq, error] {
 	return func(yield func([]trigger.EffectSeq, error) bool) {
-		size, after := j.size(tenantID), ""
+		size := j.size(tenantID)
+		after := j.bookmarks[tenantID].afterID
 		for ctx.Err() == nil {
 			page, err := j.Outbox.EffectsOver(ctx, tenantID, after, below, size)
 			if err != nil {

@@ -127,6 +127,8 @@ func (t Timing) Validate() error {
 		return tracker.Fieldf("--hole-wait", "must not exceed %s", trigger.PatienceMax)
 	case t.EventRetention < engine.RetentionMin:
 		return tracker.Fieldf("--event-retention", "must be at least an hour")
+	case t.RunRetention < 0:
+		return tracker.Fieldf("--run-retention", "must be positive")
 	case t.Grace < 0:
 		return tracker.Fieldf("--grace", "must not be negative")
 	case t.ShutdownDelay < 0:

@@ -132,6 +132,7 @@ func New(p Params) *Engine {
 		Clock:     maintenance.NewClockWatch(s, log),
 	}
 	e.EventOutbox = outbox.New(e.Events, log)
+	e.Janitor.Runs = t.RunRetention
 	return e
 }
 
@@ -182,6 +183,8 @@ type Timing struct {
 	FleetEvery      time.Duration
 	Slots           int
 	TailBatch       int
+	// RunRetention is how long records of work are kept. Zero means 90 days, or RowRetention if that is not its default.
+	RunRetention time.Duration
 }
 
 // TimingDefault returns the default Timing.

@@ -26,7 +26,7 @@ type question struct {
 	events []trigger.Event // those of h that concern the subscription
 	more   bool            // there are older events
 	sub    *trigger.Subscription
-	rows   int // how many of the subscription's rows may be searched
+	rows   int // how many of the card's rows may be searched
 	until  time.Time
 	sim    simulator
 	out    *Explanation
@@ -263,12 +263,12 @@ func (q *question) row(ctx context.Context, id string) (*trigger.Effect, error) 
 	return row, err
 }
 
-// newestRow searches the subscription's newest rows for one of the card.
+// newestRow searches the card's newest rows for one of the subscription.
 func (q *question) newestRow(ctx context.Context) (*trigger.Effect, error) {
 	id := ""
-	query := trigger.EffectQuery{TenantID: q.sub.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: q.sub.ID}, Limit: explainPage}
+	query := trigger.EffectQuery{TenantID: q.sub.TenantID, CardIDs: []string{q.out.CardID}, Limit: explainPage}.Select(trigger.ViewStatus)
 	_, err := visitNewest(ctx, q.store, query, q.rows/explainPage, func(row *trigger.Effect) bool {
-		if row.CardID == q.out.CardID && row.Job() != trigger.JobThen {
+		if row.SubscriptionID == q.sub.ID && row.Job() != trigger.JobProgress && row.Job() != trigger.JobThen {
 			id = row.ID
 		}
 		return id == ""
