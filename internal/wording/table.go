@@ -168,6 +168,7 @@ const (
 	WaitWorkerBusy   WaitCode = "worker_busy"
 	WaitNoWorker     WaitCode = "no_worker"
 	WaitDailyLimit   WaitCode = "daily_limit"
+	WaitBudget       WaitCode = "daily_budget"
 	WaitLabel        WaitCode = "label"
 	WaitBlockerCycle WaitCode = "blocker_cycle"
 	WaitPerson       WaitCode = "person"
@@ -194,6 +195,7 @@ var waits = map[WaitCode]Entry{
 	WaitNoPerson:     {Queued, "waits", "no person caused it, and the bot's runners are all for people", "Start one without --for: `triggerd bots run --bot {bot}`.", ""},
 	WaitOrder:        reasons[trigger.ReasonOrder],
 	WaitDailyLimit:   {Queued, "waits", "the tenant reached its daily launch limit", "launches_per_day allows {limit}. It starts after midnight UTC, or when an admin raises the limit.", ""},
+	WaitBudget:       {Queued, "waits", "the bot reached its daily budget", "That is {budget}, and today its runs reported {used}. The launch starts after midnight UTC, or when an editor raises the budget.", ""},
 	WaitBlockerCycle: {Waiting, "blocked", "the card is blocked by {blockers}, and the blockers form a cycle: {cycle}", "Remove one of these blockers, or release the launch to start it anyway.", ""},
 	WaitLabel:        {Queued, "waits", "the trigger {trigger} has priority for the label {label}", "", ""},
 

@@ -115,6 +115,9 @@ func Check(s *trigger.BotSpec) (found []error) {
 		return []error{tracker.Fieldf("kind", "is not known")}
 	}
 	found = k.check(s)
+	if err := s.DailyBudget.Check(); err != nil {
+		found = append(found, err)
+	}
 	const onlyHTTP = "is only for bots of the kind http"
 	const needsReports = "needs `reports: true`: otherwise triggerd does not know when a run ends"
 	other, runs := s.KindOf() != trigger.BotHTTP, s.KnowsRuns()
@@ -130,6 +133,7 @@ func Check(s *trigger.BotSpec) (found []error) {
 		{!runs && s.MaxDuration != "", "max_duration", needsReports},
 		{!runs && s.RetryRuns != 0, "retry_runs", needsReports},
 		{s.RetryRuns < 0 || s.RetryRuns > trigger.RetryRunsMax, "retry_runs", "must be 0 to " + strconv.Itoa(trigger.RetryRunsMax)},
+		{!runs && !s.DailyBudget.IsZero(), "daily_budget", needsReports},
 		{!runs && s.StopURL != "", "stop_url", needsReports},
 		{s.Kind != trigger.BotPull && s.Route == trigger.RouteActor, "route", "is only for bots of the kind pull"},
 		{s.Kind != trigger.BotGitHub && s.GitHub != trigger.GitHubSpec{}, "github", "is only for bots of the kind github"},

@@ -6,6 +6,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -44,6 +46,22 @@ func (a *API) registerActivity(api huma.API) {
 		}
 		return &one[ops.Overview]{*out}, nil
 	}, named("get-overview", "Count the tenant's launches by current state, and by the hour in which they started over the last 24 hours."), few.apply)
+
+	huma.Get(api, "/v1/tenants/{tenant}/stats/bots", func(ctx context.Context, in *struct {
+		TenantInput
+		Since string `query:"since" default:"30d" maxLength:"63" doc:"the length of the period, which ends now"`
+	},
+	) (*one[ops.WorkStats], error) {
+		period, err := duration.Parse(in.Since)
+		if err != nil || period <= 0 || period > ops.StatsPeriodMax {
+			return nil, a.fail(tracker.Fieldf("query.since", "must be a duration of up to 999d, such as 12h or 30d"))
+		}
+		out, err := ops.ReadWorkStats(ctx, a.Store, in.Tenant, period)
+		if err != nil {
+			return nil, a.fail(err)
+		}
+		return &one[ops.WorkStats]{*out}, nil
+	}, named("get-bot-stats", "Show what each bot did in a period, and what that cost."), few.apply)
 
 	huma.Get(api, "/v1/tenants/{tenant}/bot-health", func(ctx context.Context, in *struct{ TenantInput }) (*one[BotsHealth], error) {
 		bots, err := a.Store.Bots().List(ctx, in.Tenant)

@@ -49,6 +49,8 @@ var checks = []check{
 	{run: (*candidate).checkOrder, initialWait: trigger.ReasonOrder},
 	// No row with a better rank wants the same one-shot label.
 	{run: (*candidate).checkRank, unstored: true},
+	// The bot has not reached its daily budget, or the launch has begun.
+	{run: (*candidate).checkBudget},
 }
 
 type check struct {
@@ -75,6 +77,8 @@ type Obstacle struct {
 	departure *trigger.Departure
 	// screened is set if the row has to move into its bot's lane.
 	screened bool
+	// anew is set if a pending row's failed attempts no longer count.
+	anew bool
 }
 
 func endAs(outcome trigger.Outcome) *Obstacle {

@@ -356,11 +356,16 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 }
 
 // claimSlots claims rows of a bot that runs a limited number of launches. Each row gets a slot
-// (W13, limits). If none is free, it also returns when to look again.
+// (W13, limits). If none is free, or the bot has reached its budget, it also returns when to look again.
 func (w *EffectWorker) claimSlots(ctx context.Context, p trigger.ClaimParams, bot *trigger.Bot) (claimed []trigger.Effect, again time.Time, err error) {
 	slots, err := rows.BotSlots(ctx, w.Outbox, &w.Logger, bot, p.Now)
 	if err != nil {
 		return nil, time.Time{}, err
+	}
+	if len(slots.Free) > 0 {
+		if p.Tried, err = overBudget(ctx, w.Outbox, bot, p.Now); err != nil {
+			return nil, time.Time{}, err
+		}
 	}
 	limit := p.Limit
 	if slots.Waiting { // their bot may have started already
@@ -379,6 +384,9 @@ func (w *EffectWorker) claimSlots(ctx context.Context, p trigger.ClaimParams, bo
 			continue
 		}
 		claimed = append(claimed, got...)
+		if p.Tried && len(got) == 0 {
+			return claimed, p.Now.Add(budgetWait), err
+		}
 		if err != nil || len(got) == 0 {
 			return claimed, time.Time{}, err
 		}

@@ -267,6 +267,9 @@ func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *Obstacle
 		}
 		row.Lane = trigger.LaneBot(c.bot.ID)
 	}
+	if o.anew {
+		return Evaluation{Again: o.Wait}
+	}
 	if o.State == trigger.StatePending {
 		return Evaluation{Wait: o.Wait, rival: o.Rival}
 	}

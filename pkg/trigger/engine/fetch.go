@@ -208,6 +208,9 @@ func (w *EffectWorker) fetch(ctx context.Context, bot *trigger.Bot, f Fetch, rep
 	}
 	if len(claimed) == 0 {
 		delete(p.NotCards, "") // launches without a card may run at the same time
+		if bot, err = w.withCurrentBudget(ctx, bot); err != nil {
+			return nil, err
+		}
 		if claimed, _, err = w.claimSlots(ctx, p, bot); err != nil || len(claimed) == 0 {
 			return nil, err
 		}

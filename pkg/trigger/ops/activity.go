@@ -197,13 +197,15 @@ const overviewHours = 24
 
 // Overview says what a tenant's launches do now, and how many there were in the last hours.
 type Overview struct {
-	Unread    int64 `json:"unread" doc:"changes that have not been processed yet"`
-	Waiting   Count `json:"waiting"`
-	Retrying  Count `json:"retrying"`
-	Running   Count `json:"running"`
-	Held      Count `json:"held"`
-	Failed    Count `json:"failed"`
-	Reconcile Count `json:"reconcile"`
+	Unread     int64 `json:"unread" doc:"changes that have not been processed yet"`
+	Waiting    Count `json:"waiting"`
+	Retrying   Count `json:"retrying"`
+	Running    Count `json:"running" doc:"everything that is being sent or has a run, including working and needs_input"`
+	Working    Count `json:"working" doc:"launches whose bot is at work"`
+	NeedsInput Count `json:"needs_input" doc:"runs that wait for an answer"`
+	Held       Count `json:"held"`
+	Failed     Count `json:"failed"`
+	Reconcile  Count `json:"reconcile"`
 	// WaitingSince is since when the oldest waiting launch is due.
 	WaitingSince *time.Time        `json:"waiting_since,omitempty" doc:"since when the oldest waiting launch is due"`
 	Hours        []Period          `json:"hours" doc:"the last 24 hours, the latest last"`
@@ -224,7 +226,10 @@ func ReadOverview(ctx context.Context, store trigger.Store, tenantID string) (*O
 	all := func(*trigger.Effect) bool { return true }
 	retries := func(e *trigger.Effect) bool { return !e.FailingSince.IsZero() }
 	waits := func(e *trigger.Effect) bool { return !retries(e) && e.Job().ForBot() }
+	asks := func(e *trigger.Effect) bool { return e.Question() != "" }
+	works := func(e *trigger.Effect) bool { return e.Job() == trigger.JobLaunch && !asks(e) }
 	o := &Overview{
+		Working: a.count(works, trigger.StateClaimed, trigger.StateRunning), NeedsInput: a.count(asks, trigger.StateRunning),
 		Unread: max(0, head.Seq-head.Cursor), Retrying: a.count(retries, trigger.StatePending),
 		Waiting: a.count(waits, trigger.StatePending, trigger.StateWaiting),
 		Running: a.count(all, trigger.StateClaimed, trigger.StateRunning), Held: a.count(all, trigger.StateHeld),

@@ -46,6 +46,7 @@ const (
 	TroubleSubscriptionFails  TroubleKind = "subscription_failing"
 	TroubleSubscriptionPaused TroubleKind = "subscription_paused"
 	TroubleBlockerCycle       TroubleKind = "blocker_cycle"
+	TroubleBudget             TroubleKind = "budget_uncounted"
 	TroubleStranded           TroubleKind = "stranded"
 	TroubleHeld               TroubleKind = "held"
 	TroubleRetrying           TroubleKind = "retrying"
@@ -57,13 +58,13 @@ const (
 func troubleKinds() []TroubleKind {
 	return []TroubleKind{
 		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutbox,
-		TroubleReference, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleStranded, TroubleHeld, TroubleRetrying, TroubleWaiting, TroublePaused,
+		TroubleReference, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleBudget, TroubleStranded, TroubleHeld, TroubleRetrying, TroubleWaiting, TroublePaused,
 	}
 }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,subscription_failing,subscription_paused,blocker_cycle,stranded,held,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,subscription_failing,subscription_paused,blocker_cycle,budget_uncounted,stranded,held,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
 	// Tenant is empty if no replica runs, if the launches of all tenants are paused, or if documents of the outbox have none.
 	Tenant       string `json:"tenant,omitempty"`
@@ -316,7 +317,11 @@ func (h *health) tenant(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	h.out.Troubles = append(append(h.out.Troubles, wrong...), stranded...)
+	uncounted, err := h.uncountedBudgets(ctx, id)
+	if err != nil {
+		return err
+	}
+	h.out.Troubles = append(h.out.Troubles, slices.Concat(wrong, stranded, uncounted)...)
 	subs, err := h.Subscriptions().List(ctx, id)
 	if err != nil {
 		return err

@@ -83,7 +83,7 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 
 // reportedAtOnce reports whether a wait is not expected to end within healthPatience.
 func reportedAtOnce(code wording.WaitCode) bool {
-	return slices.Contains([]wording.WaitCode{wording.WaitRepository, wording.WaitNoRepository, wording.WaitBadRepository, wording.WaitDeferred}, code)
+	return slices.Contains([]wording.WaitCode{wording.WaitRepository, wording.WaitNoRepository, wording.WaitBadRepository, wording.WaitDeferred, wording.WaitBudget}, code)
 }
 
 // addOrdered counts the rows that wait for their turn. They belong to the trouble of their line's first row

@@ -71,6 +71,8 @@ type capacity struct {
 	// perDay is the tenant's daily limit, or 0. usedToday is how much of it is used.
 	perDay    int
 	usedToday int
+	// spent is what the bot's runs have reported today, if it has a budget.
+	spent *trigger.RunUsage
 }
 
 // queue describes the rows that come before a launch and that a capacity does not include.
@@ -95,6 +97,9 @@ func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pau
 		return c, ignoreNotFound(err)
 	}
 	c.bot = bot
+	if c.spent, err = bot.BudgetUsed(ctx, store, c.now); err != nil {
+		return nil, err
+	}
 	if bot.MaxRunning() > 0 {
 		c.holders, err = store.EffectList(ctx, trigger.EffectQuery{TenantID: row.TenantID, SlotsOf: bot.ID}.Select(trigger.ViewSummary))
 		if err != nil {
@@ -149,6 +154,9 @@ func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 func (c *capacity) claimWait(row *trigger.Effect, q queue) wording.Wait {
 	if w := pauseWait(c.pauses, row); w.Code != "" || c.bot == nil || row.Lane == trigger.LanePromotions {
 		return w
+	}
+	if budget := c.bot.DailyBudget; budget.ReachedBy(c.spent) && !row.Begun() {
+		return wording.NewWait(wording.WaitBudget, "budget", wording.Budget(budget), "used", wording.BudgetUsed(budget, c.spent))
 	}
 	return c.botWait(row, q)
 }

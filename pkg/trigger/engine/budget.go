@@ -1,0 +1,49 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// Once a bot has reached its daily budget, claims leave its new launches pending. Nothing is written to those,
+// so they keep their place, their label and their attempts (W28, budget).
+
+// budgetWait is how often the lane of such a bot is served. The budget may have been raised, or the day may be over.
+const budgetWait = 5 * time.Second
+
+func overBudget(ctx context.Context, outbox trigger.EffectOutbox, bot *trigger.Bot, now time.Time) (bool, error) {
+	used, err := bot.BudgetUsed(ctx, outbox, now)
+	return bot.DailyBudget.ReachedBy(used), err
+}
+
+// withCurrentBudget returns the bot with the budget that is stored now, because a fetch waits for up to a minute.
+func (w *EffectWorker) withCurrentBudget(ctx context.Context, bot *trigger.Bot) (*trigger.Bot, error) {
+	stored, err := w.Evaluator.Config.Bots().Get(ctx, bot.TenantID, bot.ID)
+	switch {
+	case errors.Is(err, tracker.ErrNotFound):
+		return bot, nil
+	case err != nil:
+		return nil, err
+	}
+	current := *bot
+	current.DailyBudget = stored.DailyBudget
+	return &current, nil
+}
+
+// checkBudget reads the usage after the claim, so it also sees a report that was stored while the row was claimed.
+func (c *candidate) checkBudget(ctx context.Context) (*Obstacle, error) {
+	if c.foreseen || c.row.Begun() || c.row.Job() != trigger.JobLaunch {
+		return nil, nil
+	}
+	if over, err := overBudget(ctx, c.v.Outbox, c.bot, c.v.Board.Clock.Now()); err != nil || !over {
+		return nil, rows.Lookup(err)
+	}
+	obstacle := postpone(recentFor)
+	obstacle.anew = !c.row.FailingSince.IsZero() // otherwise the wait would use up retry_for
+	return obstacle, nil
+}

@@ -1,0 +1,68 @@
+package ops
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// A budget is judged by a bot's latest budgetSample runs that have ended, among its latest budgetRows.
+const (
+	budgetSample = 3
+	budgetRows   = 50
+)
+
+// uncountedBudgets returns a trouble for each bot whose latest runs have reported nothing that its budget counts.
+func (h *health) uncountedBudgets(ctx context.Context, tenantID string) (out []Trouble, err error) {
+	index, ok := h.Store.(trigger.RunIndex)
+	if !ok {
+		return nil, nil
+	}
+	bots, err := h.Bots().List(ctx, tenantID)
+	if err != nil {
+		return nil, err
+	}
+	for i := range bots {
+		bot := &bots[i]
+		if bot.DailyBudget.IsZero() {
+			continue
+		}
+		rows, err := index.RunsList(ctx, tenantID, bot.ID, "", budgetRows)
+		if err != nil {
+			return nil, err
+		}
+		if cause := whyUncounted(bot.DailyBudget, rows); cause != "" {
+			out = append(out, Trouble{Kind: TroubleBudget, Tenant: tenantID, Bot: bot.Name(), Cause: cause})
+		}
+	}
+	return out, nil
+}
+
+// whyUncounted says why a budget can't count a bot's newest rows; "" if it can, or no run has ended yet. Some agents
+// report their usage only at the end.
+func whyUncounted(budget trigger.Budget, newest []trigger.Effect) string {
+	var used *trigger.RunUsage
+	ended := 0
+	for i := 0; i < len(newest) && ended < budgetSample; i++ {
+		used = used.Add(newest[i].LatestRun().Usage)
+		if newest[i].Run.Ended() {
+			ended++
+		}
+	}
+	_, hasCost := used.CostIn(budget.CurrencyOf())
+	_, hasTokens := used.Tokens()
+	counts := (budget.Cost > 0 && hasCost) || (budget.Tokens > 0 && hasTokens)
+	if ended == 0 || counts {
+		return ""
+	}
+	cause := "its latest runs reported " + wording.BudgetUsed(budget, used)
+	switch costs := used.Costs(); {
+	case len(costs) > 0:
+		return fmt.Sprintf("%s, only %s", cause, wording.Costs(costs...))
+	case hasTokens:
+		return cause + ", only tokens"
+	}
+	return cause
+}
