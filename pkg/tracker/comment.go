@@ -34,6 +34,8 @@ type Comment struct {
 	// Account is set if the author may be an outsider. Its Presumed is the trust that the author had
 	// when the comment was added.
 	Account Account `json:"account,omitempty,omitzero"`
+	// KnownOutsider is set if a look-up has confirmed that the author was an outsider.
+	KnownOutsider bool `json:"known_outsider,omitempty"`
 	// Excerpt is set if Body is only the beginning of the comment.
 	Excerpt bool `json:"excerpt,omitempty"`
 	// Command is set if the comment is a command to triggerd itself (KindCommand).

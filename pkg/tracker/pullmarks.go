@@ -77,14 +77,15 @@ func (c *Card) TrackFeedback(pr *PullRequest) (event *BoardEvent, changed bool) 
 	}
 	was := *mark
 	mark.Author = cmp.Or(pr.Author.Presumed, Trusted)
-	mark.Reviewed = slices.ContainsFunc(f.Reviews, func(r Review) bool { return r.Kind() != "" && !f.Outdates(&r) })
+	mark.Reviewed = slices.ContainsFunc(f.Reviews, func(r Review) bool { return r.HasVerdict() && !f.Outdates(&r) })
 	if f.Merge == MergeClean {
 		mark.OldConflict = ""
 	}
 	if c.Counts(link) {
-		for _, news := range pr.news(link, mark, since) {
+		all := pr.news(link, mark, since)
+		for _, news := range all {
 			if !slices.Contains(mark.Fired, news.key) {
-				mark.Fired = slices.Concat(mark.Fired[max(0, len(mark.Fired)-firedMax+1):], []string{news.key})
+				mark.record(news, all)
 				event = news.event
 				break
 			}
@@ -113,6 +114,24 @@ func (c *Card) addPullMark(key string) *PullMark {
 type pullNews struct {
 	key   string
 	event *BoardEvent
+	// also is a further entry, which events may share.
+	also string
+}
+
+// record adds the entries of an event to Fired. The oldest that no current news needs make room.
+func (m *PullMark) record(news pullNews, current []pullNews) {
+	fired := append(slices.Clone(m.Fired), news.key)
+	if news.also != "" && !slices.Contains(fired, news.also) {
+		fired = append(fired, news.also)
+	}
+	over := len(fired) - firedMax
+	m.Fired = slices.DeleteFunc(fired, func(key string) bool {
+		if over <= 0 || slices.ContainsFunc(current, func(n pullNews) bool { return n.key == key }) {
+			return false
+		}
+		over--
+		return true
+	})
 }
 
 // news returns all events of the feedback from a time on, in order.
@@ -124,7 +143,7 @@ func (pr *PullRequest) news(link *Link, mark *PullMark, since time.Time) (all []
 		n.Commit = cmp.Or(n.Commit, f.Head)
 		n.PullRequest = pr.URL
 		by = cmp.Or(by, Actor{Kind: ActorSystem, ID: "links"})
-		all = append(all, pullNews{key, &BoardEvent{Kind: kind, Actor: by, TrackerAt: at, OccurredAt: at, Notice: &n}})
+		all = append(all, pullNews{key: key, event: &BoardEvent{Kind: kind, Actor: by, TrackerAt: at, OccurredAt: at, Notice: &n}})
 	}
 	for i := range f.Reviews {
 		r := &f.Reviews[i]
@@ -140,10 +159,11 @@ func (pr *PullRequest) news(link *Link, mark *PullMark, since time.Time) (all []
 	if pr.State != PullOpen || cmp.Or(link.State, PullOpen) != PullOpen || f.Head == "" {
 		return all
 	}
-	if failed := f.FailedChecks(); len(failed) > 0 {
+	if failed, key, commitKey := mark.unreported(f.Head, f.FailedChecks()); len(failed) > 0 {
 		at := slices.MaxFunc(failed, func(a, b Check) int { return a.FinishedAt.Compare(b.FinishedAt) }).FinishedAt
 		if !at.Before(since) {
-			add(KindChecksFailed, "checks "+f.Head, Actor{}, at, Notice{Name: checkNames(failed), Result: "failure", URL: failed[0].URL})
+			add(KindChecksFailed, key, Actor{}, at, Notice{Name: checkNames(failed), Result: "failure", URL: failed[0].URL})
+			all[len(all)-1].also = commitKey
 		}
 	}
 	if f.Merge == MergeConflict && mark.OldConflict != f.Head {

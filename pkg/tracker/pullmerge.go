@@ -30,10 +30,17 @@ func (pr *PullRequest) MergeFeedback(stored *PullRequest) (_ *PullRequest, chang
 		old.Merge = ""
 		old.Checks = nil
 		old.ChecksKnown = false
+		old.NoChecks = false
+		old.ChecksLeftOut = 0
+		old.ChecksDueAt = time.Time{}
+		old.PushedBy = ""
 	}
+	f.PushedBy = cmp.Or(f.PushedBy, old.PushedBy)
 	f.mergeMergeability(&old)
 	f.mergeChecks(&old)
+	f.mergeDelay(&old)
 	f.mergeReviews(&old)
+	f.mergeThreads(&old)
 	if stored == nil {
 		return &next, true
 	}
@@ -59,43 +66,6 @@ func (f *PullFeedback) mergeMergeability(old *PullFeedback) {
 	default:
 		f.Merge = MergeConflict
 	}
-}
-
-// mergeChecks keeps the first failed checks, and one that is pending.
-func (f *PullFeedback) mergeChecks(old *PullFeedback) {
-	if !f.ChecksKnown {
-		f.Checks = old.Checks
-		f.ChecksKnown = old.ChecksKnown
-		return
-	}
-	var kept []Check
-	logs := 0
-	for _, c := range f.Checks {
-		if c.State != CheckFailed || len(kept) == FailedChecksMax {
-			continue
-		}
-		if c.Log = cmp.Or(c.Log, old.LogOf(c)); c.Log != "" {
-			logs++
-		}
-		if logs > CheckLogsMax {
-			c.Log = ""
-		}
-		kept = append(kept, c)
-	}
-	if i := slices.IndexFunc(f.Checks, func(c Check) bool { return c.State == CheckPending }); i >= 0 {
-		kept = append(kept, f.Checks[i])
-	}
-	f.Checks = kept
-}
-
-// LogOf returns the log that the feedback has of a check; "" if it has none.
-func (f *PullFeedback) LogOf(c Check) string {
-	for _, have := range f.Checks {
-		if have.Name == c.Name && have.URL == c.URL && have.FinishedAt.Equal(c.FinishedAt) {
-			return have.Log
-		}
-	}
-	return ""
 }
 
 // mergeReviews keeps the newest reviews. Texts beyond ReviewsMaxBytes are shortened, oldest first, so that

@@ -12,7 +12,9 @@ const (
 	// KindChangesRequested and KindApproved events report a trusted person's review.
 	KindChangesRequested Kind = "pull_request.changes_requested"
 	KindApproved         Kind = "pull_request.approved"
-	// KindChecksFailed events report that all checks of a head commit have finished, and one has failed.
+	// KindReviewed events report a trusted person's review that has inline comments and no verdict.
+	KindReviewed Kind = "pull_request.reviewed"
+	// KindChecksFailed events report failed checks of a head commit, each of them once.
 	KindChecksFailed Kind = "pull_request.checks_failed"
 	// KindConflicted events report that a head commit can't be merged into its base.
 	KindConflicted Kind = "pull_request.conflicted"
@@ -22,7 +24,7 @@ const (
 
 // PullKinds lists the kinds of events that a PullFeedback causes.
 func PullKinds() []Kind {
-	return []Kind{KindChangesRequested, KindApproved, KindChecksFailed, KindConflicted, KindPullClosed}
+	return []Kind{KindChangesRequested, KindApproved, KindChecksFailed, KindConflicted, KindPullClosed, KindReviewed}
 }
 
 // Limits of a stored PullFeedback. Only trusted people's reviews count towards them, and the newest stay.
@@ -32,7 +34,7 @@ const (
 	ReviewTextMaxBytes = 8 << 10   // of a review's text, and of each inline comment
 	ReviewsMaxBytes    = 128 << 10 // of all those texts together; further ones are short excerpts
 	FailedChecksMax    = 20
-	CheckLogsMax       = 3       // how many failed checks have a log
+	CheckLogsMax       = 3       // how many failed checks have a log of CheckLogMaxBytes
 	CheckLogMaxBytes   = 8 << 10 // the end of one log
 )
 
@@ -44,6 +46,8 @@ type PullFeedback struct {
 	Branch     string `json:"branch,omitempty"`
 	Base       string `json:"base,omitempty"`
 	BaseCommit string `json:"base_commit,omitempty"`
+	// PushedBy is the login of who pushed Head.
+	PushedBy string `json:"pushed_by,omitempty"`
 
 	OpenedAt time.Time `json:"opened_at,omitempty,omitzero"`
 	// ClosedAt is set if the pull request is closed or merged. It identifies a close.
@@ -59,8 +63,22 @@ type PullFeedback struct {
 	// are added to the stored ones. Only trusted people's are stored.
 	Reviews    []Review `json:"reviews,omitempty"`
 	AllReviews bool     `json:"all_reviews,omitempty"`
+	// Threads are the unresolved threads, oldest first, if ThreadsKnown is set. Only the comments that a run may
+	// read are stored. LeftOut counts the others, and the texts of reviews that it may not read.
+	Threads      []Thread `json:"threads,omitempty"`
+	ThreadsKnown bool     `json:"threads_known,omitempty"`
+	LeftOut      int      `json:"left_out,omitempty"`
 
 	// Providers don't set the remaining fields.
+
+	// BotReviews are those of the hook's review bots, without their comments. They fire nothing.
+	BotReviews []Review `json:"bot_reviews,omitempty"`
+	// NoChecks is set if Head is known to have none. ChecksLeftOut counts the failed ones beyond FailedChecksMax.
+	NoChecks      bool `json:"no_checks,omitempty"`
+	ChecksLeftOut int  `json:"checks_left_out,omitempty"`
+	// ChecksDueAt is when running checks stop delaying the failed ones, and ChecksOverdue is set from then on.
+	ChecksDueAt   time.Time `json:"checks_due_at,omitempty,omitzero"`
+	ChecksOverdue bool      `json:"checks_overdue,omitempty"`
 
 	// Provider is the name of the tracker, with which the ids of its comments begin.
 	Provider string `json:"provider,omitempty"`
@@ -86,37 +104,6 @@ const (
 	// MergeConflict if it lasts.
 	MergeDoubtful Mergeability = "doubtful"
 )
-
-// CheckState is the state of a Check.
-type CheckState string
-
-// The states of a Check. One that was skipped, canceled or neutral has passed.
-const (
-	CheckPending CheckState = "pending"
-	CheckPassed  CheckState = "passed"
-	CheckFailed  CheckState = "failed"
-)
-
-// Check is a check, a workflow run or a status of a commit.
-type Check struct {
-	Name  string     `json:"name"`
-	State CheckState `json:"state"`
-	URL   string     `json:"url,omitempty"`
-	// Summary is the check's own description of its result, on one line.
-	Summary string `json:"summary,omitempty"`
-	// Log is the end of a failed check's log. If it is empty, that of the stored check with the same name,
-	// URL and time stays.
-	Log        string    `json:"log,omitempty"`
-	FinishedAt time.Time `json:"finished_at,omitempty,omitzero"`
-}
-
-// FailedChecks returns the failed checks of Head, once all have finished.
-func (f *PullFeedback) FailedChecks() []Check {
-	if slices.ContainsFunc(f.Checks, func(c Check) bool { return c.State == CheckPending }) {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(f.Checks), func(c Check) bool { return c.State != CheckFailed })
-}
 
 // Outdates reports whether a review is about an earlier commit than Head.
 func (f *PullFeedback) Outdates(r *Review) bool {
@@ -171,6 +158,8 @@ type ReviewComment struct {
 	// Line is 0 for a comment on the whole file.
 	Line     int  `json:"line,omitempty"`
 	Resolved bool `json:"resolved,omitempty"`
+	// Reply is set if it answers a comment of another review.
+	Reply bool `json:"reply,omitempty"`
 	// Conversation is set if the tracker may also report it as a comment of the conversation, with the same ID.
 	Conversation bool `json:"conversation,omitempty"`
 }
@@ -184,8 +173,23 @@ func (r *Review) Kind() Kind {
 		return KindApproved
 	case r.Verdict == VerdictChangesRequested, r.ByAuthor && hasText:
 		return KindChangesRequested
+	case slices.ContainsFunc(r.Comments, r.raises):
+		return KindReviewed
 	}
 	return ""
+}
+
+// raises reports whether an inline comment is a point of the review. GitHub wraps each reply, such as "Thanks", in
+// a review without a text.
+func (r *Review) raises(c ReviewComment) bool {
+	bareReply := c.Reply && !r.ForAgent()
+	return c.Actor.ID == r.Actor.ID && c.ForAgent() && !bareReply
+}
+
+// HasVerdict reports whether the review approves or requests changes.
+func (r *Review) HasVerdict() bool {
+	kind := r.Kind()
+	return kind == KindApproved || kind == KindChangesRequested
 }
 
 // PullMark is an entry of Card.Pulls: what the card remembers about a linked pull request. It is not part of

@@ -79,6 +79,7 @@ func TestKindsOfReviews(t *testing.T) {
 	t.Parallel()
 	author, other := Actor{ID: "mona"}, Actor{ID: "writer"}
 	inline := func(by Actor) []ReviewComment { return []ReviewComment{{Remark: Remark{Actor: by, Text: "Rename it"}}} }
+	reply := []ReviewComment{{Remark: Remark{Text: "Yes"}, Reply: true}}
 	for name, c := range map[string]struct {
 		review Review
 		want   Kind
@@ -87,6 +88,9 @@ func TestKindsOfReviews(t *testing.T) {
 		"the author's comment":    {Review{Remark: Remark{Text: "Hm"}, ByAuthor: true}, KindChangesRequested},
 		"the author's inline":     {Review{Remark: Remark{Actor: author}, ByAuthor: true, Comments: inline(author)}, KindChangesRequested},
 		"only another one's text": {Review{Remark: Remark{Actor: author}, ByAuthor: true, Comments: inline(other)}, ""},
+		"an inline comment":       {Review{Remark: Remark{Actor: other}, Comments: inline(other)}, KindReviewed},
+		"a bare reply":            {Review{Comments: reply}, ""},
+		"a reply and a text":      {Review{Remark: Remark{Text: "Still open"}, Comments: reply}, KindReviewed},
 		"a question to triggerd":  {Review{Remark: Remark{Text: "/triggerd why"}, ByAuthor: true}, ""},
 	} {
 		c.review.Verdict = VerdictCommented
@@ -118,7 +122,7 @@ func TestStoredFeedbackIsLimited(t *testing.T) {
 		long.ID = strconv.Itoa(n)
 		long.At = connected.Add(time.Duration(n) * time.Second)
 		f.Reviews = append(f.Reviews, Review{Remark: long, Comments: []ReviewComment{{Remark: long}, {Remark: long}}})
-		f.Checks = append(f.Checks, Check{Name: long.ID, State: CheckFailed, Log: "end"})
+		f.Checks = append(f.Checks, Check{Name: long.ID, State: CheckFailed, Log: strings.Repeat("x", shortLogBytes) + "\nend"})
 	}
 	pr, _ := withFeedback(PullOpen, f).MergeFeedback(nil)
 	kept, size := pr.Feedback, 0
@@ -129,7 +133,9 @@ func TestStoredFeedbackIsLimited(t *testing.T) {
 	require.Less(t, size, ReviewsMaxBytes+3*ReviewsMax*excerptBytes)
 	require.Equal(t, ClipWithin(long.Text, ReviewTextMaxBytes), kept.Reviews[ReviewsMax-1].Text)
 	require.Len(t, kept.FailedChecks(), FailedChecksMax)
-	require.Empty(t, kept.Checks[CheckLogsMax].Log)
+	require.Equal(t, f.Checks[0].Log, kept.Checks[CheckLogsMax-1].Log)
+	require.Equal(t, "end", kept.Checks[CheckLogsMax].Log)
+	require.Equal(t, len(f.Checks)-FailedChecksMax, kept.ChecksLeftOut)
 
 	again, changed := withFeedback(PullOpen, PullFeedback{Head: "a", AskedAt: connected}).MergeFeedback(pr)
 	require.Equal(t, []any{kept.Reviews, kept.Checks}, []any{again.Feedback.Reviews, again.Feedback.Checks}, "what is unknown stays")

@@ -234,6 +234,9 @@ type HookSpec struct {
 
 	LinkPullRequests bool `json:"link_pull_requests,omitempty" doc:"link a pull request to the card of each issue that it closes, and to the card of a run that reports it. Its reviews, checks and merge are then events of those cards"`
 
+	ReviewBots   []string `json:"review_bots,omitempty" maxItems:"100" doc:"logins whose reviews reach the prompt as machine text, and start nothing"`
+	IgnoreChecks []string `json:"ignore_checks,omitempty" maxItems:"100" doc:"names of checks or workflows that don't count; * matches any text"`
+
 	StatusLabels string   `json:"status_labels,omitempty" maxLength:"63" doc:"Gitea and Forgejo: the scope of the exclusive labels that stand for the columns, such as status for status/ready"`
 	BotAccounts  []string `json:"bot_accounts,omitempty" maxItems:"100" doc:"logins whose changes and comments count as a bot's. Not for GitHub, which marks its bots"`
 

@@ -23,6 +23,18 @@ type LaunchFeedback struct {
 	Reviews      []LaunchReview  `json:"reviews,omitempty"`
 	FailedChecks []tracker.Check `json:"failed_checks,omitempty"`
 	Conflicts    bool            `json:"conflicts,omitempty"`
+
+	// Threads are the unresolved ones. They repeat the comments of Reviews, with what those answer.
+	Threads []LaunchThread `json:"threads,omitempty"`
+	// BotReviews are the texts of the reviews by the connection's review bots.
+	BotReviews []LaunchComment `json:"bot_reviews,omitempty"`
+	// LeftOut counts the other unresolved comments and texts of reviews, and ChecksLeftOut the other failed checks.
+	LeftOut       int `json:"left_out,omitempty"`
+	ChecksLeftOut int `json:"checks_left_out,omitempty"`
+	// PushedBy is the login of who pushed Head, if a check has failed and the forge tells.
+	PushedBy string `json:"pushed_by,omitempty"`
+	// Committer is not sent. A runner sets it to the name in Head, for lack of PushedBy.
+	Committer string `json:"-"`
 }
 
 // LaunchReview is a review in a launch.
@@ -64,12 +76,28 @@ func (e *LaunchEvent) feedbackEntries(seen []string) (entries []StoryEntry) {
 	}
 	for _, f := range e.Feedback {
 		pull := promptWord(f.PullRequest)
-		for i := range f.Reviews {
-			add(f.Reviews[i].At, f.Reviews[i].text(pull), f.Reviews[i].New)
+		if f.LeftOut > 0 {
+			add(time.Time{}, fmt.Sprintf("Review comments on %s that are left out, such as those of outsiders and unlisted bots: %d", pull, f.LeftOut), false)
+		}
+		for _, r := range f.Reviews {
+			r.Comments = slices.DeleteFunc(slices.Clone(r.Comments), f.inThread)
+			if r.Text != "" || len(r.Comments) > 0 || r.Verdict != tracker.VerdictCommented {
+				add(r.At, r.text(pull), r.New)
+			}
+		}
+		for _, r := range f.BotReviews {
+			add(r.At, PromptSection(fmt.Sprintf("Review by %s%s of %s:", Author{Name: r.By}, machineText, pull), r.Text), false)
+		}
+		for _, t := range f.Threads {
+			at, isNew := t.latest(f.Reviews)
+			add(at, t.text(pull), isNew)
 		}
 		head := "commit " + promptWord(f.Head) + " of " + pull
 		for i := range f.FailedChecks {
-			add(cmp.Or(f.FailedChecks[i].FinishedAt, e.At), checkText(&f.FailedChecks[i], head), e.Kind == tracker.KindChecksFailed)
+			add(cmp.Or(f.FailedChecks[i].FinishedAt, e.At), f.checkText(&f.FailedChecks[i], head), e.Kind == tracker.KindChecksFailed)
+		}
+		if f.ChecksLeftOut > 0 {
+			add(e.At, fmt.Sprintf("Further failed checks of %s that are left out: %d", head, f.ChecksLeftOut), false)
 		}
 		if f.Conflicts {
 			var at time.Time // unknown, unless it is the event
@@ -88,18 +116,34 @@ func (r *LaunchReview) text(pull string) string {
 	heading := fmt.Sprintf("Review by %s of %s%s:", Author{Name: r.By}, pull, verdictTexts[r.Verdict])
 	parts := []string{PromptPost(heading, r.Text, r.URL, nil)}
 	for _, c := range r.Comments {
-		place := promptWord(c.Path)
-		if c.Line > 0 {
-			place += ":" + strconv.Itoa(c.Line)
-		}
+		place := placeText(tracker.Place{Path: c.Path, Line: c.Line})
 		parts = append(parts, PromptPost(fmt.Sprintf("Inline comment by %s on %s:", Author{Name: c.By}, place), c.Text, c.URL, nil))
 	}
 	return strings.Join(parts, "\n")
 }
 
+// baseTexts has a sentence for each value of tracker.Check.Base.
+var baseTexts = map[tracker.CheckState]string{
+	tracker.CheckFailed:  "It fails on the base branch %s too, so the pull request may not be the cause.",
+	tracker.CheckPassed:  "It does not fail on the base branch %s.",
+	tracker.CheckPending: "It has not finished on the base branch %s.",
+	tracker.CheckAbsent:  "It has not run on the base branch %s.",
+}
+
 // checkText quotes all that a check says, because whoever can change the code can choose it.
-func checkText(c *tracker.Check, head string) string {
+func (f *LaunchFeedback) checkText(c *tracker.Check, head string) string {
 	text := fmt.Sprintf("The check %q failed on %s.", c.Name, head)
+	if c.Provisional {
+		text += "\nIts workflow has not finished, and may allow this failure."
+	}
+	if sentence, ok := baseTexts[c.Base]; ok {
+		text += "\n" + fmt.Sprintf(sentence, promptWord(f.Base))
+	}
+	if f.PushedBy != "" {
+		text += fmt.Sprintf("\nThat commit was pushed by %s.", Author{Name: f.PushedBy})
+	} else if f.Committer != "" {
+		text += fmt.Sprintf("\nThe forge does not say who pushed that commit. Its committer is %q.", f.Committer)
+	}
 	if c.URL != "" {
 		text += "\nLink: " + promptWord(c.URL)
 	}

@@ -59,8 +59,12 @@ var eventKinds = []struct {
 		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featureLinks},
 	},
 	{
-		tracker.PullKinds(),
+		slices.DeleteFunc(tracker.PullKinds(), func(k tracker.Kind) bool { return k == tracker.KindReviewed }),
 		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featurePulls},
+	},
+	{
+		[]tracker.Kind{tracker.KindReviewed},
+		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featureReviewed},
 	},
 	{[]tracker.Kind{tracker.KindCommand}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true, EventFeature: featureCommands}},
 	{[]tracker.Kind{tracker.KindLinksChanged}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true}},

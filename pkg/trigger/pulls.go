@@ -11,6 +11,9 @@ import (
 // featurePulls is required by subscriptions that name one of tracker.PullKinds, or read card.open_pull_requests.
 const featurePulls = "pull_requests"
 
+// featureReviewed replaces it for tracker.KindReviewed. Older versions match no other subscription with those events.
+const featureReviewed = "reviewed"
+
 // OpenPullIndex is an optional interface of a Store. Without it, open pull requests are not polled.
 type OpenPullIndex interface {
 	// CardsWithOpenPulls returns the cards that have a link in the state tracker.PullOpen and are not

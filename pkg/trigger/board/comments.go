@@ -59,6 +59,7 @@ func (b *Board) AddTrackerComment(ctx context.Context, tenantID, cardID string, 
 				return nil, nil, fmt.Errorf("look up the access of %s: %w", c.Account.Login, err)
 			}
 			c.Account.Presumed = trust
+			c.KnownOutsider = c.ByOutsider()
 			c.Trust = nil // a conflict needs no second look-up
 		}
 		if c.ByOutsider() && card.Dropped.Outsiders.Covers(c.At) {

@@ -216,6 +216,9 @@ func (v *Evaluator) comments(ctx context.Context, row *trigger.Effect, bot *trig
 		return nil, nil
 	}
 	comments, err := v.Board.Comments(ctx, card)
+	if err == nil && bot.Kind != trigger.BotSlack {
+		err = v.verifyAuthors(ctx, row.TenantID, comments)
+	}
 	return comments, rows.Lookup(err)
 }
 

@@ -17,6 +17,7 @@ type PullStatus struct {
 	State       tracker.PullState `json:"state"`
 	Conflict    bool              `json:"conflict,omitempty" doc:"it can't be merged into its base"`
 	ChecksKnown bool              `json:"checks_known,omitempty" doc:"the tracker has reported the checks of the latest commit"`
+	NoChecks    bool              `json:"no_checks,omitempty" doc:"that commit has none"`
 	Checks      []tracker.Check   `json:"checks,omitempty" doc:"the checks of the latest commit that have failed or not finished, without their logs"`
 	Verdicts    []PullVerdict     `json:"verdicts,omitempty" doc:"each trusted reviewer's latest verdict"`
 }
@@ -44,14 +45,14 @@ func CardPulls(ctx context.Context, store trigger.Store, card *tracker.Card) ([]
 
 func pullStatus(pr *tracker.PullRequest) PullStatus {
 	f := pr.Feedback
-	s := PullStatus{URL: pr.URL, Title: pr.Title, State: pr.State, Conflict: f.Merge == tracker.MergeConflict, ChecksKnown: f.ChecksKnown}
+	s := PullStatus{URL: pr.URL, Title: pr.Title, State: pr.State, Conflict: f.Merge == tracker.MergeConflict, ChecksKnown: f.ChecksKnown, NoChecks: f.NoChecks}
 	for _, check := range f.Checks {
 		check.Log = ""
 		s.Checks = append(s.Checks, check)
 	}
 	for i := range f.Reviews {
 		r := &f.Reviews[i]
-		if r.Kind() == "" {
+		if !r.HasVerdict() {
 			continue
 		}
 		v := PullVerdict{By: r.Actor.ID, Approved: r.Kind() == tracker.KindApproved, URL: r.URL}

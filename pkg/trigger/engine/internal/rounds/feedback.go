@@ -88,19 +88,22 @@ func Feedback(ctx context.Context, store trigger.Store, row *trigger.Effect, car
 		pr, f := &h.pulls[i], h.pulls[i].Feedback
 		received = append(received, reviewKeys(pr)...)
 		out := trigger.LaunchFeedback{PullRequest: pr.URL, Head: f.Head, Base: f.Base, Reviews: h.unresolved(pr)}
+		addThreads(&out, f)
 		if pr.State == tracker.PullOpen && !h.replaced(f) {
 			out.FailedChecks = slices.DeleteFunc(slices.Clone(f.Checks), func(c tracker.Check) bool { return c.State != tracker.CheckFailed })
 			// If the conflict has ended by itself, the merge still gives a new head, whose next conflict fires again.
 			fired := row.Event.Kind == tracker.KindConflicted && pr == h.own() && row.Event.Notice.Commit == f.Head
 			out.Conflicts = f.Merge == tracker.MergeConflict || fired
 		}
-		if len(out.FailedChecks) > 0 && len(f.FailedChecks()) > 0 { // all have finished
-			received = append(received, key(checksKey, f.Head, pr.URL))
+		if len(out.FailedChecks) > 0 {
+			out.PushedBy = f.PushedBy
+			out.ChecksLeftOut = f.ChecksLeftOut
+			received = append(received, checkKeys(pr)...)
 		}
 		if out.Conflicts {
 			received = append(received, key(conflictKey, f.Head, pr.URL))
 		}
-		if len(out.Reviews)+len(out.FailedChecks) > 0 || out.Conflicts {
+		if len(out.Reviews)+len(out.Threads)+len(out.BotReviews)+out.LeftOut+len(out.FailedChecks) > 0 || out.Conflicts {
 			all = append(all, out)
 		}
 	}
@@ -143,6 +146,21 @@ func (h *history) unresolved(pr *tracker.PullRequest) (reviews []trigger.LaunchR
 		}
 	}
 	return reviews
+}
+
+// addThreads adds the threads, and the reviews by bots.
+func addThreads(out *trigger.LaunchFeedback, f *tracker.PullFeedback) {
+	out.LeftOut = f.LeftOut
+	for _, t := range f.Threads {
+		thread := trigger.LaunchThread{Place: t.Place, LeftOut: t.LeftOut}
+		for _, c := range t.Comments {
+			thread.Comments = append(thread.Comments, trigger.ThreadComment{LaunchComment: comment(&c.Remark), Bot: c.Actor.Kind == tracker.ActorBot, Review: c.Review})
+		}
+		out.Threads = append(out.Threads, thread)
+	}
+	for i := range f.BotReviews {
+		out.BotReviews = append(out.BotReviews, comment(&f.BotReviews[i].Remark))
+	}
 }
 
 func comment(r *tracker.Remark) trigger.LaunchComment {

@@ -66,7 +66,7 @@ func committed(row *trigger.Effect) bool {
 func maybeSent(row *trigger.Effect) bool { return !row.Unsent() && len(row.Received) > 0 }
 
 func isReview(k tracker.Kind) bool {
-	return k == tracker.KindChangesRequested || k == tracker.KindApproved
+	return k == tracker.KindChangesRequested || k == tracker.KindApproved || k == tracker.KindReviewed
 }
 
 // read returns a row's history, and its card; nil if that is gone.
@@ -117,8 +117,9 @@ func (h *history) needless() trigger.Outcome {
 		}
 	case prefix == "":
 		return h.piledUp()
-	case f.Head != "" && f.Head != commit, h.replaced(f), prefix == checksKey && f.ChecksKnown && len(f.Checks) == 0:
+	case f.Head != "" && f.Head != commit, h.replaced(f), prefix == checksKey && recovered(f):
 		return trigger.OutcomeOutdated
+	case prefix == checksKey && h.hasLateFailure(pr):
 	case h.received(key(prefix, commit, pr.URL)):
 		return trigger.OutcomeReceived
 	}
