@@ -189,7 +189,7 @@ type runsCmd struct {
 	Ls     runsLsCmd      `cmd:"" help:"List runs that are in progress or deferred, with their card and latest report. -o wide adds their URLs."`
 	Show   effectsShowCmd `cmd:"" help:"Show a run's steps, its whole question or result, and the commands that apply to it."`
 	Watch  runsWatchCmd   `cmd:"" help:"Follow a run's output until it ends."`
-	Logs   runsLogsCmd    `cmd:"" help:"Print a run's output: the last 64 KiB."`
+	Logs   runsLogsCmd    `cmd:"" help:"Print a run's log."`
 	Stop   effectsStopCmd `cmd:"" help:"Ask the bot to stop a run."`
 	Ask    runsAskCmd     `cmd:"" help:"Inside a run: ask a question, wait, and print the answer."`
 	Answer runsAnswerCmd  `cmd:"" help:"Answer the question of a run."`

@@ -158,7 +158,7 @@ func showEffect(w io.Writer, row item) error {
 		add("max_duration", "ends "+wording.Ago(run.Deadline))
 	}
 	add("url", run.URL)
-	rows = append(rows, factRows(wording.RunFacts(e.Run, false))...)
+	rows = append(rows, factRows(wording.RunDetails(e.Run))...)
 	for _, h := range e.History {
 		add(string(h.Action), wording.Ago(h.At)+", by "+h.By+wording.Colon(h.Note))
 	}
@@ -166,7 +166,7 @@ func showEffect(w io.Writer, row item) error {
 		return err
 	}
 	if e.Output != "" {
-		if _, err := fmt.Fprintf(w, "\nOutput:\n%s\n", redact.Terminal(strings.TrimRight(e.Output, "\n"))); err != nil {
+		if _, err := fmt.Fprintf(w, "\nOutput:\n%s\n", redact.Terminal(strings.TrimRight(briefLog(e.Output, id), "\n"))); err != nil {
 			return err
 		}
 	}

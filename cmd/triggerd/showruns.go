@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -24,12 +25,17 @@ func printBlock(w io.Writer, heading, text string) error {
 // printRunTexts prints a launch's answered questions, and then its open question or its result, whole.
 func printRunTexts(w io.Writer, e *api.Effect) error {
 	var blocks [][2]string
+	var settled []string
 	for _, answer := range e.Row().Answers() {
-		heading := "Answer by " + answer.By
 		if answer.Permission != "" {
-			heading += ", who " + answer.Did()
+			settled = append(settled, wording.QuestionLine(answer.Question, true)+" "+wording.Settled(&answer))
+			continue
 		}
+		heading := "Answer by " + answer.By
 		blocks = append(blocks, [2]string{"Earlier question", answer.Question}, [2]string{heading, answer.Text})
+	}
+	if len(settled) > 0 {
+		blocks = append(blocks, [2]string{"Permissions", strings.Join(settled, "\n")})
 	}
 	switch question := e.Row().Question(); {
 	case question != "":
@@ -115,4 +121,21 @@ func deferredLaunches(ctx context.Context, a *apiClient, tenant, bot string) ([]
 		var e api.Effect
 		return json.Unmarshal(text, &e) != nil || !e.Row().Deferred()
 	}), nil
+}
+
+// briefLog returns the last entries of an agent's log, with a body only for failures. A script's output stays whole.
+func briefLog(log, id string) string {
+	const entriesShown = 10
+	entries := runlog.Parse(log)
+	if !runlog.OfAgent(entries) {
+		return log
+	}
+	var out strings.Builder
+	for _, entry := range entries[max(0, len(entries)-entriesShown):] {
+		if entry.Kind != runlog.Failed {
+			entry.Body = ""
+		}
+		out.WriteString(entry.String())
+	}
+	return out.String() + "The whole log: triggerd runs logs " + id
 }

@@ -10,13 +10,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/runner/job"
-	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/botkit"
@@ -66,8 +64,7 @@ func New(p Params) *Runner {
 		ParallelWaiting: p.ParallelWaiting, CheckServer: p.CheckServer, Failed: p.Events.Failed, Outage: p.Events.Outage,
 	}
 	puller.Asked = func(run *botkit.Run, question string) {
-		firstLine, _, _ := strings.Cut(question, "\n")
-		fmt.Fprintf(p.Job.Terminal, "%s: needs input on its card: %.120s\n", Name(run), redact.OneLine(firstLine))
+		fmt.Fprintf(p.Job.Terminal, "%s: needs input on its card: %.120s\n", Name(run), wording.QuestionLine(question, true))
 	}
 	task := p.Agent
 	if p.Command != "" {

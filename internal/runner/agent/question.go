@@ -62,11 +62,7 @@ func (r *request) heading() string {
 	if line, key := c.line(); line != "" {
 		delete(r.arguments, key)
 		r.titleShown = c.title == line
-		what := "this command"
-		if program, _, _ := strings.Cut(line, " "); fitsInline(program) {
-			what = "a longer command that begins with `" + program + "`"
-		}
-		return paragraphs(askAbout("Run", line, what), elsewhere)
+		return paragraphs(askAbout("Run", line, "this command"), elsewhere)
 	}
 	if r.isAboutFiles() {
 		hasDiff := slices.ContainsFunc(c.content, func(content acp.ToolCallContent) bool { return content.Diff != nil })

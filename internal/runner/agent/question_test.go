@@ -26,7 +26,7 @@ func TestQuestion_SaysEachThingOnce(t *testing.T) {
 			`"kind": "execute", "title": "ls", "content": [{"type": "content", "content": {"type": "text", "text": "[current working directory /w]"}}]`,
 			"Run `ls`?\n\n" + notAllowed,
 		},
-		{`"kind": "execute", "title": "cat a\nb"`, "Run a longer command that begins with `cat`?\n\n```\ncat a\nb\n```\n\n" + notAllowed},
+		{`"kind": "execute", "title": "cat a\nb"`, "Run this command?\n\n```\ncat a\nb\n```\n\n" + notAllowed},
 		{
 			replacement + `"title": "Edit /w/Jenkinsfile", "rawInput": {"file_path": "/w/Jenkinsfile", "old_string": "a", "new_string": "a\nb", "replace_all": false}`,
 			edit + "```\n a\n+b\n```\n\n",

@@ -19,7 +19,7 @@ import (
 // funcs are the functions of the templates.
 var funcs = template.FuncMap{
 	"stamp": stamp, "recipes": recipes, "coded": coded, "message": func(text string) template.HTML { return flowing(message(text)) },
-	"facts": wording.RunFacts, "usagesum": wording.UsageSum,
+	"usagesum": wording.UsageSum,
 	"question": func(e api.Effect) string { return e.Row().Question() }, "deferred": func(e api.Effect) bool { return e.Row().Deferred() },
 	"unchanged": unchanged, "readfirst": readFirst,
 	"resultname": resultName, "cardlinks": cardLinks, "linked": func(text string) template.HTML { return linked(text).html() },

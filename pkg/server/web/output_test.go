@@ -18,5 +18,5 @@ func TestRunPageShowsTheOutput(t *testing.T) {
 	require.NoError(t, s.Mem.RunOutputPut(t.Context(), &trigger.RunOutput{TenantID: "acme", EffectID: id, Text: "FAIL <b>login</b>\n  got 500\n"}))
 	got := s.as(t, trigger.RoleViewer).get(t, "/w/acme/runs/1,greet")
 	require.Contains(t, got.Body, "<code>FAIL &lt;b&gt;login&lt;/b&gt;\n  got 500\n</code>")
-	require.Regexp(t, `(?s)step 2.*step 1`, got.Body, "the latest first")
+	require.Regexp(t, `(?s)step 1.*step 2`, got.Body, "in order of time")
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -42,10 +43,13 @@ func tookOf(e *api.Effect) template.HTML {
 // runPage is the data of a run's page.
 type runPage struct {
 	*api.EffectDetail
-	Short    string
-	About    string // what the run is of
-	Progress []happened
-	Attempts []happened
+	Short string
+	About string // what the run is of
+	Log   []logItem
+	// Now is what an agent has last begun, which its log has only once that has ended.
+	Now      string
+	Happened []happened
+	Facts    []wording.Fact
 	Change   template.HTML
 	// Request is the request as text, and Curl the command that sends it.
 	Request, Curl string
@@ -88,7 +92,15 @@ func (p *Pages) run(c *call) (*page, error) {
 		}
 	}
 	data := &runPage{EffectDetail: &e, Short: trigger.ShortID(e.ID), About: runOf(&e.Effect), Change: changeWords(&e.Event, board.Columns).html()}
-	data.Progress, data.Attempts = progress(&e), attempts(&e)
+	entries := runlog.Parse(e.Output)
+	ofAgent := runlog.OfAgent(entries)
+	data.Log = logItems(entries)
+	if ofAgent && e.State == trigger.StateRunning && e.Row().Question() == "" {
+		data.Now = e.Row().LatestRun().Text
+	}
+	data.Facts = wording.RunDetails(e.Run)
+	data.Happened = append(attempts(&e), progress(&e, ofAgent)...)
+	slices.SortStableFunc(data.Happened, func(a, b happened) int { return a.At.Compare(b.At) })
 	if e.Request != nil {
 		data.Request, data.Curl = requestText(e.Request), curl(e.Request)
 	}
@@ -114,8 +126,8 @@ func runOf(e *api.Effect) string {
 	return cmp.Or(e.Bot, e.Projection, "A change")
 }
 
-// progress returns what the bot said about its run, the latest first, without the lines that its output has too.
-func progress(e *api.EffectDetail) (out []happened) {
+// progress returns what the bot said about its run, without what its log has too: an agent's has all progress and questions.
+func progress(e *api.EffectDetail, ofAgent bool) (out []happened) {
 	if e.Run == nil {
 		return nil
 	}
@@ -129,7 +141,7 @@ func progress(e *api.EffectDetail) (out []happened) {
 	}
 	for _, step := range e.Run.Steps {
 		w, ok := words[step.State]
-		if !ok {
+		if !ok || (ofAgent && step.State == trigger.RunNeedsInput) {
 			continue
 		}
 		text := phrase{strong(w.Word)}
@@ -144,13 +156,16 @@ func progress(e *api.EffectDetail) (out []happened) {
 	}
 	output := strings.Join(strings.Fields(e.Output), " ")
 	for i, line := range slices.Backward(e.Run.Progress) {
-		if text := strings.Join(strings.Fields(strings.TrimSuffix(line.Text, "…")), " "); out[i].Class == "" && strings.Contains(output, text) {
+		text := strings.Join(strings.Fields(strings.TrimSuffix(line.Text, "…")), " ")
+		if inLog := ofAgent || strings.Contains(output, text); inLog && out[i].Class == "" {
 			out = slices.Delete(out, i, i+1)
 		}
 	}
 	for _, reply := range e.Run.Replies {
 		text := phrase{strong(reply.By), " wrote: ", flowing(message(reply.Text))}
-		if reply.Question != "" {
+		if ofAgent && reply.Question != "" {
+			text = phrase{coded(wording.QuestionLine(reply.Question, reply.Permission != "")), " ", strong(wording.Settled(&reply))}
+		} else if reply.Question != "" {
 			text = append(text, template.HTML(`<div class="soft">`), strings.TrimLeft(wording.Decided(&reply)+" In answer to: ", " "), quoted(message(reply.Question)), template.HTML(`</div>`))
 		}
 		out = append(out, happened{"note", text, reply.At})
@@ -159,11 +174,6 @@ func progress(e *api.EffectDetail) (out []happened) {
 		out = append(out, happened{"stopped", phrase{wording.Left(e.Left) + ", which stops the run"}, e.Left.At})
 	} else if e.Run.StopBy != "" {
 		out = append(out, happened{"stopped", phrase{strong(who(e.Run.StopBy)), " asked it to stop"}, e.Run.StopAt})
-	}
-	slices.Reverse(out) // lines of one report have the same time
-	slices.SortStableFunc(out, func(a, b happened) int { return b.At.Compare(a.At) })
-	if len(out) > 0 && e.State == trigger.StateRunning && out[0].Class == "" {
-		out[0].Class = "running"
 	}
 	return out
 }
@@ -178,7 +188,7 @@ func lineOf(lines []trigger.RunLine, text string) int {
 	return -1
 }
 
-// attempts returns how the launch was tried, and what people did about it, the latest first.
+// attempts returns how the launch was tried, and what people did about it.
 func attempts(e *api.EffectDetail) (out []happened) {
 	for i := range e.Errors {
 		a := &e.Errors[i]
@@ -195,6 +205,14 @@ func attempts(e *api.EffectDetail) (out []happened) {
 		}
 		out = append(out, happened{"stopped", text, h.At})
 	}
+	generation := -1
+	for _, step := range e.Row().LatestRun().Steps {
+		isEarlier := step.Generation < e.Generation || e.AcceptedAt == nil
+		if step.Generation != generation && isEarlier {
+			out = append(out, happened{"done", phrase{strong("Started")}, step.At})
+		}
+		generation = step.Generation
+	}
 	if e.AcceptedAt != nil {
 		text := phrase{strong("Started")}
 		if e.Attempts > 1 {
@@ -202,7 +220,6 @@ func attempts(e *api.EffectDetail) (out []happened) {
 		}
 		out = append(out, happened{"done", text, *e.AcceptedAt})
 	}
-	slices.SortStableFunc(out, func(a, b happened) int { return b.At.Compare(a.At) })
 	return out
 }
 
