@@ -52,7 +52,7 @@ With --agent, a coding agent works on each card in its own git worktree. Without
 
     triggerd bots run --bot agent --agent claude --pull-request --sandbox --check 'make test'
 
-The command of --exec gets the launch as JSON, and these variables: LAUNCH_CARD (the card's name; empty if a schedule launched it), LAUNCH_TITLE, LAUNCH_PROMPT_FILE (a prompt for an agent), LAUNCH_KEY and LAUNCH_REPORT_URL. It does not inherit your TRIGGERD_ variables, such as the token, and needs none for "triggerd runs ask", "triggerd mcp", and the commands for its own card. It has no terminal. If a person stops the run, or this command exits, it receives SIGTERM, and SIGKILL ten seconds later. The last 64 KiB of its output are kept with the run.
+The command of --exec gets the launch as JSON, and these variables: LAUNCH_CARD (the card's name; empty if a schedule launched it), LAUNCH_TITLE, LAUNCH_PROMPT_FILE (a prompt for an agent), LAUNCH_KEY and LAUNCH_REPORT_URL. It does not inherit your TRIGGERD_ variables, such as the token, and needs none for "triggerd runs ask", "triggerd mcp", and the commands for its own card. It has no terminal. If a person stops the run, or this command exits, it receives SIGTERM, and SIGKILL ten seconds later. Up to 64 KiB of its output are kept with the run.
 
     triggerd bots run --bot me --exec ./agent.sh
     triggerd bots run --bot me --worktree --exec 'my-agent < "$LAUNCH_PROMPT_FILE"'

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coder/acp-go-sdk"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/runner/job"
@@ -76,4 +77,9 @@ func TestLog_HasPlansQuestionsAndUnfinishedCalls(t *testing.T) {
 	require.Equal(t, []string{
 		"plan 0 of 2 done\n[>] Fix\n[ ] Test", "plan 1 of 2 done\n[x] Fix", "question Which?", "reply Web", "ended make (not finished)\nhalf",
 	}, withoutTimes(log.String()))
+}
+
+func TestUsedModels(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, "small, large", usedModels(acp.Meta{"quota": []byte(`{"model_usage": [{"model": "small"}, {"model": "large"}]}`)}))
 }

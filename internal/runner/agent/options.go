@@ -145,3 +145,16 @@ func findModel(models []choice, name string) (string, error) {
 	}
 	return "", fmt.Errorf("the agent has no model %q. Its models are: %s", name, strings.Join(ids, ", "))
 }
+
+// usedModels returns the models that have worked in a turn. Before it, Claude Code and Gemini say only "default" or "auto".
+func usedModels(meta acp.Meta) string {
+	var quota struct {
+		Usage []struct{ Model string } `json:"model_usage"`
+	}
+	_ = json.Unmarshal(meta["quota"], &quota)
+	var models []string
+	for _, usage := range quota.Usage {
+		models = append(models, usage.Model)
+	}
+	return strings.Join(models, ", ")
+}

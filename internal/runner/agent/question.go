@@ -61,7 +61,7 @@ func (r *request) heading() string {
 	elsewhere := labelled("Path:", strings.Join(slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return path == "." }), "\n"))
 	if line, key := c.line(); line != "" {
 		delete(r.arguments, key)
-		r.titleShown = c.title == line
+		r.titleShown = strings.Contains(line, c.title)
 		return paragraphs(askAbout("Run", line, "this command"), elsewhere)
 	}
 	if r.isAboutFiles() {

@@ -109,6 +109,7 @@ func (c *conversation) endTurn(response acp.PromptResponse) {
 	}
 	c.endMessage()
 	c.turn = nil
+	c.job.Model = cmp.Or(usedModels(response.Meta), c.job.Model)
 	if u := response.Usage; u != nil && u.InputTokens >= 0 && u.OutputTokens >= 0 && u.InputTokens+u.OutputTokens > 0 {
 		c.addUsage(trigger.RunUsage{InputTokens: &u.InputTokens, OutputTokens: &u.OutputTokens})
 	}

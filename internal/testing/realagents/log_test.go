@@ -52,6 +52,6 @@ func logged(t *testing.T, m *machine) {
 	require.Regexp(t, `(?s)`+planAndFailure+`.*vat_test: want 19 with \*\*\*.* agent +I am skipping this test: \*\*\*.* question `+
 		regexp.QuoteMeta(story.Question)+`.* reply .*Web.*The check passed.*Pushed.*Pull request`, log)
 	require.NotContains(t, log, secret)
-	require.NotEmpty(t, work.Model)
-	require.Contains(t, log, "Model: "+work.Model+"\n  | Worktree: "+work.Dir+"\n  | Conversation: "+work.Conversation+"\n")
+	require.Regexp(t, "claude-|gpt-|gemini-|scripted", work.Model)
+	require.Contains(t, log, "Worktree: "+work.Dir+"\n  | Conversation: "+work.Conversation+"\n")
 }

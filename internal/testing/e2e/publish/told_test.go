@@ -17,7 +17,7 @@ func TestPublish_TellsTheUserAndTheAgent(t *testing.T) {
 	s := newSite(t, forgetest.Gitea)
 	out, _ := s.command(t.TempDir(), "--pull-request").CombinedOutput()
 	require.Contains(t, string(out), "--pull-request: start this command in a git repository")
-	r := s.runner(s.repo.Clone(t), "--pull-request")
+	r := s.runner(s.repo.Clone(t), "--pull-request", "--parallel", "2")
 
 	s.round(trigger.RunNeedsInput, "echo Which login?")
 	s.await("the question in the terminal", func() bool {
@@ -27,6 +27,8 @@ func TestPublish_TellsTheUserAndTheAgent(t *testing.T) {
 	url := s.require(succeeded, s.ended(1)).URL
 	require.Contains(t, r.printed(), "Pull request: "+url)
 	require.Equal(t, 1, strings.Count(r.printed(), "needs input"))
+	require.Regexp(t, `(?s)\d\d:\d\d:\d\d work-1: +Which login.*work-1: waits for an answer`, r.printed())
+	require.Equal(t, 1, strings.Count(r.printed(), "work-1: done"))
 
 	s.repo.Close(1)
 	forgetest.Shell(t, s.repo.Dir, `mkdir hooks; printf '#!/bin/sh\nexit 1' > hooks/pre-receive; chmod +x hooks/*`)
