@@ -11,7 +11,9 @@ import (
 const shortColumn = 25
 
 // IsLong reports whether a column begins with its active cards.
-func (b *boardPage) IsLong(column *api.BoardColumn) bool { return column.Count > shortColumn }
+func (b *boardPage) IsLong(column *api.BoardColumn) bool {
+	return column.Count > shortColumn && !column.Terminal
+}
 
 // Faces returns a column's cards in the order of the page, which live.js keeps. A terminal column has the newest first.
 func (b *boardPage) Faces(column *api.BoardColumn) []cardFace {
@@ -24,7 +26,6 @@ func (b *boardPage) Faces(column *api.BoardColumn) []cardFace {
 		}
 	}
 	if column.Terminal {
-		slices.Reverse(first)
 		slices.Reverse(rest)
 	}
 	return append(first, rest...)

@@ -101,9 +101,18 @@ func readFirst(e api.Effect) string {
 // foldedRequest shows an answered request for permission as one line, which opens to the whole text.
 func foldedRequest(answer *trigger.Reply) phrase {
 	return phrase{
-		template.HTML("<details><summary>"), wording.QuestionLine(answer.Question, true), " ", strong(wording.Settled(answer)),
+		template.HTML(`<details class="request"><summary>`), requestLine(answer.Question), " ", strong(wording.Settled(answer)),
 		template.HTML("</summary>"), quoted(message(answer.Question)), template.HTML("</details>"),
 	}
+}
+
+// requestLine shows a request for permission on one line. Other backticks than one pair may be part of a command.
+func requestLine(request string) phrase {
+	line := wording.QuestionLine(request, true)
+	if strings.Count(line, "`") == 2 {
+		return phrase{coded(line)}
+	}
+	return phrase{line}
 }
 
 // progressLine shortens a line of progress that is the flattened text of an answered request.

@@ -199,8 +199,8 @@ func TestARequestIsOneLineInLists(t *testing.T) {
 	s.Subscribe(t)
 	s.requesting(t, 1, "cat <b>", 5)
 	v := s.as(t, trigger.RoleEditor)
-	require.Contains(t, v.get(t, "/w/acme/runs").Body, ">Run `cat &lt;b&gt;`?</td>")
+	require.Contains(t, v.get(t, "/w/acme/runs").Body, ">Run <code>cat &lt;b&gt;</code>?</td>")
 	require.NotContains(t, v.get(t, "/w/acme/attention/notifications").Body, "not on the list")
 	v.post(t, "/w/acme/runs/1,greet/answer", "choice", "no")
-	require.Contains(t, v.get(t, "/w/acme/cards/card-1").Body, "<details><summary>Run `cat &lt;b&gt;`? <b>denied by mona</b></summary>")
+	require.Contains(t, v.get(t, "/w/acme/cards/card-1").Body, "<summary>Run <code>cat &lt;b&gt;</code>? <b>denied by mona</b></summary>")
 }

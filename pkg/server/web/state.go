@@ -37,6 +37,8 @@ func latestWords(e *api.Effect) phrase {
 		return phrase{"Resumes at ", at(e.NotBefore), ". ", linked(wording.Sentence(e.Run.Text))}
 	case e.Run != nil && e.Run.Text != "" && e.State == trigger.StateDone && (e.Left == nil || e.Outcome != trigger.OutcomeStopped):
 		return phrase{linked(wording.Unmarked(e.Run.Text))}
+	case e.Row().Question() != "" && e.Run.Confirm:
+		return requestLine(e.Row().Question())
 	case e.State == trigger.StateRunning:
 		return phrase{linked(text)} // in the bot's own words
 	case e.State == trigger.StatePending && e.Attempts > 0 && len(e.Errors) > 0:
