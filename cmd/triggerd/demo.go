@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -32,10 +33,8 @@ import (
 // demoWait bounds each wait for the engine.
 const demoWait = 30 * time.Second
 
-// demoOrder is the order in which the shipped deliveries are sent.
-var demoOrder = []string{
-	"ping", "issues.opened", "issues.labeled", "issues.assigned", "issues.unlabeled", "issue_comment.created", "pull_request.labeled",
-}
+// demoDelivery is the shipped delivery that the demo sends.
+const demoDelivery = "issues.opened"
 
 type demoCmd struct {
 	Stay         bool          `help:"Keep the server running afterwards, until interrupted."`
@@ -128,13 +127,13 @@ func (d *demo) configure(ctx context.Context) error {
       - name: implementer
         url: %s
         secret: {env: DEMO_SECRET}
-    hooks:
+    connections:
       - name: github
         provider: github
         board: issues
         columns: {open: open, closed: closed}
         secret: {env: DEMO_SECRET}
-    subscriptions:
+    triggers:
       - name: greet-new-issues
         on: {kinds: [card.created], board: issues}
         bot: implementer
@@ -146,7 +145,7 @@ func (d *demo) configure(ctx context.Context) error {
         consume: [ship-it]
         outsiders: hold
 `, d.tenant, d.bot.url)
-	d.say("A board, a bot, a webhook and two triggers, in the format of triggerd apply:\n")
+	d.say("A board, a bot, a connection and two triggers, in the format of triggerd apply:\n")
 	d.say("%s", indent(text))
 	file, err := apply.Parse("triggers.yaml", []byte(text))
 	if err != nil {
@@ -159,31 +158,23 @@ func (d *demo) configure(ctx context.Context) error {
 	return err
 }
 
-// play sends the deliveries and shows what each does.
+// play sends the delivery twice, and shows what it does.
 func (d *demo) play(ctx context.Context) error {
 	payloads, err := github.Payloads()
 	if err != nil {
 		return err
 	}
-	byName := make(map[string]github.Payload)
-	for _, p := range payloads {
-		// The sample issue has a label that issue forms set, which should not start an agent.
-		p.Body = bytes.ReplaceAll(p.Body, []byte(`"name": "bug"`), []byte(`"name": "ship-it"`))
-		byName[p.Name] = p
+	at := slices.IndexFunc(payloads, func(p github.Payload) bool { return p.Name == demoDelivery })
+	if at < 0 {
+		return fmt.Errorf("the delivery %s does not ship with this build", demoDelivery)
 	}
-	for _, name := range demoOrder {
-		p, ok := byName[name]
-		if !ok {
-			return fmt.Errorf("the delivery %s does not ship with this build", name)
-		}
-		id := uuid.NewString()
-		if err := d.deliver(ctx, p, id, name); err != nil {
+	p := payloads[at]
+	// The sample issue has a label that issue forms set, which should not start an agent.
+	p.Body = bytes.ReplaceAll(p.Body, []byte(`"name": "bug"`), []byte(`"name": "ship-it"`))
+	id := uuid.NewString()
+	for _, what := range []string{p.Name, p.Name + " again, as after a lost response"} {
+		if err := d.deliver(ctx, p, id, what); err != nil {
 			return err
-		}
-		if name == "issues.opened" {
-			if err := d.deliver(ctx, p, id, name+" again, as after a lost response"); err != nil {
-				return err
-			}
 		}
 	}
 	return d.sum(ctx)
@@ -199,10 +190,6 @@ func (d *demo) deliver(ctx context.Context, p github.Payload, id, what string) e
 	switch {
 	case status != http.StatusOK && status != http.StatusAccepted:
 		return fmt.Errorf("delivery %s: status %d", p.Name, status)
-	case answer.Reason != "":
-		became += ", " + answer.Reason
-	case answer.Status == "accepted" && answer.Event == "":
-		became = "nothing changes on the card"
 	case answer.Event != "":
 		card, err := tracker.CardGet(ctx, d.store, d.tenant, answer.CardID)
 		if err != nil {

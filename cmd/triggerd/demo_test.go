@@ -13,7 +13,8 @@ func TestDemo(t *testing.T) {
 	r := command(t, "demo")
 	require.Zero(t, r.code, r.err)
 	for _, says := range []string{
-		"GitHub sends ping: pong\n",
+		" connections:\n",
+		" triggers:\n",
 		"GitHub sends issues.opened: acme/greeter#1, Greeting is empty without a name\n  event 1 ",
 		"again, as after a lost response: duplicate\n",
 		"-ship-it by implementer\n",
@@ -23,6 +24,7 @@ func TestDemo(t *testing.T) {
 	} {
 		require.Contains(t, r.out, says)
 	}
+	require.Equal(t, 2, strings.Count(r.out, "GitHub sends"))
 	require.Equal(t, 2, strings.Count(r.out, "gets a signed request"))
 	require.NotRegexp(t, `~[a-z0-9]{6}|[0-9a-f]{8}-`, r.out, "names, no ids")
 	require.Empty(t, r.err)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -159,6 +160,8 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 	}
 	if err == nil && c.SignInLink {
 		err = c.printSignInLink(ctx, replica, std)
+	} else if err == nil {
+		_ = std.say("the web UI is at %s", cmp.Or(c.PublicURL, c.localURL(replica.Addr()))) // a hint is no reason to stop a replica
 	}
 	if err == nil {
 		select {

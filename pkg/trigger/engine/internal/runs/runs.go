@@ -264,14 +264,27 @@ func (r *Runs) Lose(ctx context.Context, row *trigger.Effect) (*trigger.Effect, 
 	return &next, nil
 }
 
+// nameRun adds to a log line the names by which people know a run.
+func nameRun(row *trigger.Effect) func(*zerolog.Event) {
+	return func(log *zerolog.Event) {
+		log.Str("launch", trigger.ShortID(row.ID))
+		if row.Event.Card != "" {
+			log.Str("card", row.Event.Card)
+		}
+		if row.RunID != "" {
+			log.Str("run", row.RunID)
+		}
+	}
+}
+
 // afterChange wakes what waited for a change of a run. It would be noticed later without that.
 func (r *Runs) afterChange(ctx context.Context, was, is *trigger.Effect) {
 	ctx = context.WithoutCancel(ctx)
 	log := r.Logger.With().Str("tenant", is.TenantID).Str("effect", is.ID).Logger()
 	if is.Deferred() && was.Generation != is.Generation {
-		log.Info().Str("run", was.RunID).Str("state", string(trigger.RunDeferred)).Time("until", is.NotBefore).Msg("run changed")
+		log.Info().Func(nameRun(was)).Str("state", string(trigger.RunDeferred)).Time("until", is.NotBefore).Msg("run changed")
 	} else if is.Run != nil && (was.Run == nil || was.Run.State != is.Run.State) {
-		log.Info().Str("run", is.RunID).Str("state", string(is.Run.State)).Msg("run changed")
+		log.Info().Func(nameRun(is)).Str("state", string(is.Run.State)).Msg("run changed")
 	}
 	if was.Slot != "" && is.Slot == "" || is.State == trigger.StatePending {
 		if err := rows.MarkLanes(ctx, r.Lanes, trigger.LaneMark{TenantID: is.TenantID, Lane: is.Lane, Due: r.Clock.Now()}); err != nil {
