@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
+	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
@@ -32,6 +34,9 @@ func (c *cardsShowCmd) Run(ctx context.Context, std streams) error {
 		card, err := decodeItem(c.nameColumns(ctx, a, c.path())(text))
 		if err != nil {
 			return err
+		}
+		if launches, ok := card["effects"].([]any); ok && c.Output != "wide" {
+			card["effects"] = slices.DeleteFunc(launches, func(e any) bool { return !listing.IsWork(&effectOf(mapping(e)).Effect) })
 		}
 		if c.prepare != nil {
 			c.prepare(card)

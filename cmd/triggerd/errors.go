@@ -89,8 +89,8 @@ var fieldFlags = map[string][]string{
 	"secret": {"secret-file"}, "labels_all": {"label"}, "labels_any": {"any-label"}, "labels_none": {"no-label"},
 }
 
-// listing is the command that lists what a field names.
-var listing = map[string]string{"bot": "bots ls", "board": "boards ls", "column": "boards ls", "from": "boards ls", "to": "boards ls", "subscription": "triggers ls"}
+// listHint is the command that lists what a field names.
+var listHint = map[string]string{"bot": "bots ls", "board": "boards ls", "column": "boards ls", "from": "boards ls", "to": "boards ls", "subscription": "triggers ls"}
 
 // flagged names the flags for the fields of the call that are wrong, or the file that has
 // them.
@@ -107,7 +107,7 @@ func flagged(err error, flags []*kong.Flag) error {
 	}
 	for i, f := range refused.Fields {
 		name := fieldName.ReplaceAllString(f.Field, "$1")
-		if command := listing[name]; command != "" && f.Code == tracker.CodeNotFound {
+		if command := listHint[name]; command != "" && f.Code == tracker.CodeNotFound {
 			f.Message += ": `triggerd " + command + "` lists them"
 		}
 		f.Field = strings.TrimPrefix(f.Field, "body.")

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/consent"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -62,10 +63,54 @@ type runsAnswerCmd struct {
 // Run answers the open question of a run.
 func (c *runsAnswerCmd) Run(ctx context.Context, std streams) error {
 	return c.withLaunch(ctx, &c.apiFlags, std, c.ID, "answer", func(a *apiClient, _, path string) error {
-		var out api.Answered
-		if err := a.Create(ctx, path, api.AnswerBody{Text: strings.Join(c.Text, " ")}, &out); err != nil {
+		return sendAnswer(ctx, a, path, api.AnswerBody{Text: strings.Join(c.Text, " ")})
+	})
+}
+
+// sendAnswer answers a question, and says which request that has decided.
+func sendAnswer(ctx context.Context, a *apiClient, path string, body api.AnswerBody) error {
+	var out api.Answered
+	if err := a.Create(ctx, path, body, &out); err != nil {
+		return err
+	}
+	row := out.Effect.Row()
+	if answer := row.Reply(out.ID); answer != nil && answer.Confirms {
+		if err := a.say("%s %s", wording.QuestionLine(answer.Question, true), wording.Settled(answer)); err != nil {
 			return err
 		}
-		return a.say("%s", wording.Answered(out.Effect.Bot, out.Effect.Row(), out.ID))
+	}
+	return a.say("%s", wording.Answered(out.Effect.Bot, row, out.ID))
+}
+
+type runsApproveCmd struct {
+	launchArg
+	Yes bool `env:"-" help:"Don't ask on a terminal."`
+	apiFlags
+}
+
+// Run allows the request that it has printed, and no later one.
+func (c *runsApproveCmd) Run(ctx context.Context, std streams) error {
+	const heldHint = "a held launch is approved with `triggerd launches release`"
+	err := c.withLaunch(ctx, &c.apiFlags, std, c.ID, "answer", func(a *apiClient, id, path string) error {
+		var e api.Effect
+		if _, err := a.Get(ctx, strings.TrimSuffix(path, "/answer"), nil, &e); err != nil {
+			return err
+		}
+		request := e.Row().Question()
+		if request == "" || !e.Run.Confirm {
+			return fmt.Errorf("%s requests no permission: a question is answered with `triggerd runs answer`, and %s", id, heldHint)
+		}
+		if _, err := fmt.Fprintf(a.out, "%s\n\n", plainLines(request)); err != nil {
+			return err
+		}
+		asks := !c.Yes && terminal(a.out)
+		if asks && consent.Of(prompt(std, "Allow it once? [y/N]")) == consent.None {
+			return errors.New("the request is still open")
+		}
+		return sendAnswer(ctx, a, path, api.AnswerBody{Text: string(consent.Once), Question: request})
 	})
+	if _, none := errors.AsType[*missingError](err); none {
+		return fmt.Errorf("%w; %s", err, heldHint)
+	}
+	return err
 }

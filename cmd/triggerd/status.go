@@ -24,6 +24,7 @@ var errTroubles = errors.New("problems were found")
 type statusCmd struct {
 	Tenant string `help:"The tenant. By default that of the login or the token, or else all tenants." placeholder:"ID"`
 	Fleet  bool   `env:"-" help:"All tenants, even if TRIGGERD_TENANT names one."`
+	Person string `env:"-" help:"Only this person's questions, holds and pull requests." placeholder:"LOGIN"`
 	outputFlag
 	apiFlags
 }
@@ -35,6 +36,9 @@ func (statusCmd) Help() string {
 
 // Run says what is not all right.
 func (c *statusCmd) Run(ctx context.Context, std streams) error {
+	if c.Person != "" && !c.forPeople() {
+		return tracker.Fieldf("--person", "applies only to the table: JSON and YAML have the problems by cause")
+	}
 	path, where := client.Path("status"), "all tenants"
 	if c.Tenant != "" && !c.Fleet {
 		if err := checkTenant(c.Tenant); err != nil {
@@ -57,7 +61,7 @@ func (c *statusCmd) Run(ctx context.Context, std streams) error {
 		}
 		if err == nil {
 			if c.forPeople() {
-				err = c.say(a, &report, where)
+				err = c.say(ctx, a, &report, where)
 			} else {
 				err = c.print(a.out, text)
 			}
@@ -72,12 +76,16 @@ func (c *statusCmd) Run(ctx context.Context, std streams) error {
 	})
 }
 
-func (c *statusCmd) say(a *apiClient, report *ops.HealthReport, where string) error {
+func (c *statusCmd) say(ctx context.Context, a *apiClient, report *ops.HealthReport, where string) error {
+	others, err := c.sayInboxes(ctx, a, report.Troubles)
+	if err != nil {
+		return err
+	}
 	if len(report.Troubles) == 0 {
 		return a.say("No problems in %s.", where)
 	}
-	for i := range report.Troubles {
-		if err := c.trouble(a.out, &report.Troubles[i]); err != nil {
+	for i := range others {
+		if err := c.trouble(a.out, &others[i]); err != nil {
 			return err
 		}
 	}
@@ -221,7 +229,7 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 	case ops.TroubleReconcile:
 		return launches + " unconfirmed: the bot may have started", []string{show}
 	case ops.TroubleNeedsInput:
-		t.Cause = strings.TrimSpace(t.Cause + " (This is a summary: read the whole question with runs show.)")
+		t.Cause = wording.QuestionLine(t.Cause, false)
 		return of("run") + " of " + t.Bot + " waiting for input", []string{"runs show " + trigger.ShortID(t.Effect), "runs answer " + trigger.ShortID(t.Effect) + " 'TEXT'"}
 	case ops.TroubleStranded:
 		return "work is stranded on " + t.Instance + " in " + t.Dir, nil
