@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -23,7 +24,7 @@ var commandAliases = map[string][]string{
 	"runs":        {"run"},
 	"tenants":     {"tenant"},
 	"tokens":      {"token"},
-	"triggers":    {"trigger", "subs"},
+	"triggers":    {"trigger", "subs", "subscriptions"},
 
 	"ls":      {"list"},
 	"show":    {"view", "get"},
@@ -108,7 +109,7 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 }
 
 // applyAliases completes a parsed command line. It applies --json, and gives an argument with the
-// tag `twin` and the flag of the same name one value: either is required.
+// tag `twin` and the flag of the same name one value: either is required, unless the tag names a file that exists.
 func applyAliases(ctx *kong.Context) error {
 	command := ctx.Selected()
 	typed := func(v *kong.Value) bool {
@@ -126,9 +127,16 @@ func applyAliases(ctx *kong.Context) error {
 			flag.Target.Set(arg.Target)
 		case flag.Set:
 			arg.Target.Set(flag.Target)
+		case isFile(arg.Tag.Get("twin")):
+			arg.Target.SetString(arg.Tag.Get("twin"))
 		default:
 			return usageError{fmt.Errorf("expected <%s> or --%[1]s", arg.Name)}
 		}
 	}
 	return nil
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
 }

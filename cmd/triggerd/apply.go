@@ -24,7 +24,7 @@ import (
 )
 
 type applyCmd struct {
-	File     string `arg:"" optional:"" twin:"" help:"The triggers.yaml; paths in it are relative to its directory."`
+	File     string `arg:"" optional:"" twin:"triggers.yaml" help:"The file, by default triggers.yaml; paths in it are relative to its directory."`
 	FileFlag string `name:"file" short:"f" help:"The file, instead of the argument." placeholder:"FILE"`
 	DryRun   bool   `help:"Show what would change, without changing anything."`
 	Check    bool   `env:"-" help:"Like --dry-run, but exit with 2 if anything would change."`

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"runtime"
@@ -42,4 +43,26 @@ func (c *apiFlags) browse(ctx context.Context, a *apiClient, path string) error 
 		a.note("Open that address in a browser: %s did not (%v).", browser[0], err)
 	}
 	return nil
+}
+
+type browseCmd struct {
+	Card string `arg:"" optional:"" help:"A card to open, instead of the board."`
+	tenantFlag
+	apiFlags
+}
+
+// Run opens the web UI.
+func (c *browseCmd) Run(ctx context.Context, std streams) error {
+	return c.of(ctx, &c.apiFlags, std, func(a *apiClient) error {
+		if !a.remote {
+			return errors.New("browse requires a running server: start one with `triggerd serve`")
+		}
+		if c.Card == "" {
+			return c.browse(ctx, a, c.path("boards"))
+		}
+		if _, err := a.Get(ctx, c.path("cards", c.Card), nil, nil); err != nil {
+			return noCard(c.Tenant, c.Card, err)
+		}
+		return c.browse(ctx, a, c.path("cards", c.Card))
+	})
 }

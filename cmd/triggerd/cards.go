@@ -37,11 +37,12 @@ type cardsCmd struct {
 
 type cardsLsCmd struct {
 	tenantFlag
-	Board  string `env:"-" help:"Only cards of this board." placeholder:"BOARD"`
-	Column string `env:"-" help:"Only cards of this column of the board." placeholder:"COLUMN"`
-	Bot    string `env:"-" help:"Only cards that were promoted to this bot." placeholder:"BOT"`
-	Label  string `env:"-" help:"Only cards with this label." placeholder:"LABEL"`
-	Text   string `env:"-" help:"Only cards with this text in the title." placeholder:"TEXT"`
+	Board    string `env:"-" help:"Only cards of this board." placeholder:"BOARD"`
+	Column   string `env:"-" help:"Only cards of this column of the board." placeholder:"COLUMN"`
+	Bot      string `env:"-" help:"Only cards that were promoted to this bot." placeholder:"BOT"`
+	Label    string `env:"-" help:"Only cards with this label." placeholder:"LABEL"`
+	Text     string `env:"-" help:"Only cards with this text in the title." placeholder:"TEXT"`
+	Assignee string `env:"-" help:"Only cards assigned to this person." placeholder:"ID"`
 	listFlags
 	apiFlags
 }
@@ -58,6 +59,7 @@ func (c *cardsLsCmd) Run(ctx context.Context, std streams) error {
 		q := item{}
 		given(q, "column", c.Column, c.Column != "")
 		given(q, "label", c.Label, c.Label != "")
+		given(q, "assignee", c.Assignee, c.Assignee != "")
 		given(q, "text", c.Text, c.Text != "")
 		given(q, "board", c.Board, c.Board != "")
 		given(q, "bot", c.Bot, c.Bot != "")
@@ -308,7 +310,7 @@ func (c *manyFlags) one() *cardFlags { return &cardFlags{c.IDs[0], c.tenantFlag}
 
 type cardsMoveCmd struct {
 	manyFlags
-	To string `env:"-" required:"" help:"The column of the cards' board, by name or id." placeholder:"COLUMN"`
+	To string `env:"-" help:"The column, by name or id; by default the last argument." placeholder:"COLUMN"`
 	placeFlags
 	outputFlag
 	apiFlags
@@ -316,6 +318,14 @@ type cardsMoveCmd struct {
 
 // Run moves cards.
 func (c *cardsMoveCmd) Run(ctx context.Context, std streams) error {
+	if c.To == "" {
+		last := len(c.IDs) - 1
+		if last < 1 {
+			return usageError{errors.New("missing flags: --to=COLUMN")}
+		}
+		c.To = c.IDs[last]
+		c.IDs = c.IDs[:last]
+	}
 	body := item{"column": c.To}
 	if err := c.set(body); err != nil {
 		return err

@@ -112,7 +112,7 @@ func TestHabits_FirstGuesses(t *testing.T) {
 	s.expect(t, "board ls", 0, "\nwork ")
 	s.expect(t, "cards view work-1", 0, "title +Foo")
 	s.expect(t, "cards close work-1", exitUsage, "Its commands are: ls, show, create, edit, move")
-	s.expect(t, "cards move work-1 ready", exitUsage, "--to")
+	s.expect(t, "cards move work-1", exitUsage, "--to")
 	s.expect(t, "bots run --bot coder", exitUsage, "^triggerd: bots run: missing flags")
 	s.expect(t, "cards list --json title", exitUsage, "jq")
 	for _, line := range []string{"triggers ls", "cards show work-1", "bots ls", "tenants ls"} {

@@ -50,11 +50,13 @@ type cli struct {
 	Launches effectsCmd `cmd:"" group:"everyday" help:"List launches. Retry, discard or release them."`
 	Triggers subsCmd    `cmd:"" group:"everyday" help:"Manage triggers, and explain why a card did or did not fire one."`
 	Apply    applyCmd   `cmd:"" group:"everyday" help:"Update the configuration to match a triggers.yaml."`
+	Browse   browseCmd  `cmd:"" group:"everyday" help:"Open the web UI."`
 
 	Serve       serveCmd   `cmd:"" group:"start" help:"Run a server."`
 	Demo        demoCmd    `cmd:"" group:"start" help:"Watch sample GitHub deliveries launch a bot."`
 	Login       loginCmd   `cmd:"" group:"start" help:"Store a server's URL and a token for later commands."`
 	Logout      logoutCmd  `cmd:"" group:"start" help:"Remove the stored login."`
+	Whoami      whoamiCmd  `cmd:"" group:"start" help:"Show your name, role and server."`
 	GitHub      githubCmd  `cmd:"" name:"github" group:"start" help:"Connect GitHub, so that issues become cards, and check the connection."`
 	Connect     connectCmd `cmd:"" group:"start" help:"Connect another tracker, such as Gitea."`
 	Connections hooksCmd   `cmd:"" group:"start" help:"Manage connections to trackers, and hooks for custom events."`

@@ -151,6 +151,7 @@ func (a *API) registerCards(api huma.API) {
 	huma.Get(api, "/v1/tenants/{tenant}/cards", func(ctx context.Context, in *struct {
 		TenantInput
 		CardFilterInput
+		Assignee string `query:"assignee" maxLength:"255" doc:"only cards with this assignee; case is ignored"`
 	},
 	) (*one[Page[ListedCard]], error) {
 		p, err := in.params(in.Tenant)
@@ -181,6 +182,9 @@ func (a *API) registerCards(api huma.API) {
 		}
 		page := Page[ListedCard]{Items: []ListedCard{}}
 		for i := range got.Cards {
+			if in.Assignee != "" && !tracker.ContainsFold(got.Cards[i].Assignees, in.Assignee) {
+				continue
+			}
 			page.Items = append(page.Items, ListedCard{newCardHead(&got.Cards[i]), gone(&got.Cards[i])})
 		}
 		// A column that was deleted can still have cards.
