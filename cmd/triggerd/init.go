@@ -127,6 +127,7 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	if err != nil {
 		return err
 	}
+	differences := c.differences(plan)
 	if fileHas(c.File, plan.Former.File) {
 		plan = plan.Former
 	}
@@ -143,6 +144,7 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	if !ours && len(plan.Missing) > 0 {
 		lines = append(lines, "It was not applied: read it, and run `triggerd apply -f "+shellWord(c.File)+"`. Or add the usual workflow with `triggerd init --file other.yaml`.")
 	}
+	lines = append(lines, differences...)
 	if len(plan.Kept) > 0 {
 		lines = append(lines, "Kept, without changes: "+strings.Join(plan.Kept, ", ")+".")
 	}
@@ -167,7 +169,8 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	if lines, err = setUpRunner(ctx, plan.Bot, slices.Concat(c.serverFlags(ctx), repo.runnerFlags)); err != nil {
 		return err
 	}
-	return a.sayAll(append(lines, "", "Then "+plan.Start(ctx)+": "+cmp.Or(repo.project, repo.page+"/issues")))
+	lines = append(lines, "", "The board is at "+strings.TrimRight(c.Server, "/")+"/w/"+c.Tenant+"/boards/"+board)
+	return a.sayAll(append(lines, "Then "+plan.Start(ctx)+": "+cmp.Or(repo.project, repo.page+"/issues")))
 }
 
 // createFile writes a file unless it exists, and reports whether it has.
@@ -186,14 +189,41 @@ func createFile(path, text string, mode fs.FileMode) (bool, error) {
 	return true, err
 }
 
-// fileHas reports whether a file has a text, with any line breaks. A clone's link may lead to a device without an end.
-func fileHas(path, text string) bool {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() < int64(len(text)) || info.Size() > 2*int64(len(text)) {
-		return false
+// differences returns the lines that say how an existing file differs from today's workflow.
+func (c *initCmd) differences(plan *workflow.Plan) []string {
+	text := workflowText(c.File)
+	if text == "" || text == plan.File {
+		return nil
 	}
-	have, _ := os.ReadFile(path)
-	return strings.ReplaceAll(string(have), "\r\n", "\n") == text
+	found, valid := plan.Differences([]byte(text))
+	if !valid {
+		return []string{"It can't be compared with today's workflow, because it is not a valid triggers.yaml."}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	lines := []string{"It differs from today's workflow (yours → today's):"}
+	for _, difference := range found {
+		lines = append(lines, "  "+difference)
+	}
+	return append(lines, "To adopt a setting, edit the file, and run `triggerd apply -f "+shellWord(c.File)+"`.")
 }
+
+// workflowMaxBytes is the size of the largest triggers.yaml.
+const workflowMaxBytes = 1 << 20
+
+// workflowText returns the text of a file, with Unix line breaks; "" if it can't be a triggers.yaml. A clone's link
+// may lead to a device without an end.
+func workflowText(path string) string {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > workflowMaxBytes {
+		return ""
+	}
+	text, _ := os.ReadFile(path)
+	return strings.ReplaceAll(string(text), "\r\n", "\n")
+}
+
+// fileHas reports whether a file has a text, with any line breaks.
+func fileHas(path, text string) bool { return workflowText(path) == text }
 
 // serverFlags returns the flags with which another command in this shell finds the same server and tenant.
 func (c *initCmd) serverFlags(ctx context.Context) (flags []runnerFlag) {

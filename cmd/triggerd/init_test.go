@@ -115,9 +115,12 @@ func TestInitOnGitea(t *testing.T) {
 	// Again, without a token and by ssh, after changes by hand.
 	sh.run(t, "triggerd triggers edit start --max-per-card 1; triggerd hooks edit gitea --no-commands; git remote set-url origin git@127.0.0.1:"+repo.Name)
 	sh.run(t, "echo 'check: ./mine' >> .git/triggerd.yaml")
+	require.NotContains(t, out, "differs")
+	sh.run(t, "grep -v max_duration triggers.yaml > older; mv older triggers.yaml")
 	before := sh.call(t, exitDone, "triggerd export; cat triggers.yaml .git/triggerd.yaml")
 	out = sh.call(t, exitDone, "triggerd init")
 	require.Contains(t, out, "Kept the connection gitea")
+	require.Contains(t, out, "today's):\n  bot agent: max_duration: not set → 1h\nTo adopt")
 	require.Contains(t, out, "edit gitea --commands`")
 	require.Contains(t, out, "bot agent, trigger start,")
 	require.Contains(t, out, "--forge-url "+shellWord(gitea.URL))

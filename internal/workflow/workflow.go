@@ -55,6 +55,7 @@ type Plan struct {
 	hook     *api.Hook // nil for a local board
 	stages   Stages
 	newParts string // a triggers.yaml with only what is missing; empty if that is nothing
+	complete string // File with the bot, whatever the tenant has
 	extended bool   // board has columns that are not stored yet
 }
 
@@ -92,6 +93,10 @@ func NewPlan(ctx context.Context, c *client.Client, tenant, board string) (_ *Pl
 			missing.Names[step] = name
 			p.Missing = append(p.Missing, "trigger "+name)
 		}
+	}
+	whole.HasBot = true
+	if p.complete, err = whole.text(); err != nil {
+		return nil, err
 	}
 	former := *p
 	p.Former = &former
