@@ -67,7 +67,7 @@ func (w *world) yields() {
 		cases = append(cases, &unseen{title: "cleared", change: func(i Issue) { i.(Clearer).Clear(Ready) }, column: "backlog"})
 	}
 	if _, ok := probe.(Closer); ok {
-		cases = append(cases, &unseen{title: "closed", change: func(i Issue) { i.(Closer).Close() }, status: Ready, column: "done"})
+		cases = append(cases, &unseen{title: "closed", change: func(i Issue) { i.(Closer).Close() }, column: "done"})
 	}
 	cases = append(cases, &unseen{title: "untouched", change: func(Issue) {}, status: Review, column: "review", issue: probe})
 	for _, c := range cases {

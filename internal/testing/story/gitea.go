@@ -71,13 +71,13 @@ func (p OnGitea) Comment(t *testing.T, c *Card, text string) {
 	p.issues[c].Comment(t, giteatest.Owner, text)
 }
 
-// See waits until the column's label is written back, or for Done until the issue is closed.
+// See waits until the column's label is written back, or for Done until the issue is closed and has none.
 func (p OnGitea) See(t *testing.T, c *Card, column string) {
 	t.Helper()
 	p.story.Await(t, c.Name+" to show "+column, func() bool {
 		state := p.issues[c].State(t)
 		if column == Done {
-			return state.Closed
+			return state.Closed && len(state.Labels) == 0
 		}
 		return !state.Closed && slices.Equal(state.Labels, []string{"status/" + column}) && (column != Review || c.onIssue(t, c.Pull.URL()) > 0)
 	})
