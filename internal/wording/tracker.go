@@ -36,6 +36,7 @@ const (
 	Asked          = "asked"
 	AnsweredHere   = "answered"
 	AnsweredOnCard = "answered in triggerd"
+	QuestionClosed = "This question is no longer open."
 	CloseBlocked   = "could not close this issue, because it depends on an open issue. Close that one or remove the dependency, then close this one."
 
 	Help = "knows these commands:\n\n" +

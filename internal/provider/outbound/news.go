@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -121,8 +122,8 @@ func bold(name string) string { return "**" + name + "**" }
 // render returns Markdown with texts of agents and people as a tracker may show it.
 func render(markdown string) string { return disarm.Markdown(redact.Prose(markdown)) }
 
-// launchText returns a post in Markdown, with links. base is the address of the web UI, or "".
-func launchText(launch *trigger.Effect, post wording.Post, base string) string {
+// launchText returns a post in Markdown, with links. cause, and base, the address of the web UI, may be empty.
+func launchText(launch *trigger.Effect, post wording.Post, cause, base string) string {
 	text := bold(nameOf(launch)) + " " + post.Says + post.Why
 	switch quote := strings.TrimSpace(post.Quote); {
 	case quote == "":
@@ -137,7 +138,13 @@ func launchText(launch *trigger.Effect, post wording.Post, base string) string {
 		text += "\n\n" + render(post.Next)
 	}
 	parts := []string{"Trigger: `" + tracker.NameOf(launch.SubscriptionID) + "`"}
-	if at := launch.LatestRun().URL; at != "" {
+	if cause != "" {
+		parts = slices.Insert(parts, 0, "In response to "+cause)
+	}
+	at := launch.LatestRun().URL
+	if _, pull := tracker.ParsePullURL(at); pull != "" {
+		parts = append(parts, link("pull request", at))
+	} else if at != "" {
 		parts = append(parts, link("details", at))
 	}
 	if base != "" {

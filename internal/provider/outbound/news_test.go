@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -16,7 +17,7 @@ func newsAt(launch *trigger.Effect, posted bool, now time.Time) news {
 }
 
 func textOf(launch *trigger.Effect) string {
-	return launchText(launch, wording.PostOf(launch, wording.Situation{}), "")
+	return launchText(launch, wording.PostOf(launch, wording.Situation{}), "", "")
 }
 
 // A result is whole and keeps its formatting. It can't mention people, load images, or get out of its place.
@@ -99,4 +100,27 @@ func TestAWaitIsPostedAfter30Seconds(t *testing.T) {
 	require.Empty(t, newsAt(launch, false, now).Says, "the time of a timer does not count")
 	launch.Reason = trigger.ReasonNotDue
 	require.Empty(t, newsAt(launch, false, now.Add(time.Minute)).Says)
+}
+
+func TestALinkToAPullRequestIsNamedSo(t *testing.T) {
+	t.Parallel()
+	for url, name := range map[string]string{
+		"https://github.com/octo/hello/pull/7":         "pull request",
+		"https://git.example.com/octo/hello/pulls/7":   "pull request",
+		"https://github.com/octo/hello/actions/runs/7": "details",
+	} {
+		require.Contains(t, textOf(&trigger.Effect{State: trigger.StateRunning, Run: &trigger.Run{URL: url}}), link(name, url))
+	}
+}
+
+func TestEachEventOfAPullRequestHasItsOwnCause(t *testing.T) {
+	t.Parallel()
+	seen := make(map[string]bool)
+	for _, kind := range tracker.PullKinds() {
+		notice := &tracker.Notice{URL: "javascript:x"}
+		cause := causeOf(&trigger.Event{BoardEvent: tracker.BoardEvent{Kind: kind, Notice: notice}})
+		require.NotRegexp(t, "the event|javascript", cause)
+		require.False(t, seen[cause], cause)
+		seen[cause] = true
+	}
 }

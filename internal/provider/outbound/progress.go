@@ -1,7 +1,6 @@
 package outbound
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -10,7 +9,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -49,7 +47,7 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 	}
 	n := newsOf(launch, post, shown, now)
 	if n.Says != "" {
-		r := &report{a, launch, n, launchText(launch, n.Post, a.Base), now}
+		r := &report{a, launch, n, launchText(launch, n.Post, a.cause(), a.Base), now}
 		var parts []Part
 		if a.Hook.Writes.Comments != trigger.Off && (!posted.Comment.Began.IsZero() || !onlyAccepted(launch, bot)) {
 			parts = r.comments(asks)
@@ -189,7 +187,8 @@ func (r *report) comments(asks bool) []Part {
 		posted.Asked = asked
 		posted.Question = trigger.Post{}
 	}
-	brief := launchText(r.launch, wording.Post{Says: r.news.Says}, r.Base)
+	posted.AskedText = r.launch.Question()
+	brief := launchText(r.launch, wording.Post{Says: r.news.Says}, r.cause(), r.Base)
 	return append(earlier, r.comment(&posted.Comment, r.key(), brief), r.question(&posted.Question, r.text))
 }
 
@@ -197,40 +196,65 @@ func (r *report) question(post *trigger.Post, text string) Part {
 	return r.comment(post, digestOf(r.launch.BaseKey(), strconv.Itoa(r.Row.Posted.Asked)), text)
 }
 
-// answer returns the comment of the latest question with its answer, if that was not given on the tracker, and
-// with what the answer has decided.
+// answer returns the comment of the latest question once that is no longer open: with its answer, or a link to that
+// on the tracker, and with what the answer has decided.
 func (r *report) answer(post *trigger.Post) []Part {
-	posted, steps, answers := &r.Row.Posted, r.launch.LatestRun().Steps, r.launch.Answers()
-	asked := slices.IndexFunc(steps, func(s trigger.RunStep) bool { return s.N == posted.Asked })
-	if idOf(post) == "" || asked < 0 {
+	if idOf(post) == "" {
 		return nil
 	}
-	at := slices.IndexFunc(answers, func(a trigger.Reply) bool {
-		same := steps[asked].Text == "" || steps[asked].Text == trigger.Summary(a.Question)
-		return same && !a.At.Before(steps[asked].At)
-	})
-	if at < 0 || (answers[at].URL != "" && answers[at].Permission == "") {
+	question := r.Row.Posted.AskedText
+	end := wording.QuestionClosed
+	answer := r.findAnswer()
+	switch {
+	case answer != nil:
+		question = answer.Question
+		end = answerText(answer)
+		r.Row.Posted.AskedText = "" // the comment stays so once the launch has forgotten the answer
+	case question == "":
 		return nil
 	}
-	answer := &answers[at]
-	text := render(bold(nameOf(r.launch)) + " " + wording.Asked + ":\n\n" + answer.Question)
+	return []Part{r.question(post, render(bold(nameOf(r.launch))+" "+wording.Asked+":\n\n"+question)+"\n\n"+end)}
+}
+
+// findAnswer returns the answer to the question that was posted last, or nil.
+func (r *report) findAnswer() *trigger.Reply {
+	steps := r.launch.LatestRun().Steps
+	asked := slices.IndexFunc(steps, func(s trigger.RunStep) bool { return s.N == r.Row.Posted.Asked })
+	if asked < 0 {
+		return nil
+	}
+	for _, a := range r.launch.Answers() {
+		same := steps[asked].Text == "" || steps[asked].Text == trigger.Summary(a.Question) || a.Question == r.Row.Posted.AskedText
+		if same && !a.At.Before(steps[asked].At) {
+			return &a
+		}
+	}
+	return nil
+}
+
+func answerText(answer *trigger.Reply) string {
+	by := bold(wording.Person(answer.By))
+	if answer.URL != "" && answer.Permission == "" {
+		return render(by) + " " + link(wording.AnsweredHere, answer.URL) + "."
+	}
 	answered := wording.AnsweredOnCard
 	if answer.URL != "" {
 		answered = wording.AnsweredHere
 	}
-	text += "\n\n" + render(bold(wording.Person(answer.By))+" "+answered+":\n\n"+answer.Text)
+	text := render(by + " " + answered + ":\n\n" + answer.Text)
 	if answer.Permission != "" {
 		text += "\n\n" + bold(wording.Decided(answer))
 	}
-	return []Part{r.question(post, text)}
+	return text
 }
 
 // comment returns the comment that is found by a key. provider.IsOwnComment recognizes its form. It is posted where
-// the person asked, and on the issue if the tracker rejects it there.
+// its event came from, and on the issue if the tracker rejects it there.
 func (r *report) comment(post *trigger.Post, key, text string) Part {
 	p := provider.Post{Key: key, Text: text + "\n\n" + provider.Marker(key)}
-	if post.Began.IsZero() && !r.Row.Posted.OnIssue {
-		post.Pull = r.askedOn()
+	ofExpiredRow := idOf(post) == "" && post.Began.Before(r.Row.CreatedAt)
+	if (post.Began.IsZero() || ofExpiredRow) && !r.Row.Posted.OnIssue {
+		post.Pull = r.originPull()
 	}
 	place := func() *tracker.External {
 		if post.Pull == 0 {
@@ -255,24 +279,6 @@ func (r *report) comment(post *trigger.Post, key, text string) Part {
 			return r.Writer.CreateComment(ctx, place(), p)
 		},
 	}
-}
-
-// askedOn returns the number of the pull request on which a person wrote the row's comment or review; 0 if there
-// is none in the issue's repository.
-func (a *Attempt) askedOn() int64 {
-	e, at := &a.Row.Event, ""
-	switch {
-	case e.Kind == tracker.KindCommented && e.Comment != nil:
-		at = e.Comment.URL
-	case e.Notice != nil && (e.Kind == tracker.KindCommand || e.Kind == tracker.KindChangesRequested || e.Kind == tracker.KindApproved):
-		at = cmp.Or(e.Notice.PullRequest, e.Notice.URL)
-	}
-	pull := e.After.LinkedPull(at)
-	repo, number := provider.ParsePull(pull)
-	if !strings.EqualFold(repo, a.Issue.Repo) || !a.Hook.IsOn(pull) {
-		return 0
-	}
-	return number
 }
 
 // idOf returns the id of a post; "" if it has none yet.

@@ -57,7 +57,7 @@ func TestWhyNamesTheFirstStep(t *testing.T) {
 	issue := w.repo.Open(t, writer, "A bug")
 	issue.Comment(t, writer, "/triggerd why")
 	reply := w.says(issue, "has not fired")
-	require.True(t, strings.HasPrefix(reply, "**start** "), reply)
+	require.True(t, strings.HasPrefix(reply, "**triggerd** is running nothing for this issue. Next step: add the label agent to the issue.\n\n**start** "), reply)
 
 	issue.Label(t, writer, "agent")
 	w.launch(trigger.StatePending)

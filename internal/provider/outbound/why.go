@@ -16,31 +16,45 @@ import (
 // explainTime limits the evaluation of triggers for one reply.
 const explainTime = 5 * time.Second
 
-// why explains the card's unfinished launches. Unless one of them is on its way, it also explains each other trigger
-// of the card's board. It only reads.
+// why begins with the state of the work, and explains the card's other unfinished launches. Unless one of them is on
+// its way, it also explains each other trigger of the card's board. It only reads.
 func (c *command) why(ctx context.Context) error {
-	var explained []string
-	onItsWay := false
+	subs, err := c.Store.Subscriptions().List(ctx, c.card.TenantID)
+	if err != nil {
+		return err
+	}
+	subs = slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return !c.concerns(&s) })
+	slices.SortStableFunc(subs, func(a, b trigger.Subscription) int { return cmp.Compare(stage(&a), stage(&b)) })
+	if len(subs) == 0 && len(c.launches) == 0 {
+		c.sayIfSilent(wording.NoTriggers)
+		return nil
+	}
+	described, err := c.sayState(ctx, subs)
+	if err != nil {
+		return err
+	}
+	// Beside triggers that launch bots, actions only distract.
+	if slices.ContainsFunc(subs, func(s trigger.Subscription) bool { return s.BotID != "" }) {
+		subs = slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return s.BotID == "" })
+	}
 	for i := range c.launches {
 		row := &c.launches[i]
 		if row.State.Over() || row.MadeGoodBy != "" {
 			continue
 		}
+		subs = slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return isOnItsWay(row) || s.ID == row.SubscriptionID })
+		if row == described {
+			continue
+		}
 		if err := c.describe(ctx, row); err != nil {
 			return err
 		}
-		explained = append(explained, row.SubscriptionID)
-		onItsWay = onItsWay || !row.State.Parked() && row.Reason != trigger.ReasonNotDue
 	}
-	if onItsWay {
-		return nil
-	}
-	subs, err := c.Store.Subscriptions().List(ctx, c.card.TenantID)
-	if err != nil {
-		return err
-	}
-	subs = slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return slices.Contains(explained, s.ID) || !c.concerns(&s) })
-	slices.SortStableFunc(subs, func(a, b trigger.Subscription) int { return cmp.Compare(stage(&a), stage(&b)) })
+	return c.explain(ctx, subs)
+}
+
+// explain says what each trigger has done last, or what it lacks.
+func (c *command) explain(ctx context.Context, subs []trigger.Subscription) error {
 	explainer := ops.NewExplainer(c.Store)
 	explainer.Time = explainTime / paragraphsMax
 	for i := range subs[:min(len(subs), paragraphsMax+1)] {
@@ -49,14 +63,19 @@ func (c *command) why(ctx context.Context) error {
 			return err
 		}
 		if at := slices.IndexFunc(c.launches, func(row trigger.Effect) bool { return x.Row != nil && row.ID == x.Row.ID }); at >= 0 {
-			if err := c.describe(ctx, &c.launches[at]); err != nil {
+			post, err := postOf(ctx, c.Store, &c.launches[at], false)
+			if err != nil {
 				return err
 			}
+			name := nameOf(&c.launches[at])
+			if c.launches[at].BotID != "" {
+				post.Says = "has fired, and " + bold(name) + " " + post.Says
+			}
+			c.say(subs[i].Name(), post.Says+post.Why+".")
 		} else if x.Row == nil {
 			c.say(subs[i].Name(), notFired(x))
 		}
 	}
-	c.sayIfSilent(wording.NoTriggers)
 	return nil
 }
 

@@ -106,7 +106,7 @@ func (w *week) failUntilHeld(t *testing.T) {
 		w.awaitRest(t)
 	}
 	w.failTests(t, 4)
-	w.awaitReply(t, w.issue.Issue, "used up", "3", "/triggerd approve")
+	w.awaitReply(t, w.pull, "used up", "3", "/triggerd approve", "In response to [failed checks]")
 	require.Equal(t, before+3, w.rounds(t))
 }
 
@@ -137,7 +137,7 @@ func (w *week) letAStrangerTry(t *testing.T) {
 
 	w.say(t, w.issue.Issue, giteatest.Outsider, "/triggerd approve")
 	w.say(t, w.pull, giteatest.Owner, "/triggerd why")
-	w.awaitReply(t, w.pull, "used up")
+	w.awaitReply(t, w.pull, "used up", "Failed checks: tests.")
 	w.replies++
 	require.Equal(t, before, w.rounds(t))
 }

@@ -291,7 +291,9 @@ func (m *team) failUntilHeld() {
 		require.Contains(m, m.awaitRuns(4+n), "https://ci.example/tests")
 	}
 	pull.Status("tests", "failure")
-	m.awaitComments(1, heldText, m.issue)
+	m.awaitComments(1, heldText, pull)
+	m.awaitComments(4, "(tests) at ", pull)
+	m.awaitComments(1, "In response to a conflict with the base", pull)
 	require.Len(m, m.prompts(), 6)
 }
 

@@ -36,6 +36,7 @@ func TestEachQuestionIsANewComment(t *testing.T) {
 	require.NoError(t, step(2, trigger.RunNeedsInput, "Which branch?"))
 	require.NoError(t, step(2, trigger.RunNeedsInput, "Main or dev?"))
 	require.Len(t, issue.Comments(), 2, "a lost response and a reworded question add none")
+	require.Contains(t, issue.Comments()[1].Text, "**hubot** needs input:\n\nMain or dev?\n\nTo answer, write a comment here.")
 	require.NoError(t, step(4, trigger.RunNeedsInput, "Main or dev?"))
 	require.NoError(t, step(5, trigger.RunGoing, ""))
 
@@ -43,7 +44,7 @@ func TestEachQuestionIsANewComment(t *testing.T) {
 	require.Len(t, comments, 3)
 	require.Contains(t, comments[0].Text, "**hubot** is working on this.")
 	for _, c := range comments[1:] {
-		require.Contains(t, c.Text, "**hubot** needs input:\n\nMain or dev?\n\nTo answer, write a comment here.")
+		require.Contains(t, c.Text, "**hubot** asked:\n\nMain or dev?\n\nThis question is no longer open.")
 	}
 	w.gh.Wait()
 	require.NotEmpty(t, heard)
