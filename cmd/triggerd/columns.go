@@ -57,6 +57,7 @@ var (
 		{head: "CARD", show: cardOf},
 		{head: "STATE", path: "state"},
 		{head: "WHEN", path: "updated_at"},
+		{head: "COST", show: costOf},
 		{head: "WHY", show: whyEffect, cut: true},
 		{head: "BOT", path: "bot", wide: true},
 		{head: "ATTEMPTS", path: "attempts", wide: true},
@@ -166,8 +167,6 @@ func whyEffect(i item) string {
 	switch {
 	case row.Deferred() && row.Run.Deferral.FailsAt.IsZero():
 		return "deferred, resumes " + wording.Ago(row.NotBefore) + wording.Colon(row.Run.Text)
-	case text.Status == wording.NeedsInput && row.Run.FullText() != row.Run.Text:
-		return "needs input (in part; see runs show)" + wording.Colon(text.Text)
 	case text.Status == wording.NeedsInput:
 		return strings.ToLower(text.Status.Word) + wording.Colon(text.Text)
 	}
@@ -179,8 +178,9 @@ var runColumns = []column{
 	{head: "CARD", show: cardOf},
 	{head: "BOT", path: "bot"},
 	{head: "STARTED", path: "run.started_at"},
-	{head: "LAST REPORT", path: "run.heard_at"},
-	{head: "STATUS", show: whyEffect, cut: true},
+	{head: "LAST REPORT", path: "run.heard_at", wide: true},
+	{head: "COST", show: costOf},
+	{head: "STATUS", show: runStatus, cut: true},
 	{head: "URL", path: "run.url", wide: true},
 }
 

@@ -186,7 +186,7 @@ func (c *effectsStopCmd) Run(ctx context.Context, std streams) error {
 }
 
 type runsCmd struct {
-	Ls     runsLsCmd      `cmd:"" help:"List runs that are in progress or deferred, with their card and latest report. -o wide adds their URLs."`
+	Ls     runsLsCmd      `cmd:"" help:"List runs with their card, cost and status: those in progress first."`
 	Show   effectsShowCmd `cmd:"" help:"Show a run's steps, its whole question or result, and the commands that apply to it."`
 	Watch  runsWatchCmd   `cmd:"" help:"Follow a run's output until it ends."`
 	Logs   runsLogsCmd    `cmd:"" help:"Print a run's log."`
@@ -194,39 +194,15 @@ type runsCmd struct {
 	Ask    runsAskCmd     `cmd:"" help:"Inside a run: ask a question, wait, and print the answer."`
 	Answer runsAnswerCmd  `cmd:"" help:"Answer the question of a run."`
 
+	Approve runsApproveCmd `cmd:"" help:"Show a request for permission, and allow it once."`
+
 	Retry effectsReplayCmd `cmd:"" hidden:"" help:"Same as launches retry."`
 	Rerun effectsRerunCmd  `cmd:"" hidden:"" help:"Same as launches rerun."`
 }
 
 // Help implements kong.HelpProvider.
 func (runsCmd) Help() string {
-	return `A run is what a bot does after it accepts a launch. Bots with --reports report their progress. To see finished runs: triggerd launches ls.`
-}
-
-type runsLsCmd struct {
-	tenantFlag
-	Bot string `env:"-" help:"Only runs of this bot." placeholder:"BOT"`
-	listFlags
-	apiFlags
-}
-
-// Run lists the runs that go on.
-func (c *runsLsCmd) Run(ctx context.Context, std streams) error {
-	if err := c.check(); err != nil {
-		return err
-	}
-	f := filterFlags{State: string(trigger.StateRunning), Bot: c.Bot, Reason: "any"}
-	return c.of(ctx, &c.apiFlags, std, func(a *apiClient) error {
-		var deferred []json.RawMessage
-		var err error
-		if c.forPeople() && c.After == "" {
-			deferred, err = deferredLaunches(ctx, a, c.Tenant, c.Bot)
-		}
-		if err == nil {
-			err = c.list(ctx, a, c.path("effects"), f.query(), runColumns, deferred...)
-		}
-		return f.unknown(ctx, a, c.Tenant, err)
-	})
+	return `A run is what a bot does after it accepts a launch. Bots with --reports report their progress.`
 }
 
 type effectsResolveCmd struct {

@@ -229,8 +229,8 @@ func checkRange(flag string, n, least, most int) error {
 
 const moreNote = "There are more: continue with --after '%s', or raise --limit."
 
-// list prints a list, and says on standard error whether there is more. extra items follow the list's.
-func (f *listFlags) list(ctx context.Context, a *apiClient, path string, query url.Values, cols []column, extra ...json.RawMessage) error {
+// list prints a list, and says on standard error whether there is more.
+func (f *listFlags) list(ctx context.Context, a *apiClient, path string, query url.Values, cols []column) error {
 	if query == nil {
 		query = url.Values{}
 	}
@@ -244,7 +244,6 @@ func (f *listFlags) list(ctx context.Context, a *apiClient, path string, query u
 	if err != nil {
 		return err
 	}
-	page.Items = append(page.Items, extra...)
 	named := f.nameColumns(ctx, a, path)
 	for i, text := range page.Items {
 		page.Items[i] = named(text)

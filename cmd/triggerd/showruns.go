@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -104,23 +102,6 @@ func factRows(facts []wording.Fact) (rows [][2]string) {
 		rows = append(rows, [2]string{strings.ToLower(fact.Name), fact.Text})
 	}
 	return rows
-}
-
-// deferredLaunches returns the deferred launches among a tenant's latest pending ones. bot may be empty.
-func deferredLaunches(ctx context.Context, a *apiClient, tenant, bot string) ([]json.RawMessage, error) {
-	const pendingMax = 500
-	query := url.Values{"state": {string(trigger.StatePending)}}
-	if bot != "" {
-		query.Set("bot", bot)
-	}
-	page, err := a.Pages(ctx, tenantPath(tenant, "effects"), query, pendingMax)
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(page.Items, func(text json.RawMessage) bool {
-		var e api.Effect
-		return json.Unmarshal(text, &e) != nil || !e.Row().Deferred()
-	}), nil
 }
 
 // briefLog returns the last entries of an agent's log, with a body only for failures. A script's output stays whole.

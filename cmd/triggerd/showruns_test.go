@@ -47,9 +47,9 @@ func TestRunsArePrintedWhole(t *testing.T) {
 	report(trigger.Report{State: trigger.RunNeedsInput, Text: "\x1b[2J" + question})
 	require.Contains(t, do("runs", "show", "1/fix"), "\nQuestion:\n"+question+"\n")
 	require.Contains(t, do("cards", "show", "work-1"), "\nQuestion of 1/fix:\n"+question+"\n")
-	require.Contains(t, do("runs", "ls"), "needs input (in part")
+	require.Contains(t, do("runs", "ls"), "needs input: Two ways: if a {")
 	status := o.run(t, "status", "--tenant", "acme").out
-	require.Contains(t, strings.Join(strings.Fields(status), " "), "read the whole question")
+	require.Regexp(t, `coder asks: Two ways: .*…\n    triggerd runs show 1/fix\n`, status)
 	require.NotContains(t, status, "Usage")
 
 	do("runs", "answer", "1/fix", "No:\n  keep it")
