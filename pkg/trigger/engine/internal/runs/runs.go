@@ -267,7 +267,6 @@ func (r *Runs) Lose(ctx context.Context, row *trigger.Effect) (*trigger.Effect, 
 // nameRun adds to a log line the names by which people know a run.
 func nameRun(row *trigger.Effect) func(*zerolog.Event) {
 	return func(log *zerolog.Event) {
-		log.Str("launch", trigger.ShortID(row.ID))
 		if row.Event.Card != "" {
 			log.Str("card", row.Event.Card)
 		}
