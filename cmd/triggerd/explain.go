@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,7 +24,7 @@ type subsExplainCmd struct {
 	Card string `arg:"" optional:"" twin:"" help:"The card, such as octo/hello#12 or work-7."`
 	tenantFlag
 	CardFlag     string `name:"card" env:"-" help:"The card, instead of the argument." placeholder:"CARD"`
-	Subscription string `name:"trigger" env:"-" help:"Only this trigger; by default all of the tenant's." placeholder:"TRIGGER"`
+	Subscription string `name:"trigger" env:"-" help:"Only this trigger; by default all that apply." placeholder:"TRIGGER"`
 	outputFlag
 	apiFlags
 }
@@ -50,9 +51,18 @@ func (c *subsExplainCmd) print(ctx context.Context, a *apiClient) error {
 	if !c.forPeople() {
 		return c.outputFlag.print(a.out, page)
 	}
+	if c.Subscription == "" {
+		if all = forCard(all); len(all) == 0 {
+			return a.say("No trigger applies to %s.", c.Card)
+		}
+	}
 	rows := make([][2]string, len(all))
 	for i := range all {
 		rows[i] = [2]string{all[i].Subscription, localTimes(all[i].Sentence)}
+		vague := slices.Contains([]string{"", wording.Unfired(string(all[i].Answer)).Text}, all[i].Short) // as from an older server
+		if c.Subscription == "" && all[i].Answer == ops.AnswerCondition && !vague {
+			rows[i][1] = "Not fired: " + all[i].Short + "."
+		}
 	}
 	if err := printTexts(a.out, rows); err != nil {
 		return err
@@ -77,6 +87,13 @@ To start %s:
 		}
 	}
 	return nil
+}
+
+// forCard returns the explanations of the triggers that the card can fire, in the order in which it meets them.
+func forCard(all []ops.Explanation) []ops.Explanation {
+	all = slices.DeleteFunc(all, func(x ops.Explanation) bool { return x.Unrelated })
+	slices.SortStableFunc(all, func(a, b ops.Explanation) int { return a.Stage - b.Stage })
+	return all
 }
 
 // shellWord quotes a text for a command line that people paste.

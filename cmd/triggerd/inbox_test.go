@@ -86,3 +86,22 @@ func TestStatusStatesAnAbsentRunnerOnce(t *testing.T) {
 	require.Regexp(t, `(?s)3 launches of fixer .*box0.*1 launch of fixer .*box1`, out)
 	require.Equal(t, 1, strings.Count(out, "box0"))
 }
+
+func TestExplainListsTheTriggersOfTheCardInWords(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	s := newPullServer(t)
+	s.ok(t, "apply", writeTriggers(t, `boards: [{name: plan, columns: [{id: later}]}]
+triggers:
+  - {name: back, on: {board: work, kinds: [pull_request.closed]}, if: {columns: [ready]}, do: {move: todo}}
+  - {name: elsewhere, on: {board: plan, to: later}, bot: coder}
+  - {name: label, on: {board: work, to: todo}, if: {labels_all: [go]}, bot: coder}
+`))
+	s.ok(t, "cards", "create", "One", "--board", "work")
+	require.Equal(t, "fix Not fired: it fires when the card enters ready. "+
+		"label Not fired: it fires when the card enters todo, and the card has the label go. "+
+		"back Not fired: it fires when the card has its pull request closed without a merge, and the card is in ready. "+
+		"stale Not fired: it fires when the card is in ready, after 3d.",
+		strings.Join(strings.Fields(s.ok(t, "triggers", "explain", "work-1")), " "))
+	s.expect(t, "triggers explain work-1 --json", 0, `"elsewhere"`)
+}

@@ -256,10 +256,5 @@ func fillPublic(text string, args map[string]string) string {
 // clock returns a time for a text that is read later, and in any time zone.
 func clock(t time.Time) string { return t.UTC().Format("15:04 UTC on January 2") }
 
-// Needs says that a trigger has not fired, and what is missing.
-func Needs(missing []string) string {
-	return "has not fired. It needs: " + strings.Join(missing, "; ") + "."
-}
-
-// NotFired says why a trigger has not fired, for an answer of explain without a row.
-func NotFired(answer string) string { return "has not fired" + Colon(Unfired(answer).Text) + "." }
+// NotFired says why a trigger has not fired, given the short form of an explanation without a row.
+func NotFired(short string) string { return "has not fired" + Colon(short) + "." }

@@ -76,8 +76,8 @@ func TestWhyAndStopWithoutARunner(t *testing.T) {
 	w.trigger("fix", `"on":{"board":"work","command":"fix"},"bot":"agent"`)
 	issue := w.repo.Open(t, writer, "A bug")
 	issue.Comment(t, writer, "/triggerd why?")
-	reply := w.says(issue, "**ship** has not fired. It needs: all of the labels")
-	require.Contains(t, reply, "**fix** has not fired. It needs: a comment that starts with /fix.")
+	reply := w.says(issue, "**ship** has not fired: it fires when the card has the label")
+	require.Contains(t, reply, "**fix** has not fired: it fires when a comment has the command /fix.")
 	require.NotContains(t, reply, "private")
 
 	issue.Label(t, writer, "agent")

@@ -7,9 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/wording"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -24,7 +22,7 @@ func (c *command) why(ctx context.Context) error {
 		return err
 	}
 	subs = slices.DeleteFunc(subs, func(s trigger.Subscription) bool { return !c.concerns(&s) })
-	slices.SortStableFunc(subs, func(a, b trigger.Subscription) int { return cmp.Compare(stage(&a), stage(&b)) })
+	slices.SortStableFunc(subs, func(a, b trigger.Subscription) int { return cmp.Compare(ops.Stage(&a), ops.Stage(&b)) })
 	if len(subs) == 0 && len(c.launches) == 0 {
 		c.sayIfSilent(wording.NoTriggers)
 		return nil
@@ -73,58 +71,13 @@ func (c *command) explain(ctx context.Context, subs []trigger.Subscription) erro
 			}
 			c.say(subs[i].Name(), post.Says+post.Why+".")
 		} else if x.Row == nil {
-			c.say(subs[i].Name(), notFired(x))
+			c.say(subs[i].Name(), wording.NotFired(x.Short))
 		}
 	}
 	return nil
 }
 
-// stage orders triggers as a card meets them: those that start a bot, those for its later rounds, and then actions.
-func stage(s *trigger.Subscription) int {
-	switch {
-	case s.BotID == "":
-		return 2
-	case s.On.Command != "" || s.Rounds > 0:
-		return 1
-	}
-	return 0
-}
-
 // concerns reports whether a change of the card can fire a trigger that does more than notify.
 func (c *command) concerns(s *trigger.Subscription) bool {
-	kinds := match.KindsOf(s)
-	return s.On.Schedule == "" && cmp.Or(s.On.BoardID, c.card.BoardID) == c.card.BoardID && !onlyNotifies(c.bots[s.BotID]) &&
-		(len(kinds) == 0 || slices.ContainsFunc(kinds, func(k tracker.Kind) bool { return trigger.HasCard(k) || trigger.IsCustomKind(k) }))
-}
-
-// notFired says what a trigger lacks. The text of `when` stays private.
-func notFired(x *ops.Explanation) string {
-	verdict := cmp.Or(x.Latest, x.Verdict)
-	if x.Answer != ops.AnswerCondition || verdict == nil {
-		return wording.NotFired(string(x.Answer))
-	}
-	var missing []string
-	event := ""
-	for _, c := range verdict.Unmet() {
-		switch {
-		case c.Name == "when":
-			missing = append(missing, "its condition `when` to be true")
-		case c.Name == "on.kinds":
-			event = "the event " + c.Wanted
-		case c.Name == "on.command", c.Name == "on.from", c.Name == "on.to":
-			event = "" // it says the same
-			missing = append(missing, c.Wanted)
-		case c.Name == "if.columns", c.Name == "if.assignees":
-			missing = append(missing, "the issue "+c.Wanted)
-		case c.OfCard():
-			missing = append(missing, c.Wanted)
-		}
-	}
-	if event != "" {
-		missing = slices.Insert(missing, 0, event)
-	}
-	if len(missing) == 0 {
-		return wording.NotFired(string(x.Answer))
-	}
-	return wording.Needs(missing)
+	return ops.Concerns(s, c.card.BoardID) && !onlyNotifies(c.bots[s.BotID])
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -51,7 +52,7 @@ func TestASaveKeepsWhatTheSentenceCanNotSay(t *testing.T) {
 			trigger.SubscriptionSpec{On: onEvents{Kinds: []tracker.Kind{tracker.KindCreated}, BoardID: "plan", To: "ready"}}, []string{"on.to: ready"},
 		},
 		"other events":       {trigger.SubscriptionSpec{On: onEvents{Kinds: []tracker.Kind{tracker.KindEdited, tracker.KindDeleted}}, If: ifCard{LabelsAll: []string{"a"}}}, nil},
-		"events of launches": {trigger.SubscriptionSpec{On: onEvents{Kinds: needsAttention}}, nil},
+		"events of launches": {trigger.SubscriptionSpec{On: onEvents{Kinds: wording.NeedsAttention}}, nil},
 		"a schedule":         {trigger.SubscriptionSpec{On: onEvents{Schedule: "0  7 * * mon-fri", Zone: "Europe/Berlin"}, Missed: trigger.MissedSkip, Overlap: trigger.OverlapQueue}, nil},
 		"each hour":          {trigger.SubscriptionSpec{On: onEvents{Schedule: "5 * * * *", Zone: "Asia/Tokyo"}}, nil},
 		"each day":           {trigger.SubscriptionSpec{On: onEvents{Schedule: "5 7 * * *", Zone: "Asia/Tokyo"}}, nil},

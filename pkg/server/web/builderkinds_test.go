@@ -28,6 +28,6 @@ func TestBuilderTakesCustomKinds(t *testing.T) {
 
 func TestKindWordsNameCustomKinds(t *testing.T) {
 	t.Parallel()
-	words := join(kindWords([]tracker.Kind{"alert.resolved", tracker.KindMoved}), "or")
-	require.Equal(t, "moves to another column or gets the event <code>alert.resolved</code>", string(words.html()))
+	spec := trigger.SubscriptionSpec{On: onEvents{Kinds: []tracker.Kind{"alert.resolved", tracker.KindMoved, tracker.KindEdited}}}
+	require.Equal(t, "the event alert.resolved arrives or the card moves to another column or is edited", testWords().condition("on.kinds", &spec))
 }

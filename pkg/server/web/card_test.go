@@ -72,7 +72,7 @@ func TestCard_TheWayToYes(t *testing.T) {
 		editor, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
 
 		got := editor.until(t, card, "Nothing started")
-		got.shows(t, "Why didn’t it start?", "One condition is not met: it has no ship-it", "Add ship-it", "Launches implementer, consumes ship-it.", "Nothing started: it has no ship-it")
+		got.shows(t, "Why didn’t it start?", "it fires when the card has the label ship-it", "Add ship-it", "Launches implementer, consumes ship-it.", "Nothing started: it has no ship-it")
 		require.Contains(t, got.Body, "Take a &lt;b&gt;name&lt;/b&gt;")
 		require.NotContains(t, got.Body, "Take a <b>")
 		require.NotContains(t, viewer.get(t, card).Body, `method="post" action="`+card, "viewers change nothing")

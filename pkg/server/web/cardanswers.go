@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -31,8 +30,6 @@ func (q *whyNot) words() phrase {
 	switch q.x.Answer {
 	case ops.AnswerFired, ops.AnswerRunning:
 		return phrase{"started at ", at(q.x.Row.CreatedAt)}
-	case ops.AnswerCondition:
-		return q.lacks()
 	case ops.AnswerActor:
 		if len(q.s.On.Actors) > 0 {
 			return phrase{"only ", join(people(q.s.On.Actors), "or"), " can fire it"}
@@ -112,22 +109,4 @@ func (q *whyNot) effect() *api.Effect {
 		return &q.d.Effects[i]
 	}
 	return &api.Effect{ID: row.ID, State: row.State, Outcome: row.Outcome, Reason: row.Reason}
-}
-
-// lacks says what is missing, if that is one thing, or else when the trigger fires.
-func (q *whyNot) lacks() phrase {
-	missing := slices.DeleteFunc(q.unmet(), func(c match.Condition) bool { return c.Name == "added" || c.Name == "edge" })
-	if len(missing) == 1 && len(missing[0].Lacks)+len(missing[0].Extra) <= 1 {
-		switch c := &missing[0]; {
-		case c.Name == "if.columns":
-			return phrase{"One condition is not met: it is not in ", q.t.anyColumn(q.s.If.Columns)}
-		case c.OfCard():
-			return phrase{"One condition is not met: " + c.Short}
-		}
-	}
-	cause := q.t.cause() // "When a card …"
-	if first, ok := cause[0].(string); ok {
-		cause[0] = strings.ToLower(first[:1]) + first[1:]
-	}
-	return append(phrase{"starts "}, cause...)
 }

@@ -283,15 +283,16 @@ func (t *told) action(e *api.Effect) []came {
 func (t *told) missing(list []ops.Missing) phrase {
 	var none, others []phrase
 	for _, m := range list {
-		sub := t.triggers[m.Subscription]
+		required := ""
+		if sub := t.triggers[m.Subscription]; sub != nil {
+			required = t.words.condition(m.Name, &sub.SubscriptionSpec)
+		}
 		m.Bot = cmp.Or(m.Bot, m.Subscription)
 		switch {
 		case len(m.Lacks) == 1:
 			none = append(none, phrase{"no ", label{text: m.Lacks[0]}})
-		case m.Name == "if.columns" && sub != nil:
-			others = append(others, phrase{strong(m.Bot), " also needs the card in ", teller{t.words, &sub.SubscriptionSpec}.anyColumn(sub.If.Columns)})
-		case m.Name == "actor":
-			others = append(others, phrase{"a bot did this, and ", strong(m.Bot), " ignores changes by bots"})
+		case required != "":
+			others = append(others, phrase{strong(m.Bot), " starts only if " + required})
 		default:
 			others = append(others, phrase{"for ", strong(m.Bot), ", " + m.Short})
 		}

@@ -56,10 +56,10 @@ func (d *cardPage) readWhys(c *call) error {
 	for i := range explained {
 		x := &explained[i]
 		at := slices.IndexFunc(d.triggers, func(s api.Subscription) bool { return s.Name == x.Subscription })
-		if at < 0 || !d.concerns(&d.triggers[at], x) {
+		if at < 0 || x.Unrelated {
 			continue
 		}
-		q := &whyNot{call: c, d: d, x: x, s: &d.triggers[at], t: teller{d.words, &d.triggers[at].SubscriptionSpec}, previews: previews}
+		q := &whyNot{call: c, d: d, x: x, s: &d.triggers[at], previews: previews}
 		w, err := q.why()
 		if err != nil {
 			return err
@@ -97,23 +97,12 @@ const (
 	farAway
 )
 
-// concerns reports whether the card can fire the trigger, or has.
-func (d *cardPage) concerns(s *api.Subscription, x *ops.Explanation) bool {
-	if x.Row != nil {
-		return true
-	}
-	kinds := match.KindsOf(&trigger.Subscription{SubscriptionSpec: s.SubscriptionSpec})
-	return s.On.Schedule == "" && (s.On.BoardID == "" || s.On.BoardID == d.Board) &&
-		(len(kinds) == 0 || slices.ContainsFunc(kinds, trigger.HasCard) || x.Event != nil && trigger.IsCustomKind(x.Event.Kind))
-}
-
 // whyNot asks why one trigger did or did not start for the card.
 type whyNot struct {
 	*call
 	d        *cardPage
 	x        *ops.Explanation
 	s        *api.Subscription
-	t        teller
 	previews map[string]*ops.Preview
 }
 
@@ -250,80 +239,38 @@ func foresight(p *ops.Preview, name string) template.HTML {
 // wants lists the conditions in people's words. Those that hold for all triggers are listed only if
 // they did not hold.
 func (q *whyNot) wants(v *match.Verdict) (out []want) {
-	add := func(held bool, found string, words ...any) {
-		out = append(out, want{held, phrase(words).html(), phrase{found}.html()})
-	}
 	for i := range v.Conditions {
 		c := &v.Conditions[i]
-		found := cmp.Or(strings.Join(c.Has, ", "), "none")
-		switch c.Name {
-		case "if.columns":
-			add(c.Held, found, "The card is in ", q.t.anyColumn(q.s.If.Columns))
-		case "if.labels_all":
-			lacking := tracker.InFold(c.Lacks)
-			for j, l := range q.t.labels(q.s.If.LabelsAll) {
-				lacks := !c.Held && (len(c.Lacks) == 0 || lacking(q.s.If.LabelsAll[j]))
-				if lacks && len(c.Has) > 0 {
-					add(false, "only "+found, "It has the label ", l)
-					continue
-				}
-				add(!lacks, found, "It has the label ", l)
-			}
-		case "if.labels_any":
-			add(c.Held, found, "It has the label ", join(q.t.labels(q.s.If.LabelsAny), "or"))
-		case "if.labels_none":
-			extra := tracker.InFold(c.Extra)
-			for j, l := range q.t.labels(q.s.If.LabelsNone) {
-				if name := q.s.If.LabelsNone[j]; extra(name) {
-					add(false, name, "It has no label ", l)
-				} else {
-					add(true, "none", "It has no label ", l)
-				}
-			}
-		case "if.assignees":
-			add(c.Held, found, "It is assigned to ", join(people(q.s.If.Assignees), "or"))
-		case "when":
-			add(c.Held, c.Found, q.t.when())
-		case "on.command":
-			add(c.Held, c.Found, "A comment starts with ", code("/"+q.s.On.Command))
-		case "on.from":
-			add(c.Held, q.d.Column(), "It leaves ", q.t.column(q.s.On.From))
-		case "on.to":
-			add(c.Held, q.d.Column(), "It enters ", q.t.column(q.s.On.To))
-		case "on.kinds":
-			if len(q.s.On.Kinds) > 0 {
-				add(c.Held, map[bool]string{true: "yes", false: "not with its latest change"}[c.Held], "It ", join(kindWords(q.s.On.Kinds), "or"))
-			}
-		case "actor":
-			if !c.Held {
-				add(false, "a bot did it", "A person does it")
-			}
-		case "on.actors":
-			add(c.Held, cmp.Or(c.Short, "yes"), join(people(q.s.On.Actors), "or"), " does it")
-		case "edge":
-			if !c.Held {
-				add(false, "it did", "It did not match before")
-			}
-		case "snapshot", "on.board", "on.sources":
-			if !c.Held {
-				add(false, c.Short, wording.Sentence(c.Wanted))
-			}
+		words := q.d.words.condition(c.Name, &q.s.SubscriptionSpec)
+		obvious := slices.Contains([]string{"actor", "edge", "on.board"}, c.Name)
+		if words == "" || (c.Held && obvious) {
+			continue
 		}
+		required := phrase{wording.Capital(words)}
+		if c.Name == "when" && wording.Expression(q.s.When) == "" {
+			required = append(required, ": ", code(q.s.When))
+		}
+		out = append(out, want{c.Held, required.html(), foundFor(c).html()})
 	}
 	return out
 }
 
-// kindWords says what has to happen to a card: "gets a label".
-func kindWords(kinds []tracker.Kind) (out []phrase) {
-	for _, h := range happenings {
-		if len(h.kinds) == 1 && slices.Contains(kinds, h.kinds[0]) {
-			out = append(out, phrase{h.words})
-		}
+// foundFor says how the card, or its latest change, stands to a condition.
+func foundFor(c *match.Condition) phrase {
+	switch {
+	case c.Held:
+		return phrase{cmp.Or(strings.Join(c.Has, ", "), "yes")}
+	case c.OfCard():
+		return phrase{c.Short}
 	}
-	for _, kind := range kinds {
-		if trigger.IsCustomKind(kind) {
-			out = append(out, phrase{"gets the event ", code(kind)})
-		}
+	return phrase{"not with its latest change"}
+}
+
+// condition says what a trigger's condition requires.
+func (v *vocabulary) condition(name string, s *trigger.SubscriptionSpec) string {
+	var board tracker.Board
+	if i := slices.IndexFunc(v.Boards, func(b api.Board) bool { return b.Name == s.On.BoardID }); i >= 0 {
+		board.BoardSpec = v.Boards[i].BoardSpec
 	}
-	return out
+	return wording.Condition(name, s, &board)
 }

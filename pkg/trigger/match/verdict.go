@@ -136,7 +136,7 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 		if name := f.command().Name; name != "" {
 			found = "/" + name
 		}
-		v.add("on.command", m.acceptsCommand(f), "a comment that starts with "+wanted, found, "it does not start with "+wanted)
+		v.add("on.command", m.acceptsCommand(f), "a comment with the command "+wanted, found, "it has no command "+wanted)
 	}
 	if on.From != "" {
 		from := boards[e.BoardID].ColumnTitle(e.FromColumn)

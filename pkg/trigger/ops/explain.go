@@ -126,6 +126,9 @@ type Explanation struct {
 	// Latest is the verdict on the card's newest event, if that is not Event.
 	Latest *match.Verdict `json:"latest,omitempty"`
 	Notes  []string       `json:"notes,omitempty"`
+
+	Unrelated bool `json:"unrelated,omitempty" doc:"the card can't fire the trigger, and has not"`
+	Stage     int  `json:"stage,omitempty" doc:"0 starts a bot, 1 a later round, and 2 an action"`
 }
 
 // EventBrief is an event without its snapshots.
@@ -197,7 +200,7 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 	out := make([]Explanation, len(subs))
 	for i := range subs {
 		s := &subs[i]
-		out[i] = Explanation{CardID: cardID, Subscription: s.Name()}
+		out[i] = Explanation{CardID: cardID, Subscription: s.Name(), Stage: Stage(s)}
 		q := question{Explainer: x, h: h, events: changes, more: h.more, sub: s, rows: rows, until: until, out: &out[i]}
 		concerns := func(e trigger.Event) bool {
 			return e.Fires == s.ID || e.Fires == "" && slices.Contains(s.On.Kinds, e.Kind)
@@ -208,6 +211,7 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 		if err := q.answer(ctx); err != nil {
 			return nil, fmt.Errorf("explain card %s/%s for trigger %s: %w", tenantID, cardID, s.ID, err)
 		}
+		out[i].Unrelated = out[i].Row == nil && h.card != nil && !Concerns(s, h.card.BoardID)
 		if i > 0 && time.Now().After(until) {
 			return out[:i], nil // the next page begins with this one, and has more time for it
 		}
@@ -413,14 +417,6 @@ func (x *Explainer) SubscriptionLog(ctx context.Context, tenantID, subscriptionI
 		page.Entries = append(page.Entries, logEntry(&rows[i], sub, pauses))
 	}
 	return page, nil
-}
-
-// verdictText names the first condition that did not hold.
-func verdictText(c *match.Condition) string {
-	if c == nil {
-		return "its conditions do not hold."
-	}
-	return fmt.Sprintf("%s: wanted %s, found %s.", c.Name, c.Wanted, c.Found)
 }
 
 // logEntry describes a row. sub may have changed since it created the row.

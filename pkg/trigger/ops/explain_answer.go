@@ -291,14 +291,14 @@ func (q *question) withoutRow(e *trigger.Event, v match.Verdict) {
 	case v.Error != "":
 		q.say(AnswerEvaluation, "It is unknown whether %s fires the trigger: the evaluation failed (%s).", event, v.Error)
 	case q.sub.Disabled:
-		q.say(AnswerDisabled, "The trigger is disabled. %s would not have fired it anyway: %s", wording.Capital(event), verdictText(q.out.Failed))
+		q.say(AnswerDisabled, "The trigger is disabled. %s would not have fired it anyway%s.", wording.Capital(event), wording.Colon(q.lacked()))
 	case q.sim.firesForAnybody(e) && match.FiresOnEvent(q.sub):
 		q.say(AnswerActor, "%s would have fired the trigger, but it ignores changes by %s.", wording.Capital(event), actorText(e.Actor))
 	case q.sim.firesForAnybody(e):
 		q.say(AnswerEdgeSpent, "The conditions became true with %s, which the trigger ignores. "+
 			"It fires the next time they become true.", event)
 	default:
-		q.say(AnswerCondition, "%s did not fire the trigger: %s", wording.Capital(event), verdictText(q.out.Failed))
+		q.byCondition(event)
 		if e.Seq > 0 && q.sub.UpdatedAt.After(e.LoggedAt) {
 			q.note("The trigger was edited later, at %s. This result is for its current version.", wording.Time(q.sub.UpdatedAt))
 		}

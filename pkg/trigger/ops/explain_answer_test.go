@@ -521,7 +521,7 @@ func TestExplain_ChangedSince(t *testing.T) {
 	sub = b.Sub(t, "s1")
 	sub.If.LabelsAll, sub.Revision, sub.UpdatedAt = []string{"wip"}, sub.Revision+1, b.Real.Now().Add(time.Second)
 	require.NoError(t, b.Real.Subscriptions().Save(t.Context(), sub))
-	got := b.RequireExplained(t, "c1", "s1", ops.AnswerCondition, `Event 1 (card.created by mona) did not fire the trigger: if.labels_all: wanted all of the labels "wip", found "bug".`)
+	got := b.RequireExplained(t, "c1", "s1", ops.AnswerCondition, `Event 1 (card.created by mona) did not fire the trigger: it has no wip. It fires when the card `)
 	require.Len(t, got.Notes, 1)
 	require.Contains(t, got.Notes[0], "edited later")
 }

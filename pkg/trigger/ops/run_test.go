@@ -54,7 +54,7 @@ func TestRun_WhateverTheConditionsSay(t *testing.T) {
 
 	b.RequireExplained(t, "c1", "s1", ops.AnswerFired, "(subscription.run by mona) fired the trigger. Started")
 	b.RequireExplained(t, "c1", "disabled", ops.AnswerFired)
-	b.RequireExplained(t, "c1", "all", ops.AnswerCondition, "wanted card.edited, found card.created")
+	b.RequireExplained(t, "c1", "all", ops.AnswerCondition, "(card.created by mona) did not fire the trigger. It fires when the card is edited")
 	_, err := runSubscription(t, b, "s1", "", "x")
 	require.ErrorContains(t, err, "card: is required")
 	_, err = runSubscription(t, b, "s1", "nobody", "x")

@@ -1,0 +1,73 @@
+package ops
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// Concerns reports whether a card of a board can fire a trigger.
+func Concerns(s *trigger.Subscription, boardID string) bool {
+	if s.On.Schedule != "" || cmp.Or(s.On.BoardID, boardID) != boardID {
+		return false
+	}
+	kinds := match.KindsOf(s)
+	return len(kinds) == 0 || slices.ContainsFunc(kinds, func(k tracker.Kind) bool { return trigger.HasCard(k) || trigger.IsCustomKind(k) })
+}
+
+// Stage orders triggers as a card meets them: those that start a bot, those for its later rounds, and then actions.
+func Stage(s *trigger.Subscription) int {
+	switch {
+	case s.BotID == "":
+		return 2
+	case s.On.Command != "" || s.Rounds > 0:
+		return 1
+	}
+	return 0
+}
+
+// byCondition answers with what the event lacked, and with what would fire the trigger now.
+func (q *question) byCondition(event string) {
+	q.say(AnswerCondition, "%s did not fire the trigger%s.", wording.Capital(event), wording.Colon(q.lacked()))
+	if needs := q.needs(); len(needs) > 0 {
+		q.out.Short = "it fires when " + strings.Join(needs, ", and ")
+		if q.sub.For != "" {
+			q.out.Short += ", after " + q.sub.For
+		}
+		q.out.Sentence += " " + wording.Sentence(q.out.Short)
+	}
+}
+
+// lacked says why the event's first unmet condition did not hold; "" if it was merely another kind of event.
+func (q *question) lacked() string {
+	if q.out.Failed == nil || q.out.Failed.Name == "on.kinds" {
+		return ""
+	}
+	return q.out.Failed.Short
+}
+
+// needs returns the event that the trigger waits for, and the conditions that the card does not meet now.
+func (q *question) needs() (needs []string) {
+	on := &q.sub.On
+	kindIsImplied := on.Command != "" || on.From != "" || on.To != ""
+	for _, c := range cmp.Or(q.out.Latest, q.out.Verdict).Conditions {
+		var needed bool
+		switch c.Name {
+		case "on.kinds":
+			needed = !kindIsImplied
+		case "on.command", "on.from", "on.to":
+			needed = true
+		default:
+			needed = !c.Held && (c.OfCard() || c.Name == "on.board")
+		}
+		if text := wording.Condition(c.Name, &q.sub.SubscriptionSpec, q.h.boards[on.BoardID]); needed && text != "" {
+			needs = append(needs, text)
+		}
+	}
+	return needs
+}
