@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -50,4 +51,16 @@ func (s *Store) records(within span, limit int) []trigger.Effect {
 		rows[i] = partial(s.effects.readFields(k, recordFields), recordFields)
 	}
 	return rows
+}
+
+// CardLinksGet implements trigger.RunIndex.
+func (s *Store) CardLinksGet(_ context.Context, tenantID string, cardIDs []string) (cards []*tracker.Card, _ error) {
+	fields := newFieldSet("id", "deleted", "updated_at", "links", "pulls")
+	defer s.lock()()
+	for _, id := range cardIDs {
+		if k := (key{tenantID, id}); s.cards.has(k) {
+			cards = append(cards, new(partial(s.cards.readFields(k, fields), fields)))
+		}
+	}
+	return cards, nil
 }

@@ -11,6 +11,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -61,4 +62,17 @@ func (s *Store) RunsWithUsage(ctx context.Context, tenantID, botID string, since
 		latest[rows[i].ID] = rows[i]
 	}
 	return slices.Collect(maps.Values(latest)), nil
+}
+
+// CardLinksGet implements trigger.RunIndex.
+func (s *Store) CardLinksGet(ctx context.Context, tenantID string, cardIDs []string) (cards []*tracker.Card, _ error) {
+	filter := s.byID(collCards, tenantID, in(docKeys(tenantID, cardIDs)))
+	found, err := findAll[tracker.Card](ctx, s, collCards, filter, options.Find().SetProjection(asc("id", "deleted", "updated_at", "links", "pulls")))
+	if err != nil {
+		return nil, fmt.Errorf("get the links of %d cards of %s: %w", len(cardIDs), tenantID, err)
+	}
+	for i := range found {
+		cards = append(cards, &found[i])
+	}
+	return cards, nil
 }

@@ -32,6 +32,8 @@ type RunIndex interface {
 	// RunsWithUsage returns the bot's rows that have a Run.Usage and were last written at or after a time, in
 	// any order. Each comes exactly once, even if it is written meanwhile.
 	RunsWithUsage(ctx context.Context, tenantID, botID string, since time.Time) ([]Effect, error)
+	// CardLinksGet is CardsGet for only their ID, Deleted, UpdatedAt, Links and Pulls.
+	CardLinksGet(ctx context.Context, tenantID string, cardIDs []string) ([]*tracker.Card, error)
 }
 
 // IsRecord reports whether the run has a worktree, a pull request, usage or a question (W27, the record of work).

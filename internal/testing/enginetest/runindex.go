@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -15,4 +16,9 @@ func (f *Faults) RunsList(ctx context.Context, tenantID, botID, beforeID string,
 // RunsWithUsage implements trigger.RunIndex.
 func (f *Faults) RunsWithUsage(ctx context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
 	return f.Store.(trigger.RunIndex).RunsWithUsage(ctx, tenantID, botID, since)
+}
+
+// CardLinksGet implements trigger.RunIndex.
+func (f *Faults) CardLinksGet(ctx context.Context, tenantID string, cardIDs []string) ([]*tracker.Card, error) {
+	return f.Store.(trigger.RunIndex).CardLinksGet(ctx, tenantID, cardIDs)
 }

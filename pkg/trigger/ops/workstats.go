@@ -73,7 +73,7 @@ func (b *BotStats) Figures() []wording.Fact {
 		cost = "at least " + cost
 	}
 	return []wording.Fact{
-		{Name: "Cards", Text: count(&b.CardsStarted)},
+		{Name: "Cards started", Text: count(&b.CardsStarted)},
 		{Name: "PRs opened", Text: count(&b.Opened)},
 		{Name: "Merged", Text: count(b.Merged)},
 		{Name: "Closed", Text: count(b.Closed)},
@@ -117,7 +117,7 @@ func (b *BotStats) notes() (notes []string) {
 		note("reported " + wording.TokenCount(b.Usage) + " tokens, but no cost")
 	}
 	if b.PullsUnknown > 0 {
-		note("has " + wording.Plural(b.PullsUnknown, "pull request") + " whose fate is unknown")
+		note("has " + wording.Plural(b.PullsUnknown, "pull request") + " in all whose outcome is unknown")
 	}
 	return notes
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -183,6 +182,10 @@ func (t *tally) addRun(row *trigger.Effect) {
 
 // readPulls finds the fate of each reported pull request on its card.
 func (t *tally) readPulls(ctx context.Context) error {
+	readCards := t.store.CardsGet
+	if index, ok := t.store.(trigger.RunIndex); ok {
+		readCards = index.CardLinksGet
+	}
 	maps.DeleteFunc(t.pulls, func(_ string, pull reportedPull) bool { return pull.existed })
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(t.pulls)), tallyPage) {
 		var ids []string
@@ -191,7 +194,7 @@ func (t *tally) readPulls(ctx context.Context) error {
 				ids = append(ids, id)
 			}
 		}
-		cards, err := board.ReadCards(ctx, t.store, t.tenantID, ids)
+		cards, err := readCards(ctx, t.tenantID, ids)
 		if err != nil {
 			return err
 		}
@@ -208,7 +211,7 @@ func (t *tally) readPulls(ctx context.Context) error {
 	return nil
 }
 
-// addPull counts a pull request. card is nil if its run had none, or that was deleted.
+// addPull counts a pull request. card is nil if its run had none, or that is gone.
 func (t *tally) addPull(ctx context.Context, key string, card *tracker.Card) error {
 	pull := t.pulls[key]
 	b := pull.bot
@@ -217,7 +220,7 @@ func (t *tally) addPull(ctx context.Context, key string, card *tracker.Card) err
 		b.Opened++
 	}
 	var link *tracker.Link
-	if card != nil {
+	if card != nil && !card.Deleted {
 		link = card.Link(key)
 	}
 	if link == nil || !card.Counts(link) {

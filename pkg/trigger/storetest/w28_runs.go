@@ -45,6 +45,14 @@ func (b *suite) TestW28_RunIndex(t *testing.T) {
 	require.Equal(t, []int{0}, places(index.RunsWithUsage(ctx, tenant, "coder", now)))
 	require.Empty(t, places(index.RunsList(ctx, "other", "", "", 10)))
 	require.Empty(t, places(index.RunsWithUsage(ctx, "other", "coder", now)))
+	b.create(t, "c1", "open")
+	cards, err := index.CardLinksGet(ctx, tenant, []string{"c1", "missing"})
+	require.NoError(t, err)
+	require.Len(t, cards, 1)
+	require.Equal(t, "c1", cards[0].ID)
+	cards, err = index.CardLinksGet(ctx, tenant, nil)
+	require.NoError(t, err)
+	require.Empty(t, cards)
 	claim := trigger.ClaimParams{TenantID: tenant, Lane: lane, ClaimID: "c", Now: now, LeaseEnd: now.Add(time.Minute), Limit: 10, Tried: true}
 	require.ElementsMatch(t, []int{0, 1, 2, 3, 4, 5}, places(b.store.EffectClaim(ctx, claim)))
 }
