@@ -165,6 +165,7 @@ type botFlags struct {
 	May         names   `field:"may" env:"-" help:"What a run may do to its own card: read, move, comment, label, or none. By default the first three for a pull bot, and otherwise none." placeholder:"RIGHT"`
 	Route       string  `field:"route" env:"-" help:"With --kind pull: actor makes a launch wait for the runner of the person who caused it. any, the default, lets others take it while there is none." placeholder:"ROUTE"`
 	StopURL     string  `field:"stop_url" name:"stop-url" env:"-" help:"With --reports: a URL that receives a request when a person stops a run." placeholder:"URL"`
+	budgetFlags
 }
 
 func (f *botFlags) set(body item) error {
@@ -178,7 +179,7 @@ func (f *botFlags) set(body item) error {
 	}
 	given(body, "headers", headers, len(headers) > 0)
 	setFields(body, f)
-	return nil
+	return f.setBudget(body)
 }
 
 type newBotFlags struct {

@@ -16,6 +16,7 @@ export > triggers.yaml
 serve --listen 127.0.0.1:8080 --apply triggers.yaml
 status
 status --json
+stats --since 7d
 pause --bot coder --note 'it floods'
 resume --bot coder
 connect gitea https://git.example.com/octo/hello

@@ -64,6 +64,7 @@ type cli struct {
 	Bots        botsCmd    `cmd:"" group:"start" help:"Manage bots and their secrets, or act as one."`
 	MCP         mcpCmd     `cmd:"" name:"mcp" group:"start" help:"Offer tools to an agent: an MCP server on standard input and output."`
 
+	Stats  statsCmd  `cmd:"" group:"watch" help:"Show what each bot did, and what that cost."`
 	Events eventsCmd `cmd:"" group:"watch" help:"Show what happened to cards."`
 	Pause  pauseCmd  `cmd:"" group:"watch" help:"Pause the launches of a bot, a tenant or everything."`
 	Resume resumeCmd `cmd:"" group:"watch" help:"Resume paused launches."`

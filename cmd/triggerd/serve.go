@@ -38,6 +38,7 @@ type timingFlags struct {
 	GitHubEvery     time.Duration `name:"github-every" help:"How often to poll GitHub for changes that it did not deliver. Unless it is set, connections that receive no webhooks are polled every 15s, or 4s on Gitea and Forgejo." default:"5m"`
 	EventRetention  time.Duration `help:"Minimum retention of events." default:"168h"`
 	RowRetention    time.Duration `name:"launch-retention" env:"TRIGGERD_LAUNCH_RETENTION,TRIGGERD_ROW_RETENTION" help:"Minimum retention of finished launches." default:"168h"`
+	RunRetention    time.Duration `help:"The same for agents' runs. If only --launch-retention is set, that applies." default:"90d"`
 	Slots           int           `help:"Maximum number of concurrent launches." default:"64"`
 	TailBatch       int           `help:"Events per batch of the tail." default:"500"`
 }
@@ -84,6 +85,11 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 	timing := c.timing(c.StoreTimeout)
 	timing.GitHubPoll = gitHubPoll(parsed)
 	timing.UnmeteredPoll = min(timing.GitHubPoll, poll.UnmeteredDefault)
+	runs, err := c.runRetention(parsed)
+	if err != nil {
+		return err
+	}
+	timing.RunRetention = runs
 	if err := timing.Validate(); err != nil {
 		return err
 	}

@@ -231,6 +231,8 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 	case ops.TroubleNeedsInput:
 		t.Cause = wording.QuestionLine(t.Cause, false)
 		return of("run") + " of " + t.Bot + " waiting for input", []string{"runs show " + trigger.ShortID(t.Effect), "runs answer " + trigger.ShortID(t.Effect) + " 'TEXT'"}
+	case ops.TroubleBudget:
+		return "the daily budget of " + t.Bot + " has no effect", []string{"stats", "bots edit " + t.Bot + " --daily-tokens N"}
 	case ops.TroubleStranded:
 		return "work is stranded on " + t.Instance + " in " + t.Dir, nil
 	case ops.TroubleHook:

@@ -156,7 +156,8 @@ type reader struct {
 var booleans = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}
 
 var (
-	decimal = regexp.MustCompile(`^(0|-?[1-9][0-9]{0,17})$`)
+	decimal  = regexp.MustCompile(`^(0|-?[1-9][0-9]{0,17})$`)
+	fraction = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?$`)
 	// issueNumber matches a comment that is the rest of a text such as "Fix #12".
 	issueNumber = regexp.MustCompile(`^#[0-9$]`)
 )
@@ -181,6 +182,8 @@ func (r *reader) adapt(n *yaml.Node, s *huma.Schema, path string) {
 		n.Value = booleans[strings.ToLower(n.Value)]
 	case s.Type == huma.TypeInteger && scalar && n.Style&yaml.TaggedStyle == 0 && decimal.MatchString(n.Value):
 		n.Tag = "!!int"
+	case s.Type == huma.TypeNumber && scalar && n.Style&yaml.TaggedStyle == 0 && fraction.MatchString(n.Value):
+		n.Tag = "!!float"
 	case s.Type == huma.TypeArray && scalar && s.Items.Type == huma.TypeString && n.Value != "":
 		if strings.Contains(n.Value, ",") { // one entry or several?
 			r.errs = append(r.errs, Error{n.Line, path, "must be a list, such as [a, b]"})
