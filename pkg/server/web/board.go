@@ -127,14 +127,17 @@ func (c *call) board(name string, query url.Values) (*boardPage, error) {
 }
 
 // route is what decides which runners can take a launch.
-type route struct{ bot, trigger, repository string }
+type route struct {
+	bot, trigger, repository string
+	begun                    bool // so it waits for no budget
+}
 
 // routeOfCard returns the route of the card's queued launch; ok is false if it has none.
 func routeOfCard(card *api.BoardCard) (r route, ok bool) {
 	if card.Run == nil || card.Run.State != trigger.StatePending || card.Run.Row().Deferred() {
 		return r, false
 	}
-	return route{card.Run.Bot, card.Run.Subscription, card.Run.Repository}, true
+	return route{card.Run.Bot, card.Run.Subscription, card.Run.Repository, card.Run.Row().Begun()}, true
 }
 
 // waitsOf asks, once for each route, what its queued launches wait for.
@@ -330,6 +333,8 @@ func (f cardFace) About() template.HTML {
 	switch {
 	case f.Run.Row().Deferred():
 		words = append(words, ", until ", at(f.Run.NotBefore))
+	case f.wait == wording.WaitBudget:
+		words = append(words, " reached its budget")
 	case f.wait == wording.WaitNoWorker:
 		words = append(words, " has no runner")
 	case f.wait == wording.WaitRepository:

@@ -19,7 +19,7 @@ var botInputs = map[trigger.BotKind][]string{
 }
 
 // runInputs are the fields that the form shows if showsRuns.
-var runInputs = []string{"max_running", "silent_after", "max_duration", "retry_runs"}
+var runInputs = []string{"max_running", "silent_after", "max_duration", "retry_runs", "daily_budget"}
 
 // showsRuns reports whether the form has the limits of runs for a bot.
 func showsRuns(s *trigger.BotSpec) bool {

@@ -402,10 +402,12 @@ func readBot(form url.Values, b *api.Bot) error {
 		b.RunningMax, b.SilentAfter = 0, ""
 		b.MaxDuration = ""
 		b.RetryRuns = 0
+		b.DailyBudget = trigger.Budget{}
 	case showsRuns(&b.BotSpec):
 		b.RunningMax, b.SilentAfter = number("max_running"), text("silent_after")
 		b.MaxDuration = text("max_duration")
 		b.RetryRuns = number("retry_runs")
+		errs = append(errs, readBudget(form, &b.DailyBudget))
 	}
 	return errors.Join(errs...)
 }

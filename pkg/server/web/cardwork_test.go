@@ -81,7 +81,7 @@ func TestTimersGiveWayToRuns(t *testing.T) {
 	require.Equal(t, []string{"100"}, rows("?state=queued"))
 	require.Len(t, rows("?state=waiting"), 50)
 	require.Equal(t, 1, strings.Count(v.get(t, "/w/acme/runs?state=waiting").Body, `aria-current="true"`))
-	v.get(t, "/w/acme/overview").shows(t, "Queued1", "Waiting60")
+	v.get(t, "/w/acme/overview").shows(t, "Queued1", "Scheduled or blocked60")
 	v.get(t, "/w/acme/boards/issues").shows(t, "Done implementer")
 	require.Equal(t, 1, strings.Count(v.get(t, "/w/acme/cards/card-1").Body, "Open run"))
 }

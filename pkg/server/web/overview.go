@@ -30,12 +30,17 @@ type overviewData struct {
 	Pauses        api.PausesPage
 	// Paused says that the launches of the workspace are paused as a whole.
 	Paused bool
+	Work   *workStats
 	// Replicas are for admins.
 	Replicas []api.Replica
 }
 
 func (p *Pages) overview(c *call) (*page, error) {
-	data := &overviewData{}
+	work, err := c.workStats()
+	if err != nil {
+		return nil, err
+	}
+	data := &overviewData{Work: work}
 	if _, err := c.api.Get(c.Context(), c.path("overview"), nil, &data.Overview); err != nil {
 		return nil, err
 	}
