@@ -64,6 +64,9 @@ const appConfig = `tenants:
 // team works on a private repository of GitHub's stand-in, whose git and runner's requests the site's forge serves.
 type team struct {
 	*site
+	// onlyReadsPulls is set if the token can't comment on a pull request.
+	onlyReadsPulls bool
+
 	gh             *githubtest.GitHub
 	hub            *githubtest.Repo
 	issue, blocked *githubtest.Issue
@@ -82,6 +85,7 @@ func TestFromInitToMergeOnGitHub(t *testing.T) {
 		},
 		"a fine-grained token and polling": func(m *team) {
 			m.serve("")
+			m.onlyReadsPulls = true
 			m.initWith(m.gh.NewToken("robot", "issues:write", "actions:read", "pull_requests:read", "statuses:read"))
 		},
 		"an App and webhooks": func(m *team) {
@@ -291,9 +295,13 @@ func (m *team) failUntilHeld() {
 		require.Contains(m, m.awaitRuns(4+n), "https://ci.example/tests")
 	}
 	pull.Status("tests", "failure")
-	m.awaitComments(1, heldText, pull)
-	m.awaitComments(4, "(tests) at ", pull)
-	m.awaitComments(1, "In response to a conflict with the base", pull)
+	reported := pull
+	if m.onlyReadsPulls {
+		reported = m.issue
+	}
+	m.awaitComments(1, heldText, reported)
+	m.awaitComments(4, "(tests) at ", reported)
+	m.awaitComments(1, "In response to a conflict with the base", reported)
 	require.Len(m, m.prompts(), 6)
 }
 
