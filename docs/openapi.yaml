@@ -439,7 +439,7 @@ components:
       additionalProperties: false
       properties:
         cards:
-          description: "by position. If there are too many: the latest of a terminal column, and the first of others"
+          description: "by position. If there are too many: the latest of a terminal column, the first of others, and those that run or need a person"
           items:
             $ref: "#/components/schemas/BoardCard"
           type: array
@@ -613,7 +613,7 @@ components:
           minimum: -2147483648
           type: integer
         rounds:
-          description: react to failed checks and conflicts of the bot's own commits too. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
+          description: react to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
           format: int64
           maximum: 100
           minimum: 0
@@ -684,6 +684,9 @@ components:
           description: how to interpret the service's responses
         body:
           description: "a custom request body, for services that expect their own format: JSON or a string. Expressions in ${…} are evaluated"
+        daily_budget:
+          $ref: "#/components/schemas/Budget"
+          description: "with reports: once runs have used this much in a day (UTC), new launches wait"
         github:
           $ref: "#/components/schemas/GitHubSpec"
           description: the workflow that a bot of the kind github starts
@@ -894,6 +897,72 @@ components:
         - reconcile
         - days
       type: object
+    BotStats:
+      additionalProperties: false
+      properties:
+        bot:
+          type: string
+        cards_started:
+          description: the bot's first launches for their cards
+          format: int64
+          type: integer
+        cost_unknown:
+          description: how many of the launches have reported no cost
+          format: int64
+          type: integer
+        daily_budget:
+          $ref: "#/components/schemas/Budget"
+        failed:
+          description: how many of the launches ended with a failed or lost run
+          format: int64
+          type: integer
+        median_seconds_to_merge:
+          description: from the report of a pull request to its merge
+          format: int64
+          type: integer
+        pull_requests_closed:
+          description: without a merge. Absent like pull_requests_merged
+          format: int64
+          type: integer
+        pull_requests_merged:
+          description: absent if the fate of all its pull requests is unknown
+          format: int64
+          type: integer
+        pull_requests_opened:
+          description: those that this bot reported first
+          format: int64
+          type: integer
+        pull_requests_unknown:
+          description: those whose fate is unknown, such as without a connection that links them
+          format: int64
+          type: integer
+        questions:
+          description: including requests for permission
+          format: int64
+          type: integer
+        rounds:
+          description: its later launches for a card, and those that a pull request caused
+          format: int64
+          type: integer
+        runs:
+          description: launches that began. Their retries don't count
+          format: int64
+          type: integer
+        usage:
+          $ref: "#/components/schemas/RunUsage"
+          description: what was reported in the period. An absent number is unknown
+        used_today:
+          $ref: "#/components/schemas/RunUsage"
+          description: "with a budget: what was reported since midnight UTC"
+      required:
+        - bot
+        - runs
+        - cards_started
+        - rounds
+        - failed
+        - questions
+        - pull_requests_opened
+      type: object
     BotStatus:
       additionalProperties: false
       properties:
@@ -957,6 +1026,24 @@ components:
           type: array
       required:
         - items
+      type: object
+    Budget:
+      additionalProperties: false
+      properties:
+        cost:
+          description: the cost, such as 20
+          exclusiveMinimum: 0
+          format: double
+          type: number
+        currency:
+          description: only costs in this currency count
+          maxLength: 63
+          type: string
+        tokens:
+          description: input and output tokens together
+          format: int64
+          minimum: 1
+          type: integer
       type: object
     Bulk:
       additionalProperties: false
@@ -1741,6 +1828,8 @@ components:
     Check:
       additionalProperties: false
       properties:
+        base:
+          type: string
         finished_at:
           format: date-time
           type: string
@@ -1748,11 +1837,19 @@ components:
           type: string
         name:
           type: string
+        provisional:
+          type: boolean
+        rerun:
+          type: boolean
         state:
           type: string
         summary:
           type: string
         url:
+          type: string
+        waits:
+          type: boolean
+        workflow:
           type: string
       required:
         - name
@@ -2036,6 +2133,28 @@ components:
         - kind
         - name
         - field
+      type: object
+    DayStats:
+      additionalProperties: false
+      properties:
+        cost_unknown:
+          description: how many launches began and have reported no cost
+          format: int64
+          type: integer
+        costs:
+          description: one for each currency that was reported
+          items:
+            $ref: "#/components/schemas/Cost"
+          type: array
+        day:
+          format: date
+          type: string
+        pull_requests_merged:
+          format: int64
+          type: integer
+      required:
+        - day
+        - pull_requests_merged
       type: object
     Decided:
       additionalProperties: false
@@ -2801,7 +2920,7 @@ components:
           maxLength: 1000
           type: string
         command:
-          description: a new comment starts with this command, such as /fix
+          description: a new comment has this command, such as /fix
           maxLength: 64
           type: string
         from:
@@ -2882,6 +3001,10 @@ components:
         short:
           description: the answer in a few words
           type: string
+        stage:
+          description: 0 starts a bot, 1 a later round, and 2 an action
+          format: int64
+          type: integer
         subscription:
           type: string
         subscription_id:
@@ -2895,6 +3018,9 @@ components:
           type: string
         taker:
           $ref: "#/components/schemas/Taker"
+        unrelated:
+          description: the card can't fire the trigger, and has not
+          type: boolean
         verdict:
           $ref: "#/components/schemas/Verdict"
         wait:
@@ -3299,6 +3425,13 @@ components:
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           readOnly: true
           type: string
+        ignore_checks:
+          description: names of checks or workflows that don't count; * matches any text
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 100
+          type: array
         link_pull_requests:
           description: link a pull request to the card of each issue that it closes, and to the card of a run that reports it. Its reviews, checks and merge are then events of those cards
           type: boolean
@@ -3334,6 +3467,13 @@ components:
             maxLength: 1000
             type: string
           maxItems: 1000
+          type: array
+        review_bots:
+          description: logins whose reviews reach the prompt as machine text, and start nothing
+          items:
+            maxLength: 1000
+            type: string
+          maxItems: 100
           type: array
         revision:
           deprecated: true
@@ -3678,6 +3818,9 @@ components:
           type: string
         trigger:
           type: string
+        unchanged:
+          description: "with texts: the run has exited without a change"
+          type: boolean
         url:
           description: a page about the run
           type: string
@@ -4219,12 +4362,16 @@ components:
           items:
             $ref: "#/components/schemas/Period"
           type: array
+        needs_input:
+          $ref: "#/components/schemas/Count"
+          description: runs that wait for an answer
         reconcile:
           $ref: "#/components/schemas/Count"
         retrying:
           $ref: "#/components/schemas/Count"
         running:
           $ref: "#/components/schemas/Count"
+          description: everything that is being sent or has a run, including working and needs_input
         unread:
           description: changes that have not been processed yet
           format: int64
@@ -4238,11 +4385,16 @@ components:
           description: since when the oldest waiting launch is due
           format: date-time
           type: string
+        working:
+          $ref: "#/components/schemas/Count"
+          description: launches whose bot is at work
       required:
         - unread
         - waiting
         - retrying
         - running
+        - working
+        - needs_input
         - held
         - failed
         - reconcile
@@ -4928,6 +5080,9 @@ components:
         conflict:
           description: it can't be merged into its base
           type: boolean
+        no_checks:
+          description: that commit has none
+          type: boolean
         state:
           type: string
         title:
@@ -5096,6 +5251,11 @@ components:
           type: boolean
         confirm:
           type: boolean
+        days:
+          description: the totals so far, for each day in UTC on which they changed
+          items:
+            $ref: "#/components/schemas/RunDay"
+          type: array
         deadline:
           format: date-time
           type: string
@@ -5174,6 +5334,20 @@ components:
           description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id
           maxLength: 255
           type: string
+      type: object
+    RunDay:
+      additionalProperties: false
+      properties:
+        at:
+          format: date-time
+          type: string
+        questions:
+          format: int64
+          type: integer
+        usage:
+          $ref: "#/components/schemas/RunUsage"
+      required:
+        - at
       type: object
     RunLine:
       additionalProperties: false
@@ -5272,7 +5446,11 @@ components:
         commits:
           format: int64
           type: integer
+        conversation:
+          type: string
         dir:
+          type: string
+        model:
           type: string
         notes:
           items:
@@ -5821,7 +5999,7 @@ components:
           readOnly: true
           type: integer
         rounds:
-          description: react to failed checks and conflicts of the bot's own commits too. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
+          description: react to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, the next is held. Events that pile up during a run give one further round
           format: int64
           maximum: 100
           minimum: 0
@@ -6573,6 +6751,7 @@ components:
             - subscription_failing
             - subscription_paused
             - blocker_cycle
+            - budget_uncounted
             - stranded
             - held
             - retrying
@@ -6702,6 +6881,10 @@ components:
         question:
           description: the run's open question, whole, as Markdown
           type: string
+        runs:
+          description: "after a failed run: how often it has run"
+          format: int64
+          type: integer
         title:
           description: the title that the card had at the event
           type: string
@@ -6737,6 +6920,38 @@ components:
             - secret
             - outdated
           type: string
+      type: object
+    WorkStats:
+      additionalProperties: false
+      properties:
+        at_least:
+          description: there are too many runs, and the oldest are left out
+          type: boolean
+        bots:
+          description: by name, including deleted bots that have runs
+          items:
+            $ref: "#/components/schemas/BotStats"
+          type: array
+        days:
+          description: each day of the period in UTC, oldest first
+          items:
+            $ref: "#/components/schemas/DayStats"
+          type: array
+        from:
+          format: date-time
+          type: string
+        oldest_run:
+          description: when the oldest run that was read began. Nothing is known about earlier ones
+          format: date-time
+          type: string
+        until:
+          format: date-time
+          type: string
+      required:
+        - from
+        - until
+        - bots
+        - days
       type: object
   securitySchemes:
     token:
@@ -8471,6 +8686,14 @@ paths:
             maximum: 100
             minimum: 1
             type: integer
+        - description: only cards with this assignee; case is ignored
+          explode: false
+          in: query
+          name: assignee
+          schema:
+            description: only cards with this assignee; case is ignored
+            maxLength: 255
+            type: string
       responses:
         "200":
           content:
@@ -11585,6 +11808,46 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/tenants/{tenant}/stats/bots:
+    get:
+      operationId: get-bot-stats
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: the length of the period, which ends now
+          explode: false
+          in: query
+          name: since
+          schema:
+            default: 30d
+            description: the length of the period, which ends now
+            maxLength: 63
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/WorkStats"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Show what each bot did in a period, and what that cost.
+      tags:
+        - stats
+      x-roles:
+        - admin
+        - editor
+        - viewer
   /v1/tenants/{tenant}/stats/subscriptions:
     get:
       operationId: list-subscription-stats

@@ -312,7 +312,7 @@ type subscriptionFlags struct {
 	Board     string            `field:"on.board" env:"-" help:"Only on this board. The columns of the other flags are its columns, by name or id." placeholder:"BOARD"`
 	From      string            `field:"on.from" env:"-" help:"It fires when a card leaves this column." placeholder:"COLUMN"`
 	To        string            `field:"on.to" env:"-" help:"It fires when a card enters this column." placeholder:"COLUMN"`
-	Command   string            `field:"on.command" env:"-" help:"It fires when a new comment starts with this command, such as /fix." placeholder:"NAME"`
+	Command   string            `field:"on.command" env:"-" help:"It fires when a new comment has this command, such as /fix." placeholder:"NAME"`
 	Schedule  string            `field:"on.schedule" env:"-" help:"It fires on a cron schedule: minute, hour, day of the month, month and weekday." placeholder:"'0 9 * * 1-5'"`
 	Zone      string            `field:"on.zone" env:"-" help:"The time zone of the schedule; UTC by default." placeholder:"ZONE"`
 	Missed    string            `field:"missed" env:"-" help:"What to do about missed scheduled times. once: launch the latest one late; skip: launch none." placeholder:"POLICY"`
@@ -332,7 +332,7 @@ type subscriptionFlags struct {
 	Rank      *int              `field:"rank" env:"-" help:"If several triggers consume the same one-shot label, the lowest rank gets it."`
 	PerMinute *int              `field:"max_per_minute" env:"-" name:"max-per-minute" help:"Pause the trigger if it matches more often within a minute; 0 for no limit."`
 	PerCard   *int              `field:"max_per_card" env:"-" name:"max-per-card" help:"Hold launches for approval beyond this many for one card within 24 hours; 0 for no limit."`
-	Rounds    *int              `field:"rounds" env:"-" help:"React to failed checks and conflicts of the bot's own commits too. After this many launches for a card without a person's comment, review or release, hold the next; 0 for none." placeholder:"N"`
+	Rounds    *int              `field:"rounds" env:"-" help:"React to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, hold the next; 0 for none." placeholder:"N"`
 	Approve   *bool             `field:"approve" env:"-" negatable:"" help:"Require approval before each launch."`
 	For       *string           `field:"for" env:"-" help:"Fire once when the conditions have held this long without a break: 90m, 3d." placeholder:"DURATION"`
 	Blockers  *bool             `field:"wait_for_blockers" env:"-" name:"wait-for-blockers" negatable:"" help:"Wait until the card's blockers are finished."`

@@ -148,12 +148,12 @@ groups:
       - alert: TriggerdConfigurationBroken
         expr: >-
           max by (kind) (triggerd_fleet_problems{
-            kind=~"hook_failing|webhook_refused|payload_omitted|outbox_rejected|reference_broken|subscription_failing|blocker_cycle"}) > 0
+            kind=~"hook_failing|webhook_refused|payload_omitted|outbox_rejected|reference_broken|subscription_failing|blocker_cycle|budget_uncounted"}) > 0
         for: 5m
         labels:
           severity: ticket
         annotations:
-          summary: 'A connection, trigger or card needs to be fixed: {{ $labels.kind }}.'
+          summary: 'A connection, trigger, bot or card needs to be fixed: {{ $labels.kind }}.'
           action: >-
             `triggerd status` names it, and prints the command that shows or fixes the problem. See docs/troubleshooting.md.
 
