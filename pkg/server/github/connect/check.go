@@ -45,7 +45,7 @@ func (k *check) signIn(ctx context.Context) bool {
 		delete(need, "checks") // only Apps can have it
 		k.fineGrained = true
 		k.Add("permissions", provider.Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(need, nil), ", ")+
-			". If a runner shares it, it also needs Contents: write and Pull requests: write", "", "")
+			". If a runner shares it, it also needs Contents: write and Pull requests: write. Without the latter, rounds are reported on the issue", "", "")
 		return true
 	}
 	var missing []string
