@@ -2648,7 +2648,7 @@ components:
         outcome:
           type: string
         output:
-          description: the last 64 KiB that the run printed, without secrets; returned only by get-effect
+          description: the bounded log of the launch's runs, without secrets; returned only by get-effect
           type: string
         person:
           description: the person who caused it, and whose worker fetches it

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -224,6 +225,9 @@ func TestRunsWatch_PrintsEachLineOnce(t *testing.T) {
 		{"much later\n", "[…]\nmuch later\n"},
 		{"", ""},
 		{"again\n", "again\n"},
+		{"again\nb\nc\n", "b\nc\n"},
+		{runlog.Join("again\n", "c\nd\n"), "d\n"},
+		{runlog.Join("again\n", "d\ne\n"), "e\n"},
 	} {
 		require.Equal(t, step[1], w.newOutput(step[0], false), step[0])
 	}

@@ -122,7 +122,7 @@ func TestScript_AnAnswerStartsTheNextRunWithItsPrompt(t *testing.T) {
 	bot := begin(t, s.runner(`
 grep -q 'You asked' "$LAUNCH_PROMPT_FILE" && cp "$LAUNCH_PROMPT_FILE" `+prompt+` && exec echo "file $(find "$LAUNCH_PROMPT_FILE" -perm 600) 600."
 echo '{"state":"needs_input","text":"Which branch?"}'; echo bye; echo warning >&2`)...)
-	bot.err.await(t, "work-1: done")
+	bot.err.await(t, "work-1: waits for an answer")
 	require.Contains(t, s.await("needs input", "runs", "ls"), "Which branch?")
 	s.await(`"exited": true`, "runs", "show", "1/ship", "-o", "json")
 	s.ok(t, "runs", "answer", "1/ship", "main")

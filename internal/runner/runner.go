@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -49,12 +48,9 @@ type Events struct {
 
 // Runner fetches launches and executes them.
 type Runner struct {
-	puller   *botkit.Puller
-	work     botkit.Work
-	events   Events
-	terminal io.Writer
-	// keepsQuestions is set unless launches are forwarded.
-	keepsQuestions bool
+	puller *botkit.Puller
+	work   botkit.Work
+	events Events
 }
 
 // New returns a Runner. It does not contact the server.
@@ -65,6 +61,16 @@ func New(p Params) *Runner {
 	}
 	puller.Asked = func(run *botkit.Run, question string) {
 		fmt.Fprintf(p.Job.Terminal, "%s: needs input on its card: %.120s\n", Name(run), wording.QuestionLine(question, true))
+	}
+	puller.Succeeded = func(run *botkit.Run) {
+		if p.Worktrees != nil && p.Worktrees.Deliverer != nil {
+			p.Worktrees.succeeded(run)
+		}
+		if run.OpenQuestion() != "" {
+			fmt.Fprintf(p.Job.Terminal, "%s: waits for an answer, which starts the next run\n", Name(run))
+			return
+		}
+		p.Events.Succeeded(run)
 	}
 	task := p.Agent
 	if p.Command != "" {
@@ -86,7 +92,7 @@ func New(p Params) *Runner {
 	}
 	host, _ := os.Hostname()
 	puller.Instance = cmp.Or(p.Instance, host+"-"+id)
-	return &Runner{puller: puller, work: work, events: p.Events, terminal: p.Job.Terminal, keepsQuestions: task != nil}
+	return &Runner{puller: puller, work: work, events: p.Events}
 }
 
 // makeUnattended lets a runner's cards outlast its restarts. id identifies its worktrees.
@@ -133,30 +139,11 @@ func logEnd(j *job.Job, took time.Duration, err error) {
 	fmt.Fprintf(j.Terminal, "  %s\n", text)
 }
 
-// statusWait is how long the terminal's last line about a run waits for the server.
-const statusWait = 2 * time.Second
-
-// isAsking reports whether a run has an open question, so that it is not done although its work has returned.
-func isAsking(ctx context.Context, run *botkit.Run) bool {
-	ctx, cancel := context.WithTimeout(ctx, statusWait)
-	defer cancel()
-	status, err := run.Status(ctx)
-	return err == nil && status.Waiting
-}
-
 // Run executes launches until ctx ends, and then waits for those in progress to stop.
 func (r *Runner) Run(ctx context.Context) error {
 	return r.puller.Run(ctx, func(ctx context.Context, run *botkit.Run) error {
 		r.events.Started(run)
-		err := r.work(ctx, run)
-		switch {
-		case err != nil:
-		case r.keepsQuestions && isAsking(ctx, run):
-			fmt.Fprintf(r.terminal, "%s: waits for an answer, which starts the next run\n", Name(run))
-		default:
-			r.events.Succeeded(run)
-		}
-		return err
+		return r.work(ctx, run)
 	})
 }
 

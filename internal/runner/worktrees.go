@@ -67,7 +67,6 @@ func (t *Worktrees) configure(puller *botkit.Puller) {
 	puller.Stranded = t.stranded
 	if t.Deliverer != nil {
 		puller.Repositories = t.Repositories
-		puller.Succeeded = t.succeeded
 	}
 }
 

@@ -17,7 +17,7 @@
 //     MongoDB.
 //   - tenant_heads (tenant): The latest seq, the cursor, and the watches on holes and poison events.
 //   - trigger_effects (tenant/seq|trigger): The rows. A launch also holds its run and the replies to it.
-//   - run_outputs (Same as the row): The last 64 KiB of the latest run's output.
+//   - run_outputs (Same as the row): The bounded log of the row's runs.
 //   - lanes (tenant/bot:id): When a lane's rows are due.
 //   - bot_instances (tenant/bot/name): Processes that fetch a bot's launches.
 //   - usage (tenant/day): Launches per day, for two days.

@@ -164,7 +164,10 @@ func (r *Run) setOpen(question string) {
 	}
 }
 
-func (r *Run) waiting() bool { return *cmp.Or(r.open.Load(), new("")) != "" }
+// OpenQuestion returns the question that was open at the run's latest report; "" if none was.
+func (r *Run) OpenQuestion() string { return *cmp.Or(r.open.Load(), new("")) }
+
+func (r *Run) waiting() bool { return r.OpenQuestion() != "" }
 
 // finish sends the remaining news, the output and the end of the run. It outlasts an outage, and
 // continues for shutdownPatience after ctx has ended.

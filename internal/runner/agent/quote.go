@@ -64,7 +64,8 @@ func countBlanks(gap string) string {
 func visible(text string) string {
 	var out strings.Builder
 	for _, r := range text {
-		if r == '\n' || r == '\t' || unicode.IsPrint(r) && !unicode.In(r, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector) {
+		isSeen := unicode.IsPrint(r) && !unicode.In(r, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
+		if r == '\n' || r == '\t' || isSeen {
 			out.WriteRune(r)
 		} else {
 			fmt.Fprintf(&out, "⟨U+%04X⟩", r)

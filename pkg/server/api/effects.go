@@ -137,7 +137,7 @@ type EffectDetail struct {
 	Waits   string                 `json:"waits,omitempty" doc:"what an effect that is due waits for, and who can change it"`
 	Wait    string                 `json:"wait,omitempty" doc:"the code of what it waits for, as in explain, such as no_worker"`
 	Request *SentRequest           `json:"request,omitempty" doc:"the latest request to the bot, without its secrets; returned only by get-effect"`
-	Output  string                 `json:"output,omitempty" doc:"the last 64 KiB that the run printed, without secrets; returned only by get-effect"`
+	Output  string                 `json:"output,omitempty" doc:"the bounded log of the launch's runs, without secrets; returned only by get-effect"`
 }
 
 // newEffectDetail returns a row with all details.

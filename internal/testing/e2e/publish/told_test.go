@@ -28,7 +28,7 @@ func TestPublish_TellsTheUserAndTheAgent(t *testing.T) {
 	require.Contains(t, r.printed(), "Pull request: "+url)
 	require.Equal(t, 1, strings.Count(r.printed(), "needs input"))
 	require.Regexp(t, `(?s)\d\d:\d\d:\d\d work-1: +Which login.*work-1: waits for an answer`, r.printed())
-	require.Equal(t, 1, strings.Count(r.printed(), "work-1: done"))
+	require.NotRegexp(t, `(?s)work-1: done.*Pull request: `, r.printed())
 
 	s.repo.Close(1)
 	forgetest.Shell(t, s.repo.Dir, `mkdir hooks; printf '#!/bin/sh\nexit 1' > hooks/pre-receive; chmod +x hooks/*`)
