@@ -57,7 +57,7 @@ func (j *Janitor) withoutRecords(ctx context.Context, tenantID string, ids []str
 func (j *Janitor) inReview(ctx context.Context, tenantID string, cardIDs []string) (open []string) {
 	cards, err := board.ReadCards(ctx, j.Cards, tenantID, cardIDs)
 	if err != nil {
-		j.Logger.Error().Err(err).Str("tenant", tenantID).Msg("janitor: a round failed; will retry")
+		j.Logger.Warn().Err(err).Str("tenant", tenantID).Msg("janitor: a round failed; will retry")
 		return cardIDs
 	}
 	for _, card := range cards {

@@ -19,8 +19,8 @@ import (
 const (
 	// explainEventsMax is how many of a card's newest events it considers.
 	explainEventsMax = 500
-	// explainRowsMax is how many of a subscription's newest rows it searches for a
-	// row of the card, if the card's events don't explain anything.
+	// explainRowsMax is how many of a card's newest rows it searches for a
+	// row of the subscription, if the card's events don't explain anything.
 	explainRowsMax = 500
 	// ExplainSubscriptionsMax is how many subscriptions are on one page.
 	ExplainSubscriptionsMax = 100
