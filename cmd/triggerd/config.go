@@ -234,6 +234,9 @@ type hookFlags struct {
 
 	LinkPullRequests *bool `field:"link_pull_requests" negatable:"" env:"-" help:"Link pull requests to the cards of the issues that they close, and of the runs that report them."`
 
+	ReviewBot   names      `field:"review_bots" env:"-" help:"A login whose reviews reach the prompt, and start nothing." placeholder:"LOGIN"`
+	IgnoreCheck checkNames `field:"ignore_checks" env:"-" help:"A check or workflow that doesn't count; * matches any text." placeholder:"PATTERN"`
+
 	webhookFlags
 
 	StatusLabels string `field:"status_labels" env:"-" help:"Gitea and Forgejo: the scope of the exclusive labels that stand for the columns, such as status." placeholder:"SCOPE"`

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/google/go-github/v88/github"
 
+	"github.com/triggerd/triggerd/internal/text/checktext"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -37,6 +37,10 @@ type CommitCheck struct {
 	tracker.Check
 	// Job is set for a job of GitHub Actions, and Run for a whole workflow run.
 	Job, Run int64
+	// PushedBy is who has caused the first workflow run of the commit by a push, if this check belongs to a workflow.
+	PushedBy string
+
+	checkRun *result
 }
 
 // result is a check run, a workflow run or a job.
@@ -51,8 +55,13 @@ type result struct {
 	Suite                           struct{ ID int64 } `json:"check_suite"`
 	Repository                      struct{ ID int64 }
 	HeadRepository                  struct{ ID int64 } `json:"head_repository"`
-	Output                          struct{ Title string }
-	App                             struct {
+	Path                            string
+	Actor                           struct{ Login string }
+	Output                          struct {
+		Title, Summary, Text string
+		Annotations          int `json:"annotations_count"`
+	}
+	App struct {
 		ID   int64
 		Slug string
 	}
@@ -67,6 +76,7 @@ func (r *result) check() tracker.Check {
 	c := tracker.Check{Name: r.Name, State: tracker.CheckPassed, URL: r.URL, Summary: r.Output.Title, FinishedAt: cmp.Or(r.CompletedAt, r.UpdatedAt)}
 	if r.Status != "completed" {
 		c.State = tracker.CheckPending
+		c.Waits = r.Status == "waiting" || r.Status == "action_required"
 	} else if Failed(r.Conclusion) {
 		c.State = tracker.CheckFailed
 	}
@@ -79,6 +89,36 @@ func (r *result) byAnybody(all []*result) bool {
 	byReview := func(r *result) bool { return strings.HasPrefix(r.Event, "pull_request_review") }
 	own := func(r *result) bool { return r.HeadRepository == r.Repository && !byReview(r) }
 	return byReview(r) || !own(r) && slices.ContainsFunc(all, own)
+}
+
+// isReview reports whether a workflow run or a check run is Copilot's review. It tests nothing, and fails once a quota is used up.
+func (r *result) isReview() bool {
+	return r.Name == checktext.CopilotReviewer || (r.Event == "dynamic" && strings.Contains(r.Path, checktext.CopilotReviewer))
+}
+
+// decide applies the state of a workflow run to one of its jobs.
+func (r *result) decide(job *tracker.Check) {
+	job.Workflow = r.Name
+	switch run := r.check(); {
+	case job.State != tracker.CheckFailed:
+	case run.State == tracker.CheckPending:
+		job.Provisional = true
+	default:
+		job.State = run.State
+	}
+}
+
+// pusher returns who has pushed the commit of some workflow runs, which are listed newest first; "" if they don't tell.
+// The commit itself names only an author, and needs access to the code.
+func pusher(runs []*result) string {
+	for _, event := range []string{"push", "pull_request"} {
+		for _, r := range slices.Backward(runs) {
+			if r.Event == event && !r.byAnybody(runs) {
+				return r.Actor.Login
+			}
+		}
+	}
+	return ""
 }
 
 type commitStatus struct {
@@ -114,7 +154,7 @@ func listOf[T any](ctx context.Context, c *Client, path string, query url.Values
 
 // CommitChecks returns the checks and statuses of a commit, each in its latest attempt, except those of the App
 // ownApp. It leaves out the kinds that the token may not read, and fails if those are all three. A workflow run is
-// among them while it has no check runs, or is the only sign of further ones.
+// among them while it is pending, or no check run has its state. Its conclusion decides for its jobs.
 func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp int64) (all []CommitCheck, _ error) {
 	c = c.conditional()
 	of := "repos/" + repo + "/commits/" + url.PathEscape(commit)
@@ -128,29 +168,42 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
+	pushedBy := pusher(runs)
 	ignored := make(map[int64]bool) // by suite
 	for _, r := range runs {
 		// A workflow runs again after a reopening, for example.
-		ignored[r.SuiteID] = r.byAnybody(runs) || slices.ContainsFunc(runs, func(o *result) bool {
+		ignored[r.SuiteID] = r.isReview() || r.byAnybody(runs) || slices.ContainsFunc(runs, func(o *result) bool {
 			return o.WorkflowID == r.WorkflowID && o.Event == r.Event && o.HeadRepository == r.HeadRepository && o.ID > r.ID
 		})
-		hasChecks := slices.ContainsFunc(checks, func(o *result) bool { return o.Suite.ID == r.SuiteID })
-		if check := r.check(); !ignored[r.SuiteID] && (!hasChecks || check.State == tracker.CheckPending) {
-			all = append(all, CommitCheck{Check: check, Run: r.ID})
+		check := r.check()
+		check.Workflow = r.Name
+		hasChecks := slices.ContainsFunc(checks, func(o *result) bool {
+			return o.Suite.ID == r.SuiteID && (check.State == tracker.CheckPassed || o.check().State != tracker.CheckPassed)
+		})
+		if !ignored[r.SuiteID] && (!hasChecks || check.State == tracker.CheckPending) {
+			all = append(all, CommitCheck{Check: check, Run: r.ID, PushedBy: pushedBy})
 		}
 	}
 	for _, r := range checks {
-		check := CommitCheck{Check: r.check()}
+		check := CommitCheck{Check: r.check(), checkRun: r}
 		if r.App.Slug == "github-actions" {
 			check.Job = r.ID
+		} else if check.Running() {
+			check.Waits = checktext.WaitsForPerson(r.Name, r.Output.Title)
 		}
-		if !ignored[r.Suite.ID] && (ownApp == 0 || r.App.ID != ownApp) {
+		if i := slices.IndexFunc(runs, func(run *result) bool { return run.SuiteID == r.Suite.ID }); i >= 0 {
+			runs[i].decide(&check.Check)
+			check.PushedBy = pushedBy
+		}
+		own := ownApp != 0 && r.App.ID == ownApp
+		if !ignored[r.Suite.ID] && !own && !r.isReview() {
 			all = append(all, check)
 		}
 	}
 	for _, s := range statuses {
 		state := cmp.Or(statusStates[s.State], tracker.CheckPassed)
-		all = append(all, CommitCheck{Check: tracker.Check{Name: s.Context, State: state, URL: s.URL, Summary: s.Description, FinishedAt: s.UpdatedAt}})
+		waits := state == tracker.CheckPending && checktext.WaitsForPerson(s.Context, s.Description)
+		all = append(all, CommitCheck{Check: tracker.Check{Name: s.Context, State: state, Waits: waits, URL: s.URL, Summary: s.Description, FinishedAt: s.UpdatedAt}})
 	}
 	return all, nil
 }
@@ -158,16 +211,10 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 // logTime matches the time before each line of a log.
 var logTime = regexp.MustCompile(`(?m)^\x{feff}?\d{4}-\d\d-\d\dT[\d:.]+Z `)
 
-// Log returns the end of a failed check's log, up to its last error: the rest is the job's cleanup. For a workflow
-// run, it is that of the first failed job. It returns "" if there is no log, or it can't be read.
+// Log returns the end of a failed check's log, up to its last error: the rest is the job's cleanup.
+// It returns "" if there is no log, or it can't be read.
 func (c *Client) Log(ctx context.Context, repo string, check *CommitCheck) string {
 	job := check.Job
-	if check.Run != 0 {
-		jobs, _ := listOf[result](ctx, c, fmt.Sprintf("repos/%s/actions/runs/%d/jobs", repo, check.Run), url.Values{})
-		if i := slices.IndexFunc(jobs, func(r *result) bool { return Failed(r.Conclusion) }); i >= 0 {
-			job = jobs[i].ID
-		}
-	}
 	if job == 0 {
 		return ""
 	}

@@ -29,7 +29,7 @@ func (h *oneHost) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestALogIsDownloadedThroughTheTransportWithoutTheToken(t *testing.T) {
 	t.Parallel()
 	gh := githubtest.New(t)
-	repo := gh.Repo("octo/hello")
+	repo := gh.Repo("octo/hello").Quiet()
 	pull := repo.OpenPull("mona", githubtest.IssueSpec{})
 	repo.SetRun(pull.RunWorkflow("ci.yml", githubtest.Job{Name: "test", Conclusion: "failure", Log: "boom"}), "completed", "failure")
 	own := gh.App("triggerd", "", "")
@@ -47,7 +47,7 @@ func TestALogIsDownloadedThroughTheTransportWithoutTheToken(t *testing.T) {
 func TestRunsThatAnybodyCanStartAreNoChecks(t *testing.T) {
 	t.Parallel()
 	gh := githubtest.New(t)
-	repo := gh.Repo("octo/hello")
+	repo := gh.Repo("octo/hello").Quiet()
 	pull := repo.OpenPull("mona", githubtest.IssueSpec{})
 	c := githubapi.New(&oneHost{url: gh.URL}, gh.URL, githubtest.Token)
 	after := func(job, event string, fork bool) (names []string) {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // PullsMax is the most pull requests for which PullStamps can be asked. That many cost a point.
@@ -23,7 +25,8 @@ type PullStamp struct {
 	StatusCheckRollup                struct{ State string }
 	Reviews                          struct{ TotalCount int }
 	ReviewThreads                    struct {
-		Nodes [100]struct{ IsResolved bool }
+		TotalCount int
+		Nodes      [100]struct{ IsResolved bool }
 	}
 }
 
@@ -34,7 +37,7 @@ fragment stamp on PullRequest {
   id state headRefOid mergeable updatedAt
   statusCheckRollup { state } # recent schema
   reviews(last: 1, ` + submitted + `) { totalCount }
-  reviewThreads(last: 100) { nodes { isResolved } }
+  reviewThreads(last: 100) { totalCount nodes { isResolved } }
 }`
 
 // PullStamps returns the stamps of pull requests in the order of their node ids; nil for one that the token
@@ -125,8 +128,8 @@ const (
 	reviewsQuery = pageOfPull + `reviews(last: 100, before: $before, ` + submitted + `) { nodes {
     ` + remarkFields + ` state submittedAt commit { oid }` + endOfPage
 	threadsQuery = pageOfPull + `reviewThreads(last: 100, before: $before) { nodes {
-    isResolved path line originalLine
-    comments(first: 100) { nodes { ` + remarkFields + ` createdAt pullRequestReview { fullDatabaseId } } }` + endOfPage
+    isResolved path line originalLine startLine originalStartLine diffSide
+    comments(first: 100) { totalCount nodes { ` + remarkFields + ` createdAt pullRequestReview { fullDatabaseId state } } }` + endOfPage
 )
 
 // remark is a review or an inline comment in GraphQL.
@@ -136,7 +139,10 @@ type remark struct {
 	CreatedAt, SubmittedAt, LastEditedAt time.Time
 	Author                               *actor
 	Commit                               struct{ OID string }
-	PullRequestReview                    struct{ FullDatabaseID json.Number }
+	PullRequestReview                    struct {
+		FullDatabaseID json.Number
+		State          string
+	}
 }
 
 // comment returns the remark of a review that was submitted at a time. Edits before that don't count.
@@ -148,10 +154,54 @@ func (r *remark) comment(submitted time.Time) IssueComment {
 }
 
 type thread struct {
-	IsResolved         bool
-	Path               string
-	Line, OriginalLine int
-	Comments           struct{ Nodes [100]*remark }
+	IsResolved                   bool
+	Path, DiffSide               string
+	Line, OriginalLine           int
+	StartLine, OriginalStartLine int
+	Comments                     struct {
+		TotalCount int
+		Nodes      [100]*remark
+	}
+}
+
+// Thread is an unresolved thread, with its submitted comments. Unread counts those beyond the first hundred.
+type Thread struct {
+	tracker.Place
+	Comments []ThreadComment
+	Unread   int
+}
+
+// ThreadComment is a comment of a Thread. Review is the id of its review, which may be dismissed.
+type ThreadComment struct {
+	IssueComment
+	Review string
+}
+
+func (t *thread) export() Thread {
+	out := Thread{Place: tracker.Place{Path: t.Path, StartLine: t.StartLine, Line: t.Line, OldSide: t.DiffSide == "LEFT"}}
+	if t.Line == 0 {
+		out.StartLine = t.OriginalStartLine
+		out.Line = t.OriginalLine
+		out.Outdated = t.OriginalLine > 0
+	}
+	if out.StartLine >= out.Line {
+		out.StartLine = 0
+	}
+	out.Unread = max(0, t.Comments.TotalCount-len(t.Comments.Nodes))
+	for _, r := range t.Comments.Nodes {
+		if r != nil && r.PullRequestReview.State != "PENDING" {
+			out.Comments = append(out.Comments, ThreadComment{r.comment(r.CreatedAt), r.PullRequestReview.FullDatabaseID.String()})
+		}
+	}
+	return out
+}
+
+// Discussion has the newest reviews and unresolved threads of a pull request, oldest first.
+type Discussion struct {
+	Reviews []Review
+	Threads []Thread
+	// Partial is set if there are older reviews.
+	Partial bool
 }
 
 // newest returns the newest elements of a list of a pull request, oldest first, and whether those are all.
@@ -180,24 +230,28 @@ func newest[T any](ctx context.Context, c *Client, text string, variables map[st
 	return nodes, false, nil
 }
 
-// Reviews returns the newest reviews of a pull request, oldest first, and whether those are all.
-func (c *Client) Reviews(ctx context.Context, repo string, number int64) (reviews []Review, all bool, _ error) {
+// Discussion returns the reviews and threads of a pull request.
+func (c *Client) Discussion(ctx context.Context, repo string, number int64) (Discussion, error) {
 	remarks, all, err := newest[remark](ctx, c, reviewsQuery, pullVariables(repo, number))
 	if err != nil {
-		return nil, false, err
+		return Discussion{}, err
 	}
 	// A review's comments are submitted with it, so none of them is missing from this later request.
 	threads, _, err := newest[thread](ctx, c, threadsQuery, pullVariables(repo, number))
 	if err != nil {
-		return nil, false, err
+		return Discussion{}, err
 	}
-	reviews = make([]Review, len(remarks))
+	reviews := make([]Review, len(remarks))
 	byID := make(map[json.Number]*Review)
 	for i, r := range remarks {
 		reviews[i] = Review{IssueComment: r.comment(r.SubmittedAt), State: r.State, Commit: r.Commit.OID}
 		byID[r.FullDatabaseID] = &reviews[i]
 	}
+	out := Discussion{Reviews: reviews, Partial: !all}
 	for _, t := range threads {
+		if !t.IsResolved {
+			out.Threads = append(out.Threads, t.export())
+		}
 		for i, r := range t.Comments.Nodes {
 			if r == nil {
 				continue
@@ -207,5 +261,12 @@ func (c *Client) Reviews(ctx context.Context, repo string, number int64) (review
 			}
 		}
 	}
-	return reviews, all, nil
+	return out, nil
+}
+
+// Reviews returns the newest reviews of a pull request, oldest first, and whether those are all. Released
+// signatures expose the Client, so it stays beside Discussion.
+func (c *Client) Reviews(ctx context.Context, repo string, number int64) (reviews []Review, all bool, _ error) {
+	d, err := c.Discussion(ctx, repo, number)
+	return d.Reviews, err == nil && !d.Partial, err
 }

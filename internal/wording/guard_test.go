@@ -31,6 +31,7 @@ var foreignText = []string{
 	"internal/runner/git/ssh.go",           // ssh -G
 	"internal/runner/project/node.go",      // the placeholder of npm init
 	"internal/runner/worktree/history.go",  // the trailers of commits
+	"internal/text/checktext/checktext.go", // the statuses of other services
 	"internal/text/yamlinput/yamlinput.go", // the YAML parser
 	"pkg/trigger/match/when.go",            // the CEL compiler
 	"pkg/launch/failure.go",                // crypto/tls

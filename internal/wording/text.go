@@ -129,6 +129,7 @@ var Changes = map[tracker.Kind]Change{
 	tracker.KindMerged:          {"had its pull request merged", "merged its pull request"},
 
 	tracker.KindChangesRequested: {"got a request for changes on its pull request", "requested changes on its pull request"},
+	tracker.KindReviewed:         {"got review comments on its pull request", "left review comments on its pull request"},
 	tracker.KindApproved:         {"had its pull request approved", "approved its pull request"},
 	tracker.KindChecksFailed:     {Card: "has a pull request whose checks failed: {notice}"},
 	tracker.KindConflicted:       {Card: "has a pull request with a merge conflict"},

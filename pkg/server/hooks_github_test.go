@@ -60,7 +60,10 @@ func (b *bundle) lookUps(t *testing.T) []trigger.Effect {
 	t.Helper()
 	rows, err := b.Mem.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", Limit: 1000})
 	require.NoError(t, err)
-	return slices.DeleteFunc(rows, func(row trigger.Effect) bool { return !row.IsDelivery() || row.State == trigger.StateDone })
+	return slices.DeleteFunc(rows, func(row trigger.Effect) bool {
+		scheduled := row.NotBefore.Sub(b.Mem.Now()) > tracker.ChecksDelayMax/2 && len(row.Errors) == 0
+		return !row.IsDelivery() || row.State == trigger.StateDone || scheduled
+	})
 }
 
 // lookedUp waits until the webhooks that GitHub sends are applied.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/checktext"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -65,62 +66,47 @@ func (c *client) readChecks(ctx context.Context, repo string, f, known *tracker.
 	}
 	f.Checks = checks
 	f.ChecksKnown = true
-	logs := 0
-	for _, failed := range f.FailedChecks() {
-		if logs == tracker.CheckLogsMax || address.RunOfJob(failed.URL) == "" {
-			continue
-		}
-		if logs++; known.Head != f.Head || known.LogOf(failed) == "" {
-			checks[slices.Index(checks, failed)].Log = c.log(ctx, repo, f.Head, failed.URL)
+	runs := &actions{client: c, repo: repo, commit: f.Head, jobs: make(map[string]jobList)}
+	for i, check := range checks {
+		switch {
+		case check.State != tracker.CheckFailed, provider.IgnoresCheck(c.Hook, check):
+		case runsOn(checks, address.RunOfJob(check.URL)):
+			checks[i].Provisional = true
+		case !known.AttemptOf(check).Counts() && runs.succeeded(ctx, check):
+			checks[i].State = provider.CheckTolerated
 		}
 	}
+	provider.FailureReader{
+		Hook: c.Hook,
+		Base: func() ([]tracker.Check, error) { return c.listChecks(ctx, repo, f.BaseCommit) },
+		Log:  func(i int) string { return runs.log(ctx, checks[i]) },
+	}.Complete(f, known)
 	return nil
+}
+
+// runsOn reports whether a job of a workflow run is pending. run is "" for a status of another system.
+func runsOn(checks []tracker.Check, run string) bool {
+	return run != "" && slices.ContainsFunc(checks, func(c tracker.Check) bool { return c.State == tracker.CheckPending && address.RunOfJob(c.URL) == run })
 }
 
 func (c *client) check(s commitStatus) tracker.Check {
 	out := tracker.Check{Name: s.Context, State: tracker.CheckPassed, Summary: redact.Secrets(s.Description, c.Token), FinishedAt: s.UpdatedAt.UTC()}
 	out.URL = address.Absolute(c.Hook.ServerURL(), s.URL)
+	ownName := s.Context
+	if address.RunOfJob(s.URL) != "" {
+		out.Workflow, _, _ = strings.Cut(s.Context, " / ")
+		ownName = "" // a job that is called "review" still ends by itself
+	}
 	switch s.State {
 	case statusPending:
 		out.State = tracker.CheckPending
+		out.Waits = checktext.WaitsForPerson(ownName, s.Description)
 	case "failure", "error":
 		if address.RunOfJob(s.URL) == "" || !canceled.MatchString(s.Description) {
 			out.State = tracker.CheckFailed
 		}
 	}
 	return out
-}
-
-// log returns the end of the log of the job with a page; "" if it can't be read. The page has the number of the
-// job's run, which may differ from its id. Only the repository's owners may list runs.
-func (c *client) log(ctx context.Context, repo, commit, page string) string {
-	actions := "/repos/" + repo + "/actions"
-	runID := address.RunOfJob(page)
-	var listed struct {
-		Runs []struct {
-			ID  int64  `json:"id"`
-			URL string `json:"html_url"`
-		} `json:"workflow_runs"`
-	}
-	_ = c.get(ctx, actions+"/runs?head_sha="+url.QueryEscape(commit), &listed)
-	for _, run := range listed.Runs {
-		if strings.HasPrefix(page, run.URL+"/") {
-			runID = decimal(run.ID)
-		}
-	}
-	var found struct {
-		Jobs []struct {
-			ID  int64  `json:"id"`
-			URL string `json:"html_url"`
-		}
-	}
-	_ = c.get(ctx, fmt.Sprintf("%s/runs/%s/jobs?limit=%d", actions, runID, pageMax), &found)
-	for _, job := range found.Jobs {
-		if job.URL == page {
-			return c.logEnd(ctx, actions+"/jobs/"+decimal(job.ID)+"/logs")
-		}
-	}
-	return ""
 }
 
 // logEnd asks for more than is kept, so that a secret at the cut is still recognized.
@@ -162,7 +148,7 @@ func (c *client) checkPulls(ctx context.Context, repo string) []provider.Step {
 	case r.Actions && hasStatus(c.get(ctx, "/repos/"+repo+"/actions/runs?limit=1&page=1", nil), http.StatusForbidden):
 		step.State = provider.OK
 		step.Text = "Failed checks of " + repo + " arrive with their names and links, but may lack the logs of Actions"
-		step.Do = "Optional: for those, the token's account must be an owner of the repository"
+		step.Do = "Optional: for those, the token's account needs read access to Actions, and before Gitea 1.26 must be an owner of the repository"
 	default:
 		return nil
 	}

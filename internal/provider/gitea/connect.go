@@ -182,6 +182,6 @@ func (c *client) checkWebhook(ctx context.Context, repo string, setup provider.S
 	}
 	return provider.Step{
 		Name: "webhook", State: provider.OK, Text: text,
-		Do: "If that is a private address, the server's app.ini must allow it under [webhook] ALLOWED_HOST_LIST",
+		Do: "If that is a private address, the server's app.ini must allow it under [webhook] ALLOWED_HOST_LIST, or under [security] from Gitea 1.27",
 	}
 }

@@ -33,7 +33,7 @@ import (
 var feedbackContract = map[string]func(*testing.T, *following){
 	"reviews": testReviews, "checks": testChecks, "conflicts": testConflicts, "closes": testCloses, "a stranger's": testStrangersPull,
 	"old history": testOldHistory, "webhooks": testFeedbackWebhooks, "without a token": testFeedbackWithoutToken,
-	"long lists": testLongLists, "canceled jobs": testCanceledJobs,
+	"long lists": testLongLists, "canceled jobs": testCanceledJobs, "threads": testThreads, "workflows": testWorkflows, "delay": testDelay,
 }
 
 func runFeedbackContract(t *testing.T, s *giteatest.Server, store func(*testing.T) linkingStore) {
@@ -257,7 +257,9 @@ func testChecks(t *testing.T, f *following) {
 	failed := f.pulls(t)[0].Feedback.FailedChecks()
 	require.Equal(t, []any{1, "lint", "https://ci.example.com/lint"}, []any{len(failed), failed[0].Name, failed[0].URL})
 	pull.Status(t, "test", "failure")
-	require.Empty(t, f.poll(t), "a commit fails once")
+	require.Equal(t, []string{"checks_failed by links"}, f.poll(t), "a late failure")
+	pull.Status(t, "lint", "failure")
+	require.Empty(t, f.poll(t), "a check fails once on a commit")
 
 	branch, _ := pull.Head(t)
 	f.Commit(t, writer, branch, "fix")

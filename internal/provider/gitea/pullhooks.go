@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/checktext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -27,8 +28,10 @@ var reviewEvents = map[string]tracker.Verdict{
 func parseStatus(hook *trigger.Hook, body []byte) (*provider.Delivery, error) {
 	var p struct {
 		payload
-		SHA   string `json:"sha"`
-		State string `json:"state"`
+		SHA         string `json:"sha"`
+		State       string `json:"state"`
+		Context     string `json:"context"`
+		Description string `json:"description"`
 	}
 	if json.Unmarshal(body, &p) != nil || p.SHA == "" || !tracker.IsRepo(p.Repository.FullName) {
 		return nil, errors.New("the body lacks the commit or its repository")
@@ -38,7 +41,7 @@ func parseStatus(hook *trigger.Hook, body []byte) (*provider.Delivery, error) {
 		return &provider.Delivery{Ignored: otherServer(hook)}, nil
 	case !hook.LinkPullRequests || !hook.HasToken():
 		return &provider.Delivery{Ignored: "checks are read only by a connection that has a token and links pull requests"}, nil
-	case p.State == statusPending:
+	case p.State == statusPending && !checktext.WaitsForPerson(p.Context, p.Description):
 		return &provider.Delivery{Ignored: "the check has not finished"}, nil
 	}
 	return &provider.Delivery{Commits: []provider.Commit{{Repo: p.Repository.FullName, ID: tracker.Clip(p.SHA, tracker.LabelMaxBytes)}}}, nil

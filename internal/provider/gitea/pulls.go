@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -54,9 +55,10 @@ type inlineComment struct {
 	entry
 	Path string `json:"path"`
 	// Line is that in the new file, and OldLine that in the old one. One of them is 0.
-	Line     int   `json:"position"`
-	OldLine  int   `json:"original_position"`
-	Resolver *user `json:"resolver"`
+	Line     int    `json:"position"`
+	OldLine  int    `json:"original_position"`
+	Resolver *user  `json:"resolver"`
+	Blame    string `json:"commit_id"`
 }
 
 // verdicts lacks the states of pending and requested reviews.
@@ -114,13 +116,16 @@ func (c *client) ReadPull(ctx context.Context, repo string, number int64, known 
 	pr, f := t.pull(&p.issue), p.feedback()
 	pr.Feedback = f
 	f.Merge = p.mergeability()
+	if known.Head == f.Head {
+		f.PushedBy = known.PushedBy
+	}
 	if pr.State == tracker.PullOpen {
 		err = c.readChecks(ctx, repo, f, known)
 	}
 	return pr, cmp.Or(unlessDenied(c.readReviews(ctx, t, &p, f)), unlessDenied(err))
 }
 
-// readReviews sets the reviews of f, and who has closed the pull request.
+// readReviews sets the reviews and threads of f, and who has closed the pull request and pushed to it.
 func (c *client) readReviews(ctx context.Context, t translator, p *pullRequest, f *tracker.PullFeedback) error {
 	path := fmt.Sprintf("/repos/%s/pulls/%d/reviews", t.repo, p.Number)
 	all, err := listWithGaps(ctx, c.shortening(), path, "", func(r review) int64 { return r.ID })
@@ -128,7 +133,8 @@ func (c *client) readReviews(ctx context.Context, t translator, p *pullRequest, 
 		return err
 	}
 	var timeline []entry
-	if len(all) > 0 || p.State == stateClosed {
+	needsPusher := f.PushedBy == "" && slices.ContainsFunc(f.Checks, tracker.Check.Counts)
+	if len(all) > 0 || p.State == stateClosed || needsPusher {
 		if timeline, err = c.shortening().timeline(ctx, t.external(&p.issue), time.Time{}); unlessDenied(err) != nil {
 			return err
 		}
@@ -140,25 +146,40 @@ func (c *client) readReviews(ctx context.Context, t translator, p *pullRequest, 
 			submitted[e.ReviewID] = e.CreatedAt
 		case e.Type == "dismiss_review":
 			dismissed[e.ReviewID] = true
+		case e.Type == "pull_push" && strings.Contains(e.Body, f.Head): // the body lists its commits
+			f.PushedBy = e.User.Login
 		case e.Type == "close" && p.State == stateClosed:
 			f.ClosedBy = t.person(e.User).Actor(c.Hook.ID)
 		}
 	}
 	var reviews []tracker.Review
+	var inline []lineComment
+	unread := 0
 	room := map[bool]int{true: tracker.ReviewsMax, false: outsiderReviewsMax} // by whether the reviewer is trusted
+	botRoom := tracker.ReviewsMax
 	for n, r := range slices.Backward(all) {
 		// A person's next verdict marks the earlier ones as dismissed too, but those were reviews all the same.
 		replaced := timeline != nil && !dismissed[r.ID] && slices.ContainsFunc(all[n+1:], func(o review) bool {
 			return o.User == r.User && verdicts[o.State] != "" && verdicts[o.State] != tracker.VerdictCommented
 		})
-		if verdicts[r.State] == "" || r.Dismissed && !replaced {
+		withdrawn := r.Dismissed && !replaced // its threads stay
+		if verdicts[r.State] == "" || (withdrawn && r.Comments == 0) {
 			continue
 		}
 		trusted, err := c.trusted(ctx, t.repo, []string{r.User.Login})
 		if err != nil {
 			return err
 		}
-		if room[len(trusted) > 0]--; room[len(trusted) > 0] < 0 {
+		var left int
+		if c.isBot(t, r.User) {
+			botRoom--
+			left = botRoom
+		} else {
+			room[len(trusted) > 0]--
+			left = room[len(trusted) > 0]
+		}
+		if left < 0 {
+			unread += r.Comments
 			continue
 		}
 		t.trusted = append(t.trusted, trusted...)
@@ -166,24 +187,39 @@ func (c *client) readReviews(ctx context.Context, t translator, p *pullRequest, 
 			Remark:  c.remark(t, &entry{ID: r.ID, User: r.User, Body: r.Body, URL: r.URL, CreatedAt: cmp.Or(submitted[r.ID], r.BegunAt)}),
 			Verdict: verdicts[r.State], ByAuthor: r.User == p.User, Commit: r.Commit,
 		}
-		if r.Comments > 0 {
-			if out.Comments, err = c.inlineComments(ctx, t, path+"/"+decimal(r.ID)+"/comments"); unlessDenied(err) != nil {
-				return err
-			}
+		comments, err := c.inlineComments(ctx, t, path, &r)
+		if unlessDenied(err) != nil {
+			return err
 		}
-		reviews = append(reviews, out)
+		inline = append(inline, comments...)
+		for i := range comments {
+			out.Comments = append(out.Comments, comments[i].ReviewComment)
+		}
+		if !withdrawn {
+			reviews = append(reviews, out)
+		}
 	}
+	f.Threads = threadsOf(inline, unread > 0)
+	f.ThreadsKnown = true
+	f.LeftOut = unread
 	slices.Reverse(reviews)
 	f.Reviews = reviews
 	f.AllReviews = true
 	return nil
 }
 
+func (c *client) isBot(t translator, u user) bool {
+	return t.person(u).Bot || tracker.ContainsFold(c.Hook.BotAccounts, u.Login) || provider.IsReviewBot(c.Hook, u.Login)
+}
+
 // inlineComments returns the comments of a review, which include other people's replies. The server marks only
 // the first comment on a line as resolved.
-func (c *client) inlineComments(ctx context.Context, t translator, path string) (out []tracker.ReviewComment, _ error) {
+func (c *client) inlineComments(ctx context.Context, t translator, reviewsPath string, r *review) (out []lineComment, _ error) {
+	if r.Comments == 0 {
+		return nil, nil
+	}
 	var all []inlineComment
-	if err := c.shortening().get(ctx, path, &all); err != nil {
+	if err := c.shortening().get(ctx, reviewsPath+"/"+decimal(r.ID)+"/comments", &all); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(all, func(a, b inlineComment) int { return cmp.Compare(a.ID, b.ID) })
@@ -197,9 +233,9 @@ func (c *client) inlineComments(ctx context.Context, t translator, path string) 
 		resolved := slices.ContainsFunc(all[:i+1], func(o inlineComment) bool {
 			return o.Resolver != nil && o.Path == e.Path && o.Line == e.Line && o.OldLine == e.OldLine
 		})
-		out = append(out, tracker.ReviewComment{
-			Remark: c.remark(t, &e.entry), Path: e.Path, Line: cmp.Or(e.Line, e.OldLine), Resolved: resolved, Conversation: true,
-		})
+		place := tracker.Place{Path: e.Path, Line: cmp.Or(e.Line, e.OldLine), OldSide: e.Line == 0}
+		comment := tracker.ReviewComment{Remark: c.remark(t, &e.entry), Path: e.Path, Line: place.Line, Resolved: resolved, Conversation: true}
+		out = append(out, lineComment{ReviewComment: comment, order: e.ID, review: decimal(r.ID), line: diffLine{place, e.Blame}})
 	}
 	return out, nil
 }

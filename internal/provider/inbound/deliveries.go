@@ -160,6 +160,9 @@ func (h *Handler) resume(ctx context.Context, d *Request) error {
 	if err := json.Unmarshal(d.Body, &later); err != nil {
 		return err
 	}
+	if d.Event == EventFeedback && len(later.LookUp) == 1 {
+		return h.recheck(ctx, d.Hook, later.LookUp[0].URL)
+	}
 	if err := h.addBlockers(ctx, d.Hook, later.Reports); err != nil {
 		return d.NotStored(err)
 	}

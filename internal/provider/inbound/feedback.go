@@ -29,6 +29,8 @@ type PullSource struct {
 	Asked time.Time
 	// Connected is when the hook began to follow the pull request's repository; zero if that is unknown.
 	Connected time.Time
+	// Recheck is the body of a row with EventFeedback that reads the pull request again.
+	Recheck []byte
 }
 
 // TrackFeedback applies a pull request that has a Feedback to the cards that it closes or is linked to, and
@@ -48,13 +50,14 @@ func (c *Cards) TrackFeedback(ctx context.Context, from PullSource, pr *tracker.
 	f.ClosedBy = from.actor(f.ClosedBy)
 	f.Branch = oneLine(f.Branch)
 	f.Base = oneLine(f.Base)
-	f.Checks = slices.Clone(f.Checks)
+	f.PushedBy = oneLine(f.PushedBy)
+	f.Checks = slices.DeleteFunc(slices.Clone(f.Checks), func(c tracker.Check) bool { return provider.IgnoresCheck(hook, c) })
 	for i := range f.Checks {
 		cleanCheck(&f.Checks[i])
 	}
 	author, err := from.trust(ctx, pr.Author)
 	if err == nil {
-		f.Reviews, err = from.trustedReviews(ctx, f.Reviews)
+		err = from.keepReadable(ctx, &f)
 	}
 	if err != nil {
 		return nil, err
@@ -70,7 +73,11 @@ func (c *Cards) TrackFeedback(ctx context.Context, from PullSource, pr *tracker.
 	if from.Asked.IsZero() {
 		return links.TrackFeedback(ctx, hook.TenantID, &report, author)
 	}
-	return links.TrackReading(ctx, hook.TenantID, &report, author)
+	changes, err := links.TrackReading(ctx, hook.TenantID, &report, author)
+	if err == nil && slices.ContainsFunc(f.Checks, tracker.Check.Counts) {
+		err = c.scheduleRecheck(ctx, from, pr.URL)
+	}
+	return changes, err
 }
 
 // readingsMax is how often one attempt reads a pull request.
@@ -119,6 +126,7 @@ func (s PullSource) trustedReviews(ctx context.Context, reviews []tracker.Review
 		for j := range reviews[i].Comments {
 			c := reviews[i].Comments[j]
 			c.Path = oneLine(c.Path)
+			c.Reply = c.Reply || c.Actor.ID != r.Actor.ID
 			trusted, err := s.accept(ctx, &c.Remark)
 			if err != nil {
 				return nil, err
@@ -143,31 +151,33 @@ func (s PullSource) trustedReviews(ctx context.Context, reviews []tracker.Review
 
 // accept reports whether a trusted person has written a remark, and prepares it for the store.
 func (s PullSource) accept(ctx context.Context, r *tracker.Remark) (bool, error) {
-	if r.Actor = s.actor(r.Actor); r.Actor.Kind != tracker.ActorHuman || r.Actor.ID == "" || provider.IsOwnComment(r.Text) {
-		return false, nil
-	}
-	if trust, err := s.trust(ctx, r.Account); err != nil || trust != tracker.Trusted {
+	if by, err := s.voiceOf(ctx, r); by != person || provider.IsOwnComment(r.Text) {
 		return false, err
+	}
+	cleanRemark(r)
+	return true, nil
+}
+
+// cleanRemark masks the secrets of a remark. A bot's loses what the forge does not show.
+func cleanRemark(r *tracker.Remark) {
+	if r.Actor.Kind == tracker.ActorBot {
+		r.Text = tracker.WithoutHTMLComments(r.Text)
 	}
 	r.Account = tracker.Account{}
 	r.Text = redact.Secrets(redact.Controls(strings.ToValidUTF8(r.Text, "\ufffd")))
 	r.URL = webURL(r.URL)
 	r.At = r.At.UTC().Truncate(time.Millisecond)
-	return true, nil
 }
 
 // cleanCheck masks the secrets of a check, and keeps the last whole lines of its log.
 func cleanCheck(c *tracker.Check) {
 	c.Name = oneLine(c.Name)
+	c.Workflow = oneLine(c.Workflow)
 	c.Summary = oneLine(c.Summary)
 	c.URL = webURL(c.URL)
 	c.FinishedAt = c.FinishedAt.UTC().Truncate(time.Millisecond)
 	c.Log = strings.TrimSpace(redact.Terminal(redact.Secrets(c.Log)))
-	if over := len(c.Log) - tracker.CheckLogMaxBytes; over > 0 {
-		end := strings.ToValidUTF8(c.Log[over:], "")
-		_, lines, _ := strings.Cut(end, "\n")
-		c.Log = cmp.Or(lines, end)
-	}
+	c.ClipLog(tracker.CheckLogMaxBytes)
 }
 
 func oneLine(text string) string {

@@ -66,14 +66,18 @@ func (w *watchedPull) update(pr *tracker.PullRequest, now time.Time, listed bool
 	}
 	w.stamp = provider.PullStamp{Head: f.Head, Merge: f.Merge, UpdatedAt: pr.UpdatedAt}
 	w.checks = digestOf(f.Checks)
-	w.running = slices.ContainsFunc(f.Checks, func(c tracker.Check) bool { return c.State == tracker.CheckPending })
+	w.running = slices.ContainsFunc(f.Checks, tracker.Check.Running)
 }
 
 // digestOf does not depend on the order of the checks.
 func digestOf(checks []tracker.Check) (digest uint64) {
 	for i := range checks {
 		sum := fnv.New64a()
-		fmt.Fprintln(sum, checks[i].Name, checks[i].State, checks[i].FinishedAt.Unix())
+		state := checks[i].State
+		if state == provider.CheckTolerated {
+			state = tracker.CheckFailed
+		}
+		fmt.Fprintln(sum, checks[i].Name, state, checks[i].Waits, checks[i].FinishedAt.Unix())
 		digest += sum.Sum64()
 	}
 	return digest

@@ -3,6 +3,7 @@ package inbound
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -40,7 +41,7 @@ func (a *applier) applyPull(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	comments := slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot })
+	comments := slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot || provider.IsReviewBot(a.hook, c.By.Login) })
 	cards, err := a.links().Cards(ctx, a.hook.TenantID, a.report.Pull.URL)
 	for i := 0; err == nil && i < len(cards); i++ {
 		a.cardID = cards[i].ID
@@ -88,6 +89,7 @@ func (a *applier) trackPull(ctx context.Context, pull tracker.PullRequest, asked
 		changes, err = a.links().TrackPull(ctx, a.hook.TenantID, &pull)
 	} else {
 		from := PullSource{Hook: a.hook, Follow: a.follow, Trust: a.Trust, Asked: asked, Connected: connectedAt(a.hook, a.follow, a.report.Issue.Repo)}
+		from.Recheck, _ = json.Marshal(deferred{LookUp: []tracker.External{pullReport(pull.URL).Issue.External}}) // it has only plain values
 		changes, err = a.TrackFeedback(ctx, from, &pull)
 	}
 	for _, changed := range changes {

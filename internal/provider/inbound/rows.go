@@ -28,18 +28,7 @@ const earlierMax = 500
 // retries a row that has failed.
 func (h *Handler) Defer(ctx context.Context, d *Request, cardID string) (*Answer, error) {
 	hook, now := d.Hook, h.Store.Now()
-	row := trigger.Effect{
-		ID:       trigger.HookEffectID(trigger.EventID(hook.TenantID, 0), hook.ID, digest([]byte(d.Event+"/"+d.ID), d.Body)),
-		TenantID: hook.TenantID, Kind: trigger.KindProjection, HookID: hook.ID, Lane: trigger.LaneHook(hook.ID),
-		State: trigger.StatePending, NotBefore: now, Replay: trigger.ReplaySafe, CreatedAt: now, UpdatedAt: now,
-		Event: trigger.Event{
-			TenantID: hook.TenantID, Source: trigger.SourceCustom, Payload: string(d.Body), Requires: []string{trigger.FeatureTrackers},
-			BoardEvent: tracker.BoardEvent{
-				EID: d.ID, Kind: trigger.KindDelivery, At: now, Notice: &tracker.Notice{Name: d.Event},
-				Actor: tracker.Actor{Kind: tracker.ActorSystem, ID: hook.Provider}, TraceParent: tracker.TraceParentOf(ctx),
-			},
-		},
-	}
+	row := lookUpRow(ctx, d, now)
 	row.Event.Webhook = tracker.WebhookOf(ctx)
 	row.Event.MovePayload()
 	if row.CardID = cardID; cardID != "" {
@@ -59,6 +48,23 @@ func (h *Handler) Defer(ctx context.Context, d *Request, cardID string) (*Answer
 	}
 	h.Wake()
 	return &Answer{Status: trigger.DeliveryAccepted, CardID: cardID, Effect: row.ID}, nil
+}
+
+// lookUpRow returns the row of a delivery, which is due now.
+func lookUpRow(ctx context.Context, d *Request, now time.Time) trigger.Effect {
+	hook := d.Hook
+	return trigger.Effect{
+		ID:       trigger.HookEffectID(trigger.EventID(hook.TenantID, 0), hook.ID, digest([]byte(d.Event+"/"+d.ID), d.Body)),
+		TenantID: hook.TenantID, Kind: trigger.KindProjection, HookID: hook.ID, Lane: trigger.LaneHook(hook.ID),
+		State: trigger.StatePending, NotBefore: now, Replay: trigger.ReplaySafe, CreatedAt: now, UpdatedAt: now,
+		Event: trigger.Event{
+			TenantID: hook.TenantID, Source: trigger.SourceCustom, Payload: string(d.Body), Requires: []string{trigger.FeatureTrackers},
+			BoardEvent: tracker.BoardEvent{
+				EID: d.ID, Kind: trigger.KindDelivery, At: now, Notice: &tracker.Notice{Name: d.Event},
+				Actor: tracker.Actor{Kind: tracker.ActorSystem, ID: hook.Provider}, TraceParent: tracker.TraceParentOf(ctx),
+			},
+		},
+	}
 }
 
 // arrival returns the time now, or a little later: no two results are equal.

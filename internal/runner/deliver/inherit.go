@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/runner/change"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -88,7 +87,7 @@ func requests(event *trigger.LaunchEvent) (ids []string) {
 	}
 	for _, f := range event.Feedback {
 		for i := range f.Reviews {
-			if f.Reviews[i].New && event.Kind == tracker.KindChangesRequested {
+			if f.Reviews[i].New && byReview(event) {
 				ids = append(ids, f.Reviews[i].ID)
 			}
 		}
@@ -113,6 +112,7 @@ func (r *Round) withdrawRequests() {
 	for i := range event.Feedback {
 		f := &event.Feedback[i]
 		f.Reviews = slices.DeleteFunc(f.Reviews, func(review trigger.LaunchReview) bool { return isWithdrawn(review.ID) })
+		f.Threads = withoutReviews(f.Threads, isWithdrawn)
 	}
 }
 

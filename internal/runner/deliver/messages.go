@@ -65,7 +65,7 @@ func roundSubject(event *trigger.LaunchEvent, result string) string {
 		return said
 	case asked != "" && event.CommandBy == nil:
 		return asked
-	case event.Kind == tracker.KindChangesRequested:
+	case byReview(event):
 		return "Address the review"
 	case event.Kind == tracker.KindChecksFailed:
 		return "Fix the failed checks"

@@ -132,6 +132,7 @@ func (r *Round) Prepare(ctx context.Context) error {
 	for _, text := range r.tree.SetupEnvFiles() { // before the task can remove one
 		r.d.secrets.addEnvFile(text)
 	}
+	r.nameCommitters(ctx)
 	r.job.Branch = r.tree.Branch
 	if r.pull != nil && !r.pull.Ended() {
 		r.job.PullRequest = r.pull.URL

@@ -98,6 +98,13 @@ func (j *Job) trustedText() string {
 		}
 	}
 	for _, f := range j.Run.Event.Feedback {
+		for _, thread := range f.Threads {
+			for _, comment := range thread.Comments {
+				if !comment.Bot {
+					add(comment.Text, f.PullRequest, nil)
+				}
+			}
+		}
 		for _, review := range f.Reviews {
 			add(review.Text, f.PullRequest, nil)
 			for _, comment := range review.Comments {

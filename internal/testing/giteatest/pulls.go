@@ -203,7 +203,7 @@ func (s *standIn) commit(c *call) any {
 		}
 		c.issue.checking = c.issue.checking || name == mainBranch || name == c.issue.head
 		if name == c.issue.head {
-			s.record(c, &entry{Type: "pull_push"})
+			s.record(c, &entry{Type: "pull_push", Body: fmt.Sprintf(`{"is_force_push":false,"commit_ids":[%q]}`, b.commit)})
 			c.send("issues", "synchronized", nil)
 		}
 	}

@@ -163,6 +163,9 @@ func (a *App) installation(on *account) *Installation {
 // appOf returns the App that acts as a bot.
 func (gh *GitHub) appOf(bot string) *App {
 	i := slices.IndexFunc(gh.apps, func(a *App) bool { return a.Slug+"[bot]" == bot })
+	if i < 0 {
+		return gh.ownApp(bot)
+	}
 	return gh.apps[i]
 }
 

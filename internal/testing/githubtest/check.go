@@ -135,7 +135,7 @@ func (c *Check) object() object {
 		"url": at, "html_url": c.webURL(), "details_url": c.DetailsURL,
 		"status": c.Status, "conclusion": orNull(c.Conclusion), "started_at": c.startedAt, "completed_at": orNull(c.completedAt),
 		"output": object{
-			"title": orNull(c.Title), "summary": orNull(c.Summary), "text": nil, "annotations_count": 0, "annotations_url": at + "/annotations",
+			"title": orNull(c.Title), "summary": orNull(c.Summary), "text": nil, "annotations_count": len(c.annotations), "annotations_url": at + "/annotations",
 		},
 		"check_suite": object{"id": suite}, "app": r.gh.appOf(c.By).object(),
 		"pull_requests": []object{{

@@ -137,20 +137,21 @@ type Job struct{ Name, Conclusion, Log string }
 // RunWorkflow starts a workflow for the pull request's latest commit. Its first jobs have finished, and
 // Repo.SetRun ends it.
 func (i *Issue) RunWorkflow(file string, jobs ...Job) (runID int64) {
-	i.locked("github-actions[bot]", func(by *account) {
+	return i.runWorkflow(file, "pull_request", i.Head(), jobs)
+}
+
+func (i *Issue) runWorkflow(file, event, commit string, jobs []Job) (runID int64) {
+	i.locked(actionsApp, func(by *account) {
 		r, gh := i.Repo, i.Repo.gh
-		if !slices.ContainsFunc(gh.apps, func(a *App) bool { return a.Slug == "github-actions" }) {
-			gh.newApp(&App{Slug: "github-actions", owner: gh.accountOf("github", "Organization"), Permissions: map[string]string{}, Events: []string{}}, "", "")
-		}
 		if !slices.ContainsFunc(r.workflows, func(w *Workflow) bool { return w.File == file }) {
 			r.workflows = append(r.workflows, &Workflow{File: file, id: gh.newID()})
 		}
 		w := r.workflows[slices.IndexFunc(r.workflows, func(w *Workflow) bool { return w.File == file })]
-		run := r.start(w, i.author, "pull_request", i.pull.branch, nil)
-		run.head = i.pull.head
+		run := r.start(w, i.pull.pusher, event, i.pull.branch, nil)
+		run.head = commit
 		run.Status = "in_progress"
 		for _, job := range jobs {
-			i.addCheck(by, &Check{Name: job.Name, Conclusion: job.Conclusion, run: run, log: job.Log})
+			i.addCheck(by, &Check{Name: job.Name, Conclusion: job.Conclusion, run: run, log: job.Log, head: commit})
 		}
 		runID = run.ID
 	})

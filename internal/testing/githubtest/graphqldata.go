@@ -166,7 +166,7 @@ func (c *call) node(v any) node {
 	case *Comment:
 		return node{"IssueComment", object{
 			"id": v.nodeID, "databaseId": v.ID, "fullDatabaseId": strconv.FormatInt(v.ID, 10), "body": v.Text, "author": c.gh.account(v.By),
-			"authorAssociation": v.issue.Repo.association(c.gh.account(v.By)), "lastEditedAt": orNull(v.editedAt),
+			"authorAssociation": v.issue.Repo.commenterAssociation(c.gh.account(v.By)), "lastEditedAt": orNull(v.editedAt),
 			"createdAt": v.createdAt, "updatedAt": v.updatedAt, "url": fmt.Sprintf("%s#issuecomment-%d", v.issue.webURL(), v.ID),
 		}}
 	case *past:

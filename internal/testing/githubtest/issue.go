@@ -141,6 +141,10 @@ func (r *Repo) add(by *account, spec IssueSpec, pulls bool) *Issue {
 		i.assignees = append(i.assignees, r.gh.account(login))
 	}
 	r.issues = append(r.issues, i)
+	if pulls {
+		i.addUsualReview()
+		i.addUsualChecks(by)
+	}
 	return i
 }
 

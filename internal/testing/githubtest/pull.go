@@ -3,6 +3,7 @@ package githubtest
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -10,6 +11,7 @@ import (
 type pull struct {
 	head         string // the latest commit
 	branch, base string
+	pusher       *account
 	reviews      []*Review
 	threads      []*Thread
 	// tried is set once GitHub knows whether there is a conflict.
@@ -33,6 +35,8 @@ type Check struct {
 	head                   string
 	issue                  *Issue
 	run                    *Run // if it is a job
+	annotations            []Annotation
+	usual                  bool
 	nodeID, log            string
 	startedAt, completedAt time.Time
 }
@@ -54,6 +58,7 @@ func (i *Issue) PushCommit(by, commit string) {
 		i.pull.head = cmp.Or(commit, sha(i.Repo.gh.newID()))
 		i.pull.conflict = false
 		i.pull.tried = false
+		i.addUsualChecks(by)
 		i.touch()
 		i.emit(by, "synchronize", object{"before": before, "after": i.pull.head})
 	})
@@ -83,13 +88,15 @@ func (i *Issue) addCheck(by *account, check *Check) {
 	check.ID = gh.newID()
 	check.By = by.login
 	check.Status = "completed"
-	check.head = i.pull.head
+	check.head = cmp.Or(check.head, i.pull.head)
 	check.issue = i
 	check.startedAt = gh.now()
 	check.completedAt = gh.now()
 	check.nodeID = gh.nodeID("CR", check, i.Repo.ID, check.ID)
 	i.pull.checks = append(i.pull.checks, check)
-	check.emit(by, "completed")
+	if !check.usual {
+		check.emit(by, "completed")
+	}
 }
 
 // Merge merges the pull request, and then closes the given issues, as GitHub does for those that it
@@ -114,7 +121,7 @@ func (i *Issue) Checks() []Check {
 		for k, c := range i.pull.checks {
 			out[k] = *c
 		}
-		return out
+		return slices.DeleteFunc(out, func(c Check) bool { return c.usual })
 	})
 }
 

@@ -16,6 +16,7 @@ type Repo struct {
 
 	gh           *GitHub
 	owner        *account
+	quiet        bool
 	archived     bool
 	private      bool
 	roles        map[*account]string

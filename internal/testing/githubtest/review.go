@@ -1,6 +1,7 @@
 package githubtest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,10 +11,11 @@ import (
 
 // Inline is an inline comment of a review. It begins a thread, unless it has ReplyTo.
 type Inline struct {
-	Path    string
-	Line    int // 0 for the whole file
-	Text    string
-	ReplyTo *Thread
+	Path      string
+	Line      int // 0 for the whole file
+	StartLine int // of a range
+	Text      string
+	ReplyTo   *Thread
 }
 
 // remark is a review or an inline comment.
@@ -39,7 +41,7 @@ type Thread struct {
 	issue        *Issue
 	id           int64
 	path, commit string
-	line         int
+	start, line  int
 	resolved     bool
 	comments     []*inline
 }
@@ -57,21 +59,27 @@ func (i *Issue) Review(by, state, text string, comments ...Inline) (r *Review) {
 		if by == i.author && (state == "approved" || state == "changes_requested") {
 			gh.t.Errorf("githubtest: %s can't give a verdict on their own pull request", by.login)
 		}
-		r = &Review{remark: remark{id: gh.newID(), by: by, text: text, at: gh.now()}, issue: i, state: state, commit: i.pull.head}
-		i.pull.reviews = append(i.pull.reviews, r)
-		for _, c := range comments {
-			thread := c.ReplyTo
-			if thread == nil {
-				thread = &Thread{issue: i, id: gh.newID(), path: c.Path, line: c.Line, commit: i.pull.head}
-				i.pull.threads = append(i.pull.threads, thread)
-				r.Threads = append(r.Threads, thread)
-			}
-			thread.comments = append(thread.comments, &inline{remark{id: gh.newID(), by: by, text: c.Text, at: gh.now()}, r})
-		}
+		r = i.addReview(by, state, text, comments...)
 		if state != "pending" {
 			r.emit(by, "submitted", nil)
 		}
 	})
+	return r
+}
+
+func (i *Issue) addReview(by *account, state, text string, comments ...Inline) *Review {
+	gh := i.Repo.gh
+	r := &Review{remark: remark{id: gh.newID(), by: by, text: text, at: gh.now()}, issue: i, state: state, commit: i.pull.head}
+	i.pull.reviews = append(i.pull.reviews, r)
+	for _, c := range comments {
+		thread := c.ReplyTo
+		if thread == nil {
+			thread = &Thread{issue: i, id: gh.newID(), path: c.Path, start: c.StartLine, line: c.Line, commit: i.pull.head}
+			i.pull.threads = append(i.pull.threads, thread)
+			r.Threads = append(r.Threads, thread)
+		}
+		thread.comments = append(thread.comments, &inline{remark{id: gh.newID(), by: by, text: c.Text, at: gh.now()}, r})
+	}
 	return r
 }
 
@@ -136,7 +144,7 @@ func (t *Thread) Resolve(by string) {
 func (r *remark) fields(repo *Repo, url string) object {
 	id := strconv.FormatInt(r.id, 10)
 	return object{
-		"id": id, "fullDatabaseId": id, "body": r.text, "url": url, "author": r.by, "authorAssociation": repo.association(r.by),
+		"id": id, "fullDatabaseId": id, "body": r.text, "url": url, "author": r.by, "authorAssociation": repo.commenterAssociation(r.by),
 		"createdAt": r.at, "lastEditedAt": orNull(r.editedAt),
 	}
 }
@@ -179,11 +187,18 @@ func (c *call) addReviews(i *Issue, o object) {
 
 func (c *call) threadNode(t *Thread) node {
 	o := object{"id": fmt.Sprint("PRRT_", t.id), "isResolved": t.resolved, "path": t.path, "line": nil, "originalLine": nil}
+	o["diffSide"] = "RIGHT"
+	o["startLine"] = nil
+	o["originalStartLine"] = nil
+	if t.start > 0 {
+		o["originalStartLine"] = t.start
+	}
 	if t.line > 0 {
 		o["originalLine"] = t.line
 	}
 	if t.commit == t.issue.pull.head { // otherwise it is outdated
 		o["line"] = o["originalLine"]
+		o["startLine"] = cmp.Or(o["originalStartLine"], o["line"]) // also for a single line
 	}
 	o["comments"] = func(a args) any {
 		var list []node

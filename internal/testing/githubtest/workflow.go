@@ -35,7 +35,7 @@ type Run struct {
 	workflow             *Workflow
 	by                   *account
 	event, branch, head  string
-	fork                 bool
+	fork, usual          bool
 	number               int
 	nodeID               string
 	createdAt, updatedAt time.Time
@@ -57,7 +57,7 @@ func (r *Repo) Runs() []Run {
 	for i, run := range r.runs {
 		out[i] = *run
 	}
-	return out
+	return slices.DeleteFunc(out, func(run Run) bool { return run.usual })
 }
 
 // SetRun changes how a run goes: its status, and its conclusion if it is completed.
@@ -225,6 +225,10 @@ func (run *Run) object() object {
 		"head_commit": object{
 			"id": commit, "tree_id": commit, "message": "Ship", "timestamp": run.createdAt, "author": person, "committer": person,
 		},
+	}
+	if run.event == "dynamic" {
+		o["name"] = "Copilot code review"
+		o["path"] = "dynamic/agents/" + run.workflow.File
 	}
 	for _, name := range []string{"jobs", "logs", "artifacts", "cancel", "rerun"} {
 		o[name+"_url"] = at + "/" + name

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -54,6 +55,8 @@ type world struct {
 	clock time.Time
 	// delayed, unless it is nil, collects the tracker's webhooks. Each function sends one.
 	delayed []func()
+	// sent is the body of the latest launch.
+	sent atomic.Pointer[string]
 }
 
 // issue is the issue of a world. Each call returns once its webhooks are applied.
@@ -71,13 +74,14 @@ func newWorld(t *testing.T, newIssue func(*world) issue) *world {
 	w := &world{Bundle: servertest.New(t), t: t, triggers: map[string]string{}, clock: time.Now().Add(-5 * time.Minute).Truncate(time.Second)}
 	timing := server.TimingDefault()
 	succeed := func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
+		w.sent.Store(&r.Body)
 		if tracker.NameOf(r.BotID) == lasting {
 			return w.Launch(ctx, r)
 		}
 		return trigger.Launched{State: trigger.RunSucceeded}, nil
 	}
 	replica, err := server.New(server.Params{
-		Store: w.Mem, Sealer: w.Sealer, Launcher: servertest.LaunchFunc(succeed),
+		Store: w.Mem, Sealer: w.Sealer, Launcher: servertest.LaunchFunc(succeed), Trackers: http.DefaultTransport,
 		Logger: zerolog.New(w.Logs).Level(zerolog.WarnLevel), Listen: "127.0.0.1:0", Name: "replica", Timing: timing,
 	})
 	require.NoError(t, err)

@@ -37,6 +37,7 @@ func checkHook(s *trigger.HookSpec) (found []tracker.FieldError) {
 		fault("repositories", "at most %d", repositoriesMax)
 		return found
 	}
+	found = checkPullOptions(s)
 	if !s.IsGitHub() { // normalizeOtherHook has checked the rest
 		return found
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/text/checktext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -37,6 +38,19 @@ func ReadReport(hook *trigger.Hook, p *githubapi.PullDetails, reviews []githubap
 	return pr
 }
 
+// ReadThreads translates the threads of a pull request.
+func ReadThreads(hook *trigger.Hook, p *githubapi.PullDetails, threads []githubapi.Thread) (out []tracker.Thread) {
+	pull := PolledPull(&p.Repository, &Issue{Number: p.Number}, &p.Pull)
+	for _, t := range threads {
+		thread := tracker.Thread{Place: t.Place, LeftOut: t.Unread}
+		for _, c := range t.Comments {
+			thread.Comments = append(thread.Comments, tracker.ThreadComment{Remark: pull.remark(hook.ID, &c.IssueComment), Review: c.Review})
+		}
+		out = append(out, thread)
+	}
+	return out
+}
+
 func (p *Pull) review(hookID string, r *githubapi.Review) tracker.Review {
 	out := tracker.Review{
 		Remark: p.remark(hookID, &r.IssueComment), Verdict: tracker.Verdict(strings.ToLower(r.State)), Commit: tracker.Clip(r.Commit, tracker.LabelMaxBytes),
@@ -46,7 +60,7 @@ func (p *Pull) review(hookID string, r *githubapi.Review) tracker.Review {
 	out.ByAuthor = r.By.Login != "" && r.By.Login == p.Issue.User.Login && !onlyReplies
 	for i := range r.Comments {
 		c := &r.Comments[i]
-		out.Comments = append(out.Comments, tracker.ReviewComment{Remark: p.remark(hookID, &c.IssueComment), Path: c.Path, Line: c.Line, Resolved: c.Resolved})
+		out.Comments = append(out.Comments, tracker.ReviewComment{Remark: p.remark(hookID, &c.IssueComment), Path: c.Path, Line: c.Line, Resolved: c.Resolved, Reply: c.Reply})
 	}
 	return out
 }
@@ -61,7 +75,7 @@ type FeedbackDelivery struct {
 	// Number is that of the pull request. If it is 0, a check of the commit Head has finished.
 	Number int64
 	Head   string
-	// Passed is set for a check run that has not failed.
+	// Passed is set for a check run that has not failed, and for a status that now waits for a person.
 	Passed bool
 	// Report is what the delivery itself says; nil for a check.
 	Report *tracker.PullRequest
@@ -82,10 +96,10 @@ func ParseFeedback(hook *trigger.Hook, body []byte) *FeedbackDelivery {
 			Repository
 			DefaultBranch string `json:"default_branch"`
 		}
-		SHA, State string // of a status
-		Check      check  `json:"check_run"`
-		Run        check  `json:"workflow_run"`
-		Pull       struct {
+		SHA, State, Context, Description string // of a status
+		Check                            check  `json:"check_run"`
+		Run                              check  `json:"workflow_run"`
+		Pull                             struct {
 			Issue
 			Head, Base branch
 			MergedAt   time.Time `json:"merged_at"`
@@ -106,6 +120,8 @@ func ParseFeedback(hook *trigger.Hook, body []byte) *FeedbackDelivery {
 		return nil
 	case b.SHA != "" && b.State != "pending", b.Action == "completed":
 		return &FeedbackDelivery{Head: cmp.Or(b.SHA, b.Check.Head, b.Run.Head), Passed: b.Check.Head != "" && !githubapi.Failed(b.Check.Conclusion)}
+	case b.SHA != "" && checktext.WaitsForPerson(b.Context, b.Description):
+		return &FeedbackDelivery{Head: b.SHA, Passed: true}
 	case p.Number <= 0 || !slices.Contains(feedbackActions, b.Action):
 		return nil
 	}
@@ -113,6 +129,9 @@ func ParseFeedback(hook *trigger.Hook, body []byte) *FeedbackDelivery {
 	f := &tracker.PullFeedback{Head: tracker.Clip(p.Head.SHA, tracker.LabelMaxBytes), Branch: p.Head.Ref, Base: p.Base.Ref, OpenedAt: p.CreatedAt, ClosedAt: p.ClosedAt}
 	if b.Action == actionClosed {
 		f.ClosedBy = b.Sender.person().Actor(hook.ID)
+	}
+	if b.Action == "synchronize" {
+		f.PushedBy = tracker.Clip(b.Sender.Login, tracker.AssigneeMaxBytes)
 	}
 	if b.Action == "submitted" {
 		by := githubapi.Account{Login: r.User.Login, Bot: r.User.isBot()}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/checktext"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -105,6 +106,12 @@ func hookOptions(h *api.Hook) []hookOption {
 		tickOption("link_pull_requests", "Pull requests are linked to cards, and their reviews, checks and merges fire triggers", &h.LinkPullRequests),
 		tickOption("payload", "Triggers and bots get each webhook’s JSON as event.data", &h.Payload),
 	)
+	if p := providers.Of(&h.HookSpec); p != nil && p.Info().Pulls {
+		options = append(options,
+			listOption("review_bots", "Review bots", "Logins whose reviews reach the agent and start nothing, with commas between them", &h.ReviewBots, columnNames),
+			listOption("ignore_checks", "Ignored checks", "Names of checks or workflows, with commas between them. * matches any text", &h.IgnoreChecks, checktext.Split),
+		)
+	}
 	if !h.HasToken {
 		return options
 	}

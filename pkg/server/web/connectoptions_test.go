@@ -35,8 +35,10 @@ func TestConnectionOptionsStoreWhatTheyShow(t *testing.T) {
 	require.Equal(t, http.StatusUnprocessableEntity, page.Status)
 	require.Contains(t, page.Body, `id="wrong-repositories"`)
 	require.Equal(t, was.HookSpec, s.storedHook(t, "git").HookSpec)
-	v.submit(t, page, "etag", "repositories", "octo/a")
+	v.submit(t, page, "etag", "repositories", "octo/a", "review_bots", "critic", "ignore_checks", "size (web, min), cov/*")
 	want := was.HookSpec
+	want.ReviewBots = []string{"critic"}
+	want.IgnoreChecks = []string{"size (web, min)", "cov/*"}
 	want.Repositories = []string{"octo/a"}
 	want.Commands = true
 	want.Blockers = false

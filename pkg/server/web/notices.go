@@ -16,6 +16,7 @@ const noticesNamed = 5
 // pullWords has the words before the pull request, for each of tracker.PullKinds.
 var pullWords = map[tracker.Kind]string{
 	tracker.KindChangesRequested: "requested changes in ",
+	tracker.KindReviewed:         "left review comments in ",
 	tracker.KindApproved:         "approved ",
 	tracker.KindChecksFailed:     "reported failed checks of ",
 	tracker.KindConflicted:       "reported a merge conflict in ",

@@ -243,6 +243,7 @@ var happenings = []struct {
 	{aCard, []tracker.Kind{tracker.KindReview}, "gets a review"},
 	{aCard, []tracker.Kind{tracker.KindMerged}, "has its pull request merged"},
 	{aCard, []tracker.Kind{tracker.KindChangesRequested}, "gets a request for changes"},
+	{aCard, []tracker.Kind{tracker.KindReviewed}, "gets review comments"},
 	{aCard, []tracker.Kind{tracker.KindChecksFailed}, "fails its checks"},
 	{aCard, []tracker.Kind{tracker.KindConflicted}, "has a merge conflict"},
 	{aCard, []tracker.Kind{tracker.KindApproved}, "has its pull request approved"},

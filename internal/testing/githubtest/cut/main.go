@@ -30,7 +30,7 @@ var operations = strings.Fields(`
 	issues/add-labels issues/list-labels-on-issue issues/remove-label issues/set-labels
 	issues/add-assignees issues/remove-assignees
 	issues/create-comment issues/get-comment issues/list-comments issues/update-comment
-	pulls/get
+	pulls/get checks/list-annotations
 	checks/create checks/get checks/list-for-ref checks/update repos/get-combined-status-for-ref
 
 	repos/get-collaborator-permission-level

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/text/duration"
@@ -101,7 +102,7 @@ func (t *turn) linkComments(ctx context.Context, c *githubapi.Client, r *reposit
 		if err != nil {
 			return err
 		}
-		comments := slices.DeleteFunc(details[0].Comments, func(c githubapi.IssueComment) bool { return c.By.Bot })
+		comments := slices.DeleteFunc(details[0].Comments, func(c githubapi.IssueComment) bool { return c.By.Bot || provider.IsReviewBot(t.Hook, c.By.Login) })
 		for _, card := range cards {
 			if err := t.addComments(ctx, card.ID, f, comments, since, f.Until); err != nil {
 				return err

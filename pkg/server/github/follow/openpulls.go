@@ -60,6 +60,8 @@ type watched struct {
 	stamp              githubapi.PullStamp
 	checks             uint64 // their digest
 	running            bool   // a check is pending
+	// options are those of the hook that decide what is stored.
+	options string
 	// failure is why the latest reading was incomplete. It is repeated in the turn of the checks.
 	failure                                error
 	listedAt, changedAt, readAt, checkedAt time.Time
@@ -91,7 +93,7 @@ func (w *watched) compared(stamp githubapi.PullStamp) githubapi.PullStamp {
 func digest(checks []githubapi.CommitCheck) uint64 {
 	sum := fnv.New64a()
 	for i := range checks {
-		fmt.Fprintln(sum, checks[i].Name, checks[i].State, checks[i].FinishedAt.Unix())
+		fmt.Fprintln(sum, checks[i].Name, checks[i].State, checks[i].Waits, checks[i].FinishedAt.Unix())
 	}
 	return sum.Sum64()
 }
@@ -102,6 +104,10 @@ func (t *turn) watch(r *repository, number int64) *watched {
 		t.pulls = make(map[string]*watched)
 	}
 	w := cmp.Or(t.pulls[key], &watched{number: number})
+	if options := fmt.Sprintf("%q %q", t.Hook.ReviewBots, t.Hook.IgnoreChecks); w.options != options {
+		w.options = options
+		w.readAt = time.Time{}
+	}
 	w.repository = r.ID
 	w.listedAt = t.Began
 	t.pulls[key] = w
@@ -130,7 +136,7 @@ func (t *turn) readPull(ctx context.Context, w *watched) error {
 		t.awaitMerge(&read.Stamp)
 		w.stamp = read.Stamp
 		w.checks = digest(read.Checks)
-		w.running = slices.ContainsFunc(read.Checks, func(c githubapi.CommitCheck) bool { return c.State == tracker.CheckPending })
+		w.running = slices.ContainsFunc(read.Checks, githubapi.CommitCheck.Running)
 		err = read.Unread
 	}
 	if err != nil && !skippable(ctx, err) {

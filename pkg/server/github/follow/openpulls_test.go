@@ -62,7 +62,7 @@ func classic(*githubtest.GitHub) string     { return githubtest.Token }
 func fineGrained(*githubtest.GitHub) string { return githubtest.FineToken }
 
 // withEachToken runs a test on a private repository.
-func withEachToken(t *testing.T, test func(t *testing.T, v *reviewing, readsChecks bool)) {
+func withEachToken(t *testing.T, test func(t *testing.T, v *reviewing)) {
 	t.Helper()
 	t.Parallel()
 	for name, token := range map[string]func(*githubtest.GitHub) string{"classic": classic, "fine-grained": fineGrained} {
@@ -70,7 +70,7 @@ func withEachToken(t *testing.T, test func(t *testing.T, v *reviewing, readsChec
 			t.Parallel()
 			v := newReviewing(t, token)
 			v.repo.MakePrivate()
-			test(t, v, name == "classic")
+			test(t, v)
 			require.Empty(t, v.follow().Problem)
 		})
 	}
@@ -110,7 +110,7 @@ const (
 )
 
 func TestPollingFindsReviews(t *testing.T) {
-	withEachToken(t, func(t *testing.T, v *reviewing, _ bool) {
+	withEachToken(t, func(t *testing.T, v *reviewing) {
 		first := v.pull.Review("lisa", "changes_requested", "Two things", githubtest.Inline{Path: "a.go", Line: 3, Text: "Rename"}, githubtest.Inline{Path: "b.go", Text: "Split"})
 		pending := v.pull.Review(githubtest.Me, "pending", "Later", githubtest.Inline{Path: "c.go", Line: 1, Text: "/fix this"})
 		v.pull.Review("eve", "changes_requested", "/fix all", githubtest.Inline{ReplyTo: first.Threads[0], Text: "/fix more"})
@@ -129,7 +129,7 @@ func TestPollingFindsReviews(t *testing.T) {
 		require.Equal(t, []string{"pull_request.changes_requested by mona"}, v.news())
 		pending.Submit("commented")
 		first.Edit("/fix by an edit")
-		require.Equal(t, []string{"card.commented by octocat"}, v.news())
+		require.Equal(t, []string{"card.commented by octocat", "pull_request.reviewed by octocat"}, v.news())
 
 		v.pull.Review("lisa", "approved", "")
 		v.pull.Merge("lisa")
@@ -149,7 +149,7 @@ func TestOutsidersReviewsHideNoTrustedOne(t *testing.T) {
 }
 
 func TestPollingFindsFailedChecks(t *testing.T) {
-	withEachToken(t, func(t *testing.T, v *reviewing, readsChecks bool) {
+	withEachToken(t, func(t *testing.T, v *reviewing) {
 		log := strings.Repeat("ok\n", 200_000) + "token " + githubtest.Token + "\nwant 2, got 3\n##[error]exit code 1"
 		run := v.pull.RunWorkflow("ci.yml", githubtest.Job{Name: "lint", Conclusion: "success"}, githubtest.Job{Name: "test", Conclusion: "failure", Log: log})
 		v.pull.Status("deploy", "pending")
@@ -161,7 +161,7 @@ func TestPollingFindsFailedChecks(t *testing.T) {
 
 		failed := v.feedback().FailedChecks()
 		require.Len(t, failed, 2)
-		require.Equal(t, map[bool]string{true: "test", false: "ci.yml"}[readsChecks], failed[0].Name)
+		require.Equal(t, "test", failed[0].Name)
 		require.Contains(t, failed[0].URL, fmt.Sprint("/actions/runs/", run))
 		require.Regexp(t, `^(ok\n)+token .*\nwant 2, got 3\n##\[error\]exit code 1$`, failed[0].Log)
 		require.NotContains(t, failed[0].Log, githubtest.Token)
@@ -183,7 +183,7 @@ func TestPollingFindsFailedChecks(t *testing.T) {
 }
 
 func TestPollingFindsConflictsAndCloses(t *testing.T) {
-	withEachToken(t, func(t *testing.T, v *reviewing, _ bool) {
+	withEachToken(t, func(t *testing.T, v *reviewing) {
 		v.news() // until it is no longer among the changed issues
 		read := v.Count("repos/get")
 		v.repo.MoveBase()
@@ -290,6 +290,7 @@ func TestFeedbackFiresOnceAfterAnyCrash(t *testing.T) {
 		v.pull.Close("ann")
 		v.pass(EveryDefault)
 		dying := v.replica("r2", steps)
+		dying.Trust = v.r.Trust
 		_ = dying.scheduler.Round(dying.ctx)
 		v.pass(EveryDefault)
 		v.r.rounds()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -55,7 +56,7 @@ func (h *Handler) comment(ctx context.Context, d *delivery) (*inbound.Answer, er
 // linkedCards returns the cards that get a comment because it is on a pull request that is linked to them.
 // Bots' comments stay with the pull request, whose author may be an outsider.
 func (h *Handler) linkedCards(ctx context.Context, d *delivery, issue *github.IssueDelivery, comment *tracker.Comment) ([]*tracker.Card, error) {
-	if issue.Issue.PullRequest == nil || comment.Actor.Kind != tracker.ActorHuman {
+	if issue.Issue.PullRequest == nil || comment.Actor.Kind != tracker.ActorHuman || provider.IsReviewBot(d.Hook, comment.Actor.ID) {
 		return nil, nil
 	}
 	if links, err := h.links(ctx, d); !links {

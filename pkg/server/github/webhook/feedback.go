@@ -18,13 +18,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// eventFeedback is the event of a row that reads a pull request. Its body is a pullRef.
-const eventFeedback = "pull_request_feedback"
-
-type pullRef struct {
-	Repo   string `json:"repo"`
-	Number int64  `json:"number"`
-}
+// eventFeedback is the event of a row that reads a pull request. Its body is a feedback.Ref.
+const eventFeedback = inbound.EventFeedback
 
 type handleFunc = func(*Handler, context.Context, *delivery) (*inbound.Answer, error)
 
@@ -72,7 +67,11 @@ func (h *Handler) noteFeedback(ctx context.Context, d *delivery) (used bool, _ e
 		return false, err
 	}
 	ctx = tracker.EditWebhook(ctx, func(w *tracker.Webhook) { w.Sender = tracker.Clip(d.Sender.Login, tracker.AssigneeMaxBytes) })
-	return true, h.deferPull(ctx, d, f.Number, cards[0].ID) // so a command after a review finds that
+	ref := feedback.Ref{Number: f.Number}
+	if said := f.Report.Feedback; said.PushedBy != "" {
+		ref.Push = feedback.Push{Commit: said.Head, By: said.PushedBy}
+	}
+	return true, h.deferPull(ctx, d, ref, cards[0].ID) // so a command after a review finds that
 }
 
 // deferChecks stores a row for each open pull request whose head may be the commit of a check. Deliveries name
@@ -99,12 +98,12 @@ func (h *Handler) deferChecks(ctx context.Context, d *delivery, f *github.Feedba
 			return used, err
 		}
 		// A commit can have a hundred check runs. One that passes matters only if another has failed.
-		failed := known != nil && slices.ContainsFunc(known.Feedback.Checks, func(c tracker.Check) bool { return c.State == tracker.CheckFailed })
+		failed := known != nil && slices.ContainsFunc(known.Feedback.Checks, func(c tracker.Check) bool { return c.State == tracker.CheckFailed || c.Rerun })
 		otherCommit := known != nil && known.Feedback.Head != f.Head && !reading[tracker.LinkKey(url)]
 		if otherCommit || (f.Passed && !failed) {
 			continue
 		}
-		if err := h.deferPull(ctx, d, number, ""); err != nil {
+		if err := h.deferPull(ctx, d, feedback.Ref{Number: number}, ""); err != nil {
 			return used, err
 		}
 		used = true
@@ -143,16 +142,16 @@ func (h *Handler) pullsInLookUp(ctx context.Context, hook *trigger.Hook) (map[st
 	return keys, nil
 }
 
-func (h *Handler) deferPull(ctx context.Context, d *delivery, number int64, cardID string) error {
-	body, _ := json.Marshal(pullRef{d.Repository.FullName, number}) // it has only a string and a number
-	_, err := h.Defer(ctx, &inbound.Request{Hook: d.Hook, Envelope: provider.Envelope{Event: eventFeedback, ID: d.ID}, Body: body, Log: d.Log}, cardID)
+func (h *Handler) deferPull(ctx context.Context, d *delivery, ref feedback.Ref, cardID string) error {
+	ref.Repo = d.Repository.FullName
+	_, err := h.Defer(ctx, &inbound.Request{Hook: d.Hook, Envelope: provider.Envelope{Event: eventFeedback, ID: d.ID}, Body: ref.JSON(), Log: d.Log}, cardID)
 	return err
 }
 
 // readFeedback is the attempt at a row of deferPull. It leaves the parts that fail to the polls, so that the card's
 // later comments don't wait for them.
 func (h *Handler) readFeedback(ctx context.Context, d *delivery) (*inbound.Answer, error) {
-	var ref pullRef
+	var ref feedback.Ref
 	if !d.MayCall || h.GitHub == nil || !d.Hook.HasToken() || !d.Hook.LinkPullRequests || json.Unmarshal(d.Body, &ref) != nil {
 		return h.unlinked(ctx, d)
 	}
@@ -163,10 +162,11 @@ func (h *Handler) readFeedback(ctx context.Context, d *delivery) (*inbound.Answe
 	owner, _, _ := strings.Cut(ref.Repo, "/")
 	c, err := h.GitHub(ctx, d.Hook, owner)
 	if err == nil {
-		reader := feedback.Reader{Cards: inbound.Cards{Store: h.Store, Board: h.Board}, Hook: d.Hook, Follow: state.Follow, Trust: h.Trust}
+		reader := feedback.Reader{Cards: inbound.Cards{Store: h.Store, Board: h.Board}, Hook: d.Hook, Follow: state.Follow, Trust: h.Trust, Push: ref.Push}
 		_, err = reader.Read(inbound.InLookUp(ctx), c, ref.Repo, ref.Number, time.Time{})
 	}
-	if githubapi.Denied(err) || d.Retry && errors.As(err, new(*trigger.LaunchError)) {
+	leftToPolls := d.Retry && !ref.Due && errors.As(err, new(*trigger.LaunchError))
+	if githubapi.Denied(err) || leftToPolls {
 		return inbound.Ignored("the pull request can't be read, and is left to the next poll: " + err.Error())
 	}
 	return &inbound.Answer{Status: trigger.DeliveryAccepted}, err

@@ -4,7 +4,7 @@ package feedback
 import (
 	"cmp"
 	"context"
-	"slices"
+	"encoding/json"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
@@ -23,6 +23,29 @@ type Reader struct {
 	// Follow may be nil.
 	Follow *trigger.HookFollow
 	Trust  trigger.TrustChecker
+	// Push is set if a webhook has reported one.
+	Push Push
+}
+
+// Push says who has pushed a commit.
+type Push struct {
+	Commit string `json:"commit"`
+	By     string `json:"by"`
+}
+
+// Ref is the body of a row that reads a pull request.
+type Ref struct {
+	Repo   string `json:"repo"`
+	Number int64  `json:"number"`
+	Push   Push   `json:"push,omitzero"`
+	// Due is set if the row ends the delay of failed checks. No poll takes its place.
+	Due bool `json:"due,omitempty"`
+}
+
+// JSON returns the body.
+func (r Ref) JSON() []byte {
+	body, _ := json.Marshal(r) // it has only plain values
+	return body
 }
 
 // Result is what was read of a pull request.
@@ -45,6 +68,7 @@ func (r *Reader) Read(ctx context.Context, c *githubapi.Client, repo string, num
 
 func (r *Reader) readOnce(ctx context.Context, c *githubapi.Client, repo string, number int64, since time.Time) (*Result, error) {
 	from := inbound.PullSource{Hook: r.Hook, Follow: r.Follow, Trust: r.Trust, Asked: r.Store.Now()}
+	from.Recheck = Ref{Repo: repo, Number: number, Due: true}.JSON()
 	p, err := c.PullDetails(ctx, repo, number)
 	if err != nil {
 		return nil, err
@@ -61,22 +85,32 @@ func (r *Reader) readOnce(ctx context.Context, c *githubapi.Client, repo string,
 	}
 
 	out := &Result{Stamp: p.PullStamp}
+	head := &tracker.PullFeedback{Head: p.HeadRefOid, BaseCommit: p.BaseCommit}
+	switch head.Head {
+	case r.Push.Commit:
+		head.PushedBy = r.Push.By
+	case known.Feedback.Head:
+		head.PushedBy = known.Feedback.PushedBy
+	}
 	var checksErr error
 	if p.ClosedAt.IsZero() {
-		out.Checks, checksErr = r.checks(ctx, c, repo, p.HeadRefOid, known.Feedback)
+		out.Checks, checksErr = r.checks(ctx, c, repo, head, known.Feedback)
 	}
-	var reviews []githubapi.Review
-	allReviews := true
-	if p.Reviews.TotalCount > 0 {
+	var said githubapi.Discussion
+	if p.Reviews.TotalCount+p.ReviewThreads.TotalCount > 0 {
 		part, cancel := provider.Share(ctx)
 		defer cancel()
-		reviews, allReviews, out.Unread = c.Reviews(part, repo, number)
+		said, out.Unread = c.Discussion(part, repo, number)
 	}
-	pr := github.ReadReport(r.Hook, p, reviews)
+	pr := github.ReadReport(r.Hook, p, said.Reviews)
 	pr.Old = pr.State == tracker.PullMerged && pr.MergedAt.Before(since)
-	pr.Feedback.AllReviews = allReviews
-	pr.Feedback.ChecksKnown = p.ClosedAt.IsZero() && checksErr == nil
-	pr.Feedback.Checks = neutral(out.Checks)
+	f := pr.Feedback
+	f.Threads = github.ReadThreads(r.Hook, p, said.Threads)
+	f.ThreadsKnown = out.Unread == nil
+	f.AllReviews = out.Unread == nil && !said.Partial
+	f.Checks = head.Checks
+	f.ChecksKnown = head.ChecksKnown
+	f.PushedBy = head.PushedBy
 	if !githubapi.Denied(checksErr) { // `hooks check` names the permissions
 		out.Unread = cmp.Or(out.Unread, checksErr)
 	}
@@ -92,25 +126,39 @@ func (r *Reader) connected() time.Time {
 	return r.Follow.Import.BeganAt
 }
 
-// checks reads the checks of a commit and, once all have finished, the logs that are not known yet.
-func (r *Reader) checks(ctx context.Context, c *githubapi.Client, repo, commit string, known *tracker.PullFeedback) ([]githubapi.CommitCheck, error) {
+// checks sets the checks of f, and returns them as a poll compares them.
+func (r *Reader) checks(ctx context.Context, c *githubapi.Client, repo string, f, known *tracker.PullFeedback) ([]githubapi.CommitCheck, error) {
 	ctx, cancel := provider.Share(ctx)
 	defer cancel()
-	checks, err := c.CommitChecks(ctx, repo, commit, r.Hook.AppID)
-	if slices.ContainsFunc(checks, func(c githubapi.CommitCheck) bool { return c.State == tracker.CheckPending }) {
-		return checks, nil
-	}
-	logs := 0
-	for i := range checks {
-		check := &checks[i]
-		if check.State != tracker.CheckFailed || cmp.Or(check.Job, check.Run) == 0 {
-			continue
+	read := func(commit string) (listed, withJobs []githubapi.CommitCheck, err error) {
+		if listed, err = c.CommitChecks(ctx, repo, commit, r.Hook.AppID); err == nil {
+			withJobs, err = c.WithJobs(ctx, repo, listed)
 		}
-		if logs++; logs <= tracker.CheckLogsMax && known.LogOf(check.Check) == "" {
-			check.Log = c.Log(ctx, repo, check)
-		}
+		return listed, withJobs, err
 	}
-	return checks, err
+	listed, checks, err := read(f.Head)
+	if err != nil {
+		return nil, err
+	}
+	f.Checks = neutral(checks)
+	f.ChecksKnown = true
+	for i := range listed {
+		f.PushedBy = cmp.Or(f.PushedBy, listed[i].PushedBy)
+	}
+	provider.FailureReader{
+		Hook: r.Hook,
+		Base: func() ([]tracker.Check, error) {
+			_, base, err := read(f.BaseCommit)
+			return neutral(base), err
+		},
+		Log: func(i int) string {
+			if log := c.Log(ctx, repo, &checks[i]); log != "" || checks[i].Provisional { // its log may still come
+				return log
+			}
+			return c.Report(ctx, repo, &checks[i])
+		},
+	}.Complete(f, known)
+	return listed, nil
 }
 
 func neutral(checks []githubapi.CommitCheck) (out []tracker.Check) {
