@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -133,4 +134,16 @@ func TestNaming_AnAgentsNameOutlastsACrash(t *testing.T) {
 	s.runner(clone, "--pull-request", "--agent", a.Command)
 	s.require(succeeded, s.retry())
 	require.Equal(t, "fix: a", s.repo.Pulls()[0].Title)
+}
+
+func TestNaming_OnlyACardWithoutWorkCanBeAccepted(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.runner(s.repo.Clone(t), "--pull-request")
+	run := s.round(trigger.RunNeedsInput, "echo This was already fixed.")
+	require.True(t, wording.EndedUnchanged(&run))
+	s.answer("echo x > a")
+	s.require(succeeded, s.ended(1))
+	run = s.round(trigger.RunNeedsInput, `echo '{"state": "needs_input", "text": "More?"}'`)
+	require.False(t, wording.EndedUnchanged(&run), "its pull request is open")
 }
