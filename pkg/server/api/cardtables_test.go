@@ -131,6 +131,7 @@ func boardBadParameters() (out []badParameter) {
 		badParameter{"list-cards", "board", acme + "/cards?board=" + in, "query.board"},
 		badParameter{"list-cards", "column", acme + "/cards?board=issues&column=" + in, "query.column"},
 		badParameter{"list-cards", "label", acme + "/cards?label=" + in + url.QueryEscape(longText), "query.label"},
+		badParameter{"list-cards", "assignee", acme + "/cards?assignee=" + in + url.QueryEscape(longText), "query.assignee"},
 		badParameter{"list-cards", "text", acme + "/cards?text=" + in + url.QueryEscape(longText), "query.text"},
 	)
 }
