@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -51,7 +52,7 @@ var starts = []struct {
 	{"succeeded", "a run succeeds", []tracker.Kind{trigger.KindRunSucceeded}},
 	{"failed", "a run fails", []tracker.Kind{trigger.KindRunFailed, trigger.KindRunLost}},
 	{"ended", "a run ends", []tracker.Kind{trigger.KindRunSucceeded, trigger.KindRunFailed, trigger.KindRunLost}},
-	{"attention", "something needs attention", needsAttention},
+	{"attention", "something needs attention", wording.NeedsAttention},
 	{eventCustom, "another system sends the event", nil},
 	{"schedule", "a schedule is due", nil},
 }

@@ -83,9 +83,9 @@ func eventWords(kind tracker.Kind) string {
 			return start.words
 		}
 	}
-	for _, h := range happenings {
-		if slices.Equal(h.kinds, []tracker.Kind{kind}) {
-			return h.subject + " " + h.words
+	for _, h := range wording.Happenings {
+		if slices.Equal(h.Kinds, []tracker.Kind{kind}) {
+			return h.Subject + " " + h.Words
 		}
 	}
 	return ""

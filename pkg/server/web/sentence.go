@@ -188,10 +188,10 @@ func (t teller) cause() phrase {
 	return out
 }
 
-// when states the trigger's expression. That of the workflow has words, because its users have not written it.
+// when states the trigger's expression.
 func (t teller) when() phrase {
-	if t.s.When == "card.open_pull_requests == 0" {
-		return phrase{"no pull request is open"}
+	if words := wording.Expression(t.s.When); words != "" {
+		return phrase{words}
 	}
 	return phrase{code(t.s.When), " is true"}
 }
@@ -220,53 +220,6 @@ func (t teller) state() phrase {
 		has = append(has, t.when())
 	}
 	return phrase{"a card", in, " ", join(has, "and")}
-}
-
-// happenings have the words for each kind of event, by what it happens to.
-var happenings = []struct {
-	subject string
-	kinds   []tracker.Kind
-	words   string
-}{
-	{aCard, entering, "enters a column"},
-	{aCard, []tracker.Kind{tracker.KindCreated}, "is created"},
-	{aCard, []tracker.Kind{tracker.KindMoved}, "moves to another column"},
-	{aCard, []tracker.Kind{tracker.KindLabeled}, "gets a label"},
-	{aCard, []tracker.Kind{tracker.KindUnlabeled}, "loses a label"},
-	{aCard, []tracker.Kind{tracker.KindEdited}, "is edited"},
-	{aCard, []tracker.Kind{tracker.KindAssigned}, "is assigned"},
-	{aCard, []tracker.Kind{tracker.KindUnassigned}, "is unassigned"},
-	{aCard, []tracker.Kind{tracker.KindCommented}, "gets a comment"},
-	{aCard, []tracker.Kind{tracker.KindReordered}, "moves within its column"},
-	{aCard, []tracker.Kind{tracker.KindPromoted}, "gets a bot"},
-	{aCard, []tracker.Kind{tracker.KindDeleted}, "is deleted"},
-	{aCard, []tracker.Kind{tracker.KindReview}, "gets a review"},
-	{aCard, []tracker.Kind{tracker.KindMerged}, "has its pull request merged"},
-	{aCard, []tracker.Kind{tracker.KindChangesRequested}, "gets a request for changes"},
-	{aCard, []tracker.Kind{tracker.KindReviewed}, "gets review comments"},
-	{aCard, []tracker.Kind{tracker.KindChecksFailed}, "fails its checks"},
-	{aCard, []tracker.Kind{tracker.KindConflicted}, "has a merge conflict"},
-	{aCard, []tracker.Kind{tracker.KindApproved}, "has its pull request approved"},
-	{aCard, []tracker.Kind{tracker.KindPullClosed}, "has its pull request closed without a merge"},
-	{aCard, []tracker.Kind{tracker.KindCheckRun}, "gets the result of a check"},
-	{aCard, []tracker.Kind{tracker.KindWorkflowRun}, "gets the result of a workflow"},
-	{"something", needsAttention, "needs attention"},
-	{"a launch", []tracker.Kind{trigger.KindEffectFailed}, "fails"},
-	{"a launch", []tracker.Kind{trigger.KindEffectReconcile}, "is unconfirmed"},
-	{"a launch", []tracker.Kind{trigger.KindEffectHeld}, "needs approval"},
-	{"a run", []tracker.Kind{trigger.KindRunSucceeded, trigger.KindRunFailed, trigger.KindRunLost}, "ends"},
-	{"a run", []tracker.Kind{trigger.KindRunSucceeded}, "succeeds"},
-	{"a run", []tracker.Kind{trigger.KindRunFailed}, "fails"},
-	{"a run", []tracker.Kind{trigger.KindRunLost}, "is lost"},
-	{"a run", []tracker.Kind{trigger.KindRunNeedsInput}, "needs input"},
-	{"a bot", []tracker.Kind{trigger.KindBotPaused}, "is paused"},
-}
-
-const aCard = "a card"
-
-// needsAttention has the kinds of events that tell of what waits for a person.
-var needsAttention = []tracker.Kind{
-	trigger.KindEffectFailed, trigger.KindEffectReconcile, trigger.KindEffectHeld, trigger.KindRunFailed, trigger.KindRunLost, trigger.KindRunNeedsInput,
 }
 
 // events says what has to happen: "a card with bug enters Ready".
@@ -307,22 +260,22 @@ func (t teller) events() phrase {
 		words["moves to another column"] = move
 	}
 	var all []phrase
-	for _, subject := range []string{aCard, "something", "a launch", "a run", "a bot"} {
+	for _, subject := range []string{wording.ACard, "something", "a launch", "a run", "a bot"} {
 		var does []phrase
-		for _, h := range happenings {
-			if h.subject != subject || slices.ContainsFunc(h.kinds, func(k tracker.Kind) bool { return !slices.Contains(kinds, k) }) {
+		for _, h := range wording.Happenings {
+			if h.Subject != subject || slices.ContainsFunc(h.Kinds, func(k tracker.Kind) bool { return !slices.Contains(kinds, k) }) {
 				continue
 			}
-			kinds = slices.DeleteFunc(kinds, func(k tracker.Kind) bool { return slices.Contains(h.kinds, k) })
-			if words[h.words] == nil {
-				words[h.words] = phrase{h.words}
+			kinds = slices.DeleteFunc(kinds, func(k tracker.Kind) bool { return slices.Contains(h.Kinds, k) })
+			if words[h.Words] == nil {
+				words[h.Words] = phrase{h.Words}
 			}
-			does = append(does, words[h.words])
+			does = append(does, words[h.Words])
 		}
 		card := t.card(&c)
 		switch {
 		case len(does) == 0:
-		case subject == aCard:
+		case subject == wording.ACard:
 			all = append(all, phrase{card, " ", join(does, "or")})
 		case len(card) == 1:
 			all = append(all, phrase{subject, " ", join(does, "or")})
@@ -352,7 +305,7 @@ func (t teller) kinds() []tracker.Kind {
 
 // card describes a card: "a card in Ready with bug". It has one part if any card will do.
 func (t teller) card(c *trigger.Conditions) phrase {
-	out := phrase{aCard}
+	out := phrase{wording.ACard}
 	if in := t.place(c.Columns); len(in) > 0 {
 		out = append(out, in)
 	}
