@@ -1036,7 +1036,7 @@ components:
           format: double
           type: number
         currency:
-          description: only costs in this currency count
+          description: costs in other currencies are ignored
           maxLength: 63
           type: string
         tokens:

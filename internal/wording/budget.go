@@ -45,7 +45,7 @@ func Budget(b trigger.Budget) string {
 // BudgetUsed returns the part of a day's usage that a budget counts: "4.20 USD and no tokens".
 func BudgetUsed(b trigger.Budget, used *trigger.RunUsage) string {
 	var parts []string
-	switch cost, known := used.CostIn(b.CurrencyOf()); {
+	switch cost, known := b.CountedCost(used); {
 	case b.Cost == 0:
 	case known:
 		parts = append(parts, money(cost, b.CurrencyOf()))

@@ -16,7 +16,7 @@ import (
 // Budget limits what a bot's runs use on one day, in UTC (W28, budget). A zero field is no limit.
 type Budget struct {
 	Cost     float64 `json:"cost,omitempty" exclusiveMinimum:"0" doc:"the cost, such as 20"`
-	Currency string  `json:"currency,omitempty" zero:"USD" maxLength:"63" doc:"only costs in this currency count"`
+	Currency string  `json:"currency,omitempty" zero:"USD" maxLength:"63" doc:"costs in other currencies are ignored"`
 	Tokens   int64   `json:"tokens,omitempty" minimum:"1" doc:"input and output tokens together"`
 }
 
@@ -41,9 +41,21 @@ func (b Budget) Check() error {
 	return nil
 }
 
+// CountedCost returns the part of a usage's cost that the budget counts. That includes costs without a currency,
+// which is optional in a report. used may be nil.
+func (b Budget) CountedCost(used *RunUsage) (cost float64, known bool) {
+	var sum *RunUsage
+	for _, c := range used.Costs() {
+		if c.Currency == "" || c.Currency == b.CurrencyOf() {
+			sum = sum.Add(&RunUsage{Cost: &c.Cost})
+		}
+	}
+	return sum.CostIn("")
+}
+
 // ReachedBy reports whether a day's usage, which may be nil, has reached one of the limits.
 func (b Budget) ReachedBy(used *RunUsage) bool {
-	cost, _ := used.CostIn(b.CurrencyOf())
+	cost, _ := b.CountedCost(used)
 	tokens, _ := used.Tokens()
 	return (b.Cost > 0 && cost >= b.Cost) || (b.Tokens > 0 && tokens >= b.Tokens)
 }

@@ -51,7 +51,7 @@ func whyUncounted(budget trigger.Budget, newest []trigger.Effect) string {
 			ended++
 		}
 	}
-	_, hasCost := used.CostIn(budget.CurrencyOf())
+	_, hasCost := budget.CountedCost(used)
 	_, hasTokens := used.Tokens()
 	counts := (budget.Cost > 0 && hasCost) || (budget.Tokens > 0 && hasTokens)
 	if ended == 0 || counts {
