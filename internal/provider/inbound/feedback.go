@@ -158,10 +158,13 @@ func (s PullSource) accept(ctx context.Context, r *tracker.Remark) (bool, error)
 	return true, nil
 }
 
-// cleanRemark masks the secrets of a remark. A bot's loses what the forge does not show.
+// cleanRemark masks the secrets of a remark. A bot's loses what the forge does not show, and a person's the mail
+// that it answers, which may be an outsider's (W15, outsiders).
 func cleanRemark(r *tracker.Remark) {
 	if r.Actor.Kind == tracker.ActorBot {
 		r.Text = tracker.WithoutHTMLComments(r.Text)
+	} else {
+		r.Text = tracker.WithoutMail(r.Text)
 	}
 	r.Account = tracker.Account{}
 	r.Text = redact.Secrets(redact.Controls(strings.ToValidUTF8(r.Text, "\ufffd")))
