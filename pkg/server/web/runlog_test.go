@@ -60,3 +60,15 @@ func TestRunPageListsEachStart(t *testing.T) {
 	})
 	require.Equal(t, 3, strings.Count(s.as(t, trigger.RoleViewer).get(t, "/w/acme/runs/1,greet").Body, "<b>Started</b>"))
 }
+
+func TestRunPageShowsWhatWasAllowed(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	id := s.effect(t, 1, trigger.StateRunning, func(e *trigger.Effect) {
+		reply := trigger.Reply{By: "mona", Text: "yes", Confirms: true, Permission: "allowed", Question: "Run this command?\n\n```\necho `id`\nmake deploy\n```"}
+		e.Run = &trigger.Run{State: trigger.RunGoing, Replies: []trigger.Reply{reply}}
+	})
+	log := runlog.Entry{At: s.Mem.Now(), Kind: runlog.Message, Title: "Done."}
+	require.NoError(t, s.Mem.RunOutputPut(t.Context(), &trigger.RunOutput{TenantID: "acme", EffectID: id, Text: log.String()}))
+	require.Contains(t, s.as(t, trigger.RoleViewer).get(t, "/w/acme/runs/1,greet").Body, "echo `id`\nmake deploy")
+}

@@ -163,9 +163,12 @@ func progress(e *api.EffectDetail, ofAgent bool) (out []happened) {
 	}
 	for _, reply := range e.Run.Replies {
 		text := phrase{strong(reply.By), " wrote: ", flowing(message(reply.Text))}
-		if ofAgent && reply.Question != "" {
-			text = phrase{coded(wording.QuestionLine(reply.Question, reply.Permission != "")), " ", strong(wording.Settled(&reply))}
-		} else if reply.Question != "" {
+		switch {
+		case ofAgent && reply.Permission != "":
+			text = foldedRequest(&reply)
+		case ofAgent && reply.Question != "":
+			text = phrase{coded(wording.QuestionLine(reply.Question, false)), " ", strong(wording.Settled(&reply))}
+		case reply.Question != "":
 			text = append(text, template.HTML(`<div class="soft">`), strings.TrimLeft(wording.Decided(&reply)+" In answer to: ", " "), quoted(message(reply.Question)), template.HTML(`</div>`))
 		}
 		out = append(out, happened{"note", text, reply.At})
