@@ -34,6 +34,9 @@ func checkPullOptions(s *trigger.HookSpec) []tracker.FieldError {
 		if strings.TrimSpace(pattern) == "" || len(pattern) > tracker.LabelMaxBytes || strings.ContainsFunc(pattern, unicode.IsControl) {
 			errs = append(errs, tracker.Fieldf(fmt.Sprintf("ignore_checks[%d]", i), "must be one line of 1 to %d bytes, such as codecov/*", tracker.LabelMaxBytes))
 		}
+		if strings.Count(pattern, "(") > strings.Count(pattern, ")") && !strings.Contains(pattern, "*") {
+			errs = append(errs, tracker.Fieldf(fmt.Sprintf("ignore_checks[%d]", i), `has an open parenthesis: quote a name with a comma, as in "test (linux, 22)"`))
+		}
 	}
 	return faults(errs...)
 }

@@ -24,3 +24,10 @@ func TestOptionsForPullRequestsAreChecked(t *testing.T) {
 		require.Equal(t, []string{"review_bots", "ignore_checks"}, wrong(other, []string{"critic"}, []string{"lint"}))
 	}
 }
+
+func TestIgnoreChecks_RejectsANameThatAListHasSplit(t *testing.T) {
+	t.Parallel()
+	errs := checkPullOptions(&trigger.HookSpec{Provider: "github", IgnoreChecks: []string{"test (linux, 22)", "test (mac*", "test (linux", "22)"}})
+	require.Len(t, errs, 1)
+	require.Equal(t, "ignore_checks[2]", errs[0].Field)
+}
