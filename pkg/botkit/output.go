@@ -88,7 +88,7 @@ func (o *output) take(secrets []string) string {
 
 // sendOutput sends the output if it has changed. A server that keeps no output is no error.
 func (r *Run) sendOutput(ctx context.Context) error {
-	text := r.output.take(r.secrets)
+	text := r.output.take(r.textSecrets())
 	if text == "" || r.ReportURL == "" {
 		return nil
 	}

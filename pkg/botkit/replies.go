@@ -100,7 +100,7 @@ func (r *Run) AskAndWait(ctx context.Context, question string) (trigger.Reply, e
 
 // question returns the report that asks a question, unless people could not see all of it.
 func (r *Run) question(text string) (trigger.Report, error) {
-	text = strings.TrimSpace(redact.Secrets(redact.Terminal(text), r.secrets...))
+	text = strings.TrimSpace(redact.Secrets(redact.Terminal(text), r.textSecrets()...))
 	ask := trigger.Report{State: trigger.RunNeedsInput, Text: text, Wait: int(answerWait.Seconds())}.Clean()
 	switch {
 	case ask.Text == "":

@@ -68,11 +68,11 @@ func (r *Run) sendNews(ctx context.Context, updates []update) (stop bool, err er
 
 // mask returns a text on one line, without secrets.
 func (r *Run) mask(text string) string {
-	return redact.OneLine(redact.Secrets(redact.Terminal(text), r.secrets...))
+	return redact.OneLine(redact.Secrets(redact.Terminal(text), r.textSecrets()...))
 }
 
 // maskDetail returns a question or a result as triggerd keeps it, without secrets.
-func (r *Run) maskDetail(text string) string { return trigger.CleanDetail(text, r.secrets...) }
+func (r *Run) maskDetail(text string) string { return trigger.CleanDetail(text, r.textSecrets()...) }
 
 // encodeReport returns the body of a report, with its whole text. json.Marshal would write six bytes for
 // each < or &, and so exceed the size of a report.
@@ -90,7 +90,7 @@ func (r *Run) report(ctx context.Context, report trigger.Report) (stop bool, err
 	}
 	defer func() { r.trackOutage(ctx, err) }()
 	report.Text = r.maskDetail(report.Text)
-	if r.mask(report.URL) != report.URL {
+	if redact.OneLine(redact.Secrets(report.URL, r.secrets...)) != report.URL { // a weak password in a file may be the repository's name
 		report.URL = ""
 	}
 	report = report.Clean()

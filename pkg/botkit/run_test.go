@@ -265,3 +265,22 @@ func TestOutput_KeepsBothEnds(t *testing.T) {
 		require.Regexp(t, `^[* \n]+$`, strings.Replace(cut, gap, "", 1), "both cuts fall inside a secret")
 	}
 }
+
+func TestRun_MasksFurtherSecrets(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := new(server)
+		end, _ := s.do(t.Context(), t, func(_ context.Context, run *Run) error {
+			run.MaskAlso(func() []string { return []string{"shop24"} })
+			run.Link("https://forge.example/shop24/pulls/1")
+			fmt.Fprintln(run.Output(), "is shop24")
+			ask, err := run.question("Run `login shop24`?")
+			require.NoError(t, err)
+			require.Equal(t, "Run `login ***`?", ask.FullText())
+			return errors.New("shop24 is wrong")
+		})
+		require.Equal(t, "*** is wrong", end.Text)
+		require.Equal(t, "https://forge.example/shop24/pulls/1", end.URL)
+		require.Regexp(t, `^(is \*{3}\n)+$`, strings.Join(s.outputs, "")) // it may be sent again
+	})
+}

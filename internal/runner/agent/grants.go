@@ -24,9 +24,9 @@ func Protected(path string) bool { return protected.MatchString(path) }
 
 // Quote returns a label and an untrusted text as a question shows them, and whether masking hides nothing but
 // secrets in it.
-func Quote(label, text string) (quoted string, whole bool) {
+func Quote(label, text string, secrets ...string) (quoted string, whole bool) {
 	quoted = block(label, text)
-	return redact.Secrets(quoted), !masksSyntax(quoted)
+	return redact.Secrets(quoted, secrets...), !masksSyntax(quoted, secrets...)
 }
 
 // Grant is a change of a protected file that a person has allowed.

@@ -21,14 +21,14 @@ const howToAnswer = "Answer **yes** to allow it once, or **always** to allow exa
 
 // question returns the Markdown that asks for permission in the worktree dir. Its first line can stand alone. It
 // leaves out only what it shows elsewhere, and fails if a person would not see the whole request.
-func (c toolCall) question(dir string) (string, error) {
+func (c toolCall) question(dir string, secrets ...string) (string, error) {
 	r := &request{call: c, dir: dir, arguments: maps.Clone(c.input)}
 	parts := []string{r.heading(), r.reason(), r.changes(), r.remarks()}
 	question := paragraphs(append(parts, r.otherArguments(), howToAnswer)...)
 	switch {
 	case len(question) > trigger.DetailMaxBytes:
 		return "", fmt.Errorf("it is longer than %d KiB", trigger.DetailMaxBytes>>10)
-	case masksSyntax(question):
+	case masksSyntax(question, secrets...):
 		return "", errors.New("masking a secret in it would hide more than the secret")
 	}
 	return question, nil

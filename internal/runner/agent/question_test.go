@@ -52,3 +52,14 @@ func TestQuestion_HidesNoArgumentThatDiffers(t *testing.T) {
 		require.Contains(t, question, "true", argument)
 	}
 }
+
+func TestQuestion_AKnownSecretHidesNoCommand(t *testing.T) {
+	t.Parallel()
+	call := callOf(t, `{"kind": "execute", "title": "login swordfish; make deploy"}`)
+	for secret, shown := range map[string]bool{"swordfish": true, "swordfish; make deploy": false} {
+		_, err := call.question("/w", secret)
+		require.Equal(t, shown, err == nil, secret)
+		_, whole := Quote("", call.title, secret)
+		require.Equal(t, shown, whole, secret)
+	}
+}

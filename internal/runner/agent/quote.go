@@ -29,8 +29,8 @@ func labelled(label, text string) string {
 }
 
 // masksSyntax reports whether masking the secrets of a text would hide something that a shell acts on.
-func masksSyntax(text string) bool {
-	masked := redact.Secrets(text)
+func masksSyntax(text string, secrets ...string) bool {
+	masked := redact.Secrets(text, secrets...)
 	return slices.ContainsFunc(strings.Split(";|&$`<> \t\n", ""), func(operator string) bool {
 		return strings.Count(masked, operator) != strings.Count(text, operator)
 	})

@@ -180,7 +180,7 @@ func (r *Round) guardProtected(ctx context.Context, commit, tip string) error {
 			diffs[i] = paths[i] + "\n" + diffs[i]
 		}
 	}
-	quoted, whole := agent.Quote("The changes:", strings.Join(diffs, "\n"))
+	quoted, whole := agent.Quote("The changes:", strings.Join(diffs, "\n"), r.job.Log.Secrets()...)
 	refused.detail = quoted
 	if !whole || len(quoted) > quotedMaxBytes {
 		refused.detail = fmt.Sprintf("The changes can't be shown here in full. To read them, run `git diff %.12s %.12s` in the runner's clone.", parents[0], commit)

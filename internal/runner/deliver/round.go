@@ -58,6 +58,7 @@ func (d *Deliverer) Round(j *job.Job, tree *worktree.Worktree) *Round {
 		j.Attachments = d.forge
 	}
 	j.Log.Secrets = func() []string { return slices.Collect(maps.Keys(r.secrets())) }
+	j.Run.MaskAlso(j.Log.Secrets)
 	tree.Load(recordFile, &r.record)
 	return r
 }
@@ -129,9 +130,7 @@ func (r *Round) Prepare(ctx context.Context) error {
 	if err := r.checkOut(ctx, chosen); err != nil {
 		return err
 	}
-	for _, text := range r.tree.SetupEnvFiles() { // before the task can remove one
-		r.d.secrets.addEnvFile(text)
-	}
+	r.learnSetupSecrets() // before the task can remove a file
 	r.nameCommitters(ctx)
 	r.job.Branch = r.tree.Branch
 	if r.pull != nil && !r.pull.Ended() {
@@ -229,7 +228,7 @@ func (r *Round) fetch(ctx context.Context) error {
 func (r *Round) checkOut(ctx context.Context, p checkout) error {
 	isNew := r.tree.IsNew()
 	if isNew {
-		if err := r.tree.Prepare(ctx, r.BaseCommit, func() error { return r.setUp(ctx) }); err != nil {
+		if err := r.setUp(ctx); err != nil {
 			return err
 		}
 	}
@@ -252,16 +251,28 @@ func (r *Round) checkOut(ctx context.Context, p checkout) error {
 	return r.tree.SaveState()
 }
 
-// setUp runs the user's command for a new worktree.
+// setUp creates the worktree, and runs the set-up in it. Its output is logged once the secrets in its files are known.
 func (r *Round) setUp(ctx context.Context) error {
-	if r.d.Setup == "" {
-		return nil
+	var output *job.Tail
+	err := r.tree.Prepare(ctx, r.BaseCommit, func() error {
+		if r.d.Setup == "" {
+			return nil
+		}
+		r.job.Log.Note("Setting up: " + r.d.Setup)
+		output = new(job.Tail)
+		return r.tree.Lend(ctx, r.job, func() error { return r.d.setUp(ctx, r.job, output) })
+	})
+	if output != nil {
+		r.learnSetupSecrets()
+		r.logCommand("The set-up", output, err)
 	}
-	r.job.Log.Note("Setting up: " + r.d.Setup)
-	var output job.Tail
-	err := r.tree.Lend(ctx, r.job, func() error { return r.d.setUp(ctx, r.job, &output) })
-	r.logCommand("The set-up", &output, err)
 	return err
+}
+
+func (r *Round) learnSetupSecrets() {
+	for _, text := range r.tree.SetupEnvFiles() {
+		r.d.secrets.addEnvFile(text)
+	}
 }
 
 // logCommand logs how one of the user's commands has ended, with the end of its output.

@@ -144,8 +144,11 @@ func TestRepository_WhatScriptsDo(t *testing.T) {
 	s.repo.Push(t, "main", "echo .env >> .gitignore; mkdir d; echo x > d/a")
 	clone := s.repo.Clone(t)
 	forgetest.Shell(t, clone, `git remote set-url origin "$1"`, strings.Replace(s.repo.URL, "://", "://mona:"+forgetest.Token+"@", 1))
-	s.runner(clone, "--pull-request", "--check", "true", "--setup", "echo API_KEY=swordfish42 > .env")
-	require.Contains(t, s.round(failed, "cp .env copy").Text, "a secret in copy (API_KEY)")
+	s.runner(clone, "--pull-request", "--check", "true", "--setup", "echo API_KEY=swordfish42 | tee .env")
+	require.Contains(t, s.round(failed, "cp .env copy; cat copy").Text, "a secret in copy (API_KEY)")
+	log := s.cli("runs", "logs", s.latest().ID)
+	require.Contains(t, log, "\nAPI_KEY=***")
+	require.NotContains(t, log, "swordfish")
 
 	work := s.round(failed, "rm copy; mv d e; ln -s e d; echo y > bad").Work
 	forgetest.Shell(t, work.Dir, "rm bad")
