@@ -27,7 +27,7 @@ type runsLogsCmd struct {
 func (c *runsLogsCmd) Run(ctx context.Context, std streams) error {
 	if c.Follow {
 		watch := runsWatchCmd{launchArg: c.launchArg, outputFlag: outputFlag{Output: "table"}, apiFlags: c.apiFlags}
-		return watch.Run(ctx, std)
+		return watch.follow(ctx, watcher{streams: std, followsLog: true})
 	}
 	return c.withLaunch(ctx, &c.apiFlags, std, c.ID, "", func(a *apiClient, id, path string) error {
 		var e api.EffectDetail
@@ -62,11 +62,15 @@ const (
 
 // Run follows a run to its end.
 func (c *runsWatchCmd) Run(ctx context.Context, std streams) error {
+	return c.follow(ctx, watcher{streams: std})
+}
+
+func (c *runsWatchCmd) follow(ctx context.Context, w watcher) error {
 	if namesCard(c.ID) {
 		time.Sleep(2 * watchEvery) // the previous command may have moved the card, and its launch does not exist yet
 	}
-	return c.withLaunch(ctx, &c.apiFlags, std, c.ID, "", func(a *apiClient, id, path string) error {
-		w := watcher{streams: std, id: id}
+	return c.withLaunch(ctx, &c.apiFlags, w.streams, c.ID, "", func(a *apiClient, id, path string) error {
+		w.id = id
 		for heard := time.Now(); ; {
 			var text json.RawMessage
 			_, err := a.Get(ctx, path, nil, &text)
@@ -121,6 +125,8 @@ func (c *runsWatchCmd) show(w *watcher, text json.RawMessage) (ended bool, err e
 type watcher struct {
 	streams
 	id, output, status string
+	// followsLog leaves an agent's questions to its log.
+	followsLog bool
 }
 
 // newOutput returns what has not been printed of the output, which may have lost its middle. An
@@ -169,6 +175,8 @@ func (w *watcher) printStatus(e *api.EffectDetail) error {
 	w.status = status + question
 	w.note("%s %s", w.id, status)
 	switch run := e.Row().LatestRun(); {
+	case question != "" && w.followsLog && runlog.OfAgent(runlog.Parse(e.Output)):
+		w.note("To read the question and answer it: triggerd runs show %s", w.id)
 	case question != "" && !run.AnswerAtURL:
 		return printBlock(w.err, "Question", question+"\n\nAnswer: triggerd runs answer "+w.id+" 'TEXT'")
 	case question != "":
