@@ -1,6 +1,8 @@
 package wording
 
 import (
+	"regexp"
+
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -16,12 +18,18 @@ func Answered(bot string, row *trigger.Effect, id string) string {
 	return text
 }
 
+// plainNo matches an answer whose author expects the denial.
+var plainNo = regexp.MustCompile(`(?i)^no($|[,.!\n])`)
+
 // Decided says in a sentence what an answer has decided; "" if it was not about a permission.
 func Decided(answer *trigger.Reply) string {
 	switch answer.Permission {
 	case trigger.PermissionAllowed:
 		return "The request was allowed."
 	case trigger.PermissionDenied:
+		if plainNo.MatchString(answer.Text) {
+			return "The request was denied."
+		}
 		return "The request was denied, because the answer is not a plain yes."
 	}
 	return ""
