@@ -2409,6 +2409,9 @@ components:
           type: string
         outcome:
           type: string
+        over_budget:
+          description: "pending: it waits for its bot's daily budget"
+          type: boolean
         person:
           description: the person who caused it, and whose worker fetches it
           type: string
@@ -2650,6 +2653,9 @@ components:
         output:
           description: the bounded log of the launch's runs, without secrets; returned only by get-effect
           type: string
+        over_budget:
+          description: "pending: it waits for its bot's daily budget"
+          type: boolean
         person:
           description: the person who caused it, and whose worker fetches it
           type: string
@@ -5735,6 +5741,9 @@ components:
           type: string
         outcome:
           type: string
+        over_budget:
+          description: "pending: it waits for its bot's daily budget"
+          type: boolean
         person:
           description: the person who caused it, and whose worker fetches it
           type: string
@@ -6455,6 +6464,9 @@ components:
           type: string
         outcome:
           type: string
+        over_budget:
+          description: "pending: it waits for its bot's daily budget"
+          type: boolean
         person:
           description: the person who caused it, and whose worker fetches it
           type: string

@@ -156,6 +156,9 @@ func whyEffect(i item) string {
 	if e.RunnerAbsent {
 		return wording.Absent.Text
 	}
+	if e.OverBudget {
+		return wording.NewWait(wording.WaitBudget).Text
+	}
 	row := e.Row()
 	if last := i.str("last_error"); last != "" { // an entry of a trigger's log
 		row.Errors = []trigger.AttemptError{{Message: last}}

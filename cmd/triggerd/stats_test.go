@@ -55,6 +55,8 @@ func TestBudgetAndStatsOnTheCommandLine(t *testing.T) {
 	o.ok(t, "apply", queueFile(t, strings.Replace(exported, "cost: 2.5", `cost: "2.75"`, 1)))
 	require.NotContains(t, o.run(t, "status").out, "no effect")
 	require.Regexp(t, `(?s)coder +1 +0 +0 +0 +0 +0 +0 +– +3.00 EUR\n.*budget of 2.75 EUR or 5,000,000 tokens`, o.ok(t, "stats", "--since", "1w"))
+	o.ok(t, "cards", "create", "Two", "--board", "work", "--column", "ready")
+	o.awaitOutput(t, "queued: the bot reached its daily budget", "runs", "ls")
 
 	o.ok(t, "bots", "edit", "coder", "--daily-cost", "", "--daily-tokens", "")
 	require.NotContains(t, o.ok(t, "export"), "daily_budget")

@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/text/format1"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -48,6 +49,7 @@ type Effect struct {
 	Run          *trigger.Run           `json:"run,omitempty" doc:"what the bot reported about its run"`
 	Worker       string                 `json:"worker,omitempty"`
 	RunnerAbsent bool                   `json:"runner_absent,omitempty" doc:"running: its unattended runner has stopped reporting"`
+	OverBudget   bool                   `json:"over_budget,omitempty" doc:"pending: it waits for its bot's daily budget"`
 	NotBefore    *time.Time             `json:"not_before,omitempty" doc:"pending: the time of the next attempt; waiting: when it is due; claimed: when the lease expires; running: when the run counts as lost without another report"`
 	Blockers     []string               `json:"blockers,omitempty" doc:"waiting: the names of the unfinished cards that block its card"`
 	Behind       string                 `json:"behind,omitempty" doc:"waiting: the id of the earlier launch that must be sent first"`
@@ -384,6 +386,7 @@ func (a *API) registerEffects(api huma.API) {
 		out.RunnerAbsent = row.RunnerAbsent(a.Store.Now())
 		out.Waits = wait.String()
 		out.Wait = string(wait.Code)
+		out.OverBudget = wait.Code == wording.WaitBudget
 		out.Blockers = row.Blockers // Waits has named them
 		out.Behind = row.Behind
 		noted := []Effect{out.Effect}

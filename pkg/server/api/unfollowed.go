@@ -15,7 +15,7 @@ func (a *API) completeEffects(ctx context.Context, tenantID string, effects []Ef
 	for i := range effects {
 		effects[i].RunnerAbsent = effects[i].Row().RunnerAbsent(a.Store.Now())
 	}
-	return errors.Join(a.nameBlockers(ctx, tenantID, effects), a.noteUnfollowed(ctx, tenantID, effects))
+	return errors.Join(a.nameBlockers(ctx, tenantID, effects), a.noteUnfollowed(ctx, tenantID, effects), a.markOverBudget(ctx, tenantID, effects))
 }
 
 // noteUnfollowed adds a note to the work of each run whose pull request no connection follows. It is

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"html/template"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -29,6 +30,8 @@ func latestWords(e *api.Effect) phrase {
 	switch {
 	case e.RunnerAbsent:
 		return phrase{wording.Sentence(wording.AbsentWait(e.Worker).String())}
+	case e.OverBudget:
+		return phrase{wording.Capital(wording.NewWait(wording.WaitBudget).Text)}
 	case e.Row().Deferred() && e.Run.Unattended() && e.Run.Deferral.Count == 0: // only for a shutdown
 		return phrase{"Resumes when a runner is free. ", linked(wording.Sentence(e.Run.Text))}
 	case e.Row().Deferred() && !e.Run.Deferral.FailsAt.IsZero():
@@ -47,7 +50,7 @@ func latestWords(e *api.Effect) phrase {
 		return phrase{"Due ", at(e.NotBefore)}
 	case e.Job() == trigger.JobProgress && e.State.Live():
 		return phrase{"Reports the launch’s progress on the issue"}
-	case e.State == trigger.StatePending && len(e.Errors) == 0 && e.NotBefore != nil && e.NotBefore.After(e.UpdatedAt):
+	case e.State == trigger.StatePending && len(e.Errors) == 0 && e.NotBefore != nil && e.NotBefore.After(time.Now()):
 		return phrase{"Starts at ", at(e.NotBefore)}
 	}
 	return timed(wording.Capital(text))

@@ -74,6 +74,7 @@ func TestW28_ALaunchSaysThatItWaitsForTheBudget(t *testing.T) {
 		const waits = "he bot reached its daily budget"
 		v.until(t, "/w/acme"+card, waits).shows(t, "8.00 EUR")
 		v.get(t, "/w/acme/boards/issues").shows(t, "coder reached its budget")
+		v.get(t, "/w/acme/runs").shows(t, waits)
 		v.get(t, "/w/acme/overview").shows(t, "coder has reached its daily budget of 7.50 EUR")
 		for _, path := range []string{"/status", card + "/explain"} {
 			require.Contains(t, s.Send(t, token, http.MethodGet, "/v1/tenants/acme"+path, "", "").Body, waits)
