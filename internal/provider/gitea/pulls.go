@@ -59,6 +59,8 @@ type inlineComment struct {
 	OldLine  int    `json:"original_position"`
 	Resolver *user  `json:"resolver"`
 	Blame    string `json:"commit_id"`
+	// ExtraLines is the number of further lines in a range. Only Forgejo has it.
+	ExtraLines int `json:"extra_lines_count"`
 }
 
 // verdicts lacks the states of pending and requested reviews.
@@ -199,7 +201,7 @@ func (c *client) readReviews(ctx context.Context, t translator, p *pullRequest, 
 			reviews = append(reviews, out)
 		}
 	}
-	f.Threads = threadsOf(inline, unread > 0)
+	f.Threads = threadsOf(inline, f.Head, unread > 0)
 	f.ThreadsKnown = true
 	f.LeftOut = unread
 	slices.Reverse(reviews)
@@ -235,7 +237,9 @@ func (c *client) inlineComments(ctx context.Context, t translator, reviewsPath s
 		})
 		place := tracker.Place{Path: e.Path, Line: cmp.Or(e.Line, e.OldLine), OldSide: e.Line == 0}
 		comment := tracker.ReviewComment{Remark: c.remark(t, &e.entry), Path: e.Path, Line: place.Line, Resolved: resolved, Conversation: true}
-		out = append(out, lineComment{ReviewComment: comment, order: e.ID, review: decimal(r.ID), line: diffLine{place, e.Blame}})
+		out = append(out, lineComment{
+			ReviewComment: comment, order: e.ID, review: decimal(r.ID), commit: r.Commit, line: diffLine{place, e.Blame}, extraLines: e.ExtraLines,
+		})
 	}
 	return out, nil
 }

@@ -10,9 +10,20 @@ import (
 // lineComment is an inline comment that was read. The server has no threads, and shows the comments on a line together.
 type lineComment struct {
 	tracker.ReviewComment
-	order  int64
-	review string
-	line   diffLine
+	order      int64
+	review     string
+	commit     string // that was reviewed
+	line       diffLine
+	extraLines int
+}
+
+func (c *lineComment) place() tracker.Place {
+	place := c.line.Place
+	if c.extraLines > 0 {
+		place.StartLine = place.Line
+		place.Line += c.extraLines
+	}
+	return place
 }
 
 // diffLine identifies a line. blame is the commit that has last changed it.
@@ -22,7 +33,7 @@ type diffLine struct {
 }
 
 // threadsOf groups the unresolved comments by their line. partial says that some reviews were not read.
-func threadsOf(comments []lineComment, partial bool) (threads []tracker.Thread) {
+func threadsOf(comments []lineComment, head string, partial bool) (threads []tracker.Thread) {
 	slices.SortFunc(comments, func(a, b lineComment) int { return cmp.Compare(a.order, b.order) })
 	index := make(map[diffLine]int)
 	for _, c := range comments {
@@ -31,9 +42,10 @@ func threadsOf(comments []lineComment, partial bool) (threads []tracker.Thread) 
 		}
 		if _, ok := index[c.line]; !ok {
 			index[c.line] = len(threads)
-			threads = append(threads, tracker.Thread{Place: c.line.Place, Partial: partial})
+			threads = append(threads, tracker.Thread{Place: c.place(), Partial: partial})
 		}
 		t := &threads[index[c.line]]
+		t.Outdated = c.commit != "" && c.commit != head // a push does not update its line
 		t.Comments = append(t.Comments, tracker.ThreadComment{Remark: c.Remark, Review: c.review})
 	}
 	return threads

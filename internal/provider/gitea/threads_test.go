@@ -132,3 +132,35 @@ func TestForgejosRunsDecideAndHaveLogs(t *testing.T) {
 	require.Equal(t, []string{"checks_failed by links"}, after("failure"))
 	require.Equal(t, "want 2, got 3", f.pulls(t)[0].Feedback.FailedChecks()[0].Log)
 }
+
+func TestForgejosThreadsHaveARange(t *testing.T) {
+	t.Parallel()
+	f := follow(t, giteatest.StandIn(t, time.Now), boardmem.New())
+	id := f.OpenPull(t, writer, "Fixes #1", "").Review(t, mona, giteatest.Commented, "", "Extract this")
+	f.respond(map[string]http.HandlerFunc{fmt.Sprintf("/reviews/%d/comments", id): func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = fmt.Fprintf(w, `[{"id": 90, "user": {"login": %[1]q}, "body": "Extract this", "path": "a.go", "position": 12, "extra_lines_count": 6},
+			{"id": 91, "user": {"login": %[1]q}, "body": "And test it", "path": "a.go", "position": 12}]`, mona)
+	}})
+	f.poll(t)
+	threads := f.pulls(t)[0].Feedback.Threads
+	require.Len(t, threads, 1)
+	require.Equal(t, tracker.Place{Path: "a.go", StartLine: 12, Line: 18}, threads[0].Place)
+}
+
+func TestAThreadSaysThatItsLinesAreOfAnEarlierCommit(t *testing.T) {
+	t.Parallel()
+	f := follow(t, giteatest.StandIn(t, time.Now), boardmem.New())
+	pull := f.OpenPull(t, writer, "Fixes #1", "")
+	pull.Review(t, mona, giteatest.Commented, "", "Rename")
+	f.poll(t)
+	require.False(t, f.pulls(t)[0].Feedback.Threads[0].Outdated)
+
+	branch, first := pull.Head(t)
+	f.Commit(t, mona, branch, "wip")
+	f.pollUntil(t, func(got *tracker.PullFeedback) bool { return got.Head != first })
+	require.True(t, f.pulls(t)[0].Feedback.Threads[0].Outdated)
+
+	pull.Review(t, mona, giteatest.Commented, "", "Still")
+	f.poll(t)
+	require.False(t, f.pulls(t)[0].Feedback.Threads[0].Outdated)
+}
