@@ -37,6 +37,8 @@ type CommitCheck struct {
 	tracker.Check
 	// Job is set for a job of GitHub Actions, and Run for a whole workflow run.
 	Job, Run int64
+	// WorkflowID is the same on each commit. Workflow is not, if the workflow sets run-name.
+	WorkflowID int64
 	// PushedBy is who has caused the first workflow run of the commit by a push, if this check belongs to a workflow.
 	PushedBy string
 
@@ -181,7 +183,7 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 			return o.Suite.ID == r.SuiteID && (check.State == tracker.CheckPassed || o.check().State != tracker.CheckPassed)
 		})
 		if !ignored[r.SuiteID] && (!hasChecks || check.State == tracker.CheckPending) {
-			all = append(all, CommitCheck{Check: check, Run: r.ID, PushedBy: pushedBy})
+			all = append(all, CommitCheck{Check: check, Run: r.ID, WorkflowID: r.WorkflowID, PushedBy: pushedBy})
 		}
 	}
 	for _, r := range checks {
@@ -193,6 +195,7 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 		}
 		if i := slices.IndexFunc(runs, func(run *result) bool { return run.SuiteID == r.Suite.ID }); i >= 0 {
 			runs[i].decide(&check.Check)
+			check.WorkflowID = runs[i].WorkflowID
 			check.PushedBy = pushedBy
 		}
 		own := ownApp != 0 && r.App.ID == ownApp

@@ -35,7 +35,7 @@ func (c *Client) WithJobs(ctx context.Context, repo string, checks []CommitCheck
 			continue
 		}
 		for _, r := range jobs {
-			job := CommitCheck{Check: r.check(), Job: r.ID}
+			job := CommitCheck{Check: r.check(), Job: r.ID, WorkflowID: check.WorkflowID}
 			job.Workflow = check.Workflow
 			all = append(all, job)
 		}

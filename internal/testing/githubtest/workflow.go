@@ -226,6 +226,9 @@ func (run *Run) object() object {
 			"id": commit, "tree_id": commit, "message": "Ship", "timestamp": run.createdAt, "author": person, "committer": person,
 		},
 	}
+	if run.workflow.Title != nil {
+		o["name"] = run.Title
+	}
 	if run.event == "dynamic" {
 		o["name"] = "Copilot code review"
 		o["path"] = "dynamic/agents/" + run.workflow.File

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -90,4 +91,24 @@ func TestACheckWithoutALogHasItsAnnotations(t *testing.T) {
 	require.Equal(t, []string{checksFailed}, v.news())
 	require.Regexp(t, `^The annotations have the details.\na.go:7: failure: It logs \*+\n(b.go:\d: notice: Unused\n){9}.*left out: 3$`, v.feedback().FailedChecks()[0].Log)
 	require.Equal(t, 1, v.Count("checks/list-annotations"))
+}
+
+func TestRunsWithTheirOwnNamesAreFoundOnTheBase(t *testing.T) {
+	withEachToken(t, func(t *testing.T, v *reviewing) {
+		runs := 0
+		runName := func(map[string]any) string {
+			runs++
+			return fmt.Sprint("Build ", runs)
+		}
+		job := githubtest.Job{Name: "test", Conclusion: "failure"}
+		for file, onBase := range map[string]string{"ci.yml": "failure", "e2e.yml": "success"} {
+			v.repo.AddWorkflow(githubtest.Workflow{File: file, Title: runName})
+			v.pull.FinishOnBase(file, onBase, job)
+			v.repo.SetRun(v.pull.RunWorkflow(file, job), "completed", "failure")
+		}
+		require.Equal(t, []string{checksFailed}, v.news())
+		failed := v.feedback().FailedChecks()
+		require.Len(t, failed, 2)
+		require.ElementsMatch(t, []tracker.CheckState{"failed", "passed"}, []tracker.CheckState{failed[0].Base, failed[1].Base})
+	})
 }

@@ -149,7 +149,7 @@ func (r *Reader) checks(ctx context.Context, c *githubapi.Client, repo string, f
 		Hook: r.Hook,
 		Base: func() ([]tracker.Check, error) {
 			_, base, err := read(f.BaseCommit)
-			return neutral(base), err
+			return namedLike(checks, base), err
 		},
 		Log: func(i int) string {
 			if log := c.Log(ctx, repo, &checks[i]); log != "" || checks[i].Provisional { // its log may still come
@@ -164,6 +164,24 @@ func (r *Reader) checks(ctx context.Context, c *githubapi.Client, repo string, f
 func neutral(checks []githubapi.CommitCheck) (out []tracker.Check) {
 	for i := range checks {
 		out = append(out, checks[i].Check)
+	}
+	return out
+}
+
+// namedLike returns the checks of the base, with the names that their workflows have in the head's failures.
+func namedLike(head, base []githubapi.CommitCheck) []tracker.Check {
+	names := make(map[int64]string)
+	for i := range head {
+		if head[i].State == tracker.CheckFailed {
+			names[head[i].WorkflowID] = head[i].Workflow
+		}
+	}
+	out := neutral(base)
+	for i := range base {
+		out[i].Workflow = cmp.Or(names[base[i].WorkflowID], base[i].Workflow)
+		if base[i].Run != 0 {
+			out[i].Name = out[i].Workflow
+		}
 	}
 	return out
 }
