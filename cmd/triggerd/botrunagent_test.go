@@ -116,9 +116,13 @@ func TestAgent_FromLabelToPullRequest(t *testing.T) {
 		agentTurn("never end", acptest.Step{Write: "login.txt", Text: "half"}, acptest.Step{Hang: true}),
 	}}, "--allow", "test -f")
 
-	require.Contains(t, s.answer("label", "deps.txt", "Always."), "\n```\necho installed > deps.txt\n```\n")
+	require.Contains(t, s.answer("label", "deps.txt", "Always."), "Run `echo installed > deps.txt`?\n")
 	s.answer("label", "Web or mobile?", "Web")
-	first, _ := s.awaitRun("label", trigger.RunSucceeded, "")
+	first, firstID := s.awaitRun("label", trigger.RunSucceeded, "")
+	require.Regexp(t, `(?s)question Run .*allowed the request.*question Web or mobile.*reply +Web.*Pushed.*Pull request.*0.25 USD`, s.ok(t, "runs", "logs", firstID))
+	shown := s.ok(t, "runs", "show", firstID)
+	require.Regexp(t, "(?s)conversation +"+first.Work.Conversation+"\n.*The whole log.*deps.txt`\\? allowed by", shown)
+	require.NotContains(t, shown, "run needs_input")
 	require.Equal(t, []string{"Web"}, s.agent.Texts("tool"))
 	require.Equal(t, result, first.Detail)
 	require.Contains(t, s.out.String(), "  test -f login.txt\n")

@@ -53,7 +53,7 @@ func TestInput_ColumnsByName(t *testing.T) {
 	require.Contains(t, o.ok(t, "cards", "show", "work-2"), "Готово of the board work")
 	require.Contains(t, o.ok(t, "events", "ls"), "In Progress → Готово")
 	require.Contains(t, o.ok(t, "triggers", "ls"), "to 👩‍💻 レビュー　待ち")
-	require.Contains(t, o.ok(t, "subs", "explain", "--card", "work-2", "--subscription", "ship"), `found to "Готово"`)
+	require.Regexp(t, `(?s)it went to Готово.* to "Готово" +no`, o.ok(t, "subs", "explain", "--card", "work-2", "--subscription", "ship"))
 	require.Contains(t, o.ok(t, "subs", "dry-run", "ship", "-o", "wide"), `wanted a move to the column "👩‍💻 レビュー　待ち"`)
 	require.Contains(t, o.ok(t, "subs", "dry-run", "ship", "--since", "1 week"), "it went to Готово")
 	require.Contains(t, o.refused(t, "cards", "move", "work-1", "--to", "Ещё QA"), "doing (In Progress)")

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -144,10 +145,18 @@ func showEffect(w io.Writer, row item) error {
 		add("waits", localTimes(e.Waits))
 	}
 	add("made good by", trigger.ShortID(e.MadeGoodBy))
-	for _, s := range run.Steps {
+	logHasQuestions := runlog.OfAgent(runlog.Parse(e.Output))
+	for i, s := range run.Steps {
+		aroundQuestion := s.State == trigger.RunNeedsInput || (s.State == trigger.RunGoing && i > 0)
+		if logHasQuestions && aroundQuestion {
+			continue
+		}
 		add("run "+string(s.State), wording.Ago(s.At)+wording.Colon(wording.StepText(&run, &s)))
 	}
 	for _, reply := range run.Replies {
+		if logHasQuestions && reply.Question != "" {
+			continue
+		}
 		add("reply", fmt.Sprintf("%s, by %s: %s", wording.Ago(reply.At), reply.By, reply.Text))
 	}
 	if state == trigger.StateRunning && !run.Exited {

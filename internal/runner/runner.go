@@ -60,7 +60,7 @@ func New(p Params) *Runner {
 		ParallelWaiting: p.ParallelWaiting, CheckServer: p.CheckServer, Failed: p.Events.Failed, Outage: p.Events.Outage,
 	}
 	puller.Asked = func(run *botkit.Run, question string) {
-		fmt.Fprintf(p.Job.Terminal, "%s: needs input on its card: %.120s\n", Name(run), wording.QuestionLine(question, true))
+		fmt.Fprintf(p.Job.Terminal, "%s: needs input on its card: %s\n", Name(run), wording.QuestionLine(question, true))
 	}
 	puller.Succeeded = func(run *botkit.Run) {
 		if p.Worktrees != nil && p.Worktrees.Deliverer != nil {

@@ -44,6 +44,7 @@ type client interface {
 // each request, and takes any object with an id for a response. So it gets only the lines that Write has checked.
 type process struct {
 	say     func(string)
+	runLog  *job.Log
 	client  client
 	conn    *acp.Connection
 	stdin   *os.File
@@ -87,7 +88,7 @@ func startProcess(j *job.Job, program program, c client, say func(string)) (*pro
 	}
 	ctx, kill := context.WithCancelCause(context.Background())
 	fromAgent, checked := io.Pipe()
-	p := &process{say: say, client: c, stdin: stdin, checked: checked, alive: ctx, kill: kill, gone: make(chan struct{})}
+	p := &process{say: say, runLog: j.Log, client: c, stdin: stdin, checked: checked, alive: ctx, kill: kill, gone: make(chan struct{})}
 	p.conn = acp.NewConnection(c.handle, writerFunc(p.send), fromAgent)
 	p.conn.SetLogger(slog.New(slog.DiscardHandler))
 	go func() {
@@ -97,9 +98,6 @@ func startProcess(j *job.Job, program program, c client, say func(string)) (*pro
 		err := j.Exec(ctx, job.Command{Line: line, Env: program.env, Stdin: input, Stdout: p, Stderr: writerFunc(p.log)})
 		if len(p.line) > 0 {
 			p.receive(append(p.line, '\n'))
-		}
-		if diagnostics := p.tail.Lines(); strings.TrimSpace(diagnostics) != "" { // all writes have returned
-			j.Log.Outcome(runlog.Runner, "The agent's program printed diagnostics.", diagnostics, failedBytes)
 		}
 		if p.err = context.Cause(ctx); p.err == nil {
 			p.err = fmt.Errorf("the agent exited before it had finished (%w)%s", cmp.Or(err, error(&job.ExitError{})), p.lastOutput())
@@ -118,6 +116,9 @@ func (p *process) close(patience time.Duration) {
 	p.kill(nil)
 	_ = p.checked.Close()
 	<-p.gone
+	if diagnostics := p.tail.Lines(); strings.TrimSpace(diagnostics) != "" {
+		p.runLog.Outcome(runlog.Runner, "The agent's program printed diagnostics.", diagnostics, failedBytes)
+	}
 }
 
 // send writes one message to the agent.

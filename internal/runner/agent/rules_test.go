@@ -79,8 +79,11 @@ func TestGrants_AsTheReferenceSays(t *testing.T) {
 	for _, row := range rows {
 		require.Equal(t, row[2] == "yes", allowing(t, "make test").grants(t.TempDir(), callOf(t, runs(strings.ReplaceAll(row[1], `\|`, "|")))), row[1])
 	}
+	guide, err := os.ReadFile("../../../docs/agents.md")
+	require.NoError(t, err)
 	for name, p := range programs {
-		require.Contains(t, string(page), fmt.Sprintf("| `%s` | `%s` | `%s` |", name, p.command, strings.TrimPrefix(p.install, "npm install --global ")))
+		require.Contains(t, string(page), fmt.Sprintf("| `%s` | `%s` |", name, p.command))
+		require.Contains(t, string(guide), fmt.Sprintf("| `%s` | `%s` |", name, strings.TrimPrefix(p.install, "npm install --global ")))
 	}
 }
 

@@ -4,6 +4,7 @@ package realagents_test
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,7 +42,8 @@ func logged(t *testing.T, m *machine) {
 	require.NotContains(t, request, m.Home)
 	m.awaitComment(t, i, workflow)
 	i.Comment(t, giteatest.Owner, "yes")
-	work := m.awaitSuccess(t, i.card, 1).Work
+	first := m.awaitSuccess(t, i.card, 1)
+	work := first.Work
 
 	log := m.shell(t, "triggerd runs logs '"+i.card.Name+"'")
 	t.Log(regexp.MustCompile(`  \| \d+\n`).ReplaceAllString(log, ""))
@@ -54,4 +56,12 @@ func logged(t *testing.T, m *machine) {
 	require.NotContains(t, log, secret)
 	require.Regexp(t, "claude-|gpt-|gemini-|scripted", work.Model)
 	require.Contains(t, log, "Worktree: "+work.Dir+"\n  | Conversation: "+work.Conversation+"\n")
+
+	if m.program.name != "claude" { // no other knows a price for its model
+		return
+	}
+	m.model.script("longer", append(slices.Repeat([]step{{run: "make test"}}, 8), writeLogin, step{say: result})...)
+	i.Comment(t, giteatest.Owner, "/fix play:longer")
+	second := m.awaitSuccess(t, i.card, 2)
+	require.InDelta(t, 1.5, *second.Usage.Cost / *first.Usage.Cost, 0.4, "a resumed round of ten steps, after one of six")
 }
