@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -209,4 +210,48 @@ func TestStorm_ALoopDoesNotExtendTheOutboxBacklog(t *testing.T) {
 	r.another("two")
 	awaitOutbox(t, store.Store)
 	require.Contains(t, r.paused(), "first")
+}
+
+// sharedOutbox is a store from which another replica sends a page, between this replica's read and its count.
+type sharedOutbox struct {
+	*boardmongo.Store
+	deleted, counting chan struct{}
+	overtaken         sync.Once
+}
+
+func (s *sharedOutbox) OutboxCount(ctx context.Context, tenantID string) (int, error) {
+	s.overtaken.Do(func() {
+		close(s.counting)
+		<-s.deleted
+	})
+	return s.Store.OutboxCount(ctx, tenantID)
+}
+
+// onePage is a store whose replica gets no documents after it has sent a page.
+type onePage struct {
+	*troubledOutbox
+	deleted chan struct{}
+}
+
+func (s onePage) OutboxDelete(ctx context.Context, entries []trigger.OutboxEntry) (int, error) {
+	if !s.down.Swap(true) {
+		defer close(s.deleted)
+	}
+	return s.Store.OutboxDelete(ctx, entries)
+}
+
+func TestStorm_AnotherReplicasPageDoesNotShortenTheBacklog(t *testing.T) {
+	t.Parallel()
+	store := testdb.Store(t)
+	r := start(t, store, guarded, "SECRET")
+	r.stop()
+	insertOutbox(t, store, withoutTimes(40)...)
+	slow := &sharedOutbox{Store: store, deleted: make(chan struct{}), counting: make(chan struct{})}
+	r.store = slow
+	r.another("slow")
+	<-slow.counting
+	r.store = onePage{&troubledOutbox{Store: store}, slow.deleted}
+	r.another("fast")
+	awaitOutbox(t, store)
+	require.Empty(t, r.paused())
 }

@@ -120,7 +120,6 @@ func (r *Reader) begin(ctx context.Context, tenantID string, page []trigger.Outb
 				return err
 			}
 			if alone, err = r.send(ctx, tenantID, page, waited); err == nil {
-				waited.left -= len(page)
 				waited.servedAt = r.events.Store.Now()
 			}
 			return err
@@ -151,6 +150,7 @@ func (r *Reader) send(ctx context.Context, tenantID string, page []trigger.Outbo
 		sent, err = r.sendValid(ctx, page, waited)
 	}
 	deleted, deleteErr := r.outbox.OutboxDelete(ctx, sent)
+	waited.left -= deleted // not the page: another replica may have deleted that before the count
 	var rejectErr error
 	for i := range page {
 		if cause := cmp.Or(page[i].Invalid, unusable); cause != nil {
