@@ -2,6 +2,7 @@ package enginetest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -79,16 +80,19 @@ func (b *Bundle) TestW28_TwoReplicasAndThreeRunners(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), wait.Deadline)
 		defer cancel()
 		var all sync.WaitGroup
+		errs := make([]error, runners)
 		for i := range runners {
 			all.Go(func() {
 				for {
 					launch, err := c.fetch(ctx, c.replicas[i%2], fmt.Sprint("runner", i))
-					if !assert.NoError(t, err) || launch == nil {
+					if errs[i] = err; err != nil || launch == nil {
 						return
 					}
 					late, _ := store.marked.Load(launch.EffectID)
 					assert.False(t, late.(bool), "it was claimed after the budget was reached")
-					assert.NoError(t, c.reportTo(c.replicas[(i+1)%2], launch, trigger.Report{State: trigger.RunSucceeded, Usage: dollars(1)}))
+					if errs[i] = c.reportTo(c.replicas[(i+1)%2], launch, trigger.Report{State: trigger.RunSucceeded, Usage: dollars(1)}); errs[i] != nil {
+						return
+					}
 					if finished.Add(1) == cards || spent.Add(1) >= limit {
 						cancel()
 					}
@@ -96,6 +100,7 @@ func (b *Bundle) TestW28_TwoReplicasAndThreeRunners(t *testing.T) {
 			})
 		}
 		all.Wait()
+		require.NoError(t, errors.Join(errs...))
 	}
 	for _, limit := range []int64{4, 9} {
 		SetBudget(t, b.Real, "bot1", trigger.Budget{Cost: float64(limit)})

@@ -3,8 +3,9 @@ package runlog
 import "strings"
 
 const (
-	// MaxBytes bounds a log, and HeadBytes is how much of the beginning of a longer one is kept.
-	MaxBytes  = 64 << 10
+	// MaxBytes bounds a log.
+	MaxBytes = 64 << 10
+	// HeadBytes is how much of the beginning of a longer one is kept.
 	HeadBytes = 16 << 10
 
 	gapLine   = "[… the middle of this log is left out: its limit is 64 KiB …]\n"

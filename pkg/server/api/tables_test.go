@@ -220,6 +220,7 @@ func badParameters() []badParameter {
 		{"list-replicas", "limit", "/v1/replicas?limit=" + in, "query.limit"},
 		{"list-cards", "tenant", "/v1/tenants/" + at + "/cards?bot=x", "path.tenant"},
 		{"list-cards", "bot", "/v1/tenants/acme/cards?bot=" + in, "query.bot"},
+		{"list-cards", "assignee", "/v1/tenants/acme/cards?bot=x&assignee=" + in + url.QueryEscape(longText), "query.assignee"},
 		{"list-cards", "after", "/v1/tenants/acme/cards?bot=x&after=" + in, "query.after"},
 		{"list-cards", "limit", "/v1/tenants/acme/cards?bot=x&limit=" + in, "query.limit"},
 		{"get-bulk", "tenant", "/v1/tenants/" + at + "/effects/bulk/x", "path.tenant"},
