@@ -53,7 +53,9 @@ func (p *program) callTool(step Step) (granted bool) {
 	case !granted:
 	case step.Run != "":
 		end = p.run(step.Run)
-	case p.perform(step) == nil:
+	case step.Tool != "":
+		end = p.useTool(step)
+	case step.Write == "" || p.write(step) == nil:
 		end["status"] = "completed"
 	}
 	p.update(with(end, object{"sessionUpdate": "tool_call_update", "toolCallId": id}))
@@ -75,9 +77,6 @@ func (p *program) run(command string) object {
 	exit := cmd.ProcessState.ExitCode()
 	raw, _ := os.ReadFile(out.Name())
 	text := string(raw)
-	content := func(text string) []object {
-		return []object{{"type": "content", "content": object{"type": "text", "text": text}}}
-	}
 	switch p.Dialect {
 	case Claude:
 		return object{"status": status, "rawOutput": text, "content": content("```\n" + strings.TrimSpace(text) + "\n```")}
@@ -195,20 +194,25 @@ func (p *program) path(step Step) string {
 	return filepath.Join(p.cwd, step.Write)
 }
 
-func (p *program) perform(step Step) error {
-	switch {
-	case step.Write != "":
-		must(os.MkdirAll(filepath.Dir(p.path(step)), 0o700))
-		return os.WriteFile(p.path(step), []byte(step.Text), 0o600)
-	case step.Tool != "":
-		text, err := p.callMCP(step)
-		if err != nil {
-			text = "error: " + err.Error()
-		}
-		p.log("tool", text)
-		return err
+func (p *program) write(step Step) error {
+	must(os.MkdirAll(filepath.Dir(p.path(step)), 0o700))
+	return os.WriteFile(p.path(step), []byte(step.Text), 0o600)
+}
+
+// useTool calls a tool of the MCP server, and returns the end of the call.
+func (p *program) useTool(step Step) object {
+	status := "completed"
+	text, err := p.callMCP(step)
+	if err != nil {
+		status = "failed"
+		text = "error: " + err.Error()
 	}
-	return nil
+	p.log("tool", text)
+	return object{"status": status, "content": content(text)}
+}
+
+func content(text string) []object {
+	return []object{{"type": "content", "content": object{"type": "text", "text": text}}}
 }
 
 // callMCP starts the client's MCP server, with only the variables that the client gave, and calls a tool.
