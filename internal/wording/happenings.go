@@ -48,7 +48,7 @@ var Happenings = []struct {
 // ACard is the subject of the events of cards.
 const ACard = "a card"
 
-// NeedsAttention has the kinds of events that tell of what waits for a person.
+// NeedsAttention has the kinds of events that require action by a person.
 var NeedsAttention = []tracker.Kind{
 	trigger.KindEffectFailed, trigger.KindEffectReconcile, trigger.KindEffectHeld, trigger.KindRunFailed, trigger.KindRunLost, trigger.KindRunNeedsInput,
 }

@@ -17,7 +17,7 @@ type Place struct {
 	Line      int `json:"line,omitempty"`
 	// OldSide is set if the lines are those of the file before the change.
 	OldSide bool `json:"old_side,omitempty"`
-	// Outdated is set if they are those of an earlier commit, and have changed since.
+	// Outdated is set if they are those of an earlier commit, and may have changed since.
 	Outdated bool `json:"outdated,omitempty"`
 }
 

@@ -162,7 +162,7 @@ func (j *Job) WorkDir() string {
 	return dir
 }
 
-// ReportPlace tells the run where the work goes on, so that a person can take it over.
+// ReportPlace reports the worktree, model and conversation, so that a person can take over.
 func (j *Job) ReportPlace() {
 	j.Run.SetWork(trigger.RunWork{Dir: j.Dir, Branch: j.Branch, Notes: j.Notes, Model: j.Model, Conversation: j.Conversation})
 }
