@@ -19,9 +19,10 @@ type actions struct {
 	*client
 	repo, commit string
 
-	listed bool
-	runs   []workflowRun
-	jobs   map[string]jobList // by the id of their run
+	listed  bool
+	listErr error
+	runs    []workflowRun
+	jobs    map[string]jobList // by the id of their run
 }
 
 type workflowRun struct {
@@ -51,30 +52,32 @@ func (l *jobList) UnmarshalJSON(data []byte) error {
 }
 
 // runOf returns the run of the job with a page; the zero value if it is unknown.
-func (a *actions) runOf(ctx context.Context, page string) workflowRun {
+func (a *actions) runOf(ctx context.Context, page string) (workflowRun, error) {
 	if !a.listed {
 		var list struct {
 			Runs []workflowRun `json:"workflow_runs"`
 		}
-		_ = a.get(ctx, "/repos/"+a.repo+"/actions/runs?head_sha="+url.QueryEscape(a.commit), &list)
+		if err := a.get(ctx, "/repos/"+a.repo+"/actions/runs?head_sha="+url.QueryEscape(a.commit), &list); !isDenied(err) {
+			a.listErr = err
+		}
 		a.runs = list.Runs
 		a.listed = true
 	}
 	for _, run := range a.runs {
 		if strings.HasPrefix(page, run.URL+"/") {
-			return run
+			return run, nil
 		}
 	}
-	return workflowRun{}
+	return workflowRun{}, a.listErr
 }
 
 // succeeded reports whether a check is a job of a workflow run that has succeeded.
-func (a *actions) succeeded(ctx context.Context, c tracker.Check) bool {
+func (a *actions) succeeded(ctx context.Context, c tracker.Check) (bool, error) {
 	if address.RunOfJob(c.URL) == "" {
-		return false
+		return false, nil
 	}
-	run := a.runOf(ctx, c.URL)
-	return cmp.Or(run.Conclusion, run.Status) == "success"
+	run, err := a.runOf(ctx, c.URL)
+	return cmp.Or(run.Conclusion, run.Status) == "success", err
 }
 
 // log returns the end of a job's log; "" if it can't be read. The job's page has the number of its run, which may
@@ -84,7 +87,7 @@ func (a *actions) log(ctx context.Context, c tracker.Check) string {
 	if runID == "" {
 		return ""
 	}
-	run := a.runOf(ctx, c.URL)
+	run, _ := a.runOf(ctx, c.URL)
 	if run.ID != 0 {
 		runID = decimal(run.ID)
 	}

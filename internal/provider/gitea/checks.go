@@ -67,13 +67,21 @@ func (c *client) readChecks(ctx context.Context, repo string, f, known *tracker.
 	f.Checks = checks
 	f.ChecksKnown = true
 	runs := &actions{client: c, repo: repo, commit: f.Head, jobs: make(map[string]jobList)}
+	var undecided error
 	for i, check := range checks {
 		switch {
 		case check.State != tracker.CheckFailed, provider.IgnoresCheck(c.Hook, check):
 		case runsOn(checks, address.RunOfJob(check.URL)):
 			checks[i].Provisional = true
-		case !known.AttemptOf(check).Counts() && runs.succeeded(ctx, check):
-			checks[i].State = provider.CheckTolerated
+		case !known.AttemptOf(check).Counts():
+			tolerated, err := runs.succeeded(ctx, check)
+			if tolerated {
+				checks[i].State = provider.CheckTolerated
+			}
+			if err != nil { // the caller stores the checks anyway, and reads them again
+				checks[i].Provisional = true
+				undecided = err
+			}
 		}
 	}
 	provider.FailureReader{
@@ -81,7 +89,7 @@ func (c *client) readChecks(ctx context.Context, repo string, f, known *tracker.
 		Base: func() ([]tracker.Check, error) { return c.listChecks(ctx, repo, f.BaseCommit) },
 		Log:  func(i int) string { return runs.log(ctx, checks[i]) },
 	}.Complete(f, known)
-	return nil
+	return undecided
 }
 
 // runsOn reports whether a job of a workflow run is pending. run is "" for a status of another system.

@@ -133,6 +133,18 @@ func TestForgejosRunsDecideAndHaveLogs(t *testing.T) {
 	require.Equal(t, "want 2, got 3", f.pulls(t)[0].Feedback.FailedChecks()[0].Log)
 }
 
+func TestAFailedJobCountsOnceItsWorkflowCanBeRead(t *testing.T) {
+	t.Parallel()
+	f := follow(t, giteatest.StandIn(t, time.Now), boardmem.New())
+	_, commit := f.OpenPull(t, writer, "Fixes #1", "").Head(t)
+	f.job(t, commit, "CI / test (pull_request)", "failure")
+	f.respond(map[string]http.HandlerFunc{"/actions/runs": withStatus(http.StatusBadGateway)})
+	require.Empty(t, f.poll(t), "the workflow may tolerate the job")
+	require.NotEmpty(t, f.notes)
+	f.respond(nil)
+	require.Equal(t, []string{"checks_failed by links"}, f.poll(t))
+}
+
 func TestForgejosThreadsHaveARange(t *testing.T) {
 	t.Parallel()
 	f := follow(t, giteatest.StandIn(t, time.Now), boardmem.New())
