@@ -100,6 +100,8 @@ func TestParseErrors(t *testing.T) {
 		{"secret of nothing", "{env: IMPLEMENTER_SECRET}", "{}", []fault{{13, bot + ".secret", "one of the two"}}},
 		{"secret without value", "{env: IMPLEMENTER_SECRET}", "", []fault{{13, bot + ".secret", "has no value"}}},
 		{"env is no text", "{env: IMPLEMENTER_SECRET}", "{env: [X]}", []fault{{13, bot + ".secret.env", "must be a string"}}},
+		{"infinite cost", "secret: {env: IMPLEMENTER_SECRET}", "daily_budget: {cost: .inf}", []fault{{13, bot + ".daily_budget.cost", "finite number"}}},
+		{"cost is no number", "secret: {env: IMPLEMENTER_SECRET}", "daily_budget: {cost: .nan}", []fault{{13, bot + ".daily_budget.cost", "finite number"}}},
 		{"provider", "provider: github", "provider: gitlab", []fault{{16, hook + ".provider", "must be one of: github"}}},
 		{"hook without columns", "        columns: {open: open, closed: done}\n", "", []fault{{15, hook + ".columns", "is required"}}},
 		{"hook columns", "{open: open, closed: done}", "{open: open, close: done}", []fault{

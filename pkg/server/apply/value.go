@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"reflect"
 	"slices"
 	"strings"
@@ -161,6 +162,10 @@ func (p *parser) value(n *yaml.Node, s *huma.Schema, path string) (any, bool) {
 		var v any
 		if err := n.Decode(&v); err != nil { // a tag may lie
 			p.errorf(n.Line, path, "must be %s", want)
+			return nil, false
+		}
+		if number, ok := v.(float64); ok && (math.IsNaN(number) || math.IsInf(number, 0)) { // JSON has neither
+			p.errorf(n.Line, path, "must be a finite number")
 			return nil, false
 		}
 		if text, ok := v.(string); ok && s.Format != "multiline" && strings.ContainsFunc(text, unicode.IsControl) {
