@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -101,7 +102,7 @@ func (p *Pages) fragment(c *call, file, name string, data any) {
 // as if the server were at the root.
 func (p *Pages) render(file, name string, data any) (string, error) {
 	var out strings.Builder
-	if err := templates[file].ExecuteTemplate(&out, name, data); err != nil {
+	if err := templates()[file].ExecuteTemplate(&out, name, data); err != nil {
 		return "", err
 	}
 	if p.public.Prefix == "" {
@@ -137,8 +138,9 @@ func errorPage(status int, detail string) *page {
 //go:embed templates assets
 var files embed.FS
 
-// templates has a set for each page: the shared templates, and the page's own.
-var templates = func() map[string]*template.Template {
+// templates returns a set for each page: the shared templates, and the page's own. They are parsed for the first
+// page, because that takes as long as the rest of a command's start.
+var templates = sync.OnceValue(func() map[string]*template.Template {
 	shared := template.Must(template.New("").Funcs(funcs).ParseFS(files, "templates/shared/*.html"))
 	out := make(map[string]*template.Template)
 	names, err := fs.Glob(files, "templates/*.html")
@@ -150,7 +152,7 @@ var templates = func() map[string]*template.Template {
 		out[strings.TrimSuffix(path.Base(name), ".html")] = set
 	}
 	return out
-}()
+})
 
 // version identifies the assets, so that browsers may keep them for ever.
 var version = func() string {
