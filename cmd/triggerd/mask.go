@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/runner/untrusted"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -19,13 +21,26 @@ import (
 // doesn't know the runner's variables.
 func (a *apiClient) Do(ctx context.Context, r client.Request, out any) (http.Header, error) { //nolint:unparam // it replaces client.Client.Do
 	if inRun() && r.Body != nil {
-		masked, err := maskBody(r, append(redact.EnvironSecrets(os.Environ()), os.Getenv(reportURLEnv)))
+		secrets := append(redact.EnvironSecrets(os.Environ()), os.Getenv(reportURLEnv))
+		masked, err := maskBody(r, append(secrets, envFileSecrets()...))
 		if err != nil {
 			return nil, fmt.Errorf("mask secrets in the request: %w", err)
 		}
 		r.Body = masked
 	}
 	return a.Client.Do(ctx, r, out)
+}
+
+// envFileSecrets returns the secrets in the environment files of the working directory, which an agent may quote.
+func envFileSecrets() (secrets []string) {
+	const maxBytes = 1 << 20
+	variants, _ := filepath.Glob(".env.*")
+	for _, name := range append(variants, ".env") {
+		target, _ := filepath.EvalSymlinks(name)
+		text, _ := untrusted.Read(target, maxBytes) // most projects have none
+		secrets = append(secrets, redact.EnvironSecrets(redact.EnvFileVariables(string(text)))...)
+	}
+	return secrets
 }
 
 // Post is that of client.Client, through Do.

@@ -22,6 +22,7 @@ func TestScript_CommandsMaskTheRunnersSecrets(t *testing.T) {
 	runner, out := spawn(t, setup, s.runner(`set -e
 triggerd cards label work-1 --add "db:$DB_PASSWORD" --add "a:$LIST_TOKEN:b"
 triggerd cards comment work-1 "comment $DB_PASSWORD"
+(cd `+t.TempDir()+`; echo 'export MAIL_SECRET="hunter66"' > .env.local; triggerd cards comment work-1 "quoted hunter66")
 export TRIGGERD_TOKEN=$(cat `+s.flags[3]+`)
 triggerd cards create "title $DB_PASSWORD" --board work --column staging --body "body $DB_PASSWORD" --label "$DB_PASSWORD" --assignee "a$LIST_TOKEN" --link "link:$DB_PASSWORD"
 triggerd cards edit work-1 --title "edited $DB_PASSWORD" --body "$DB_PASSWORD" --link "$DB_PASSWORD"
@@ -39,7 +40,7 @@ triggerd bots create other --url https://bot.example --body 'env=staging'`)...)
 	}
 	stored := strings.Join(outputs, "")
 	require.NotContains(t, stored, "hunter")
-	for _, want := range []string{"db:***", "a:***", "***:b", "comment ***", "title ***", "body ***", "edited ***", "bulk:***", "link:***", "note ***", "9007199254740993"} {
+	for _, want := range []string{"db:***", "a:***", "***:b", "comment ***", "quoted ***", "title ***", "body ***", "edited ***", "bulk:***", "link:***", "note ***", "9007199254740993"} {
 		require.Contains(t, stored, want)
 	}
 	require.Contains(t, s.ok(t, "bots", "show", "other", "-o", "json"), "env=staging", "configuration is stored as written")

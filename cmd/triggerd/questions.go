@@ -51,6 +51,7 @@ func attachRun() (*botkit.Run, error) {
 	if err != nil {
 		return nil, errBadReportURL
 	}
+	run.MaskAlso(envFileSecrets)
 	return run, nil
 }
 

@@ -26,12 +26,12 @@ var foreignText = []string{
 	"internal/provider/report.go",          // the marker in comments on trackers, which is a format
 	"internal/runner/deliver/pull.go",      // the footer of a description, which is a format
 	"internal/runner/deliver/push.go",      // git push
-	"internal/runner/deliver/secrets.go",   // .env files
 	"internal/runner/git/lfs.go",           // the pointers of Git LFS
 	"internal/runner/git/ssh.go",           // ssh -G
 	"internal/runner/project/node.go",      // the placeholder of npm init
 	"internal/runner/worktree/history.go",  // the trailers of commits
 	"internal/text/checktext/checktext.go", // the statuses of other services
+	"internal/text/redact/envfile.go",      // .env files
 	"internal/text/yamlinput/yamlinput.go", // the YAML parser
 	"pkg/trigger/match/when.go",            // the CEL compiler
 	"pkg/launch/failure.go",                // crypto/tls

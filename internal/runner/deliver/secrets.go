@@ -3,7 +3,6 @@ package deliver
 import (
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -11,9 +10,6 @@ import (
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// plainWord matches the placeholders of a development set-up, such as "password".
-var plainWord = regexp.MustCompile(`^[A-Za-z_-]{0,12}$`)
 
 // secrets are the values that the runner knows to be secret. It is safe for concurrent use.
 type secrets struct {
@@ -48,12 +44,8 @@ func (s *secrets) addVariable(variable string) {
 
 // addEnvFile adds the variables of an environment file.
 func (s *secrets) addEnvFile(text string) {
-	for line := range strings.Lines(text) {
-		name, value, _ := strings.Cut(strings.TrimPrefix(line, "export "), "=")
-		value, _, _ = strings.Cut(value, " #")
-		if value = strings.Trim(value, " \t\r\n'\""); !plainWord.MatchString(value) {
-			s.addVariable(strings.TrimSpace(name) + "=" + value)
-		}
+	for _, variable := range redact.EnvFileVariables(text) {
+		s.addVariable(variable)
 	}
 }
 

@@ -1,6 +1,7 @@
 package worktree
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -52,10 +53,8 @@ func (w *Worktree) Prepare(ctx context.Context, commit string, setup func() erro
 	if err := w.UpdateSubmodules(ctx); err != nil {
 		return err
 	}
-	if err := setup(); err != nil {
-		return err
-	}
-	return w.noteLeftovers(ctx)
+	setupErr := setup() // even if it fails, its output may have the secrets of its files
+	return cmp.Or(setupErr, w.noteLeftovers(context.WithoutCancel(ctx)))
 }
 
 // Switch makes a branch the worktree's, and creates it at start if it is missing. Uncommitted changes move

@@ -160,3 +160,16 @@ func TestRepository_WhatScriptsDo(t *testing.T) {
 	require.Contains(t, s.round(succeeded, "git init -q app; cd app; echo x > a; "+commit+"; cd ..; "+commit).Text, nested)
 	require.Contains(t, s.repo.Pulls()[0].Body, nested)
 }
+
+func TestRepository_TheSecretsOfTheSetupStayMasked(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.repo.Push(t, "main", "echo .env >> .gitignore")
+	s.runner(s.repo.Clone(t), "--pull-request", "--setup", `echo API_KEY=swordfish42 > .env; echo "rejected: $(cut -d= -f2 .env)"; test -f "$SITE/repaired"`)
+	require.NotContains(t, s.failure("true"), "swordfish")
+	require.Contains(t, s.cli("runs", "logs", s.latest().ID), "rejected: ***")
+
+	s.write("repaired", "")
+	s.start("ship", `key=$(cut -d= -f2 .env); triggerd runs ask "Is $key valid?"`)
+	require.Contains(t, s.question(), "Is *** valid?")
+}
