@@ -11,7 +11,10 @@ import (
 // RunOutputPut implements trigger.RunOutputs.
 func (s *Store) RunOutputPut(_ context.Context, output *trigger.RunOutput) error {
 	defer s.lock()()
-	s.outputs.put(key{output.TenantID, output.EffectID}, *output)
+	id := key{output.TenantID, output.EffectID}
+	if stored := s.outputs.get(id); stored == nil || stored.Generation <= output.Generation {
+		s.outputs.put(id, *output)
+	}
 	return nil
 }
 

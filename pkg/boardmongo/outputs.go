@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -17,8 +18,13 @@ const collOutputs = "run_outputs"
 func (s *Store) RunOutputPut(ctx context.Context, output *trigger.RunOutput) error {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
-	_, err := s.db.Collection(collOutputs).ReplaceOne(ctx, outputFilter(output.TenantID, output.EffectID),
-		doc[trigger.RunOutput]{output.EffectID, *output}, options.Replace().SetUpsert(true))
+	notLater := bson.E{Key: "generation", Value: bson.D{{Key: "$lte", Value: output.Generation}}}
+	filter := append(outputFilter(output.TenantID, output.EffectID), notLater)
+	replacement := doc[trigger.RunOutput]{output.EffectID, *output}
+	_, err := s.db.Collection(collOutputs).ReplaceOne(ctx, filter, replacement, options.Replace().SetUpsert(true))
+	if mongo.IsDuplicateKeyError(err) { // the stored output is a later one, or was inserted just now
+		_, err = s.db.Collection(collOutputs).ReplaceOne(ctx, filter, replacement)
+	}
 	if err != nil {
 		return fmt.Errorf("save the output of %s: %w", output.EffectID, err)
 	}

@@ -178,7 +178,7 @@ func (e *Effect) RunLasts(generation int, claim string, bot *BotSpec, now time.T
 
 const (
 	// RunOutputMaxBytes is how much of a run's output is kept: the beginning and the end.
-	RunOutputMaxBytes = 64 << 10
+	RunOutputMaxBytes = runlog.MaxBytes
 	// outputAfterEnd is how long after the end of its run a bot may still send the output.
 	outputAfterEnd = 10 * time.Minute
 )
@@ -196,7 +196,7 @@ type RunOutput struct {
 // RunOutputs is an optional interface of a Store. It keeps outputs apart from their rows, so that
 // lists and claims don't read them. EffectRemoveMany and TenantPurge delete them with the rows.
 type RunOutputs interface {
-	// RunOutputPut stores the output of a row, and replaces an earlier one.
+	// RunOutputPut stores the output of a row, and replaces an earlier one. It keeps that of a later Generation.
 	RunOutputPut(ctx context.Context, output *RunOutput) error
 	// RunOutputGet returns the output of a row, or tracker.ErrNotFound.
 	RunOutputGet(ctx context.Context, tenantID, effectID string) (*RunOutput, error)
