@@ -52,11 +52,7 @@ func RunCost(run *trigger.Run) string {
 	if run == nil || run.Usage == nil || run.Usage.Cost == nil {
 		return ""
 	}
-	costs := []string{money(*run.Usage.Cost, run.Usage.Currency)}
-	for _, other := range run.Usage.OtherCosts {
-		costs = append(costs, money(other.Cost, other.Currency))
-	}
-	return strings.Join(costs, " and ")
+	return Costs(run.Usage.Costs()...)
 }
 
 // markup finds code fences, the marks of headings, and text in bold or as code.
