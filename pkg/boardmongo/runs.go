@@ -27,8 +27,16 @@ var recordFields = asc(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projecti
 
 // tried matches the rows that ClaimParams.Tried selects. Its key is not $or, which a routing uses.
 var tried = bson.E{Key: "$and", Value: bson.A{bson.D{{Key: "$or", Value: bson.A{
-	bson.D{{Key: "run", Value: exists}}, bson.D{{Key: "maybe_sent", Value: true}}, bson.D{{Key: "failing_since", Value: exists}},
+	bson.D{{Key: "maybe_sent", Value: true}},
+	bson.D{{Key: "failing_since", Value: exists}},
+	bson.D{{Key: "run", Value: exists}, {Key: "run.deferral.count", Value: bson.D{{Key: "$ne", Value: 0}}}}, // also without a deferral
+	bson.D{{Key: "run.started_at", Value: exists}},
+	bson.D{{Key: "run.usage.cost", Value: positive}},
+	bson.D{{Key: "run.usage.input_tokens", Value: positive}},
+	bson.D{{Key: "run.usage.output_tokens", Value: positive}},
 }}}}}
+
+var positive = bson.D{{Key: "$gt", Value: 0}}
 
 // RunsList implements trigger.RunIndex.
 func (s *Store) RunsList(ctx context.Context, tenantID, botID, beforeID string, limit int) ([]trigger.Effect, error) {

@@ -85,5 +85,29 @@ func (b *Bot) BudgetUsed(ctx context.Context, outbox EffectOutbox, now time.Time
 	return used, nil
 }
 
-// Begun reports whether the launch has had a run, or its bot may have started one.
-func (e *Effect) Begun() bool { return e.Run != nil || e.MaybeSent }
+// Begun reports whether the launch has had a run, or its bot may have started one. Runs that were deferred before
+// they used anything don't count, or an outage would exempt a whole queue from the budget.
+func (e *Effect) Begun() bool {
+	onlyDeferred := e.ResumesDeferred() && !e.Run.Usage.positive()
+	return e.MaybeSent || (e.Run != nil && !onlyDeferred)
+}
+
+// positive reports whether a usage, which may be nil, has tokens or a cost above zero.
+func (u *RunUsage) positive() bool {
+	tokens, _ := u.Tokens()
+	hasCost := u != nil && u.Cost != nil && *u.Cost > 0
+	return tokens > 0 || hasCost
+}
+
+// DeferralsCount reports whether the row has deferrals that use up its bot's retry_for.
+func (e *Effect) DeferralsCount() bool { return e.ResumesDeferred() && e.Run.Deferral.Count > 0 }
+
+// AwaitBudgetStep returns the step after which a claimed row's deferrals no longer count, because it now waits for
+// the budget.
+func (e *Effect) AwaitBudgetStep() Step {
+	run := e.LatestRun()
+	run.Deferral = &Deferral{Since: run.Deferral.Since, Until: run.Deferral.Until}
+	run.Text = "the bot has reached its daily budget"
+	run.Detail = ""
+	return SetField("run", &run, StateClaimed)
+}

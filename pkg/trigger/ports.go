@@ -156,7 +156,7 @@ type ClaimParams struct {
 	Slot string
 	// Slotted claims only rows that have a slot.
 	Slotted bool
-	// Tried claims only rows that have Begun, or have a FailingSince (W28, budget).
+	// Tried claims only rows that have Begun, have a FailingSince, or whose DeferralsCount (W28, budget).
 	Tried bool
 	// NotCards has the cards, by id, whose rows are not claimed.
 	NotCards map[string]bool
@@ -166,7 +166,8 @@ type ClaimParams struct {
 
 // Selects reports whether the claim is for a row with such a slot, or without one, and card.
 func (p *ClaimParams) Selects(row *Effect) bool {
-	if p.Tried && !row.Begun() && row.FailingSince.IsZero() {
+	usesRetryFor := !row.FailingSince.IsZero() || row.DeferralsCount()
+	if p.Tried && !row.Begun() && !usesRetryFor {
 		return false
 	}
 	return (p.Slot == "" || row.Slot == "") && (!p.Slotted || row.Slot != "") && !p.NotCards[row.CardID] && p.Routing.Selects(row)

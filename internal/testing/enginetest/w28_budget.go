@@ -149,3 +149,32 @@ func (b *Bundle) TestW28_AReportDuringAClaimCounts(t *testing.T) {
 	c.report(first, trigger.Report{State: trigger.RunSucceeded, Usage: &trigger.RunUsage{InputTokens: new(int64(99)), Cost: new(50.0), Currency: "EUR"}})
 	require.Equal(t, "second", c.begin().Card.ID, "neither yesterday's tokens nor another currency count")
 }
+
+// An outage defers one launch after the other, before any of them has cost anything.
+func (b *Bundle) TestW28_ALaunchThatWasOnlyDeferredWaits(t *testing.T) {
+	tier.Slow(t)
+	c := b.newCrew(t, b.Faults)
+	SetBudget(t, b.Real, "bot1", trigger.Budget{Cost: 5})
+	for _, card := range []string{"costly", "limited", "shut-down"} {
+		c.queue(card)
+	}
+	costly, limited, shutDown := c.begin(), c.begin(), c.begin()
+	c.report(limited, trigger.Report{State: trigger.RunDeferred, Text: "rate limit", Usage: dollars(0)})
+	c.report(shutDown, trigger.Report{State: trigger.RunDeferred, ShutDown: true})
+	c.report(costly, trigger.Report{State: trigger.RunSucceeded, Usage: dollars(5)})
+	c.Pass(time.Minute)
+	c.fetchesNothing()
+	before := c.settled()
+	require.Contains(t, before[1].Run.Text, "daily budget")
+	c.fetchesNothing()
+	require.Equal(t, before, c.Rows(t), "no row was claimed again")
+
+	c.nextNoon()
+	c.Pass(time.Hour)
+	for _, launch := range []*trigger.LaunchBody{c.begin(), c.begin()} {
+		c.report(launch, trigger.Report{State: trigger.RunDeferred, Text: "rate limit"})
+	}
+	for _, row := range c.Rows(t)[1:] {
+		require.True(t, row.Deferred(), "the wait has used up retry_for: %s", row.Run.Text)
+	}
+}

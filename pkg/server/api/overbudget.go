@@ -13,7 +13,8 @@ func (a *API) markOverBudget(ctx context.Context, tenantID string, effects []Eff
 	queued := make(map[string][]*Effect)
 	for i := range effects {
 		e := &effects[i]
-		isNew := e.State == trigger.StatePending && e.Run == nil && e.Attempts == 0
+		maybeSent := e.Attempts > 0
+		isNew := e.State == trigger.StatePending && !maybeSent && !e.Row().Begun()
 		if isNew && e.Job() == trigger.JobLaunch && e.Bot != "" {
 			queued[e.Bot] = append(queued[e.Bot], e)
 		}

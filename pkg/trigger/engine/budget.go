@@ -44,6 +44,6 @@ func (c *candidate) checkBudget(ctx context.Context) (*Obstacle, error) {
 		return nil, rows.Lookup(err)
 	}
 	obstacle := postpone(recentFor)
-	obstacle.anew = !c.row.FailingSince.IsZero() // otherwise the wait would use up retry_for
+	obstacle.restartsRetries = true
 	return obstacle, nil
 }

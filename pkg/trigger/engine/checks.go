@@ -77,8 +77,8 @@ type Obstacle struct {
 	departure *trigger.Departure
 	// screened is set if the row has to move into its bot's lane.
 	screened bool
-	// anew is set if a pending row's failed attempts no longer count.
-	anew bool
+	// restartsRetries is set if the wait must not use up retry_for: earlier failures and deferrals no longer count.
+	restartsRetries bool
 }
 
 func endAs(outcome trigger.Outcome) *Obstacle {

@@ -267,7 +267,12 @@ func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *Obstacle
 		}
 		row.Lane = trigger.LaneBot(c.bot.ID)
 	}
-	if o.anew {
+	if o.restartsRetries && row.DeferralsCount() {
+		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), row.AwaitBudgetStep()); err != nil {
+			return Evaluation{Err: rows.Lookup(err)}
+		}
+	}
+	if o.restartsRetries && !row.FailingSince.IsZero() {
 		return Evaluation{Again: o.Wait}
 	}
 	if o.State == trigger.StatePending {

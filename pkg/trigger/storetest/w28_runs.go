@@ -56,3 +56,39 @@ func (b *suite) TestW28_RunIndex(t *testing.T) {
 	claim := trigger.ClaimParams{TenantID: tenant, Lane: lane, ClaimID: "c", Now: now, LeaseEnd: now.Add(time.Minute), Limit: 10, Tried: true}
 	require.ElementsMatch(t, []int{0, 1, 2, 3, 4, 5}, places(b.store.EffectClaim(ctx, claim)))
 }
+
+func (b *suite) TestW28_DeferredRowsThatAreTried(t *testing.T) {
+	if _, ok := b.store.(trigger.RunIndex); !ok {
+		t.Skip("the store does not implement trigger.RunIndex, so bots can have no budget")
+	}
+	now := b.store.Now()
+	uncounted := &trigger.Deferral{Since: now, Until: now}
+	var want []string
+	for i, c := range []struct {
+		run   trigger.Run
+		tried bool
+	}{
+		{trigger.Run{Deferral: uncounted}, false},
+		{trigger.Run{Deferral: uncounted, Usage: &trigger.RunUsage{Cost: new(0.0), InputTokens: new(int64(0))}}, false},
+		{trigger.Run{Deferral: &trigger.Deferral{Since: now, Until: now, Count: 1}}, true},
+		{trigger.Run{Deferral: uncounted, StartedAt: now}, true},
+		{trigger.Run{Deferral: uncounted, Usage: &trigger.RunUsage{Cost: new(0.01)}}, true},
+		{trigger.Run{Deferral: uncounted, Usage: &trigger.RunUsage{InputTokens: new(int64(1))}}, true},
+		{trigger.Run{Deferral: uncounted, Usage: &trigger.RunUsage{OutputTokens: new(int64(1))}}, true},
+	} {
+		row := effect(i+1, lane, now)
+		row.Run = &c.run
+		b.materialize(t, row)
+		if c.tried {
+			want = append(want, row.ID)
+		}
+	}
+	claim := trigger.ClaimParams{TenantID: tenant, Lane: lane, ClaimID: "c", Now: now, LeaseEnd: now.Add(time.Minute), Limit: 10, Tried: true}
+	claimed, err := b.store.EffectClaim(t.Context(), claim)
+	require.NoError(t, err)
+	var got []string
+	for i := range claimed {
+		got = append(got, claimed[i].ID)
+	}
+	require.ElementsMatch(t, want, got)
+}
