@@ -82,6 +82,7 @@ func newClone(t *testing.T, gitea *giteatest.Server, p program) *machine {
 	m.Story = &story.Story{Params: story.Params{Home: home, Env: []string{"HOME=" + home}, Patience: 4 * time.Minute}}
 	token := gitea.Token(t, giteatest.Robot, "write:repository", "read:issue", "read:user")
 	m.env = append(os.Environ(), "HOME="+home, "GITEA_TOKEN="+token)
+	m.env = append(m.env, "NODE_COMPILE_CACHE=/tmp/node-cache") // agents start faster with it
 	for _, variable := range p.env {
 		m.env = append(m.env, strings.ReplaceAll(variable, "MODEL", m.model.url))
 	}
