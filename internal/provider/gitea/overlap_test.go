@@ -1,8 +1,14 @@
 package gitea_test
 
 import (
+	"fmt"
+	"io"
+	"maps"
 	"net/http"
+	"net/http/httptest"
+	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -40,4 +46,57 @@ func TestAnOvertakenReadingLosesNoFailedCheck(t *testing.T) {
 	issue := &tracker.External{Repo: f.Name, Number: pull.Number, URL: f.pulls(t)[0].URL, PullRequest: true}
 	require.NoError(t, inbound.New(params).CatchUp(t.Context(), f.hook, issue))
 	require.Equal(t, []string{"checks_failed by links"}, f.fired(t))
+}
+
+// rewrite replaces what an expression matches in the responses for a path.
+func (f *following) rewrite(path, expression, replacement string) {
+	f.respond(map[string]http.HandlerFunc{path: func(w http.ResponseWriter, r *http.Request) {
+		original := httptest.NewRecorder()
+		f.Serve(original, r)
+		maps.Copy(w.Header(), original.Header())
+		w.Header().Del("Content-Length")
+		_, _ = io.WriteString(w, regexp.MustCompile(expression).ReplaceAllString(original.Body.String(), replacement))
+	}})
+}
+
+// If Gitea is killed during a push, its database lacks the branch that git has.
+func TestAPullRequestNamesABranchThatGiteaHasNotRecorded(t *testing.T) {
+	t.Parallel()
+	f := follow(t, giteatest.StandIn(t, time.Now), inMemory(t))
+	branch, _ := f.OpenPull(t, writer, "Fixes #1", "").Head(t)
+	f.rewrite("/pulls/2", `"ref":("`+regexp.QuoteMeta(branch)+`")`, `"ref":"refs/pull/2/head","label":$1`)
+	f.poll(t)
+	require.Equal(t, branch, f.pulls(t)[0].Feedback.Branch)
+}
+
+// Gitea reads the issues of a list before their labels. So a label that is set in between comes with the time of
+// the change before it.
+func TestALabelSetWhileAListIsReadFiresOnce(t *testing.T) {
+	t.Parallel()
+	for label, want := range map[string]tracker.Kind{"status/Ready": tracker.KindMoved, "bug": tracker.KindLabeled} {
+		t.Run(string(want), func(t *testing.T) {
+			t.Parallel()
+			var ahead atomic.Int64
+			server := giteatest.StandIn(t, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) })
+			f := follow(t, server, inMemory(t))
+			before := fmt.Sprintf(`"updated_at":%q`, time.Now().UTC().Format(time.RFC3339))
+			from := f.read
+
+			f.store.ahead = 2 * time.Minute
+			ahead.Store(int64(f.store.ahead))
+			f.issue.Label(t, mona, label)
+			f.rewrite("/issues", `"updated_at":"[^"]*"`, before)
+			f.poll(t)
+			f.respond(nil)
+			f.poll(t)
+
+			events, err := f.store.EventList(t.Context(), "acme", from, f.read)
+			require.NoError(t, err)
+			var got []string
+			for i := range events {
+				got = append(got, fmt.Sprint(events[i].Kind, " by ", events[i].Actor.ID))
+			}
+			require.Equal(t, []string{fmt.Sprint(want, " by ", mona)}, got)
+		})
+	}
 }

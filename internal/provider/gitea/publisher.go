@@ -34,7 +34,8 @@ func (p Provider) publisher(server string) publisher {
 
 func tokensPage(server string) string { return server + "/user/settings/applications" }
 
-// branchOf returns the branch of a pull request. Once that is deleted, only the label has its name.
+// branchOf returns the branch of a pull request. Only the label has its name once it is deleted, or if the
+// server stopped during its first push.
 func branchOf(ref, label string) string {
 	if strings.HasPrefix(ref, "refs/pull/") {
 		return label

@@ -31,9 +31,10 @@ type pullRequest struct {
 }
 
 type branch struct {
-	Ref  string `json:"ref"`
-	SHA  string `json:"sha"`
-	Repo struct {
+	Ref   string `json:"ref"`
+	Label string `json:"label"`
+	SHA   string `json:"sha"`
+	Repo  struct {
 		FullName string `json:"full_name"`
 	} `json:"repo"`
 }
@@ -83,7 +84,7 @@ func unlessDenied(err error) error {
 
 // feedback returns what the pull request itself says, apart from its mergeability.
 func (p *pullRequest) feedback() *tracker.PullFeedback {
-	f := &tracker.PullFeedback{Head: p.Head.SHA, Branch: p.Head.Ref, Base: p.Base.Ref, BaseCommit: p.Base.SHA, OpenedAt: p.CreatedAt.UTC()}
+	f := &tracker.PullFeedback{Head: p.Head.SHA, Branch: branchOf(p.Head.Ref, p.Head.Label), Base: p.Base.Ref, BaseCommit: p.Base.SHA, OpenedAt: p.CreatedAt.UTC()}
 	if p.State == stateClosed {
 		f.ClosedAt = cmp.Or(p.ClosedAt, p.UpdatedAt).UTC()
 	}

@@ -121,9 +121,24 @@ func (c *client) Read(ctx context.Context, x *tracker.External, since time.Time)
 	return c.complete(ctx, x.Repo, &i, since)
 }
 
-// complete reads what a snapshot lacks, and returns the report. That comes with an error if people's access
+// complete returns the report of a snapshot, and reads an issue again that has changed meanwhile. Gitea reads an
+// issue's labels and assignees after its time, and a change with an earlier time would be reported twice.
+func (c *client) complete(ctx context.Context, repo string, i *issue, since time.Time) (*provider.Report, error) {
+	r, err := c.readReport(ctx, repo, i, since)
+	afterSnapshot := func(a provider.Action) bool { return a.At.After(i.UpdatedAt) }
+	if r == nil || !slices.ContainsFunc(r.Actions, afterSnapshot) {
+		return r, err
+	}
+	var current issue
+	if err := c.shortening().get(ctx, issuePath(&r.Issue.External), &current); err != nil {
+		return nil, err
+	}
+	return c.readReport(ctx, repo, &current, since)
+}
+
+// readReport reads what a snapshot lacks, and returns the report. That comes with an error if people's access
 // or the blockers are unknown.
-func (c *client) complete(ctx context.Context, repo string, i *issue, since time.Time) (_ *provider.Report, err error) {
+func (c *client) readReport(ctx context.Context, repo string, i *issue, since time.Time) (_ *provider.Report, err error) {
 	// The server ignores case, but the names of cards should not depend on how the hook has it.
 	t := translator{hook: c.Hook, repo: cmp.Or(i.Repository.FullName, repo)}
 	if t.statuses, err = c.statuses(ctx); err != nil {

@@ -284,7 +284,8 @@ type pullRequest struct {
 	URL         string `json:"html_url"`
 	Number      int64
 	Title, Body string
-	Head        struct{ Ref string }
+	// Ref is not the branch if Gitea was killed during its push, but Label is.
+	Head struct{ Ref, Label string }
 }
 
 func (m *machine) pullRequests(t *testing.T) (pulls []pullRequest) {

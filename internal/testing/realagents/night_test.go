@@ -238,6 +238,7 @@ func (n *night) checkTheMorning(t *testing.T) {
 	t.Helper()
 	for _, i := range n.issues {
 		n.Await(t, i.Name()+" in review", func() bool { return slices.Equal(i.State(t).Labels, []string{"status/Review"}) })
+		require.Len(t, n.Launches(t, i.card), 1, "one label starts one launch")
 	}
 	pulls := n.pullRequests(t)
 	require.Len(t, pulls, nightCards)
@@ -245,7 +246,7 @@ func (n *night) checkTheMorning(t *testing.T) {
 	finished := make(map[string]int)
 	for _, pull := range pulls {
 		git := func(format string) string {
-			return strings.TrimSpace(n.shell(t, "git -C ~/morning "+fmt.Sprintf(format, pull.Head.Ref)))
+			return strings.TrimSpace(n.shell(t, "git -C ~/morning "+fmt.Sprintf(format, pull.Head.Label)))
 		}
 		require.Contains(t, pull.Body, "`npm test` passed on "+git("rev-parse %s"))
 		require.Equal(t, "module.exports = require('twice')(21)", git("show %s:src/answer.js"))
