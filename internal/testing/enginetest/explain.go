@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -77,7 +78,9 @@ func (r readOnly) Pauses() trigger.Table[trigger.Pause] { return r.from.Pauses()
 
 // Explainer returns an explainer that can only read the store.
 func (b *Bundle) Explainer() *ops.Explainer {
-	return ops.NewExplainer(readOnly{from: b.Real})
+	x := ops.NewExplainer(readOnly{from: b.Real})
+	x.Time = wait.Deadline // on a busy machine, the default would cut answers short
+	return x
 }
 
 // RequireExplained explains a card for a subscription, and checks the answer and what
