@@ -345,6 +345,11 @@ func (j *journal) check(t *testing.T, events []trigger.Event) {
 			require.Empty(t, own, "was refused, and is in the log: %s", e)
 		default:
 			is := at[rev{e.card, e.rev}]
+			// A call that changes nothing returns the card's revision. That has no event if the end of a launch
+			// has only touched the card, which is then as in the event before.
+			for n := e.rev - 1; is == nil && len(own) == 0 && n > 0; n-- {
+				is = at[rev{e.card, n}]
+			}
 			require.NotNil(t, is, "was answered, and is not in the log: %s", e)
 			require.True(t, e.holds(is.After), "was answered, and is otherwise in the log: %s: %+v", e, is.After)
 			require.True(t, len(own) == 0 || own[0] == is, "is in the log as another change: %s", e)
