@@ -304,6 +304,17 @@ func becomes(why ops.Answer, row *trigger.Effect) bool {
 	return why == ops.AnswerOneShotSpent && row.Outcome == trigger.OutcomeOneShotSpent
 }
 
+// waitsWithoutLabels reports whether a row waits for its bot, such as for a runner, and its card has none of
+// its one-shot labels left. Its first attempt will end it.
+func (w *previewed) waitsWithoutLabels(t *testing.T, row *trigger.Effect) bool {
+	t.Helper()
+	card, err := tracker.CardGet(t.Context(), w.store, "acme", row.CardID)
+	require.NoError(t, err)
+	wanted := engine.WantedLabels(row)
+	unattempted := row.State == trigger.StatePending && row.Attempts == 0
+	return unattempted && len(wanted) > 0 && !slices.ContainsFunc(wanted, card.HasLabel)
+}
+
 func (w *previewed) compare(t *testing.T, cardID string, rev int64, said *ops.Preview) {
 	t.Helper()
 	events, err := w.store.EventListByCard(t.Context(), "acme", cardID, 1_000_000, 100)
@@ -326,7 +337,8 @@ func (w *previewed) compare(t *testing.T, cardID string, rev int64, said *ops.Pr
 		require.NotNil(t, row, "%+v: %+v", f, events[at])
 		// If another launch takes all of its labels, the row's attempt races with that one's write to the card.
 		outrun := f.Why != "" && len(f.Spends) == 0 && row.Outcome == trigger.OutcomeOneShotSpent
-		require.True(t, outrun || becomes(f.Why, row), "%+v became %s %s %s\n%+v", f, row.State, row.Reason, row.Outcome, said)
+		doomed := f.Why == ops.AnswerOneShotSpent && w.waitsWithoutLabels(t, row)
+		require.True(t, outrun || doomed || becomes(f.Why, row), "%+v became %s %s %s\n%+v", f, row.State, row.Reason, row.Outcome, said)
 		require.Equal(t, f.Why == "", f.Short == "")
 		if f.Why == "" {
 			require.Equal(t, len(f.Spends) > 0, row.ConsumeMarked, "%+v", f)
