@@ -66,7 +66,7 @@ test: tools bin/testdb ## All suites, the random ones with fixed seeds; installs
 	@bwrap --unshare-all --ro-bind / / --proc /proc true 2>/dev/null || echo "This machine can't have a sandbox, so only the refusal of --sandbox was tested."
 
 .PHONY: soak
-soak: tools bin/testdb ## The long tests, within an hour (PARTS="cuts chaos" runs some; PARTS=list names all)
+soak: tools bin/testdb ## The long tests (PARTS="cuts chaos" runs some; PARTS=list names all)
 	@scripts/soak $(PARTS)
 
 .PHONY: tools
