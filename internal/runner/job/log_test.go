@@ -32,3 +32,16 @@ func TestLog_AnEntryBeginsItsOwnLine(t *testing.T) {
 	log.Note("Pushed.")
 	require.Regexp(t, `^50%\n\S+ triggerd Pushed.\n$`, out.String())
 }
+
+// The secrets of a set-up's .env are known only after its error has been worded.
+func TestW29_AnErrorKeepsNoPartOfAWord(t *testing.T) {
+	t.Parallel()
+	const secret = "swordfish42"
+	for after := range 300 {
+		var tail Tail
+		_, _ = tail.Write([]byte("rejected " + secret + " " + strings.Repeat("x", after) + " end"))
+		masked := strings.ReplaceAll(tail.Suffix(), secret, "***")
+		require.NotContains(t, masked, "2")
+		require.Contains(t, masked, "end")
+	}
+}

@@ -48,7 +48,11 @@ func (t *Tail) Suffix() string {
 	case text == "":
 		return ""
 	case len(text) > tailShownBytes:
-		text = "…" + strings.ToValidUTF8(text[len(text)-tailShownBytes:], "")
+		text = strings.ToValidUTF8(text[len(text)-tailShownBytes:], "")
+		if _, wholeWords, ok := strings.Cut(text, " "); ok { // a part of a secret could not be masked later
+			text = wholeWords
+		}
+		text = "…" + text
 	}
 	return ": " + text
 }
