@@ -96,7 +96,7 @@ func StartGiteaBelow(tb testing.TB, subPath string) *Server {
 		cmd := exec.CommandContext(tb.Context(), program, append([]string{"--config", config, "--work-path", home}, args...)...) //nolint:gosec // the tester names it
 		cmd.Dir = home
 		cmd.Env = []string{"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"), "HOME=" + home, "USER=" + account}
-		cmd.Env = append(cmd.Env, "GOGC=400") // saves processor time, also in the hooks of each push
+		cmd.Env = append(cmd.Env, "GOGC=400") // saves CPU time, also in the hooks of each push
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: credential}
 		cmd.Stdout = log
 		cmd.Stderr = log
