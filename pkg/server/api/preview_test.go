@@ -98,6 +98,18 @@ func some(r *rand.Rand, n int, from ...string) (out []string) {
 	return out
 }
 
+// On the board of this seed, a promotion takes the label of a launch that waits for a runner.
+func TestPreviewOfALaunchThatLosesItsLabelWhileItWaits(t *testing.T) {
+	tier.Slow(t)
+	synctest.Test(t, func(t *testing.T) {
+		w := newPreviewed(t, rand.New(rand.NewPCG(7287105721540987253, 0)), make(map[ops.Answer]int))
+		for range 25 {
+			w.change(t)
+		}
+		require.NotZero(t, w.seen[ops.AnswerOneShotSpent])
+	})
+}
+
 // previewPause is long enough for the engine to come to rest. It takes no time.
 const previewPause = 2 * time.Second
 
@@ -304,15 +316,22 @@ func becomes(why ops.Answer, row *trigger.Effect) bool {
 	return why == ops.AnswerOneShotSpent && row.Outcome == trigger.OutcomeOneShotSpent
 }
 
-// waitsWithoutLabels reports whether a row waits for its bot, such as for a runner, and its card has none of
-// its one-shot labels left. Its first attempt will end it.
-func (w *previewed) waitsWithoutLabels(t *testing.T, row *trigger.Effect) bool {
+// attempt frees a row's bot of its pause, limit or need for a runner, and returns the row after its attempt.
+func (w *previewed) attempt(t *testing.T, row *trigger.Effect) *trigger.Effect {
 	t.Helper()
-	card, err := tracker.CardGet(t.Context(), w.store, "acme", row.CardID)
+	bot, err := w.store.Bots().Get(t.Context(), "acme", row.BotID)
 	require.NoError(t, err)
-	wanted := engine.WantedLabels(row)
-	unattempted := row.State == trigger.StatePending && row.Attempts == 0
-	return unattempted && len(wanted) > 0 && !slices.ContainsFunc(wanted, card.HasLabel)
+	bot.BotSpec = trigger.BotSpec{URL: "http://bot.invalid"}
+	bot.Revision++
+	require.NoError(t, w.store.Bots().Save(t.Context(), bot))
+	pauseID := trigger.KeyOf(&trigger.Pause{TenantID: "acme", BotID: bot.ID}).ID
+	if err := w.store.Pauses().Delete(t.Context(), "", pauseID, 1); err != nil {
+		require.ErrorIs(t, err, tracker.ErrNotFound)
+	}
+	time.Sleep(2 * time.Minute)
+	rows, err := w.store.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", IDs: []string{row.ID}})
+	require.NoError(t, err)
+	return &rows[0]
 }
 
 func (w *previewed) compare(t *testing.T, cardID string, rev int64, said *ops.Preview) {
@@ -335,10 +354,12 @@ func (w *previewed) compare(t *testing.T, cardID string, rev int64, said *ops.Pr
 			continue
 		}
 		require.NotNil(t, row, "%+v: %+v", f, events[at])
+		if f.Why == ops.AnswerOneShotSpent && row.State == trigger.StatePending { // only an attempt ends it
+			row = w.attempt(t, row)
+		}
 		// If another launch takes all of its labels, the row's attempt races with that one's write to the card.
 		outrun := f.Why != "" && len(f.Spends) == 0 && row.Outcome == trigger.OutcomeOneShotSpent
-		doomed := f.Why == ops.AnswerOneShotSpent && w.waitsWithoutLabels(t, row)
-		require.True(t, outrun || doomed || becomes(f.Why, row), "%+v became %s %s %s\n%+v", f, row.State, row.Reason, row.Outcome, said)
+		require.True(t, outrun || becomes(f.Why, row), "%+v became %s %s %s\n%+v", f, row.State, row.Reason, row.Outcome, said)
 		require.Equal(t, f.Why == "", f.Short == "")
 		if f.Why == "" {
 			require.Equal(t, len(f.Spends) > 0, row.ConsumeMarked, "%+v", f)
