@@ -102,8 +102,7 @@ func (u *RunUsage) positive() bool {
 // DeferralsCount reports whether the row has deferrals that use up its bot's retry_for.
 func (e *Effect) DeferralsCount() bool { return e.ResumesDeferred() && e.Run.Deferral.Count > 0 }
 
-// AwaitBudgetStep returns the step after which a claimed row's deferrals no longer count, because it now waits for
-// the budget.
+// AwaitBudgetStep resets a claimed row's count of deferrals, so that its wait for the budget does not use up retry_for.
 func (e *Effect) AwaitBudgetStep() Step {
 	run := e.LatestRun()
 	run.Deferral = &Deferral{Since: run.Deferral.Since, Until: run.Deferral.Until}

@@ -57,9 +57,7 @@ func (a *actions) runOf(ctx context.Context, page string) (workflowRun, error) {
 		var list struct {
 			Runs []workflowRun `json:"workflow_runs"`
 		}
-		if err := a.get(ctx, "/repos/"+a.repo+"/actions/runs?head_sha="+url.QueryEscape(a.commit), &list); !isDenied(err) {
-			a.listErr = err
-		}
+		a.listErr = unlessDenied(a.get(ctx, "/repos/"+a.repo+"/actions/runs?head_sha="+url.QueryEscape(a.commit), &list))
 		a.runs = list.Runs
 		a.listed = true
 	}

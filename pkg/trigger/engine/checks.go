@@ -77,7 +77,7 @@ type Obstacle struct {
 	departure *trigger.Departure
 	// screened is set if the row has to move into its bot's lane.
 	screened bool
-	// restartsRetries is set if the wait must not use up retry_for: earlier failures and deferrals no longer count.
+	// restartsRetries resets the row's failed attempts and deferrals, so that retry_for starts again after the wait.
 	restartsRetries bool
 }
 
