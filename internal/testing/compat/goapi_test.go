@@ -2,10 +2,14 @@ package compat_test
 
 import (
 	"bytes"
+	"context"
+	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,10 +27,13 @@ const (
 	release040 release = "ca4acbf0"
 )
 
-// eachRelease runs a parallel subtest for each release that must keep working without exceptions.
+// supportedReleases must keep working without exceptions.
+var supportedReleases = []release{release020, release030, release040}
+
+// eachRelease runs a parallel subtest for each of supportedReleases.
 func eachRelease(t *testing.T, test func(t *testing.T, r release)) {
 	t.Helper()
-	for _, r := range []release{release020, release030, release040} {
+	for _, r := range supportedReleases {
 		t.Run(string(r), func(t *testing.T) {
 			t.Parallel()
 			test(t, r)
@@ -41,13 +48,47 @@ func (r release) baseline(name string) string { return filepath.Join("testdata",
 func goBreaks(t *testing.T, r release) []string {
 	t.Helper()
 	tier.Slow(t)
-	cmd := exec.CommandContext(t.Context(), "go", "tool", "-modfile", "apidiff/go.mod", "apidiff",
-		"-m", "-incompatible", r.baseline("go-api.zip"), "github.com/triggerd/triggerd/pkg")
+	reports, err := apidiffReports()
+	require.NoError(t, err)
+	require.Contains(t, reports, r)
+	return strings.FieldsFunc(reports[r], func(r rune) bool { return r == '\n' })
+}
+
+// apidiffReports builds apidiff and loads this version's API once, and compares each release with that.
+var apidiffReports = sync.OnceValues(func() (map[release]string, error) {
+	dir, err := os.MkdirTemp("", "apidiff")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	apidiff := filepath.Join(dir, "apidiff")
+	current := filepath.Join(dir, "go-api.zip")
+	// `go tool` ignores the build flags in GOFLAGS, so it would compile the standard library again.
+	if _, err := stdoutOf("go", "build", "-modfile", "apidiff/go.mod", "-o", apidiff, "golang.org/x/exp/cmd/apidiff"); err != nil {
+		return nil, err
+	}
+	if _, err := stdoutOf(apidiff, "-m", "-w", current, "github.com/triggerd/triggerd/pkg"); err != nil {
+		return nil, err
+	}
+	reports := make(map[release]string)
+	for _, r := range append([]release{release010}, supportedReleases...) {
+		if reports[r], err = stdoutOf(apidiff, "-m", "-incompatible", r.baseline("go-api.zip"), current); err != nil {
+			return nil, err
+		}
+	}
+	return reports, nil
+})
+
+// stdoutOf runs a program whose result several tests share, so no test's context may end it.
+func stdoutOf(program string, args ...string) (string, error) {
+	cmd := exec.CommandContext(context.Background(), program, args...)
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
-	breaks, err := cmd.Output()
-	require.NoError(t, err, stderr.String())
-	return strings.FieldsFunc(string(breaks), func(r rune) bool { return r == '\n' })
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("run %s: %w\n%s", cmd, err, &stderr)
+	}
+	return string(out), nil
 }
 
 func TestCompat_GoAPI(t *testing.T) {
