@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -59,7 +60,29 @@ func dump(t *testing.T, s trigger.Store) []byte {
 		all["comments of "+card.ID], err = s.CardComments(ctx, tenant, card.ID)
 		require.NoError(t, err)
 	}
+	dumpRuns(t, s, page.Cards, all)
 	text, err := json.MarshalIndent(all, "", " ")
 	require.NoError(t, err)
 	return text
+}
+
+// dumpRuns adds what statistics, budgets and the retention of runs read. The stores of 0.2.0 have no runs.
+func dumpRuns(t *testing.T, s trigger.Store, cards []tracker.Card, all map[string]any) {
+	t.Helper()
+	ctx := t.Context()
+	index := s.(trigger.RunIndex)
+	var err error
+	all["runs"], err = index.RunsList(ctx, tenant, "", "", 1000)
+	require.NoError(t, err)
+	for _, bot := range all["bots"].([]trigger.Bot) {
+		rows, err := index.RunsWithUsage(ctx, tenant, bot.ID, time.Time{})
+		require.NoError(t, err)
+		for _, row := range rows {
+			all["usage of "+row.ID] = row.Run.ByDay()
+		}
+	}
+	for _, card := range cards {
+		all["links of "+card.ID], err = index.CardLinksGet(ctx, tenant, []string{card.ID})
+		require.NoError(t, err)
+	}
 }

@@ -25,10 +25,16 @@ const (
 	release020 release = "d13e297"
 	release030 release = "9640295"
 	release040 release = "ca4acbf0"
+	release050 release = "a9df64bb"
 )
 
-// supportedReleases must keep working without exceptions.
-var supportedReleases = []release{release020, release030, release040}
+// supportedReleases must keep working without exceptions. The oldest is first.
+var supportedReleases = []release{release020, release030, release040, release050}
+
+// since reports whether a supported release is the given one, or a later one.
+func (r release) since(first release) bool {
+	return slices.Index(supportedReleases, r) >= slices.Index(supportedReleases, first)
+}
 
 // eachRelease runs a parallel subtest for each of supportedReleases.
 func eachRelease(t *testing.T, test func(t *testing.T, r release)) {

@@ -77,12 +77,19 @@ func TestCompat_StoredData(t *testing.T) {
 				if r != release020 {
 					u.checkUnfinished(t)
 				}
-				if r == release040 {
+				if r.since(release040) {
 					u.checkInvitation(t, handler)
 					u.checkRound(t)
 				}
-				if r == release040 && name == "mongo" {
+				if r.since(release040) && name == "mongo" {
 					u.awaitCard(t, f.Cards["outbox"], "the event in the outbox", func(c *tracker.Card) bool { return c.HasLabel("paid") })
+				}
+				if r.since(release050) {
+					u.checkRecord(t, handler)
+					u.checkBudget(t)
+					u.checkUnattended(t)
+					u.checkThreads(t)
+					u.checkRetention(t)
 				}
 			})
 		})

@@ -68,6 +68,14 @@ func (f *fixture) keysOf(cases ...string) (keys []string) {
 	return keys
 }
 
+// row returns the launch of a case.
+func (u *upgraded) row(t *testing.T, name string) *trigger.Effect {
+	t.Helper()
+	row, err := u.store.EffectGet(t.Context(), tenant, u.Keys[name])
+	require.NoError(t, err, name)
+	return row
+}
+
 // checkOwed checks the launches that need nobody's help: retries with the same bytes, the unread event,
 // a timer and a deferral that have run out, and those that waited for their turn.
 func (u *upgraded) checkOwed(t *testing.T) {
@@ -96,11 +104,6 @@ func (u *upgraded) checkUnfinished(t *testing.T) {
 	t.Helper()
 	ctx := t.Context()
 	mona := tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}
-	row := func(name string) *trigger.Effect {
-		row, err := u.store.EffectGet(ctx, tenant, u.Keys[name])
-		require.NoError(t, err, name)
-		return row
-	}
 
 	u.awaitCard(t, u.UnreadCard, "the action of the unread event", func(c *tracker.Card) bool { return c.HasLabel("seen") })
 
@@ -114,40 +117,45 @@ func (u *upgraded) checkUnfinished(t *testing.T) {
 
 	dead := ops.NewDeadLetters(u.store, u.Board, zerolog.Nop())
 	for name, state := range map[string]trigger.State{"approval": trigger.StateHeld, "outsider": trigger.StateHeld, "later": trigger.StateWaiting} {
-		require.Equal(t, state, row(name).State, name)
-		_, err := dead.Decide(ctx, trigger.Decision{TenantID: tenant, EffectID: row(name).ID, Action: trigger.ActionRelease, By: "cli:mona"})
+		require.Equal(t, state, u.row(t, name).State, name)
+		_, err := dead.Decide(ctx, trigger.Decision{TenantID: tenant, EffectID: u.row(t, name).ID, Action: trigger.ActionRelease, By: "cli:mona"})
 		require.NoError(t, err, name)
 		require.Equal(t, u.Keys[name], u.next(t).Key, "a person has released it")
 	}
 
-	_, err = u.Runs.Answer(ctx, tenant, row("question").ID, trigger.Reply{ID: "answer", Question: "Which database?", Text: "MongoDB"})
+	_, err = u.Runs.Answer(ctx, tenant, u.row(t, "question").ID, trigger.Reply{ID: "answer", Question: "Which database?", Text: "MongoDB"})
 	require.NoError(t, err)
 	resumed := u.next(t)
 	require.Equal(t, u.Keys["question"]+"#1", resumed.Key)
 	require.Contains(t, resumed.Body, "MongoDB")
 
-	_, err = u.Runs.Report(ctx, tenant, row("running").ID, 0, &trigger.Report{State: trigger.RunSucceeded})
+	_, err = u.Runs.Report(ctx, tenant, u.row(t, "running").ID, 0, &trigger.Report{State: trigger.RunSucceeded})
 	require.NoError(t, err)
 	u.awaitCard(t, u.Cards["running"], "then.succeeded", func(c *tracker.Card) bool { return c.ColumnID == "review" })
 	require.Empty(t, u.launched)
 }
 
-// checkRound releases a round, which gets the review and the webhook's payload that the release stored.
-func (u *upgraded) checkRound(t *testing.T) {
+// releaseRound releases the held round of a case, and returns its body and its only pull request's feedback.
+func (u *upgraded) releaseRound(t *testing.T, name string) (string, trigger.LaunchFeedback) {
 	t.Helper()
-	row, err := u.store.EffectGet(t.Context(), tenant, u.Keys["round"])
-	require.NoError(t, err)
-	decision := trigger.Decision{TenantID: tenant, EffectID: row.ID, Action: trigger.ActionRelease, By: "cli:mona"}
-	_, err = ops.NewDeadLetters(u.store, u.Board, zerolog.Nop()).Decide(t.Context(), decision)
+	decision := trigger.Decision{TenantID: tenant, EffectID: u.row(t, name).ID, Action: trigger.ActionRelease, By: "cli:mona"}
+	_, err := ops.NewDeadLetters(u.store, u.Board, zerolog.Nop()).Decide(t.Context(), decision)
 	require.NoError(t, err)
 	round := u.next(t)
-	require.Equal(t, u.Keys["round"], round.Key)
+	require.Equal(t, u.Keys[name], round.Key)
 	var body trigger.LaunchBody
 	require.NoError(t, json.Unmarshal([]byte(round.Body), &body))
 	require.Len(t, body.Event.Feedback, 1)
-	require.Len(t, body.Event.Feedback[0].Reviews, 1)
-	require.Equal(t, "Please add a test.", body.Event.Feedback[0].Reviews[0].Text)
-	require.Contains(t, round.Body, `"action": "submitted"`, "the payload keeps its bytes")
+	return round.Body, body.Event.Feedback[0]
+}
+
+// checkRound releases a round, which gets the review and the webhook's payload that the release stored.
+func (u *upgraded) checkRound(t *testing.T) {
+	t.Helper()
+	body, feedback := u.releaseRound(t, "round")
+	require.Len(t, feedback.Reviews, 1)
+	require.Equal(t, "Please add a test.", feedback.Reviews[0].Text)
+	require.Contains(t, body, `"action": "submitted"`, "the payload keeps its bytes")
 }
 
 // awaitCard waits for an action to change a card.
