@@ -32,8 +32,9 @@ type machine struct {
 
 	// start sets these.
 	versions
-	env          []string
-	runnerExited chan struct{}
+	env           []string
+	runnerProcess *os.Process
+	runnerExited  chan struct{}
 }
 
 // newMachine returns a machine with an empty root.
@@ -83,6 +84,7 @@ func (m *machine) startRunner() (stop func()) {
 	cmd.WaitDelay = wait.Deadline
 	require.NoError(m.t, cmd.Start())
 	exited := make(chan struct{})
+	m.runnerProcess = cmd.Process
 	m.runnerExited = exited
 	go func() {
 		defer close(exited)
@@ -99,6 +101,12 @@ func (m *machine) startRunner() (stop func()) {
 	})
 	m.t.Cleanup(stop)
 	return stop
+}
+
+// killRunner ends the runner as a power cut does.
+func (m *machine) killRunner() {
+	require.NoError(m.t, m.runnerProcess.Kill())
+	<-m.runnerExited
 }
 
 // run runs a command of triggerd that must succeed.

@@ -24,7 +24,17 @@ import (
 func TestSoakRunnerBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	t.Cleanup(chaos.Build())
-	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	for _, r := range runnerReleases {
+		t.Run(string(r), func(t *testing.T) {
+			t.Parallel()
+			upgradeInBothOrders(t, r)
+		})
+	}
+}
+
+func upgradeInBothOrders(t *testing.T, r release) {
+	t.Helper()
+	previous := chaos.BuildRelease(t, string(r))
 	bothOld := versions{server: previous, runner: previous}
 	newRunner := versions{server: previous, runner: chaos.Binary}
 	newServer := versions{server: chaos.Binary, runner: previous}
@@ -38,8 +48,8 @@ func TestSoakRunnerBesideThePreviousRelease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			m := newMachine(t)
-			m.beginCards(step.before)
-			m.continueCards(step.after)
+			m.beginCards(r, step.before)
+			m.continueCards(r, step.after)
 		})
 	}
 }
@@ -53,8 +63,8 @@ const runnerConfig = `tenants:
       - {name: fix, bot: agent, on: {board: work, command: fix}}
 `
 
-// beginCards fills an empty machine with the cards that continueCards expects.
-func (m *machine) beginCards(v versions) {
+// beginCards fills an empty machine with the cards that continueCards expects of a release.
+func (m *machine) beginCards(r release, v versions) {
 	t := m.t
 	require.NoError(t, os.WriteFile(m.path("triggers.yaml"), []byte(runnerConfig), 0o600))
 	forgetest.Shell(t, m.root, `mkdir sessions; git init -q -b main --template= clone; cd clone
@@ -63,11 +73,18 @@ func (m *machine) beginCards(v versions) {
 	write := acptest.Step{Write: "first.txt", Text: "first\n"}
 	commit := acptest.Step{Shell: "echo own >own.txt; git add own.txt; git -c user.name=agent -c user.email=agent@example.com commit -qm own"}
 	hanging := m.path("hanging")
+	signal := acptest.Step{Shell: "touch '" + hanging + "'"}
+	describe := func(field, text string) acptest.Step {
+		return acptest.Step{Tool: "describe_change", Args: map[string]string{field: text}}
+	}
+	workflow := acptest.Step{Write: workflowFile, Text: "on: push\n"}
 	agent := acptest.New(t, acptest.Script{Dialect: acptest.Claude, Turns: []acptest.Turn{
 		{Steps: []acptest.Step{write, {Say: firstResult}}},
 		{When: "Published card", Steps: []acptest.Step{write, {Run: grantedCommand}, {Say: firstResult}}},
 		{When: "Crashed card", Steps: []acptest.Step{write, {Exit: 1}}},
-		{When: "Stopped card", Steps: []acptest.Step{commit, write, {Shell: "touch '" + hanging + "'"}, {Hang: true}}},
+		{When: "Stopped card", Steps: []acptest.Step{commit, write, signal, {Hang: true}}},
+		{When: "Killed card", Steps: []acptest.Step{workflow, describe("description", changeDescription), signal, {Hang: true}}},
+		{When: "Killed card", Once: true, Steps: []acptest.Step{write, describe("title", changeTitle), {Exit: 1}}},
 	}})
 	stop := m.start(v, agent)
 	create := func(title string) { m.run("cards", "create", title, "--body", cardBody) }
@@ -95,6 +112,16 @@ func (m *machine) beginCards(v versions) {
 	create("Finished card")
 	m.awaitRun(finishedCard, "start", "succeeded")
 	require.Len(t, m.repo.Branches(t), 2)
+
+	if r.since(release050) {
+		create("Killed card")
+		m.awaitRun(killedCard, "start", "failed")
+		m.run("launches", "retry", killedCard)
+		m.awaitRun(killedCard, "start", "needs_input")
+		m.run("runs", "answer", killedCard, "yes")
+		m.await("the agent's work", func() bool { return os.Remove(hanging) == nil })
+		m.killRunner()
+	}
 	stop()
 }
 
@@ -115,7 +142,7 @@ func TestRecordRunner(t *testing.T) {
 	}
 	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
 	m := newMachine(t)
-	m.beginCards(versions{server: previous, runner: previous})
+	m.beginCards(chaos.PreviousRelease, versions{server: previous, runner: previous})
 
 	s := snapshot{RecordedAt: time.Now(), Root: m.root, Forge: m.forgeAddress()}
 	for _, pull := range m.repo.Pulls() {

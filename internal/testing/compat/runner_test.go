@@ -22,22 +22,36 @@ const (
 	crashedCard     = "work-3" // its agent has exited, and nothing is committed
 	stoppedCard     = "work-4" // it was stopped after its agent had committed own.txt
 	finishedCard    = "work-5" // it has a pull request, and needs no more work
+	// killedCard exists since 0.5.0. Its first run has set a title and failed. The runner was killed in the second, after
+	// the agent had added a description, and had written workflowFile with a person's permission.
+	killedCard = "work-6"
 )
 
 const (
-	cardBody       = "The login fails."
-	firstResult    = "The first round is done."
-	grantedCommand = "echo checked >>checks.txt"
+	cardBody          = "The login fails."
+	firstResult       = "The first round is done."
+	grantedCommand    = "echo checked >>checks.txt"
+	workflowFile      = ".gitea/workflows/ci.yml"
+	changeTitle       = "Fix the login"
+	changeDescription = "The name was trimmed twice."
 )
+
+// runnerReleases are those whose runner keeps state.
+var runnerReleases = []release{release040, release050}
 
 // A runner continues the cards of a released one, from the files that it has left.
 func TestCompat_Runner(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	t.Cleanup(chaos.Build())
-	m := newMachine(t)
-	m.restore(release040)
-	m.continueCards(versions{server: chaos.Binary, runner: chaos.Binary})
+	for _, r := range runnerReleases {
+		t.Run(string(r), func(t *testing.T) {
+			t.Parallel()
+			m := newMachine(t)
+			m.restore(r)
+			m.continueCards(r, versions{server: chaos.Binary, runner: chaos.Binary})
+		})
+	}
 }
 
 // leftWork is what a card had before the upgrade.
@@ -55,8 +69,8 @@ func (m *machine) left(card string) leftWork {
 	return w
 }
 
-// continueCards takes each card to its pull request, and checks that nothing was lost or repeated.
-func (m *machine) continueCards(v versions) {
+// continueCards takes each card of a release to its pull request, and checks that nothing was lost or repeated.
+func (m *machine) continueCards(r release, v versions) {
 	t := m.t
 	published := m.left(publishedCard)
 	unpublished := m.left(unpublishedCard)
@@ -97,7 +111,25 @@ func (m *machine) continueCards(v versions) {
 	})
 	require.Equal(t, finished.commit, m.repo.Git(t, "rev-parse", finished.branch))
 	require.Len(t, m.repo.Branches(t), 5)
+	if r.since(release050) {
+		m.continueKilledCard(agent)
+	}
 	stop()
+}
+
+// continueKilledCard checks that the killed runner's run has ended, and that its retry keeps the conversation, the
+// permission and what the agent had said about its change.
+func (m *machine) continueKilledCard(agent *acptest.Agent) {
+	t := m.t
+	killed := m.left(killedCard)
+	m.awaitRun(killedCard, "start", "lost")
+	m.run("launches", "retry", killedCard)
+	m.requirePublished(killed, "start", workflowFile, "first.txt", "second.txt")
+	pull := m.pull(killedCard)
+	require.Equal(t, changeTitle, pull.Title)
+	require.Contains(t, pull.Body, changeDescription)
+	require.Contains(t, agent.Texts("session/resume"), killed.session)
+	require.Empty(t, agent.Texts("session/new"))
 }
 
 // requirePublished checks that a run succeeds in the card's worktree, and that its branch then adds exactly these files.

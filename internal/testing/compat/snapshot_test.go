@@ -1,6 +1,8 @@
 package compat_test
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"io/fs"
 	"os"
@@ -50,7 +52,7 @@ func (m *machine) restore(r release) {
 		return moved
 	}
 	for _, file := range s.Files {
-		name := m.path(file.Name)
+		name := m.path(strings.Replace(file.Name, processDir(s.Root), processDir(m.root), 1))
 		text := relocate(string(file.Data))
 		switch {
 		case file.Mode.IsDir():
@@ -70,6 +72,12 @@ func (m *machine) restore(r release) {
 	for _, branch := range s.Pulls {
 		m.repo.Open(m.repo, branch)
 	}
+}
+
+// processDir returns the directory in which a runner records its processes. Its name depends on the worktrees' path.
+func processDir(root string) string {
+	sum := sha256.Sum256([]byte(path.Join(root, "clone.worktrees/acme/agent")))
+	return "clone/.git/triggerd-runners/" + hex.EncodeToString(sum[:4])
 }
 
 var jsonTime = regexp.MustCompile(`2\d{3}-\d\d-\d\dT[^"]+`)
