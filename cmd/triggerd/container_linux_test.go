@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
@@ -34,6 +35,7 @@ func TestContainerLicenses(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	command := find(t, deployFile(t, "Containerfile"), `(?m)^RUN (go run \S+/licences) >/out/LICENSES-OF-OTHERS.txt$`)
+	inputs.GoSources(t)
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Dir = "../.."
 	out, err := cmd.CombinedOutput()
@@ -56,6 +58,7 @@ func TestContainerBinary(t *testing.T) {
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "triggerd")
 	require.Contains(t, build, " -o /out/triggerd ")
+	inputs.GoSources(t)
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", strings.Replace(build, "/out/triggerd", binary, 1))
 	cmd.Dir = "../.."
 	cmd.Env = append(os.Environ(), "VERSION=v0.0.0-test")

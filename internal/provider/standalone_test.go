@@ -23,6 +23,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/lineartest"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
@@ -36,6 +37,7 @@ import (
 func TestNothingDependsOnTheServer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+	inputs.GoSources(t)
 	for _, packages := range [][]string{{"./..."}, {"-test", "."}} {
 		deps, err := exec.CommandContext(t.Context(), "go", append([]string{"list", "-deps"}, packages...)...).CombinedOutput()
 		require.NoError(t, err, "%s", deps)
@@ -47,6 +49,7 @@ func TestNothingDependsOnTheServer(t *testing.T) {
 func TestTheRunnerDoesNotDependOnTheEngine(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+	inputs.GoSources(t)
 	deps, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "../runner/...").CombinedOutput()
 	require.NoError(t, err, "%s", deps)
 	require.Contains(t, string(deps), "/internal/provider/providers\n")

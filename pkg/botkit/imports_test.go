@@ -6,11 +6,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 )
 
 // A bot compiles everything that botkit imports, directly or not.
 func TestBotkitImportsNoServerCode(t *testing.T) {
 	t.Parallel()
+	inputs.GoSources(t)
 	out, err := exec.Command("go", "list", "-deps", ".").Output()
 	require.NoError(t, err)
 	packages := strings.Fields(string(out))

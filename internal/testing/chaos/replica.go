@@ -18,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 )
@@ -28,13 +29,19 @@ var Binary string
 // noWait has the race detector end a process without waiting for a second.
 const noWait = "GORACE=atexit_sleep_ms=0"
 
-// Build builds triggerd, with the race detector if the tests have it. Call it in TestMain.
+// envPrebuilt names a build of the current sources. `make test` sets it, so that all packages share one build.
+const envPrebuilt = "TRIGGERD_TEST_BINARY"
+
+// Build builds triggerd unless `make test` has, with the race detector if the tests have it. Call it in TestMain.
 // The returned function removes what was built. With -short it builds nothing, and Run and Serve skip their test.
 func Build() (remove func()) {
 	if !flag.Parsed() {
 		flag.Parse()
 	}
 	if testing.Short() {
+		return func() {}
+	}
+	if Binary = os.Getenv(envPrebuilt); Binary != "" {
 		return func() {}
 	}
 	dir, err := os.MkdirTemp("", "triggerd")
@@ -50,10 +57,24 @@ func Build() (remove func()) {
 	return func() { _ = os.RemoveAll(dir) }
 }
 
+// DependOnBinary keeps Go's test cache from repeating the test's result after Binary has changed.
+// Run and Serve call it. Build can't, because the cache records nothing before the first test.
+func DependOnBinary(t *testing.T) {
+	t.Helper()
+	if prebuilt := os.Getenv(envPrebuilt); prebuilt != "" {
+		require.FileExists(t, prebuilt)
+		return
+	}
+	dependOnSources.Do(func() { inputs.GoSources(t) })
+}
+
+var dependOnSources sync.Once
+
 // environ returns the environment of a process of triggerd. Unless env says otherwise, it has an
 // empty home directory, so it neither finds nor leaves a login, and belongs to no run.
 func environ(t *testing.T, env []string) []string {
 	t.Helper()
+	DependOnBinary(t)
 	return append(append(os.Environ(), noWait, "HOME="+t.TempDir(), "XDG_CONFIG_HOME=", "LAUNCH_REPORT_URL="), env...)
 }
 

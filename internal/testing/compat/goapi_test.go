@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
@@ -54,6 +55,7 @@ func (r release) baseline(name string) string { return filepath.Join("testdata",
 func goBreaks(t *testing.T, r release) []string {
 	t.Helper()
 	tier.Slow(t)
+	inputs.GoSources(t)
 	reports, err := apidiffReports()
 	require.NoError(t, err)
 	require.Contains(t, reports, r)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
@@ -36,6 +37,7 @@ func program(t *testing.T, store *boardmongo.Store, name, text string) func(args
 	command := []string{"node", path}
 	if filepath.Ext(name) == ".go" {
 		command = []string{path + ".bin"}
+		inputs.GoSources(t)
 		out, err := exec.CommandContext(t.Context(), "go", "build", "-o", command[0], path).CombinedOutput()
 		require.NoError(t, err, string(out))
 	}

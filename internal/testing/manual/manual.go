@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,6 +18,8 @@ import (
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
 	"github.com/yuin/goldmark/text"
+
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 )
 
 // Page is a parsed Markdown file.
@@ -52,23 +55,19 @@ var (
 // Root returns the repository's root directory.
 func Root(t *testing.T) string {
 	t.Helper()
-	dir, err := os.Getwd()
-	require.NoError(t, err)
-	for {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return dir
-		}
-		require.NotEqual(t, dir, filepath.Dir(dir), "no go.mod above the working directory")
-		dir = filepath.Dir(dir)
-	}
+	require.FileExists(t, filepath.Join(inputs.Root, "go.mod"), "no go.mod above the working directory")
+	return inputs.Root
 }
+
+// rootPages are the Markdown files in the repository's root. A test that listed the root would lose its
+// cached result whenever .git or bin changes.
+var rootPages = []string{"CHANGELOG.md", "CONTRIBUTING.md", "README.md"}
 
 // Pages returns the Markdown files in the repository's root and under docs.
 func Pages(t *testing.T) []Page {
 	t.Helper()
 	root := os.DirFS(Root(t))
-	names, err := fs.Glob(root, "*.md")
-	require.NoError(t, err)
+	names := slices.Clone(rootPages)
 	require.NoError(t, fs.WalkDir(root, "docs", func(name string, _ fs.DirEntry, err error) error {
 		if path.Ext(name) == ".md" {
 			names = append(names, name)

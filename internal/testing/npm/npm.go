@@ -15,22 +15,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
-// dir is resolved at startup, before a test can change the working directory.
-var dir = filepath.Join(moduleRoot(), "bin", "npm")
-
-// moduleRoot returns the nearest directory with a go.mod, or "." if there is none.
-func moduleRoot() string {
-	at, err := os.Getwd()
-	for ; err == nil && at != filepath.Dir(at); at = filepath.Dir(at) {
-		if _, err := os.Stat(filepath.Join(at, "go.mod")); err == nil {
-			return at
-		}
-	}
-	return "."
-}
+var dir = filepath.Join(inputs.Root, "bin", "npm")
 
 func notInstalled(err error) error {
 	return fmt.Errorf("the tests' npm packages are not installed, run `make npm-packages`: %w", err)
@@ -53,6 +42,7 @@ func Modules(t testing.TB) string {
 	if _, err := os.Stat(modules); err != nil {
 		t.Fatal(notInstalled(err))
 	}
+	inputs.Files(t, "bin/npm/checksum") // Node.js reads the modules
 	return modules
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/npm"
 )
 
@@ -16,6 +17,7 @@ import (
 func startClient(t *testing.T, s *Slack, token string) (next func() string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), awaitMax)
+	inputs.Files(t, "internal/testing/slacktest/client.cjs")
 	cmd := exec.CommandContext(ctx, "node", "client.cjs", s.URL, token)
 	cmd.Env = []string{"NODE_PATH=" + npm.Modules(t)}
 	cmd.Stderr = os.Stderr

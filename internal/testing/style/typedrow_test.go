@@ -20,6 +20,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
@@ -40,6 +41,7 @@ type goPackage struct {
 // listPackages returns packages and their dependencies, by import path.
 func listPackages(t *testing.T, patterns ...string) map[string]goPackage {
 	t.Helper()
+	inputs.GoSources(t)
 	cmd := exec.Command("go", append([]string{"list", "-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles,Deps"}, patterns...)...)
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
