@@ -54,7 +54,7 @@ func keyOf(bucket, id string) string {
 
 // Dump calls put for each document of each collection, for `triggerd backup`. They are from one snapshot:
 // a temporary copy of the file, because an open transaction would block writes that make the file grow.
-func (s *Store) Dump(ctx context.Context, put func(collection string, doc []byte) error) (snapshot bool, err error) {
+func (s *store) Dump(ctx context.Context, put func(collection string, doc []byte) error) (snapshot bool, err error) {
 	if s.db == nil {
 		return false, errors.New("a store in memory has no file to back up")
 	}
@@ -94,7 +94,7 @@ func (s *Store) Dump(ctx context.Context, put func(collection string, doc []byte
 }
 
 // archived returns a document of the file as MongoDB stores it.
-func (s *Store) archived(tx *bbolt.Tx, collection string, k, raw []byte) ([]byte, error) {
+func (s *store) archived(tx *bbolt.Tx, collection string, k, raw []byte) ([]byte, error) {
 	if collection == outboxBucket && !bson.Raw(raw).Lookup("_id").IsZero() { // an older restore made _id the key
 		return raw, nil
 	}

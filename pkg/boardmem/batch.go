@@ -47,7 +47,7 @@ type change struct {
 
 // lock begins a call. The returned function ends it, when the file has all that the call
 // changed or read.
-func (s *Store) lock() (unlock func()) {
+func (s *store) lock() (unlock func()) {
 	s.mu.Lock()
 	s.needed = nil
 	return func() {
@@ -65,13 +65,13 @@ func (s *Store) lock() (unlock func()) {
 // lockLazily begins a call that does not wait for the file. It is for the engine's bookkeeping,
 // which is repeated if a crash takes it back. Its changes are written no later than any later
 // change, and before another call shows them.
-func (s *Store) lockLazily() (unlock func()) {
+func (s *store) lockLazily() (unlock func()) {
 	s.mu.Lock()
 	return s.mu.Unlock
 }
 
 // depend makes the current call wait for a batch, which may be nil.
-func (s *Store) depend(b *batch) {
+func (s *store) depend(b *batch) {
 	if b != nil && (s.needed == nil || b.number > s.needed.number) {
 		s.needed = b
 	}
@@ -105,7 +105,7 @@ func (d *docs[T]) enqueue(k key, r *record[T]) {
 
 // write writes a batch. If that fails, the process ends, because its memory has changes
 // that the file does not have.
-func (s *Store) write(b *batch) {
+func (s *store) write(b *batch) {
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	// Callers that the batch before has just released can join this one.
@@ -157,7 +157,7 @@ func (c *change) apply(tx *bbolt.Tx, k fileKey) (err error) {
 	return bucket.Put([]byte(k.key.String()), raw)
 }
 
-func (s *Store) exit(message string) {
+func (s *store) exit(message string) {
 	fmt.Fprintln(os.Stderr, "triggerd:", message)
 	os.Exit(1)
 }

@@ -80,7 +80,7 @@ const releaseEvery = 1024
 
 // touch counts an access to a document in the file. bbolt maps the file into memory, where each
 // page that was ever read would count as resident, so the pages are released regularly.
-func (s *Store) touch(tx *bbolt.Tx) {
+func (s *store) touch(tx *bbolt.Tx) {
 	if s.touched.Add(1)%releaseEvery == 0 {
 		releasePages(tx)
 	}

@@ -18,7 +18,7 @@ type cardDocs struct {
 	byOpenPull, byPendingAt, byPendingEID  *index[tracker.Card]
 }
 
-func newCardDocs(s *Store) cardDocs {
+func newCardDocs(s *store) cardDocs {
 	type card = tracker.Card
 	d := newDocs[card](s, "cards").onDemand(
 		"tenant_id", "board_id", "column_id", "position", "bot_id", "deleted", "number", "external", "blocked_by", "links", "pending", "pending_at",
@@ -73,17 +73,17 @@ func termsOf[E any](list []E, field func(E) string) (terms []string) {
 }
 
 // CardsBlockedBy implements trigger.BlockerIndex.
-func (s *Store) CardsBlockedBy(_ context.Context, tenantID string, cardIDs []string) ([]string, error) {
+func (s *store) CardsBlockedBy(_ context.Context, tenantID string, cardIDs []string) ([]string, error) {
 	return s.cardIDs(s.cards.byBlocker, tenantID, cardIDs...), nil
 }
 
 // CardsLinked implements trigger.LinkIndex.
-func (s *Store) CardsLinked(_ context.Context, tenantID, key string) ([]string, error) {
+func (s *store) CardsLinked(_ context.Context, tenantID, key string) ([]string, error) {
 	return s.cardIDs(s.cards.byLink, tenantID, key), nil
 }
 
 // CardsWithOpenPulls implements trigger.OpenPullIndex.
-func (s *Store) CardsWithOpenPulls(_ context.Context, tenantID string, limit int) (cards []tracker.Card, _ error) {
+func (s *store) CardsWithOpenPulls(_ context.Context, tenantID string, limit int) (cards []tracker.Card, _ error) {
 	defer s.lock()()
 	for card := range s.cards.byOpenPull.scan(prefixed(tenantID), false) {
 		cards = append(cards, clone.Of(tracker.Card{ID: card.ID, BoardID: card.BoardID, ColumnID: card.ColumnID, Links: card.Links, Pulls: card.Pulls}))
@@ -95,7 +95,7 @@ func (s *Store) CardsWithOpenPulls(_ context.Context, tenantID string, limit int
 }
 
 // cardIDs returns the ids of the cards that an index has under any of the values.
-func (s *Store) cardIDs(ix *index[tracker.Card], tenantID string, values ...string) (ids []string) {
+func (s *store) cardIDs(ix *index[tracker.Card], tenantID string, values ...string) (ids []string) {
 	defer s.lock()()
 	for _, value := range values {
 		for k := range ix.keys(ofTenant(tenantID, value), false) {

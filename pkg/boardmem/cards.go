@@ -16,7 +16,7 @@ type comments struct {
 }
 
 // CardsWrite implements tracker.CardStore (E1).
-func (s *Store) CardsWrite(_ context.Context, ws ...tracker.CardWrite) []error {
+func (s *store) CardsWrite(_ context.Context, ws ...tracker.CardWrite) []error {
 	defer s.lock()()
 	errs := make([]error, len(ws))
 	for i, w := range ws {
@@ -25,7 +25,7 @@ func (s *Store) CardsWrite(_ context.Context, ws ...tracker.CardWrite) []error {
 	return errs
 }
 
-func (s *Store) cardWrite(w tracker.CardWrite) error {
+func (s *store) cardWrite(w tracker.CardWrite) error {
 	k := key{w.Next.TenantID, w.Next.ID}
 	have := s.cards.get(k)
 	ok := have != nil
@@ -58,13 +58,13 @@ func (s *Store) cardWrite(w tracker.CardWrite) error {
 }
 
 // cardDelete deletes a card and its comments.
-func (s *Store) cardDelete(k key) {
+func (s *store) cardDelete(k key) {
 	s.cards.delete(k)
 	s.comments.delete(k)
 }
 
 // CardNumbersTake implements tracker.CardStore.
-func (s *Store) CardNumbersTake(_ context.Context, tenantID string, n int) (int64, error) {
+func (s *store) CardNumbersTake(_ context.Context, tenantID string, n int) (int64, error) {
 	defer s.lock()()
 	have := s.heads.get(headKey(tenantID))
 	if have == nil {
@@ -76,7 +76,7 @@ func (s *Store) CardNumbersTake(_ context.Context, tenantID string, n int) (int6
 }
 
 // CardsNamed implements tracker.CardStore.
-func (s *Store) CardsNamed(_ context.Context, tenantID string, names []tracker.CardName) (out []tracker.Card, err error) {
+func (s *store) CardsNamed(_ context.Context, tenantID string, names []tracker.CardName) (out []tracker.Card, err error) {
 	defer s.lock()()
 	for _, name := range names {
 		named := s.cards.byAddress.scan(ofTenant(tenantID, name.Address), false)
@@ -93,7 +93,7 @@ func (s *Store) CardsNamed(_ context.Context, tenantID string, names []tracker.C
 }
 
 // CardsGet implements tracker.CardStore.
-func (s *Store) CardsGet(_ context.Context, tenantID string, cardIDs []string) ([]*tracker.Card, error) {
+func (s *store) CardsGet(_ context.Context, tenantID string, cardIDs []string) ([]*tracker.Card, error) {
 	defer s.lock()()
 	var out []*tracker.Card
 	for _, id := range cardIDs {
@@ -105,7 +105,7 @@ func (s *Store) CardsGet(_ context.Context, tenantID string, cardIDs []string) (
 }
 
 // CardPendingRemove implements tracker.CardStore (E3, E4).
-func (s *Store) CardPendingRemove(_ context.Context, tenantID string, cards []*tracker.Card) error {
+func (s *store) CardPendingRemove(_ context.Context, tenantID string, cards []*tracker.Card) error {
 	defer s.lockLazily()()
 	for _, read := range cards {
 		k := key{tenantID, read.ID}
@@ -130,7 +130,7 @@ func (s *Store) CardPendingRemove(_ context.Context, tenantID string, cards []*t
 }
 
 // CardsPending implements tracker.CardStore.
-func (s *Store) CardsPending(_ context.Context, before time.Time, limit int) ([]tracker.PendingCard, error) {
+func (s *store) CardsPending(_ context.Context, before time.Time, limit int) ([]tracker.PendingCard, error) {
 	defer s.lock()()
 	var out []tracker.PendingCard
 	for _, card := range s.cards.byPendingAt.list(upTo(before), limit) {
@@ -140,7 +140,7 @@ func (s *Store) CardsPending(_ context.Context, before time.Time, limit int) ([]
 }
 
 // CardPendingTouch implements tracker.CardStore (E3).
-func (s *Store) CardPendingTouch(_ context.Context, p tracker.PendingCard, now time.Time) (bool, error) {
+func (s *store) CardPendingTouch(_ context.Context, p tracker.PendingCard, now time.Time) (bool, error) {
 	defer s.lock()()
 	k := key{p.TenantID, p.CardID}
 	card := s.cards.get(k)
@@ -154,7 +154,7 @@ func (s *Store) CardPendingTouch(_ context.Context, p tracker.PendingCard, now t
 }
 
 // CardPendingEIDs implements tracker.CardStore (R4).
-func (s *Store) CardPendingEIDs(_ context.Context, tenantID string, eids []string) ([]string, error) {
+func (s *store) CardPendingEIDs(_ context.Context, tenantID string, eids []string) ([]string, error) {
 	defer s.lock()()
 	var out []string
 	for _, eid := range eids {
@@ -166,7 +166,7 @@ func (s *Store) CardPendingEIDs(_ context.Context, tenantID string, eids []strin
 }
 
 // CardList implements tracker.CardStore.
-func (s *Store) CardList(_ context.Context, p tracker.CardListParams) (tracker.CardPage, error) {
+func (s *store) CardList(_ context.Context, p tracker.CardListParams) (tracker.CardPage, error) {
 	defer s.lock()()
 	places := placeSpan(p.TenantID, p.BotID, p.BoardID, p.ColumnID)
 	if p.After != nil {
@@ -182,13 +182,13 @@ func (s *Store) CardList(_ context.Context, p tracker.CardListParams) (tracker.C
 }
 
 // CardCount implements tracker.CardStore.
-func (s *Store) CardCount(_ context.Context, tenantID, boardID, columnID string) (int, error) {
+func (s *store) CardCount(_ context.Context, tenantID, boardID, columnID string) (int, error) {
 	defer s.lock()()
 	return min(s.cards.byPlace.count(placeSpan(tenantID, "", boardID, columnID)), tracker.CardCountMax), nil
 }
 
 // CardComments implements tracker.CardStore.
-func (s *Store) CardComments(_ context.Context, tenantID, cardID string) ([]tracker.Comment, error) {
+func (s *store) CardComments(_ context.Context, tenantID, cardID string) ([]tracker.Comment, error) {
 	defer s.lock()()
 	k := key{tenantID, cardID}
 	if !s.cards.has(k) {
@@ -197,7 +197,7 @@ func (s *Store) CardComments(_ context.Context, tenantID, cardID string) ([]trac
 	return s.commentsOf(k), nil
 }
 
-func (s *Store) commentsOf(k key) []tracker.Comment {
+func (s *store) commentsOf(k key) []tracker.Comment {
 	if of := s.comments.get(k); of != nil {
 		return slices.Clone(of.Comments)
 	}

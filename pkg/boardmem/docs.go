@@ -36,7 +36,7 @@ type record[T any] struct {
 
 // docs is a collection of documents. The store's lock guards it.
 type docs[T any] struct {
-	s    *Store
+	s    *store
 	name string // of the bucket in the file; empty if the file does not have them
 	// indexed is set if documents are read from the file on demand. It has the fields that the
 	// indexes use: only these are decoded when the file is opened.
@@ -50,7 +50,7 @@ type docs[T any] struct {
 	latest *batch
 }
 
-func newDocs[T any](s *Store, name string) *docs[T] {
+func newDocs[T any](s *store, name string) *docs[T] {
 	d := &docs[T]{s: s, name: name, records: make(map[key]*record[T])}
 	d.byKey = &index[T]{docs: d}
 	if name != "" {

@@ -37,7 +37,7 @@ var effectFields = []string{
 	"repository", "follow_up", "created_at", "outcome", "done_at", "run.started_at", "run.usage",
 }
 
-func newEffectDocs(s *Store) effectDocs {
+func newEffectDocs(s *store) effectDocs {
 	type row = trigger.Effect
 	d := newDocs[row](s, "trigger_effects").onDemand(effectFields...)
 	live := func(e *row, indexed bool) []string {

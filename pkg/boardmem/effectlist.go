@@ -12,7 +12,7 @@ import (
 )
 
 // EffectList implements trigger.EffectOutbox.
-func (s *Store) EffectList(_ context.Context, q trigger.EffectQuery) (out []trigger.Effect, err error) {
+func (s *store) EffectList(_ context.Context, q trigger.EffectQuery) (out []trigger.Effect, err error) {
 	if err := q.Check(); err != nil {
 		return nil, err
 	}

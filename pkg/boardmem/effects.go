@@ -12,12 +12,12 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-func (s *Store) putEffect(row trigger.Effect) *trigger.Effect {
+func (s *store) putEffect(row trigger.Effect) *trigger.Effect {
 	return s.effects.put(key{row.TenantID, row.ID}, row)
 }
 
 // EffectMaterialize implements trigger.EffectOutbox.
-func (s *Store) EffectMaterialize(_ context.Context, tenantID string, rows []trigger.Effect) ([]trigger.EffectRef, error) {
+func (s *store) EffectMaterialize(_ context.Context, tenantID string, rows []trigger.Effect) ([]trigger.EffectRef, error) {
 	defer s.lock()()
 	refs := make([]trigger.EffectRef, 0, len(rows))
 	for _, row := range rows {
@@ -34,7 +34,7 @@ func (s *Store) EffectMaterialize(_ context.Context, tenantID string, rows []tri
 }
 
 // due returns the lane's rows of a state that are due, oldest first.
-func (s *Store) due(p trigger.ClaimParams, state trigger.State) []*trigger.Effect {
+func (s *store) due(p trigger.ClaimParams, state trigger.State) []*trigger.Effect {
 	ofLane := upTo(p.Now, queue(p.TenantID, p.Lane, state, true)...)
 	if p.Slotted {
 		return selected(p, s.effects.slotted, ofLane)
@@ -71,10 +71,10 @@ func selected(p trigger.ClaimParams, ix *index[trigger.Effect], within span) (ou
 	return out
 }
 
-func (s *Store) slotTaken(slot string) bool { return s.effects.bySlot.first(prefixed(slot)) != nil }
+func (s *store) slotTaken(slot string) bool { return s.effects.bySlot.first(prefixed(slot)) != nil }
 
 // EffectClaim implements trigger.EffectOutbox (W1).
-func (s *Store) EffectClaim(_ context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
+func (s *store) EffectClaim(_ context.Context, p trigger.ClaimParams) ([]trigger.Effect, error) {
 	defer s.lock()()
 	if p.Slot != "" {
 		p.Limit = 1
@@ -91,7 +91,7 @@ func (s *Store) EffectClaim(_ context.Context, p trigger.ClaimParams) ([]trigger
 }
 
 // EffectReclaim implements trigger.EffectOutbox (W4).
-func (s *Store) EffectReclaim(_ context.Context, p trigger.ClaimParams) (*trigger.Effect, error) {
+func (s *store) EffectReclaim(_ context.Context, p trigger.ClaimParams) (*trigger.Effect, error) {
 	defer s.lock()()
 	p.Limit, p.Slot, p.Slotted, p.NotCards = 1, "", false, nil
 	expired := s.due(p, trigger.StateClaimed)
@@ -103,7 +103,7 @@ func (s *Store) EffectReclaim(_ context.Context, p trigger.ClaimParams) (*trigge
 }
 
 // EffectSettleMany implements trigger.EffectOutbox (W2).
-func (s *Store) EffectSettleMany(_ context.Context, settles []trigger.Settle) ([]bool, error) {
+func (s *store) EffectSettleMany(_ context.Context, settles []trigger.Settle) ([]bool, error) {
 	if err := trigger.CheckSettles(settles); err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func (s *Store) EffectSettleMany(_ context.Context, settles []trigger.Settle) ([
 }
 
 // EffectUpdate implements trigger.EffectOutbox (W2).
-func (s *Store) EffectUpdate(_ context.Context, f trigger.Fence, step trigger.Step) error {
+func (s *store) EffectUpdate(_ context.Context, f trigger.Fence, step trigger.Step) error {
 	defer s.lock()()
 	row := s.effects.get(key{f.TenantID, f.EffectID})
 	if row == nil || !f.Complete() || row.Fence() != f || !step.Allows(row) {
@@ -134,7 +134,7 @@ func (s *Store) EffectUpdate(_ context.Context, f trigger.Fence, step trigger.St
 }
 
 // EffectUpdateMany implements trigger.EffectOutbox.
-func (s *Store) EffectUpdateMany(_ context.Context, rows []trigger.Effect, step trigger.Step) (n int, err error) {
+func (s *store) EffectUpdateMany(_ context.Context, rows []trigger.Effect, step trigger.Step) (n int, err error) {
 	if err := trigger.CheckUpdates(rows); err != nil {
 		return 0, err
 	}
@@ -155,7 +155,7 @@ func (s *Store) EffectUpdateMany(_ context.Context, rows []trigger.Effect, step 
 }
 
 // EffectGet implements trigger.EffectOutbox.
-func (s *Store) EffectGet(ctx context.Context, tenantID, effectID string) (*trigger.Effect, error) {
+func (s *store) EffectGet(ctx context.Context, tenantID, effectID string) (*trigger.Effect, error) {
 	effectID, err := trigger.ResolveEffectID(ctx, s, tenantID, effectID)
 	if err != nil {
 		return nil, err
@@ -169,7 +169,7 @@ func (s *Store) EffectGet(ctx context.Context, tenantID, effectID string) (*trig
 }
 
 // EffectsHeld implements trigger.EffectOutbox.
-func (s *Store) EffectsHeld(context.Context) (keys []trigger.SubscriptionKey, err error) {
+func (s *store) EffectsHeld(context.Context) (keys []trigger.SubscriptionKey, err error) {
 	defer s.lock()()
 	for row := range s.effects.held.firsts(func(row *trigger.Effect) span { return ofTenant(row.TenantID, row.SubscriptionID) }) {
 		keys = append(keys, trigger.SubscriptionKey{TenantID: row.TenantID, SubscriptionID: row.SubscriptionID})
@@ -178,7 +178,7 @@ func (s *Store) EffectsHeld(context.Context) (keys []trigger.SubscriptionKey, er
 }
 
 // TenantsParked implements trigger.EffectOutbox.
-func (s *Store) TenantsParked(_ context.Context, limit int) (ids []string, err error) {
+func (s *store) TenantsParked(_ context.Context, limit int) (ids []string, err error) {
 	defer s.lock()()
 	for _, row := range take(s.effects.parked.firsts(func(row *trigger.Effect) span { return ofTenant(row.TenantID) }), limit) {
 		ids = append(ids, row.TenantID)
@@ -187,13 +187,13 @@ func (s *Store) TenantsParked(_ context.Context, limit int) (ids []string, err e
 }
 
 // EffectNextDue implements trigger.EffectOutbox.
-func (s *Store) EffectNextDue(_ context.Context, tenantID, lane string) (due time.Time, ok bool, err error) {
+func (s *store) EffectNextDue(_ context.Context, tenantID, lane string) (due time.Time, ok bool, err error) {
 	defer s.lock()()
 	due, ok = s.nextDue(tenantID, lane)
 	return due, ok, nil
 }
 
-func (s *Store) nextDue(tenantID, lane string) (due time.Time, ok bool) {
+func (s *store) nextDue(tenantID, lane string) (due time.Time, ok bool) {
 	for _, state := range []trigger.State{trigger.StatePending, trigger.StateClaimed} {
 		row := s.effects.live.first(prefixed(queue(tenantID, lane, state, true)...))
 		if row != nil && (!ok || row.NotBefore.Before(due)) {
@@ -204,7 +204,7 @@ func (s *Store) nextDue(tenantID, lane string) (due time.Time, ok bool) {
 }
 
 // EffectsOver implements trigger.EffectOutbox.
-func (s *Store) EffectsOver(_ context.Context, tenantID, afterID string, below int64, limit int) ([]trigger.EffectSeq, error) {
+func (s *store) EffectsOver(_ context.Context, tenantID, afterID string, below int64, limit int) ([]trigger.EffectSeq, error) {
 	defer s.lock()()
 	var out []trigger.EffectSeq
 	fields := newFieldSet("id", "event_seq", "updated_at", "event.logged_at")
@@ -216,7 +216,7 @@ func (s *Store) EffectsOver(_ context.Context, tenantID, afterID string, below i
 }
 
 // EffectRemoveMany implements trigger.EffectOutbox.
-func (s *Store) EffectRemoveMany(_ context.Context, tenantID string, ids []string, before time.Time) error {
+func (s *store) EffectRemoveMany(_ context.Context, tenantID string, ids []string, before time.Time) error {
 	defer s.lock()()
 	for _, id := range ids {
 		k := key{tenantID, id}
@@ -229,7 +229,7 @@ func (s *Store) EffectRemoveMany(_ context.Context, tenantID string, ids []strin
 }
 
 // EffectsUnannounced implements trigger.EffectOutbox.
-func (s *Store) EffectsUnannounced(_ context.Context, due time.Time, limit int) ([]trigger.Effect, error) {
+func (s *store) EffectsUnannounced(_ context.Context, due time.Time, limit int) ([]trigger.Effect, error) {
 	defer s.lock()()
 	var out []trigger.Effect
 	for _, row := range s.effects.byAnnounceAt.list(upTo(due), limit) {

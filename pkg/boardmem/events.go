@@ -13,7 +13,7 @@ type eventDocs struct {
 	byEID, byCard *index[trigger.Event]
 }
 
-func newEventDocs(s *Store) eventDocs {
+func newEventDocs(s *store) eventDocs {
 	d := newDocs[trigger.Event](s, "board_events").onDemand("eid", "card_id")
 	return eventDocs{
 		docs:   d,
@@ -30,7 +30,7 @@ func seqSpan(tenantID string, after, upTo int64) span {
 func eventKey(tenantID string, seq int64) key { return key{tenantID, fmt.Sprintf("%012d", seq)} }
 
 // EventInsertMany implements trigger.EventLog.
-func (s *Store) EventInsertMany(_ context.Context, tenantID string, events []trigger.Event) error {
+func (s *store) EventInsertMany(_ context.Context, tenantID string, events []trigger.Event) error {
 	defer s.lock()()
 	for i := range events {
 		if e := &events[i]; !s.insertEvent(e) {
@@ -41,7 +41,7 @@ func (s *Store) EventInsertMany(_ context.Context, tenantID string, events []tri
 }
 
 // insertEvent sets LoggedAt and stores the event. It reports false, and does nothing, if the event's seq or EID is taken.
-func (s *Store) insertEvent(e *trigger.Event) bool {
+func (s *store) insertEvent(e *trigger.Event) bool {
 	if s.events.has(eventKey(e.TenantID, e.Seq)) || s.events.byEID.first(ofTenant(e.TenantID, e.EID)) != nil {
 		return false
 	}
@@ -51,7 +51,7 @@ func (s *Store) insertEvent(e *trigger.Event) bool {
 }
 
 // EventFillVoids implements trigger.EventLog.
-func (s *Store) EventFillVoids(_ context.Context, tenantID string, seqs []int64) error {
+func (s *store) EventFillVoids(_ context.Context, tenantID string, seqs []int64) error {
 	defer s.lock()()
 	for _, seq := range seqs {
 		s.insertEvent(new(trigger.VoidEvent(tenantID, seq)))
@@ -60,7 +60,7 @@ func (s *Store) EventFillVoids(_ context.Context, tenantID string, seqs []int64)
 }
 
 // EventRefs implements trigger.EventLog.
-func (s *Store) EventRefs(_ context.Context, tenantID string, after, upTo int64, limit int) ([]trigger.EventRef, error) {
+func (s *store) EventRefs(_ context.Context, tenantID string, after, upTo int64, limit int) ([]trigger.EventRef, error) {
 	defer s.lock()()
 	var out []trigger.EventRef
 	fields := newFieldSet("seq", "eid", "logged_at")
@@ -72,7 +72,7 @@ func (s *Store) EventRefs(_ context.Context, tenantID string, after, upTo int64,
 }
 
 // EventRemoveMany implements trigger.EventLog.
-func (s *Store) EventRemoveMany(_ context.Context, tenantID string, seqs []int64) error {
+func (s *store) EventRemoveMany(_ context.Context, tenantID string, seqs []int64) error {
 	defer s.lock()()
 	for _, seq := range seqs {
 		s.events.delete(eventKey(tenantID, seq))
@@ -81,7 +81,7 @@ func (s *Store) EventRemoveMany(_ context.Context, tenantID string, seqs []int64
 }
 
 // EventSeqsByEID implements trigger.EventLog.
-func (s *Store) EventSeqsByEID(_ context.Context, tenantID string, eids []string) (map[string]int64, error) {
+func (s *store) EventSeqsByEID(_ context.Context, tenantID string, eids []string) (map[string]int64, error) {
 	defer s.lock()()
 	out := make(map[string]int64)
 	for _, eid := range eids {
@@ -93,13 +93,13 @@ func (s *Store) EventSeqsByEID(_ context.Context, tenantID string, eids []string
 }
 
 // EventList implements trigger.EventLog.
-func (s *Store) EventList(_ context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
+func (s *store) EventList(_ context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
 	defer s.lock()()
 	return copies(s.events.byKey.list(seqSpan(tenantID, after, upTo), unlimited)), nil
 }
 
 // EventListByCard implements trigger.EventLog.
-func (s *Store) EventListByCard(_ context.Context, tenantID, cardID string, before int64, limit int) ([]trigger.Event, error) {
+func (s *store) EventListByCard(_ context.Context, tenantID, cardID string, before int64, limit int) ([]trigger.Event, error) {
 	defer s.lock()()
 	earlier := ofTenant(tenantID, cardID).before(eventKey(tenantID, before).id)
 	return copies(take(s.events.byCard.scan(earlier, true), limit)), nil

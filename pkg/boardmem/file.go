@@ -20,10 +20,8 @@ var ErrInUse = errors.New("another process has the file open")
 // ErrDamaged says that a file can't be read.
 var ErrDamaged = errors.New("the file is damaged: restore a backup")
 
-// Open returns the store that is kept in the file at path, which it creates if there is
-// none. Until Close, no other process can open the file. Claims in it are over, because
-// the process that had them is dead.
-func Open(path string) (*Store, error) {
+// resume opens a file, and ends the claims of the process that had it open before.
+func resume(path string) (*store, error) {
 	s, err := open(path)
 	if err == nil {
 		s.endClaims()
@@ -31,8 +29,8 @@ func Open(path string) (*Store, error) {
 	return s, err
 }
 
-// Read returns a copy of the store in a file, in memory. The file stays as it is.
-func Read(path string) (*Store, error) {
+// read copies a file's documents into memory, and closes the file.
+func read(path string) (*store, error) {
 	if info, err := os.Stat(path); err == nil && info.Size() == 0 { // bbolt would try to write its first pages
 		return nil, fmt.Errorf("open %s: the file is empty: choose a file that triggerd created, or restore a backup", path)
 	}
@@ -45,11 +43,11 @@ func Read(path string) (*Store, error) {
 	return s, db.Close()
 }
 
-func open(path string) (*Store, error) {
+func open(path string) (*store, error) {
 	return openWith(path, bbolt.Options{})
 }
 
-func openWith(path string, options bbolt.Options) (s *Store, err error) {
+func openWith(path string, options bbolt.Options) (s *store, err error) {
 	options.Timeout = time.Second
 	options.FreelistType = bbolt.FreelistMapType
 	options.PreLoadFreelist = true // also to read, so that Read fails where Open does
@@ -70,7 +68,7 @@ func openWith(path string, options bbolt.Options) (s *Store, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
-	s = New()
+	s = newStore()
 	marked := false
 	err = db.View(func(tx *bbolt.Tx) error { // bbolt reads what was cut off of a page as zeros
 		file, err := os.Open(db.Path()) //nolint:gosec // the operator chooses the path
@@ -101,9 +99,8 @@ func openWith(path string, options bbolt.Options) (s *Store, err error) {
 	return s, nil
 }
 
-// Close closes the file. A call that needs the file after that never returns, so that nothing is
-// acknowledged while the process ends.
-func (s *Store) Close() error {
+// Close implements ports.
+func (s *store) Close() error {
 	unlock := s.lock()
 	s.depend(s.latest) // with the changes that no call has waited for
 	unlock()
@@ -114,7 +111,7 @@ func (s *Store) Close() error {
 }
 
 // load builds the indexes. With whole, all documents stay in memory, and the file may be closed.
-func (s *Store) load(tx *bbolt.Tx, whole bool) error {
+func (s *store) load(tx *bbolt.Tx, whole bool) error {
 	for _, c := range s.stored {
 		if err := c.load(tx, whole); err != nil {
 			return err
@@ -127,7 +124,7 @@ func (s *Store) load(tx *bbolt.Tx, whole bool) error {
 }
 
 // endClaims ends the lease of each claimed row, and marks its lane.
-func (s *Store) endClaims() {
+func (s *store) endClaims() {
 	defer s.lock()()
 	now := s.Now()
 	for _, row := range s.effects.byState.list(inState(trigger.StateClaimed), unlimited) {

@@ -8,7 +8,7 @@ import (
 )
 
 // FleetCount implements trigger.Store.
-func (s *Store) FleetCount(_ context.Context, now time.Time, pauses []trigger.Pause, most int) (trigger.FleetNumbers, error) {
+func (s *store) FleetCount(_ context.Context, now time.Time, pauses []trigger.Pause, most int) (trigger.FleetNumbers, error) {
 	defer s.lock()()
 	out := s.effectTotals(now, pauses, most)
 	for _, h := range s.dirtyHeads.list(everything, most) {
@@ -32,7 +32,7 @@ func (s *Store) FleetCount(_ context.Context, now time.Time, pauses []trigger.Pa
 }
 
 // effectTotals counts the rows for FleetCount, each number up to most.
-func (s *Store) effectTotals(now time.Time, pauses []trigger.Pause, most int) (out trigger.FleetNumbers) {
+func (s *store) effectTotals(now time.Time, pauses []trigger.Pause, most int) (out trigger.FleetNumbers) {
 	counts := map[string]int{
 		trigger.FleetRunning:   s.effects.byState.count(inState(trigger.StateRunning)),
 		trigger.FleetFailed:    s.effects.byState.count(prefixed(unresolved...)),

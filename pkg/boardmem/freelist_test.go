@@ -15,7 +15,7 @@ import (
 func TestReadChecksTheFreeList(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "triggerd.db")
-	s, err := Open(path)
+	s, err := resume(path)
 	require.NoError(t, err)
 	size := s.db.Info().PageSize
 	var list, root int

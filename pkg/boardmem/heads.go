@@ -12,7 +12,7 @@ import (
 func headKey(tenantID string) key { return key{tenant: tenantID} }
 
 // SeqAllocate implements trigger.EventLog.
-func (s *Store) SeqAllocate(_ context.Context, tenantID string, n int, lost bool) (int64, error) {
+func (s *store) SeqAllocate(_ context.Context, tenantID string, n int, lost bool) (int64, error) {
 	defer s.lockLazily()()
 	have := s.heads.get(headKey(tenantID))
 	if have == nil {
@@ -31,7 +31,7 @@ func (s *Store) SeqAllocate(_ context.Context, tenantID string, n int, lost bool
 }
 
 // HeadLift implements trigger.Heads (T4).
-func (s *Store) HeadLift(_ context.Context, tenantID string) (trigger.Lifted, error) {
+func (s *store) HeadLift(_ context.Context, tenantID string) (trigger.Lifted, error) {
 	defer s.lock()()
 	var lowest, highest, known int64
 	if first := s.events.byKey.first(ofTenant(tenantID)); first != nil {
@@ -64,7 +64,7 @@ func (s *Store) HeadLift(_ context.Context, tenantID string) (trigger.Lifted, er
 }
 
 // HeadGet implements trigger.Heads.
-func (s *Store) HeadGet(_ context.Context, tenantID string) (*trigger.Head, error) {
+func (s *store) HeadGet(_ context.Context, tenantID string) (*trigger.Head, error) {
 	defer s.lock()()
 	h := s.heads.get(headKey(tenantID))
 	if h == nil {
@@ -74,7 +74,7 @@ func (s *Store) HeadGet(_ context.Context, tenantID string) (*trigger.Head, erro
 }
 
 // HeadsDirty implements trigger.Heads.
-func (s *Store) HeadsDirty(_ context.Context, now time.Time, limit int) (out []trigger.Head, err error) {
+func (s *store) HeadsDirty(_ context.Context, now time.Time, limit int) (out []trigger.Head, err error) {
 	defer s.lock()()
 	for _, head := range s.dirtyHeads.list(upTo(now), limit) {
 		out = append(out, trigger.Head{TenantID: head.TenantID, DrainAfter: head.DrainAfter})
@@ -83,13 +83,13 @@ func (s *Store) HeadsDirty(_ context.Context, now time.Time, limit int) (out []t
 }
 
 // HeadList implements trigger.Heads.
-func (s *Store) HeadList(_ context.Context, afterTenantID string, limit int) ([]trigger.Head, error) {
+func (s *store) HeadList(_ context.Context, afterTenantID string, limit int) ([]trigger.Head, error) {
 	defer s.lock()()
 	return copies(s.heads.byKey.list(everything.past(entry("", headKey(afterTenantID)), false), limit)), nil
 }
 
 // HeadUpdate implements trigger.Heads.
-func (s *Store) HeadUpdate(_ context.Context, have, next *trigger.Head, wait time.Duration) (bool, error) {
+func (s *store) HeadUpdate(_ context.Context, have, next *trigger.Head, wait time.Duration) (bool, error) {
 	hole, poison := next.HoleUpTo != have.HoleUpTo, next.Poison != have.Poison
 	lock := s.lockLazily
 	if hole || poison { // these count waits and attempts across crashes

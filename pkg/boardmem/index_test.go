@@ -20,7 +20,7 @@ import (
 
 // populate stores n documents of each kind for a tenant. None is due, and the rows take turns at
 // every state but discarded.
-func populate(t *testing.T, s *Store, tenant string, n int) {
+func populate(t *testing.T, s *store, tenant string, n int) {
 	t.Helper()
 	defer s.lock()()
 	now := s.Now()
@@ -158,7 +158,7 @@ func calls(now time.Time) map[string][][]any {
 func TestNoQueryScans(t *testing.T) {
 	t.Parallel()
 	visits := func(n int) map[string]int64 {
-		s := New()
+		s := newStore()
 		for _, tenant := range []string{"a", "m", "z"} {
 			populate(t, s, tenant, n)
 		}
@@ -200,7 +200,7 @@ func TestNoQueryScans(t *testing.T) {
 // The tail reviews a card's unfinished rows for many events, so that must not read its history.
 func TestUnfinishedRowsOfACard(t *testing.T) {
 	t.Parallel()
-	s := New()
+	s := newStore()
 	_, err := s.EffectMaterialize(t.Context(), "acme", []trigger.Effect{
 		{TenantID: "acme", ID: "1", CardID: "c", State: trigger.StateDone}, {TenantID: "acme", ID: "2", CardID: "c", State: trigger.StateFailed},
 	})
@@ -229,9 +229,9 @@ func TestTermsSortAsTheirFields(t *testing.T) {
 
 func inMemory[T any](d *docs[T]) int { return len(d.records) }
 
-func openTemp(t *testing.T) *Store {
+func openTemp(t *testing.T) *store {
 	t.Helper()
-	s, err := Open(filepath.Join(t.TempDir(), "triggerd.db"))
+	s, err := resume(filepath.Join(t.TempDir(), "triggerd.db"))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	return s
@@ -242,7 +242,7 @@ func TestOnlyTheCacheIsInMemory(t *testing.T) {
 	t.Parallel()
 	s := openTemp(t)
 	s.cache.limit = 20_000
-	history := func(s *Store) int {
+	history := func(s *store) int {
 		return inMemory(s.cards.docs) + inMemory(s.events.docs) + inMemory(s.effects.docs) + inMemory(s.audit.docs) + inMemory(s.outputs)
 	}
 	populate(t, s, "acme", 200)
@@ -298,14 +298,14 @@ func TestReadsWaitForWhatTheyShow(t *testing.T) {
 	allocate()
 	seq, path := s.heads.get(headKey("acme")).Seq, s.db.Path()
 	require.NoError(t, s.Close())
-	again, err := Read(path)
+	again, err := read(path)
 	require.NoError(t, err)
 	require.Equal(t, seq, again.heads.get(headKey("acme")).Seq, "Close writes what is left")
 }
 
 func TestExpiredDocumentsAreDeleted(t *testing.T) {
 	t.Parallel()
-	s := New()
+	s := newStore()
 	save := func(id string, at time.Time) {
 		require.NoError(t, s.Receipts().Save(t.Context(), &trigger.Receipt{TenantID: "acme", ID: id, Revision: 1, At: at}))
 	}

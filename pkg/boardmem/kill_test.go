@@ -42,7 +42,7 @@ const writers = 8
 // writeForever rewrites pairs of cards, each pair with its comments in one call. It prints
 // "PAIR REVISION" for each call that returned, and for what it reads.
 func writeForever(path string) {
-	s, err := Open(path)
+	s, err := resume(path)
 	if err != nil {
 		panic(err)
 	}
@@ -89,7 +89,7 @@ func pairWrite(pair int64, half string, rev int64) tracker.CardWrite {
 }
 
 // pairOf returns the revision of a pair.
-func pairOf(s *Store, pair int64) int64 {
+func pairOf(s *store, pair int64) int64 {
 	card, err := tracker.CardGet(context.Background(), s, "acme", "a"+strconv.FormatInt(pair, 10))
 	if err != nil {
 		return 0
@@ -168,7 +168,7 @@ func TestFailedWriteEndsTheProcess(t *testing.T) {
 // acknowledged, and are no failure.
 func TestNoWriteReturnsAfterClose(t *testing.T) {
 	t.Parallel()
-	s, err := Open(filepath.Join(t.TempDir(), "triggerd.db"))
+	s, err := resume(filepath.Join(t.TempDir(), "triggerd.db"))
 	require.NoError(t, err)
 	require.NoError(t, s.Close())
 	returned := make(chan struct{})
@@ -184,7 +184,7 @@ func TestNoWriteReturnsAfterClose(t *testing.T) {
 	}
 }
 
-func writeClosed(s *Store, returned chan struct{}) {
+func writeClosed(s *store, returned chan struct{}) {
 	s.CardsWrite(context.Background(), pairWrite(0, "a", 1))
 	close(returned)
 }

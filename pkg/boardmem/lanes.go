@@ -8,7 +8,7 @@ import (
 )
 
 // LaneMarkMany implements trigger.Lanes.
-func (s *Store) LaneMarkMany(_ context.Context, marks []trigger.LaneMark) error {
+func (s *store) LaneMarkMany(_ context.Context, marks []trigger.LaneMark) error {
 	defer s.lockLazily()()
 	for _, mark := range marks {
 		s.mark(mark)
@@ -16,7 +16,7 @@ func (s *Store) LaneMarkMany(_ context.Context, marks []trigger.LaneMark) error 
 	return nil
 }
 
-func (s *Store) mark(mark trigger.LaneMark) {
+func (s *store) mark(mark trigger.LaneMark) {
 	k := key{mark.TenantID, mark.Lane}
 	s.marks++
 	next := trigger.Lane{TenantID: mark.TenantID, Lane: mark.Lane, DueAt: mark.Due, Version: s.marks}
@@ -27,13 +27,13 @@ func (s *Store) mark(mark trigger.LaneMark) {
 }
 
 // LanesDue implements trigger.Lanes.
-func (s *Store) LanesDue(_ context.Context, now time.Time, limit int) ([]trigger.Lane, error) {
+func (s *store) LanesDue(_ context.Context, now time.Time, limit int) ([]trigger.Lane, error) {
 	defer s.lock()()
 	return copies(s.dueLanes.list(upTo(now), limit)), nil
 }
 
 // LaneReschedule implements trigger.Lanes.
-func (s *Store) LaneReschedule(_ context.Context, lane trigger.Lane, due time.Time) (bool, error) {
+func (s *store) LaneReschedule(_ context.Context, lane trigger.Lane, due time.Time) (bool, error) {
 	defer s.lockLazily()()
 	k := key{lane.TenantID, lane.Lane}
 	have := s.lanes.get(k)
@@ -50,7 +50,7 @@ func (s *Store) LaneReschedule(_ context.Context, lane trigger.Lane, due time.Ti
 }
 
 // LanesLate implements trigger.Lanes.
-func (s *Store) LanesLate(context.Context) ([]trigger.LaneMark, error) {
+func (s *store) LanesLate(context.Context) ([]trigger.LaneMark, error) {
 	defer s.lock()()
 	var out []trigger.LaneMark
 	for row := range s.effects.live.firsts(func(row *trigger.Effect) span { return prefixed(row.TenantID, row.Lane) }) {

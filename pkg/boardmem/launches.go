@@ -32,7 +32,7 @@ func countedTerms(e *trigger.Effect) (terms []string) {
 }
 
 // LaunchesCount implements trigger.LaunchCounter.
-func (s *Store) LaunchesCount(_ context.Context, tenantID, botID string, after, until time.Time) (trigger.LaunchCount, error) {
+func (s *store) LaunchesCount(_ context.Context, tenantID, botID string, after, until time.Time) (trigger.LaunchCount, error) {
 	defer s.lock()()
 	count := func(count string) int {
 		return s.effects.counted.count(span{upTo(after, tenantID, count, botID).to, upTo(until, tenantID, count, botID).to})
@@ -41,7 +41,7 @@ func (s *Store) LaunchesCount(_ context.Context, tenantID, botID string, after, 
 }
 
 // UsageSum implements trigger.UsageSummer.
-func (s *Store) UsageSum(_ context.Context, tenantID string, after time.Time, limit int) (sum *trigger.UsageSum, err error) {
+func (s *store) UsageSum(_ context.Context, tenantID string, after time.Time, limit int) (sum *trigger.UsageSum, err error) {
 	defer s.lock()()
 	for k := range s.effects.counted.keys(span{upTo(after, tenantID, countUsage).to, prefixed(tenantID, countUsage).to}, true) {
 		if sum != nil && sum.Launches == limit {

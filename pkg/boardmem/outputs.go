@@ -9,7 +9,7 @@ import (
 )
 
 // RunOutputPut implements trigger.RunOutputs.
-func (s *Store) RunOutputPut(_ context.Context, output *trigger.RunOutput) error {
+func (s *store) RunOutputPut(_ context.Context, output *trigger.RunOutput) error {
 	defer s.lock()()
 	id := key{output.TenantID, output.EffectID}
 	if stored := s.outputs.get(id); stored == nil || stored.Generation <= output.Generation {
@@ -19,7 +19,7 @@ func (s *Store) RunOutputPut(_ context.Context, output *trigger.RunOutput) error
 }
 
 // RunOutputGet implements trigger.RunOutputs.
-func (s *Store) RunOutputGet(_ context.Context, tenantID, effectID string) (*trigger.RunOutput, error) {
+func (s *store) RunOutputGet(_ context.Context, tenantID, effectID string) (*trigger.RunOutput, error) {
 	defer s.lock()()
 	output := s.outputs.get(key{tenantID, effectID})
 	if output == nil {

@@ -13,7 +13,7 @@ import (
 // The comments beside a tenant's cards go with them.
 func TestPurgeTakesComments(t *testing.T) {
 	t.Parallel()
-	s := New()
+	s := newStore()
 	for _, tenant := range []string{"acme", "acme-2"} {
 		require.NoError(t, s.CardsWrite(t.Context(), tracker.CardWrite{
 			Next: &tracker.Card{TenantID: tenant, ID: "c1", Incarnation: "i", Rev: 1}, Comment: &tracker.Comment{ID: "x", Body: "text"},
@@ -29,7 +29,7 @@ func TestPurgeTakesComments(t *testing.T) {
 // An announcement would write to the log of a tenant that is gone.
 func TestPurgeTakesAnnouncements(t *testing.T) {
 	t.Parallel()
-	s := New()
+	s := newStore()
 	now := s.Now()
 	_, err := s.EffectMaterialize(t.Context(), "acme", []trigger.Effect{{
 		ID: "acme/000000000001|s1", TenantID: "acme", Kind: trigger.KindLaunch, State: trigger.StateFailed, AnnounceAt: now, UpdatedAt: now,

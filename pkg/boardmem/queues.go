@@ -10,7 +10,7 @@ import (
 var lineFields = newFieldSet("id", "tenant_id", "state", "reason", "lane", "claim_id", "updated_at", "announce_at")
 
 // EffectsInLine implements trigger.QueueIndex.
-func (s *Store) EffectsInLine(_ context.Context, tenantID, orderKey string, limit int) (out []trigger.Effect, err error) {
+func (s *store) EffectsInLine(_ context.Context, tenantID, orderKey string, limit int) (out []trigger.Effect, err error) {
 	defer s.lock()()
 	for _, row := range s.effects.inLine.list(ofTenant(tenantID, orderKey), limit) {
 		out = append(out, partial(row, lineFields))

@@ -8,7 +8,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var _ trigger.RunIndex = (*Store)(nil)
+var _ trigger.RunIndex = (*store)(nil)
 
 var recordFields = newFieldSet(trigger.EffectQuery{}.Select(trigger.ViewRecord).Projection()...)
 
@@ -27,7 +27,7 @@ func runTerms(e *trigger.Effect) []string {
 }
 
 // RunsList implements trigger.RunIndex.
-func (s *Store) RunsList(_ context.Context, tenantID, botID, beforeID string, limit int) ([]trigger.Effect, error) {
+func (s *store) RunsList(_ context.Context, tenantID, botID, beforeID string, limit int) ([]trigger.Effect, error) {
 	within := ofTenant(tenantID, runsOfBot, botID)
 	if beforeID != "" {
 		within = within.before(beforeID)
@@ -36,14 +36,14 @@ func (s *Store) RunsList(_ context.Context, tenantID, botID, beforeID string, li
 }
 
 // RunsWithUsage implements trigger.RunIndex.
-func (s *Store) RunsWithUsage(_ context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
+func (s *store) RunsWithUsage(_ context.Context, tenantID, botID string, since time.Time) ([]trigger.Effect, error) {
 	within := prefixed(runsWithUsage, tenantID, botID)
 	within.from = term(runsWithUsage, tenantID, botID, instant(since))
 	return s.records(within, unlimited), nil
 }
 
 // records returns the last rows of a span of the index runs, backwards.
-func (s *Store) records(within span, limit int) []trigger.Effect {
+func (s *store) records(within span, limit int) []trigger.Effect {
 	defer s.lock()()
 	keys := take(s.effects.runs.keys(within, true), limit)
 	rows := make([]trigger.Effect, len(keys))
@@ -54,7 +54,7 @@ func (s *Store) records(within span, limit int) []trigger.Effect {
 }
 
 // CardLinksGet implements trigger.RunIndex.
-func (s *Store) CardLinksGet(_ context.Context, tenantID string, cardIDs []string) (cards []*tracker.Card, _ error) {
+func (s *store) CardLinksGet(_ context.Context, tenantID string, cardIDs []string) (cards []*tracker.Card, _ error) {
 	fields := newFieldSet("id", "deleted", "updated_at", "links", "pulls")
 	defer s.lock()()
 	for _, id := range cardIDs {

@@ -8,7 +8,7 @@ import (
 )
 
 // SchedulesDue implements trigger.Schedules.
-func (s *Store) SchedulesDue(_ context.Context, now time.Time, limit int) ([]trigger.SubscriptionKey, error) {
+func (s *store) SchedulesDue(_ context.Context, now time.Time, limit int) ([]trigger.SubscriptionKey, error) {
 	defer s.lock()()
 	due := s.schedules.list(upTo(now), limit)
 	keys := make([]trigger.SubscriptionKey, len(due))
@@ -19,7 +19,7 @@ func (s *Store) SchedulesDue(_ context.Context, now time.Time, limit int) ([]tri
 }
 
 // ScheduleMove implements trigger.Schedules.
-func (s *Store) ScheduleMove(_ context.Context, sub *trigger.Subscription, to trigger.ScheduleStatus) (bool, error) {
+func (s *store) ScheduleMove(_ context.Context, sub *trigger.Subscription, to trigger.ScheduleStatus) (bool, error) {
 	defer s.lock()()
 	have, ok := s.subscriptions.find(sub.TenantID, sub.ID)
 	if !ok || have.Revision != sub.Revision || !have.Schedule.NextAt.Equal(sub.Schedule.NextAt) {

@@ -1,7 +1,3 @@
-// Package boardmem is the embedded store, for one process: in memory (New), or also in a
-// file that outlives the process (Open).
-//
-// This package is meant for import; see docs/embedding.md.
 package boardmem
 
 import (
@@ -16,9 +12,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Store implements every port. Without a file, all documents are in memory. With one, only the
-// indexes, the configuration and a cache are. It is safe for concurrent use.
-type Store struct {
+// store is the implementation of Store.
+type store struct {
 	// mu guards all that follows. Calls take it by lock.
 	mu sync.Mutex
 
@@ -31,7 +26,6 @@ type Store struct {
 	outputs  *docs[trigger.RunOutput]
 	lanes    *docs[trigger.Lane]
 	tables
-	deprecatedMethods
 
 	dirtyHeads *index[trigger.Head]
 	dueLanes   *index[trigger.Lane]
@@ -55,22 +49,8 @@ type Store struct {
 	touched atomic.Int64
 }
 
-var (
-	_ trigger.Store = (*Store)(nil)
-
-	// The optional interfaces. Their users detect them at run time, and would not notice a wrong method.
-	_ trigger.BlockerIndex   = (*Store)(nil)
-	_ trigger.ConnectedHooks = (*Store)(nil)
-	_ trigger.LaunchCounter  = (*Store)(nil)
-	_ trigger.UsageSummer    = (*Store)(nil)
-	_ trigger.LinkIndex      = (*Store)(nil)
-	_ trigger.QueueIndex     = (*Store)(nil)
-	_ trigger.RunOutputs     = (*Store)(nil)
-)
-
-// New returns an empty store in memory.
-func New() *Store {
-	s := &Store{cache: cache{limit: cacheBytes}, latest: &batch{closed: true}}
+func newStore() *store {
+	s := &store{cache: cache{limit: cacheBytes}, latest: &batch{closed: true}}
 	s.latest.write.Do(func() {}) // it is empty
 	s.cards = newCardDocs(s)
 	s.comments = newDocs[comments](s, "comments").onDemand()
@@ -82,15 +62,14 @@ func New() *Store {
 	s.lanes = newDocs[trigger.Lane](s, "lanes")
 	s.dueLanes = s.lanes.index(func(l *trigger.Lane) []string { return []string{term(instant(l.DueAt))} })
 	s.tables = newTables(s)
-	s.addDeprecatedMethods()
 	return s
 }
 
 // Now implements trigger.Clock: this process is the database.
-func (s *Store) Now() time.Time { return time.Now().UTC().Truncate(time.Millisecond) }
+func (s *store) Now() time.Time { return time.Now().UTC().Truncate(time.Millisecond) }
 
 // Epoch implements trigger.Epochs: there is one primary for ever.
-func (s *Store) Epoch() int64 { return 0 }
+func (s *store) Epoch() int64 { return 0 }
 
 // ClockSync implements trigger.Epochs: the clock is this machine's.
-func (s *Store) ClockSync(context.Context) error { return nil }
+func (s *store) ClockSync(context.Context) error { return nil }

@@ -25,7 +25,7 @@ func content[T any](d *docs[T]) any {
 }
 
 // documents returns all documents that belong in the file.
-func (s *Store) documents(t *testing.T) []any {
+func (s *store) documents(t *testing.T) []any {
 	t.Helper()
 	defer s.lockLazily()()
 	all := []any{
@@ -49,7 +49,7 @@ func TestFileStore(t *testing.T) {
 	t.Parallel()
 	storetest.Run(t, func(t *testing.T) trigger.Store {
 		path := filepath.Join(t.TempDir(), "triggerd.db")
-		s, err := Open(path)
+		s, err := resume(path)
 		require.NoError(t, err)
 		s.cache.limit = 0
 		t.Cleanup(func() {

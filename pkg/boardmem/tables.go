@@ -22,7 +22,7 @@ type table[T any] struct {
 	byExpiry *index[T]
 }
 
-func newTable[T any](s *Store, name string) *table[T] {
+func newTable[T any](s *store, name string) *table[T] {
 	d := newDocs[T](s, name)
 	return &table[T]{d, d.index(func(v *T) []string {
 		at := trigger.KeyOf(v).ExpireAt
@@ -31,7 +31,7 @@ func newTable[T any](s *Store, name string) *table[T] {
 }
 
 // newLargeTable returns a table whose documents are read from the file on demand.
-func newLargeTable[T any](s *Store, name string) *table[T] {
+func newLargeTable[T any](s *store, name string) *table[T] {
 	t := newTable[T](s, name)
 	t.onDemand("at", "created_at", "resource_id") // KeyOf computes ExpireAt from these
 	return t
@@ -123,7 +123,7 @@ type tables struct {
 	deletingTenants                                      *index[trigger.Tenant]
 }
 
-func newTables(s *Store) tables {
+func newTables(s *store) tables {
 	t := tables{
 		boards:        newTable[tracker.Board](s, "boards"),
 		bots:          newTable[trigger.Bot](s, "bots"),
@@ -177,7 +177,7 @@ func (t *tables) Replicas() trigger.Table[trigger.Replica]           { return t.
 func (t *tables) Fleet() trigger.Table[trigger.Fleet]                { return t.fleet }
 
 // SubscriptionRefs implements trigger.Tables.
-func (s *Store) SubscriptionRefs(_ context.Context, tenantID string) (refs []trigger.SubscriptionRef, err error) {
+func (s *store) SubscriptionRefs(_ context.Context, tenantID string) (refs []trigger.SubscriptionRef, err error) {
 	defer s.lock()()
 	for sub := range s.enabledSubscriptions.scan(ofTenant(tenantID), false) {
 		refs = append(refs, trigger.SubscriptionRef{ID: sub.ID, Revision: sub.Revision, UpdatedAt: sub.UpdatedAt})
@@ -186,7 +186,7 @@ func (s *Store) SubscriptionRefs(_ context.Context, tenantID string) (refs []tri
 }
 
 // TokenByHash implements trigger.Tables.
-func (s *Store) TokenByHash(_ context.Context, hash string) (*trigger.Token, error) {
+func (s *store) TokenByHash(_ context.Context, hash string) (*trigger.Token, error) {
 	defer s.lock()()
 	if t := s.tokensByHash.first(prefixed(hash)); t != nil {
 		return new(clone.Of(*t)), nil
@@ -195,7 +195,7 @@ func (s *Store) TokenByHash(_ context.Context, hash string) (*trigger.Token, err
 }
 
 // TokensGet implements trigger.Tables.
-func (s *Store) TokensGet(_ context.Context, ids []string) (out []trigger.Token, err error) {
+func (s *store) TokensGet(_ context.Context, ids []string) (out []trigger.Token, err error) {
 	defer s.lock()()
 	for _, id := range ids {
 		if t := s.tokens.get(key{"", id}); t != nil {
@@ -206,7 +206,7 @@ func (s *Store) TokensGet(_ context.Context, ids []string) (out []trigger.Token,
 }
 
 // TokensRevoke implements trigger.Tables.
-func (s *Store) TokensRevoke(_ context.Context, tenantID string, at time.Time) error {
+func (s *store) TokensRevoke(_ context.Context, tenantID string, at time.Time) error {
 	defer s.lock()()
 	for _, t := range s.tokensByTenant.list(prefixed(tenantID), unlimited) {
 		if t.RevokedAt.IsZero() {
@@ -219,16 +219,16 @@ func (s *Store) TokensRevoke(_ context.Context, tenantID string, at time.Time) e
 }
 
 // HooksWithToken implements trigger.Tables.
-func (s *Store) HooksWithToken(context.Context) ([]trigger.HookRef, error) {
+func (s *store) HooksWithToken(context.Context) ([]trigger.HookRef, error) {
 	return s.hookRefs(false), nil
 }
 
 // HooksConnected implements trigger.ConnectedHooks.
-func (s *Store) HooksConnected(context.Context) ([]trigger.HookRef, error) {
+func (s *store) HooksConnected(context.Context) ([]trigger.HookRef, error) {
 	return s.hookRefs(true), nil
 }
 
-func (s *Store) hookRefs(withCredential bool) (refs []trigger.HookRef) {
+func (s *store) hookRefs(withCredential bool) (refs []trigger.HookRef) {
 	defer s.lock()()
 	for h := range s.hooksWithToken.scan(everything, false) {
 		if withCredential || h.Token != "" {
@@ -239,7 +239,7 @@ func (s *Store) hookRefs(withCredential bool) (refs []trigger.HookRef) {
 }
 
 // TenantsDeleting implements trigger.Tables.
-func (s *Store) TenantsDeleting(context.Context) ([]trigger.Tenant, error) {
+func (s *store) TenantsDeleting(context.Context) ([]trigger.Tenant, error) {
 	defer s.lock()()
 	return copies(s.deletingTenants.list(everything, unlimited)), nil
 }

@@ -1,0 +1,78 @@
+// Package boardmem is the embedded store, for one process: in memory (New), or also in a
+// file that outlives the process (Open).
+//
+// This package is meant for import; see docs/embedding.md.
+package boardmem
+
+import (
+	"context"
+
+	"github.com/triggerd/triggerd/internal/service/legacy/legacystore"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Store implements trigger.Store and its optional interfaces. Without a file, all documents are in memory.
+// With one, only the indexes, the configuration and a cache are. It is safe for concurrent use.
+//
+// Close closes the file. A call that needs the file after that never returns, so that nothing is
+// acknowledged while the process ends. Dump returns all documents, for Load.
+type Store struct {
+	ports
+	deprecatedMethods
+}
+
+// ports has the methods of Store. The interface hides the generic types of the implementation from the
+// compiler, which would otherwise instantiate thousands of their methods in each importing package.
+// For the same reason, the constructors are not inlined.
+type ports interface {
+	trigger.Store
+
+	trigger.BlockerIndex
+	trigger.ConnectedHooks
+	trigger.LaunchCounter
+	trigger.LinkIndex
+	trigger.OpenPullIndex
+	trigger.QueueIndex
+	trigger.RunIndex
+	trigger.RunOutputs
+	trigger.UsageSummer
+
+	Dump(ctx context.Context, put func(collection string, doc []byte) error) (snapshot bool, err error)
+	Close() error
+}
+
+// deprecatedMethods gives Store the methods of version 0.1.0 (docs/reference/deprecated.md).
+type deprecatedMethods = legacystore.Methods
+
+// New returns an empty store in memory.
+//
+//go:noinline
+func New() *Store { return wrap(newStore()) }
+
+// Open returns the store that is kept in the file at path, which it creates if there is
+// none. Until Close, no other process can open the file. Claims in it are over, because
+// the process that had them is dead.
+//
+//go:noinline
+func Open(path string) (*Store, error) {
+	s, err := resume(path)
+	if err != nil {
+		return nil, err
+	}
+	return wrap(s), nil
+}
+
+// Read returns a copy of the store in a file, in memory. The file stays as it is.
+//
+//go:noinline
+func Read(path string) (*Store, error) {
+	s, err := read(path)
+	if err != nil {
+		return nil, err
+	}
+	return wrap(s), nil
+}
+
+func wrap(s *store) *Store {
+	return &Store{ports: s, deprecatedMethods: legacystore.New(s)}
+}
