@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"runtime"
 	"time"
 
 	"github.com/alecthomas/kong"
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/base/ballast"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/service/tracing"
@@ -76,10 +76,6 @@ func (c *serveCmd) check() error {
 	return errors.Join(c.listenFlags.check(), c.storeFlags.check(), c.checkDebug())
 }
 
-// ballastBytes is allocated and never touched. The live heap is so small that without it the
-// garbage collector would run many times a second, and take a tenth of the CPU time.
-const ballastBytes = 32 << 20
-
 // Run serves until the context ends.
 func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) error {
 	timing := c.timing(c.StoreTimeout)
@@ -109,7 +105,6 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 			return err
 		}
 	}
-	defer runtime.KeepAlive(make([]byte, ballastBytes))
 	store, sealer, closeFn, err := c.open(ctx, std, log)
 	if err != nil {
 		return err
@@ -152,6 +147,9 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 	if err := replica.Start(ctx); err != nil {
 		return err
 	}
+	serving, stopServing := context.WithCancel(ctx)
+	defer stopServing()
+	go ballast.Hold(serving)
 	if c.MongoURI == "" {
 		err = firstToken(ctx, store, std) // not before: it is shown only once
 	} else {
