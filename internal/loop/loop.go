@@ -69,6 +69,8 @@ func (l *Loop) run(ctx context.Context) {
 func (l *Loop) repeat(ctx context.Context, round func(ctx context.Context) error) {
 	if l.config.Delay > 0 {
 		l.wake.Wait(ctx, l.config.Delay)
+	} else {
+		Lag(ctx)
 	}
 	var previous time.Duration // of the latest round that succeeded
 	for ctx.Err() == nil {
@@ -140,4 +142,5 @@ func (n *Nudge) Wait(ctx context.Context, d time.Duration) {
 	case <-n.c():
 	case <-t.C:
 	}
+	Lag(ctx)
 }

@@ -97,6 +97,7 @@ func (w *EffectWorker) settle(run *workerRun, a attempt, ev Evaluation, release 
 	// (W2, fencing; W8, unsafe bots).
 	lease := cmp.Or(w.Lease, LeaseDefault)
 	leaseEnd := a.claimedAt.Add(lease)
+	loop.Lag(run.attempts)
 	applied, err := w.settler.Settle(&rows.SettleRequest{Settle: s, Lane: row.Lane, Deadline: leaseEnd.Add(lease), Hurry: run.attempts.Done()})
 	switch {
 	case err != nil:

@@ -164,6 +164,7 @@ func (t *Tail) run(ctx context.Context) {
 				<-slots
 				done()
 			}()
+			loop.Lag(ctx)
 			t.serve(ctx, tenant, why)
 		})
 	}
