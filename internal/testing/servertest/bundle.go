@@ -272,6 +272,17 @@ func (b *Bundle) Events(t *testing.T) (out []trigger.Event) {
 	return out
 }
 
+// AwaitTail waits until all changes of acme are in its log, and the tail has matched them.
+func (b *Bundle) AwaitTail(t *testing.T) {
+	t.Helper()
+	wait.Until(t, "the tail", func() bool {
+		pending, err := b.Mem.CardsPending(t.Context(), time.Now().Add(time.Hour), 1)
+		require.NoError(t, err)
+		head, err := b.Mem.HeadGet(t.Context(), "acme")
+		return len(pending) == 0 && err == nil && head.Cursor == head.Seq
+	})
+}
+
 // Kinds returns the kinds of acme's events, in order.
 func (b *Bundle) Kinds(t *testing.T) (out []tracker.Kind) {
 	t.Helper()

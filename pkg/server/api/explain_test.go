@@ -38,6 +38,7 @@ func history(t *testing.T) *bundle {
 		b.merge(t, servertest.Payload(t, name))
 	}
 	servertest.Recv(t, b.Settled)
+	b.AwaitTail(t)
 	return b
 }
 

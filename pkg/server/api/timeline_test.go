@@ -18,6 +18,7 @@ func TestTimelineByAPI(t *testing.T) {
 	viewer, editor := b.token(t, "acme"), b.role(t, trigger.RoleEditor, "acme", "e")
 	card := "/v1/tenants/acme/cards/" + servertest.IssueCard()
 	require.Equal(t, http.StatusCreated, b.post(t, editor, card+"/comments", `{"body":"please"}`).Status)
+	b.AwaitTail(t)
 
 	page := decoded[Page[TimelineEntry]](t, b.get(t, viewer, card+"/timeline"))
 	require.Empty(t, page.Next)
