@@ -5,18 +5,19 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-LDFLAGS := -X main.version=$(VERSION)
+LDFLAGS = -X main.version=$(VERSION)
 
 LINTER_VERSION := 2.12.2
 LINTER := bin/golangci-lint-$(LINTER_VERSION)/bin/golangci-lint
 
-# Everything is compiled as for a release, so that builds, tests and the linter share the build cache.
 export CGO_ENABLED := 0
 export GOFLAGS := $(shell go env GOFLAGS) -trimpath
 
-# -count=1: the test cache does not know the programs that tests build and run.
+# Tests and the linter compile with CI's flags, which take a third less time than those of a release.
+FAST := source scripts/fast-builds.sh &&
+
 # The timeout only ends a package that hangs, so it is far longer than a slow or busy machine needs.
-GO_TEST := go test -vet=off -count=1 -timeout 60m
+GO_TEST := go test -vet=off -timeout 60m
 
 .PHONY: help
 help: ## List the targets
@@ -35,45 +36,36 @@ start: build ## Serve on this machine, and print a link to sign in
 demo: build ## Watch sample GitHub deliveries fire two triggers (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
-# The tests whose subject is concurrency run with the race detector. `make soak` runs more of them with it.
-# They need a build of their own, which is faster without inlining.
-RACE := -race -gcflags='all=-l -dwarf=false'
-RACE_PACKAGES := ./internal/testing/enginetest ./internal/loop ./internal/base/startstop ./internal/stream ./pkg/boardmem ./pkg/trigger/board ./pkg/trigger/engine ./pkg/trigger/engine/internal/admission
-RACE_SUBJECTS := (E1|E2|W1|W2|W4|W10|Streams)_
-RACE_TESTS := ^Test$(RACE_SUBJECTS)|^Test(Embedded|FileStore)$$/^Test$(RACE_SUBJECTS)|^Test(StartStop|StopWaits|Loop|Preclaims|NoWrite)
-
-# All packages but the browser's tests and the exhaustive models.
-SUITES := $$(go list ./... | grep -Ev '/internal/testing/(e2e/pages$$|models/)')
-
 # These suites play whole stories, and their tests are slow or need more than Go and git.
-NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/publish|githubtest|outsiders|providertest|slacktest)$$
+NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/pages|e2e/publish|githubtest|models/.*|outsiders|providertest|slacktest)$$
 
-# Much of the time goes into linking, which is faster with fewer garbage collections.
 .PHONY: quick
-quick: export GOGC := 400
 quick: export RAPID_SEED := $(or $(RAPID_SEED),1)
 quick: ## The fast tests that need only Go and git
-	$(GO_TEST) -short -p 4 -parallel 8 $$(grep -Ev '$(NEVER_QUICK)' <<<"$(SUITES)")
+	$(FAST) cores=$$(getconf _NPROCESSORS_ONLN) && \
+		$(GO_TEST) -short -p $$((cores + 2)) -parallel $$((4 * cores)) $$(go list ./... | grep -Ev '$(NEVER_QUICK)')
+
+# Only the command line sets these: docs/dev/testing.md describes them.
+STEP :=
+PACKAGES :=
+TESTS :=
+JITTER :=
+CACHE :=
+
+RUNTESTS := $(FAST) go build -buildvcs=false -o bin/test/runtests ./internal/tools/runtests && exec bin/test/runtests
 
 .PHONY: test
-test: export GOGC ?= 400
 test: export RAPID_SEED ?= 1
-test: tools bin/testdb ## All suites, the random ones with fixed seeds; installs what they need
-	bin/testdb $(GO_TEST) -p 3 -parallel 4 $(SUITES)
-	$(GO_TEST) -parallel 3 ./internal/testing/e2e/pages # by itself: a browser keeps the processors busy
-	cd internal/tools/wholepath && $(GO_TEST) .
-	CGO_ENABLED=1 $(GO_TEST) $(RACE) -parallel 4 -run '$(RACE_TESTS)' $(RACE_PACKAGES)
-	@bwrap --unshare-all --ro-bind / / --proc /proc true 2>/dev/null || echo "This machine can't have a sandbox, so only the refusal of --sandbox was tested."
+test: ## All suites, the random ones with fixed seeds; installs what they need
+	@$(RUNTESTS) -step '$(STEP)' -packages '$(PACKAGES)' -tests '$(TESTS)' -jitter '$(JITTER)' -cache '$(CACHE)'
 
 .PHONY: soak
 soak: tools bin/testdb ## The long tests (PARTS="cuts chaos" runs some; PARTS=list names all)
 	@scripts/soak $(PARTS)
 
 .PHONY: tools
-tools:
-	@scripts/install-tools cc=build-essential chromium-headless-shell curl git-lfs ssh=openssh-client openssl python3
-	@[ "$$(uname)" != Linux ] || scripts/install-tools bwrap=bubblewrap || true
-	@scripts/install-npm-packages
+tools: ## Install what the tests need, and run none
+	@$(RUNTESTS) -prepare
 
 .PHONY: npm-packages
 npm-packages: ## Install the npm packages that tests read, for `go test`; `make test` does it too
@@ -82,12 +74,12 @@ npm-packages: ## Install the npm packages that tests read, for `go test`; `make 
 # bin/testdb runs a command with a real MongoDB.
 .PHONY: bin/testdb
 bin/testdb:
-	go build -o $@ ./internal/testing/testdb/start
+	$(FAST) go build -buildvcs=false -o $@ ./internal/testing/testdb/start
 
 .PHONY: chaos
 chaos: export CHAOS_MINUTES ?= 3
 chaos: npm-packages ## Break replicas and a database for 3 minutes (CHAOS_MINUTES=20), while people and bots work
-	CGO_ENABLED=1 $(GO_TEST) $(RACE) -timeout 0 -v -run 'TestChaos$$' ./internal/testing/e2e
+	CGO_ENABLED=1 $(GO_TEST) -count=1 -race -gcflags='all=-l -dwarf=false' -timeout 0 -v -run 'TestChaos$$' ./internal/testing/e2e
 
 FUZZTIME ?= 30s
 
@@ -107,7 +99,7 @@ fuzz: npm-packages ## Run each fuzz target for FUZZTIME, 30s by default; `make t
 .PHONY: cuts
 cuts: export TRIGGERD_TEST_CUTS = $(CUTS)
 cuts: npm-packages bin/testdb ## Have each command to the database fail once, from a change to a launch (CUTS="one-shot update")
-	bin/testdb $(GO_TEST) -timeout 1h -v -run TestCuts ./internal/testing/cuts | grep -v '^ *=== '
+	$(FAST) bin/testdb $(GO_TEST) -count=1 -v -run TestCuts ./internal/testing/cuts | grep -v '^ *=== '
 
 .PHONY: testdb
 testdb: bin/testdb ## Run a database for `go test`, until Ctrl-C
@@ -142,12 +134,12 @@ lines: ## Count the lines of product code (REV=commit counts another commit)
 .PHONY: lint
 lint: export GOLANGCI_LINT_CACHE = $(CURDIR)/bin/lint-cache
 lint: conditions $(LINTER) ## Lint, and hold the import direction
-	$(LINTER) run --allow-parallel-runners --build-tags soak ./...
-	cd internal/tools/wholepath && $(CURDIR)/$(LINTER) run --allow-parallel-runners
+	$(FAST) $(LINTER) run --allow-parallel-runners --build-tags soak ./...
+	$(FAST) cd internal/tools/wholepath && $(CURDIR)/$(LINTER) run --allow-parallel-runners
 
 .PHONY: conditions
 conditions: ## The part of lint that rejects && mixed with || without parentheses, in lines added after 0.4.0
-	go run ./internal/tools/conditions ca4acbf0
+	$(FAST) go run ./internal/tools/conditions ca4acbf0
 
 .PHONY: fmt
 fmt: $(LINTER) ## Format

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# .ci/run and scripts/soak source these settings, so they share the build cache.
+# The tests, the linter, .ci/run and scripts/soak source these settings, so they share the build cache.
 
 export GOGC=400 # memory is cheaper here than time
 # With an empty build cache, compiling takes longer than testing. It is a third faster without inlining and

@@ -16,6 +16,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/conda"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 )
 
@@ -67,7 +68,7 @@ func TestSoakOldestMongoDB(t *testing.T) {
 	rs := testdb.StartReplicaSet(t, testdb.ReplicaSetParams{Members: 1})
 	var build struct{ Version string }
 	rs.Run(rs.Primary(), bson.D{{Key: "buildInfo", Value: 1}}, &build)
-	require.True(t, strings.HasPrefix(build.Version, string(claim[1])+"."), "MongoDB is %s: set %s=%s", build.Version, testdb.EnvVersion, claim[1])
+	require.True(t, strings.HasPrefix(build.Version, string(claim[1])+"."), "MongoDB is %s: set %s=%s", build.Version, conda.EnvMongoVersion, claim[1])
 
 	w := newWorkload(t, chaos.Binary, rs.User("triggerd"))
 	w.run(chaos.Binary, "doctor")

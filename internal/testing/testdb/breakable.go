@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/conda"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
@@ -31,7 +32,7 @@ func Crashing(tb testing.TB) *Breakable {
 	tb.Helper()
 	tier.Needs(tb, "MongoDB")
 	server, err := StartServer(tb.Context(), "")
-	if errors.Is(err, ErrNoMongod) {
+	if errors.Is(err, conda.ErrNoInstaller) {
 		tb.Logf("there is no mongod to crash: connections are cut instead")
 		return Cut(tb)
 	}

@@ -18,6 +18,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/testing/conda"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -27,10 +28,6 @@ const (
 	replicaSet   = "test"
 	startTimeout = wait.Deadline
 )
-
-// EnvVersion is the environment variable that selects a version of conda-forge's MongoDB, such as 6.0,
-// instead of any other server that tests would start.
-const EnvVersion = "TRIGGERD_TEST_MONGO_VERSION"
 
 // Server is a MongoDB server of this process. It ends with this process, even if that is killed.
 type Server struct {
@@ -52,9 +49,6 @@ var Args = []string{
 	"--setParameter", "shutdownTimeoutMillisForSignaledShutdown=100", // End waits for no secondary, of which there is none
 	"--syncdelay", "0", // no checkpoints: with the many collections of tests, each would hold up all others for seconds
 }
-
-// ErrNoMongod means that there is neither a mongod nor a program that installs it.
-var ErrNoMongod = errors.New("there is no mongod in the PATH, and no micromamba, mamba or conda to install it")
 
 // StartServer starts a replica set with one member on a port of 127.0.0.1; "" picks one. args are added to Args.
 func StartServer(ctx context.Context, port string, args ...string) (*Server, error) {
@@ -225,33 +219,11 @@ func (s *Server) Close() error {
 // Mongod returns the path of mongod: the one in the PATH, or conda-forge's, which it installs in
 // the user's cache.
 func Mongod(ctx context.Context) (string, error) {
-	version, spec := "8", "mongodb>=8"
-	if chosen := os.Getenv(EnvVersion); chosen != "" {
-		version, spec = chosen, "mongodb="+chosen
-	} else if path, err := exec.LookPath("mongod"); err == nil {
-		return path, nil
-	}
-	cache, err := os.UserCacheDir()
+	program, err := conda.Mongod()
 	if err != nil {
 		return "", err
 	}
-	dir := filepath.Join(cache, "triggerd-mongodb-"+version)
-	path := filepath.Join(dir, "bin", "mongod")
-	if _, err := os.Stat(path); err == nil {
-		return path, nil
-	}
-	for _, conda := range []string{"micromamba", "mamba", "conda"} {
-		if _, err := exec.LookPath(conda); err != nil {
-			continue
-		}
-		fmt.Fprintf(os.Stderr, "installing MongoDB in %s\n", dir)
-		out, err := exec.CommandContext(ctx, conda, "create", "--yes", "--prefix", dir, "--override-channels", "--channel", "conda-forge", spec).CombinedOutput()
-		if err != nil {
-			return "", fmt.Errorf("%s: install mongodb: %w\n%s", conda, err, out)
-		}
-		return path, nil
-	}
-	return "", ErrNoMongod
+	return program.Path, program.Install(ctx)
 }
 
 // freePort returns a port that is free now.

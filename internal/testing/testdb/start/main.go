@@ -8,17 +8,20 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"os/signal"
 	"syscall"
 
+	"github.com/triggerd/triggerd/internal/testing/conda"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/testdb/container"
 )
 
 var (
 	onlyContainer = flag.Bool("container", false, "fail if the server cannot run in Docker")
+	preferredPort = flag.String("port", "", "the port of a command's server, unless it is in use")
 	printMongod   = flag.Bool("print-mongod", false, "print the path of the local mongod, and exit")
 )
 
@@ -45,7 +48,7 @@ func run(command []string) error {
 	case len(command) == 0:
 		return serve(ctx)
 	case os.Getenv(testdb.EnvURI) == "" || *onlyContainer:
-		uri, closeServer, err := start(ctx, "")
+		uri, closeServer, err := start(ctx, ifFree(ctx, *preferredPort))
 		if err != nil {
 			return err
 		}
@@ -58,6 +61,19 @@ func run(command []string) error {
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	return cmd.Run()
+}
+
+// ifFree returns the port if nothing listens on it, and otherwise "". The server's URI is part of the key of
+// Go's test cache, so only a run on the same port can reuse results.
+func ifFree(ctx context.Context, port string) string {
+	if port == "" {
+		return ""
+	}
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:"+port)
+	if err != nil || listener.Close() != nil {
+		return ""
+	}
+	return port
 }
 
 // serve runs a server at testdb.Port until the context ends.
@@ -74,7 +90,7 @@ func serve(ctx context.Context) error {
 // start starts a server in Docker or, if that is not possible, a local mongod. An empty port
 // means a free one.
 func start(ctx context.Context, port string) (uri string, closeServer func() error, err error) {
-	if os.Getenv(testdb.EnvVersion) != "" {
+	if os.Getenv(conda.EnvMongoVersion) != "" {
 		return startLocal(ctx, port)
 	}
 	inDocker, err := container.Start(ctx, port)
@@ -92,7 +108,7 @@ func start(ctx context.Context, port string) (uri string, closeServer func() err
 
 func startLocal(ctx context.Context, port string) (uri string, closeServer func() error, err error) {
 	local, err := testdb.StartServer(ctx, port)
-	if errors.Is(err, testdb.ErrNoMongod) && os.Getenv(testdb.EnvVersion) == "" {
+	if errors.Is(err, conda.ErrNoInstaller) && os.Getenv(conda.EnvMongoVersion) == "" {
 		err = fmt.Errorf("%w, and Docker cannot run MongoDB. On Debian, run\n\n    sudo apt-get install -y docker.io && sudo adduser \"$USER\" docker\n\n"+
 			"and log in again. Or set %s to a server's URI", err, testdb.EnvURI)
 	}

@@ -1,0 +1,70 @@
+// Package conda finds programs from conda-forge in the user's cache, and installs them there. It imports only
+// the standard library, so that `make test` can check for a program before it downloads anything.
+package conda
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// EnvMongoVersion is the environment variable that selects a version of conda-forge's MongoDB, such as 6.0,
+// instead of any other server that tests would start.
+const EnvMongoVersion = "TRIGGERD_TEST_MONGO_VERSION"
+
+// ErrNoInstaller means that a program is missing, and nothing can install it.
+var ErrNoInstaller = errors.New("there is no micromamba, mamba or conda to install it")
+
+// Program is a program that is present, or that can be installed.
+type Program struct {
+	Path string
+	// Installer is the command that creates Path. It is nil if the program is present.
+	Installer []string
+}
+
+// Mongod returns the mongod in the PATH, or else conda-forge's.
+func Mongod() (Program, error) {
+	if version := os.Getenv(EnvMongoVersion); version != "" {
+		return Find("mongod", "mongodb-"+version, "mongodb="+version)
+	}
+	if path, err := exec.LookPath("mongod"); err == nil {
+		return Program{Path: path}, nil
+	}
+	return Find("mongod", "mongodb-8", "mongodb>=8")
+}
+
+// Find returns a command of the environment with the given name, which has the package that spec selects.
+func Find(command, name, spec string) (Program, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return Program{}, fmt.Errorf("find %s: %w", command, err)
+	}
+	dir := filepath.Join(cache, "triggerd-"+name)
+	path := filepath.Join(dir, "bin", command)
+	if _, err := os.Stat(path); err == nil {
+		return Program{Path: path}, nil
+	}
+	for _, conda := range []string{"micromamba", "mamba", "conda"} {
+		if _, err := exec.LookPath(conda); err == nil {
+			installer := []string{conda, "create", "--yes", "--prefix", dir, "--override-channels", "--channel", "conda-forge", spec}
+			return Program{Path: path, Installer: installer}, nil
+		}
+	}
+	return Program{}, fmt.Errorf("%s is missing, and %w", command, ErrNoInstaller)
+}
+
+// Install installs the program unless it is present.
+func (p Program) Install(ctx context.Context) error {
+	if p.Installer == nil {
+		return nil
+	}
+	fmt.Fprintln(os.Stderr, "installing", p.Path)
+	out, err := exec.CommandContext(ctx, p.Installer[0], p.Installer[1:]...).CombinedOutput() //nolint:gosec // built by Find
+	if err != nil {
+		return fmt.Errorf("install %s with %s: %w\n%s", filepath.Base(p.Path), p.Installer[0], err, out)
+	}
+	return nil
+}

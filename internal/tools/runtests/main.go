@@ -1,0 +1,64 @@
+// Command runtests is `make test`. It checks what the tests need, installs what is missing, runs every
+// step, and ends with a summary. It runs in the repository's root, and imports only the standard library,
+// so that it starts before anything is downloaded.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"runtime"
+	"syscall"
+)
+
+// errReported means that the reason was printed already.
+var errReported = errors.New("reported")
+
+func main() {
+	var o options
+	prepareOnly := flag.Bool("prepare", false, "install what the tests need, and run none")
+	flag.StringVar(&o.step, "step", "", "run only this step")
+	flag.StringVar(&o.packages, "packages", "", "run only these packages")
+	flag.StringVar(&o.tests, "tests", "", "run only the tests with these names")
+	flag.StringVar(&o.jitter, "jitter", "", "delay the servers' background work at random, with this seed")
+	flag.StringVar(&o.cache, "cache", "", "off ignores Go's test cache")
+	flag.Parse()
+	o.cores = runtime.GOMAXPROCS(0)
+
+	if err := run(o, *prepareOnly); err != nil {
+		if !errors.Is(err, errReported) {
+			fmt.Fprintln(os.Stderr, "make test:", err)
+		}
+		os.Exit(1)
+	}
+}
+
+func run(o options, prepareOnly bool) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	if err := o.check(); err != nil {
+		return err
+	}
+	fmt.Println("== checking what the tests need")
+	if err := prepare(ctx); err != nil {
+		return err
+	}
+	tools, err := examineTools(ctx)
+	if err != nil || prepareOnly {
+		return err
+	}
+	o.toolsID = tools.id
+
+	results := runSteps(ctx, o, o.selected(), os.Stdout)
+	fmt.Print(summary(o, results))
+	if !tools.hasSandbox {
+		fmt.Println("This machine can't have a sandbox, so only the refusal of --sandbox was tested.")
+	}
+	if !allPassed(results) {
+		return errReported
+	}
+	return nil
+}

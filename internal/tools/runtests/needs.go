@@ -1,0 +1,145 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
+
+// program is a program that tests run.
+type program struct {
+	command  string
+	debian   string
+	homebrew string // the arguments of brew install; empty if Xcode's command line tools have the program
+	mb       int    // on disk, with its dependencies, on a small Debian
+	// sandbox marks the program of the sandbox. It exists only on Linux, and the tests pass without it.
+	sandbox bool
+}
+
+var programs = []program{
+	{command: "cc", debian: "build-essential", mb: 250},
+	{command: "git", debian: "git", mb: 50},
+	{command: "chromium-headless-shell", debian: "chromium-headless-shell", homebrew: "--cask google-chrome", mb: 320},
+	{command: "curl", debian: "curl", homebrew: "curl", mb: 5},
+	{command: "git-lfs", debian: "git-lfs", homebrew: "git-lfs", mb: 12},
+	{command: "openssl", debian: "openssl", homebrew: "openssl", mb: 3},
+	{command: "ps", debian: "procps", mb: 3},
+	{command: "python3", debian: "python3", homebrew: "python", mb: 25},
+	{command: "ssh", debian: "openssh-client", homebrew: "openssh", mb: 6},
+	{command: "zsh", debian: "zsh", homebrew: "zsh", mb: 20},
+	{command: "bwrap", debian: "bubblewrap", mb: 1, sandbox: true},
+}
+
+// npm is needed too, but conda-forge is its first source: see surveyNode.
+var npm = program{command: "npm", debian: "npm", homebrew: "node", mb: 200}
+
+// workMB is the free disk space that a run needs beside what it installs: for Go's build cache, the
+// tests' binaries, and the npm packages while they are unpacked.
+const workMB = 3000
+
+// machine is what prepare has found.
+type machine struct {
+	os      string
+	missing []program
+	// hasApt is set if there is apt-get, and mayUseApt if the user is root or has sudo.
+	hasApt, mayUseApt bool
+	// downloads are the missing things that need no root.
+	downloads []download
+	// noMongod is set if mongod is missing, and nothing can install it.
+	noMongod bool
+	// obstacles are further reasons why the tests would fail, each with its remedy.
+	obstacles []string
+	freeMB    int
+}
+
+// download is something that the tests need, and the commands that fetch it.
+type download struct {
+	what     string
+	mb       int
+	commands [][]string
+}
+
+// plan is what `make test` does before the first test.
+type plan struct {
+	packages  []program // of Debian
+	downloads []download
+	// problems are what a person must fix. If there is one, nothing is installed.
+	problems []string
+}
+
+func newPlan(m machine) plan {
+	p := plan{downloads: m.downloads, problems: m.obstacles}
+	var byHand []program
+	for _, missing := range m.missing {
+		switch {
+		case m.hasApt && m.mayUseApt:
+			p.packages = append(p.packages, missing)
+		case !missing.sandbox:
+			byHand = append(byHand, missing)
+		}
+	}
+	if len(byHand) > 0 {
+		p.problems = append(p.problems, missingPrograms(m.os, byHand))
+	}
+	if m.noMongod {
+		p.problems = append(p.problems, missingMongod(m.os))
+	}
+	if need := p.totalMB() + workMB; m.freeMB < need {
+		p.problems = append(p.problems, fmt.Sprintf("The tests need about %d MB of free disk space, and there are %d MB.", need, m.freeMB))
+	}
+	return p
+}
+
+func missingPrograms(os string, missing []program) string {
+	var names, packages, onMac []string
+	for _, p := range missing {
+		names = append(names, p.command)
+		packages = append(packages, p.debian)
+		if p.homebrew != "" {
+			onMac = append(onMac, "brew install "+p.homebrew)
+		} else {
+			onMac = append(onMac, "xcode-select --install")
+		}
+	}
+	text := "The tests need " + strings.Join(names, ", ") + ". "
+	if os == "darwin" {
+		return text + "Run\n\n    " + strings.Join(onMac, "\n    ")
+	}
+	return text + "On Debian, run\n\n    sudo apt-get update && sudo apt-get install -y " + strings.Join(packages, " ")
+}
+
+func missingMongod(os string) string {
+	const text = "The tests need mongod in the PATH, or micromamba, mamba or conda, with which `make test` installs it. "
+	if os == "darwin" {
+		return text + "Run\n\n    brew install micromamba"
+	}
+	return text + "See docs/install.md#mongodb."
+}
+
+func (p plan) totalMB() (total int) {
+	for _, item := range p.packages {
+		total += item.mb
+	}
+	for _, item := range p.downloads {
+		total += item.mb
+	}
+	return total
+}
+
+// announcement says what will be installed, or why nothing can be.
+func (p plan) announcement() string {
+	if len(p.problems) > 0 {
+		return "\n" + strings.Join(p.problems, "\n\n") + "\n\nNothing was installed, and no test ran.\n"
+	}
+	var lines string
+	for _, item := range p.packages {
+		lines += fmt.Sprintf("%6d MB  %s, with apt-get\n", item.mb, item.debian)
+	}
+	for _, item := range p.downloads {
+		lines += fmt.Sprintf("%6d MB  %s\n", item.mb, item.what)
+	}
+	if lines != "" {
+		lines = fmt.Sprintf("This installs about %d MB:\n%s", p.totalMB(), lines)
+	}
+	return cmp.Or(lines, "Everything is installed.\n")
+}

@@ -1,0 +1,185 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/testing/conda"
+)
+
+const (
+	installTools = "scripts/install-tools"
+	installNPM   = "scripts/install-npm-packages"
+	envMongoURI  = "TRIGGERD_TEST_MONGO_URI"
+	probeTimeout = 30 * time.Second
+)
+
+// goModules are the directories of the repository's modules.
+var goModules = []string{".", "internal/tools/wholepath", "internal/testing/compat/apidiff"}
+
+// prepare checks all that the tests need. Then it installs what is missing, unless a person has to act first.
+func prepare(ctx context.Context) error {
+	m, err := survey(ctx)
+	if err != nil {
+		return err
+	}
+	p := newPlan(m)
+	fmt.Print(p.announcement())
+	if len(p.problems) > 0 {
+		return errReported
+	}
+	if err := installPackages(ctx, p.packages); err != nil {
+		return err
+	}
+	for _, d := range p.downloads {
+		fmt.Println("-- installing", d.what)
+		for _, command := range d.commands {
+			if out, err := newCommand(ctx, command...).CombinedOutput(); err != nil {
+				return fmt.Errorf("install %s: %w\n%s", d.what, err, out)
+			}
+		}
+	}
+	return nil
+}
+
+func newCommand(ctx context.Context, args ...string) *exec.Cmd {
+	return exec.CommandContext(ctx, args[0], args[1:]...) //nolint:gosec // the commands of this program
+}
+
+func succeeds(ctx context.Context, args ...string) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	return newCommand(ctx, args...).Run() == nil
+}
+
+func inPath(name string) bool {
+	_, err := exec.LookPath(name)
+	return err == nil
+}
+
+// survey looks at the machine, and changes nothing.
+func survey(ctx context.Context) (machine, error) {
+	m := machine{os: runtime.GOOS, hasApt: inPath("apt-get"), mayUseApt: os.Getuid() == 0 || inPath("sudo"), freeMB: freeMB(ctx)}
+	for _, p := range programs {
+		exists := !p.sandbox || m.os == "linux"
+		if exists && !succeeds(ctx, installTools, "--check", p.command) {
+			m.missing = append(m.missing, p)
+		}
+	}
+	if err := m.surveyNode(ctx); err != nil {
+		return m, err
+	}
+	if downloads := missingModules(ctx); downloads != nil {
+		m.downloads = append(m.downloads, download{what: "Go modules, in Go's cache", mb: 500, commands: downloads})
+	}
+	if !succeeds(ctx, installNPM, "--check") {
+		m.downloads = append(m.downloads, download{what: "npm packages, in bin/npm (a download of 42 MB)", mb: 10, commands: [][]string{{installNPM}}})
+	}
+
+	// Some tests start their own mongod, also if the shared database runs in Docker or elsewhere.
+	server, err := conda.Mongod()
+	m.noMongod = errors.Is(err, conda.ErrNoInstaller)
+	if err != nil && !m.noMongod {
+		return m, err
+	}
+	if server.Installer != nil {
+		what := "MongoDB from conda-forge, as " + server.Path
+		m.downloads = append(m.downloads, download{what: what, mb: 600, commands: [][]string{server.Installer}})
+	}
+	if uri := os.Getenv(envMongoURI); uri != "" {
+		m.obstacles = append(m.obstacles, unreachable(ctx, uri)...)
+	} else if image := missingImage(ctx); image != "" { // bin/testdb pulls it, or else uses mongod
+		m.downloads = append(m.downloads, download{what: "the Docker image " + image + ", when the tests start", mb: 900})
+	}
+	return m, nil
+}
+
+// missingModules returns the commands that download the Go modules which are not in Go's cache.
+func missingModules(ctx context.Context) (commands [][]string) {
+	for _, dir := range goModules {
+		command := []string{"go", "-C", dir, "mod", "download"}
+		if !succeeds(ctx, slices.Concat([]string{"env", "GOPROXY=off"}, command)...) {
+			commands = append(commands, command)
+		}
+	}
+	return commands
+}
+
+// missingImage returns the name of MongoDB's image if a Docker engine runs and lacks it.
+func missingImage(ctx context.Context) string {
+	image := cmp.Or(os.Getenv("TRIGGERD_TEST_MONGO_IMAGE"), "mongo:8")
+	if !succeeds(ctx, "docker", "info") || succeeds(ctx, "docker", "image", "inspect", image) {
+		return ""
+	}
+	return image
+}
+
+// unreachable returns an obstacle if the URI names hosts, and none of them accepts a connection.
+func unreachable(ctx context.Context, uri string) []string {
+	parsed, err := url.Parse(uri)
+	if err != nil || parsed.Scheme != "mongodb" { // only the driver can judge the other forms
+		return nil
+	}
+	for host := range strings.SplitSeq(parsed.Host, ",") {
+		if _, _, err := net.SplitHostPort(host); err != nil {
+			host += ":27017"
+		}
+		if conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", host); err == nil {
+			_ = conn.Close()
+			return nil
+		}
+	}
+	return []string{fmt.Sprintf("%s names %s, where no server listens. Start that server, or unset the variable.", envMongoURI, parsed.Host)}
+}
+
+// freeMB returns the least free space among the file systems that a run writes to.
+func freeMB(ctx context.Context) int {
+	cache, _ := newCommand(ctx, "go", "env", "GOCACHE").Output() // without it, the other two remain
+	least := math.MaxInt
+	for _, dir := range []string{".", os.TempDir(), filepath.Clean(strings.TrimSpace(string(cache)))} {
+		var fs syscall.Statfs_t
+		if syscall.Statfs(dir, &fs) == nil {
+			least = min(least, int(fs.Bavail*uint64(fs.Bsize)>>20))
+		}
+	}
+	return least
+}
+
+// installPackages installs Debian's packages. If they can't be installed, the script prints the command for a person.
+func installPackages(ctx context.Context, packages []program) error {
+	if len(packages) == 0 {
+		return nil
+	}
+	interactive := func(args ...string) error {
+		cmd := newCommand(ctx, args...)
+		cmd.Stdin = os.Stdin
+		cmd.Stdout = os.Stdout
+		cmd.Stderr = os.Stderr
+		return cmd.Run()
+	}
+	if os.Getuid() != 0 && !succeeds(ctx, "sudo", "--non-interactive", "true") {
+		_ = interactive("sudo", "--validate") // asks for the password; if that fails, so does the script
+	}
+	args := []string{installTools}
+	for _, p := range packages {
+		args = append(args, p.command+"="+p.debian)
+	}
+	required := slices.ContainsFunc(packages, func(p program) bool { return !p.sandbox })
+	if err := interactive(args...); err != nil && required {
+		return errReported
+	}
+	return nil
+}

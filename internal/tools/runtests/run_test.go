@@ -1,0 +1,135 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
+)
+
+// inModule makes a new module with the given files the working directory.
+func inModule(t *testing.T, files map[string]string) {
+	t.Helper()
+	tier.Slow(t)
+	t.Chdir(t.TempDir())
+	files["go.mod"] = "module " + module + "\n\ngo 1.26.0\n"
+	for name, text := range files {
+		require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o700))
+		require.NoError(t, os.WriteFile(name, []byte(text), 0o600))
+	}
+}
+
+const failingTests = `package a
+
+import "testing"
+
+func TestOne(t *testing.T)   { t.Run("sub", func(t *testing.T) { t.Fatal("wrong") }) }
+func TestTwo(t *testing.T)   {}
+func TestThree(t *testing.T) { t.Fail() }
+`
+
+const passingTest = "package p\n\nimport \"testing\"\n\nfunc TestPasses(t *testing.T) {}\n"
+
+func TestRunSteps_ContinuesAfterAFailureAndSaysHowToRepeatIt(t *testing.T) {
+	inModule(t, map[string]string{"a/a_test.go": failingTests, "b/b_test.go": "package b\n\nvar x int = \"\"\n", "p/p_test.go": passingTest})
+	o := options{cache: "off"}
+	var out bytes.Buffer
+	results := runSteps(t.Context(), o, []step{
+		{name: "first", packages: []string{"./..."}},
+		{name: "lost", dir: "nowhere", packages: []string{"."}},
+		{name: "last", packages: []string{"./p"}},
+	}, &out)
+
+	require.False(t, allPassed(results))
+	require.Contains(t, out.String(), "== step 3 of 3, last")
+	require.Contains(t, out.String(), "wrong", "the output of go test")
+	for i := range results {
+		results[i].took = time.Minute
+	}
+	require.Equal(t, `
+== summary
+first      FAILED     1m0s   packages: 3, failed: 2
+lost       FAILED     1m0s   packages: 0
+last       passed     1m0s   packages: 1
+
+To repeat each failure:
+
+    make test STEP=first JITTER=7 PACKAGES=./a TESTS='TestOne TestThree'
+    make test STEP=first JITTER=7 PACKAGES=./b
+    make test STEP=lost JITTER=7
+
+`, summary(options{jitter: "7"}, results))
+}
+
+func TestRunSteps_UsesTheCacheOnlyWithTheSameTools(t *testing.T) {
+	inModule(t, map[string]string{"p/p_test.go": passingTest})
+	isCached := func(o options) bool {
+		results := runSteps(t.Context(), o, []step{{name: "only", packages: []string{"./p"}}}, t.Output())
+		require.True(t, allPassed(results))
+		return results[0].cached == 1
+	}
+	id := time.Now().Format("060102150405.000000")
+	require.False(t, isCached(options{toolsID: id}))
+	require.True(t, isCached(options{toolsID: id}))
+	require.False(t, isCached(options{toolsID: id + "0"}))
+	require.False(t, isCached(options{toolsID: id, cache: "off"}))
+}
+
+// The linker ignores -X for a variable that does not exist, and the run would then pass without any delay.
+func TestJitterNamesTheVariableOfPackageLoop(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, options{jitter: "7"}.goFlags(""), "-X "+module+"/internal/loop.lagSeed=7'")
+	source, err := os.ReadFile("../../loop/lag.go")
+	require.NoError(t, err)
+	require.Contains(t, string(source), "\nvar lagSeed string\n")
+}
+
+func TestReplaceIfChanged_KeepsTheTimeOfAnEqualFile(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "binary")
+	replace := func(content string) time.Time {
+		require.NoError(t, os.WriteFile(path+".new", []byte(content), 0o600))
+		require.NoError(t, replaceIfChanged(path, path+".new"))
+		info, err := os.Stat(path)
+		require.NoError(t, err)
+		return info.ModTime()
+	}
+	replace("one")
+	old := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
+	require.NoError(t, os.Chtimes(path, old, old))
+	require.True(t, replace("one").Equal(old))
+	require.True(t, replace("two").After(old))
+}
+
+func TestOptions(t *testing.T) {
+	t.Parallel()
+	command := func(o options) string {
+		require.NoError(t, o.check())
+		s := o.selected()[0]
+		return strings.Join(o.command(s, s.packages), " ")
+	}
+	require.Len(t, options{cores: 2}.selected(), 4)
+	require.Equal(t, "bin/testdb -port 27118 go test -vet=off -timeout 60m -skip tools-a1 -p 3 -parallel 4 ./...", command(options{cores: 2, toolsID: "a1"}))
+	require.Contains(t, command(options{cores: 8}), " -p 9 -parallel 16 ")
+	require.Contains(t, command(options{cores: 2, packages: "./a", tests: "TestOne TestThree"}), " -count=1 -run ^(TestOne|TestThree)$ -p 3 -parallel 4 ./a")
+	require.Contains(t, command(options{cores: 2, step: "race", packages: "./a"}), " -race ")
+
+	require.ErrorContains(t, options{step: "web"}.check(), `STEP: there is no step "web"; the steps are suites, browser, wholepath, race`)
+	require.ErrorContains(t, options{jitter: "yes"}.check(), "JITTER: ")
+	require.ErrorContains(t, options{cache: "0"}.check(), "CACHE: ")
+}
+
+func TestProgress(t *testing.T) {
+	t.Parallel()
+	r := result{step: step{name: "suites"}}
+	r.record("ok  \t" + module + "/a\t(cached)\n")
+	r.record("?   \t" + module + "/b\t[no test files]\n")
+	packages := []string{module + "/a", module + "/b", module + "/c/d"}
+	require.Equal(t, "-- suites: 2 of 3 packages after 1m30s, waiting for ./c/d", r.progress(packages, 90*time.Second))
+}

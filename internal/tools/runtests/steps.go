@@ -1,0 +1,149 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const module = "github.com/triggerd/triggerd"
+
+// options are the variables of `make test`, and what it has found out about the machine.
+type options struct {
+	step, packages, tests, jitter, cache string
+
+	cores   int
+	toolsID string // changes with the programs that tests run
+}
+
+// step is one run of `go test`.
+type step struct {
+	name, about string
+	dir         string // of its module, if that is not the repository's root
+	packages    []string
+	except      *regexp.Regexp // matches the packages that are left out
+	run         string         // selects tests
+	flags       []string
+	env         []string
+	// database starts MongoDB for the step, and binary builds triggerd for it.
+	database, binary bool
+}
+
+// The tests whose subject is concurrency run with the race detector. `make soak` runs more of them with it.
+const (
+	raceSubjects = `(E1|E2|W1|W2|W4|W10|Streams)_`
+	raceTests    = `^Test` + raceSubjects + `|^Test(Embedded|FileStore)$/^Test` + raceSubjects + `|^Test(StartStop|StopWaits|Loop|Preclaims|NoWrite)`
+)
+
+// steps returns the steps of a whole run. Most tests wait much of the time, so more of them run at once than
+// there are cores. The upper bounds protect the one database, and the memory that browsers need.
+func steps(cores int) []step {
+	packagesAtOnce := strconv.Itoa(min(cores+1, 12))
+	testsAtOnce := strconv.Itoa(min(2*cores, 16))
+	browsersAtOnce := strconv.Itoa(min(cores+1, 8))
+	return []step{{
+		name:     "suites",
+		about:    "all packages, with MongoDB",
+		packages: []string{"./..."},
+		except:   regexp.MustCompile(`/internal/testing/(e2e/pages$|models/)`),
+		flags:    []string{"-p", packagesAtOnce, "-parallel", testsAtOnce},
+		database: true,
+		binary:   true,
+	}, {
+		name:     "browser", // by itself, because a browser keeps the processors busy
+		about:    "the web UI in Chromium",
+		packages: []string{"./internal/testing/e2e/pages"},
+		flags:    []string{"-parallel", browsersAtOnce},
+		binary:   true,
+	}, {
+		name:     "wholepath",
+		about:    "the benchmark's own module",
+		dir:      "internal/tools/wholepath",
+		packages: []string{"."},
+	}, {
+		name:  "race",
+		about: "the concurrency tests, with the race detector",
+		packages: []string{
+			"./internal/testing/enginetest", "./internal/loop", "./internal/base/startstop", "./internal/stream", "./pkg/boardmem",
+			"./pkg/trigger/board", "./pkg/trigger/engine", "./pkg/trigger/engine/internal/admission",
+		},
+		run:   raceTests,
+		flags: []string{"-race", "-gcflags=all=-l -dwarf=false", "-parallel", testsAtOnce},
+		env:   []string{"CGO_ENABLED=1"},
+	}}
+}
+
+var wholeNumber = regexp.MustCompile(`^[0-9]+$`)
+
+func (o options) check() error {
+	if len(o.selected()) == 0 {
+		var names []string
+		for _, s := range steps(o.cores) {
+			names = append(names, s.name)
+		}
+		return fmt.Errorf("STEP: there is no step %q; the steps are %s", o.step, strings.Join(names, ", "))
+	}
+	if o.jitter != "" && !wholeNumber.MatchString(o.jitter) {
+		return fmt.Errorf("JITTER: %q is no seed; give a whole number", o.jitter)
+	}
+	if o.cache != "" && o.cache != "off" {
+		return fmt.Errorf("CACHE: %q has no meaning; give off, or leave it out", o.cache)
+	}
+	return nil
+}
+
+// selected returns the steps to run, narrowed to the chosen packages and tests.
+func (o options) selected() []step {
+	all := steps(o.cores)
+	name := o.step
+	if name == "" && (o.packages != "" || o.tests != "") {
+		name = all[0].name
+	}
+	if name == "" {
+		return all
+	}
+	at := slices.IndexFunc(all, func(s step) bool { return s.name == name })
+	if at < 0 {
+		return nil
+	}
+	s := all[at]
+	if o.packages != "" {
+		s.packages = strings.Fields(o.packages)
+		s.except = nil
+	}
+	if o.tests != "" {
+		s.run = "^(" + strings.Join(strings.Fields(o.tests), "|") + ")$"
+	}
+	return []step{s}
+}
+
+// command returns the command that runs a step's packages.
+func (o options) command(s step, packages []string) []string {
+	var args []string
+	if s.database {
+		args = append(args, testdbPath, "-port", testdbPort)
+	}
+	// The timeout only ends a package that hangs, so it is far longer than a slow or busy machine needs.
+	args = append(args, "go", "test", "-vet=off", "-timeout", "60m")
+	if o.cache == "off" || o.tests != "" { // a person who names a test wants it to run
+		args = append(args, "-count=1")
+	} else {
+		// The pattern skips no test. It is part of the cache's key, which otherwise knows no program outside the repository.
+		args = append(args, "-skip", "tools-"+o.toolsID)
+	}
+	if s.run != "" {
+		args = append(args, "-run", s.run)
+	}
+	return slices.Concat(args, s.flags, packages)
+}
+
+// goFlags returns GOFLAGS for all that a run builds, given those of the Makefile.
+func (o options) goFlags(base string) string {
+	flags := base + " -buildvcs=false" // otherwise each commit would change the binary, and rerun its tests
+	if o.jitter != "" {
+		flags += " '-ldflags=-w -X " + module + "/internal/loop.lagSeed=" + o.jitter + "'"
+	}
+	return strings.TrimSpace(flags)
+}
