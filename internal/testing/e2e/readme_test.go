@@ -20,6 +20,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
+	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/npm"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
@@ -30,11 +31,23 @@ import (
 // The README's example on MongoDB and its tutorial run as printed, except for their ports. The shell
 // ends at the first command that fails.
 func TestReadmeOnMongoDB(t *testing.T) {
-	tier.Needs(t, "mongod, make, Python, Node.js and OpenSSL")
+	tier.Needs(t, "mongod, make, zsh, Python, Node.js and OpenSSL")
 	t.Parallel()
+	for _, shell := range [][]string{
+		{"bash", "-euo", "pipefail"},
+		// The shell of macOS. Only an interactive zsh takes # for an argument, and expands history.
+		{"zsh", "--no-rcs", "--interactive", "--no-monitor", "--no-zle", "--no-prompt-sp", "--no-bg-nice", "-euo", "pipefail"},
+	} {
+		t.Run(shell[0], func(t *testing.T) {
+			t.Parallel()
+			followReadme(t, newTerminal(t, shell))
+		})
+	}
+}
+
+func followReadme(t *testing.T, term *terminal) {
 	readme := manual.Read(t, "README.md")
 	example := readme.Section(t, "Example: two replicas on MongoDB")
-	term := newTerminal(t)
 
 	term.follow(slices.DeleteFunc(readme.Blocks, func(b manual.Block) bool { return !strings.Contains(example, b.Text) }))
 	term.await("launched for Fix the login")
@@ -69,7 +82,7 @@ type terminal struct {
 
 const exampleBotPort = "9000"
 
-func newTerminal(t *testing.T) *terminal {
+func newTerminal(t *testing.T, command []string) *terminal {
 	t.Helper()
 	var ports []string
 	for _, port := range []string{"27017", "8081", "8082", exampleBotPort} {
@@ -81,9 +94,9 @@ func newTerminal(t *testing.T) *terminal {
 	require.NoError(t, err)
 	defer func() { _ = output.Close() }()
 
-	shell := exec.Command("bash", "-euo", "pipefail")
+	shell := exec.Command(command[0], command[1:]...)
 	shell.Dir = term.clone()
-	shell.Env = []string{"HOME=" + home, "PATH=" + readersPath(t), "NODE_PATH=" + npm.Modules(t), "GORACE=atexit_sleep_ms=0"}
+	shell.Env = []string{"HOME=" + home, "PATH=" + readersPath(t), "NODE_PATH=" + npm.Modules(t), "GORACE=atexit_sleep_ms=0", "PS1=", "PS2="}
 	shell.Stdout = output
 	shell.Stderr = output
 	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -110,6 +123,7 @@ func readersPath(t *testing.T) string {
 	t.Helper()
 	mongod, err := testdb.Mongod(t.Context())
 	require.NoError(t, err)
+	inputs.Files(t, "internal/testing/e2e/testdata")
 	standIns, err := filepath.Abs("testdata")
 	require.NoError(t, err)
 	return strings.Join([]string{os.Getenv("PATH"), filepath.Dir(mongod), standIns}, ":")
@@ -124,6 +138,7 @@ func (term *terminal) clone() string {
 	require.NoError(t, err)
 	require.NoError(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(bot)), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, bot), []byte(term.ports.Replace(string(source))), 0o600))
+	chaos.DependOnBinary(t)
 	makefile := fmt.Sprintf("build:\n\tmkdir bin && ln -s '%s' bin/triggerd\n", chaos.Binary)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "Makefile"), []byte(makefile), 0o600))
 	return dir
