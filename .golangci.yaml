@@ -84,7 +84,7 @@ linters:
         tracker:
           files: ["**/pkg/tracker/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/text/address]
+          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/text/address, github.com/triggerd/triggerd/internal/text/lazyregexp]
           deny:
             - {pkg: net/http, desc: the board does no I/O}
             - {pkg: os, desc: the board does no I/O}
@@ -156,6 +156,7 @@ linters:
             - github.com/triggerd/triggerd/internal/wording
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
+            - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/engine

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -29,11 +29,12 @@ type completionCmd struct {
 
 // Help implements kong.HelpProvider.
 func (completionCmd) Help() string {
-	return `Add one of these lines to your shell's startup file:
+	return `Add one of these lines to ~/.bashrc, to ~/.zshrc after compinit, or to
+~/.config/fish/config.fish:
 
-    source <(triggerd completion bash)     # ~/.bashrc
-    source <(triggerd completion zsh)      # ~/.zshrc, after compinit
-    triggerd completion fish | source      # ~/.config/fish/config.fish`
+    source <(triggerd completion bash)
+    source <(triggerd completion zsh)
+    triggerd completion fish | source`
 }
 
 var completionScripts = map[string]string{
@@ -72,7 +73,7 @@ func (c *completionCmd) Run(std streams) error {
 
 // completable are the texts that a shell takes as they are. The others are left out: a shell
 // could execute a part of them.
-var completable = regexp.MustCompile(`^[A-Za-z0-9._/#:~-]+$`)
+var completable = lazyregexp.MustCompile(`^[A-Za-z0-9._/#:~-]+$`)
 
 // complete prints what the last word may become.
 func complete(ctx context.Context, app *kong.Application, words []string, w io.Writer) {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -10,12 +9,13 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/service/seal"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/spelling"
 )
 
 // foreign matches variables that are for tests, or that Kubernetes sets for a Service
 // whose name begins with triggerd.
-var foreign = regexp.MustCompile(`^TRIGGERD_(TEST_|(.+_)?SERVICE_(HOST|PORT)|(.+_)?PORT(_\d+_|$))`)
+var foreign = lazyregexp.MustCompile(`^TRIGGERD_(TEST_|(.+_)?SERVICE_(HOST|PORT)|(.+_)?PORT(_\d+_|$))`)
 
 // checkEnvironment refuses variables TRIGGERD_… that triggerd does not know. With a
 // misspelt TRIGGERD_MONGO_URI, for example, a server would begin a new, empty store.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -79,7 +79,7 @@ func advice(err error) string {
 }
 
 // fieldName is the last name of a field's path: body.filter.older_than.
-var fieldName = regexp.MustCompile(`^(?:body|query|path)\.(?:.*\.)?([a-z_]+)(?:\[\d+\])?$`)
+var fieldName = lazyregexp.MustCompile(`^(?:body|query|path)\.(?:.*\.)?([a-z_]+)(?:\[\d+\])?$`)
 
 // fieldFlags are the flags of fields that are called otherwise: the first that
 // the command has.

@@ -7,12 +7,12 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/untrusted"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -58,13 +58,13 @@ func (a *apiClient) Create(ctx context.Context, path string, body, out any) erro
 var (
 	// contentPath matches the calls that write to cards, events and launches. Other calls write
 	// configuration, which carries secrets on purpose: only their note is masked.
-	contentPath = regexp.MustCompile(`^/v1/tenants/[^/]+/(cards|bulk|events|effects)(/|$)`)
+	contentPath = lazyregexp.MustCompile(`^/v1/tenants/[^/]+/(cards|bulk|events|effects)(/|$)`)
 	// textFields and nameFields are the content of those calls. The remaining fields, such as column,
 	// refer to something that exists, and would not find it if they were masked.
 	textFields = []string{"title", "body", "links", "text", "run_id", "id", "data"}
 	nameFields = []string{"labels", "assignees", "add"}
 
-	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	jsonString = lazyregexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 )
 
 // maskBody returns the fields of a request's body, with secrets masked in its texts.

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/yamltext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -51,7 +51,7 @@ func plainLines(text string) string {
 	}, text)
 }
 
-var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
+var timestamp = lazyregexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
 
 // localTimes writes the times in one of the server's sentences as people do: "14:05 CET on Tue 29 Dec".
 func localTimes(sentence string) string {

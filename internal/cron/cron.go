@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
-	"regexp"
 	"slices"
 	"sort"
 	"strconv"
@@ -17,6 +16,8 @@ import (
 	"unicode"
 
 	robfig "github.com/robfig/cron/v3"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Schedule is a parsed schedule. Each of its sets has a bit for each value.
@@ -49,7 +50,7 @@ var (
 var (
 	parser = robfig.NewParser(robfig.Minute | robfig.Hour | robfig.Dom | robfig.Month | robfig.Dow)
 	// partForm is a part of a field's list. The parser would take more: it reads *-5 as *.
-	partForm = regexp.MustCompile(`^(?:\*|\w+(?:-\w+)?)(?:/(\d+))?$`)
+	partForm = lazyregexp.MustCompile(`^(?:\*|\w+(?:-\w+)?)(?:/(\d+))?$`)
 )
 
 // Parse reads a schedule. Its errors say what is allowed, and don't repeat the text.
@@ -201,8 +202,8 @@ func (s *Schedule) Last(due, upTo time.Time) time.Time {
 }
 
 var (
-	zoneForm = regexp.MustCompile(`^[A-Z][A-Za-z0-9_+/-]*$`)
-	zoneWord = regexp.MustCompile(`[A-Za-z]+`)
+	zoneForm = lazyregexp.MustCompile(`^[A-Z][A-Za-z0-9_+/-]*$`)
+	zoneWord = lazyregexp.MustCompile(`[A-Za-z]+`)
 )
 
 // irregularWords are the words in names of zones that are not simply capitalized. Go can't list
@@ -260,7 +261,7 @@ func Canonical(text string) string {
 	return strings.Join(parts, " ")
 }
 
-var weekdayRange = regexp.MustCompile(`^(\w+)(?:-(\w+)(?:/([1-6]))?)?$`)
+var weekdayRange = lazyregexp.MustCompile(`^(\w+)(?:-(\w+)(?:/([1-6]))?)?$`)
 
 // canonicalWeekdays rewrites one entry of a list of weekdays: "fri-sun" becomes "5,6,0".
 func canonicalWeekdays(part string) string {

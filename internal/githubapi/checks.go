@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/google/go-github/v88/github"
 
 	"github.com/triggerd/triggerd/internal/text/checktext"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -212,7 +212,7 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 }
 
 // logTime matches the time before each line of a log.
-var logTime = regexp.MustCompile(`(?m)^\x{feff}?\d{4}-\d\d-\d\dT[\d:.]+Z `)
+var logTime = lazyregexp.MustCompile(`(?m)^\x{feff}?\d{4}-\d\d-\d\dT[\d:.]+Z `)
 
 // Log returns the end of a failed check's log, up to its last error: the rest is the job's cleanup.
 // It returns "" if there is no log, or it can't be read.

@@ -13,7 +13,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -23,6 +22,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/rest"
 	"github.com/triggerd/triggerd/internal/text/jsonclip"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -237,7 +237,7 @@ func length(texts ...string) (n int) {
 	return n
 }
 
-var nextLink = regexp.MustCompile(`<([^<>]*)>; *rel="next"`)
+var nextLink = lazyregexp.MustCompile(`<([^<>]*)>; *rel="next"`)
 
 // nextPage returns the query of the next page of a list; "" if there is none. GitHub refuses numbers
 // of pages for long lists.

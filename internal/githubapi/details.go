@@ -4,9 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"regexp"
 	"slices"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 const (
@@ -65,7 +66,7 @@ fragment comments on IssueCommentConnection {
   nodes { fullDatabaseId body url createdAt lastEditedAt authorAssociation author { ...who } }
 }` + actorFragment
 
-var aboutBlockers = regexp.MustCompile(`(?m)^.*# blockers\n`)
+var aboutBlockers = lazyregexp.MustCompile(`(?m)^.*# blockers\n`)
 
 func withoutBlockers(text string) string { return aboutBlockers.ReplaceAllString(text, "") }
 

@@ -3,13 +3,14 @@ package githubapi
 import (
 	"context"
 	"net/http"
-	"regexp"
 	"strings"
 
 	"github.com/google/go-github/v88/github"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
-var aboutProjects = regexp.MustCompile(`(?m)^.*# project$\n`)
+var aboutProjects = lazyregexp.MustCompile(`(?m)^.*# project$\n`)
 
 // withoutProjects leaves out the lines of a query that are marked with "# project". If a token has no
 // access to projects, GitHub refuses all of a query that mentions them.
@@ -17,7 +18,7 @@ func withoutProjects(text string) string { return aboutProjects.ReplaceAllString
 
 // statusEvents matches the lines about moves in an issue's history, which GitHub Enterprise Server has only
 // since 3.20, and others that it may lack.
-var statusEvents = regexp.MustCompile(`(?m)^.*# (status event|recent schema).*\n`)
+var statusEvents = lazyregexp.MustCompile(`(?m)^.*# (status event|recent schema).*\n`)
 
 // readsOnly marks the context of a GraphQL query that changes nothing.
 type readsOnly struct{}

@@ -3,23 +3,23 @@ package provider
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 var (
-	keyForm = regexp.MustCompile(`^[A-Za-z0-9_]{1,50}$`)
+	keyForm = lazyregexp.MustCompile(`^[A-Za-z0-9_]{1,50}$`)
 	// siteForm is strict because messages suggest commands that contain the server.
-	siteForm = regexp.MustCompile(`^https?://[A-Za-z0-9.:\[\]-]+`)
+	siteForm = lazyregexp.MustCompile(`^https?://[A-Za-z0-9.:\[\]-]+`)
 )
 
 // CheckKeys is Translator.Check for a tracker whose repositories are keys, such as ENG. A key may be given
 // by the URL of a page, which also sets the server: page finds the key in the URL's path, as its first group.
-func CheckKeys(spec *trigger.HookSpec, page *regexp.Regexp, exampleServer, examplePath string) (found []tracker.FieldError) {
+func CheckKeys(spec *trigger.HookSpec, page *lazyregexp.Regexp, exampleServer, examplePath string) (found []tracker.FieldError) {
 	fault := func(field, want string) { found = append(found, tracker.FieldError{Field: field, Want: want}) }
 	spec.Server = strings.TrimSpace(spec.Server)
 	spec.Server = cmp.Or(siteForm.FindString(spec.Server), spec.Server) // people paste the URL of any page

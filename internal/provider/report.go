@@ -3,7 +3,6 @@ package provider
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -150,7 +150,7 @@ type Comment struct {
 
 // ownComment matches a name in bold first, and the marker last. A reply that quotes or pastes such a
 // comment has its own text before or after it.
-var ownComment = regexp.MustCompile(`(?s)^\*\*[^\n]+\*\* .*\n<!-- triggerd [0-9a-f]{24} -->\s*$`)
+var ownComment = lazyregexp.MustCompile(`(?s)^\*\*[^\n]+\*\* .*\n<!-- triggerd [0-9a-f]{24} -->\s*$`)
 
 // IsOwnComment reports whether triggerd has posted a comment with this body.
 func IsOwnComment(body string) bool { return ownComment.MatchString(body) }
@@ -176,11 +176,11 @@ const (
 var (
 	// closing matches a closing keyword and the reference after it: #12, GH-12, octo/hello#12, or an
 	// issue's URL, which may be that of a Markdown link. Either may be emphasized.
-	closing = regexp.MustCompile(`(?i)\b_*(?:close[sd]?|fix(?:e[sd])?|resolve[sd]?)` +
+	closing = lazyregexp.MustCompile(`(?i)\b_*(?:close[sd]?|fix(?:e[sd])?|resolve[sd]?)` +
 		emphasis + `(?:` + space + `*:` + emphasis + space + `*|` + space + `+)` + emphasis +
 		`(?:(?:([\w.-]+/[\w.-]+)?#|gh-)(\d+)|(?:<|\[[^\]\n]*\]\()?(` + address.IssueURLPattern + `))_*\b`)
 	// notProse matches HTML comments and code, where templates have examples of those keywords.
-	notProse = regexp.MustCompile("(?s)<!--.*?(?:-->|$)|```.*?(?:```|$)|~~~.*?(?:~~~|$)|`[^`\n]*`")
+	notProse = lazyregexp.MustCompile("(?s)<!--.*?(?:-->|$)|```.*?(?:```|$)|~~~.*?(?:~~~|$)|`[^`\n]*`")
 )
 
 // Closes returns the URLs of the issues that the text of a pull request says it closes, in its own

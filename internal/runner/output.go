@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -23,10 +23,10 @@ const (
 )
 
 // errorLine matches the beginning of the lines in which common tools name an error.
-var errorLine = regexp.MustCompile(`^(--- )?([\w.]*(Error|Exception)|(?i:error|fatal|panic|fail|failed))\b`)
+var errorLine = lazyregexp.MustCompile(`^(--- )?([\w.]*(Error|Exception)|(?i:error|fatal|panic|fail|failed))\b`)
 
 // keyLine matches a line inside a private key. By itself, such a line is not recognizable as a secret.
-var keyLine = regexp.MustCompile(`^[A-Za-z0-9+/=]+$`)
+var keyLine = lazyregexp.MustCompile(`^[A-Za-z0-9+/=]+$`)
 
 // scriptOutput passes what a command prints to the terminal and to the run's log, and each line to the
 // card. It is not safe for concurrent use.

@@ -1,8 +1,7 @@
 package wording
 
 import (
-	"regexp"
-
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -19,7 +18,7 @@ func Answered(bot string, row *trigger.Effect, id string) string {
 }
 
 // plainNo matches an answer whose author expects the denial.
-var plainNo = regexp.MustCompile(`(?i)^no($|[,.!\n])`)
+var plainNo = lazyregexp.MustCompile(`(?i)^no($|[,.!\n])`)
 
 // Decided says in a sentence what an answer has decided; "" if it was not about a permission.
 func Decided(answer *trigger.Reply) string {

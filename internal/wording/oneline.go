@@ -3,10 +3,10 @@ package wording
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -56,7 +56,7 @@ func RunCost(run *trigger.Run) string {
 }
 
 // markup finds code fences, the marks of headings, and text in bold or as code.
-var markup = regexp.MustCompile("`{3,}\\w* ?|(?:^|\\B)#{2,6} |^# |\\*\\*([^*\\s](?:[^*]*[^*\\s])?)\\*\\*|`([^`]+)`")
+var markup = lazyregexp.MustCompile("`{3,}\\w* ?|(?:^|\\B)#{2,6} |^# |\\*\\*([^*\\s](?:[^*]*[^*\\s])?)\\*\\*|`([^`]+)`")
 
 // Unmarked returns the summary of a question or result, which is Markdown on one line, as plain text.
 func Unmarked(summary string) string {

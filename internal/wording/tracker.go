@@ -2,12 +2,12 @@ package wording
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -72,8 +72,8 @@ var public = []string{
 }
 
 var (
-	placeholder = regexp.MustCompile(`(: )?\{(\w+)\}`)
-	mailDomain  = regexp.MustCompile(`\b@[\w.-]*\w`)
+	placeholder = lazyregexp.MustCompile(`(: )?\{(\w+)\}`)
+	mailDomain  = lazyregexp.MustCompile(`\b@[\w.-]*\w`)
 )
 
 // PostOf returns the public texts of a row, from the same table as Explain.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/filelock"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -29,7 +29,7 @@ const (
 	endedFor = 2 * fetchWait
 )
 
-var processFile = regexp.MustCompile(`^([A-Z2-7]{26})\` + processSuffix + `$`)
+var processFile = lazyregexp.MustCompile(`^([A-Z2-7]{26})\` + processSuffix + `$`)
 
 // process is one call of Puller.Run. Its id begins those of its fetches, by which the server knows its runs.
 type process struct {

@@ -3,10 +3,10 @@ package launch
 import (
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -15,12 +15,12 @@ import (
 const headerValueMaxBytes = 4096
 
 var (
-	headerName  = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$`)
-	headerValue = regexp.MustCompile(`^[!-~]([ -~]*[!-~])?$`)
+	headerName  = lazyregexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$`)
+	headerValue = lazyregexp.MustCompile(`^[!-~]([ -~]*[!-~])?$`)
 
 	// setHeaders are the names that triggerd or its HTTP client sets. Accept and Content-Type
 	// are not among them, because services want their own.
-	setHeaders = regexp.MustCompile(`(?i)^(webhook-.*|triggerd-.*|proxy-.*|idempotency-key|traceparent|user-agent|host|content-length|transfer-encoding|accept-encoding|connection|keep-alive|te|trailer|upgrade|expect)$`)
+	setHeaders = lazyregexp.MustCompile(`(?i)^(webhook-.*|triggerd-.*|proxy-.*|idempotency-key|traceparent|user-agent|host|content-length|transfer-encoding|accept-encoding|connection|keep-alive|te|trailer|upgrade|expect)$`)
 )
 
 // isCredential reports whether a header's value may be a credential in clear.

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -17,7 +17,7 @@ import (
 var reportStates = []trigger.RunState{trigger.RunGoing, trigger.RunNeedsInput, trigger.RunSucceeded, trigger.RunFailed, trigger.RunStopped, trigger.RunDeferred}
 
 // notANumber matches a field of a usage with a value that Python writes, and that JSON does not have.
-var notANumber = regexp.MustCompile(`"(input_tokens|output_tokens|cost)"\s*:\s*-?(NaN|Infinity)`)
+var notANumber = lazyregexp.MustCompile(`"(input_tokens|output_tokens|cost)"\s*:\s*-?(NaN|Infinity)`)
 
 // ParseReport reads what a bot says about its run: a JSON object, of which unknown fields are
 // ignored. An empty one says that the run goes on as before. Errors are *tracker.FieldErrors. If only

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Name returns what people call the card: "octo/hello#12" or "ENG-1" if it is the card of an issue,
@@ -56,11 +56,11 @@ type CardName struct {
 func (n CardName) IsShort() bool { return strings.HasPrefix(n.Address, "#") }
 
 var (
-	cardIDForm  = regexp.MustCompile(`^[A-Za-z0-9@~-]+$`)
-	numberForm  = regexp.MustCompile(`^(?i)[a-z0-9][a-z0-9_-]{0,62}-([1-9][0-9]{0,14})$`)
-	shortForm   = regexp.MustCompile(`^[A-Za-z0-9._-]*(#[1-9][0-9]{0,14})$`)
-	repoForm    = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*/[A-Za-z0-9._-]+$`)
-	addressForm = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*/[A-Za-z0-9._-]+#[1-9][0-9]{0,14}$`)
+	cardIDForm  = lazyregexp.MustCompile(`^[A-Za-z0-9@~-]+$`)
+	numberForm  = lazyregexp.MustCompile(`^(?i)[a-z0-9][a-z0-9_-]{0,62}-([1-9][0-9]{0,14})$`)
+	shortForm   = lazyregexp.MustCompile(`^[A-Za-z0-9._-]*(#[1-9][0-9]{0,14})$`)
+	repoForm    = lazyregexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*/[A-Za-z0-9._-]+$`)
+	addressForm = lazyregexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*/[A-Za-z0-9._-]+#[1-9][0-9]{0,14}$`)
 )
 
 const (

@@ -1,12 +1,13 @@
 package tracker
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Limits of a card's comments (E6, size limits).
@@ -83,7 +84,7 @@ type Command struct {
 }
 
 // commandStart matches "/fix" before white space or punctuation, but not "/fix.go" or "/fix/it".
-var commandStart = regexp.MustCompile(`^/([\pL\pN][\pL\pM\pN_-]*)[:,.!?]*(?:$|[\s\p{Zs}])`)
+var commandStart = lazyregexp.MustCompile(`^/([\pL\pN][\pL\pM\pN_-]*)[:,.!?]*(?:$|[\s\p{Zs}])`)
 
 // ParseCommand returns the command with which a text starts; the zero value if there is none.
 func ParseCommand(text string) Command {

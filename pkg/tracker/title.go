@@ -1,21 +1,22 @@
 package tracker
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // columnNameMax is the maximum number of characters in the name of a column.
 const columnNameMax = 63
 
 var (
-	notInNames = regexp.MustCompile(`[^a-z0-9]+`)
-	accents    = regexp.MustCompile(`\p{Mn}`)
+	notInNames = lazyregexp.MustCompile(`[^a-z0-9]+`)
+	accents    = lazyregexp.MustCompile(`\p{Mn}`)
 )
 
 // NameFor returns a title as it can be a name, such as in-progress; "" if it has no letter or digit that

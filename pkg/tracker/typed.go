@@ -1,9 +1,10 @@
 package tracker
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Typed returns the part of a comment that its author typed: without quotations, HTML comments, and what
@@ -22,7 +23,7 @@ func WithoutMail(comment string) string {
 }
 
 // formattedCommand matches a command in a code span or with emphasis, as it is copied from instructions.
-var formattedCommand = regexp.MustCompile("^`+ ?(/[^`\n]*)`+|^\\*+(/[^*\n]*)\\*+")
+var formattedCommand = lazyregexp.MustCompile("^`+ ?(/[^`\n]*)`+|^\\*+(/[^*\n]*)\\*+")
 
 // TypedCommand returns the command with which the typed part of a person's comment starts; the zero
 // value if there is none.
@@ -31,17 +32,17 @@ func TypedCommand(comment string) Command {
 }
 
 var (
-	quotation = regexp.MustCompile(`^ {0,3}>($|[^=])`)
+	quotation = lazyregexp.MustCompile(`^ {0,3}>($|[^=])`)
 	// quoteSource matches the line that Forgejo puts before the quotation of a quote reply.
-	quoteSource = regexp.MustCompile(`^@\S+ wrote in https?://\S+:\s*$`)
+	quoteSource = lazyregexp.MustCompile(`^@\S+ wrote in https?://\S+:\s*$`)
 	// mailDate and mailAddress are the parts of "On 4 May 2026, Mona <m@example.com> wrote:" that all
 	// languages have. GitHub masks addresses with asterisks.
-	mailDate    = regexp.MustCompile(`20\d\d|\d:\d\d|^On \pL+day`)
-	mailAddress = regexp.MustCompile(`@\S+ ?>|\*\*\*@`)
+	mailDate    = lazyregexp.MustCompile(`20\d\d|\d:\d\d|^On \pL+day`)
+	mailAddress = lazyregexp.MustCompile(`@\S+ ?>|\*\*\*@`)
 	// mailHeaders matches the start of an earlier mail that follows without quotation marks.
-	mailHeaders = regexp.MustCompile(`^(-{3,} ?Original Message ?-{3,}|(_{8,}\n)?\*?(From|Von|De|Da|Van|Från|Od|От|发件人|差出人) ?[:：].*@.*\n\*?\pL[\pL ]*[:：])`)
-	mailFooter  = regexp.MustCompile(`^((—|--)\n)?(Reply to this email directly|You are receiving this because)`)
-	mailProgram = regexp.MustCompile(`^(Sent from (my (iPhone|iPad|Android|Galaxy|Samsung|phone|mobile)|Mail for|Outlook|Yahoo Mail|Proton ?Mail)|Get Outlook for)[^,]*$`)
+	mailHeaders = lazyregexp.MustCompile(`^(-{3,} ?Original Message ?-{3,}|(_{8,}\n)?\*?(From|Von|De|Da|Van|Från|Od|От|发件人|差出人) ?[:：].*@.*\n\*?\pL[\pL ]*[:：])`)
+	mailFooter  = lazyregexp.MustCompile(`^((—|--)\n)?(Reply to this email directly|You are receiving this because)`)
+	mailProgram = lazyregexp.MustCompile(`^(Sent from (my (iPhone|iPad|Android|Galaxy|Samsung|phone|mobile)|Mail for|Outlook|Yahoo Mail|Proton ?Mail)|Get Outlook for)[^,]*$`)
 )
 
 func typed(comment string) (text string, byMail bool) {
@@ -139,8 +140,8 @@ func joinTrimmed(lines []commentLine) string {
 }
 
 var (
-	codeFence = regexp.MustCompile("^\\s*(?:(?:[-*+]|\\d+[.)]) +)?(?:(`{3,})[^`]*$|(~{3,}))")
-	codeSpan  = regexp.MustCompile("^`+([^`\n]+`+)?")
+	codeFence = lazyregexp.MustCompile("^\\s*(?:(?:[-*+]|\\d+[.)]) +)?(?:(`{3,})[^`]*$|(~{3,}))")
+	codeSpan  = lazyregexp.MustCompile("^`+([^`\n]+`+)?")
 )
 
 // visibleLines splits Markdown into lines, without the HTML comments outside code.

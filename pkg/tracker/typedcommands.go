@@ -1,8 +1,9 @@
 package tracker
 
 import (
-	"regexp"
 	"slices"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // typedCommandsMax limits the commands of one comment, because each has a copy of its text.
@@ -11,9 +12,9 @@ const typedCommandsMax = 20
 var (
 	// commandLine matches a line that starts with a command, also after mentions or with emphasis. Its group is the
 	// line from the command on. Four spaces would make it code.
-	commandLine = regexp.MustCompile(`^ {0,3}\p{Cf}*(?:@[\pL\pN][\pL\pN_./\[\]-]*[,:]?[\t\p{Zs}]+)*(\**/[\pL\pN][\pL\pM\pN_-]*[:,.!?*]*(?:$|[\s\p{Zs}].*))`)
+	commandLine = lazyregexp.MustCompile(`^ {0,3}\p{Cf}*(?:@[\pL\pN][\pL\pN_./\[\]-]*[,:]?[\t\p{Zs}]+)*(\**/[\pL\pN][\pL\pM\pN_-]*[:,.!?*]*(?:$|[\s\p{Zs}].*))`)
 	// enclosure matches what begins or ends code or a quotation within a line.
-	enclosure = regexp.MustCompile("(?i)`+|</?(?:pre|code|blockquote)(?:>|\\s|$)")
+	enclosure = lazyregexp.MustCompile("(?i)`+|</?(?:pre|code|blockquote)(?:>|\\s|$)")
 )
 
 // TypedCommands returns the commands of a person's comment, each name once: TypedCommand, and those that start a

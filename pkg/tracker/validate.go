@@ -2,12 +2,13 @@ package tracker
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
-var namePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
+var namePattern = lazyregexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
 // ValidName reports whether a tenant, a board, a column, a bot or the like can have this name.
 func ValidName(name string) bool { return namePattern.MatchString(name) }

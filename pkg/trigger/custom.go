@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -20,11 +20,11 @@ import (
 // themselves don't require it: they fire no other trigger.
 const FeatureEvents = "events"
 
-var customFields = regexp.MustCompile(`\bevent[\s)]*\.\s*(data|card)\b`)
+var customFields = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*(data|card)\b`)
 
 // fieldReading returns the subscription's first field with an expression that reads one of an event's fields;
 // "" if there is none.
-func (s *Subscription) fieldReading(fields *regexp.Regexp) string {
+func (s *Subscription) fieldReading(fields *lazyregexp.Regexp) string {
 	reads := func(text string) bool { return strings.Contains(text, "${") && fields.MatchString(text) }
 	switch {
 	case fields.MatchString(s.When):
@@ -135,7 +135,7 @@ func (c *CustomEvent) Repeats(e *Event) bool {
 	return c.Kind == e.Kind && c.Card == e.CardRef && reflect.DeepEqual(sent, stored)
 }
 
-var customKindForm = regexp.MustCompile(`^[a-z][a-z0-9_-]*(\.[A-Za-z0-9_-]+)+$`)
+var customKindForm = lazyregexp.MustCompile(`^[a-z][a-z0-9_-]*(\.[A-Za-z0-9_-]+)+$`)
 
 // IsCustomKind reports whether custom events may have the kind.
 func IsCustomKind(k tracker.Kind) bool {

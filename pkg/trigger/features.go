@@ -3,9 +3,10 @@ package trigger
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Features of subscriptions that older versions don't know. Without this list an
@@ -25,12 +26,12 @@ const (
 // featureComments is on.command, and the fields of expressions that readsComments matches.
 const featureComments = "comments"
 
-var readsComments = regexp.MustCompile(`\bevent[\s)]*\.\s*(comment|command|effect[\s)]*\.\s*(url|text))\b`)
+var readsComments = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*(comment|command|effect[\s)]*\.\s*(url|text))\b`)
 
 // featureRunDetail is run.detail in the texts of actions.
 const featureRunDetail = "run_detail"
 
-var readsRunDetail = regexp.MustCompile(`(?s)\$\{.*\brun[\s)]*\.\s*detail\b`)
+var readsRunDetail = lazyregexp.MustCompile(`(?s)\$\{.*\brun[\s)]*\.\s*detail\b`)
 
 // FeatureGitHub is required by events and rows that older versions would take for something else:
 // imported cards, notices, and what is written to GitHub.
@@ -59,7 +60,7 @@ func CheckFeatures(what string, requires []string) error {
 }
 
 // cardInArgs matches an arg that names one of the fields of featureCardInArgs after a ${.
-var cardInArgs = regexp.MustCompile(`(?s)(^|[^$])\$\{.*\bcard[\s)]*\.\s*(name|body|url)\b`)
+var cardInArgs = lazyregexp.MustCompile(`(?s)(^|[^$])\$\{.*\bcard[\s)]*\.\s*(name|body|url)\b`)
 
 // features returns the features that the subscription uses. Those of a newer version
 // stay, since a save keeps their fields.

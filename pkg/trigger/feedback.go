@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -153,7 +153,7 @@ func (f *LaunchFeedback) checkText(c *tracker.Check, head string) string {
 	return text
 }
 
-var plainWord = regexp.MustCompile(`^[\pL\pM\pN._@/:?#=&%+~-]+$`)
+var plainWord = lazyregexp.MustCompile(`^[\pL\pM\pN._@/:?#=&%+~-]+$`)
 
 // promptWord returns a path, a branch or a URL so that it can't be mistaken for the text around it.
 func promptWord(text string) string {

@@ -6,10 +6,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -23,9 +23,9 @@ const keyScanPage = 1000
 
 var (
 	// keyForm matches a key without its generation. Its groups are the tenant, the event's UUID and the rest.
-	keyForm = regexp.MustCompile(`^([^/]+)/([0-9a-f-]{36})([|>!].*)$`)
+	keyForm = lazyregexp.MustCompile(`^([^/]+)/([0-9a-f-]{36})([|>!].*)$`)
 	// boardEIDForm matches the results of tracker.NewBoardEID, which have a UUID of version 7.
-	boardEIDForm = regexp.MustCompile(`^` + boardEIDPrefix + `[0-9a-f-]{14}7[0-9a-f-]{21}$`)
+	boardEIDForm = lazyregexp.MustCompile(`^` + boardEIDPrefix + `[0-9a-f-]{14}7[0-9a-f-]{21}$`)
 )
 
 // NewKey returns the Key for a new row. It does not depend on the event's seq.
@@ -142,7 +142,7 @@ const (
 	hookPrefix       = "hook:"
 )
 
-var thenSuffix = regexp.MustCompile(`^[a-z-]+-[0-9]+-(launch)?[0-9]+$`)
+var thenSuffix = lazyregexp.MustCompile(`^[a-z-]+-[0-9]+-(launch)?[0-9]+$`)
 
 // ShortID returns a row's id as people write it within a tenant: "12/ship" for event 12 and
 // the subscription ship, "12/projection:plan" for a projection, and "12" for an event that

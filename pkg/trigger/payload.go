@@ -5,10 +5,10 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -100,7 +100,7 @@ func (e *Effect) EventFor(s *Subscription, card *tracker.Card) *Event {
 	return &event
 }
 
-var dataField = regexp.MustCompile(`\bevent[\s)]*\.\s*data\b`)
+var dataField = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*data\b`)
 
 // PayloadField returns the first field of the subscription that reads event.data; "" if there is none, or if
 // the subscription names a custom kind.

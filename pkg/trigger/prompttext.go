@@ -1,11 +1,11 @@
 package trigger
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -19,7 +19,7 @@ type Author struct {
 }
 
 // plainName matches the names that can't be mistaken for the text around them.
-var plainName = regexp.MustCompile(`^[\pL\pM\pN ._@/\[\]-]*$`)
+var plainName = lazyregexp.MustCompile(`^[\pL\pM\pN ._@/\[\]-]*$`)
 
 // String returns the author as a prompt names them, on one line.
 func (a Author) String() string {
@@ -42,7 +42,7 @@ func (a Author) Visible(text string) string {
 	return text
 }
 
-var lineBreak = regexp.MustCompile(`\r\n|[\n\r\v\f\x1c-\x1e\x{85}\x{2028}\x{2029}]`)
+var lineBreak = lazyregexp.MustCompile(`\r\n|[\n\r\v\f\x1c-\x1e\x{85}\x{2028}\x{2029}]`)
 
 // PromptSection returns a heading, and below it a text as a Markdown quotation. Either may be empty.
 // Only triggerd's own lines lack the quotation mark, so no text can end its section or start another.

@@ -2,10 +2,10 @@ package trigger
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -61,7 +61,7 @@ const (
 	reportURLMaxBytes  = 2048
 )
 
-var webPage = regexp.MustCompile(`(?i)^https?://[^/?#@\\\s]+([/?#]\S*)?$`)
+var webPage = lazyregexp.MustCompile(`(?i)^https?://[^/?#@\\\s]+([/?#]\S*)?$`)
 
 // Clean returns the report as it may be stored and shown: what it says can come from anybody's
 // server. Secrets are masked, and Text becomes one short line. A URL, a run id or a usage that can't be
@@ -108,7 +108,7 @@ func Summary(text string) string {
 }
 
 // codeFence matches the lines that open or close a block of code in Markdown.
-var codeFence = regexp.MustCompile("(?m)^ {0,3}```")
+var codeFence = lazyregexp.MustCompile("(?m)^ {0,3}```")
 
 // CleanDetail returns a question or a result without escape sequences and secrets, including the known
 // ones. If it is longer than DetailMaxBytes, a note replaces its middle.

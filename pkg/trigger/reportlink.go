@@ -5,12 +5,12 @@ import (
 	"crypto/subtle"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/internal/text/runlog"
 )
@@ -65,7 +65,7 @@ const markPrefix = "report-url:"
 
 // keyedPath matches a path that is valid only with the signed claim of its row's key. The leading zero of
 // its generation says so: the MAC covers it, and older replicas read the same number.
-var keyedPath = regexp.MustCompile(`/0\d+/[^/]+$`)
+var keyedPath = lazyregexp.MustCompile(`/0\d+/[^/]+$`)
 
 func (l *ReportLinks) url(row *Effect, bot *Bot) string {
 	event, subscription, _ := strings.Cut(row.ID, "|")
@@ -152,7 +152,7 @@ func (s *BotSpec) Allows(right Right) bool {
 	return slices.Contains(s.May, right)
 }
 
-var reportURLParts = regexp.MustCompile(`^(https?://\S+?)` + ReportPath + `([^/]+)/\d+/[^/]+/\d+/[^/]+$`)
+var reportURLParts = lazyregexp.MustCompile(`^(https?://\S+?)` + ReportPath + `([^/]+)/\d+/[^/]+/\d+/[^/]+$`)
 
 // SplitReportURL returns the server and the tenant of a report URL. The whole URL is the bearer
 // token of its run at that server's API.

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -21,7 +21,7 @@ const (
 	otherCostsMax = 20
 )
 
-var currencyCode = regexp.MustCompile(`^([A-Za-z]{3})?$`)
+var currencyCode = lazyregexp.MustCompile(`^([A-Za-z]{3})?$`)
 
 // RunUsage is what runs have used of a model. A nil field is unknown.
 type RunUsage struct {

@@ -1,8 +1,7 @@
 package trigger
 
 import (
-	"regexp"
-
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -33,7 +32,7 @@ const (
 	workTextMaxBytes = 500
 )
 
-var commitID = regexp.MustCompile(`^[0-9a-f]{1,64}$`)
+var commitID = lazyregexp.MustCompile(`^[0-9a-f]{1,64}$`)
 
 // Masked returns a bounded copy whose texts are single lines without secrets, including the known ones.
 // w may be nil.

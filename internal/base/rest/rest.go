@@ -8,9 +8,10 @@ package rest
 import (
 	"errors"
 	"net/http"
-	"regexp"
 	"strconv"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Kind says why a request has failed.
@@ -61,10 +62,10 @@ const (
 )
 
 // limitMessage matches the message of a rate limit that has no header.
-var limitMessage = regexp.MustCompile(`(?i)rate[ _]limit|submitted too quickly|too many requests|\bthrottl(ed|ing)\b|slow down|quota (is )?exceeded`)
+var limitMessage = lazyregexp.MustCompile(`(?i)rate[ _]limit|submitted too quickly|too many requests|\bthrottl(ed|ing)\b|slow down|quota (is )?exceeded`)
 
 // creationLimit matches GitHub's limit on new content, which it reports as a failed validation.
-var creationLimit = regexp.MustCompile(`was submitted too quickly`)
+var creationLimit = lazyregexp.MustCompile(`was submitted too quickly`)
 
 // Classify returns the verdict on a response. message is the explanation in its body, if it has one.
 func Classify(status int, header http.Header, message string) Verdict {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/checktext"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -30,9 +30,9 @@ type commitStatus struct {
 
 var (
 	// canceled matches the description of a canceled job, whose status is a failure.
-	canceled = regexp.MustCompile(`^(Has been cancelled|Canceled after )`)
+	canceled = lazyregexp.MustCompile(`^(Has been cancelled|Canceled after )`)
 	// logTime matches the time before each line of a log.
-	logTime = regexp.MustCompile(`(?m)^\d{4}-\d\d-\d\dT[\d:.]+Z `)
+	logTime = lazyregexp.MustCompile(`(?m)^\d{4}-\d\d-\d\dT[\d:.]+Z `)
 )
 
 // listChecks returns the checks of a commit, without their logs.

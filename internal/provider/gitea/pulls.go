@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -70,7 +70,7 @@ var verdicts = map[string]tracker.Verdict{
 }
 
 // draftTitle matches the default prefixes of drafts, for servers without the field.
-var draftTitle = regexp.MustCompile(`(?i)^(WIP:|\[WIP\])`)
+var draftTitle = lazyregexp.MustCompile(`(?i)^(WIP:|\[WIP\])`)
 
 // isDenied reports whether the token may not read something, or the server lacks it.
 func isDenied(err error) bool { return hasStatus(err, http.StatusForbidden, http.StatusNotFound) }

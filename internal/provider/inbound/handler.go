@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"regexp"
 	"sync"
 	"time"
 
@@ -24,6 +23,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/text/format1"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -373,7 +373,7 @@ func readBody(w http.ResponseWriter, r *http.Request, e *provider.Envelope, rese
 const textMax = 300
 
 // headerForm matches the ids and event names that are recorded. Anybody can send others.
-var headerForm = regexp.MustCompile(`^[A-Za-z0-9_.:/-]{1,100}$`)
+var headerForm = lazyregexp.MustCompile(`^[A-Za-z0-9_.:/-]{1,100}$`)
 
 // summary says what became of the delivery, for people.
 func (d *Request) summary(answer *Answer, err error) trigger.HookDelivery {

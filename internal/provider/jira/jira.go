@@ -7,13 +7,13 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -28,8 +28,8 @@ const (
 
 var (
 	// projectPage matches the path of a project's or an issue's page.
-	projectPage = regexp.MustCompile(`/(?:browse|projects)/(\w+)`)
-	issueKey    = regexp.MustCompile(`^(\w+)-(\d{1,18})$`)
+	projectPage = lazyregexp.MustCompile(`/(?:browse|projects)/(\w+)`)
+	issueKey    = lazyregexp.MustCompile(`^(\w+)-(\d{1,18})$`)
 )
 
 // Provider is a provider.Translator.

@@ -3,13 +3,14 @@ package jira
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // depthMax bounds the work for a document, because each level copies the text below it.
@@ -125,7 +126,7 @@ func (n *node) cell(depth int) string {
 	return strings.NewReplacer("\n", "<br>", "|", `\|`).Replace(strings.Join(lines, "\n"))
 }
 
-var languageName = regexp.MustCompile(`^[\w+#.-]+$`)
+var languageName = lazyregexp.MustCompile(`^[\w+#.-]+$`)
 
 // backticks returns a delimiter that is longer than any in the code.
 func backticks(code string, least int) string {
@@ -151,7 +152,7 @@ var (
 	marks      = []string{"link", "strong", "em", "strike", "code"}
 	delimiters = map[string]string{"strong": "**", "em": "*", "strike": "~~"}
 
-	autolink    = regexp.MustCompile(`^https?://[^\s<>]+$`)
+	autolink    = lazyregexp.MustCompile(`^https?://[^\s<>]+$`)
 	destination = strings.NewReplacer(" ", "%20", "\n", "", "(", "%28", ")", "%29", "<", "%3C", `\`, "%5C")
 	brackets    = strings.NewReplacer("[", verbatim(`\[`), "]", verbatim(`\]`))
 )
@@ -225,7 +226,7 @@ func emphasize(before, text, after, delimiter string) string {
 
 // special matches what Markdown could take for markup. Its first group is the beginning of a block, and its
 // second what only looks like markup.
-var special = regexp.MustCompile(`(?m)(^[ \t]*(?:(?:#{1,6}|[-+*])(?:[ \t]|$)|>|[-=:|][-=:| \t]*$))|` +
+var special = lazyregexp.MustCompile(`(?m)(^[ \t]*(?:(?:#{1,6}|[-+*])(?:[ \t]|$)|>|[-=:|][-=:| \t]*$))|` +
 	`(\x00[^\x01]*\x01|https?://[^\s\x00<\\]+|[\pL\pN]+(?:_+[\pL\pN]+)+| [*_~] |\\[\pL\pN ])|` +
 	"[\\\\*_~`]|<[A-Za-z/!?]|&#?[A-Za-z0-9]+;|\\][(:]|!\\x00\\[\\x01")
 

@@ -1,10 +1,11 @@
 package jira
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // wiki parses wiki markup. Parts that may contain what looks like other markup are parsed first, and leave
@@ -12,21 +13,21 @@ import (
 type wiki struct{ parts [][]node }
 
 var (
-	placeholder = regexp.MustCompile(`\x00(\d+)\x01`)
-	escaped     = regexp.MustCompile(`\\([*_+{}\[\]!|#^~?-])`)
+	placeholder = lazyregexp.MustCompile(`\x00(\d+)\x01`)
+	escaped     = lazyregexp.MustCompile(`\\([*_+{}\[\]!|#^~?-])`)
 	// literal matches what contains no markup: an escaped character, a code block with its parameters, or
 	// monospaced text. An unclosed block lasts to the end, so that no text is searched twice.
-	literal = regexp.MustCompile(`(?s)` + escaped.String() +
+	literal = lazyregexp.MustCompile(`(?s)` + escaped.String() +
 		`|\{code(?::([^{}\n]*))?\} *\n?(.*?)\n?(?:\{code\}|$)|\{noformat(?::[^{}\n]*)?\} *\n?(.*?)\n?(?:\{noformat\}|$)` +
 		`|\{\{\{\}([^{\n]+)\{\}\}\}|\{\{((?:\{?[^{\n])+?\}*)\}\}`)
-	language   = regexp.MustCompile(`(?:^|\|)(?:language=)?([^=|]+)(?:$|\|)`)
-	mention    = regexp.MustCompile(`\[~(?:accountid:)?([^\]\s\x00]+)\]`)
-	wikiLink   = regexp.MustCompile(`\[(?:([^\[\]|\n]*)\|)?((?:https?://|mailto:)[^\s\]|]+)(?:\|[\w-]+)?\]`)
-	attachment = regexp.MustCompile(`!([^\s!|\x00][^!|\n\x00]*\.\w{3,4})(?:\|[^!\n]*)?!|\[\^([^\]\n\x00]+)\]`)
-	bareURL    = regexp.MustCompile(`https?://[^\s\x00{|!]*[^\s\x00{|!*+]`)
-	panel      = regexp.MustCompile(`\{panel(?::(?:[^}\n]*?\btitle=([^|}\n]*))?[^}\n]*)?\}`)
-	quoted     = regexp.MustCompile(`(?s)\{quote\}(.*?)\{quote\}`)
-	unused     = regexp.MustCompile(`\{(?:color|anchor)(?::[^}\n]*)?\}`)
+	language   = lazyregexp.MustCompile(`(?:^|\|)(?:language=)?([^=|]+)(?:$|\|)`)
+	mention    = lazyregexp.MustCompile(`\[~(?:accountid:)?([^\]\s\x00]+)\]`)
+	wikiLink   = lazyregexp.MustCompile(`\[(?:([^\[\]|\n]*)\|)?((?:https?://|mailto:)[^\s\]|]+)(?:\|[\w-]+)?\]`)
+	attachment = lazyregexp.MustCompile(`!([^\s!|\x00][^!|\n\x00]*\.\w{3,4})(?:\|[^!\n]*)?!|\[\^([^\]\n\x00]+)\]`)
+	bareURL    = lazyregexp.MustCompile(`https?://[^\s\x00{|!]*[^\s\x00{|!*+]`)
+	panel      = lazyregexp.MustCompile(`\{panel(?::(?:[^}\n]*?\btitle=([^|}\n]*))?[^}\n]*)?\}`)
+	quoted     = lazyregexp.MustCompile(`(?s)\{quote\}(.*?)\{quote\}`)
+	unused     = lazyregexp.MustCompile(`\{(?:color|anchor)(?::[^}\n]*)?\}`)
 )
 
 // fromWiki converts wiki markup to Markdown. Markup that it does not know stays as text.
@@ -63,7 +64,7 @@ func fromWiki(s string) string {
 }
 
 // replace replaces each match by a function of its groups.
-func replace(s string, pattern *regexp.Regexp, with func(groups []string) string) string {
+func replace(s string, pattern *lazyregexp.Regexp, with func(groups []string) string) string {
 	return pattern.ReplaceAllStringFunc(s, func(m string) string { return with(pattern.FindStringSubmatch(m)) })
 }
 
@@ -92,7 +93,7 @@ func (w *wiki) expand(s string) (nodes []node) {
 
 // blockStart matches the beginning of a line that is no part of a paragraph. Its groups are the level of a
 // heading, the markers of a list's item, a quotation, a rule, and a table's row.
-var blockStart = regexp.MustCompile(`^[ \t]*(?:h([1-6])\. +|([*#]{1,10}|-) +|(bq\.) +|(-{4,}) *$|(\|))`)
+var blockStart = lazyregexp.MustCompile(`^[ \t]*(?:h([1-6])\. +|([*#]{1,10}|-) +|(bq\.) +|(-{4,}) *$|(\|))`)
 
 // blocks parses a sequence of blocks.
 func (w *wiki) blocks(s string) (nodes []node) {
@@ -160,7 +161,7 @@ func withItem(nodes []node, markers string, item node) []node {
 	return nodes
 }
 
-var tableCell = regexp.MustCompile(`(\|+)([^|]+)`)
+var tableCell = lazyregexp.MustCompile(`(\|+)([^|]+)`)
 
 func (w *wiki) row(text string) (row node) {
 	for _, m := range tableCell.FindAllStringSubmatch(strings.TrimSpace(text), -1) {
@@ -189,7 +190,7 @@ func (w *wiki) paragraphs(s string) (nodes []node) {
 // effect is a text effect, such as *bold*. While a text is parsed, toggle stands where it begins and ends.
 type effect struct {
 	mark, delimiter, toggle string
-	pattern                 *regexp.Regexp
+	pattern                 *lazyregexp.Regexp
 }
 
 // newEffect returns an effect whose delimiters count only around whole words, so that paths, wildcards and
@@ -199,13 +200,13 @@ func newEffect(mark, delimiter, toggle string) effect {
 	others := strings.Replace("*_+", delimiter, "", 1) + `\x02-\x05`
 	before, after := `[\s("'\x01`+others+`]`, `[\s)"'.,;:!?\x00`+others+`]`
 	inner := `[^\s.` + d + `](?:[^\n` + d + `]*[^\s/` + d + `])?`
-	return effect{mark, delimiter, toggle, regexp.MustCompile(`(^|` + before + `)` + d + `(` + inner + `)` + d + `($|` + after + `)`)}
+	return effect{mark, delimiter, toggle, lazyregexp.MustCompile(`(^|` + before + `)` + d + `(` + inner + `)` + d + `($|` + after + `)`)}
 }
 
 var (
 	effects   = []effect{newEffect("strong", "*", "\x02"), newEffect("em", "_", "\x03"), newEffect("underline", "+", "\x04"), newEffect("strike", "-", "\x05")}
-	toggles   = regexp.MustCompile(`[\x02-\x05]|[^\x02-\x05]+`)
-	lineBreak = regexp.MustCompile(`(?m) *\\\\(?: +|$)\n?`)
+	toggles   = lazyregexp.MustCompile(`[\x02-\x05]|[^\x02-\x05]+`)
+	lineBreak = lazyregexp.MustCompile(`(?m) *\\\\(?: +|$)\n?`)
 )
 
 // inline parses the text of a paragraph.

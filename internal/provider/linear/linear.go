@@ -4,10 +4,10 @@ package linear
 
 import (
 	"net/http"
-	"regexp"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -18,7 +18,7 @@ const (
 )
 
 // teamPage matches the path of a team's or an issue's page.
-var teamPage = regexp.MustCompile(`^/[^/]+/(?:team|settings/teams|issue)/(\w+)`)
+var teamPage = lazyregexp.MustCompile(`^/[^/]+/(?:team|settings/teams|issue)/(\w+)`)
 
 // Provider is a provider.Tracker.
 type Provider struct{}

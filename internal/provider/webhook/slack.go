@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"net/url"
-	"regexp"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -109,7 +109,7 @@ func slackData(body []byte) (json.RawMessage, error) {
 	return encode(fields), nil
 }
 
-var leadingMention = regexp.MustCompile(`^<@([^<>|]+)`)
+var leadingMention = lazyregexp.MustCompile(`^<@([^<>|]+)`)
 
 // appUser returns the id of the app's own user; "" if it is unknown. If the request does not name it, it
 // is taken to be the user whom the text mentions first.

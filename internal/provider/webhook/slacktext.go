@@ -2,8 +2,9 @@ package webhook
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // textFormat is what Slack's markup is converted to.
@@ -16,15 +17,15 @@ const (
 
 var (
 	// slackCode matches a code block, whose content is the first group, or inline code.
-	slackCode = regexp.MustCompile("(?s)```(.+?)```|`[^`\n]+`")
+	slackCode = lazyregexp.MustCompile("(?s)```(.+?)```|`[^`\n]+`")
 	// slackReference matches a mention, a channel, a special word or a link, and its optional label.
-	slackReference = regexp.MustCompile(`<([@#!][^<>|\s]+|[a-zA-Z][a-zA-Z0-9+.-]*:[^<>|\s]+)(?:\|([^<>]*))?>`)
-	slackMention   = regexp.MustCompile(`<@([^<>|\s]+)(?:\|[^<>]*)?>[:,]?[ \t\x{a0}]*`)
-	slackBullet    = regexp.MustCompile(`(?m)^([ \t]*)[•◦▪]\x{fe0e}? `)
+	slackReference = lazyregexp.MustCompile(`<([@#!][^<>|\s]+|[a-zA-Z][a-zA-Z0-9+.-]*:[^<>|\s]+)(?:\|([^<>]*))?>`)
+	slackMention   = lazyregexp.MustCompile(`<@([^<>|\s]+)(?:\|[^<>]*)?>[:,]?[ \t\x{a0}]*`)
+	slackBullet    = lazyregexp.MustCompile(`(?m)^([ \t]*)[•◦▪]\x{fe0e}? `)
 	// slackQuoteEnd matches the last line of a quote, and the first character of the line after it.
-	slackQuoteEnd = regexp.MustCompile(`(?m)^(>.*\n)([^>\n])`)
+	slackQuoteEnd = lazyregexp.MustCompile(`(?m)^(>.*\n)([^>\n])`)
 	slackStyles   = []struct {
-		*regexp.Regexp
+		*lazyregexp.Regexp
 		markdown string
 	}{{styled(`\*`), "**"}, {styled(`_`), "_"}, {styled(`~`), "~~"}}
 
@@ -35,9 +36,9 @@ var (
 
 // styled matches a text between two marks, with the character before it and the one after it. Marks
 // inside a word or a path are text.
-func styled(mark string) *regexp.Regexp {
+func styled(mark string) *lazyregexp.Regexp {
 	beside := strings.ReplaceAll("*_~", strings.TrimPrefix(mark, `\`), "") // styles can be nested
-	return regexp.MustCompile(`(^|[\s(\["'` + beside + `])` + mark + `([^\s` + mark + `](?:[^\n` + mark + `]*[^\s` + mark + `])?)` + mark + `($|[\s)\]"'.,:;!?` + beside + `])`)
+	return lazyregexp.MustCompile(`(^|[\s(\["'` + beside + `])` + mark + `([^\s` + mark + `](?:[^\n` + mark + `]*[^\s` + mark + `])?)` + mark + `($|[\s)\]"'.,:;!?` + beside + `])`)
 }
 
 // withoutMention removes the mentions of a user, unless nothing else would be left.
@@ -59,7 +60,7 @@ func withoutMention(text, user string) string {
 const placeholder = "\x00"
 
 // slackVerbatim matches the parts in which the marks of styles are text.
-var slackVerbatim = regexp.MustCompile(slackCode.String() + "|" + slackReference.String())
+var slackVerbatim = lazyregexp.MustCompile(slackCode.String() + "|" + slackReference.String())
 
 // convert converts a text without control characters.
 func (f textFormat) convert(text string) string {

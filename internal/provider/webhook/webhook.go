@@ -9,12 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/service/signature"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -23,7 +23,7 @@ import (
 // bodyMaxBytes leaves room for indentation, and for large requests that event.when ignores.
 const bodyMaxBytes = 1 << 20
 
-var headerForm = regexp.MustCompile(`^[A-Za-z0-9_-]*$`)
+var headerForm = lazyregexp.MustCompile(`^[A-Za-z0-9_-]*$`)
 
 // Provider implements provider.Translator.
 type Provider struct{}

@@ -2,11 +2,12 @@ package agent
 
 import (
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // dirsMax bounds the directories in which a line may be after its cd commands.
@@ -154,9 +155,9 @@ func touchesFile(r *syntax.Redirect) bool {
 
 // These match the arguments with which head, tail and grep read only their input. Each argument ends with a NUL.
 var (
-	cutArguments  = regexp.MustCompile(`^((-|-[nc]\x00?[+-]?|--(lines|bytes)[=\x00][+-]?)\d+\x00)?$`)
+	cutArguments  = lazyregexp.MustCompile(`^((-|-[nc]\x00?[+-]?|--(lines|bytes)[=\x00][+-]?)\d+\x00)?$`)
 	grepOptions   = `((-[EFGPacinoqsvwx]+|-[EFGPacinoqsvwx]*[ABCm]\x00?\d+|-\d+|--colou?r=\w+|--line-buffered|--ignore-case|--invert-match)\x00)*`
-	grepArguments = regexp.MustCompile(`^` + grepOptions + `((-e\x00[^\x00]*\x00)+|--\x00[^\x00]*\x00|[^-\x00][^\x00]*\x00(-[ABC]\x00?\d+\x00)*)$`)
+	grepArguments = lazyregexp.MustCompile(`^` + grepOptions + `((-e\x00[^\x00]*\x00)+|--\x00[^\x00]*\x00|[^-\x00][^\x00]*\x00(-[ABC]\x00?\d+\x00)*)$`)
 )
 
 // isFilter reports whether a command only selects lines of its input.

@@ -1,10 +1,11 @@
 package agent
 
 import (
-	"regexp"
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // commandMaxBytes is the length of the longest command line that is parsed. It bounds the parser's recursion.
@@ -13,11 +14,11 @@ const commandMaxBytes = 16 << 10
 var (
 	// shell matches the shells in which agents wrap a command, and shellFlags their flags. A shell at another
 	// path may be the agent's own program.
-	shell      = regexp.MustCompile(`^(/bin/|/usr/bin/|/usr/local/bin/|/opt/homebrew/bin/)?(sh|bash|zsh|dash)$`)
-	shellFlags = regexp.MustCompile(`^(-c|-lc|-cl|-l -c)$`)
+	shell      = lazyregexp.MustCompile(`^(/bin/|/usr/bin/|/usr/local/bin/|/opt/homebrew/bin/)?(sh|bash|zsh|dash)$`)
+	shellFlags = lazyregexp.MustCompile(`^(-c|-lc|-cl|-l -c)$`)
 	// These match a backslash and what it escapes, outside quotes and in double quotes.
-	escaped       = regexp.MustCompile(`(?s)\\(.)`)
-	escapedQuoted = regexp.MustCompile("\\\\([$`\"\\\\])")
+	escaped       = lazyregexp.MustCompile(`(?s)\\(.)`)
+	escapedQuoted = lazyregexp.MustCompile("\\\\([$`\"\\\\])")
 )
 
 // parseLine returns the statements of a command line; nil if shells may read it in different ways.
@@ -63,7 +64,7 @@ func wordsOf(s *syntax.Stmt) (words []string, expands bool) {
 }
 
 // literal returns the text of a part of a word, unless it has a substitution.
-func literal(part syntax.WordPart, escapes *regexp.Regexp) (string, bool) {
+func literal(part syntax.WordPart, escapes *lazyregexp.Regexp) (string, bool) {
 	switch part := part.(type) {
 	case *syntax.Lit:
 		return escapes.ReplaceAllString(part.Value, "$1"), true

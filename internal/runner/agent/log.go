@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/coder/acp-go-sdk"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -111,7 +111,7 @@ func (c *conversation) logCall(call *trackedCall, status acp.ToolCallStatus) {
 }
 
 // geminiCall matches the title in which Gemini has a call of triggerd's tools, with its arguments.
-var geminiCall = regexp.MustCompile(`(?s)^(` + ownTools + `)\((.*)\)$`)
+var geminiCall = lazyregexp.MustCompile(`(?s)^(` + ownTools + `)\((.*)\)$`)
 
 // ownText returns which of triggerd's tools the call seems to use, if any, and one of its arguments. It grants nothing.
 func (c toolCall) ownText(key string) (tool, text string) {

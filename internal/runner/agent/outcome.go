@@ -3,12 +3,12 @@ package agent
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"strings"
 
 	"github.com/coder/acp-go-sdk"
 
 	"github.com/triggerd/triggerd/internal/runner/job"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // outcome is what an agent has said about the result of a call. Each agent has its own fields for that.
@@ -43,7 +43,7 @@ func (r rawOutput) text() string {
 }
 
 // fenced matches output as Claude Code wraps it.
-var fenced = regexp.MustCompile("(?s)^```+\\w*\n(.*)\n```+$")
+var fenced = lazyregexp.MustCompile("(?s)^```+\\w*\n(.*)\n```+$")
 
 // add takes what an update says about the result.
 func (o *outcome) add(update acp.ToolCallUpdate) {

@@ -5,8 +5,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // pathMaxBytes is the length of the longest path that is resolved.
@@ -14,7 +15,7 @@ const pathMaxBytes = 4096
 
 // protected matches the paths in a worktree whose contents run with more rights than the agent has: git's files,
 // agents' settings, and CI workflows. The worktree itself, and .github, contain such paths.
-var protected = regexp.MustCompile(`(?i)^\.$|(^|/)(` + strings.Join([]string{
+var protected = lazyregexp.MustCompile(`(?i)^\.$|(^|/)(` + strings.Join([]string{
 	`\.git`,
 	`\.(claude|codex|gemini|opencode|agents|cursor|env)`, `\.(mcp|claude)\.json`, `opencode\.jsonc?`,
 	`\.(github|gitea|forgejo)(/workflows|/actions|$)`, `\.(circleci|buildkite|woodpecker)`, `Jenkinsfile`,

@@ -2,12 +2,12 @@ package agent
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -49,7 +49,7 @@ func block(label, text string) string {
 }
 
 // blanks matches what looks empty, including the blank of Braille.
-var blanks = regexp.MustCompile(`[ \t\x{2800}]+`)
+var blanks = lazyregexp.MustCompile(`[ \t\x{2800}]+`)
 
 // countBlanks replaces a wide gap by its length. Trackers don't wrap code, so the line would seem to end there.
 func countBlanks(gap string) string {

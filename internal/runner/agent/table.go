@@ -2,11 +2,12 @@ package agent
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/coder/acp-go-sdk"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Names are the agents that are known by name.
@@ -21,7 +22,7 @@ type program struct {
 	// install and login are commands for its user.
 	install, login string
 	// notice matches the beginning of the agent's own message about a limit or an overload.
-	notice  *regexp.Regexp
+	notice  *lazyregexp.Regexp
 	sandbox needs
 	// hidesExit is set if it reports every command as completed, without its exit status.
 	hidesExit bool
@@ -74,8 +75,8 @@ var programs = map[string]program{
 	},
 }
 
-func notice(patterns ...string) *regexp.Regexp {
-	return regexp.MustCompile(`^(` + strings.Join(patterns, "|") + `)`)
+func notice(patterns ...string) *lazyregexp.Regexp {
+	return lazyregexp.MustCompile(`^(` + strings.Join(patterns, "|") + `)`)
 }
 
 // noticeMaxBytes is the length of the longest notice. A longer message is the model's.

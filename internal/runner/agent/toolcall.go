@@ -3,11 +3,12 @@ package agent
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/coder/acp-go-sdk"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // toolCall is what an agent has said about one use of a tool. A request for permission need not repeat that.
@@ -79,7 +80,7 @@ func (c toolCall) serverIn(meta acp.Meta) string {
 const ownTools = `ask|report|describe_change|get_card|move_card|label_card|comment_card`
 
 // ownTool matches the names that agents give to the tools of triggerd's MCP server.
-var ownTool = regexp.MustCompile(`^(mcp__triggerd__|mcp_triggerd_|triggerd_)(` + ownTools + `)$`)
+var ownTool = lazyregexp.MustCompile(`^(mcp__triggerd__|mcp_triggerd_|triggerd_)(` + ownTools + `)$`)
 
 // isOwn reports whether the call is one of triggerd's tools.
 func (c toolCall) isOwn() bool {
@@ -146,12 +147,12 @@ func (c toolCall) command() (line string, words []string) {
 
 // The names of the arguments that are a directory to run in, and of all that are paths.
 var (
-	dirKey  = regexp.MustCompile(`(?i)^(cwd|workdir|directory|dir_path|working_?dir(ectory)?)$`)
-	pathKey = regexp.MustCompile(`(?i)paths?$|^(file|directory|source|destination|from|to|target)$`)
+	dirKey  = lazyregexp.MustCompile(`(?i)^(cwd|workdir|directory|dir_path|working_?dir(ectory)?)$`)
+	pathKey = lazyregexp.MustCompile(`(?i)paths?$|^(file|directory|source|destination|from|to|target)$`)
 )
 
 // arguments returns the strings in the arguments whose names match.
-func (c toolCall) arguments(name *regexp.Regexp) (texts []string) {
+func (c toolCall) arguments(name *lazyregexp.Regexp) (texts []string) {
 	for key := range c.input {
 		var list []string
 		if name.MatchString(key) {

@@ -1,9 +1,10 @@
 package cause
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Git, package managers and most agents give the cause of an error only in its message.
@@ -11,7 +12,7 @@ var (
 	statusInMessage = anyOf(`(?:API Error:|returned error:|status(?:[ _]?code)?"?:?|"code":|HTTP(?:/[\d.]+| error)?|rejected \(|code E) ?([45]\d\d)\b`)
 
 	// named matches the URLs, refs and files in a message, whose names may sound like a cause.
-	named = regexp.MustCompile(`(://|refs/)[^\s"]+|[\w.-]+(/[A-Za-z_.][\w.-]*)+`)
+	named = lazyregexp.MustCompile(`(://|refs/)[^\s"]+|[\w.-]+(/[A-Za-z_.][\w.-]*)+`)
 	// tooLarge is how OpenAI rejects one request that is above a rate limit by itself. No pause helps it.
 	tooLarge = anyOf(`request too large`)
 	// throttled is a limit in words that no name of a package or a branch has.
@@ -43,8 +44,8 @@ var (
 	)
 )
 
-func anyOf(patterns ...string) *regexp.Regexp {
-	return regexp.MustCompile(`(?i)` + strings.Join(patterns, "|"))
+func anyOf(patterns ...string) *lazyregexp.Regexp {
+	return lazyregexp.MustCompile(`(?i)` + strings.Join(patterns, "|"))
 }
 
 // OfMessage returns the cause that the error message of another program names.

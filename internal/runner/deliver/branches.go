@@ -5,18 +5,18 @@ import (
 	"fmt"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // A card's branches are named triggerd/BOT/CARD-HASH, or have another prefix. The hash is the same for all bots. Each
 // pull request has a series of branches, one for each bot; from the second series on, its number follows the hash.
-var branchName = regexp.MustCompile(`^[\w./@+-]+/[a-z0-9-]+?(-[0-9a-f]{12})(?:-(\d{1,6}))?$`)
+var branchName = lazyregexp.MustCompile(`^[\w./@+-]+/[a-z0-9-]+?(-[0-9a-f]{12})(?:-(\d{1,6}))?$`)
 
 // seriesOf returns the number of a branch's series; 0 if it is no branch of the card.
 func (r *Round) seriesOf(branch string) int {

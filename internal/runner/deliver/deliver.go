@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -26,6 +25,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // staleLockAge is the age at which the lock file of a remote's ref is taken for that of a killed git.
@@ -217,7 +217,7 @@ type base struct {
 	defaultBranch string
 }
 
-var symbolicHead = regexp.MustCompile(`(?m)^ref: refs/heads/(\S+)\tHEAD$`)
+var symbolicHead = lazyregexp.MustCompile(`(?m)^ref: refs/heads/(\S+)\tHEAD$`)
 
 // baseOn returns the base for the cards of a remote. It asks the remote, whose default branch may have changed.
 func (d *Deliverer) baseOn(ctx context.Context, remote git.Remote) (b base, err error) {

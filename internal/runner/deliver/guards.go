@@ -10,7 +10,6 @@ import (
 	"io"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // fileMaxBytes is the size from which GitHub warns about a file.
@@ -192,7 +192,7 @@ func (r *Round) guardProtected(ctx context.Context, commit, tip string) error {
 }
 
 // namingLine matches the lines of a diff's header that only name the file.
-var namingLine = regexp.MustCompile(`(?m)^(diff|index|---|\+\+\+) .*\n`)
+var namingLine = lazyregexp.MustCompile(`(?m)^(diff|index|---|\+\+\+) .*\n`)
 
 // withoutNames returns the diff of one file without those lines.
 func withoutNames(diff string) string {

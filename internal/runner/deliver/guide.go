@@ -2,13 +2,13 @@ package deliver
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/runner/change"
 	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -16,7 +16,7 @@ import (
 // templateMaxBytes is how much of a pull request template a prompt has.
 const templateMaxBytes = 16 << 10
 
-var templateName = regexp.MustCompile(`(?i)(^|/)pull_request_template(\.(md|txt|ya?ml))?$`)
+var templateName = lazyregexp.MustCompile(`(?i)(^|/)pull_request_template(\.(md|txt|ya?ml))?$`)
 
 // guide returns the part of the prompt that says how to name the change.
 func (r *Round) guide(ctx context.Context) string {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -12,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/change"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/internal/text/disarm"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -100,7 +100,7 @@ func (r *Round) cleanMessage(text string) string {
 }
 
 // packageScope matches the beginning of a subject whose scope is a package of npm, which linters compare exactly.
-var packageScope = regexp.MustCompile(`^[a-z]+\(@[a-z0-9-]+/[a-z0-9.-]+\)!?: `)
+var packageScope = lazyregexp.MustCompile(`^[a-z]+\(@[a-z0-9-]+/[a-z0-9.-]+\)!?: `)
 
 // disarmBelowScope disarms a title or a commit message, except for its packageScope.
 func disarmBelowScope(text string) string {
@@ -110,9 +110,9 @@ func disarmBelowScope(text string) string {
 
 var (
 	// lineLead matches the indentation of a line, and the mark of a list's item.
-	lineLead = regexp.MustCompile(`^\s*([-*+] |\d+[.)] )?`)
+	lineLead = lazyregexp.MustCompile(`^\s*([-*+] |\d+[.)] )?`)
 	// personTrailer matches a trailer that forges read only from one line.
-	personTrailer = regexp.MustCompile(`^[\w-]+-[bB]y: `)
+	personTrailer = lazyregexp.MustCompile(`^[\w-]+-[bB]y: `)
 )
 
 // wrap breaks the lines of a text that are longer than lineMaxRunes between words.

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/internal/text/disarm"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -24,7 +24,7 @@ import (
 const footerStart = "---\n\nChecked by triggerd: "
 
 // footerText matches that paragraph, also after a person has edited the description.
-var footerText = regexp.MustCompile(`---\r?\n\r?\nChecked by triggerd: [^\r\n]*`)
+var footerText = lazyregexp.MustCompile(`---\r?\n\r?\nChecked by triggerd: [^\r\n]*`)
 
 // describe gives the pushed branch a pull request that describes it, and links the run to that.
 func (r *Round) describe(ctx context.Context) error {

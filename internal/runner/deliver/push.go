@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/runlog"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -20,12 +20,12 @@ var errOvertaken = errors.New("somebody else has changed the branch meanwhile")
 
 var (
 	// rejection matches the line of `git push --porcelain` for a ref that was not updated.
-	rejection = regexp.MustCompile(`(?m)^!\t\S+\t(\[([a-z ]+)\].*)$`)
+	rejection = lazyregexp.MustCompile(`(?m)^!\t\S+\t(\[([a-z ]+)\].*)$`)
 	// These match git's reasons for a remote's rejection that don't concern the commits.
-	lostRace      = regexp.MustCompile(`cannot lock ref|failed to (lock|update ref)|incorrect old value`)
-	remoteProblem = regexp.MustCompile(`(?i)unpacker error|unable to |internal server error|permission denied|\(fail(ure|ed)\)|email privacy`)
+	lostRace      = lazyregexp.MustCompile(`cannot lock ref|failed to (lock|update ref)|incorrect old value`)
+	remoteProblem = lazyregexp.MustCompile(`(?i)unpacker error|unable to |internal server error|permission denied|\(fail(ure|ed)\)|email privacy`)
 	// pushNoise matches what git adds to the message of a remote.
-	pushNoise = regexp.MustCompile(`\b(git push|remote|error): |failed to push some refs to .*`)
+	pushNoise = lazyregexp.MustCompile(`\b(git push|remote|error): |failed to push some refs to .*`)
 )
 
 // lfsBatch is how many objects one command uploads.

@@ -14,13 +14,13 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/runner/cause"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -53,7 +53,7 @@ func (t Tree) Remembering() Tree {
 }
 
 // constantQuery matches the commands that only read objects, and name each by its id.
-var constantQuery = regexp.MustCompile(`^(rev-parse|merge-base|diff-tree)( -[\w=-]+)*( [0-9a-f]{40,64}(\^\{commit\})?)+( --)?$`)
+var constantQuery = lazyregexp.MustCompile(`^(rev-parse|merge-base|diff-tree)( -[\w=-]+)*( [0-9a-f]{40,64}(\^\{commit\})?)+( --)?$`)
 
 // With returns the tree with one more setting.
 func (t Tree) With(key, value string) Tree {
@@ -183,8 +183,8 @@ func (t Tree) environ() []string {
 }
 
 var (
-	hint        = regexp.MustCompile(`(?m)^hint:.*$`)
-	credentials = regexp.MustCompile(`://[^/\s]+@`)
+	hint        = lazyregexp.MustCompile(`(?m)^hint:.*$`)
+	credentials = lazyregexp.MustCompile(`://[^/\s]+@`)
 )
 
 // message returns git's standard error as one line, without the credentials of a remote's URL.

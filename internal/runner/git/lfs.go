@@ -5,9 +5,10 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // ErrNoLFS is the error for work that has files of Git LFS, if that is not installed.
@@ -16,7 +17,7 @@ var ErrNoLFS = errors.New("that needs Git LFS, so nothing was pushed. Install gi
 // PointerMaxBytes is the size of the longest pointer of Git LFS.
 const PointerMaxBytes = 1024
 
-var pointer = regexp.MustCompile(`\Aversion https://\S+\r?\n(?:ext-.*\n)*oid sha256:([0-9a-f]{64})\r?\nsize \d+`)
+var pointer = lazyregexp.MustCompile(`\Aversion https://\S+\r?\n(?:ext-.*\n)*oid sha256:([0-9a-f]{64})\r?\nsize \d+`)
 
 // ParsePointer returns the id of the object that a pointer of Git LFS names; "" for any other content.
 func ParsePointer(content []byte) string {

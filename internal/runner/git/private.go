@@ -6,14 +6,15 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // harmless matches the settings that a sandbox's git needs to read the files as this one does. None has a secret
 // or a command. A required filter without its command fails, instead of committing what it would encrypt.
-var harmless = regexp.MustCompile(`^(user\.(name|email)|core\.(autocrlf|eol|filemode|symlinks|ignorecase|sparsecheckout\w*)|filter\.[\w-]+\.required)$`)
+var harmless = lazyregexp.MustCompile(`^(user\.(name|email)|core\.(autocrlf|eol|filemode|symlinks|ignorecase|sparsecheckout\w*)|filter\.[\w-]+\.required)$`)
 
 var configEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 

@@ -8,13 +8,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/atomicfile"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Repo is the user's checkout. Its commands have the configuration that Open has read.
@@ -45,10 +45,10 @@ var (
 		{"maintenance.auto", "false"},
 	}
 	// omitted matches the settings that the commands don't get. Included files are already read.
-	omitted = regexp.MustCompile(`^(include|includeif|alias|branch|hook)\.|^merge\..+\.|^remote\..+\.mirror$|^core\.(bare|worktree)$|^extensions\.worktreeconfig$`)
+	omitted = lazyregexp.MustCompile(`^(include|includeif|alias|branch|hook)\.|^merge\..+\.|^remote\..+\.mirror$|^core\.(bare|worktree)$|^extensions\.worktreeconfig$`)
 	// format matches the settings that git reads only from a file.
-	format        = regexp.MustCompile(`^(core\.repositoryformatversion|extensions\.\w+)$`)
-	filterCommand = regexp.MustCompile(`^filter\..+\.(clean|smudge|process)$`)
+	format        = lazyregexp.MustCompile(`^(core\.repositoryformatversion|extensions\.\w+)$`)
+	filterCommand = lazyregexp.MustCompile(`^filter\..+\.(clean|smudge|process)$`)
 )
 
 // inCheckout precedes a filter's command, which would otherwise find the agent's version of a script.

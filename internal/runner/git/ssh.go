@@ -5,11 +5,11 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // sshConfigTimeout limits `ssh -G`, which runs the commands of "Match exec".
@@ -17,8 +17,8 @@ const sshConfigTimeout = 10 * time.Second
 
 var (
 	// sshDestination matches a [user@]host that is neither an option nor special to a shell.
-	sshDestination = regexp.MustCompile(`^(\w[\w.+-]*@)?\w[\w.+-]*$`)
-	sshHostName    = regexp.MustCompile(`(?m)^hostname ([\w.:-]+)\r?$`)
+	sshDestination = lazyregexp.MustCompile(`^(\w[\w.+-]*@)?\w[\w.+-]*$`)
+	sshHostName    = lazyregexp.MustCompile(`(?m)^hostname ([\w.:-]+)\r?$`)
 )
 
 // sshHostOf returns the host to which git's ssh would connect for a URL; "" if it is no ssh URL, or ssh can't say.

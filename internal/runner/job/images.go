@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/cause"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -22,7 +22,7 @@ const (
 
 var (
 	imageTypes = []string{"image/png", "image/jpeg", "image/gif", "image/webp"}
-	link       = regexp.MustCompile(`https?://[\w.:/%@~-]*\w`)
+	link       = lazyregexp.MustCompile(`https?://[\w.:/%@~-]*\w`)
 )
 
 // Attachments is the runner's forge.

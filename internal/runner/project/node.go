@@ -7,19 +7,19 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/sandbox"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 var (
 	// npmRegistry matches a line of .npmrc, unless it would expand one of the user's variables.
-	npmRegistry  = regexp.MustCompile(`(?m)^ *(?:@[\w.-]+:)?registry *= *([^$\n]+)$`)
-	npmScope     = regexp.MustCompile(`^@[\w.-]+:registry$`)
-	npmLogin     = regexp.MustCompile(`(?m)^ *//([^/\s]+)\S*:_(?:auth|password)`)
-	yarnRegistry = regexp.MustCompile(`(?m)^(?:registry|npmRegistryServer:) +(\S+)`)
+	npmRegistry  = lazyregexp.MustCompile(`(?m)^ *(?:@[\w.-]+:)?registry *= *([^$\n]+)$`)
+	npmScope     = lazyregexp.MustCompile(`^@[\w.-]+:registry$`)
+	npmLogin     = lazyregexp.MustCompile(`(?m)^ *//([^/\s]+)\S*:_(?:auth|password)`)
+	yarnRegistry = lazyregexp.MustCompile(`(?m)^(?:registry|npmRegistryServer:) +(\S+)`)
 )
 
 // manifest is a package.json.

@@ -9,9 +9,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Proposal has values for the flags of `bots run`. None contains a credential.
@@ -46,7 +47,7 @@ type survey struct {
 	activate string
 }
 
-var testTarget = regexp.MustCompile(`(?m)^([\w.-]+ +)*test( +[\w.-]+)* *::?([^:=]|$)`)
+var testTarget = lazyregexp.MustCompile(`(?m)^([\w.-]+ +)*test( +[\w.-]+)* *::?([^:=]|$)`)
 
 // Inspect returns the proposal for the checkout in dir. Unless it is for a sandbox, it has only the commands.
 func Inspect(ctx context.Context, dir string, sandbox bool) Proposal {

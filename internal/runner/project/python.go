@@ -7,18 +7,19 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 var (
 	requirementFiles = []string{"requirements.txt", "requirements-dev.txt", "requirements-test.txt", "dev-requirements.txt", "test-requirements.txt"}
 	pythonFiles      = append([]string{"pyproject.toml", "setup.py", "setup.cfg", "pytest.ini", "tox.ini"}, requirementFiles...)
 
-	packageTable = regexp.MustCompile(`(?m)^\[(project|build-system)\]`)
-	testExtra    = regexp.MustCompile(`(?m)^\[project\.optional-dependencies\].*\n(?:(?:[^\[\n].*)?\n)*?(tests?|testing|dev) *=`)
-	indexOption  = regexp.MustCompile(`(?m)^(?:-i|-f|--index-url|--extra-index-url|--find-links)[ =]+(\S+)`)
+	packageTable = lazyregexp.MustCompile(`(?m)^\[(project|build-system)\]`)
+	testExtra    = lazyregexp.MustCompile(`(?m)^\[project\.optional-dependencies\].*\n(?:(?:[^\[\n].*)?\n)*?(tests?|testing|dev) *=`)
+	indexOption  = lazyregexp.MustCompile(`(?m)^(?:-i|-f|--index-url|--extra-index-url|--find-links)[ =]+(\S+)`)
 )
 
 // pipDefaults prints the URLs of pip's own index and of its files.

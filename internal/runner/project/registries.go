@@ -8,12 +8,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -24,13 +24,13 @@ const (
 )
 
 var (
-	webURL    = regexp.MustCompile(`https?://[^\s,|"']+`)
-	plainHost = regexp.MustCompile(`^[\w.:-]+$`)
+	webURL    = lazyregexp.MustCompile(`https?://[^\s,|"']+`)
+	plainHost = lazyregexp.MustCompile(`^[\w.:-]+$`)
 	// userinfo matches the credentials of a URL, even if they contain characters that should be escaped.
-	userinfo = regexp.MustCompile(`://[^\s/]*@|://[^\s/:\[]*:\d*[^\d\s/,|]\S*@`)
+	userinfo = lazyregexp.MustCompile(`://[^\s/]*@|://[^\s/:\[]*:\d*[^\d\s/,|]\S*@`)
 	// tomlURL matches a setting of uv, Poetry or Cargo that names a registry.
-	tomlURL    = regexp.MustCompile(`(?m)^[^#\n]*\b(?:url|registry|index) *= *\[?["'](?:sparse\+)?(http[^"']+)`)
-	tomlSecret = regexp.MustCompile(`(?i)token|password|secret|\benv\b`)
+	tomlURL    = lazyregexp.MustCompile(`(?m)^[^#\n]*\b(?:url|registry|index) *= *\[?["'](?:sparse\+)?(http[^"']+)`)
+	tomlSecret = lazyregexp.MustCompile(`(?i)token|password|secret|\benv\b`)
 )
 
 // ask returns the output of a package manager; "" if it fails. env overrides the user's variables.
@@ -84,7 +84,7 @@ func (s *survey) allow(setting string) {
 
 // allowFrom adds the hosts that a pattern captures in files of the checkout, and reports whether there are any.
 // Others have written those files, so the user is told.
-func (s *survey) allowFrom(pattern *regexp.Regexp, names ...string) (found bool) {
+func (s *survey) allowFrom(pattern *lazyregexp.Regexp, names ...string) (found bool) {
 	for _, name := range names {
 		known := len(s.Hosts)
 		for _, match := range pattern.FindAllStringSubmatch(s.read(name), -1) {

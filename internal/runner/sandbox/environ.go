@@ -3,10 +3,10 @@ package sandbox
 import (
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -24,7 +24,7 @@ var (
 	userDirectories = []string{"CLAUDE_CONFIG_DIR", "CODEX_HOME", "GEMINI_CLI_HOME", "OPENCODE_CONFIG_DIR"}
 	proxyVariables  = []string{"HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy", "YARN_HTTP_PROXY", "YARN_HTTPS_PROXY"}
 
-	variableForm = regexp.MustCompile(`(?s)^[A-Za-z_]\w*(\*|=[^\x00]*)?$`)
+	variableForm = lazyregexp.MustCompile(`(?s)^[A-Za-z_]\w*(\*|=[^\x00]*)?$`)
 )
 
 // environ returns the variables of all commands.

@@ -4,11 +4,11 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -19,7 +19,7 @@ const firstUnprivilegedPort = 1024
 // those of HTTP and HTTPS.
 type host struct{ name, port string }
 
-var hostName = regexp.MustCompile(`^(\*|(\*\.)?[\w-]{1,63}(\.[\w-]{1,63}){0,12})$`)
+var hostName = lazyregexp.MustCompile(`^(\*|(\*\.)?[\w-]{1,63}(\.[\w-]{1,63}){0,12})$`)
 
 // parseHost reads HOST, HOST:PORT or a URL.
 func parseHost(text string) (h host, ok bool) {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Commit commits what is uncommitted, also to conclude a merge. The message gets BotTrailer.
@@ -30,7 +30,7 @@ func (w *Worktree) Commit(ctx context.Context, message string) error {
 }
 
 // trailers matches a message whose last paragraph has only trailers.
-var trailers = regexp.MustCompile(`\n(\n[\w-]+: .+)+$`)
+var trailers = lazyregexp.MustCompile(`\n(\n[\w-]+: .+)+$`)
 
 // withTrailer returns a message that has a trailer.
 func withTrailer(message, trailer string) string {

@@ -3,11 +3,11 @@ package worktree
 import (
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Merge is a merge or a replay whose conflicts are not resolved.
@@ -34,7 +34,7 @@ const (
 	innerMarker = "^={7}[[:space:]]*$"
 )
 
-var commitID = regexp.MustCompile(`(?m)^[0-9a-f]{40,64}\b`)
+var commitID = lazyregexp.MustCompile(`(?m)^[0-9a-f]{40,64}\b`)
 
 // conflicted returns the stages of each path that `git ls-files` lists with an option, such as "12".
 func (w *Worktree) conflicted(ctx context.Context, option string) (map[string]string, error) {

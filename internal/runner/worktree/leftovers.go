@@ -8,12 +8,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/untrusted"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // envFileMaxBytes is the size of the largest environment file that SetupEnvFiles reads.
@@ -111,7 +111,7 @@ func (w *Worktree) digest(path string) string {
 }
 
 // envFile matches the files in which projects keep their local settings and secrets.
-var envFile = regexp.MustCompile(`(^|/)\.env(\.[^/]+)?$`)
+var envFile = lazyregexp.MustCompile(`(^|/)\.env(\.[^/]+)?$`)
 
 // IsSetupEnv reports whether a path is an environment file that the setup has created. The runner never stages one.
 func (w *Worktree) IsSetupEnv(path string) bool {

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/job"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 const (
@@ -43,7 +43,7 @@ git ls-files -z --resolve-undo | tr -d '\n'
 echo
 printf '%s\n' $head $tip $merging $index "^$LENT" | git pack-objects --quiet --revs --local --stdout`
 
-var objectID = regexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+var objectID = lazyregexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 
 // exported is the state of a private git directory, as the sandbox reports it.
 type exported struct {

@@ -15,7 +15,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -24,6 +23,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/filelock"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // DefaultBranchRoot precedes the bot in the name of a branch, unless the user has chosen another prefix.
@@ -160,7 +160,7 @@ func (s *Set) tryLock(cardID, name string) (*Worktree, error) {
 // Exists reports whether git knows the worktree. Only then may commands run in it.
 func (w *Worktree) Exists() bool { return w.GitDir != "" }
 
-var notSlug = regexp.MustCompile(`[^a-z0-9]+`)
+var notSlug = lazyregexp.MustCompile(`[^a-z0-9]+`)
 
 // name returns the name of a card's directory and branch. Its hash identifies the card, so a
 // renamed card keeps the name that it first got.
@@ -299,8 +299,8 @@ func (e StrandedError) Error() string { return string(e) }
 
 var (
 	// hiddenFile matches an entry of `git ls-files -v --stage` for a file whose changes `git status` does not show.
-	hiddenFile = regexp.MustCompile(`(?s)^[a-zS] [^\t]+\t(.+)`)
-	gitlink    = regexp.MustCompile(`(?s)^. 160000 [^\t]+\t(.+)`)
+	hiddenFile = lazyregexp.MustCompile(`(?s)^[a-zS] [^\t]+\t(.+)`)
+	gitlink    = lazyregexp.MustCompile(`(?s)^. 160000 [^\t]+\t(.+)`)
 )
 
 // checkClean returns what would be lost with a worktree.

@@ -3,13 +3,13 @@ package migrate
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/text/format1"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -118,8 +118,8 @@ func (t *tenant) refs(fields ...*string) {
 }
 
 var (
-	uuidForm       = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
-	expressionForm = regexp.MustCompile(`\$\{[^}]*\}`)
+	uuidForm       = lazyregexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+	expressionForm = lazyregexp.MustCompile(`\$\{[^}]*\}`)
 )
 
 // expression replaces the UUIDs of resources in CEL by their names, which is what card.board and

@@ -13,11 +13,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"runtime"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -47,7 +47,7 @@ var ErrKeyLost = errors.New("its seal key is lost")
 // lostPrefix and a key's id, in a list of keys, declare that key lost.
 const lostPrefix = "lost:"
 
-var lostForm = regexp.MustCompile(`^` + lostPrefix + `[0-9a-f]{8}$`)
+var lostForm = lazyregexp.MustCompile(`^` + lostPrefix + `[0-9a-f]{8}$`)
 
 var errKeyForm = fmt.Errorf("a seal key must be the base64 of %d bytes, or %d hex digits: create one with `openssl rand -base64 %d`",
 	keyBytes, 2*keyBytes, keyBytes)
@@ -169,7 +169,7 @@ func (s *Sealer) Open(owner string, sealed trigger.Sealed) ([]byte, error) {
 	return secret, nil
 }
 
-var sealedForm = regexp.MustCompile(`^v[0-9]+:[0-9a-f]{8}:[A-Za-z0-9+/]{38,}={0,2}$`) // at least a nonce and a tag
+var sealedForm = lazyregexp.MustCompile(`^v[0-9]+:[0-9a-f]{8}:[A-Za-z0-9+/]{38,}={0,2}$`) // at least a nonce and a tag
 
 // IsSealed reports whether a secret has the form in which a Sealer returns it, of this version or another.
 func IsSealed(s trigger.Sealed) bool { return sealedForm.MatchString(string(s)) }

@@ -15,9 +15,10 @@ package address
 import (
 	"errors"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Address is an owner, or something that belongs to one.
@@ -54,18 +55,18 @@ const (
 )
 
 var (
-	ownerForm = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,39}$`)
+	ownerForm = lazyregexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,39}$`)
 	// hostForm matches an address without a scheme. Without a host, an owner has no dot in its name.
-	hostForm  = regexp.MustCompile(`^[\w-]+(\.[\w-]+)+(:\d+)?/`)
-	issueForm = regexp.MustCompile(`^[^/]+/[^/]+/(issues|pulls?)` + numberPattern)
+	hostForm  = lazyregexp.MustCompile(`^[\w-]+(\.[\w-]+)+(:\d+)?/`)
+	issueForm = lazyregexp.MustCompile(`^[^/]+/[^/]+/(issues|pulls?)` + numberPattern)
 
 	// numberedPage and otherPage capture the path of a page's repository, with its sub-path.
-	numberedPage = regexp.MustCompile(`^(.+/.+)/(?:issues|pulls?)` + numberPattern)
-	otherPage    = regexp.MustCompile(`^((?:[^/]+/)+?[^/]+)/(?:` + pagePattern + `|labels|projects|settings|milestones?|branches|actions|activity|compare|releases|tags|wiki)(?:/|$)`)
+	numberedPage = lazyregexp.MustCompile(`^(.+/.+)/(?:issues|pulls?)` + numberPattern)
+	otherPage    = lazyregexp.MustCompile(`^((?:[^/]+/)+?[^/]+)/(?:` + pagePattern + `|labels|projects|settings|milestones?|branches|actions|activity|compare|releases|tags|wiki)(?:/|$)`)
 	// filePage matches the path of a branch or a file, whose name may look like a page.
-	filePage = regexp.MustCompile(`^(?:[^/]+/){2,}(?:-(?:/|$)|tree/|blob/|(?:src|commits)/(?:branch|tag|commit)(?:/|$))`)
+	filePage = lazyregexp.MustCompile(`^(?:[^/]+/){2,}(?:-(?:/|$)|tree/|blob/|(?:src|commits)/(?:branch|tag|commit)(?:/|$))`)
 	// apiServer matches what precedes the owner in an address of a REST API.
-	apiServer = regexp.MustCompile(`(?:/api/v\d+|://api\.[^/]+)/repos$`)
+	apiServer = lazyregexp.MustCompile(`(?:/api/v\d+|://api\.[^/]+)/repos$`)
 
 	errNoAddress = errors.New("is not the URL of a page on a forge")
 	errNoOwner   = errors.New("must be a repository such as octo/hello, an owner such as octo, or the URL of a project")

@@ -2,14 +2,15 @@ package address
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 var (
-	scpStyle = regexp.MustCompile(`^((?:[^/@]+@)?[^/:]+):/?([^/].*)$`)
+	scpStyle = lazyregexp.MustCompile(`^((?:[^/@]+@)?[^/:]+):/?([^/].*)$`)
 	// clonePath matches the sub-path, the owner and the name.
-	clonePath = regexp.MustCompile(`^(.*)/([\w.-]+)/([\w.-]+?)(?:\.git)?/*$`)
+	clonePath = lazyregexp.MustCompile(`^(.*)/([\w.-]+)/([\w.-]+?)(?:\.git)?/*$`)
 )
 
 // GitURL is url.Parse, but also reads git's short form of an ssh URL, [user@]host:path.
@@ -37,11 +38,11 @@ func ParseClone(text string) (_ Address, web bool) {
 
 var (
 	// serverPart matches what precedes the path in a web address or a clone URL.
-	serverPart = regexp.MustCompile(`^(?:(?:https?|ssh|git|git\+ssh)://[^/]+/|[^/:]{2,}:/?|(?:www\.)?github\.com/)`)
+	serverPart = lazyregexp.MustCompile(`^(?:(?:https?|ssh|git|git\+ssh)://[^/]+/|[^/:]{2,}:/?|(?:www\.)?github\.com/)`)
 	// pagePart matches the path of a page of a repository, and captures that of the repository.
-	pagePart = regexp.MustCompile(`^((?:[^/]+/){2,}?)(?:` + pagePattern + `)(?:/.*)?$`)
+	pagePart = lazyregexp.MustCompile(`^((?:[^/]+/){2,}?)(?:` + pagePattern + `)(?:/.*)?$`)
 	// repositoryPart matches a path that is not a file's, and captures its last two names.
-	repositoryPart = regexp.MustCompile(`^(?:\w[\w.-]*/)*(\w[\w.-]{0,99}/[\w.-]{1,100})$`)
+	repositoryPart = lazyregexp.MustCompile(`^(?:\w[\w.-]*/)*(\w[\w.-]{0,99}/[\w.-]{1,100})$`)
 )
 
 // RoutingKey returns the key by which a launch finds a runner: OWNER/NAME in lower case, or "" if the text names no

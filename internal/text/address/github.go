@@ -2,8 +2,9 @@ package address
 
 import (
 	"errors"
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // DotCom is the Server of all addresses on github.com.
@@ -11,9 +12,9 @@ const DotCom = "https://github.com"
 
 var (
 	// gitHubOwner is stricter than ownerForm: GitHub allows no dots.
-	gitHubOwner = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,38}$`)
-	projectForm = regexp.MustCompile(`^(?:orgs|users)/[^/]+/projects/\d+\b`)
-	listForm    = regexp.MustCompile(`^[^/]+/[^/]+/projects$`)
+	gitHubOwner = lazyregexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,38}$`)
+	projectForm = lazyregexp.MustCompile(`^(?:orgs|users)/[^/]+/projects/\d+\b`)
+	listForm    = lazyregexp.MustCompile(`^[^/]+/[^/]+/projects$`)
 
 	errNotGitHub   = errors.New("is not a GitHub URL")
 	errProjectList = errors.New("is a list of projects: open one, and copy its URL, which ends with a number")

@@ -2,8 +2,9 @@ package address
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // These are for regular expressions that search prose. Neither has a group.
@@ -15,15 +16,15 @@ const (
 )
 
 var (
-	anyPullPath = regexp.MustCompile(`/(?:pulls?|merge_requests|pull-requests)/(\d+)(?:/|$)`)
-	jobPath     = regexp.MustCompile(`/actions/runs/(\d+)/jobs/\d+$`)
+	anyPullPath = lazyregexp.MustCompile(`/(?:pulls?|merge_requests|pull-requests)/(\d+)(?:/|$)`)
+	jobPath     = lazyregexp.MustCompile(`/actions/runs/(\d+)/jobs/\d+$`)
 
 	// attachmentPath matches the paths below a server at which it serves the files of issues and comments.
-	attachmentPath = regexp.MustCompile(`^(/\w[\w.-]*/\.?[\w-][\w.-]*)?/(attachments|user-attachments/assets|assets/\d+)/[\w-]+$`)
+	attachmentPath = lazyregexp.MustCompile(`^(/\w[\w.-]*/\.?[\w-][\w.-]*)?/(attachments|user-attachments/assets|assets/\d+)/[\w-]+$`)
 	// relativeAttachment matches a relative link to one, without a sub-path.
-	relativeAttachment = regexp.MustCompile(`^(?:/[\w.-]+/[\w.-]+/|\.?/)?((?:user-)?attachments/.*)$`)
+	relativeAttachment = lazyregexp.MustCompile(`^(?:/[\w.-]+/[\w.-]+/|\.?/)?((?:user-)?attachments/.*)$`)
 	// attachmentLink matches the start of a link in Markdown or HTML that may be such a link.
-	attachmentLink = regexp.MustCompile(`(\]\(<?|\]: +|\b(?:src|href)=["'])([\w./~-]*attachments/)`)
+	attachmentLink = lazyregexp.MustCompile(`(\]\(<?|\]: +|\b(?:src|href)=["'])([\w./~-]*attachments/)`)
 )
 
 // PullNumber returns the number in a path that looks like a pull request's on any forge, for display; "" for another.
@@ -32,7 +33,7 @@ func PullNumber(path string) string { return firstGroup(anyPullPath, path) }
 // RunOfJob returns the number of the run in the address of a job of Gitea Actions; "" for another address.
 func RunOfJob(link string) string { return firstGroup(jobPath, link) }
 
-func firstGroup(form *regexp.Regexp, text string) string {
+func firstGroup(form *lazyregexp.Regexp, text string) string {
 	if m := form.FindStringSubmatch(text); m != nil {
 		return m[1]
 	}

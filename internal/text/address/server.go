@@ -2,15 +2,16 @@ package address
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 const subPathPattern = `(?:/[\w~-][\w.~-]*)*`
 
 var (
-	subPathForm = regexp.MustCompile(`^` + subPathPattern + `$`)
-	serverForm  = regexp.MustCompile(`^https?://[A-Za-z0-9.:\[\]-]+` + subPathPattern + `$`)
+	subPathForm = lazyregexp.MustCompile(`^` + subPathPattern + `$`)
+	serverForm  = lazyregexp.MustCompile(`^https?://[A-Za-z0-9.:\[\]-]+` + subPathPattern + `$`)
 )
 
 // IsServer reports whether a text is a scheme, a host and an optional sub-path. It is strict, because messages

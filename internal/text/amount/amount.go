@@ -3,14 +3,15 @@ package amount
 
 import (
 	"errors"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 var (
-	decimal = regexp.MustCompile(`^[0-9]*\.?[0-9]+$`)
-	grouped = regexp.MustCompile(`^[1-9][0-9]{0,2}([,_ ][0-9]{3})+$`)
+	decimal = lazyregexp.MustCompile(`^[0-9]*\.?[0-9]+$`)
+	grouped = lazyregexp.MustCompile(`^[1-9][0-9]{0,2}([,_ ][0-9]{3})+$`)
 	ungroup = strings.NewReplacer(",", "", "_", "", " ", "")
 )
 

@@ -2,13 +2,14 @@
 package checktext
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 var (
-	inProgress = regexp.MustCompile(`(?i)\b(running|in progress|queued|building|deploying|started)\b`)
-	asksPerson = regexp.MustCompile(`(?i)\b(approv(e|als?|ers?|ing)|review(s|ers?)?|hold|manual(ly)?|be (accepted|approved)|sign(ed|-?off)|cla)\b`)
+	inProgress = lazyregexp.MustCompile(`(?i)\b(running|in progress|queued|building|deploying|started)\b`)
+	asksPerson = lazyregexp.MustCompile(`(?i)\b(approv(e|als?|ers?|ing)|review(s|ers?)?|hold|manual(ly)?|be (accepted|approved)|sign(ed|-?off)|cla)\b`)
 )
 
 // WaitsForPerson reports whether a pending status says that it does. Statuses have no state for that. A wrong guess
@@ -32,7 +33,7 @@ func Matches(pattern, name string) bool {
 	return ok && strings.HasSuffix(rest, parts[last])
 }
 
-var eventSuffix = regexp.MustCompile(` \((push|pull_request\w*)\)$`)
+var eventSuffix = lazyregexp.MustCompile(` \((push|pull_request\w*)\)$`)
 
 // Job returns the name of a job without its workflow and its event, which are part of names such as
 // "CI / test (push)".
@@ -43,7 +44,7 @@ func Job(workflow, name string) string {
 // CopilotReviewer names the App, the workflow and the check of Copilot's reviews.
 const CopilotReviewer = "copilot-pull-request-reviewer"
 
-var listEntry = regexp.MustCompile(`(?:\([^()]*\)|[^,])+`)
+var listEntry = lazyregexp.MustCompile(`(?:\([^()]*\)|[^,])+`)
 
 // Split returns the names in a list with commas. Those in parentheses belong to a name, as in "test (linux, 22)".
 func Split(list string) (names []string) {

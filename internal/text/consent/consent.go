@@ -3,10 +3,10 @@
 package consent
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -30,18 +30,18 @@ const (
 )
 
 var (
-	plain = regexp.MustCompile(`^((` + courtesy + `) )*(` + agreement + `)( (` + agreement + `|` + courtesy + `))*$`)
+	plain = lazyregexp.MustCompile(`^((` + courtesy + `) )*(` + agreement + `)( (` + agreement + `|` + courtesy + `))*$`)
 	// delegation matches what asks a colleague to decide.
-	delegation = regexp.MustCompile(`^(please|pls) (approve|confirm)\b|^(approve|confirm)( \w+)? (please|pls)`)
+	delegation = lazyregexp.MustCompile(`^(please|pls) (approve|confirm)\b|^(approve|confirm)( \w+)? (please|pls)`)
 	// reservation matches the words that make a supposed name a condition.
-	reservation = regexp.MustCompile(`(?i)\b(no|not|don'?t|never|only|but|if|unless|except|without|after|before|first|later|wait|stop|skip|use|instead)\b`)
+	reservation = lazyregexp.MustCompile(`(?i)\b(no|not|don'?t|never|only|but|if|unless|except|without|after|before|first|later|wait|stop|skip|use|instead)\b`)
 
-	greeting = regexp.MustCompile(`^(?i:hi|hello|hey)( [@\pL-]+)?[,!]?\s*\n|^(?i:hi|hello|hey)[,!]`)
-	closing  = regexp.MustCompile(`\n\s*(?i:(many )?thanks|thank you|cheers|best( wishes)?|((best|kind|warm) )?regards|sincerely)` +
+	greeting = lazyregexp.MustCompile(`^(?i:hi|hello|hey)( [@\pL-]+)?[,!]?\s*\n|^(?i:hi|hello|hey)[,!]`)
+	closing  = lazyregexp.MustCompile(`\n\s*(?i:(many )?thanks|thank you|cheers|best( wishes)?|((best|kind|warm) )?regards|sincerely)` +
 		`[,.!]?( ` + name + `|(\s*\n` + name + `){1,2}|\s*\n\pL+)?$`)
-	mention    = regexp.MustCompile(`(^|\s)@[\w.-]+(\[bot\])?`)
-	thumbsUp   = regexp.MustCompile(`[👍👌✅✔]|:(\+1|thumbsup|ok_hand|white_check_mark):|\+1\b`)
-	decoration = regexp.MustCompile(`:-?\)|\B'|'\B|[.,;:!*_"“”–—🙂😊🙏\x60\x{FE0F}\x{1F3FB}-\x{1F3FF}-]`)
+	mention    = lazyregexp.MustCompile(`(^|\s)@[\w.-]+(\[bot\])?`)
+	thumbsUp   = lazyregexp.MustCompile(`[👍👌✅✔]|:(\+1|thumbsup|ok_hand|white_check_mark):|\+1\b`)
+	decoration = lazyregexp.MustCompile(`:-?\)|\B'|'\B|[.,;:!*_"“”–—🙂😊🙏\x60\x{FE0F}\x{1F3FB}-\x{1F3FF}-]`)
 )
 
 // Of returns what an answer allows. Besides agreement, it may only have mentions, courtesies, and what belongs to a mail.

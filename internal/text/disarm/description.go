@@ -1,11 +1,12 @@
 package disarm
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/text"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 const (
@@ -19,13 +20,13 @@ var (
 	// withoutTags hides all HTML but comments from the parser, and keeps the offsets.
 	withoutTags = strings.NewReplacer(commentStart, commentStart, "<", "x")
 	// detailsTag matches the start of a section at the start of a line, with its attributes and summary, or its end.
-	detailsTag    = regexp.MustCompile(`(?ims)^[ \t]*<details(\s[^<>]*)?>(?:\s*<summary(?:\s[^<>]*)?>(.*?)</summary>)?|</details>`)
-	openAttribute = regexp.MustCompile(`(?i)\sopen(?:[\s=]|$)`)
-	formattingTag = regexp.MustCompile(`(?i)</?(?:b|i|em|strong|code|h[1-6])>`)
+	detailsTag    = lazyregexp.MustCompile(`(?ims)^[ \t]*<details(\s[^<>]*)?>(?:\s*<summary(?:\s[^<>]*)?>(.*?)</summary>)?|</details>`)
+	openAttribute = lazyregexp.MustCompile(`(?i)\sopen(?:[\s=]|$)`)
+	formattingTag = lazyregexp.MustCompile(`(?i)</?(?:b|i|em|strong|code|h[1-6])>`)
 	// escapedDetails matches a paragraph that isolateDetails has written and Markdown has escaped.
-	escapedDetails = regexp.MustCompile(`^&lt;(?:/details>|(details(?: open)?>)(?:&lt;summary>(.*)&lt;/summary>)?)$`)
+	escapedDetails = lazyregexp.MustCompile(`^&lt;(?:/details>|(details(?: open)?>)(?:&lt;summary>(.*)&lt;/summary>)?)$`)
 	// extendedBlock matches the start of a formula or a definition, which on some forges can swallow what follows.
-	extendedBlock = regexp.MustCompile(`(?m)^( {0,3})(\$\$|\\\[|:[ \t])`)
+	extendedBlock = lazyregexp.MustCompile(`(?m)^( {0,3})(\$\$|\\\[|:[ \t])`)
 )
 
 // Description is Markdown for the description of a pull request, which may follow a template. HTML comments outside

@@ -3,7 +3,6 @@
 package disarm
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/yuin/goldmark"
@@ -12,6 +11,7 @@ import (
 	"github.com/yuin/goldmark/text"
 
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 const (
@@ -24,18 +24,18 @@ const (
 )
 
 var (
-	keyword = regexp.MustCompile(`(?i)(?:clos|resolv|complet)(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|reopen(?:s|ed)?`)
+	keyword = lazyregexp.MustCompile(`(?i)(?:clos|resolv|complet)(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|reopen(?:s|ed)?`)
 	// reference matches what follows a keyword that names an issue: of GitHub, Gitea, Linear or Jira.
-	reference = regexp.MustCompile(`^(?:[*_~]|</?\w+>)*[\s\p{Zs}:](?:\W|_|</?\w+>)*(?:\[[^\]]*\]\()?\S*(?:[#!]\d|(?i:gh)-\d|` + address.NumberedPattern + `|[A-Z]-\d)`)
+	reference = lazyregexp.MustCompile(`^(?:[*_~]|</?\w+>)*[\s\p{Zs}:](?:\W|_|</?\w+>)*(?:\[[^\]]*\]\()?\S*(?:[#!]\d|(?i:gh)-\d|` + address.NumberedPattern + `|[A-Z]-\d)`)
 	// command matches a line that starts with /name, also after mentions, in emphasis or in a code span, but not with a path.
-	command = regexp.MustCompile("(?m)^([\\s\\p{Zs}\\p{Cf}`*]*(?:@\\S+?[\\t\\p{Zs}]+[`*]*)*/)([\\pL\\pN][\\pL\\pM\\pN_-]*[:,.!?`*]*(?:$|[ \\t\\r\\f\\p{Zs}]))")
-	skipsCI = regexp.MustCompile(`(?i)\[(?:(?:skip|no) (?:ci|actions)|(?:ci|actions) skip)\]|skip-checks:`)
-	mention = regexp.MustCompile(`(^|[^a-zA-Z0-9])@+([^\s@\x{2060}])`)
-	webURL  = regexp.MustCompile(`https?://[^\s<>()\[\]]+`)
+	command = lazyregexp.MustCompile("(?m)^([\\s\\p{Zs}\\p{Cf}`*]*(?:@\\S+?[\\t\\p{Zs}]+[`*]*)*/)([\\pL\\pN][\\pL\\pM\\pN_-]*[:,.!?`*]*(?:$|[ \\t\\r\\f\\p{Zs}]))")
+	skipsCI = lazyregexp.MustCompile(`(?i)\[(?:(?:skip|no) (?:ci|actions)|(?:ci|actions) skip)\]|skip-checks:`)
+	mention = lazyregexp.MustCompile(`(^|[^a-zA-Z0-9])@+([^\s@\x{2060}])`)
+	webURL  = lazyregexp.MustCompile(`https?://[^\s<>()\[\]]+`)
 	// markup matches an image, Gitea's [[image]], an entity, an autolink, or the start of other HTML.
-	markup = regexp.MustCompile(`!*\[(?:\\?\[)+|!+\[|&(?:#|\w+;)|<https?://[^\s<>]+>|<[a-zA-Z/!?]`)
+	markup = lazyregexp.MustCompile(`!*\[(?:\\?\[)+|!+\[|&(?:#|\w+;)|<https?://[^\s<>]+>|<[a-zA-Z/!?]`)
 	// extended matches a footnote, a definition or a formula. Behind one, forges disagree with parser on what is code.
-	extended = regexp.MustCompile(`(?m)\[\^[^\]]*\]:|^[\s>]*:\s|\$\$|\$.*\x60 ?\z`)
+	extended = lazyregexp.MustCompile(`(?m)\[\^[^\]]*\]:|^[\s>]*:\s|\$\$|\$.*\x60 ?\z`)
 
 	parser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()
 )
@@ -130,7 +130,7 @@ func codeSegments(s string) (segments []text.Segment) {
 	return segments
 }
 
-var fence = regexp.MustCompile("(?m)^ {0,3}(`{3,}|~{3,})")
+var fence = lazyregexp.MustCompile("(?m)^ {0,3}(`{3,}|~{3,})")
 
 // closeFence closes a code block that would swallow a paragraph after the text.
 func closeFence(s string) string {

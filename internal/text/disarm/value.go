@@ -1,16 +1,17 @@
 package disarm
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 var (
 	// inline matches a URL, which stays as it is, or a character with a meaning inside a line. An underscore
 	// within a word has none.
-	inline = regexp.MustCompile(webURL.String() + "|[\\\\`*\\[\\]~|$]|\\b_+|_+\\b")
+	inline = lazyregexp.MustCompile(webURL.String() + "|[\\\\`*\\[\\]~|$]|\\b_+|_+\\b")
 	// blockStart matches the marker of a heading, a quotation or a list.
-	blockStart = regexp.MustCompile(`(?m)^[ \t]*(\d*)(>|(?:#+|[-+=]+|\b[.)])(?:\s|$))`)
+	blockStart = lazyregexp.MustCompile(`(?m)^[ \t]*(\d*)(>|(?:#+|[-+=]+|\b[.)])(?:\s|$))`)
 )
 
 // Literal returns Markdown that shows a value as it is, wherever it is inserted. URLs remain links.

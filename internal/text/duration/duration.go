@@ -4,10 +4,11 @@ package duration
 import (
 	"errors"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Day is 24 hours, whatever the clocks do.
@@ -24,7 +25,7 @@ var units = map[string]time.Duration{
 }
 
 var (
-	term = regexp.MustCompile(`^(\d+\.?\d*|\.\d+)\s*(\pL+)(?:,?\s+)?`)
+	term = lazyregexp.MustCompile(`^(\d+\.?\d*|\.\d+)\s*(\pL+)(?:,?\s+)?`)
 
 	errForm  = errors.New("must be a duration, such as 90m, 24h, 30d or 1w")
 	errMonth = errors.New("must not use M, which could be minutes or months: write 30m or 30d")

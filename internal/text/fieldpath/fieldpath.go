@@ -3,10 +3,11 @@ package fieldpath
 
 import (
 	"fmt"
-	"regexp"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
-var plainKey = regexp.MustCompile(`^[A-Za-z0-9_-]{1,63}$`)
+var plainKey = lazyregexp.MustCompile(`^[A-Za-z0-9_-]{1,63}$`)
 
 // Join returns the path of a key below a path. Unusual keys are quoted and cut.
 func Join(path, key string) string {

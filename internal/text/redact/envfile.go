@@ -1,12 +1,13 @@
 package redact
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // placeholderValue matches the placeholders of a development set-up, such as "password".
-var placeholderValue = regexp.MustCompile(`^[A-Za-z_-]{0,12}$`)
+var placeholderValue = lazyregexp.MustCompile(`^[A-Za-z_-]{0,12}$`)
 
 // EnvFileVariables returns the variables of a file such as .env, for EnvironSecrets. It leaves out placeholders.
 func EnvFileVariables(text string) (variables []string) {

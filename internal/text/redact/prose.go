@@ -1,14 +1,15 @@
 package redact
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 var (
 	// longToken matches a word with the slashes and dots around it, which make it a part of a path or a URL.
-	longToken = regexp.MustCompile(`[\w/.+%-]{19,}\w`)
-	digitRun  = regexp.MustCompile(`\d+`)
+	longToken = lazyregexp.MustCompile(`[\w/.+%-]{19,}\w`)
+	digitRun  = lazyregexp.MustCompile(`\d+`)
 )
 
 // keyDigitRuns is how many separate numbers a generated key has, and a name has not.

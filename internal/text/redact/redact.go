@@ -4,10 +4,10 @@ package redact
 
 import (
 	"net/url"
-	"regexp"
 	"strings"
 	"unicode"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -15,7 +15,7 @@ import (
 const maxBytes = 200
 
 // word matches long words of the characters that tokens have.
-var word = regexp.MustCompile(`[A-Za-z0-9+/=_.~-]{16,}`)
+var word = lazyregexp.MustCompile(`[A-Za-z0-9+/=_.~-]{16,}`)
 
 // isToken reports whether a word may be a secret.
 func isToken(word string) bool { return len(word) >= 32 || strings.ContainsAny(word, "0123456789") }
@@ -36,9 +36,9 @@ func Line(text string, secrets ...string) string {
 // These match the names under which secrets are usually passed. They differ because conventions do:
 // the parameter "key" is a credential, and the header X-Partition-Key is not.
 var (
-	secretVariable  = regexp.MustCompile(`(?i)SECRET|PASSW(OR)?D|PASSPHRASE|CREDENTIAL|(TOKEN|APIKEY|ACCESSKEY)($|_)|(^|_)(KEYS?|PASS|SSHPASS|PW|PAT|AUTH|AUTH_CONFIG|HEADERS|COOKIE|DSN|WEBHOOK|WEBHOOK_URL)(_?\d*|_B(ASE)?64)$|_KEY_|_PWD$`)
-	secretParameter = regexp.MustCompile(`(?i)(token|secret|password|signature|api_?key)$|^(key|sig|code|auth)$`)
-	secretHeader    = regexp.MustCompile(`(?i)(authorization|cookie|token|secret|password|(api|auth|access)[_-]?key)$`)
+	secretVariable  = lazyregexp.MustCompile(`(?i)SECRET|PASSW(OR)?D|PASSPHRASE|CREDENTIAL|(TOKEN|APIKEY|ACCESSKEY)($|_)|(^|_)(KEYS?|PASS|SSHPASS|PW|PAT|AUTH|AUTH_CONFIG|HEADERS|COOKIE|DSN|WEBHOOK|WEBHOOK_URL)(_?\d*|_B(ASE)?64)$|_KEY_|_PWD$`)
+	secretParameter = lazyregexp.MustCompile(`(?i)(token|secret|password|signature|api_?key)$|^(key|sig|code|auth)$`)
+	secretHeader    = lazyregexp.MustCompile(`(?i)(authorization|cookie|token|secret|password|(api|auth|access)[_-]?key)$`)
 )
 
 // IsSecretHeader reports whether the value of an HTTP header with this name is a credential.
@@ -76,7 +76,7 @@ func InURL(raw string) (tokens []string) {
 func mayBeToken(part string) bool { return isRandom(part) || len(part) >= 24 && mixesDigits(part) }
 
 // userinfo matches the credentials of a URI, even if they contain characters that should be escaped.
-var userinfo = regexp.MustCompile(`//[^\s"]*@`)
+var userinfo = lazyregexp.MustCompile(`//[^\s"]*@`)
 
 // URI is Secrets for the error of a parser or a driver, which may repeat any part of a connection
 // string, valid or not. uri is that string, if it is known. Its password is masked however short it is.
@@ -94,7 +94,7 @@ func URI(text, uri string) string {
 }
 
 // connectionString matches a value that contains a password, whatever its variable is called.
-var connectionString = regexp.MustCompile(`(?i)(^|[; ])(password|accountkey|sharedaccesskey)=`)
+var connectionString = lazyregexp.MustCompile(`(?i)(^|[; ])(password|accountkey|sharedaccesskey)=`)
 
 // environMinBytes is the length of the shortest value that is masked. Shorter ones, such as "false",
 // are settings.
@@ -119,10 +119,10 @@ func EnvironSecrets(environ []string) (secrets []string) {
 
 var (
 	// lineStart matches the sequence that moves the cursor to the first column, like \r.
-	lineStart = regexp.MustCompile(`\x1b\[[01]?G`)
+	lineStart = lazyregexp.MustCompile(`\x1b\[[01]?G`)
 	// sequence matches an escape sequence of ECMA-48: a control sequence, a control string such as a
 	// window title or a hyperlink, or a short escape.
-	sequence = regexp.MustCompile(`\x1b(?:\[[0-?]*[ -/]*[@-~]|[\]PX^_][^\a\x1b\n]*(?:\a|\x1b\\)?|[ -/]*[0-~])`)
+	sequence = lazyregexp.MustCompile(`\x1b(?:\[[0-?]*[ -/]*[@-~]|[\]PX^_][^\a\x1b\n]*(?:\a|\x1b\\)?|[ -/]*[0-~])`)
 )
 
 // Terminal returns a program's output as plain lines. It removes escape sequences and the parts of

@@ -3,10 +3,11 @@ package redact
 import (
 	"encoding/base64"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Mask replaces a secret.
@@ -22,29 +23,29 @@ const tokenPrefixes = `trg_|whsec_|gh[a-z]_|github_pat_|glpat-|xox[a-z]-|xapp-|s
 // shapes match secrets by their form. The first group is the secret. Each is a separate expression,
 // because an alternation of all would rescan the text after every match.
 var shapes = []struct {
-	*regexp.Regexp
+	*lazyregexp.Regexp
 	// random requires a secret that is not made of words, unlike the name trg_users_updated_at.
 	random bool
 	// anyOf has characters of which each match has one. It saves trying an expression without a fixed
 	// beginning at each position of a text.
 	anyOf string
 }{
-	{regexp.MustCompile(`\b((?:` + tokenPrefixes + `)[\w-]{16,})`), true, ""},
-	{regexp.MustCompile(`(trg_[\w-]{43,})`), true, ""}, // also in the middle of a word
-	{regexp.MustCompile(`(whsec_[A-Za-z0-9+/]{16,}=*)`), false, ""},
-	{regexp.MustCompile(`/r/[^/\s]+/\d+/[^/\s]+/\d+/([\w-]{16,})`), false, ""}, // trigger.ReportLinks
-	{regexp.MustCompile(`/sign-in/([A-Z2-7]{26})`), false, ""},
-	{regexp.MustCompile(`\b(A[KS]IA[0-9A-Z]{16})\b`), false, "A"},
-	{regexp.MustCompile(`(eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)`), false, ""}, // a JSON Web Token
-	{regexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY(?s:.*?)(?:-----END [A-Z ]*-----|$))`), false, ""},
-	{regexp.MustCompile(`hooks\.slack\.com/[a-z]+/([\w/]{20,})`), false, ""},
-	{regexp.MustCompile(`/webhooks/\d+/([\w-]{40,})`), false, ""}, // Discord
-	{regexp.MustCompile(`(?i)authorization["']?[:=] *["']?(?:bearer|basic|token) +([\w.~+/=-]{8,})`), false, " "},
-	{regexp.MustCompile(`(?i)(?:bearer |(?:api[_-]?key|secret_?access_?key)["']? ?[:=] *["']?)([\w.~+/=-]{16,})`), true, " :="},
+	{lazyregexp.MustCompile(`\b((?:` + tokenPrefixes + `)[\w-]{16,})`), true, ""},
+	{lazyregexp.MustCompile(`(trg_[\w-]{43,})`), true, ""}, // also in the middle of a word
+	{lazyregexp.MustCompile(`(whsec_[A-Za-z0-9+/]{16,}=*)`), false, ""},
+	{lazyregexp.MustCompile(`/r/[^/\s]+/\d+/[^/\s]+/\d+/([\w-]{16,})`), false, ""}, // trigger.ReportLinks
+	{lazyregexp.MustCompile(`/sign-in/([A-Z2-7]{26})`), false, ""},
+	{lazyregexp.MustCompile(`\b(A[KS]IA[0-9A-Z]{16})\b`), false, "A"},
+	{lazyregexp.MustCompile(`(eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*)`), false, ""}, // a JSON Web Token
+	{lazyregexp.MustCompile(`(-----BEGIN [A-Z ]*PRIVATE KEY(?s:.*?)(?:-----END [A-Z ]*-----|$))`), false, ""},
+	{lazyregexp.MustCompile(`hooks\.slack\.com/[a-z]+/([\w/]{20,})`), false, ""},
+	{lazyregexp.MustCompile(`/webhooks/\d+/([\w-]{40,})`), false, ""}, // Discord
+	{lazyregexp.MustCompile(`(?i)authorization["']?[:=] *["']?(?:bearer|basic|token) +([\w.~+/=-]{8,})`), false, " "},
+	{lazyregexp.MustCompile(`(?i)(?:bearer |(?:api[_-]?key|secret_?access_?key)["']? ?[:=] *["']?)([\w.~+/=-]{16,})`), true, " :="},
 	// These names are common in code, so the value must have three separate numbers.
-	{regexp.MustCompile(`(?i)(?:token|secret|passw(?:or)?d)(?:_?key)?["']? ?[:=] *["']?((?:[a-z_][a-z_+/=-]*)?(?:\d+[a-z_+/=-]+){2}\d[\w+/=-]*)`), true, ":="},
-	{regexp.MustCompile(`://([^\s/?#"@:]*:[^\s/?#"]+|[\w-]{20,})@`), false, ""},
-	{regexp.MustCompile(`[?&](?:(?:access_|private_)?token|(?:client_)?secret|password|api_?key)=([\w.~+/=%-]+)`), false, "="},
+	{lazyregexp.MustCompile(`(?i)(?:token|secret|passw(?:or)?d)(?:_?key)?["']? ?[:=] *["']?((?:[a-z_][a-z_+/=-]*)?(?:\d+[a-z_+/=-]+){2}\d[\w+/=-]*)`), true, ":="},
+	{lazyregexp.MustCompile(`://([^\s/?#"@:]*:[^\s/?#"]+|[\w-]{20,})@`), false, ""},
+	{lazyregexp.MustCompile(`[?&](?:(?:access_|private_)?token|(?:client_)?secret|password|api_?key)=([\w.~+/=%-]+)`), false, "="},
 }
 
 // Secrets returns the text with Mask in place of each secret, and otherwise unchanged. Secrets are:
@@ -134,7 +135,7 @@ func encodings(secret string) []string {
 }
 
 // escape matches an escaped character of JSON at any depth of nesting, one of a URL, or a colour.
-var escape = regexp.MustCompile(`\\+(?:u[0-9a-fA-F]{4}|[ -~])?|%[0-9a-fA-F]{2}|\x1b\[[0-9;]*[mK]`)
+var escape = lazyregexp.MustCompile(`\\+(?:u[0-9a-fA-F]{4}|[ -~])?|%[0-9a-fA-F]{2}|\x1b\[[0-9;]*[mK]`)
 
 var controls = map[string]string{"n": "\n", "r": "\r", "t": "\t", "b": "\b", "f": "\f"}
 
@@ -184,9 +185,9 @@ func escapeValue(match string) string {
 }
 
 var (
-	alphanumeric = regexp.MustCompile(`[A-Za-z0-9]{8,}`)
+	alphanumeric = lazyregexp.MustCompile(`[A-Za-z0-9]{8,}`)
 	// name matches what people write: a word, words in camel case, or a number.
-	name = regexp.MustCompile(`^(?:[A-Z]?[a-z]{1,15}(?:[A-Z][a-z]{2,15})*\d{0,2}|[A-Z]{1,15}|\d+)$`)
+	name = lazyregexp.MustCompile(`^(?:[A-Z]?[a-z]{1,15}(?:[A-Z][a-z]{2,15})*\d{0,2}|[A-Z]{1,15}|\d+)$`)
 )
 
 // isRandom reports whether a text has a run of eight or more letters and digits that is no name.
@@ -200,8 +201,8 @@ func mixesDigits(word string) bool {
 }
 
 var (
-	prefixedWord = regexp.MustCompile(`\b(?:` + tokenPrefixes + `|eyJ|AKIA)[\w-]{8,}`)
-	longWord     = regexp.MustCompile(`[\w+/=]{24,}`)
+	prefixedWord = lazyregexp.MustCompile(`\b(?:` + tokenPrefixes + `|eyJ|AKIA)[\w-]{8,}`)
+	longWord     = lazyregexp.MustCompile(`[\w+/=]{24,}`)
 )
 
 // HasKnownToken reports whether a setting has a word that begins like the tokens of triggerd or of

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"sort"
 	"strconv"
 	"strings"
@@ -22,6 +21,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // AliasMessage is the error for an alias where none is allowed or defined.
@@ -68,9 +68,9 @@ func UTF8(data []byte) []byte {
 }
 
 var (
-	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	alias      = regexp.MustCompile(`\*([\w-]+)`)
-	lineBreak  = regexp.MustCompile("\r\n|[\r\n\u0085\u2028\u2029]") // as YAML counts lines
+	jsonString = lazyregexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	alias      = lazyregexp.MustCompile(`\*([\w-]+)`)
+	lineBreak  = lazyregexp.MustCompile("\r\n|[\r\n\u0085\u2028\u2029]") // as YAML counts lines
 )
 
 // fromJSON rewrites the parts of JSON that YAML reads differently, such as surrogate pairs, and
@@ -105,12 +105,12 @@ func decode(data []byte) (docs []yaml.Node, err error) {
 }
 
 var (
-	syntaxLine   = regexp.MustCompile(`^yaml: (line \d+: )?`)
-	tabIndent    = regexp.MustCompile(`^[ -]*\t`)
-	slashComment = regexp.MustCompile(`(?m)^\s*//`)
+	syntaxLine   = lazyregexp.MustCompile(`^yaml: (line \d+: )?`)
+	tabIndent    = lazyregexp.MustCompile(`^[ -]*\t`)
+	slashComment = lazyregexp.MustCompile(`(?m)^\s*//`)
 	// needsQuotes matches a value that begins with an indicator, continues after its closing
 	// quote, has a second colon, or has an expression inside of {…} or […].
-	needsQuotes = regexp.MustCompile("(^\\s*-|[:,\\[])\\s*[*!&@%`]|: +\"[^\"]*\" *[^\\s,#}\\]]|: [^{\\[]*: |[{\\[][^\"']*\\$\\{")
+	needsQuotes = lazyregexp.MustCompile("(^\\s*-|[:,\\[])\\s*[*!&@%`]|: +\"[^\"]*\" *[^\\s,#}\\]]|: [^{\\[]*: |[{\\[][^\"']*\\$\\{")
 )
 
 // syntaxError reports what the YAML parser says, but not where it says so: it
@@ -156,10 +156,10 @@ type reader struct {
 var booleans = map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}
 
 var (
-	decimal  = regexp.MustCompile(`^(0|-?[1-9][0-9]{0,17})$`)
-	fraction = regexp.MustCompile(`^-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?$`)
+	decimal  = lazyregexp.MustCompile(`^(0|-?[1-9][0-9]{0,17})$`)
+	fraction = lazyregexp.MustCompile(`^-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?$`)
 	// issueNumber matches a comment that is the rest of a text such as "Fix #12".
-	issueNumber = regexp.MustCompile(`^#[0-9$]`)
+	issueNumber = lazyregexp.MustCompile(`^#[0-9$]`)
 )
 
 // adapt changes a node and its children to the types of the schema. A schema without a type
@@ -216,7 +216,7 @@ func (r *reader) adapt(n *yaml.Node, s *huma.Schema, path string) {
 	}
 }
 
-var standardTag = regexp.MustCompile(`^!!(str|int|float|bool|null|binary|timestamp)$`)
+var standardTag = lazyregexp.MustCompile(`^!!(str|int|float|bool|null|binary|timestamp)$`)
 
 // losesPrefix reports whether YAML has taken the beginning of a text for a tag or an anchor. The
 // node has no trace of a lone "!", so this looks at the source.

@@ -7,16 +7,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // ambiguous matches what YAML 1.1 takes for a boolean, a number in base 60 or a special key.
-var ambiguous = regexp.MustCompile(`^(?i:y|n|yes|no|on|off|=|<<|[-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)?)$`)
+var ambiguous = lazyregexp.MustCompile(`^(?i:y|n|yes|no|on|off|=|<<|[-+]?[0-9][0-9_]*(:[0-5]?[0-9])+(\.[0-9_]*)?)$`)
 
 // Node returns the node of a string. The encoder's own choice of style would change some strings,
 // and leave others for readers of YAML 1.1 to misread.

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/triggerd/triggerd/internal/text/format1"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -149,8 +149,8 @@ func newEffectDetail(row *trigger.Effect) EffectDetail {
 
 // effectIDForm matches the ids of effects (R1, one row), and effectKeyForm their keys too.
 var (
-	effectIDForm  = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*$`)
-	effectKeyForm = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?$`)
+	effectIDForm  = lazyregexp.MustCompile(`^[a-z0-9][a-z0-9-]*/[0-9]{12,}[|>!][A-Za-z0-9~>-]*$`)
+	effectKeyForm = lazyregexp.MustCompile(`^[a-z0-9][a-z0-9-]*/([0-9]{12,}|[0-9a-f-]{36})[|>!][A-Za-z0-9~>-]*(#[0-9]+)?$`)
 )
 
 // FilterInput selects effects by query parameters.

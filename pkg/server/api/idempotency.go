@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"net/http"
-	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -26,7 +26,7 @@ const (
 	idempotencyPattern = "^[!-~]+$"
 )
 
-var idempotencyForm = regexp.MustCompile(idempotencyPattern)
+var idempotencyForm = lazyregexp.MustCompile(idempotencyPattern)
 
 func idempotencyParam() *huma.Param {
 	least, most := 1, idempotencyMax

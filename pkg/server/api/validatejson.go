@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -16,6 +15,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/validation"
 
 	"github.com/triggerd/triggerd/internal/service/legacy"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -41,7 +41,7 @@ var errTooLong = errors.New("a list is too long")
 
 // fieldForm matches the names of the API's fields and parameters. An error repeats a name
 // from a request only if it matches, since the caller may have put a secret there.
-var fieldForm = regexp.MustCompile(`^[a-z_]{1,40}$`)
+var fieldForm = lazyregexp.MustCompile(`^[a-z_]{1,40}$`)
 
 // checkJSON returns the errors in a body that encoding/json would accept silently:
 // repeated keys, data after the value, invalid Unicode and control characters. Two parsers

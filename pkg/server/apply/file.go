@@ -195,6 +195,7 @@ func (p *parser) document(data []byte) *yaml.Node {
 		p.errorf(1, "", "the file has %d bytes, at most %d are allowed", len(data), fileMaxBytes)
 		return nil
 	}
+	schemas, format := fileSchema()
 	root, errs := yamlinput.Read(data, schemas, format)
 	errs = legacy.TranslateFile(root, errs)
 	for _, e := range errs {

@@ -25,6 +25,7 @@ func JSONSchema() []byte {
 		// A file has either tenants or top-level lists.
 		"minProperties": 1, "dependentSchemas": map[string]any{"tenants": map[string]int{"maxProperties": 1}},
 	}
+	_, format := fileSchema()
 	var fields map[string]any
 	err := convert(format, &fields)
 	maps.Copy(out, fields)

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -29,11 +30,11 @@ const twoPlaces = "must be {env: NAME} or {file: path}"
 // defs is where the schema of the format has its types.
 const defs = "#/$defs/"
 
-// schemas has the types of the format, and format the schema of a file.
-var (
-	schemas = config.NewSchemas(defs)
-	format  = schemas.Schema(reflect.TypeFor[content](), false, "")
-)
+// fileSchema returns the types of the format, and the schema of a file. It builds them on first use.
+var fileSchema = sync.OnceValues(func() (huma.Registry, *huma.Schema) {
+	schemas := config.NewSchemas(defs)
+	return schemas, schemas.Schema(reflect.TypeFor[content](), false, "")
+})
 
 // parser reads the nodes of one document. Only those know the line of everything.
 type parser struct {
@@ -55,6 +56,7 @@ func (p *parser) errorf(line int, path, format string, args ...any) {
 // the values are checked by the schema, as those of the API's calls are.
 func (p *parser) read(root *yaml.Node) {
 	p.file.lines[""] = root.Line
+	schemas, format := fileSchema()
 	value, ok := p.value(root, format, "")
 	if !ok {
 		return
@@ -124,6 +126,7 @@ func ownSchema(n *yaml.Node) *huma.Schema {
 func (p *parser) value(n *yaml.Node, s *huma.Schema, path string) (any, bool) {
 	isSecret := s.Ref == defs+"Secret"
 	for s.Ref != "" {
+		schemas, _ := fileSchema()
 		s = schemas.SchemaFromRef(s.Ref)
 	}
 	if s.Type == "" {

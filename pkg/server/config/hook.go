@@ -6,7 +6,6 @@ import (
 	"encoding/pem"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -23,9 +23,9 @@ import (
 const repositoriesMax = 1000
 
 var (
-	repositoryForm = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,38}/(\*|[A-Za-z0-9._-]{1,100})$`)
-	hostForm       = regexp.MustCompile(`^[A-Za-z0-9.:\[\]-]+$`) // people are told commands with it
-	tokenForm      = regexp.MustCompile(`^[!-~]+$`)
+	repositoryForm = lazyregexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,38}/(\*|[A-Za-z0-9._-]{1,100})$`)
+	hostForm       = lazyregexp.MustCompile(`^[A-Za-z0-9.:\[\]-]+$`) // people are told commands with it
+	tokenForm      = lazyregexp.MustCompile(`^[!-~]+$`)
 )
 
 // checkHook returns what is wrong with a hook's spec by itself.

@@ -2,16 +2,16 @@ package config
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode"
 
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var botLoginForm = regexp.MustCompile(`^[\w.-]{1,100}(\[bot\])?$`)
+var botLoginForm = lazyregexp.MustCompile(`^[\w.-]{1,100}(\[bot\])?$`)
 
 // checkPullOptions returns what is wrong with a hook's review_bots and ignore_checks.
 func checkPullOptions(s *trigger.HookSpec) []tracker.FieldError {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -42,7 +42,7 @@ func Normalize(spec any) []tracker.FieldError {
 }
 
 // storedDuration is the form of durations that every released version accepts.
-var storedDuration = regexp.MustCompile(`^[1-9][0-9]{0,2}[mhd]$`)
+var storedDuration = lazyregexp.MustCompile(`^[1-9][0-9]{0,2}[mhd]$`)
 
 // normalizeDuration rewrites a duration as a number and one unit.
 func normalizeDuration(field string, text *string, least time.Duration) error {

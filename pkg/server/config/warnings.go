@@ -3,10 +3,10 @@ package config
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -61,7 +61,7 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 }
 
 // loginForm matches logins on GitHub, including those of Apps.
-var loginForm = regexp.MustCompile(`^[\w-]+(\[bot\])?$`)
+var loginForm = lazyregexp.MustCompile(`^[\w-]+(\[bot\])?$`)
 
 func (r *References) warnOfPeople(w *warnings, s *trigger.Subscription) {
 	for i, who := range s.If.Assignees {

@@ -3,11 +3,11 @@ package web
 import (
 	"cmp"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -46,10 +46,10 @@ var apiTerms = map[string]string{
 
 var (
 	// term matches what may be in the notation of the API. It also matches quoted text, which stays as it is.
-	term = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\B'[^']*'|` + "`[^`]*`" + `|\bwhen: |\^?\[[aA]-\S+\}\$?|[\w/-]+(?:\.[\w/-]+)*`)
+	term = lazyregexp.MustCompile(`"(?:[^"\\]|\\.)*"|\B'[^']*'|` + "`[^`]*`" + `|\bwhen: |\^?\[[aA]-\S+\}\$?|[\w/-]+(?:\.[\w/-]+)*`)
 	// pathNoise matches what a field's label does not depend on, and actionPath the path of an action in `then`.
-	pathNoise  = regexp.MustCompile(`^(?:body|query)\.|\[.*`)
-	actionPath = regexp.MustCompile(`^then\.\w+`)
+	pathNoise  = lazyregexp.MustCompile(`^(?:body|query)\.|\[.*`)
+	actionPath = lazyregexp.MustCompile(`^then\.\w+`)
 )
 
 // fieldLabel returns what forms call a field of the API.

@@ -2,9 +2,9 @@ package web
 
 import (
 	"html/template"
-	"regexp"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 )
 
@@ -12,7 +12,7 @@ import (
 type linked string
 
 // webAddress leaves out the punctuation that follows an address in a sentence, and an address that was cut.
-var webAddress = regexp.MustCompile(`https?://[^\s<>"“”…]*(…|[^\s<>"“”….,;:!?')\]])`)
+var webAddress = lazyregexp.MustCompile(`https?://[^\s<>"“”…]*(…|[^\s<>"“”….,;:!?')\]])`)
 
 func (l linked) html() template.HTML {
 	var b strings.Builder

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"html/template"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/yuin/goldmark/util"
 
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // markdown shows a text from a card: paragraphs, lists, code, tables and links to the web. Anybody
@@ -51,7 +51,7 @@ const (
 	markdownMaxCells = 50_000
 )
 
-var lists = regexp.MustCompile(`^[ \t>]*(?:(?:[-+*]|\d{1,9}[.)])[ \t]+)*`)
+var lists = lazyregexp.MustCompile(`^[ \t>]*(?:(?:[-+*]|\d{1,9}[.)])[ \t]+)*`)
 
 func costly(text string) bool {
 	if len(text) > markdownMaxBytes {
@@ -161,7 +161,7 @@ func (q quietRenderer) absolute(to string) string {
 	return resolved.String()
 }
 
-var onTheWeb = regexp.MustCompile(`(?i)^https?://[^/]`)
+var onTheWeb = lazyregexp.MustCompile(`(?i)^https?://[^/]`)
 
 // link begins or ends a link. Only web pages are linked; of other links the text stays.
 func link(w util.BufWriter, to []byte, entering bool) (ast.WalkStatus, error) {

@@ -3,13 +3,14 @@ package web
 import (
 	"bytes"
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/util"
 	"golang.org/x/net/html"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Tags that only format their content. The first kind begins a line, the second does not.
@@ -19,7 +20,7 @@ var (
 )
 
 // emptyLines matches a line break with the empty lines around it.
-var emptyLines = regexp.MustCompile(`\s*\n`)
+var emptyLines = lazyregexp.MustCompile(`\s*\n`)
 
 func (q quietRenderer) htmlBlock(w util.BufWriter, source []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
 	if !entering {

@@ -3,21 +3,21 @@ package web
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // Forms of schedules that people can read.
 var (
-	atTimes      = regexp.MustCompile(`^(\d+) (\d+(?:,\d+)*) \* \* (\S+)$`)
-	monthly      = regexp.MustCompile(`^(\d+) (\d+) (\d+) \* \*$`)
-	hourly       = regexp.MustCompile(`^(\d+) \*(?:/(\d+))? \* \* \*$`)
-	everyMinutes = regexp.MustCompile(`^\*/(\d+) \* \* \* \*$`)
+	atTimes      = lazyregexp.MustCompile(`^(\d+) (\d+(?:,\d+)*) \* \* (\S+)$`)
+	monthly      = lazyregexp.MustCompile(`^(\d+) (\d+) (\d+) \* \*$`)
+	hourly       = lazyregexp.MustCompile(`^(\d+) \*(?:/(\d+))? \* \* \*$`)
+	everyMinutes = lazyregexp.MustCompile(`^\*/(\d+) \* \* \* \*$`)
 )
 
 // scheduleWords says when a schedule is due: "Every weekday at 07:00 in Berlin".

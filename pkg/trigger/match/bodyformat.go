@@ -3,7 +3,6 @@ package match
 import (
 	"encoding/xml"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -69,7 +69,7 @@ func escapeXML(value string) string {
 // expression's value, which keeps its type.
 type typedValue struct{ x *expression }
 
-var typedSyntax = regexp.MustCompile(`(?s)^(\$\{\s*json\()(.*)\)\s*\}$`)
+var typedSyntax = lazyregexp.MustCompile(`(?s)^(\$\{\s*json\()(.*)\)\s*\}$`)
 
 // scalarTypes are the types that can be written as text.
 var scalarTypes = []*types.Type{cel.StringType, cel.IntType, cel.DoubleType, cel.BoolType}

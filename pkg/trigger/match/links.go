@@ -1,14 +1,14 @@
 package match
 
 import (
-	"regexp"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var readsEventCard = regexp.MustCompile(`\bevent[\s)]*\.\s*card\b`)
+var readsEventCard = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*card\b`)
 
 // DependsOnCard reports whether the card of a custom event decides if the event fires the subscription,
 // or what its action does.

@@ -1,14 +1,13 @@
 package match
 
 import (
-	"regexp"
-
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // readsCardText matches the expressions that may read a field of the card that events don't hold.
-var readsCardText = regexp.MustCompile(`\b(name|body|url)\b`)
+var readsCardText = lazyregexp.MustCompile(`\b(name|body|url)\b`)
 
 // Repository returns the trigger.Effect.Repository of a launch for the event. card is the event's card as
 // it is now, or nil. The result is "" if it depends on a card that is not given, or if the arg can't be evaluated.

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -29,7 +29,7 @@ const (
 	expressionBytes = 30
 )
 
-var argName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,62}$`)
+var argName = lazyregexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,62}$`)
 
 // FieldPath returns the path of a field for an error. Unusual keys are quoted and cut.
 func FieldPath(path, key string) string { return fieldpath.Join(path, key) }

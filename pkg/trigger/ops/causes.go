@@ -7,11 +7,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -263,7 +263,7 @@ func causeOf(row *trigger.Effect) (c EffectCause, ok bool) {
 const githubDenied = "Resource not accessible"
 
 // withDigits matches what tells two errors of the same cause apart: numbers, ids and times.
-var withDigits = regexp.MustCompile(`[\pL\pN_.:+-]*\pN[\pL\pN_.:+-]*`)
+var withDigits = lazyregexp.MustCompile(`[\pL\pN_.:+-]*\pN[\pL\pN_.:+-]*`)
 
 // alike returns a text that is the same for errors that differ only in numbers, ids or times.
 func alike(text string) string { return withDigits.ReplaceAllString(text, "#") }

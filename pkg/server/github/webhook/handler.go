@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"mime"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -18,14 +17,15 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 var (
-	deliveryIDForm = regexp.MustCompile(`^[A-Za-z0-9-]{1,100}$`)
-	eventNameForm  = regexp.MustCompile(`^[a-z0-9_]{1,64}$`)
+	deliveryIDForm = lazyregexp.MustCompile(`^[A-Za-z0-9-]{1,100}$`)
+	eventNameForm  = lazyregexp.MustCompile(`^[a-z0-9_]{1,64}$`)
 )
 
 // Params has what a Handler needs.
