@@ -1,8 +1,8 @@
 // Package ballast trades memory for CPU time while a server is busy.
 //
 // A server's live heap is so small that the garbage collector would run many times a second under load,
-// and take a tenth of the CPU time. A ballast is a block that is allocated and never touched: it uses no
-// memory itself, but lets as much garbage pile up between two collections.
+// and take a tenth of the CPU time. The ballast is further garbage that may pile up between two collections.
+// It is a setting of the collector, and no allocated block: Go may clear such a block, and so make it resident.
 package ballast
 
 import (
@@ -22,61 +22,76 @@ const (
 	busyBytes   = 1 << 20
 	quietFor    = 10 * time.Second
 
-	// The values of GOGC. idlePercent cancels the ballast: it allows about 4 MiB of garbage, as Go does for a small heap.
-	// The ballast is not freed instead, because Go would clear the next one, and so touch all of it.
-	busyPercent = 100
-	idlePercent = 10
+	defaultPercent = 100     // of GOGC
+	smallestHeap   = 4 << 20 // Go paces a smaller heap as if it had this size
 )
 
-// Hold keeps a ballast until ctx ends, and cancels its effect while the process is idle.
-// If the operator has set GOGC, the ballast always applies.
+// Hold applies the ballast whenever the process is busy, until ctx ends. It does nothing if the operator has set GOGC.
 func Hold(ctx context.Context) {
-	defer runtime.KeepAlive(make([]byte, size))
 	if os.Getenv("GOGC") != "" {
-		<-ctx.Done()
 		return
 	}
-	defer debug.SetGCPercent(busyPercent)
-	watch(ctx, allocatedBytes, setBusy)
-}
-
-// watch calls changed with false at first, and then whenever the process becomes busy or idle.
-func watch(ctx context.Context, allocated func() uint64, changed func(busy bool)) {
-	changed(false)
+	defer debug.SetGCPercent(defaultPercent)
+	debug.FreeOSMemory() // the garbage of the start
 	ticker := time.NewTicker(sampleEvery)
 	defer ticker.Stop()
-	var wasBusy bool
-	var busyUntil time.Time
-	before := allocated()
+	collected := nextCollection()
+	l := load{allocated: allocatedBytes()}
 	for {
+		wasBusy := l.busy
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case now := <-ticker.C:
+			l.sample(now, allocatedBytes())
+		case <-collected: // the percentage must follow the live heap, or a growing heap would multiply the ballast
+			collected = nextCollection()
 		}
-		total := allocated()
-		if total-before >= busyBytes {
-			busyUntil = time.Now().Add(quietFor)
-		}
-		before = total
-		if busy := time.Now().Before(busyUntil); busy != wasBusy {
-			changed(busy)
-			wasBusy = busy
+		if l.busy {
+			debug.SetGCPercent(percentWithBallast())
+		} else if wasBusy {
+			debug.SetGCPercent(defaultPercent)
+			debug.FreeOSMemory()
 		}
 	}
 }
 
-func setBusy(busy bool) {
-	if busy {
-		debug.SetGCPercent(busyPercent)
-		return
-	}
-	debug.SetGCPercent(idlePercent)
-	debug.FreeOSMemory()
+// load tells from the process's allocations whether it is busy.
+type load struct {
+	busy      bool
+	allocated uint64 // in all, at the latest sample
+	busyUntil time.Time
 }
 
-func allocatedBytes() uint64 {
-	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
-	metrics.Read(sample)
-	return sample[0].Value.Uint64()
+func (l *load) sample(now time.Time, allocated uint64) {
+	if allocated-l.allocated >= busyBytes {
+		l.busyUntil = now.Add(quietFor)
+	}
+	l.allocated = allocated
+	l.busy = now.Before(l.busyUntil)
+}
+
+// nextCollection returns a channel that is closed after the next garbage collection.
+func nextCollection() <-chan struct{} {
+	collected := make(chan struct{})
+	runtime.AddCleanup(new(*byte), func(c chan struct{}) { close(c) }, collected)
+	return collected
+}
+
+// percentWithBallast returns the GOGC that allows the ballast's size in addition to the default amount of garbage.
+func percentWithBallast() int {
+	base := sum("/gc/heap/live:bytes", "/gc/scan/stack:bytes", "/gc/scan/globals:bytes")
+	return defaultPercent + int(100*size/max(base, smallestHeap))
+}
+
+func allocatedBytes() uint64 { return sum("/gc/heap/allocs:bytes") }
+
+// sum adds the current values of runtime metrics.
+func sum(names ...string) (total uint64) {
+	for _, name := range names {
+		sample := []metrics.Sample{{Name: name}}
+		metrics.Read(sample)
+		total += sample[0].Value.Uint64()
+	}
+	return total
 }
