@@ -11,11 +11,18 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Store implements trigger.Store and its optional interfaces. Without a file, all documents are in memory.
-// With one, only the indexes, the configuration and a cache are. It is safe for concurrent use.
+// Store is created by New, Open or Read. Without a file, all documents are in memory. With one, only the
+// indexes, the configuration and a cache are. It is safe for concurrent use.
+//
+// It has the methods of [trigger.Store], and of the optional interfaces [trigger.BlockerIndex], [trigger.ConnectedHooks],
+// [trigger.LaunchCounter], [trigger.LinkIndex], [trigger.OpenPullIndex], [trigger.QueueIndex], [trigger.RunIndex],
+// [trigger.RunOutputs] and [trigger.UsageSummer]. It has two more:
+//
+//	Close() error
+//	Dump(ctx context.Context, put func(collection string, doc []byte) error) (snapshot bool, err error)
 //
 // Close closes the file. A call that needs the file after that never returns, so that nothing is
-// acknowledged while the process ends. Dump returns all documents, for Load.
+// acknowledged while the process ends. Dump calls put for each document, from one snapshot; Load reads them back.
 type Store struct {
 	ports
 	deprecatedMethods
