@@ -28,16 +28,29 @@ type Program struct {
 // Mongod returns the mongod in the PATH, or else conda-forge's.
 func Mongod() (Program, error) {
 	if version := os.Getenv(EnvMongoVersion); version != "" {
-		return Find("mongod", "mongodb-"+version, "mongodb="+version)
+		return find("mongod", "mongodb-"+version, "mongodb="+version)
 	}
 	if path, err := exec.LookPath("mongod"); err == nil {
 		return Program{Path: path}, nil
 	}
-	return Find("mongod", "mongodb-8", "mongodb>=8")
+	return find("mongod", "mongodb-8", "mongodb>=8")
 }
 
-// Find returns a command of the environment with the given name, which has the package that spec selects.
-func Find(command, name, spec string) (Program, error) {
+// Node returns the Node.js in the PATH if that is recent enough and has npm, or else conda-forge's.
+func Node(ctx context.Context) (Program, error) {
+	const oldest = 20 // for Slack's client; Debian 12 has 18
+	version, _ := exec.CommandContext(ctx, "node", "--version").Output()
+	var major int
+	_, _ = fmt.Sscanf(string(version), "v%d.", &major) // 0 without Node.js
+	if _, err := exec.LookPath("npm"); err == nil && major >= oldest {
+		path, err := exec.LookPath("node")
+		return Program{Path: path}, err
+	}
+	return find("node", "nodejs-22", "nodejs=22")
+}
+
+// find returns a command of the environment with the given name, which has the package that spec selects.
+func find(command, name, spec string) (Program, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return Program{}, fmt.Errorf("find %s: %w", command, err)
@@ -62,7 +75,7 @@ func (p Program) Install(ctx context.Context) error {
 		return nil
 	}
 	fmt.Fprintln(os.Stderr, "installing", p.Path)
-	out, err := exec.CommandContext(ctx, p.Installer[0], p.Installer[1:]...).CombinedOutput() //nolint:gosec // built by Find
+	out, err := exec.CommandContext(ctx, p.Installer[0], p.Installer[1:]...).CombinedOutput() //nolint:gosec // built by find
 	if err != nil {
 		return fmt.Errorf("install %s with %s: %w\n%s", filepath.Base(p.Path), p.Installer[0], err, out)
 	}

@@ -34,7 +34,7 @@ func program(t *testing.T, store *boardmongo.Store, name, text string) func(args
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-	command := []string{"node", path}
+	command := []string{npm.Node(t), path}
 	if filepath.Ext(name) == ".go" {
 		command = []string{path + ".bin"}
 		inputs.GoSources(t)

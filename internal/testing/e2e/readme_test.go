@@ -118,7 +118,7 @@ func newTerminal(t *testing.T, command []string) *terminal {
 	return term
 }
 
-// readersPath returns the PATH, followed by a mongod and a stand-in for mongosh in case it has none.
+// readersPath returns the PATH, followed by Node.js, a mongod and a stand-in for mongosh in case it has none.
 func readersPath(t *testing.T) string {
 	t.Helper()
 	mongod, err := testdb.Mongod(t.Context())
@@ -126,7 +126,7 @@ func readersPath(t *testing.T) string {
 	inputs.Files(t, "internal/testing/e2e/testdata")
 	standIns, err := filepath.Abs("testdata")
 	require.NoError(t, err)
-	return strings.Join([]string{os.Getenv("PATH"), filepath.Dir(mongod), standIns}, ":")
+	return strings.Join([]string{os.Getenv("PATH"), filepath.Dir(npm.Node(t)), filepath.Dir(mongod), standIns}, ":")
 }
 
 // clone returns a directory with the example bot, in which `make build` provides the tests' build of triggerd.

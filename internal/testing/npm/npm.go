@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/conda"
 	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
@@ -44,6 +45,16 @@ func Modules(t testing.TB) string {
 	}
 	inputs.Files(t, "bin/npm/checksum") // Node.js reads the modules
 	return modules
+}
+
+// Node returns the path of a Node.js that can load the packages.
+func Node(t testing.TB) string {
+	t.Helper()
+	tier.Needs(t, "Node.js")
+	node, err := conda.Node(t.Context())
+	require.NoError(t, err)
+	require.FileExists(t, node.Path, "run `make tools`")
+	return node.Path
 }
 
 // Read returns an installed file. scripts/install-npm-packages lists the names.

@@ -18,7 +18,7 @@ func startClient(t *testing.T, s *Slack, token string) (next func() string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), awaitMax)
 	inputs.Files(t, "internal/testing/slacktest/client.cjs")
-	cmd := exec.CommandContext(ctx, "node", "client.cjs", s.URL, token)
+	cmd := exec.CommandContext(ctx, npm.Node(t), "client.cjs", s.URL, token)
 	cmd.Env = []string{"NODE_PATH=" + npm.Modules(t)}
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()

@@ -43,18 +43,17 @@ func run(o options, prepareOnly bool) error {
 		return err
 	}
 	fmt.Println("== checking what the tests need")
-	if err := prepare(ctx); err != nil {
+	if err := prepare(ctx); err != nil || prepareOnly {
 		return err
 	}
-	tools, err := examineTools(ctx)
-	if err != nil || prepareOnly {
-		return err
-	}
-	o.toolsID = tools.id
+	o.toolsID = toolsID(ctx)
 
 	results := runSteps(ctx, o, o.selected(), os.Stdout)
 	fmt.Print(summary(o, results))
-	if !tools.hasSandbox {
+	if ctx.Err() != nil {
+		return errors.New("interrupted: the summary is incomplete")
+	}
+	if !hasSandbox(ctx) {
 		fmt.Println("This machine can't have a sandbox, so only the refusal of --sandbox was tested.")
 	}
 	if !allPassed(results) {

@@ -16,10 +16,13 @@ type program struct {
 	sandbox bool
 }
 
+// browser stands for any Chromium or Chrome that scripts/install-tools finds.
+const browser = "chromium-headless-shell"
+
 var programs = []program{
 	{command: "cc", debian: "build-essential", mb: 250},
 	{command: "git", debian: "git", mb: 50},
-	{command: "chromium-headless-shell", debian: "chromium-headless-shell", homebrew: "--cask google-chrome", mb: 320},
+	{command: browser, debian: browser, homebrew: "--cask google-chrome", mb: 320},
 	{command: "curl", debian: "curl", homebrew: "curl", mb: 5},
 	{command: "git-lfs", debian: "git-lfs", homebrew: "git-lfs", mb: 12},
 	{command: "openssl", debian: "openssl", homebrew: "openssl", mb: 3},
@@ -30,8 +33,16 @@ var programs = []program{
 	{command: "bwrap", debian: "bubblewrap", mb: 1, sandbox: true},
 }
 
-// npm is needed too, but conda-forge is its first source: see surveyNode.
-var npm = program{command: "npm", debian: "npm", homebrew: "node", mb: 200}
+// condaProgram is a program that Debian lacks, or has in a version that is too old.
+type condaProgram struct {
+	name string
+	mb   int
+}
+
+var (
+	mongod = condaProgram{name: "mongod", mb: 600}
+	node   = condaProgram{name: "Node.js 20 or later", mb: 300}
+)
 
 // workMB is the free disk space that a run needs beside what it installs: for Go's build cache, the
 // tests' binaries, and the npm packages while they are unpacked.
@@ -39,14 +50,15 @@ const workMB = 3000
 
 // machine is what prepare has found.
 type machine struct {
-	os      string
-	missing []program
-	// hasApt is set if there is apt-get, and mayUseApt if the user is root or has sudo.
-	hasApt, mayUseApt bool
+	os       string
+	missing  []program
+	isUbuntu bool
+	// mayUseApt is set if there is apt-get, and the user is root or has sudo.
+	mayUseApt bool
 	// downloads are the missing things that need no root.
 	downloads []download
-	// noMongod is set if mongod is missing, and nothing can install it.
-	noMongod bool
+	// withoutConda are missing, and nothing can install them.
+	withoutConda []condaProgram
 	// obstacles are further reasons why the tests would fail, each with its remedy.
 	obstacles []string
 	freeMB    int
@@ -72,7 +84,9 @@ func newPlan(m machine) plan {
 	var byHand []program
 	for _, missing := range m.missing {
 		switch {
-		case m.hasApt && m.mayUseApt:
+		case m.isUbuntu && missing.command == browser:
+			p.problems = append(p.problems, "The tests need a browser, and Ubuntu's Chromium is no apt package. Install Google Chrome, or set "+envBrowser+".")
+		case m.mayUseApt:
 			p.packages = append(p.packages, missing)
 		case !missing.sandbox:
 			byHand = append(byHand, missing)
@@ -81,8 +95,8 @@ func newPlan(m machine) plan {
 	if len(byHand) > 0 {
 		p.problems = append(p.problems, missingPrograms(m.os, byHand))
 	}
-	if m.noMongod {
-		p.problems = append(p.problems, missingMongod(m.os))
+	if len(m.withoutConda) > 0 {
+		p.problems = append(p.problems, missingConda(m.os, m.withoutConda))
 	}
 	if need := p.totalMB() + workMB; m.freeMB < need {
 		p.problems = append(p.problems, fmt.Sprintf("The tests need about %d MB of free disk space, and there are %d MB.", need, m.freeMB))
@@ -108,12 +122,16 @@ func missingPrograms(os string, missing []program) string {
 	return text + "On Debian, run\n\n    sudo apt-get update && sudo apt-get install -y " + strings.Join(packages, " ")
 }
 
-func missingMongod(os string) string {
-	const text = "The tests need mongod in the PATH, or micromamba, mamba or conda, with which `make test` installs it. "
-	if os == "darwin" {
-		return text + "Run\n\n    brew install micromamba"
+func missingConda(os string, missing []condaProgram) string {
+	var names []string
+	for _, p := range missing {
+		names = append(names, p.name)
 	}
-	return text + "See docs/install.md#mongodb."
+	text := "The tests need " + strings.Join(names, " and ") + " in the PATH, or else micromamba, mamba or conda to install what is missing."
+	if os == "darwin" {
+		text += " Run\n\n    brew install micromamba"
+	}
+	return text
 }
 
 func (p plan) totalMB() (total int) {

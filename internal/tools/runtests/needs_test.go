@@ -2,18 +2,22 @@ package main
 
 import (
 	"net"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/conda"
 )
 
 func named(commands ...string) []program {
-	return slices.DeleteFunc(append([]program{npm}, programs...), func(p program) bool { return !slices.Contains(commands, p.command) })
+	return slices.DeleteFunc(slices.Clone(programs), func(p program) bool { return !slices.Contains(commands, p.command) })
 }
 
 func debian(missing ...string) machine {
-	return machine{os: "linux", hasApt: true, mayUseApt: true, freeMB: 50_000, missing: named(missing...)}
+	return machine{os: "linux", mayUseApt: true, freeMB: 50_000, missing: named(missing...)}
 }
 
 func TestPlan_AnnouncesWhatItInstalls(t *testing.T) {
@@ -31,19 +35,19 @@ func TestPlan_AnnouncesWhatItInstalls(t *testing.T) {
 
 func TestPlan_ReportsAllProblemsAtOnce(t *testing.T) {
 	t.Parallel()
-	m := debian("zsh", "npm", "bwrap")
+	m := debian("zsh", "ps", "bwrap")
 	m.mayUseApt = false
-	m.noMongod = true
+	m.withoutConda = []condaProgram{mongod, node}
 	m.freeMB = 100
-	m.obstacles = []string{"Node.js is old."}
+	m.obstacles = []string{"No server listens."}
 	require.Equal(t, `
-Node.js is old.
+No server listens.
 
-The tests need npm, zsh. On Debian, run
+The tests need ps, zsh. On Debian, run
 
-    sudo apt-get update && sudo apt-get install -y npm zsh
+    sudo apt-get update && sudo apt-get install -y procps zsh
 
-The tests need mongod in the PATH, or micromamba, mamba or conda, with which `+"`make test`"+` installs it. See docs/install.md#mongodb.
+The tests need mongod and Node.js 20 or later in the PATH, or else micromamba, mamba or conda to install what is missing.
 
 The tests need about 3000 MB of free disk space, and there are 100 MB.
 
@@ -60,14 +64,51 @@ func TestPlan_DoesWithoutASandbox(t *testing.T) {
 
 func TestPlan_NamesHomebrewOnAMac(t *testing.T) {
 	t.Parallel()
-	m := machine{os: "darwin", freeMB: 50_000, noMongod: true, missing: named("cc", "chromium-headless-shell", "git-lfs", "npm")}
+	m := machine{os: "darwin", freeMB: 50_000, withoutConda: []condaProgram{mongod}, missing: named("cc", "chromium-headless-shell", "git-lfs")}
 	text := newPlan(m).announcement()
 	for _, command := range []string{
-		"xcode-select --install", "brew install --cask google-chrome", "brew install git-lfs", "brew install node", "brew install micromamba",
+		"xcode-select --install", "brew install --cask google-chrome", "brew install git-lfs", "brew install micromamba",
 	} {
 		require.Contains(t, text, "\n    "+command+"\n")
 	}
 	require.NotContains(t, text, "apt-get")
+}
+
+func TestPlan_AsksForABrowserOnUbuntu(t *testing.T) {
+	t.Parallel()
+	m := debian(browser)
+	m.isUbuntu = true
+	require.Contains(t, newPlan(m).announcement(), "Install Google Chrome")
+}
+
+func TestBrokenTools(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"mongod", "bwrap"} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\nexit 1\n"), 0o700)) //nolint:gosec // a program
+	}
+	t.Setenv("PATH", dir)
+	t.Setenv(conda.EnvMongoVersion, "")
+	t.Setenv(envBrowser, "/no/chrome")
+	t.Setenv("TRIGGERD_TEST_SANDBOX", "required")
+	require.Equal(t, []string{
+		dir + "/mongod does not run on this machine. Put a mongod that does into the PATH.",
+		"TRIGGERD_TEST_CHROMIUM names /no/chrome, which is no program.",
+		"TRIGGERD_TEST_SANDBOX is required, but bwrap can't create a sandbox on this machine.",
+	}, brokenTools(t.Context()))
+}
+
+func TestToolsID_ChangesWithProgramsAndVariables(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	first := toolsID(t.Context())
+	require.Equal(t, first, toolsID(t.Context()))
+
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "git"), []byte("#!/bin/sh\necho 3\n"), 0o700)) //nolint:gosec // a program
+	withGit := toolsID(t.Context())
+	require.NotEqual(t, first, withGit)
+
+	t.Setenv("RAPID_SEED", "another")
+	require.NotEqual(t, withGit, toolsID(t.Context()))
 }
 
 func TestUnreachable(t *testing.T) {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +23,7 @@ const (
 	installTools = "scripts/install-tools"
 	installNPM   = "scripts/install-npm-packages"
 	envMongoURI  = "TRIGGERD_TEST_MONGO_URI"
+	envBrowser   = "TRIGGERD_TEST_CHROMIUM"
 	probeTimeout = 30 * time.Second
 )
 
@@ -44,6 +44,9 @@ func prepare(ctx context.Context) error {
 	if err := installPackages(ctx, p.packages); err != nil {
 		return err
 	}
+	if err := preferCondasNode(ctx); err != nil {
+		return err
+	}
 	for _, d := range p.downloads {
 		fmt.Println("-- installing", d.what)
 		for _, command := range d.commands {
@@ -52,6 +55,9 @@ func prepare(ctx context.Context) error {
 			}
 		}
 	}
+	if obstacles := brokenTools(ctx); len(obstacles) > 0 { // among those that are new
+		return errors.New(strings.Join(obstacles, "\n"))
+	}
 	return nil
 }
 
@@ -59,10 +65,17 @@ func newCommand(ctx context.Context, args ...string) *exec.Cmd {
 	return exec.CommandContext(ctx, args[0], args[1:]...) //nolint:gosec // the commands of this program
 }
 
-func succeeds(ctx context.Context, args ...string) bool {
+// probe runs a command that should end at once, and returns its output.
+func probe(ctx context.Context, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	return newCommand(ctx, args...).Run() == nil
+	out, err := newCommand(ctx, args...).CombinedOutput()
+	return string(out), err
+}
+
+func succeeds(ctx context.Context, args ...string) bool {
+	_, err := probe(ctx, args...)
+	return err == nil
 }
 
 func inPath(name string) bool {
@@ -72,14 +85,22 @@ func inPath(name string) bool {
 
 // survey looks at the machine, and changes nothing.
 func survey(ctx context.Context) (machine, error) {
-	m := machine{os: runtime.GOOS, hasApt: inPath("apt-get"), mayUseApt: os.Getuid() == 0 || inPath("sudo"), freeMB: freeMB(ctx)}
+	mayBeRoot := os.Getuid() == 0 || inPath("sudo")
+	m := machine{os: runtime.GOOS, isUbuntu: isUbuntu(), mayUseApt: mayBeRoot && inPath("apt-get"), freeMB: freeMB(ctx)}
 	for _, p := range programs {
 		exists := !p.sandbox || m.os == "linux"
 		if exists && !succeeds(ctx, installTools, "--check", p.command) {
 			m.missing = append(m.missing, p)
 		}
 	}
-	if err := m.surveyNode(ctx); err != nil {
+	m.obstacles = brokenTools(ctx)
+	// Some tests start their own mongod, also if the shared database runs in Docker or elsewhere.
+	server, err := conda.Mongod()
+	if err := m.note(mongod, server, err); err != nil {
+		return m, err
+	}
+	nodeProgram, err := conda.Node(ctx)
+	if err := m.note(node, nodeProgram, err); err != nil {
 		return m, err
 	}
 	if downloads := missingModules(ctx); downloads != nil {
@@ -88,23 +109,40 @@ func survey(ctx context.Context) (machine, error) {
 	if !succeeds(ctx, installNPM, "--check") {
 		m.downloads = append(m.downloads, download{what: "npm packages, in bin/npm (a download of 42 MB)", mb: 10, commands: [][]string{{installNPM}}})
 	}
-
-	// Some tests start their own mongod, also if the shared database runs in Docker or elsewhere.
-	server, err := conda.Mongod()
-	m.noMongod = errors.Is(err, conda.ErrNoInstaller)
-	if err != nil && !m.noMongod {
-		return m, err
-	}
-	if server.Installer != nil {
-		what := "MongoDB from conda-forge, as " + server.Path
-		m.downloads = append(m.downloads, download{what: what, mb: 600, commands: [][]string{server.Installer}})
-	}
 	if uri := os.Getenv(envMongoURI); uri != "" {
 		m.obstacles = append(m.obstacles, unreachable(ctx, uri)...)
-	} else if image := missingImage(ctx); image != "" { // bin/testdb pulls it, or else uses mongod
+	} else if image := missingImage(ctx); image != "" { // the step pulls it, or else uses mongod
 		m.downloads = append(m.downloads, download{what: "the Docker image " + image + ", when the tests start", mb: 900})
 	}
-	return m, nil
+	return m, ctx.Err() // after an interrupt, every probe has failed
+}
+
+// note records the result of looking for a program that conda-forge has.
+func (m *machine) note(p condaProgram, found conda.Program, err error) error {
+	switch {
+	case errors.Is(err, conda.ErrNoInstaller):
+		m.withoutConda = append(m.withoutConda, p)
+	case err != nil:
+		return err
+	case found.Installer != nil:
+		what := p.name + " from conda-forge, as " + found.Path
+		m.downloads = append(m.downloads, download{what: what, mb: p.mb, commands: [][]string{found.Installer}})
+	}
+	return nil
+}
+
+// preferCondasNode puts conda-forge's Node.js first in the PATH if the tests use that one, so that scripts find its npm.
+func preferCondasNode(ctx context.Context) error {
+	chosen, err := conda.Node(ctx)
+	if inPath, _ := exec.LookPath("node"); err != nil || chosen.Path == inPath {
+		return err
+	}
+	return os.Setenv("PATH", filepath.Dir(chosen.Path)+string(os.PathListSeparator)+os.Getenv("PATH"))
+}
+
+func isUbuntu() bool {
+	release, _ := os.ReadFile("/etc/os-release") // a Mac has none
+	return strings.Contains(string(release), "ubuntu")
 }
 
 // missingModules returns the commands that download the Go modules which are not in Go's cache.
@@ -120,7 +158,7 @@ func missingModules(ctx context.Context) (commands [][]string) {
 
 // missingImage returns the name of MongoDB's image if a Docker engine runs and lacks it.
 func missingImage(ctx context.Context) string {
-	image := cmp.Or(os.Getenv("TRIGGERD_TEST_MONGO_IMAGE"), "mongo:8")
+	image := mongoImage()
 	if !succeeds(ctx, "docker", "info") || succeeds(ctx, "docker", "image", "inspect", image) {
 		return ""
 	}

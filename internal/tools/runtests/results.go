@@ -14,9 +14,9 @@ type result struct {
 	err  error
 	took time.Duration
 
-	finished, cached int // packages
-	failures         []failure
-	failedTests      []string // of the package whose output is being read
+	finished, tested, cached int // packages; tested ones have passed at least one test
+	failures                 []failure
+	failedTests              []string // of the package whose output is being read
 }
 
 // failure is a package that failed. It has no tests if it did not compile, crashed or timed out.
@@ -36,8 +36,13 @@ func (r *result) record(line string) {
 		r.finished++
 		r.failures = append(r.failures, failure{pkg: fields[1], tests: r.failedTests})
 		r.failedTests = nil
-	case strings.HasPrefix(line, "ok  \t"), strings.HasPrefix(line, "?   \t"):
+	case strings.HasPrefix(line, "?   \t"):
 		r.finished++
+	case strings.HasPrefix(line, "ok  \t"):
+		r.finished++
+		if !strings.Contains(line, "[no tests to run]") {
+			r.tested++
+		}
 		if slices.Contains(fields, "(cached)") {
 			r.cached++
 		}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,7 +17,7 @@ import (
 )
 
 const (
-	testdbPath = "bin/testdb"
+	testdbPath = "bin/test/testdb"
 	// testdbPort is the same in each run, because the database's URI is part of the key of Go's test cache.
 	testdbPort = "27118"
 	binaryPath = "bin/test/triggerd"
@@ -37,6 +38,9 @@ func runSteps(ctx context.Context, o options, selected []step, out io.Writer) (r
 	r := &runner{options: o, out: out}
 	r.binary = sync.OnceValues(func() (string, error) { return r.buildBinary(ctx) })
 	for i, s := range selected {
+		if ctx.Err() != nil {
+			break
+		}
 		fmt.Fprintf(out, "\n== step %d of %d, %s: %s\n", i+1, len(selected), s.name, s.about)
 		began := time.Now()
 		res := result{step: s}
@@ -69,7 +73,13 @@ func (r *runner) runStep(ctx context.Context, res *result) error {
 	}
 	cmd := r.newCommand(ctx, s.dir, r.command(s, packages)...)
 	cmd.Env = append(cmd.Env, env...)
-	return r.follow(cmd, packages, res)
+	if err := r.follow(cmd, packages, res); err != nil {
+		return err
+	}
+	if res.tested == 0 {
+		return errors.New("no test ran: check STEP, PACKAGES and TESTS")
+	}
+	return nil
 }
 
 func (r *runner) newCommand(ctx context.Context, dir string, args ...string) *exec.Cmd {

@@ -43,11 +43,12 @@ func TestRunSteps_ContinuesAfterAFailureAndSaysHowToRepeatIt(t *testing.T) {
 	results := runSteps(t.Context(), o, []step{
 		{name: "first", packages: []string{"./..."}},
 		{name: "lost", dir: "nowhere", packages: []string{"."}},
+		{name: "typo", packages: []string{"./p"}, run: runPattern("TestPass")},
 		{name: "last", packages: []string{"./p"}},
 	}, &out)
 
 	require.False(t, allPassed(results))
-	require.Contains(t, out.String(), "== step 3 of 3, last")
+	require.Contains(t, out.String(), "== step 4 of 4, last")
 	require.Contains(t, out.String(), "wrong", "the output of go test")
 	for i := range results {
 		results[i].took = time.Minute
@@ -56,6 +57,7 @@ func TestRunSteps_ContinuesAfterAFailureAndSaysHowToRepeatIt(t *testing.T) {
 == summary
 first      FAILED     1m0s   packages: 3, failed: 2
 lost       FAILED     1m0s   packages: 0
+typo       FAILED     1m0s   packages: 1
 last       passed     1m0s   packages: 1
 
 To repeat each failure:
@@ -63,6 +65,7 @@ To repeat each failure:
     make test STEP=first JITTER=7 PACKAGES=./a TESTS='TestOne TestThree'
     make test STEP=first JITTER=7 PACKAGES=./b
     make test STEP=lost JITTER=7
+    make test STEP=typo JITTER=7
 
 `, summary(options{jitter: "7"}, results))
 }
@@ -115,9 +118,9 @@ func TestOptions(t *testing.T) {
 		return strings.Join(o.command(s, s.packages), " ")
 	}
 	require.Len(t, options{cores: 2}.selected(), 4)
-	require.Equal(t, "bin/testdb -port 27118 go test -vet=off -timeout 60m -skip tools-a1 -p 3 -parallel 4 ./...", command(options{cores: 2, toolsID: "a1"}))
+	require.Equal(t, "bin/test/testdb -port 27118 go test -vet=off -timeout 60m -skip tools-a1 -p 3 -parallel 4 ./...", command(options{cores: 2, toolsID: "a1"}))
 	require.Contains(t, command(options{cores: 8}), " -p 9 -parallel 16 ")
-	require.Contains(t, command(options{cores: 2, packages: "./a", tests: "TestOne TestThree"}), " -count=1 -run ^(TestOne|TestThree)$ -p 3 -parallel 4 ./a")
+	require.Contains(t, command(options{cores: 2, packages: "./a", tests: "TestOne/sub TestThree"}), " -count=1 -run ^TestOne$/^sub$|^TestThree$ -p 3 -parallel 4 ./a")
 	require.Contains(t, command(options{cores: 2, step: "race", packages: "./a"}), " -race ")
 
 	require.ErrorContains(t, options{step: "web"}.check(), `STEP: there is no step "web"; the steps are suites, browser, wholepath, race`)

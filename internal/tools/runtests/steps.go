@@ -114,9 +114,18 @@ func (o options) selected() []step {
 		s.except = nil
 	}
 	if o.tests != "" {
-		s.run = "^(" + strings.Join(strings.Fields(o.tests), "|") + ")$"
+		s.run = runPattern(o.tests)
 	}
 	return []step{s}
+}
+
+// runPattern returns the pattern of -run for exactly the named tests and subtests.
+func runPattern(names string) string {
+	var patterns []string
+	for name := range strings.FieldsSeq(names) {
+		patterns = append(patterns, "^"+strings.ReplaceAll(regexp.QuoteMeta(name), "/", "$/^")+"$")
+	}
+	return strings.Join(patterns, "|")
 }
 
 // command returns the command that runs a step's packages.

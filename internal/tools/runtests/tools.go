@@ -1,53 +1,65 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
+	"slices"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/testing/conda"
 )
 
-// tools describes the installed programs that tests run.
-type tools struct {
-	// id changes when one of the programs does.
-	id         string
-	hasSandbox bool
+func hasSandbox(ctx context.Context) bool {
+	return succeeds(ctx, "bwrap", "--unshare-all", "--ro-bind", "/", "/", "--proc", "/proc", "true")
 }
 
-// versionCommands print the versions of the programs whose behavior tests depend on. Some may be absent.
-var versionCommands = [][]string{
-	{"uname", "-srm"}, {"id", "-u"}, {"bash", "--version"}, {"zsh", "--version"}, {"fish", "--version"}, {"make", "--version"},
-	{"git", "--version"}, {"git-lfs", "version"}, {"ssh", "-V"}, {"curl", "--version"}, {"openssl", "version"},
-	{"python3", "--version"}, {"node", "--version"}, {"mongosh", "--version"}, {"bwrap", "--version"},
-	{"chromium-headless-shell", "--version"}, {"chromium", "--version"}, {"chromium-browser", "--version"}, {"google-chrome", "--version"},
-}
-
-// examineTools runs the installed programs, and returns an error if one of them would make the tests fail.
-func examineTools(ctx context.Context) (tools, error) {
+// brokenTools returns an obstacle for each program that is installed, but would make the tests fail.
+func brokenTools(ctx context.Context) (obstacles []string) {
 	server, err := conda.Mongod()
-	if err != nil {
-		return tools{}, err
+	isInstalled := err == nil && server.Installer == nil
+	if isInstalled && !succeeds(ctx, server.Path, "--version") {
+		obstacles = append(obstacles, server.Path+" does not run on this machine. Put a mongod that does into the PATH.")
 	}
-	versions, err := exec.CommandContext(ctx, server.Path, "--version").CombinedOutput() //nolint:gosec // the tests run it too
-	if err != nil {
-		return tools{}, fmt.Errorf("%s does not run on this machine (%w); put a mongod that does into the PATH\n%s", server.Path, err, versions)
+	if browser := os.Getenv(envBrowser); browser != "" && !inPath(browser) {
+		obstacles = append(obstacles, fmt.Sprintf("%s names %s, which is no program.", envBrowser, browser))
 	}
-	if nodeVersion(ctx) < oldestNode {
-		return tools{}, errOldNode
+	sandboxRequired := os.Getenv("TRIGGERD_TEST_SANDBOX") == "required"
+	if sandboxRequired && inPath("bwrap") && !hasSandbox(ctx) {
+		obstacles = append(obstacles, "TRIGGERD_TEST_SANDBOX is required, but bwrap can't create a sandbox on this machine.")
 	}
-	t := tools{hasSandbox: succeeds(ctx, "bwrap", "--unshare-all", "--ro-bind", "/", "/", "--proc", "/proc", "true")}
-	if !t.hasSandbox && os.Getenv("TRIGGERD_TEST_SANDBOX") == "required" {
-		return tools{}, errors.New("TRIGGERD_TEST_SANDBOX is required, but bwrap can't create a sandbox on this machine")
+	return obstacles
+}
+
+func mongoImage() string { return cmp.Or(os.Getenv("TRIGGERD_TEST_MONGO_IMAGE"), "mongo:8") }
+
+// toolsID returns a hash of the tests' inputs that Go's test cache does not see: the programs that tests run, and
+// the variables that are read before the first test or by another process.
+func toolsID(ctx context.Context) string {
+	server, _ := conda.Mongod() // prepare has found it
+	commands := [][]string{
+		{"uname", "-srm"}, {"id", "-u"}, {"git-lfs", "version"}, {"ssh", "-V"}, {"openssl", "version"},
+		{"docker", "image", "inspect", "--format", "{{.Id}}", mongoImage()},
 	}
-	for _, command := range versionCommands {
-		out, _ := newCommand(ctx, command...).CombinedOutput() // a program that is absent prints nothing
-		versions = append(versions, out...)
+	for _, program := range []string{
+		server.Path, "mongosh", "bash", "zsh", "fish", "make", "git", "curl", "python3", "node", "bwrap",
+		os.Getenv(envBrowser), "chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable",
+		"/Applications/Chromium.app/Contents/MacOS/Chromium", "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome",
+	} {
+		commands = append(commands, []string{program, "--version"})
 	}
-	sum := sha256.Sum256(fmt.Append(versions, t.hasSandbox))
-	t.id = fmt.Sprintf("%x", sum[:6])
-	return t, nil
+	hash := sha256.New()
+	for _, command := range commands {
+		out, _ := probe(ctx, command...) // a program that is absent prints nothing
+		fmt.Fprintln(hash, out)
+	}
+	fmt.Fprintln(hash, hasSandbox(ctx))
+	for _, variable := range slices.Sorted(slices.Values(os.Environ())) {
+		if strings.HasPrefix(variable, "TRIGGERD_TEST_") || strings.HasPrefix(variable, "RAPID_") {
+			fmt.Fprintln(hash, variable)
+		}
+	}
+	return fmt.Sprintf("%x", hash.Sum(nil)[:6])
 }
