@@ -17,8 +17,9 @@ const (
 	lagLongest  = 250 * time.Millisecond
 )
 
-// Lag returns at once, except in a build for `make test JITTER=seed`. There it delays background work
-// at random, as a busy machine would, so that a test fails if it does not wait for that work.
+// Lag returns at once, except in a build for `make test JITTER=seed`. There it delays the caller at random,
+// as a busy machine would, so that a test fails if it does not wait for background work. Requests are delayed too,
+// so that such work also comes between two requests of a test.
 func Lag(ctx context.Context) {
 	if lagSeed != "" {
 		seededLags().sleep(ctx)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/admit"
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/internal/service/legacy"
@@ -113,6 +114,7 @@ func (offline) RoundTrip(*http.Request) (*http.Response, error) {
 
 // ServeHTTP implements http.Handler.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	loop.Lag(r.Context())
 	problems(a.mux).ServeHTTP(a.unproxy(w, r))
 }
 

@@ -59,6 +59,7 @@ func (w *EffectWorker) execute(run *workerRun, a attempt) {
 		log.Warn().Str("error", row.Damaged).Msg("worker: the stored row is damaged; it fails until an operator repairs it")
 		ev = permanent("the stored row is damaged")
 	default:
+		loop.Lag(ctx)
 		w.measureStart(row)
 		start := time.Now()
 		ev = evaluateSafely(ctx, a.evaluator, row)
