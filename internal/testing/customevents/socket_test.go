@@ -159,6 +159,7 @@ func TestSocket_Recipe(t *testing.T) {
 	onBothStores(t, func(t *testing.T, store trigger.Store) {
 		w := startSocket(t, store).connect()
 		require.JSONEq(t, `{"response_type":"ephemeral","text":"Received."}`, w.app.Command("/task", "Fix a &lt; b").Await())
+		w.idle() // the cards of two events are created in any order
 		require.Empty(t, w.app.Event("Ev0", `"type":"message","ts":"0.5","text":"chatter"`).Await())
 		w.app.Event("Ev1", mention).Await()
 		w.idle()
