@@ -130,9 +130,13 @@ func (p *Page) Go(address string) {
 }
 
 // At waits until the address of the page begins with the path, below the page's data-root if it has one.
+// A page below the path counts only if the path ends with a slash, so that a form is not taken for the page after it.
 func (p *Page) At(path string) {
 	p.t.Helper()
-	until(p, func(here string) bool { return strings.HasPrefix(here, path) }, "here")
+	until(p, func(here string) bool {
+		rest, ok := strings.CutPrefix(here, path)
+		return ok && !strings.HasPrefix(rest, "/")
+	}, "here")
 }
 
 // Look changes the size of the page and its colour scheme.
