@@ -85,6 +85,31 @@ func TestTwoBrowsers(t *testing.T) {
 	t.Logf("a move shows after %s", watchMoves(t))
 }
 
+// Another person moves the card while its menu is open.
+func TestMoveMenuSurvivesAnUpdate(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	s.practice(t)
+	p := s.open(t, "/w/home/boards/practice")
+	p.Click(`[aria-label="Move Say hello to…"]`, "")
+	p.See(".moves button", "Review")
+	s.move(t, "practice-1", "done")
+	p.See(`[data-column="done"] .n`, "1") // the update has arrived
+
+	p.Click(".moves button", "Review")
+	p.See(`[data-column="review"] .card`, "Say hello")
+	p.See(`[data-column="done"] .n`, "0")
+	p.See(`[data-column="backlog"] .n`, "0")
+	p.Count(1, ".card")
+
+	// After the menu, the card follows updates again.
+	p.Click(`[aria-label="Move Say hello to…"]`, "")
+	p.See(".moves button", "Done")
+	s.move(t, "practice-1", "backlog")
+	p.Press("Escape")
+	p.See(`[data-column="backlog"] .card`, "Say hello")
+}
+
 // watchMoves moves a card in one browser, and returns the median time until another one shows that.
 func watchMoves(t *testing.T) time.Duration {
 	t.Helper()

@@ -45,10 +45,11 @@ async function move(card, col, before, values) {
 // Shows a card as it is now: what it started, and without the labels that this spent.
 async function refresh(id) {
   const answer = await fetch(`${board.dataset.at}/cards/${id}`)
-  const card = document.getElementById('card-' + id)
-  if (!answer.ok || !card || board.classList.contains('dragging')) return
   const next = document.createElement('template')
   next.innerHTML = await answer.text()
+  const card = document.getElementById('card-' + id)
+  const inUse = board.classList.contains('dragging') || card?.matches('[aria-busy], [data-menu]')
+  if (!answer.ok || !card || inUse) return
   const focused = card.contains(document.activeElement)
   card.replaceWith(next.content)
   times(board)
@@ -126,12 +127,19 @@ function dragging() {
 // One menu for all cards. Without a script its button leads to a page with the same form.
 function menus() {
   let card
+  // Updates wait for a card with data-menu. They would replace the element that the menu is attached to, and moves.
+  const release = () => card?.removeAttribute('data-menu')
+  menu.addEventListener('beforetoggle', e => { if (e.newState === 'closed') release() })
   board.addEventListener('click', async e => {
     const more = e.target.closest('.more')
     if (!more || e.ctrlKey || e.metaKey) return
     e.preventDefault()
-    card = more.closest('.card')
-    try { menu.replaceChildren(await answersFor(card)) } catch { location.href = more.href; return }
+    release()
+    const clicked = card = more.closest('.card')
+    card.setAttribute('data-menu', '')
+    const answers = await answersFor(card).catch(() => { location.href = more.href })
+    if (!answers || card !== clicked) return
+    menu.replaceChildren(answers)
     menu.showPopover({ source: more })
     menu.querySelector('button:enabled').focus()
   })

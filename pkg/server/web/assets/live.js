@@ -9,7 +9,7 @@
 
   // While the reader is busy with an element, its latest change waits.
   const waiting = new Map()
-  const busy = e => document.querySelector('.dragging') || e?.matches('[aria-busy]') || e?.querySelector(':popover-open')
+  const busy = e => document.querySelector('.dragging') || e?.matches('[aria-busy], [data-menu]') || e?.querySelector(':popover-open')
   function put(key, element, change) {
     if (busy(element())) waiting.set(key, [element, change])
     else { waiting.delete(key); change(element()) }
