@@ -45,7 +45,7 @@ func (u *upgraded) checkRecord(t *testing.T, handler http.Handler) {
 	require.NotEqual(t, -1, at, "the statistics lack the bot")
 	metered := stats.Bots[at]
 	require.Equal(t, []trigger.Cost{{Cost: 1.25, Currency: "EUR"}}, metered.Usage.Costs())
-	require.EqualValues(t, 1, metered.Questions)
+	require.Equal(t, 1, metered.Questions)
 	require.Equal(t, new(1), metered.Merged)
 }
 

@@ -57,7 +57,7 @@ func find(command, name, spec string) (Program, error) {
 	}
 	dir := filepath.Join(cache, "triggerd-"+name)
 	path := filepath.Join(dir, "bin", command)
-	if _, err := os.Stat(path); err == nil {
+	if _, err := os.Stat(path); err == nil { //nolint:gosec // the tester chooses the version
 		return Program{Path: path}, nil
 	}
 	for _, conda := range []string{"micromamba", "mamba", "conda"} {

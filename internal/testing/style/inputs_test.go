@@ -30,7 +30,8 @@ func TestTestsThatRunGoDeclareTheirInputs(t *testing.T) {
 			isSoak := strings.HasPrefix(text, "//go:build soak") // the soak never uses the cache
 			if !isSoak && strings.Contains(text, `"os/exec"`) && compiles.MatchString(text) {
 				callers++
-				assert.True(t, strings.Contains(text, "inputs.GoSources("), "%s runs go: call inputs.GoSources first", name)
+				declares := strings.Contains(text, "inputs.GoSources(")
+				assert.True(t, declares, "%s runs go: call inputs.GoSources first", name)
 			}
 			return err
 		}))

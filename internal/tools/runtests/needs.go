@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 )
@@ -149,15 +148,16 @@ func (p plan) announcement() string {
 	if len(p.problems) > 0 {
 		return "\n" + strings.Join(p.problems, "\n\n") + "\n\nNothing was installed, and no test ran.\n"
 	}
-	var lines string
+	if len(p.packages)+len(p.downloads) == 0 {
+		return "Everything is installed.\n"
+	}
+	var text strings.Builder
+	fmt.Fprintf(&text, "This installs about %d MB:\n", p.totalMB())
 	for _, item := range p.packages {
-		lines += fmt.Sprintf("%6d MB  %s, with apt-get\n", item.mb, item.debian)
+		fmt.Fprintf(&text, "%6d MB  %s, with apt-get\n", item.mb, item.debian)
 	}
 	for _, item := range p.downloads {
-		lines += fmt.Sprintf("%6d MB  %s\n", item.mb, item.what)
+		fmt.Fprintf(&text, "%6d MB  %s\n", item.mb, item.what)
 	}
-	if lines != "" {
-		lines = fmt.Sprintf("This installs about %d MB:\n%s", p.totalMB(), lines)
-	}
-	return cmp.Or(lines, "Everything is installed.\n")
+	return text.String()
 }

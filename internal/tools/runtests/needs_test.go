@@ -84,7 +84,7 @@ func TestPlan_AsksForABrowserOnUbuntu(t *testing.T) {
 func TestBrokenTools(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"mongod", "bwrap"} {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\nexit 1\n"), 0o700)) //nolint:gosec // a program
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\nexit 1\n"), 0o700))
 	}
 	t.Setenv("PATH", dir)
 	t.Setenv(conda.EnvMongoVersion, "")
@@ -103,7 +103,7 @@ func TestToolsID_ChangesWithProgramsAndVariables(t *testing.T) {
 	first := toolsID(t.Context())
 	require.Equal(t, first, toolsID(t.Context()))
 
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "git"), []byte("#!/bin/sh\necho 3\n"), 0o700)) //nolint:gosec // a program
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "git"), []byte("#!/bin/sh\necho 3\n"), 0o700))
 	withGit := toolsID(t.Context())
 	require.NotEqual(t, first, withGit)
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"os"
 	"slices"
@@ -40,7 +41,11 @@ func mongoImage() string { return cmp.Or(os.Getenv("TRIGGERD_TEST_MONGO_IMAGE"),
 func toolsID(ctx context.Context) string {
 	server, _ := conda.Mongod() // prepare has found it
 	commands := [][]string{
-		{"uname", "-srm"}, {"id", "-u"}, {"git-lfs", "version"}, {"ssh", "-V"}, {"openssl", "version"},
+		{"uname", "-srm"},
+		{"id", "-u"},
+		{"git-lfs", "version"},
+		{"ssh", "-V"},
+		{"openssl", "version"},
 		{"docker", "image", "inspect", "--format", "{{.Id}}", mongoImage()},
 	}
 	for _, program := range []string{
@@ -61,5 +66,5 @@ func toolsID(ctx context.Context) string {
 			fmt.Fprintln(hash, variable)
 		}
 	}
-	return fmt.Sprintf("%x", hash.Sum(nil)[:6])
+	return hex.EncodeToString(hash.Sum(nil)[:6])
 }
