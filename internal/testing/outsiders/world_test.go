@@ -201,12 +201,17 @@ func (w *world) rows(name string) []trigger.Effect {
 	return slices.DeleteFunc(rows, func(row trigger.Effect) bool { return name != "" && row.IsThen() })
 }
 
-// latest waits until a trigger has a row and the latest one does not wait, and returns that.
+// latest waits until a trigger has a row and the latest one neither waits nor runs, and returns that.
 func (w *world) latest(name string) *trigger.Effect {
 	w.t.Helper()
 	for end := time.Now().Add(servertest.Wait); time.Now().Before(end); time.Sleep(10 * servertest.Tick) {
-		if rows := w.rows(name); len(rows) > 0 && rows[len(rows)-1].State != trigger.StateWaiting {
-			return &rows[len(rows)-1]
+		rows := w.rows(name)
+		if len(rows) == 0 {
+			continue
+		}
+		// A timer can become due after rows has waited for the workers.
+		if last := &rows[len(rows)-1]; last.State != trigger.StateWaiting && !last.State.Live() {
+			return last
 		}
 	}
 	require.FailNow(w.t, "the trigger has not fired", "%s: %v", name, w.Kinds(w.t))
