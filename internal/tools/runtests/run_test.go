@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +19,8 @@ func inModule(t *testing.T, files map[string]string) {
 	t.Helper()
 	tier.Slow(t)
 	t.Chdir(t.TempDir())
+	disablesCache := func(flag string) bool { return strings.HasPrefix(flag, "-count=") || strings.HasPrefix(flag, "-exec=") }
+	t.Setenv("GOFLAGS", strings.Join(slices.DeleteFunc(strings.Fields(os.Getenv("GOFLAGS")), disablesCache), " "))
 	files["go.mod"] = "module " + module + "\n\ngo 1.26.0\n"
 	for name, text := range files {
 		require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o700))
