@@ -27,6 +27,7 @@ func TestAColleagueIsInvitedAndRevoked(t *testing.T) {
 	maria.CheckAccessible()
 	maria.Click("a", "Continue")
 	maria.At(to("boards", workspace.Board))
+	maria.See(".live", "Live") // after the revocation, the server would reject her stream
 
 	admin.Click(`[aria-label="Revoke Maria"]`, "")
 	admin.See("h1", "Revoke the token “Maria”?")
