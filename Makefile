@@ -57,7 +57,7 @@ RUNTESTS := $(FAST) go build -buildvcs=false -o bin/test/runtests ./internal/too
 
 .PHONY: test
 test: export RAPID_SEED ?= 1
-test: ## All suites, the random ones with fixed seeds; installs what they need
+test: ## All suites, the random ones with fixed seeds; installs what they need (STEP, PACKAGES, TESTS, JITTER=seed, CACHE=off)
 	@$(RUNTESTS) -step '$(STEP)' -packages '$(PACKAGES)' -tests '$(TESTS)' -jitter '$(JITTER)' -cache '$(CACHE)'
 
 .PHONY: soak

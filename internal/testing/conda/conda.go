@@ -21,8 +21,19 @@ var ErrNoInstaller = errors.New("there is no micromamba, mamba or conda to insta
 // Program is a program that is present, or that can be installed.
 type Program struct {
 	Path string
-	// Installer is the command that creates Path. It is nil if the program is present.
-	Installer []string
+	// Missing is set if Install has to create Path.
+	Missing bool
+
+	dir       string   // of the environment
+	installer []string // the command that creates the environment
+}
+
+// unfinished returns the path of a file that exists from the start of an installation until its success.
+func unfinished(dir string) string { return dir + ".unfinished" }
+
+func exists(path string) bool {
+	_, err := os.Stat(path) //nolint:gosec // the tester chooses the version in the path
+	return err == nil
 }
 
 // Mongod returns the mongod in the PATH, or else conda-forge's.
@@ -57,13 +68,13 @@ func find(command, name, spec string) (Program, error) {
 	}
 	dir := filepath.Join(cache, "triggerd-"+name)
 	path := filepath.Join(dir, "bin", command)
-	if _, err := os.Stat(path); err == nil { //nolint:gosec // the tester chooses the version
+	if exists(path) && !exists(unfinished(dir)) {
 		return Program{Path: path}, nil
 	}
 	for _, conda := range []string{"micromamba", "mamba", "conda"} {
 		if _, err := exec.LookPath(conda); err == nil {
 			installer := []string{conda, "create", "--yes", "--prefix", dir, "--override-channels", "--channel", "conda-forge", spec}
-			return Program{Path: path, Installer: installer}, nil
+			return Program{Path: path, Missing: true, dir: dir, installer: installer}, nil
 		}
 	}
 	return Program{}, fmt.Errorf("%s is missing, and %w", command, ErrNoInstaller)
@@ -71,13 +82,16 @@ func find(command, name, spec string) (Program, error) {
 
 // Install installs the program unless it is present.
 func (p Program) Install(ctx context.Context) error {
-	if p.Installer == nil {
+	if !p.Missing {
 		return nil
 	}
-	fmt.Fprintln(os.Stderr, "installing", p.Path)
-	out, err := exec.CommandContext(ctx, p.Installer[0], p.Installer[1:]...).CombinedOutput() //nolint:gosec // built by find
+	err := errors.Join(os.MkdirAll(filepath.Dir(p.dir), 0o700), os.WriteFile(unfinished(p.dir), nil, 0o600), os.RemoveAll(p.dir))
 	if err != nil {
-		return fmt.Errorf("install %s with %s: %w\n%s", filepath.Base(p.Path), p.Installer[0], err, out)
+		return fmt.Errorf("install %s: %w", p.Path, err)
 	}
-	return nil
+	out, err := exec.CommandContext(ctx, p.installer[0], p.installer[1:]...).CombinedOutput() //nolint:gosec // built by find
+	if err != nil {
+		return fmt.Errorf("install %s with %s: %w\n%s", p.Path, p.installer[0], err, out)
+	}
+	return os.Remove(unfinished(p.dir))
 }

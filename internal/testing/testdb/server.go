@@ -223,6 +223,9 @@ func Mongod(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if program.Missing {
+		fmt.Fprintln(os.Stderr, "installing", program.Path)
+	}
 	return program.Path, program.Install(ctx)
 }
 

@@ -14,8 +14,11 @@ import (
 	"syscall"
 )
 
-// errReported means that the reason was printed already.
-var errReported = errors.New("reported")
+var (
+	// errReported means that the reason was printed already.
+	errReported    = errors.New("reported")
+	errInterrupted = errors.New("interrupted")
+)
 
 func main() {
 	var o options
@@ -28,7 +31,13 @@ func main() {
 	flag.Parse()
 	o.cores = runtime.GOMAXPROCS(0)
 
-	if err := run(o, *prepareOnly); err != nil {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	err := run(ctx, o, *prepareOnly)
+	if ctx.Err() != nil {
+		err = errInterrupted
+	}
+	stop()
+	if err != nil {
 		if !errors.Is(err, errReported) {
 			fmt.Fprintln(os.Stderr, "make test:", err)
 		}
@@ -36,9 +45,7 @@ func main() {
 	}
 }
 
-func run(o options, prepareOnly bool) error {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
+func run(ctx context.Context, o options, prepareOnly bool) error {
 	if err := o.check(); err != nil {
 		return err
 	}
@@ -50,10 +57,7 @@ func run(o options, prepareOnly bool) error {
 
 	results := runSteps(ctx, o, o.selected(), os.Stdout)
 	fmt.Print(summary(o, results))
-	if ctx.Err() != nil {
-		return errors.New("interrupted: the summary is incomplete")
-	}
-	if !hasSandbox(ctx) {
+	if ctx.Err() == nil && !hasSandbox(ctx) {
 		fmt.Println("This machine can't have a sandbox, so only the refusal of --sandbox was tested.")
 	}
 	if !allPassed(results) {

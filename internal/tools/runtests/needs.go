@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"strings"
 )
@@ -63,11 +64,11 @@ type machine struct {
 	freeMB    int
 }
 
-// download is something that the tests need, and the commands that fetch it.
+// download is something that the tests need, and how to fetch it.
 type download struct {
-	what     string
-	mb       int
-	commands [][]string
+	what    string
+	mb      int
+	install func(ctx context.Context) error // nil if a step fetches it
 }
 
 // plan is what `make test` does before the first test.
@@ -128,9 +129,9 @@ func missingConda(os string, missing []condaProgram) string {
 	}
 	text := "The tests need " + strings.Join(names, " and ") + " in the PATH, or else micromamba, mamba or conda to install what is missing."
 	if os == "darwin" {
-		text += " Run\n\n    brew install micromamba"
+		return text + " Run\n\n    brew install micromamba"
 	}
-	return text
+	return text + " See https://mamba.readthedocs.io for micromamba."
 }
 
 func (p plan) totalMB() (total int) {

@@ -47,7 +47,7 @@ The tests need ps, zsh. On Debian, run
 
     sudo apt-get update && sudo apt-get install -y procps zsh
 
-The tests need mongod and Node.js 20 or later in the PATH, or else micromamba, mamba or conda to install what is missing.
+The tests need mongod and Node.js 20 or later in the PATH, or else micromamba, mamba or conda to install what is missing. See https://mamba.readthedocs.io for micromamba.
 
 The tests need about 3000 MB of free disk space, and there are 100 MB.
 
@@ -117,6 +117,8 @@ func TestUnreachable(t *testing.T) {
 	require.NoError(t, err)
 	defer func() { require.NoError(t, listener.Close()) }()
 	require.Empty(t, unreachable(t.Context(), "mongodb://"+listener.Addr().String()+"/?directConnection=true"))
+
+	require.Equal(t, []string{"TRIGGERD_TEST_MONGO_URI must begin with mongodb:// or mongodb+srv://."}, unreachable(t.Context(), "127.0.0.1:1"))
 
 	obstacles := unreachable(t.Context(), "mongodb://me:s3cret@127.0.0.1:1/")
 	require.Equal(t, []string{"TRIGGERD_TEST_MONGO_URI names 127.0.0.1:1, where no server listens. Start that server, or unset the variable."}, obstacles)

@@ -48,17 +48,30 @@ func prepare(ctx context.Context) error {
 		return err
 	}
 	for _, d := range p.downloads {
+		if d.install == nil {
+			continue
+		}
 		fmt.Println("-- installing", d.what)
-		for _, command := range d.commands {
-			if out, err := newCommand(ctx, command...).CombinedOutput(); err != nil {
-				return fmt.Errorf("install %s: %w\n%s", d.what, err, out)
-			}
+		if err := d.install(ctx); err != nil {
+			return err
 		}
 	}
 	if obstacles := brokenTools(ctx); len(obstacles) > 0 { // among those that are new
 		return errors.New(strings.Join(obstacles, "\n"))
 	}
 	return nil
+}
+
+// inTurn returns a function that runs commands, and shows the output only of one that fails.
+func inTurn(commands ...[]string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for _, command := range commands {
+			if out, err := newCommand(ctx, command...).CombinedOutput(); err != nil {
+				return fmt.Errorf("%s: %w\n%s", strings.Join(command, " "), err, out)
+			}
+		}
+		return nil
+	}
 }
 
 func newCommand(ctx context.Context, args ...string) *exec.Cmd {
@@ -104,17 +117,17 @@ func survey(ctx context.Context) (machine, error) {
 		return m, err
 	}
 	if downloads := missingModules(ctx); downloads != nil {
-		m.downloads = append(m.downloads, download{what: "Go modules, in Go's cache", mb: 500, commands: downloads})
+		m.downloads = append(m.downloads, download{what: "Go modules, in Go's cache", mb: 500, install: inTurn(downloads...)})
 	}
 	if !succeeds(ctx, installNPM, "--check") {
-		m.downloads = append(m.downloads, download{what: "npm packages, in bin/npm (a download of 42 MB)", mb: 10, commands: [][]string{{installNPM}}})
+		m.downloads = append(m.downloads, download{what: "npm packages, in bin/npm (a download of 42 MB)", mb: 10, install: inTurn([]string{installNPM})})
 	}
 	if uri := os.Getenv(envMongoURI); uri != "" {
 		m.obstacles = append(m.obstacles, unreachable(ctx, uri)...)
 	} else if image := missingImage(ctx); image != "" { // the step pulls it, or else uses mongod
 		m.downloads = append(m.downloads, download{what: "the Docker image " + image + ", when the tests start", mb: 900})
 	}
-	return m, ctx.Err() // after an interrupt, every probe has failed
+	return m, ctx.Err() // after an interrupt, all probes have failed
 }
 
 // note records the result of looking for a program that conda-forge has.
@@ -124,9 +137,9 @@ func (m *machine) note(p condaProgram, found conda.Program, err error) error {
 		m.withoutConda = append(m.withoutConda, p)
 	case err != nil:
 		return err
-	case found.Installer != nil:
+	case found.Missing:
 		what := p.name + " from conda-forge, as " + found.Path
-		m.downloads = append(m.downloads, download{what: what, mb: p.mb, commands: [][]string{found.Installer}})
+		m.downloads = append(m.downloads, download{what: what, mb: p.mb, install: found.Install})
 	}
 	return nil
 }
@@ -165,8 +178,11 @@ func missingImage(ctx context.Context) string {
 	return image
 }
 
-// unreachable returns an obstacle if the URI names hosts, and none of them accepts a connection.
+// unreachable returns an obstacle if the URI is none, or if none of its hosts accepts a connection.
 func unreachable(ctx context.Context, uri string) []string {
+	if !strings.HasPrefix(uri, "mongodb://") && !strings.HasPrefix(uri, "mongodb+srv://") {
+		return []string{envMongoURI + " must begin with mongodb:// or mongodb+srv://."}
+	}
 	parsed, err := url.Parse(uri)
 	if err != nil || parsed.Scheme != "mongodb" { // only the driver can judge the other forms
 		return nil

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -16,6 +17,7 @@ type result struct {
 
 	finished, tested, cached int // packages; tested ones have passed at least one test
 	failures                 []failure
+	started                  []string // tests and subtests, which go test names only with -v
 	failedTests              []string // of the package whose output is being read
 }
 
@@ -30,6 +32,8 @@ func (r *result) record(line string) {
 	fields := strings.Fields(line)
 	switch {
 	case len(fields) < 2:
+	case strings.HasPrefix(line, "=== RUN "):
+		r.started = append(r.started, fields[len(fields)-1])
 	case strings.HasPrefix(line, "--- FAIL: "): // the lines of subtests are indented
 		r.failedTests = append(r.failedTests, fields[2])
 	case strings.HasPrefix(line, "FAIL\t"):
@@ -76,11 +80,14 @@ func summary(o options, results []result) string {
 	text.WriteString("\n== summary\n")
 	for _, r := range results {
 		outcome := "passed"
-		if r.err != nil {
+		stoppedWithoutFailure := errors.Is(r.err, errInterrupted) && len(r.failures) == 0
+		if stoppedWithoutFailure {
+			outcome = "stopped"
+		} else if r.err != nil {
 			outcome = "FAILED"
 			repeats = append(repeats, o.repeats(r)...)
 		}
-		fmt.Fprintf(&text, "%-10s %s %8s   packages: %d", r.step.name, outcome, r.took.Round(time.Second), r.finished)
+		fmt.Fprintf(&text, "%-10s %-7s %7s   packages: %d", r.step.name, outcome, r.took.Round(time.Second), r.finished)
 		if r.cached > 0 {
 			fmt.Fprintf(&text, ", from the cache: %d", r.cached)
 		}
@@ -95,21 +102,33 @@ func summary(o options, results []result) string {
 	return text.String()
 }
 
-// repeats returns a command for each failed package of a step, or for the step if it failed in another way.
+// repeats returns a command for each failed package of a step, or the step's own command if it failed in another way.
 func (o options) repeats(r result) (commands []string) {
-	base := "make test STEP=" + r.step.name
-	if o.jitter != "" {
-		base += " JITTER=" + o.jitter
+	o.step = r.step.name
+	if len(r.failures) == 0 {
+		return []string{o.commandLine()}
 	}
 	for _, f := range r.failures {
-		command := base + " PACKAGES=" + r.step.relative(f.pkg)
-		if len(f.tests) > 0 {
-			command += " TESTS='" + strings.Join(f.tests, " ") + "'"
-		}
-		commands = append(commands, command)
-	}
-	if len(commands) == 0 {
-		return []string{base}
+		o.packages = r.step.relative(f.pkg)
+		o.tests = strings.Join(f.tests, " ")
+		commands = append(commands, o.commandLine())
 	}
 	return commands
+}
+
+func (o options) commandLine() string {
+	words := []string{"make", "test"}
+	add := func(name, value string) {
+		if strings.Contains(value, " ") {
+			value = "'" + value + "'"
+		}
+		if value != "" {
+			words = append(words, name+"="+value)
+		}
+	}
+	add("STEP", o.step)
+	add("JITTER", o.jitter)
+	add("PACKAGES", o.packages)
+	add("TESTS", o.tests)
+	return strings.Join(words, " ")
 }

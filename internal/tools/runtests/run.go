@@ -44,7 +44,10 @@ func runSteps(ctx context.Context, o options, selected []step, out io.Writer) (r
 		fmt.Fprintf(out, "\n== step %d of %d, %s: %s\n", i+1, len(selected), s.name, s.about)
 		began := time.Now()
 		res := result{step: s}
-		if res.err = r.runStep(ctx, &res); res.err != nil {
+		res.err = r.runStep(ctx, &res)
+		if ctx.Err() != nil {
+			res.err = errInterrupted
+		} else if res.err != nil {
 			fmt.Fprintf(out, "== %s failed: %v\n", s.name, res.err)
 		}
 		res.took = time.Since(began)
@@ -66,7 +69,7 @@ func (r *runner) runStep(ctx context.Context, res *result) error {
 			env = append(env, "TRIGGERD_TEST_BINARY="+path)
 		}
 	}
-	if s.database {
+	if s.database && ctx.Err() == nil {
 		if err := r.build(ctx, testdbPath, "./internal/testing/testdb/start"); err != nil {
 			return err
 		}
@@ -76,8 +79,13 @@ func (r *runner) runStep(ctx context.Context, res *result) error {
 	if err := r.follow(cmd, packages, res); err != nil {
 		return err
 	}
+	for name := range strings.FieldsSeq(r.tests) {
+		if !slices.Contains(res.started, name) {
+			return fmt.Errorf("there is no test %s: check STEP, PACKAGES and TESTS", name)
+		}
+	}
 	if res.tested == 0 {
-		return errors.New("no test ran: check STEP, PACKAGES and TESTS")
+		return errors.New("no test ran: check STEP and PACKAGES")
 	}
 	return nil
 }
@@ -93,7 +101,11 @@ func (r *runner) newCommand(ctx context.Context, dir string, args ...string) *ex
 
 // list returns the import paths of a step's packages, in the order in which go test reports them.
 func (r *runner) list(ctx context.Context, s step) ([]string, error) {
-	out, err := r.newCommand(ctx, s.dir, append([]string{"go", "list", "-e", "-find"}, s.packages...)...).Output()
+	args := []string{"go", "list", "-find"}
+	if r.packages == "" { // a package that is broken must not keep the others from running
+		args = append(args, "-e")
+	}
+	out, err := r.newCommand(ctx, s.dir, append(args, s.packages...)...).Output()
 	if err != nil {
 		return nil, fmt.Errorf("list the packages: %w", err)
 	}

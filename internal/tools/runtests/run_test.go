@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -73,6 +74,18 @@ To repeat each failure:
 `, summary(options{jitter: "7"}, results))
 }
 
+func TestRunSteps_FailsForATestThatDoesNotExist(t *testing.T) {
+	inModule(t, map[string]string{"internal/tools/wholepath/p_test.go": passingTest})
+	for tests, passes := range map[string]bool{"TestPasses": true, "TestPasses TestTypo": false, "TestPasses/typo": false} {
+		o := options{step: "wholepath", tests: tests}
+		results := runSteps(t.Context(), o, o.selected(), io.Discard)
+		require.Equal(t, passes, allPassed(results), tests)
+		if !passes {
+			require.Regexp(t, "\n    make test STEP=wholepath TESTS='?"+tests+"'?\n", summary(o, results))
+		}
+	}
+}
+
 func TestRunSteps_UsesTheCacheOnlyWithTheSameTools(t *testing.T) {
 	inModule(t, map[string]string{"p/p_test.go": passingTest})
 	isCached := func(o options) bool {
@@ -123,7 +136,7 @@ func TestOptions(t *testing.T) {
 	require.Len(t, options{cores: 2}.selected(), 4)
 	require.Equal(t, "bin/test/testdb -port 27118 go test -vet=off -timeout 60m -skip tools-a1 -p 3 -parallel 4 ./...", command(options{cores: 2, toolsID: "a1"}))
 	require.Contains(t, command(options{cores: 8}), " -p 9 -parallel 16 ")
-	require.Contains(t, command(options{cores: 2, packages: "./a", tests: "TestOne/sub TestThree"}), " -count=1 -run ^TestOne$/^sub$|^TestThree$ -p 3 -parallel 4 ./a")
+	require.Contains(t, command(options{cores: 2, packages: "./a", tests: "TestOne/sub TestThree"}), " -count=1 -run ^TestOne$/^sub$|^TestThree$ -p 3 -parallel 4 -v ./a")
 	require.Contains(t, command(options{cores: 2, step: "race", packages: "./a"}), " -race ")
 
 	require.ErrorContains(t, options{step: "web"}.check(), `STEP: there is no step "web"; the steps are suites, browser, wholepath, race`)

@@ -112,9 +112,11 @@ func (o options) selected() []step {
 	if o.packages != "" {
 		s.packages = strings.Fields(o.packages)
 		s.except = nil
+		s.about = o.packages
 	}
 	if o.tests != "" {
 		s.run = runPattern(o.tests)
+		s.flags = append(s.flags, "-v") // shows whether each name exists
 	}
 	return []step{s}
 }

@@ -20,7 +20,7 @@ func hasSandbox(ctx context.Context) bool {
 // brokenTools returns an obstacle for each program that is installed, but would make the tests fail.
 func brokenTools(ctx context.Context) (obstacles []string) {
 	server, err := conda.Mongod()
-	isInstalled := err == nil && server.Installer == nil
+	isInstalled := err == nil && !server.Missing
 	if isInstalled && !succeeds(ctx, server.Path, "--version") {
 		obstacles = append(obstacles, server.Path+" does not run on this machine. Put a mongod that does into the PATH.")
 	}
