@@ -50,6 +50,10 @@ type Card struct {
 	EditedAt time.Time `json:"edited_at,omitempty,omitzero"`
 	// EditedBy is who last changed the title or the body. It has no ID if the tracker does not say.
 	EditedBy Actor `json:"edited_by,omitempty,omitzero"`
+	// ActiveAt is the time of the latest activity, which postpones a trigger with idle.
+	ActiveAt time.Time `json:"active_at,omitempty,omitzero"`
+	// Due is the card's due date, such as 2027-03-31. It has no time and no zone.
+	Due string `json:"due,omitempty"`
 	// Labels and Assignees keep the spelling in which they were added. No two entries
 	// are equal under Fold.
 	Labels    []string `json:"labels,omitempty"`

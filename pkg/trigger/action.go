@@ -21,6 +21,7 @@ type CardAction struct {
 	Unassign     []string `json:"unassign,omitempty" maxItems:"100" maxLength:"255" doc:"people to unassign"`
 	Comment      string   `json:"comment,omitempty" maxLength:"4096" format:"multiline" doc:"a comment to add"`
 	Create       *NewCard `json:"create,omitempty" doc:"a new card; the trigger needs no card of its own for it"`
+	Due          string   `json:"due,omitempty" maxLength:"4096" doc:"the card's due date: a time from the event such as 3d, a date such as 2027-03-31, or none"`
 }
 
 // NewCard is the card that an action creates.
@@ -31,11 +32,15 @@ type NewCard struct {
 	Body    string   `json:"body,omitempty" maxLength:"4096" format:"multiline" doc:"the description"`
 	Labels  []string `json:"labels,omitempty" maxItems:"100" maxLength:"255" doc:"the labels"`
 	Links   []string `json:"links,omitempty" maxItems:"50" maxLength:"255" doc:"the links, such as a pull request's URL"`
+
+	Assignees  []string `json:"assignees,omitempty" maxItems:"100" maxLength:"255" doc:"the people to assign"`
+	Issue      bool     `json:"issue,omitempty" doc:"open an issue on the board's tracker, which the card follows. Only for a schedule without a board"`
+	Repository string   `json:"repository,omitempty" maxLength:"255" doc:"with issue: the repository, or Linear's team. Required unless the connection names exactly one"`
 }
 
 // EditsCard reports whether the action changes the trigger's card. a may be nil.
 func (a *CardAction) EditsCard() bool {
-	return a != nil && (a.Move != "" || a.Comment != "" || len(a.AddLabels)+len(a.RemoveLabels)+len(a.Assign)+len(a.Unassign) > 0)
+	return a != nil && (a.Move != "" || a.Comment != "" || a.Due != "" || len(a.AddLabels)+len(a.RemoveLabels)+len(a.Assign)+len(a.Unassign) > 0)
 }
 
 // Clone returns a deep copy, or nil for nil.
@@ -50,6 +55,7 @@ func (a *CardAction) Clone() *CardAction {
 	if a.Create != nil {
 		out.Create = new(*a.Create)
 		out.Create.Labels = slices.Clone(a.Create.Labels)
+		out.Create.Assignees = slices.Clone(a.Create.Assignees)
 		out.Create.Links = slices.Clone(a.Create.Links)
 	}
 	return &out
@@ -73,11 +79,13 @@ func (a *CardAction) Texts() iter.Seq2[string, *string] {
 		each("assign", a.Assign)
 		each("unassign", a.Unassign)
 		one("comment", &a.Comment)
+		one("due", &a.Due)
 		if c := a.Create; c != nil {
 			one("create.column", &c.Column)
 			one("create.title", &c.Title)
 			one("create.body", &c.Body)
 			each("create.labels", c.Labels)
+			each("create.assignees", c.Assignees)
 			each("create.links", c.Links)
 		}
 	}

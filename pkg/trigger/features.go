@@ -38,7 +38,31 @@ var readsRunDetail = lazyregexp.MustCompile(`(?s)\$\{.*\brun[\s)]*\.\s*detail\b`
 const FeatureGitHub = "github"
 
 // knownFeatures are the event and subscription features of this version.
-var knownFeatures = map[string]bool{featureWhen: true, featureComments: true, featureRunDetail: true, featureExpressions: true, featureEffects: true, featureLimits: true, featureSchedule: true, featureOutsiders: true, featureWaits: true, featureOrder: true, featureLinks: true, featurePulls: true, featureReviewed: true, featureRounds: true, featurePayloads: true, featureCommands: true, featureLeave: true, featureActions: true, featureCardInArgs: true, featureVars: true, FeatureGitHub: true, FeatureEvents: true, FeatureTrackers: true}
+var knownFeatures = map[string]bool{
+	featureActions:     true,
+	featureCardInArgs:  true,
+	featureCommands:    true,
+	featureComments:    true,
+	featureEffects:     true,
+	FeatureEvents:      true,
+	featureExpressions: true,
+	FeatureGitHub:      true,
+	featureLeave:       true,
+	featureLimits:      true,
+	featureLinks:       true,
+	featureOrder:       true,
+	featureOutsiders:   true,
+	featurePayloads:    true,
+	featurePulls:       true,
+	featureReviewed:    true,
+	featureRounds:      true,
+	featureRunDetail:   true,
+	featureSchedule:    true,
+	FeatureTrackers:    true,
+	featureVars:        true,
+	featureWaits:       true,
+	featureWhen:        true,
+}
 
 // UnknownFeatureError says that an event or a subscription needs a newer version.
 // The replica then leaves the tenant to others; the event does not count as failed.

@@ -70,6 +70,10 @@ type SubscriptionSpec struct {
 	// For and WaitForBlockers make rows wait (StateWaiting).
 	For             string `json:"for,omitempty" maxLength:"63" doc:"fire once when the conditions have held this long without a break, such as 90m or 3d"`
 	WaitForBlockers bool   `json:"wait_for_blockers,omitempty" doc:"the launch waits until the cards that block its card are finished or deleted"`
+	// Idle is For, except that activity on the card postpones it.
+	Idle string `json:"idle,omitempty" maxLength:"63" doc:"like for, but a change or comment by a person or a run postpones it. With a schedule: only cards without activity for this long"`
+	// Digest needs a schedule with a board.
+	Digest bool `json:"digest,omitempty" doc:"with a schedule and a board: send one launch that lists the matching cards, instead of one for each card"`
 	// Order makes rows wait, too.
 	Order Order `json:"order,omitempty" enum:"card,trigger" doc:"send launches in the order of their events, each after the one before was accepted. card: those of each card; trigger: all"`
 	// OnLeave has no fixed default: see LeavePolicy.
