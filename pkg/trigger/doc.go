@@ -6,10 +6,16 @@
 // functions. Nothing here runs by itself. Only Decide does I/O: it repeats a decision
 // until no other write comes between its read and its write.
 //
-// Where to begin:
-//   - To run triggers in your own program, see package engine and its example.
-//   - To start your own kind of bot, implement Launcher.
-//   - To keep the data elsewhere, implement Store, and let package storetest check it.
+// A program that embeds the engine needs only these names:
+//   - [Tenant], [Bot] with [BotSpec], and [Subscription] with [SubscriptionSpec] and [EventFilter]
+//     are its configuration. It saves them in a [Table] of the [Store].
+//   - [Launcher] is its own kind of bot, which gets a [LaunchRequest], and returns [Launched] or a
+//     [LaunchError]. [LaunchBody] is the JSON in the request.
+//   - [Effect] is a stored launch, and [Settle] the result of an attempt.
+//   - [Sealer] encrypts secrets. Package seal implements it.
+//
+// Package engine has an example. The other names are for the engine and for stores. To keep the data
+// elsewhere, implement Store, and let package storetest check it.
 //
 // Package match decides which events fire a subscription. Package ops has what
 // operators do: replay, discard, pause, explain.

@@ -34,6 +34,10 @@ type Subscription struct {
 	Failing      string    `json:"failing,omitempty"`
 	FailingSince time.Time `json:"failing_since,omitempty,omitzero"`
 
+	// ChangedBy and ChangedAt say who last saved the spec, and when. A pause changes neither.
+	ChangedBy string    `json:"changed_by,omitempty"`
+	ChangedAt time.Time `json:"changed_at,omitempty,omitzero"`
+
 	// Requires names features that a replica must know to serve the subscription.
 	Requires  []string  `json:"requires,omitempty"`
 	UpdatedAt time.Time `json:"updated_at"`

@@ -233,6 +233,8 @@ type Replica struct {
 	At       time.Time `json:"at"`
 	// SendsKeys is set by versions that send Effect.Key. Older ones send the row's id.
 	SendsKeys bool `json:"sends_keys,omitempty"`
+	// SealKeyIDs has the ids of the replica's seal keys, separated by spaces. They are no secret.
+	SealKeyIDs string `json:"seal_key_ids,omitempty"`
 	// The rest is for people.
 	StartedAt time.Time `json:"started_at,omitempty,omitzero"`
 	Version   string    `json:"version,omitempty"`

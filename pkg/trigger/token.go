@@ -35,6 +35,35 @@ type Token struct {
 	// Invitation is set until a person accepts it. Until then Hash matches no API token, and ExpiresAt
 	// is the end of the invitation.
 	Invitation bool `json:"invitation,omitempty"`
+	// OtherTenants has the further tenants of a person's session. Older replicas allow only TenantID.
+	OtherTenants *Grants `json:"other_tenants,omitempty"`
+}
+
+// Grant is a role in one tenant.
+type Grant struct {
+	Tenant string `json:"tenant"`
+	Role   Role   `json:"role" enum:"editor,viewer"`
+}
+
+// Grants is a list of grants. Structs refer to it by pointer, so that they stay comparable.
+type Grants []Grant
+
+// All returns the grants. g may be nil.
+func (g *Grants) All() []Grant {
+	if g == nil {
+		return nil
+	}
+	return *g
+}
+
+// RoleIn returns the role that is granted in a tenant, or "". g may be nil.
+func (g *Grants) RoleIn(tenantID string) Role {
+	for _, grant := range g.All() {
+		if grant.Tenant == tenantID {
+			return grant.Role
+		}
+	}
+	return ""
 }
 
 // tokenKept is how long an expired token is kept, for the log of who changed what.
