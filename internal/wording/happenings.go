@@ -43,6 +43,9 @@ var Happenings = []struct {
 	{"a run", []tracker.Kind{trigger.KindRunLost}, "is lost"},
 	{"a run", []tracker.Kind{trigger.KindRunNeedsInput}, "needs input"},
 	{"a bot", []tracker.Kind{trigger.KindBotPaused}, "is paused"},
+	{"a problem", trigger.ProblemKinds(), "opens or clears"},
+	{"a problem", []tracker.Kind{trigger.KindProblemOpened}, "opens"},
+	{"a problem", []tracker.Kind{trigger.KindProblemCleared}, "clears"},
 }
 
 // ACard is the subject of the events of cards.

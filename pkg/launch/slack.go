@@ -89,6 +89,9 @@ func slackCard(card *trigger.LaunchCard) string {
 // slackMessage says in words what happened.
 func slackMessage(body *trigger.LaunchBody) string {
 	card := slackCard(body.Card)
+	if problem := body.Event.Problem; problem != nil {
+		return slackProblem(body.Event.Kind, problem)
+	}
 	if trigger.IsEffectEvent(body.Event.Kind) {
 		var report trigger.EffectReport
 		if json.Unmarshal([]byte(body.Event.Payload), &report) == nil {

@@ -45,6 +45,8 @@ type Event struct {
 	// LateComment is the comment of a custom event that had no card on arrival. It is added once an earlier
 	// event's action has created the card.
 	LateComment string `json:"late_comment,omitempty"`
+	// Problem is set on the events of ProblemKinds.
+	Problem *Problem `json:"problem,omitempty"`
 	// Commanded is not stored. It is the command of the subscription for which Effect.EventFor has returned the event.
 	Commanded string `json:"-"`
 	// Undecodable is the error if the stored event can't be read. Then only tenant

@@ -53,6 +53,7 @@ var knownFeatures = map[string]bool{
 	featureOrder:       true,
 	featureOutsiders:   true,
 	featurePayloads:    true,
+	FeatureProblems:    true,
 	featurePulls:       true,
 	featureReviewed:    true,
 	featureRounds:      true,
@@ -150,6 +151,9 @@ func (s *Subscription) features() (list []string) {
 	}
 	if s.fieldReading(customFields) != "" {
 		list = append(list, FeatureEvents)
+	}
+	if s.fieldReading(problemField) != "" {
+		list = append(list, FeatureProblems)
 	}
 	if s.PayloadField() != "" {
 		list = append(list, featurePayloads)

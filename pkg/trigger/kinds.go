@@ -72,6 +72,7 @@ var eventKinds = []struct {
 		[]tracker.Kind{KindEffectFailed, KindEffectReconcile, KindEffectHeld, KindRunSucceeded, KindRunFailed, KindRunLost, KindRunNeedsInput, KindBotPaused},
 		KindInfo{Source: SourceCustom, Selectable: true, OptIn: true, Report: true, TriggerFeature: featureEffects},
 	},
+	{ProblemKinds(), KindInfo{Source: SourceCustom, Selectable: true, OptIn: true, EventFeature: FeatureProblems, TriggerFeature: FeatureProblems}},
 	{[]tracker.Kind{KindTimerStarted}, KindInfo{Source: SourceCustom, HasCard: true, OptIn: true, EventFeature: featureWaits}},
 	{[]tracker.Kind{KindScheduleDue, KindSubscriptionRun}, KindInfo{Source: SourceCustom, OptIn: true}},
 	{[]tracker.Kind{KindDelivery}, KindInfo{Source: SourceCustom, OptIn: true, EventFeature: FeatureTrackers}},

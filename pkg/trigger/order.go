@@ -89,5 +89,7 @@ func (e *Effect) Ordered(s *Subscription) bool {
 			released = false
 		}
 	}
-	return e.OrderKey != "" && (e.Job() == JobEvent || s != nil && s.Order != "") && !released
+	alwaysOrdered := e.Job() == JobEvent || (e.Job().ForBot() && IsProblemEvent(e.Event.Kind))
+	hasOrder := s != nil && s.Order != ""
+	return e.OrderKey != "" && (alwaysOrdered || hasOrder) && !released
 }

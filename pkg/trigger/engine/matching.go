@@ -180,6 +180,9 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if link := m.CreatedLink(e); link != "" && row.OrderKey == "" && t.finder.HasLines() {
 			row.OrderKey = trigger.LinkOrderKey(link)
 		}
+		if isAlert := e.Problem != nil && row.Job().ForBot(); isAlert && row.OrderKey == "" && t.finder.HasLines() {
+			row.OrderKey = s.ID + "/" + e.Problem.ID // a clearing must not overtake an opening that is being retried
+		}
 		if err != nil {
 			t.evalErrs.Add(1)
 		}

@@ -24,6 +24,9 @@ const stormMinutes = 5
 // perMinute returns how many matches of a subscription the storm guard allows in a
 // minute; 0 if it is off.
 func perMinute(s *trigger.Subscription) int {
+	if s.Alerts() { // a pause would silence the report of that pause
+		return 0
+	}
 	if s.MaxPerMinute == nil {
 		return trigger.MaxPerMinuteDefault
 	}

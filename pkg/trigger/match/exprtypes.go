@@ -91,6 +91,7 @@ var exprFields = map[string]map[string]*types.FieldType{
 		}, func(f *Facts) bool { return f.e.Notice != nil }),
 		"comment": field(commentType, func(f *Facts) any { return cmp.Or(f.e.Comment, noComment) }, func(f *Facts) bool { return f.e.Comment != nil }),
 		"command": field(commandType, func(f *Facts) any { return f.command() }, func(f *Facts) bool { return f.command().Name != "" }),
+		"problem": eventProblem,
 		"data":    field(cel.DynType, func(f *Facts) any { return f.data() }, func(f *Facts) bool { return len(f.e.Data) > 0 }),
 		"card":    textField(func(f *Facts) string { return f.e.Card }),
 		"before":  field(cardType, func(f *Facts) any { return &f.before }, func(f *Facts) bool { return f.e.Before != nil }),
@@ -108,6 +109,7 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"url":          textField(func(t *trigger.EffectReport) string { return t.URL }),
 		"text":         textField(func(t *trigger.EffectReport) string { return t.Text }),
 	},
+	"Problem": problemFields,
 	"Comment": {
 		"text": textField(func(c *tracker.CommentText) string { return c.Text }),
 		"url":  textField(func(c *tracker.CommentText) string { return c.URL }),
@@ -317,7 +319,7 @@ func (exprCost) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
 		most = tracker.CommentTextMaxBytes
 	case "body":
 		most = tracker.BodyMaxBytes
-	case "url", "repo", "name", "id", "error", "card":
+	case "url", "repo", "name", "id", "error", "summary", "card":
 		most = tracker.TextMaxBytes
 	case "column", "board", "from", "to", "kind", "source", "state", "reason", "result", "subscription", "bot", "projection":
 		most = tracker.LabelMaxBytes

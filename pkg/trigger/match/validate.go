@@ -67,6 +67,7 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 	f.checkSchedule(s)
 	f.checkWaits(s)
 	f.checkRounds(s)
+	f.checkAlerts(s)
 	f.checkLeave(s)
 	f.checkLists(s)
 	f.checkArgs("args", s.Args)
