@@ -6,7 +6,7 @@ import (
 )
 
 // slackProblem says that a problem has opened or cleared.
-func slackProblem(kind tracker.Kind, p *trigger.Problem) string {
+func slackProblem(kind tracker.Kind, p *trigger.ProblemReport) string {
 	if kind == trigger.KindProblemCleared {
 		return "*Cleared:* " + slackLine(p.Summary)
 	}

@@ -46,7 +46,7 @@ type Event struct {
 	// event's action has created the card.
 	LateComment string `json:"late_comment,omitempty"`
 	// Problem is set on the events of ProblemKinds.
-	Problem *Problem `json:"problem,omitempty"`
+	Problem *ProblemReport `json:"problem,omitempty"`
 	// Commanded is not stored. It is the command of the subscription for which Effect.EventFor has returned the event.
 	Commanded string `json:"-"`
 	// Undecodable is the error if the stored event can't be read. Then only tenant

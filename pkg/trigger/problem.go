@@ -9,7 +9,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// Kinds of events that report a Problem. They have no card.
+// Kinds of events that report a problem. They have no card.
 const (
 	KindProblemOpened  tracker.Kind = "triggerd.problem_opened"
 	KindProblemCleared tracker.Kind = "triggerd.problem_cleared"
@@ -23,7 +23,7 @@ const FeatureProblems = "problems"
 
 var problemField = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*problem\b`)
 
-// ProblemKinds lists the kinds of events that report a Problem.
+// ProblemKinds lists the kinds of events that report a problem.
 func ProblemKinds() []tracker.Kind { return []tracker.Kind{KindProblemOpened, KindProblemCleared} }
 
 // IsProblemEvent reports whether events of the kind are among ProblemKinds.
@@ -32,8 +32,8 @@ func IsProblemEvent(k tracker.Kind) bool { return k == KindProblemOpened || k ==
 // Alerts reports whether the subscription names one of ProblemKinds.
 func (s *SubscriptionSpec) Alerts() bool { return slices.ContainsFunc(s.On.Kinds, IsProblemEvent) }
 
-// Problem is an incident that needs an operator, such as all failed launches with one cause.
-type Problem struct {
+// ProblemReport describes an incident that needs an operator, such as all failed launches with one cause.
+type ProblemReport struct {
 	ID      string `json:"id" doc:"the same for each opening and clearing with this cause"`
 	Kind    string `json:"kind" doc:"as in get-status, or more if the limit of openings was reached"`
 	Summary string `json:"summary" doc:"what is wrong and why, on one line"`
@@ -56,8 +56,8 @@ type ProblemLedger struct {
 // AnnouncedProblem is a problem in a ProblemLedger.
 type AnnouncedProblem struct {
 	// Problem is as it was at its highest count.
-	Problem  Problem   `json:"problem"`
-	OpenedAt time.Time `json:"opened_at"`
+	Problem  ProblemReport `json:"problem"`
+	OpenedAt time.Time     `json:"opened_at"`
 	// Effect is the id of one of its failed or unconfirmed rows, if it has any.
 	Effect string `json:"effect,omitempty"`
 	// Ongoing is set while it is a lasting condition, such as a pause. Otherwise FailedAt is its latest failure.

@@ -180,6 +180,8 @@ type Receipt struct {
 	At         time.Time `json:"at"`
 	// Pull is set on the receipt of a pull request: the latest state that its tracker has reported.
 	Pull *tracker.PullRequest `json:"pull,omitempty"`
+	// Problems is set on the one receipt of a tenant's alerts.
+	Problems *ProblemLedger `json:"problems,omitempty"`
 }
 
 // Usage counts the launches of a tenant on one day (W13, limits).

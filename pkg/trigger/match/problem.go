@@ -10,7 +10,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var noProblem = &trigger.Problem{}
+var noProblem = &trigger.ProblemReport{}
 
 // eventProblem is event.problem.
 var eventProblem = field(types.NewObjectType("Problem"),
@@ -18,11 +18,11 @@ var eventProblem = field(types.NewObjectType("Problem"),
 	func(f *Facts) bool { return f.e.Problem != nil })
 
 var problemFields = map[string]*types.FieldType{
-	"id":      textField(func(p *trigger.Problem) string { return p.ID }),
-	"kind":    textField(func(p *trigger.Problem) string { return p.Kind }),
-	"summary": textField(func(p *trigger.Problem) string { return p.Summary }),
-	"url":     textField(func(p *trigger.Problem) string { return p.URL }),
-	"count":   field(cel.IntType, func(p *trigger.Problem) any { return types.Int(p.Count) }, func(p *trigger.Problem) bool { return p.Count != 0 }),
+	"id":      textField(func(p *trigger.ProblemReport) string { return p.ID }),
+	"kind":    textField(func(p *trigger.ProblemReport) string { return p.Kind }),
+	"summary": textField(func(p *trigger.ProblemReport) string { return p.Summary }),
+	"url":     textField(func(p *trigger.ProblemReport) string { return p.URL }),
+	"count":   field(cel.IntType, func(p *trigger.ProblemReport) any { return types.Int(p.Count) }, func(p *trigger.ProblemReport) bool { return p.Count != 0 }),
 }
 
 // checkAlerts rejects the settings with which a subscription would never hear of the problems that it names.
