@@ -23,6 +23,7 @@ import (
 // Schedule is a parsed schedule. Each of its sets has a bit for each value.
 type Schedule struct {
 	minutes, hours, days, months, weekdays uint64
+	monthDays                              monthDays
 	// everyDay is set if the day of the month or the weekday begins with *. A day then has to
 	// match both, and otherwise one of them.
 	everyDay bool
@@ -34,12 +35,13 @@ type Schedule struct {
 var fields = []struct {
 	name, values string
 	most         int
+	more         string
 }{
-	{"minute", "0 to 59", 59},
-	{"hour", "0 to 23", 23},
-	{"day of the month", "1 to 31", 31},
-	{"month", "1 to 12 or jan to dec", 12},
-	{"weekday", "0 to 7 or sun to sat", 6},
+	{"minute", "0 to 59", 59, ""},
+	{"hour", "0 to 23", 23, ""},
+	{"day of the month", "1 to 31", 31, ". L is the last day"},
+	{"month", "1 to 12 or jan to dec", 12, ""},
+	{"weekday", "0 to 7 or sun to sat", 6, ". mon#1 is the first Monday of the month, and friL the last Friday"},
 }
 
 var (
@@ -60,28 +62,16 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 	if len(parts) != len(fields) || strings.ContainsAny(text, "@=") {
 		return nil, errFields
 	}
-	for i, f := range fields {
-		alone := []string{"*", "*", "*", "*", "*"}
-		alone[i] = parts[i]
-		_, err := parser.Parse(strings.Join(alone, " "))
-		for part := range strings.SplitSeq(parts[i], ",") {
-			m := partForm.FindStringSubmatch(part)
-			// A step that is longer than the field would mean another one than people expect.
-			if step, _ := strconv.Atoi(append(m, "", "")[1]); err != nil || m == nil || step > f.most {
-				return nil, fmt.Errorf("the %s must be *, %s, or ranges, lists and steps of these: 1-5, 1,3 or */2", f.name, f.values)
+	s := &Schedule{everyDay: needsBothDays(parts), fixed: !strings.HasPrefix(parts[1], "*"), zone: zone}
+	for i, set := range []*uint64{&s.minutes, &s.hours, &s.days, &s.months, &s.weekdays} {
+		for _, entry := range s.monthDays.cut(i, parts[i]) {
+			values, ok := parseEntry(i, entry)
+			if !ok {
+				f := fields[i]
+				return nil, fmt.Errorf("the %s must be *, %s, or ranges, lists and steps of these: 1-5, 1,3 or */2%s", f.name, f.values, f.more)
 			}
+			*set |= values
 		}
-	}
-	parsed, err := parser.Parse(text)
-	if err != nil {
-		return nil, err
-	}
-	spec := parsed.(*robfig.SpecSchedule)
-	const values = 1<<60 - 1 // the parser marks * with a bit above
-	s := &Schedule{
-		minutes: spec.Minute & values, hours: spec.Hour, days: spec.Dom, months: spec.Month, weekdays: spec.Dow,
-		everyDay: strings.HasPrefix(parts[2], "*") || strings.HasPrefix(parts[4], "*"),
-		fixed:    !strings.HasPrefix(parts[1], "*"), zone: zone,
 	}
 	if s.first(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)).IsZero() {
 		return nil, errNever
@@ -89,9 +79,27 @@ func Parse(text string, zone *time.Location) (*Schedule, error) {
 	return s, nil
 }
 
-// yearsMax is the longest time between two dates of a schedule: 1 February is a Monday in
-// 2096, and then in 2108.
-const yearsMax = 13
+// parseEntry returns the set of values that one entry of a field's list names.
+func parseEntry(field int, entry string) (values uint64, ok bool) {
+	alone := []string{"*", "*", "*", "*", "*"}
+	alone[field] = entry
+	parsed, err := parser.Parse(strings.Join(alone, " "))
+	m := partForm.FindStringSubmatch(entry)
+	if err != nil || m == nil {
+		return 0, false
+	}
+	// A step that is longer than the field would mean another one than people expect.
+	if step, _ := strconv.Atoi(m[1]); step > fields[field].most {
+		return 0, false
+	}
+	spec := parsed.(*robfig.SpecSchedule)
+	const all = 1<<60 - 1 // the parser marks * with a bit above
+	return []uint64{spec.Minute, spec.Hour, spec.Dom, spec.Month, spec.Dow}[field] & all, true
+}
+
+// yearsMax is the longest time between two dates of a schedule: February has five Mondays in
+// 2072, and then in 2112.
+const yearsMax = 41
 
 // first returns the first date and time from `from` on that the schedule names. All of them are
 // in UTC here, and stand for what a clock shows. The result is zero if there is none.
@@ -124,7 +132,8 @@ func (s *Schedule) first(from time.Time) time.Time {
 }
 
 func (s *Schedule) namesDay(day time.Time) bool {
-	byDate, byWeekday := has(s.days, day.Day()), has(s.weekdays, int(day.Weekday()))
+	byDate := has(s.days, day.Day()) || s.monthDays.namesDate(day)
+	byWeekday := has(s.weekdays, int(day.Weekday())) || s.monthDays.namesWeekday(day)
 	if s.everyDay {
 		return byDate && byWeekday
 	}

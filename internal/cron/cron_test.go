@@ -73,9 +73,9 @@ func TestParse_Refuses(t *testing.T) {
 		"TZ=": "five fields", "TZ=UTC 0 9 * *": "five fields", "CRON_TZ=UTC 0 9 * * *": "five fields",
 		"60 9 * * *": "the minute must be *, 0 to 59", "*/0 * * * *": "the minute", "*/60 * * * *": "the minute", "*-5 * * * *": "the minute", "+5 * * * *": "the minute", "5/ * * * *": "the minute", "-1 * * * *": "the minute",
 		"0 24 * * *": "the hour must be *, 0 to 23", "0 9-8 * * *": "the hour", "0 9, * * *": "the hour", "0 ? * * *": "the hour", "0 9-10-11 * * *": "the hour",
-		"0 9 0 * *": "the day of the month must be *, 1 to 31", "0 9 L * *": "the day of the month",
+		"0 9 0 * *": "the day of the month must be *, 1 to 31", "0 9 L-2 * *": "the day of the month",
 		"0 9 * 13 *": "the month must be *, 1 to 12 or jan to dec", "0 9 * mon *": "the month",
-		"0 9 * * 8": "the weekday must be *, 0 to 7 or sun to sat", "0 9 * * 1-8": "the weekday", "0 9 * * 1-7/0": "the weekday", "0 9 * * 1-7/9": "the weekday", ", * * * *": "the minute", "0 9 * * mon#1": "the weekday", "0 9 * * 99999999999999999999": "the weekday",
+		"0 9 * * 8": "the weekday must be *, 0 to 7 or sun to sat", "0 9 * * 1-8": "the weekday", "0 9 * * 1-7/0": "the weekday", "0 9 * * 1-7/9": "the weekday", ", * * * *": "the minute", "0 9 * * mon#6": "the weekday", "0 9 * * 99999999999999999999": "the weekday",
 		"0 0 30 2 *": "never occurs", "0 0 31 2,4,6 *": "never occurs",
 	} {
 		_, err := cron.Parse(text, time.UTC)
