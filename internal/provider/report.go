@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -43,6 +44,8 @@ type Issue struct {
 	tracker.External
 	Title, Body string
 	Closed      bool
+	// Due is the due date, such as 2027-03-31, or "" for none. It is nil if the snapshot does not say.
+	Due *string
 	// Status is zero if the issue has none. An unknown status gets a column.
 	Status Status
 	// The Name of an assignee is the login. A label that stands for the status is not in Labels.
@@ -110,17 +113,18 @@ type Kind string
 
 // The kinds of actions.
 const (
-	Opened     Kind = "opened"
-	Labeled    Kind = "labeled"
-	Unlabeled  Kind = "unlabeled"
-	Assigned   Kind = "assigned"
-	Unassigned Kind = "unassigned"
-	Closed     Kind = "closed"
-	Reopened   Kind = "reopened"
-	Moved      Kind = "status"  // Value is the new status, or zero; From is the id of the old one, or "" for none
-	Renamed    Kind = "renamed" // Value.Name is the new title, and From the old one
-	Edited     Kind = "edited"  // the body
-	Deleted    Kind = "deleted" // the report may be Partial
+	Opened      Kind = "opened"
+	Labeled     Kind = "labeled"
+	Unlabeled   Kind = "unlabeled"
+	Assigned    Kind = "assigned"
+	Unassigned  Kind = "unassigned"
+	Closed      Kind = "closed"
+	Reopened    Kind = "reopened"
+	Moved       Kind = "status"  // Value is the new status, or zero; From is the id of the old one, or "" for none
+	Renamed     Kind = "renamed" // Value.Name is the new title, and From the old one
+	Edited      Kind = "edited"  // the body
+	Rescheduled Kind = "due"     // Value.Name is the new due date, and From the old one; "" for none
+	Deleted     Kind = "deleted" // the report may be Partial
 	// Changed attributes all that is new in a webhook's snapshot to By.
 	Changed Kind = "changed"
 )
@@ -136,6 +140,11 @@ type Action struct {
 	At time.Time
 	// Seq is the entry's id in a history whose ids increase. It orders changes with the same time.
 	Seq int64
+}
+
+// Reschedule returns the action that changes a due date. The dates are as the tracker writes them.
+func Reschedule(from, to string) Action {
+	return Action{Kind: Rescheduled, Value: Named{Name: duedate.OfTracker(to)}, From: duedate.OfTracker(from)}
 }
 
 // Comment is a comment on an issue or pull request.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/duedate"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -44,6 +46,9 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 	labels("remove", a.RemoveLabels)
 	add("assign", a.Assign...)
 	add("unassign", a.Unassign...)
+	if a.Due != "" {
+		steps = append(steps, setsDue(a.Due))
+	}
 	if a.Comment != "" {
 		add("comment", quote(a.Comment))
 	}
@@ -54,6 +59,17 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 		return strings.Join(steps[:n-1], ", ") + " and " + steps[n-1]
 	}
 	return cmp.Or(strings.Join(steps, ""), "change nothing")
+}
+
+// setsDue says what an action's due does.
+func setsDue(text string) string {
+	if date, err := duedate.Parse(text); err == nil && date == "" {
+		return "remove the due date"
+	}
+	if _, err := duration.Parse(text); err == nil {
+		return "set the due date " + text + " ahead"
+	}
+	return "set the due date to " + text
 }
 
 // skipped says why an action did not move its card. s may be nil.

@@ -23,6 +23,8 @@ type Card struct {
 	Column    string   `json:"column"`
 	Labels    []string `json:"labels"`
 	Assignees []string `json:"assignees"`
+	// Due is the due date, such as 2027-03-31, if the card has one.
+	Due string `json:"due,omitempty"`
 }
 
 // Comment is a comment on the run's card.

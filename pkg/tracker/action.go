@@ -94,6 +94,7 @@ func (e *BoardEvent) Also() (others []BoardEvent) {
 	add(KindUnlabeled, len(without(b.Labels, a.Labels)) > 0, b.Labels, a.Labels)
 	add(KindAssigned, len(without(a.Assignees, b.Assignees)) > 0, b.Assignees, a.Assignees)
 	add(KindUnassigned, len(without(b.Assignees, a.Assignees)) > 0, b.Assignees, a.Assignees)
+	add(KindEdited, b.Due != a.Due, nil, nil)
 	add(KindCommented, e.CommentID != "", nil, nil)
 	return others
 }

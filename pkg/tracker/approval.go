@@ -89,6 +89,8 @@ func (e *BoardEvent) Decides() bool {
 		return false
 	case e.Actor.Kind != ActorHuman || !slices.Contains(Kinds(), e.Kind):
 		return false
+	case e.Kind == KindEdited && e.DueOnly:
+		return false
 	case e.Kind != KindCommented:
 		return e.Account.IsZero()
 	case e.Account.Presumed == Outsider: // a commenter's access was looked up on arrival

@@ -177,7 +177,7 @@ func (c *Card) Snapshot() *Snapshot {
 		Incarnation: c.Incarnation, Rev: c.Rev,
 		BoardID: c.BoardID, ColumnID: c.ColumnID, Title: c.Title,
 		Labels: slices.Clone(c.Labels), Assignees: slices.Clone(c.Assignees),
-		External: c.External, BlockedBy: c.BlockerIDs(), OpenPulls: c.OpenPulls(),
+		External: c.External, BlockedBy: c.BlockerIDs(), OpenPulls: c.OpenPulls(), Due: c.Due,
 	}
 	since := make(map[string]int64, len(c.Labels))
 	for _, set := range c.Labelings {
@@ -208,6 +208,8 @@ type Snapshot struct {
 	BlockedBy []string `json:"blocked_by,omitempty"`
 	// OpenPulls is Card.OpenPulls.
 	OpenPulls int `json:"open_pulls,omitempty"`
+	// Due is Card.Due.
+	Due string `json:"due,omitempty"`
 }
 
 // HasLabel reports whether the snapshot has the label, compared under Fold.

@@ -14,6 +14,8 @@ type Edit struct {
 	Position string
 	// Title and Body, if set, replace the card's.
 	Title, Body *string
+	// Due, if set, replaces the due date. "" and "none" remove it.
+	Due *string
 
 	AddLabels, RemoveLabels []string
 	Assign, Unassign        []string
@@ -51,7 +53,7 @@ func (e Edit) Apply(card *Card) (*BoardEvent, error) {
 	if len(card.Assignees) > AssigneesMax {
 		return nil, Fieldf("add", "a card can have at most %d assignees", AssigneesMax)
 	}
-	if err := cmp.Or(card.setBlockers(e.BlockedBy, false), card.setBlockers(e.TrackerBlockedBy, true), card.setLinks(e.Links)); err != nil {
+	if err := cmp.Or(card.setBlockers(e.BlockedBy, false), card.setBlockers(e.TrackerBlockedBy, true), card.setLinks(e.Links), card.setDue(e.Due)); err != nil {
 		return nil, err
 	}
 	if e.Comment != nil {
@@ -82,7 +84,7 @@ func KindOfChange(before, after *Card) Kind {
 		return KindAssigned
 	case len(without(before.Assignees, after.Assignees)) > 0:
 		return KindUnassigned
-	case before.Title != after.Title || before.Body != after.Body:
+	case before.Title != after.Title || before.Body != after.Body || before.Due != after.Due:
 		return KindEdited
 	case before.CommentCount != after.CommentCount:
 		return KindCommented
@@ -100,6 +102,7 @@ func KindOfChange(before, after *Card) Kind {
 // Added and Removed are assignees if the kind is about them, and otherwise labels.
 func EventOfChange(kind Kind, before, after *Card) *BoardEvent {
 	e := &BoardEvent{Kind: kind}
+	e.DueOnly = editsOnlyDue(before, after)
 	was, is := before.Labels, after.Labels
 	if kind == KindAssigned || kind == KindUnassigned {
 		was, is = before.Assignees, after.Assignees

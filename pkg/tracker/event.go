@@ -165,6 +165,9 @@ type BoardEvent struct {
 	Removed    []string `json:"removed,omitempty"`
 	FromColumn string   `json:"from_column,omitempty"`
 	ToColumn   string   `json:"to_column,omitempty"`
+	// DueOnly is set if the due date has changed, and the title and the body have not. Such an edit
+	// neither approves an outsider's text nor voids an approval (W15, outsiders).
+	DueOnly bool `json:"due_only,omitempty" doc:"the due date has changed, and the title and the body have not"`
 	// CommentID is the new comment of a KindCommented, and Comment its text. Events of older versions
 	// have no text.
 	CommentID string       `json:"comment_id,omitempty"`

@@ -5,9 +5,11 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -39,6 +41,7 @@ type issue struct {
 	Title     string    `json:"title"`
 	Body      string    `json:"body"`
 	State     string    `json:"state"`
+	DueDate   string    `json:"due_date"`
 	User      user      `json:"user"`
 	Labels    []label   `json:"labels"`
 	Assignees []user    `json:"assignees"`
@@ -138,6 +141,7 @@ func (t translator) report(i *issue) provider.Report {
 	out := provider.Issue{
 		External: t.external(i), Title: i.Title, Body: tracker.ClipWithin(i.Body, tracker.BodyMaxBytes), Closed: i.State == stateClosed,
 		Author: t.author(i), CreatedAt: i.CreatedAt.UTC(), UpdatedAt: i.UpdatedAt.UTC(),
+		Due:         new(duedate.OfTracker(i.DueDate)),
 		Attachments: map[string][]tracker.Attachment{"": t.attachments(i.Assets)},
 	}
 	for _, l := range i.Labels {
@@ -249,6 +253,14 @@ func (t translator) action(e *entry) provider.Action {
 		a.Kind = provider.Renamed
 		a.Value.Name = e.NewTitle
 		a.From = e.OldTitle
+	case e.Type == "added_deadline", e.Type == "modified_deadline":
+		date, before, _ := strings.Cut(e.Body, "|")
+		a.Kind = provider.Rescheduled
+		a.Value.Name = duedate.OfTracker(date)
+		a.From = duedate.OfTracker(before)
+	case e.Type == "removed_deadline":
+		a.Kind = provider.Rescheduled
+		a.From = duedate.OfTracker(e.Body)
 	case e.Type == "assignees" && e.Assignee != nil:
 		a.Kind = provider.Assigned
 		a.Value = e.Assignee.named()

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -80,6 +81,7 @@ type payload struct {
 		Fields struct {
 			Summary                     string
 			Description                 provider.Field[text]
+			DueDate                     provider.Field[string]
 			Labels                      provider.Field[[]string]
 			Assignee, Creator, Reporter provider.Field[user]
 			Created, Updated            timestamp
@@ -205,6 +207,9 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 			Body: !f.Description.Present, Labels: !f.Labels.Present, Assignees: !f.Assignee.Present, Author: !f.Creator.Present || !f.Reporter.Present,
 		},
 	}
+	if f.DueDate.Present {
+		i.Due = new(duedate.OfTracker(f.DueDate.Value))
+	}
 	i.Status = provider.Status{Named: status(f.Status.Name), Terminal: i.Closed}
 	if event == eventCreated {
 		return provider.Report{Issue: i, Actions: []provider.Action{{Kind: provider.Opened, By: i.Author}}}
@@ -222,6 +227,8 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 				i.Body = tracker.ClipWithin(fromWiki(c.ToString), tracker.BodyMaxBytes)
 			}
 			actions = append(actions, provider.Action{Kind: provider.Edited, From: tracker.ClipWithin(fromWiki(c.FromString), tracker.BodyMaxBytes)})
+		case "duedate":
+			actions = append(actions, provider.Reschedule(c.From, c.To))
 		case "labels": // a label has no spaces
 			actions = append(actions, provider.Difference(labels(strings.Fields(c.FromString)), labels(strings.Fields(c.ToString)), provider.Unlabeled, provider.Labeled)...)
 		case "assignee":

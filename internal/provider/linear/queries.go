@@ -16,7 +16,7 @@ fragment state on WorkflowState { id name type position }`
 
 	snapshotFields = `
 fragment snapshot on Issue {
-  id identifier number url title description createdAt updatedAt trashed
+  id identifier number url title description dueDate createdAt updatedAt trashed
   team { key } state { ...state } assignee { ...user }
   creator { ...user } externalUserCreator { id name } botActor { type name }
   labels(first: 100) { nodes { id name } }
@@ -28,7 +28,7 @@ fragment history on Issue {
     nodes {
       createdAt updatedAt actorId actor { ...user } botActor { type name }
       fromStateId fromState { ...state } toState { ...state } addedLabelIds removedLabelIds fromAssigneeId toAssigneeId
-      fromTitle toTitle updatedDescription trashed
+      fromTitle toTitle fromDueDate toDueDate updatedDescription trashed
     }
   }
 }`

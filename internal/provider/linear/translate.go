@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -81,6 +82,7 @@ type team struct {
 type issue struct {
 	ID, Identifier, URL, Title, Description string
 	Number                                  float64
+	DueDate                                 provider.Field[string]
 	CreatedAt, UpdatedAt, ArchivedAt        time.Time
 	Trashed                                 bool
 	Team                                    team
@@ -110,6 +112,7 @@ type entry struct {
 	ActorID, FromStateID           string
 	FromAssigneeID, ToAssigneeID   string
 	FromTitle, ToTitle             string
+	FromDueDate, ToDueDate         string
 	UpdatedDescription, Trashed    bool
 }
 
@@ -211,6 +214,9 @@ func (i *issue) snapshot(hook *trigger.Hook) provider.Issue {
 		Status: i.State.status(hook), Author: i.author(), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
 	}
 	out.Closed = out.Status.Terminal
+	if i.DueDate.Present {
+		out.Due = new(duedate.OfTracker(i.DueDate.Value))
+	}
 	for _, l := range i.Labels.Nodes {
 		out.Labels = append(out.Labels, l.Named)
 	}
@@ -250,6 +256,12 @@ func (i *issue) report(hook *trigger.Hook) provider.Report {
 		// An edit must not look older than an approval that it followed.
 		if e.ToTitle != "" {
 			r.Actions = append(r.Actions, provider.Action{Kind: provider.Renamed, Value: provider.Named{Name: e.ToTitle}, From: e.FromTitle, By: i.editor(by), At: e.UpdatedAt})
+		}
+		if e.FromDueDate != e.ToDueDate {
+			a := provider.Reschedule(e.FromDueDate, e.ToDueDate)
+			a.By = by
+			a.At = e.UpdatedAt
+			r.Actions = append(r.Actions, a)
 		}
 		if e.UpdatedDescription {
 			r.Actions = append(r.Actions, provider.Action{Kind: provider.Edited, By: i.editor(by), At: e.UpdatedAt})

@@ -43,8 +43,8 @@ type payload struct {
 	Data json.RawMessage
 	// UpdatedFrom has the previous value of each field that has changed, which may be null.
 	UpdatedFrom struct {
-		Title, Description, StateID, AssigneeID provider.Field[string]
-		LabelIDs                                provider.Field[[]string]
+		Title, Description, DueDate, StateID, AssigneeID provider.Field[string]
+		LabelIDs                                         provider.Field[[]string]
 	}
 	WebhookTimestamp float64
 }
@@ -154,6 +154,9 @@ func (p *payload) changes(hook *trigger.Hook, i *issue) (actions []provider.Acti
 	}
 	if was.Description.Present {
 		actions = append(actions, provider.Action{Kind: provider.Edited, From: tracker.ClipWithin(was.Description.Value, tracker.BodyMaxBytes), By: i.editor(sender)})
+	}
+	if was.DueDate.Present {
+		actions = append(actions, provider.Reschedule(was.DueDate.Value, i.DueDate.Value))
 	}
 	if was.LabelIDs.Present && (i.LabelIDs != nil || !now.Omitted.Labels) {
 		actions = append(actions, provider.Difference(byID(was.LabelIDs.Value...), withIDs(now.Labels, i.LabelIDs...), provider.Unlabeled, provider.Labeled)...)

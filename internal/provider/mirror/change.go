@@ -32,6 +32,8 @@ type Change struct {
 	Value provider.Named
 	// OldTitle and OldBody are set if the action edited that text.
 	OldTitle, OldBody *string
+	// OldDue is the due date that the action replaced with Value.Name.
+	OldDue string
 	// At is when the action happened; Issue.UpdatedAt if zero.
 	At time.Time
 	// ID identifies the action; empty if it has none. Later, if set, compares it with another id.
@@ -105,6 +107,8 @@ func (d *Change) with(a *provider.Action) *Change {
 		out.OldTitle = new(a.From)
 	case provider.Edited:
 		out.OldBody = new(a.From)
+	case provider.Rescheduled:
+		out.OldDue = a.From
 	case provider.Moved:
 		out.Status = &Status{ID: a.Value.ID, Was: a.From, OnProject: true}
 	default:
@@ -174,7 +178,7 @@ var kinds = map[provider.Kind]tracker.Kind{
 	provider.Labeled: tracker.KindLabeled, provider.Unlabeled: tracker.KindUnlabeled,
 	provider.Assigned: tracker.KindAssigned, provider.Unassigned: tracker.KindUnassigned,
 	provider.Closed: tracker.KindMoved, provider.Reopened: tracker.KindMoved, provider.Edited: tracker.KindEdited,
-	provider.Moved: tracker.KindMoved,
+	provider.Moved: tracker.KindMoved, provider.Rescheduled: tracker.KindEdited,
 }
 
 // changeEvent returns the event for the difference between before and card, or nil if

@@ -15,6 +15,7 @@ const (
 	fieldState    = "state"
 	fieldTitle    = "title"
 	fieldBody     = "body"
+	fieldDue      = "due"
 	fieldLabel    = "label/"
 	fieldAssignee = "assignee/"
 	fieldStatus   = "status/"
@@ -64,6 +65,9 @@ func (g *merge) snapshotFields() map[string]string {
 	if !i.Omitted.Body {
 		fields[fieldBody] = digest(i.Body)
 	}
+	if i.Due != nil {
+		fields[fieldDue] = dueValue(*i.Due)
+	}
 	if i.Closed {
 		fields[fieldState] = stateClosed
 	} else if !g.d.NoState {
@@ -102,6 +106,8 @@ func (g *merge) actionFields() map[string]change {
 		own[fieldAssignee+d.Value.ID] = change{to: d.Value.Name}
 	case d.Action == provider.Unassigned && d.Value.ID != "":
 		own[fieldAssignee+d.Value.ID] = change{from: d.Value.Name}
+	case d.Action == provider.Rescheduled:
+		own[fieldDue] = change{dueValue(d.OldDue), dueValue(d.Value.Name)}
 	case d.Action == provider.Closed:
 		own[fieldState] = change{to: stateClosed}
 	case d.Action == provider.Reopened:
@@ -129,6 +135,8 @@ func (g *merge) setField(c *tracker.Card, key, from, to string) {
 		if status := g.fact(g.statusKey()).Value; g.StatusIsLabel || g.statusColumn(status) == "" {
 			c.ColumnID = g.column(status, to)
 		}
+	case key == fieldDue:
+		c.Due = dueOf(to)
 	case key == fieldTitle:
 		c.Title = g.d.Issue.Title
 	case key == fieldBody:
@@ -145,13 +153,15 @@ func (g *merge) setField(c *tracker.Card, key, from, to string) {
 	}
 }
 
-// hasValue reports whether the card has this state, label or assignee.
+// hasValue reports whether the card has this state, due date, label or assignee.
 func (g *merge) hasValue(c *tracker.Card, key, value string) bool {
 	switch {
 	case key == fieldState:
 		return c.ColumnID == g.column(g.fact(g.statusKey()).Value, value)
 	case isStatus(key):
 		return c.ColumnID == g.column(value, g.fact(fieldState).Value)
+	case key == fieldDue:
+		return c.Due == dueOf(value)
 	case isLabel(key):
 		return c.HasLabel(value)
 	}

@@ -330,7 +330,9 @@ func (g *merge) applySnapshot(key, value string) {
 	quiet := g.d.ByBot() && g.d.Action != provider.Changed || isStatus(key) && !g.d.Status.Inline
 	noteFact(up, key, tracker.Fact{Value: value, At: at, Quiet: quiet})
 	g.setField(g.card, key, f.Value, value)
-	if quiet {
+	// A due date that the mirror learns for the first time, after an upgrade, is no change.
+	firstDue := key == fieldDue && f.Value == ""
+	if quiet || firstDue {
 		g.setField(g.before, key, f.Value, value)
 	}
 }
@@ -385,7 +387,7 @@ func (g *merge) applyAction(key string, c change) {
 	// reported it, or if it was removed meanwhile and that delivery was lost.
 	if same && value != "" && (f.Quiet && !isText(key) || isListed(key) || isStatus(key)) && g.hasValue(g.before, key, value) {
 		from := ""
-		if isStatus(key) {
+		if isStatus(key) || key == fieldDue {
 			from = c.from
 		}
 		g.setField(g.before, key, value, from)

@@ -210,6 +210,10 @@ func (d *Change) take(m *Mapping, card *tracker.Card, labels []provider.Named, p
 		if i.Closed == (p.Kind == provider.Closed) {
 			return fieldState
 		}
+	case provider.Rescheduled:
+		if i.Due != nil && p.Value.Name == *i.Due {
+			return fieldDue
+		}
 	case provider.Renamed:
 		if p.Value.Name == i.Title {
 			return fieldTitle

@@ -98,10 +98,11 @@ func noteCard(ctx context.Context, before, after *tracker.Card) {
 	noteChange(ctx, "card", after.ID, was, is)
 }
 
-// CardEditBody has the new title, body, blockers or links of a card. Missing fields stay as they are.
+// CardEditBody has the new title, body, due date, blockers or links of a card. Missing fields stay as they are.
 type CardEditBody struct {
 	Title *string `json:"title,omitempty" minLength:"1" maxLength:"1024" doc:"at most 1024 bytes"`
 	Body  *string `json:"body,omitempty" maxLength:"262144" format:"multiline" doc:"at most 256 KiB"`
+	Due   *string `json:"due,omitempty" maxLength:"63" doc:"the due date, such as 2027-03-31; none or an empty string removes it. Read-only for an issue on Gitea, Linear or Jira"`
 	// BlockedBy is nil if the blockers stay as they are.
 	BlockedBy *[]CardText `json:"blocked_by,omitempty" maxItems:"50" doc:"replaces the blockers that were set here; those from the external tracker stay"`
 	Links     *[]string   `json:"links,omitempty" maxItems:"50" doc:"replaces the links; a merged pull request that closed the card's issue stays"`
@@ -197,11 +198,11 @@ func (a *API) registerCardChanges(api huma.API) {
 	},
 	) (*tagged[Card], error) {
 		if in.Body == (CardEditBody{}) {
-			return nil, a.fail(tracker.Fieldf("body", "must have a title or a body, or blocked_by or links"))
+			return nil, a.fail(tracker.Fieldf("body", "must have a title or a body, or due, blocked_by or links"))
 		}
-		change := tracker.Edit{Title: in.Body.Title, Body: in.Body.Body, Links: in.Body.Links}
+		change := tracker.Edit{Title: in.Body.Title, Body: in.Body.Body, Due: in.Body.Due, Links: in.Body.Links}
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, a.linking(in.Tenant, a.blocking(in.Tenant, change, in.Body.BlockedBy)))
-	}, named("edit-card", "Change a card's title, body, blockers or links."), cardBody)
+	}, named("edit-card", "Change a card's title, body, due date, blockers or links."), cardBody)
 
 	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/move", func(ctx context.Context, in *struct {
 		CardInput

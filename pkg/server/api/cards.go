@@ -27,6 +27,7 @@ type CardHead struct {
 	Title      string            `json:"title"`
 	Labels     []string          `json:"labels"`
 	Assignees  []string          `json:"assignees"`
+	Due        string            `json:"due,omitempty" doc:"the due date, such as 2027-03-31"`
 	External   *tracker.External `json:"external,omitempty"`
 	BlockedBy  []string          `json:"blocked_by,omitempty" doc:"the ids of the cards that block it, set here or on the external tracker"`
 	Links      []string          `json:"links,omitempty" doc:"short strings that name something elsewhere, such as a pull request's URL"`
@@ -55,7 +56,7 @@ func newCardHead(c *tracker.Card) CardHead {
 		ID: c.ID, Name: c.Name(), Rev: c.Rev, Board: tracker.NameOf(c.BoardID), Column: c.ColumnID, Position: c.Position, Title: c.Title,
 		Labels: append([]string{}, c.Labels...), Assignees: append([]string{}, c.Assignees...), External: c.External, BlockedBy: c.BlockerIDs(),
 		Bot: tracker.NameOf(c.BotID), BotArgs: c.BotArgs, MirrorOf: c.MirrorOf, Comments: c.CommentCount,
-		Links: c.LinkValues(), PullStates: pullStates(c), CreatedAt: c.CreatedAt, UpdatedAt: c.UpdatedAt,
+		Links: c.LinkValues(), PullStates: pullStates(c), Due: c.Due, CreatedAt: c.CreatedAt, UpdatedAt: c.UpdatedAt,
 	}
 }
 
@@ -98,6 +99,7 @@ type CardBody struct {
 	Body      string     `json:"body,omitempty" maxLength:"262144" format:"multiline" doc:"at most 256 KiB"`
 	Labels    []NameText `json:"labels,omitempty" maxItems:"100"`
 	Assignees []NameText `json:"assignees,omitempty" maxItems:"100"`
+	Due       string     `json:"due,omitempty" maxLength:"63" doc:"the due date, such as 2027-03-31"`
 	BlockedBy []CardText `json:"blocked_by,omitempty" maxItems:"50" doc:"the cards that have to be finished first"`
 	Links     []string   `json:"links,omitempty" maxItems:"50" doc:"short strings that name something elsewhere, such as a pull request's URL; each at most 255 bytes"`
 }
@@ -316,7 +318,7 @@ func (a *API) cardMake(ctx context.Context, tenantID, id string, again bool, bod
 			TenantID: tenantID, ID: id, BoardID: boardID, ColumnID: columnID, Title: body.Title, Body: body.Body,
 			Labels: tracker.UniqueFold(texts[string](body.Labels)), Assignees: tracker.UniqueFold(tracker.ParsePeople(texts[string](body.Assignees))),
 		}
-		if _, err := a.linking(tenantID, a.blocking(tenantID, tracker.Edit{Links: &body.Links}, &body.BlockedBy))(wctx, card, now); err != nil {
+		if _, err := a.linking(tenantID, a.blocking(tenantID, tracker.Edit{Links: &body.Links, Due: &body.Due}, &body.BlockedBy))(wctx, card, now); err != nil {
 			return nil, nil, err
 		}
 		event := &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: actor(ctx), ToColumn: columnID}

@@ -95,6 +95,7 @@ func (r *References) mayFire(from *trigger.Subscription, a *trigger.CardAction, 
 		tracker.KindLabeled:    addsWanted || len(wanted) == 0 && len(a.AddLabels) > 0,
 		tracker.KindUnlabeled:  len(a.RemoveLabels) > 0,
 		tracker.KindAssigned:   len(a.Assign) > 0,
+		tracker.KindEdited:     a.Due != "",
 		tracker.KindUnassigned: len(a.Unassign) > 0,
 		tracker.KindCommented:  a.Comment != "" && (s.On.Command == "" || tracker.ParseCommand(a.Comment).Name == s.On.Command),
 	}

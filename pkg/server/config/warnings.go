@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -49,6 +50,9 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	}
 	if s.On.BoardID != "" && s.Do != nil && !s.EditsCard() && slices.ContainsFunc(s.On.Kinds, trigger.IsCustomKind) {
 		w.add("on.board", "a custom event without a card is on no board, and does not fire this trigger: to choose the new card's board, use do.create.board")
+	}
+	if text := cron.DaysWarning(s.On.Schedule); text != "" {
+		w.add("on.schedule", "%s", text)
 	}
 	warnOfKinds(&w, s)
 	r.warnOfHooks(&w, s)

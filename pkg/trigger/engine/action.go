@@ -68,6 +68,9 @@ func (v *Evaluator) render(row *trigger.Effect, sub *trigger.Subscription, actio
 		run = &row.Cue.Run
 	}
 	rendered, err := v.matcher(sub).Action(action, row.EventFor(sub, card), card, run)
+	if err == nil {
+		err = sub.ResolveDue(rendered, row, card)
+	}
 	if err != nil {
 		return nil, rows.Permanent("%v", err)
 	}
@@ -85,6 +88,9 @@ func (v *Evaluator) planEdit(ctx context.Context, row *trigger.Effect, sub *trig
 		return w, err
 	}
 	edit := tracker.Edit{AddLabels: action.AddLabels, RemoveLabels: action.RemoveLabels, Assign: action.Assign, Unassign: action.Unassign}
+	if action.Due != "" {
+		edit.Due = &action.Due
+	}
 	if tables, ok := v.root().Config.(trigger.Tables); ok {
 		if edit, err = LabelsAsMove(ctx, tables, card, edit); err != nil {
 			return w, err

@@ -176,7 +176,7 @@ func (c *textCheck) searchHistory(ctx context.Context) error {
 	byAuthor := func(e *trigger.Event) bool { return e.Actor.ID == author && e.Actor.Via != "" }
 	for i := range events {
 		e := &events[i]
-		if e.Kind == tracker.KindEdited && (byAuthor(e) || e.Actor.ID == "") {
+		if e.Kind == tracker.KindEdited && !e.DueOnly && (byAuthor(e) || e.Actor.ID == "") {
 			c.text.AuthorEdit.Rev = max(c.text.AuthorEdit.Rev, e.CardRev)
 		}
 		if !byAuthor(e) {

@@ -343,7 +343,7 @@ func cardOf(row *trigger.Effect) *tracker.Card {
 	s := row.Event.After
 	return &tracker.Card{
 		TenantID: row.TenantID, ID: row.CardID, Incarnation: s.Incarnation, Rev: s.Rev, BoardID: s.BoardID, ColumnID: s.ColumnID,
-		Title: s.Title, Labels: s.Labels, Assignees: s.Assignees, External: s.External, Deleted: true,
+		Title: s.Title, Labels: s.Labels, Assignees: s.Assignees, Due: s.Due, External: s.External, Deleted: true,
 	}
 }
 

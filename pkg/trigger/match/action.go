@@ -81,7 +81,7 @@ func (f *faults) checkActions(s *trigger.Subscription) {
 	deleted := slices.Equal(KindsOf(s), []tracker.Kind{tracker.KindDeleted})
 	for path, a := range s.Actions() {
 		if !a.EditsCard() && a.Create == nil {
-			f.add(path, "is empty: give move, add_labels, remove_labels, assign, unassign, comment or create")
+			f.add(path, "is empty: give move, add_labels, remove_labels, assign, unassign, comment, due or create")
 		}
 		for field, text := range a.Texts() {
 			switch {

@@ -27,8 +27,9 @@ func (m *Matcher) MayLeave(e *tracker.BoardEvent) bool {
 	case m.sub.On.BoardID != "" && m.sub.On.BoardID != b.BoardID:
 		return false
 	}
-	return e.Kind == tracker.KindDeleted || e.Moved() || m.sub.When != "" && e.Kind == tracker.KindEdited ||
-		m.hasConditions() && (!slices.Equal(b.Labels, a.Labels) || !slices.Equal(b.Assignees, a.Assignees))
+	mayBreakWhen := m.sub.When != "" && (e.Kind == tracker.KindEdited || b.Due != a.Due)
+	return e.Kind == tracker.KindDeleted || e.Moved() || mayBreakWhen ||
+		(m.hasConditions() && (!slices.Equal(b.Labels, a.Labels) || !slices.Equal(b.Assignees, a.Assignees)))
 }
 
 func (m *Matcher) hasConditions() bool { return !noConditions(&m.sub.If) || m.sub.When != "" }

@@ -41,7 +41,7 @@ func (m *Matcher) OutsidersFor(e *trigger.Event, bot trigger.BotKind) trigger.Ou
 func (m *Matcher) requiresTriage() bool {
 	otherKind := func(k tracker.Kind) bool { return k != tracker.KindLabeled && k != tracker.KindAssigned }
 	return len(m.labelsAll)+len(m.labelsAny)+len(m.assignees) > 0 ||
-		m.when != nil && m.when.triage ||
+		m.when != nil && m.when.triage || m.launchesByDue() ||
 		len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, otherKind)
 }
 

@@ -18,7 +18,7 @@ func (f *faults) checkSchedule(s *trigger.Subscription) {
 		wrong bool
 		want  string
 	}{
-		{"on.zone", !scheduled && s.On.Zone != "", "requires on.schedule"},
+		{"on.zone", !scheduled && s.On.Zone != "" && !s.SetsDue(), "requires on.schedule, or an action with due"},
 		{"missed", !scheduled && s.Missed != "", "requires on.schedule"},
 		{"overlap", !scheduled && s.Overlap != "", "requires on.schedule"},
 		{"missed", !slices.Contains([]trigger.Missed{"", trigger.MissedOnce, trigger.MissedSkip}, s.Missed), "must be once or skip"},

@@ -59,7 +59,11 @@ func (f *forecast) foreseeActions(r *fired) {
 	card.Title = after.Title
 	card.Labels = after.Labels
 	card.Assignees = after.Assignees
+	card.Due = after.Due
 	action, err := r.Action(r.sub.Do, &r.row.Event, card, nil)
+	if err == nil {
+		err = r.sub.ResolveDue(action, r.row, card)
+	}
 	if err == nil && action.Move != "" && board != nil {
 		_, err = board.FindColumn("move", action.Move)
 	}

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -49,6 +51,8 @@ type TimelineEntry struct {
 	Also       []TimelineChange   `json:"also,omitempty" doc:"the other kinds of changes that the action made"`
 	// Title is the card's new title, if the change gave it one.
 	Title   string            `json:"title,omitempty"`
+	Due     string            `json:"due,omitempty" doc:"the new due date, or none if the change removed it"`
+	DueOnly bool              `json:"due_only,omitempty" doc:"with due: the title and the body have not changed"`
 	Comment *TimelineComment  `json:"comment,omitempty"`
 	Ran     string            `json:"ran,omitempty" doc:"the trigger that a person ran manually"`
 	Report  *TimelineReported `json:"report,omitempty" doc:"the launch that the event reports"`
@@ -321,6 +325,10 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 	}
 	if e.Before != nil && e.After != nil && e.Before.Title != e.After.Title {
 		out.Title = e.After.Title
+	}
+	if e.Before != nil && e.After != nil && e.Before.Due != e.After.Due {
+		out.Due = cmp.Or(e.After.Due, duedate.None)
+		out.DueOnly = e.DueOnly
 	}
 	if e.Notice != nil {
 		out.Notices = []tracker.Notice{*e.Notice}

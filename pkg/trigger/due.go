@@ -1,0 +1,67 @@
+package trigger
+
+import (
+	"cmp"
+
+	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/text/duedate"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+const (
+	// featureDue is an action's due, and card.due in expressions.
+	featureDue = "due"
+	// featureMonthDays is # and L in a schedule.
+	featureMonthDays = "month_days"
+)
+
+var dueField = lazyregexp.MustCompile(`\b(card|before)[\s)]*\.\s*due\b`)
+
+// DueField returns the first field of the subscription that reads a card's due date; "" if there is none.
+func (s *Subscription) DueField() string { return s.fieldReading(dueField) }
+
+// SetsDue reports whether one of the subscription's actions changes a due date.
+func (s *SubscriptionSpec) SetsDue() bool {
+	for _, a := range s.Actions() {
+		if a.Due != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// dateFeatures returns the features that the subscription's dates need.
+func (s *Subscription) dateFeatures() (list []string) {
+	if s.SetsDue() || s.DueField() != "" {
+		list = append(list, featureDue)
+	}
+	if cron.HasMonthDays(s.On.Schedule) {
+		list = append(list, featureMonthDays)
+	}
+	return list
+}
+
+// ResolveDue replaces the Due of a row's action, whose expressions are evaluated, by a date or "none". A time
+// ahead counts from the row's event, from the end of its timer, or from the moment of `then`.
+// ResolveDue clears the field if the card's date follows its issue. card may be nil.
+func (s *SubscriptionSpec) ResolveDue(a *CardAction, row *Effect, card *tracker.Card) error {
+	if a.Due == "" || card == nil || card.External.OwnsDue() {
+		a.Due = ""
+		return nil
+	}
+	zone, err := cron.Zone(cmp.Or(s.On.Zone, "UTC"))
+	if err != nil {
+		return tracker.Fieldf("on.zone", "%s", err)
+	}
+	from := cmp.Or(row.DueAt, row.Event.At)
+	if row.Job() == JobThen { // the row was created when the run started or ended
+		from = row.CreatedAt
+	}
+	date, err := duedate.Resolve(a.Due, from.In(zone))
+	if err != nil {
+		return tracker.Fieldf("due", "%s", err)
+	}
+	a.Due = cmp.Or(date, duedate.None)
+	return nil
+}
