@@ -21,7 +21,7 @@ func (c *migrateCmd) Run(ctx context.Context, std streams) error {
 	if c.MongoURI == "" {
 		return tracker.Fieldf("--mongo-uri", "must not be empty")
 	}
-	store, err := boardmongo.ConnectToMigrate(ctx, boardmongo.Params{URI: c.MongoURI, Database: c.Database, Timeout: c.StoreTimeout})
+	store, err := boardmongo.ConnectToMigrate(ctx, boardmongo.Params{URI: c.MongoURI, Database: c.Database, Timeout: c.StoreTimeout, Quiet: true})
 	if err != nil {
 		return err
 	}

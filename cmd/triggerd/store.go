@@ -108,7 +108,7 @@ func (f requiredMongo) connect(ctx context.Context, log zerolog.Logger) (*boardm
 	if f.MongoURI == "" {
 		return nil, tracker.Fieldf("--mongo-uri", "must not be empty")
 	}
-	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: f.MongoURI, Database: f.Database, Timeout: f.StoreTimeout})
+	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: f.MongoURI, Database: f.Database, Timeout: f.StoreTimeout, Quiet: true})
 	if err != nil {
 		return nil, err
 	}

@@ -42,10 +42,15 @@ func (s *Store) ClockSync(ctx context.Context) error {
 		SetName   string    `bson:"setName"`
 		Msg       string    `bson:"msg"`
 		Wire      int       `bson:"maxWireVersion"`
+		// These identify the primary.
+		ElectionID bson.ObjectID `bson:"electionId"`
+		Topology   struct {
+			ProcessID bson.ObjectID `bson:"processId"`
+		} `bson:"topologyVersion"`
 	}
 	before := s.clock.machine()
 	if err := s.db.RunCommand(ctx, bson.D{{Key: "hello", Value: 1}}).Decode(&hello); err != nil {
-		return fmt.Errorf("hello: %w", err)
+		return s.tls.explain(fmt.Errorf("hello: %w", err))
 	}
 	if hello.LocalTime.IsZero() {
 		return errors.New("hello: the server's response has no localTime")
@@ -53,7 +58,11 @@ func (s *Store) ClockSync(ctx context.Context) error {
 	const bulkWriteWire = 25
 	s.replicaSet.Store(hello.SetName != "")
 	s.router.Store(hello.Msg == "isdbgrid")
-	s.hasBulkWrite.Store(hello.Wire >= bulkWriteWire)
+	// The driver encodes a bulkWrite with the client's settings, not the database's.
+	s.hasBulkWrite.Store(hello.Wire >= bulkWriteWire && !s.borrowed)
+	if s.borrowed && !s.router.Load() {
+		s.epoch.saw(hello.ElectionID.Hex() + "/" + hello.Topology.ProcessID.Hex())
+	}
 	if s.clock.correct(hello.LocalTime, before) {
 		s.epoch.next()
 	}

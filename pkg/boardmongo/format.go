@@ -27,6 +27,9 @@ type formatMarker struct {
 	Unfinished string `bson:"unfinished,omitempty"`
 	// Owner identifies the process that runs the command.
 	Owner string `bson:"owner,omitempty"`
+	// NoFallback is set for an installation that was created after version 0.5.0. A URI that names
+	// another database never opens it.
+	NoFallback bool `bson:"no_fallback,omitempty"`
 }
 
 // currentKeys matches the tenants of format 2. Those of format 1 have no leading slash.
@@ -81,10 +84,15 @@ func (s *Store) checkFormat(ctx context.Context, command string) error {
 
 // markFormat writes the format marker if the database has none.
 func (s *Store) markFormat(ctx context.Context) error {
+	older, err := s.hasInstallation(ctx, s.db) // early versions wrote no marker
+	if err != nil {
+		return fmt.Errorf("write the format marker: %w", err)
+	}
+	marker := formatMarker{Key: formatKey, Format: storeformat.Current, NoFallback: !older}
 	ctx, cancel := s.op(ctx)
 	defer cancel()
-	_, err := s.db.Collection(collSchema).UpdateOne(ctx, bson.D{{Key: "_id", Value: formatKey}},
-		bson.D{{Key: "$setOnInsert", Value: bson.D{{Key: "format", Value: storeformat.Current}}}}, options.UpdateOne().SetUpsert(true))
+	_, err = s.db.Collection(collSchema).UpdateOne(ctx, bson.D{{Key: "_id", Value: formatKey}},
+		bson.D{{Key: "$setOnInsert", Value: marker}}, options.UpdateOne().SetUpsert(true))
 	if err != nil && !mongo.IsDuplicateKeyError(err) { // another replica wrote it
 		return fmt.Errorf("write the format marker: %w", err)
 	}

@@ -46,10 +46,15 @@ func (w *primaryWatch) changed(e *event.TopologyDescriptionChangedEvent) {
 			now += s.Addr.String() + "/" + s.ElectionID.Hex() + "/" + s.TopologyVersionProcessID.Hex() + " "
 		}
 	}
+	w.saw(now)
+}
+
+// saw begins a new epoch if the primary is known and differs from the last one.
+func (w *primaryWatch) saw(primary string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if now != "" && now != w.primary {
-		w.primary = now
+	if primary != "" && primary != w.primary {
+		w.primary = primary
 		w.epochs++
 	}
 }

@@ -66,7 +66,7 @@ func (s *Store) shard(ctx context.Context, tell func(string)) error {
 	if err := s.checkShardable(ctx); err != nil {
 		return err
 	}
-	admin := s.client.Database("admin")
+	admin := s.database("admin")
 	// This needs the same privilege as shardCollection, so a user without it changes no index.
 	if err := admin.RunCommand(ctx, bson.D{{Key: "enableSharding", Value: s.db.Name()}}).Err(); err != nil {
 		return err
@@ -116,7 +116,7 @@ func (s *Store) hasShardKey(ctx context.Context, coll string, indexSizes bson.M)
 	if !slices.Contains(shardedColls, coll) || indexSizes[indexShardKey] == nil {
 		return false, nil
 	}
-	found, err := s.contains(ctx, s.client.Database("config"), "collections",
+	found, err := s.contains(ctx, s.database("config"), "collections",
 		bson.D{{Key: "_id", Value: s.db.Name() + "." + coll}, {Key: "key", Value: byTenant}})
 	if hasCode(err, codeUnauthorized) || hasCode(err, codeAtlasError) {
 		return true, nil

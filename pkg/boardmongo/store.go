@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -13,8 +13,6 @@ import (
 	"go.mongodb.org/mongo-driver/v2/event"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
-	"go.mongodb.org/mongo-driver/v2/mongo/readconcern"
-	"go.mongodb.org/mongo-driver/v2/mongo/readpref"
 	"go.mongodb.org/mongo-driver/v2/mongo/writeconcern"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
@@ -24,12 +22,17 @@ import (
 // Params says which database to use and how.
 type Params struct {
 	URI string
+	// Client, if set, is used in place of a URI. The store applies its own concerns and encoding to its
+	// commands, never joins the caller's transactions, and leaves the client open.
+	Client *mongo.Client
 	// Database defaults to the URI's database. It defaults to "triggerd" if the URI names none, or
-	// admin, or if "triggerd" has an installation and the URI's database has none.
+	// admin, or if "triggerd" has an installation from version 0.5.0 or earlier and the URI's database has none.
 	Database string
 	Timeout  time.Duration // of one operation; trigger.StoreTimeoutDefault if 0
 	// Monitor, if set, receives the events of every command.
 	Monitor *event.CommandMonitor
+	// Quiet is for callers that report Store.Warnings themselves. Otherwise Connect logs them with log/slog.
+	Quiet bool
 
 	// command is the command whose unfinished database may be opened (formatMarker.Unfinished).
 	command string
@@ -43,6 +46,11 @@ type Store struct {
 	timeout time.Duration
 	clock   clock
 	epoch   primaryWatch
+	// borrowed is set if the client is the caller's. It has none of the store's monitors.
+	borrowed bool
+	// plaintext is set if the URI does not enable TLS, and tls if it names TLS files.
+	plaintext bool
+	tls       *tlsDialer
 	// warnings are set by Connect alone.
 	warnings []Problem
 	// replicaSet is set if the server belongs to a replica set.
@@ -50,7 +58,7 @@ type Store struct {
 	observer   atomic.Pointer[func(name string, took time.Duration, ok bool)]
 	// router is set if the server is a mongos, hasBulkWrite if it has that command (MongoDB 8.0).
 	router, hasBulkWrite atomic.Bool
-	// seen is advanced only behind a router.
+	// seen is advanced only behind a router, and with a borrowed client.
 	seen operationTime
 	// tenantSlots is set once a query has found the slots' index of the sharded layout.
 	tenantSlots atomic.Bool
@@ -87,40 +95,28 @@ var (
 // one operation. It rejects a database of an unsupported format, and writes nothing. Its errors
 // never contain credentials.
 func Connect(ctx context.Context, p Params) (*Store, error) {
-	p.Timeout = cmp.Or(p.Timeout, trigger.StoreTimeoutDefault)
-	opts := options.Client().ApplyURI(p.URI)
-	if err := opts.Validate(); err != nil {
-		return nil, uriError(p.URI, err)
-	}
-	opts.SetAppName("triggerd").
-		SetReadConcern(readconcern.Majority()).SetWriteConcern(durable()).SetReadPreference(readpref.Primary()).
-		SetServerSelectionTimeout(p.Timeout).SetConnectTimeout(p.Timeout).
-		SetBSONOptions(&options.BSONOptions{UseJSONStructTags: true, OmitZeroStruct: true})
-	if opts.HeartbeatInterval == nil {
-		opts.SetHeartbeatInterval(heartbeatFor(p.Timeout))
-	}
-	s := &Store{hosts: strings.Join(opts.Hosts, ","), timeout: p.Timeout, clock: clock{machine: time.Now}}
+	s := &Store{timeout: cmp.Or(p.Timeout, trigger.StoreTimeoutDefault), clock: clock{machine: time.Now}}
 	s.tables = tables{s}
 	s.addDeprecatedMethods()
 	s.pace()
-	opts.SetMonitor(s.observed(p.Monitor))
-	opts.SetServerMonitor(&event.ServerMonitor{TopologyDescriptionChanged: s.epoch.changed})
-	client, err := mongo.Connect(opts)
-	if err != nil {
-		return nil, uriError(p.URI, err)
+	connect := s.dial
+	if p.Client != nil {
+		connect = s.borrow
 	}
-	s.client = client
-	s.db = client.Database(databaseDefault) // for hello, which needs no role
-	if err = s.ClockSync(ctx); err != nil {
-		err = s.connectError(p.URI, opts.Auth, err)
-	} else {
+	err := connect(ctx, p)
+	if err == nil {
 		err = s.openDatabase(ctx, p)
 	}
 	if err != nil {
 		cctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
-		_ = client.Disconnect(cctx)
+		_ = s.Close(cctx)
 		return nil, err
+	}
+	if !p.Quiet {
+		for _, w := range s.warnings {
+			slog.WarnContext(ctx, "triggerd: "+w.What+" "+w.Do)
+		}
 	}
 	return s, nil
 }
@@ -145,9 +141,6 @@ func durable() *writeconcern.WriteConcern {
 	return wc
 }
 
-// Close closes the connections.
-func (s *Store) Close(ctx context.Context) error { return s.client.Disconnect(ctx) }
-
 // Database returns the database, for tests and tools that need more than the ports.
 func (s *Store) Database() *mongo.Database { return s.db }
 
@@ -156,6 +149,9 @@ func (s *Store) Hosts() string { return s.hosts }
 
 // op returns a context with the timeout of one operation.
 func (s *Store) op(ctx context.Context) (context.Context, context.CancelFunc) {
+	if s.borrowed {
+		return s.borrowedOp(ctx)
+	}
 	return context.WithTimeout(ctx, s.timeout)
 }
 

@@ -4,14 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"slices"
 	"strings"
+	"syscall"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
+	"go.mongodb.org/mongo-driver/v2/x/mongo/driver/topology"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
@@ -22,14 +25,20 @@ const databaseDefault = "triggerd"
 // systemDatabases are MongoDB's own. A URI names one only to authenticate there.
 var systemDatabases = []string{"admin", "local", "config", "$external"}
 
-// uriDatabase returns the database that a valid URI names for data, or "".
-func uriDatabase(uri string) string {
+// splitURI returns the path of a valid URI, without its slash, and the query.
+func splitURI(uri string) (path, query string) {
 	_, rest, _ := strings.Cut(uri, "://")
 	if _, hosts, ok := strings.Cut(rest, "@"); ok {
 		rest = hosts
 	}
-	rest, _, _ = strings.Cut(rest, "?")
-	_, path, _ := strings.Cut(rest, "/")
+	rest, query, _ = strings.Cut(rest, "?")
+	_, path, _ = strings.Cut(rest, "/")
+	return path, query
+}
+
+// uriDatabase returns the database that a valid URI names for data, or "".
+func uriDatabase(uri string) string {
+	path, _ := splitURI(uri)
 	name, err := url.QueryUnescape(path) // as the driver does
 	if err != nil || slices.Contains(systemDatabases, strings.ToLower(name)) {
 		return ""
@@ -47,31 +56,39 @@ const (
 )
 
 // chooseDatabase returns the database to use if the caller names none. That is the URI's, unless
-// this is an installation of a version that ignored the URI's database and used the fallback.
+// it has no installation and the fallback has an older one, whose version may have ignored the URI's database.
 func (s *Store) chooseDatabase(ctx context.Context, uri, fallback string) (string, error) {
 	name := uriDatabase(uri)
 	if name == "" || name == fallback {
 		return fallback, nil
 	}
-	marker, err := asFinding(s.contains(ctx, s.client.Database(name), collSchema, bson.D{{Key: "_id", Value: formatKey}}))
+	marker, err := asFinding(s.contains(ctx, s.database(name), collSchema, bson.D{{Key: "_id", Value: formatKey}}))
 	if err != nil || marker == present {
 		return name, err
 	}
-	installation, err := asFinding(s.hasInstallation(ctx, s.client.Database(fallback)))
-	if err != nil || !staysInFallback(marker, installation) {
+	older, err := asFinding(s.isFallback(ctx, s.database(fallback), marker))
+	if err != nil || older != present {
 		return name, err
 	}
 	s.warnings = append(s.warnings, Problem{
 		What: fmt.Sprintf("The MongoDB URI names the database %s, but this installation stays in the database %s.", name, fallback),
-		Do:   fmt.Sprintf("Set --database %s (TRIGGERD_DATABASE) to confirm that, or --database %s for a separate installation.", fallback, name),
+		Do:   fmt.Sprintf("Set --database %s (TRIGGERD_DATABASE, or Params.Database in Go) to confirm that, or --database %s for a separate installation.", fallback, name),
 	})
 	return fallback, nil
 }
 
-// staysInFallback decides by the format marker of the URI's database, and by the installation in
-// the fallback. A user who may read only the fallback names the other database to authenticate there.
-func staysInFallback(marker, installation finding) bool {
-	return marker == absent && installation == present || marker == denied && installation != denied
+// isFallback reports whether db has an installation of version 0.5.0 or earlier. named is the finding for the
+// URI's database. A user who may not read that names it only to authenticate, so an empty installation counts too.
+func (s *Store) isFallback(ctx context.Context, db *mongo.Database, named finding) (bool, error) {
+	isNew, err := s.contains(ctx, db, collSchema, bson.D{{Key: "_id", Value: formatKey}, {Key: "no_fallback", Value: true}})
+	if isNew || err != nil {
+		return false, err
+	}
+	found, err := s.hasInstallation(ctx, db)
+	if found || err != nil || named != denied {
+		return found, err
+	}
+	return s.contains(ctx, db, collSchema, bson.D{})
 }
 
 func asFinding(found bool, err error) (finding, error) {
@@ -108,13 +125,32 @@ func uriError(uri string, err error) error {
 // connectError describes why the first command to a server failed.
 func (s *Store) connectError(uri string, auth *options.Credential, err error) error {
 	if !hasCode(err, codeAuthenticationFailed) && !hasCode(err, codeAtlasError) {
-		return fmt.Errorf("MongoDB at %s does not respond: %s", s.hosts, redact.URI(err.Error(), uri))
+		return fmt.Errorf("MongoDB at %s does not respond%s: %s", s.hosts, s.tlsAdvice(err), redact.URI(err.Error(), uri))
+	}
+	if auth != nil && strings.EqualFold(auth.AuthMechanism, "MONGODB-X509") {
+		return fmt.Errorf("MongoDB at %s rejects the client certificate: create a user with its subject as the name, in the database $external", s.hosts)
 	}
 	advice := ""
 	if auth != nil && auth.AuthSource == uriDatabase(uri) {
 		advice = fmt.Sprintf(". The user was looked up in the database %s: if it is defined in admin, add authSource=admin to the URI", auth.AuthSource)
 	}
 	return fmt.Errorf("MongoDB at %s rejects the user or the password in the URI%s", s.hosts, advice)
+}
+
+// tlsAdvice returns a hint if a server accepted the connection and then closed it, as one does that requires
+// TLS or a client certificate.
+func (s *Store) tlsAdvice(err error) string {
+	selection, _ := errors.AsType[topology.ServerSelectionError](err)
+	for i := range selection.Desc.Servers {
+		err = errors.Join(err, selection.Desc.Servers[i].LastError)
+	}
+	switch {
+	case !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET):
+		return ""
+	case s.plaintext:
+		return " (if it requires TLS, add tls=true to the URI)"
+	}
+	return " (check that it uses TLS, and accepts the certificate in tlsCertificateKeyFile)"
 }
 
 // openDatabase selects the database and checks its format.
@@ -125,7 +161,7 @@ func (s *Store) openDatabase(ctx context.Context, p Params) error {
 		name, err = s.chooseDatabase(ctx, p.URI, databaseDefault)
 	}
 	if err == nil {
-		s.db = s.client.Database(name)
+		s.db = s.database(name)
 		err = s.checkFormat(ctx, p.command)
 	}
 	if isDenied(err) {

@@ -30,16 +30,6 @@ func TestURIDatabase(t *testing.T) {
 	}
 }
 
-func TestStaysInFallback(t *testing.T) {
-	t.Parallel()
-	require.True(t, staysInFallback(absent, present), "an installation of a version that ignored the URI's database")
-	require.False(t, staysInFallback(absent, absent), "a new installation")
-	require.False(t, staysInFallback(absent, denied), "a user of the URI's database alone")
-	require.True(t, staysInFallback(denied, absent), "a user of the fallback alone, who is defined in the URI's database")
-	require.True(t, staysInFallback(denied, present))
-	require.False(t, staysInFallback(denied, denied), "the error should name the URI's database")
-}
-
 func TestConnectErrorsNameTheCause(t *testing.T) {
 	t.Parallel()
 	s := &Store{hosts: "db:27017"}
