@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/text/spelling"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -143,7 +144,7 @@ func (c *apiFlags) openTarget(ctx context.Context, std streams, schema bool) (*a
 	if err != nil {
 		return nil, err
 	}
-	a, err := inProcess(store, sealer, c.by(), c.deprecatedFields, std)
+	a, err := inProcess(store, seal.ForCommand(ctx, store, sealer), c.by(), c.deprecatedFields, std)
 	if err != nil {
 		closeFn()
 		return nil, err

@@ -28,6 +28,9 @@ func (c *resealCmd) Run(ctx context.Context, std streams) error {
 	if !ok {
 		return fmt.Errorf("no seal key is set: set %s or --seal-key-file to the new key, followed by the old ones", seal.KeyEnv)
 	}
+	if err := sealer.CheckReplicas(ctx, store); err != nil {
+		return err
+	}
 	changed, err := sealer.Reseal(ctx, store)
 	if err != nil {
 		return err

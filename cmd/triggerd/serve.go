@@ -115,7 +115,7 @@ func (c *serveCmd) Run(ctx context.Context, std streams, parsed *kong.Context) e
 		if err := (&seal.KeyCheck{Store: store, Sealer: sealer}).Run(ctx); errors.Is(err, seal.ErrOtherKey) {
 			return fmt.Errorf("the seal key: %w", err)
 		}
-		if err := file.apply(ctx, store, sealer, false, std); err != nil {
+		if err := file.apply(ctx, store, seal.ForCommand(ctx, store, sealer), false, std); err != nil {
 			return err
 		}
 	}

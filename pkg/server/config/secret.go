@@ -165,6 +165,9 @@ func (s *Secret) same(sealer trigger.Sealer, stored trigger.Sealed, text string)
 
 func (s *Secret) seal(sealer trigger.Sealer, text string) (trigger.Sealed, error) {
 	sealed, err := sealer.Seal(s.Owner, []byte(text))
+	if refused, ok := errors.AsType[*trigger.RefusedError](err); ok {
+		return "", refused
+	}
 	if errors.Is(err, seal.ErrNoKey) {
 		return "", &trigger.RefusedError{Why: "the secret can't be stored: " + err.Error()}
 	}

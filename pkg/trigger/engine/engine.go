@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -90,6 +91,7 @@ func New(p Params) *Engine {
 		r.Slots = g.Busy + g.Free
 		r.Busy = g.Busy
 		r.SendsKeys = true
+		r.SealKeyIDs = seal.KeyIDs(p.Sealer)
 	})
 	releaser := &Releaser{Outbox: s, Lanes: s, Config: s, Clock: s, Logger: log, Wake: worker.Wake}
 	waits := &waiting.Waits{Store: s, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer}
