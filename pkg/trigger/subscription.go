@@ -64,8 +64,8 @@ type SubscriptionSpec struct {
 	Rank    int      `json:"rank,omitempty" minimum:"-2147483648" maximum:"2147483647" doc:"if several triggers consume the same one-shot label, the lowest rank gets it"`
 	// MaxPerMinute is the limit of the storm guard. Nil means MaxPerMinuteDefault.
 	MaxPerMinute *int `json:"max_per_minute,omitempty" zero:"100" minimum:"0" maximum:"10000" doc:"the trigger is paused if it matches more often within a minute; 0 means no limit"`
-	// MaxPerCard is the limit of W13. Nil means MaxPerCardDefault.
-	MaxPerCard *int    `json:"max_per_card,omitempty" zero:"5" minimum:"0" maximum:"1000" doc:"the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit"`
+	// MaxPerCard is the limit of W13. For nil, see PerCardFor.
+	MaxPerCard *int    `json:"max_per_card,omitempty" zero:"5" minimum:"0" maximum:"1000" doc:"the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot"`
 	Approve    bool    `json:"approve,omitempty" doc:"require approval before each launch"`
 	Missed     Missed  `json:"missed,omitempty" zero:"once" enum:"once,skip" doc:"what to do about missed scheduled times. once: launch the latest one late; skip: launch none"`
 	Overlap    Overlap `json:"overlap,omitempty" zero:"skip" enum:"skip,queue" doc:"what to do if an earlier launch is still in progress at a scheduled time. skip: launch nothing; queue: the launch waits"`

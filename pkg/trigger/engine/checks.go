@@ -267,7 +267,7 @@ func (c *candidate) checkRounds(ctx context.Context) (*Obstacle, error) {
 }
 
 func (c *candidate) checkCardLimit(ctx context.Context) (*Obstacle, error) {
-	if c.row.ConsumeMarked {
+	if c.row.ConsumeMarked || c.sub.PerCardFor(c.bot.Kind) == 0 {
 		return nil, nil
 	}
 	switch over, undecided, err := countForCard(ctx, c.v.Outbox, c.row, c.sub); {
