@@ -209,7 +209,7 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		return join(each(list, func(l string) label { return label{text: l} }), "and")
 	}
 	switch {
-	case e.Action != nil:
+	case e.Action != nil, len(e.Also) > 0:
 		return acted(e, column)
 	case e.Ran != "" && e.Kind != trigger.KindTimerStarted:
 		return phrase{"started ", strong(e.Ran), " manually"}
@@ -242,7 +242,7 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 	return out
 }
 
-// acted says what an action did with a card, which may be several things.
+// acted says what an action or an edit did with a card, which may be several things.
 func acted(e *ops.TimelineEntry, column func(id string) strong) phrase {
 	var parts []phrase
 	for _, c := range append([]ops.TimelineChange{{Kind: e.Kind, Added: e.Added, Removed: e.Removed}}, e.Also...) {

@@ -173,7 +173,11 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if err == nil && !fires || err != nil && targets.cardAwaited {
 			return
 		}
-		row := rows.New(s, e, t.Clock)
+		seen := e
+		if err == nil { // the kind, added and removed are those of the change that the subscription names
+			seen = m.Seen(f).Event()
+		}
+		row := rows.New(s, seen, t.Clock)
 		if row.Job().ForBot() {
 			row.Repository = m.Repository(e, nil)
 		}

@@ -62,6 +62,9 @@ func NewFacts(e *trigger.Event) *Facts {
 	return f
 }
 
+// Event returns the event that was prepared.
+func (f *Facts) Event() *trigger.Event { return f.e }
+
 // lazyTexts folds a list when it is first needed.
 type lazyTexts struct {
 	done bool
