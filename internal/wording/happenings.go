@@ -24,6 +24,7 @@ var Happenings = []struct {
 	{ACard, []tracker.Kind{tracker.KindPromoted}, "gets a bot"},
 	{ACard, []tracker.Kind{tracker.KindDeleted}, "is deleted"},
 	{ACard, []tracker.Kind{tracker.KindReview}, "gets a review"},
+	{ACard, []tracker.Kind{tracker.KindPullLinked}, "gets a pull request"},
 	{ACard, []tracker.Kind{tracker.KindMerged}, "has its pull request merged"},
 	{ACard, []tracker.Kind{tracker.KindChangesRequested}, "gets a request for changes"},
 	{ACard, []tracker.Kind{tracker.KindReviewed}, "gets review comments"},

@@ -126,6 +126,7 @@ var Changes = map[tracker.Kind]Change{
 	tracker.KindBlockersChanged: {"got other blockers", "changed its blockers"},
 	trigger.KindTimerStarted:    {"already matched a new trigger", "started counting, because the card already matched a new trigger"},
 	tracker.KindLinksChanged:    {"got other links", "changed its links"},
+	tracker.KindPullLinked:      {"got a pull request", "linked a pull request"},
 	tracker.KindMerged:          {"had its pull request merged", "merged its pull request"},
 
 	tracker.KindChangesRequested: {"got a request for changes on its pull request", "requested changes on its pull request"},

@@ -69,7 +69,8 @@ type PullRequest struct {
 	ClosesUnknown bool      `json:"closes_unknown,omitempty"`
 	MergedAt      time.Time `json:"merged_at,omitempty,omitzero"`
 	MergedBy      Actor     `json:"merged_by,omitempty,omitzero"`
-	// Old is set if the merge is no news, except to cards that still show an earlier state.
+	// Old is set if the merge is no news, except to cards that still show an earlier state. For an open pull
+	// request, it is set if an import has found it.
 	Old bool `json:"old,omitempty"`
 	// Feedback is set if the report also has the pull request's head, reviews and checks.
 	Feedback *PullFeedback `json:"feedback,omitempty"`
@@ -193,6 +194,7 @@ func (c *Card) ReportLink(value string) *BoardEvent {
 // merge are one write, so a merge fires once, however often it is reported.
 func (c *Card) TrackPull(pr *PullRequest, closes bool) *BoardEvent {
 	before := slices.Clone(c.Links)
+	open := c.OpenPulls()
 	var was Link
 	switch l := c.Link(pr.URL); {
 	case l == nil && closes:
@@ -219,5 +221,13 @@ func (c *Card) TrackPull(pr *PullRequest, closes bool) *BoardEvent {
 		// It has no Account: merging requires write access.
 		return &BoardEvent{Kind: KindMerged, Actor: pr.MergedBy, TrackerAt: pr.MergedAt, OccurredAt: pr.MergedAt, Notice: notice}
 	}
-	return &BoardEvent{Kind: KindLinksChanged, Actor: Actor{Kind: ActorSystem, ID: "links"}, Notice: notice}
+	event := &BoardEvent{Kind: KindLinksChanged, Actor: byLinks, Notice: notice}
+	if pr.Old && c.OpenPulls() > open {
+		event.Actor = byImport
+	}
+	presumed := !was.Reported && c.pullMark(LinkKey(pr.URL)) == nil
+	if presumed && c.OpenPulls() != open { // the author's access has yet to be looked up
+		event.Account = pr.Author
+	}
+	return event
 }

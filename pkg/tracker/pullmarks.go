@@ -64,17 +64,8 @@ func (c *Card) TrackFeedback(pr *PullRequest) (event *BoardEvent, changed bool) 
 	if link == nil {
 		return nil, false
 	}
-	since := f.Since
-	if c.Upstream.Since.After(since) { // an earlier card of the issue had those events
-		since = c.Upstream.Since
-	}
-	mark := c.pullMark(link.Key)
-	if mark == nil {
-		mark = c.addPullMark(link.Key)
-		if f.OpenedAt.Before(since) {
-			mark.OldConflict = f.Head
-		}
-	}
+	since := c.newsSince(f)
+	mark := c.markOf(link, f)
 	was := *mark
 	mark.Author = cmp.Or(pr.Author.Presumed, Trusted)
 	mark.Reviewed = slices.ContainsFunc(f.Reviews, func(r Review) bool { return r.HasVerdict() && !f.Outdates(&r) })
@@ -96,6 +87,26 @@ func (c *Card) TrackFeedback(pr *PullRequest) (event *BoardEvent, changed bool) 
 		link.EndedAt = f.ClosedAt
 	}
 	return event, event != nil || mark.Author != was.Author || mark.OldConflict != was.OldConflict || mark.Reviewed != was.Reviewed
+}
+
+// newsSince returns the time before which nothing in the feedback fires.
+func (c *Card) newsSince(f *PullFeedback) time.Time {
+	if c.Upstream.Since.After(f.Since) { // an earlier card of the issue had those events
+		return c.Upstream.Since
+	}
+	return f.Since
+}
+
+// markOf returns the mark of a link, which it adds if the card has none.
+func (c *Card) markOf(link *Link, f *PullFeedback) *PullMark {
+	mark := c.pullMark(link.Key)
+	if mark == nil {
+		mark = c.addPullMark(link.Key)
+		if f.OpenedAt.Before(c.newsSince(f)) {
+			mark.OldConflict = f.Head
+		}
+	}
+	return mark
 }
 
 // addPullMark adds a mark. On a full card, it replaces that of a removed link, preferably one without events.

@@ -7,8 +7,10 @@ import (
 )
 
 // The kinds of events of a linked pull request, besides KindMerged. They have a Notice. Only a pull request
-// that a run reported or a trusted person opened has them.
+// that a run reported or a trusted person opened has them, except for KindPullLinked.
 const (
+	// KindPullLinked events report that the card has a new open pull request, which may be an outsider's.
+	KindPullLinked Kind = "pull_request.linked"
 	// KindChangesRequested and KindApproved events report a trusted person's review.
 	KindChangesRequested Kind = "pull_request.changes_requested"
 	KindApproved         Kind = "pull_request.approved"
@@ -24,7 +26,7 @@ const (
 
 // PullKinds lists the kinds of events that a PullFeedback causes.
 func PullKinds() []Kind {
-	return []Kind{KindChangesRequested, KindApproved, KindChecksFailed, KindConflicted, KindPullClosed, KindReviewed}
+	return []Kind{KindChangesRequested, KindApproved, KindChecksFailed, KindConflicted, KindPullClosed, KindReviewed, KindPullLinked}
 }
 
 // Limits of a stored PullFeedback. Only trusted people's reviews count towards them, and the newest stay.
@@ -205,4 +207,6 @@ type PullMark struct {
 	OldConflict string `json:"old_conflict,omitempty"`
 	// Reviewed is set if the head commit has a trusted person's verdict.
 	Reviewed bool `json:"reviewed,omitempty"`
+	// Unannounced is set if the link was no news at first, so that its KindPullLinked may still follow.
+	Unannounced bool `json:"unannounced,omitempty"`
 }

@@ -54,6 +54,7 @@ var knownFeatures = map[string]bool{
 	featureOutsiders:   true,
 	featurePayloads:    true,
 	FeatureProblems:    true,
+	featurePullLinked:  true,
 	featurePulls:       true,
 	featureReviewed:    true,
 	featureRounds:      true,

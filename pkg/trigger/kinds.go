@@ -59,12 +59,16 @@ var eventKinds = []struct {
 		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featureLinks},
 	},
 	{
-		slices.DeleteFunc(tracker.PullKinds(), func(k tracker.Kind) bool { return k == tracker.KindReviewed }),
+		slices.DeleteFunc(tracker.PullKinds(), func(k tracker.Kind) bool { return k == tracker.KindReviewed || k == tracker.KindPullLinked }),
 		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featurePulls},
 	},
 	{
 		[]tracker.Kind{tracker.KindReviewed},
 		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featureReviewed},
+	},
+	{
+		[]tracker.Kind{tracker.KindPullLinked},
+		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featurePullLinked},
 	},
 	{[]tracker.Kind{tracker.KindCommand}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true, EventFeature: featureCommands}},
 	{[]tracker.Kind{tracker.KindLinksChanged}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true}},

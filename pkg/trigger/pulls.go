@@ -14,6 +14,9 @@ const featurePulls = "pull_requests"
 // featureReviewed replaces it for tracker.KindReviewed. Older versions match no other subscription with those events.
 const featureReviewed = "reviewed"
 
+// featurePullLinked is the same for tracker.KindPullLinked.
+const featurePullLinked = "pull_linked"
+
 // OpenPullIndex is an optional interface of a Store. Without it, open pull requests are not polled.
 type OpenPullIndex interface {
 	// CardsWithOpenPulls returns the cards that have a link in the state tracker.PullOpen and are not

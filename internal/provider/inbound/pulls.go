@@ -77,7 +77,7 @@ func (a *applier) readPull(ctx context.Context) (*tracker.PullRequest, error) {
 
 func (a *applier) trackPull(ctx context.Context, pull tracker.PullRequest, asked time.Time) (err error) {
 	pull.Title = tracker.ClipWithin(redact.OneLine(pull.Title), tracker.LabelMaxBytes)
-	pull.Old = pull.State == tracker.PullMerged && pull.MergedAt.Before(a.since)
+	pull.Old = pull.Predates(a.since)
 	if tracker.ContainsFold(a.hook.BotAccounts, pull.Author.Login) {
 		pull.Author = tracker.Account{}
 	}

@@ -20,6 +20,7 @@ var pullWords = map[tracker.Kind]string{
 	tracker.KindApproved:         "approved ",
 	tracker.KindChecksFailed:     "reported failed checks of ",
 	tracker.KindConflicted:       "reported a merge conflict in ",
+	tracker.KindPullLinked:       "linked ",
 	tracker.KindPullClosed:       "closed ",
 }
 

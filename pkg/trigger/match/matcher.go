@@ -173,7 +173,8 @@ func (m *Matcher) acceptsKind(e *trigger.Event) bool {
 		return e.Source == trigger.SourceBoard && e.Kind != tracker.KindDeleted
 	}
 	if len(m.Kinds) == 0 {
-		return e.Notice == nil && e.Source != trigger.SourceExternal && !trigger.InfoOf(e.Kind).OptIn
+		plain := e.Notice == nil && e.Source != trigger.SourceExternal && !trigger.InfoOf(e.Kind).OptIn
+		return plain || e.ChangesOpenPulls()
 	}
 	return slices.Contains(m.Kinds, e.Kind)
 }
@@ -219,6 +220,9 @@ func foldPeople(people []string) (out []string) {
 // byBot reports whether a bot changed the card. Other sources are always machines, and
 // don't count.
 func byBot(e *trigger.Event) bool {
+	if e.Kind == tracker.KindLinksChanged && e.ChangesOpenPulls() { // a run's report counts like the forge's
+		return false
+	}
 	return e.Source == trigger.SourceBoard && e.Notice == nil && e.Actor.Kind == tracker.ActorBot
 }
 

@@ -128,6 +128,9 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	if draft.For != "" {
 		out.Notes = append(out.Notes, "These events would start the time. A launch follows only if the conditions then hold for "+draft.For+".")
 	}
+	if slices.Contains(draft.On.Kinds, tracker.KindPullLinked) {
+		out.Notes = append(out.Notes, "The log has pull_request.linked only for the time in which an enabled trigger named it.")
+	}
 	simulate := x.simulate
 	if p.Since > 0 {
 		simulate = x.simulateCards

@@ -203,6 +203,9 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 		out[i] = Explanation{CardID: cardID, Subscription: s.Name(), Stage: Stage(s)}
 		q := question{Explainer: x, h: h, events: changes, more: h.more, sub: s, rows: rows, until: until, out: &out[i]}
 		concerns := func(e trigger.Event) bool {
+			if e.ChangesOpenPulls() && !match.FiresOnEvent(s) && s.When != "" {
+				return true
+			}
 			return e.Fires == s.ID || e.Fires == "" && slices.Contains(s.On.Kinds, e.Kind)
 		}
 		if slices.ContainsFunc(h.events, func(e trigger.Event) bool { return !changesCard(&e) && concerns(e) }) {

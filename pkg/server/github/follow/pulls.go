@@ -3,10 +3,12 @@ package follow
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
@@ -72,7 +74,8 @@ func (t *turn) linkPull(ctx context.Context, r *repository, f *github.Found, p *
 		return nil // it was merged after the page was read: the next page has its final text
 	}
 	pr := github.PolledPull(&r.Repository, f.Issue, p).Report(t.Hook)
-	pr.Old = !p.MergedAt.IsZero() && p.MergedAt.Before(f.Since.Add(-overlap))
+	beforeConnection := pr.State == tracker.PullOpen && pr.Predates(t.PullsSince.Truncate(time.Second))
+	pr.Old = beforeConnection || pr.Predates(f.Since.Add(-overlap))
 	if _, err := (engine.Links{Store: t.Store, Board: t.Board, Hook: t.Hook}).TrackPull(ctx, t.Hook.TenantID, pr); err != nil {
 		return &poll.StoreError{Err: err}
 	}

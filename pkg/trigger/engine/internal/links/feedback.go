@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
@@ -116,8 +118,12 @@ func (l Links) fire(ctx context.Context, card *tracker.Card, pr *tracker.PullReq
 		if card == nil {
 			return nil, nil, tracker.ErrNotFound
 		}
+		event, marked, err := l.trackLink(ctx, card, pr)
+		if event != nil || err != nil {
+			return card, event, err
+		}
 		event, changed := card.TrackFeedback(pr)
-		if !changed {
+		if !changed && !marked {
 			return nil, nil, nil
 		}
 		if event != nil && (event.Kind == tracker.KindChecksFailed || event.Kind == tracker.KindConflicted) {
@@ -132,6 +138,19 @@ func (l Links) fire(ctx context.Context, card *tracker.Card, pr *tracker.PullReq
 		changed, err = l.Board.Edit(ctx, card.TenantID, card.ID, step)
 	}
 	return changes, err
+}
+
+// trackLink is Card.TrackLink. It reads the subscriptions only for a new link: tenants that don't ask for
+// pull_request.linked get no such event.
+func (l Links) trackLink(ctx context.Context, card *tracker.Card, pr *tracker.PullRequest) (event *tracker.BoardEvent, changed bool, err error) {
+	event, changed = card.TrackLink(pr, func() bool {
+		var subs []trigger.Subscription
+		subs, err = l.Store.Subscriptions().List(ctx, card.TenantID)
+		return slices.ContainsFunc(subs, func(s trigger.Subscription) bool {
+			return !s.Disabled && slices.Contains(s.On.Kinds, tracker.KindPullLinked)
+		})
+	})
+	return event, changed, err
 }
 
 // addCommands adds the commands in a pull request's reviews to a card, as comments.

@@ -192,6 +192,7 @@ func LinkReported(ctx context.Context, l Links, row *trigger.Effect, reported st
 		}
 		event.Actor = tracker.Actor{Kind: tracker.ActorBot, ID: row.BotID, Name: tracker.NameOf(row.BotID)}
 		event.ByRun = row.ID
+		rows.InheritAccount(event, row)
 		return card, event, nil
 	})
 	if err != nil {
