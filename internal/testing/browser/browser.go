@@ -63,7 +63,9 @@ func start() (context.Context, error) {
 		}
 		// As root, chromedp adds --no-sandbox. The profile is a new directory that it removes.
 		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.DisableGPU, chromedp.WSURLReadTimeout(patience),
-			chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
+			chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
+			// Otherwise Chromium drops clicks and keys until it has painted a new page.
+			chromedp.Flag("allow-pre-commit-input", true))
 		allocator, _ := chromedp.NewExecAllocator(context.Background(), options...)
 		shared.ctx, _ = chromedp.NewContext(allocator)
 		if err := chromedp.Do(shared.ctx); err != nil {

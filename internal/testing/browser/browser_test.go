@@ -31,7 +31,9 @@ from.ondragstart = e => { e.dataTransfer.setData('text/plain', 'card'); log('sta
 to.ondragover = e => { e.preventDefault(); if (!to.className) log(to.className = 'over') }
 to.ondrop = e => { e.preventDefault(); log(e.dataTransfer.getData('text/plain')); to.append(from.firstChild) }
 addEventListener('dragend', () => log('end'))`
-	faulty = top + `<p style="color: #999">Pale</p><img src="/missing.png"><img src="http://triggerd.example/x.png" alt="x"><script>alert(1)</script>
+	shifting       = top + `<form method="post" action="/form"><button name="name" value="Ada">Send</button></form></main><script src="/shifting.js"></script>`
+	shiftingScript = `addEventListener('mousemove', () => { document.querySelector('h1').style.height = '200px' })`
+	faulty         = top + `<p style="color: #999">Pale</p><img src="/missing.png"><img src="http://triggerd.example/x.png" alt="x"><script>alert(1)</script>
 <script src="/fails.js"></script></main>`
 )
 
@@ -48,6 +50,8 @@ func serve(t *testing.T) string {
 	send("/form", "text/html", form)
 	send("/board", "text/html", board)
 	send("/board.js", "text/javascript", boardScript)
+	send("/shifting", "text/html", shifting)
+	send("/shifting.js", "text/javascript", shiftingScript)
 	send("/faulty", "text/html", faulty)
 	send("/fails.js", "text/javascript", "console.error('oh'); missing()")
 	mux.HandleFunc("POST /form", func(w http.ResponseWriter, r *http.Request) {
@@ -68,6 +72,13 @@ func TestFormByMouse(t *testing.T) {
 		p.See("p", "Ada likes green")
 		p.Gone("button", "")
 	}
+}
+
+func TestClickFollowsAnElementThatMoves(t *testing.T) {
+	t.Parallel()
+	p := Open(t, serve(t)+"/shifting")
+	p.Click("button", "Send")
+	p.See("p", "Ada likes")
 }
 
 func TestFormByKeyboard(t *testing.T) {

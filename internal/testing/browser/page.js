@@ -24,6 +24,13 @@
     count: selector => [...document.querySelectorAll(selector)].filter(visible).length,
     overflow: () => document.documentElement.scrollWidth - document.documentElement.clientWidth,
     point: (selector, text) => point(find(selector, text)),
+    // Like point, once the page has its final layout and has noticed the pointer on the element.
+    hovered: (selector, text) => {
+      const loaded = document.readyState === 'complete' && document.fonts.status === 'loaded'
+      const e = find(selector, text)
+      const underPointer = e?.matches(':hover') || e?.control?.matches(':hover')
+      return loaded && underPointer ? point(e) : null
+    },
     focused: (selector, text) => {
       const e = document.activeElement
       return e.matches(selector) && says(e, text)

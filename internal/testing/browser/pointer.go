@@ -1,13 +1,23 @@
 package browser
 
-import "github.com/chromedp/chromedp"
+import (
+	"github.com/chromedp/chromedp"
+
+	"github.com/triggerd/triggerd/internal/testing/wait"
+)
 
 // Rest puts the pointer on the element that See would find. The returned function clicks there, whatever is
 // under the pointer by then.
 func (p *Page) Rest(selector, text string) (click func()) {
 	p.t.Helper()
-	at := p.point(selector, text)
-	p.mouse(chromedp.MouseMoved, at, 0)
+	var at point
+	// The element can move, or the next page can replace it, before the pointer arrives.
+	wait.Until(p.t, "the pointer is over "+selector+" "+text, func() bool {
+		at = p.point(selector, text)
+		p.mouse(chromedp.MouseMoved, at, 0)
+		hovered, err := ask[*point](p, "hovered", selector, text)
+		return err == nil && hovered != nil && *hovered == at
+	})
 	return func() {
 		p.t.Helper()
 		p.mouse(chromedp.MousePressed, at, 1)

@@ -25,6 +25,7 @@ func TestFirstMinute(t *testing.T) {
 	p.Click("button", "Answer")
 	p.See(".log", "Ready for review: Hello, Mona!")
 	p.Click(`.panel [aria-label="Close"]`, "")
+	p.At("/w/home/boards/practice")
 	p.See(`[data-column="review"] .card .state`, "Done")
 	p.Click("a", "connect GitHub")
 	p.At("/w/home/connect")

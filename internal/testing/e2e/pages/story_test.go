@@ -76,6 +76,7 @@ func (p inBrowser) Answer(t *testing.T, c *story.Card, text string) {
 	p.page.Click("button", "Answer")
 	p.page.See(".log", "Ready for review")
 	p.page.Click(`.panel [aria-label="Close"]`, "")
+	p.page.Gone(".panel", "")
 }
 
 func (p inBrowser) Comment(t *testing.T, c *story.Card, text string) {
@@ -85,6 +86,7 @@ func (p inBrowser) Comment(t *testing.T, c *story.Card, text string) {
 	p.page.Click(".comment button", "Comment")
 	p.page.See(".log", text)
 	p.page.Click(`.panel [aria-label="Close"]`, "")
+	p.page.Gone(".panel", "")
 }
 
 func (p inBrowser) See(t *testing.T, c *story.Card, column string) {
