@@ -91,6 +91,9 @@ func amqpMessage(r *trigger.LaunchRequest) amqp.Publishing {
 		MessageId: r.Key, DeliveryMode: amqp.Persistent, ContentType: "application/json", AppId: userAgentDefault, Body: []byte(r.Body),
 		Headers: amqp.Table{"triggerd-attempt": int64(r.Attempt), "triggerd-generation": int64(r.Generation)},
 	}
+	if r.Test {
+		m.Headers["triggerd-test"] = true
+	}
 	if _, isText := r.Bot.Body.Text(); isText {
 		m.ContentType = "text/plain; charset=utf-8"
 	}

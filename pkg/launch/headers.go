@@ -53,7 +53,7 @@ func checkHeaders(headers map[string]string) (found []error) {
 		case !headerValue.MatchString(value):
 			refuse("must be one line of printable ASCII, without spaces around it")
 		case strings.Contains(strings.ReplaceAll(value, secretMark, ""), "${"):
-			refuse("may contain no placeholder other than %s", secretMark)
+			refuse("may contain no placeholder other than %s: put expressions in the url or the body", secretMark)
 		case isCredential(name, value):
 			refuse("a credential is not allowed here: store it as the bot's secret, and write %s in its place", secretMark)
 		}

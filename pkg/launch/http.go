@@ -55,6 +55,8 @@ const (
 	HeaderIdempotencyKey = signature.HeaderIdempotencyKey
 	HeaderAttempt        = "Triggerd-Attempt"
 	HeaderGeneration     = "Triggerd-Generation"
+	// HeaderTest is "true" in a test launch, and absent in others.
+	HeaderTest = "Triggerd-Test"
 	// HeaderTraceParent is sent if the launch is part of a trace.
 	HeaderTraceParent = "Traceparent"
 )
@@ -71,7 +73,7 @@ type HTTPParams struct {
 	Networks []netip.Prefix
 }
 
-// HTTP launches bots with a JSON POST. It is signed as Standard Webhooks describes, unless
+// HTTP launches bots with a request, by default a JSON POST. It is signed as Standard Webhooks describes, unless
 // the bot's URL or headers send the secret instead. Each call
 // of Launch sends at most one request: redirects are not followed, and a request is not
 // repeated when its connection breaks (W8, unsafe bots).
@@ -204,6 +206,9 @@ func (h *HTTP) Stop(ctx context.Context, r trigger.LaunchRequest) error {
 		return err
 	}
 	r.Key, r.Body, r.Bot = r.Key+StopKeySuffix, string(body), trigger.BotSpec{URL: r.Bot.StopURL, Headers: r.Bot.Headers}
+	if len(r.Secret) == 0 {
+		r.Bot.Body = trigger.Template(body) // a bot whose secret is optional gets its stops unsigned too
+	}
 	_, err = h.Launch(ctx, r)
 	return err
 }
@@ -211,7 +216,7 @@ func (h *HTTP) Stop(ctx context.Context, r trigger.LaunchRequest) error {
 // request builds the HTTP request of a launch. Its errors contain no secret.
 func (h *HTTP) request(r trigger.LaunchRequest) (*http.Request, error) {
 	use := SecretOf(&r.Bot)
-	u, err := parseURL(withSecret(r.Bot.URL, r.Secret))
+	u, err := launchURL(&r)
 	switch {
 	case len(r.Secret) == 0 && (use == SecretSigns || use == SecretSent):
 		return nil, errors.New("the bot has no secret")
@@ -219,13 +224,24 @@ func (h *HTTP) request(r trigger.LaunchRequest) (*http.Request, error) {
 		return nil, fmt.Errorf("the bot's %w", err)
 	case !headerSafe(r.Key):
 		return nil, fmt.Errorf("idempotency key %q can't be sent in a header: it must be printable ASCII without spaces", r.Key)
-	case r.Body == "":
+	case r.Body == "" && r.Bot.SendsBody():
 		return nil, errors.New("the launch has no body")
 	}
 	header := http.Header{}
 	header.Set("Content-Type", "application/json")
 	if _, ok := r.Bot.Body.Text(); ok {
 		header.Set("Content-Type", "text/plain; charset=utf-8")
+	}
+	var encoding []string
+	if !r.Bot.SendsBody() {
+		// The request keeps an empty reader, because net/http repeats one without a body if its connection
+		// breaks (W8, unsafe bots). This encoding adds no header for that reader.
+		r.Body = ""
+		encoding = []string{"identity"}
+		header.Del("Content-Type")
+	}
+	if r.Test {
+		header.Set(HeaderTest, "true")
 	}
 	header.Set("Accept", "application/json")
 	header.Set(HeaderIdempotencyKey, r.Key)
@@ -243,7 +259,7 @@ func (h *HTTP) request(r trigger.LaunchRequest) (*http.Request, error) {
 		}
 	}
 	return &http.Request{
-		Method: http.MethodPost, URL: u, Host: u.Host, Header: header,
+		Method: r.Bot.MethodOf(), URL: u, Host: u.Host, Header: header, TransferEncoding: encoding,
 		Body: io.NopCloser(strings.NewReader(r.Body)), ContentLength: int64(len(r.Body)),
 	}, nil
 }
@@ -282,7 +298,8 @@ func judge(status int, body []byte, r *trigger.LaunchRequest) (accepted bool, ru
 	told := answered(body)
 	runID := cmp.Or(run.RunID, told.RunID)
 	page := cmp.Or(run.URL, told.URL)
-	if r.Judge != nil || r.Bot.Body != "" { // its states mean something else
+	isService := r.Bot.Body != "" || (r.Bot.HasOwnRequestLine() && !r.Bot.Reports)
+	if r.Judge != nil || isService { // its states mean something else
 		told = run
 	}
 	told.RunID = runID

@@ -87,12 +87,9 @@ func (l *Launcher) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger
 
 // checkHTTP returns what is wrong with a bot of the kind http.
 func checkHTTP(s *trigger.BotSpec) []error {
-	found := checkHeaders(s.Headers)
-	if err := CheckURL(s.URL); err != nil {
-		found = append(found, err)
-	}
+	found := append(checkHeaders(s.Headers), checkRequestLine(s)...)
 	if s.StopURL != "" && CheckURL(s.StopURL) != nil {
-		found = append(found, tracker.Fieldf("stop_url", "must be an http:// or https:// URL, like url"))
+		found = append(found, tracker.Fieldf("stop_url", "must be an http:// or https:// URL, like url, but without expressions"))
 	}
 	found = append(found, checkBody(s)...)
 	if hasSecret(s.StopURL) && !sends(s) {
@@ -125,6 +122,7 @@ func Check(s *trigger.BotSpec) (found []error) {
 		wrong       bool
 		field, want string
 	}{
+		{other && s.Method != "", "method", onlyHTTP},
 		{other && len(s.Headers) > 0, "headers", onlyHTTP},
 		{other && s.Kind != trigger.BotAMQP && s.Body != "", "body", onlyHTTP + " or amqp"},
 		{other && s.Answer != trigger.BotAnswer{}, "answer", onlyHTTP},

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -31,7 +32,7 @@ func said(header http.Header, body []byte, r *trigger.LaunchRequest) string {
 // one. An answer can have them escaped, as JSON does, and JSON can stand in a text of JSON.
 func Excerpt(text string, r *trigger.LaunchRequest) string {
 	secrets := secretsOf(r)
-	if u, err := url.Parse(r.Bot.URL); err == nil && !sends(&r.Bot) {
+	if u, err := url.Parse(placeholder.StripURL(r.Bot.URL)); err == nil && !sends(&r.Bot) {
 		// The URL is the only credential, so even a word in it may be one. An excerpt can do without.
 		secrets = append(secrets, u.RawQuery)
 		secrets = append(secrets, slices.DeleteFunc(strings.Split(u.Path, "/"), func(segment string) bool { return len(segment) < 8 })...)
@@ -44,7 +45,7 @@ func Excerpt(text string, r *trigger.LaunchRequest) string {
 
 // secretsOf returns the bot's secrets, and the tokens in its URLs.
 func secretsOf(r *trigger.LaunchRequest) []string {
-	return slices.Concat([]string{string(r.Secret), string(r.NextSecret)}, redact.InURL(r.Bot.URL), redact.InURL(r.Bot.StopURL))
+	return slices.Concat([]string{string(r.Secret), string(r.NextSecret)}, redact.InURL(placeholder.StripURL(r.Bot.URL)), redact.InURL(r.Bot.StopURL))
 }
 
 // withoutSecrets removes secrets from what a bot's response says about its run. An id or a URL that

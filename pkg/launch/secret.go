@@ -34,7 +34,7 @@ func SecretOf(s *trigger.BotSpec) SecretUse {
 		return SecretSent
 	case s.KindOf() != trigger.BotHTTP:
 		return SecretUnused
-	case s.Body != "":
+	case s.Body != "", s.HasOwnRequestLine():
 		return SecretOptional
 	}
 	return SecretSigns
@@ -55,11 +55,14 @@ func secretHeaders(s *trigger.BotSpec) map[string]string {
 // KeepsSecret reports whether a bot's secret can stay when its spec is edited: it only signs, before
 // and after, or the same URLs get it in the same places. Otherwise whoever can edit a bot could have
 // a token sent to a server of their own. Another path counts too, since the customers of a service
-// may share a host.
+// may share a host, and so does another method, with which the token could read or delete.
 func KeepsSecret(was, is *trigger.BotSpec) bool {
 	signs := func(s *trigger.BotSpec) bool { use := SecretOf(s); return use == SecretSigns || use == SecretOptional }
 	if signs(was) || signs(is) {
 		return signs(was) && signs(is)
+	}
+	if was.MethodOf() != is.MethodOf() {
+		return false
 	}
 	return was.KindOf() == is.KindOf() && was.URL == is.URL && was.StopURL == is.StopURL && maps.Equal(secretHeaders(was), secretHeaders(is))
 }
@@ -94,7 +97,7 @@ func CheckSecret(s *trigger.BotSpec, text string) error {
 	if !headerValue.MatchString(text) {
 		return tracker.Fieldf("secret", "must be one line of printable ASCII, because launches carry it")
 	}
-	if _, err := parseURL(withSecret(s.URL, []byte(text))); err != nil && s.URL != "" {
+	if checkURLTemplate(s.URL, []byte(text)) != nil && s.URL != "" {
 		return tracker.Fieldf("secret", "can't be used in the bot's URL: percent-encode it")
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	semconv "go.opentelemetry.io/otel/semconv/v1.43.0"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -81,11 +82,11 @@ func launchAttributes(r trigger.LaunchRequest) []attribute.KeyValue {
 		attribute.String(attrTenant, r.TenantID), attribute.String(attrEffect, r.EffectID), attribute.String(attrSubscription, r.SubscriptionID),
 		attribute.String(attrBot, r.BotID), attribute.Int(attrAttempt, r.Attempt), attribute.Int(attrGeneration, r.Generation),
 	}
-	u, err := url.Parse(r.Bot.URL)
+	u, err := url.Parse(placeholder.StripURL(r.Bot.URL))
 	if err != nil || u.Hostname() == "" {
 		return out
 	}
-	out = append(out, semconv.HTTPRequestMethodPost, semconv.ServerAddress(u.Hostname()))
+	out = append(out, semconv.HTTPRequestMethodKey.String(r.Bot.MethodOf()), semconv.ServerAddress(u.Hostname()))
 	port := u.Port()
 	if port == "" {
 		port = map[string]string{"http": "80", "https": "443"}[u.Scheme]

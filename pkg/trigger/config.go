@@ -58,7 +58,7 @@ type BotKind string
 
 // The kinds of bots. Package launch has a file for each.
 const (
-	// BotHTTP bots get a signed POST.
+	// BotHTTP bots get a signed request, by default a POST.
 	BotHTTP BotKind = "http"
 	// BotGitHub bots are workflows of GitHub Actions.
 	BotGitHub BotKind = "github"
@@ -74,8 +74,9 @@ const (
 
 // BotSpec is what people set of a bot (docs/bots.md).
 type BotSpec struct {
-	Kind   BotKind     `json:"kind,omitempty" zero:"http" enum:"http,slack,github,pull,echo,amqp" doc:"how the bot is launched. http: with a POST request; slack: a message to a channel; github: a GitHub Actions workflow; pull: the bot fetches its launches and needs no URL; echo: a built-in practice bot that says hello; amqp: a message to a broker, such as RabbitMQ"`
-	URL    string      `json:"url,omitempty" maxLength:"2048" private:"true" doc:"an http or https URL; for the kind amqp, amqp://USER@HOST/VHOST or amqps://…, with the password as the secret. ${secret} is replaced with the bot's secret. A path or query that may contain a token is shown as /***; send that back to keep it"`
+	Kind   BotKind     `json:"kind,omitempty" zero:"http" enum:"http,slack,github,pull,echo,amqp" doc:"how the bot is launched. http: with an HTTP request; slack: a message to a channel; github: a GitHub Actions workflow; pull: the bot fetches its launches and needs no URL; echo: a built-in practice bot that says hello; amqp: a message to a broker, such as RabbitMQ"`
+	Method string      `json:"method,omitempty" maxLength:"16" doc:"with the kind http: POST (the default), PUT, PATCH, DELETE or GET. GET and DELETE send no body unless body is set"`
+	URL    string      `json:"url,omitempty" maxLength:"2048" private:"true" doc:"an http or https URL; for the kind amqp, amqp://USER@HOST/VHOST or amqps://…, with the password as the secret. ${secret} is replaced with the bot's secret. For the kind http, the path and the query may have expressions in ${…}. A path or query that may contain a token is shown as /***; send that back to keep it"`
 	Replay ReplayClass `json:"replay,omitempty" zero:"safe" enum:"safe,unsafe" doc:"safe: the bot ignores a second launch with the same idempotency key; unsafe: it would start twice, as bots of the kind github always do"`
 	// Headers have only ASCII letters, digits, - and _ in their names, so that a store can have
 	// these as the names of fields.
@@ -126,9 +127,6 @@ type BotAnswer struct {
 	RunID    string `json:"run_id,omitempty" maxLength:"4096" format:"multiline" doc:"a CEL expression for the run's id; by default the response's run_id"`
 	RunURL   string `json:"run_url,omitempty" maxLength:"4096" format:"multiline" doc:"a CEL expression for the run's URL; by default the response's url"`
 }
-
-// KindOf returns the bot's kind.
-func (s *BotSpec) KindOf() BotKind { return cmp.Or(s.Kind, BotHTTP) }
 
 // Unsafe reports whether a second request would start the bot twice (W8, unsafe bots).
 func (s *BotSpec) Unsafe() bool { return s.Replay == ReplayUnsafe || s.Kind == BotGitHub }

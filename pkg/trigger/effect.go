@@ -313,6 +313,8 @@ type Effect struct {
 	// Rendered is the request body as first sent. Later attempts send the same bytes
 	// (W12, same key, same bytes). It is empty if the body is in Plan.
 	Rendered string `json:"rendered,omitempty"`
+	// URLValues belong to the body in Rendered or Plan, and are replaced with it.
+	URLValues URLValues `json:"url_values,omitempty"`
 	// Received names the reviews, failed checks and conflicts that the latest body has (W23, rounds).
 	Received []string `json:"received,omitempty"`
 	// DeliveryStartedAt is set just before a request to an unsafe bot, and cleared by

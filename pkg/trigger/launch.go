@@ -25,6 +25,10 @@ type LaunchRequest struct {
 	// Body is what to send, byte for byte: a LaunchBody as JSON, or what the bot's own template
 	// made.
 	Body string
+	// URLValues are the values of the expressions in the bot's URL, not yet escaped.
+	URLValues URLValues
+	// Test is set if a person only tries whether the bot responds.
+	Test bool
 	// Judge reads the bot's answer. It is nil if the bot's spec says nothing about answers.
 	Judge Judge
 

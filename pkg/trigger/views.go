@@ -44,7 +44,7 @@ var viewFields = [...][]string{
 
 // withoutLarge returns the fields of a row without its bodies and long texts, and without the omitted ones.
 func withoutLarge(omitted ...string) []string {
-	omitted = append(omitted, "plan", "rendered", "run.detail", "run.edit", "cue.run.detail",
+	omitted = append(omitted, "plan", "rendered", "url_values", "run.detail", "run.edit", "cue.run.detail",
 		"event.before", "event.after", "event.payload", "event.data", "event.comment", "event.late_comment", "event.notice")
 	return append(fieldsExcept(reflect.TypeFor[Effect](), "", omitted...), "event.after.title")
 }

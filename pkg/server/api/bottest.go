@@ -171,13 +171,17 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 	if err != nil {
 		return nil, &trigger.RefusedError{Why: "the vars of the trigger " + sub.Name() + " can't be evaluated for a sample card: " + err.Error()}
 	}
-	r := &trigger.LaunchRequest{Key: key, Attempt: 1, Bot: bot.BotSpec, TenantID: bot.TenantID, EffectID: key, SubscriptionID: sub.ID, BotID: bot.ID}
+	r := &trigger.LaunchRequest{Key: key, Attempt: 1, Test: true, Bot: bot.BotSpec, TenantID: bot.TenantID, EffectID: key, SubscriptionID: sub.ID, BotID: bot.ID}
 	own := match.StoredBot(&bot.BotSpec)
 	if r.Judge, err = own.Judge(); err != nil {
 		return nil, err
 	}
+	sample := &match.Launch{Event: &event, Card: card, Args: args, Key: key}
+	if r.URLValues, err = own.URLValues(sample, nil); err != nil {
+		return nil, &trigger.RefusedError{Why: "nothing was sent for the sample card: " + err.Error()}
+	}
 	if bot.Body != "" {
-		if r.Body, err = own.Body(&match.Launch{Event: &event, Card: card, Args: args, Key: key}); err != nil {
+		if r.Body, err = own.Body(sample); err != nil {
 			return nil, &trigger.RefusedError{Why: err.Error()}
 		}
 	} else {

@@ -145,6 +145,7 @@ var (
 			if errs := keepURLs(&was.BotSpec, &b.BotSpec); errs != nil {
 				return faults(errs...)
 			}
+			b.ToStored()
 			if !launch.KeepsSecret(&was.BotSpec, &b.BotSpec) {
 				b.Secret, b.NextSecret, b.RotatingSince = "", "", time.Time{}
 			}

@@ -23,6 +23,7 @@ import (
 func Normalize(spec any) []tracker.FieldError {
 	switch s := spec.(type) {
 	case *trigger.BotSpec:
+		s.Method = strings.ToUpper(strings.TrimSpace(s.Method))
 		s.DailyBudget.Currency = strings.ToUpper(strings.TrimSpace(s.DailyBudget.Currency))
 		return faults(normalizeDuration("retry_for", &s.RetryFor, 0), normalizeDuration("silent_after", &s.SilentAfter, time.Minute), normalizeMaxDuration(s), normalizeWorkflow(s), normalizeMay(s))
 	case *trigger.HookSpec:

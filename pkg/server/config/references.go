@@ -139,8 +139,11 @@ func Shown[S any](spec S) S {
 	return spec
 }
 
-// ShowNames replaces the ids in a spec by names. spec is a pointer.
+// ShowNames replaces the ids in a spec by names, and a bot's stored kind by its kind and method. spec is a pointer.
 func ShowNames(spec any) {
+	if bot, ok := spec.(*trigger.BotSpec); ok {
+		bot.ToShown()
+	}
 	eachRef(reflect.ValueOf(spec).Elem(), "", func(_, kind, id string) string {
 		name := tracker.NameOf(id)
 		if kind == "actor" && name != id {

@@ -3,6 +3,7 @@ package config
 import (
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -16,7 +17,7 @@ const hiddenRest = "/***"
 const pathShownBytes = 16
 
 // ShowURL returns a bot's URL without what may be secret in it. A URL with a token is never shown
-// whole. Without ${secret} in it, neither is one with a query or a long path.
+// whole. Without ${secret} or an expression in it, neither is one with a query or a long path.
 func ShowURL(url string) string {
 	scheme, rest, _ := strings.Cut(url, "://")
 	at := strings.IndexAny(rest, "/?")
@@ -24,7 +25,8 @@ func ShowURL(url string) string {
 		return url
 	}
 	short := len(rest)-at <= pathShownBytes && !strings.Contains(rest, "?")
-	if (short || strings.Contains(url, redact.Placeholder)) && len(redact.InURL(url)) == 0 {
+	hasToken := len(redact.InURL(placeholder.StripURL(url))) > 0 || redact.HasKnownToken(strings.Join(placeholder.InURL(url), " "))
+	if (short || strings.Contains(url, "${")) && !hasToken {
 		return url
 	}
 	return scheme + "://" + rest[:at] + hiddenRest
@@ -33,6 +35,7 @@ func ShowURL(url string) string {
 // ShowBot returns a bot's spec without what may be secret in its URLs.
 func ShowBot(spec trigger.BotSpec) trigger.BotSpec {
 	spec.URL, spec.StopURL = ShowURL(spec.URL), ShowURL(spec.StopURL)
+	spec.ToShown()
 	return spec
 }
 

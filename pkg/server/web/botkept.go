@@ -11,7 +11,7 @@ import (
 
 // botInputs has the fields that the form shows for each kind of bot, apart from runInputs.
 var botInputs = map[trigger.BotKind][]string{
-	trigger.BotHTTP:   {"url", "replay", "reports", "may", "headers", "retry_for", "body", "answer"},
+	trigger.BotHTTP:   {"method", "url", "replay", "reports", "may", "headers", "retry_for", "body", "answer"},
 	trigger.BotSlack:  {"url"},
 	trigger.BotPull:   {"route", "may"},
 	trigger.BotAMQP:   {"url", "reports", "amqp"},

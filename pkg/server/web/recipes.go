@@ -7,7 +7,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/internal/workflow"
+	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -55,8 +57,14 @@ func bodyText(body trigger.Template) string {
 	return indented.String()
 }
 
-// readRequest sets the bot's `body` and `answer` from the fields that the form has.
+// Methods returns the choices for an HTTP bot's method.
+func (*botForm) Methods() []string { return launch.Methods() }
+
+// readRequest sets the bot's `method`, `body` and `answer` from the fields that the form has.
 func readRequest(form url.Values, b *trigger.BotSpec) error {
+	if form.Has("http_method") { // an input named method would hide that property of the form from scripts
+		b.Method = form.Get("http_method")
+	}
 	for name, field := range map[string]*string{"answer.accepted": &b.Answer.Accepted, "answer.run_id": &b.Answer.RunID, "answer.run_url": &b.Answer.RunURL} {
 		// An input drops line breaks, so an unchanged expression is kept as it is stored.
 		if form.Has(name) && form.Get(name) != strings.ReplaceAll(*field, "\n", "") {
@@ -68,6 +76,8 @@ func readRequest(form url.Values, b *trigger.BotSpec) error {
 	case !form.Has("body"), typed == bodyText(b.Body):
 	case trimmed == "":
 		b.Body = ""
+	case strings.HasPrefix(trimmed, "{") && placeholder.UnquotedInJSON(trimmed):
+		return wrong("body", placeholder.QuoteInJSON)
 	case strings.HasPrefix(trimmed, "{"), json.Valid([]byte(trimmed)):
 		if err := b.Body.UnmarshalJSON([]byte(trimmed)); err != nil {
 			return wrong("body", "is not valid JSON: "+err.Error())

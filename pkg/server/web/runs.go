@@ -230,7 +230,7 @@ func attempts(e *api.EffectDetail) (out []happened) {
 func requestText(r *api.SentRequest) string {
 	var b strings.Builder
 	if u, err := url.Parse(r.URL); err == nil && r.URL != "" {
-		fmt.Fprintf(&b, "POST %s\nHost: %s\n", cmp.Or(u.RequestURI(), "/"), u.Host)
+		fmt.Fprintf(&b, "%s %s\nHost: %s\n", cmp.Or(r.Method, "POST"), cmp.Or(u.RequestURI(), "/"), u.Host)
 		for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
 			fmt.Fprintf(&b, "%s: %s\n", name, r.Headers[name])
 		}

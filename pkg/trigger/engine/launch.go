@@ -34,6 +34,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 	}
 	request := rows.Request(row, bot)
 	request.Body = v.Reports.Fill(row, bot, body)
+	request.URLValues = v.sentURLValues(row, bot)
 	if bot.Kind == trigger.BotPull && v.handOut == nil { // the instance that fetched it never reported: let others fetch it
 		return Evaluation{Wait: time.Millisecond, Bot: bot}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -43,15 +44,20 @@ type bodyTemplate struct {
 
 // Bot has the compiled expressions of a bot. Safe for concurrent use.
 type Bot struct {
+	url   urlTemplate
 	body  bodyTemplate
 	judge trigger.Judge
 	// The errors if this version can't compile what was stored.
-	brokenBody, brokenAnswer error
+	brokenURL, brokenBody, brokenAnswer error
 }
 
 // StoredBot compiles the expressions of a bot that was validated when it was saved.
 func StoredBot(s *trigger.BotSpec) *Bot {
-	b := &Bot{}
+	url, found := compileURL(s)
+	b := &Bot{url: url}
+	if len(found) > 0 {
+		b.brokenURL = &found[0]
+	}
 	if s.Body != "" {
 		compiled, found := compileBody(s.Body, mediaType(s.Headers))
 		if b.body = compiled; len(found) > 0 {
@@ -87,7 +93,12 @@ func compileBody(t trigger.Template, media string) (out bodyTemplate, found faul
 		return out, found
 	}
 	if text, ok := value.(string); ok {
-		if first := strings.TrimSpace(text); first == "" || first[0] == '{' {
+		first := strings.TrimSpace(text)
+		if strings.HasPrefix(first, "{") && placeholder.UnquotedInJSON(first) {
+			found.add("body", "%s", placeholder.QuoteInJSON)
+			return out, found
+		}
+		if first == "" || first[0] == '{' {
 			found.add("body", "must be a string or valid JSON: write JSON without quotes around it")
 		}
 	}
@@ -136,12 +147,17 @@ func compileTexts(value any, path string, depth int, count *int, found *faults) 
 	return value
 }
 
-func (t *bodyTemplate) render(l *Launch) (string, error) {
+func (l *Launch) facts() *Facts {
 	f := NewFacts(l.Event)
 	f.launch, f.after.now = l, l.Card
 	if l.Card == nil {
 		f.after.now = &tracker.Card{}
 	}
+	return f
+}
+
+func (t *bodyTemplate) render(l *Launch) (string, error) {
+	f := l.facts()
 	if text, ok := t.value.(template); ok {
 		return t.renderText(text, f)
 	}
@@ -324,6 +340,7 @@ func plainNumbers(value any) any {
 
 // BotFaults returns what is wrong with the expressions of a bot.
 func BotFaults(b *trigger.Bot) (found []tracker.FieldError) {
+	_, found = compileURL(&b.BotSpec)
 	if b.Body != "" {
 		_, wrong := compileBody(b.Body, mediaType(b.Headers))
 		found = append(found, wrong...)
@@ -342,5 +359,5 @@ func BotExpressionBytes(b *trigger.Bot) (n int) {
 	if k := strings.Count(string(b.Body), "${"); k > 0 && len(b.Body) <= bodyTemplateMax {
 		n += len(b.Body) + k*expressionBytes
 	}
-	return n
+	return n + urlExpressionBytes(b.URL)
 }

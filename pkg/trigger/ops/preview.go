@@ -133,7 +133,7 @@ type fired struct {
 	row *trigger.Effect
 	// unevaluated is set if the trigger's conditions can't be evaluated. The row keeps its initial state.
 	unevaluated bool
-	// failure is set if the trigger's `do` can't be applied.
+	// failure is set if the trigger's `do` can't be applied, or its bot's URL can't be filled in.
 	failure wording.Entry
 }
 
@@ -217,6 +217,7 @@ func (f *forecast) decide(ctx context.Context, r *fired, before []*fired) error 
 	if err != nil {
 		return err
 	}
+	f.foreseeURL(r, c.bot)
 	q, waiting := r.behind(before, labelsLeft)
 	claimable := func(row *trigger.Effect) bool { return c.claimWait(row, q).Code == "" }
 	obstacle, err := f.checker.Foresee(ctx, engine.ForeseeParams{

@@ -1,0 +1,88 @@
+package trigger
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/placeholder"
+)
+
+// storedKindPrefix and a method are the stored kind of an HTTP bot that does not POST to one fixed URL.
+// Bots have no `requires`, but a replica sends nothing to a kind that it doesn't know, and retries later. The
+// method is part of the kind, so that such a replica can't replace or restore one without the other.
+const storedKindPrefix = "http "
+
+const methodDefault = "POST"
+
+// KindOf returns the bot's kind. Use it instead of Kind, which may be empty or in its stored form.
+func (s *BotSpec) KindOf() BotKind {
+	if s.Kind == "" || strings.HasPrefix(string(s.Kind), storedKindPrefix) {
+		return BotHTTP
+	}
+	return s.Kind
+}
+
+// MethodOf returns the HTTP method of the bot's launches.
+func (s *BotSpec) MethodOf() string {
+	if method, stored := strings.CutPrefix(string(s.Kind), storedKindPrefix); stored && s.Method == "" {
+		return method
+	}
+	return cmp.Or(s.Method, methodDefault)
+}
+
+// HasOwnRequestLine reports whether an HTTP bot has another method than POST, or expressions in its URL.
+func (s *BotSpec) HasOwnRequestLine() bool {
+	return s.KindOf() == BotHTTP && (s.MethodOf() != methodDefault || len(placeholder.InURL(s.URL)) > 0)
+}
+
+// SendsBody reports whether the bot's launches have a body.
+func (s *BotSpec) SendsBody() bool {
+	method := s.MethodOf()
+	return s.Body != "" || (method != "GET" && method != "DELETE")
+}
+
+// ToStored rewrites Kind and Method to the form that is stored, which replicas of 0.5.0 can't misread.
+func (s *BotSpec) ToStored() {
+	s.ToShown()
+	if s.HasOwnRequestLine() {
+		s.Kind = BotKind(storedKindPrefix + s.MethodOf())
+		s.Method = ""
+	}
+}
+
+// ToShown rewrites Kind and Method to the form that people write, without defaults.
+func (s *BotSpec) ToShown() {
+	if s.KindOf() != BotHTTP {
+		return
+	}
+	if s.Method = s.MethodOf(); s.Method == methodDefault {
+		s.Method = ""
+	}
+	if s.Kind != BotHTTP {
+		s.Kind = ""
+	}
+}
+
+// URLValue is the value that an expression in a bot's URL has for one launch. Rows store these instead of the
+// URL, which may contain a token, and which a person may correct between two attempts.
+type URLValue struct {
+	Expression string `json:"expression"`
+	Value      string `json:"value"`
+}
+
+// URLValues are the values of all expressions in a URL.
+type URLValues []URLValue
+
+// ByExpression returns the values by the text inside their ${…}.
+func (l URLValues) ByExpression() map[string]string {
+	out := make(map[string]string, len(l))
+	for _, v := range l {
+		out[v.Expression] = v.Value
+	}
+	return out
+}
+
+// AddressStep stores a claimed row's URL values and its body, before they are sent (W12, same key, same bytes).
+func AddressStep(values URLValues, body string) Step {
+	return Step{From: []State{StateClaimed}, Set: map[string]any{"url_values": values, "rendered": body}}
+}
