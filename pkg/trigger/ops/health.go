@@ -369,6 +369,7 @@ func (h *health) effects(ctx context.Context, tenantID string) (out []Trouble, e
 		if t.Bot != "" && t.Status == statusForbidden {
 			bot, err := h.Bots().Get(ctx, tenantID, t.Bot)
 			if err == nil {
+				bot.ToShown()
 				t.BotKind = bot.Kind
 			} else if !errors.Is(err, tracker.ErrNotFound) {
 				return nil, err
