@@ -21,7 +21,7 @@ type cardsCmd struct {
 	Ls       cardsLsCmd       `cmd:"" help:"List cards, by board, column, bot, label or title."`
 	Show     cardsShowCmd     `cmd:"" help:"Show one card, with its latest launches."`
 	Create   cardsCreateCmd   `cmd:"" help:"Create a card."`
-	Edit     cardsEditCmd     `cmd:"" help:"Change a card's title, body or blockers."`
+	Edit     cardsEditCmd     `cmd:"" help:"Change a card's title, body, due date or blockers."`
 	Move     cardsMoveCmd     `cmd:"" help:"Move cards to another column."`
 	Reorder  cardsReorderCmd  `cmd:"" help:"Move a card within its column."`
 	Label    cardsLabelCmd    `cmd:"" help:"Add labels to cards, or remove them."`
@@ -167,6 +167,7 @@ type cardsCreateCmd struct {
 	Assignee  names    `env:"-" help:"Its assignees." placeholder:"ID"`
 	BlockedBy names    `env:"-" help:"The cards that have to be finished first." placeholder:"CARD"`
 	Link      []string `env:"-" sep:"none" help:"A link, such as a pull request's URL. Repeat it for more." placeholder:"LINK"`
+	dueFlag
 	textFlags
 	outputFlag
 	apiFlags
@@ -179,7 +180,7 @@ func (c *cardsCreateCmd) Run(ctx context.Context, std streams) error {
 	given(body, "assignees", c.Assignee, len(c.Assignee) > 0)
 	given(body, "blocked_by", c.BlockedBy, len(c.BlockedBy) > 0)
 	given(body, "links", c.Link, len(c.Link) > 0)
-	if err := c.set(body); err != nil {
+	if err := cmp.Or(c.set(body), c.setDue(body)); err != nil {
 		return err
 	}
 	return c.of(ctx, &c.apiFlags, std, func(a *apiClient) error {
@@ -228,6 +229,7 @@ type cardsEditCmd struct {
 	Title     string   `env:"-" help:"The new title." placeholder:"TEXT"`
 	BlockedBy names    `env:"-" help:"The cards that have to be finished first. It replaces the list; an empty value clears it." placeholder:"CARD"`
 	Link      []string `env:"-" sep:"none" help:"A link. Repeat it for more. It replaces the list; an empty value clears it." placeholder:"LINK"`
+	dueFlag
 	textFlags
 	outputFlag
 	apiFlags
@@ -239,11 +241,11 @@ func (c *cardsEditCmd) Run(ctx context.Context, std streams) error {
 	given(body, "title", c.Title, c.Title != "")
 	given(body, "blocked_by", c.BlockedBy, c.BlockedBy != nil)
 	given(body, "links", slices.DeleteFunc(c.Link, func(l string) bool { return l == "" }), c.Link != nil)
-	if err := c.set(body); err != nil {
+	if err := cmp.Or(c.set(body), c.setDue(body)); err != nil {
 		return err
 	}
 	if len(body) == 0 {
-		return errors.New("nothing to change: pass --title, --body or --body-file, or --blocked-by or --link")
+		return errors.New("nothing to change: pass --title, --body or --body-file, or --due, --blocked-by or --link")
 	}
 	return c.change(ctx, &c.apiFlags, c.outputFlag, std, http.MethodPatch, body, func(card item) string { return "card " + cardName(card) + " updated" })
 }

@@ -38,6 +38,7 @@ var (
 		{head: "COLUMN", path: "column"},
 		{head: "LABELS", path: "labels", cut: true},
 		{head: "ASSIGNED", path: "assignees", cut: true},
+		{head: "DUE", path: "due"},
 		{head: "BOT", path: "bot"},
 		{head: "CHANGED", path: "updated_at"},
 		{head: "BOARD", path: "board", wide: true},

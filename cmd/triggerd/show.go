@@ -53,6 +53,7 @@ func showCard(w io.Writer, card item, wide bool) error {
 		{"column", card.str("column") + " of the board " + card.str("board")},
 		{"labels", card.str("labels")},
 		{"assigned", card.str("assignees")},
+		{"due", card.str("due")},
 		{"blocked by", blockersOf(itemAs[api.CardDetail](card))},
 		{"links", linksOf(itemAs[api.CardDetail](card))},
 		{"bot", card.str("bot")},

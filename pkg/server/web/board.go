@@ -272,7 +272,8 @@ type cardFace struct {
 	Open    bool
 	New     bool
 	// Number is "#12", or "hello#12" if the board has issues of several repositories.
-	Number string
+	Number  string
+	DueDate dueDate
 
 	wait   wording.WaitCode
 	spends func(label string) bool
@@ -311,6 +312,7 @@ func (f cardFace) HiddenLabels() int { return max(len(f.Labels)-faceLabels, 0) }
 // Face returns a card as the board shows it.
 func (b *boardPage) Face(card *api.BoardCard) cardFace {
 	f := cardFace{BoardCard: card, Tenant: b.Tenant, CanEdit: b.CanEdit, Open: card.ID == b.Open, New: card.ID == b.New, Number: cardNumber(card.Name), spends: b.spends}
+	f.DueDate = b.dueOf(&card.CardHead)
 	if r, queued := routeOfCard(card); queued {
 		f.wait = b.waits[r]
 	}
@@ -402,6 +404,7 @@ func (p *Pages) cardNew(c *call) (*page, error) {
 func (p *Pages) cardCreate(c *call) (string, error) {
 	board := c.PathValue("board")
 	body := api.CardBody{Board: board, Column: c.PostForm.Get("column"), Title: strings.TrimSpace(c.PostForm.Get("title")), Body: c.plain("body")}
+	body.Due = c.PostForm.Get("due")
 	for _, l := range splitList(c.PostForm.Get("labels")) {
 		body.Labels = append(body.Labels, api.NameText(l))
 	}

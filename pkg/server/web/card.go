@@ -23,6 +23,7 @@ func (p *Pages) cardRoutes() {
 	p.act("/w/{tenant}/cards/{card}/labels", p.cardNames("labels"))
 	p.act("/w/{tenant}/cards/{card}/assignees", p.cardNames("assignees"))
 	p.act("/w/{tenant}/cards/{card}/blockers", p.cardBlockers)
+	p.act("/w/{tenant}/cards/{card}/due", p.cardDue)
 	p.act("/w/{tenant}/cards/{card}/relabel", p.cardRelabel)
 	p.act("/w/{tenant}/cards/{card}/delete", p.cardDelete)
 }

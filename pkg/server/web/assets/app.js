@@ -26,6 +26,12 @@ function times(within = document) {
     e.textContent = 'since' in e.dataset ? took(Date.now() - t) : clock(t)
     e.title = t.toLocaleString('en-GB')
   }
+  // A due date is the same day everywhere, and is overdue once that day has ended for the reader.
+  for (const e of within.querySelectorAll('[data-due]')) {
+    const late = days(new Date(), new Date(e.dataset.due + 'T12:00')) > 0
+    e.classList.toggle('overdue', late)
+    e.querySelector('span').textContent = late ? 'Overdue' : 'Due'
+  }
 }
 setInterval(() => times(), 10_000)
 
