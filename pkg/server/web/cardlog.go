@@ -228,6 +228,8 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		return noticeWords(e.Kind, e.Notices)
 	case e.Kind == tracker.KindCreated && e.Actor.Via != "":
 		return phrase{"opened the issue"}
+	case e.Kind == tracker.KindEdited && e.Due != "":
+		return rescheduled(e)
 	case e.Kind == tracker.KindEdited && e.Title != "":
 		return phrase{"renamed it to “" + e.Title + "”"}
 	case e.Kind == tracker.KindLabeled && len(e.Removed) > 0:
@@ -247,6 +249,8 @@ func acted(e *ops.TimelineEntry, column func(id string) strong) phrase {
 	var parts []phrase
 	for _, c := range append([]ops.TimelineChange{{Kind: e.Kind, Added: e.Added, Removed: e.Removed}}, e.Also...) {
 		one := ops.TimelineEntry{EventBrief: ops.EventBrief{Kind: c.Kind}, FromColumn: e.FromColumn, ToColumn: e.ToColumn, Added: c.Added, Removed: c.Removed}
+		one.Due = e.Due
+		one.DueOnly = e.DueOnly
 		switch c.Kind {
 		case tracker.KindCommented:
 			one.Comment = e.Comment
