@@ -54,6 +54,9 @@ func (c *Change) size() int {
 		e = &c.Effect.Event
 	}
 	n := 2000 + len(e.Payload) + len(e.Data)
+	if e.Body != nil {
+		n += len(*e.Body)
+	}
 	for _, s := range []*tracker.Snapshot{e.Before, e.After} {
 		if s != nil {
 			n += len(s.Title)

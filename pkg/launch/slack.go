@@ -81,7 +81,7 @@ func slackCard(card *trigger.LaunchCard) string {
 	case card == nil:
 		return ""
 	case card.External == nil:
-		return slackLine(card.Name + " " + card.Title)
+		return slackLink(card.URL, card.Name+" "+card.Title)
 	}
 	return slackLink(card.External.URL, card.Name+" "+card.Title)
 }
@@ -108,7 +108,25 @@ func slackMessage(body *trigger.LaunchBody) string {
 	if who := cmp.Or(body.Event.Actor.Name, tracker.NameOf(body.Event.Actor.ID)); who != "" {
 		line += " (" + who + ")"
 	}
-	return strings.TrimSpace(card + " " + slackLine(line))
+	return strings.TrimSpace(card+" "+slackLine(line)) + slackQuote(body.Event.Comment)
+}
+
+// slackQuoteMaxBytes limits the quoted part of a comment. The card's link leads to the rest.
+const slackQuoteMaxBytes = 1000
+
+// slackQuote returns the lines that quote a comment, which may be nil.
+func slackQuote(comment *tracker.CommentText) string {
+	if comment == nil {
+		return ""
+	}
+	var quote strings.Builder
+	text := cmp.Or(tracker.Typed(comment.Text), comment.Text)
+	for line := range strings.Lines(tracker.ClipWithin(text, slackQuoteMaxBytes)) {
+		if line = slackLine(line); line != "" {
+			quote.WriteString("\n> " + line)
+		}
+	}
+	return quote.String()
 }
 
 // slackReport says what became of a launch or of its run, and how to see more.

@@ -212,7 +212,7 @@ func New(p Params) (*Server, error) {
 	outward := &outward{Server: s, base: s.base}
 	s.engine = engine.New(engine.Params{
 		Store: p.Store, Launcher: p.Launcher, Outward: outward, Trust: trust, Sealer: p.Sealer, Reports: s.reports, Logger: p.Logger, Name: p.Name, Version: p.Version,
-		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled,
+		Timing: p.Timing.Timing, Meters: s.meters.worker(), Settled: p.Settled, PagesURL: s.pagesURL,
 	})
 	dead := ops.NewDeadLetters(p.Store, s.engine.Board, p.Logger)
 	dead.Wake = s.engine.Worker.Wake
@@ -221,7 +221,7 @@ func New(p Params) (*Server, error) {
 	checker, connector := s.wireTrackers(trust)
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer,
-		Connections: checker, GitHub: connector, PublicURL: s.base,
+		Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL,
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
 	requests, cut := context.WithCancel(context.Background())

@@ -25,6 +25,8 @@ type ActionMark struct {
 	Generation int    `json:"generation,omitempty"`
 	// MoveSkipped is set if the action was applied without its move.
 	MoveSkipped bool `json:"move_skipped,omitempty"`
+	// Unchanged is set if the action had nothing to change.
+	Unchanged bool `json:"unchanged,omitempty"`
 }
 
 // ActionMark returns the mark of a generation of an action's row, or nil.

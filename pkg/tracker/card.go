@@ -82,7 +82,7 @@ type Card struct {
 	AuthorEdit TextEdit `json:"author_edit,omitempty,omitzero"`
 	// Approvals are the latest approvals of a possible outsider's text, oldest first.
 	Approvals []Approval `json:"approvals,omitempty"`
-	// OpenedBy is the login of the author of the card's issue, whatever their trust.
+	// OpenedBy is the login of the author of the card's issue, whatever their trust, or of the person who created a local card.
 	OpenedBy string `json:"opened_by,omitempty"`
 	// BotID and BotArgs are the bot that a subscription with `mode: promote` has put on
 	// the card, and its arguments.
@@ -178,6 +178,7 @@ func (c *Card) Snapshot() *Snapshot {
 		BoardID: c.BoardID, ColumnID: c.ColumnID, Title: c.Title,
 		Labels: slices.Clone(c.Labels), Assignees: slices.Clone(c.Assignees),
 		External: c.External, BlockedBy: c.BlockerIDs(), OpenPulls: c.OpenPulls(), Due: c.Due,
+		Number: c.Number, Author: c.authorLogin(),
 	}
 	since := make(map[string]int64, len(c.Labels))
 	for _, set := range c.Labelings {
@@ -208,6 +209,10 @@ type Snapshot struct {
 	BlockedBy []string `json:"blocked_by,omitempty"`
 	// OpenPulls is Card.OpenPulls.
 	OpenPulls int `json:"open_pulls,omitempty"`
+	// Number and Author are for expressions. They are stored but not sent, so that all versions render a launch
+	// alike (W12, same key, same bytes).
+	Number int64  `json:"-" bson:"number,omitempty"`
+	Author string `json:"-" bson:"author,omitempty"`
 	// Due is Card.Due.
 	Due string `json:"due,omitempty"`
 }

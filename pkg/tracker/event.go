@@ -159,6 +159,9 @@ type BoardEvent struct {
 	// it. Events of older versions have no After.
 	Before *Snapshot `json:"before,omitempty"`
 	After  *Snapshot `json:"after,omitempty"`
+	// Body is the beginning of the card's body for `when`, if the event creates or edits the card (TakeBody). It is stored
+	// but never sent, because it may be an outsider's text that nobody has approved (W15, outsiders).
+	Body *string `json:"-" bson:"body,omitempty"`
 
 	// Added and Removed are the labels or assignees that were added and removed.
 	Added      []string `json:"added,omitempty"`

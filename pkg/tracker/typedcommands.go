@@ -2,6 +2,7 @@ package tracker
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
@@ -44,6 +45,27 @@ func TypedCommands(comment string) (commands []Command) {
 		commands = append(commands, command)
 	}
 	return commands
+}
+
+// CommandLine returns the rest of the line on which one of a comment's TypedCommands stands.
+func CommandLine(comment, name string) string {
+	parse := func(line string) Command { return ParseCommand(formattedCommand.ReplaceAllString(line, "$1$2")) }
+	first, _, _ := strings.Cut(trimInvisible(Typed(comment)), "\n")
+	if command := parse(first); command.Name == name {
+		return command.Text
+	}
+	lines, _ := typedLines(comment)
+	markEnclosed(lines)
+	for _, line := range lines {
+		m := commandLine.FindStringSubmatch(line.text)
+		if line.code || m == nil {
+			continue
+		}
+		if command := parse(m[1]); command.Name == name {
+			return command.Text
+		}
+	}
+	return ""
 }
 
 // markEnclosed marks as code the lines that begin inside a code span, or inside HTML for code or a quotation.

@@ -94,6 +94,8 @@ const (
 	// (Effect.Skipped).
 	OutcomeApplied     Outcome = "applied"
 	OutcomeMoveSkipped Outcome = "move_skipped"
+	// OutcomeUnchanged: the action ran, and had nothing to change.
+	OutcomeUnchanged Outcome = "unchanged"
 	// OutcomeCardExists: the action created no card, because an unfinished one has the link that its event names.
 	OutcomeCardExists Outcome = "card_exists"
 	// OutcomeSuperseded: a later action of the same launch, or a later promotion, came first.
@@ -136,7 +138,7 @@ func Outcomes() []Outcome {
 	return []Outcome{
 		OutcomeLaunched, OutcomeSucceeded, OutcomeStopped, OutcomePromoted, OutcomeProjected, OutcomeWritten, OutcomeUpToDate, OutcomeHookChanged, OutcomeNoComments, OutcomeMatched, OutcomeOneShotSpent, OutcomeLabelTakenOff,
 		OutcomeSubscriptionGone, OutcomeSubscriptionDisabled, OutcomeNoLongerMatches, OutcomeCardGone, OutcomeBotGone, OutcomeLoopCut, OutcomeOutsiderIgnored, OutcomeAnswered,
-		OutcomeAlreadyPromoted, OutcomeApplied, OutcomeMoveSkipped, OutcomeSuperseded, OutcomeCardLeft, OutcomeLaunchedSince, OutcomeLookedUp, OutcomeCardExists,
+		OutcomeAlreadyPromoted, OutcomeApplied, OutcomeMoveSkipped, OutcomeUnchanged, OutcomeSuperseded, OutcomeCardLeft, OutcomeLaunchedSince, OutcomeLookedUp, OutcomeCardExists,
 		OutcomeOutdated, OutcomePullEnded, OutcomeReceived,
 	}
 }
@@ -147,7 +149,9 @@ func (o Outcome) Launched() bool {
 }
 
 // Applied reports whether the row's action was applied, with or without its move.
-func (o Outcome) Applied() bool { return o == OutcomeApplied || o == OutcomeMoveSkipped }
+func (o Outcome) Applied() bool {
+	return o == OutcomeApplied || o == OutcomeMoveSkipped || o == OutcomeUnchanged
+}
 
 // Reason says why a failed row failed, or what a held row waits for.
 type Reason string

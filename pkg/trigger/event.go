@@ -49,6 +49,8 @@ type Event struct {
 	Problem *ProblemReport `json:"problem,omitempty"`
 	// Commanded is not stored. It is the command of the subscription for which Effect.EventFor has returned the event.
 	Commanded string `json:"-"`
+	// PagesURL is not stored. It is the address of the web UI, from which expressions get a local card's URL.
+	PagesURL string `json:"-"`
 	// Undecodable is the error if the stored event can't be read. Then only tenant
 	// and seq are set.
 	Undecodable string `json:"-"`

@@ -39,31 +39,33 @@ const FeatureGitHub = "github"
 
 // knownFeatures are the event and subscription features of this version.
 var knownFeatures = map[string]bool{
-	featureActions:     true,
-	featureCardInArgs:  true,
-	featureCommands:    true,
-	featureComments:    true,
-	featureEffects:     true,
-	FeatureEvents:      true,
-	featureExpressions: true,
-	FeatureGitHub:      true,
-	featureLeave:       true,
-	featureLimits:      true,
-	featureLinks:       true,
-	featureOrder:       true,
-	featureOutsiders:   true,
-	featurePayloads:    true,
-	FeatureProblems:    true,
-	featurePullLinked:  true,
-	featurePulls:       true,
-	featureReviewed:    true,
-	featureRounds:      true,
-	featureRunDetail:   true,
-	featureSchedule:    true,
-	FeatureTrackers:    true,
-	featureVars:        true,
-	featureWaits:       true,
-	featureWhen:        true,
+	featureActionLists:     true,
+	featureActions:         true,
+	featureCardInArgs:      true,
+	featureCommands:        true,
+	featureComments:        true,
+	featureEffects:         true,
+	FeatureEvents:          true,
+	featureExpressions:     true,
+	FeatureGitHub:          true,
+	featureLeave:           true,
+	featureLimits:          true,
+	featureLinks:           true,
+	featureOrder:           true,
+	featureOutsiders:       true,
+	featurePayloads:        true,
+	FeatureProblems:        true,
+	featurePullLinked:      true,
+	featurePulls:           true,
+	featureReviewed:        true,
+	featureRichExpressions: true,
+	featureRounds:          true,
+	featureRunDetail:       true,
+	featureSchedule:        true,
+	FeatureTrackers:        true,
+	featureVars:            true,
+	featureWaits:           true,
+	featureWhen:            true,
 }
 
 // UnknownFeatureError says that an event or a subscription needs a newer version.
@@ -159,6 +161,7 @@ func (s *Subscription) features() (list []string) {
 	if s.PayloadField() != "" {
 		list = append(list, featurePayloads)
 	}
+	list = append(list, s.expressionFeatures()...)
 	for _, k := range s.On.Kinds {
 		if f := InfoOf(k).TriggerFeature; f != "" && !slices.Contains(list, f) {
 			list = append(list, f)

@@ -156,6 +156,8 @@ type LaunchCard struct {
 	Title    string            `json:"title"`
 	Body     string            `json:"body"`
 	External *tracker.External `json:"external,omitempty"`
+	// URL is the address of the card's issue or page. Only bots of the kind slack get it.
+	URL string `json:"url,omitempty"`
 	// Author is who wrote the card's issue. Earlier releases don't send it.
 	Author *Author `json:"author,omitempty"`
 	// Branch and PullRequest are the latest that a run of the card has reported. Only bots of the kind pull

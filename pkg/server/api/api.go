@@ -52,6 +52,8 @@ type Params struct {
 	As *trigger.Token
 	// PublicURL, if it has a path, makes all routes available below that path too.
 	PublicURL string
+	// PagesURL returns the address of the web UI, for the URLs of local cards. The default returns PublicURL.
+	PagesURL func() string
 }
 
 // API serves /v1 from a store. It starts no goroutines, so a command can use it
@@ -87,6 +89,9 @@ func New(p Params) *API {
 	}
 	if p.GitHub == nil {
 		p.GitHub = &connect.Connector{Store: p.Store, Sealer: p.Sealer, Access: access.New(p.Store, p.Sealer, offline{}, p.Logger), Transport: offline{}}
+	}
+	if p.PagesURL == nil {
+		p.PagesURL = func() string { return p.PublicURL }
 	}
 	a := &API{Params: p, mux: http.NewServeMux(), explainer: ops.NewExplainer(p.Store)}
 	a.public = urlpath.ParsePublic(p.PublicURL)

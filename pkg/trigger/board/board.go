@@ -220,6 +220,9 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 	if live == nil {
 		next.Incarnation, next.Rev, next.CreatedAt = uuid.NewString(), 1, now
 		if next.External == nil {
+			if event != nil && event.Actor.Kind == tracker.ActorHuman {
+				next.OpenedBy = event.Actor.Login()
+			}
 			if next.Number, err = b.takeNumber(ctx, tenantID, taken); err != nil {
 				return nil, err
 			}
@@ -261,6 +264,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 		if live != nil && event.Before == nil { // f may have set it
 			event.Before = live.Snapshot()
 		}
+		event.TakeBody(live, next)
 		event.TakeWebhook(ctx, next)
 		next.TrackApprovals(event)
 		if event.NewComment != nil {

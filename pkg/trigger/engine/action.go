@@ -67,7 +67,7 @@ func (v *Evaluator) render(row *trigger.Effect, sub *trigger.Subscription, actio
 	if row.Job() == trigger.JobThen {
 		run = &row.Cue.Run
 	}
-	rendered, err := v.matcher(sub).Action(action, row.EventFor(sub, card), card, run)
+	rendered, err := v.matcher(sub).Action(action, v.eventFor(row, sub, card), card, run)
 	if err == nil {
 		err = sub.ResolveDue(rendered, row, card)
 	}
@@ -117,7 +117,8 @@ func (v *Evaluator) planEdit(ctx context.Context, row *trigger.Effect, sub *trig
 	if err := v.pruneMarks(ctx, row, card); err != nil {
 		return w, err
 	}
-	card.ActionMarks = append(card.ActionMarks, tracker.ActionMark{Effect: row.ID, Generation: row.Generation, MoveSkipped: w.skipped != nil})
+	unchanged := w.event == nil && action.Create == nil
+	card.ActionMarks = append(card.ActionMarks, tracker.ActionMark{Effect: row.ID, Generation: row.Generation, MoveSkipped: w.skipped != nil, Unchanged: unchanged})
 	w.card = card
 	w.outcome = writtenBy(row, card)
 	return w, nil
@@ -209,8 +210,8 @@ func (v *Evaluator) planCreate(ctx context.Context, row *trigger.Effect, sub *tr
 		return w, err
 	}
 	w.card = &tracker.Card{BoardID: board.ID, ColumnID: column.ID, Title: create.Title, Body: create.Body, Labels: tracker.UniqueFold(create.Labels)}
-	if _, err := (tracker.Edit{Links: &create.Links}).Apply(w.card); err != nil {
-		return w, rows.Permanent("the new card can't take its links: %v", err)
+	if _, err := (tracker.Edit{Links: &create.Links, Assign: create.Assignees}).Apply(w.card); err != nil {
+		return w, rows.Permanent("the new card can't take its links or assignees: %v", err)
 	}
 	for i := range w.card.Links {
 		w.card.Links[i].EventSeq = row.EventSeq
@@ -337,6 +338,8 @@ func writtenBy(row *trigger.Effect, card *tracker.Card) trigger.Outcome {
 	switch mark := card.ActionMark(row.ID, row.Generation); {
 	case mark != nil && mark.MoveSkipped:
 		return trigger.OutcomeMoveSkipped
+	case mark != nil && mark.Unchanged:
+		return trigger.OutcomeUnchanged
 	case mark != nil:
 		return trigger.OutcomeApplied
 	case card.PromotedBy == row.IdempotencyKey():

@@ -68,7 +68,7 @@ func (v *Evaluator) urlValues(row *trigger.Effect, s *trigger.Subscription, b *t
 	if err != nil {
 		return nil, err
 	}
-	launch := &match.Launch{Event: row.EventFor(s, card), Card: card, Args: args, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row)}
+	launch := &match.Launch{Event: v.eventFor(row, s, card), Card: card, Args: args, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row)}
 	values, err := v.bot(b).URLValues(launch, earlier)
 	if err != nil {
 		return nil, rows.Permanent("bot %s: %v", b.Name(), err)

@@ -31,7 +31,9 @@ type Params struct {
 	Trust trigger.TrustChecker
 	// Reports, if set, makes the URLs to which bots report.
 	Reports *trigger.ReportLinks
-	Logger  zerolog.Logger
+	// PagesURL, if set, returns the address of the web UI without a final slash. Without it, a local card has no URL.
+	PagesURL func() string
+	Logger   zerolog.Logger
 	// Name of the replica. It is written on the rows that the replica claims.
 	Name string
 	// Version of the program, for people.
@@ -108,7 +110,7 @@ func New(p Params) *Engine {
 	}
 	*evaluator = Evaluator{
 		Board: cards, Outbox: s, Config: s, Tail: tail, Logger: log,
-		Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, Reports: p.Reports,
+		Launcher: p.Launcher, Outward: p.Outward, Trust: p.Trust, Sealer: p.Sealer, Reports: p.Reports, pages: p.PagesURL,
 	}
 	settled := func(row trigger.Effect, settle trigger.Settle) {
 		streams.WakeRow(row.TenantID, row.ID)

@@ -86,6 +86,8 @@ type Evaluator struct {
 	Reports *trigger.ReportLinks
 	Logger  zerolog.Logger
 
+	// pages is Params.PagesURL.
+	pages func() string
 	// handOut gets the launches of bots that fetch them. In a worker it is nil.
 	handOut func(trigger.LaunchRequest)
 	// routing is that of the instance that fetches.
@@ -344,6 +346,7 @@ func cardOf(row *trigger.Effect) *tracker.Card {
 	return &tracker.Card{
 		TenantID: row.TenantID, ID: row.CardID, Incarnation: s.Incarnation, Rev: s.Rev, BoardID: s.BoardID, ColumnID: s.ColumnID,
 		Title: s.Title, Labels: s.Labels, Assignees: s.Assignees, Due: s.Due, External: s.External, Deleted: true,
+		OpenedBy: s.Author,
 	}
 }
 

@@ -95,7 +95,7 @@ func (v *Evaluator) launch(ctx context.Context, row *trigger.Effect, bot *trigge
 
 // args returns the subscription's args for the row's event and its card, which may be nil.
 func (v *Evaluator) args(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) (map[string]string, error) {
-	args, err := v.matcher(s).LaunchArgs(row.EventFor(s, card), card)
+	args, err := v.matcher(s).LaunchArgs(v.eventFor(row, s, card), card)
 	if err != nil {
 		return nil, rows.Permanent("%v", err)
 	}
@@ -143,7 +143,7 @@ func (v *Evaluator) renderBody(
 	}
 	conversation := trigger.NewConversation(row, comments)
 	conversation.Feedback = feedback
-	event := *row.EventFor(s, card)
+	event := *v.eventFor(row, s, card)
 	conversation.Command = event.ParseCommand()
 	if b.Body != "" {
 		transcript := (&trigger.LaunchEvent{Event: row.Event, Conversation: conversation}).TranscriptSince(time.Time{})
@@ -178,6 +178,8 @@ func (v *Evaluator) renderBody(
 		body.Card = &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Rev: card.Rev, Title: card.Title, Body: card.Body, External: card.External}
 		if b.Kind != trigger.BotSlack { // a notification is not worth a look-up
 			body.Card.Author = v.authorOf(ctx, card)
+		} else if !card.Deleted {
+			body.Card.URL = card.URL(event.PagesURL)
 		}
 	}
 	if b.Kind == trigger.BotPull && card != nil {

@@ -36,7 +36,7 @@ func compileActions(s *trigger.Subscription) (map[string]template, []tracker.Fie
 			case strings.TrimSpace(*text) == "":
 				found.add(path+"."+field, "must not be empty")
 			case HasExpression(*text):
-				t, err := compileTemplate(envOfActions, *text, &count)
+				t, err := compileActionText(field, *text, &count)
 				if err != nil {
 					found.add(path+"."+field, "%s", err.Error())
 				}
@@ -114,10 +114,17 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 	}
 	f := actionFacts(e, card, run)
 	a = a.Clone()
+	itemsOf := make(map[*string][]string)
 	for field, text := range a.Texts() {
 		t := templates[*text]
 		if t == nil {
 			*text = redact.Controls(*text)
+			continue
+		}
+		if insertsItems(field, *text) {
+			if itemsOf[text], err = t.items(f); err != nil {
+				return nil, fmt.Errorf("%s: %w", field, err)
+			}
 			continue
 		}
 		limit := tracker.CommentMaxBytes
@@ -137,21 +144,19 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 		}
 		rendered = strings.TrimSpace(redact.Controls(rendered))
 		if field != "comment" && field != "create.body" {
-			rendered = strings.Join(strings.FieldsFunc(rendered, unicode.IsControl), " ")
+			rendered = oneLine(rendered)
 		}
 		if field == "comment" && strings.TrimSpace(t[0].text) == "" && tracker.ParseCommand(rendered).Name != "" {
 			rendered = `\` + rendered // a card's or a run's text is never a command
 		}
 		*text = clip(rendered)
 	}
-	lists := []*[]string{&a.AddLabels, &a.RemoveLabels, &a.Assign, &a.Unassign}
-	if a.Create != nil {
-		lists = append(lists, &a.Create.Labels, &a.Create.Links)
-	}
-	for _, list := range lists {
-		*list = slices.DeleteFunc(*list, func(s string) bool { return s == "" })
-	}
+	spliceLists(a, itemsOf)
 	return a, nil
+}
+
+func oneLine(text string) string {
+	return strings.Join(strings.FieldsFunc(text, unicode.IsControl), " ")
 }
 
 // actionFacts returns what the expressions of an action can read.

@@ -72,7 +72,7 @@ type typedValue struct{ x *expression }
 var typedSyntax = lazyregexp.MustCompile(`(?s)^(\$\{\s*json\()(.*)\)\s*\}$`)
 
 // scalarTypes are the types that can be written as text.
-var scalarTypes = []*types.Type{cel.StringType, cel.IntType, cel.DoubleType, cel.BoolType}
+var scalarTypes = []*types.Type{cel.StringType, cel.IntType, cel.DoubleType, cel.BoolType, cel.TimestampType}
 
 // yields reports whether a template can insert the expression's values of a type: a scalar, or any part
 // of an event's data.

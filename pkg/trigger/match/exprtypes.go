@@ -22,6 +22,8 @@ var (
 	cardType = types.NewObjectType("Card")
 	// launchedCardType is a card with its texts as they are at the launch.
 	launchedCardType = types.NewObjectType(launchedCard)
+	// conditionCardType is a card with the body that its event carries.
+	conditionCardType = types.NewObjectType(conditionCard)
 
 	externalType = types.NewObjectType("External")
 	eventType    = types.NewObjectType("Event")
@@ -37,19 +39,20 @@ var (
 // when the subscription is saved. A known field that is unset is empty; has() is false.
 type exprTypes struct{ *types.Registry }
 
-const launchedCard = "LaunchedCard"
+const (
+	launchedCard  = "LaunchedCard"
+	conditionCard = "ConditionCard"
+)
 
 var exprFields = map[string]map[string]*types.FieldType{
 	launchedCard: { // and the fields of Card
 		"title": textField(func(c *cardFacts) string { return c.now.Title }),
 		"body":  textField(func(c *cardFacts) string { return c.now.Body }),
 		"name":  textField(func(c *cardFacts) string { return c.now.Name() }),
-		"url": textField(func(c *cardFacts) string {
-			if c.now.External == nil {
-				return ""
-			}
-			return c.now.External.URL
-		}),
+		"url":   textField(func(c *cardFacts) string { return c.now.URL(c.event.PagesURL) }),
+	},
+	conditionCard: { // and the fields of Card
+		"body": {Type: cel.StringType, GetFrom: conditionBody, IsSet: hasConditionBody},
 	},
 	"Card": {
 		"title":     textField(func(c *cardFacts) string { return c.s.Title }),
@@ -57,6 +60,8 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"assignees": listField(func(c *cardFacts) ref.Val { return c.assigneeList.of(c.s.Assignees, c.foldedAssignees) }, func(c *cardFacts) bool { return len(c.s.Assignees) > 0 }),
 		"column":    textField(func(c *cardFacts) string { return c.s.ColumnID }),
 		"board":     textField(func(c *cardFacts) string { return tracker.NameOf(c.s.BoardID) }),
+		"author":    textField(func(c *cardFacts) string { return c.s.Author }),
+		"number":    field(cel.IntType, func(c *cardFacts) any { return types.Int(c.number()) }, func(c *cardFacts) bool { return c.number() != 0 }),
 		"external": field(externalType, func(c *cardFacts) any {
 			if c.s.External == nil {
 				return noExternal
@@ -74,6 +79,7 @@ var exprFields = map[string]map[string]*types.FieldType{
 			func(x *tracker.External) bool { return x.PullRequest }),
 	},
 	"Event": {
+		"at":     field(cel.TimestampType, func(f *Facts) any { return types.Timestamp{Time: f.e.At.UTC()} }, func(f *Facts) bool { return !f.e.At.IsZero() }),
 		"kind":   textField(func(f *Facts) string { return string(f.e.Kind) }),
 		"source": textField(func(f *Facts) string { return string(f.e.Source) }),
 		"from":   textField(func(f *Facts) string { return f.e.FromColumn }),
@@ -90,7 +96,7 @@ var exprFields = map[string]map[string]*types.FieldType{
 			return f.e.Notice
 		}, func(f *Facts) bool { return f.e.Notice != nil }),
 		"comment": field(commentType, func(f *Facts) any { return cmp.Or(f.e.Comment, noComment) }, func(f *Facts) bool { return f.e.Comment != nil }),
-		"command": field(commandType, func(f *Facts) any { return f.command() }, func(f *Facts) bool { return f.command().Name != "" }),
+		"command": field(commandType, func(f *Facts) any { return f }, func(f *Facts) bool { return f.command().Name != "" }),
 		"problem": eventProblem,
 		"data":    field(cel.DynType, func(f *Facts) any { return f.data() }, func(f *Facts) bool { return len(f.e.Data) > 0 }),
 		"card":    textField(func(f *Facts) string { return f.e.Card }),
@@ -115,8 +121,9 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"url":  textField(func(c *tracker.CommentText) string { return c.URL }),
 	},
 	"Command": {
-		"name": textField(func(c *tracker.Command) string { return c.Name }),
-		"text": textField(func(c *tracker.Command) string { return c.Text }),
+		"name": textField(func(f *Facts) string { return f.command().Name }),
+		"text": textField(func(f *Facts) string { return f.command().Text }),
+		"line": textField((*Facts).commandLine),
 	},
 	"Notice": {
 		"name":   textField(func(n *tracker.Notice) string { return n.Name }),
@@ -131,9 +138,10 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"url":    textField(func(r *trigger.RunFacts) string { return r.URL }),
 	},
 	"Actor": {
-		"kind": textField(func(a *tracker.Actor) string { return string(a.Kind) }),
-		"id":   textField(func(a *tracker.Actor) string { return tracker.NameOf(a.ID) }),
-		"name": textField(func(a *tracker.Actor) string { return a.Name }),
+		"login": textField((*tracker.Actor).Login),
+		"kind":  textField(func(a *tracker.Actor) string { return string(a.Kind) }),
+		"id":    textField(func(a *tracker.Actor) string { return tracker.NameOf(a.ID) }),
+		"name":  textField(func(a *tracker.Actor) string { return a.Name }),
 	},
 }
 
@@ -190,7 +198,7 @@ func (exprTypes) FindStructFieldNames(name string) ([]string, bool) {
 // FindStructFieldType implements types.Provider.
 func (exprTypes) FindStructFieldType(name, fieldName string) (*types.FieldType, bool) {
 	f, ok := exprFields[name][fieldName]
-	if !ok && name == launchedCard {
+	if !ok && (name == launchedCard || name == conditionCard) {
 		f, ok = exprFields["Card"][fieldName]
 	}
 	return f, ok
@@ -255,7 +263,7 @@ func newExprEnv(variables map[string]*cel.Type) (*cel.Env, error) {
 		return nil, err
 	}
 	subset := &env.LibrarySubset{}
-	for _, name := range functions {
+	for _, name := range slices.Concat(functions, timeFunctions) {
 		subset.IncludeFunctions = append(subset.IncludeFunctions, env.NewFunction(name))
 	}
 	opts := []cel.EnvOption{
@@ -269,11 +277,13 @@ func newExprEnv(variables map[string]*cel.Type) (*cel.Env, error) {
 				}
 				return types.String(tracker.Fold(string(s)))
 			}))),
+		dateFunction(),
 		cel.HomogeneousAggregateLiterals(),
 		cel.ASTValidators(cel.ValidateComprehensionNestingLimit(whenLoopsMax)),
 		cel.ParserRecursionLimit(whenDepthMax), cel.ParserErrorRecoveryLimit(5),
 		cel.ParserExpressionSizeLimit(whenMaxBytes), cel.ExpressionNodeLimit(whenNodesMax),
 	}
+	opts = append(opts, stringOptions()...)
 	for name, t := range variables {
 		opts = append(opts, cel.Variable(name, t))
 	}
@@ -311,7 +321,7 @@ func (exprCost) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
 		most = tracker.LabelsMax
 	case "assignees":
 		most = tracker.AssigneesMax
-	case "@items":
+	case "@items", "author", "login":
 		most = max(tracker.LabelMaxBytes, tracker.AssigneeMaxBytes)
 	case "title":
 		most = tracker.TitleMaxBytes

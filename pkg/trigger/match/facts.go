@@ -2,6 +2,8 @@ package match
 
 import (
 	"encoding/json"
+	"strconv"
+	"strings"
 
 	"cel.dev/cel-go/common/types/ref"
 
@@ -24,6 +26,8 @@ type Facts struct {
 	// parsed has the commands of the event's comment, once one was needed. commanded is that of the current subscription.
 	parsed    []tracker.Command
 	commanded string
+	// lines has the results of commandLine, by command.
+	lines map[string]string
 	// dataValue is event.data, once it was needed.
 	dataValue ref.Val
 	// dataRead is set if the current evaluation has read it.
@@ -41,6 +45,8 @@ type Facts struct {
 // cardFacts is the card before or after the event. s is never nil.
 type cardFacts struct {
 	s *tracker.Snapshot
+	// event is that of the current evaluation.
+	event *trigger.Event
 	// now is the card at the launch, for args and a bot's request body.
 	now                      *tracker.Card
 	labels, assignees        lazyTexts
@@ -119,6 +125,32 @@ func (f *Facts) command() *tracker.Command {
 		}
 	}
 	return &f.parsed[0]
+}
+
+// commandLine returns the rest of the line on which that command stands.
+func (f *Facts) commandLine() string {
+	name := f.command().Name
+	if _, known := f.lines[name]; !known && name != "" {
+		if f.lines == nil {
+			f.lines = make(map[string]string)
+		}
+		f.lines[name] = tracker.CommandLine(f.e.Comment.Text, name)
+	}
+	return f.lines[name]
+}
+
+// number returns the number of the card's issue, or else its own.
+func (c *cardFacts) number() int64 {
+	switch {
+	case c.s.External != nil:
+		return c.s.External.Number
+	case c.s.Number != 0 || c.s == noSnapshot:
+		return c.s.Number
+	}
+	// The events of earlier versions have the number only in the card's name.
+	digits, _ := strings.CutPrefix(c.event.Card, tracker.NameOf(c.event.BoardID)+"-")
+	number, _ := strconv.ParseInt(digits, 10, 64)
+	return number
 }
 
 var noReport = &trigger.EffectReport{}

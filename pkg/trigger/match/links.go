@@ -38,11 +38,11 @@ func (m *Matcher) CreatedLink(e *trigger.Event) (key string) {
 		if err != nil || len(a.Create.Links) == 0 { // the action itself reports the error
 			continue
 		}
-		switch rendered := tracker.LinkKey(a.Create.Links[0]); {
-		case rendered == tracker.LinkKey(e.CardRef):
-			return rendered
+		switch named := tracker.LinkKey(e.CardRef); {
+		case slices.ContainsFunc(a.Create.Links, func(l string) bool { return tracker.LinkKey(l) == named }):
+			return named
 		case HasExpression(link):
-			key = rendered
+			key = tracker.LinkKey(a.Create.Links[0])
 		}
 	}
 	return key

@@ -142,7 +142,11 @@ func (m *Matcher) StillHolds(row *trigger.Effect, card *tracker.Card) (bool, *tr
 			}
 		}
 	}
-	holds, err := m.HoldsFor(&row.Event, now)
+	event := row.Event
+	if m.ReadsBody() {
+		event.Body = card.BodyForEvent()
+	}
+	holds, err := m.HoldsFor(&event, now)
 	return holds, now, err
 }
 

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -75,7 +77,7 @@ func compileTemplate(env func() (*cel.Env, error), value string, count *int) (te
 			continue
 		}
 		text.WriteString(value[pos:at])
-		end := expressionEnd(value, at+2)
+		end := exprtext.End(value, at+2)
 		if end < 0 {
 			return nil, (&exprError{1, 1, "${ has no closing }; write $${ for a literal ${"}).after(value[:at])
 		}
@@ -84,7 +86,11 @@ func compileTemplate(env func() (*cel.Env, error), value string, count *int) (te
 			return nil, err.after(value[:at+2])
 		}
 		if !x.yields(x.out) {
-			return nil, (&exprError{1, 1, fmt.Sprintf("must yield a string, a number, true or false, not %s", x.out)}).after(value[:at+2])
+			message := fmt.Sprintf("must yield a string, a number, true or false, not %s", x.out)
+			if x.out.Kind() == types.ListKind {
+				message += `: add .join(", ")`
+			}
+			return nil, (&exprError{1, 1, message}).after(value[:at+2])
 		}
 		t = append(t, templatePart{text: text.String()}, templatePart{x: x})
 		text.Reset()
@@ -120,49 +126,6 @@ func (e *exprError) after(before string) *exprError {
 	}
 	e.line += lines
 	return e
-}
-
-// expressionEnd returns the index of the } that ends the expression at from, or -1. It
-// skips CEL strings and comments.
-func expressionEnd(s string, from int) int {
-	depth := 0
-	for i := from; i < len(s); i++ {
-		switch c := s[i]; {
-		case c == '{':
-			depth++
-		case c == '}' && depth == 0:
-			return i
-		case c == '}':
-			depth--
-		case c == '/' && strings.HasPrefix(s[i:], "//"):
-			end := strings.IndexByte(s[i:], '\n')
-			if end < 0 {
-				return -1
-			}
-			i += end
-		case c == '"' || c == '\'':
-			raw := i > from && (s[i-1] == 'r' || s[i-1] == 'R')
-			i = textEnd(s, i, raw)
-		}
-	}
-	return -1
-}
-
-// textEnd returns the index of the last quote of the CEL string that begins at i.
-func textEnd(s string, i int, raw bool) int {
-	quote := s[i : i+1]
-	if three := strings.Repeat(quote, 3); strings.HasPrefix(s[i:], three) {
-		quote = three
-	}
-	for i += len(quote); i < len(s); i++ {
-		switch {
-		case s[i] == '\\' && !raw:
-			i++
-		case strings.HasPrefix(s[i:], quote):
-			return i + len(quote) - 1
-		}
-	}
-	return i
 }
 
 // Args is LaunchArgs without the card: card.name, card.body and card.url are empty.
@@ -253,6 +216,8 @@ func valueText(v ref.Val) (string, error) {
 		return strconv.FormatInt(int64(v), 10), nil
 	case types.Uint:
 		return strconv.FormatUint(uint64(v), 10), nil
+	case types.Timestamp:
+		return v.UTC().Format(time.RFC3339Nano), nil
 	case types.Null:
 		return "", nil
 	case types.Double:

@@ -184,7 +184,8 @@ func (f *faults) checkArgs(field string, args map[string]string) {
 
 func (f *faults) checkExpressions(s *trigger.Subscription) {
 	if s.When != "" {
-		_, err := compileWhen(s.When, FiresOnEvent(s))
+		when, err := compileWhen(s.When, FiresOnEvent(s))
+		f.checkBody(s, when)
 		if fault, ok := errors.AsType[*tracker.FieldError](err); ok {
 			*f = append(*f, *fault)
 		}

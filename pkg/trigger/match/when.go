@@ -50,14 +50,16 @@ type expression struct {
 	// constant is set if the expression does not use the card or the event. card is set if
 	// it uses the card, after the event or before it.
 	constant, card bool
-	// triage is set if the expression reads labels or assignees, and column if it reads the card's column.
+	// triage is set if the expression reads labels, assignees or the body, and column if it reads the card's column.
 	triage, column bool
 	// body is set if the expression reads card.body.
 	body bool
 	// data is set if the expression reads event.data, or a request to a hook. Its size is unknown, so only
 	// the cost of each evaluation is limited, and not the estimate.
 	data bool
-	// computedKey is set if a key or an index in the expression is no literal, and so may be a card's text.
+	// metered is set if the expression processes long texts or times. It is not estimated either, and textCost charges it.
+	metered bool
+	// computedKey is set if a key, an index or an argument of meteredFunctions in the expression is no literal, and so may be a card's text.
 	computedKey bool
 }
 
@@ -96,8 +98,8 @@ func compileWhen(source string, onEvent bool) (*expression, error) {
 // The environments define the names that an expression may use. Each is created when it
 // is first needed.
 var (
-	whenOfCard  = exprEnv(map[string]*cel.Type{"card": cardType})
-	whenOfEvent = exprEnv(map[string]*cel.Type{"card": cardType, "event": eventType, "actor": actorType})
+	whenOfCard  = exprEnv(map[string]*cel.Type{"card": conditionCardType})
+	whenOfEvent = exprEnv(map[string]*cel.Type{"card": conditionCardType, "event": eventType, "actor": actorType})
 	envOfArgs   = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event": eventType, "actor": actorType})
 	envOfLaunch = exprEnv(map[string]*cel.Type{
 		"card": launchedCardType, "event": eventType, "actor": actorType, "args": cel.MapType(cel.StringType, cel.StringType), "key": cel.StringType, "report_url": cel.StringType,
@@ -137,11 +139,14 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 	if err != nil {
 		return nil, &exprError{message: tracker.Clip(err.Error(), WhenErrorMax)}
 	}
-	if cost.Max > whenCostMax && !x.data {
+	if cost.Max > whenCostMax && !x.data && !x.metered {
 		return nil, &exprError{message: fmt.Sprintf("is too expensive: up to %d units on the largest card, at most %d are allowed", cost.Max, whenCostMax)}
 	}
 	opts := []cel.ProgramOption{
 		cel.EvalOptions(cel.OptOptimize), cel.CostLimit(whenCostMax), cel.CostTracking(exprCost{}),
+	}
+	if x.metered {
+		opts = append(opts, cel.CostLimit(textCostMax), cel.CostTracking(textCost{}))
 	}
 	if x.loops {
 		opts = append(opts, cel.InterruptCheckFrequency(100))
@@ -177,14 +182,25 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 		case ast.CallKind:
 			call := e.AsCall()
 			x.computedKey = x.computedKey || call.FunctionName() == operators.Index && call.Args()[1].Kind() != ast.LiteralKind
+			if !slices.Contains(meteredFunctions, call.FunctionName()) {
+				break
+			}
+			x.metered = true
+			for i, arg := range call.Args() {
+				x.computedKey = x.computedKey || arg.Kind() != ast.LiteralKind
+				if message := timeLiteralFault(call.FunctionName(), i, arg); message != "" {
+					refuse(arg, message)
+				}
+			}
 		case ast.SelectKind:
 			if a.GetType(e.AsSelect().Operand().ID()).Kind() != types.StructKind {
 				break // a key of a map, such as event.data.labels
 			}
 			x.data = x.data || e.AsSelect().FieldName() == "data"
 			x.body = x.body || e.AsSelect().FieldName() == "body"
+			x.metered = x.metered || meteredField(a.GetType(e.AsSelect().Operand().ID()), e.AsSelect().FieldName())
 			x.card = x.card || e.AsSelect().FieldName() == "before"
-			x.triage = x.triage || slices.Contains([]string{"labels", "assignees", "added", "removed"}, e.AsSelect().FieldName())
+			x.triage = x.triage || slices.Contains([]string{"labels", "assignees", "added", "removed", "body"}, e.AsSelect().FieldName())
 			x.column = x.column || slices.Contains([]string{"column", "to"}, e.AsSelect().FieldName())
 		}
 		if t := a.GetType(e.ID()); t == nil || t.Kind() != types.StructKind {
@@ -216,6 +232,9 @@ func firstIssue(issues *cel.Issues) *exprError {
 	if strings.HasPrefix(first.Message, "undeclared reference to 'secret'") {
 		x.message = "${secret} is allowed only in a bot's url and headers: everything else that is sent is stored and shown"
 	}
+	if strings.HasPrefix(first.Message, "undeclared reference to 'now'") {
+		x.message = "there is no clock: use event.at, the time of the event"
+	}
 	for _, name := range []string{"event", "actor"} {
 		if strings.HasPrefix(first.Message, "undeclared reference to '"+name+"'") {
 			x.message = name + " can be used only with on.kinds, on.from or on.to: without them the trigger fires when its conditions become true, whatever the event"
@@ -239,6 +258,7 @@ func (x *expression) holds(f *Facts, card *cardFacts) (bool, error) {
 
 func (x *expression) value(f *Facts, card *cardFacts) (ref.Val, error) {
 	f.dataRead = false
+	card.event = f.e
 	v, err := x.eval(&exprVars{f: f, card: card})
 	if err != nil && f.dataRead && len(f.e.Data) == 0 {
 		return nil, noDataError(f.e.WhyNoData())
@@ -270,8 +290,10 @@ func (x *expression) plainError(err error) error {
 		return nil
 	}
 	message := err.Error()
-	if x.computedKey && !strings.HasPrefix(message, "index out of bounds") { // the index of a list is a number
+	cancelled := errors.As(err, new(interpreter.EvalCancelledError))
+	if x.computedKey && !cancelled && !strings.HasPrefix(message, "index out of bounds") { // the index of a list is a number
 		message, _, _ = strings.Cut(message, ": ")
+		message, _, _ = strings.Cut(message, ` "`) // a conversion quotes its text
 	}
 	return errors.New(tracker.Clip(message, WhenErrorMax))
 }
@@ -313,11 +335,11 @@ func (v *exprVars) ResolveName(name string) (any, bool) {
 func (*exprVars) Parent() interpreter.Activation { return nil }
 
 // functions lists the functions of CEL's standard library that an expression may call.
-// It leaves out regular expressions, times, bytes and dynamic types.
+// It leaves out timeFunctions, which are allowed too, and bytes and dynamic types.
 var functions = []string{
 	operators.Conditional, operators.LogicalAnd, operators.LogicalOr, operators.LogicalNot,
 	operators.Equals, operators.NotEquals, operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals,
 	operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Modulo, operators.Negate,
 	operators.Index, operators.In, operators.NotStrictlyFalse,
-	"size", "contains", "startsWith", "endsWith", "string", "int", "double",
+	"size", "contains", "startsWith", "endsWith", "matches", "string", "int", "double",
 }

@@ -1,0 +1,90 @@
+package match
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+	"cel.dev/cel-go/common/types/traits"
+
+	"github.com/triggerd/triggerd/internal/text/exprtext"
+	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// insertsItems reports whether a text of an action is an entry of a list, and exactly one expression.
+func insertsItems(field, text string) bool {
+	_, whole := exprtext.Whole(text)
+	return whole && strings.HasSuffix(field, "]")
+}
+
+// compileActionText is compileTemplate for a text of an action. An entry that insertsItems may also yield a list.
+func compileActionText(field, text string, count *int) (template, *exprError) {
+	if !insertsItems(field, text) {
+		return compileTemplate(envOfActions, text, count)
+	}
+	source, _ := exprtext.Whole(text)
+	indent, _, _ := strings.Cut(text, "${")
+	x, err := compileCounted(envOfActions, source, count)
+	if err != nil {
+		return nil, err.after(indent + "${")
+	}
+	item := x.out
+	if item.Kind() == types.ListKind {
+		item = item.Parameters()[0]
+	}
+	if !x.yields(item) && !x.out.IsExactType(cel.ListType(cel.DynType)) {
+		return nil, (&exprError{1, 1, fmt.Sprintf("must yield a string, a number, true or false, or a list of these, not %s", x.out)}).after(indent + "${")
+	}
+	return template{{}, {x: x}, {}}, nil
+}
+
+// items evaluates an entry that insertsItems. A value that is no list is one item.
+func (t template) items(f *Facts) (items []string, err error) {
+	v, err := t[1].x.value(f, &f.after)
+	if err != nil {
+		return nil, err
+	}
+	list, ok := v.(traits.Lister)
+	if !ok {
+		list = types.NewRefValList(types.DefaultTypeAdapter, []ref.Val{v})
+	}
+	for it := list.Iterator(); it.HasNext() == types.True; {
+		text, err := valueText(it.Next())
+		if err != nil {
+			return nil, err
+		}
+		text = oneLine(strings.TrimSpace(tracker.ClipWithin(redact.Controls(text), tracker.LabelMaxBytes)))
+		if text == "" || slices.Contains(items, text) {
+			continue
+		}
+		if len(items) == subscriptionListMax {
+			return nil, fmt.Errorf("yields more than %d items", subscriptionListMax)
+		}
+		items = append(items, text)
+	}
+	return items, nil
+}
+
+// spliceLists replaces entries of the action's lists by their items, and removes empty entries.
+func spliceLists(a *trigger.CardAction, itemsOf map[*string][]string) {
+	lists := []*[]string{&a.AddLabels, &a.RemoveLabels, &a.Assign, &a.Unassign}
+	if a.Create != nil {
+		lists = append(lists, &a.Create.Labels, &a.Create.Assignees, &a.Create.Links)
+	}
+	for _, list := range lists {
+		entries := *list
+		*list = entries[:0:0]
+		for i, entry := range entries {
+			if items, ok := itemsOf[&entries[i]]; ok {
+				*list = append(*list, items...)
+			} else if entry != "" {
+				*list = append(*list, entry)
+			}
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package match
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// bodyKinds are the kinds of events that carry their card's body.
+var bodyKinds = []tracker.Kind{tracker.KindCreated, tracker.KindEdited, trigger.KindScheduleDue}
+
+// errNoBody fails a `when`. An unknown body must not count as empty, or a negated condition would fire.
+var errNoBody = errors.New("the event has no card.body, because it is no creation or edit, or an earlier version recorded it")
+
+// ReadsBody reports whether the subscription's `when` reads card.body, so that its events need tracker.BoardEvent.Body.
+func (m *Matcher) ReadsBody() bool { return m.when != nil && m.when.body }
+
+// checkBody rejects card.body in `when` unless all of the subscription's events carry it.
+func (f *faults) checkBody(s *trigger.Subscription, when *expression) {
+	if when == nil || !when.body {
+		return
+	}
+	lacksBody := func(k tracker.Kind) bool { return !slices.Contains(bodyKinds, k) }
+	if !FiresOnEvent(s) || slices.ContainsFunc(KindsOf(s), lacksBody) {
+		f.add("when", "card.body can be used only with on.kinds %s and %s, or with a schedule over cards: "+
+			"let such a trigger add a label, and require that label here", tracker.KindCreated, tracker.KindEdited)
+	}
+}
+
+// conditionBody returns card.body for `when`.
+func conditionBody(target any) (any, error) {
+	card, ok := target.(*cardFacts)
+	if !ok || card.event.Body == nil {
+		return nil, errNoBody
+	}
+	return *card.event.Body, nil
+}
+
+func hasConditionBody(target any) bool {
+	body, err := conditionBody(target)
+	return err == nil && body != ""
+}
