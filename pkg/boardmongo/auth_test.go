@@ -4,6 +4,7 @@ package boardmongo_test
 
 import (
 	"context"
+	"log"
 	"net/url"
 	"strings"
 	"testing"
@@ -50,7 +51,8 @@ func TestSoakUsersAndRoles(t *testing.T) {
 		{uri: uri("app", "myapp", ""), database: "myapp"},
 		{uri: uri("root", "admin", ""), database: "triggerd"},
 		{uri: uri("root", "staging", "&authSource=admin"), database: "staging"},
-		{uri: uri("elsewhere", "users", ""), database: "triggerd"},
+		{uri: uri("elsewhere", "users", ""), problem: "denies access to the database users"},
+		{uri: uri("elsewhere", "users", ""), flag: "triggerd", database: "triggerd"},
 		{uri: uri("root", "triggerd", ""), problem: "add authSource=admin"},
 		{uri: uri("app", "myapp", ""), flag: "other", problem: "denies access to the database other"},
 		{uri: uri("", "myapp", ""), problem: "denies access to the database myapp"},
@@ -73,9 +75,26 @@ func TestSoakUsersAndRoles(t *testing.T) {
 		t.Cleanup(func() { _ = client.Disconnect(context.Background()) })
 		return client.Database("triggerd")
 	}
+	checkOlderInstallation(t, connect(uri("root", "admin", "")), uri("elsewhere", "users", ""))
 	require.NoError(t, connect(uri("root", "admin", "")).RunCommand(t.Context(), documentedRole(t)).Err())
 	createUser("root", "sender", "myapp", "triggerdSender", "triggerd")
 	checkSenderRole(t, connect(uri("sender", "myapp", "")), uri("elsewhere", "users", ""))
+}
+
+// checkOlderInstallation gives db the marker of an earlier release. A URI that names the user's own database then
+// opens it, and a program that does not ask for warnings gets one.
+func checkOlderInstallation(t *testing.T, db *mongo.Database, uri string) {
+	t.Helper()
+	_, err := db.Collection("schema").ReplaceOne(t.Context(), bson.M{"_id": "format"}, bson.M{"format": 2})
+	require.NoError(t, err)
+	var logged strings.Builder
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&logged)
+	store, err := boardmongo.Connect(t.Context(), boardmongo.Params{URI: uri})
+	require.NoError(t, err)
+	require.Equal(t, db.Name(), store.Database().Name())
+	require.Contains(t, logged.String(), "stays in the database triggerd")
+	require.NoError(t, store.Close(t.Context()))
 }
 
 // documentedRole returns the command that creates the role for the event outbox.

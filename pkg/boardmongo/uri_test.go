@@ -59,3 +59,28 @@ func TestConnect_AnInstallationStaysInItsDatabase(t *testing.T) {
 	require.Equal(t, named, name, "two installations")
 	require.Empty(t, warnings)
 }
+
+func TestConnect_OnlyAnOlderInstallationIsTheFallback(t *testing.T) {
+	t.Parallel()
+	tenant := []any{bson.M{"_id": "/home"}}
+	for name, c := range map[string]struct {
+		before     map[string][]any
+		isFallback bool
+	}{
+		"created by this version": {nil, false},
+		"without a format marker": {map[string][]any{"tenants": tenant}, true},
+		"with an older marker":    {map[string][]any{"schema": {bson.M{"_id": "format", "format": 2}}}, true},
+	} {
+		staging, fallback := testdb.Name(t), testdb.Name(t)
+		store := bare(t, fallback, nil)
+		for coll, docs := range c.before {
+			insertAll(t, store, coll, docs)
+		}
+		require.NoError(t, store.SchemaApplyTest(t.Context(), boardmongo.TestSchema{}, silent))
+		insertAll(t, store, "api_tokens", []any{bson.M{"_id": "/1"}})
+		require.NoError(t, store.SchemaApplyTest(t.Context(), boardmongo.TestSchema{}, silent), "a restart changes nothing")
+		chosen, err := store.ChooseDatabase(t.Context(), uriOf(t, staging), fallback)
+		require.NoError(t, err)
+		require.Equal(t, c.isFallback, chosen == fallback, name)
+	}
+}
