@@ -31,19 +31,19 @@ func newDocFlag(f *kong.Flag) docFlag {
 		d.short = "`-" + string(f.Short) + "`, "
 	}
 	if len(f.Envs) > 0 {
-		d.variables = "`" + strings.Join(f.Envs, "`, `") + "`"
+		d.variables = ", `" + strings.Join(f.Envs, "`, `") + "`"
 	}
 	switch {
 	case f.Required:
-		d.value = "required"
+		d.value = " Required."
 	case f.Default != "":
-		d.value = "`" + f.Default + "`"
+		d.value = " Default: `" + f.Default + "`."
 	}
 	return d
 }
 
 func (d docFlag) row() string {
-	return fmt.Sprintf("| %s%s | %s | %s | %s |", d.short, d.name, d.variables, d.value, d.help)
+	return fmt.Sprintf("| %s%s%s | %s%s |", d.short, d.name, d.variables, d.help, d.value)
 }
 
 func docFlags(leaf *kong.Node) (out []docFlag) {
@@ -111,9 +111,34 @@ func (r *flagReference) connects(leaf *kong.Node) bool {
 }
 
 func (r *flagReference) table(flags []docFlag) {
-	r.WriteString("\n| Flag | Variable | Default | Description |\n|---|---|---|---|\n")
+	r.WriteString("\n| Flag | Description |\n|---|---|\n")
 	for _, f := range flags {
 		r.WriteString(f.row() + "\n")
+	}
+}
+
+// docCommand is a command's entry in the reference.
+type docCommand struct {
+	call, help string
+	shared     []string
+}
+
+// commands lists a group's commands. The shared flags that all of them take are named once.
+func (r *flagReference) commands(commands []docCommand) {
+	common := slices.Clone(commands[0].shared)
+	for _, c := range commands {
+		common = slices.DeleteFunc(common, func(name string) bool { return !slices.Contains(c.shared, name) })
+	}
+	for _, c := range commands {
+		fmt.Fprintf(r, "- `%s`: %s", c.call, c.help)
+		further := slices.DeleteFunc(c.shared, func(name string) bool { return slices.Contains(common, name) })
+		if len(further) > 0 {
+			fmt.Fprintf(r, " Takes %s.", strings.Join(further, ", "))
+		}
+		r.WriteString("\n")
+	}
+	if len(common) > 0 {
+		fmt.Fprintf(r, "\nShared flags: %s.\n", strings.Join(common, ", "))
 	}
 }
 
@@ -123,7 +148,7 @@ func (r *flagReference) group(group *kong.Node) {
 	if len(group.Aliases) > 0 {
 		fmt.Fprintf(r, "Alias: `%s`.\n\n", strings.Join(group.Aliases, "`, `"))
 	}
-	r.WriteString("| Command | Description | Shared flags |\n|---|---|---|\n")
+	var commands []docCommand
 	var own []docFlag
 	users := make(map[docFlag][]string)
 	for _, leaf := range groupCommands(group) {
@@ -151,8 +176,9 @@ func (r *flagReference) group(group *kong.Node) {
 		if leaf != group && len(leaf.Aliases) > 0 {
 			help += " Alias: `" + strings.Join(leaf.Aliases, "`, `") + "`."
 		}
-		fmt.Fprintf(r, "| `%s` | %s | %s |\n", strings.Join(call, " "), help, strings.Join(shared, " "))
+		commands = append(commands, docCommand{call: strings.Join(call, " "), help: help, shared: shared})
 	}
+	r.commands(commands)
 	if len(own) == 0 {
 		return
 	}
@@ -160,7 +186,7 @@ func (r *flagReference) group(group *kong.Node) {
 		r.table(own)
 		return
 	}
-	r.WriteString("\n| Commands | Flag | Variable | Default | Description |\n|---|---|---|---|---|\n")
+	r.WriteString("\n| Commands | Flag | Description |\n|---|---|---|\n")
 	for _, f := range own {
 		fmt.Fprintf(r, "| %s %s\n", strings.Join(users[f], ", "), f.row())
 	}
@@ -188,7 +214,7 @@ func reference(t *testing.T) string {
 	}
 	fmt.Fprintf(&r, "\n## Connection flags\n\nAll commands take these, except `%s`, which list those that they take.\n", strings.Join(local, "`, `"))
 	r.table(r.connection)
-	r.WriteString("\n## Shared flags\n\nThe command tables below say which commands take these.\n")
+	r.WriteString("\n## Shared flags\n\nThe sections below say which commands take these.\n")
 	r.table(r.shared)
 	for _, group := range r.groups {
 		r.group(group)
