@@ -89,10 +89,10 @@ To start %s:
 	return nil
 }
 
-// forCard returns the explanations of the triggers that the card can fire, in the order in which it meets them.
+// forCard returns the explanations of the triggers that the card can fire, nearest first.
 func forCard(all []ops.Explanation) []ops.Explanation {
 	all = slices.DeleteFunc(all, func(x ops.Explanation) bool { return x.Unrelated })
-	slices.SortStableFunc(all, func(a, b ops.Explanation) int { return a.Stage - b.Stage })
+	slices.SortStableFunc(all, ops.NearestFirst)
 	return all
 }
 

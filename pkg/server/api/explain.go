@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -104,8 +105,9 @@ func (a *API) registerExplain(api huma.API) {
 		if more {
 			page.Next = all[len(all)-1].Subscription
 		}
+		slices.SortStableFunc(page.Items, ops.NearestFirst)
 		return &one[Page[ops.Explanation]]{page}, nil
-	}, named("explain-card", "Explain why the card did or did not fire a trigger, or each of the tenant's, up to 100 on a page."), few.apply)
+	}, named("explain-card", "Explain why the card did or did not fire a trigger, or each of the tenant's, up to 100 on a page, nearest first."), few.apply)
 
 	huma.Get(api, "/v1/tenants/{tenant}/subscriptions/{name}/log", func(ctx context.Context, in *struct {
 		ResourceInput

@@ -129,6 +129,7 @@ type Explanation struct {
 
 	Unrelated bool `json:"unrelated,omitempty" doc:"the card can't fire the trigger, and has not"`
 	Stage     int  `json:"stage,omitempty" doc:"0 starts a bot, 1 a later round, and 2 an action"`
+	Distance  int  `json:"distance,omitempty" doc:"how far the card is from firing the trigger. Each page begins with the lowest"`
 }
 
 // EventBrief is an event without its snapshots.
@@ -215,6 +216,7 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 			return nil, fmt.Errorf("explain card %s/%s for trigger %s: %w", tenantID, cardID, s.ID, err)
 		}
 		out[i].Unrelated = out[i].Row == nil && h.card != nil && !Concerns(s, h.card.BoardID)
+		out[i].Distance = out[i].distance(s, h.card)
 		if i > 0 && time.Now().After(until) {
 			return out[:i], nil // the next page begins with this one, and has more time for it
 		}

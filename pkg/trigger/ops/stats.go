@@ -32,6 +32,9 @@ type SubscriptionStats struct {
 	Unclear    int   `json:"unclear" doc:"effects that are in the state reconcile, also older ones"`
 	Held       int   `json:"held" doc:"effects that are held, also older ones"`
 	AtLeast    bool  `json:"at_least,omitempty" doc:"there are more than were counted"`
+
+	Later  int `json:"later,omitempty" doc:"how many of those in days wait for a time or a blocker"`
+	Unsent int `json:"unsent,omitempty" doc:"how many of those in days ended without a launch or an action"`
 }
 
 // FiredBrief says when and for which card a subscription fired.
@@ -73,6 +76,15 @@ func (x *Explainer) Stats(ctx context.Context, tenantID string, subs []trigger.S
 	return out, nil
 }
 
+// endedUnsent reports whether a row is over, and has neither started its bot nor applied its action.
+func endedUnsent(row *trigger.Effect) bool {
+	if row.Job() == trigger.JobDo {
+		return row.State.Over() && !row.Outcome.Applied()
+	}
+	started := row.Outcome.Launched() || !row.LatestRun().StartedAt.IsZero()
+	return row.Job().ForBot() && row.State.Over() && !started
+}
+
 // countDays counts the subscription's newest rows.
 func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now time.Time, out *SubscriptionStats) error {
 	q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: s.ID}, Limit: statsPage}.Select(trigger.ViewStatus)
@@ -94,6 +106,10 @@ func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now 
 			out.DaysFailed[day]++
 		case row.State.Live(), row.AwaitsTurn():
 			out.Waiting++
+		case row.State == trigger.StateWaiting:
+			out.Later++
+		case endedUnsent(row):
+			out.Unsent++
 		}
 		return true
 	})
