@@ -58,6 +58,7 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"title":     textField(func(c *cardFacts) string { return c.s.Title }),
 		"labels":    listField(func(c *cardFacts) ref.Val { return c.labelsList.of(c.s.Labels, c.foldedLabels) }, func(c *cardFacts) bool { return len(c.s.Labels) > 0 }),
 		"assignees": listField(func(c *cardFacts) ref.Val { return c.assigneeList.of(c.s.Assignees, c.foldedAssignees) }, func(c *cardFacts) bool { return len(c.s.Assignees) > 0 }),
+		"due":       textField(func(c *cardFacts) string { return c.s.Due }),
 		"column":    textField(func(c *cardFacts) string { return c.s.ColumnID }),
 		"board":     textField(func(c *cardFacts) string { return tracker.NameOf(c.s.BoardID) }),
 		"author":    textField(func(c *cardFacts) string { return c.s.Author }),
@@ -331,7 +332,7 @@ func (exprCost) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
 		most = tracker.BodyMaxBytes
 	case "url", "repo", "name", "id", "error", "summary", "card":
 		most = tracker.TextMaxBytes
-	case "column", "board", "from", "to", "kind", "source", "state", "reason", "result", "subscription", "bot", "projection":
+	case "column", "board", "due", "from", "to", "kind", "source", "state", "reason", "result", "subscription", "bot", "projection":
 		most = tracker.LabelMaxBytes
 	default:
 		return nil
