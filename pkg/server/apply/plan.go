@@ -241,7 +241,7 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			}
 		}
 		if was != nil {
-			details = diff(k, was, next)
+			details = diff(t.refs, k, was, next)
 		}
 		t.refuse(path, k.Grow(&total, was, next))
 		if k.Compile != nil && (was == nil || len(details) > 0) {

@@ -147,12 +147,12 @@ func written(done map[changeKey]Change) Result {
 
 // diff says how a spec changes, field by field. Values of fields with the tag `private` are
 // left out, because people put tokens there.
-func diff[T any](k *config.Kind[T], was, is *T) []string {
+func diff[T any](refs *config.References, k *config.Kind[T], was, is *T) []string {
 	before, after := *was, *is
 	for _, spec := range []any{k.Spec(&before), k.Spec(&after)} {
 		config.ShowNames(spec)
-		if s, ok := spec.(*trigger.SubscriptionSpec); ok && s.Do != nil {
-			s.MaxPerCard = new(s.PerCard()) // its default is not the one in the field's tag
+		if s, ok := spec.(*trigger.SubscriptionSpec); ok {
+			s.MaxPerCard = new(refs.PerCard(s)) // its default may not be the one in the field's tag
 		}
 	}
 	if out := diffStruct("", reflect.ValueOf(k.Spec(&before)).Elem(), reflect.ValueOf(k.Spec(&after)).Elem()); len(out) > 0 {

@@ -28,7 +28,7 @@ func TestActionsThatMayLoopAreWarnedOf(t *testing.T) {
 	}{
 		"back to its column":   {spec{On: enters("ready"), Then: trigger.Then{Failed: move("ready")}}, "again. That is cut"},
 		"through two others":   {spec{On: enters("ready"), Then: trigger.Then{Succeeded: move("review")}}, "through the trigger rework"},
-		"a comment's comment":  {spec{On: on(tracker.KindCommented), Do: &trigger.CardAction{Comment: "Thanks"}}, "again. That is cut"},
+		"a comment's comment":  {spec{On: on(tracker.KindCommented), When: `actor.kind == "system"`, Do: &trigger.CardAction{Comment: "Thanks"}}, "again. That is cut"},
 		"a new card's card":    {spec{On: on(tracker.KindCreated), Do: create}, "again. That is cut"},
 		"a card in its column": {spec{On: enters("new"), Do: create}, "again. That is cut"},
 		"a card elsewhere":     {spec{On: enters("done"), Do: create}, ""},

@@ -99,6 +99,9 @@ func Set[T any](refs *References, k *Kind[T], v *T, spec any) (found []tracker.F
 	next.Set(reflect.ValueOf(spec).Elem())
 	found = Normalize(k.Spec(v))
 	dropDefaults(next)
+	if s, ok := k.Spec(v).(*trigger.SubscriptionSpec); ok {
+		refs.dropDefaultLimit(s)
+	}
 	eachRef(next, "", func(field, kind, name string) string {
 		id := refs.id(kind, name)
 		if id == "" {
@@ -121,8 +124,8 @@ func WithoutDefaults[S any](spec S) S {
 func dropDefaults(spec reflect.Value) {
 	s, _ := spec.Addr().Interface().(*trigger.SubscriptionSpec)
 	for i := range spec.NumField() {
-		if s != nil && s.Do != nil && spec.Field(i).Addr().Interface() == &s.MaxPerCard {
-			continue // with do, the default is no limit
+		if s != nil && spec.Field(i).Addr().Interface() == &s.MaxPerCard {
+			continue // its default depends on the bot: see dropDefaultLimit
 		}
 		if spec.Field(i).Kind() == reflect.Struct {
 			dropDefaults(spec.Field(i))
@@ -131,6 +134,23 @@ func dropDefaults(spec reflect.Value) {
 			v.SetZero()
 		}
 	}
+}
+
+// dropDefaultLimit empties max_per_card if it is the default of a subscription that has a limit by default.
+func (r *References) dropDefaultLimit(s *trigger.SubscriptionSpec) {
+	unset := *s
+	unset.MaxPerCard = nil
+	if limit := r.PerCard(s); limit > 0 && limit == r.PerCard(&unset) {
+		s.MaxPerCard = nil
+	}
+}
+
+// PerCard returns the max_per_card that applies to a subscription. It may have its bot's name or id.
+func (r *References) PerCard(s *trigger.SubscriptionSpec) int {
+	if bot := r.Bots[tracker.NameOf(s.BotID)]; bot != nil {
+		return s.PerCardFor(bot.Kind)
+	}
+	return s.PerCard()
 }
 
 // Shown returns a spec as people see it, with names for ids.

@@ -61,6 +61,9 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	r.warnOfWhen(&w, s)
 	r.warnOfLoops(&w, s)
 	r.warnOfActionComments(&w, s)
+	r.warnOfRivals(&w, s)
+	r.warnOfOutsiders(&w, s)
+	r.warnOfMissingBlockers(&w, s)
 	return w
 }
 

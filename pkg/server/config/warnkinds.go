@@ -67,6 +67,10 @@ func (r *References) warnOfActionComments(w *warnings, s *trigger.Subscription) 
 		comments = comments || a.Comment != ""
 	}
 	listens := takesAnyComment(s)
+	if actsOnAnyComment(s) {
+		w.add("on.kinds", "%s also fires for the comments of other triggers' actions. "+advice, tracker.KindCommented, "add")
+		listens = false
+	}
 	if !comments && !listens {
 		return
 	}
@@ -105,7 +109,19 @@ func takesAnyComment(s *trigger.Subscription) bool {
 		strings.Contains(s.When, "event.comment") || strings.Contains(s.When, "event.command") {
 		return false
 	}
-	return !slices.ContainsFunc(match.Literals(s.When, []string{"actor.kind", "actor.id"}), func(l match.Literal) bool {
+	return !selectsActor(s, "actor.kind", "actor.id")
+}
+
+// actsOnAnyComment reports whether a subscription has an action that comments fire, whoever wrote them.
+func actsOnAnyComment(s *trigger.Subscription) bool {
+	onComments := slices.Contains(s.On.Kinds, tracker.KindCommented) && s.On.Command == ""
+	anyActor := len(s.On.Actors) == 0 && !selectsActor(s, "actor.kind")
+	return s.Do != nil && onComments && anyActor
+}
+
+// selectsActor reports whether `when` tests one of the fields. Excluding bots is not enough, since an action is none.
+func selectsActor(s *trigger.Subscription, fields ...string) bool {
+	return slices.ContainsFunc(match.Literals(s.When, fields), func(l match.Literal) bool {
 		return l.Required || l.Value != string(tracker.ActorBot)
 	})
 }

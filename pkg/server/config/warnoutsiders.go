@@ -1,0 +1,99 @@
+package config
+
+import (
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// warnOfOutsiders warns if an action on a connected board leaves `outsiders` unset, and would hold or ignore an
+// outsider's event. Its author is a member, so their own test would not show that.
+func (r *References) warnOfOutsiders(w *warnings, s *trigger.Subscription) {
+	if s.Do == nil || s.Outsiders != "" {
+		return
+	}
+	rights, connected := r.outsiderRights(s.On.BoardID)
+	if !connected {
+		return
+	}
+	var result string
+	switch policies := outsiderPolicies(s, rights); {
+	case slices.Contains(policies, trigger.OutsidersIgnore):
+		result = "ignores the comments of outsiders, such as an issue's reporter"
+	case slices.Contains(policies, trigger.OutsidersHold), r.followsOutsidersAction(s, rights):
+		result = "is held for approval if an outsider, such as an issue's reporter, caused its event"
+	default:
+		return
+	}
+	suggested := s.SuggestedOutsiders("")
+	purpose := "To act for everyone"
+	if suggested != trigger.OutsidersAllow {
+		purpose = "To confirm that only members may use it"
+	}
+	w.add("outsiders", "is not set, so the action %s. %s, set outsiders: %s", result, purpose, suggested)
+}
+
+// outsiderRights returns what outsiders can do on the trackers of a board, or for "" of any board.
+func (r *References) outsiderRights(boardID string) (rights provider.OutsiderRights, connected bool) {
+	hooks, _ := r.hooksOf(boardID) // none are known after an error
+	for _, h := range hooks {
+		p := providers.Of(&h.HookSpec)
+		onBoard := h.BoardID != "" && (boardID == "" || h.BoardID == boardID)
+		if p == nil || !onBoard {
+			continue
+		}
+		connected = true
+		rights.ChooseColumn = rights.ChooseColumn || p.Info().Outsiders.ChooseColumn
+		rights.ChangeOthers = rights.ChangeOthers || p.Info().Outsiders.ChangeOthers
+	}
+	return rights, connected
+}
+
+// outsiderPolicies returns what an action does with each of its kinds of events that an outsider can cause.
+func outsiderPolicies(s *trigger.Subscription, rights provider.OutsiderRights) (policies []trigger.Outsiders) {
+	kinds := match.KindsOf(s)
+	overCards := s.On.Schedule != "" && s.On.BoardID != ""
+	if len(kinds) == 0 || overCards {
+		kinds = []tracker.Kind{tracker.KindCreated}
+	}
+	m := match.Stored(s)
+	for _, kind := range kinds {
+		if e := outsiderEvent(kind, rights); e != nil {
+			policies = append(policies, m.OutsidersFor(e, ""))
+		}
+	}
+	return policies
+}
+
+// outsiderEvent returns an outsider's event of a kind; nil if outsiders can't cause one.
+func outsiderEvent(kind tracker.Kind, rights provider.OutsiderRights) *trigger.Event {
+	e := &trigger.Event{BoardEvent: tracker.BoardEvent{Kind: kind, Account: tracker.Account{ChoosesColumn: rights.ChooseColumn}}}
+	switch kind {
+	case tracker.KindCreated, tracker.KindMoved, tracker.KindLabeled, tracker.KindAssigned, tracker.KindEdited, tracker.KindCommented:
+	case tracker.KindPullLinked, tracker.KindReview, tracker.KindCheckRun, tracker.KindWorkflowRun:
+		e.Notice = &tracker.Notice{PullRequest: "linked"}
+	case tracker.KindUnlabeled, tracker.KindUnassigned:
+		if !rights.ChangeOthers {
+			return nil
+		}
+	default:
+		return nil
+	}
+	return e
+}
+
+// followsOutsidersAction reports whether another action, which outsiders can cause, may fire the subscription. By
+// default, that is held.
+func (r *References) followsOutsidersAction(s *trigger.Subscription, rights provider.OutsiderRights) bool {
+	for _, other := range r.others(s) {
+		fires := !other.Disabled && other.Do != nil && r.mayFire(other, other.Do, s)
+		if fires && slices.Contains(outsiderPolicies(other, rights), trigger.OutsidersAllow) {
+			return true
+		}
+	}
+	return false
+}
