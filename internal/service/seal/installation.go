@@ -15,13 +15,11 @@ import (
 // heartbeatValid is how long a heartbeat shows that its replica runs.
 const heartbeatValid = 10 * time.Second
 
-// KeyIDs returns the value of trigger.Replica.SealKeyIDs. It is empty for sealers of other packages.
-func KeyIDs(sealer trigger.Sealer) string {
+// KeyIDs returns the value of trigger.Replica.SealKeyIDs.
+func (s *Sealer) KeyIDs() string {
 	var ids []string
-	if s, ok := sealer.(*Sealer); ok {
-		for i := range s.keys {
-			ids = append(ids, s.keys[i].id)
-		}
+	for i := range s.keys {
+		ids = append(ids, s.keys[i].id)
 	}
 	return strings.Join(ids, " ")
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/maintenance"
-	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -93,7 +92,9 @@ func New(p Params) *Engine {
 		r.Slots = g.Busy + g.Free
 		r.Busy = g.Busy
 		r.SendsKeys = true
-		r.SealKeyIDs = seal.KeyIDs(p.Sealer)
+		if keys, ok := p.Sealer.(interface{ KeyIDs() string }); ok {
+			r.SealKeyIDs = keys.KeyIDs()
+		}
 	})
 	releaser := &Releaser{Outbox: s, Lanes: s, Config: s, Clock: s, Logger: log, Wake: worker.Wake}
 	waits := &waiting.Waits{Store: s, Relay: relay, Releaser: releaser, Matchers: &evaluator.matchers, WakeAnnouncer: wakeAnnouncer}
