@@ -47,7 +47,7 @@ var (
 	}
 	subscriptionResource = resource{
 		"trigger", "subscriptions", "triggers",
-		subColumns, append([]column{{head: "NEXT", show: nextTimes}, {head: "SKIPPED", show: skippedTimes}, {head: "THEN", show: thenOf}}, columns("MISSED:missed", "OVERLAP:overlap", "MODE:mode", "TO COLUMN:to_column", "CONSUME:consume", "RANK:rank", "MAX PER MINUTE:max_per_minute", "ARGS:args", "CHANGED:status.updated_at")...),
+		subColumns, append([]column{{head: "NEXT", show: nextTimes}, {head: "SKIPPED", show: skippedTimes}, {head: "THEN", show: thenOf}}, columns("MISSED:missed", "OVERLAP:overlap", "MODE:mode", "TO COLUMN:to_column", "CONSUME:consume", "RANK:rank", "MAX PER MINUTE:max_per_minute", "ARGS:args", "CHANGED:status.updated_at", "LAST EDITOR:status.changed_by")...),
 		nil,
 	}
 	projectionResource = resource{

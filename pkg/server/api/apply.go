@@ -67,7 +67,7 @@ func (a *API) applyTo(ctx context.Context, scope apply.Params, body *ApplyBody) 
 		return nil, a.refusedFile(err)
 	}
 	p := apply.Params{
-		Store: a.Store, Sealer: a.Sealer, Clock: a.Store, Tenant: scope.Tenant, FirstTenant: scope.FirstTenant, DryRun: body.DryRun,
+		Store: a.Store, Sealer: a.Sealer, Clock: a.Store, Tenant: scope.Tenant, FirstTenant: scope.FirstTenant, DryRun: body.DryRun, By: caller(ctx).Name,
 		Secrets: make(map[apply.SecretRef]string, len(body.Secrets)),
 	}
 	for _, s := range body.Secrets {

@@ -23,9 +23,11 @@ type Subscription struct {
 // SubscriptionStatus is the status of a subscription.
 type SubscriptionStatus struct {
 	Status
-	Paused    bool   `json:"paused" doc:"its launches are held until an operator resumes it"`
-	PausedBy  string `json:"paused_by,omitempty"`
-	PausedWhy string `json:"paused_why,omitempty"`
+	Paused    bool      `json:"paused" doc:"its launches are held until an operator resumes it"`
+	PausedBy  string    `json:"paused_by,omitempty"`
+	PausedWhy string    `json:"paused_why,omitempty"`
+	ChangedBy string    `json:"changed_by,omitempty" doc:"who last created, edited, enabled or disabled it"`
+	ChangedAt time.Time `json:"changed_at,omitempty,omitzero"`
 	// Guard has data about the last resume.
 	Guard         trigger.Guard `json:"guard,omitempty,omitzero"`
 	Failing       string        `json:"failing,omitempty" doc:"the error, if evaluations of the trigger keep failing"`
@@ -52,7 +54,7 @@ func (a *API) showSubscription(refs *config.References, s *trigger.Subscription)
 func newSubscription(refs *config.References, s *trigger.Subscription) Subscription {
 	return Subscription{Named: config.Named{Name: s.Name()}, SubscriptionSpec: config.Shown(s.SubscriptionSpec), SubscriptionStatus: SubscriptionStatus{
 		Status: Status{s.Revision, s.UpdatedAt, config.Dangling(refs, &config.Subscriptions, s)},
-		Paused: s.Paused, PausedBy: s.PausedBy, PausedWhy: s.PausedWhy, Guard: s.Guard,
+		Paused: s.Paused, PausedBy: s.PausedBy, PausedWhy: s.PausedWhy, Guard: s.Guard, ChangedBy: s.ChangedBy, ChangedAt: s.ChangedAt,
 		Failing: s.Failing, FailingSince: s.FailingSince, ActiveFromSeq: s.ActiveFromSeq, Requires: s.Requires,
 	}}
 }
@@ -75,7 +77,7 @@ func (a *API) registerStats(api huma.API) {
 
 func subscriptionResource(a *API) *resource[trigger.Subscription, Subscription] {
 	return &resource[trigger.Subscription, Subscription]{
-		API: a, kind: &config.Subscriptions, listed: a.showSubscription, remove: a.subscriptionDelete,
+		API: a, kind: &config.Subscriptions, listed: a.showSubscription, save: a.subscriptionSave, remove: a.subscriptionDelete,
 		show: func(refs *config.References, s *trigger.Subscription) Subscription {
 			out := a.showSubscription(refs, s)
 			out.Warnings = refs.Warnings(s)
@@ -85,6 +87,13 @@ func subscriptionResource(a *API) *resource[trigger.Subscription, Subscription] 
 		delete: "Delete the trigger. Its remaining launches end with the outcome subscription_gone.",
 		parts:  func(s *Subscription) (string, any, *string) { return s.Name, &s.SubscriptionSpec, nil },
 	}
+}
+
+// subscriptionSave saves a trigger, with the caller as its last editor.
+func (a *API) subscriptionSave(ctx context.Context, _, s *trigger.Subscription) ([]Dangling, error) {
+	s.ChangedBy = caller(ctx).Name
+	s.ChangedAt = s.UpdatedAt
+	return nil, a.Store.Subscriptions().Save(ctx, s)
 }
 
 // subscriptionDelete deletes a trigger, and has its waiting launches ended. If that fails, they end

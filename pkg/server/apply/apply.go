@@ -46,6 +46,8 @@ type Params struct {
 	FirstTenant string
 	// DryRun checks everything and says what would be changed.
 	DryRun bool
+	// By is recorded as the last editor of the triggers that change; "apply" by default.
+	By string
 }
 
 // Tries limits how often one Apply starts again after concurrent writes.
