@@ -6,12 +6,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // sealSite is a store with a bot whose secret is being rotated, a hook with a token, and a bot without a secret.
@@ -101,4 +104,47 @@ func TestSecretsOfALostKeyAreReplaced(t *testing.T) {
 		s.ok(keys, "apply", "-f", triggers)
 		s.ok(key, "fsck")
 	})
+}
+
+func TestNoSecretIsStoredUnderAnotherKey(t *testing.T) {
+	t.Parallel()
+	onSealSites(t, func(t *testing.T, s *sealSite, key string) {
+		t.Helper()
+		other := seal.NewKey()
+		file := s.file("new.yaml", `tenants: [{id: fresh, bots: [{name: fresh, url: "https://bot.example/", secret: {file: secret}}]}]`)
+		create := []string{"bots", "create", "fresh", "--tenant", "acme", "--url", "https://bot.example/"}
+		for _, args := range [][]string{create, {"apply", file}, {"apply", "--dry-run", file}} {
+			got := s.run(other, args...)
+			require.NotZero(t, got.code, args)
+			require.Contains(t, got.err, "is not the installation's")
+		}
+		require.NotContains(t, s.ok(key, "tenants", "ls")+s.ok(key, "bots", "ls", "--tenant", "acme"), "fresh")
+		s.ok(other, "bots", "create", "no-secret", "--tenant", "acme", "--kind", "pull")
+		s.ok(other+" "+key, create...) // a rotation
+	})
+}
+
+func TestTheFirstSecretNeedsTheKeyOfTheReplicas(t *testing.T) {
+	t.Parallel()
+	store := testdb.Store(t)
+	s := &sealSite{t: t, dir: t.TempDir(), store: []string{"--mongo-uri", testdb.URI(t), "--database", store.Database().Name()}}
+	key, other := seal.NewKey(), seal.NewKey()
+	serve := begin(t, append([]string{"serve", "--listen", "127.0.0.1:0", "--name", "one", "--seal-key-file", s.file("own", key)}, s.store...)...)
+	var heartbeat *trigger.Replica
+	wait.Until(t, "the replica has a heartbeat", func() bool {
+		heartbeat, _ = store.Replicas().Get(t.Context(), "", "one")
+		return heartbeat != nil
+	})
+	serve.end(t)
+	// A copy with a chosen time does not depend on the machine's load.
+	heartbeat.Name = "two"
+	heartbeat.Revision = 1
+	heartbeat.At = store.Now().Add(time.Hour)
+	require.NoError(t, store.Replicas().Save(t.Context(), heartbeat))
+
+	create := []string{"bots", "create", "coder", "--url", "https://bot.example/"}
+	require.Contains(t, s.run(other, create...).err, "is not the installation's: the replica")
+	s.ok(key, create...)
+	require.Contains(t, s.run(other+" "+key, "reseal").err, "first add the new key on every replica")
+	s.ok(key, "fsck")
 }
