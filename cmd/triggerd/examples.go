@@ -87,6 +87,8 @@ tokens create ci --role editor
 tokens invite mona
 tokens ls
 tokens revoke ci
+people ls
+people revoke mona
 `
 
 const groupExamplesMax = 6

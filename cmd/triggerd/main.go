@@ -72,6 +72,7 @@ type cli struct {
 
 	Export      exportCmd      `cmd:"" group:"manage" help:"Print the configuration as a triggers.yaml, without secrets."`
 	Tenants     tenantsCmd     `cmd:"" group:"manage" help:"Manage tenants."`
+	People      peopleCmd      `cmd:"" group:"manage" help:"List and revoke access by person."`
 	Tokens      tokensCmd      `cmd:"" group:"manage" help:"Manage API tokens."`
 	Projections projectionsCmd `cmd:"" group:"manage" help:"Manage boards that mirror each other."`
 	Audit       auditCmd       `cmd:"" group:"manage" help:"Show the audit log: who changed what."`

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -85,7 +87,7 @@ func tokenState(token item) string {
 }
 
 type tokenRevokeCmd struct {
-	Token string `arg:"" help:"The token's name, or its id from tokens ls."`
+	Token string `arg:"" help:"The token's name, or its id from tokens ls. The name of a person with a session or an invitation revokes all their tokens."`
 	apiFlags
 }
 
@@ -93,6 +95,9 @@ type tokenRevokeCmd struct {
 func (c *tokenRevokeCmd) Run(ctx context.Context, std streams) error {
 	return c.with(ctx, std, func(a *apiClient) error {
 		id, err := a.tokenID(ctx, c.Token)
+		if errors.Is(err, errIsPerson) {
+			return a.revokePerson(ctx, c.Token)
+		}
 		if err != nil {
 			return err
 		}
@@ -103,8 +108,13 @@ func (c *tokenRevokeCmd) Run(ctx context.Context, std streams) error {
 	})
 }
 
+var (
+	errIsPerson    = errors.New("the name is that of a person with several tokens")
+	errTokenItself = errors.New("nothing was revoked: pass the token's name or id, not the token itself; `triggerd tokens ls` lists them")
+)
+
 // tokenID returns the id of the token with that id, or of the only one with that name that is
-// not revoked.
+// not revoked. It returns errIsPerson if several have the name, and one is a session or an invitation.
 func (a *apiClient) tokenID(ctx context.Context, text string) (string, error) {
 	list := client.Path("tokens")
 	page, err := a.Pages(ctx, list, nil, 10_000)
@@ -113,6 +123,7 @@ func (a *apiClient) tokenID(ctx context.Context, text string) (string, error) {
 	}
 	var named []string
 	revoked := ""
+	isPerson := false
 	for _, of := range page.Items {
 		token, err := decodeItem(of)
 		if err != nil || token.str("id") == text {
@@ -124,19 +135,22 @@ func (a *apiClient) tokenID(ctx context.Context, text string) (string, error) {
 			revoked = token.str("id")
 		default:
 			named = append(named, token.str("id"))
+			isPerson = isPerson || token["session"] == true || token["invitation"] == true
 		}
 	}
 	switch {
 	case len(named) == 1:
 		return named[0], nil
+	case isPerson:
+		return "", errIsPerson
 	case len(named) == 0 && revoked != "":
 		return revoked, nil // to revoke it again changes nothing
 	case len(named) == 0 && strings.HasPrefix(text, api.TokenPrefix):
-		return "", errors.New("nothing was revoked: pass the token's name or id, not the token itself; `triggerd tokens ls` lists them")
+		return "", errTokenItself
 	case len(named) == 0:
 		return "", &missingError{what: fmt.Sprintf("there is no token %s: `triggerd tokens ls` lists them", text), name: text, list: list}
 	}
-	return "", fmt.Errorf("%d tokens are named %s: pass the id of one: %s", len(named), text, strings.Join(named, ", "))
+	return "", fmt.Errorf("%d tokens are named %s: revoke all with `triggerd people revoke`, or pass the id of one: %s", len(named), text, strings.Join(named, ", "))
 }
 
 type auditCmd struct {
@@ -146,6 +160,11 @@ type auditCmd struct {
 type auditLsCmd struct {
 	Tenant string `help:"Only this tenant's log; by default the log of tokens, tenants and the fleet." placeholder:"ID"`
 	Fleet  bool   `env:"-" help:"The log of tokens, tenants and the fleet, even if TRIGGERD_TENANT names a tenant."`
+	Person string `env:"-" help:"Only this person's or token's changes." placeholder:"NAME"`
+	Object string `env:"-" help:"Only changes of this: a name such as ship or work-7, a kind such as trigger, or trigger/ship." placeholder:"NAME"`
+	Since  string `env:"-" help:"Only from this time on: an age such as 7d, a date, or a time. The default zone is UTC." placeholder:"TIME"`
+	Until  string `env:"-" help:"Only up to this time. A date includes its day." placeholder:"TIME"`
+	Steps  bool   `env:"-" help:"List each request of a bulk action."`
 	listFlags
 	apiFlags
 }
@@ -162,8 +181,13 @@ func (c *auditLsCmd) Run(ctx context.Context, std streams) error {
 		}
 		path = tenantPath(c.Tenant, "audit")
 	}
+	query := url.Values{"person": {c.Person}, "object": {c.Object}, "since": {c.Since}, "until": {c.Until}}
+	maps.DeleteFunc(query, func(_ string, v []string) bool { return v[0] == "" }) // older servers know no filters
+	if c.Steps {
+		query.Set("steps", "true")
+	}
 	return c.with(ctx, std, func(a *apiClient) error {
-		return noTenant(c.Tenant, c.list(ctx, a, path, nil, []column{
+		return noTenant(c.Tenant, c.list(ctx, a, path, query, []column{
 			{head: "WHEN", path: "at"},
 			{head: "WHO", path: "token_name", cut: true},
 			{head: "DID", path: "operation"},
@@ -186,6 +210,10 @@ func changedThings(i item) string {
 			out += ", "
 		}
 		c := mapping(c)
+		if name := c.str("name"); name != "" && c.str("kind") != "effect" { // a launch's name is its card's
+			out += c.str("kind") + " " + name
+			continue
+		}
 		out += c.str("kind") + " " + cmp.Or(c.str("after.name"), c.str("before.name"), trigger.ShortID(c.str("id")))
 	}
 	return out

@@ -63,8 +63,10 @@ type AuditEnd struct {
 // Change is one document that a call changed. Before and After are JSON. Before is
 // empty if the document was created, After if it was deleted.
 type Change struct {
-	Kind   string `json:"kind"`
-	ID     string `json:"id"`
+	Kind string `json:"kind"`
+	ID   string `json:"id"`
+	// Name is set if Before and After were too large to keep.
+	Name   string `json:"name,omitempty"`
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
 }
@@ -89,4 +91,10 @@ func AuditID(at time.Time) string {
 	var tail [8]byte
 	_, _ = rand.Read(tail[:]) // never fails (crypto/rand)
 	return fmt.Sprintf("%016x-%s", math.MaxInt64-v, hex.EncodeToString(tail[:]))
+}
+
+// AuditPlace returns the place in a log after which Table.Page lists the entries up to a time. The first of
+// them may be a millisecond newer.
+func AuditPlace(until time.Time) string {
+	return fmt.Sprintf("%016x", math.MaxInt64-max(0, until.UnixMilli()+1)<<12)
 }

@@ -182,6 +182,7 @@ func (a *API) register(api huma.API) {
 	a.registerStats(api)
 	a.registerAudit(api)
 	a.registerTokens(api)
+	a.registerPeople(api)
 	a.registerInvitations(api)
 	a.registerMe(api)
 	subscriptionResource(a).register(api)

@@ -100,6 +100,7 @@ func auditEnd(status int, changes []change) trigger.AuditEnd {
 		if n := len(out.Before) + len(out.After); n <= room {
 			room -= n
 		} else {
+			out.Name = changeName(out)
 			out.Before, out.After, end.Truncated = "", "", true
 		}
 		end.Changes = append(end.Changes, out)
@@ -142,6 +143,7 @@ type AuditEntry struct {
 type AuditChange struct {
 	Kind   string          `json:"kind"`
 	ID     string          `json:"id"`
+	Name   string          `json:"name,omitempty" doc:"what people call the object; for a bulk decision, its action and progress"`
 	Before json.RawMessage `json:"before,omitempty" doc:"the object as the API showed it; absent if the call created it"`
 	After  json.RawMessage `json:"after,omitempty" doc:"absent if the call deleted the object"`
 }
@@ -156,22 +158,9 @@ func newAuditEntry(e *trigger.AuditEntry) AuditEntry {
 		out.EndedAt = &e.EndedAt
 	}
 	for _, c := range e.Changes {
-		out.Changes = append(out.Changes, AuditChange{c.Kind, c.ID, json.RawMessage(c.Before), json.RawMessage(c.After)})
+		out.Changes = append(out.Changes, AuditChange{c.Kind, c.ID, changeName(c), json.RawMessage(c.Before), json.RawMessage(c.After)})
 	}
 	return out
-}
-
-func (a *API) registerAudit(api huma.API) {
-	huma.Get(api, "/v1/audit", func(ctx context.Context, in *struct{ PageInput }) (*one[Page[AuditEntry]], error) {
-		return pageOf(ctx, a, "audit/", a.Store.Audit(), "", in.After, in.Limit, newAuditEntry)
-	}, named("list-fleet-audit", "List the audit log of the installation, newest first: tokens, pauses of all tenants, and tenants that were created, renamed or deleted. For admins."), forAdmins)
-	huma.Get(api, "/v1/tenants/{tenant}/audit", func(ctx context.Context, in *struct {
-		TenantInput
-		PageInput
-	},
-	) (*one[Page[AuditEntry]], error) {
-		return pageOf(ctx, a, "audit/"+in.Tenant, a.Store.Audit(), in.Tenant, in.After, in.Limit, newAuditEntry)
-	}, named("list-audit", "List the tenant's audit log, newest first. For admins."), forAdmins)
 }
 
 // change is one object that a call changed, for the audit log. Before and After are

@@ -36,6 +36,11 @@ func (a *API) authenticate(api huma.API) func(huma.Context, func(huma.Context)) 
 			return ok
 		}
 		proceed := func(token *trigger.Token) {
+			token, err := a.tokenIn(ctx.Context(), token, ctx.Param("tenant"))
+			if err != nil {
+				storeFailed(err)
+				return
+			}
 			if status, why, err := a.authorize(ctx, token); err != nil {
 				storeFailed(err)
 			} else if status != 0 {

@@ -13,15 +13,16 @@ import (
 type Me struct {
 	Name   string       `json:"name" doc:"the name of the token"`
 	Role   trigger.Role `json:"role" enum:"admin,editor,viewer,bot"`
-	Tenant string       `json:"tenant,omitempty" doc:"the only tenant that the token is for; absent for admins"`
+	Tenant string       `json:"tenant,omitempty" doc:"the token's tenant; absent for admins"`
 	Bot    string       `json:"bot,omitempty"`
 
-	TokenID string `json:"token_id,omitempty"`
+	TokenID      string          `json:"token_id,omitempty"`
+	OtherTenants *trigger.Grants `json:"other_tenants,omitempty" doc:"the further tenants of a session by single sign-on"`
 }
 
 func (a *API) registerMe(api huma.API) {
 	huma.Get(api, "/v1/me", func(ctx context.Context, _ *struct{}) (*one[Me], error) {
 		t := caller(ctx)
-		return &one[Me]{Me{Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID), TokenID: t.ID}}, nil
+		return &one[Me]{Me{Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID), TokenID: t.ID, OtherTenants: t.OtherTenants}}, nil
 	}, named("get-me", "Get the name, role and tenant of the caller's token."), forEveryone)
 }

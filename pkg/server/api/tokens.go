@@ -39,13 +39,15 @@ type Token struct {
 
 	Session    bool `json:"session,omitempty" doc:"it was created when a browser signed in, and is revoked when that signs out"`
 	Invitation bool `json:"invitation,omitempty" doc:"it is an invitation that nobody has accepted yet"`
+
+	OtherTenants *trigger.Grants `json:"other_tenants,omitempty" doc:"the further tenants of a session by single sign-on"`
 }
 
 // NewToken returns a token as the API shows it.
 func NewToken(t *trigger.Token, now time.Time) Token {
 	out := Token{
 		ID: t.ID, Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID), Status: "active", CreatedAt: t.CreatedAt,
-		Session: t.Session, Invitation: t.Invitation,
+		Session: t.Session, Invitation: t.Invitation, OtherTenants: t.OtherTenants,
 	}
 	switch {
 	case !t.RevokedAt.IsZero():
@@ -186,6 +188,8 @@ type TokenParams struct {
 	Session bool
 	// Invitation creates an invitation, whose code is returned in place of a token. TTL is 7 days if 0.
 	Invitation bool
+	// OtherTenants are an editor's or viewer's further tenants. If it is set, tenants that don't exist are left out.
+	OtherTenants *trigger.Grants
 }
 
 var roles = []trigger.Role{trigger.RoleAdmin, trigger.RoleEditor, trigger.RoleViewer, trigger.RoleBot}
@@ -213,6 +217,9 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 	case p.TTL < 0:
 		return nil, "", tracker.Fieldf("ttl", "must not be negative")
 	}
+	if err := p.dropMissingTenants(ctx, store); err != nil {
+		return nil, "", err
+	}
 	if p.TenantID != "" {
 		tenant, err := store.Tenants().Get(ctx, "", p.TenantID)
 		if err != nil {
@@ -236,7 +243,7 @@ func TokenCreate(ctx context.Context, store trigger.Store, p TokenParams) (*trig
 	now := store.Now()
 	token := &trigger.Token{
 		ID: cmp.Or(p.ID, uuid.Must(uuid.NewV7()).String()), Hash: tokenHash(text), Name: p.Name, Role: p.Role, TenantID: p.TenantID, BotID: p.BotID,
-		Revision: 1, CreatedAt: now, Session: p.Session, Invitation: p.Invitation,
+		Revision: 1, CreatedAt: now, Session: p.Session, Invitation: p.Invitation, OtherTenants: p.OtherTenants,
 	}
 	if p.Invitation {
 		token.Hash = invitationHash(text)
@@ -267,7 +274,7 @@ func SessionStart(ctx context.Context, store trigger.Store, p TokenParams, addre
 	}
 	now := store.Now()
 	e := trigger.AuditEntry{
-		TenantID: p.TenantID, ID: trigger.AuditID(now), Revision: 1, At: now,
+		TenantID: token.TenantID, ID: trigger.AuditID(now), Revision: 1, At: now,
 		TokenID: token.ID, TokenName: token.Name, Role: token.Role, Address: httpcall.Host(address),
 		Operation: "sign-in", Method: http.MethodGet, Path: "/sign-in",
 		AuditEnd: auditEnd(http.StatusCreated, []change{{Kind: "token", ID: token.ID, After: NewToken(token, now)}}),

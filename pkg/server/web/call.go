@@ -107,6 +107,7 @@ func (p *Pages) signedIn(next func(c *call)) http.HandlerFunc {
 			p.fail(c, err)
 			return
 		}
+		me = visitorIn(me, c.Tenant)
 		c.Me = &me
 		if me.Tenant != "" && c.Tenant != "" && c.Tenant != me.Tenant {
 			p.respond(c, errorPage(http.StatusNotFound, api.NotFound))

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // claims are what an identity provider says about a person. Only sub is required, and providers
@@ -123,19 +124,38 @@ func userInfo(ctx context.Context, provider *oidc.Provider, token *oauth2.Token,
 	return more, err
 }
 
+// matches reports whether a rule applies to the person.
+func (o *openID) matches(rule Access, who claims) bool {
+	if rule.addressRule() == "" {
+		return slices.Contains(who.list(o.GroupsClaim), rule.Group)
+	}
+	return rule.matchesAddress(who.text("email")) && who.verified()
+}
+
+// otherTenants returns the person's tenants besides that of the first matching rule, or nil. In each tenant, the
+// first match decides. A rule for admins counts only as the very first match, so that an earlier one can restrict it.
+func (o *openID) otherTenants(who claims, first Access) *trigger.Grants {
+	var others trigger.Grants
+	for _, rule := range o.Access {
+		isNew := rule.Tenant != "" && rule.Tenant != first.Tenant && others.RoleIn(rule.Tenant) == ""
+		if isNew && o.matches(rule, who) {
+			others = append(others, trigger.Grant{Tenant: rule.Tenant, Role: rule.Role})
+		}
+	}
+	if first.Role == trigger.RoleAdmin || others == nil {
+		return nil
+	}
+	return &others
+}
+
 // access returns the first rule that matches the person, or why there is none.
 func (o *openID) access(who claims) (a Access, why string) {
 	unverified := false
 	for _, rule := range o.Access {
-		switch {
-		case rule.addressRule() == "" && slices.Contains(who.list(o.GroupsClaim), rule.Group):
+		if o.matches(rule, who) {
 			return rule, ""
-		case rule.matchesAddress(who.text("email")):
-			if who.verified() {
-				return rule, ""
-			}
-			unverified = true
 		}
+		unverified = unverified || rule.matchesAddress(who.text("email"))
 	}
 	switch {
 	case unverified:

@@ -36,7 +36,7 @@ type OpenID struct {
 	Scopes       []string
 	// GroupsClaim is the claim that lists the person's groups.
 	GroupsClaim string
-	// Access says who may sign in, and as what: the first that fits. Others may not.
+	// Access says who may sign in, and as what: in each tenant, the first that fits. Others may not.
 	Access []Access
 	// PublicURL is where people reach the pages.
 	PublicURL string
@@ -203,7 +203,9 @@ func (p *Pages) openIDEnd(w http.ResponseWriter, r *http.Request) {
 		p.openIDFail(w, r, http.StatusForbidden, why, func(line *zerolog.Event) { p.openID.describe(line, who) })
 		return
 	}
-	token, err := p.NewToken(r.WithContext(ctx), api.TokenParams{Name: who.name(), Role: access.Role, TenantID: access.Tenant, TTL: openIDSession})
+	token, err := p.NewToken(r.WithContext(ctx), api.TokenParams{
+		Name: who.name(), Role: access.Role, TenantID: access.Tenant, OtherTenants: p.openID.otherTenants(who, access), TTL: openIDSession,
+	})
 	if errors.Is(err, tracker.ErrNotFound) {
 		p.openIDRefuse(w, r, http.StatusForbidden, "there is no tenant "+access.Tenant, nil)
 		return
