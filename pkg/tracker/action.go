@@ -76,13 +76,17 @@ func (c *Card) TrackMove(e *BoardEvent) {
 	c.Moves = append(c.Moves, move)
 }
 
-// Also returns the event as each other kind of change that it contains. An action is one write
-// with one event, but may move, label, assign and comment. Other events contain no others.
+// Also returns the event as each other kind of change that it contains. An edit is one write with one event, but
+// may replace a label, and an action may also move, assign and comment.
 func (e *BoardEvent) Also() (others []BoardEvent) {
-	if e.Action == nil || e.Before == nil || e.After == nil {
+	b, a := e.Before, e.After
+	single := e.Action == nil && len(e.Contains) == 0
+	if single || b == nil || a == nil {
 		return nil
 	}
-	add := func(kind Kind, happened bool, was, is []string) {
+	// Actions of earlier versions have no Contains, so for an action it counts what the event shows.
+	add := func(kind Kind, shown bool, was, is []string) {
+		happened := slices.Contains(e.Contains, kind) || (shown && e.Action != nil)
 		if happened && kind != e.Kind {
 			other := *e
 			other.Kind = kind
@@ -91,7 +95,7 @@ func (e *BoardEvent) Also() (others []BoardEvent) {
 			others = append(others, other)
 		}
 	}
-	b, a := e.Before, e.After
+	add(KindMoved, e.Moved(), b.Labels, a.Labels)
 	add(KindLabeled, len(without(a.Labels, b.Labels)) > 0, b.Labels, a.Labels)
 	add(KindUnlabeled, len(without(b.Labels, a.Labels)) > 0, b.Labels, a.Labels)
 	add(KindAssigned, len(without(a.Assignees, b.Assignees)) > 0, b.Assignees, a.Assignees)

@@ -73,19 +73,10 @@ func (e Edit) Apply(card *Card) (*BoardEvent, error) {
 // KindOfChange returns the kind of the most significant difference between two states of a card;
 // "" if there is none.
 func KindOfChange(before, after *Card) Kind {
+	if kinds := editKinds(before, after); len(kinds) > 0 {
+		return kinds[0]
+	}
 	switch {
-	case before.ColumnID != after.ColumnID:
-		return KindMoved
-	case len(without(after.Labels, before.Labels)) > 0:
-		return KindLabeled
-	case len(without(before.Labels, after.Labels)) > 0:
-		return KindUnlabeled
-	case len(without(after.Assignees, before.Assignees)) > 0:
-		return KindAssigned
-	case len(without(before.Assignees, after.Assignees)) > 0:
-		return KindUnassigned
-	case before.Title != after.Title || before.Body != after.Body || before.Due != after.Due:
-		return KindEdited
 	case before.CommentCount != after.CommentCount:
 		return KindCommented
 	case !slices.Equal(before.BlockedBy, after.BlockedBy):
@@ -98,10 +89,29 @@ func KindOfChange(before, after *Card) Kind {
 	return ""
 }
 
+// editKinds returns the kinds of the differences that one edit can combine, the most significant first.
+func editKinds(before, after *Card) (kinds []Kind) {
+	add := func(kind Kind, happened bool) {
+		if happened {
+			kinds = append(kinds, kind)
+		}
+	}
+	add(KindMoved, before.ColumnID != after.ColumnID)
+	add(KindLabeled, len(without(after.Labels, before.Labels)) > 0)
+	add(KindUnlabeled, len(without(before.Labels, after.Labels)) > 0)
+	add(KindAssigned, len(without(after.Assignees, before.Assignees)) > 0)
+	add(KindUnassigned, len(without(before.Assignees, after.Assignees)) > 0)
+	add(KindEdited, before.Title != after.Title || before.Body != after.Body || before.Due != after.Due)
+	return kinds
+}
+
 // EventOfChange returns an event of the kind for the difference between two states of a card. Its
 // Added and Removed are assignees if the kind is about them, and otherwise labels.
 func EventOfChange(kind Kind, before, after *Card) *BoardEvent {
 	e := &BoardEvent{Kind: kind}
+	if kinds := editKinds(before, after); len(kinds) > 1 {
+		e.Contains = kinds
+	}
 	e.DueOnly = editsOnlyDue(before, after)
 	was, is := before.Labels, after.Labels
 	if kind == KindAssigned || kind == KindUnassigned {

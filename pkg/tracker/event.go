@@ -163,6 +163,9 @@ type BoardEvent struct {
 	// but never sent, because it may be an outsider's text that nobody has approved (W15, outsiders).
 	Body *string `json:"-" bson:"body,omitempty"`
 
+	// Contains lists the kinds of changes that one edit has made, if there are several (Also).
+	Contains []Kind `json:"contains,omitempty" doc:"the kinds of changes that the edit has made, if there are several"`
+
 	// Added and Removed are the labels or assignees that were added and removed.
 	Added      []string `json:"added,omitempty"`
 	Removed    []string `json:"removed,omitempty"`

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
@@ -48,6 +49,19 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 	case e.ToColumn != "" && g.actionTime().Before(d.Issue.CreatedAt.Add(formDelay)):
 		e.Account = author // nothing says who moved the new issue, and it may have been a project's workflow
 	}
+	if e != nil && e.Account.IsZero() && !g.card.TextAuthor().IsZero() {
+		e.Contains = slices.DeleteFunc(e.Contains, func(k tracker.Kind) bool { return k != e.Kind && g.mayBeAuthors(k, was) })
+	}
+}
+
+// mayBeAuthors reports whether the issue's author may have made a kind of change that another person's delivery
+// reveals. It must not fire triggers in that person's name. was may be nil.
+func (g *merge) mayBeAuthors(kind tracker.Kind, was *tracker.Card) bool {
+	if kind != tracker.KindLabeled && kind != tracker.KindAssigned {
+		return kind == tracker.KindEdited || kind == tracker.KindMoved
+	}
+	formPending := was == nil || was.Upstream.Seen.Before(g.d.Issue.CreatedAt.Add(formDelay))
+	return formPending && g.card.Author.Presumed == tracker.Outsider
 }
 
 // isAuthorsEdit reports whether the delivery is that of the author's latest edit. Whatever else its snapshot
