@@ -115,8 +115,10 @@ func takesAnyComment(s *trigger.Subscription) bool {
 // actsOnAnyComment reports whether a subscription has an action that comments fire, whoever wrote them.
 func actsOnAnyComment(s *trigger.Subscription) bool {
 	onComments := slices.Contains(s.On.Kinds, tracker.KindCommented) && s.On.Command == ""
-	anyActor := len(s.On.Actors) == 0 && !selectsActor(s, "actor.kind")
-	return s.Do != nil && onComments && anyActor
+	if s.Do == nil || !onComments {
+		return false
+	}
+	return len(s.On.Actors) == 0 && !selectsActor(s, "actor.kind")
 }
 
 // selectsActor reports whether `when` tests one of the fields. Excluding bots is not enough, since an action is none.

@@ -90,8 +90,12 @@ func outsiderEvent(kind tracker.Kind, rights provider.OutsiderRights) *trigger.E
 // default, that is held.
 func (r *References) followsOutsidersAction(s *trigger.Subscription, rights provider.OutsiderRights) bool {
 	for _, other := range r.others(s) {
-		fires := !other.Disabled && other.Do != nil && r.mayFire(other, other.Do, s)
-		if fires && slices.Contains(outsiderPolicies(other, rights), trigger.OutsidersAllow) {
+		if other.Disabled || other.Do == nil || !r.mayFire(other, other.Do, s) {
+			continue
+		}
+		plain := *other
+		plain.When = "" // compiling it for each pair of triggers would be slow
+		if slices.Contains(outsiderPolicies(&plain, rights), trigger.OutsidersAllow) {
 			return true
 		}
 	}
