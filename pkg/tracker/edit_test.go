@@ -28,7 +28,10 @@ func TestEdit_MakesOneEvent(t *testing.T) {
 		"body":                {tracker.Edit{Body: new("Steps")}, &tracker.BoardEvent{Kind: tracker.KindEdited}},
 		"labels": {
 			tracker.Edit{AddLabels: []string{" ui ", "UI"}, RemoveLabels: []string{"bug"}},
-			&tracker.BoardEvent{Kind: tracker.KindLabeled, Added: []string{"ui"}, Removed: []string{"Bug"}},
+			&tracker.BoardEvent{
+				Kind: tracker.KindLabeled, Added: []string{"ui"}, Removed: []string{"Bug"},
+				Contains: []tracker.Kind{tracker.KindLabeled, tracker.KindUnlabeled},
+			},
 		},
 		"unlabel":  {tracker.Edit{RemoveLabels: []string{"bug"}}, &tracker.BoardEvent{Kind: tracker.KindUnlabeled, Removed: []string{"Bug"}}},
 		"assign":   {tracker.Edit{Assign: []string{"@hubot"}}, &tracker.BoardEvent{Kind: tracker.KindAssigned, Added: []string{"hubot"}}},
@@ -36,7 +39,10 @@ func TestEdit_MakesOneEvent(t *testing.T) {
 		"comment":  {tracker.Edit{Comment: comment}, &tracker.BoardEvent{Kind: tracker.KindCommented, NewComment: comment}},
 		"all at once": {
 			tracker.Edit{Column: "done", AddLabels: []string{"ui"}, Assign: []string{"hubot"}, Comment: comment},
-			&tracker.BoardEvent{Kind: tracker.KindMoved, FromColumn: "todo", ToColumn: "done", Added: []string{"ui"}, NewComment: comment},
+			&tracker.BoardEvent{
+				Kind: tracker.KindMoved, FromColumn: "todo", ToColumn: "done", Added: []string{"ui"}, NewComment: comment,
+				Contains: []tracker.Kind{tracker.KindMoved, tracker.KindLabeled, tracker.KindAssigned},
+			},
 		},
 	} {
 		card := editedCard()
