@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -47,12 +48,23 @@ func Condition(name string, s *trigger.SubscriptionSpec, board *tracker.Board) s
 	return ""
 }
 
-// Expression returns words for the workflow's `when`, which its users have not written; "" for any other.
+// expressionWords has the conditions of the workflow and the templates, which their users have not written.
+var expressionWords = map[string]string{
+	`card.open_pull_requests == 0`:                        "no pull request is open",
+	`!has(card.assignees)`:                                "nobody is assigned",
+	`actor.kind == "human"`:                               "a person did it",
+	`actor.kind == "human" && actor.login == card.author`: "the card’s author did it",
+	`fold(card.title).contains("crash")`:                  "its title contains “crash”",
+}
+
+var dueTomorrow = lazyregexp.MustCompile(`^card\.due == date\(event\.at \+ duration\("24h"\), "%F", "[^"]*"\)$`)
+
+// Expression returns words for such a `when`; "" for any other.
 func Expression(when string) string {
-	if when == "card.open_pull_requests == 0" {
-		return "no pull request is open"
+	if dueTomorrow.MatchString(when) {
+		return "the due date is tomorrow"
 	}
-	return ""
+	return expressionWords[when]
 }
 
 // happens lists events as alternatives: "the card fails its checks or has a merge conflict".
