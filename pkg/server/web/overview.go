@@ -31,6 +31,7 @@ type overviewData struct {
 	// Paused says that the launches of the workspace are paused as a whole.
 	Paused bool
 	Work   *workStats
+	Sent   []sentTo
 	// Replicas are for admins.
 	Replicas []api.Replica
 }
@@ -41,6 +42,9 @@ func (p *Pages) overview(c *call) (*page, error) {
 		return nil, err
 	}
 	data := &overviewData{Work: work}
+	if data.Sent, err = c.sentToBots(); err != nil {
+		return nil, err
+	}
 	if _, err := c.api.Get(c.Context(), c.path("overview"), nil, &data.Overview); err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ func paragraph(text template.HTML) (template.HTML, bool) {
 // flowing returns a rendered text as the end of a line: one paragraph continues it, and more is set below.
 func flowing(text template.HTML) template.HTML {
 	if inner, ok := paragraph(text); ok {
-		return inner
+		return isolated(inner)
 	}
 	return `<div class="text">` + text + `</div>`
 }
@@ -25,7 +25,7 @@ func flowing(text template.HTML) template.HTML {
 // quoted is flowing, with quotation marks or a frame.
 func quoted(text template.HTML) template.HTML {
 	if inner, ok := paragraph(text); ok {
-		return "“" + inner + "”"
+		return "“" + isolated(inner) + "”"
 	}
 	return `<div class="text quote">` + text + `</div>`
 }
