@@ -1,6 +1,7 @@
 package boardmongo
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -19,9 +20,9 @@ import (
 var (
 	withoutBodies    = bson.D{{Key: "plan", Value: 0}, {Key: "rendered", Value: 0}}
 	withoutSnapshots = func() bson.D {
-		out := append(slices.Clone(withoutBodies), bson.E{Key: "event.before", Value: 0})
+		out := append(slices.Clone(withoutBodies), bson.E{Key: "event.before", Value: 0}, bson.E{Key: "event.body", Value: 0})
 		for _, f := range reflect.VisibleFields(reflect.TypeFor[tracker.Snapshot]()) {
-			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "title" {
+			if name, _, _ := strings.Cut(cmp.Or(f.Tag.Get("bson"), f.Tag.Get("json")), ","); name != "title" {
 				out = append(out, bson.E{Key: "event.after." + name, Value: 0})
 			}
 		}

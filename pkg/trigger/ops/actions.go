@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -71,7 +72,21 @@ func (f *forecast) foreseeActions(r *fired) {
 		action = r.sub.Do
 		r.failure = wording.Of(&trigger.Effect{State: trigger.StateFailed, Errors: []trigger.AttemptError{{Message: err.Error()}}})
 	}
+	if err == nil && changesNothing(action, card) {
+		action = &trigger.CardAction{}
+	}
 	r.Does = wording.Does(action, board)
+}
+
+// changesNothing reports whether an evaluated action would leave the card as it is.
+func changesNothing(a *trigger.CardAction, card *tracker.Card) bool {
+	otherDue := a.Due != "" && a.Due != card.Due
+	if a.Create != nil || a.Comment != "" || otherDue {
+		return false
+	}
+	edit := tracker.Edit{Column: a.Move, AddLabels: a.AddLabels, RemoveLabels: a.RemoveLabels, Assign: a.Assign, Unassign: a.Unassign}
+	event, err := edit.Apply(card.Clone())
+	return event == nil && err == nil
 }
 
 // ForeseenAction is what an action of `then` would do.

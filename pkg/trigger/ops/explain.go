@@ -34,6 +34,8 @@ type Explainer struct {
 	// Time limits how long one call evaluates events, a second by default. A page can
 	// be shorter for it, but it has at least one item.
 	Time time.Duration
+	// PagesURL, if set, returns the address of the web UI, for the URLs of local cards in previews.
+	PagesURL func() string
 
 	matchers engine.Matchers
 	// looseMatchers has those of simulator.loose.
