@@ -317,7 +317,7 @@ type subscriptionFlags struct {
 	From      string            `field:"on.from" env:"-" help:"It fires when a card leaves this column." placeholder:"COLUMN"`
 	To        string            `field:"on.to" env:"-" help:"It fires when a card enters this column." placeholder:"COLUMN"`
 	Command   string            `field:"on.command" env:"-" help:"It fires when a new comment has this command, such as /fix." placeholder:"NAME"`
-	Schedule  string            `field:"on.schedule" env:"-" help:"It fires on a cron schedule: minute, hour, day of the month, month and weekday." placeholder:"'0 9 * * 1-5'"`
+	Schedule  string            `field:"on.schedule" env:"-" help:"It fires on a cron schedule: minute, hour, day of the month, month and weekday. With --board, it fires for each matching card." placeholder:"'0 9 * * 1-5'"`
 	Zone      string            `field:"on.zone" env:"-" help:"The time zone of the schedule; UTC by default." placeholder:"ZONE"`
 	Missed    string            `field:"missed" env:"-" help:"What to do about missed scheduled times. once: launch the latest one late; skip: launch none." placeholder:"POLICY"`
 	Overlap   string            `field:"overlap" env:"-" help:"What to do if an earlier launch is still in progress. skip: launch nothing; queue: the launch waits." placeholder:"POLICY"`
@@ -339,6 +339,8 @@ type subscriptionFlags struct {
 	Rounds    *int              `field:"rounds" env:"-" help:"React to checks, conflicts and other triggers' runs that it has caused. After this many launches for a card without a person's comment, review or release, hold the next; 0 for none." placeholder:"N"`
 	Approve   *bool             `field:"approve" env:"-" negatable:"" help:"Require approval before each launch."`
 	For       *string           `field:"for" env:"-" help:"Fire once when the conditions have held this long without a break: 90m, 3d." placeholder:"DURATION"`
+	Idle      *string           `field:"idle" env:"-" help:"Like --for, but a change or comment by a person or a run postpones it. With --schedule: only cards without activity for this long." placeholder:"DURATION"`
+	Digest    *bool             `field:"digest" env:"-" negatable:"" help:"With --schedule and --board: send one launch that lists the matching cards."`
 	Blockers  *bool             `field:"wait_for_blockers" env:"-" name:"wait-for-blockers" negatable:"" help:"Wait until the card's blockers are finished."`
 	Order     *string           `field:"order" env:"-" help:"Send launches in the order of their events: card for those of each card, trigger for all. Empty for no order." placeholder:"SCOPE"`
 	OnLeave   string            `field:"on_leave" env:"-" help:"What happens if the card is taken back: keep, cancel an unsent launch, or also stop a run. By default stop with --then, and otherwise keep." placeholder:"POLICY"`

@@ -234,6 +234,13 @@ func (c *subsDryRunCmd) Run(ctx context.Context, std streams) error {
 		for _, w := range dry.Warnings {
 			a.note("warning: %s", w)
 		}
+		if dry.Matching != nil {
+			if err := printMatching(a.out, dry.Matching); err != nil {
+				return err
+			}
+			_, err := fmt.Fprintf(a.out, "Nothing was written.\n%s\n", strings.Join(dry.Notes, "\n"))
+			return err
+		}
 		return printDryRun(a.out, &dry, c.Output == "wide")
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 type subsCmd struct {
@@ -22,7 +21,7 @@ type subsCmd struct {
 	Disable disableCmd[subscriptionKind]                                             `cmd:"" help:"Disable a trigger."`
 	Pause   subsPauseCmd                                                             `cmd:"" help:"Hold the launches of a trigger."`
 	Resume  subsResumeCmd                                                            `cmd:"" help:"Resume a trigger, and release or discard its held launches."`
-	Run     subsRunCmd                                                               `cmd:"" help:"Launch the bot of a trigger now, regardless of its conditions."`
+	Run     subsRunCmd                                                               `cmd:"" help:"Launch the bot of a trigger now, regardless of its conditions. Or apply it to all matching cards."`
 
 	Explain subsExplainCmd `cmd:"" help:"Explain why a card did or did not fire."`
 	DryRun  subsDryRunCmd  `cmd:"" help:"Test a trigger, or a draft, on past events. Launches nothing."`
@@ -99,7 +98,9 @@ func (c *subsPauseCmd) Run(ctx context.Context, std streams) error {
 
 type subsRunCmd struct {
 	namedFlags
-	Card string `env:"-" help:"The card to run it for, such as octo/hello#12 or work-7. Triggers that fire for cards need one." placeholder:"CARD"`
+	Card string `env:"-" help:"The card to run it for, such as octo/hello#12 or work-7. Triggers that fire for cards need one, or --all." placeholder:"CARD" xor:"cards"`
+	All  bool   `env:"-" help:"Apply it to all unfinished cards that meet its conditions now. It is the default for a schedule with a board." xor:"cards"`
+	Yes  bool   `env:"-" help:"Don't ask before running it for all cards."`
 	outputFlag
 	apiFlags
 }
@@ -112,15 +113,20 @@ func (c *subsRunCmd) Run(ctx context.Context, std streams) error {
 		}
 	}
 	return withResource[subscriptionKind](ctx, std, &c.apiFlags, c.tenantFlag, c.Name, func(a *apiClient, path string) error {
+		if c.Card == "" {
+			var sub api.Subscription
+			if _, err := a.Get(ctx, path, nil, &sub); err != nil {
+				return err
+			}
+			if c.All || sub.Sweeps() {
+				return c.runAll(ctx, std, a, path, !c.Yes && !sub.Digest)
+			}
+		}
 		var run api.RunStarted
 		if err := a.Create(ctx, path+"/run", api.RunBody{Card: api.CardText(c.Card)}, &run); err != nil {
 			return err
 		}
-		if !c.forPeople() {
-			return c.print(a.out, run)
-		}
-		id := trigger.ShortID(run.Effect)
-		return a.say("trigger %s fired: `triggerd launches show %s` shows the result", c.Name, id)
+		return c.printRan(a, run)
 	})
 }
 

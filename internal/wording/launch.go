@@ -119,6 +119,8 @@ func lookUp(row *trigger.Effect) Entry {
 	switch {
 	case row.Job() == trigger.JobEvent && row.AwaitsTurn():
 		return awaitsCard
+	case row.Idle != "" && row.State == trigger.StateWaiting && row.Reason == trigger.ReasonNotDue:
+		return idleTimer
 	case row.Left == nil:
 	case row.State == trigger.StateRunning && row.Left.Stops:
 		return takenBack

@@ -32,6 +32,9 @@ func (s slack) Launch(ctx context.Context, r trigger.LaunchRequest) (trigger.Lau
 	if own := body.Args["text"]; own != "" {
 		text = slackText(own)
 	}
+	if body.LaunchDigest != nil {
+		text = slackDigest(&body)
+	}
 	payload, err := trigger.EncodeJSON(map[string]string{"text": text})
 	if err != nil {
 		return trigger.Launched{}, err
@@ -99,7 +102,7 @@ func slackMessage(body *trigger.LaunchBody) string {
 		}
 	}
 	if body.Event.Kind == trigger.KindScheduleDue {
-		return "The trigger *" + slackLine(body.Subscription.Name) + "* fired on its schedule."
+		return strings.TrimSpace(card + " The trigger *" + slackLine(body.Subscription.Name) + "* fired on its schedule.")
 	}
 	line := happened(body)
 	if body.Event.Kind == trigger.KindSubscriptionRun {

@@ -52,6 +52,8 @@ type Card struct {
 	EditedBy Actor `json:"edited_by,omitempty,omitzero"`
 	// ActiveAt is the time of the latest activity, which postpones a trigger with idle.
 	ActiveAt time.Time `json:"active_at,omitempty,omitzero"`
+	// ActiveRev is the Rev up to which ActiveAt was kept. Read both through LastActive.
+	ActiveRev int64 `json:"active_rev,omitempty"`
 	// Due is the card's due date, such as 2027-03-31. It has no time and no zone.
 	Due string `json:"due,omitempty"`
 	// Labels and Assignees keep the spelling in which they were added. No two entries
@@ -82,6 +84,8 @@ type Card struct {
 	AuthorEdit TextEdit `json:"author_edit,omitempty,omitzero"`
 	// Approvals are the latest approvals of a possible outsider's text, oldest first.
 	Approvals []Approval `json:"approvals,omitempty"`
+	// Setters says who set the column, the labels and the assignees, oldest first.
+	Setters []Setter `json:"setters,omitempty"`
 	// OpenedBy is the login of the author of the card's issue, whatever their trust, or of the person who created a local card.
 	OpenedBy string `json:"opened_by,omitempty"`
 	// BotID and BotArgs are the bot that a subscription with `mode: promote` has put on
@@ -272,6 +276,7 @@ func (c *Card) Clone() *Card {
 	out.FormerBoards = slices.Clone(c.FormerBoards)
 	out.Moves = slices.Clone(c.Moves)
 	out.Approvals = slices.Clone(c.Approvals)
+	out.Setters = slices.Clone(c.Setters)
 	out.BlockedBy = slices.Clone(c.BlockedBy)
 	out.Links = slices.Clone(c.Links)
 	out.Pulls = slices.Clone(c.Pulls)

@@ -207,6 +207,8 @@ type PullMark struct {
 	OldConflict string `json:"old_conflict,omitempty"`
 	// Reviewed is set if the head commit has a trusted person's verdict.
 	Reviewed bool `json:"reviewed,omitempty"`
+	// Head is the latest commit that has counted as the card's activity.
+	Head string `json:"head,omitempty"`
 	// Unannounced is set if the link was no news at first, so that its KindPullLinked may still follow.
 	Unannounced bool `json:"unannounced,omitempty"`
 }

@@ -242,6 +242,8 @@ type Effect struct {
 	DueAt time.Time `json:"due_at,omitempty,omitzero"`
 	// Timer is the Timer.ID of a subscription with `for` when the row was written.
 	Timer string `json:"timer,omitempty"`
+	// Idle is the subscription's idle, if activity on the card postpones the row.
+	Idle string `json:"idle,omitempty"`
 	// Blockers names the cards that a blocked row waits for. It is not stored: see ops.NameBlockers.
 	Blockers []string `json:"-"`
 	// OrderKey is Subscription.OrderKey when the row was written, or a LinkOrderKey.

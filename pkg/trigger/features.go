@@ -48,6 +48,7 @@ var knownFeatures = map[string]bool{
 	FeatureEvents:          true,
 	featureExpressions:     true,
 	FeatureGitHub:          true,
+	featureIdle:            true,
 	featureLeave:           true,
 	featureLimits:          true,
 	featureLinks:           true,
@@ -62,6 +63,7 @@ var knownFeatures = map[string]bool{
 	featureRounds:          true,
 	featureRunDetail:       true,
 	featureSchedule:        true,
+	featureSweeps:          true,
 	FeatureTrackers:        true,
 	featureVars:            true,
 	featureWaits:           true,
@@ -109,6 +111,12 @@ func (s *Subscription) features() (list []string) {
 	}
 	if s.On.Schedule != "" {
 		list = append(list, featureSchedule)
+	}
+	if s.Idle != "" {
+		list = append(list, featureIdle)
+	}
+	if s.Sweeps() || s.Schedule.Sweep.Active() {
+		list = append(list, featureSweeps)
 	}
 	if s.Waits() {
 		list = append(list, featureWaits)

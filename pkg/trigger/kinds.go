@@ -79,6 +79,7 @@ var eventKinds = []struct {
 	{ProblemKinds(), KindInfo{Source: SourceCustom, Selectable: true, OptIn: true, EventFeature: FeatureProblems, TriggerFeature: FeatureProblems}},
 	{[]tracker.Kind{KindTimerStarted}, KindInfo{Source: SourceCustom, HasCard: true, OptIn: true, EventFeature: featureWaits}},
 	{[]tracker.Kind{KindScheduleDue, KindSubscriptionRun}, KindInfo{Source: SourceCustom, OptIn: true}},
+	{[]tracker.Kind{KindRunAll}, KindInfo{Source: SourceCustom, HasCard: true, OptIn: true, EventFeature: featureSweeps}},
 	{[]tracker.Kind{KindDelivery}, KindInfo{Source: SourceCustom, OptIn: true, EventFeature: FeatureTrackers}},
 }
 

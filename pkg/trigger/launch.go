@@ -122,6 +122,8 @@ type LaunchBody struct {
 	Subscription LaunchSubscription `json:"subscription"`
 	Bot          LaunchBot          `json:"bot"`
 	Args         map[string]string  `json:"args"`
+	// LaunchDigest is nil unless the subscription has `digest`.
+	*LaunchDigest
 	// Vars are the subscription's vars. The engine sends an empty object if it has none.
 	//
 	// Deprecated: Use Args.

@@ -51,6 +51,8 @@ type ScheduleStatus struct {
 	// Refresh is set if the subscription has no schedule, and DueAt is for its waiting rows (RefreshAt).
 	Refresh  bool     `json:"refresh,omitempty"`
 	Backfill Backfill `json:"backfill,omitempty,omitzero"`
+	// Sweep is the latest sweep. While it is active, DueAt is for its next page.
+	Sweep Sweep `json:"sweep,omitempty,omitzero"`
 }
 
 // Skipped are times at which a schedule launched nothing: From, To, and all between them.

@@ -1,6 +1,7 @@
 package trigger
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -45,7 +46,7 @@ type Timer struct {
 	Since  time.Time `json:"since"`
 }
 
-// Backfill is how far the scheduler has come in starting a Timer for the existing cards.
+// Backfill is how far the scheduler has come in starting a Timer for the existing cards, or in a Sweep.
 type Backfill struct {
 	Done bool `json:"done,omitempty"`
 	// After is the last card that was listed, and Seq the end of the log at that time.
@@ -53,27 +54,33 @@ type Backfill struct {
 	Seq   int64           `json:"seq,omitempty"`
 }
 
-// Delay returns For as a duration, 0 if it is not set. The error is a *tracker.FieldError.
+// Delay returns For or Idle as a duration, 0 if neither is set. The error is a *tracker.FieldError.
 func (s *SubscriptionSpec) Delay() (time.Duration, error) {
+	field := "for"
 	if s.For == "" {
+		field = "idle"
+	}
+	text := cmp.Or(s.For, s.Idle)
+	if text == "" {
 		return 0, nil
 	}
-	d, err := duration.Parse(s.For)
+	d, err := duration.Parse(text)
 	switch {
 	case err != nil:
-		return 0, tracker.Fieldf("for", "%s", err)
+		return 0, tracker.Fieldf(field, "%s", err)
 	case d < time.Second || d > 999*duration.Day:
-		return 0, tracker.Fieldf("for", "must be from 1s to 999d")
+		return 0, tracker.Fieldf(field, "must be from 1s to 999d")
 	}
 	return d.Truncate(time.Millisecond), nil
 }
 
 // Waits reports whether the subscription's rows may wait for time, for blockers or for earlier rows.
-func (s *SubscriptionSpec) Waits() bool { return s.For != "" || s.WaitForBlockers || s.Order != "" }
+func (s *SubscriptionSpec) Waits() bool { return s.Timed() || s.WaitForBlockers || s.Order != "" }
 
 // retime is reschedule for any subscription. It also starts a new timer if the conditions have
 // changed, and has the scheduler refresh the waiting rows. Requires must be as before the edit.
 func (s *Subscription) retime(now time.Time) {
+	sweep := s.Schedule.Sweep
 	refresh := s.Schedule.Refresh || s.Waits() || slices.Contains(s.Requires, featureWaits)
 	if s.Schedule.Refresh {
 		s.Schedule = ScheduleStatus{Backfill: s.Schedule.Backfill}
@@ -89,21 +96,29 @@ func (s *Subscription) retime(now time.Time) {
 	if refresh && s.On.Schedule == "" {
 		s.Schedule = s.Schedule.RefreshAt(now)
 	}
+	s.resumeSweep(sweep, now)
 }
 
 // timerDigest returns a digest of what has to hold and for how long; "" if no time is counted.
 func (s *Subscription) timerDigest() string {
-	if s.For == "" || s.Disabled {
+	if !s.Timed() || s.Disabled {
 		return ""
 	}
-	text, _ := json.Marshal([]any{s.On, s.If, s.When, Duration(s.For, 0)}) //nolint:errchkjson // only strings and numbers
+	parts := []any{s.On, s.If, s.When, Duration(s.For, 0)}
+	if s.Idle != "" { // the digests of earlier versions stay valid
+		parts = append(parts, Duration(s.Idle, 0))
+	}
+	text, _ := json.Marshal(parts) //nolint:errchkjson // only strings and numbers
 	return fmt.Sprintf("%.8x", sha256.Sum256(text))
 }
 
 // RefreshAt returns the status that has the scheduler refresh the subscription's waiting rows.
 // NextAt always changes, so that a refresh that is under way can't clear this request.
 func (s ScheduleStatus) RefreshAt(at time.Time) ScheduleStatus {
-	next := ScheduleStatus{Refresh: true, Backfill: s.Backfill, NextAt: at, DueAt: at}
+	next := ScheduleStatus{Refresh: true, Backfill: s.Backfill, Sweep: s.Sweep, NextAt: at, DueAt: at}
+	if s.Sweep.Active() {
+		next.DueAt = s.DueAt
+	}
 	if !at.After(s.NextAt) {
 		next.NextAt = s.NextAt.Add(time.Millisecond)
 	}
@@ -149,6 +164,8 @@ type WaitResult struct {
 	Fate
 	// CheckAt is when to check a row that still waits again; zero if only a RecheckStep says so.
 	CheckAt time.Time
+	// Postponed makes CheckAt the time at which the row is due.
+	Postponed bool
 	// Kind, Lane and BotID are set if an edit of the subscription has given the row another bot or an action.
 	Kind        EffectKind
 	Lane, BotID string
@@ -163,6 +180,9 @@ func (r WaitResult) Step(at time.Time) Step {
 		set["bot_id"] = r.BotID
 	}
 	switch {
+	case r.Postponed:
+		set["due_at"] = r.CheckAt
+		set["not_before"] = r.CheckAt
 	case r.State.Over():
 		set["done_at"] = at
 	case r.Reason.AsksPerson():

@@ -93,6 +93,9 @@ func (a *API) nameBlockers(ctx context.Context, tenantID string, effects []Effec
 	for i, row := range rows {
 		effects[i].Blockers = row.Blockers
 		effects[i].Behind = row.Behind
+		if row.Idle != "" && row.Reason == trigger.ReasonNotDue {
+			effects[i].NotBefore = &row.NotBefore
+		}
 	}
 	return err
 }

@@ -63,6 +63,7 @@ type Effect struct {
 	UpdatedAt    time.Time              `json:"updated_at"`
 	AcceptedAt   *time.Time             `json:"accepted_at,omitempty" doc:"when the bot accepted the launch"`
 	DoneAt       *time.Time             `json:"done_at,omitempty"`
+	Idle         string                 `json:"idle,omitempty" doc:"the trigger's idle, if activity on the card postpones the launch"`
 }
 
 // newEffect returns a row as the API shows it.
@@ -72,7 +73,7 @@ func newEffect(row *trigger.Effect) Effect {
 		CardID: row.CardID, Card: row.Event.Card, Title: row.Title(), Subscription: tracker.NameOf(row.SubscriptionID), Projection: tracker.NameOf(row.ProjectionID), Bot: tracker.NameOf(row.BotID), Replay: row.Replay, Consume: row.Consume, Consumed: row.ConsumeMarked,
 		Attempts: row.Attempts, Generation: row.Generation, RunID: row.RunID, Run: row.Run, Worker: row.Worker, Errors: row.Errors, Decided: ops.LatestDecision(row),
 		CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt, Blockers: row.Blockers, Left: row.Left, Retries: row.Retries,
-		Behind: row.Behind, OrderKey: row.OrderKey, Person: row.Person,
+		Behind: row.Behind, OrderKey: row.OrderKey, Person: row.Person, Idle: row.Idle,
 	}
 	if strings.Contains(row.Repository, "/") {
 		e.Repository = row.Repository
@@ -119,6 +120,7 @@ func (e *Effect) Row() *trigger.Effect {
 	row := &trigger.Effect{Kind: e.Kind, State: e.State, Outcome: e.Outcome, Reason: e.Reason, Attempts: e.Attempts, RunID: e.RunID, Run: e.Run, Errors: e.Errors, Skipped: e.Skipped}
 	row.Blockers = e.Blockers
 	row.Behind = e.Behind
+	row.Idle = e.Idle
 	row.Left = e.Left
 	row.MadeGoodBy = e.MadeGoodBy
 	row.Retries = e.Retries

@@ -26,7 +26,7 @@ func normalizeActions(s *trigger.SubscriptionSpec) {
 // are looked up when the action is applied.
 func eachActionColumn(s *trigger.Subscription, f func(field, boardID string, column *string)) {
 	for path, a := range s.Actions() {
-		if a.Move != "" && !match.HasExpression(a.Move) && s.On.Schedule == "" { // a schedule has no board
+		if a.Move != "" && !match.HasExpression(a.Move) && !s.ScheduledOnce() { // that has no card
 			f(path+".move", s.On.BoardID, &a.Move)
 		}
 		if c := a.Create; c != nil && c.Column != "" && !match.HasExpression(c.Column) && c.BoardID+s.On.BoardID != "" {

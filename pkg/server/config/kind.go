@@ -191,6 +191,7 @@ var (
 		Spec: func(s *trigger.Subscription) any { return &s.SubscriptionSpec },
 		Check: func(refs *References, _, s *trigger.Subscription) []tracker.FieldError {
 			found := append(refs.checkColumns(s), refs.checkActions(s)...)
+			found = append(found, refs.checkTimeRules(s)...)
 			if s.Order != "" && refs.noQueueIndex {
 				found = append(found, tracker.FieldError{Field: "order", Want: "needs a store that implements trigger.QueueIndex"})
 			}

@@ -65,7 +65,7 @@ func (r *References) leadsBack(s *trigger.Subscription, a *trigger.CardAction) *
 
 // mayFire reports whether an action of one subscription may fire s. It does not evaluate `when`.
 func (r *References) mayFire(from *trigger.Subscription, a *trigger.CardAction, s *trigger.Subscription) bool {
-	if len(s.On.Actors) > 0 || s.On.From != "" {
+	if len(s.On.Actors) > 0 || s.On.From != "" || s.Sweeps() {
 		return false
 	}
 	onBoard := func(id string) bool { return s.On.BoardID == "" || id == "" || id == s.On.BoardID }

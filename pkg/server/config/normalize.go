@@ -30,6 +30,7 @@ func Normalize(spec any) []tracker.FieldError {
 		return append(normalizeHook(s), checkTrackerHook(s)...)
 	case *trigger.SubscriptionSpec:
 		_ = normalizeDuration("for", &s.For, time.Minute) // seconds stay as they are, and match.Faults finds errors
+		_ = normalizeDuration("idle", &s.Idle, time.Minute)
 		s.On.Schedule = cron.Canonical(s.On.Schedule)
 		if zone, err := cron.Zone(s.On.Zone); err == nil {
 			s.On.Zone = zone.String()

@@ -232,6 +232,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 		next.TrackBoard(live)
 	}
 	next.TrackLabels(now)
+	next.TrackActivity(live, event)
 	if live != nil && (next.Title != live.Title || next.Body != live.Body || next.GainedAttachment(live)) {
 		next.EditedAt = now
 		if event != nil && event.Actor.Via == "" { // a tracker's event may be about another person's change
@@ -285,6 +286,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 			}
 		}
 	}
+	next.TrackSetters(w.Event)
 	return w, b.makeRoom(ctx, w)
 }
 

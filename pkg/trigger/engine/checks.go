@@ -35,6 +35,11 @@ var checks = []check{
 	{run: (*candidate).checkLabels},
 	// The event matches the trigger as it is now.
 	{run: (*candidate).checkConditions},
+	// With idle: the card has had no activity since its timer was due.
+	{run: (*candidate).checkIdle},
+	// In a sweep: the card's earlier launch has ended, and the card still matches.
+	{run: (*candidate).checkOverlap, unstored: true},
+	{run: (*candidate).checkSwept},
 	// The card's blockers are finished.
 	{run: (*candidate).checkBlockers, initialWait: trigger.ReasonBlocked},
 	// No outsider caused the event or wrote unapproved text.
@@ -70,7 +75,7 @@ type Obstacle struct {
 	Wait time.Duration
 	// Rival is the row that has priority for a one-shot label, if the row waits for that.
 	Rival *trigger.Effect
-	// Behind is the card's other launch of the bot, if a round waits for that.
+	// Behind is the card's other launch of the bot, if a round or a sweep waits for that.
 	Behind *trigger.Effect
 
 	// departure is set if on_leave cancels the row.

@@ -96,6 +96,9 @@ func (t *Tail) drain(ctx context.Context, head *trigger.Head) (Drained, error) {
 	if err := t.deliverComments(ctx, events[:batch.n], &batch); err != nil {
 		return Drained{}, wrap(err)
 	}
+	if err := t.restartTimers(ctx, events[:batch.n], &batch); err != nil {
+		return Drained{}, wrap(err)
+	}
 	if err := t.markFollowUps(ctx, batch.rows); err != nil {
 		return Drained{}, wrap(err)
 	}

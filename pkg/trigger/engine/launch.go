@@ -145,9 +145,17 @@ func (v *Evaluator) renderBody(
 	conversation.Feedback = feedback
 	event := *v.eventFor(row, s, card)
 	conversation.Command = event.ParseCommand()
+	digest, err := v.digest(ctx, row, s, b)
+	if err != nil {
+		return "", err
+	}
 	if b.Body != "" {
 		transcript := (&trigger.LaunchEvent{Event: row.Event, Conversation: conversation}).TranscriptSince(time.Time{})
-		text, err := v.bot(b).Body(&match.Launch{Event: &event, Card: card, Args: args, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row), Conversation: transcript})
+		launch := match.Launch{Event: &event, Card: card, Args: args, Key: row.IdempotencyKey(), ReportURL: v.Reports.Mark(row), Conversation: transcript}
+		if digest != nil {
+			launch.Digest = *digest
+		}
+		text, err := v.bot(b).Body(&launch)
 		if err != nil {
 			return "", rows.Permanent("bot %s: %v", b.Name(), err)
 		}
@@ -173,6 +181,10 @@ func (v *Evaluator) renderBody(
 		Bot:          trigger.LaunchBot{ID: b.ID, Name: b.Name()},
 		Args:         args,
 		Vars:         vars,
+		LaunchDigest: digest,
+	}
+	if digest != nil {
+		body.Event.Payload = ""
 	}
 	if card != nil {
 		body.Card = &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Rev: card.Rev, Title: card.Title, Body: card.Body, External: card.External}

@@ -28,6 +28,8 @@ type matchedBatch struct {
 	bots map[string]*trigger.Bot
 	// leaveApplied says that on_leave was applied to the rows that existed before the batch.
 	leaveApplied bool
+	// targets are what the events were matched against.
+	targets matchTargets
 }
 
 // matchBatch normalizes and matches the events of a batch. It stops before an event
@@ -56,6 +58,7 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 	}
 	out.subs = targets.subs.subs
 	out.bots = targets.Bots
+	out.targets = targets
 	// Leave an event whose card can't be read, and those after it, to the next batch.
 	if i := slices.IndexFunc(normalized, func(n Normalized) bool { return n.Err != nil }); i >= 0 {
 		events = events[:i]
@@ -82,6 +85,8 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 type matchTargets struct {
 	trigger.MatchConfig
 	subs *compiledSet
+	// boards are read only if a subscription has idle timers.
+	boards map[string]*tracker.Board
 	// disabled are subscriptions that people run although they are disabled, by id.
 	disabled map[string]*activeSubscription
 	// keyed says that new rows get a key, because all replicas would send it.
@@ -108,6 +113,9 @@ func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigge
 	})
 	if err == nil {
 		targets.subs, err = t.cache.load(ctx, t.Config, tenantID, targets.Refs)
+	}
+	if err == nil && len(targets.subs.idle) > 0 && t.waits != nil {
+		targets.boards, err = rows.ReadBoards(ctx, t.waits.Store.Boards(), tenantID)
 	}
 	switch {
 	case err != nil:
@@ -164,7 +172,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		whens := f.Whens
 		fires := false
 		err := loop.Safely(func() (err error) {
-			fires, err = m.Fires(f)
+			fires, err = m.WithBoards(targets.boards).Fires(f)
 			return err
 		})
 		if err == nil && (s.When == "" || f.Whens > whens) {

@@ -32,8 +32,8 @@ func (t *Tail) review(ctx context.Context, tenantID string, events []trigger.Eve
 	var withRounds []string
 	for _, m := range batch.subs {
 		s := m.Subscription()
-		if s.For != "" || s.WaitForBlockers {
-			waiting = append(waiting, m.Matcher)
+		if s.Timed() || s.WaitForBlockers {
+			waiting = append(waiting, m.WithBoards(batch.targets.boards))
 		}
 		if s.Rounds > 0 {
 			withRounds = append(withRounds, s.ID)

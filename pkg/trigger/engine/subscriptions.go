@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,8 @@ type compiledSet struct {
 	anyKind []*activeSubscription // subscriptions that name no kind
 	// createsLinks is set if a subscription creates cards with links.
 	createsLinks bool
+	// idle has those with idle timers, by id.
+	idle []*activeSubscription
 	// unknown is set when a subscription needs a feature of a newer version.
 	unknown error
 }
@@ -57,6 +60,9 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 			c.unknown = err
 		}
 		c.createsLinks = c.createsLinks || m.CreatesLinks()
+		if s.IdleTimed() {
+			c.idle = append(c.idle, m)
+		}
 		if len(m.Kinds) == 0 {
 			c.anyKind = append(c.anyKind, m)
 		}
@@ -64,6 +70,7 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 			c.byKind[k] = append(c.byKind[k], m)
 		}
 	}
+	slices.SortFunc(c.idle, func(a, b *activeSubscription) int { return cmp.Compare(a.Subscription().ID, b.Subscription().ID) })
 	return c
 }
 

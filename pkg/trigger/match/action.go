@@ -77,7 +77,7 @@ func (f *faults) checkActions(s *trigger.Subscription) {
 			f.add(c.field, "%s", c.want)
 		}
 	}
-	cardless := s.On.Schedule != "" || slices.Equal(KindsOf(s), []tracker.Kind{trigger.KindBotPaused})
+	cardless := s.ScheduledOnce() || slices.Equal(KindsOf(s), []tracker.Kind{trigger.KindBotPaused})
 	deleted := slices.Equal(KindsOf(s), []tracker.Kind{tracker.KindDeleted})
 	for path, a := range s.Actions() {
 		if !a.EditsCard() && a.Create == nil {

@@ -13,7 +13,7 @@ func (f *faults) checkLeave(s *trigger.Subscription) {
 		f.add("on_leave", "must be %s, %s or %s", trigger.LeaveKeep, trigger.LeaveCancel, trigger.LeaveStop)
 	case s.OnLeave == trigger.LeaveStop && !s.Launches():
 		f.add("on_leave", "stop needs a bot's run, and this trigger starts none: use cancel")
-	case s.OnLeave != "" && s.OnLeave != trigger.LeaveKeep && s.On.Schedule != "":
+	case s.OnLeave != "" && s.OnLeave != trigger.LeaveKeep && s.ScheduledOnce():
 		f.add("on_leave", "can't be combined with on.schedule, which has no card")
 	}
 }

@@ -22,6 +22,8 @@ type Matcher struct {
 	// The conditions' texts, after tracker.Fold.
 	actors, labelsAll, labelsAny, labelsNone, assignees []string
 	when                                                *expression
+	// boards is set by WithBoards.
+	boards map[string]*tracker.Board
 	// broken is the error if this version can't compile the stored `when`.
 	broken error
 	// args compiles the args when they are first needed. Only a launch needs them.
@@ -173,7 +175,7 @@ func (m *Matcher) acceptsCommand(f *Facts) bool {
 // acceptsKind accepts events that change no card only if the subscription names their kind. It
 // accepts no imported card, since nothing has happened to that.
 func (m *Matcher) acceptsKind(e *trigger.Event) bool {
-	if len(m.Kinds) == 0 && m.sub.For != "" {
+	if len(m.Kinds) == 0 && m.sub.Timed() {
 		return e.Source == trigger.SourceBoard && e.Kind != tracker.KindDeleted
 	}
 	if len(m.Kinds) == 0 {
@@ -202,7 +204,7 @@ func (m *Matcher) acceptsSource(e *trigger.Event) bool {
 // acceptsActor accepts a bot's change of a card only if the subscription names the bot.
 func (m *Matcher) acceptsActor(f *Facts) bool {
 	if len(m.actors) == 0 {
-		return !byBot(f.e) || m.sub.For != ""
+		return !byBot(f.e) || m.sub.Timed()
 	}
 	if slices.Contains(m.actors, f.foldedActor()) {
 		return true
@@ -250,7 +252,7 @@ func (m *Matcher) addedAsked(f *Facts) bool {
 
 // holds reports whether all conditions except `when` hold.
 func (m *Matcher) holds(c *cardFacts) bool {
-	return (m.sub.For == "" || m.inPlace(c.s)) && m.holdsColumns(c) && m.holdsAll(c) && m.holdsNone(c) && m.holdsAny(c) && m.holdsAssignees(c)
+	return m.holdsPlace(c.s) && m.holdsColumns(c) && m.holdsAll(c) && m.holdsNone(c) && m.holdsAny(c) && m.holdsAssignees(c)
 }
 
 func (m *Matcher) holdsColumns(c *cardFacts) bool {
@@ -309,7 +311,7 @@ func (m *Matcher) whenHolds(f *Facts, card *cardFacts) (bool, error) {
 // conditions hold. Otherwise only an event with which they become true does
 // (docs/reference/triggers-yaml.md).
 func FiresOnEvent(s *trigger.Subscription) bool {
-	if s.For != "" {
+	if s.Timed() {
 		return false
 	}
 	return len(s.On.Kinds) > 0 || s.On.From != "" || s.On.To != "" || s.On.Schedule != "" || s.On.Command != ""

@@ -33,6 +33,8 @@ type Launch struct {
 	Key, ReportURL string
 	// Conversation is trigger.Conversation as plain text.
 	Conversation string
+	// Digest is zero unless the subscription has `digest`.
+	Digest trigger.LaunchDigest
 }
 
 // bodyTemplate is a compiled template: a JSON value with a template for each text.

@@ -8,11 +8,17 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// checkSchedule refuses a schedule that is invalid, or has conditions. Without one it refuses
+// checkSchedule refuses a schedule that is invalid, or has conditions but no board. Without one it refuses
 // the fields that go with it.
 func (f *faults) checkSchedule(s *trigger.Subscription) {
 	on, scheduled := s.On, s.On.Schedule != ""
 	on.Schedule, on.Zone = "", ""
+	if s.Sweeps() {
+		on.BoardID = ""
+		on.To = ""
+	}
+	boardless := scheduled && !s.Sweeps()
+	const needsBoard = "can't be combined with on.schedule without on.board, which has no card"
 	for _, c := range []struct {
 		field string
 		wrong bool
@@ -23,10 +29,11 @@ func (f *faults) checkSchedule(s *trigger.Subscription) {
 		{"overlap", !scheduled && s.Overlap != "", "requires on.schedule"},
 		{"missed", !slices.Contains([]trigger.Missed{"", trigger.MissedOnce, trigger.MissedSkip}, s.Missed), "must be once or skip"},
 		{"overlap", !slices.Contains([]trigger.Overlap{"", trigger.OverlapSkip, trigger.OverlapQueue}, s.Overlap), "must be skip or queue"},
-		{"on", scheduled && !noFilters(&on), "a schedule can't be combined with any field but zone: create a separate trigger"},
-		{"if", scheduled && !noConditions(&s.If), "can't be combined with on.schedule, which has no card"},
-		{"when", scheduled && s.When != "", "can't be combined with on.schedule, which has no card"},
-		{"mode", scheduled && s.Mode == trigger.ModePromote, "must be direct with on.schedule, which has no card"},
+		{"on", scheduled && !noFilters(&on), "a schedule can't be combined with any field but zone, board, and with a board also to: create a separate trigger"},
+		{"if", boardless && !noConditions(&s.If), needsBoard},
+		{"when", boardless && s.When != "", needsBoard},
+		{"idle", boardless && s.Idle != "", needsBoard},
+		{"mode", s.ScheduledOnce() && s.Mode == trigger.ModePromote, "must be direct with on.schedule, which has no card"},
 	} {
 		if c.wrong {
 			f.add(c.field, "%s", c.want)

@@ -66,6 +66,7 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 	f.checkCommand(&s.On)
 	f.checkSchedule(s)
 	f.checkWaits(s)
+	f.checkDigest(s)
 	f.checkRounds(s)
 	f.checkAlerts(s)
 	f.checkLeave(s)
@@ -91,7 +92,7 @@ func (f *faults) checkRounds(s *trigger.Subscription) {
 	case !s.Launches():
 		f.add("rounds", "counts a bot's launches, so it can't be combined with do or with mode %s", trigger.ModePromote)
 	case s.On.Schedule != "":
-		f.add("rounds", "can't be combined with on.schedule, which has no card")
+		f.add("rounds", "can't be combined with on.schedule")
 	}
 }
 
@@ -100,7 +101,7 @@ func (f *faults) checkFilters(s *trigger.Subscription) {
 	switch {
 	case noFilters(&s.On) && stateless:
 		f.add("on, if", "at least one event filter or state condition is required: a trigger that matches everything is rejected")
-	case stateless && !FiresOnEvent(s) && s.For == "": // checkWaits checks those with `for`
+	case stateless && !FiresOnEvent(s) && !s.Timed(): // checkWaits checks those with timers
 		f.add("on, if", "name a kind, a from or to column, or a state condition: sources, boards and actors alone would match everything they do")
 	}
 	for i, k := range s.On.Kinds {

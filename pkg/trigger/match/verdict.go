@@ -62,6 +62,7 @@ func (m *Matcher) Verdict(e *trigger.Event) Verdict { return m.VerdictOn(nil, e)
 
 // VerdictOn is Verdict with the names of columns for their ids. boards is indexed by id.
 func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) Verdict {
+	m = m.WithBoards(boards)
 	f := m.Seen(NewFacts(e))
 	fires, err := m.fires(f)
 	v := Verdict{EventID: e.ID(), EventSeq: e.Seq, SubscriptionID: m.sub.ID, Fires: fires}
@@ -74,6 +75,9 @@ func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) 
 		return v
 	}
 	m.describeFilters(&v, f, boards)
+	if m.sub.IdleTimed() {
+		m.describeFinished(&v, f.after.s)
+	}
 	m.describeState(&v, f, boards)
 	m.describeAdded(&v, f)
 	m.describeWhen(&v, f)
@@ -83,6 +87,9 @@ func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) 
 	v.Summary = v.summary(m.onEvent)
 	if v.Fires && m.sub.For != "" {
 		v.Summary += " The launch is due once they have held for " + m.sub.For + "."
+	}
+	if v.Fires && m.sub.IdleTimed() {
+		v.Summary += " The launch is due once they have held for " + m.sub.Idle + " without activity."
 	}
 	return v
 }
@@ -145,7 +152,7 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 	if on.To != "" {
 		to := boards[e.BoardID].ColumnTitle(m.entered(e))
 		wanted := quote(boards[on.BoardID].ColumnTitle(on.To))
-		if m.sub.For != "" {
+		if m.sub.Timed() {
 			v.add("on.to", m.acceptsTo(e), "in the column "+wanted, column(to, "in no column", "in the column "), "it is in "+orNone(to, "no column"))
 		} else {
 			v.add("on.to", m.acceptsTo(e), "a move to the column "+wanted, column(to, "no move to a column", "to "), moveWords("it went to ", to))
@@ -161,7 +168,7 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 		}
 		v.add("on.sources", m.acceptsSource(e), eitherOf("the source ", sources), string(e.Source), "it came from the source "+string(e.Source))
 	}
-	if m.sub.For != "" || e.Source == trigger.SourceBoard && e.Notice != nil && len(on.Actors) == 0 { // anyone's change counts
+	if m.sub.Timed() || e.Source == trigger.SourceBoard && e.Notice != nil && len(on.Actors) == 0 { // anyone's change counts
 		return
 	}
 	name, wanted := "actor", "no bot: a bot's changes fire only triggers that name it"

@@ -9,7 +9,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// A subscription with `for` is about a card's state: its conditions, on.board and on.to. Any change
+// A subscription with timers is about a card's state: its conditions, on.board and on.to. Any change
 // of the card can begin or end that state, regardless of its actor.
 
 // stateKinds are the kinds of events with which conditions can begin to hold.
@@ -20,26 +20,34 @@ var stateKinds = []tracker.Kind{
 // checkWaits rejects `for` unless the subscription describes a state that can last.
 func (f *faults) checkWaits(s *trigger.Subscription) {
 	if s.WaitForBlockers && s.On.Schedule != "" {
-		f.add("wait_for_blockers", "can't be combined with on.schedule, which has no card")
+		f.add("wait_for_blockers", "can't be combined with on.schedule")
 	}
-	if s.For == "" {
+	if s.For == "" && s.Idle == "" {
 		return
 	}
 	_, err := s.Delay()
 	if fault, ok := errors.AsType[*tracker.FieldError](err); ok {
 		*f = append(*f, *fault)
 	}
-	const moment = "describes a moment, and for needs a state that lasts: use on.to, if or when"
+	field := "for"
+	if s.For == "" {
+		field = "idle"
+	}
+	stateless := s.On.To == "" && noConditions(&s.If) && s.When == ""
+	moment := "describes a moment, and " + field + " needs a state that lasts: use on.to, if or when"
 	rest := s.On
 	rest.Kinds = nil
 	rest.BoardID = ""
 	rest.To = ""
 	switch i := slices.IndexFunc(s.On.Kinds, func(k tracker.Kind) bool { return !slices.Contains(stateKinds, k) }); {
+	case s.For != "" && s.Idle != "":
+		f.add("idle", "can't be combined with for: activity postpones idle, and does not postpone for")
+	case !s.Timed(): // checkSchedule checks the rest
 	case i >= 0:
-		f.add(fmt.Sprintf("on.kinds[%d]", i), moment)
+		f.add(fmt.Sprintf("on.kinds[%d]", i), "%s", moment)
 	case !noFilters(&rest):
-		f.add("for", "can be combined only with board, to and kinds in on: a schedule, a command, a source, an actor or a from column "+moment)
-	case s.On.To == "" && noConditions(&s.If) && s.When == "":
+		f.add(field, "can be combined only with board, to and kinds in on: a schedule, a command, a source, an actor or a from column %s", moment)
+	case stateless && s.For != "":
 		f.add("for", "needs a state that lasts: use on.to, if or when")
 	}
 }
@@ -52,7 +60,7 @@ func (m *Matcher) inPlace(s *tracker.Snapshot) bool {
 
 // entered returns the column that on.to is compared with.
 func (m *Matcher) entered(e *trigger.Event) string {
-	if m.sub.For != "" && e.After != nil {
+	if m.sub.Timed() && e.After != nil {
 		return e.After.ColumnID
 	}
 	return e.ToColumn
@@ -60,7 +68,7 @@ func (m *Matcher) entered(e *trigger.Event) string {
 
 // startsTimer is Fires for an event of KindTimerStarted. The subscription may have been edited since.
 func (m *Matcher) startsTimer(e *trigger.Event) (bool, error) {
-	if m.sub.For == "" || e.After == nil {
+	if !m.sub.Timed() || e.After == nil {
 		return false, nil
 	}
 	return m.HoldsFor(e, e.After)
@@ -69,7 +77,7 @@ func (m *Matcher) startsTimer(e *trigger.Event) (bool, error) {
 // Breaks reports whether the time that a subscription with `for` has counted for the event's card is
 // void: its conditions hold on only one side of the event, or the card is deleted.
 func (m *Matcher) Breaks(e *trigger.Event) bool {
-	if m.sub.For == "" || e.Source != trigger.SourceBoard || e.Before == nil || e.After == nil {
+	if !m.sub.Timed() || e.Source != trigger.SourceBoard || e.Before == nil || e.After == nil {
 		return false
 	}
 	// A failed evaluation counts as false. If the conditions may have begun to hold, Fires reports the error.

@@ -59,6 +59,8 @@ type expression struct {
 	data bool
 	// metered is set if the expression processes long texts or times. It is not estimated either, and textCost charges it.
 	metered bool
+	// details is set if the expression reads what only a real event has (isEventDetail).
+	details bool
 	// computedKey is set if a key, an index or an argument of meteredFunctions in the expression is no literal, and so may be a card's text.
 	computedKey bool
 }
@@ -103,7 +105,7 @@ var (
 	envOfArgs   = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event": eventType, "actor": actorType})
 	envOfLaunch = exprEnv(map[string]*cel.Type{
 		"card": launchedCardType, "event": eventType, "actor": actorType, "args": cel.MapType(cel.StringType, cel.StringType), "key": cel.StringType, "report_url": cel.StringType,
-		"conversation": cel.StringType,
+		"conversation": cel.StringType, "cards": cel.DynType, "total": cel.IntType,
 	})
 	envOfAnswer = exprEnv(map[string]*cel.Type{"status": cel.IntType, "answer": cel.DynType})
 )
@@ -167,6 +169,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 		}
 	}
 	for _, e := range ast.MatchDescendants(ast.NavigateAST(a), ast.AllMatcher()) {
+		x.details = x.details || isEventDetail(e)
 		switch e.Kind() {
 		case ast.ComprehensionKind:
 			x.loops = true
@@ -178,7 +181,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 				x.constant = false
 			}
 			x.card = x.card || e.AsIdent() == "card"
-			x.data = x.data || e.AsIdent() == "data" || e.AsIdent() == "headers"
+			x.data = x.data || slices.Contains([]string{"data", "headers", "cards"}, e.AsIdent())
 		case ast.CallKind:
 			call := e.AsCall()
 			x.computedKey = x.computedKey || call.FunctionName() == operators.Index && call.Args()[1].Kind() != ast.LiteralKind
@@ -325,6 +328,10 @@ func (v *exprVars) ResolveName(name string) (any, bool) {
 		return v.f.launch.Key, true
 	case "conversation":
 		return v.f.launch.Conversation, true
+	case "cards":
+		return v.f.launch.cards(), true
+	case "total":
+		return v.f.launch.Digest.Total, true
 	case "report_url":
 		return v.f.launch.ReportURL, true
 	}

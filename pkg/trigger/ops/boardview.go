@@ -442,7 +442,7 @@ func lacksHere(card *tracker.Card, triggers []BoardTrigger) (first *Lacking) {
 		Kind: tracker.KindMoved, Actor: tracker.Actor{Kind: tracker.ActorHuman}, BoardID: card.BoardID, CardID: card.ID, Before: &before, After: after, ToColumn: card.ColumnID,
 	}}
 	for _, t := range triggers {
-		if fires, _ := recovered(func() (bool, error) { return t.matcher.Match(e) }); fires && t.Do == nil && t.For == "" {
+		if fires, _ := recovered(func() (bool, error) { return t.matcher.Match(e) }); fires && t.Do == nil && !t.Timed() {
 			return nil
 		}
 		if t.OnHold || first != nil {

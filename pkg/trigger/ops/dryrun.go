@@ -49,6 +49,8 @@ type DryRun struct {
 	// the log has gaps.
 	Next  int64    `json:"next,omitempty"`
 	Notes []string `json:"notes"`
+	// Matching is about the cards as they are now, and not about past events.
+	Matching *Matching `json:"matching,omitempty" doc:"for idle, and for a schedule with a board: the cards that it would fire for, and when"`
 	// Warnings has the conditions that can't hold. The API sets it.
 	Warnings []match.Warning `json:"warnings,omitempty"`
 }
@@ -111,6 +113,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	if sim.boards, err = readBoards(ctx, x.store, tenantID); err != nil {
 		return nil, wrap(err)
 	}
+	sim = sim.on(sim.boards)
 	until := time.Now().Add(x.Time)
 	head, err := readHead(ctx, x.store, tenantID)
 	if err != nil {
@@ -122,6 +125,23 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	out := &DryRun{Verdicts: []DryRunVerdict{}, Notes: []string{
 		"The dry run ignores whether the trigger is disabled or paused.",
 	}}
+	if draft.Sweeps() {
+		if out.Matching, err = matchingCards(ctx, x.store, sim.m, nextSweep(&draft, x.store.Now()), p.CardID); err != nil {
+			return nil, wrap(err)
+		}
+		out.Fired = out.Matching.Total
+		out.Notes = append(out.Notes, "These cards would match at its next scheduled time, if none of them changes.")
+		if draft.Digest {
+			out.Notes = append(out.Notes, "One launch lists them. Without any card, nothing is sent.")
+		}
+		return out, nil
+	}
+	if draft.IdleTimed() {
+		if out.Matching, err = idleCards(ctx, x.store, sim.m, p.CardID); err != nil {
+			return nil, wrap(err)
+		}
+		out.Notes = append(out.Notes, "A launch follows only after "+draft.Idle+" without activity. Cards that already match count from when the trigger is saved.")
+	}
 	if draft.On.Schedule != "" {
 		out.Notes = append(out.Notes, "It runs on its cron schedule, and for no other event.")
 	}

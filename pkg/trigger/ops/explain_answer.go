@@ -42,12 +42,18 @@ func (q *question) answer(ctx context.Context) error {
 		q.say(AnswerEvaluation, "The trigger can't be evaluated: %s.", err)
 		return nil
 	}
-	q.sim.boards = q.h.boards
+	q.sim = q.sim.on(q.h.boards)
 	if q.sub.Paused {
 		q.note("The trigger was paused by %s. Its launches are held until it is resumed.", wording.Who(q.sub.PausedBy))
 	}
 	if answered, err := q.byWait(ctx); answered || err != nil {
 		return err
+	}
+	if answered, err := q.byIdle(ctx); answered || err != nil {
+		return err
+	}
+	if q.sub.Sweeps() && q.h.card != nil {
+		return q.bySweep(ctx)
 	}
 	e := q.deciding()
 	if q.sub.On.Schedule != "" && e == nil {

@@ -13,6 +13,9 @@ import (
 
 // Concerns reports whether a card of a board can fire a trigger.
 func Concerns(s *trigger.Subscription, boardID string) bool {
+	if s.Sweeps() {
+		return s.On.BoardID == boardID
+	}
 	if s.On.Schedule != "" || cmp.Or(s.On.BoardID, boardID) != boardID {
 		return false
 	}
@@ -38,6 +41,9 @@ func (q *question) byCondition(event string) {
 		q.out.Short = "it fires when " + strings.Join(needs, ", and ")
 		if q.sub.For != "" {
 			q.out.Short += ", after " + q.sub.For
+		}
+		if q.sub.IdleTimed() {
+			q.out.Short += ", after " + q.sub.Idle + " without activity"
 		}
 		q.out.Sentence += " " + wording.Sentence(q.out.Short)
 	}

@@ -50,14 +50,24 @@ type firing struct {
 
 // firings returns what events of the tenant fire.
 func (l *fsckLook) firings(ctx context.Context, tenantID string, subs []trigger.Subscription) (out []*firing, err error) {
+	boards, err := readBoards(ctx, l.Store, tenantID)
+	if err != nil {
+		return nil, err
+	}
 	for i := range subs {
 		s := &subs[i]
 		if s.Disabled || trigger.CheckFeatures("", s.Requires) != nil {
 			continue
 		}
-		m := match.Stored(s)
+		m := match.Stored(s).WithBoards(boards)
+		edited := s.UpdatedAt
+		for _, board := range boards {
+			if s.IdleTimed() && board.UpdatedAt.After(edited) { // a column may have been terminal
+				edited = board.UpdatedAt
+			}
+		}
 		out = append(out, &firing{
-			name: s.Name(), revision: s.Revision, known: s.UpdatedAt.Add(trigger.StoreTimeoutDefault),
+			name: s.Name(), revision: s.Revision, known: edited.Add(trigger.StoreTimeoutDefault),
 			fires: func(e *trigger.Event, f *match.Facts) bool {
 				fires, err := recovered(func() (bool, error) { return m.Fires(f) })
 				return (fires || err != nil) && e.Seq > s.ActiveFromSeq // an evaluation that fails makes a poison row

@@ -41,6 +41,10 @@ type Foreseen struct {
 	Place int `json:"place,omitempty" doc:"the place in line, if the bot is full"`
 }
 
+func newForeseen(s *trigger.Subscription) Foreseen {
+	return Foreseen{Subscription: s.Name(), Bot: tracker.NameOf(s.BotID), Promotes: s.Mode == trigger.ModePromote}
+}
+
 // Lacking is a subscription that only one condition keeps from firing.
 type Lacking struct {
 	Subscription string          `json:"subscription"`
@@ -149,15 +153,20 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 	facts := match.NewFacts(e)
 	for _, m := range f.matchers {
 		s := m.sub
+		m.Matcher = m.WithBoards(f.boardsByID)
+		if s.Sweeps() {
+			f.addSweep(p, m, e)
+			continue
+		}
 		fires, err := recovered(func() (bool, error) { return m.Fires(facts) })
-		if err == nil && !fires {
+		if err == nil && !fires && !f.restarts(m, e) {
 			if c := onlyFailed(m.Matcher, f.boardsByID, e); c != nil {
 				p.Lacks = append(p.Lacks, Lacking{Subscription: s.Name(), Bot: tracker.NameOf(s.BotID), Condition: *c})
 			}
 			continue
 		}
 		row := engine.NewRow(s, e, f.store)
-		r := &fired{row: &row, compiled: m, unevaluated: err != nil, Foreseen: Foreseen{Subscription: s.Name(), Bot: tracker.NameOf(s.BotID), Promotes: s.Mode == trigger.ModePromote}}
+		r := &fired{row: &row, compiled: m, unevaluated: err != nil, Foreseen: newForeseen(s)}
 		if err != nil && (row.State == trigger.StatePending || row.State == trigger.StateWaiting) {
 			r.delay(wording.Unfired(string(AnswerEvaluation)))
 			p.Waits = append(p.Waits, r.Foreseen)
@@ -307,9 +316,9 @@ type Ending struct {
 	Stops        bool   `json:"stops,omitempty" doc:"its run would be stopped; otherwise the launch would be cancelled before it is sent"`
 }
 
-// readOpenRows reads the card's newest rows, if a subscription could cancel or stop one.
+// readOpenRows reads the card's newest rows, if a subscription could cancel or stop one, or has idle timers.
 func (f *forecast) readOpenRows(ctx context.Context) (err error) {
-	if slices.ContainsFunc(f.matchers, func(m compiled) bool { return m.sub.LeavePolicy() != trigger.LeaveKeep }) {
+	if slices.ContainsFunc(f.matchers, func(m compiled) bool { return m.sub.LeavePolicy() != trigger.LeaveKeep || m.sub.IdleTimed() }) {
 		f.rows, err = f.store.EffectList(ctx, trigger.EffectQuery{TenantID: f.card.TenantID, CardIDs: []string{f.card.ID}, Newest: true, Limit: countRows})
 	}
 	return err

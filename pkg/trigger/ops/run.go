@@ -43,6 +43,8 @@ func (dl *DeadLetters) SubscriptionRun(ctx context.Context, p RunParams) (effect
 	switch {
 	case sub.PausedBy == trigger.StormGuard:
 		return "", &trigger.RefusedError{Op: "run", ID: sub.Name(), Why: "the storm guard has paused it: resume it first"}
+	case sub.Digest:
+		return "", tracker.Fieldf("card", "can't be chosen: a digest lists all matching cards")
 	case p.CardID != "":
 		card, err := dl.Board.CardGet(ctx, p.TenantID, p.CardID)
 		if errors.Is(err, tracker.ErrNotFound) {
@@ -54,7 +56,7 @@ func (dl *DeadLetters) SubscriptionRun(ctx context.Context, p RunParams) (effect
 		event.BoardID, event.CardID, event.Card, event.CardRev = card.BoardID, card.ID, card.Name(), card.Rev
 		event.After = card.Snapshot()
 		event.Before = event.After // nothing changed
-	case match.Stored(sub).AboutCards():
+	case sub.Sweeps() || match.Stored(sub).AboutCards():
 		return "", tracker.Fieldf("card", "is required: the trigger fires for cards")
 	}
 	seqs, err := dl.Board.Relay.Append(ctx, p.TenantID, []trigger.Event{event}, p.Asked)

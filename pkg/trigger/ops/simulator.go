@@ -47,13 +47,21 @@ func simulatorOf(s *trigger.Subscription, compile, compileLoose func(*trigger.Su
 	}
 	loose := *s
 	loose.On.Actors = nil
-	if !match.FiresOnEvent(s) && s.For == "" {
+	if !match.FiresOnEvent(s) && !s.Timed() {
 		loose.On = trigger.EventFilter{} // the conditions become true, whatever the filters say
 	}
 	if sim.loose = compileLoose(&loose); sim.loose.Broken() != nil {
 		sim.loose = sim.m // `when` needs the filters
 	}
 	return sim, nil
+}
+
+// on returns the simulator for a tenant's boards.
+func (sim simulator) on(boards map[string]*tracker.Board) simulator {
+	sim.boards = boards
+	sim.m = sim.m.WithBoards(boards)
+	sim.loose = sim.loose.WithBoards(boards)
+	return sim
 }
 
 // verdict returns what the subscription makes of an event.

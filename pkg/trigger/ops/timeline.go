@@ -309,7 +309,7 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 	}
 	slices.SortStableFunc(out.Rows, func(a, b TimelineRow) int { return compareRows(a.Effect, b.Effect) })
 	switch {
-	case e.Fires != "" && e.Kind != trigger.KindTimerStarted:
+	case e.Fires != "" && e.Kind != trigger.KindTimerStarted && !e.Swept():
 		out.Ran = tracker.NameOf(e.Fires)
 	case trigger.IsEffectEvent(e.Kind):
 		var r trigger.EffectReport

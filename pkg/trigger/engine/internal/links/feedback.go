@@ -122,9 +122,9 @@ func (l Links) fire(ctx context.Context, card *tracker.Card, pr *tracker.PullReq
 		if event != nil || err != nil {
 			return card, event, err
 		}
-		event, changed := card.TrackFeedback(pr)
-		if !changed && !marked {
-			return nil, nil, nil
+		event, changed, err := l.trackFeedbackOn(ctx, card, pr, now)
+		if err != nil || (!changed && !marked) {
+			return nil, nil, err
 		}
 		if event != nil && (event.Kind == tracker.KindChecksFailed || event.Kind == tracker.KindConflicted) {
 			// A run may have pushed the commit, with anybody's token.

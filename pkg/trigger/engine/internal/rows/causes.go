@@ -210,6 +210,6 @@ func InheritAuthor(e *tracker.BoardEvent, row *trigger.Effect, card *tracker.Car
 // edits. If it allows them only by default, a maintainer's decision, such as a move, still covers
 // only the text that the maintainer saw.
 func AllowsEdits(row *trigger.Effect, sub *trigger.Subscription, bot trigger.BotKind, card *tracker.Card) bool {
-	own := !row.Event.Account.IsZero() && row.Event.Account.Login == card.TextAuthor().Login
+	own := !row.Event.Swept() && !row.Event.Account.IsZero() && row.Event.Account.Login == card.TextAuthor().Login
 	return sub.Outsiders == trigger.OutsidersAllow || bot == trigger.BotSlack || own
 }

@@ -62,9 +62,10 @@ func startWait(row *trigger.Effect, s *trigger.Subscription) {
 	switch e := &row.Event; {
 	case row.State.Over() || row.LaunchAnyway:
 		return
-	case s.For != "":
+	case s.Timed() && !e.Swept():
 		delay, _ := s.Delay() // it was validated when it was saved
 		row.Timer = s.Timer.ID
+		row.Idle = s.Idle
 		row.DueAt = slices.MaxFunc([]time.Time{e.At, s.Timer.Since}, time.Time.Compare).Add(delay)
 		row.Reason = trigger.ReasonNotDue
 		row.NotBefore = row.DueAt

@@ -29,7 +29,7 @@ type rowChange struct {
 }
 
 // Review applies a batch of a tenant's events to the waiting rows of their cards. subs are the tenant's
-// subscriptions that have `for` or wait_for_blockers. Without any, it reads nothing.
+// subscriptions that have timers or wait_for_blockers. Without any, it reads nothing.
 func (w *Waits) Review(ctx context.Context, tenantID string, events []trigger.Event, subs []*match.Matcher) error {
 	unblocked, err := w.blockerChanges(ctx, tenantID, events, subs)
 	if err != nil {
@@ -79,7 +79,7 @@ func timerChanges(events []trigger.Event, subs []*match.Matcher, now time.Time) 
 	gone := new(ended(trigger.OutcomeCardGone).Step(now))
 	for _, m := range subs {
 		id := m.Subscription().ID
-		if m.Subscription().For == "" {
+		if !m.Subscription().Timed() {
 			continue
 		}
 		for i := range events {
@@ -93,7 +93,7 @@ func timerChanges(events []trigger.Event, subs []*match.Matcher, now time.Time) 
 						return o.SubscriptionID == id && o.Timer == row.Timer && o.EventSeq < e.Seq
 					})
 				}
-			case m.Breaks(e):
+			case m.Breaks(e), e.Swept() && e.Fires == id: // a run for all cards fires in place of the timer
 				change.applies = func(row *trigger.Effect, _ []trigger.Effect) bool {
 					return row.SubscriptionID == id && row.Timer != "" && row.EventSeq < e.Seq
 				}

@@ -102,6 +102,9 @@ func (s *Scheduler) serve(ctx context.Context, key trigger.SubscriptionKey, now 
 	if err := trigger.CheckFeatures("trigger "+sub.ID, sub.Requires); err != nil {
 		return err // newer replicas serve it
 	}
+	if sub.Schedule.Sweep.Active() {
+		return s.waits.sweep(ctx, sub)
+	}
 	if sub.Schedule.Refresh {
 		return s.waits.refresh(ctx, sub)
 	}
@@ -110,47 +113,76 @@ func (s *Scheduler) serve(ctx context.Context, key trigger.SubscriptionKey, now 
 		return err
 	}
 	to := step.To
-	if !step.At.IsZero() {
-		event := trigger.ScheduleEvent(sub, step.At)
-		busy, err := s.busy(ctx, sub, event.EID)
-		if err != nil {
-			return fmt.Errorf("look for earlier launches: %w", err)
+	switch {
+	case step.At.IsZero():
+	case sub.ScheduledOnce():
+		if to, err = s.fire(ctx, sub, &step, read); err != nil {
+			return err
 		}
-		if busy {
-			to = step.Busy
-		} else {
-			seqs, err := s.Relay.Append(ctx, sub.TenantID, []trigger.Event{event}, read)
-			if err != nil {
-				return err
-			}
-			to.LastSeq = seqs[event.EID]
+	default:
+		// The rows of the previous sweep say which cards are busy.
+		if behind, err := s.tailBehind(ctx, sub); behind || err != nil {
+			return err
 		}
+		to.Sweep = sub.ScheduledSweep(step.At)
+		to.DueAt = now
 	}
 	moved, err := moveSchedule(ctx, s.Store, sub, to)
 	if moved && to.Skipped.From != sub.Schedule.Skipped.From { // not again for those that follow
 		s.Logger.Warn().Str("tenant", sub.TenantID).Str("subscription", sub.ID).Time("from", to.Skipped.From).Time("to", to.Skipped.To).
 			Str("why", string(to.Skipped.Why)).Msg("scheduler: scheduled times were skipped")
 	}
+	if moved && to.Sweep.Active() {
+		sub.Schedule = to
+		return s.waits.sweep(ctx, sub)
+	}
 	return err
+}
+
+// fire appends the one event of a scheduled time, unless an earlier launch is in progress or a digest has no cards.
+// It returns how far the schedule is then.
+func (s *Scheduler) fire(ctx context.Context, sub *trigger.Subscription, step *trigger.ScheduleStep, read time.Time) (trigger.ScheduleStatus, error) {
+	to := step.To
+	event := trigger.ScheduleEvent(sub, step.At)
+	busy, err := s.busy(ctx, sub, event.EID)
+	switch {
+	case err != nil:
+		return to, fmt.Errorf("look for earlier launches: %w", err)
+	case busy:
+		return step.Busy, nil
+	case sub.Digest:
+		var total int
+		if event, total, err = DigestEvent(ctx, s.waits.Store, s.waits.Matchers.Of(sub), new(sub.ScheduledSweep(step.At))); err != nil || total == 0 {
+			return to, err
+		}
+	}
+	to.LastSeq, _, err = s.Relay.AppendNew(ctx, event, read)
+	return to, err
+}
+
+// tailBehind reports whether the tail has yet to write the rows of the schedule's latest events.
+func (s *Scheduler) tailBehind(ctx context.Context, sub *trigger.Subscription) (bool, error) {
+	if sub.Schedule.LastSeq == 0 {
+		return false, nil
+	}
+	head, err := s.Store.HeadGet(ctx, sub.TenantID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil && head.Cursor < sub.Schedule.LastSeq, err
 }
 
 // busy reports whether an earlier launch of the subscription is still in progress. The event with
 // the eid may be in the log already: its own launch does not count.
 func (s *Scheduler) busy(ctx context.Context, sub *trigger.Subscription, eid string) (bool, error) {
-	if last := sub.Schedule.LastSeq; last > 0 {
-		head, err := s.Store.HeadGet(ctx, sub.TenantID)
-		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
-			return false, err
-		}
-		if err == nil && head.Cursor < last {
-			return true, nil // the tail has yet to write the row
-		}
+	if behind, err := s.tailBehind(ctx, sub); behind || err != nil {
+		return behind, err
 	}
 	latest, err := s.Store.EffectList(ctx, trigger.EffectQuery{
 		TenantID: sub.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: sub.ID}, Newest: true, Limit: earlierLaunches,
 	}.Select(trigger.ViewSummary))
 	return slices.ContainsFunc(latest, func(row trigger.Effect) bool {
-		return (row.State.Live() || row.AwaitsTurn() || row.State == trigger.StateRunning) && row.Event.EID != eid && row.Job() != trigger.JobThen
+		return row.InProgress() && row.Event.EID != eid
 	}), err
 }
 

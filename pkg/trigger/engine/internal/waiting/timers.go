@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // backfillPages limits one refresh, so that the scheduler's other work is not held up.
@@ -22,6 +23,10 @@ const backfillPages = 20
 // subscription's timer for the existing cards, and has the announcer check its waiting rows. It can be
 // repeated, and it clears the request last.
 func (w *Waits) refresh(ctx context.Context, sub *trigger.Subscription) error {
+	if sub.IdleTimed() && !sub.Disabled && sub.Timer.ID == "" { // an edit by a version without idle has removed it
+		sub.Edited(w.Store.Now())
+		return w.Store.Subscriptions().Save(ctx, sub)
+	}
 	for page := 0; sub.Timer.ID != "" && !sub.Schedule.Backfill.Done; page++ {
 		if page == backfillPages {
 			return nil
@@ -38,7 +43,7 @@ func (w *Waits) refresh(ctx context.Context, sub *trigger.Subscription) error {
 		return err
 	}
 	w.WakeAnnouncer()
-	_, err := moveSchedule(ctx, w.Store, sub, trigger.ScheduleStatus{Backfill: sub.Schedule.Backfill})
+	_, err := moveSchedule(ctx, w.Store, sub, trigger.ScheduleStatus{Backfill: sub.Schedule.Backfill, Sweep: sub.Schedule.Sweep})
 	return err
 }
 
@@ -59,7 +64,15 @@ func Recheck(ctx context.Context, store trigger.Store, key trigger.SubscriptionK
 // backfill appends the timer's events for the next page of cards, and returns how far it has come.
 func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigger.Backfill, error) {
 	read := loop.WallTime()
-	cards, next, err := w.nextCards(ctx, sub)
+	m := w.Matchers.Of(sub)
+	if sub.IdleTimed() {
+		boards, err := rows.ReadBoards(ctx, w.Store.Boards(), sub.TenantID)
+		if err != nil {
+			return trigger.Backfill{}, err
+		}
+		m = m.WithBoards(boards)
+	}
+	cards, next, err := nextCards(ctx, w.Store, m, sub.Schedule.Backfill)
 	if err != nil {
 		return next, err
 	}
@@ -67,7 +80,7 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 	for _, card := range cards {
 		e := trigger.TimerEvent(sub, card)
 		// If the evaluation fails, the tail reports that.
-		if fires, err := w.Matchers.Of(sub).Match(&e); fires || err != nil {
+		if fires, err := m.Match(&e); fires || err != nil {
 			events = append(events, e)
 		}
 	}
@@ -77,32 +90,34 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 	return next, err
 }
 
-// nextCards returns the next page of cards for a backfill. It adds the cards that were moved since the
+// nextCards returns the cards of the next page that may match. It adds the cards that were moved since the
 // previous page, because they may have left the part of the list that was still to come.
-func (w *Waits) nextCards(ctx context.Context, sub *trigger.Subscription) (cards []*tracker.Card, next trigger.Backfill, err error) {
-	at := sub.Schedule.Backfill
+func nextCards(ctx context.Context, store trigger.Store, m *match.Matcher, at trigger.Backfill) (cards []*tracker.Card, next trigger.Backfill, err error) {
+	sub := m.Subscription()
 	p := tracker.CardListParams{TenantID: sub.TenantID, BoardID: sub.On.BoardID, Limit: rows.PageSize}
 	if at.After != (tracker.CardKey{}) {
 		p.After = &at.After
-	} else if at.Seq, err = w.logEnd(ctx, sub.TenantID); err != nil {
+	} else if at.Seq, err = logEnd(ctx, store, sub.TenantID); err != nil {
 		return nil, next, err
 	}
-	page, err := w.Store.CardList(ctx, p)
+	page, err := store.CardList(ctx, p)
 	if err != nil {
 		return nil, next, err
 	}
 	if next.Done = page.Next == nil; !next.Done {
 		next.After = *page.Next
 	}
-	if next.Seq, err = w.logEnd(ctx, sub.TenantID); err != nil {
+	if next.Seq, err = logEnd(ctx, store, sub.TenantID); err != nil {
 		return nil, next, err
 	}
 	var ids []string
 	for i := range page.Cards {
-		ids = append(ids, page.Cards[i].ID)
+		if m.MayHold(&page.Cards[i]) {
+			ids = append(ids, page.Cards[i].ID)
+		}
 	}
 	for from := at.Seq; from < next.Seq; from += rows.PageSize {
-		events, err := w.Store.EventList(ctx, sub.TenantID, from, min(from+rows.PageSize, next.Seq))
+		events, err := store.EventList(ctx, sub.TenantID, from, min(from+rows.PageSize, next.Seq))
 		if err != nil {
 			return nil, next, err
 		}
@@ -114,13 +129,13 @@ func (w *Waits) nextCards(ctx context.Context, sub *trigger.Subscription) (cards
 	}
 	slices.Sort(ids)
 	// A list has no labelings, which one-shot labels need.
-	cards, err = board.ReadCards(ctx, w.Store, sub.TenantID, slices.Compact(ids))
+	cards, err = board.ReadCards(ctx, store, sub.TenantID, slices.Compact(ids))
 	return cards, next, err
 }
 
 // logEnd returns the newest seq of the tenant's log, 0 if it has none.
-func (w *Waits) logEnd(ctx context.Context, tenantID string) (int64, error) {
-	head, err := w.Store.HeadGet(ctx, tenantID)
+func logEnd(ctx context.Context, store trigger.Store, tenantID string) (int64, error) {
+	head, err := store.HeadGet(ctx, tenantID)
 	if errors.Is(err, tracker.ErrNotFound) {
 		return 0, nil
 	}

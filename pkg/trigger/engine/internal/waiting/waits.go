@@ -91,6 +91,9 @@ type waitView struct {
 	head *trigger.Head
 	// lines has the first rows of the rows' lines, by order key.
 	lines map[string][]trigger.Effect
+	// boards and rows are read for idle timers. rows has all rows of their cards, and is read after head.
+	boards map[string]*tracker.Board
+	rows   map[string][]trigger.Effect
 }
 
 func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, error) {
@@ -121,8 +124,10 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 	if view.blockers, err = board.ReadBlockers(ctx, w.Store, w.Store.Boards(), 1, cards...); err != nil {
 		return nil, err
 	}
-	view.head, err = w.Store.HeadGet(ctx, tenantID)
-	return view, err
+	if view.head, err = w.Store.HeadGet(ctx, tenantID); err != nil {
+		return nil, err
+	}
+	return view, w.readIdle(ctx, due, view)
 }
 
 // check returns what becomes of a waiting row.
@@ -155,9 +160,15 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 			return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(tailWait)}, err
 		}
 		// After an error the row is released: the worker evaluates the conditions again, and reports it.
-		if holds, _, err := w.Matchers.Of(sub).StillHolds(row, card); !holds && err == nil {
+		if holds, _, err := w.Matchers.Of(sub).WithBoards(view.boards).StillHolds(row, card); !holds && err == nil {
 			return ended(trigger.OutcomeNoLongerMatches), nil
 		}
+	}
+	if row.Idle != "" && replaced(row, view.rows[row.CardID]) {
+		return ended(trigger.OutcomeNoLongerMatches), nil
+	}
+	if at := trigger.IdleAt(card, row.Idle); at.After(view.now) {
+		return trigger.WaitResult{Fate: notDue, CheckAt: at, Postponed: true}, nil
 	}
 	if row.AwaitsBlockers(sub) && len(view.blockers.Open(card)) > 0 {
 		fate = trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonBlocked}

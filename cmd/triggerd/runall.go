@@ -1,0 +1,81 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/triggerd/triggerd/internal/text/consent"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// runAll applies a trigger to all matching cards. If ask is set, it first shows them and asks.
+func (c *subsRunCmd) runAll(ctx context.Context, std streams, a *apiClient, path string, ask bool) error {
+	if ask {
+		var found ops.Matching
+		if _, err := a.Get(ctx, path+"/cards", nil, &found); err != nil {
+			return err
+		}
+		if c.forPeople() {
+			if err := printMatching(a.out, &found); err != nil {
+				return err
+			}
+		}
+		if found.Total == 0 {
+			return c.printRan(a, api.RunStarted{Cards: &found.Total})
+		}
+		cards := wording.Plural(found.Total, "card")
+		if !c.forPeople() || consent.Of(prompt(std, fmt.Sprintf("Run %s for %s? [y/N]", c.Name, cards))) == consent.None {
+			return fmt.Errorf("trigger %s was not run for its %s: confirm with --yes", c.Name, cards)
+		}
+	}
+	var run api.RunStarted
+	if err := a.Create(ctx, path+"/run", api.RunBody{All: true}, &run); err != nil {
+		return err
+	}
+	return c.printRan(a, run)
+}
+
+// printRan says what a manual run has started.
+func (c *subsRunCmd) printRan(a *apiClient, run api.RunStarted) error {
+	switch {
+	case !c.forPeople():
+		return c.print(a.out, run)
+	case run.Cards == nil:
+		return a.say("trigger %s fired: `triggerd launches show %s` shows the result", c.Name, trigger.ShortID(run.Effect))
+	case *run.Cards == 0:
+		return a.say("trigger %s has no card to fire for", c.Name)
+	}
+	return a.say("trigger %[1]s fires for %[2]s: `triggerd triggers log %[1]s` shows the results", c.Name, wording.Plural(*run.Cards, "card"))
+}
+
+// printMatching prints the cards that a trigger would fire for, and when.
+func printMatching(w io.Writer, found *ops.Matching) error {
+	t := table{rows: [][]string{{"CARD", "AT", "FIRES", "TITLE"}}, cut: []bool{3: true}}
+	for _, card := range found.Cards {
+		fires := "yes"
+		switch {
+		case card.Error != "":
+			fires = "error: " + card.Error
+		case card.Outsider == trigger.OutsidersHold:
+			fires = "held"
+		case card.Outsider == trigger.OutsidersIgnore:
+			fires = "ignored"
+		}
+		t.rows = append(t.rows, []string{card.Name, wording.Time(card.DueAt), fires, card.Title})
+	}
+	if found.Total > 0 {
+		if err := t.print(w); err != nil {
+			return err
+		}
+	}
+	sum := "It would fire for " + wording.Plural(found.Total, "card")
+	if found.Busy > 0 {
+		sum += fmt.Sprintf(", and skip %d whose earlier launch is held or in progress", found.Busy)
+	}
+	_, err := fmt.Fprintf(w, "%s.\n", sum)
+	return err
+}

@@ -1,0 +1,93 @@
+package tracker
+
+import (
+	"cmp"
+	"time"
+)
+
+// IsActivity reports whether the event postpones a trigger with idle: a change or comment by a person or a run, or
+// a push or review on a linked pull request.
+func (e *BoardEvent) IsActivity() bool {
+	switch e.Kind {
+	case "", KindReordered, KindProjected, KindImported, KindDeleted:
+		return false
+	}
+	if e.Notice != nil && (e.Notice.Review != "" || e.Notice.Result == pullUpdated) {
+		return true
+	}
+	return e.Action == nil && (e.ByPerson() || e.ByRun != "")
+}
+
+// LastActive returns the time of the card's latest activity. Earlier versions don't record that, so any of their
+// writes counts.
+func (c *Card) LastActive() time.Time {
+	if c.ActiveRev != c.Rev {
+		return c.UpdatedAt
+	}
+	return c.ActiveAt
+}
+
+// TrackActivity updates ActiveAt. Each write of a card must call it, with Rev and UpdatedAt set to those of the
+// write. was is the card before the write; it and e may be nil.
+func (c *Card) TrackActivity(was *Card, e *BoardEvent) {
+	now := c.UpdatedAt
+	c.ActiveRev = c.Rev
+	if was == nil {
+		c.noteActivity(cmp.Or(c.Upstream.Floor, now), now) // an import sets Floor to the last update
+	} else {
+		c.noteActivity(was.LastActive(), now)
+	}
+	switch {
+	case e == nil:
+	case e.IsActivity():
+		c.noteActivity(now, now)
+	case e.NewComment != nil && e.NewComment.Actor.Kind == ActorHuman: // it was imported without an event
+		c.noteActivity(e.NewComment.At, now)
+	}
+}
+
+// noteActivity moves ActiveAt forward to a time, but not beyond now.
+func (c *Card) noteActivity(at, now time.Time) {
+	if at.After(now) {
+		at = now
+	}
+	if at.After(c.ActiveAt) {
+		c.ActiveAt = at.UTC().Truncate(time.Millisecond)
+	}
+}
+
+// pullUpdated is the Notice.Result of a push or review that has no event of its own.
+const pullUpdated = "updated"
+
+// TrackPullActivity records the pushes and reviews of a linked pull request, whoever opened it. Call it after
+// TrackFeedback. If there was new activity, it returns an event that reports it.
+func (c *Card) TrackPullActivity(pr *PullRequest, now time.Time) (event *BoardEvent, changed bool) {
+	mark := c.pullMark(LinkKey(pr.URL))
+	if mark == nil || c.Link(pr.URL) == nil {
+		return nil, false
+	}
+	f := pr.Feedback
+	was := c.ActiveAt
+	if f.Head != "" && f.Head != mark.Head {
+		pushedAt := now
+		if mark.Head == "" {
+			pushedAt = f.OpenedAt
+		}
+		c.noteActivity(pushedAt, now)
+		mark.Head = f.Head
+		changed = true
+	}
+	for i := range f.Reviews {
+		if at := f.Reviews[i].At; !at.After(now) { // a future time would count anew at each reading
+			c.noteActivity(at, now)
+		}
+	}
+	if !c.ActiveAt.After(was) {
+		return nil, changed
+	}
+	if c.ActiveAt.Before(c.CreatedAt) { // it is part of an import
+		return nil, true
+	}
+	notice := &Notice{Name: pr.Title, Result: pullUpdated, URL: pr.URL, PullRequest: pr.URL}
+	return &BoardEvent{Kind: KindLinksChanged, Actor: Actor{Kind: ActorSystem, ID: "links"}, Notice: notice}, true
+}

@@ -1,0 +1,64 @@
+package tracker
+
+import "slices"
+
+// Setter records who gave a card one of its labels or assignees, or its column. A schedule over cards has no event
+// of a person, so it takes its cause from here (W15, outsiders).
+type Setter struct {
+	Setting Setting `json:"setting"`
+	// Account is zero if nobody's access is in question.
+	Account Account `json:"account,omitempty,omitzero"`
+}
+
+// TrackSetters updates Setters. Each write of a card must call it, with the finished event or nil. A card that no
+// possible outsider has written or changed records nothing.
+func (c *Card) TrackSetters(e *BoardEvent) {
+	concernsOutsider := len(c.Setters) > 0 || !c.Author.IsZero() || (e != nil && !e.Account.IsZero())
+	if !concernsOutsider {
+		return
+	}
+	current := c.Snapshot().settings()
+	c.Setters = slices.DeleteFunc(slices.Clone(c.Setters), func(s Setter) bool { return !slices.Contains(current, s.Setting) })
+	if e == nil || e.Before == nil || e.Kind == KindImported {
+		return // the card's author counts
+	}
+	account := e.Account
+	if !account.IsZero() && (e.Action != nil || e.ByRun != "") {
+		account.ChoosesColumn = true // through the trigger that they fired
+	}
+	before := e.Before.settings()
+	for _, setting := range current {
+		if !slices.Contains(before, setting) {
+			c.Setters = slices.DeleteFunc(c.Setters, func(s Setter) bool { return s.Setting == setting })
+			c.Setters = append(c.Setters, Setter{Setting: setting, Account: account})
+		}
+	}
+}
+
+// SetterOf returns who set the latest of the card's required settings. If that is unknown, or none is required, it
+// returns the card's author.
+func (c *Card) SetterOf(required func(Setting) bool) Account {
+	for _, s := range slices.Backward(c.Setters) {
+		if required(s.Setting) {
+			return s.Account
+		}
+	}
+	// Earlier versions have recorded only trusted people's settings.
+	for _, a := range c.Approvals {
+		if slices.Contains(c.Snapshot().settings(), a.For) && required(a.For) {
+			return Account{}
+		}
+	}
+	return c.Author
+}
+
+func (s *Snapshot) settings() []Setting {
+	all := []Setting{{Column: s.ColumnID}}
+	for _, label := range s.Labels {
+		all = append(all, Setting{Label: Fold(label)})
+	}
+	for _, who := range s.Assignees {
+		all = append(all, Setting{Assignee: Fold(who)})
+	}
+	return all
+}

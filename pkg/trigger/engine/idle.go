@@ -1,0 +1,92 @@
+package engine
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// restartTimers adds a row for each activity on a card that matches a subscription with idle and has no waiting
+// timer. A timer that waits is not written: the announcer postpones it when it is due (W17, waits).
+func (t *Tail) restartTimers(ctx context.Context, events []trigger.Event, batch *matchedBatch) error {
+	if batch.targets.subs == nil {
+		return nil
+	}
+	for _, sub := range batch.targets.subs.idle {
+		m := sub.WithBoards(batch.targets.boards)
+		s := m.Subscription()
+		started := make(map[int64]bool) // by the event's seq
+		for i := range batch.rows {
+			if row := &batch.rows[i]; row.SubscriptionID == s.ID && row.Reason == trigger.ReasonNotDue {
+				started[row.EventSeq] = true
+			}
+		}
+		waits := make(map[string]bool) // by card
+		for i := range events {
+			if e := &events[i]; !started[e.Seq] && m.Restarts(e) {
+				waits[e.CardID] = false
+			}
+		}
+		if err := t.findTimers(ctx, s, waits); err != nil {
+			return err
+		}
+		for i := range events {
+			e := &events[i]
+			waiting, active := waits[e.CardID]
+			if !active {
+				continue
+			}
+			waits[e.CardID] = started[e.Seq] || (waiting && !m.Breaks(e))
+			if !waits[e.CardID] && e.Seq > s.ActiveFromSeq && m.Restarts(e) {
+				// It replaces a row that was cut as a loop, which has the same id.
+				batch.rows = slices.DeleteFunc(batch.rows, func(row trigger.Effect) bool { return row.EventSeq == e.Seq && row.SubscriptionID == s.ID })
+				t.matchEvent(batch, new(trigger.RestartEvent(s, e)), batch.targets)
+				waits[e.CardID] = true
+			}
+		}
+	}
+	return nil
+}
+
+// findTimers sets those of the cards to true that have a waiting row of the subscription's timer.
+func (t *Tail) findTimers(ctx context.Context, s *trigger.Subscription, cards map[string]bool) error {
+	for cardIDs := range slices.Chunk(slices.Sorted(maps.Keys(cards)), rows.PageSize) {
+		q := trigger.EffectQuery{TenantID: s.TenantID, CardIDs: cardIDs, States: []trigger.State{trigger.StateWaiting}}
+		for row, err := range rows.Each(ctx, t.Outbox, q.Select(trigger.ViewSummary)) {
+			if err != nil {
+				return err
+			}
+			if row.State == trigger.StateWaiting && row.SubscriptionID == s.ID && row.Timer == s.Timer.ID {
+				cards[row.CardID] = true
+			}
+		}
+	}
+	return nil
+}
+
+// yetToBegin reports whether nothing has been done for the row yet, and no person has decided that it launches.
+func yetToBegin(row *trigger.Effect) bool {
+	begun := !row.Unsent() || row.ConsumeMarked || row.Generation > 0
+	return !begun && !row.LaunchAnyway && !byPerson(row)
+}
+
+// checkIdle lets a timer wait again if its card has had activity since the timer was due, as during a pause. It
+// ends the timer of a card that was finished meanwhile.
+func (c *candidate) checkIdle(ctx context.Context) (*Obstacle, error) {
+	if c.row.Idle == "" || !yetToBegin(c.row) || writtenBy(c.row, c.card) != "" {
+		return nil, nil
+	}
+	boards, err := rows.ReadBoards(ctx, c.v.Config.Boards(), c.row.TenantID)
+	switch {
+	case err != nil:
+		return nil, rows.Lookup(err)
+	case !c.m.WithBoards(boards).MayHold(c.card):
+		return endAs(trigger.OutcomeNoLongerMatches), nil
+	case trigger.IdleAt(c.card, c.row.Idle).After(c.v.Board.Clock.Now()):
+		return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil
+	}
+	return nil, nil
+}

@@ -1,0 +1,45 @@
+package waiting
+
+import (
+	"context"
+	"slices"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// readIdle reads the boards, and the rows of the cards, if some of the due rows are idle timers.
+func (w *Waits) readIdle(ctx context.Context, due []trigger.Effect, view *waitView) (err error) {
+	q := trigger.EffectQuery{TenantID: due[0].TenantID}
+	for i := range due {
+		if due[i].Idle != "" {
+			q.CardIDs = append(q.CardIDs, due[i].CardID)
+		}
+	}
+	if len(q.CardIDs) == 0 {
+		return nil
+	}
+	slices.Sort(q.CardIDs)
+	q.CardIDs = slices.Compact(q.CardIDs)
+	if view.boards, err = rows.ReadBoards(ctx, w.Store.Boards(), q.TenantID); err != nil {
+		return err
+	}
+	view.rows, err = rows.ByCard(ctx, w.Store, q.Select(trigger.ViewSummary))
+	return err
+}
+
+// replaced reports whether another row of the same idle timer fires, or has fired, in place of a due one. A card
+// gets a second row if it has activity while the first is pending or held, or if a stalled tail repeats an old batch.
+func replaced(row *trigger.Effect, ofCard []trigger.Effect) bool {
+	idleAt := row.Event.At.Add(trigger.Duration(row.Idle, 0))
+	return slices.ContainsFunc(ofCard, func(o trigger.Effect) bool {
+		switch {
+		case o.SubscriptionID != row.SubscriptionID, o.Timer != row.Timer, o.Outcome == trigger.OutcomeNoLongerMatches:
+			return false
+		case o.EventSeq > row.EventSeq:
+			return true
+		}
+		fired := o.State != trigger.StateWaiting && o.State != trigger.StateDiscarded && !o.LaunchAnyway
+		return o.EventSeq < row.EventSeq && fired && !o.DueAt.Before(idleAt)
+	})
+}

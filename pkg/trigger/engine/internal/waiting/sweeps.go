@@ -1,0 +1,177 @@
+package waiting
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// Selected is a card that meets the conditions of a sweep.
+type Selected struct {
+	Card  *tracker.Card
+	Event trigger.Event
+	// Err is set if the conditions can't be evaluated for the card. Its launch fails with that error.
+	Err error
+	// Rows are the card's unfinished rows of the subscription, in trigger.ViewSummary. A digest reads none.
+	Rows []trigger.Effect
+}
+
+// Busy reports whether the sweep skips the card because of an earlier launch. With `overlap: queue`, one launch may
+// wait behind another.
+func (s *Selected) Busy(sub *trigger.Subscription) bool {
+	room := 1
+	if sub.Overlap == trigger.OverlapQueue {
+		room = 2
+	}
+	for i := range s.Rows {
+		switch row := &s.Rows[i]; {
+		case row.State == trigger.StateHeld:
+			return true
+		case row.InProgress():
+			room--
+		}
+	}
+	return room <= 0
+}
+
+// sweep continues the subscription's sweep. It appends the events of a page before it stores its progress, and
+// their ids are derived from the sweep and the card. So any replica can repeat a page (T11, sweeps).
+func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
+	boards, err := rows.ReadBoards(ctx, w.Store.Boards(), sub.TenantID)
+	if err != nil {
+		return err
+	}
+	m := w.Matchers.Of(sub).WithBoards(boards)
+	progress := *sub // the matcher is shared, and keeps sub
+	sweep := sub.Schedule.Sweep
+	for page := 0; sweep.Active() && page < backfillPages; page++ {
+		if sweep.Progress, err = w.sweepPage(ctx, m, &sweep); err != nil {
+			return fmt.Errorf("fire for the matching cards: %w", err)
+		}
+		if sweep.Progress.Done {
+			if progress.Schedule.LastSeq, err = logEnd(ctx, w.Store, sub.TenantID); err != nil {
+				return err
+			}
+		}
+		if moved, err := moveSchedule(ctx, w.Store, sub, progress.WithSweep(sweep, w.Store.Now())); !moved {
+			return err
+		}
+	}
+	return nil
+}
+
+// sweepPage appends the events of the next page, and returns how far the sweep has come.
+func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.Sweep) (trigger.Backfill, error) {
+	read := loop.WallTime()
+	selected, next, err := selectPage(ctx, w.Store, m, sweep)
+	if err != nil {
+		return next, err
+	}
+	var events []trigger.Event
+	for i := range selected {
+		if !selected[i].Busy(m.Subscription()) {
+			events = append(events, selected[i].Event)
+		}
+	}
+	for some := range slices.Chunk(events, rows.PageSize) {
+		if _, err := w.Relay.AppendAllNew(ctx, some[0].TenantID, some, read); err != nil {
+			return next, err
+		}
+	}
+	return next, nil
+}
+
+// selectPage returns the matching cards of a sweep's next page, in the order of their board.
+func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep) (selected []Selected, next trigger.Backfill, err error) {
+	sub := m.Subscription()
+	cards, next, err := nextCards(ctx, store, m, sweep.Progress)
+	if err != nil {
+		return nil, next, err
+	}
+	slices.SortFunc(cards, func(a, b *tracker.Card) int {
+		return cmp.Or(cmp.Compare(a.BoardID, b.BoardID), cmp.Compare(a.ColumnID, b.ColumnID), cmp.Compare(a.Position, b.Position), cmp.Compare(a.ID, b.ID))
+	})
+	q := trigger.EffectQuery{TenantID: sub.TenantID, States: rows.Unfinished}
+	for _, card := range cards {
+		e := m.SweepEvent(sweep, card)
+		if selects, err := m.Selects(&e, card); selects || err != nil {
+			selected = append(selected, Selected{Card: card, Event: e, Err: err})
+			q.CardIDs = append(q.CardIDs, card.ID)
+		}
+	}
+	if len(selected) == 0 || sub.Digest {
+		return selected, next, nil
+	}
+	byCard, err := rows.ByCard(ctx, store, q.Select(trigger.ViewSummary))
+	for i := range selected {
+		selected[i].Rows = slices.DeleteFunc(byCard[selected[i].Card.ID], func(row trigger.Effect) bool {
+			return row.SubscriptionID != sub.ID || row.State.Over()
+		})
+	}
+	return selected, next, err
+}
+
+// SelectAll calls visit once for each card that meets the conditions of a new sweep.
+func SelectAll(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep, visit func(*Selected)) error {
+	boards, err := rows.ReadBoards(ctx, store.Boards(), m.Subscription().TenantID)
+	if err != nil {
+		return err
+	}
+	m = m.WithBoards(boards)
+	seen := make(map[string]bool) // a card that moves meanwhile is on two pages
+	for at := *sweep; !at.Progress.Done; {
+		var selected []Selected
+		if selected, at.Progress, err = selectPage(ctx, store, m, &at); err != nil {
+			return err
+		}
+		for i := range selected {
+			if id := selected[i].Card.ID; !seen[id] {
+				seen[id] = true
+				visit(&selected[i])
+			}
+		}
+	}
+	return nil
+}
+
+// Digest is the payload of a digest's event. It has no titles, because their approval is checked at the launch.
+type Digest struct {
+	CardIDs []string `json:"card_ids"`
+	Total   int      `json:"total"`
+	// Error is that of the first card for which the conditions can't be evaluated. The launch fails with it.
+	Error string `json:"error,omitempty"`
+}
+
+// DigestEvent returns the event of a sweep's digest, and the number of its cards. It lists those that are due first.
+func DigestEvent(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep) (trigger.Event, int, error) {
+	const never = "never" // it sorts after any date
+	type entry struct{ id, due string }
+	var all []entry
+	var digest Digest
+	err := SelectAll(ctx, store, m, sweep, func(s *Selected) {
+		all = append(all, entry{s.Card.ID, cmp.Or(s.Card.Due, never)})
+		if s.Err != nil && digest.Error == "" {
+			digest.Error = s.Card.Name() + ": " + s.Err.Error()
+		}
+	})
+	if err != nil {
+		return trigger.Event{}, 0, fmt.Errorf("list the cards of the digest: %w", err)
+	}
+	slices.SortStableFunc(all, func(a, b entry) int { return cmp.Compare(a.due, b.due) })
+	digest.Total = len(all)
+	for _, card := range all[:min(len(all), trigger.DigestCardsMax)] {
+		digest.CardIDs = append(digest.CardIDs, card.id)
+	}
+	payload, err := json.Marshal(digest)
+	event := sweep.Event(m.Subscription(), nil)
+	event.Payload = string(payload)
+	return event, digest.Total, err
+}

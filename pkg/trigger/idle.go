@@ -1,0 +1,39 @@
+package trigger
+
+import (
+	"time"
+
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// featureIdle is required by subscriptions with idle.
+const featureIdle = "idle"
+
+// Timed reports whether the subscription gives each matching card a timer: it has `for`, or idle without a schedule.
+func (s *SubscriptionSpec) Timed() bool { return s.For != "" || s.IdleTimed() }
+
+// IdleTimed reports whether the subscription has timers that activity postpones.
+func (s *SubscriptionSpec) IdleTimed() bool { return s.Idle != "" && s.On.Schedule == "" }
+
+// IdleAt returns when a card will have had no activity for the duration idle; zero if that is empty.
+func IdleAt(card *tracker.Card, idle string) time.Time {
+	if idle == "" {
+		return time.Time{}
+	}
+	d, _ := duration.Parse(idle) // it was validated when it was saved
+	return card.LastActive().Add(d.Truncate(time.Millisecond))
+}
+
+// RestartEvent returns activity on a card as the event that starts the subscription's timer again. The result is
+// only stored in the timer's row. It has no person and no comment, so it approves nothing and is never ignored.
+func RestartEvent(s *Subscription, activity *Event) Event {
+	e := TimerEvent(s, &tracker.Card{ID: activity.CardID, BoardID: activity.BoardID, Rev: activity.CardRev})
+	e.Seq = activity.Seq
+	e.EID = activity.EID
+	e.At = activity.At
+	e.LoggedAt = activity.LoggedAt
+	e.Card = activity.Card
+	e.After = activity.After
+	return e
+}

@@ -1,0 +1,65 @@
+package match
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// WithBoards returns a matcher that knows which columns are terminal. boards is indexed by id. Without them, no
+// card counts as finished. Only idle and sweeps ask for that.
+func (m *Matcher) WithBoards(boards map[string]*tracker.Board) *Matcher {
+	if boards == nil {
+		return m
+	}
+	with := *m
+	with.boards = boards
+	return &with
+}
+
+// Finished reports whether the card is in a terminal column that the subscription does not name.
+func (m *Matcher) Finished(s *tracker.Snapshot) bool {
+	board := m.boards[s.BoardID]
+	if board == nil {
+		return false
+	}
+	column := board.Column(s.ColumnID)
+	return column != nil && column.Terminal && !m.namesColumn(column.ID)
+}
+
+func (m *Matcher) namesColumn(id string) bool {
+	if m.sub.On.To == id || slices.Contains(m.sub.If.Columns, id) {
+		return true
+	}
+	quoted := strings.Contains(m.sub.When, `"`+id+`"`) || strings.Contains(m.sub.When, "'"+id+"'")
+	return quoted && m.when != nil && m.when.column
+}
+
+// holdsPlace reports whether the card is where a subscription with timers requires it to be.
+func (m *Matcher) holdsPlace(s *tracker.Snapshot) bool {
+	if m.sub.IdleTimed() && m.Finished(s) {
+		return false
+	}
+	return !m.sub.Timed() || m.inPlace(s)
+}
+
+// Restarts reports whether the event starts an idle timer for its card, provided that none is waiting.
+func (m *Matcher) Restarts(e *trigger.Event) bool {
+	if !m.sub.IdleTimed() || e.Source != trigger.SourceBoard || e.After == nil {
+		return false
+	}
+	if !e.IsActivity() {
+		return false
+	}
+	holds, _ := m.HoldsFor(e, e.After) // Fires reports a failed evaluation
+	return holds
+}
+
+// describeFinished adds the rule that a finished card is skipped, if it applies.
+func (m *Matcher) describeFinished(v *Verdict, s *tracker.Snapshot) {
+	if m.Finished(s) {
+		v.add("finished", false, "an unfinished card", "one in the terminal column "+quote(m.boards[s.BoardID].ColumnTitle(s.ColumnID)), "it is finished")
+	}
+}

@@ -1,0 +1,145 @@
+package match
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/types/ref"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// A sweep takes a subscription as a description of cards: on.board, on.to, the conditions, and idle as a comparison
+// with the card's latest activity. The methods in this file need WithBoards.
+
+// SweepEvent returns a sweep's event for a card, with the person who counts as its cause (W15, outsiders).
+func (m *Matcher) SweepEvent(sweep *trigger.Sweep, card *tracker.Card) trigger.Event {
+	e := sweep.Event(m.sub, card)
+	if m.ReadsBody() {
+		e.Body = card.BodyForEvent()
+	}
+	e.Account = card.SetterOf(func(s tracker.Setting) bool { return m.Requires(&e, s) })
+	return e
+}
+
+// MayHold reports whether the conditions other than `when` hold for a card, which may come from a list.
+func (m *Matcher) MayHold(card *tracker.Card) bool {
+	s := card.Snapshot()
+	return m.inPlace(s) && !m.Finished(s) && m.holds(&cardFacts{s: s})
+}
+
+// Selects reports whether a sweep's event fires the subscription for the card as it is now.
+func (m *Matcher) Selects(e *trigger.Event, card *tracker.Card) (bool, error) {
+	if !m.MayHold(card) || trigger.IdleAt(card, m.sub.Idle).After(e.At) {
+		return false, nil
+	}
+	holds, _, err := m.StillHolds(&trigger.Effect{Event: *e}, card)
+	return holds, err
+}
+
+// SweepVerdict explains Selects for a SweepEvent of the card, condition by condition.
+func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
+	fires, err := m.Selects(e, card)
+	v := Verdict{SubscriptionID: m.sub.ID, Fires: fires}
+	if err != nil {
+		v.Error = tracker.Clip(err.Error(), textMax)
+	}
+	on := &m.sub.On
+	board := tracker.NameOf(card.BoardID)
+	v.add("on.board", m.acceptsBoard(e), "the board "+quote(tracker.NameOf(on.BoardID)), "the board "+quote(board), "it is on the board "+board)
+	if on.To != "" {
+		in := m.boards[card.BoardID].ColumnTitle(card.ColumnID)
+		v.add("on.to", on.To == card.ColumnID, "in the column "+quote(m.boards[on.BoardID].ColumnTitle(on.To)), "in the column "+quote(in), "it is in "+in)
+	}
+	f := NewFacts(e)
+	m.describeFinished(&v, e.After)
+	m.describeState(&v, f, m.boards)
+	m.describeWhen(&v, f)
+	if idle := m.sub.Idle; idle != "" {
+		active := "activity at " + card.LastActive().UTC().Format(time.RFC3339)
+		v.add("idle", !trigger.IdleAt(card, idle).After(e.At), "no activity for "+idle, active, "it has had activity within "+idle+" of that time")
+	}
+	v.Summary = v.summary(true)
+	return v
+}
+
+// EventField returns the first field for which the subscription needs the details of an event, so that it can't be
+// applied to all cards; "" if there is none.
+func (m *Matcher) EventField() string {
+	on := &m.sub.On
+	changesState := func(k tracker.Kind) bool { return k == tracker.KindEdited || slices.Contains(stateKinds, k) }
+	switch {
+	case m.sub.Sweeps():
+		return ""
+	case on.Command != "":
+		return "on.command"
+	case on.From != "":
+		return "on.from"
+	case len(on.Actors) > 0:
+		return "on.actors"
+	case len(on.Kinds) > 0 && !slices.ContainsFunc(on.Kinds, changesState):
+		return "on.kinds"
+	case m.when != nil && m.when.details:
+		return "when"
+	}
+	return m.textReading(func(x *expression) bool { return x.details })
+}
+
+// textReading returns the first arg or text of an action that has such an expression; "" if there is none.
+func (m *Matcher) textReading(reads func(*expression) bool) string {
+	has := func(t template) bool {
+		return slices.ContainsFunc(t, func(p templatePart) bool { return p.x != nil && reads(p.x) })
+	}
+	args, _ := m.args() // Faults reports what does not compile
+	for _, name := range slices.Sorted(maps.Keys(args)) {
+		if has(args[name]) {
+			return FieldPath("args", name)
+		}
+	}
+	texts, _ := m.actions()
+	for path, action := range m.sub.Actions() {
+		for field, text := range action.Texts() {
+			if has(texts[*text]) {
+				return path + "." + field
+			}
+		}
+	}
+	return ""
+}
+
+// isEventDetail reports whether a part of an expression reads the actor, or a field that a sweep's event lacks.
+func isEventDetail(e ast.Expr) bool {
+	if e.Kind() != ast.SelectKind {
+		return false
+	}
+	object := e.AsSelect().Operand().AsIdent()
+	return object == "actor" || (object == "event" && !slices.Contains([]string{"at", "card"}, e.AsSelect().FieldName()))
+}
+
+// cards returns the cards of a digest as JSON data, which a request template can insert whole.
+func (l *Launch) cards() ref.Val {
+	data, _ := json.Marshal(append([]trigger.DigestCard{}, l.Digest.Cards...)) //nolint:errchkjson // only strings
+	return parseData(data)
+}
+
+// checkDigest rejects a digest with fields that are about one card.
+func (f *faults) checkDigest(s *trigger.Subscription) {
+	const cardless = "can't be combined with digest, whose launch is about no single card"
+	switch {
+	case !s.Digest:
+	case !s.Sweeps():
+		f.add("digest", "requires on.schedule and on.board")
+	case s.Do != nil:
+		f.add("digest", "needs a Slack or HTTP bot, and can't be combined with do")
+	case len(s.Consume) > 0:
+		f.add("consume", cardless)
+	case ExpressionBytes(s) <= ExpressionsMaxBytes:
+		if field := Stored(s).textReading(func(x *expression) bool { return x.card }); field != "" {
+			f.add(field, "reads card, which "+cardless)
+		}
+	}
+}

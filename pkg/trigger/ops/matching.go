@@ -1,0 +1,149 @@
+package ops
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// matchingMax is how many cards Matching lists.
+const matchingMax = 50
+
+// Matching has the cards that meet a subscription's conditions.
+type Matching struct {
+	At    time.Time      `json:"at" doc:"the time for which the cards, as they are now, were checked"`
+	Total int            `json:"total" doc:"how many cards the trigger would fire for"`
+	Busy  int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
+	Cards []MatchingCard `json:"cards" doc:"the first 50"`
+}
+
+// MatchingCard is a card that meets a subscription's conditions.
+type MatchingCard struct {
+	ID       string            `json:"id"`
+	Name     string            `json:"name"`
+	Title    string            `json:"title"`
+	DueAt    time.Time         `json:"due_at" doc:"when the trigger would fire for it, unless something happens"`
+	Outsider trigger.Outsiders `json:"outsider,omitempty" enum:"hold,ignore" doc:"set if the launch would be held or ignored, by the trust that the tracker has reported"`
+	Error    string            `json:"error,omitempty" doc:"set if the conditions can't be evaluated for the card"`
+}
+
+// Matching returns the cards to which RunAll would apply a subscription now, or the same *trigger.RefusedError.
+func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID string) (*Matching, error) {
+	sub, err := x.store.Subscriptions().Get(ctx, tenantID, subscriptionID)
+	if err != nil {
+		return nil, fmt.Errorf("list the cards of trigger %s: %w", subscriptionID, err)
+	}
+	m, err := runnableForAll(sub)
+	if err != nil {
+		return nil, err
+	}
+	return matchingCards(ctx, x.store, m, &trigger.Sweep{At: x.store.Now()}, "")
+}
+
+// matchingCards returns the cards that a sweep would fire for. cardID, if set, selects one.
+func matchingCards(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep, cardID string) (*Matching, error) {
+	out := &Matching{At: sweep.At}
+	var first []dueCard
+	err := engine.SelectCards(ctx, store, m, sweep, func(s *engine.Selected) {
+		switch {
+		case cardID != "" && cardID != s.Card.ID:
+		case s.Busy(m.Subscription()):
+			out.Busy++
+		default:
+			if out.Total++; len(first) < matchingMax {
+				first = append(first, dueCard{*s, sweep.At})
+			}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out, out.list(ctx, store, m, first)
+}
+
+// idleCards returns the cards that have a timer of a subscription with idle, or would get one if it were saved and
+// enabled now. Those that are due first come first.
+func idleCards(ctx context.Context, store trigger.Store, m *match.Matcher, cardID string) (*Matching, error) {
+	now := store.Now()
+	saved := *m.Subscription()
+	saved.Disabled = false
+	saved.Edited(now)
+	delay, _ := saved.Delay() // the caller has validated it
+	out := &Matching{At: now}
+	var first []dueCard
+	// By this time, every card is idle.
+	err := engine.SelectCards(ctx, store, m, &trigger.Sweep{At: now.Add(delay + time.Hour)}, func(s *engine.Selected) {
+		card := dueCard{*s, saved.Timer.Since.Add(delay)}
+		card.Event = trigger.TimerEvent(&saved, s.Card)
+		i := slices.IndexFunc(s.Rows, func(row trigger.Effect) bool { return row.Timer == saved.Timer.ID && row.State == trigger.StateWaiting })
+		switch {
+		case cardID != "" && cardID != s.Card.ID:
+			return
+		case i >= 0:
+			card.at = s.Rows[i].DueAt
+			card.Event = s.Rows[i].Event
+			card.Event.After = s.Card.Snapshot()
+		case saved.Schedule.Backfill.Done: // its timer has fired
+			return
+		}
+		if idleAt := trigger.IdleAt(s.Card, saved.Idle); idleAt.After(card.at) {
+			card.at = idleAt
+		}
+		out.Total++
+		first = append(first, card)
+		slices.SortStableFunc(first, func(a, b dueCard) int { return a.at.Compare(b.at) })
+		first = first[:min(len(first), matchingMax)]
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out, out.list(ctx, store, m, first)
+}
+
+// dueCard is a matching card, and when the subscription would fire for it.
+type dueCard struct {
+	engine.Selected
+	at time.Time
+}
+
+// list sets Cards.
+func (out *Matching) list(ctx context.Context, store trigger.Store, m *match.Matcher, cards []dueCard) (err error) {
+	checker := engine.NewChecker(store)
+	out.Cards = make([]MatchingCard, len(cards))
+	for i := range cards {
+		c := &cards[i]
+		out.Cards[i] = MatchingCard{ID: c.Card.ID, Name: c.Card.Name(), Title: c.Card.Title, DueAt: c.at}
+		if c.Err != nil {
+			out.Cards[i].Error = c.Err.Error()
+		}
+		if out.Cards[i].Outsider, err = checker.Outsiders(ctx, m, &c.Event, c.Card); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// nextSweep returns the sweep for the next time of a subscription's schedule.
+func nextSweep(s *trigger.Subscription, now time.Time) *trigger.Sweep {
+	if times := s.On.Next(now, 1); len(times) > 0 {
+		now = times[0]
+	}
+	return new(s.ScheduledSweep(now))
+}
+
+// withChange returns a copy of the card as an event would leave it, as far as a sweep looks at it.
+func withChange(card *tracker.Card, e *tracker.BoardEvent) *tracker.Card {
+	next := card.Clone()
+	next.ColumnID = e.After.ColumnID
+	next.Labels = e.After.Labels
+	next.Assignees = e.After.Assignees
+	next.UpdatedAt = e.At
+	next.TrackActivity(card, e)
+	return next
+}

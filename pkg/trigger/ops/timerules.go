@@ -1,0 +1,128 @@
+package ops
+
+import (
+	"context"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+// This file has what preview and explain say about idle timers and schedules over cards.
+
+// postponeIdle sets NotBefore of waiting idle timers to when they will fire. The stored time lacks later activity.
+func postponeIdle(ctx context.Context, store trigger.Store, tenantID string, rows ...*trigger.Effect) error {
+	var ids []string
+	byCard := make(map[string][]*trigger.Effect)
+	for _, row := range rows {
+		if row != nil && row.Idle != "" && row.Reason == trigger.ReasonNotDue {
+			ids = append(ids, row.CardID)
+			byCard[row.CardID] = append(byCard[row.CardID], row)
+		}
+	}
+	cards, err := board.ReadCards(ctx, store, tenantID, ids)
+	for _, card := range cards {
+		for _, row := range byCard[card.ID] {
+			if at := trigger.IdleAt(card, row.Idle); at.After(row.NotBefore) {
+				row.NotBefore = at
+			}
+		}
+	}
+	return err
+}
+
+// byIdle answers for an idle timer that is not waiting, with the card's latest row or with the fact that the card
+// is finished. It reports whether it has answered.
+func (q *question) byIdle(ctx context.Context) (bool, error) {
+	if !q.sub.IdleTimed() || q.h.card == nil || q.sub.Disabled {
+		return false, nil
+	}
+	if e := q.deciding(); e != nil && (e.Seq == 0 || e.Seq > q.h.head.Cursor) {
+		return false, nil
+	}
+	row, err := q.newestRow(ctx)
+	switch {
+	case err != nil:
+		return false, err
+	case row != nil:
+		q.see(&row.Event)
+		q.note("The time starts again when the conditions hold anew, or at the next activity while they hold.")
+		return true, q.byRow(ctx, row)
+	case q.sim.m.Finished(q.h.card.Snapshot()):
+		q.say(AnswerCondition, "The card is finished. A trigger with idle skips it, unless the trigger names its column.")
+		q.out.Short = "the card is finished"
+		return true, nil
+	}
+	return false, nil
+}
+
+// bySweep answers for a schedule over cards: with the card's latest row, if any, and what the next time will do.
+func (q *question) bySweep(ctx context.Context) error {
+	sweep := nextSweep(q.sub, q.store.Now())
+	event := q.sim.m.SweepEvent(sweep, q.h.card)
+	verdict := q.sim.m.SweepVerdict(&event, q.h.card)
+	row, err := q.newestRow(ctx)
+	if err != nil {
+		return err
+	}
+	outsiders, err := engine.NewChecker(q.store).Outsiders(ctx, q.sim.m, &event, q.h.card)
+	if err != nil {
+		return err
+	}
+	answer := AnswerSchedule
+	next := wording.NextSweep(&q.sub.SubscriptionSpec, sweep.At)
+	skips := "its next run, at " + wording.Time(sweep.At) + ", skips the card"
+	switch unmet := verdict.Unmet(); {
+	case q.sub.Disabled:
+		answer = AnswerDisabled
+		next = "the trigger is disabled"
+	case verdict.Error != "":
+		answer = AnswerEvaluation
+		next = "its conditions can't be evaluated for the card: " + verdict.Error
+	case len(unmet) > 0:
+		next = skips + ": " + unmet[0].Short
+	case row != nil && (&engine.Selected{Rows: []trigger.Effect{*row}}).Busy(q.sub):
+		next = skips + ", unless this launch has ended by then"
+	case outsiders == trigger.OutsidersIgnore:
+		next = skips + ", because an outsider made it match"
+	case outsiders == trigger.OutsidersHold:
+		next += ", and the launch is then held because of an outsider"
+	}
+	if skipped := &q.sub.Schedule.Skipped; skipped.Why != "" {
+		q.note("Skipped: %s.", skipped.Text())
+	}
+	if row != nil {
+		q.out.Event = briefOf(&row.Event)
+		q.note("%s", wording.Sentence(next))
+		return q.byRow(ctx, row)
+	}
+	q.say(answer, "%s", wording.Sentence(next))
+	q.out.Short = next
+	q.out.Verdict = &verdict
+	return nil
+}
+
+// addSweep adds a schedule over cards to a preview, if the event would make the card match at its next time.
+func (f *forecast) addSweep(p *Preview, m compiled, e *trigger.Event) {
+	sweep := nextSweep(m.sub, f.store.Now())
+	after := withChange(f.card, &e.BoardEvent)
+	was, _ := m.Selects(new(m.SweepEvent(sweep, f.card)), f.card) // a failed evaluation counts as false
+	event := m.SweepEvent(sweep, after)
+	if is, _ := m.Selects(&event, after); was || !is {
+		return
+	}
+	r := &fired{row: new(engine.NewRow(m.sub, &event, f.store)), compiled: m, Foreseen: newForeseen(m.sub)}
+	f.foreseeActions(r)
+	r.Why = AnswerSchedule
+	r.Short = wording.NextSweep(&m.sub.SubscriptionSpec, sweep.At)
+	p.Waits = append(p.Waits, r.Foreseen)
+}
+
+// restarts reports whether the event would start an idle timer that has fired before.
+func (f *forecast) restarts(m compiled, e *trigger.Event) bool {
+	return m.Restarts(e) && !slices.ContainsFunc(f.rows, func(row trigger.Effect) bool {
+		return row.SubscriptionID == m.sub.ID && row.State == trigger.StateWaiting
+	})
+}
