@@ -48,7 +48,7 @@ type TimelineEntry struct {
 	Added      []string           `json:"added,omitempty" doc:"labels or assignees"`
 	Removed    []string           `json:"removed,omitempty" doc:"labels or assignees"`
 	Action     *tracker.ActionRef `json:"action,omitempty" doc:"the action that made the change"`
-	Also       []TimelineChange   `json:"also,omitempty" doc:"the other kinds of changes that the action made"`
+	Also       []TimelineChange   `json:"also,omitempty" doc:"the other kinds of changes that the edit or the action made"`
 	// Title is the card's new title, if the change gave it one.
 	Title   string            `json:"title,omitempty"`
 	Due     string            `json:"due,omitempty" doc:"the new due date, or none if the change removed it"`
