@@ -255,6 +255,10 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			details = slices.Concat(details, t.planSecret(path, it.secret, k.Secret(next), was == nil), ofToken)
 		}
 		k.Edited(next, t.now)
+		if s, ok := any(next).(*trigger.Subscription); ok {
+			s.ChangedBy = cmp.Or(t.By, "apply")
+			s.ChangedAt = t.now
+		}
 		c := t.change(k.Name, it.name, trigger.KeyOf(next).ID, was == nil, details)
 		c.Warnings = warnings
 		if hook, ok := any(next).(*trigger.Hook); ok {
