@@ -17,7 +17,7 @@ import (
 // Serve a bot over HTTP. A launch that is delivered twice runs once.
 // docs/examples/bot is a bot that fetches its launches instead.
 func Example() {
-	const secret = "the secret that triggerd showed for the bot"
+	const secret = "whsec_ZXhhbXBsZS1leGFtcGxlLWV4YW1wbGUh" // triggerd shows it when you create the bot
 	dir, err := os.MkdirTemp("", "bot")
 	check(err)
 	defer func() { _ = os.RemoveAll(dir) }()
