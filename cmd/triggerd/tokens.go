@@ -183,6 +183,9 @@ func (c *auditLsCmd) Run(ctx context.Context, std streams) error {
 	}
 	query := url.Values{"person": {c.Person}, "object": {c.Object}, "since": {c.Since}, "until": {c.Until}}
 	maps.DeleteFunc(query, func(_ string, v []string) bool { return v[0] == "" }) // older servers know no filters
+	if len(query) > 0 && c.Tenant == "" && !c.Fleet {
+		std.note("(in the log of tokens, tenants and the fleet; --tenant searches a tenant's log)")
+	}
 	if c.Steps {
 		query.Set("steps", "true")
 	}
