@@ -67,6 +67,7 @@ func adminCalls() map[string]string {
 	return map[string]string{
 		"list-tenants": "/v1/tenants", "list-all-pauses": "/v1/pauses", "list-fleet-audit": "/v1/audit", "list-audit": "/v1/tenants/acme/audit",
 		"list-tokens": "/v1/tokens", "get-token": "/v1/tokens/tok-1", "get-fleet-status": "/v1/status", "list-replicas": "/v1/replicas",
+		"list-people": "/v1/people",
 	}
 }
 
@@ -174,6 +175,19 @@ func badParameters() []badParameter {
 		{"list-fleet-audit", "limit", "/v1/audit?limit=" + in, "query.limit"},
 		{"list-tokens", "after", "/v1/tokens?after=" + in, "query.after"},
 		{"list-tokens", "limit", "/v1/tokens?limit=" + in, "query.limit"},
+		{"list-people", "tenant", "/v1/people?tenant=" + in, "query.tenant"},
+		{"list-people", "after", "/v1/people?after=" + in, "query.after"},
+		{"list-people", "limit", "/v1/people?limit=" + in, "query.limit"},
+		{"list-fleet-audit", "person", "/v1/audit?person=" + in + strings.Repeat("x", 400), "query.person"},
+		{"list-fleet-audit", "object", "/v1/audit?object=" + in + strings.Repeat("x", 400), "query.object"},
+		{"list-fleet-audit", "since", "/v1/audit?since=" + in, "query.since"},
+		{"list-fleet-audit", "until", "/v1/audit?until=" + in, "query.until"},
+		{"list-fleet-audit", "steps", "/v1/audit?steps=" + in, "query.steps"},
+		{"list-audit", "person", "/v1/tenants/acme/audit?person=" + in + strings.Repeat("x", 400), "query.person"},
+		{"list-audit", "object", "/v1/tenants/acme/audit?object=" + in + strings.Repeat("x", 400), "query.object"},
+		{"list-audit", "since", "/v1/tenants/acme/audit?since=" + in, "query.since"},
+		{"list-audit", "until", "/v1/tenants/acme/audit?until=" + in, "query.until"},
+		{"list-audit", "steps", "/v1/tenants/acme/audit?steps=" + in, "query.steps"},
 		{"get-token", "token", "/v1/tokens/" + at, "path.token"},
 		{"list-audit", "tenant", "/v1/tenants/" + at + "/audit", "path.tenant"},
 		{"list-audit", "after", "/v1/tenants/acme/audit?after=" + in, "query.after"},

@@ -127,6 +127,9 @@ func (b *bundle) writes(t *testing.T) map[string]call {
 	b.tokenAs(t, TokenParams{ID: revoked, Name: "r", Role: trigger.RoleViewer, TenantID: "acme"})
 	out["create-token"] = call{http.MethodPost, "/v1/tokens", `{"name":"n","role":"viewer","tenant":"acme"}`, 201, "", "TokenSave"}
 	out["revoke-token"] = call{http.MethodPost, "/v1/tokens/" + revoked + "/revoke", "", 200, "", "TokenSave"}
+	person := uuid.NewString()
+	b.role(t, trigger.RoleViewer, "acme", person)
+	out["revoke-person"] = call{http.MethodPost, "/v1/people/revoke", `{"name":"` + person + `"}`, 200, "", "TokenSave"}
 	maps.Copy(out, b.boardWrites(t))
 	maps.Copy(out, b.configuredWrites(t))
 	unique := strings.ToLower(uuid.NewString()[24:])
@@ -190,7 +193,7 @@ func (b *bundle) revoke(t *testing.T, id string) {
 
 // ofAdmins reports whether only admins may call an operation that writes.
 func ofAdmins(op string) bool {
-	return strings.HasSuffix(op, "-fleet") || strings.HasSuffix(op, "-token") || slices.Contains([]string{"create-tenant", "replace-tenant", "delete-tenant"}, op)
+	return strings.HasSuffix(op, "-fleet") || strings.HasSuffix(op, "-token") || slices.Contains([]string{"create-tenant", "replace-tenant", "delete-tenant", "revoke-person"}, op)
 }
 
 // state returns everything that writes could change.
