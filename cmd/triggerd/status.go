@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -115,7 +114,8 @@ func (c *statusCmd) sayUsage(ctx context.Context, a *apiClient) error {
 
 // trouble prints one trouble: what, how many, since when and why, then the commands.
 func (c *statusCmd) trouble(w io.Writer, t *ops.Trouble) error {
-	what, commands := c.describe(t)
+	what := t.Title()
+	commands := advise(t)
 	var details []string
 	switch {
 	case t.Since != nil && t.Count > 1:
@@ -176,48 +176,37 @@ func printTrouble(w io.Writer, severe bool, what string, do ...string) error {
 	return err
 }
 
-// describe says what a trouble is, and which commands show or mend it.
-func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
-	least := ""
-	if t.AtLeast {
-		least = "at least "
-	}
-	of := func(thing string) string { return least + wording.Plural(t.Count, thing) }
+// advise returns the commands that show or fix a trouble, and adapts its cause to the terminal.
+func advise(t *ops.Trouble) (commands []string) {
 	show := "launches show " + trigger.ShortID(t.Effect)
 	group := "--cause " + t.CauseID
 	if t.CauseID == "" { // an older server
 		group = "--reason " + string(t.Reason)
 	}
-	launches := least + wording.Effects(t.Count, t.Bot, t.Subscription, t.Projection, t.Hook)
 	switch t.Kind {
 	case ops.TroubleNoReplica:
-		return "no server is running, so nothing is launched", []string{"serve"}
-	case ops.TroubleSecret:
-		return of("secret") + " of bots and connections can't be decrypted", nil
+		return []string{"serve"}
 	case ops.TroubleReference:
-		for _, of := range [][3]string{{t.Subscription, "trigger", "triggers"}, {t.Projection, "projection", "projections"}, {t.Hook, "connection", "connections"}} {
+		for _, of := range [][2]string{{t.Subscription, "triggers"}, {t.Projection, "projections"}, {t.Hook, "connections"}} {
 			if of[0] != "" {
-				return of[1] + " " + of[0] + " refers to something deleted", []string{of[2] + " edit " + of[0] + " " + flagFor(t.Cause)}
+				return []string{of[1] + " edit " + of[0] + " " + flagFor(t.Cause)}
 			}
 		}
 	case ops.TroubleLog:
-		if t.Count == 0 {
-			return "the tenant can't be read", []string{"tenants show " + t.Tenant}
-		}
-		return of("event") + " not processed", []string{"tenants show " + t.Tenant}
+		return []string{"tenants show " + t.Tenant}
 	case ops.TroubleUnlogged:
-		return of("event") + " not in the log yet", []string{"fsck"}
+		return []string{"fsck"}
 	case ops.TroubleFailed:
 		if t.Reason == trigger.ReasonPoison {
-			return of("event") + " could not be processed", []string{show}
+			return []string{show}
 		}
 		commands = []string{show}
 		replay := "launches retry --all --state failed " + group
 		if t.Webhooks {
-			return of("webhook") + " of the connection " + t.Hook + " not applied", []string{show, replay}
+			return []string{show, replay}
 		}
 		if t.Hook != "" {
-			return of("change") + " not written back by the connection " + t.Hook, []string{show, "connections check " + t.Hook, replay}
+			return []string{show, "connections check " + t.Hook, replay}
 		}
 		if t.BotKind == trigger.BotGitHub && t.Status == http.StatusForbidden { // GitHub knows the token
 			t.Cause += ". Give the bot's token that access on GitHub, then retry"
@@ -225,61 +214,42 @@ func (c *statusCmd) describe(t *ops.Trouble) (what string, commands []string) {
 			t.Cause += ". Give triggerd the bot's secret, then retry"
 			commands = append(commands, "bots rotate "+t.Bot+" --secret-file FILE")
 		}
-		return launches + " failed", append(commands, replay)
-	case ops.TroubleReconcile:
-		return launches + " unconfirmed: the bot may have started", []string{show}
+		return append(commands, replay)
+	case ops.TroubleReconcile, ops.TroubleRetrying:
+		return []string{show}
 	case ops.TroubleNeedsInput:
 		t.Cause = wording.QuestionLine(t.Cause, false)
-		return of("run") + " of " + t.Bot + " waiting for input", []string{"runs show " + trigger.ShortID(t.Effect), "runs answer " + trigger.ShortID(t.Effect) + " 'TEXT'"}
+		return []string{"runs show " + trigger.ShortID(t.Effect), "runs answer " + trigger.ShortID(t.Effect) + " 'TEXT'"}
 	case ops.TroubleBudget:
-		return "the daily budget of " + t.Bot + " has no effect", []string{"stats", "bots edit " + t.Bot + " --daily-tokens N"}
-	case ops.TroubleStranded:
-		return "work is stranded on " + t.Instance + " in " + t.Dir, nil
-	case ops.TroubleHook:
-		if t.Socket {
-			return "the connection " + t.Hook + " can't receive events from Slack", []string{"connections check " + t.Hook}
-		}
-		return "the connection " + t.Hook + " can't sync with its tracker", []string{"connections check " + t.Hook}
-	case ops.TroubleWebhook:
-		return "the connection " + t.Hook + " rejected the latest webhook", []string{"connections check " + t.Hook}
-	case ops.TroubleOutbox:
-		return of("document") + " in event_outbox rejected, such as _id " + t.Document, nil
+		return []string{"stats", "bots edit " + t.Bot + " --daily-tokens N"}
+	case ops.TroubleHook, ops.TroubleWebhook:
+		return []string{"connections check " + t.Hook}
 	case ops.TroublePayload:
-		return "the connection " + t.Hook + " left out the payload of a webhook", []string{"connections deliveries " + t.Hook}
+		return []string{"connections deliveries " + t.Hook}
 	case ops.TroubleSubscriptionFails:
-		return "trigger " + t.Subscription + " can't be evaluated", []string{"triggers show " + t.Subscription}
+		return []string{"triggers show " + t.Subscription}
 	case ops.TroubleSubscriptionPaused:
-		what = "trigger " + t.Subscription + " is paused"
-		if t.Count > 0 {
-			what += ", and " + of("launch") + " held"
-		}
-		return what, []string{"triggers resume " + t.Subscription}
+		return []string{"triggers resume " + t.Subscription}
 	case ops.TroubleHeld:
-		return fmt.Sprintf("%s of trigger %s held: %s", of("launch"), t.Subscription, wording.Hold(t.Reason).Text),
-			[]string{show, "launches release --all --state held " + group}
+		return []string{show, "launches release --all --state held " + group}
 	case ops.TroubleBlockerCycle:
-		return "blockers form a cycle, so launches wait forever", []string{"launches ls --state waiting", "cards edit CARD --blocked-by ''"}
-	case ops.TroubleRetrying:
-		return launches + " failing, and will be retried", []string{show}
+		return []string{"launches ls --state waiting", "cards edit CARD --blocked-by ''"}
 	case ops.TroubleWaiting:
-		if t.Bot+t.Subscription+t.Projection+t.Hook == "" {
-			launches = of("event")
-		}
 		if t.Cause == "" {
 			t.Cause = "no replica has claimed them: all slots are busy, or the database is slow"
 		}
 		t.Cause = localTimes(t.Cause)
-		return launches + " waiting", []string{show}
+		return []string{show}
 	case ops.TroublePaused:
 		switch {
 		case t.Tenant == "":
-			return "all launches are paused", []string{"resume --fleet"}
+			return []string{"resume --fleet"}
 		case t.Bot == "":
-			return "the tenant's launches are paused", []string{"tenants resume " + t.Tenant}
+			return []string{"tenants resume " + t.Tenant}
 		}
-		return "launches of " + t.Bot + " are paused", []string{"resume --tenant " + t.Tenant + " --bot " + t.Bot}
+		return []string{"resume --tenant " + t.Tenant + " --bot " + t.Bot}
 	}
-	return cmp.Or(string(t.Kind), "problem"), nil
+	return nil
 }
 
 // flagFor returns the flag of an edit that changes a field with a reference.

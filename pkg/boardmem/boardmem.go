@@ -14,7 +14,7 @@ import (
 // Store is created by New, Open or Read. Without a file, all documents are in memory. With one, only the
 // indexes, the configuration and a cache are. It is safe for concurrent use.
 //
-// It has the methods of [trigger.Store], and of the optional interfaces [trigger.BlockerIndex], [trigger.ConnectedHooks],
+// It has the methods of [trigger.Store], and of the optional interfaces [trigger.AlertIndex], [trigger.BlockerIndex], [trigger.ConnectedHooks],
 // [trigger.LaunchCounter], [trigger.LinkIndex], [trigger.OpenPullIndex], [trigger.QueueIndex], [trigger.RunIndex],
 // [trigger.RunOutputs] and [trigger.UsageSummer]. It has two more:
 //
@@ -34,6 +34,7 @@ type Store struct {
 type ports interface {
 	trigger.Store
 
+	trigger.AlertIndex
 	trigger.BlockerIndex
 	trigger.ConnectedHooks
 	trigger.LaunchCounter

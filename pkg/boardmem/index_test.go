@@ -142,6 +142,7 @@ func calls(now time.Time) map[string][][]any {
 		"TokensGet":          {{[]string{"md0003"}}},
 		"TokensRevoke":       {{"md0003", now}},
 		"HooksWithToken":     {{}},
+		"TenantsAlerted":     {{}},
 		"HooksConnected":     {{}},
 		"TenantsDeleting":    {{}},
 		"TenantPurge":        {{"none", 10}, {"z", 3}},

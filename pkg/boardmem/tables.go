@@ -3,6 +3,7 @@ package boardmem
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/clone"
@@ -118,6 +119,7 @@ type tables struct {
 	fleet         *table[trigger.Fleet]
 
 	enabledSubscriptions, pausedSubscriptions, schedules *index[trigger.Subscription]
+	alerts                                               *index[trigger.Subscription]
 	tokensByHash, tokensByTenant                         *index[trigger.Token]
 	hooksWithToken                                       *index[trigger.Hook]
 	deletingTenants                                      *index[trigger.Tenant]
@@ -148,6 +150,9 @@ func newTables(s *store) tables {
 	t.pausedSubscriptions = t.subscriptions.index(func(s *trigger.Subscription) []string { return termIf(s.Paused) })
 	t.schedules = t.subscriptions.index(func(s *trigger.Subscription) []string {
 		return termIf(!s.Schedule.DueAt.IsZero(), instant(s.Schedule.DueAt))
+	})
+	t.alerts = t.subscriptions.index(func(s *trigger.Subscription) []string {
+		return termIf(!s.Disabled && slices.Contains(s.Requires, trigger.FeatureProblems))
 	})
 	t.tokensByHash = t.tokens.index(func(t *trigger.Token) []string { return []string{term(t.Hash)} })
 	t.tokensByTenant = t.tokens.index(func(t *trigger.Token) []string { return []string{term(t.TenantID)} })
@@ -183,6 +188,15 @@ func (s *store) SubscriptionRefs(_ context.Context, tenantID string) (refs []tri
 		refs = append(refs, trigger.SubscriptionRef{ID: sub.ID, Revision: sub.Revision, UpdatedAt: sub.UpdatedAt})
 	}
 	return refs, nil
+}
+
+// TenantsAlerted implements trigger.AlertIndex.
+func (s *store) TenantsAlerted(context.Context) (ids []string, err error) {
+	defer s.lock()()
+	for sub := range s.alerts.scan(everything, false) {
+		ids = append(ids, sub.TenantID)
+	}
+	return slices.Compact(ids), nil
 }
 
 // TokenByHash implements trigger.Tables.

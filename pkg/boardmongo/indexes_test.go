@@ -87,6 +87,7 @@ func TestIndexesAreUsed(t *testing.T) {
 		}},
 		{"CardPendingEIDs", "cards", []string{"pending_at"}, func() error { _, err := store.CardPendingEIDs(ctx, tenant, eids); return err }},
 		{"TenantsDeleting", "tenants", []string{"deleting_at"}, func() error { _, err := store.TenantsDeleting(ctx); return err }},
+		{"TenantsAlerted", "trigger_subscriptions", []string{"alerts"}, func() error { _, err := store.TenantsAlerted(ctx); return err }},
 		{"HooksConnected", "hooks", []string{"with_token", "with_credential"}, func() error {
 			found, err := store.HooksConnected(ctx)
 			require.Len(t, found, 20)

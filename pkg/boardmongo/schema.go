@@ -112,6 +112,7 @@ func indexes() []index {
 		{coll: collSubscriptions, name: "tenant_disabled", keys: asc("tenant_id", "disabled", "id", "revision", "updated_at")},
 		{coll: collSubscriptions, name: indexPaused, keys: asc("paused", "paused_by"), partial: bson.D{{Key: "paused", Value: exists}}},
 		{coll: collSubscriptions, name: indexSchedule, keys: asc("schedule.due_at"), partial: bson.D{{Key: "schedule.due_at", Value: exists}}},
+		{coll: collSubscriptions, name: indexAlerts, keys: asc("tenant_id"), partial: alertsFilter},
 		{coll: collCards, name: "tenant_bot_board", keys: asc("tenant_id", "bot_id", "board_id", "column_id", "position", "id"), partial: bson.D{{Key: "bot_id", Value: exists}}},
 		// Partial, so that only queries for a board use it. Otherwise a server would combine it
 		// with pending_at for queries that need only that.

@@ -16,6 +16,7 @@
 //   - Janitor*: Deletes old events and finished rows. Every 10 min.
 //   - Reaper*: Deletes the data of deleted tenants. Every 15 s.
 //   - Fleet*: Counts for the fleet metrics. Every 15 s.
+//   - Alerts: Emits the events of problems, for tenants with a trigger for them. Every 10 s.
 //   - Poller*: Imports issues and polls the tracker, per connection. Every 5 min (--github-every); 15 s without
 //     webhooks, or 4 s on Gitea.
 //   - Sockets: Renews the lease of the hook's connection to Slack (ADR 40), or takes it over. Every 2.5 s, per Slack

@@ -18,6 +18,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/triggerd/triggerd/internal/alerts"
 	"github.com/triggerd/triggerd/internal/base/admit"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/provider"
@@ -158,6 +159,7 @@ type Server struct {
 	access    *access.Access // nil without Params.Trackers
 	ready     atomic.Bool
 	readiness *readiness
+	alerts    *alerts.Watcher
 	webhooks  *inbound.Handler
 	polls     *poll.Scheduler // nil without Params.Trackers
 	sockets   *socket.Sockets // nil without Params.Trackers
@@ -224,6 +226,9 @@ func New(p Params) (*Server, error) {
 		Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL,
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
+	s.alerts = alerts.New(alerts.Params{
+		Store: p.Store, Health: s.api.Health(), Relay: s.engine.Board.Relay, Logger: p.Logger, PagesURL: func() string { return s.base },
+	})
 	requests, cut := context.WithCancel(context.Background())
 	s.cutRequests = cut
 	s.http = &http.Server{
@@ -330,6 +335,9 @@ func (s *Server) Start(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := s.alerts.Start(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
 	s.ready.Store(true)
 	s.log.Info().Str("listen", ln.Addr().String()).Bool("tls", s.p.TLSCert != "").Msg("ready")
 	return nil
@@ -370,6 +378,7 @@ func (s *Server) Stop() {
 		s.sleep(s.p.Timing.ShutdownDelay)
 	}
 	s.readiness.Stop()
+	s.alerts.Stop()
 	// Engine and requests share one grace period. Requests are still answered while the
 	// engine stops.
 	ctx, cancel := context.WithTimeout(context.Background(), s.p.Timing.Grace+time.Second)

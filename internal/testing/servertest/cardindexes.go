@@ -27,6 +27,11 @@ func (s *Store) EffectsInLine(ctx context.Context, tenantID, orderKey string, li
 	return s.Store.(trigger.QueueIndex).EffectsInLine(ctx, tenantID, orderKey, limit)
 }
 
+// TenantsAlerted implements trigger.AlertIndex.
+func (s *Store) TenantsAlerted(ctx context.Context) ([]string, error) {
+	return s.Store.(trigger.AlertIndex).TenantsAlerted(ctx)
+}
+
 // HooksConnected implements trigger.ConnectedHooks.
 func (s *Store) HooksConnected(ctx context.Context) ([]trigger.HookRef, error) {
 	return s.Store.(trigger.ConnectedHooks).HooksConnected(ctx)

@@ -32,20 +32,10 @@ func (a *API) registerCauses(api huma.API) {
 			return nil, a.fail(err)
 		}
 		if in.Cause+in.Bot+in.NewerThan+in.Text == "" {
-			hooks, err := a.Store.Hooks().List(ctx, in.Tenant)
-			if err == nil {
-				list.Hooks, err = ops.HookTroubles(ctx, a.Store, hooks)
-			}
-			if err == nil {
-				list.Late, err = ops.Late(ctx, a.Store, in.Tenant)
-			}
-			if err == nil {
-				list.Stranded, err = ops.StrandedWork(ctx, a.Store, in.Tenant)
-			}
-			if err == nil {
-				list.Outbox, err = ops.OutboxTroubles(ctx, a.Store, in.Tenant, caller(ctx).Role == trigger.RoleAdmin)
-			}
-			if err != nil {
+			health := a.Health()
+			health.Served = true // list what is late, also if no replica runs
+			health.Admin = caller(ctx).Role == trigger.RoleAdmin
+			if err := health.AddTroubles(ctx, in.Tenant, list); err != nil {
 				return nil, a.fail(err)
 			}
 		}

@@ -56,6 +56,8 @@ type waiting struct {
 	Stranded []ops.Trouble
 	// Outbox has the rejected documents of the event outbox.
 	Outbox []ops.Trouble
+	// Other has the remaining problems, such as a paused bot.
+	Other []otherProblem
 	// Chosen has the ids of the causes and launches that the address names.
 	Chosen map[string]bool
 	// Failed is how many failed launches match the filter.
@@ -76,6 +78,12 @@ type waitCause struct {
 	Rest int
 	// Open says that the list of effects is open.
 	Open bool
+}
+
+// otherProblem is a trouble with its heading.
+type otherProblem struct {
+	ops.Trouble
+	Heading string
 }
 
 // lateLaunches are effects that should have been launched by now.
@@ -146,6 +154,9 @@ func (p *Pages) attention(c *call) (*page, error) {
 	}
 	if data.Filter["kind"] == "" {
 		data.Stranded = list.Stranded
+		for _, t := range list.Other {
+			data.Other = append(data.Other, otherProblem{t, wording.Capital(t.Title())})
+		}
 		for _, t := range list.Late {
 			late := lateLaunches{Trouble: t}
 			if t.Severity == ops.SeverityInfo {

@@ -15,6 +15,12 @@ func changeWords(e *trigger.Event, columns []tracker.Column) phrase {
 	if e.Kind == trigger.KindScheduleDue {
 		return phrase{"the schedule was due"}
 	}
+	if e.Problem != nil {
+		if e.Kind == trigger.KindProblemCleared {
+			return phrase{"a problem cleared: " + e.Problem.Summary}
+		}
+		return phrase{"a problem opened: " + e.Problem.Summary}
+	}
 	change := ops.TimelineEntry{
 		EventBrief: ops.EventBrief{Kind: e.Kind, Actor: e.Actor}, FromColumn: e.FromColumn, ToColumn: e.ToColumn, Added: e.Added, Removed: e.Removed,
 		Ran: tracker.NameOf(e.Fires),

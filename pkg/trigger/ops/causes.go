@@ -88,6 +88,7 @@ type CauseList struct {
 	Late     []Trouble     `json:"late,omitempty" doc:"what should have been launched by now, and is waiting or being retried; none if a filter is set"`
 	Stranded []Trouble     `json:"stranded,omitempty" doc:"worktrees of finished cards with work that exists nowhere else; none if a filter is set"`
 	Outbox   []Trouble     `json:"outbox,omitempty" doc:"rejected documents of the event outbox, for an admin also those of no tenant; none if a filter is set"`
+	Other    []Trouble     `json:"other,omitempty" doc:"the other problems that cause an alert, such as a paused bot; none if a filter is set"`
 }
 
 // CausesParams selects effects that wait. An empty field accepts all.
@@ -99,6 +100,8 @@ type CausesParams struct {
 	trigger.Selection
 	// Effects is how many effects of each cause are listed.
 	Effects int
+
+	evidence *evidence
 }
 
 // waitingStates lists the states in which effects can wait for a person, the most urgent first.
@@ -172,6 +175,7 @@ func causes(ctx context.Context, store trigger.Store, p *CausesParams, limit int
 				list = append(list, c)
 			}
 			list[n].add(row, p.Effects)
+			p.evidence.addFailure(&c, row)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b EffectCause) int {

@@ -122,28 +122,36 @@ type Health struct {
 
 // Check looks at one tenant or, if tenantID is empty, at all.
 func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, error) {
-	h, err := c.check(ctx, tenantID)
-	if err != nil {
+	h := c.newHealth()
+	if err := h.run(ctx, tenantID); err != nil {
 		return nil, err
 	}
-	order := troubleKinds()
-	slices.SortStableFunc(h.out.Troubles, func(a, b Trouble) int {
-		return cmp.Or(cmp.Compare(slices.Index(order, a.Kind), slices.Index(order, b.Kind)), cmp.Compare(b.Count, a.Count),
-			cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Bot+a.Subscription+a.Projection+a.Hook, b.Bot+b.Subscription+b.Projection+b.Hook), cmp.Compare(a.Cause, b.Cause))
-	})
+	sortTroubles(h.out.Troubles)
 	return h.out, nil
 }
 
-func (c *Health) check(ctx context.Context, tenantID string) (*health, error) {
-	h := &health{Store: c.Store, Health: c, now: c.Store.Now(), out: &HealthReport{Troubles: []Trouble{}}}
+// sortTroubles puts the worst first.
+func sortTroubles(troubles []Trouble) {
+	order := troubleKinds()
+	slices.SortStableFunc(troubles, func(a, b Trouble) int {
+		return cmp.Or(cmp.Compare(slices.Index(order, a.Kind), slices.Index(order, b.Kind)), cmp.Compare(b.Count, a.Count),
+			cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Bot+a.Subscription+a.Projection+a.Hook, b.Bot+b.Subscription+b.Projection+b.Hook), cmp.Compare(a.Cause, b.Cause))
+	})
+}
+
+func (c *Health) newHealth() *health {
+	return &health{Store: c.Store, Health: c, now: c.Store.Now(), out: &HealthReport{Troubles: []Trouble{}}}
+}
+
+func (h *health) run(ctx context.Context, tenantID string) error {
 	if err := h.look(ctx, tenantID); err != nil {
-		return nil, fmt.Errorf("check health: %w", err)
+		return fmt.Errorf("check health: %w", err)
 	}
 	for i := range h.out.Troubles {
 		t := &h.out.Troubles[i]
 		t.Severity = cmp.Or(t.Severity, t.Kind.severities()[0])
 	}
-	return h, nil
+	return nil
 }
 
 type health struct {
@@ -155,6 +163,10 @@ type health struct {
 	pauses  []trigger.Pause
 	out     *HealthReport
 	fleet   trigger.FleetHealth
+	// evidence is set for Incidents.
+	evidence *evidence
+	// besideInbox leaves out the rows that Causes and ReadInbox list.
+	besideInbox bool
 }
 
 func (h *health) look(ctx context.Context, tenantID string) error {
@@ -360,7 +372,10 @@ const statusForbidden = 403
 
 // effects groups the tenant's effects that wait, by their causes.
 func (h *health) effects(ctx context.Context, tenantID string) (out []Trouble, err error) {
-	list, err := causes(ctx, h.Store, &CausesParams{TenantID: tenantID, Effects: 1}, causeRows)
+	if h.besideInbox {
+		return h.late(ctx, tenantID)
+	}
+	list, err := causes(ctx, h.Store, &CausesParams{TenantID: tenantID, Effects: 1, evidence: h.evidence}, causeRows)
 	if err != nil {
 		return nil, err
 	}

@@ -31,6 +31,7 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 	if err != nil {
 		return nil, err
 	}
+	h.evidence.addPending(rows)
 	more := len(rows) >= causeRows
 	paused := trigger.CoveredBy(h.pauses)
 	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return paused(tenantID, row.Lane) }) // the pause is a Trouble
@@ -66,6 +67,7 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		if !seen {
 			n = len(out)
 			groups[group] = n
+			h.evidence.addWait(row, waits[i].Code)
 			t.AtLeast = more
 			t.Effect = row.ID
 			t.Card = row.Event.Card

@@ -30,6 +30,7 @@ func (h *health) absent(ctx context.Context, tenantID string) (out []Trouble, er
 		if !seen {
 			n = len(out)
 			ofRunner[runner] = n
+			h.evidence.addWait(row, wording.WaitRunnerAbsent)
 			out = append(out, t)
 		}
 		out[n].Count++

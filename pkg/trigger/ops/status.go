@@ -106,8 +106,8 @@ func (k TroubleKind) severities() []Severity {
 
 // Totals runs Check for all tenants, and returns its result as numbers for the metrics.
 func (c *Health) Totals(ctx context.Context) (trigger.FleetHealth, error) {
-	h, err := c.check(ctx, "")
-	if err != nil {
+	h := c.newHealth()
+	if err := h.run(ctx, ""); err != nil {
 		return trigger.FleetHealth{}, err
 	}
 	h.fleet.Partial = h.fleet.Partial || h.out.MoreTenants

@@ -1,0 +1,169 @@
+package alerts
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+const (
+	// openingsMax is how many problems a tenant opens within an hour.
+	openingsMax = 20
+	// clearAfter is how long a problem must be absent before it is cleared, and flappingMin the least
+	// such time for a problem that has returned.
+	clearAfter  = 20 * time.Second
+	flappingMin = 5 * time.Minute
+	// incidentGap separates two incidents with the same cause.
+	incidentGap = time.Hour
+	// kindMore is the kind and the id of the problem that stands for those above the limit.
+	kindMore = "more"
+)
+
+// update decides which events one check of a tenant causes, and records them in the ledger. It does no I/O.
+type update struct {
+	*trigger.ProblemLedger
+	tenantID string
+	// page is the URL of the tenant's inbox.
+	page string
+	now  time.Time
+}
+
+// apply compares the incidents with what has been announced.
+func (u *update) apply(incidents []ops.Incident) {
+	u.Openings = slices.DeleteFunc(u.Openings, func(at time.Time) bool { return u.now.Sub(at) >= time.Hour })
+	u.Problems = slices.DeleteFunc(u.Problems, func(p trigger.AnnouncedProblem) bool {
+		return isCleared(p) && u.now.Sub(p.ClearedAt) >= incidentGap
+	})
+	present := make(map[string]bool)
+	withheld := 0
+	for i := range incidents {
+		in := &incidents[i]
+		present[in.ID] = true
+		switch {
+		case !u.isNew(in):
+			u.refresh(in)
+		case len(u.Openings) < openingsMax:
+			u.Openings = append(u.Openings, u.now)
+			u.open(in)
+		default:
+			withheld++
+		}
+	}
+	if withheld > 0 {
+		present[kindMore] = true
+		u.sayMore(withheld)
+	}
+	for i := range u.Problems {
+		switch p := &u.Problems[i]; {
+		case isCleared(*p):
+		case present[p.Problem.ID]:
+			p.GoneAt = time.Time{}
+		default:
+			u.noteAbsence(p)
+		}
+	}
+}
+
+func isCleared(p trigger.AnnouncedProblem) bool { return !p.ClearedAt.IsZero() }
+
+// find returns the problem with an id, or nil.
+func (u *update) find(id string) *trigger.AnnouncedProblem {
+	for i := range u.Problems {
+		if u.Problems[i].Problem.ID == id {
+			return &u.Problems[i]
+		}
+	}
+	return nil
+}
+
+// isNew reports whether the incident needs an opening.
+func (u *update) isNew(in *ops.Incident) bool {
+	p := u.find(in.ID)
+	switch {
+	case in.Secondary:
+		return false
+	case p == nil || isCleared(*p):
+		return true
+	}
+	return !p.Ongoing && u.failedAt(p, in).Sub(p.FailedAt) >= incidentGap
+}
+
+// failedAt returns when a problem last failed. If its failures have no time, a higher count shows a new one.
+func (u *update) failedAt(p *trigger.AnnouncedProblem, in *ops.Incident) time.Time {
+	grew := in.FailedAt.IsZero() && in.Count > p.Problem.Count
+	switch {
+	case in.Ongoing, grew:
+		return u.now
+	case in.FailedAt.After(p.FailedAt):
+		return in.FailedAt
+	}
+	return p.FailedAt
+}
+
+// refresh records what has changed about an open problem.
+func (u *update) refresh(in *ops.Incident) {
+	p := u.find(in.ID)
+	if p == nil || isCleared(*p) {
+		return
+	}
+	p.Effect = cmp.Or(in.Effect, p.Effect)
+	p.Ongoing = in.Ongoing
+	if in.Secondary {
+		return
+	}
+	p.FailedAt = u.failedAt(p, in)
+	if in.Count > p.Problem.Count {
+		p.Problem.Count = in.Count
+		p.Problem.Summary = in.Summary
+	}
+}
+
+func (u *update) open(in *ops.Incident) {
+	next := trigger.AnnouncedProblem{OpenedAt: u.now, Effect: in.Effect, Ongoing: in.Ongoing, ClearAfter: clearAfter}
+	next.FailedAt = u.failedAt(&next, in)
+	next.Problem = in.ProblemReport
+	next.Problem.URL = u.page
+	if in.CauseID != "" {
+		next.Problem.URL += "?only=" + in.CauseID
+	}
+	if p := u.find(in.ID); p != nil && isCleared(*p) { // it flaps, so a similar absence must not clear it again
+		next.ClearAfter = min(max(2*u.now.Sub(p.GoneAt), flappingMin), incidentGap)
+	}
+	u.Problems = slices.DeleteFunc(u.Problems, func(p trigger.AnnouncedProblem) bool { return p.Problem.ID == in.ID })
+	u.Problems = append(u.Problems, next)
+	u.emit(trigger.KindProblemOpened, next.Problem)
+}
+
+// sayMore opens the problem that stands for the withheld ones, at most once in an hour.
+func (u *update) sayMore(withheld int) {
+	if p := u.find(kindMore); p != nil && u.now.Sub(p.OpenedAt) < time.Hour {
+		return
+	}
+	summary := fmt.Sprintf("there are more problems than the %d that are announced in an hour: %s so far", openingsMax, wording.Plural(withheld, "other"))
+	u.open(&ops.Incident{ProblemReport: trigger.ProblemReport{ID: kindMore, Kind: kindMore, Count: withheld, Summary: summary}})
+}
+
+// noteAbsence clears an open problem once it has been absent for long enough.
+func (u *update) noteAbsence(p *trigger.AnnouncedProblem) {
+	p.GoneAt = cmp.Or(p.GoneAt, u.now)
+	if u.now.Sub(p.GoneAt) >= p.ClearAfter {
+		p.ClearedAt = u.now
+		u.emit(trigger.KindProblemCleared, p.Problem)
+	}
+}
+
+func (u *update) emit(kind tracker.Kind, problem trigger.ProblemReport) {
+	u.Pending = append(u.Pending, trigger.Event{
+		TenantID: u.tenantID, Source: trigger.SourceCustom, Problem: &problem, Requires: trigger.InfoOf(kind).Requires(),
+		BoardEvent: tracker.BoardEvent{
+			EID: fmt.Sprintf("%s%s:%d", trigger.ReportPrefix(kind), problem.ID, u.now.UnixMilli()), Kind: kind, At: u.now,
+			Actor: tracker.Actor{Kind: tracker.ActorSystem, ID: trigger.ProblemActor},
+		},
+	})
+}

@@ -1,0 +1,314 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	// statusUnauthorized is HTTP's 401.
+	statusUnauthorized = 401
+	// breakerRuns is how many failed runs open a bot's circuit breaker.
+	breakerRuns = 10
+	// hiddenMax is for how many incidents a row is read when the check no longer finds them.
+	hiddenMax = 100
+)
+
+// Incident is what one alert reports: the troubles of a tenant that have the same cause (W30, alerts).
+type Incident struct {
+	trigger.ProblemReport
+	// CauseID is that of its failed or unconfirmed effects, and Effect the id of one of its effects.
+	CauseID, Effect string
+	// Ongoing is set for a lasting condition, such as a pause. FailedAt is the latest failure, if that is known.
+	Ongoing  bool
+	FailedAt time.Time
+	// Secondary is set if it is no reason for an alert, but shows that an announced incident has not ended.
+	Secondary bool
+}
+
+// Incidents returns the troubles of Check that need an operator, by incident and the worst first. open has the
+// incidents that were announced and not cleared, the oldest first.
+func (c *Health) Incidents(ctx context.Context, tenantID string, open []trigger.AnnouncedProblem) ([]Incident, error) {
+	h := c.newHealth()
+	h.evidence = newEvidence()
+	if err := h.run(ctx, tenantID); err != nil {
+		return nil, err
+	}
+	sortTroubles(h.out.Troubles)
+	var list []Incident
+	for i := range h.out.Troubles {
+		t := &h.out.Troubles[i]
+		id := incidentID(t, h.evidence.waits[t.Effect])
+		if id == "" {
+			continue
+		}
+		next := h.incidentOf(id, t)
+		if n := slices.IndexFunc(list, func(o Incident) bool { return o.ID == id }); n >= 0 {
+			list[n].merge(&next)
+		} else {
+			list = append(list, next)
+		}
+	}
+	return h.addHidden(ctx, tenantID, list, open)
+}
+
+// incidentID says which troubles are problems, and which of them belong together. It returns "" for a trouble
+// that causes no alert. A kind that it does not name is a problem unless its severity is info.
+func incidentID(t *Trouble, wait wording.WaitCode) string {
+	id := func(parts ...string) string {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", t.Tenant, t.owner(), parts))
+		return hex.EncodeToString(sum[:8])
+	}
+	// A bot or tracker that is down shows as several troubles, which replace each other.
+	unavailable := id("unavailable")
+	switch t.Kind {
+	case TroubleNoReplica, TroubleLog, TroubleUnlogged: // an alert could only arrive after their end
+		return ""
+	case TroubleRetrying, TroubleHook:
+		return unavailable
+	case TroubleFailed, TroubleReconcile:
+		if t.Hook != "" && t.Status == statusUnauthorized {
+			return unavailable
+		}
+		return id(t.CauseID)
+	case TroublePaused:
+		switch {
+		case t.Bot == "": // it pauses the alerts too
+			return ""
+		case t.Until != nil:
+			return unavailable
+		}
+		return id(string(t.Kind))
+	case TroubleWaiting:
+		switch {
+		case wait == wording.WaitRunnerAbsent:
+			return id(string(wait), t.Cause) // which names the runner
+		case t.Severity != SeverityInfo:
+			return unavailable
+		case slices.Contains(runnerWaits, wait), slices.Contains(stoppedWaits, wait):
+			return id(string(wait), t.Repository)
+		}
+	case TroubleOutbox:
+		return id(string(t.Kind), alike(t.Cause))
+	}
+	if t.Severity == SeverityInfo {
+		return ""
+	}
+	return id(string(t.Kind), t.Repository)
+}
+
+// These waits are problems: no runner would fetch the launch, or the bot has stopped working for now.
+var (
+	runnerWaits  = []wording.WaitCode{wording.WaitNoWorker, wording.WaitPerson, wording.WaitNoPerson, wording.WaitRepository}
+	stoppedWaits = []wording.WaitCode{wording.WaitNoRepository, wording.WaitBadRepository, wording.WaitDeferred, wording.WaitBudget}
+)
+
+func (h *health) incidentOf(id string, t *Trouble) Incident {
+	in := Incident{Effect: t.Effect, Secondary: h.isSecondary(t)}
+	count := t.Count
+	cause := t.Cause
+	switch t.Kind {
+	case TroubleFailed, TroubleReconcile:
+		latest := h.evidence.failures[t.CauseID]
+		in.CauseID = t.CauseID
+		in.FailedAt = latest.At
+		cause = latest.Text()
+		if t.Reason == trigger.ReasonPoison && t.Subscription != "" {
+			cause = t.owner() + ": " + cause
+		}
+	case TroubleWebhook, TroublePayload:
+		in.FailedAt = *t.Since
+	case TroubleOutbox: // its documents have no time
+	case TroublePaused:
+		waiting := h.evidence.backlogs[t.owner()]
+		count = waiting.count
+		in.Effect = waiting.effect
+		in.Ongoing = !in.Secondary
+	default:
+		in.Ongoing = !in.Secondary
+	}
+	summary := strings.Join(strings.Fields(t.Title()+wording.Colon(cause)), " ")
+	in.ProblemReport = trigger.ProblemReport{ID: id, Kind: string(t.Kind), Count: max(count, 1), Summary: tracker.ClipWithin(summary, tracker.TextMaxBytes)}
+	return in
+}
+
+// merge adds another trouble of the incident. The first that is not secondary describes it.
+func (in *Incident) merge(other *Incident) {
+	count := in.Count + other.Count
+	if in.Secondary && !other.Secondary {
+		*in = *other
+	}
+	in.Count = count
+	in.Ongoing = in.Ongoing || other.Ongoing
+	if other.FailedAt.After(in.FailedAt) {
+		in.FailedAt = other.FailedAt
+	}
+}
+
+// isSecondary reports whether a trouble concerns only alerts, may be over in a moment, or follows from another.
+func (h *health) isSecondary(t *Trouble) bool {
+	wait := h.evidence.waits[t.Effect]
+	breakerOpen := t.Kind == TroublePaused && t.Until != nil
+	delaysRows := breakerOpen || t.Kind == TroubleRetrying || t.Kind == TroubleWaiting
+	switch {
+	case t.Kind == TroubleFailed, t.Kind == TroubleReconcile:
+		_, found := h.evidence.failures[t.CauseID]
+		return !found
+	case t.Kind == TroubleSubscriptionFails:
+		return h.ownerHas(t, func(o *Trouble) bool { return o.Reason == trigger.ReasonPoison })
+	case !delaysRows, wait == wording.WaitRunnerAbsent:
+		return false
+	case h.evidence.backlogs[t.owner()].count == 0:
+		return true
+	case t.Severity == SeverityCritical: // any backlog looks so after a resume or a restart
+		return true
+	case t.Severity == SeverityInfo:
+		isAbsent := func(o *Trouble) bool { return h.evidence.waits[o.Effect] == wording.WaitRunnerAbsent }
+		return slices.Contains(runnerWaits, wait) && h.ownerHas(t, isAbsent)
+	case breakerOpen && h.now.Sub(*t.Since) <= healthPatience:
+		return true
+	}
+	return h.ownerHas(t, func(o *Trouble) bool { return h.explainsDelay(o, t) })
+}
+
+// ownerHas reports whether a trouble of the same bot, trigger or connection meets a condition.
+func (h *health) ownerHas(t *Trouble, meets func(*Trouble) bool) bool {
+	return slices.ContainsFunc(h.out.Troubles, func(o Trouble) bool { return o.owner() == t.owner() && meets(&o) })
+}
+
+// explainsDelay reports whether recent failed rows show why the other rows of their bot are delayed.
+func (h *health) explainsDelay(failed, delay *Trouble) bool {
+	recent := h.now.Sub(h.evidence.failures[failed.CauseID].At) < 2*failingFor
+	openedBreaker := failed.Reason == trigger.ReasonRunFailed && failed.Count >= breakerRuns && delay.Kind == TroublePaused
+	return recent && (failed.Reason == trigger.ReasonExhausted || openedBreaker)
+}
+
+// addHidden adds the open incidents that the check has missed, although their row shows that they continue.
+func (h *health) addHidden(ctx context.Context, tenantID string, list []Incident, open []trigger.AnnouncedProblem) ([]Incident, error) {
+	missing := slices.DeleteFunc(slices.Clone(open), func(p trigger.AnnouncedProblem) bool {
+		return p.Effect == "" || slices.ContainsFunc(list, func(in Incident) bool { return in.ID == p.Problem.ID })
+	})
+	missing = missing[max(0, len(missing)-hiddenMax):]
+	if len(missing) == 0 {
+		return list, nil
+	}
+	var ids []string
+	for i := range missing {
+		ids = append(ids, missing[i].Effect)
+	}
+	rows, err := h.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, IDs: ids}.Select(trigger.ViewSummary))
+	if err != nil {
+		return nil, fmt.Errorf("read the rows of open problems: %w", err)
+	}
+	for _, p := range missing {
+		if slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.ID == p.Effect && h.continues(&row, p.Problem.ID) }) {
+			list = append(list, Incident{ProblemReport: p.Problem, Secondary: true})
+		}
+	}
+	return list, nil
+}
+
+// continues reports whether an incident's row is behind a pause, is being retried at this moment, has run out of
+// retries, or still has its cause and is older than the rows that the check reads.
+func (h *health) continues(row *trigger.Effect, id string) bool {
+	switch row.State {
+	case trigger.StatePending:
+		return trigger.CoveredBy(h.pauses)(row.TenantID, row.Lane)
+	case trigger.StateClaimed:
+		return !row.FailingSince.IsZero()
+	case trigger.StateFailed, trigger.StateReconcile:
+		cause, _ := causeOf(row)
+		cause.add(row, 1)
+		return row.Reason == trigger.ReasonExhausted || incidentID(new(troubleOf(row.TenantID, &cause)), "") == id
+	}
+	return false
+}
+
+// evidence has what a health check has seen in the rows, beyond what its troubles say. It leaves out the failures
+// and the backlog of alerts, so that an alert never causes another. A nil evidence records nothing.
+type evidence struct {
+	failures map[string]trigger.AttemptError // the latest, by the cause's id
+	backlogs map[string]backlog              // by Trouble.owner
+	waits    map[string]wording.WaitCode     // by the row's id
+}
+
+// backlog has the number of pending rows, and the id of the newest.
+type backlog struct {
+	count  int
+	effect string
+}
+
+func newEvidence() *evidence {
+	return &evidence{failures: map[string]trigger.AttemptError{}, backlogs: map[string]backlog{}, waits: map[string]wording.WaitCode{}}
+}
+
+func (e *evidence) addFailure(cause *EffectCause, row *trigger.Effect) {
+	if e == nil || trigger.IsProblemEvent(row.Event.Kind) {
+		return
+	}
+	// UpdatedAt also changes without a failure, as when a later run makes the row good.
+	at := wording.LastError(row.Errors).At
+	if steps := row.LatestRun().Steps; row.RunFailed() && len(steps) > 0 {
+		at = steps[len(steps)-1].At
+	}
+	if at = cmp.Or(at, row.UpdatedAt); !at.Before(e.failures[cause.ID].At) {
+		e.failures[cause.ID] = trigger.AttemptError{At: at, Message: cause.Error, Said: cause.Said}
+	}
+}
+
+func (e *evidence) addPending(rows []trigger.Effect) {
+	if e == nil {
+		return
+	}
+	for i := range rows {
+		if row := &rows[i]; !trigger.IsProblemEvent(row.Event.Kind) {
+			t := lateTrouble(row.TenantID, row, wording.Wait{}, "")
+			have := e.backlogs[t.owner()]
+			e.backlogs[t.owner()] = backlog{count: have.count + 1, effect: max(have.effect, row.ID)}
+		}
+	}
+}
+
+func (e *evidence) addWait(row *trigger.Effect, code wording.WaitCode) {
+	if e != nil {
+		e.waits[row.ID] = code
+	}
+}
+
+// AddTroubles completes a tenant's causes with the troubles of Check that the inbox does not list one by one.
+func (c *Health) AddTroubles(ctx context.Context, tenantID string, list *CauseList) error {
+	h := c.newHealth()
+	h.besideInbox = true
+	if err := h.run(ctx, tenantID); err != nil {
+		return err
+	}
+	for _, t := range h.out.Troubles {
+		holds := func(c EffectCause) bool { return c.Subscription == t.Subscription && c.PausedBy != "" }
+		switch t.Kind {
+		case TroubleHook, TroubleWebhook, TroublePayload:
+			list.Hooks = append(list.Hooks, t)
+		case TroubleRetrying, TroubleWaiting:
+			list.Late = append(list.Late, t)
+		case TroubleStranded:
+			list.Stranded = append(list.Stranded, t)
+		case TroubleOutbox:
+			list.Outbox = append(list.Outbox, t)
+		default:
+			listed := t.Kind == TroubleSubscriptionPaused && slices.ContainsFunc(list.Causes, holds)
+			if !listed && incidentID(&t, "") != "" {
+				list.Other = append(list.Other, t)
+			}
+		}
+	}
+	return nil
+}

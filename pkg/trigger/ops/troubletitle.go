@@ -1,0 +1,105 @@
+package ops
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Title says what is wrong, without the cause, such as "3 launches of billing failed".
+func (t *Trouble) Title() string {
+	least := ""
+	if t.AtLeast {
+		least = "at least "
+	}
+	of := func(thing string) string { return least + wording.Plural(t.Count, thing) }
+	launches := least + wording.Effects(t.Count, t.Bot, t.Subscription, t.Projection, t.Hook)
+	switch t.Kind {
+	case TroubleNoReplica:
+		return "no server is running, so nothing is launched"
+	case TroubleSecret:
+		return of("secret") + " of bots and connections can't be decrypted"
+	case TroubleReference:
+		return t.owner() + " refers to something deleted"
+	case TroubleLog:
+		if t.Count == 0 {
+			return "the tenant can't be read"
+		}
+		return of("event") + " not processed"
+	case TroubleUnlogged:
+		return of("event") + " not in the log yet"
+	case TroubleFailed:
+		switch {
+		case t.Reason == trigger.ReasonPoison:
+			return of("event") + " could not be processed"
+		case t.Webhooks:
+			return of("webhook") + " of the connection " + t.Hook + " not applied"
+		case t.Hook != "":
+			return of("change") + " not written back by the connection " + t.Hook
+		}
+		return launches + " failed"
+	case TroubleReconcile:
+		return launches + " unconfirmed: the bot may have started"
+	case TroubleNeedsInput:
+		return of("run") + " of " + t.Bot + " waiting for input"
+	case TroubleBudget:
+		return "the daily budget of " + t.Bot + " has no effect"
+	case TroubleStranded:
+		return "work is stranded on " + t.Instance + " in " + t.Dir
+	case TroubleHook:
+		if t.Socket {
+			return "the connection " + t.Hook + " can't receive events from Slack"
+		}
+		return "the connection " + t.Hook + " can't sync with its tracker"
+	case TroubleWebhook:
+		return "the connection " + t.Hook + " rejected the latest webhook"
+	case TroubleOutbox:
+		return of("document") + " in event_outbox rejected, such as _id " + t.Document
+	case TroublePayload:
+		return "the connection " + t.Hook + " left out the payload of a webhook"
+	case TroubleSubscriptionFails:
+		return "trigger " + t.Subscription + " can't be evaluated"
+	case TroubleSubscriptionPaused:
+		if t.Count > 0 {
+			return "trigger " + t.Subscription + " is paused, and " + of("launch") + " held"
+		}
+		return "trigger " + t.Subscription + " is paused"
+	case TroubleHeld:
+		return fmt.Sprintf("%s of trigger %s held: %s", of("launch"), t.Subscription, wording.Hold(t.Reason).Text)
+	case TroubleBlockerCycle:
+		return "blockers form a cycle, so launches wait forever"
+	case TroubleRetrying:
+		return launches + " failing, and will be retried"
+	case TroubleWaiting:
+		if t.owner() == "" {
+			return of("event") + " waiting"
+		}
+		return launches + " waiting"
+	case TroublePaused:
+		switch {
+		case t.Tenant == "":
+			return "all launches are paused"
+		case t.Bot == "":
+			return "the tenant's launches are paused"
+		}
+		return "launches of " + t.Bot + " are paused"
+	}
+	return cmp.Or(string(t.Kind), "problem")
+}
+
+// owner names the resource that the trouble is about, such as "bot billing"; "" if there is none.
+func (t *Trouble) owner() string {
+	switch {
+	case t.Hook != "":
+		return "connection " + t.Hook
+	case t.Projection != "":
+		return "projection " + t.Projection
+	case t.Subscription != "":
+		return "trigger " + t.Subscription
+	case t.Bot != "":
+		return "bot " + t.Bot
+	}
+	return ""
+}
