@@ -74,6 +74,12 @@ type Info struct {
 	Pulls bool
 	// Trash is set if a deleted issue can be restored.
 	Trash bool
+	// OneAssignee is set if an issue can't have several.
+	OneAssignee bool
+	// DisplayNames is set if people may be known by their full names instead of logins.
+	DisplayNames bool
+	// SilentDue is set if changing a due date sends no webhook.
+	SilentDue bool
 	// StatusIsLabel is set if an issue is opened and closed independently of its status. A closed issue
 	// is then in the hook's closed column, and an open one without a status in its open column.
 	StatusIsLabel bool

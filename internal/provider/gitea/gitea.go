@@ -34,7 +34,7 @@ var _ provider.Tracker = Gitea
 func (p Provider) Info() provider.Info {
 	info := provider.Info{
 		Name: string(p), Title: "Gitea", TokenEnvs: []string{"GITEA_TOKEN", "FORGEJO_TOKEN"},
-		Pulls: true, StatusIsLabel: true, Outsiders: provider.OutsiderRights{ChooseColumn: true},
+		Pulls: true, StatusIsLabel: true, SilentDue: true, Outsiders: provider.OutsiderRights{ChooseColumn: true},
 		Forge: provider.ForgeInfo{Probe: probe, Dir: "." + string(p) + "/", SubPaths: true},
 	}
 	if p == Forgejo {

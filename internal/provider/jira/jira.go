@@ -41,7 +41,7 @@ var _ provider.Translator = Provider{}
 // Info implements provider.Provider.
 func (Provider) Info() provider.Info {
 	return provider.Info{
-		Name: "jira", Title: "Jira", Accepted: http.StatusOK, Keys: true,
+		Name: "jira", Title: "Jira", Accepted: http.StatusOK, Keys: true, OneAssignee: true, DisplayNames: true,
 		Outsiders: provider.OutsiderRights{ChooseColumn: true, ChangeOthers: true},
 	}
 }

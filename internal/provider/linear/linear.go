@@ -29,7 +29,7 @@ var _ provider.Tracker = Provider{}
 func (Provider) Info() provider.Info {
 	return provider.Info{
 		Name: "linear", Title: "Linear", TokenEnvs: []string{"LINEAR_TOKEN"},
-		Server: site, Accepted: http.StatusOK, Keys: true, Trash: true,
+		Server: site, Accepted: http.StatusOK, Keys: true, Trash: true, OneAssignee: true,
 		Outsiders: provider.OutsiderRights{ChooseColumn: true, ChangeOthers: true},
 	}
 }

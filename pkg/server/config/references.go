@@ -33,6 +33,8 @@ type References struct {
 	// PlannedHooks and storedHooks are the same for hooks.
 	PlannedHooks []trigger.Hook
 	storedHooks  func() ([]trigger.Hook, error)
+	// hookState reads a state of one of the tenant's hooks.
+	hookState func(id string) (*trigger.HookState, error)
 	// noLinkIndex, noBlockerIndex and noQueueIndex are set if the store lacks that interface.
 	noLinkIndex, noBlockerIndex, noQueueIndex bool
 	noConnectedHooks                          bool
@@ -54,11 +56,12 @@ func ReadReferences(ctx context.Context, tables trigger.Tables, tenantID string)
 		return subs
 	})
 	hooks := sync.OnceValues(func() ([]trigger.Hook, error) { return tables.Hooks().List(ctx, tenantID) })
+	hookState := func(id string) (*trigger.HookState, error) { return trigger.HookStateOf(ctx, tables, tenantID, id) }
 	_, connected := tables.(trigger.ConnectedHooks)
 	_, links := tables.(trigger.LinkIndex)
 	_, blockers := tables.(trigger.BlockerIndex)
 	_, queues := tables.(trigger.QueueIndex)
-	return &References{Boards: ByName(boards), Bots: ByName(bots), Projections: projections, stored: stored, storedHooks: hooks, noConnectedHooks: !connected, noLinkIndex: !links, noBlockerIndex: !blockers, noQueueIndex: !queues}, err
+	return &References{Boards: ByName(boards), Bots: ByName(bots), Projections: projections, stored: stored, storedHooks: hooks, hookState: hookState, noConnectedHooks: !connected, noLinkIndex: !links, noBlockerIndex: !blockers, noQueueIndex: !queues}, err
 }
 
 // ByName returns a map of resources by name.

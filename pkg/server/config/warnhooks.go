@@ -57,7 +57,7 @@ func emitter(kind tracker.Kind) (emits func(*trigger.Hook) bool, needs string) {
 	case slices.Contains(tracker.NoticeKinds(), kind):
 		return func(h *trigger.Hook) bool { return h.IsGitHub() }, "a connection to GitHub. On Gitea and Forgejo, use the kinds pull_request.*"
 	case kind == tracker.KindMerged:
-		return func(h *trigger.Hook) bool { return h.LinkPullRequests }, "a connection with link_pull_requests"
+		return linksPulls, "a connection with link_pull_requests"
 	case kind == tracker.KindChecksFailed, kind == tracker.KindConflicted:
 		return func(h *trigger.Hook) bool { return reportsFeedback(h) && h.HasToken() }, linking + " and a token"
 	case slices.Contains(tracker.PullKinds(), kind):
@@ -65,6 +65,9 @@ func emitter(kind tracker.Kind) (emits func(*trigger.Hook) bool, needs string) {
 	}
 	return nil, ""
 }
+
+// linksPulls reports whether a hook links pull requests. Jira's webhooks have none.
+func linksPulls(h *trigger.Hook) bool { return h.LinkPullRequests && hasAPI(h) }
 
 func reportsFeedback(h *trigger.Hook) bool { return h.LinkPullRequests && hasFeedback(h) }
 

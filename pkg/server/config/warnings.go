@@ -51,6 +51,9 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	if s.On.BoardID != "" && s.Do != nil && !s.EditsCard() && slices.ContainsFunc(s.On.Kinds, trigger.IsCustomKind) {
 		w.add("on.board", "a custom event without a card is on no board, and does not fire this trigger: to choose the new card's board, use do.create.board")
 	}
+	if slices.Equal(s.On.Kinds, []tracker.Kind{trigger.KindBotPaused}) && (s.On.BoardID != "" || match.Stored(s).AboutCards()) {
+		w.add("on.kinds", "never fires: %s has no card, so the trigger can't have on.board or a condition on a card", trigger.KindBotPaused)
+	}
 	if text := cron.DaysWarning(s.On.Schedule); text != "" {
 		w.add("on.schedule", "%s", text)
 	}
@@ -61,6 +64,8 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	r.warnOfWhen(&w, s)
 	r.warnOfLoops(&w, s)
 	r.warnOfActionComments(&w, s)
+	r.warnOfTrackers(&w, s)
+	r.warnOfVariables(&w, s)
 	r.warnOfRivals(&w, s)
 	r.warnOfOutsiders(&w, s)
 	r.warnOfMissingBlockers(&w, s)
@@ -72,7 +77,7 @@ var loginForm = lazyregexp.MustCompile(`^[\w-]+(\[bot\])?$`)
 
 func (r *References) warnOfPeople(w *warnings, s *trigger.Subscription) {
 	for i, who := range s.If.Assignees {
-		if !loginForm.MatchString(tracker.ParsePerson(who)) {
+		if !loginForm.MatchString(tracker.ParsePerson(who)) && !r.hasDisplayNames(s) {
 			w.add(fmt.Sprintf("if.assignees[%d]", i), "%q is not a login, so it never matches an issue on GitHub: give each person's login, such as octocat", who)
 		}
 	}
@@ -80,7 +85,7 @@ func (r *References) warnOfPeople(w *warnings, s *trigger.Subscription) {
 		switch field := fmt.Sprintf("on.actors[%d]", i); {
 		case r.Bots[who] != nil:
 			w.add(field, "%q matches only a person with this name: for the bot, write %s%s", who, botActor, who)
-		case strings.ContainsAny(who, " ,;/*") && !strings.HasPrefix(who, "token:"):
+		case strings.ContainsAny(who, " ,;/*") && !strings.HasPrefix(who, "token:") && !r.hasDisplayNames(s):
 			w.add(field, "%q is not a login or an email address, so it matches only an API token with this name: teams, patterns and full names are not supported", who)
 		}
 	}

@@ -1,0 +1,153 @@
+package config
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/exprtext"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// These patterns search the result of exprtext.Code.
+var (
+	variablePath = lazyregexp.MustCompile(`(\bhas\(|\.)?\b((?:card|event|actor|run)(?:\.\w+)+)`)
+	dueBefore    = lazyregexp.MustCompile(`\bcard\.due<|>=?card\.due\b`)
+	dueIsSet     = lazyregexp.MustCompile(`(has|size)\(card\.due\)|\bcard\.due(!=|==|>|\.size)|(!=|==|<=?)card\.due\b`)
+)
+
+// variableUse is a variable in one of a subscription's expressions.
+type variableUse struct {
+	field, path string
+	// tested is set if it is the argument of has.
+	tested bool
+}
+
+// within reports whether the use is of a variable, or of one of its fields.
+func (u variableUse) within(variable string) bool { return strings.HasPrefix(u.path+".", variable+".") }
+
+func variableUses(s *trigger.Subscription) (uses []variableUse) {
+	add := func(field string, sources ...string) {
+		for _, source := range sources {
+			for _, m := range variablePath.FindAllStringSubmatch(exprtext.Code(source), -1) {
+				if m[1] != "." { // otherwise it is a key in event.data
+					uses = append(uses, variableUse{field: field, path: m[2], tested: m[1] != ""})
+				}
+			}
+		}
+	}
+	addArgs := func(field string, args map[string]string) {
+		for _, name := range slices.Sorted(maps.Keys(args)) {
+			add(match.FieldPath(field, name), exprtext.All(args[name])...)
+		}
+	}
+	add("when", s.When)
+	addArgs("args", s.Args)
+	addArgs("vars", s.Vars) //nolint:staticcheck // released files have them
+	for path, a := range s.Actions() {
+		for field, text := range a.Texts() {
+			add(path+"."+field, exprtext.All(*text)...)
+		}
+	}
+	return uses
+}
+
+// emptyVariable is a variable that has no value for a subscription. why completes "which is empty".
+type emptyVariable struct{ name, why string }
+
+// warnOfVariables warns of variables that are empty for the subscription's events or cards, unless it
+// tests them with has.
+func (r *References) warnOfVariables(w *warnings, s *trigger.Subscription) {
+	uses := variableUses(s)
+	if len(uses) == 0 {
+		return
+	}
+	for _, v := range slices.Concat(emptyForKinds(s), r.emptyForBoard(s)) {
+		first := slices.IndexFunc(uses, func(u variableUse) bool { return u.within(v.name) })
+		tested := slices.ContainsFunc(uses, func(u variableUse) bool { return u.tested && u.within(v.name) })
+		if first >= 0 && !tested {
+			w.add(uses[first].field, "reads %s, which is empty %s", v.name, v.why)
+		}
+	}
+	if code := exprtext.Code(s.When); dueBefore.MatchString(code) && !dueIsSet.MatchString(code) {
+		w.add("when", "also holds for cards without a due date, because an empty card.due sorts first: begin with has(card.due) &&")
+	}
+}
+
+func oneOf(kinds ...tracker.Kind) func(tracker.Kind) bool {
+	return func(k tracker.Kind) bool { return slices.Contains(kinds, k) }
+}
+
+func hasNotice(k tracker.Kind) bool {
+	return slices.Contains(tracker.NoticeKinds(), k) || strings.HasPrefix(string(k), "pull_request.")
+}
+
+// emptyForKinds returns the variables that none of the subscription's kinds of events has.
+func emptyForKinds(s *trigger.Subscription) (empty []emptyVariable) {
+	kinds := match.KindsOf(s)
+	if len(kinds) == 0 { // a comment can't make conditions true
+		kinds = slices.DeleteFunc(tracker.Kinds(), oneOf(tracker.KindCommented))
+	}
+	need := func(has func(tracker.Kind) bool, why string, names ...string) {
+		if slices.ContainsFunc(kinds, has) {
+			return
+		}
+		for _, name := range names {
+			empty = append(empty, emptyVariable{name, "for this trigger's events: " + why})
+		}
+	}
+	changesCard := func(k tracker.Kind) bool { return trigger.HasCard(k) && k != tracker.KindCreated }
+	byPerson := func(k tracker.Kind) bool { return trigger.HasCard(k) || trigger.IsCustomKind(k) }
+	mayHaveCard := func(k tracker.Kind) bool {
+		if k == trigger.KindScheduleDue {
+			return s.On.BoardID != "" && !s.Digest
+		}
+		return k != trigger.KindBotPaused && !slices.Contains(trigger.ProblemKinds(), k)
+	}
+	need(oneOf(tracker.KindCommented), "only card.commented has it", "event.comment", "event.command")
+	need(oneOf(tracker.KindMoved, tracker.KindDeleted), "only a move has it", "event.from")
+	need(oneOf(tracker.KindMoved, tracker.KindCreated), "for the card's column, use card.column", "event.to")
+	need(oneOf(tracker.KindLabeled, tracker.KindUnlabeled, tracker.KindAssigned, tracker.KindUnassigned),
+		"for what the card has, use card.labels or card.assignees", "event.added", "event.removed")
+	need(changesCard, "only a change of an existing card has it", "event.before")
+	need(hasNotice, "only the kinds pull_request.* and github.* have it", "event.notice")
+	need(trigger.IsEffectEvent, "only the kinds effect.* and run.* have it", "event.effect")
+	need(oneOf(trigger.ProblemKinds()...), "only the kinds triggerd.problem_* have it", "event.problem")
+	need(byPerson, "triggerd itself causes them", "actor.login", "actor.name")
+	need(mayHaveCard, "they have no card", "card", "event.card")
+	if s.Do != nil {
+		need(trigger.IsEffectEvent, "only then and the kinds run.* have it", "run")
+	}
+	return empty
+}
+
+// emptyForBoard returns the variables that the connections of the subscription's board don't supply.
+func (r *References) emptyForBoard(s *trigger.Subscription) (empty []emptyVariable) {
+	trackers, known := r.trackersOf(s.On.BoardID)
+	if !known {
+		return nil
+	}
+	add := func(name, why string) { empty = append(empty, emptyVariable{name, why}) }
+	hooks, _ := r.hooksOf(s.On.BoardID)
+	linked := slices.ContainsFunc(hooks, linksPulls)
+	if !linked && !slices.ContainsFunc(s.On.Kinds, hasNotice) { // warnOfHooks covers those kinds
+		add("card.open_pull_requests", "without a connection that links pull requests (link_pull_requests)")
+	}
+	if len(trackers) == 0 {
+		add("card.external", "for local cards, and "+scopeOf(s)+" has no tracker: use card.number or card.url")
+		if !linked {
+			add("event.comment.url", "for local comments: use card.url")
+		}
+		return empty
+	}
+	if !slices.ContainsFunc(trackers, func(t boardTracker) bool { return t.PullRequests }) {
+		add("card.external.pull_request", "for all cards: only a connection to GitHub with pull_requests: true gives pull requests cards")
+	}
+	if kinds := match.KindsOf(s); len(kinds) == 0 || slices.ContainsFunc(kinds, trigger.HasCard) {
+		add("actor.name", "for people on "+trackers[0].Title()+": use actor.login")
+	}
+	return empty
+}

@@ -1,0 +1,110 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// cardChange is a field of a subscription that changes the card.
+type cardChange struct {
+	field string
+	// option is the field of a connection's writes that takes the change to the issue, and setting its value.
+	option, setting string
+}
+
+func cardChanges(s *trigger.Subscription, writes trigger.HookWrites) (changes []cardChange) {
+	add := func(field string, used bool, option, setting string) {
+		if used {
+			changes = append(changes, cardChange{field, option, setting})
+		}
+	}
+	for path, a := range s.Actions() {
+		add(path+".move", a.Move != "", "moves", writes.Moves)
+		add(path+".add_labels", len(a.AddLabels) > 0, "labels", writes.Labels)
+		add(path+".remove_labels", len(a.RemoveLabels) > 0, "labels", writes.Labels)
+		add(path+".assign", len(a.Assign) > 0, "assignees", writes.Assignees)
+		add(path+".unassign", len(a.Unassign) > 0, "assignees", writes.Assignees)
+		add(path+".comment", a.Comment != "", "comments", writes.Comments)
+	}
+	add("to_column", s.ToColumn != "", "moves", writes.Moves)
+	add("consume", len(s.Consume) > 0, "labels", writes.Labels)
+	return changes
+}
+
+// warnOfWrites warns of changes that a subscription makes to a card, and that its issue does not get.
+func (r *References) warnOfWrites(w *warnings, s *trigger.Subscription, t boardTracker) {
+	warnOfUnwritten(w, s, t)
+	for path, a := range s.Actions() {
+		if a.Due != "" && !t.IsGitHub() {
+			w.add(path+".due", "is skipped for issues on %s, whose due date is read-only in triggerd", t.Title())
+		}
+		if t.HasToken() {
+			r.warnOfMove(w, path+".move", a.Move, t)
+			warnOfAssignees(w, path+".assign", a.Assign, t)
+		}
+	}
+	if t.HasToken() {
+		r.warnOfMove(w, "to_column", s.ToColumn, t)
+	}
+}
+
+// warnOfUnwritten gives one warning for each reason for which the connection does not write a change.
+func warnOfUnwritten(w *warnings, s *trigger.Subscription, t boardTracker) {
+	var reasons []string
+	fields := make(map[string][]string)
+	for _, c := range cardChanges(s, t.Writes) {
+		why := t.withoutAPI()
+		if why == "" && c.setting == trigger.Off {
+			why = fmt.Sprintf("the connection %s has writes.%s: off", t.Name(), c.option)
+		}
+		if why != "" && fields[why] == nil {
+			reasons = append(reasons, why)
+		}
+		fields[why] = append(fields[why], c.field)
+	}
+	for _, why := range reasons {
+		more := ""
+		if others := fields[why][1:]; len(others) > 0 {
+			more = ". The same applies to " + strings.Join(others, ", ")
+		}
+		w.add(fields[why][0], "changes only the card, and never reaches the issue on %s: %s%s", t.Title(), why, more)
+	}
+}
+
+// warnOfMove warns of a move to a column that the tracker can't show.
+func (r *References) warnOfMove(w *warnings, field, columnID string, t boardTracker) {
+	board := r.Board(t.BoardID)
+	if board == nil || board.Column(columnID) == nil || columnID == t.Columns.Closed {
+		return
+	}
+	column := board.Column(columnID)
+	if hasStatuses := t.info.Keys || t.Project != ""; !hasStatuses {
+		if column.Terminal {
+			w.add(field, "leaves the issue open on %s: only the column %s closes it", t.Title(), board.ColumnTitle(t.Columns.Closed))
+		}
+		return
+	}
+	state, err := r.hookState(trigger.HookFollowID(t.ID))
+	if err != nil || state.Follow == nil || len(state.Follow.Statuses) == 0 { // the first poll reads them
+		return
+	}
+	if !slices.ContainsFunc(state.Follow.Statuses, func(s trigger.HookStatus) bool { return s.Column == columnID }) {
+		w.add(field, "changes only the card: no status on %s stands for the column %s", t.Title(), column.Title())
+	}
+}
+
+// warnOfAssignees warns of people that the tracker can't assign.
+func warnOfAssignees(w *warnings, field string, people []string, t boardTracker) {
+	if t.info.OneAssignee && len(people) > 1 {
+		w.add(field, "names %d people, but an issue on %s has only one assignee", len(people), t.Title())
+	}
+	for _, who := range people {
+		if !match.HasExpression(who) && strings.ContainsAny(who, " ,;@/") {
+			w.add(field, "%q is not a login, so %s can't assign it: give each person's login, such as octocat", who, t.Title())
+		}
+	}
+}
