@@ -214,7 +214,7 @@ func (i *issue) snapshot(hook *trigger.Hook) provider.Issue {
 		Status: i.State.status(hook), Author: i.author(), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
 	}
 	out.Closed = out.Status.Terminal
-	if i.DueDate.Present {
+	if i.DueDate.Present || i.UpdatedAt.Equal(i.CreatedAt) { // a webhook may omit a field that is null
 		out.Due = new(duedate.OfTracker(i.DueDate.Value))
 	}
 	for _, l := range i.Labels.Nodes {

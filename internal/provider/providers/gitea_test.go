@@ -79,6 +79,8 @@ func (i giteaIssue) Label(name string)   { i.issue.Label(i.t, giteatest.Writer, 
 func (i giteaIssue) Move(status string)  { i.Label("status/" + status) }
 func (i giteaIssue) Comment(text string) { i.issue.Comment(i.t, giteatest.Writer, text) }
 
+func (i giteaIssue) SetDue(date string) { i.issue.SetDue(i.t, giteatest.Writer, date) }
+
 func (i giteaIssue) Clear(status string) { i.issue.Unlabel(i.t, giteatest.Writer, "status/"+status) }
 
 func (i giteaIssue) Close() { i.issue.Edit(i.t, giteatest.Writer, giteatest.Object{"state": "closed"}) }

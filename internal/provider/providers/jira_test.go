@@ -35,6 +35,7 @@ type jiraIssue struct {
 	id, title, status, created, updated string
 	labels                              []string
 	assignee                            jiraObject
+	due                                 *string
 }
 
 type jiraObject = map[string]any
@@ -83,7 +84,7 @@ func (i *jiraIssue) issue(all bool) jiraObject {
 	}
 	if all {
 		maps.Copy(fields, jiraObject{
-			"description": "Text", "labels": i.labels, "creator": i.user("alice"), "reporter": i.user("alice"), "created": i.created, "updated": i.updated,
+			"description": "Text", "duedate": i.due, "labels": i.labels, "creator": i.user("alice"), "reporter": i.user("alice"), "created": i.created, "updated": i.updated,
 		})
 	}
 	return jiraObject{"id": i.id, "key": "ENG-" + i.id, "fields": fields}
@@ -120,6 +121,15 @@ func (i *jiraIssue) Assign(name string) {
 	i.assignee = i.user(name)
 	to := cmp.Or(i.assignee["accountId"], i.assignee["key"])
 	i.change("jira:issue_updated", jiraObject{"field": "assignee", "to": to, "toString": i.assignee["displayName"]})
+}
+
+func (i *jiraIssue) SetDue(date string) {
+	was := i.due
+	i.due = nil
+	if date != "" {
+		i.due = &date
+	}
+	i.change("jira:issue_updated", jiraObject{"field": "duedate", "from": was, "to": i.due})
 }
 
 func (i *jiraIssue) Move(status string) {

@@ -23,6 +23,7 @@ type issue struct {
 	Assignees  []account   `json:"assignees"`
 	CreatedAt  time.Time   `json:"created_at"`
 	UpdatedAt  time.Time   `json:"updated_at"`
+	DueDate    *time.Time  `json:"due_date"`
 	Repository *repository `json:"repository"`
 	Pull       *merge      `json:"pull_request"`
 	Assets     []Asset     `json:"assets"`
@@ -153,6 +154,9 @@ func (s *standIn) edit(c *call) any {
 		i.Body = *body
 		i.UpdatedAt = c.now
 		c.send("issues", "edited", Object{"changes": Object{"body": Object{"from": was}}})
+	}
+	if slices.Contains(writers, c.by.Login) {
+		s.setDue(c)
 	}
 	if c.in.Assignees != nil && slices.Contains(writers, c.by.Login) && !s.assign(c, *c.in.Assignees) {
 		return failure(http.StatusInternalServerError)

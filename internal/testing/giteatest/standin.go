@@ -77,6 +77,8 @@ type call struct {
 		Config                     map[string]string
 		Permission                 string
 		Units                      map[string]string `json:"units_map"`
+		DueDate                    *time.Time        `json:"due_date"`
+		UnsetDueDate               bool              `json:"unset_due_date"`
 	}
 	// webhooks are sent before the response.
 	webhooks []*http.Request

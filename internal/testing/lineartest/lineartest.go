@@ -178,6 +178,11 @@ func (s *Server) update(issue, input Object) *Failure {
 		maps.Copy(entry, Object{"fromAssigneeId": from["assigneeId"], "toAssigneeId": id})
 		issue["assignee"] = find(s.users, "id", id)
 	}
+	if date, ok := input["dueDate"]; ok {
+		from["dueDate"] = issue["dueDate"]
+		maps.Copy(entry, Object{"fromDueDate": issue["dueDate"], "toDueDate": date})
+		issue["dueDate"] = date
+	}
 	if issue["updatedAt"] = now; now.Sub(issue["createdAt"].(time.Time)) > 3*time.Minute {
 		add(issue, "history", entry)
 	}
@@ -259,6 +264,15 @@ func (i *Issue) Label(name string) {
 // Assign sets the assignee, alice or bob.
 func (i *Issue) Assign(name string) {
 	i.locked(func() { i.update(Object{"assigneeId": "user-" + name}) })
+}
+
+// SetDue sets the due date. "" removes it.
+func (i *Issue) SetDue(date string) {
+	input := Object{"dueDate": date}
+	if date == "" {
+		input["dueDate"] = nil
+	}
+	i.locked(func() { i.update(input) })
 }
 
 // Move sets the status.

@@ -76,6 +76,7 @@ func Run(t *testing.T, newSubject func(*testing.T) Subject) {
 		"bad deliveries are rejected":    (*world).rejects,
 		"blockers, merges and deletions": (*world).relates,
 		"a person's unseen move wins":    (*world).yields,
+		"a due date follows the issue":   (*world).followsDue,
 		"events have their payloads":     (*world).carriesPayloads,
 	} {
 		t.Run(name, func(t *testing.T) {
