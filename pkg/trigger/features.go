@@ -52,6 +52,7 @@ var knownFeatures = map[string]bool{
 	featureLeave:           true,
 	featureLimits:          true,
 	featureLinks:           true,
+	featureMonthDays:       true,
 	featureOrder:           true,
 	featureOutsiders:       true,
 	featurePayloads:        true,
@@ -118,6 +119,7 @@ func (s *Subscription) features() (list []string) {
 	if s.Sweeps() || s.Schedule.Sweep.Active() {
 		list = append(list, featureSweeps)
 	}
+	list = append(list, s.dateFeatures()...)
 	if s.Waits() {
 		list = append(list, featureWaits)
 	}

@@ -65,6 +65,7 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 	f.checkFilters(s)
 	f.checkCommand(&s.On)
 	f.checkSchedule(s)
+	f.checkDue(s)
 	f.checkWaits(s)
 	f.checkDigest(s)
 	f.checkRounds(s)
