@@ -44,6 +44,7 @@ var knownFeatures = map[string]bool{
 	featureCardInArgs:      true,
 	featureCommands:        true,
 	featureComments:        true,
+	featureDue:             true,
 	featureEffects:         true,
 	FeatureEvents:          true,
 	featureExpressions:     true,
