@@ -23,29 +23,13 @@ const (
 )
 
 // reportAnswer is the answer to a bot's report about its run.
-type reportAnswer struct {
-	// Stop asks the bot to end the run: a person wants that, or nobody waits for it any more.
-	Stop bool `json:"stop"`
-	// Question is the run's open question.
-	Question string `json:"question,omitempty"`
-	// Deferred is set if an earlier report has deferred the run, so that each of its processes learns of that.
-	Deferred *reportDeferral `json:"deferred,omitempty"`
-	// Replies are those after the report's cursor.
-	Replies []trigger.Reply `json:"replies,omitempty"`
-	// Edit is the card's text, if a trusted person has changed it since the report's card_rev.
-	Edit *trigger.RunText `json:"edit,omitempty"`
-}
-
-type reportDeferral struct {
-	Until time.Time `json:"until"`
-	Text  string    `json:"text,omitempty"`
-}
+type reportAnswer = api.ReportResponse
 
 // answerEnded returns the response to a report about a run that has ended. row may be nil.
 func answerEnded(row *trigger.Effect, generation int) reportAnswer {
 	answer := reportAnswer{Stop: true}
 	if row != nil && row.Deferred() && row.Generation == generation+1 {
-		answer.Deferred = &reportDeferral{row.Run.Deferral.Until, row.Run.Text}
+		answer.Deferred = &api.ReportDeferral{Until: row.Run.Deferral.Until, Text: row.Run.Text}
 	}
 	return answer
 }

@@ -28,6 +28,7 @@ func operations(doc *huma.OpenAPI) (all []*huma.Operation) {
 func published() *huma.OpenAPI {
 	doc := New(Params{}).openapi
 	legacy.Describe(doc.Components.Schemas, operations(doc))
+	describeBotProtocol(doc)
 	return doc
 }
 
