@@ -304,6 +304,9 @@ func (p *Pages) botFormPage(c *call, data *botForm) *page {
 func (p *Pages) botNew(c *call) (*page, error) {
 	data := &botForm{New: true}
 	data.Kind = trigger.BotPull
+	if kind := trigger.BotKind(c.URL.Query().Get("kind")); botInputs[kind] != nil {
+		data.Kind = kind
+	}
 	if recipe := c.recipe(); recipe != nil {
 		data.Name = recipe.Name
 		data.BotSpec = recipe.Bot
