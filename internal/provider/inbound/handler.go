@@ -3,13 +3,10 @@
 package inbound
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"sync"
 	"time"
@@ -258,22 +255,18 @@ func (h *Handler) take(w http.ResponseWriter, r *http.Request, d *Request) (answ
 		d.Log = d.Log.With().Str("delivery", d.ID).Logger()
 	}
 	unsigned := d.Log.Sample(h.unsigned)
-	reserved := d.Keep
-	if r.ContentLength >= 0 {
-		reserved = min(reserved, r.ContentLength)
-	}
-	if reserved <= smallBody {
-		reserved = 0
-	}
-	if !h.bodies.TryAcquire(reserved) {
+	openErr := h.openSecrets(d)
+	body := &keptBody{keep: d.Keep, bodies: h.bodies}
+	defer body.release()
+	verifiers, err := body.read(w, r, d.Limit, func() []provider.Verifier { return h.verifiers(p, d) })
+	if errors.Is(err, errNoRoom) {
 		unsigned.Warn().Msg("hook: too many large deliveries at the same time")
 		return nil, errNotStored
 	}
-	defer h.bodies.Release(reserved)
-	verifiers, openErr := h.verifiers(p, d)
-	if d.Body, err = readBody(w, r, &d.Envelope, reserved, verifiers); err != nil {
+	if err != nil {
 		return nil, err
 	}
+	d.Body = body.kept.Bytes()
 	if mismatch := verify(verifiers); mismatch != nil {
 		if openErr != nil {
 			unsigned.Warn().Err(openErr).Msg("hook: the hook's secret could not be opened")
@@ -301,22 +294,29 @@ func (h *Handler) take(w http.ResponseWriter, r *http.Request, d *Request) (answ
 	return h.Receive(ctx, d)
 }
 
-// verifiers returns one for each secret with which a delivery can be signed: the hook's
+// openSecrets opens each secret with which a delivery can be signed: the hook's
 // secret, and the next one during a rotation. The error says which secrets can't be
-// opened; the others are returned all the same.
-func (h *Handler) verifiers(p provider.Provider, d *Request) (out []provider.Verifier, openErr error) {
+// opened; the others are used all the same.
+func (h *Handler) openSecrets(d *Request) (openErr error) {
 	for _, sealed := range []trigger.Sealed{d.Hook.Secret, d.Hook.NextSecret} {
-		if sealed == "" && out != nil {
+		if sealed == "" && d.secrets != nil {
 			continue
 		}
 		secret, err := h.Sealer.Open(d.Hook.Owner(), sealed)
 		if err == nil {
 			d.secrets = append(d.secrets, secret)
-			out = append(out, p.Verifier(d.Hook, secret, d.Header, h.Store.Now()))
 		}
 		openErr = errors.Join(openErr, err)
 	}
-	return out, openErr
+	return openErr
+}
+
+// verifiers returns one for each opened secret.
+func (h *Handler) verifiers(p provider.Provider, d *Request) (out []provider.Verifier) {
+	for _, secret := range d.secrets {
+		out = append(out, p.Verifier(d.Hook, secret, d.Header, h.Store.Now()))
+	}
+	return out
 }
 
 // verify returns nil if any of the verifiers accepts the body.
@@ -328,45 +328,6 @@ func verify(verifiers []provider.Verifier) error {
 		}
 	}
 	return err
-}
-
-// firstBytes keeps the first bytes that are written to it.
-type firstBytes struct {
-	bytes.Buffer
-	room int64
-}
-
-func (b *firstBytes) Write(p []byte) (int, error) {
-	n := min(int64(len(p)), b.room)
-	b.room -= n
-	_, _ = b.Buffer.Write(p[:n])
-	return len(p), nil
-}
-
-// readBody writes the body to the verifiers, and returns as much of it as the event needs.
-func readBody(w http.ResponseWriter, r *http.Request, e *provider.Envelope, reserved int64, verifiers []provider.Verifier) ([]byte, error) {
-	tooLarge := func() ([]byte, error) {
-		w.Header().Set("Connection", "close")
-		return nil, &Rejection{Status: http.StatusRequestEntityTooLarge, Why: fmt.Sprintf("the body must not exceed %d MiB", e.Limit>>20)}
-	}
-	if r.ContentLength > e.Limit {
-		return tooLarge()
-	}
-	var to []io.Writer
-	for _, v := range verifiers {
-		to = append(to, v)
-	}
-	kept := &firstBytes{room: e.Keep}
-	kept.Grow(int(reserved))
-	to = append(to, kept)
-	_, err := io.Copy(io.MultiWriter(to...), http.MaxBytesReader(w, r.Body, e.Limit))
-	if tooBig := (*http.MaxBytesError)(nil); errors.As(err, &tooBig) {
-		return tooLarge()
-	}
-	if err != nil {
-		return nil, &Rejection{Status: http.StatusBadRequest, Why: "the body could not be read"}
-	}
-	return kept.Bytes(), nil
 }
 
 // textMax is the longest text of a delivery that is told to people, in bytes.

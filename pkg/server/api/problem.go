@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -101,7 +102,7 @@ func init() {
 	// huma has no other way to set these than global variables.
 	// huma creates every error with NewError. Its own version repeats the values.
 	huma.NewError = func(status int, msg string, errs ...error) huma.StatusError {
-		if status == http.StatusUnsupportedMediaType {
+		if status == http.StatusUnsupportedMediaType && !slices.Contains(errs, errEncoding) {
 			// huma's message names the type that was sent, but not the one that is required.
 			return newProblem(status, "the body must be JSON, with Content-Type: application/json")
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/service/httpcall"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -37,7 +38,17 @@ func (a *API) validate(api huma.API) func(huma.Context, func(huma.Context)) {
 			next(ctx)
 			return
 		}
-		body, rest, err := readAll(ctx, op)
+		compression, err := httpcall.ParseCompression(ctx.Header("Content-Encoding"))
+		if err != nil {
+			ctx.SetHeader("Accept-Encoding", httpcall.AcceptEncoding)
+			_ = huma.WriteErr(api, ctx, http.StatusUnsupportedMediaType, err.Error(), errEncoding)
+			return
+		}
+		body, rest, err := readAll(ctx, op, compression)
+		if err != nil && compression != "" && !errors.Is(err, os.ErrDeadlineExceeded) {
+			_ = huma.WriteErr(api, ctx, http.StatusBadRequest, compression.Damaged())
+			return
+		}
 		if err != nil {
 			status := http.StatusBadRequest
 			if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -74,6 +85,9 @@ func (a *API) validate(api huma.API) func(huma.Context, func(huma.Context)) {
 	}
 }
 
+// errEncoding marks a response about the Content-Encoding, as opposed to the Content-Type.
+var errEncoding = errors.New("unsupported content encoding")
+
 type bodyKey struct{}
 
 // bodyOf returns the body of the call.
@@ -101,15 +115,19 @@ func (c bodyContext) SetReadDeadline(time.Time) error { return nil }
 // Unwrap returns the original call. humago.Unwrap needs it.
 func (c bodyContext) Unwrap() huma.Context { return c.humaContext }
 
-// readAll reads the body up to the operation's limit. If the body may be longer, rest has
+// readAll reads and decompresses the body up to the operation's limit. If the body may be longer, rest has
 // the remaining part.
-func readAll(ctx huma.Context, op *huma.Operation) (body []byte, rest io.Reader, err error) {
+func readAll(ctx huma.Context, op *huma.Operation, compression httpcall.Compression) (body []byte, rest io.Reader, err error) {
 	if op.BodyReadTimeout > 0 {
 		_ = ctx.SetReadDeadline(time.Now().Add(op.BodyReadTimeout))
 	}
 	r := ctx.BodyReader()
 	if r == nil {
 		return nil, nil, nil
+	}
+	// Compression can enlarge a body a little, and a stream of empty blocks need never end.
+	if r, err = compression.Reader(io.LimitReader(r, 2*op.MaxBodyBytes)); err != nil {
+		return nil, nil, err
 	}
 	body, err = io.ReadAll(io.LimitReader(r, op.MaxBodyBytes))
 	if int64(len(body)) >= op.MaxBodyBytes {
