@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -24,7 +25,7 @@ import (
 )
 
 type applyCmd struct {
-	File     string `arg:"" optional:"" twin:"triggers.yaml" help:"The file, by default triggers.yaml; paths in it are relative to its directory."`
+	File     string `arg:"" optional:"" twin:"triggers.yaml" help:"The file, by default triggers.yaml, or - for standard input; paths in it are relative to its directory, or else to the current one."`
 	FileFlag string `name:"file" short:"f" help:"The file, instead of the argument." placeholder:"FILE"`
 	DryRun   bool   `help:"Show what would change, without changing anything."`
 	Check    bool   `env:"-" help:"Like --dry-run, but exit with 2 if anything would change."`
@@ -143,9 +144,12 @@ type triggersFile struct {
 }
 
 func readTriggers(path string) (*triggersFile, error) {
-	data, err := os.ReadFile(path)
+	data, err := smallfile.ReadOrStdin(path, workflowMaxBytes)
 	if err != nil {
 		return nil, err
+	}
+	if path == "-" {
+		path = "stdin" // its name in errors
 	}
 	file, err := apply.Parse(path, data)
 	if err != nil {
@@ -174,7 +178,7 @@ func (f *triggersFile) readFile(path string) ([]byte, error) {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(filepath.Dir(f.path), path)
 	}
-	return os.ReadFile(path)
+	return smallfile.Read(path, smallfile.CredentialMaxBytes)
 }
 
 type exportCmd struct {

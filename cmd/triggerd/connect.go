@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/text/spelling"
@@ -262,7 +263,7 @@ func (c *apiFlags) remote(std streams) (*apiClient, error) {
 func (c *apiFlags) token() (string, error) {
 	token, from := os.Getenv(tokenEnv), tokenEnv
 	if token == "" && c.TokenFile != "" {
-		text, err := os.ReadFile(c.TokenFile)
+		text, err := smallfile.Read(c.TokenFile, smallfile.CredentialMaxBytes)
 		if err != nil {
 			return "", fmt.Errorf("--token-file: %w", err)
 		}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net/url"
 	"os"
@@ -116,7 +117,7 @@ func readToken(ctx context.Context, std streams) (string, error) {
 		if notTerminal == nil {
 			line, _ = term.ReadPassword(fd)
 		} else {
-			line, _ = bufio.NewReader(os.Stdin).ReadBytes('\n')
+			line, _ = bufio.NewReader(io.LimitReader(os.Stdin, bodyMaxBytes)).ReadBytes('\n')
 		}
 		read <- line
 	}()

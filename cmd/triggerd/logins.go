@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/filelock"
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 )
 
 // The files in the configuration directory.
@@ -112,7 +113,7 @@ func localLogins(dir string) (logins []login) {
 }
 
 func readLogin(path string) (l login, err error) {
-	text, err := os.ReadFile(path)
+	text, err := smallfile.Read(path, smallfile.CredentialMaxBytes)
 	if err == nil && (json.Unmarshal(text, &l) != nil || l.Server == "") {
 		err = fmt.Errorf("%s is damaged", path)
 	}

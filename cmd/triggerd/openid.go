@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/pkg/server/web"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -34,7 +35,7 @@ func (f openIDFlags) openID(publicURL string) (*web.OpenID, error) {
 		if o.ClientSecret != "" {
 			return nil, tracker.Fieldf("--oidc-client-secret-file", "must not be set together with %s", openIDSecretEnv)
 		}
-		text, err := os.ReadFile(f.OIDCClientSecretFile)
+		text, err := smallfile.Read(f.OIDCClientSecretFile, smallfile.CredentialMaxBytes)
 		if err != nil {
 			return nil, fmt.Errorf("the file of --oidc-client-secret-file: %w", err)
 		}

@@ -5,13 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -345,20 +344,9 @@ const bodyMaxBytes = 256 << 10
 
 // readFile reads a small file, or standard input if the path is -.
 func readFile(path string) ([]byte, error) {
-	f := os.Stdin
-	if path != "-" {
-		var err error
-		if f, err = os.Open(path); err != nil {
-			return nil, fmt.Errorf("read the file: %w", err)
-		}
-		defer func() { _ = f.Close() }()
-	}
-	text, err := io.ReadAll(io.LimitReader(f, bodyMaxBytes+1))
+	text, err := smallfile.ReadOrStdin(path, bodyMaxBytes)
 	if err != nil {
 		return nil, fmt.Errorf("read the file: %w", err)
-	}
-	if len(text) > bodyMaxBytes {
-		return nil, fmt.Errorf("%s: at most %d bytes", path, bodyMaxBytes)
 	}
 	return text, nil
 }

@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"crypto/tls"
 	"fmt"
-	"os"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 )
 
 // certCheckEvery is the shortest time between two reads of the certificate's files.
@@ -45,7 +46,7 @@ func openCert(cert, key string, log zerolog.Logger) (*certFiles, error) {
 
 func (c *certFiles) read() (text [2][]byte, err error) {
 	for i, f := range []struct{ flag, path string }{{"--tls-cert", c.cert}, {"--tls-key", c.key}} {
-		if text[i], err = os.ReadFile(f.path); err != nil {
+		if text[i], err = smallfile.Read(f.path, smallfile.CredentialMaxBytes); err != nil {
 			return text, fmt.Errorf("%s: %w", f.flag, err)
 		}
 	}

@@ -5,13 +5,13 @@ import (
 	"crypto/x509"
 	"math"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/triggerd/triggerd/internal/base/smallfile"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -169,7 +169,7 @@ func (env environment) checkPair(certName, keyName string) error {
 
 // readFile reads the file that a variable names; its error doesn't.
 func readFile(name, path string) ([]byte, error) {
-	text, err := os.ReadFile(path)
+	text, err := smallfile.Read(path, smallfile.CredentialMaxBytes)
 	if err != nil {
 		return nil, tracker.Fieldf(name, "names a file that can't be read")
 	}
