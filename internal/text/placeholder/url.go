@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -30,7 +31,7 @@ func ParseURL(raw string) (URL, error) {
 		if !strings.HasPrefix(raw[at:], "${") || strings.HasPrefix(raw[at:], redact.Placeholder) {
 			continue
 		}
-		end := End(raw, at+2)
+		end := exprtext.End(raw, at+2)
 		if end < 0 {
 			return URL{}, errors.New("has a ${ without its closing }")
 		}

@@ -77,7 +77,7 @@ func readRequest(form url.Values, b *trigger.BotSpec) error {
 	case trimmed == "":
 		b.Body = ""
 	case strings.HasPrefix(trimmed, "{") && placeholder.UnquotedInJSON(trimmed):
-		return wrong("body", placeholder.QuoteInJSON)
+		return wrong("body", "is not valid JSON: "+placeholder.QuoteInJSON)
 	case strings.HasPrefix(trimmed, "{"), json.Valid([]byte(trimmed)):
 		if err := b.Body.UnmarshalJSON([]byte(trimmed)); err != nil {
 			return wrong("body", "is not valid JSON: "+err.Error())

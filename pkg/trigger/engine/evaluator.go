@@ -221,10 +221,18 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 func (v *Evaluator) perform(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, bot *trigger.Bot, card *tracker.Card) Evaluation {
 	switch {
 	case row.ConsumeMarked:
+		if row.Plan != nil && row.Plan.Body != "" {
+			if err := v.completeAddress(ctx, row, sub, bot); err != nil {
+				return Evaluation{Err: err}
+			}
+		}
 		return v.followPlan(ctx, row, sub, bot, row.Plan)
 	case len(WantedLabels(row)) > 0:
 		return v.consume(ctx, row, sub, bot, card)
 	case row.Rendered != "" && !row.Job().IsAction() && sub.Mode != trigger.ModePromote:
+		if err := v.completeAddress(ctx, row, sub, bot); err != nil {
+			return Evaluation{Err: err}
+		}
 		return v.launch(ctx, row, bot, row.Rendered)
 	}
 	plan, err := v.newPlan(ctx, row, sub, bot, card)
@@ -243,7 +251,7 @@ func (v *Evaluator) newPlan(ctx context.Context, row *trigger.Effect, sub *trigg
 		args, err := v.args(row, sub, card)
 		return trigger.LaunchPlan{BotID: bot.ID, Promote: &trigger.Promotion{Args: args, ToColumn: sub.ToColumn}}, err
 	}
-	body, err := v.renderLaunch(ctx, row, sub, bot, card)
+	body, err := v.renderRequest(ctx, row, sub, bot, card)
 	return trigger.LaunchPlan{BotID: bot.ID, Body: body}, err
 }
 

@@ -11,7 +11,8 @@ func (f *forecast) foreseeURL(r *fired, bot *trigger.Bot) {
 	if bot == nil || !bot.HasOwnRequestLine() || !r.sub.Launches() {
 		return
 	}
-	event := r.row.EventFor(r.sub, f.card)
+	event := new(*r.row.EventFor(r.sub, f.card))
+	event.PagesURL = "/" // it only matters that card.url is not empty
 	card := f.card.Clone()
 	card.Title = event.After.Title
 	args, err := r.LaunchArgs(event, card)
