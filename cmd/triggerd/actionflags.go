@@ -7,12 +7,13 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // actionLists are the fields of an action that are lists.
-var actionLists = []string{"add_labels", "remove_labels", "assign", "unassign", "labels", "links"}
+var actionLists = []string{"add_labels", "remove_labels", "assign", "unassign", "labels", "assignees", "links"}
 
 // setActions sets the fields that the values of --do or --then name, such as succeeded.move=Review.
 // An empty value removes the field.
@@ -36,7 +37,7 @@ func setActions(body item, flag string, values []string) error {
 			parent[key] = nil
 		case slices.Contains(actionLists, key):
 			list, _ := parent[key].([]string)
-			for _, entry := range kong.SplitEscaped(typed, ',') {
+			for _, entry := range kong.SplitEscaped(escapeExpressions(typed), ',') {
 				list = append(list, strings.TrimSpace(entry))
 			}
 			parent[key] = list
@@ -45,6 +46,14 @@ func setActions(body item, flag string, values []string) error {
 		}
 	}
 	return nil
+}
+
+// escapeExpressions escapes the commas in each ${…} of a list, which separate no entries.
+func escapeExpressions(list string) string {
+	for _, source := range exprtext.All(list) {
+		list = strings.Replace(list, "${"+source+"}", "${"+strings.ReplaceAll(source, ",", `\,`)+"}", 1)
+	}
+	return list
 }
 
 // doOf says what a trigger's `do` does.

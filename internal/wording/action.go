@@ -54,6 +54,7 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 	}
 	if a.Create != nil {
 		add("create the card", quote(a.Create.Title))
+		add("assign it to", a.Create.Assignees...)
 	}
 	if n := len(steps); n > 1 {
 		return strings.Join(steps[:n-1], ", ") + " and " + steps[n-1]

@@ -147,8 +147,9 @@ func (a *API) testLaunch(ctx context.Context, bot *trigger.Bot) (*trigger.Launch
 	card := &tracker.Card{
 		TenantID: bot.TenantID, ID: uuid.NewString(), BoardID: "test", ColumnID: "ready", Number: 1, Rev: 1, CreatedAt: now, UpdatedAt: now,
 		Title: "A test launch", Body: "This card does not exist. Somebody tries whether the bot answers.", Labels: []string{"test"},
+		OpenedBy: actor(ctx).Login(),
 	}
-	event := trigger.Event{TenantID: bot.TenantID, Source: trigger.SourceBoard, BoardEvent: tracker.BoardEvent{
+	event := trigger.Event{TenantID: bot.TenantID, Source: trigger.SourceBoard, PagesURL: a.PagesURL(), BoardEvent: tracker.BoardEvent{
 		EID: key, Kind: tracker.KindMoved, At: now, Actor: actor(ctx), BoardID: card.BoardID, CardID: card.ID, Card: card.Name(), CardRev: 1,
 		ToColumn: card.ColumnID, After: card.Snapshot(),
 	}}

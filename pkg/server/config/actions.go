@@ -19,6 +19,9 @@ func normalizeActions(s *trigger.SubscriptionSpec) {
 	for _, a := range s.Actions() {
 		a.Assign = tracker.ParsePeople(a.Assign)
 		a.Unassign = tracker.ParsePeople(a.Unassign)
+		if a.Create != nil {
+			a.Create.Assignees = tracker.ParsePeople(a.Create.Assignees)
+		}
 	}
 }
 

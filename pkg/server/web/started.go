@@ -51,7 +51,7 @@ func (c *call) waitOf(e *api.Effect) *api.EffectDetail {
 
 // sayEffects says what effects a change has, after a text.
 func (c *call) sayEffects(text string, effects []api.Effect) {
-	var starts, queued, acts, asks, waits, later, spent []phrase
+	var starts, queued, acts, unchanged, asks, waits, later, spent []phrase
 	for i := range effects {
 		e := &effects[i]
 		bot := phrase{cmp.Or(e.Bot, e.Subscription)}
@@ -61,6 +61,8 @@ func (c *call) sayEffects(text string, effects []api.Effect) {
 			asks = append(asks, bot)
 		case e.State == trigger.StateHeld:
 			waits = append(waits, bot)
+		case e.Outcome == trigger.OutcomeUnchanged:
+			unchanged = append(unchanged, bot)
 		case e.Job() == trigger.JobDo && (e.State.Live() || e.Outcome.Applied()):
 			acts = append(acts, bot)
 		case e.Row().AwaitsTurn() && c.waitOf(e).Behind == "": // it is being released
@@ -82,7 +84,7 @@ func (c *call) sayEffects(text string, effects []api.Effect) {
 	for _, part := range []struct {
 		bots      []phrase
 		one, many string
-	}{{starts, " starts.", " start."}, {queued, " is queued.", " are queued."}, {acts, " applies its action.", " apply their actions."}, {asks, " needs approval.", " need approval."}, {waits, " is held.", " are held."}, {later, " is waiting.", " are waiting."}} {
+	}{{starts, " starts.", " start."}, {queued, " is queued.", " are queued."}, {acts, " applies its action.", " apply their actions."}, {unchanged, " changed nothing.", " changed nothing."}, {asks, " needs approval.", " need approval."}, {waits, " is held.", " are held."}, {later, " is waiting.", " are waiting."}} {
 		switch len(part.bots) {
 		case 0:
 		case 1:
