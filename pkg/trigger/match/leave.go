@@ -123,6 +123,7 @@ func (m *Matcher) inColumn(s *tracker.Snapshot) bool {
 // not after it. Labels that the row consumed count as being on the card. If `when` can't be
 // evaluated, nothing is cancelled.
 func (m *Matcher) breaksConditions(row *trigger.Effect, e *tracker.BoardEvent) bool {
+	fired := row.Event
 	holds := func(s tracker.Snapshot) (bool, error) {
 		if row.ConsumeMarked {
 			s.Labels = slices.Concat(s.Labels, row.Consume)
@@ -131,9 +132,12 @@ func (m *Matcher) breaksConditions(row *trigger.Effect, e *tracker.BoardEvent) b
 		if !m.holdsAll(c) || !m.holdsNone(c) || !m.holdsAny(c) || !m.holdsAssignees(c) {
 			return false, nil
 		}
-		return m.whenHolds(m.Seen(NewFacts(&row.Event)), c)
+		return m.whenHolds(m.Seen(NewFacts(&fired)), c)
 	}
 	was, _ := holds(*e.Before)
+	if e.Body != nil && m.ReadsBody() {
+		fired.Body = e.Body
+	}
 	is, err := holds(*e.After)
 	return was && !is && err == nil
 }

@@ -180,6 +180,18 @@ func TestRecheckReadsTheCurrentBody(t *testing.T) {
 	require.False(t, holds)
 }
 
+func TestAnEditOfTheBodyCanLeaveTheTrigger(t *testing.T) {
+	t.Parallel()
+	_, fired := editedCard("Android")
+	m := match.Stored(onEdit(`card.body.contains("Android")`))
+	for body, leaves := range map[string]bool{"iOS": true, "Android 14": false} {
+		_, edit := editedCard(body)
+		edit.CardRev = 2
+		edit.At = edit.At.Add(time.Second)
+		require.Equal(t, leaves, m.Departure(&trigger.Effect{CardID: "c1", CardRev: 1, Event: *fired}, &edit.BoardEvent, nil) != nil, body)
+	}
+}
+
 func TestListsInActions(t *testing.T) {
 	t.Parallel()
 	card, e := editedCard(" one,two\nlines,,one,${card.title}")

@@ -149,6 +149,9 @@ func (r *fired) delay(text wording.Entry) {
 
 // add adds what the event would start.
 func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error {
+	if f.PagesURL != nil {
+		e.PagesURL = f.PagesURL()
+	}
 	var rows []*fired
 	facts := match.NewFacts(e)
 	for _, m := range f.matchers {
