@@ -29,9 +29,16 @@ type variableUse struct {
 // within reports whether the use is of a variable, or of one of its fields.
 func (u variableUse) within(variable string) bool { return strings.HasPrefix(u.path+".", variable+".") }
 
-func variableUses(s *trigger.Subscription) (uses []variableUse) {
+// variableUses returns the variables of the subscription's expressions that may name one of the wanted.
+func variableUses(s *trigger.Subscription, wanted []emptyVariable) (uses []variableUse) {
 	add := func(field string, sources ...string) {
 		for _, source := range sources {
+			named := func(v emptyVariable) bool {
+				return strings.Contains(source, v.name[strings.LastIndexByte(v.name, '.')+1:])
+			}
+			if !slices.ContainsFunc(wanted, named) {
+				continue // searching is slow
+			}
 			for _, m := range variablePath.FindAllStringSubmatch(exprtext.Code(source), -1) {
 				if m[1] != "." { // otherwise it is a key in event.data
 					uses = append(uses, variableUse{field: field, path: m[2], tested: m[1] != ""})
@@ -61,11 +68,9 @@ type emptyVariable struct{ name, why string }
 // warnOfVariables warns of variables that are empty for the subscription's events or cards, unless it
 // tests them with has.
 func (r *References) warnOfVariables(w *warnings, s *trigger.Subscription) {
-	uses := variableUses(s)
-	if len(uses) == 0 {
-		return
-	}
-	for _, v := range slices.Concat(emptyForKinds(s), r.emptyForBoard(s)) {
+	empty := slices.Concat(emptyForKinds(s), r.emptyForBoard(s))
+	uses := variableUses(s, empty)
+	for _, v := range empty {
 		first := slices.IndexFunc(uses, func(u variableUse) bool { return u.within(v.name) })
 		tested := slices.ContainsFunc(uses, func(u variableUse) bool { return u.tested && u.within(v.name) })
 		if first >= 0 && !tested {
@@ -127,7 +132,7 @@ func emptyForKinds(s *trigger.Subscription) (empty []emptyVariable) {
 // emptyForBoard returns the variables that the connections of the subscription's board don't supply.
 func (r *References) emptyForBoard(s *trigger.Subscription) (empty []emptyVariable) {
 	trackers, known := r.trackersOf(s.On.BoardID)
-	if !known {
+	if !known || (len(trackers) == 0 && s.On.BoardID == "") { // a trigger for all boards may precede their connections
 		return nil
 	}
 	add := func(name, why string) { empty = append(empty, emptyVariable{name, why}) }

@@ -16,7 +16,8 @@ type cardChange struct {
 	option, setting string
 }
 
-func cardChanges(s *trigger.Subscription, writes trigger.HookWrites) (changes []cardChange) {
+func cardChanges(s *trigger.Subscription, t boardTracker) (changes []cardChange) {
+	writes := t.Writes
 	add := func(field string, used bool, option, setting string) {
 		if used {
 			changes = append(changes, cardChange{field, option, setting})
@@ -31,7 +32,9 @@ func cardChanges(s *trigger.Subscription, writes trigger.HookWrites) (changes []
 		add(path+".comment", a.Comment != "", "comments", writes.Comments)
 	}
 	add("to_column", s.ToColumn != "", "moves", writes.Moves)
-	add("consume", len(s.Consume) > 0, "labels", writes.Labels)
+	// A connection without a token is set up to start bots by labels, and each label still fires once.
+	onlyListens := t.hasAPI && !t.HasToken()
+	add("consume", len(s.Consume) > 0 && !onlyListens, "labels", writes.Labels)
 	return changes
 }
 
@@ -56,7 +59,7 @@ func (r *References) warnOfWrites(w *warnings, s *trigger.Subscription, t boardT
 func warnOfUnwritten(w *warnings, s *trigger.Subscription, t boardTracker) {
 	var reasons []string
 	fields := make(map[string][]string)
-	for _, c := range cardChanges(s, t.Writes) {
+	for _, c := range cardChanges(s, t) {
 		why := t.withoutAPI()
 		if why == "" && c.setting == trigger.Off {
 			why = fmt.Sprintf("the connection %s has writes.%s: off", t.Name(), c.option)
