@@ -94,6 +94,8 @@ type waitView struct {
 	// boards and rows are read for idle timers. rows has all rows of their cards, and is read after head.
 	boards map[string]*tracker.Board
 	rows   map[string][]trigger.Effect
+	// latePolls is read before the cards.
+	latePolls []latePoll
 }
 
 func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, error) {
@@ -113,6 +115,9 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 	}
 	if view.lines = lines; err != nil || len(inLine) == len(due) {
 		return view, err
+	}
+	if view.latePolls, err = w.readLatePolls(ctx, due, view.now); err != nil {
+		return nil, err
 	}
 	cards, err := board.ReadCards(ctx, w.Store, tenantID, slices.Collect(maps.Keys(view.cards)))
 	if err != nil {
@@ -169,6 +174,9 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 	}
 	if at := trigger.IdleAt(card, row.Idle); at.After(view.now) {
 		return trigger.WaitResult{Fate: notDue, CheckAt: at, Postponed: true}, nil
+	}
+	if at, waits := view.awaitsPoll(row, card); waits {
+		return trigger.WaitResult{Fate: notDue, CheckAt: at}, nil
 	}
 	if row.AwaitsBlockers(sub) && len(view.blockers.Open(card)) > 0 {
 		fate = trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonBlocked}

@@ -1,0 +1,70 @@
+package waiting
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// After an outage of triggerd or of a tracker, an issue may have a reply that its card lacks. So a due idle
+// timer waits for a poll that is due, running or failing.
+
+// pollWaitMax is the longest time from such a poll to the timer's next check.
+const pollWaitMax = 30 * time.Second
+
+// latePoll is a connection whose poll is due, running or failing.
+type latePoll struct {
+	hook   *trigger.Hook
+	follow *trigger.HookFollow
+}
+
+// readLatePolls returns the late polls of the boards on which idle timers of issues are due. Call it before
+// reading the cards, so that they have what a finished poll has found.
+func (w *Waits) readLatePolls(ctx context.Context, due []trigger.Effect, now time.Time) (late []latePoll, _ error) {
+	var boardIDs []string
+	for i := range due {
+		if card := due[i].Event.After; due[i].Idle != "" && card != nil && card.External != nil {
+			boardIDs = append(boardIDs, card.BoardID)
+		}
+	}
+	if len(boardIDs) == 0 {
+		return nil, nil
+	}
+	hooks, err := w.Store.Hooks().List(ctx, due[0].TenantID)
+	if err != nil {
+		return nil, err
+	}
+	for i := range hooks {
+		hook := &hooks[i]
+		if !hook.HasToken() || !slices.Contains(boardIDs, hook.BoardID) {
+			continue
+		}
+		state, err := trigger.HookStateOf(ctx, w.Store, hook.TenantID, trigger.HookFollowID(hook.ID))
+		if err != nil {
+			return nil, err
+		}
+		if f := state.Follow; f != nil && (f.Problem != "" || !f.NextAt.After(now)) {
+			late = append(late, latePoll{hook, f})
+		}
+	}
+	return late, nil
+}
+
+// awaitsPoll reports whether a due idle timer has to wait for a poll of its card's issue, and until when.
+func (v *waitView) awaitsPoll(row *trigger.Effect, card *tracker.Card) (until time.Time, waits bool) {
+	if row.Idle == "" || card.External == nil {
+		return until, false
+	}
+	idleAt := duration.Later(row.DueAt, trigger.IdleAt(card, row.Idle))
+	for _, p := range v.latePolls {
+		if p.hook.BoardID == card.BoardID && p.hook.Serves(card.External) && p.follow.AskedAt.Before(idleAt) {
+			pause := min(max(v.now.Sub(idleAt)/10, time.Second), pollWaitMax)
+			return duration.Later(v.now, p.follow.NextAt).Add(pause), true
+		}
+	}
+	return until, false
+}
