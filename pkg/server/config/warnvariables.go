@@ -77,6 +77,9 @@ func (r *References) warnOfVariables(w *warnings, s *trigger.Subscription) {
 			w.add(uses[first].field, "reads %s, which is empty %s", v.name, v.why)
 		}
 	}
+	if s.DueField() != "when" {
+		return
+	}
 	if code := exprtext.Code(s.When); dueBefore.MatchString(code) && !dueIsSet.MatchString(code) {
 		w.add("when", "also holds for cards without a due date, because an empty card.due sorts first: begin with has(card.due) &&")
 	}
