@@ -12,7 +12,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
-	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -131,10 +130,10 @@ func TestTheFirstSecretNeedsTheKeyOfTheReplicas(t *testing.T) {
 	key, other := seal.NewKey(), seal.NewKey()
 	serve := begin(t, append([]string{"serve", "--listen", "127.0.0.1:0", "--name", "one", "--seal-key-file", s.file("own", key)}, s.store...)...)
 	var heartbeat *trigger.Replica
-	wait.Until(t, "the replica has a heartbeat", func() bool {
+	require.Eventually(t, func() bool {
 		heartbeat, _ = store.Replicas().Get(t.Context(), "", "one")
 		return heartbeat != nil
-	})
+	}, wait, 20*time.Millisecond)
 	serve.end(t)
 	// A copy with a chosen time does not depend on the machine's load.
 	heartbeat.Name = "two"
