@@ -3,6 +3,7 @@ package api
 import (
 	"net/http"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,7 +32,7 @@ type ReportDeferral struct {
 // the engine sends launches, and package server receives reports.
 func describeBotProtocol(doc *huma.OpenAPI) {
 	// The protocol has its own schemas, because unlike the API's they allow unknown fields.
-	schemas := huma.NewMapRegistry("#/components/schemas/", protocolSchemaName)
+	schemas := huma.NewMapRegistry(schemaPrefix, protocolSchemaName)
 	jsonOf := func(t reflect.Type) map[string]*huma.MediaType {
 		return map[string]*huma.MediaType{"application/json": {Schema: schemas.Schema(t, true, "")}}
 	}
@@ -71,11 +72,25 @@ func describeBotProtocol(doc *huma.OpenAPI) {
 			panic("the API and the bot protocol both have a schema " + name) // a test finds this
 		}
 		schema.AdditionalProperties = nil
+		dropOptionalEmbeds(schema, schemas.TypeFromRef(schemaPrefix+name))
 		all[name] = schema
 	}
 }
 
-const protocolTag = "bot-protocol"
+const (
+	protocolTag  = "bot-protocol"
+	schemaPrefix = "#/components/schemas/"
+)
+
+// dropOptionalEmbeds makes the fields of embedded pointers optional. huma requires them, although a nil pointer omits them.
+func dropOptionalEmbeds(schema *huma.Schema, t reflect.Type) {
+	for _, field := range reflect.VisibleFields(t) {
+		if len(field.Index) > 1 && t.Field(field.Index[0]).Type.Kind() == reflect.Pointer {
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			schema.Required = slices.DeleteFunc(schema.Required, func(required string) bool { return required == name })
+		}
+	}
+}
 
 func protocolOperation(method, id, summary string) *huma.Operation {
 	return &huma.Operation{
