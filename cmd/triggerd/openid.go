@@ -20,7 +20,7 @@ type openIDFlags struct {
 	OIDCClientSecretFile string   `name:"oidc-client-secret-file" help:"File with the client secret, instead of TRIGGERD_OIDC_CLIENT_SECRET." placeholder:"FILE"`
 	OIDCScopes           []string `name:"oidc-scopes" help:"Scopes to ask for." default:"openid,email,profile"`
 	OIDCGroupsClaim      string   `name:"oidc-groups-claim" help:"The claim that lists a person's groups." default:"groups"`
-	OIDCAccess           []string `name:"oidc-access" sep:";" help:"Who may sign in, and with which role; separated by ;. The first match applies. email:ADDRESS or domain:DOMAIN in place of GROUP matches a verified address." placeholder:"GROUP=ROLE:TENANT"`
+	OIDCAccess           []string `name:"oidc-access" sep:";" help:"Who may sign in, and with which role; separated by ;. In each tenant, the first match applies. email:ADDRESS or domain:DOMAIN in place of GROUP matches a verified address." placeholder:"GROUP=ROLE:TENANT"`
 }
 
 // openID returns the identity provider; nil if there is none.

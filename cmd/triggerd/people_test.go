@@ -1,0 +1,30 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestPeopleAndTheirChanges(t *testing.T) {
+	t.Parallel()
+	o := atServer(t, trigger.RoleAdmin)
+	for _, name := range []string{"maria", "ci", "ci"} {
+		o.ok(t, "tokens", "create", name, "--role", "editor", "--tenant", "acme")
+	}
+	o.ok(t, "tokens", "invite", "maria", "--role", "admin")
+	require.Regexp(t, `maria +admin \(invited\), editor in acme +2`, o.ok(t, "people", "ls"))
+	require.Contains(t, o.missing(t, "people", "revoke", "Maria"), "Did you mean maria?")
+	require.Equal(t, "access of maria revoked: 2 tokens\n", o.ok(t, "tokens", "revoke", "maria"))
+	require.Equal(t, "access of ci revoked: 2 tokens\n", o.ok(t, "people", "revoke", "ci"))
+	require.NotContains(t, o.ok(t, "people", "ls"), "acme")
+
+	log := o.ok(t, "audit", "ls", "--fleet", "--object", "maria", "--since", "1d")
+	require.Contains(t, log, "revoke-person")
+	require.NotContains(t, log, "token ci")
+	require.NotContains(t, o.ok(t, "audit", "ls", "--fleet", "--person", "nobody"), "maria")
+	require.NotContains(t, o.ok(t, "audit", "ls", "--fleet", "--until", "1d"), "maria")
+	require.Contains(t, o.run(t, "audit", "ls", "--fleet", "--since", "soon").err, "--since")
+}
