@@ -24,7 +24,7 @@
 //   - bulk_decisions, bulk_rows (tenant/id): Bulk operations and their row lists, for a day.
 //   - hook_states (tenant/hook/…): Sync progress, GitHub's rate limits and recent webhooks.
 //   - receipts (tenant/…): Webhook ids and the latest state and feedback of each pull request for 30 days, and
-//     idempotency keys for a day.
+//     idempotency keys for a day. One receipt has the problems that were announced.
 //   - audit (tenant/id): The audit log.
 //   - pauses (//, /tenant/ or /tenant/bot): Paused launches.
 //   - tenants, api_tokens, replicas, fleet (/id): Tenants, hashes of tokens and invitations, heartbeats and fleet

@@ -567,7 +567,7 @@ func planOf(t *testing.T, store *boardmongo.Store, body bson.D) explain.Plan {
 	require.NoError(t, err)
 	// These partial indexes are small, so a scan of the whole index is fine.
 	p.Scans = slices.DeleteFunc(p.Scans, func(scan string) bool {
-		return slices.Contains([]string{"all of pending_at", "all of dirty_drain_after", "all of deleting_at", "all of paused", "all of with_token"}, scan)
+		return slices.Contains([]string{"all of pending_at", "all of dirty_drain_after", "all of deleting_at", "all of paused", "all of with_token", "all of alerts"}, scan)
 	})
 	return p
 }
