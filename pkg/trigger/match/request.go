@@ -97,7 +97,7 @@ func compileBody(t trigger.Template, media string) (out bodyTemplate, found faul
 	if text, ok := value.(string); ok {
 		first := strings.TrimSpace(text)
 		if strings.HasPrefix(first, "{") && placeholder.UnquotedInJSON(first) {
-			found.add("body", "%s", placeholder.QuoteInJSON)
+			found.add("body", "must be a string or valid JSON: %s", placeholder.QuoteInJSON)
 			return out, found
 		}
 		if first == "" || first[0] == '{' {
