@@ -48,7 +48,13 @@ func (f *Facts) data() ref.Val {
 	if f.dataValue == nil {
 		f.dataValue = parseData(f.e.Data)
 	}
-	return f.dataValue
+	if !f.wantsDataParts {
+		return f.dataValue
+	}
+	if f.dataParts == nil {
+		f.dataParts = decodeString(f.dataValue)
+	}
+	return f.dataParts
 }
 
 func parseData(data []byte) ref.Val {

@@ -32,6 +32,9 @@ type Facts struct {
 	dataValue ref.Val
 	// dataRead is set if the current evaluation has read it.
 	dataRead bool
+	// dataParts replaces dataValue while the current expression reads parts of it, which wantsDataParts says.
+	dataParts      ref.Val
+	wantsDataParts bool
 	// headers are those of a request to a hook.
 	headers map[string]string
 	// launch is set for a bot's request body.

@@ -251,6 +251,10 @@ func (m *Matcher) describeWhen(v *Verdict, f *Facts) {
 		v.add("when", false, wanted, "an event without a payload: "+why, "the event has no payload: "+why)
 		return
 	}
+	if !held && err == nil && f.readPartOfText() {
+		v.add("when", false, wanted, "false: "+dataIsText, "the event's data is a string")
+		return
+	}
 	short := "its condition is not true"
 	if err != nil {
 		short = whenFailed

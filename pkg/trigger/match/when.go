@@ -61,6 +61,8 @@ type expression struct {
 	metered bool
 	// details is set if the expression reads what only a real event has (isEventDetail).
 	details bool
+	// dataParts is set if the expression reads a field or an item of that data.
+	dataParts bool
 	// computedKey is set if a key, an index or an argument of meteredFunctions in the expression is no literal, and so may be a card's text.
 	computedKey bool
 }
@@ -170,6 +172,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 	}
 	for _, e := range ast.MatchDescendants(ast.NavigateAST(a), ast.AllMatcher()) {
 		x.details = x.details || isEventDetail(e)
+		x.dataParts = x.dataParts || readsDataPart(e)
 		switch e.Kind() {
 		case ast.ComprehensionKind:
 			x.loops = true
@@ -261,8 +264,12 @@ func (x *expression) holds(f *Facts, card *cardFacts) (bool, error) {
 
 func (x *expression) value(f *Facts, card *cardFacts) (ref.Val, error) {
 	f.dataRead = false
+	f.wantsDataParts = x.dataParts
 	card.event = f.e
 	v, err := x.eval(&exprVars{f: f, card: card})
+	if err != nil && f.readPartOfText() {
+		return nil, errors.New(dataIsText)
+	}
 	if err != nil && f.dataRead && len(f.e.Data) == 0 {
 		return nil, noDataError(f.e.WhyNoData())
 	}
