@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -35,6 +36,12 @@ func setActions(body item, flag string, values []string) error {
 		switch key := keys[len(keys)-1]; {
 		case typed == "":
 			parent[key] = nil
+		case key == "issue":
+			on, err := strconv.ParseBool(strings.TrimSpace(typed))
+			if err != nil {
+				return fmt.Errorf("--%s: create.issue must be true or false", flag)
+			}
+			parent[key] = on
 		case slices.Contains(actionLists, key):
 			list, _ := parent[key].([]string)
 			for _, entry := range kong.SplitEscaped(escapeExpressions(typed), ',') {

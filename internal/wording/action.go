@@ -52,7 +52,13 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 	if a.Comment != "" {
 		add("comment", quote(a.Comment))
 	}
-	if a.Create != nil {
+	if a.Create != nil && a.Create.Issue {
+		where := ""
+		if a.Create.Repository != "" {
+			where = " in " + a.Create.Repository
+		}
+		add("open the issue", quote(a.Create.Title)+where)
+	} else if a.Create != nil {
 		add("create the card", quote(a.Create.Title))
 		add("assign it to", a.Create.Assignees...)
 	}

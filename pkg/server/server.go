@@ -29,6 +29,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
+	"github.com/triggerd/triggerd/pkg/server/github/webhook"
 	"github.com/triggerd/triggerd/pkg/server/web"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -161,6 +162,7 @@ type Server struct {
 	readiness *readiness
 	alerts    *alerts.Watcher
 	webhooks  *inbound.Handler
+	receiver  *webhook.Handler
 	polls     *poll.Scheduler // nil without Params.Trackers
 	sockets   *socket.Sockets // nil without Params.Trackers
 	// reporting admits reports, which so don't compete with API calls and webhooks for places.

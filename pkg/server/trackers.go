@@ -37,6 +37,7 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 		Store: p.Store, Board: board, Client: s.access.Background, Apply: receiver.Apply, Gone: receiver.Gone, Trust: trust, GitHubNow: s.access.Now,
 		Backoff: s.access.Backoff,
 	}
+	s.receiver = receiver
 	receiver.GitHub = s.access.Client
 	receiver.Columns = poller.Columns
 	s.sockets = socket.New(socket.Params{
@@ -78,6 +79,9 @@ func (o *outward) Write(ctx context.Context, row, launch *trigger.Effect) (trigg
 		return outcome, 0, err
 	case o.access == nil:
 		return "", 0, fmt.Errorf("write for connection %s: write-back is not configured on this replica", row.HookID)
+	case row.Job().IsAction():
+		outcome, err := o.openIssue(ctx, row)
+		return outcome, 0, err
 	case after == nil || after.External == nil || tracker.IsGitHub(after.External.Provider):
 		return (&writeback.Writer{Store: o.p.Store, Board: o.board, Access: o.access, Base: o.base}).Write(ctx, row, launch)
 	}

@@ -54,6 +54,7 @@ var knownFeatures = map[string]bool{
 	featureLimits:          true,
 	featureLinks:           true,
 	featureMonthDays:       true,
+	featureNewIssue:        true,
 	featureOrder:           true,
 	featureOutsiders:       true,
 	featurePayloads:        true,
@@ -135,6 +136,9 @@ func (s *Subscription) features() (list []string) {
 	}
 	if s.Do != nil || !s.Then.IsZero() {
 		list = append(list, featureActions)
+	}
+	if s.opensIssue() {
+		list = append(list, featureNewIssue)
 	}
 	if s.readsRunDetail() {
 		list = append(list, featureRunDetail)

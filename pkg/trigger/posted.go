@@ -18,6 +18,8 @@ type Posted struct {
 	Refusal Post `json:"refusal,omitempty,omitzero"`
 	// OnIssue is set once a pull request has rejected a comment.
 	OnIssue bool `json:"on_issue,omitempty"`
+	// Issue is the issue that an action opens. Replace it instead of changing it.
+	Issue *NewIssue `json:"issue,omitempty"`
 	// At is when the latest of them was written.
 	At time.Time `json:"at,omitempty,omitzero"`
 }

@@ -40,16 +40,8 @@ func (c *client) setLabel(ctx context.Context, x *tracker.External, s *statuses,
 	if w.Off {
 		return c.removeLabels(ctx, x, meant)
 	}
-	labels, err := c.labels(ctx, x.Repo)
+	l, err := c.plainLabel(ctx, x.Repo, s, w.Value)
 	if err != nil {
-		return provider.Written{}, err
-	}
-	var l label
-	if at := slices.IndexFunc(labels, meant); at >= 0 {
-		l = labels[at]
-	} else if scope, _ := s.split(w.Value); scope != "" {
-		return provider.Written{}, rejected("labels in the scope %s stand for columns: move the card instead", c.Hook.StatusLabels)
-	} else if l, err = c.createLabel(ctx, x.Repo, w.Value, false); err != nil {
 		return provider.Written{}, err
 	}
 	var before issue
@@ -72,15 +64,8 @@ func (c *client) setStatus(ctx context.Context, x *tracker.External, s *statuses
 	if id == "" {
 		return c.removeLabels(ctx, x, s.isStatus)
 	}
-	labels, err := c.labels(ctx, x.Repo)
+	l, err := c.statusLabel(ctx, x.Repo, s, id)
 	if err != nil {
-		return provider.Written{}, err
-	}
-	name := cmp.Or(s.find(id), &trigger.HookStatus{Name: id}).Name
-	var l label
-	if at := slices.IndexFunc(labels, func(l label) bool { return s.of(l).ID == id }); at >= 0 {
-		l = labels[at]
-	} else if l, err = c.createLabel(ctx, x.Repo, s.newLabel(labels, name), true); err != nil {
 		return provider.Written{}, err
 	}
 	out, have, err := c.addLabel(ctx, x, l)
@@ -89,6 +74,34 @@ func (c *client) setStatus(ctx context.Context, x *tracker.External, s *statuses
 		_, err = c.removeLabels(ctx, x, other)
 	}
 	return out, err
+}
+
+// plainLabel returns the label with a name that stands for no status, and creates it if it is missing.
+func (c *client) plainLabel(ctx context.Context, repo string, s *statuses, name string) (label, error) {
+	labels, err := c.labels(ctx, repo)
+	if err != nil {
+		return label{}, err
+	}
+	if at := slices.IndexFunc(labels, func(l label) bool { return tracker.Fold(l.Name) == tracker.Fold(name) && !s.isStatus(l) }); at >= 0 {
+		return labels[at], nil
+	}
+	if scope, _ := s.split(name); scope != "" {
+		return label{}, rejected("labels in the scope %s stand for columns: move the card instead", c.Hook.StatusLabels)
+	}
+	return c.createLabel(ctx, repo, name, false)
+}
+
+// statusLabel returns the label of a status, and creates it if it is missing.
+func (c *client) statusLabel(ctx context.Context, repo string, s *statuses, id string) (label, error) {
+	labels, err := c.labels(ctx, repo)
+	if err != nil {
+		return label{}, err
+	}
+	if at := slices.IndexFunc(labels, func(l label) bool { return s.of(l).ID == id }); at >= 0 {
+		return labels[at], nil
+	}
+	name := cmp.Or(s.find(id), &trigger.HookStatus{Name: id}).Name
+	return c.createLabel(ctx, repo, s.newLabel(labels, name), true)
 }
 
 // addLabel also returns all labels that the issue has then.
@@ -113,16 +126,20 @@ func (c *client) removeLabels(ctx context.Context, x *tracker.External, meant fu
 	return provider.Written{At: resp.At}, err
 }
 
+func (c *client) checkAssignable(ctx context.Context, repo, login string) error {
+	logins, err := c.assignees(ctx, repo)
+	if err == nil && !tracker.ContainsFold(logins, login) {
+		return rejected("%s can't be assigned in %s on %s", login, repo, c.Hook.Title())
+	}
+	return err
+}
+
 // assign replaces the list of assignees, which is all that the API offers. The login is checked first,
 // because the server removes the other assignees before it rejects an unknown one.
 func (c *client) assign(ctx context.Context, x *tracker.External, w provider.Write) (provider.Written, error) {
 	if !w.Off {
-		logins, err := c.assignees(ctx, x.Repo)
-		if err != nil {
+		if err := c.checkAssignable(ctx, x.Repo, w.Value); err != nil {
 			return provider.Written{}, err
-		}
-		if !tracker.ContainsFold(logins, w.Value) {
-			return provider.Written{}, rejected("%s can't be assigned in %s on %s", w.Value, x.Repo, c.Hook.Title())
 		}
 	}
 	var i issue

@@ -59,6 +59,7 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 				if m.DeletedSince, err = DeletedSince(ctx, c.Store, tenantID, cardID); err != nil {
 					return nil, nil, err
 				}
+				return c.mergeNew(ctx, tenantID, cardID, m, d, now)
 			}
 			return mirror.Merge(m, d)(card, now)
 		})

@@ -37,6 +37,7 @@ type result struct {
 	AttachmentsForURL list[attachment]
 	Webhooks          list[webhook]
 
+	IssueCreate      struct{ Issue issue }
 	IssueUpdate      struct{ Issue issue }
 	IssueLabelCreate struct{ IssueLabel label }
 

@@ -139,6 +139,12 @@ const (
   }
 }`
 
+	createIssue = `mutation CreateIssue($id: String!, $team: String!, $title: String!, $body: String, $state: String, $assignee: String, $labels: [String!]) {
+  issueCreate(input: {id: $id, teamId: $team, title: $title, description: $body, stateId: $state, assigneeId: $assignee, labelIds: $labels}) {
+    success issue { id identifier number url }
+  }
+}`
+
 	createLabel = `mutation CreateLabel($name: String!, $team: String!) {
   issueLabelCreate(input: {name: $name, teamId: $team}) { success issueLabel { id name } }
 }`

@@ -48,6 +48,8 @@ type Change struct {
 	Stranger bool
 
 	edits edits // what the issue's history says about its text
+	// snapshot is the issue as it is now, if the change is its reconstructed creation.
+	snapshot *Change
 }
 
 // Status is the status of an issue.

@@ -103,7 +103,7 @@ func Missed(m Mapping, card *tracker.Card, f *Found) (out []*Change) {
 // opened returns the creation of the issue, before all that its history may show. If it was not moved, it
 // was created with its status.
 func (d *Change) opened(moved bool) *Change {
-	first := &Change{Action: provider.Opened, Issue: d.Issue, Sender: d.Issue.Author, edits: d.edits}
+	first := &Change{Action: provider.Opened, Issue: d.Issue, Sender: d.Issue.Author, edits: d.edits, snapshot: new(*d)}
 	first.Issue.Closed = false
 	first.Issue.Labels = []provider.Named{}
 	first.Issue.Assignees = []provider.Named{}

@@ -20,18 +20,23 @@ func TestGiteaConforms(t *testing.T) {
 	t.Parallel()
 	providertest.Run(t, func(t *testing.T) providertest.Subject {
 		t.Helper()
-		repo := giteatest.StandIn(t, time.Now).Repo(t)
-		for _, name := range []string{"agent", "seen", "status/" + providertest.Backlog, "status/" + providertest.Ready, "status/" + providertest.Review} {
-			repo.Label(t, name)
-		}
-		return providertest.Subject{
-			Spec:     trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, StatusLabels: "status"},
-			Person:   giteatest.Writer,
-			Token:    repo.Token(t, giteatest.Robot, giteatest.Scopes...),
-			Open:     func(title string) providertest.Issue { return giteaIssue{t, repo.Open(t, giteatest.Writer, title)} },
-			Webhooks: giteaWebhooks(t, repo),
-		}
+		return giteaSubject(t, giteatest.StandIn(t, time.Now))
 	})
+}
+
+func giteaSubject(t *testing.T, server *giteatest.Server) providertest.Subject {
+	t.Helper()
+	repo := server.Repo(t)
+	for _, name := range []string{"agent", "seen", "status/" + providertest.Backlog, "status/" + providertest.Ready, "status/" + providertest.Review} {
+		repo.Label(t, name)
+	}
+	return providertest.Subject{
+		Spec:     trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, StatusLabels: "status"},
+		Person:   giteatest.Writer,
+		Token:    repo.Token(t, giteatest.Robot, giteatest.Scopes...),
+		Open:     func(title string) providertest.Issue { return giteaIssue{t, repo.Open(t, giteatest.Writer, title)} },
+		Webhooks: giteaWebhooks(t, repo),
+	}
 }
 
 // giteaWebhooks adds a webhook to a repository. The function returns its new requests.

@@ -136,7 +136,20 @@ func (s *standIn) open(c *call, list string, pull *merge) any {
 		Labels: []Label{}, State: "open", User: c.by, CreatedAt: c.now, UpdatedAt: c.now, Repository: c.repo, Pull: pull, head: c.in.Head,
 	}
 	c.repo.issues = slices.Insert(c.repo.issues, 0, c.issue)
+	triages := pull == nil && slices.Contains(writers, c.by.Login)
+	for _, l := range c.repo.labels {
+		if triages && slices.Contains(c.in.Labels, l.ID) {
+			c.issue.Labels = append(c.issue.Labels, l)
+			s.record(c, &entry{Type: "label", Label: &l, Body: "1"})
+		}
+	}
+	if triages && c.in.Assignees != nil {
+		s.assign(c, *c.in.Assignees)
+	}
 	c.send("issues", "opened", nil)
+	if len(c.issue.Labels) > 0 {
+		c.send("issues", "label_updated", nil)
+	}
 	return c.issue
 }
 

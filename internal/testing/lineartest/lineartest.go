@@ -116,6 +116,10 @@ func (s *Server) resolve(mutation bool, name string, args Object) (any, *Failure
 		}
 		done["issue"] = issue
 		return done, s.update(issue, input)
+	case "issueCreate":
+		issue, failure := s.create(input)
+		done["issue"] = issue
+		return done, failure
 	case "issueLabelCreate":
 		label := Object{"id": uuid.NewString(), "name": input["name"], "isGroup": false, "team": find(s.teams, "id", input["teamId"])}
 		s.labels = append(s.labels, label)
@@ -230,8 +234,46 @@ type Issue struct {
 func (s *Server) Open(key, title string) *Issue {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	team, at, number := find(s.teams, "key", key), s.now().Add(-s.Age), len(s.issues)+1
-	i := &Issue{ID: uuid.NewString(), s: s}
+	i := s.draft(find(s.teams, "key", key), uuid.NewString(), title)
+	s.publish(i.o)
+	return i
+}
+
+// create executes issueCreate.
+func (s *Server) create(input Object) (Object, *Failure) {
+	team := find(s.teams, "id", input["teamId"])
+	id, err := uuid.Parse(fmt.Sprint(input["id"]))
+	switch {
+	case team == nil:
+		return nil, invalid("Entity not found: Team")
+	case err != nil || id.Version() != 4 || find(s.issues, "id", input["id"]) != nil:
+		return nil, invalid("conflict on insert of Issue")
+	}
+	issue := s.draft(team, id.String(), fmt.Sprint(input["title"])).o
+	issue["description"] = input["description"]
+	if id, ok := input["assigneeId"]; ok {
+		issue["assignee"] = find(s.users, "id", id)
+	}
+	if id, ok := input["stateId"]; ok {
+		if issue["state"] = find(team["states"].([]Object), "id", id); idOf(issue["state"]) == nil {
+			return nil, invalid("the state is of another team")
+		}
+	}
+	if failure := s.relabel(issue, Object{"addedLabelIds": input["labelIds"]}); failure != nil {
+		return nil, failure
+	}
+	s.publish(issue)
+	return issue, nil
+}
+
+func (s *Server) publish(issue Object) {
+	s.issues = append(s.issues, issue)
+	s.notify("Issue", "create", issueData(issue), nil)
+}
+
+func (s *Server) draft(team Object, id, title string) *Issue {
+	key, at, number := team["key"], s.now().Add(-s.Age), len(s.issues)+1
+	i := &Issue{ID: id, s: s}
 	i.o = Object{
 		"id": i.ID, "identifier": fmt.Sprint(key, "-", number), "number": number, "url": fmt.Sprint(s.URL, "/acme/issue/", key, "-", number, "/a-title"),
 		"title": title, "createdAt": at, "updatedAt": at, "team": team, "state": find(team["states"].([]Object), "name", "Backlog"), "creator": s.users[0],
@@ -239,8 +281,6 @@ func (s *Server) Open(key, title string) *Issue {
 	for _, connection := range []string{"labels", "history", "comments", "attachments", "inverseRelations"} {
 		i.o[connection] = []Object{}
 	}
-	s.issues = append(s.issues, i.o)
-	s.notify("Issue", "create", issueData(i.o), nil)
 	return i
 }
 

@@ -90,6 +90,10 @@ func Run(t *testing.T, newSubject func(*testing.T) Subject) {
 			followsPulls(t, newSubject(t), lost)
 		})
 	}
+	t.Run("create.issue opens one issue", func(t *testing.T) {
+		t.Parallel()
+		OpensIssuesOnce(t, newSubject(t))
+	})
 	t.Run("an import counts each issue once", func(t *testing.T) {
 		t.Parallel()
 		imports(t, newSubject(t))

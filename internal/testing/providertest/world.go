@@ -39,6 +39,8 @@ type world struct {
 	t       *testing.T
 	api     *Gate
 	replica *server.Server
+	// store, if set, wraps Mem for the replica.
+	store trigger.Store
 }
 
 // newWorld starts a replica. It posts comments only if asked to, because trackers limit their rate.
@@ -86,7 +88,7 @@ func (w *world) start(pollEvery time.Duration) {
 	}
 	var err error
 	w.replica, err = server.New(server.Params{
-		Store: w.Mem, Sealer: w.Sealer, Launcher: servertest.LaunchFunc(launched), GitHub: w.api,
+		Store: cmp.Or[trigger.Store](w.store, w.Mem), Sealer: w.Sealer, Launcher: servertest.LaunchFunc(launched), GitHub: w.api,
 		Logger: zerolog.New(w.Logs).Level(zerolog.WarnLevel), Listen: "127.0.0.1:0", Name: "replica", Timing: timing,
 	})
 	require.NoError(w.t, err)

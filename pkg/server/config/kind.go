@@ -192,6 +192,7 @@ var (
 		Check: func(refs *References, _, s *trigger.Subscription) []tracker.FieldError {
 			found := append(refs.checkColumns(s), refs.checkActions(s)...)
 			found = append(found, refs.checkTimeRules(s)...)
+			found = append(found, refs.checkNewIssues(s)...)
 			if s.Order != "" && refs.noQueueIndex {
 				found = append(found, tracker.FieldError{Field: "order", Want: "needs a store that implements trigger.QueueIndex"})
 			}

@@ -45,6 +45,9 @@ func (v *Evaluator) act(ctx context.Context, row *trigger.Effect, sub *trigger.S
 
 // create creates the action's new card, unless it would be a duplicate.
 func (v *Evaluator) create(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction) Evaluation {
+	if action.Create.Issue || beganIssue(row) {
+		return v.openIssue(ctx, row, sub, action)
+	}
 	if ev := v.skipDuplicate(ctx, row, sub); ev != nil {
 		return *ev
 	}
@@ -317,16 +320,21 @@ func (v *Evaluator) writeOnce(ctx context.Context, row *trigger.Effect, cardID s
 		row.Plan = &w.plan
 		return w.card, w.event, nil
 	})
+	if err != nil {
+		return failedPlan(err)
+	}
+	return Evaluation{Outcome: w.outcome}
+}
+
+// failedPlan returns the result of an attempt whose write could not be planned or made.
+func failedPlan(err error) Evaluation {
 	if le, ok := errors.AsType[*trigger.LaunchError](err); ok {
 		return Evaluation{Err: le}
 	}
 	if invalid, ok := errors.AsType[*tracker.FieldError](err); ok {
 		return permanent("%v", invalid)
 	}
-	if err != nil {
-		return Evaluation{Err: rows.Lookup(err)}
-	}
-	return Evaluation{Outcome: w.outcome}
+	return Evaluation{Err: rows.Lookup(err)}
 }
 
 // writtenBy returns the row's outcome if the card records the row's write; otherwise "". card may

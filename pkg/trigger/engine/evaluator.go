@@ -62,7 +62,7 @@ func (ev *Evaluation) retryFor(row *trigger.Effect) time.Duration {
 	switch {
 	case ev.Bot != nil:
 		return ev.Bot.RetriesFor()
-	case row.Job().ForHook():
+	case row.Job().ForHook(), row.Posted.Issue != nil:
 		return (&trigger.BotSpec{}).RetriesFor()
 	}
 	return 0

@@ -1,0 +1,59 @@
+package provider
+
+import (
+	"context"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Opener opens issues for create.issue. An issue has the draft's Key as its id, or MarkedBody as its body.
+type Opener interface {
+	// OpenIssue creates the labels that are missing, and opens the issue.
+	OpenIssue(ctx context.Context, draft *trigger.NewIssue) (*tracker.External, error)
+	// FindIssue returns the issue after a response of OpenIssue was lost; nil if there is none. Anybody can copy
+	// a body, so the oldest one counts.
+	FindIssue(ctx context.Context, draft *trigger.NewIssue) (*tracker.External, error)
+}
+
+// MarkedBody returns the body of a new issue with a hidden last line that identifies it.
+func MarkedBody(draft *trigger.NewIssue) string {
+	return strings.TrimSpace(draft.Body + "\n\n" + Marker(draft.Key))
+}
+
+// IssueKey returns the NewIssue.Key that an issue has if triggerd has opened it; "" if it certainly has not.
+func IssueKey(i *Issue) string {
+	if uuid.Validate(i.ID) == nil {
+		return i.ID
+	}
+	before, after, _ := strings.Cut(Marker("\n"), "\n")
+	at := strings.LastIndex(i.Body, before)
+	if at < 0 {
+		return ""
+	}
+	key, _, _ := strings.Cut(i.Body[at+len(before):], after)
+	if uuid.Validate(key) != nil {
+		return ""
+	}
+	return key
+}
+
+// IssueReceipt returns the id of the receipt whose ResourceID is the row that opens the issue with a key.
+func IssueReceipt(key string) string { return "opened/" + key }
+
+// StatusOf returns the id of the status for which a column stands; "" if there is none.
+func (c Conn) StatusOf(ctx context.Context, column string) (string, error) {
+	follow, err := c.Follow(ctx)
+	if err != nil || column == "" {
+		return "", err
+	}
+	for _, s := range follow.Statuses {
+		if s.Column == column {
+			return s.ID, nil
+		}
+	}
+	return "", nil
+}

@@ -1,0 +1,90 @@
+package config
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/address"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// trackersOfBoard returns a board's connections to trackers. known is false if they can't be read.
+func (r *References) trackersOfBoard(boardID string) (hooks []trigger.Hook, known bool) {
+	all, known := r.hooksOf(boardID)
+	for _, h := range all {
+		if h.BoardID == boardID && h.Provider != trigger.ProviderWebhook {
+			hooks = append(hooks, *h)
+		}
+	}
+	return hooks, known
+}
+
+// mayOpenIssues reports whether no card can fire the subscription, so that its issues cause no loop.
+func mayOpenIssues(s *trigger.Subscription) bool { return s.On.Schedule != "" && s.On.BoardID == "" }
+
+// checkNewIssues returns what is wrong with create.issue and create.repository. It replaces a repository's URL
+// by its name.
+func (r *References) checkNewIssues(s *trigger.Subscription) (found []tracker.FieldError) {
+	for path, a := range s.Actions() {
+		if a.Create == nil {
+			continue
+		}
+		if fault := r.checkNewIssue(s, a.Create); fault != nil {
+			found = append(found, tracker.FieldError{Field: path + "." + fault.Field, Want: fault.Want})
+		}
+	}
+	return found
+}
+
+func (r *References) checkNewIssue(s *trigger.Subscription, c *trigger.NewCard) *tracker.FieldError {
+	c.Repository = strings.TrimSpace(c.Repository)
+	switch {
+	case !c.Issue && c.Repository != "":
+		return &tracker.FieldError{Field: "create.repository", Want: "needs issue: true, because a local card has no repository"}
+	case !c.Issue:
+		return nil
+	case !mayOpenIssues(s):
+		return &tracker.FieldError{Field: "create.issue", Want: "is allowed only with on.schedule and without on.board, so that a new issue never opens another one"}
+	}
+	hooks, known := r.trackersOfBoard(c.BoardID)
+	if !known || r.Board(c.BoardID) == nil { // checkActions or Set reports a missing board
+		return nil
+	}
+	if slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.IsOn(c.Repository) }) {
+		if a, err := address.Parse(c.Repository); err == nil && a.Name != "" {
+			c.Repository = a.Repository()
+		}
+	}
+	hook, _, fault := c.IssueTarget(hooks, c.BoardID)
+	if fault != nil || hook.StatusLabels == "" {
+		return fault
+	}
+	isStatus := func(label string) bool {
+		return strings.HasPrefix(tracker.Fold(label), tracker.Fold(hook.StatusLabels)+"/")
+	}
+	if slices.ContainsFunc(c.Labels, isStatus) {
+		return &tracker.FieldError{Field: "create.labels", Want: "has a label that stands for a column: use create.column instead"}
+	}
+	return nil
+}
+
+// warnOfLocalCards warns of a new card that people who work in the board's tracker never see.
+func (r *References) warnOfLocalCards(w *warnings, s *trigger.Subscription) {
+	for path, a := range s.Actions() {
+		if a.Create == nil || a.Create.Issue {
+			continue
+		}
+		hooks, _ := r.trackersOfBoard(cmp.Or(a.Create.BoardID, s.On.BoardID))
+		if len(hooks) == 0 {
+			continue
+		}
+		remedy := "let an HTTP bot call its API"
+		if mayOpenIssues(s) && slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.HasToken() }) {
+			remedy = "set create.issue: true"
+		}
+		first := slices.MinFunc(hooks, func(a, b trigger.Hook) int { return strings.Compare(a.ID, b.ID) })
+		w.add(path+".create", "the card stays local, and does not appear on %s: to open an issue there, %s", first.Title(), remedy)
+	}
+}

@@ -1,0 +1,128 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/internal/text/disarm"
+	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// openIssue applies an action with create.issue. The row drafts the issue, moves to the lane of its hook, so that
+// a tracker holds up no other action, and lets Outward open the issue and bring its card.
+func (v *Evaluator) openIssue(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction) Evaluation {
+	planned, err := v.planCreate(ctx, row, sub, action)
+	if err != nil {
+		return failedPlan(err)
+	}
+	if planned.card == nil {
+		return Evaluation{Outcome: planned.outcome}
+	}
+	draft, err := v.draftIssue(ctx, row, sub, action.Create, planned.card)
+	if err != nil {
+		return failedPlan(err)
+	}
+	if lane := trigger.LaneHook(draft.HookID); row.Lane != lane {
+		row.Lane = lane
+		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.HookLaneStep(draft.HookID))
+		return Evaluation{Wait: time.Millisecond, Err: rows.Lookup(err)}
+	}
+	row.Posted.Issue = draft
+	if ev := v.writeOutward(ctx, row); ev.Outcome != trigger.OutcomeWritten {
+		return ev
+	}
+	return v.writeOnce(ctx, row, row.Posted.Issue.CardID, func(card *tracker.Card) (cardWrite, error) {
+		return planIssueCard(row, planned.card, card)
+	})
+}
+
+// issueKey returns the NewIssue.Key of a row. Linear accepts only a UUID of version 4 as an id.
+func issueKey(row *trigger.Effect) string {
+	return uuid.NewHash(sha256.New(), uuid.NameSpaceURL, []byte(row.IdempotencyKey()), 4).String()
+}
+
+// beganIssue reports whether an earlier attempt of the row may have opened an issue.
+func beganIssue(row *trigger.Effect) bool {
+	earlier := row.Posted.Issue
+	return earlier != nil && earlier.Key == issueKey(row) && !earlier.Began.IsZero()
+}
+
+// draftIssue returns the issue for a planned card. Once that may exist, edits of the trigger no longer count.
+func (v *Evaluator) draftIssue(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, create *trigger.NewCard, card *tracker.Card) (*trigger.NewIssue, error) {
+	if beganIssue(row) {
+		return row.Posted.Issue, nil
+	}
+	tables, ok := v.root().Config.(trigger.Tables)
+	if !ok {
+		return nil, errors.New("open an issue: connections are not configured on this replica")
+	}
+	hooks, err := tables.Hooks().List(ctx, row.TenantID)
+	if err != nil {
+		return nil, err
+	}
+	hook, repository, invalid := (&trigger.NewCard{Repository: create.Repository, Assignees: card.Assignees}).IssueTarget(hooks, card.BoardID)
+	if invalid != nil {
+		return nil, invalid
+	}
+	draft := &trigger.NewIssue{
+		Key: issueKey(row), HookID: hook.ID, Repository: repository,
+		Title: card.Title, Body: card.Body, Labels: card.Labels, Assignees: card.Assignees,
+	}
+	if create.Column != "" {
+		draft.Column = card.ColumnID
+	}
+	if row.Job() == trigger.JobThen { // a run's text must mention nobody
+		markdown := v.matcher(sub).TrackerComment(&trigger.CardAction{Comment: create.Body}, row, &tracker.Card{External: &tracker.External{}})
+		draft.Body = cmp.Or(markdown, disarm.After("", redact.Prose(card.Body)))
+	}
+	return draft, nil
+}
+
+// planIssueCard gives the card of a new issue what the issue could not be opened with: its links, and on GitHub
+// its column, which is then written back. card is nil if there is none.
+func planIssueCard(row *trigger.Effect, planned, card *tracker.Card) (w cardWrite, err error) {
+	switch {
+	case card == nil && row.Attempts < trigger.AttemptsMin:
+		return w, &trigger.LaunchError{Message: "the issue was opened, but it has no card: the tracker does not show it yet, or one of them was deleted"}
+	case card == nil:
+		return cardWrite{outcome: trigger.OutcomeCardGone}, nil
+	}
+	w.outcome = trigger.OutcomeApplied
+	column := row.Posted.Issue.Column
+	movedByPerson := slices.ContainsFunc(card.Moves, func(m tracker.Move) bool { return m.ByPerson && m.Rev > 1 })
+	if movedByPerson || column == card.ColumnID || card.BoardID != planned.BoardID { // (A3, people win)
+		column = ""
+	}
+	if writtenBy(row, card) != "" || (column == "" && len(planned.Links) == 0) {
+		return w, nil
+	}
+	for _, link := range planned.Links {
+		if card.Link(link.Value) == nil {
+			card.Links = append(card.Links, link)
+		}
+	}
+	if w.event, err = (tracker.Edit{Column: column}).Apply(card); w.event != nil {
+		attributeAction(w.event, row, nil)
+	}
+	card.ActionMarks = append(card.ActionMarks, tracker.ActionMark{Effect: row.ID, Generation: row.Generation})
+	w.card = card
+	return w, err
+}
+
+// AttributeNewIssue makes the creation of a card the action of the row that has opened its issue, and not that of
+// the token's account.
+func AttributeNewIssue(e *tracker.BoardEvent, row *trigger.Effect, cardID string) {
+	author := e.Account // it is still checked (W15, outsiders)
+	attributeAction(e, row, nil)
+	e.Account = author
+	e.Cause = e.Cause.With(row.SubscriptionID, cardID)
+}
