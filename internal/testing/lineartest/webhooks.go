@@ -29,6 +29,9 @@ func issueData(issue Object) Object {
 		"stateId": idOf(issue["state"]), "state": pick(issue["state"], "id", "name", "type"),
 		"assigneeId": idOf(issue["assignee"]), "creatorId": idOf(issue["creator"]), "externalUserCreatorId": nil,
 	})
+	if issue["description"] != nil {
+		data["description"] = issue["description"]
+	}
 	if issue["dueDate"] != nil {
 		data["dueDate"] = issue["dueDate"]
 	}
