@@ -279,6 +279,10 @@ func firesWhen(i item) string {
 	add("on %s", "on.board")
 	add("when %s", "when")
 	add("for %s", "for")
+	add("idle for %s", "idle")
+	if i["digest"] == true {
+		add("as a digest of %s", "on.board")
+	}
 	return strings.Join(parts, ", ")
 }
 

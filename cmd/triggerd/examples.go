@@ -51,6 +51,7 @@ triggers create ship --bot coder --board work --to ready --label ship-it
 triggers create standup --bot reporter --schedule '0 9 * * 1-5' --zone Europe/Berlin
 triggers explain work-7
 triggers run ship --card work-7
+triggers run ship --all
 triggers pause ship --note 'it floods'
 triggers resume ship
 triggers ls

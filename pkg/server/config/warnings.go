@@ -63,6 +63,7 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	r.warnOfPeople(&w, s)
 	r.warnOfWhen(&w, s)
 	r.warnOfLoops(&w, s)
+	r.warnOfIdle(&w, s)
 	r.warnOfActionComments(&w, s)
 	r.warnOfTrackers(&w, s)
 	r.warnOfVariables(&w, s)

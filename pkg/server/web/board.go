@@ -238,6 +238,9 @@ func (b *boardPage) asked(t *api.BoardTrigger) phrase {
 	if t.For != "" {
 		starts = " after " + t.For + starts
 	}
+	if t.Idle != "" {
+		starts = " after " + t.Idle + " without activity" + starts
+	}
 	c := &t.If
 	article := "A"
 	if t.Everywhere { // it follows "In every column, "
@@ -346,7 +349,7 @@ func (f cardFace) About() template.HTML {
 	case holdsOutsider(f.Run):
 		words = append(words, ": "+wording.Hold(f.Run.Reason).Text)
 	case f.Run.State == trigger.StateWaiting && f.Run.NotBefore != nil:
-		words = phrase{f.Run.Subscription, ": due ", at(f.Run.NotBefore)}
+		words = append(phrase{f.Run.Subscription, ": due "}, dueWords(f.Run)...)
 	case f.Run.Row().AwaitsTurn():
 		words = phrase{"for an earlier launch"}
 	case f.Run.State == trigger.StateWaiting:
