@@ -80,6 +80,9 @@ func (c *Card) TrackMove(e *BoardEvent) {
 // may replace a label, and an action may also move, assign and comment.
 func (e *BoardEvent) Also() (others []BoardEvent) {
 	b, a := e.Before, e.After
+	if b == nil && len(e.Contains) > 0 { // a new issue that polling has found
+		b = &Snapshot{}
+	}
 	single := e.Action == nil && len(e.Contains) == 0
 	if single || b == nil || a == nil {
 		return nil
