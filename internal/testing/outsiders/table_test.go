@@ -32,6 +32,7 @@ func approve(w *world) {
 
 var (
 	withStatus  = []string{"gitea", "linear", "jira"}
+	forges      = []string{"github", "gitea"}
 	openToAll   = []string{"linear", "jira"}
 	approvedRun = map[string]string{"labeled": launched}
 )
@@ -127,6 +128,8 @@ var followers = []follower{
 		i := w.issue.(*gitHubIssue)
 		i.do(func() { i.pull.Review("lisa", "changes_requested", "") })
 	}},
+	{"linked", forges, `"on":{"kinds":["pull_request.linked"]}`, func(w *world) { w.issue.(forge).OpenOtherPull(mona, 3) }},
+	{"open-pulls", forges, `"when":"card.open_pull_requests > 2"`, func(w *world) { w.issue.(forge).OpenOtherPull(mona, 4) }},
 	{"merge", []string{"github", "gitea", "linear"}, `"on":{"kinds":["pull_request.merged"]}`, func(w *world) { w.issue.(pulls).Merge() }},
 }
 

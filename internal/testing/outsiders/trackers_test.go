@@ -27,7 +27,11 @@ type pulls interface {
 }
 
 // forge is an issue whose pull request has comments.
-type forge interface{ CommentOnPull(by, text string) }
+type forge interface {
+	CommentOnPull(by, text string)
+	// OpenOtherPull opens a further pull request for the issue, with the repository's next number.
+	OpenOtherPull(by string, number int)
+}
 
 type gitHubIssue struct {
 	*world
