@@ -280,8 +280,8 @@ func firesWhen(i item) string {
 	add("when %s", "when")
 	add("for %s", "for")
 	add("idle for %s", "idle")
-	if i["digest"] == true {
-		add("as a digest of %s", "on.board")
+	if digest, _ := i["digest"].(bool); digest {
+		parts = append(parts, "as a digest")
 	}
 	return strings.Join(parts, ", ")
 }
