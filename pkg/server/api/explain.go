@@ -21,6 +21,7 @@ type DryRunInput struct {
 	Last   int    `query:"last" minimum:"1" maximum:"1000" default:"50" doc:"the number of events, beginning with the newest; with since the number of cards"`
 	Before int64  `query:"before" minimum:"0" maximum:"999999999999" doc:"only events before this number: the field next of the previous page"`
 	Since  string `query:"since" maxLength:"20" doc:"check all events within this period, such as 7d, and return one result for each card: the newest event that fires, or else the nearest miss"`
+	Sample bool   `query:"sample" doc:"also evaluate the trigger's expressions for one card"`
 }
 
 func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Subscription, in *DryRunInput) (*one[ops.DryRun], error) {
@@ -37,6 +38,11 @@ func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Su
 		if _, err := a.Board.CardGet(ctx, s.TenantID, in.Card); errors.Is(err, tracker.ErrNotFound) {
 			return nil, a.fail(tracker.Fieldf("query.card", "card not found"))
 		} else if err != nil {
+			return nil, a.fail(err)
+		}
+	}
+	if in.Sample {
+		if dry.Sample, err = a.explainer.Sample(ctx, s, dry, ops.SampleParams{PagesURL: a.PagesURL(), Actor: actor(ctx)}); err != nil {
 			return nil, a.fail(err)
 		}
 	}

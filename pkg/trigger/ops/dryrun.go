@@ -53,6 +53,8 @@ type DryRun struct {
 	Matching *Matching `json:"matching,omitempty" doc:"for idle, and for a schedule with a board: the cards that it would fire for, and when"`
 	// Warnings has the conditions that can't hold. The API sets it.
 	Warnings []match.Warning `json:"warnings,omitempty"`
+	// Sample is set by the API, on request.
+	Sample *Sample `json:"sample,omitempty"`
 }
 
 // DryRunVerdict is what the subscription makes of one event.
