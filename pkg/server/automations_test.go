@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -29,6 +28,7 @@ import (
 const (
 	automationSecret = "T01/B02/secret-of-the-examples"
 	followGitHub     = "Follow GitHub issues"
+	weeklyIssue      = "Open a weekly issue"
 )
 
 // Each example of docs/automations.md is applied as printed, and runs to the result that the page states.
@@ -36,16 +36,20 @@ func TestAutomations(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	scenarios := map[string]func(*automation){
-		"Call a service":       (*automation).callsService,
-		"Notify Slack":         (*automation).notifiesSlack,
-		followGitHub:           (*automation).followsIssues,
-		"Mirror cards":         (*automation).mirrors,
-		"Move on a label":      (*automation).movesOnLabel,
-		"Add a label":          (*automation).addsLabel,
-		"Create a weekly card": (*automation).createsWeekly,
-		"Comment":              (*automation).comments,
-		"Assign":               (*automation).assigns,
-		"Flag stale cards":     (*automation).flagsStale,
+		"Call a service":              (*automation).callsService,
+		"Notify Slack":                (*automation).notifiesSlack,
+		followGitHub:                  (*automation).followsIssues,
+		"Mirror cards":                (*automation).mirrors,
+		"Move on a label":             (*automation).movesOnLabel,
+		"Label by a word":             (*automation).addsLabel,
+		"Take turns":                  (*automation).takesTurns,
+		"Ask for a review":            (*automation).asksForReview,
+		"Clear “needs info”":          (*automation).clearsNeedsInfo,
+		"Close stale cards":           (*automation).closesStale,
+		"Remind of due dates":         (*automation).remindsOfDueDates,
+		"Send a digest":               (*automation).sendsDigest,
+		weeklyIssue:                   (*automation).opensWeeklyIssue,
+		"Report what needs attention": (*automation).reportsAttention,
 	}
 	page := manual.Read(t, "docs/automations.md")
 	require.Len(t, page.Blocks, 2+len(scenarios), "the board, the nightly chore, and one block for each scenario")
@@ -63,7 +67,7 @@ func TestAutomations(t *testing.T) {
 			t.Parallel()
 			a := startAutomation(t, examples)
 			a.apply(page.Blocks[0].Text)
-			if heading != followGitHub { // its scenario applies it, with the stand-in's address
+			if heading != followGitHub && heading != weeklyIssue { // their scenarios apply them, once the stand-in runs
 				a.apply(examples[heading])
 			}
 			scenario(a)
@@ -162,10 +166,6 @@ func inColumn(column string) func(api.CardDetail) bool {
 
 func isLabeled(c api.CardDetail) bool { return len(c.Labels) > 0 }
 
-func isWaiting(c api.CardDetail) bool {
-	return len(c.Effects) == 1 && c.Effects[0].State == trigger.StateWaiting
-}
-
 func (a *automation) advance(d time.Duration) {
 	a.store.ahead.Add(int64(d))
 	a.server.engine.Scheduler.Wake()
@@ -189,7 +189,7 @@ func (a *automation) callsService() {
 
 func (a *automation) notifiesSlack() {
 	a.label(a.create("Checkout is down"), "urgent")
-	require.Regexp(a.t, `^/services/`+automationSecret+` .*"Urgent: Checkout is down"`, servertest.Recv(a.t, a.requests))
+	require.Regexp(a.t, `^/services/`+automationSecret+` .*"Urgent: Checkout is down http\S+/cards/team-1"`, servertest.Recv(a.t, a.requests))
 }
 
 func (a *automation) followsIssues() {
@@ -220,57 +220,9 @@ func (a *automation) addsLabel() {
 	require.Empty(a.t, a.card(other).Effects)
 }
 
-func (a *automation) createsWeekly() {
-	for _, name := range []string{"team-1", "team-2"} {
-		require.Empty(a.t, a.card(name).ID)
-		sub, err := a.store.Subscriptions().Get(a.t.Context(), "home", "chores")
-		require.NoError(a.t, err)
-		due := sub.Schedule.NextAt
-		berlin, err := time.LoadLocation("Europe/Berlin")
-		require.NoError(a.t, err)
-		require.Equal(a.t, "Monday 09:00", due.In(berlin).Format("Monday 15:04"))
-		a.advance(due.Sub(a.store.Now()) + time.Second)
-		require.Equal(a.t, "Update dependencies", a.await(name, inColumn("todo")).Title)
-		require.Eventually(a.t, func() bool {
-			sub, err := a.store.Subscriptions().Get(a.t.Context(), "home", "chores")
-			return err == nil && sub.Schedule.NextAt.After(due)
-		}, servertest.Wait, servertest.Tick)
-		// A schedule skips a time while its previous row is in progress.
-		require.Eventually(a.t, func() bool {
-			rows, err := a.store.EffectList(a.t.Context(), trigger.EffectQuery{TenantID: "home", Limit: 10})
-			return err == nil && !slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.State != trigger.StateDone })
-		}, servertest.Wait, servertest.Tick)
-	}
-}
-
-func (a *automation) comments() {
+func (a *automation) asksForReview() {
 	card := a.create("Dark theme")
 	a.move(card, "review")
-	a.await(card, func(c api.CardDetail) bool { return c.Comments == 1 })
+	require.Equal(a.t, []string{"octocat"}, a.await(card, isCommented).Assignees)
 	require.Contains(a.t, a.get(a.t, a.admin, "/v1/tenants/home/cards/"+card+"/comments").Body, `"Does team-1 have tests and docs?"`)
-}
-
-func (a *automation) assigns() {
-	card := a.create("Dark theme")
-	a.move(card, "review")
-	require.Equal(a.t, []string{"octocat"}, a.await(card, func(c api.CardDetail) bool { return len(c.Assignees) > 0 }).Assignees)
-}
-
-func (a *automation) flagsStale() {
-	const day = 24 * time.Hour
-	a.advance(0)
-	require.Eventually(a.t, func() bool {
-		sub, err := a.store.Subscriptions().Get(a.t.Context(), "home", "stale")
-		return err == nil && !sub.Schedule.Refresh
-	}, servertest.Wait, servertest.Tick, "the scheduler looks for cards that were in the column before the trigger")
-	older := a.create("Dark theme")
-	newer := a.create("Light theme")
-	a.move(older, "review")
-	a.await(older, isWaiting)
-	a.advance(day)
-	a.move(newer, "review")
-	a.await(newer, isWaiting)
-	a.advance(2*day + time.Minute)
-	require.Equal(a.t, []string{"stale"}, a.await(older, isLabeled).Labels)
-	require.True(a.t, isWaiting(a.card(newer)), "it has been there for two days")
 }

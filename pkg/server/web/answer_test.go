@@ -106,7 +106,7 @@ func TestTheBuilderHasCommands(t *testing.T) {
 	b := &builder{vocabulary: testWords(), isNew: true}
 	require.Empty(t, b.read(url.Values{"event": {"command"}, "on.command": {" /Ship"}, "bot": {"fixer"}}))
 	require.Equal(t, "ship", b.Spec.On.Command)
-	require.Equal(t, trigger.OutsidersIgnore, b.Spec.Outsiders)
+	require.Equal(t, trigger.OutsidersHold, b.Spec.Outsiders)
 	require.Empty(t, b.kept())
 	require.Contains(t, b.sentence(&b.Spec), "gets the command <code>/ship</code>")
 	require.Len(t, b.read(url.Values{"event": {"command"}, "on.command": {""}}), 1)

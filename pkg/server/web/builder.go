@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/wording"
-	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -38,9 +37,12 @@ var starts = []struct {
 	{eventEnters, "a card enters", nil},
 	{eventMoves, "a card moves", []tracker.Kind{tracker.KindMoved}},
 	{"created", "a card is created", []tracker.Kind{tracker.KindCreated}},
-	{"labeled", "a label is added", []tracker.Kind{tracker.KindLabeled}},
+	{eventLabeled, "a label is added", []tracker.Kind{tracker.KindLabeled}},
+	{eventRelabeled, "a label is added to an existing card", []tracker.Kind{tracker.KindLabeled}},
+	{eventIdle, "nothing happens to a card", nil},
 	{"commented", "someone comments", []tracker.Kind{tracker.KindCommented}},
 	{eventCommand, "someone gives the command", nil},
+	{"linked", "a pull request is linked", []tracker.Kind{tracker.KindPullLinked}},
 	{"merged", "a pull request is merged", []tracker.Kind{tracker.KindMerged}},
 	{"revise", "a pull request needs another round", []tracker.Kind{tracker.KindChangesRequested, tracker.KindReviewed, tracker.KindChecksFailed, tracker.KindConflicted}},
 	{"changes_requested", "a review requests changes", []tracker.Kind{tracker.KindChangesRequested}},
@@ -52,10 +54,17 @@ var starts = []struct {
 	{"succeeded", "a run succeeds", []tracker.Kind{trigger.KindRunSucceeded}},
 	{"failed", "a run fails", []tracker.Kind{trigger.KindRunFailed, trigger.KindRunLost}},
 	{"ended", "a run ends", []tracker.Kind{trigger.KindRunSucceeded, trigger.KindRunFailed, trigger.KindRunLost}},
-	{"attention", "something needs attention", wording.NeedsAttention},
+	{eventProblem, "a problem opens or clears", trigger.ProblemKinds()},
+	{eventAsks, "a bot asks, or a launch is held", []tracker.Kind{trigger.KindRunNeedsInput, trigger.KindEffectHeld}},
+	{eventAttention, "something needs attention", wording.NeedsAttention},
 	{eventCustom, "another system sends the event", nil},
 	{"schedule", "a schedule is due", nil},
+	{eventSweep, "a schedule checks the cards", nil},
 }
+
+// formerStarts are offered only for a trigger that was saved with them. The first misses new cards, and the second
+// sends a message for each failed launch.
+var formerStarts = []string{eventRelabeled, eventAttention}
 
 const (
 	eventEnters   = "enters"
@@ -64,10 +73,21 @@ const (
 	eventCommand  = "command"
 	eventCustom   = "custom"
 	eventOther    = "other"
+
+	eventLabeled   = "labeled"
+	eventRelabeled = "relabeled"
+	eventIdle      = "idle"
+	eventSweep     = "sweep"
+	eventProblem   = "problem"
+	eventAsks      = "asks"
+	eventAttention = "attention"
 )
 
 // entering has the kinds of events with which a card enters any column, sorted.
 var entering = []tracker.Kind{tracker.KindCreated, tracker.KindMoved}
+
+// labeling has the kinds of events with which a card gets a certain label, sorted.
+var labeling = []tracker.Kind{tracker.KindCreated, tracker.KindLabeled}
 
 // kindsOfStart returns the kinds of events that a start stands for.
 func kindsOfStart(event string) []tracker.Kind {
@@ -82,6 +102,8 @@ func kindsOfStart(event string) []tracker.Kind {
 // eventOf returns the start of a trigger's sentence.
 func eventOf(s *trigger.SubscriptionSpec) string {
 	switch {
+	case s.Sweeps():
+		return eventSweep
 	case s.On.Schedule != "":
 		return eventSchedule
 	case s.On.Command != "":
@@ -90,8 +112,13 @@ func eventOf(s *trigger.SubscriptionSpec) string {
 		return eventCustom
 	case len(s.On.Kinds) > 0:
 		kinds := slices.Sorted(slices.Values(s.On.Kinds))
-		if slices.Equal(kinds, entering) && s.On.From == "" {
+		switch namesLabel := len(asked(s)) > 0; {
+		case slices.Equal(kinds, entering) && s.On.From == "":
 			return eventEnters
+		case namesLabel && slices.Equal(kinds, labeling):
+			return eventLabeled
+		case namesLabel && slices.Equal(kinds, kindsOfStart(eventRelabeled)):
+			return eventRelabeled
 		}
 		for _, start := range starts {
 			if slices.Equal(kinds, slices.Sorted(slices.Values(start.kinds))) {
@@ -103,13 +130,15 @@ func eventOf(s *trigger.SubscriptionSpec) string {
 		return eventMoves
 	case s.On.To != "":
 		return eventEnters
+	case s.Idle != "":
+		return eventIdle
 	}
 	return "is"
 }
 
 // aboutCards reports whether a sentence with this start is about a card in a column.
 func aboutCards(event string) bool {
-	return slices.Contains([]string{"is", "created", "labeled", "commented", eventCommand, "merged"}, event)
+	return slices.Contains([]string{"is", "created", eventLabeled, eventRelabeled, eventIdle, eventSweep, "commented", eventCommand, "linked", "merged"}, event)
 }
 
 // hasTarget reports whether a sentence with this start names the column that a card enters.
@@ -117,11 +146,24 @@ func hasTarget(event string) bool { return event == eventEnters || event == even
 
 // canLast reports whether a sentence with this start can describe a state that lasts.
 func canLast(event string) bool {
-	return hasTarget(event) || slices.Contains([]string{"is", "created", "labeled"}, event)
+	return hasTarget(event) || slices.Contains([]string{"is", "created", eventLabeled, eventRelabeled}, event)
 }
 
 // cardless reports whether such events may come without a card.
-func cardless(event string) bool { return event == eventCustom || event == "attention" }
+func cardless(event string) bool {
+	return slices.Contains([]string{eventCustom, eventProblem, eventAsks, eventAttention}, event)
+}
+
+// Scheduled reports whether the trigger has a schedule.
+func (b *builder) Scheduled() bool { return b.Event == eventSchedule || b.Event == eventSweep }
+
+// HasCard reports whether the trigger's launches or actions can have a card.
+func (b *builder) HasCard() bool {
+	return b.Event != eventSchedule && b.Event != eventProblem && !b.Spec.Digest
+}
+
+// byClock reports whether time fires the trigger, so that nobody is its actor.
+func (b *builder) byClock() bool { return b.Scheduled() || b.Event == eventIdle }
 
 // byPeople reports whether people can cause events of these kinds.
 func byPeople(kinds []tracker.Kind) bool {
@@ -136,26 +178,32 @@ func followsRun(kind tracker.Kind) bool {
 // Shows reports whether the page has a field's folded row: if the field applies to the trigger, or is set.
 func (b *builder) Shows(field string) bool {
 	s := &b.Spec
-	hasCard := b.Event != eventSchedule
+	hasCard := b.HasCard()
+	timed := b.byClock() || s.For != "" || s.Idle != ""
+	hasActor := !timed && b.Event != eventCustom && byPeople(s.On.Kinds)
+	_, args := b.splitPairs()
 	runs := s.Launches() && !b.isChannel(s.BotID)
 	return map[string]bool{
-		"on.actors":    len(s.On.Actors) > 0 || hasCard && s.For == "" && b.Event != eventCustom && byPeople(s.On.Kinds),
-		"outsiders":    s.Outsiders != "" || hasCard,
-		"for":          s.For != "" || canLast(b.Event),
-		"on_leave":     s.OnLeave != "" || hasCard && (runs || s.Waits() || s.Approve),
-		"order":        s.Order != "" || s.Launches(),
-		"max_per_card": s.MaxPerCard != nil || hasCard,
-		"rounds":       s.Rounds != 0 || runs && slices.ContainsFunc(s.On.Kinds, followsRun),
-		"rank":         s.Rank != 0 || len(s.Consume) > 0,
+		"on.actors":         len(s.On.Actors) > 0 || (hasCard && hasActor),
+		"wait_for_blockers": !b.Scheduled() && hasCard,
+		"args":              s.Do == nil && (len(args) > 0 || !b.isChannel(s.BotID)),
+		"outsiders":         s.Outsiders != "" || hasCard || s.Digest,
+		"for":               s.For != "" || canLast(b.Event),
+		"on_leave":          s.OnLeave != "" || hasCard && (runs || s.Waits() || s.Approve),
+		"order":             s.Order != "" || s.Launches(),
+		"max_per_card":      s.MaxPerCard != nil || hasCard,
+		"rounds":            s.Rounds != 0 || runs && slices.ContainsFunc(s.On.Kinds, followsRun),
+		"rank":              s.Rank != 0 || len(s.Consume) > 0,
 	}[field]
 }
 
 // Args returns what the bot receives, and room for one more text.
 func (b *builder) Args() []arg {
-	if b.Spec.Do != nil {
+	if !b.Shows("args") {
 		return nil
 	}
-	return append(slices.Clone(b.draft.Pairs), arg{})
+	_, pairs := b.splitPairs()
+	return append(pairs, arg{})
 }
 
 // bound cuts lists that the API refuses anyway, so that nothing here takes long for them. They stay
@@ -234,7 +282,7 @@ func (b *builder) name() string {
 	}
 	does := s.BotID
 	if s.Do != nil {
-		does = "action"
+		does = strings.Fields(b.steps()[0].words)[0]
 	}
 	name := tracker.NameFor(about + "-" + does)
 	return strings.TrimRight(name[:min(len(name), 60)], "-") // there is room for a number
@@ -242,5 +290,5 @@ func (b *builder) name() string {
 
 // isChannel reports whether a bot is a channel that gets a message.
 func (v *vocabulary) isChannel(bot string) bool {
-	return slices.ContainsFunc(v.Bots, func(b api.Bot) bool { return b.Name == bot && b.Kind == trigger.BotSlack })
+	return v.kindOfBot(bot) == trigger.BotSlack
 }

@@ -3,15 +3,14 @@ package web
 import (
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// noBot is the choice in the menu of bots that gives a trigger `do` instead.
-const noBot = "-"
 
 // actionForm is the part of the builder for one action.
 type actionForm struct {
@@ -24,13 +23,33 @@ type actionForm struct {
 	Creates bool
 }
 
-// actionField is a field of an action in the builder. It edits either a text or a list.
+// actionField is a field of an action in the builder. It edits a text, a list or a flag.
 type actionField struct {
 	control
-	Multiline bool
 
 	text *string
 	list *[]string
+	flag *bool
+}
+
+// set gives the field what was typed into its input.
+func (f *actionField) set(typed string) {
+	switch {
+	case f.list != nil:
+		*f.list = splitEntries(typed, *f.list)
+	case f.flag != nil:
+		*f.flag = typed != ""
+	default:
+		*f.text = strings.TrimSpace(typed)
+	}
+}
+
+// flagText returns the value of a menu that stands for a flag.
+func flagText(set bool) string {
+	if set {
+		return "on"
+	}
+	return ""
 }
 
 // actionSlot is a field of the trigger that can have an action.
@@ -39,11 +58,11 @@ type actionSlot struct {
 	action      **trigger.CardAction
 }
 
-// actionSlots returns the fields that the trigger can have an action in.
+// actionSlots returns the fields of `then` that the trigger can have an action in.
 func (b *builder) actionSlots() (slots []actionSlot) {
 	s := &b.Spec
-	if s.Do != nil {
-		return []actionSlot{{"do", "Action", &s.Do}}
+	if s.BotID == "" && s.Then.IsZero() {
+		return nil
 	}
 	reports := true
 	for i := range b.Bots {
@@ -65,38 +84,50 @@ func (b *builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		f.Name = path + "." + name
 		f.Label = fieldLabel(f.Name)
 		f.Hint = hint
-		if f.list != nil {
+		switch {
+		case f.list != nil:
 			f.Value = strings.Join(*f.list, ", ")
-		} else {
+			f.scope = inList
+		case f.flag != nil:
+			f.Value = flagText(*f.flag)
+		default:
 			f.Value = *f.text
 		}
 		if f.Options != nil {
 			f.Options = withValue(f.Options, f.Value)
+		} else if name != "create.repository" {
+			f.Path = f.Name
 		}
 		f.Wrong = b.Error(f.Name)
 		return f
 	}
-	hint := "such as: Ready for review. ${run.url}"
-	if path == "do" {
-		hint = "such as: Please look at ${card.title}"
-	}
 	edits = []actionField{
 		field("move", "", actionField{text: &a.Move, control: control{Options: b.columnMenu("don’t move it")}}),
-		field("add_labels", "", actionField{list: &a.AddLabels}),
-		field("remove_labels", "", actionField{list: &a.RemoveLabels}),
+		field("add_labels", "", actionField{list: &a.AddLabels, control: control{List: "labels"}}),
+		field("remove_labels", "", actionField{list: &a.RemoveLabels, control: control{List: "labels"}}),
 		field("assign", "", actionField{list: &a.Assign}),
 		field("unassign", "", actionField{list: &a.Unassign}),
-		field("comment", hint, actionField{text: &a.Comment, Multiline: true}),
+		field("due", "such as 3d", actionField{text: &a.Due}),
+		field("comment", "such as: Ready for review. ${run.url}", actionField{text: &a.Comment, control: control{Multiline: true}}),
 	}
 	c := a.Create
-	return edits, []actionField{
+	creates = []actionField{
 		field("create.title", "", actionField{text: &c.Title}),
 		field("create.board", "", actionField{text: &c.BoardID, control: control{Options: b.boardMenu("the trigger’s board")}}),
 		field("create.column", "by default, the first", actionField{text: &c.Column}),
 		field("create.labels", "", actionField{list: &c.Labels}),
+		field("create.assignees", "", actionField{list: &c.Assignees}),
 		field("create.links", "", actionField{list: &c.Links}),
-		field("create.body", "", actionField{text: &c.Body, Multiline: true}),
+		field("create.body", "", actionField{text: &c.Body, control: control{Multiline: true}}),
 	}
+	if b.Event == eventSchedule {
+		where := []option{{"", "a card on the board only"}, {flagText(true), "an issue on the board’s tracker"}}
+		creates = append(creates, field("create.issue", "", actionField{flag: &c.Issue, control: control{Options: where}}))
+		if c.Issue {
+			creates = append(creates, field("create.repository", "if the connection has several", actionField{text: &c.Repository}))
+		}
+	}
+	return edits, creates
 }
 
 // editable returns a copy of an action for actionFields. a may be nil.
@@ -110,17 +141,21 @@ func editable(a *trigger.CardAction) *trigger.CardAction {
 	return a
 }
 
-// Actions returns the forms of the trigger's actions.
+// Actions returns the forms for those parts of the trigger's actions that the sentence does not show.
 func (b *builder) Actions() (forms []actionForm) {
+	if b.Spec.Do != nil && b.hasStep(stepCreate) {
+		_, creates := b.actionFields("do", editable(b.Spec.Do))
+		return []actionForm{{Path: "new-card", Title: "The new card", Open: true, Edits: creates[1:]}} // the sentence has the title
+	}
 	for _, slot := range b.actionSlots() {
 		form := actionForm{Path: slot.path, Title: slot.title, Does: "Nothing"}
 		form.Edits, form.NewCard = b.actionFields(slot.path, editable(*slot.action))
-		form.Open = slot.path == "do" || b.Error(slot.path) != ""
-		form.Creates = b.Event == eventSchedule || *slot.action != nil && (*slot.action).Create != nil
-		if b.Event == eventSchedule {
+		form.Open = b.Error(slot.path) != ""
+		form.Creates = !b.HasCard() || (*slot.action != nil && (*slot.action).Create != nil)
+		if !b.HasCard() {
 			form.Edits = nil
 		}
-		if !form.Creates && slot.path != "do" {
+		if !form.Creates {
 			form.NewCard = nil
 		}
 		if *slot.action != nil {
@@ -140,7 +175,7 @@ func eachAction(s *trigger.SubscriptionSpec, change func(path string, a *trigger
 	for path, slot := range slots {
 		a := editable(*slot)
 		change(path, a)
-		if c := a.Create; c.Title+c.Body+c.BoardID+c.Column == "" && len(c.Labels)+len(c.Links) == 0 {
+		if c := a.Create; c.Title+c.Body+c.BoardID+c.Column == "" && len(c.Labels)+len(c.Links)+len(c.Assignees) == 0 && !c.Issue {
 			a.Create = nil
 		}
 		if *slot = a; !a.EditsCard() && a.Create == nil {
@@ -154,27 +189,37 @@ func (b *builder) fillActions(edited url.Values) {
 	eachAction(&b.draft.SubscriptionSpec, func(path string, a *trigger.CardAction) {
 		edits, creates := b.actionFields(path, a)
 		for _, f := range slices.Concat(edits, creates) {
-			switch {
-			case !edited.Has(f.Name):
-			case f.list != nil:
-				*f.list = splitList(edited.Get(f.Name))
-			default:
-				*f.text = strings.TrimSpace(edited.Get(f.Name))
+			if !edited.Has(f.Name) {
+				continue
+			}
+			f.set(edited.Get(f.Name))
+			if path == "do" {
+				b.draft.addStep(stepOf(f.Name))
 			}
 		}
 	})
 }
 
-// applyActions removes from Spec's actions what does not go with its event and board.
+// applyActions removes from Spec's actions what does not go with its event and board, and the steps without a line.
 func (b *builder) applyActions() {
 	s := &b.Spec
-	eachAction(s, func(_ string, a *trigger.CardAction) {
-		if b.Event == eventSchedule {
+	eachAction(s, func(path string, a *trigger.CardAction) {
+		edits, creates := b.actionFields(path, a)
+		for _, f := range slices.Concat(edits, creates) {
+			if path == "do" && !b.hasStep(stepOf(f.Name)) {
+				f.set("")
+			}
+		}
+		if !b.HasCard() {
 			*a = trigger.CardAction{Create: a.Create}
+		}
+		if b.Event != eventSchedule || !a.Create.Issue {
+			a.Create.Issue = false
+			a.Create.Repository = ""
 		}
 		a.Move = b.onBoard(a.Move)
 	})
-	if b.draft.Bot == noBot && s.Do == nil {
+	if b.draft.acts() && s.Do == nil {
 		s.Do = &trigger.CardAction{}
 	}
 }
@@ -189,12 +234,21 @@ func splitList(text string) (list []string) {
 	return list
 }
 
+// inTurn matches the expression of the template "Take turns".
+var inTurn = lazyregexp.MustCompile(`^\$\{\[([^\]]*)\]\[card\.number % (\d+)\]\}$`)
+
 // does says what one of the trigger's actions does.
 func (t teller) does(a *trigger.CardAction) string {
 	var board *tracker.Board
 	for i := range t.Boards {
 		if t.Boards[i].Name == t.s.On.BoardID {
 			board = &tracker.Board{BoardSpec: t.Boards[i].BoardSpec}
+		}
+	}
+	a = a.Clone()
+	for i, entry := range a.Assign {
+		if m := inTurn.FindStringSubmatch(entry); m != nil && m[2] == strconv.Itoa(len(splitList(m[1]))) {
+			a.Assign[i] = join(each(splitList(m[1]), func(name string) string { return strings.Trim(name, `'"`) }), "and").text() + " in turn"
 		}
 	}
 	return wording.Does(a, board)

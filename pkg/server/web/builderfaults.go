@@ -17,10 +17,18 @@ func (b *builder) explain(f client.Field) (text string, unfinished bool) {
 	switch name := f.Field; {
 	case name == "on, if":
 		return "Choose a column or a label.", true
+	case name == "bot" && b.Lacking() != nil:
+		return "Add the " + b.Lacking().Noun + ".", true
 	case name == "bot" && s.BotID == "":
-		return "Choose a bot.", true
+		return "Choose an action or a bot.", true
 	case name == "do":
-		return "Choose what the action does.", true
+		return "Complete the action.", true
+	case name == "do."+stepCreate && editable(s.Do).Create.Title == "":
+		return "Give the new card a title.", true
+	case name == "idle" && s.Idle == "":
+		return "Enter the time without activity.", true
+	case name == "on.board" && s.On.BoardID == "" && b.byClock():
+		return "Choose a board.", true
 	case name == "on.board" && s.On.BoardID == "":
 		return "Choose the board that these columns are on.", true
 	case name == "on.kinds" && b.Event == eventCustom && len(s.On.Kinds) == 0:
@@ -74,7 +82,10 @@ func (b *builder) Error(name string) string {
 
 // SentenceErrors returns the errors that stand below the sentence: all that have no other place.
 func (b *builder) SentenceErrors() (out []string) {
-	placed := []string{"name", "etag", "do", "then", "on.actors", "outsiders", "on_leave", "order", "max_per_card", "max_per_minute", "args", "when", "rank", "rounds"}
+	placed := []string{"name", "etag", "then", "on.actors", "outsiders", "on_leave", "order", "max_per_card", "max_per_minute", "when", "rank", "rounds"}
+	if b.Shows("args") {
+		placed = append(placed, "args")
+	}
 	if !b.ForInSentence() {
 		placed = append(placed, "for")
 	}

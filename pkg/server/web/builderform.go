@@ -16,7 +16,7 @@ import (
 // textFields returns the texts of a trigger that an input edits directly, by its name.
 func textFields(s *trigger.SubscriptionSpec) map[string]*string {
 	return map[string]*string{
-		"when": &s.When, "for": &s.For, "order": (*string)(&s.Order), "on_leave": (*string)(&s.OnLeave),
+		"when": &s.When, "for": &s.For, "idle": &s.Idle, "order": (*string)(&s.Order), "on_leave": (*string)(&s.OnLeave),
 		"outsiders": (*string)(&s.Outsiders), "missed": (*string)(&s.Missed), "overlap": (*string)(&s.Overlap),
 	}
 }
@@ -36,7 +36,8 @@ func (b *builder) values() url.Values {
 		v.Set(name, *text)
 	}
 	v.Set("outsiders", string(b.Outsiders()))
-	v.Del("for") // the sentence may have it
+	v.Del("idle") // only the sentence has it
+	v.Del("for")  // the sentence may have it
 	if !b.ForInSentence() {
 		v.Set("for", s.For)
 	}
@@ -105,7 +106,7 @@ func (b *builder) read(form url.Values) (wrong []client.Field) {
 	edited := edits(b.values(), form)
 	wrong = b.fill(edited)
 	b.draft.Approve = form.Has("approve")
-	if b.Event != eventSchedule { // the page had this checkbox
+	if b.Shows("wait_for_blockers") {
 		b.draft.WaitForBlockers = form.Has("wait_for_blockers")
 	}
 	b.apply()
@@ -129,6 +130,9 @@ func (b *builder) fill(edited url.Values) (wrong []client.Field) {
 			*text = edited.Get(name)
 		}
 	}
+	if edited.Has("digest") {
+		d.Digest = edited.Get("digest") != ""
+	}
 	d.Chosen.Command = cmp.Or(tracker.CommandName(d.Chosen.Command), d.Chosen.Command)
 	for name, list := range conditionLists(&d.SubscriptionSpec) {
 		if edited.Has(name) {
@@ -148,6 +152,9 @@ func (b *builder) fill(edited url.Values) (wrong []client.Field) {
 		d.Chosen.Kinds = splitKinds(edited.Get("on.kinds"))
 	}
 	b.fillArgs(edited)
+	if edited.Has("message") {
+		d.setMessage(edited.Get("message"))
+	}
 	b.fillActions(edited)
 	d.bound()
 	return b.fillNumbers(edited)
@@ -183,7 +190,7 @@ func (b *builder) fillArgs(edited url.Values) {
 	if !edited.Has("arg") && !edited.Has("value") {
 		return
 	}
-	pairs := slices.Clone(b.draft.Pairs)
+	message, pairs := b.splitPairs()
 	pairs = append(pairs, make([]arg, max(0, len(edited["arg"])-len(pairs), len(edited["value"])-len(pairs)))...)
 	for i, name := range edited["arg"] {
 		pairs[i].Name = strings.TrimSpace(name)
@@ -194,7 +201,7 @@ func (b *builder) fillArgs(edited url.Values) {
 	for len(pairs) > 0 && pairs[len(pairs)-1] == (arg{}) {
 		pairs = pairs[:len(pairs)-1]
 	}
-	b.draft.Pairs = pairs
+	b.draft.Pairs = slices.Concat(message, pairs)
 }
 
 // reshape applies the menus that decide which other fields the page has, and the menu "and…".
@@ -207,16 +214,24 @@ func (b *builder) reshape(edited url.Values) {
 	if edited.Has("bot") {
 		d.Bot = edited.Get("bot")
 	}
+	if use := b.Lacking(); use != nil && len(b.botsFor(use)) == 1 { // the visitor has added it in another tab
+		d.Bot = b.botsFor(use)[0]
+	}
 	if offers(dayMenu, edited.Get("days")) {
 		d.Days = edited.Get("days")
 	}
 	if offers(b.startMenu(), edited.Get("event")) {
 		d.Event = edited.Get("event")
 		d.Reshaped = true
-		if d.On.Schedule == "" {
-			d.Chosen.Zone = cmp.Or(d.Chosen.Zone, edited.Get("here")) // the visitor's zone, from the script
-		}
 	}
+	if here := edited.Get("here"); here != "" && !d.Zoned { // the visitor's zone, from the script
+		d.Chosen.Zone = cmp.Or(d.Chosen.Zone, here)
+		d.Zoned = true
+	}
+	if step, ok := strings.CutPrefix(edited.Get("add"), "do."); ok {
+		d.addStep(step)
+	}
+	d.IdleAdded = d.IdleAdded || edited.Get("add") == "idle"
 	b.addsColumn = edited.Get("add") == "if.columns"
 	for name, list := range conditionLists(&d.SubscriptionSpec) {
 		if edited.Has("event") || edited.Has("bot") {
@@ -261,13 +276,17 @@ func (b *builder) faults() (wrong []client.Field) {
 		if i := slices.IndexFunc(on.Kinds, func(k tracker.Kind) bool { return !trigger.IsCustomKind(k) }); i >= 0 {
 			add("on.kinds", "is invalid: "+trigger.CustomKindRule(on.Kinds[i]))
 		}
-	case b.Event == eventSchedule && !ok:
+	case b.Event == eventIdle && b.Spec.Idle == "":
+		add("idle", "is required")
+	case b.Event == eventSweep && on.BoardID == "":
+		add("on.board", "is required")
+	case b.Scheduled() && !ok:
 		add("time", "must be a time, such as 09:00, or a minute")
-	case b.Event == eventSchedule && on.Schedule == "":
+	case b.Scheduled() && on.Schedule == "":
 		add("on.schedule", "is required")
 	}
-	used := slices.DeleteFunc(b.Args(), func(pair arg) bool { return pair == (arg{}) })
-	if len(used) > len(b.Spec.Args) {
+	used := slices.DeleteFunc(slices.Clone(b.draft.Pairs), func(pair arg) bool { return pair == (arg{}) })
+	if b.Spec.Do == nil && len(used) > len(b.Spec.Args) {
 		add("args", "must have different names")
 	}
 	return wrong

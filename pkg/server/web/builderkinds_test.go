@@ -14,7 +14,7 @@ func TestBuilderTakesCustomKinds(t *testing.T) {
 	s := setup(t)
 	v := s.as(t, trigger.RoleEditor)
 	planBoard(t, s, v)
-	require.True(t, v.edit(t, "new").set("name", "red", "event", "custom", "on.kinds", "ci.failed", "bot", noBot, "do.create.title", "${event.data.job} failed", "do.create.board", "plan").save())
+	require.True(t, v.edit(t, "new").set("name", "red", "event", "custom", "on.kinds", "ci.failed", "bot", noBot+stepCreate, "do.create.title", "${event.data.job} failed", "do.create.board", "plan").save())
 	require.Equal(t, trigger.EventFilter{Kinds: []tracker.Kind{"ci.failed"}}, s.savedTrigger(t, "red").On, "a board would exclude events without a card")
 
 	page := v.get(t, "/w/acme/triggers/red")

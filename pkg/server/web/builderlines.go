@@ -16,8 +16,9 @@ import (
 type line struct {
 	Word  string
 	Parts []control
-	// Add shows the menu of further conditions.
-	Add []option
+	// Add shows the menu of further conditions or steps, whose id is AddID.
+	Add   []option
+	AddID string
 }
 
 // control is a menu, or an input if it has no options.
@@ -29,6 +30,11 @@ type control struct {
 	Hint        string // stands in an empty input
 	List        string // the id of a list of suggestions
 	Wrong       string
+	// Multiline makes it a text area, and Captioned shows its label.
+	Multiline, Captioned bool
+	// Path is the trigger's field, if that takes expressions.
+	Path  string
+	scope scope
 }
 
 // lines returns the sentence. All names are those of read.
@@ -44,43 +50,93 @@ func (b *builder) lines() []line {
 	}
 	switch {
 	case b.Event == eventSchedule:
-		return append([]line{when}, append(b.times(), b.effectLine())...)
+		return slices.Concat([]line{when}, b.times(), b.effectLines())
+	case b.Event == eventProblem:
+		return append([]line{when}, b.effectLines()...)
+	case b.Event == eventSweep: // its columns follow the times
 	case b.Event == eventEnters:
 		when.Parts = append(when.Parts, b.column("on.to", "", "Column", s.On.To, 0))
 	case b.Event == eventMoves:
 		when.Parts = append(when.Parts, b.column("on.from", "from", "From column", s.On.From, 0), b.column("on.to", "to", "To column", s.On.To, 0))
 	case aboutCards(b.Event) || len(s.If.Columns) > 0:
-		columns := s.If.Columns
-		if len(columns) == 0 || b.addsColumn {
-			columns = append(slices.Clone(columns), "")
-		}
-		for i, id := range columns {
-			when.Parts = append(when.Parts, b.column("if.columns", before(i, "in"), "Column", id, i))
-		}
+		when.Parts = append(when.Parts, b.columnControls()...)
 	}
 	// The only board goes without saying, unless it excludes events.
-	if board := s.On.BoardID; len(b.Boards) > 1 || board != "" && (cardless(b.Event) || !offers(b.boardMenu(""), board)) {
+	board := s.On.BoardID
+	excludes := board != "" && (cardless(b.Event) || !offers(b.boardMenu(""), board))
+	if len(b.Boards) > 1 || excludes {
 		out = append(out, line{Word: "On", Parts: []control{{Name: "on.board", Label: "Board", Value: board, Options: withValue(b.boardMenu("any board"), board), Wrong: b.wrong("on.board", 0)}}})
 		when.Word = "when"
 	}
-	out = append(append(out, when), b.conditions()...)
+	out = append(out, when)
+	if b.Event == eventSweep {
+		out = append(append(out, b.times()...), b.sweptLine())
+	}
+	out = append(out, b.conditions()...)
+	out[len(out)-1].AddID = "and"
 	out[len(out)-1].Add = b.addMenu()
 	if b.ForInSentence() {
 		out = append(out, line{Word: "for", Parts: []control{{Name: "for", Label: "Duration", Value: s.For, Hint: "how long?", Wrong: b.wrong("for", 0)}}})
 	}
-	out = append(out, b.effectLine())
-	if b.offersLabel() || len(asked(&b.draft.SubscriptionSpec)) > 0 {
-		out = append(out, line{Word: "then", Parts: []control{b.spendControl()}})
+	if b.showsIdle() {
+		out = append(out, b.idleLine())
+	}
+	return append(out, b.effectLines()...)
+}
+
+// columnControls returns the menus of the columns that the card must be in.
+func (b *builder) columnControls() (out []control) {
+	columns := b.Spec.If.Columns
+	if len(columns) == 0 || b.addsColumn {
+		columns = append(slices.Clone(columns), "")
+	}
+	for i, id := range columns {
+		c := b.column("if.columns", before(i, "in"), "Column", id, i)
+		if b.byClock() {
+			c.Options[0].Text = "any open column"
+		}
+		out = append(out, c)
 	}
 	return out
 }
+
+// sweptLine says which cards a schedule checks, and whether it sends one list of them.
+func (b *builder) sweptLine() line {
+	columns := b.columnControls()
+	if b.draft.namesTarget() {
+		columns = []control{b.column("on.to", "in", "Column", b.Spec.On.To, 0)}
+	}
+	if b.draft.acts() {
+		columns[0].Before = "each card in"
+		return line{Word: "for", Parts: columns}
+	}
+	digest := control{Name: "digest", Label: "One by one, or a digest", Value: flagText(b.Spec.Digest), Wrong: b.wrong("digest", 0)}
+	digest.Options = []option{{"", "each card"}, {flagText(true), "a digest of the cards"}}
+	return line{Word: "for", Parts: append([]control{digest}, columns...)}
+}
+
+func (b *builder) idleLine() line {
+	c := control{Name: "idle", Label: "Time without activity", Value: b.Spec.Idle, Hint: "such as 30 days", Wrong: b.wrong("idle", 0)}
+	if b.Event == eventIdle {
+		return line{Word: "for", Parts: []control{c}}
+	}
+	c.Before = "no activity for"
+	return line{Word: "with", Parts: []control{c}}
+}
+
+func (b *builder) zoneControl() control {
+	return control{Name: "on.zone", Label: "Time zone", Value: cmp.Or(b.Spec.On.Zone, "UTC"), List: "zones", Wrong: b.wrong("on.zone", 0)}
+}
+
+// onLabel reports whether the sentence begins with an added label.
+func (b *builder) onLabel() bool { return b.Event == eventLabeled || b.Event == eventRelabeled }
 
 // ForInSentence reports whether the sentence shows `for`.
 func (b *builder) ForInSentence() bool { return b.draft.Timed && b.Shows("for") }
 
 // offersLabel reports whether the sentence has an input for a label even if the trigger requires none.
 func (b *builder) offersLabel() bool {
-	return b.Event == "labeled" || b.Event == "is" && !b.ForInSentence()
+	return b.onLabel() || (b.Event == "is" && !b.ForInSentence())
 }
 
 // conditions returns the lines about labels and people.
@@ -93,10 +149,17 @@ func (b *builder) conditions() (out []line) {
 	if b.offersLabel() && len(all)+len(c.LabelsAny) == 0 {
 		all = []string{""}
 	}
-	first := map[bool]string{true: "namely", false: "and has"}[b.Event == "labeled"]
+	has, lacks, is := "and has", "but not", "and is"
+	if b.byClock() { // the card is no subject there
+		has, lacks, is = "with", "without", "if"
+	}
+	first := has
+	if b.onLabel() {
+		first = "namely"
+	}
 	for i, l := range all {
 		out = append(out, line{Word: first, Parts: []control{input("if.labels_all", "", "Label", l, "labels", i)}})
-		first = "and has"
+		first = has
 	}
 	either := func(word, first, name, label, list string, values []string) {
 		l := line{Word: word}
@@ -113,9 +176,9 @@ func (b *builder) conditions() (out []line) {
 	}
 	either(first, "", "if.labels_any", "One of these labels", "labels", anyOf)
 	for i, l := range c.LabelsNone {
-		out = append(out, line{Word: "but not", Parts: []control{input("if.labels_none", "", "Label that it must not have", l, "labels", i)}})
+		out = append(out, line{Word: lacks, Parts: []control{input("if.labels_none", "", "Label that it must not have", l, "labels", i)}})
 	}
-	either("and is", "assigned to", "if.assignees", "Assigned to", "", c.Assignees)
+	either(is, "assigned to", "if.assignees", "Assigned to", "", c.Assignees)
 	return out
 }
 
@@ -125,25 +188,6 @@ func before(i int, first string) string {
 		return "or"
 	}
 	return first
-}
-
-func (b *builder) effectLine() line {
-	bots := []option{}
-	value := b.draft.Bot
-	if value == "" {
-		bots = append(bots, option{"", "which bot?"})
-	}
-	for i := range b.Bots {
-		bots = append(bots, option{b.Bots[i].Name, b.Bots[i].Name})
-	}
-	bots = append(bots, option{noBot, "no bot, but apply an action"})
-	word := "launch"
-	if b.Spec.Mode == trigger.ModePromote {
-		word = "assign"
-	} else if b.isChannel(b.Spec.BotID) {
-		word = "notify"
-	}
-	return line{Word: word, Parts: []control{{Name: "bot", Label: "Bot", Value: value, Options: withValue(bots, value), Wrong: b.wrong("bot", 0)}}}
 }
 
 // times returns the lines about a schedule.
@@ -159,8 +203,7 @@ func (b *builder) times() []line {
 	default:
 		every.Parts = append(every.Parts, control{Before: "at", Name: "time", Label: "Time", Value: b.draft.Time, List: "times", Wrong: cmp.Or(b.wrong("time", 0), b.wrong("on.schedule", 0))})
 	}
-	zone := control{Name: "on.zone", Label: "Time zone", Value: cmp.Or(on.Zone, "UTC"), List: "zones", Wrong: b.wrong("on.zone", 0)}
-	return []line{every, {Word: "in", Parts: []control{zone}}}
+	return []line{every, {Word: "in", Parts: []control{b.zoneControl()}}}
 }
 
 // wrong returns the error of a field, or of the i-th entry of a list.
@@ -171,9 +214,11 @@ func (b *builder) wrong(name string, i int) string {
 func (b *builder) startMenu() []option {
 	var out []option
 	for _, s := range starts {
-		out = append(out, option{s.value, s.words})
+		if s.value == b.draft.Opened || !slices.Contains(formerStarts, s.value) {
+			out = append(out, option{s.value, s.words})
+		}
 	}
-	if on := &b.draft.On; eventOf(&b.draft.SubscriptionSpec) == eventOther {
+	if on := &b.draft.On; b.draft.Opened == eventOther {
 		kinds := trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: on.Kinds, From: on.From, To: on.To, BoardID: on.BoardID}}
 		// The board has its own control, and sentences name it only if there are several.
 		own := slices.DeleteFunc(slices.Clone(b.Boards), func(board api.Board) bool { return board.Name != kinds.On.BoardID })
@@ -230,8 +275,11 @@ func (b *builder) addMenu() []option {
 		{"if.labels_none", "it does not have a label"},
 		{"if.assignees", "it is assigned to someone"},
 	}
-	if aboutCards(b.Event) || len(b.Spec.If.Columns) > 0 && !hasTarget(b.Event) {
+	if (aboutCards(b.Event) || len(b.Spec.If.Columns) > 0) && !b.draft.namesTarget() {
 		menu = append(menu, option{"if.columns", "or it is in another column"})
+	}
+	if b.Event == eventSweep && !b.showsIdle() {
+		menu = append(menu, option{"idle", "it has had no activity for a while"})
 	}
 	return menu
 }
@@ -247,9 +295,9 @@ func (b *builder) spendControl() control {
 func (b *builder) spendMenu() []option {
 	labels := asked(&b.Spec)
 	if len(labels) < 2 {
-		return []option{{"*", "consume the label"}, {"", "keep the label"}}
+		return []option{{"", "keep the label"}, {"*", "consume the label"}}
 	}
-	menu := []option{{"*", "consume all these labels"}, {"", "keep the labels"}}
+	menu := []option{{"", "keep the labels"}, {"*", "consume all these labels"}}
 	for _, l := range labels {
 		if tracker.Fold(l) == tracker.Fold(b.draft.Spend) {
 			l = b.draft.Spend // as it was written

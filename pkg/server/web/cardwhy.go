@@ -28,6 +28,8 @@ type why struct {
 	Fixes []fix
 	Open  bool
 	far   int // such as missesOne
+	// distance is that of the explanation. It orders the list before far does.
+	distance int
 }
 
 // want is a condition of a trigger, and what was found.
@@ -66,9 +68,11 @@ func (d *cardPage) readWhys(c *call) error {
 		}
 		d.Whys = append(d.Whys, w)
 	}
-	slices.SortStableFunc(d.Whys, func(a, b why) int { return a.far - b.far })
-	if at := slices.IndexFunc(d.Whys, func(w why) bool { return w.far >= farAway }); at > 0 {
-		d.Whys, d.FarWhys = d.Whys[:at], d.Whys[at:]
+	slices.SortStableFunc(d.Whys, func(a, b why) int { return cmp.Or(a.distance-b.distance, a.far-b.far) })
+	folded := func(w why) bool { return w.far >= farAway && w.distance > ops.DistanceFired }
+	if near := slices.DeleteFunc(slices.Clone(d.Whys), folded); len(near) > 0 {
+		d.FarWhys = slices.DeleteFunc(d.Whys, func(w why) bool { return !folded(w) })
+		d.Whys = near
 	}
 	return nil
 }
@@ -82,13 +86,16 @@ func (d *cardPage) openWhy(log []api.TimelineEntry) {
 	}
 	for i := range d.Whys {
 		if w := &d.Whys[i]; w.far == missesOne && slices.ContainsFunc(log[at].Missing, func(m ops.Missing) bool { return m.Subscription == w.Trigger }) {
+			if nearest := &d.Whys[0]; nearest.distance == ops.DistanceMatches {
+				w = nearest
+			}
 			w.Open = true
 			return
 		}
 	}
 }
 
-// How far a trigger is from starting. The list is in this order.
+// How far a trigger is from starting.
 const (
 	onItsWay  = iota // it has fired, and the launch goes on or needs a person
 	missesOne        // a person can mend it by one click
@@ -107,7 +114,7 @@ type whyNot struct {
 }
 
 func (q *whyNot) why() (why, error) {
-	w := why{Trigger: q.s.Name, far: farAway}
+	w := why{Trigger: q.s.Name, far: farAway, distance: q.x.Distance}
 	w.state = state(q.status())
 	w.Icon = w.Class
 	w.Words = q.words().html()

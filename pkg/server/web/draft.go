@@ -18,10 +18,14 @@ import (
 type draft struct {
 	// On, If.Columns, BotID and Consume stay as the trigger was opened.
 	trigger.SubscriptionSpec
+	// Opened is the start of the sentence that the trigger was opened with.
+	Opened string `json:"opened"`
 	// Event is the start of the sentence: one of starts, or eventOther.
 	Event string `json:"event"`
-	// Bot is the chosen bot, or noBot.
+	// Bot is the choice in the menu "What it does": a bot, or see noBot and newBot.
 	Bot string `json:"chosen_bot"`
+	// Steps are the fields of `do` that have a line, besides the one in Bot.
+	Steps []string `json:"steps"`
 	// Chosen and Columns have the choices for all events. Chosen.Kinds are custom kinds.
 	Chosen  trigger.EventFilter `json:"chosen"`
 	Columns []string            `json:"columns"`
@@ -40,6 +44,12 @@ type draft struct {
 	Pairs []arg `json:"pairs"`
 	// Timed says that the sentence shows `for`. It is fixed, so that the input does not move.
 	Timed bool `json:"timed"`
+	// Idles says likewise that the sentence shows `idle`.
+	Idles bool `json:"idles"`
+	// IdleAdded says that the visitor has added that line to a schedule over cards.
+	IdleAdded bool `json:"idle_added"`
+	// Zoned says that the time zone is decided, so that the visitor's own does not replace it.
+	Zoned bool `json:"zoned"`
 	// Reshaped says that another event or board was chosen, so columns may be of another board.
 	Reshaped bool `json:"reshaped"`
 	// CopyOf is the trigger that a new one duplicates.
@@ -58,16 +68,23 @@ const (
 // draftFrom begins to edit a trigger.
 func draftFrom(s trigger.SubscriptionSpec) draft {
 	d := draft{SubscriptionSpec: s, Event: eventOf(&s), Bot: s.BotID, Chosen: s.On, Spend: spendOf(&s), Timed: s.For != ""}
+	d.Opened = d.Event
 	if s.Do != nil {
-		d.Bot = noBot
+		steps := stepsOf(s.Do)
+		d.Bot = noBot + first(steps)
+		for _, step := range steps {
+			d.addStep(step)
+		}
 	}
+	d.Idles = s.Idle != ""
+	d.Zoned = s.On.Schedule != "" || setsDue(&s)
 	if d.Event != eventCustom {
 		d.Chosen.Kinds = nil
 	}
 	if cardless(d.Event) {
 		d.CardlessBoard = s.On.BoardID
 	}
-	if hasTarget(d.Event) {
+	if d.namesTarget() {
 		d.Columns = filled([]string{cmp.Or(s.On.To, s.On.From)})
 	} else {
 		d.Columns = s.If.Columns
@@ -90,6 +107,12 @@ func draftFrom(s trigger.SubscriptionSpec) draft {
 	return d
 }
 
+// namesTarget reports whether the sentence's column is on.to. A schedule's is, if it was written so.
+func (d *draft) namesTarget() bool {
+	writtenSo := d.Event == eventSweep && d.Opened == eventSweep && d.On.To != ""
+	return hasTarget(d.Event) || writtenSo
+}
+
 // board returns the choice of a board that goes with the event.
 func (d *draft) board() *string {
 	if cardless(d.Event) {
@@ -101,7 +124,7 @@ func (d *draft) board() *string {
 // rounds returns the number of rounds that goes with the event.
 func (d *draft) rounds() *int {
 	kinds := kindsOfStart(d.Event)
-	if d.Event != eventOf(&d.SubscriptionSpec) && (slices.Contains(kinds, tracker.KindChecksFailed) || slices.Contains(kinds, tracker.KindConflicted)) {
+	if d.Event != d.Opened && (slices.Contains(kinds, tracker.KindChecksFailed) || slices.Contains(kinds, tracker.KindConflicted)) {
 		return &d.NewRounds
 	}
 	return &d.Rounds
@@ -133,7 +156,12 @@ func (b *builder) apply() {
 	b.applyActions()
 	b.applyBoard()
 	b.applyOutsiders()
+	s.On.Zone = ""
+	if b.Scheduled() || setsDue(s) {
+		s.On.Zone = d.Chosen.Zone
+	}
 	switch {
+	case !b.mayConsume():
 	case d.Spend == "=", d.Spend == "*" && spendOf(s) == "*": // as it was written
 	case d.Spend == "*":
 		s.Consume = asked(s)
@@ -145,7 +173,7 @@ func (b *builder) apply() {
 
 func (b *builder) applyEvent() {
 	d, s := &b.draft, &b.Spec
-	opened := d.Event == eventOf(&d.SubscriptionSpec)
+	opened := d.Event == d.Opened
 	if !opened { // what the sentence can't show belongs to the event that it came with
 		s.On = trigger.EventFilter{Kinds: kindsOfStart(d.Event)}
 		s.If.Columns = nil
@@ -155,15 +183,32 @@ func (b *builder) applyEvent() {
 		s.Rounds = *d.rounds()
 	}
 	s.On.Actors = d.Chosen.Actors
-	if !opened && !byPeople(s.On.Kinds) {
+	if !opened && (b.byClock() || !byPeople(s.On.Kinds)) {
 		s.On.Actors = nil
 	}
 	if !opened && !canLast(d.Event) {
 		s.For = ""
 	}
+	if !b.showsIdle() {
+		s.Idle = ""
+	}
+	s.Digest = d.Digest && d.Event == eventSweep && !d.acts()
 	switch d.Event {
+	case eventLabeled:
+		s.On.Kinds = labelKinds(s)
+	case eventProblem:
+		s.On.BoardID = ""
+		withoutCard(s, opened)
+		s.When = d.When
+		if !opened {
+			s.MaxPerMinute = nil
+		}
+	case eventSweep:
+		s.WaitForBlockers = false
+		s.Rounds = 0
+		s.On.Schedule, _ = d.schedule()
 	case eventSchedule:
-		s.On = trigger.EventFilter{Zone: d.Chosen.Zone}
+		s.On = trigger.EventFilter{}
 		s.On.Schedule, _ = d.schedule()
 		withoutCard(s, opened)
 		return
@@ -174,9 +219,11 @@ func (b *builder) applyEvent() {
 	case eventMoves:
 		s.On.From = b.onBoard(d.Chosen.From)
 	}
-	s.Missed = ""
-	s.Overlap = ""
-	if hasTarget(d.Event) {
+	if d.Event != eventSweep {
+		s.Missed = ""
+		s.Overlap = ""
+	}
+	if d.namesTarget() {
 		s.On.To = b.onBoard(d.Chosen.To)
 	} else if opened || aboutCards(d.Event) {
 		s.If.Columns = only(d.Columns, func(id string) bool { return b.onBoard(id) != "" })
@@ -188,6 +235,27 @@ func (b *builder) applyEvent() {
 	case d.Event == eventMoves && s.On.From == "":
 		s.On.Kinds = kindsOfStart(eventMoves)
 	}
+}
+
+// labelKinds returns the kinds for "a label is added". They cover a card that is created with the label. If the
+// trigger names no label, that would be every new card.
+func labelKinds(s *trigger.SubscriptionSpec) []tracker.Kind {
+	switch {
+	case len(asked(s)) == 0:
+		return kindsOfStart(eventLabeled)
+	case slices.Contains(s.On.Kinds, tracker.KindCreated):
+		return s.On.Kinds // as they were written
+	}
+	return labeling
+}
+
+// showsIdle reports whether the sentence has a line for `idle`.
+func (b *builder) showsIdle() bool {
+	d := &b.draft
+	if d.Event == eventSweep {
+		return d.Idles || d.IdleAdded
+	}
+	return d.Event == eventIdle || (d.Idles && d.Event == d.Opened)
 }
 
 // withoutCard removes what a schedule can't have. A trigger that was opened as a schedule keeps what is
@@ -212,8 +280,11 @@ func withoutCard(s *trigger.SubscriptionSpec, opened bool) {
 
 func (b *builder) applyBot() {
 	s := &b.Spec
-	if b.draft.Bot != noBot {
+	if !b.draft.acts() {
 		s.BotID = b.draft.Bot
+		if b.Lacking() != nil {
+			s.BotID = ""
+		}
 		s.Do = nil
 		s.Args = argsOf(b.draft.Pairs)
 		return
@@ -249,7 +320,8 @@ func (b *builder) applyBoard() {
 	if s.On.BoardID != "" || len(b.Boards) != 1 {
 		return
 	}
-	needed := len(s.If.Columns) > 0 || s.On.From+s.On.To+s.ToColumn != ""
+	newlyIdle := b.Event == eventIdle && b.draft.Opened != eventIdle
+	needed := b.Event == eventSweep || newlyIdle || len(s.If.Columns) > 0 || s.On.From+s.On.To+s.ToColumn != ""
 	for _, a := range s.Actions() {
 		needed = needed || a.Move != "" && !match.HasExpression(a.Move)
 	}

@@ -171,7 +171,7 @@ func (e *editor) save() bool {
 // typedInto has what people type into an input, by the end of its name. All may also be emptied.
 var typedInto = map[string][]string{
 	"on.command": {"/go"}, "on.kinds": {"ci.failed", "a.b, c.d"}, "on.actors": {"mona", "mona, bot:coder"}, "on.schedule": {"*/10 * * * *"},
-	"on.zone": {"Asia/Tokyo"}, "time": {"07:30"}, "minute": {"15"}, "for": {"2h"}, "when": {`card.title != "a"`},
+	"on.zone": {"Asia/Tokyo"}, "time": {"07:30"}, "minute": {"15"}, "for": {"2h"}, "idle": {"5d"}, "due": {"3d"}, "when": {`card.title != "a"`},
 	"max_per_card": {"0", "7"}, "max_per_minute": {"30"}, "rank": {"2"}, "rounds": {"4"}, "column": {"${card.column}"},
 	"comment": {"One\ntwo"}, "body": {"Text"}, "value": {"\nFix it\n"},
 }
@@ -196,6 +196,16 @@ func (e *editor) changeAny(r *rand.Rand, mayAdd bool) {
 		fallthrough
 	case n.Data != "button":
 		e.enter(n, values[r.IntN(len(values))])
+	}
+}
+
+// complete fills in the blanks of a step or an event that was just chosen.
+func (e *editor) complete() {
+	blanks := []string{"idle", "5d", "do.due", "3d", "do.comment", "c", "do.add_labels", "a", "do.remove_labels", "r", "do.assign", "a", "do.unassign", "u", "do.create.title", "T"}
+	for pair := range slices.Chunk(blanks, 2) {
+		if len(e.all("name", pair[0])) > 0 && !e.shown().Has(pair[0]) {
+			e.set(pair...)
+		}
 	}
 }
 
@@ -257,13 +267,17 @@ func TestEditor_SavesWhatItShows(t *testing.T) {
 			s, v := editorSite(t, boards)
 			token := s.token(t, trigger.RoleEditor)
 			const sequences = 30
+			specs := slices.Clone(richTriggers)
+			for _, c := range ordinaryTriggers {
+				specs = append(specs, c.spec)
+			}
 			saves := 0
 			for seed := range uint64(sequences) {
 				r := rand.New(rand.NewPCG(seed, uint64(boards)))
 				name := fmt.Sprint("seed-", seed)
 				var e *editor
-				if i := int(seed) % (len(richTriggers) + 2); i < len(richTriggers) {
-					s.do(t, token, http.MethodPost, "/subscriptions", fmt.Sprintf(`{"name":%q,%s}`, name, richTriggers[i]), nil)
+				if i := int(seed) % (len(specs) + 2); i < len(specs) {
+					s.do(t, token, http.MethodPost, "/subscriptions", fmt.Sprintf(`{"name":%q,%s}`, name, specs[i]), nil)
 					e = v.edit(t, name)
 				} else {
 					e = v.edit(t, "new").set("name", name, "bot", "coder", "if.labels_all", "go")
@@ -272,6 +286,7 @@ func TestEditor_SavesWhatItShows(t *testing.T) {
 					e.changeAny(r, true)
 					e.preview()
 				}
+				e.complete()
 				e.lookThroughMenu(r)
 				if e.savesWhatItShows(s, r, name) {
 					saves++
@@ -314,7 +329,7 @@ func (e *editor) savesWhatItShows(s *site, r *rand.Rand, name string) (saved boo
 	// These choices have several spellings, or an empty one that stands for an automatic value.
 	other := shown.Get("days") == otherTimes
 	for field, skip := range map[string]bool{
-		"spend": true, "days": other, "time": other, "minute": other, "on.schedule": other, "outsiders": !shown.Has("outsiders"),
+		"bot": spec.Do != nil, "spend": true, "days": other, "time": other, "minute": other, "on.schedule": other, "outsiders": !shown.Has("outsiders"),
 		"on.zone": !shown.Has("on.zone"), "on.board": len(e.all("name", "on.board")) == 0, "do.create.board": !shown.Has("do.create.board"),
 		"max_per_card": spec.Do == nil && shown.Get("max_per_card") == "5",
 	} {
@@ -356,7 +371,7 @@ func TestEditor_RemovedStaysRemovedAndHiddenComesBack(t *testing.T) {
 	t.Parallel()
 	s, v := editorSite(t, 2)
 	want := s.savedTrigger(t, "rich-0")
-	e := v.edit(t, "rich-0").set("if.labels_none", "", "bot", noBot, "bot", "coder", "on.board", "issues", "on.board", "plan", "event", "schedule")
+	e := v.edit(t, "rich-0").set("if.labels_none", "", "bot", noBot+"move", "bot", "coder", "on.board", "issues", "on.board", "plan", "event", "schedule")
 	require.NotContains(t, e.yaml(), "deploy")
 	require.True(t, e.set("event", "enters").save())
 	want.If.LabelsNone = nil
@@ -381,16 +396,16 @@ func TestEditor_ShowsOnlyRowsThatApply(t *testing.T) {
 	e := v.edit(t, "new").set("bot", "coder")
 	has := func(name string) bool { return len(e.all("name", name)) > 0 }
 	require.Equal(t, []bool{false, false, true, true}, []bool{has("rank"), has("rounds"), has("max_per_card"), has("on_leave")})
-	e.set("if.labels_all", "go", "event", "revise")
+	e.set("if.labels_all", "go", "spend", "*", "event", "revise")
 	require.Equal(t, []bool{true, true, false}, []bool{has("rank"), has("rounds"), has("for")})
 	require.Contains(t, e.yaml(), "rounds: 3")
 	e.set("event", "schedule")
 	require.NotContains(t, e.page.Body, "per card")
-	e.set("event", "custom", "bot", noBot)
+	e.set("event", "custom", "bot", noBot+"comment")
 	require.NotRegexp(t, `class="error"[^>]*><svg`, e.page.Body, "nothing is red before anything is typed")
 	require.Contains(t, e.set("on.kinds", "ci.red").page.Body, `href="/w/acme/new-webhook?kind=ci.red"`)
 	require.False(t, e.save())
-	require.Contains(t, e.page.Body, "Choose what the action does.")
+	require.Contains(t, e.page.Body, "Complete the action.")
 }
 
 func TestTriggers_SearchAndBoardFilter(t *testing.T) {

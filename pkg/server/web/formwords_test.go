@@ -118,7 +118,7 @@ func TestForms_SayWhatIsWrongInTheirOwnWords(t *testing.T) {
 	card := "/w/acme/cards/" + s.cardIn(t, s.token(t, trigger.RoleEditor), "One", "todo")
 	long := strings.Repeat("x", 300)
 	for want, form := range map[string][]string{
-		"Choose a bot.":                             {"triggers/new", "if.labels_all", "a"},
+		"Choose an action or a bot.":                {"triggers/new", "if.labels_all", "a"},
 		"Choose the board that these":               {"triggers/rich-2", "base", `{"event":"is","chosen_bot":"coder","columns":["gone"]}`, "etag", "*"},
 		"implementer does not report its runs":      {"triggers/new", "if.labels_all", "a", "bot", "implementer", "then.stopped.comment", "x"},
 		"has a label that “Add labels” adds":        {"triggers/new", "if.labels_all", "a", "bot", noBot, "do.add_labels", "a", "do.remove_labels", "a"},

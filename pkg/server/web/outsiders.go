@@ -21,18 +21,24 @@ func (b *builder) Outsiders() trigger.Outsiders {
 	return b.draft.Outsiders
 }
 
-// applyOutsiders decides for a new trigger that people fire, unless the visitor has: it holds outsiders'
-// launches, unless it only notifies.
+// applyOutsiders decides for a new trigger that concerns people's cards, unless the visitor has.
 func (b *builder) applyOutsiders() {
-	if b.Spec.Outsiders != "" || !b.isNew || b.draft.CopyOf != "" || b.Event == eventSchedule || b.Spec.For != "" || !byPeople(b.Spec.On.Kinds) {
-		return
+	s := &b.Spec
+	undecided := s.Outsiders == "" && b.isNew && b.draft.CopyOf == ""
+	if undecided && b.Shows("outsiders") && byPeople(s.On.Kinds) {
+		s.Outsiders = s.SuggestedOutsiders(b.kindOfBot(s.BotID))
 	}
-	b.Spec.Outsiders = trigger.OutsidersHold
-	if b.isChannel(b.Spec.BotID) {
-		b.Spec.Outsiders = trigger.OutsidersAllow
-	} else if b.onComments() {
-		b.Spec.Outsiders = trigger.OutsidersIgnore
+}
+
+// outsidersText says what a value of `outsiders` means for this trigger.
+func (b *builder) outsidersText(o trigger.Outsiders) string {
+	switch {
+	case b.ordinary() && o == trigger.OutsidersAllow:
+		return "Allow it"
+	case b.ordinary() && o == trigger.OutsidersHold:
+		return "Hold it for approval"
 	}
+	return outsidersWords[o]
 }
 
 // OutsidersWords says what the trigger does with an outsider's event.
@@ -51,7 +57,7 @@ func (b *builder) OutsidersWords() string {
 	if m.OutsidersFor(&event, kind) != onGitHub {
 		return "Launch on GitHub, and hold the launch on other trackers"
 	}
-	return outsidersWords[onGitHub]
+	return b.outsidersText(onGitHub)
 }
 
 // onComments reports whether only comments fire the trigger.
@@ -67,7 +73,7 @@ type outsidersChoice struct {
 func (b *builder) OutsidersMenu() []outsidersChoice {
 	out := []outsidersChoice{{"", "Automatic"}}
 	for _, o := range []trigger.Outsiders{trigger.OutsidersHold, trigger.OutsidersIgnore, trigger.OutsidersAllow} {
-		out = append(out, outsidersChoice{o, outsidersWords[o]})
+		out = append(out, outsidersChoice{o, b.outsidersText(o)})
 	}
 	return out
 }

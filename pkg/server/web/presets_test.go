@@ -24,44 +24,6 @@ func (s *site) savedTrigger(t *testing.T, name string) (spec trigger.Subscriptio
 	return spec
 }
 
-// Each template is saved as the page shows it, whatever the board's columns are.
-func TestEveryTemplateIsSaved(t *testing.T) {
-	t.Parallel()
-	for _, columns := range []string{"Backlog, Ready, In progress, Review, Done", "Открыто, Готово"} {
-		s := setup(t)
-		v := s.as(t, trigger.RoleEditor)
-		v.post(t, "/w/acme/bots/new", "kind", "pull", "name", "coder")
-		v.post(t, "/w/acme/bots/new", "kind", "slack", "name", "channel", "url", "https://slack.example/hook")
-		v.post(t, "/w/acme/new-board", "name", "plan", "columns", columns)
-		menu := v.get(t, "/w/acme/triggers/new").Body
-		for _, template := range triggerTemplates() {
-			require.Contains(t, menu, "?template="+template.Name+"&amp;board=plan", "the board that was seen last")
-			page := v.get(t, "/w/acme/triggers/new?template="+template.Name+"&board=plan")
-			require.NotContains(t, page.Body, "can only be edited in YAML", template.Name)
-			var shown trigger.SubscriptionSpec
-			require.NoError(t, json.Unmarshal([]byte(page.hidden(t, "base")), &shown))
-			got := v.submit(t, page, "base")
-			require.Contains(t, got.Body, "Created "+template.Name+".")
-			saved := s.savedTrigger(t, template.Name)
-			require.Equal(t, []any{shown.On, shown.If, shown.Do, shown.Then, shown.BotID}, []any{saved.On, saved.If, saved.Do, saved.Then, saved.BotID})
-		}
-	}
-}
-
-func TestTemplatesFitTheBoard(t *testing.T) {
-	t.Parallel()
-	s := setup(t)
-	v := s.as(t, trigger.RoleEditor)
-	v.post(t, "/w/acme/new-board", "name", "plan", "columns", "Icebox, Up next, Doing, Ready for review, Shipped")
-	create := func(name string) trigger.SubscriptionSpec {
-		v.submit(t, v.get(t, "/w/acme/triggers/new?template="+name), "base")
-		return s.savedTrigger(t, name)
-	}
-	require.Equal(t, []string{"ready-for-review"}, create("stale").If.Columns)
-	require.Equal(t, "icebox", create("weekly").Do.Create.Column)
-	require.Contains(t, v.get(t, "/w/acme/triggers/new?template=notify").Body, `/w/acme/bots/new?recipe=slack">add one`)
-}
-
 func TestBuilderAsksForTheBoardFirst(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
@@ -71,7 +33,7 @@ func TestBuilderAsksForTheBoardFirst(t *testing.T) {
 	require.Regexp(t, `(?s)name="on.board".*name="if.columns".*<option value="review">`, page.Body)
 	for event, kinds := range map[string][]tracker.Kind{"succeeded": {trigger.KindRunSucceeded}, "failed": {trigger.KindRunFailed, trigger.KindRunLost}} {
 		require.Contains(t, page.Body, `<option value="`+event+`">`)
-		v.submit(t, page, "base", "name", event, "event", event, "bot", noBot, "do.move", "review")
+		v.submit(t, page, "base", "name", event, "event", event, "bot", noBot+"move", "do.move", "review")
 		saved := s.savedTrigger(t, event)
 		require.Equal(t, "plan", saved.On.BoardID)
 		require.ElementsMatch(t, kinds, saved.On.Kinds)

@@ -27,6 +27,9 @@ func scheduleWords(schedule, zone string) phrase {
 	if zone != "" && zone != "UTC" {
 		in = phrase{" in " + zoneName(zone)}
 	}
+	if days := monthDayWords(text); days != nil {
+		return append(days, in)
+	}
 	if m := everyMinutes.FindStringSubmatch(text); m != nil {
 		if minutes := unevenSteps(m[1], 60); minutes != nil {
 			return phrase{"Every ", strong("hour"), " at minutes " + strings.Join(minutes, ", "), in}

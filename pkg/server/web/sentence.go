@@ -1,9 +1,11 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/wording"
@@ -58,7 +60,7 @@ func (p phrase) html() template.HTML {
 		case template.HTML:
 			b.WriteString(string(part))
 		case linked:
-			b.WriteString(string(part.html()))
+			b.WriteString(string(isolated(part.html())))
 		case code:
 			b.WriteString("<code>" + esc(tracker.Clip(string(part), 100)) + "</code>")
 		case label:
@@ -68,7 +70,7 @@ func (p phrase) html() template.HTML {
 			}
 			b.WriteString(`<span class="` + class + `">` + esc(part.text) + "</span>")
 		default:
-			b.WriteString(esc(fmt.Sprint(part)))
+			b.WriteString(isolateQuoted(esc(fmt.Sprint(part))))
 		}
 	}
 	return template.HTML(b.String()) //nolint:gosec // all texts are escaped
@@ -126,13 +128,15 @@ func (t teller) effect() phrase {
 	switch {
 	case t.s.Do != nil:
 		out = phrase{t.does(t.s.Do)}
-	case bot == "":
+	case bot == "" && !t.s.Digest:
 		out = phrase{"launch a bot"}
 	case t.s.Mode == trigger.ModePromote:
 		out = phrase{"assign ", bot, " to the card"}
 		if t.s.ToColumn != "" {
 			out = append(out, " and move it to ", t.column(t.s.ToColumn))
 		}
+	case t.s.Digest:
+		out = phrase{"send ", cmp.Or(bot, "a bot"), " a digest of ", t.swept("the cards")}
 	case t.isChannel(t.s.BotID):
 		out = phrase{"notify ", bot, " on Slack"}
 	}
@@ -166,14 +170,19 @@ func (t teller) cause() phrase {
 	var out phrase
 	on := &t.s.On
 	switch {
+	case t.s.Sweeps() && !t.s.Digest:
+		return phrase{scheduleWords(on.Schedule, on.Zone), ", for ", t.swept("each card")}
 	case on.Schedule != "":
 		return scheduleWords(on.Schedule, on.Zone)
+	case t.s.Idle != "":
+		out = phrase{"When ", t.card(t.lasting()), " has had no activity for ", spanWords(t.s.Idle)}
+		if t.s.When != "" {
+			out = append(out, ", and ", t.when())
+		}
 	case t.s.For != "":
 		lasting := *t.s
-		if on.To != "" {
-			lasting.If.Columns = []string{on.To}
-		}
-		out = phrase{"When ", teller{t.vocabulary, &lasting}.state(), " for ", strong(t.s.For)}
+		lasting.If = *t.lasting()
+		out = phrase{"When ", teller{t.vocabulary, &lasting}.state(), " for ", spanWords(t.s.For)}
 	case match.FiresOnEvent(&trigger.Subscription{SubscriptionSpec: *t.s}):
 		out = append(phrase{"When "}, t.events()...)
 		if t.s.When != "" {
@@ -186,6 +195,39 @@ func (t teller) cause() phrase {
 		out = append(out, ", and ", join(people(on.Actors), "or"), " did it")
 	}
 	return out
+}
+
+// lasting returns the conditions of a trigger about a state, for which on.to is the card's column.
+func (t teller) lasting() *trigger.Conditions {
+	c := t.s.If
+	if t.s.On.To != "" {
+		c.Columns = []string{t.s.On.To}
+	}
+	return &c
+}
+
+// swept describes the cards of a schedule: "each card in Review with blocked".
+func (t teller) swept(cards string) phrase {
+	out := t.card(t.lasting())
+	out[0] = cards
+	if t.s.Idle != "" {
+		out = append(out, " whose last activity was at least ", spanWords(t.s.Idle), " ago")
+	}
+	if t.s.When != "" {
+		out = append(out, ", if ", t.when())
+	}
+	return out
+}
+
+// spanWords spells out a duration of one unit, such as 60d.
+func spanWords(span string) strong {
+	for suffix, unit := range map[string]string{"w": "week", "d": "day", "h": "hour", "m": "minute", "s": "second"} {
+		number, ok := strings.CutSuffix(span, suffix)
+		if n, err := strconv.Atoi(number); ok && err == nil {
+			return strong(wording.Plural(n, unit))
+		}
+	}
+	return strong(span)
 }
 
 // when states the trigger's expression.
@@ -229,7 +271,7 @@ func (t teller) events() phrase {
 		c.Columns = nil // it says the same
 	}
 	asked := t.labels(slices.Concat(c.LabelsAll, c.LabelsAny))
-	if len(asked) > 0 && slices.Equal(kinds, []tracker.Kind{tracker.KindLabeled}) {
+	if len(asked) > 0 && (slices.Equal(kinds, []tracker.Kind{tracker.KindLabeled}) || slices.Equal(slices.Sorted(slices.Values(kinds)), labeling)) {
 		if len(asked) == 1 || len(c.LabelsAll) == 0 {
 			c.LabelsAll, c.LabelsAny = nil, nil // they are what is added
 		}
@@ -260,7 +302,7 @@ func (t teller) events() phrase {
 		words["moves to another column"] = move
 	}
 	var all []phrase
-	for _, subject := range []string{wording.ACard, "something", "a launch", "a run", "a bot"} {
+	for _, subject := range []string{wording.ACard, "something", "a launch", "a run", "a bot", "a problem"} {
 		var does []phrase
 		for _, h := range wording.Happenings {
 			if h.Subject != subject || slices.ContainsFunc(h.Kinds, func(k tracker.Kind) bool { return !slices.Contains(kinds, k) }) {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -36,7 +37,7 @@ type triggerPage struct {
 	Labels []string
 	Would  would
 	// Template is what a new trigger started from. Without one, Templates may offer them.
-	Template  *triggerTemplate
+	Template  *gallery.Template
 	Templates *templateMenu
 	// form is what the visitor sent.
 	form url.Values
@@ -64,6 +65,9 @@ func (d *triggerPage) PausedWords() string {
 // trigger shows the builder: for a new trigger, a stored one, or one that the visitor has changed
 // and not saved.
 func (p *Pages) trigger(c *call) (*page, error) {
+	if t := gallery.Named(c.URL.Query().Get("template")); t != nil && len(t.Parse().Triggers) > 1 {
+		return redirect(c.to("templates", t.Name) + "?" + c.URL.RawQuery), nil // the editor holds only one trigger
+	}
 	words, err := c.vocabulary()
 	if err != nil {
 		return nil, err
@@ -114,7 +118,7 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 		}
 	}
 	query, board := c.URL.Query(), c.currentBoard(d.Boards)
-	d.Template = templateNamed(c.FormValue("template"))
+	d.Template = gallery.Named(c.FormValue("template"))
 	d.draft = draftFrom(trigger.SubscriptionSpec{})
 	switch {
 	case c.Method == http.MethodPost:
@@ -133,11 +137,23 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 	case query.Has("event"):
 		return query, nil
 	case d.Template != nil:
-		d.draft = draftFrom(d.Template.adapted(board, d.Bots))
+		filled, err := c.fillTemplate(d.Template.Name)
+		if err != nil {
+			return nil, err
+		}
+		d.draft = draftFrom(filled.Triggers[0].SubscriptionSpec)
+		if filled.Lacking != nil {
+			d.draft.Bot = newBot + filled.Lacking.name
+		}
+		// As the suggestion, the value follows if the visitor chooses an agent instead.
+		if d.draft.Outsiders == d.draft.SuggestedOutsiders(trigger.BotSlack) {
+			d.draft.Outsiders = ""
+		}
 	default:
-		d.Templates = c.templateMenu(d.vocabulary)
-		d.draft.Spend = "*"
-		if len(d.Boards) > 1 {
+		if d.draft.Bot = query.Get("bot"); d.draft.Bot == "" {
+			d.Templates = c.templateMenu(d.vocabulary)
+		}
+		if len(d.Boards) > 1 || query.Has("board") {
 			d.draft.Chosen.BoardID = board.Name
 		}
 	}
@@ -154,6 +170,10 @@ func baseOf(form url.Values) (d draft, err error) {
 	if json.Unmarshal([]byte(base), &d) != nil || d.Event == "" {
 		return d, &client.Error{Status: http.StatusBadRequest, Problem: true, Detail: "the form is invalid: reload the page"}
 	}
+	d.Opened = cmp.Or(d.Opened, eventOf(&d.SubscriptionSpec)) // a form of an earlier version lacks it
+	if d.Bot == noBot && d.Do != nil {
+		d.Steps = stepsOf(d.Do)
+	}
 	return d, nil
 }
 
@@ -168,7 +188,7 @@ func (b *builder) Hours() (out []string) {
 // Limits says what the limits are.
 func (b *builder) Limits() string {
 	perCard := "no limit per card"
-	if n := b.Spec.PerCard(); n > 0 {
+	if n := b.PerCard(); n > 0 {
 		perCard = fmt.Sprintf("%d per card per day", n)
 	}
 	perMinute := "no limit per minute"
@@ -181,8 +201,20 @@ func (b *builder) Limits() string {
 	return wording.Capital(perCard + ", " + perMinute)
 }
 
+// PerCard returns how often the trigger may fire for a card in a day; 0 if there is no limit.
+func (b *builder) PerCard() int {
+	chosen := b.Spec.BotID != "" || b.Spec.MaxPerCard != nil
+	if !chosen || !b.HasCard() {
+		return 0
+	}
+	return b.Spec.PerCardFor(b.kindOfBot(b.Spec.BotID))
+}
+
 // PerMinute returns the limit of the storm guard.
 func (b *builder) PerMinute() int {
+	if b.Spec.Alerts() {
+		return 0
+	}
 	if b.Spec.MaxPerMinute == nil {
 		return trigger.MaxPerMinuteDefault
 	}
@@ -227,7 +259,7 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 	}
 	body := api.Subscription{SubscriptionSpec: b.Spec}
 	if body.Name = c.PathValue("name"); body.Name == "" {
-		return p.triggerCreate(c, &body, b.nameFrom(templateNamed(c.PostForm.Get("template"))))
+		return p.triggerCreate(c, &body, b.nameFrom(gallery.Named(c.PostForm.Get("template"))))
 	}
 	match := c.PostForm.Get("etag")
 	if c.PostForm.Get("anyway") != "" {
@@ -256,6 +288,9 @@ func (c *call) triggerSaved(s *api.Subscription, message string) string {
 		c.said.Link = c.to("new-webhook") + "?" + url.Values{"kind": {string(s.On.Kinds[0])}}.Encode()
 		c.said.Label = "Get an address for this event"
 	}
+	if !coversExistingCards(&s.SubscriptionSpec) && c.countMatching(s.Name) > 0 {
+		return c.to("triggers") + "?saved=" + s.Name
+	}
 	return c.to("triggers")
 }
 
@@ -276,6 +311,10 @@ func (p *Pages) triggerCreate(c *call, s *api.Subscription, suggested string) (s
 		if err != nil {
 			return "", err
 		}
-		return c.triggerSaved(&saved, "Created "+s.Name+". It fires for changes from now on."), nil
+		message := "Created " + s.Name + "."
+		if !coversExistingCards(&s.SubscriptionSpec) {
+			message += " It fires for changes from now on."
+		}
+		return c.triggerSaved(&saved, message), nil
 	}
 }

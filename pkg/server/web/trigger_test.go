@@ -174,27 +174,31 @@ func TestStatusOfTriggers(t *testing.T) {
 	s := setup(t)
 	s.Subscribe(t)
 	viewer := s.as(t, trigger.RoleViewer)
-	row := func(seq int64, state trigger.State) {
+	row := func(seq int64, state trigger.State, outcome trigger.Outcome) {
 		at := s.Mem.Now().Add(-time.Hour)
 		_, err := s.Mem.EffectMaterialize(t.Context(), "acme", []trigger.Effect{{
-			ID: trigger.EffectID(trigger.EventID("acme", seq), "greet"), TenantID: "acme", Kind: trigger.KindLaunch, State: state, SubscriptionID: "greet",
+			ID: trigger.EffectID(trigger.EventID("acme", seq), "greet"), TenantID: "acme", Kind: trigger.KindLaunch, State: state, Outcome: outcome, SubscriptionID: "greet",
 			BotID: servertest.BotID, EventSeq: seq, CreatedAt: at, UpdatedAt: at,
 		}})
 		require.NoError(t, err)
 	}
 	for i, c := range []struct {
-		state trigger.State
-		says  string
+		state   trigger.State
+		outcome trigger.Outcome
+		says    string
 	}{
-		{"", "Not fired yet"},
-		{trigger.StateDone, "All started"},
-		{trigger.StateHeld, "1 held"},
-		{trigger.StateReconcile, "1 unconfirmed"},
-		{trigger.StateFailed, "1 failed"},
-		{"", "attention?kind=failed&amp;bot=implementer"},
+		{"", "", "Not fired yet"},
+		{trigger.StateDone, trigger.OutcomeLaunched, "All started"},
+		{trigger.StateDone, trigger.OutcomeOneShotSpent, "1 of 2 skipped"},
+		{trigger.StateDiscarded, "", "2 of 3 skipped"},
+		{trigger.StateWaiting, "", "1 waiting"},
+		{trigger.StateHeld, "", "1 held"},
+		{trigger.StateReconcile, "", "1 unconfirmed"},
+		{trigger.StateFailed, "", "1 failed"},
+		{"", "", "attention?kind=failed&amp;bot=implementer"},
 	} {
 		if c.state != "" {
-			row(int64(i), c.state)
+			row(int64(i), c.state, c.outcome)
 		}
 		require.Contains(t, viewer.get(t, "/w/acme/triggers").Body, c.says)
 	}

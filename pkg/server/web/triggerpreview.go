@@ -32,6 +32,10 @@ type would struct {
 	// MoreFires and MoreNear are the numbers of cards that are not listed, and Far that of
 	// other cards that changed.
 	MoreFires, MoreNear, Far int
+	// Matching is set if the trigger goes by the cards as they are now. Fires then lists those.
+	Matching *ops.Matching
+	// Sample has the results of the trigger's expressions.
+	Sample *ops.Sample
 	// Next is when the schedule is due, in its zone, and Last what it did.
 	Next []time.Time
 	Last []lastTime
@@ -58,31 +62,18 @@ const wouldList = 8
 func (c *call) would(d *triggerPage) (w would, err error) {
 	s := d.Spec
 	w.Timed = s.For != ""
-	switch {
-	case s.Do != nil:
-	case len(d.Bots) == 0:
-		w.Hint = "Add a bot first, or choose an action instead."
-		return w, nil
-	case s.BotID == "" && d.Template != nil:
-		w.Hint = "Choose a bot to see which cards would have fired it."
-		return w, nil
-	case s.BotID == "":
+	if s.Do == nil && s.BotID == "" {
+		if len(d.Bots) == 0 || d.Lacking() != nil || s.Digest {
+			w.Hint = d.note([]client.Field{{Field: "bot"}}, false)
+			return w, nil
+		}
 		s.BotID = d.Bots[0].Name // which one does not matter here
 	}
-	dry := ops.DryRun{}
-	body := api.Subscription{Named: config.Named{Name: "draft"}, SubscriptionSpec: s}
-	span := map[bool]string{false: "7d", true: "1m"}[d.Event == eventSchedule] // then only the check matters
-	call := client.Request{Method: http.MethodPost, Path: c.path("subscriptions", "dry-run"), Query: url.Values{"since": {span}, "last": {"100"}}, Body: body, Reads: true}
-	for range 10 {
-		if _, err = c.api.Do(c.Context(), call, &dry); !isStatus(err, http.StatusTooManyRequests) {
-			break
-		}
-		select {
-		case <-time.After(200 * time.Millisecond):
-		case <-c.Context().Done():
-			return w, c.Context().Err()
-		}
+	query := url.Values{"since": {"7d"}, "last": {"100"}, "sample": {"true"}}
+	if d.byClock() {
+		query.Set("since", "1m") // past events don't matter
 	}
+	dry, err := c.dryRun(cmp.Or(d.Name, "draft"), &s, query)
 	if isStatus(err, http.StatusUnprocessableEntity) {
 		refused, _ := errors.AsType[*client.Error](err)
 		w.Hint = cmp.Or(d.note(refused.Fields, false), refusal(refused))
@@ -92,8 +83,15 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		return w, err
 	}
 	w.Warnings = warningWords(dry.Warnings)
-	if d.Event == eventSchedule {
+	w.Sample = dry.Sample
+	if dry.Matching != nil {
+		w.listMatching(c, dry.Matching)
+	}
+	if d.Scheduled() {
 		return w, c.times(d, &w)
+	}
+	if w.Matching != nil {
+		return w, nil
 	}
 	w.Fired, w.Far = dry.Fired, dry.Cards-dry.Fired-dry.Near
 	if dry.From.After(time.Now().Add(-7*24*time.Hour + time.Hour)) {
@@ -107,7 +105,7 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		}
 		switch missing := v.Unmet(); {
 		case v.Outsider != "" && !v.LoopCut:
-			card.Why = "An outsider did this or wrote the card: " + strings.ToLower(outsidersWords[v.Outsider])
+			card.Why = outsiderWhy(v.Outsider)
 			w.Fires = append(w.Fires, card)
 		case v.Fires && v.LoopCut:
 			card.Why = wording.Outcome(trigger.OutcomeLoopCut).Sentences()
@@ -124,6 +122,42 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	w.Fires, w.Near = w.Fires[:min(len(w.Fires), wouldList)], w.Near[:min(len(w.Near), wouldList)]
 	w.MoreFires, w.MoreNear = dry.Fired-len(w.Fires), dry.Near-len(w.Near)
 	return w, nil
+}
+
+// dryRun tries a trigger that is not saved. It waits a moment if the API is busy with other dry runs.
+func (c *call) dryRun(name string, s *trigger.SubscriptionSpec, query url.Values) (dry ops.DryRun, err error) {
+	body := api.Subscription{Named: config.Named{Name: name}, SubscriptionSpec: *s}
+	call := client.Request{Method: http.MethodPost, Path: c.path("subscriptions", "dry-run"), Query: query, Body: body, Reads: true}
+	for range 10 {
+		if _, err = c.api.Do(c.Context(), call, &dry); !isStatus(err, http.StatusTooManyRequests) {
+			break
+		}
+		select {
+		case <-time.After(200 * time.Millisecond):
+		case <-c.Context().Done():
+			return dry, c.Context().Err()
+		}
+	}
+	return dry, err
+}
+
+func (w *would) listMatching(c *call, matching *ops.Matching) {
+	w.Matching = matching
+	for _, m := range matching.Cards[:min(len(matching.Cards), wouldList)] {
+		card := wouldCard{Title: m.Title, Link: c.to("cards", cmp.Or(m.Name, m.ID)), Why: m.Error}
+		if m.DueAt.After(matching.At) {
+			card.At = m.DueAt
+		}
+		if m.Outsider != "" {
+			card.Why = outsiderWhy(m.Outsider)
+		}
+		w.Fires = append(w.Fires, card)
+	}
+	w.MoreFires = matching.Total - len(w.Fires)
+}
+
+func outsiderWhy(o trigger.Outsiders) string {
+	return "An outsider did this or wrote the card: " + strings.ToLower(outsidersWords[o])
 }
 
 // times adds when a schedule is due, and what it did last.

@@ -22,6 +22,9 @@ func (p *Pages) triggerRoutes() {
 	p.form("/w/{tenant}/triggers/{name}", p.trigger, p.triggerSave)
 	p.preview("/w/{tenant}/triggers/new/preview", p.trigger)
 	p.preview("/w/{tenant}/triggers/{name}/preview", p.trigger)
+	p.form("/w/{tenant}/triggers/{name}/run-all", p.runAllAsk, p.runAll)
+	p.form("/w/{tenant}/templates/{name}", p.template, p.templateAdd)
+	p.preview("/w/{tenant}/templates/{name}/preview", p.template)
 	p.act("/w/{tenant}/triggers/{name}/{change}", p.triggerChange)
 }
 
@@ -71,6 +74,9 @@ type triggerList struct {
 	Rows      []triggerRow
 	Next      string
 	Templates *templateMenu
+	// Saved is the trigger that was just saved, and Matching the number of cards that it can be applied to.
+	Saved    string
+	Matching int
 }
 
 // triggers lists the triggers.
@@ -84,6 +90,9 @@ func (p *Pages) triggers(c *call) (*page, error) {
 		if err := list.readNext(c); err != nil {
 			return nil, err
 		}
+	}
+	if list.Saved = c.URL.Query().Get("saved"); list.Saved != "" && c.canEdit() {
+		list.Matching = c.countMatching(list.Saved)
 	}
 	if len(list.Rows) == 0 && len(list.Filter) == 0 {
 		list.Templates = c.templateMenu(words)
@@ -169,6 +178,12 @@ func statusOf(s *api.Subscription, stats *ops.SubscriptionStats, week int) trigg
 		return triggerStatus{state: state{"done", "Next"}, Icon: "clock", Next: s.Next[0]}
 	case week == 0:
 		return is("waits", "Not fired yet")
+	case stats.Later > 0:
+		return is("queued", atLeast(stats.Later, stats.AtLeast)+" waiting")
+	case stats.Unsent > 0:
+		return is("stopped", strconv.Itoa(stats.Unsent)+" of "+atLeast(week, stats.AtLeast)+" skipped")
+	case s.Do != nil:
+		return is("done", "All applied")
 	}
 	return is("done", "All started")
 }
@@ -202,7 +217,9 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 			return "", err
 		}
 		c.say("Launching now.")
-		c.said.Link, c.said.Label = c.to("runs", started.Effect), "Open run"
+		if started.Effect != "" {
+			c.said.Link, c.said.Label = c.to("runs", started.Effect), "Open run"
+		}
 	case "delete":
 		if _, err := c.api.Do(c.Context(), client.Request{Method: http.MethodDelete, Path: at()}, nil); err != nil {
 			return "", err

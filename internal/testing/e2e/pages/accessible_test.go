@@ -18,7 +18,7 @@ func TestPagesAreAccessible(t *testing.T) {
 		"/workspaces", to("start"), to("connect"), to("connect", "github"), to("overview"), to("settings"),
 		to("new-webhook"), to("connect", "github", "options"), to("connect", "github", "disconnect"), to("boards", workspace.Board, "delete"),
 		to("boards", workspace.Board), to("boards", workspace.Board, "new-card"), to("boards", workspace.Board, "columns"), to("new-board"),
-		to("triggers", "new") + "?template=stale", to("workflow") + "?board=" + workspace.Board, to("bots", "new") + "?recipe=claude",
+		to("triggers", "new") + "?template=urgent", to("templates", "weekly"), to("triggers", "implement", "run-all"), to("workflow") + "?board=" + workspace.Board, to("bots", "new") + "?recipe=claude",
 		to("cards", card), to("cards", card, "edit"), to("cards", card, "move"), to("triggers"), to("triggers", "new"), to("triggers", "implement"), to("triggers", "digest"),
 		to("bots"), to("bots", "implementer"), to("bots", "implementer", "edit"), to("bots", "new"),
 		to("attention"), to("runs"), to("runs", s.failed(t)), to("nothing-here"),

@@ -1,6 +1,7 @@
 package pages_test
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"testing"
@@ -9,27 +10,45 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/testing/browser"
+	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/sample/workspace"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
-// The pictures of the documentation. `make screenshots` keeps them in the folder that
+// keepPicture takes a picture for the documentation. `make screenshots` keeps them in the folder that
 // TRIGGERD_TEST_PICTURES names.
+func keepPicture(t *testing.T, p *browser.Page, name string) {
+	t.Helper()
+	dir := cmp.Or(os.Getenv("TRIGGERD_TEST_PICTURES"), t.TempDir())
+	require.NoError(t, os.WriteFile(filepath.Join(dir, name+".webp"), p.Picture(), 0o600))
+}
+
+// The README's first trigger is applied as printed, fires, and is pictured in the editor.
+func TestPicturesOfTheReadme(t *testing.T) {
+	t.Parallel()
+	s := startSupport(t)
+	file := api.ApplyBody{File: manual.Read(t, "README.md").Blocks[0].Text}
+	require.NoError(t, s.api(t).Post(t.Context(), client.Path("tenants", "home", "apply"), file, nil))
+	s.card(t, "Refunds are sent twice", "urgent")
+	s.card(t, "Checkout is down", "urgent")
+	p := s.open(t, "/w/home/cards/support-2")
+	p.See("#panel > .meta", "oncall")
+	p.Look(browser.Look{Name: "banner", Width: 1160, Height: 304})
+	p.Go(s.URL + "/w/home/triggers/urgent")
+	p.See("#says", "would have fired")
+	p.See(".live", "Live")
+	keepPicture(t, p, "editor")
+}
+
 func TestPictures(t *testing.T) {
 	t.Parallel()
-	dir := os.Getenv("TRIGGERD_TEST_PICTURES")
-	if dir == "" {
-		dir = t.TempDir()
-	}
 	s := filled(t)
 	s.failed(t)
 	var person api.MadeToken
 	require.NoError(t, s.api(t).Create(t.Context(), client.Path("tokens"), api.NewTokenBody{Name: "maintainer", Role: "editor", Tenant: workspace.Tenant}, &person))
 	s.Token = person.Text
 	p := s.open(t, to("boards", workspace.Board))
-	keep := func(name string) {
-		require.NoError(t, os.WriteFile(filepath.Join(dir, name+".webp"), p.Picture(), 0o600))
-	}
+	keep := func(name string) { keepPicture(t, p, name) }
 	p.See(`[data-column="doing"] .card`, "Needs input")
 	p.See(`[data-column="review"] .card .result`, "52")
 	card := p.Lift(".card", "Cache translations between requests")

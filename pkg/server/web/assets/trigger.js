@@ -10,8 +10,8 @@ addEventListener('DOMContentLoaded', () => {
   const saved = 'edited' in form.dataset ? null : yaml()
   let timer, running, behind = false, leaving = false
 
-  // Identifies a node among its siblings. A line of the sentence goes by its first control.
-  const key = n => n.id || n.nodeName + (n.name ?? (n.nodeName === 'P' && n.querySelector('[name]')?.name || ''))
+  // Identifies a node among its siblings. A line of the sentence, or a part of one, goes by its first control.
+  const key = n => n.id || n.nodeName + (n.name ?? (['P', 'SPAN'].includes(n.nodeName) && n.querySelector('[name]')?.name || ''))
 
   // Gives old the children of next. Nodes that both have stay in place, and so does the focus.
   function patch(old, next) {
@@ -68,6 +68,7 @@ addEventListener('DOMContentLoaded', () => {
     if (name && suggested) name.placeholder = suggested.placeholder
     behind = false
     times(form)
+    if (target) offerVariables()
     if (add) [...form.querySelectorAll(`[name="${add}"]`)].find(e => !e.value)?.focus()
   }
 
@@ -91,6 +92,28 @@ addEventListener('DOMContentLoaded', () => {
     add.parentNode.hidePopover()
     later(0, add.value)
   })
+  // The menu of variables serves the field whose button opened it.
+  const variables = document.getElementById('variables')
+  let target
+  function offerVariables() {
+    const offered = target.dataset.offers.split(' ')
+    for (const v of variables.children) v.hidden = !v.dataset.scopes.split(' ').some(scope => offered.includes(scope))
+  }
+  form.addEventListener('click', e => {
+    const button = e.target.closest('button')
+    if (button?.dataset.offers) {
+      target = button
+      offerVariables()
+    } else if (button?.dataset.scopes) {
+      const input = target.previousElementSibling
+      variables.hidePopover()
+      input.focus()
+      input.setRangeText(input.name === 'when' ? button.value : '${' + button.value + '}', input.selectionStart, input.selectionEnd, 'end')
+      input.dispatchEvent(new Event('input', { bubbles: true }))
+    }
+  })
+  // The missing bot may have been added in another tab.
+  addEventListener('focus', () => { if (document.getElementById('lacking')) later(0) })
   // Enter does not save what is half written.
   form.addEventListener('keydown', e => {
     if (e.key !== 'Enter' || e.target.form !== form || !e.target.matches('input:not([type=radio], [type=checkbox])')) return
@@ -100,8 +123,13 @@ addEventListener('DOMContentLoaded', () => {
   form.addEventListener('submit', () => { leaving = true })
   addEventListener('pageshow', () => { leaving = false })
   addEventListener('beforeunload', e => {
-    if (!leaving && (behind || yaml() !== saved)) e.preventDefault()
+    if (!leaving && !('template' in form.dataset) && (behind || yaml() !== saved)) e.preventDefault()
   })
 
+  // A template's schedule begins with the visitor's zone.
+  if (form.elements.zone?.value === '') {
+    form.elements.zone.value = here
+    later(0)
+  }
   document.getElementById('zones').replaceChildren(...[here, 'UTC', ...Intl.supportedValuesOf('timeZone')].map(z => new Option(z, z)))
 })

@@ -1,0 +1,161 @@
+# The templates of the web UI, which `make docs` also writes into docs/automations.md.
+# The board, columns, bots and time zone of a file are examples: Template.Fill replaces them.
+# Each of `asks` names an example that the user replaces.
+- name: urgent
+  title: Notify Slack
+  about: Post a message when a card is labeled `urgent`.
+  file: |
+    bots:
+      - {name: slack, kind: slack, url: "https://hooks.slack.com/services/${secret}", secret: {env: SLACK_WEBHOOK}}
+    triggers:
+      - name: urgent
+        on: {board: team, kinds: [card.created, card.labeled]}
+        if: {labels_all: [urgent]}
+        outsiders: allow
+        bot: slack
+        args: {text: "Urgent: ${card.title} ${card.url}"}
+- name: approved
+  title: Move on a label
+  about: Move a card when it is labeled `approved`.
+  asks:
+    - {kind: column, label: Move it to, example: ready}
+  file: |
+    triggers:
+      - name: approved
+        on: {board: team}
+        if: {labels_all: [approved]}
+        outsiders: hold
+        do: {move: ready}
+- name: crashes
+  title: Label by a word
+  about: Label new cards whose title mentions a crash.
+  file: |
+    triggers:
+      - name: crashes
+        on: {board: team, kinds: [card.created]}
+        when: fold(card.title).contains("crash")
+        outsiders: allow
+        do: {add_labels: [bug]}
+- name: take-turns
+  title: Take turns
+  about: Assign new cards to several people in turn.
+  asks:
+    - {kind: people, label: Who takes turns, example: "['ana', 'bo'][card.number % 2]"}
+  file: |
+    triggers:
+      - name: take-turns
+        on: {board: team, kinds: [card.created]}
+        when: "!has(card.assignees)"
+        outsiders: allow
+        do: {assign: ["${['ana', 'bo'][card.number % 2]}"]}
+- name: review
+  title: Ask for a review
+  about: Assign a reviewer, and post a checklist.
+  asks:
+    - {kind: column, label: Column for reviews, example: review}
+    - {kind: person, label: Reviewer, example: octocat}
+  file: |
+    triggers:
+      - name: review
+        on: {board: team, to: review}
+        outsiders: allow
+        do: {assign: [octocat], comment: "Does ${card.name} have tests and docs?"}
+- name: needs-info
+  title: Clear “needs info”
+  about: Remove that label when the card’s author replies.
+  file: |
+    triggers:
+      - name: needs-info
+        on: {board: team, kinds: [card.commented]}
+        if: {labels_all: [needs info]}
+        when: actor.kind == "human" && actor.login == card.author
+        outsiders: allow
+        do: {remove_labels: [needs info]}
+- name: stale
+  title: Close stale cards
+  about: Warn after 60 days without activity. Close a week later, unless someone replies.
+  asks:
+    - {kind: column, label: Column for closed cards, example: done}
+  file: |
+    triggers:
+      - name: stale
+        on: {board: team}
+        if: {labels_none: [stale, pinned]}
+        idle: 60d
+        outsiders: allow
+        do: {add_labels: [stale], comment: Inactive for 60 days. Reply within a week to keep it open.}
+      - name: stale-clear
+        on: {board: team, kinds: [card.commented, card.edited, card.moved]}
+        if: {labels_all: [stale]}
+        when: actor.kind == "human"
+        outsiders: allow
+        do: {remove_labels: [stale]}
+      - name: stale-close
+        on: {board: team}
+        if: {labels_all: [stale], labels_none: [pinned]}
+        idle: 7d
+        outsiders: allow
+        do: {move: done}
+- name: due-tomorrow
+  title: Remind of due dates
+  about: Comment on the day before a card is due.
+  file: |
+    triggers:
+      - name: due-tomorrow
+        on: {board: team, schedule: "0 9 * * *", zone: Europe/Berlin}
+        when: card.due == date(event.at + duration("24h"), "%F", "Europe/Berlin")
+        outsiders: allow
+        do: {comment: This is due tomorrow.}
+- name: digest
+  title: Send a digest
+  about: Each weekday, list the cards that await review in Slack.
+  asks:
+    - {kind: column, label: Column for reviews, example: review}
+  file: |
+    bots:
+      - {name: slack, kind: slack, url: "https://hooks.slack.com/services/${secret}", secret: {env: SLACK_WEBHOOK}}
+    triggers:
+      - name: digest
+        on: {board: team, schedule: "0 9 * * 1-5", zone: Europe/Berlin}
+        if: {columns: [review]}
+        digest: true
+        outsiders: allow
+        bot: slack
+- name: weekly
+  title: Open a weekly issue
+  about: Add recurring work every Monday.
+  asks:
+    - {kind: text, label: Title, example: Update dependencies}
+  file: |
+    triggers:
+      - name: weekly
+        on: {schedule: "0 9 * * 1", zone: Europe/Berlin}
+        do:
+          create: {board: team, issue: true, title: 'Update dependencies, week ${date(event.at, "%V", "Europe/Berlin")}'}
+- name: deploy
+  title: Call a service
+  about: Send a signed request when a card is finished.
+  asks:
+    - {kind: column, label: Column for finished cards, example: done}
+  file: |
+    bots:
+      - {name: deploy, url: "https://ci.example.com/deploy", secret: {env: DEPLOY_SECRET}}
+    triggers:
+      - name: deploy
+        on: {board: team, to: done}
+        outsiders: hold
+        bot: deploy
+- name: notify
+  title: Report what needs attention
+  about: Tell Slack once about each problem, question and held launch.
+  file: |
+    bots:
+      - {name: slack, kind: slack, url: "https://hooks.slack.com/services/${secret}", secret: {env: SLACK_WEBHOOK}}
+    triggers:
+      - name: tell-ops
+        on: {kinds: [triggerd.problem_opened, triggerd.problem_cleared]}
+        bot: slack
+      - name: tell-us
+        on: {kinds: [run.needs_input, effect.held]}
+        outsiders: allow
+        bot: slack

@@ -1,0 +1,280 @@
+package web
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The menu "What it does" has the names of bots, and two other kinds of values, which begin with these signs.
+const (
+	// noBot, followed by a step's field, gives the trigger `do`.
+	noBot = "-"
+	// newBot, followed by a use's name, asks for a kind of bot that the tenant lacks.
+	newBot = "+"
+)
+
+// actionStep is a part of `do` that has a line in the sentence.
+type actionStep struct {
+	// field is the path below "do" of the line's input.
+	field string
+	// words are those of the menu, and before follows them.
+	words, before string
+	hint          string
+}
+
+const stepCreate = "create.title"
+
+var actionSteps = []actionStep{
+	{"move", "move it", "to", ""},
+	{"add_labels", "label it", "", "which labels?"},
+	{"remove_labels", "remove the label", "", "which?"},
+	{"assign", "assign", "", "whom?"},
+	{"unassign", "unassign", "", "whom?"},
+	{"due", "set its due date", "to", "3d, a date, or none"},
+	{"comment", "comment", "", "such as: Please look at ${card.title}"},
+	{stepCreate, "create a card", "titled", "what?"},
+}
+
+// stepOf returns the step that a field of an action belongs to.
+func stepOf(field string) string {
+	field, _, _ = strings.Cut(strings.TrimPrefix(field, "do."), "[")
+	if strings.HasPrefix(field, "create.") {
+		return stepCreate
+	}
+	return field
+}
+
+// stepsOf returns the steps that an action has, in the order of the menu.
+func stepsOf(a *trigger.CardAction) (steps []string) {
+	has := map[string]bool{stepCreate: a.Create != nil}
+	for field := range a.Texts() {
+		has[stepOf(field)] = true
+	}
+	for _, step := range actionSteps {
+		if has[step.field] {
+			steps = append(steps, step.field)
+		}
+	}
+	return steps
+}
+
+// acts reports whether the visitor has chosen an action.
+func (d *draft) acts() bool { return strings.HasPrefix(d.Bot, noBot) }
+
+// addStep gives the action a further line, unless it has that step.
+func (d *draft) addStep(field string) {
+	if d.Bot != noBot+field && !slices.Contains(d.Steps, field) {
+		d.Steps = append(d.Steps, field)
+	}
+}
+
+// possibleSteps returns the steps that go with the event.
+func (b *builder) possibleSteps() []actionStep {
+	return slices.DeleteFunc(slices.Clone(actionSteps), func(s actionStep) bool { return !b.HasCard() && s.field != stepCreate })
+}
+
+// steps returns the action's lines. There is at least one.
+func (b *builder) steps() (steps []actionStep) {
+	possible := b.possibleSteps()
+	for _, field := range append([]string{strings.TrimPrefix(b.draft.Bot, noBot)}, b.draft.Steps...) {
+		i := slices.IndexFunc(possible, func(s actionStep) bool { return s.field == field })
+		if i >= 0 && !slices.Contains(steps, possible[i]) {
+			steps = append(steps, possible[i])
+		}
+	}
+	if len(steps) == 0 {
+		return possible[:1]
+	}
+	return steps
+}
+
+func (b *builder) hasStep(field string) bool {
+	return slices.ContainsFunc(b.steps(), func(s actionStep) bool { return s.field == field })
+}
+
+// botUse is what a trigger does with a kind of bot.
+type botUse struct {
+	name string
+	// verb precedes a bot's name in the menu, and lacking is the entry if the tenant has no such bot.
+	verb, lacking string
+	// Noun names such a bot, and Query opens its form.
+	Noun, Query string
+}
+
+var (
+	useNotify = &botUse{"notify", "notify ", "notify a Slack channel", "Slack channel", "?recipe=slack"}
+	useCall   = &botUse{"call", "call a service: ", "call a service", "service", "?kind=http"}
+	useLaunch = &botUse{"launch", "launch ", "launch an agent or a script", "agent or script", ""}
+	botUses   = []*botUse{useNotify, useCall, useLaunch}
+)
+
+func useOf(bot *trigger.BotSpec) *botUse {
+	switch {
+	case bot.KindOf() == trigger.BotSlack:
+		return useNotify
+	case bot.KindOf() == trigger.BotHTTP && !bot.KnowsRuns():
+		return useCall
+	}
+	return useLaunch
+}
+
+// botsFor returns the names of the bots that have a use.
+func (v *vocabulary) botsFor(use *botUse) (names []string) {
+	for i := range v.Bots {
+		if useOf(&v.Bots[i].BotSpec) == use {
+			names = append(names, v.Bots[i].Name)
+		}
+	}
+	return names
+}
+
+// kindOfBot returns "" if there is no such bot.
+func (v *vocabulary) kindOfBot(name string) trigger.BotKind {
+	if i := slices.IndexFunc(v.Bots, func(b api.Bot) bool { return b.Name == name }); i >= 0 {
+		return v.Bots[i].KindOf()
+	}
+	return ""
+}
+
+// Lacking returns the kind of bot that the visitor has asked for and has yet to add, or nil.
+func (b *builder) Lacking() *botUse {
+	for _, use := range botUses {
+		if b.draft.Bot == newBot+use.name {
+			return use
+		}
+	}
+	return nil
+}
+
+// ordinary reports whether the trigger only applies an action or sends a message.
+func (b *builder) ordinary() bool { return b.draft.acts() || b.isChannel(b.draft.Bot) }
+
+// mayConsume reports whether the trigger may consume its labels. An ordinary one does only if it was saved so.
+func (b *builder) mayConsume() bool {
+	return len(b.draft.Consume) > 0 || (b.HasCard() && !b.ordinary())
+}
+
+func (b *builder) effectMenu() (menu []option) {
+	if b.draft.Bot == "" {
+		menu = append(menu, option{"", "do what?"})
+	}
+	for _, step := range b.possibleSteps() {
+		menu = append(menu, option{noBot + step.field, step.words})
+	}
+	for _, use := range botUses {
+		verb := use.verb
+		if b.Spec.Mode == trigger.ModePromote {
+			verb = "assign the bot "
+		}
+		bots := b.botsFor(use)
+		for _, name := range bots {
+			menu = append(menu, option{name, verb + name})
+		}
+		if len(bots) == 0 || b.Lacking() == use {
+			menu = append(menu, option{newBot + use.name, use.lacking})
+		}
+	}
+	return menu
+}
+
+// effectLines returns the lines that say what the trigger does.
+func (b *builder) effectLines() []line {
+	menu := control{Name: "bot", Label: "What it does", Value: b.draft.Bot, Wrong: b.wrong("bot", 0)}
+	out := []line{{}}
+	if b.draft.acts() {
+		menu.Value = noBot + b.steps()[0].field
+		out = b.stepLines()
+	}
+	menu.Options = withValue(b.effectMenu(), menu.Value)
+	out[0].Word = "then"
+	out[0].Parts = append([]control{menu}, out[0].Parts...)
+	if b.isChannel(b.Spec.BotID) {
+		out[0].Parts = append(out[0].Parts, b.messageControl())
+	}
+	hasLabel := b.offersLabel() || len(asked(&b.draft.SubscriptionSpec)) > 0
+	chosen := b.Spec.BotID != "" || b.draft.acts()
+	if hasLabel && chosen && b.mayConsume() && b.HasCard() {
+		out = append(out, line{Word: "and", Parts: []control{b.spendControl()}})
+	}
+	if !b.Scheduled() && setsDue(&b.Spec) {
+		zone := b.zoneControl()
+		zone.Before = "dates as in"
+		out = append(out, line{Word: "with", Parts: []control{zone}})
+	}
+	return out
+}
+
+// stepLines returns a line for each step of `do`. The menu supplies the words of the first.
+func (b *builder) stepLines() (out []line) {
+	edits, creates := b.actionFields("do", editable(b.Spec.Do))
+	fields := slices.Concat(edits, creates)
+	for i, step := range b.steps() {
+		c := fields[slices.IndexFunc(fields, func(f actionField) bool { return f.Name == "do."+step.field })].control
+		c.Hint = step.hint
+		c.Before = step.before
+		if i > 0 {
+			c.Before = step.words + " " + step.before
+		}
+		if c.Options != nil {
+			c.Options[0].Text = "which column?"
+		}
+		out = append(out, line{Word: "and", Parts: []control{c}})
+	}
+	last := &out[len(out)-1]
+	last.AddID = "and-do"
+	for _, step := range b.possibleSteps() {
+		if !b.hasStep(step.field) {
+			last.Add = append(last.Add, option{"do." + step.field, step.words})
+		}
+	}
+	return out
+}
+
+// setsDue reports whether one of the trigger's actions sets a due date.
+func setsDue(s *trigger.SubscriptionSpec) bool {
+	for _, a := range s.Actions() {
+		if a.Due != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// messageArg is the argument that a Slack bot sends instead of its default message.
+const messageArg = "text"
+
+func (b *builder) messageControl() control {
+	c := control{Name: "message", Label: "Message", Captioned: true, Multiline: true, Path: "args." + messageArg, Value: b.Spec.Args[messageArg]}
+	c.Wrong = b.Error(c.Path)
+	switch {
+	case b.Spec.Digest:
+		c.Hint = "An optional heading. The cards follow, with their links."
+	case b.HasCard():
+		c.Hint = "Leave it empty to say what happened, with a link to the card."
+	default:
+		c.Hint = "Leave it empty to say what happened."
+	}
+	return c
+}
+
+// splitPairs returns the argument that the field Message edits, if there is one, and a copy of the others.
+func (b *builder) splitPairs() (message, others []arg) {
+	others = slices.Clone(b.draft.Pairs)
+	i := slices.IndexFunc(others, func(pair arg) bool { return pair.Name == messageArg })
+	if i < 0 || !b.isChannel(b.draft.Bot) {
+		return nil, others
+	}
+	message = []arg{others[i]}
+	return message, slices.Delete(others, i, i+1)
+}
+
+// setMessage replaces the message. A blank one stands for the default.
+func (d *draft) setMessage(text string) {
+	d.Pairs = slices.DeleteFunc(d.Pairs, func(pair arg) bool { return pair.Name == messageArg })
+	if strings.TrimSpace(text) != "" {
+		d.Pairs = append(d.Pairs, arg{messageArg, text})
+	}
+}

@@ -1,0 +1,249 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"html/template"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/gallery"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/workflow"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/apply"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// templatePage is a template with the tenant's values, and the questions for those that triggerd can't know.
+type templatePage struct {
+	*gallery.Template
+	gallery.Values
+	Questions []control
+	// Lacking is the kind of bot that the visitor has to add first, if any.
+	Lacking  *botUse
+	Triggers []apply.Subscription
+	// Taken has the template's names that the tenant already uses.
+	Taken []string
+	// Errors and Warnings are those of a dry run.
+	Errors, Warnings []string
+	YAML             string
+
+	words *vocabulary
+	form  url.Values
+}
+
+// Sentence says what one of the triggers does.
+func (d *templatePage) Sentence(s *apply.Subscription) template.HTML {
+	return d.words.sentence(&s.SubscriptionSpec)
+}
+
+// ask adds a question, and returns its answer so far.
+func (d *templatePage) ask(question control) string {
+	if answer := strings.TrimSpace(d.form.Get(question.Name)); question.Options == nil || offers(question.Options, answer) {
+		question.Value = answer
+	}
+	d.Questions = append(d.Questions, question)
+	return question.Value
+}
+
+// fillTemplate fills a template in for the current board, with the answers in the request.
+func (c *call) fillTemplate(name string) (d *templatePage, err error) {
+	d = &templatePage{Template: gallery.Named(name)}
+	if d.Template == nil {
+		return nil, &client.Error{Status: http.StatusNotFound, Problem: true, Detail: api.NotFound}
+	}
+	if d.words, err = c.vocabulary(); err != nil {
+		return nil, err
+	}
+	board := c.currentBoard(d.words.Boards)
+	_ = c.ParseForm() // an answer that can't be read is asked for again
+	d.form = c.Form
+	d.Board = board.Name
+	d.Answers = make(map[gallery.Kind]string)
+	for _, ask := range d.Asks {
+		d.Answers[ask.Kind] = d.answer(ask, board.Columns)
+	}
+	file := d.Parse()
+	if len(file.Bots) > 0 {
+		d.chooseBot(useOf(&file.Bots[0].BotSpec))
+	}
+	example := &file.Triggers[0]
+	if example.Do != nil && example.Do.Create != nil {
+		if err := d.chooseRepository(c); err != nil {
+			return nil, err
+		}
+	}
+	if example.On.Zone != "" {
+		d.Zone = cmp.Or(d.ask(control{Name: "zone", Label: "Time zone", Hint: "UTC", List: "zones"}), "UTC")
+	}
+	d.Triggers = d.Fill(&d.Values)
+	return d, d.chooseNames(c)
+}
+
+func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string {
+	question := control{Name: string(ask.Kind), Label: ask.Label, Hint: "such as " + ask.Example}
+	switch ask.Kind {
+	case gallery.People:
+		question.Hint = "names or logins, such as ana, bo"
+		return strings.Join(gallery.Names(d.ask(question)), ", ")
+	case gallery.Column:
+		stages := workflow.StagesOf(columns)
+		question.Value = cmp.Or(map[string]string{"ready": stages.Ready, "review": stages.Review, "done": stages.Done}[ask.Example], stages.Todo)
+		var certain []string
+		for _, c := range columns {
+			question.Options = append(question.Options, option{c.ID, c.Title()})
+			if strings.EqualFold(c.Title(), ask.Example) || (c.Terminal && ask.Example == "done") {
+				certain = append(certain, c.ID)
+			}
+		}
+		if len(certain) == 1 {
+			return certain[0]
+		}
+	}
+	return d.ask(question)
+}
+
+func (d *templatePage) chooseBot(use *botUse) {
+	switch names := d.words.botsFor(use); len(names) {
+	case 0:
+		d.Lacking = use
+	case 1:
+		d.Bot = names[0]
+	default:
+		d.Bot = d.ask(menuOf("bot", "Which "+use.Noun, names))
+	}
+}
+
+// chooseRepository decides whether a new card becomes an issue, and where.
+func (d *templatePage) chooseRepository(c *call) error {
+	hooks, err := all[api.Hook](c, "hooks")
+	i := slices.IndexFunc(hooks, func(h api.Hook) bool { return h.BoardID == d.Board && h.HasToken })
+	if i < 0 {
+		return err
+	}
+	d.Issues = true
+	switch named := hooks[i].Repositories; {
+	case len(named) == 0 || strings.Contains(strings.Join(named, ""), "*"):
+		d.Repository = d.ask(control{Name: "repository", Label: fieldLabel("do.create.repository"), Hint: "such as octo/hello"})
+	case len(named) > 1:
+		d.Repository = d.ask(menuOf("repository", fieldLabel("do.create.repository"), named))
+	}
+	return nil
+}
+
+func menuOf(name, label string, values []string) control {
+	menu := control{Name: name, Label: label, Value: values[0]}
+	for _, value := range values {
+		menu.Options = append(menu.Options, option{value, value})
+	}
+	return menu
+}
+
+// chooseNames gives each trigger a name that is free.
+func (d *templatePage) chooseNames(c *call) error {
+	stored, err := all[api.Subscription](c, "subscriptions")
+	for i := range d.Triggers {
+		s := &d.Triggers[i]
+		wanted := s.Name
+		for n := 2; slices.ContainsFunc(stored, func(other api.Subscription) bool { return other.Name == s.Name }); n++ {
+			s.Name = fmt.Sprintf("%s-%d", wanted, n)
+		}
+		if s.Name != wanted {
+			d.Taken = append(d.Taken, wanted)
+		}
+	}
+	return err
+}
+
+// unfinished says what the visitor has to do before the template can be added, if anything.
+func (d *templatePage) unfinished() string {
+	if d.Lacking != nil {
+		return "add the " + d.Lacking.Noun + " first"
+	}
+	for _, q := range d.Questions {
+		if strings.Trim(q.Value, ", ") == "" && q.Name != "zone" {
+			return "fill in “" + q.Label + "” first"
+		}
+	}
+	return ""
+}
+
+// check sets Errors and Warnings.
+func (d *templatePage) check(c *call) error {
+	for i := range d.Triggers {
+		dry, err := c.dryRun(d.Triggers[i].Name, &d.Triggers[i].SubscriptionSpec, url.Values{"last": {"1"}})
+		if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusUnprocessableEntity {
+			d.Errors = slices.Compact(append(d.Errors, refusal(refused)))
+			continue
+		} else if err != nil {
+			return err
+		}
+		d.Warnings = slices.Compact(append(d.Warnings, warningWords(dry.Warnings)...))
+	}
+	return nil
+}
+
+// template shows what a template would add.
+func (p *Pages) template(c *call) (*page, error) {
+	d, err := c.fillTemplate(c.PathValue("name"))
+	if err != nil {
+		return nil, err
+	}
+	if d.Board == "" {
+		c.say("A template needs a board. Create one first.")
+		return redirect(c.to("new-board")), nil
+	}
+	for i := range d.Triggers {
+		text, err := d.Triggers[i].YAML()
+		if err != nil {
+			return nil, err
+		}
+		d.YAML += text
+	}
+	if d.unfinished() == "" {
+		err = d.check(c)
+	}
+	return &page{Template: "template", Title: d.Title, Tab: "triggers", Main: "page narrow", Scripts: []string{"trigger.js"}, Data: d}, err
+}
+
+// templateAdd creates all of a template's triggers, or none.
+func (p *Pages) templateAdd(c *call) (string, error) {
+	d, err := c.fillTemplate(c.PathValue("name"))
+	if err != nil {
+		return "", err
+	}
+	if err := d.check(c); err != nil {
+		return "", err
+	}
+	if d.unfinished() != "" || len(d.Errors) > 0 {
+		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: cmp.Or(d.unfinished(), "nothing was added")}
+	}
+	var names []string
+	var saved api.Subscription
+	for _, s := range d.Triggers {
+		if err := c.api.Create(c.Context(), c.path("subscriptions"), api.Subscription{Named: s.Named, SubscriptionSpec: s.SubscriptionSpec}, &saved); err != nil {
+			return "", errors.Join(err, c.deleteTriggers(names))
+		}
+		names = append(names, s.Name)
+	}
+	message := "Created " + strings.Join(names, ", ") + "."
+	if len(names) == 1 {
+		return c.triggerSaved(&saved, message), nil
+	}
+	c.say(message)
+	return c.to("triggers"), nil
+}
+
+// deleteTriggers deletes triggers, even if the visitor has left.
+func (c *call) deleteTriggers(names []string) (err error) {
+	for _, name := range names {
+		_, failed := c.api.Do(context.WithoutCancel(c.Context()), client.Request{Method: http.MethodDelete, Path: c.path("subscriptions", name)}, nil)
+		err = errors.Join(err, failed)
+	}
+	return err
+}

@@ -1,0 +1,71 @@
+package web
+
+import (
+	"errors"
+	"net/http"
+
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// coversExistingCards reports whether a trigger fires without a new change of a card.
+func coversExistingCards(s *trigger.SubscriptionSpec) bool { return s.Timed() || s.On.Schedule != "" }
+
+// matching returns the cards that a run for all cards would cover now.
+func (c *call) matching(name string) (cards ops.Matching, err error) {
+	_, err = c.api.Get(c.Context(), c.path("subscriptions", name, "cards"), nil, &cards)
+	return cards, err
+}
+
+// countMatching returns their number, or 0 if the trigger can't be run for all cards.
+func (c *call) countMatching(name string) int {
+	cards, _ := c.matching(name)
+	return cards.Total
+}
+
+// runAllPage is the data of the page that asks before a trigger runs for all matching cards.
+type runAllPage struct {
+	would
+	Name, Does string
+	// Refusal says why the trigger can't run so.
+	Refusal string
+}
+
+func (p *Pages) runAllAsk(c *call) (*page, error) {
+	if !c.canEdit() {
+		return readOnly(), nil
+	}
+	var s api.Subscription
+	if _, err := c.api.Get(c.Context(), c.path("subscriptions", c.PathValue("name")), nil, &s); err != nil {
+		return nil, err
+	}
+	words, err := c.vocabulary()
+	if err != nil {
+		return nil, err
+	}
+	d := &runAllPage{Name: s.Name, Does: teller{words, &s.SubscriptionSpec}.effect().text()}
+	cards, err := c.matching(s.Name)
+	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status < http.StatusInternalServerError {
+		d.Refusal = refusal(refused)
+	} else if err != nil {
+		return nil, err
+	}
+	d.listMatching(c, &cards)
+	return &page{Template: "run-all", Title: "Run " + s.Name, Tab: "triggers", Main: "page narrow", Data: d}, nil
+}
+
+func (p *Pages) runAll(c *call) (string, error) {
+	name := c.PathValue("name")
+	var started api.RunStarted
+	if err := c.api.Create(c.Context(), c.path("subscriptions", name, "run"), api.RunBody{All: true}, &started); err != nil {
+		return "", err
+	}
+	c.say("Running " + name + ".")
+	if started.Cards != nil {
+		c.say("Running " + name + " for " + wording.Plural(*started.Cards, "card") + ".")
+	}
+	return c.to("triggers"), nil
+}
