@@ -58,6 +58,7 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 		w.add("on.schedule", "%s", text)
 	}
 	warnOfKinds(&w, s)
+	warnOfWildcards(&w, s)
 	r.warnOfHooks(&w, s)
 	r.warnOfPayload(&w, s)
 	r.warnOfPeople(&w, s)
