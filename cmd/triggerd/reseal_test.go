@@ -134,6 +134,7 @@ func TestTheFirstSecretNeedsTheKeyOfTheReplicas(t *testing.T) {
 		heartbeat, _ = store.Replicas().Get(t.Context(), "", "one")
 		return heartbeat != nil
 	}, wait, 20*time.Millisecond)
+	serve.interrupt()
 	serve.end(t)
 	// A copy with a chosen time does not depend on the machine's load.
 	heartbeat.Name = "two"

@@ -124,7 +124,8 @@ func uriError(uri string, err error) error {
 
 // connectError describes why the first command to a server failed.
 func (s *Store) connectError(uri string, auth *options.Credential, err error) error {
-	if !hasCode(err, codeAuthenticationFailed) && !hasCode(err, codeAtlasError) {
+	const codeUserNotFound = 11 // for a certificate
+	if !hasCode(err, codeAuthenticationFailed) && !hasCode(err, codeUserNotFound) && !hasCode(err, codeAtlasError) {
 		return fmt.Errorf("MongoDB at %s does not respond%s: %s", s.hosts, s.tlsAdvice(err), redact.URI(err.Error(), uri))
 	}
 	if auth != nil && strings.EqualFold(auth.AuthMechanism, "MONGODB-X509") {

@@ -27,8 +27,16 @@ import (
 // documentedTLS creates the manual's user, and returns the manual's URI for a server and a directory of certificates.
 func documentedTLS(t *testing.T, server *testdb.Server, dir string) (uri string) {
 	t.Helper()
-	client, err := mongo.Connect(options.Client().ApplyURI(server.URI))
-	require.NoError(t, err)
+	connect := func(opts *options.ClientOptions) *mongo.Client {
+		client, err := mongo.Connect(opts)
+		require.NoError(t, err)
+		return client
+	}
+	root := bson.D{{Key: "createUser", Value: "root"}, {Key: "pwd", Value: "s3cret"}, {Key: "roles", Value: bson.A{"root"}}}
+	anonymous := connect(options.Client().ApplyURI(server.URI))
+	defer func() { _ = anonymous.Disconnect(context.Background()) }()
+	require.NoError(t, anonymous.Database("admin").RunCommand(t.Context(), root).Err())
+	client := connect(options.Client().ApplyURI(server.URI).SetAuth(options.Credential{Username: "root", Password: "s3cret"}))
 	defer func() { _ = client.Disconnect(context.Background()) }()
 	for _, block := range manual.Read(t, "docs/ops/security.md").Blocks {
 		text := strings.TrimSpace(block.Text)
