@@ -186,6 +186,9 @@ func (c *auditLsCmd) Run(ctx context.Context, std streams) error {
 	if len(query) > 0 && c.Tenant == "" && !c.Fleet {
 		std.note("(in the log of tokens, tenants and the fleet; --tenant searches a tenant's log)")
 	}
+	if len(query) > 0 && c.Tenant != "" && !c.Fleet {
+		std.note("(in the log of %s; an admin's apply may be in that of --fleet)", c.Tenant)
+	}
 	if c.Steps {
 		query.Set("steps", "true")
 	}

@@ -37,8 +37,16 @@ func newAuditFilter(in *AuditInput, now time.Time) (f auditFilter, err error) {
 
 // parsePeriod returns the first and the last moment of a date. For a time or an age, they are the same.
 func parsePeriod(field, text string, now time.Time) (first, last time.Time, err error) {
-	if text = strings.TrimSpace(text); text == "" {
+	text = strings.TrimSpace(text)
+	switch strings.ToLower(text) {
+	case "":
 		return first, last, nil
+	case "now":
+		return now, now, nil
+	case "today":
+		text = now.UTC().Format(time.DateOnly)
+	case "yesterday":
+		text = now.UTC().Add(-duration.Day).Format(time.DateOnly)
 	}
 	if day, err := time.Parse(time.DateOnly, text); err == nil {
 		return day, day.Add(duration.Day - time.Nanosecond), nil

@@ -54,6 +54,7 @@ func TestAuditFilters(t *testing.T) {
 		"object=c1":                            {card},
 		"object=ship&person=ana":               {ship},
 		"object=nothing":                       nil,
+		"since=Yesterday&until=now":            {shipped},
 		"since=3d":                             {shipped},
 		"since=" + date + "&until=" + date:     {bot, ship},
 		"since=" + date + "+09:00&until=3d":    {card, bot},
