@@ -48,6 +48,9 @@ type Change struct {
 	Stranger bool
 
 	edits edits // what the issue's history says about its text
+	// contains has the kinds of the actions that a creation includes. They still fire, because a history does not
+	// tell a form's label from one that was added a moment later.
+	contains []tracker.Kind
 	// snapshot is the issue as it is now, if the change is its reconstructed creation.
 	snapshot *Change
 }

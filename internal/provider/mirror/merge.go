@@ -172,7 +172,7 @@ func (g *merge) create() *tracker.BoardEvent {
 			g.setField(g.card, key, "", value)
 		}
 	}
-	created := &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: i.Author.Actor(g.HookID)}
+	created := &tracker.BoardEvent{Kind: tracker.KindCreated, Actor: i.Author.Actor(g.HookID), Contains: slices.Clone(g.d.contains)}
 	if isNew && !g.d.ByAuthor() {
 		created.ToColumn = g.card.ColumnID
 		return created

@@ -72,6 +72,9 @@ func Missed(m Mapping, card *tracker.Card, f *Found) (out []*Change) {
 		first := new(*now)
 		if i := slices.IndexFunc(actions, func(d *Change) bool { return d.Action == provider.Reopened }); !now.Issue.CreatedAt.Before(f.Since) {
 			first = now.opened(moved)
+			if !now.Issue.Closed { // its labels should not launch anything that is for open issues
+				actions = first.takeForm(actions)
+			}
 		} else if i >= 0 {
 			first = actions[i]
 			actions = slices.Delete(actions, i, i+1)
@@ -112,6 +115,28 @@ func (d *Change) opened(moved bool) *Change {
 		first.Status = &Status{ID: s.ID, OnProject: true, At: s.At, Inline: true} // an older webhook must not undo it
 	}
 	return first
+}
+
+// takeForm gives a creation the labels and assignees that the author set with it, as its webhook would have them.
+// Conditions on card.created need those. It returns the other actions.
+func (d *Change) takeForm(actions []*Change) (later []*Change) {
+	for _, a := range actions {
+		byAuthor := a.Sender.Login != "" && a.Sender.Login == d.Issue.Author.Login
+		inForm := byAuthor && !a.At.After(d.Issue.CreatedAt.Add(Skew))
+		switch {
+		case inForm && a.Action == provider.Labeled:
+			d.Issue.Labels = append(d.Issue.Labels, a.Value)
+		case inForm && a.Action == provider.Assigned:
+			d.Issue.Assignees = append(d.Issue.Assignees, a.Value)
+		default:
+			later = append(later, a)
+			continue
+		}
+		if kind := kinds[a.Action]; !slices.Contains(d.contains, kind) {
+			d.contains = append(d.contains, kind)
+		}
+	}
+	return later
 }
 
 // changedAt returns when the issue was as the delivery says, as far as that is known.

@@ -348,5 +348,8 @@ func TestANewIssueThatIsToldTwiceLaunchesOnce(t *testing.T) {
 			require.NoError(t, s.apply("found", Merge(mapping, "", d)))
 		}
 	}
-	require.Equal(t, []string{"mona card.created", "mona card.labeled +bug"}, s.tells())
+	created := s.events[0]
+	require.Equal(t, []string{"mona card.created"}, s.tells())
+	require.Equal(t, []string{"bug"}, s.card.Labels)
+	require.Equal(t, []tracker.Kind{tracker.KindLabeled}, created.Contains)
 }

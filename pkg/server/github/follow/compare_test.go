@@ -72,8 +72,8 @@ func TestLostWebhooksAreFoundOnce(t *testing.T) {
 		require.ElementsMatch(t, []string{"hello#1 open: ready", "hello#2 open: ready"}, w.cards())
 		events, last = w.events(last)
 		require.ElementsMatch(t, []string{"card.labeled by mona +ready", "card.unlabeled by mona", "card.created by mona", "card.labeled by mona +ready"}, trim(events))
-		require.EqualValues(t, 4, w.follow().Missed)
-		require.EqualValues(t, 4, r.scheduler.Missed())
+		require.EqualValues(t, 3, w.follow().Missed, "the new issue and its label are one change")
+		require.EqualValues(t, 3, r.scheduler.Missed())
 
 		// They come after all, and are looked for again.
 		w.deliver(lost...)
@@ -84,7 +84,7 @@ func TestLostWebhooksAreFoundOnce(t *testing.T) {
 		w.replica("r2", forever).rounds()
 		events, _ = w.events(last)
 		require.Empty(t, events)
-		require.EqualValues(t, 4, w.follow().Missed)
+		require.EqualValues(t, 3, w.follow().Missed)
 	})
 }
 

@@ -257,6 +257,11 @@ func (w *world) events(after int64) (out []string, last int64) {
 			line += " " + e.FromColumn + " → " + e.ToColumn
 		}
 		out = append(out, line)
+		if e.Kind == tracker.KindCreated {
+			for _, form := range e.Also() {
+				out = append(out, string(form.Kind)+" by "+form.Actor.ID+" +"+strings.Join(form.Added, " +"))
+			}
+		}
 	}
 	return out, last
 }
