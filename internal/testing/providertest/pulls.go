@@ -32,6 +32,8 @@ func followsPulls(t *testing.T, s Subject, lost bool) {
 	}
 	s.Spec.LinkPullRequests = true
 	w := newWorld(t, s, false)
+	w.subscribe("linked", trigger.SubscriptionSpec{BotID: servertest.BotID, On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindPullLinked}}})
+	w.subscribe("has-pull", trigger.SubscriptionSpec{BotID: servertest.BotID, When: "card.open_pull_requests > 0"})
 	issue, ok := w.Open("fixable").(Fixable)
 	require.True(t, ok, "the issues of a provider with pull requests must be Fixable")
 	w.send(w.Webhooks()...)
@@ -54,6 +56,7 @@ func followsPulls(t *testing.T, s Subject, lost bool) {
 	}
 	pull := issue.OpenPull()
 	expect(tracker.KindLinksChanged)
+	expect(tracker.KindPullLinked)
 	w.fired()
 	pull.RequestChanges()
 	expect(tracker.KindChangesRequested)
@@ -64,7 +67,7 @@ func followsPulls(t *testing.T, s Subject, lost bool) {
 
 	slices.Reverse(all)
 	w.send(all...)
-	w.fired()
+	require.Equal(t, map[string]int{"fixable: linked": 1, "fixable: has-pull": 1}, w.fired())
 	for _, kind := range []tracker.Kind{tracker.KindChangesRequested, tracker.KindChecksFailed, tracker.KindMerged} {
 		require.Equal(t, 1, count(kind), kind)
 	}
