@@ -1,0 +1,82 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// rule is a board rule, and a story that shows it at work.
+type rule struct {
+	// number is the rule's place in a survey of sixty. docs/reference/limits.md says what the missing ones need.
+	number int
+	says   string
+	about  subject
+	// file is the rule's triggers.yaml. A line that ends with warnedMark is added only after a warning suggests it.
+	file string
+	play func(*world)
+}
+
+// subject says on which boards a rule is played.
+type subject int
+
+const (
+	cards      subject = iota // on a local board
+	issues                    // also on GitHub
+	onlyIssues                // only on GitHub
+)
+
+// source is where a board's changes come from.
+type source string
+
+const (
+	local    source = "local"
+	webhooks source = "webhooks"
+	polling  source = "polling"
+)
+
+// Each rule runs on both stores. A rule about issues runs by webhooks on one, and by polling on the other.
+func TestRules(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	t.Run("embedded", func(t *testing.T) {
+		t.Parallel()
+		playAll(t, boardmem.New(), polling)
+	})
+	t.Run("mongodb", func(t *testing.T) {
+		t.Parallel()
+		playAll(t, testdb.Store(t), webhooks)
+	})
+}
+
+// rulesAtOnce is beyond the limit of parallel tests, because a rule mostly waits for a poll or a timer.
+const rulesAtOnce = 16
+
+func playAll(t *testing.T, store trigger.Store, github source) {
+	t.Helper()
+	s := newSite(t, store, github)
+	sources := map[subject][]source{cards: {local}, issues: {github, local}, onlyIssues: {github}}
+	slots := make(chan struct{}, rulesAtOnce)
+	var all sync.WaitGroup
+	for _, r := range slices.Concat(waitingRules, issueRules, scheduledRules, cardRules) {
+		for _, from := range sources[r.about] {
+			slots <- struct{}{}
+			all.Go(func() {
+				defer func() { <-slots }()
+				t.Run(fmt.Sprintf("%02d %s: %s", r.number, from, r.says), func(t *testing.T) {
+					w := s.newWorld(t, fmt.Sprintf("rule-%d-%s", r.number, from), from)
+					w.save(r.file)
+					r.play(w)
+					w.settle()
+				})
+			})
+		}
+	}
+	all.Wait()
+}
