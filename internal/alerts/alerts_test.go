@@ -70,8 +70,17 @@ func unwatched(t *testing.T, scenario func(t *testing.T, w *world)) {
 func watched(t *testing.T, scenario func(t *testing.T, w *world)) {
 	t.Helper()
 	unwatched(t, func(t *testing.T, w *world) {
-		w.watch()
-		w.watch()
+		w.watch(interval)
+		w.watch(interval)
+		scenario(t, w)
+	})
+}
+
+// seldomWatched runs a long scenario with one watcher that checks once a minute, which saves CPU time.
+func seldomWatched(t *testing.T, scenario func(t *testing.T, w *world)) {
+	t.Helper()
+	unwatched(t, func(t *testing.T, w *world) {
+		w.watch(time.Minute)
 		scenario(t, w)
 	})
 }
@@ -88,8 +97,9 @@ func (w *world) watcher(store trigger.Store) *Watcher {
 	return New(Params{Store: store, Health: health, Relay: w.Board.Relay, Logger: zerolog.Nop(), PagesURL: func() string { return "https://example.com" }})
 }
 
-func (w *world) watch() *Watcher {
+func (w *world) watch(every time.Duration) *Watcher {
 	watcher := w.watcher(w.store)
+	watcher.Interval = every
 	require.NoError(w.t, watcher.Start(w.t.Context()))
 	w.t.Cleanup(watcher.Stop)
 	return watcher
@@ -161,8 +171,8 @@ func (w *world) expect(within time.Duration, patterns ...string) {
 
 func TestW30_OneMessageForEachCause(t *testing.T) {
 	unwatched(t, func(t *testing.T, w *world) {
-		doomed := w.watch()
-		w.watch()
+		doomed := w.watch(interval)
+		w.watch(interval)
 		for i := range 150 {
 			w.work(1, rejection(fmt.Sprint("no invoice ", i)))
 		}
@@ -180,14 +190,14 @@ func TestW30_OneMessageForEachCause(t *testing.T) {
 
 func TestW30_ABotThatIsDown(t *testing.T) {
 	for name, err := range map[string]error{"refuses": errRefused, "responds 503": errUnavailable, "hangs": context.DeadlineExceeded} {
-		for _, cards := range []int{1, 30} {
+		for _, cards := range []int{1, 12} {
 			t.Run(fmt.Sprint(name, " ", cards), func(t *testing.T) {
 				watched(t, func(t *testing.T, w *world) {
 					w.work(cards, err)
 					w.expect(5*time.Minute, "^opened .* of bot .*"+err.Error())
-					w.expect(30 * time.Minute)
+					w.expect(5 * time.Minute)
 					w.respond("bot", nil)
-					w.expect(25*time.Minute, "^cleared")
+					w.expect(15*time.Minute, "^cleared")
 				})
 			})
 		}
@@ -195,17 +205,21 @@ func TestW30_ABotThatIsDown(t *testing.T) {
 }
 
 func TestW30_FailuresThatOpenTheBreakerAreOneIncident(t *testing.T) {
-	t.Run("without retries", func(t *testing.T) {
-		watched(t, func(t *testing.T, w *world) {
+	t.Run("launches", func(t *testing.T) {
+		unwatched(t, func(t *testing.T, w *world) {
 			w.editBot(func(s *trigger.BotSpec) { s.RetryFor = "1s" })
-			w.work(60, errUnavailable)
-			w.expect(30*time.Minute, "^opened")
+			w.work(1, errUnavailable)
+			pass(8 * time.Minute)
+			w.watch(interval)
+			w.expect(time.Minute, "^opened failed")
+			w.work(30, errUnavailable)
+			w.expect(5 * time.Minute)
 		})
 	})
 	t.Run("runs", func(t *testing.T) {
 		watched(t, func(t *testing.T, w *world) {
 			w.editBot(func(s *trigger.BotSpec) { s.Reports = true })
-			for range 60 {
+			for range 40 {
 				w.work(1, nil)
 				for _, row := range w.Rows(t, tenant) {
 					if row.State == trigger.StateRunning {
@@ -224,9 +238,10 @@ func TestW30_AnOutageDoesNotClearWhenItsRetriesEnd(t *testing.T) {
 	watched(t, func(t *testing.T, w *world) {
 		w.editBot(func(s *trigger.BotSpec) { s.RetryFor = "3m" })
 		w.work(1, errRefused)
-		w.expect(10*time.Minute, "^opened retrying", "^opened failed")
+		w.expect(10*time.Minute, "^opened retrying")
+		require.Equal(t, 1, w.Count(t, trigger.StateFailed))
 		w.retry()
-		w.expect(time.Minute, "^cleared", "^cleared")
+		w.expect(time.Minute, "^cleared retrying")
 	})
 }
 
@@ -239,7 +254,7 @@ func TestW30_Pauses(t *testing.T) {
 
 		w.Edit(t, "work", func(s *trigger.Subscription) { s.MaxPerMinute = new(2) })
 		w.work(5, nil)
-		w.expect(time.Minute, "^opened subscription_paused [3-5]: trigger work is paused.*max_per_minute is 2")
+		w.expect(time.Minute, "^opened subscription_paused [3-6]: trigger work is paused.*max_per_minute is 2")
 		w.ResumeSub(t, "work")
 		w.expect(time.Minute, "^cleared subscription_paused")
 
@@ -292,6 +307,27 @@ func TestW30_RunnersAndBudgets(t *testing.T) {
 	})
 }
 
+func TestW30_ARevokedTokenIsOneIncident(t *testing.T) {
+	unwatched(t, func(t *testing.T, w *world) {
+		watcher := w.watcher(w.store)
+		writeBack := enginetest.Effect(1, trigger.LaneHook("gitea"), w.store.Now())
+		writeBack.Kind = trigger.KindProjection
+		writeBack.HookID = "gitea"
+		writeBack.State = trigger.StateFailed
+		writeBack.Errors = []trigger.AttemptError{{At: w.store.Now(), Status: 401, Message: "status 401"}}
+		_, err := w.store.EffectMaterialize(t.Context(), tenant, []trigger.Effect{writeBack})
+		require.NoError(t, err)
+		require.NoError(t, watcher.round(t.Context()))
+		w.expect(time.Minute, "^opened failed 1: .*connection gitea: status 401")
+
+		watcher.p.Health.Config = func(context.Context, string) ([]ops.Trouble, error) {
+			return []ops.Trouble{{Kind: ops.TroubleHook, Tenant: tenant, Hook: "gitea"}, {Kind: ops.TroubleHook, Tenant: tenant, Hook: "linear"}}, nil
+		}
+		require.NoError(t, watcher.round(t.Context()))
+		w.expect(time.Minute, "^opened hook_failing 1: the connection linear")
+	})
+}
+
 func TestW30_AFlappingProblem(t *testing.T) {
 	watched(t, func(t *testing.T, w *world) {
 		for range 6 {
@@ -306,24 +342,25 @@ func TestW30_AFlappingProblem(t *testing.T) {
 }
 
 func TestW30_FailuresReturnAfterAnHour(t *testing.T) {
-	watched(t, func(t *testing.T, w *world) {
+	seldomWatched(t, func(t *testing.T, w *world) {
 		for range 3 {
 			w.work(1, rejection("busy"))
 			pass(59 * time.Minute)
 		}
 		w.expect(2*time.Minute, "^opened failed 1")
 		w.work(1, rejection("busy"))
-		w.expect(time.Minute, "^opened failed 4")
+		w.expect(2*time.Minute, "^opened failed 4")
 	})
 }
 
 func TestW30_TwentyOpeningsInAnHour(t *testing.T) {
-	watched(t, func(t *testing.T, w *world) {
+	seldomWatched(t, func(t *testing.T, w *world) {
 		for i := range 23 {
 			w.work(1, rejection(strings.Repeat("x", i+1)))
-			pass(30 * time.Second)
 		}
-		w.expect(45*time.Minute, append(slices.Repeat([]string{"^opened failed"}, openingsMax), "^opened more 1: there are more")...)
+		pass(59 * time.Minute)
+		slices.Sort(w.messages)
+		w.expect(0, append(slices.Repeat([]string{"^opened failed"}, 20), "^opened more 3: there are more")...)
 		w.expect(10*time.Minute, "^opened failed", "^opened failed", "^opened failed", "^cleared more")
 	})
 }

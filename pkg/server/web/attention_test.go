@@ -81,6 +81,19 @@ func TestAttentionListsWhatIsLate(t *testing.T) {
 	require.NotContains(t, v.get(t, "/w/acme/attention?kind=failed").Body, "did not start yet")
 }
 
+// An alert links to this page, so the page must show its problem.
+func TestAttentionListsAFailingBot(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	now := s.Mem.Now()
+	pause := &trigger.Pause{TenantID: "acme", BotID: "implementer", By: trigger.PausedByTriggerd, Note: "it keeps failing", At: now, Until: now.Add(time.Hour), Revision: 1}
+	require.NoError(t, s.Mem.Pauses().Save(t.Context(), pause))
+	body := s.as(t, trigger.RoleViewer).get(t, "/w/acme/attention").Body
+	require.Contains(t, body, "Launches of implementer are paused")
+	require.Contains(t, body, "it keeps failing")
+	require.NotContains(t, body, "Nothing needs attention")
+}
+
 func TestAttention(t *testing.T) {
 	t.Parallel()
 	s := setup(t)

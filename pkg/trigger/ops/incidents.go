@@ -1,7 +1,6 @@
 package ops
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -45,12 +44,18 @@ func (c *Health) Incidents(ctx context.Context, tenantID string, open []trigger.
 		return nil, err
 	}
 	sortTroubles(h.out.Troubles)
+	isOpen := func(id string) bool {
+		return slices.ContainsFunc(open, func(p trigger.AnnouncedProblem) bool { return p.Problem.ID == id })
+	}
 	var list []Incident
 	for i := range h.out.Troubles {
 		t := &h.out.Troubles[i]
 		id := incidentID(t, h.evidence.waits[t.Effect])
 		if id == "" {
 			continue
+		}
+		if t.Reason == trigger.ReasonExhausted && !isOpen(id) && isOpen(t.outageID()) {
+			id = t.outageID() // these launches were announced while they were retried
 		}
 		next := h.incidentOf(id, t)
 		if n := slices.IndexFunc(list, func(o Incident) bool { return o.ID == id }); n >= 0 {
@@ -65,47 +70,50 @@ func (c *Health) Incidents(ctx context.Context, tenantID string, open []trigger.
 // incidentID says which troubles are problems, and which of them belong together. It returns "" for a trouble
 // that causes no alert. A kind that it does not name is a problem unless its severity is info.
 func incidentID(t *Trouble, wait wording.WaitCode) string {
-	id := func(parts ...string) string {
-		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", t.Tenant, t.owner(), parts))
-		return hex.EncodeToString(sum[:8])
-	}
-	// A bot or tracker that is down shows as several troubles, which replace each other.
-	unavailable := id("unavailable")
 	switch t.Kind {
 	case TroubleNoReplica, TroubleLog, TroubleUnlogged: // an alert could only arrive after their end
 		return ""
 	case TroubleRetrying, TroubleHook:
-		return unavailable
+		return t.outageID()
 	case TroubleFailed, TroubleReconcile:
 		if t.Hook != "" && t.Status == statusUnauthorized {
-			return unavailable
+			return t.outageID()
 		}
-		return id(t.CauseID)
+		return t.hash(t.CauseID)
 	case TroublePaused:
 		switch {
 		case t.Bot == "": // it pauses the alerts too
 			return ""
 		case t.Until != nil:
-			return unavailable
+			return t.outageID()
 		}
-		return id(string(t.Kind))
+		return t.hash(string(t.Kind))
 	case TroubleWaiting:
 		switch {
 		case wait == wording.WaitRunnerAbsent:
-			return id(string(wait), t.Cause) // which names the runner
+			return t.hash(string(wait), t.Cause) // which names the runner
 		case t.Severity != SeverityInfo:
-			return unavailable
+			return t.outageID()
 		case slices.Contains(runnerWaits, wait), slices.Contains(stoppedWaits, wait):
-			return id(string(wait), t.Repository)
+			return t.hash(string(wait), t.Repository)
 		}
 	case TroubleOutbox:
-		return id(string(t.Kind), alike(t.Cause))
+		return t.hash(string(t.Kind), alike(t.Cause))
 	}
 	if t.Severity == SeverityInfo {
 		return ""
 	}
-	return id(string(t.Kind), t.Repository)
+	return t.hash(string(t.Kind), t.Repository)
 }
+
+// hash returns an id from the trouble's owner and further parts.
+func (t *Trouble) hash(parts ...string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", t.Tenant, t.owner(), parts))
+	return hex.EncodeToString(sum[:8])
+}
+
+// outageID is the incident of a bot or tracker that is down. It shows as several troubles, which replace each other.
+func (t *Trouble) outageID() string { return t.hash("outage") }
 
 // These waits are problems: no runner would fetch the launch, or the bot has stopped working for now.
 var (
@@ -218,8 +226,8 @@ func (h *health) addHidden(ctx context.Context, tenantID string, list []Incident
 	return list, nil
 }
 
-// continues reports whether an incident's row is behind a pause, is being retried at this moment, has run out of
-// retries, or still has its cause and is older than the rows that the check reads.
+// continues reports whether an incident's row is behind a pause, is being retried at this moment, or still has
+// its cause and is older than the rows that the check reads.
 func (h *health) continues(row *trigger.Effect, id string) bool {
 	switch row.State {
 	case trigger.StatePending:
@@ -229,60 +237,10 @@ func (h *health) continues(row *trigger.Effect, id string) bool {
 	case trigger.StateFailed, trigger.StateReconcile:
 		cause, _ := causeOf(row)
 		cause.add(row, 1)
-		return row.Reason == trigger.ReasonExhausted || incidentID(new(troubleOf(row.TenantID, &cause)), "") == id
+		t := troubleOf(row.TenantID, &cause)
+		return id == incidentID(&t, "") || (id == t.outageID() && t.Reason == trigger.ReasonExhausted)
 	}
 	return false
-}
-
-// evidence has what a health check has seen in the rows, beyond what its troubles say. It leaves out the failures
-// and the backlog of alerts, so that an alert never causes another. A nil evidence records nothing.
-type evidence struct {
-	failures map[string]trigger.AttemptError // the latest, by the cause's id
-	backlogs map[string]backlog              // by Trouble.owner
-	waits    map[string]wording.WaitCode     // by the row's id
-}
-
-// backlog has the number of pending rows, and the id of the newest.
-type backlog struct {
-	count  int
-	effect string
-}
-
-func newEvidence() *evidence {
-	return &evidence{failures: map[string]trigger.AttemptError{}, backlogs: map[string]backlog{}, waits: map[string]wording.WaitCode{}}
-}
-
-func (e *evidence) addFailure(cause *EffectCause, row *trigger.Effect) {
-	if e == nil || trigger.IsProblemEvent(row.Event.Kind) {
-		return
-	}
-	// UpdatedAt also changes without a failure, as when a later run makes the row good.
-	at := wording.LastError(row.Errors).At
-	if steps := row.LatestRun().Steps; row.RunFailed() && len(steps) > 0 {
-		at = steps[len(steps)-1].At
-	}
-	if at = cmp.Or(at, row.UpdatedAt); !at.Before(e.failures[cause.ID].At) {
-		e.failures[cause.ID] = trigger.AttemptError{At: at, Message: cause.Error, Said: cause.Said}
-	}
-}
-
-func (e *evidence) addPending(rows []trigger.Effect) {
-	if e == nil {
-		return
-	}
-	for i := range rows {
-		if row := &rows[i]; !trigger.IsProblemEvent(row.Event.Kind) {
-			t := lateTrouble(row.TenantID, row, wording.Wait{}, "")
-			have := e.backlogs[t.owner()]
-			e.backlogs[t.owner()] = backlog{count: have.count + 1, effect: max(have.effect, row.ID)}
-		}
-	}
-}
-
-func (e *evidence) addWait(row *trigger.Effect, code wording.WaitCode) {
-	if e != nil {
-		e.waits[row.ID] = code
-	}
 }
 
 // AddTroubles completes a tenant's causes with the troubles of Check that the inbox does not list one by one.
