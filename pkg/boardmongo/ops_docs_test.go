@@ -63,14 +63,27 @@ func seedDeadLetters(t *testing.T, store *boardmongo.Store) {
 			rows = append(rows, e)
 		}
 		row(1, trigger.StateFailed, hour(10), func(e *trigger.Effect) {
-			e.Reason, e.Errors = trigger.ReasonExhausted, []trigger.AttemptError{{At: hour(10), Attempt: 5, Message: "status 503"}}
+			e.Reason, e.Errors = trigger.ReasonExhausted, []trigger.AttemptError{{Message: "timeout"}, {At: hour(10), Attempt: 5, Status: 503, Message: "status 503"}}
 			e.History = []trigger.HistoryEntry{{ID: "d1", Action: trigger.ActionReplay, By: "cli:mona", At: hour(9), From: trigger.StateFailed}}
 		})
-		row(2, trigger.StateFailed, hour(8), func(e *trigger.Effect) { e.Reason = trigger.ReasonExhausted })
-		row(3, trigger.StateFailed, hour(11), func(e *trigger.Effect) { e.Reason, e.BotID, e.SubscriptionID = trigger.ReasonPermanent, "b2", "s2" })
+		row(2, trigger.StateFailed, hour(8), func(e *trigger.Effect) {
+			e.Reason = trigger.ReasonExhausted
+			e.Errors = []trigger.AttemptError{{Status: 503, Message: "status 503"}}
+		})
+		row(3, trigger.StateFailed, hour(11), func(e *trigger.Effect) {
+			e.Reason, e.BotID, e.SubscriptionID = trigger.ReasonPermanent, "billing~xbgzxy", "s2"
+			e.Errors = []trigger.AttemptError{{Status: 422, Message: "status 422", Said: "no invoice"}}
+		})
+		row(16, trigger.StateFailed, hour(12), func(e *trigger.Effect) {
+			e.Reason = trigger.ReasonRunFailed
+			e.BotID = "billing-eu~k3m2aa"
+			e.Errors = []trigger.AttemptError{{Status: 503, Message: "status 503"}} // before the bot accepted it
+			e.Run = &trigger.Run{State: trigger.RunFailed, Text: "no disk space"}
+		})
 		row(4, trigger.StateFailed, hour(7), func(e *trigger.Effect) {
 			e.Kind, e.Reason, e.ID = trigger.KindEvent, trigger.ReasonPoison, trigger.PoisonID(trigger.EventID(tenant, 4))
 			e.BotID, e.SubscriptionID = "", ""
+			e.Errors = []trigger.AttemptError{{Message: "undecodable"}}
 		})
 		row(5, trigger.StateClaimed, now, func(e *trigger.Effect) { e.NotBefore, e.Worker = now.Add(-time.Hour), "w1" })
 		row(6, trigger.StateClaimed, now, func(e *trigger.Effect) { e.NotBefore, e.Worker = now.Add(time.Hour), "w1" })
@@ -143,7 +156,11 @@ func (q *shellQuery) run(ctx context.Context, store *boardmongo.Store) (lines []
 	for _, d := range docs {
 		line := fmt.Sprint(d["_id"])
 		if id, ok := d["_id"].(bson.D); ok {
-			line = fmt.Sprint(id[0].Value, " ", id[1].Value)
+			var values []string
+			for _, field := range id {
+				values = append(values, fmt.Sprint(field.Value))
+			}
+			line = strings.Join(values, " ")
 		}
 		if rows, ok := d["rows"]; ok {
 			line += fmt.Sprint(" ", rows)
@@ -156,7 +173,8 @@ func (q *shellQuery) run(ctx context.Context, store *boardmongo.Store) (lines []
 // Each query in docs/ops/mongodb-queries.md finds what its heading says.
 func TestQueriesOfTheOpsDocs(t *testing.T) {
 	t.Parallel()
-	store := testdb.Store(t)
+	mon := newCommands()
+	store := openStore(t, mon)
 	seedDeadLetters(t, store)
 	id := func(tenant string, seq int64) string {
 		return trigger.EffectID(trigger.EventID(tenant, seq), documentedSub)
@@ -174,9 +192,11 @@ func TestQueriesOfTheOpsDocs(t *testing.T) {
 		fields  []string // of each document, beside the id
 	}
 	wants := map[string]want{
-		"Failed rows":                {append(acme(3, 1, 2), poison), true, []string{"event", "errors"}},
-		"Failed rows by reason":      {[]string{"exhausted 2", "permanent 1", "poison 1"}, false, []string{"oldest"}},
-		"Failed rows by bot":         {[]string{"b1 s1 2", "b2 s2 1", "  1"}, false, nil},
+		"Failed rows":                {append(acme(16, 3, 1, 2), poison), true, []string{"event", "errors"}},
+		"Failed rows by reason":      {[]string{"exhausted 2", "permanent 1", "poison 1", "run_failed 1"}, false, []string{"oldest"}},
+		"Failed rows by bot":         {[]string{"b1 s1 2", "billing~xbgzxy s2 1", "billing-eu~k3m2aa s1 1", "  1"}, false, nil},
+		"Failed rows by error":       {[]string{"503 status 503 2", "422 status 422 1", "no disk space 1", "undecodable 1"}, false, []string{"said"}},
+		"One bot's failed rows":      {acme(3), false, nil},
 		"Recent failures":            {acme(1), false, []string{"errors"}},
 		"Poison events":              {[]string{poison}, false, nil},
 		"One event":                  {[]string{trigger.EventID("acme", 1)}, false, []string{"eid"}},
@@ -197,8 +217,14 @@ func TestQueriesOfTheOpsDocs(t *testing.T) {
 		delete(wants, d.heading)
 		q, err := parseShell(d.text, store.Now())
 		require.NoError(t, err, d.heading)
+		mon.reset()
 		lines, docs, err := q.run(t.Context(), store)
 		require.NoError(t, err, d.heading)
+		if strings.Contains(d.text, "state: 'failed'") {
+			plan := planOf(t, store, mon.finds()[0].body)
+			require.Empty(t, plan.Scans, d.heading)
+			require.Equal(t, []string{"open_tenant_state"}, plan.Indexes, d.heading)
+		}
 		if w.ordered {
 			require.Equal(t, w.lines, lines, d.heading)
 		} else {
