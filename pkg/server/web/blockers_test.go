@@ -28,7 +28,7 @@ func TestCard_BlockersAndDueTime(t *testing.T) {
 	v.post(t, card+"/labels", "add", "go")
 	v.until(t, card, "Start now").shows(t, "the card is blocked by issues-2", "Due ")
 	v.get(t, "/w/acme/boards/issues").shows(t, "Waiting for issues-2")
-	v.get(t, "/w/acme/triggers").shows(t, "has go for 3d", "once the card’s blockers are finished")
+	v.get(t, "/w/acme/triggers").shows(t, "has go for 3 days", "once the card’s blockers are finished")
 
 	v.post(t, card+"/blockers", "remove", "issues-2")
 	v.until(t, "/w/acme/boards/issues", " Started</span>")

@@ -81,7 +81,7 @@ func TestBoard(t *testing.T) {
 	require.Equal(t, "/w/acme/boards/work", v.get(t, "/w/acme/boards").Path, "the board that was open last")
 	require.Contains(t, v.get(t, "/w/acme/boards/work?text=paint").Body, "Paint it")
 	require.NotContains(t, v.get(t, "/w/acme/boards/work?text=paint").Body, "door")
-	require.Contains(t, v.get(t, "/w/acme/boards/work?text=zebra").Body, "No card has “zebra” in its title")
+	require.Contains(t, v.get(t, "/w/acme/boards/work?text=zebra").Body, "No card has “<bdi>zebra</bdi>” in its title")
 	require.Equal(t, 404, v.get(t, "/w/acme/boards/missing").Status)
 
 	viewer := s.as(t, trigger.RoleViewer).get(t, "/w/acme/boards/work").Body

@@ -181,18 +181,21 @@ func (b *builder) Shows(field string) bool {
 	hasCard := b.HasCard()
 	timed := b.byClock() || s.For != "" || s.Idle != ""
 	hasActor := !timed && b.Event != eventCustom && byPeople(s.On.Kinds)
+	takesArgs := s.BotID != "" && !b.isChannel(s.BotID)
 	_, args := b.splitPairs()
-	runs := s.Launches() && !b.isChannel(s.BotID)
+	launches := s.BotID != "" && s.Launches()
+	runs := launches && !b.isChannel(s.BotID)
+	mayWait := runs || s.Waits() || s.Approve
 	return map[string]bool{
 		"on.actors":         len(s.On.Actors) > 0 || (hasCard && hasActor),
 		"wait_for_blockers": !b.Scheduled() && hasCard,
-		"args":              s.Do == nil && (len(args) > 0 || !b.isChannel(s.BotID)),
+		"args":              s.Do == nil && (len(args) > 0 || takesArgs),
 		"outsiders":         s.Outsiders != "" || hasCard || s.Digest,
 		"for":               s.For != "" || canLast(b.Event),
-		"on_leave":          s.OnLeave != "" || hasCard && (runs || s.Waits() || s.Approve),
-		"order":             s.Order != "" || s.Launches(),
+		"on_leave":          s.OnLeave != "" || (hasCard && mayWait),
+		"order":             s.Order != "" || launches,
 		"max_per_card":      s.MaxPerCard != nil || hasCard,
-		"rounds":            s.Rounds != 0 || runs && slices.ContainsFunc(s.On.Kinds, followsRun),
+		"rounds":            s.Rounds != 0 || (runs && slices.ContainsFunc(s.On.Kinds, followsRun)),
 		"rank":              s.Rank != 0 || len(s.Consume) > 0,
 	}[field]
 }

@@ -199,10 +199,10 @@ func (b *builder) effectLines() []line {
 	if hasLabel && chosen && b.mayConsume() && b.HasCard() {
 		out = append(out, line{Word: "and", Parts: []control{b.spendControl()}})
 	}
-	if !b.Scheduled() && setsDue(&b.Spec) {
+	if !b.Scheduled() && b.Spec.SetsDue() {
 		zone := b.zoneControl()
-		zone.Before = "dates as in"
-		out = append(out, line{Word: "with", Parts: []control{zone}})
+		zone.Before = "the time zone"
+		out = append(out, line{Word: "in", Parts: []control{zone}})
 	}
 	return out
 }
@@ -231,16 +231,6 @@ func (b *builder) stepLines() (out []line) {
 		}
 	}
 	return out
-}
-
-// setsDue reports whether one of the trigger's actions sets a due date.
-func setsDue(s *trigger.SubscriptionSpec) bool {
-	for _, a := range s.Actions() {
-		if a.Due != "" {
-			return true
-		}
-	}
-	return false
 }
 
 // messageArg is the argument that a Slack bot sends instead of its default message.

@@ -139,6 +139,9 @@ func (b *builder) offersLabel() bool {
 	return b.onLabel() || (b.Event == "is" && !b.ForInSentence())
 }
 
+// conditionWords begin the lines about labels and people.
+type conditionWords struct{ has, lacks, is, label string }
+
 // conditions returns the lines about labels and people.
 func (b *builder) conditions() (out []line) {
 	c := &b.draft.If // with blank entries
@@ -149,17 +152,17 @@ func (b *builder) conditions() (out []line) {
 	if b.offersLabel() && len(all)+len(c.LabelsAny) == 0 {
 		all = []string{""}
 	}
-	has, lacks, is := "and has", "but not", "and is"
+	words := conditionWords{has: "and has", lacks: "but not", is: "and is"}
 	if b.byClock() { // the card is no subject there
-		has, lacks, is = "with", "without", "if"
+		words = conditionWords{has: "with", lacks: "without", is: "if", label: "the label"}
 	}
-	first := has
+	first := words.has
 	if b.onLabel() {
 		first = "namely"
 	}
 	for i, l := range all {
-		out = append(out, line{Word: first, Parts: []control{input("if.labels_all", "", "Label", l, "labels", i)}})
-		first = has
+		out = append(out, line{Word: first, Parts: []control{input("if.labels_all", words.label, "Label", l, "labels", i)}})
+		first = words.has
 	}
 	either := func(word, first, name, label, list string, values []string) {
 		l := line{Word: word}
@@ -174,11 +177,11 @@ func (b *builder) conditions() (out []line) {
 	if len(anyOf) == 1 {
 		anyOf = append(anyOf, "")
 	}
-	either(first, "", "if.labels_any", "One of these labels", "labels", anyOf)
+	either(first, words.label, "if.labels_any", "One of these labels", "labels", anyOf)
 	for i, l := range c.LabelsNone {
-		out = append(out, line{Word: lacks, Parts: []control{input("if.labels_none", "", "Label that it must not have", l, "labels", i)}})
+		out = append(out, line{Word: words.lacks, Parts: []control{input("if.labels_none", words.label, "Label that it must not have", l, "labels", i)}})
 	}
-	either(is, "assigned to", "if.assignees", "Assigned to", "", c.Assignees)
+	either(words.is, "assigned to", "if.assignees", "Assigned to", "", c.Assignees)
 	return out
 }
 

@@ -77,7 +77,7 @@ func draftFrom(s trigger.SubscriptionSpec) draft {
 		}
 	}
 	d.Idles = s.Idle != ""
-	d.Zoned = s.On.Schedule != "" || setsDue(&s)
+	d.Zoned = s.On.Schedule != "" || s.SetsDue()
 	if d.Event != eventCustom {
 		d.Chosen.Kinds = nil
 	}
@@ -157,7 +157,7 @@ func (b *builder) apply() {
 	b.applyBoard()
 	b.applyOutsiders()
 	s.On.Zone = ""
-	if b.Scheduled() || setsDue(s) {
+	if b.Scheduled() || s.SetsDue() {
 		s.On.Zone = d.Chosen.Zone
 	}
 	switch {
@@ -198,9 +198,10 @@ func (b *builder) applyEvent() {
 		s.On.Kinds = labelKinds(s)
 	case eventProblem:
 		s.On.BoardID = ""
-		withoutCard(s, opened)
-		s.When = d.When
+		s.If = trigger.Conditions{}
 		if !opened {
+			withoutCard(s, opened)
+			s.When = d.When
 			s.MaxPerMinute = nil
 		}
 	case eventSweep:

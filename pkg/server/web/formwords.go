@@ -34,7 +34,7 @@ var fieldLabels = map[string]string{
 	"answer.accepted": "Accepted if", "answer.run_id": "Run’s id", "answer.run_url": "Run’s link",
 
 	"blocked_by": "Blocker", "add": "What you added", "id": "Name", "ttl": "Expiry", "note": "Reason", "follow": "What should become cards",
-	"app_id": "App ID", "link_pull_requests": "Link pull requests",
+	"app_id": "App ID", "link_pull_requests": "Link pull requests", "pull_requests": "Cards for pull requests",
 }
 
 // apiTerms has the words for what messages say in the notation of the API, apart from fields and events.

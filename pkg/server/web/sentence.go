@@ -368,7 +368,7 @@ func (t teller) card(c *trigger.Conditions) phrase {
 	}
 	for i, p := range has {
 		if i > 0 {
-			out = append(out, ",")
+			out = append(out, " and")
 		}
 		out = append(out, p)
 	}

@@ -48,7 +48,7 @@ func TestSentence(t *testing.T) {
 		"When a card is created in <b>Ready</b>, launch <b>fixer</b>":                  {On: kinds(tracker.KindCreated), If: cond{Columns: []string{"ready"}}},
 		"When a card is created in <b>In review</b>, launch <b>fixer</b>":              {On: on{Kinds: []tracker.Kind{tracker.KindCreated}, To: "review", BoardID: "plan"}},
 		"When {docs} is added to a card, launch <b>fixer</b>":                          {On: kinds(tracker.KindLabeled), If: cond{LabelsAll: []string{"docs"}}},
-		"When {a} or {b} is added to a card in <b>Ready</b> with {a} and {b}, without {c}, launch <b>fixer</b>": {
+		"When {a} or {b} is added to a card in <b>Ready</b> with {a} and {b} and without {c}, launch <b>fixer</b>": {
 			On: kinds(tracker.KindLabeled), If: cond{Columns: []string{"ready"}, LabelsAll: []string{"a", "b"}, LabelsNone: []string{"c"}},
 		},
 		"When a card gets a label or gets a comment, and <code>event.kind == &#34;&#34;</code> is true, launch <b>fixer</b>": {On: kinds(tracker.KindCommented, tracker.KindLabeled), When: `event.kind == ""`},

@@ -176,10 +176,10 @@ func statusOf(s *api.Subscription, stats *ops.SubscriptionStats, week int) trigg
 		return is("queued", atLeast(stats.Waiting, stats.AtLeast)+" waiting")
 	case len(s.Next) > 0:
 		return triggerStatus{state: state{"done", "Next"}, Icon: "clock", Next: s.Next[0]}
-	case week == 0:
-		return is("waits", "Not fired yet")
 	case stats.Later > 0:
 		return is("queued", atLeast(stats.Later, stats.AtLeast)+" waiting")
+	case week == 0:
+		return is("waits", "Not fired yet")
 	case stats.Unsent > 0:
 		return is("stopped", strconv.Itoa(stats.Unsent)+" of "+atLeast(week, stats.AtLeast)+" skipped")
 	case s.Do != nil:

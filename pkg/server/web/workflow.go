@@ -44,7 +44,10 @@ func (p *Pages) workflowApply(c *call) (string, error) {
 	return c.to("workflow") + "?board=" + board, err
 }
 
-// OffersWorkflow reports whether the visitor may add the workflow to a board that has no trigger of its own.
+// OffersWorkflow reports whether the visitor may add the workflow to a board that has no trigger of its own,
+// and none for the changes of any board's cards.
 func (b *boardPage) OffersWorkflow() bool {
-	return b.CanEdit && !slices.ContainsFunc(b.Triggers, func(t api.BoardTrigger) bool { return t.On.BoardID == b.Name })
+	return b.CanEdit && !slices.ContainsFunc(b.Triggers, func(t api.BoardTrigger) bool {
+		return t.On.BoardID == b.Name || (t.Everywhere && byPeople(t.On.Kinds))
+	})
 }

@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -33,7 +34,7 @@ type SubscriptionStats struct {
 	Held       int   `json:"held" doc:"effects that are held, also older ones"`
 	AtLeast    bool  `json:"at_least,omitempty" doc:"there are more than were counted"`
 
-	Later  int `json:"later,omitempty" doc:"how many of those in days wait for a time or a blocker"`
+	Later  int `json:"later,omitempty" doc:"effects that wait for a time or a blocker"`
 	Unsent int `json:"unsent,omitempty" doc:"how many of those in days ended without a launch or an action"`
 }
 
@@ -85,19 +86,30 @@ func endedUnsent(row *trigger.Effect) bool {
 	return row.Job().ForBot() && row.State.Over() && !started
 }
 
-// countDays counts the subscription's newest rows.
+// countDays counts the subscription's newest rows. A timer counts when it fires, and not when it starts.
 func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now time.Time, out *SubscriptionStats) error {
 	q := trigger.EffectQuery{TenantID: s.TenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: s.ID}, Limit: statsPage}.Select(trigger.ViewStatus)
 	complete, err := visitNewest(ctx, x.store, q, statsRowsMax/statsPage, func(row *trigger.Effect) bool {
 		if row.Job() == trigger.JobThen {
 			return true
 		}
-		if out.Last == nil {
-			out.Last = &FiredBrief{row.ID, row.CreatedAt, row.CardID, row.Event.Card}
+		firedAt := row.CreatedAt
+		if s.Timed() {
+			switch {
+			case row.State == trigger.StateWaiting:
+				out.Later++
+				return true
+			case endedUnsent(row) && row.ClaimedAt.IsZero(): // the timer was cancelled
+				return true
+			}
+			firedAt = cmp.Or(row.ClaimedAt, row.UpdatedAt)
 		}
-		ago := int(now.Sub(row.CreatedAt) / (24 * time.Hour))
+		if out.Last == nil || (s.Timed() && firedAt.After(out.Last.At)) {
+			out.Last = &FiredBrief{row.ID, firedAt, row.CardID, row.Event.Card}
+		}
+		ago := int(now.Sub(firedAt) / (24 * time.Hour))
 		if ago >= statsDays {
-			return false
+			return s.Timed() // an older timer may have fired later
 		}
 		day := statsDays - 1 - max(ago, 0)
 		out.Days[day]++

@@ -25,7 +25,7 @@ func TestStats(t *testing.T) {
 	b.RowIn(t, 1, trigger.StateFailed, ago(9*day))
 	b.RowIn(t, 2, trigger.StateReconcile, ago(6*day+time.Hour))
 	b.RowIn(t, 3, trigger.StateHeld, ago(day+time.Hour))
-	b.RowIn(t, 4, trigger.StateDone, ago(day+time.Minute))
+	b.RowIn(t, 4, trigger.StateDone, ago(day+time.Minute), func(row *trigger.Effect) { row.Outcome = trigger.OutcomeOneShotSpent })
 	b.RowIn(t, 5, trigger.StateFailed, ago(time.Minute))
 	last := b.RowIn(t, 6, trigger.StatePending, ago(0))
 	got, err := b.Explainer().Stats(t.Context(), enginetest.Tenant, subs)
@@ -33,7 +33,7 @@ func TestStats(t *testing.T) {
 	require.Equal(t, []ops.SubscriptionStats{
 		{
 			Name: "s1", Last: &ops.FiredBrief{Effect: last.ID, At: last.CreatedAt, CardID: "c1", Card: "b1-1"},
-			Days: []int{1, 0, 0, 0, 0, 2, 2}, DaysFailed: []int{1, 0, 0, 0, 0, 0, 1}, Waiting: 1, Failed: 2, Unclear: 1, Held: 1,
+			Days: []int{1, 0, 0, 0, 0, 2, 2}, DaysFailed: []int{1, 0, 0, 0, 0, 0, 1}, Waiting: 1, Failed: 2, Unclear: 1, Held: 1, Unsent: 1,
 		},
 		{Name: "s2", Days: make([]int, 7), DaysFailed: make([]int, 7)},
 	}, got)
@@ -49,6 +49,25 @@ func TestStats(t *testing.T) {
 	require.Equal(t, []int{0, 0, 0, 0, 0, 0, 500}, got[0].Days)
 	require.True(t, got[0].AtLeast)
 	require.False(t, got[1].AtLeast)
+}
+
+func TestStats_ATimerCountsWhenItFires(t *testing.T) {
+	b := enginetest.Embedded(t)
+	sub := *b.Subscribe(t, "s1", "a")
+	sub.Idle = "60d"
+	fired := b.RowIn(t, 1, trigger.StateDone, func(row *trigger.Effect) {
+		row.Outcome = trigger.OutcomeLaunched
+		row.ClaimedAt = row.CreatedAt
+		row.CreatedAt = row.CreatedAt.AddDate(0, 0, -60)
+	})
+	b.RowIn(t, 2, trigger.StateDone, func(row *trigger.Effect) { row.Outcome = trigger.OutcomeNoLongerMatches })
+	b.RowIn(t, 3, trigger.StateWaiting)
+	got, err := b.Explainer().Stats(t.Context(), enginetest.Tenant, []trigger.Subscription{sub})
+	require.NoError(t, err)
+	require.Equal(t, ops.SubscriptionStats{
+		Name: "s1", Last: &ops.FiredBrief{Effect: fired.ID, At: fired.ClaimedAt, CardID: fired.CardID},
+		Days: []int{0, 0, 0, 0, 0, 0, 1}, DaysFailed: make([]int, 7), Later: 1,
+	}, got[0])
 }
 
 // With a time, a dry run has one answer for each card.

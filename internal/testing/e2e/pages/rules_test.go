@@ -121,6 +121,7 @@ const checkDirection = `
 	for (const d of document.querySelectorAll('details')) d.open = true
 	while (texts.nextNode()) {
 		const node = texts.currentNode
+		if (node.parentNode.closest('code')) continue
 		for (const { index } of node.data.matchAll(/תקלה \(Visa\) מספר/g)) {
 			const [first, last] = [index, index + 12].map(at => {
 				const range = new Range()
@@ -140,7 +141,7 @@ func TestRightToLeftTextIsInOrder(t *testing.T) {
 	const text = "תקלה (Visa) מספר 42!"
 	s := startSupport(t)
 	s.create(t, "subscriptions", `{"name": "tell", "on": {"kinds": ["card.created"]}, "bot": "chat", "approve": true}`)
-	s.create(t, "subscriptions", `{"name": "greet", "if": {"labels_all": ["`+text+`"]}, "do": {"comment": "`+text+`"}}`)
+	s.create(t, "subscriptions", `{"name": "greet", "on": {"kinds": ["card.created"]}, "do": {"comment": "`+text+`"}}`)
 	s.card(t, text, text)
 	p := s.open(t, "/w/home/cards/support-1")
 	p.See(".log", "commented")

@@ -126,6 +126,9 @@ addEventListener('DOMContentLoaded', () => {
     if (!leaving && !('template' in form.dataset) && (behind || yaml() !== saved)) e.preventDefault()
   })
 
+  // The reader may have been faster than this script.
+  const changed = e => e.options ? e.selectedIndex !== Math.max(0, [...e.options].findIndex(o => o.defaultSelected)) : e.value !== e.defaultValue
+  if ([...form.querySelectorAll('select, textarea, input:not([type])')].some(changed)) later(0)
   // A template's schedule begins with the visitor's zone.
   if (form.elements.zone?.value === '') {
     form.elements.zone.value = here
