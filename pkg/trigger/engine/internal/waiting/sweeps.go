@@ -45,6 +45,13 @@ func (s *Selected) Busy(sub *trigger.Subscription) bool {
 // sweep continues the subscription's sweep. It appends the events of a page before it stores its progress, and
 // their ids are derived from the sweep and the card. So any replica can repeat a page (T11, sweeps).
 func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
+	switch until, waits, err := w.sweepAwaitsPoll(ctx, sub); {
+	case err != nil:
+		return err
+	case waits:
+		_, err = moveSchedule(ctx, w.Store, sub, sub.WithSweep(sub.Schedule.Sweep, until))
+		return err
+	}
 	boards, err := rows.ReadBoards(ctx, w.Store.Boards(), sub.TenantID)
 	if err != nil {
 		return err

@@ -24,7 +24,7 @@ type latePoll struct {
 
 // readLatePolls returns the late polls of the boards on which idle timers of issues are due. Call it before
 // reading the cards, so that they have what a finished poll has found.
-func (w *Waits) readLatePolls(ctx context.Context, due []trigger.Effect, now time.Time) (late []latePoll, _ error) {
+func (w *Waits) readLatePolls(ctx context.Context, due []trigger.Effect, now time.Time) ([]latePoll, error) {
 	var boardIDs []string
 	for i := range due {
 		if card := due[i].Event.After; due[i].Idle != "" && card != nil && card.External != nil {
@@ -34,13 +34,31 @@ func (w *Waits) readLatePolls(ctx context.Context, due []trigger.Effect, now tim
 	if len(boardIDs) == 0 {
 		return nil, nil
 	}
-	hooks, err := w.Store.Hooks().List(ctx, due[0].TenantID)
+	return w.latePollsOf(ctx, due[0].TenantID, boardIDs, now)
+}
+
+// sweepAwaitsPoll reports whether a sweep with idle has to wait for a poll of its board, and until when.
+func (w *Waits) sweepAwaitsPoll(ctx context.Context, sub *trigger.Subscription) (until time.Time, waits bool, _ error) {
+	if sub.Idle == "" {
+		return until, false, nil
+	}
+	now := w.Store.Now()
+	at := sub.Schedule.Sweep.At
+	late, err := w.latePollsOf(ctx, sub.TenantID, []string{sub.On.BoardID}, now)
+	waits = slices.ContainsFunc(late, func(p latePoll) bool { return p.follow.AskedAt.Before(at) })
+	return now.Add(min(now.Sub(at)/10, pollWaitMax)), waits, err
+}
+
+// latePollsOf returns the late polls of some boards. The id "" stands for all.
+func (w *Waits) latePollsOf(ctx context.Context, tenantID string, boardIDs []string, now time.Time) (late []latePoll, _ error) {
+	hooks, err := w.Store.Hooks().List(ctx, tenantID)
 	if err != nil {
 		return nil, err
 	}
 	for i := range hooks {
 		hook := &hooks[i]
-		if !hook.HasToken() || !slices.Contains(boardIDs, hook.BoardID) {
+		feeds := slices.Contains(boardIDs, hook.BoardID) || slices.Contains(boardIDs, "")
+		if !hook.HasToken() || !feeds {
 			continue
 		}
 		state, err := trigger.HookStateOf(ctx, w.Store, hook.TenantID, trigger.HookFollowID(hook.ID))
