@@ -167,6 +167,8 @@ func (d deed) check(w *world, provider string) {
 		}
 	}
 
+	d.checkSweeps(w)
+
 	if p, ok := w.issue.(pulls); ok {
 		p.OpenPull()
 	}

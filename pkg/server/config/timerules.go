@@ -25,7 +25,7 @@ func (r *References) checkTimeRules(s *trigger.Subscription) (found []tracker.Fi
 
 // lacksComments says which connection hides comments from a subscription with idle; "" if none does.
 func (r *References) lacksComments(s *trigger.Subscription) string {
-	if s.Idle == "" {
+	if hasCards := s.On.Schedule == "" || s.Sweeps(); s.Idle == "" || !hasCards {
 		return ""
 	}
 	hooks, _ := r.hooksOf(s.On.BoardID)

@@ -1,0 +1,318 @@
+package waiting_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// nightly makes the trigger a schedule for midnight, when virtual time begins.
+func nightly(s *trigger.Subscription) { s.On.Schedule = "0 0 * * *" }
+
+func (w *waitWorld) runAll(requestID string) (ops.RanAll, error) {
+	return ops.RunAll(w.t.Context(), w.Store, w.Board.Relay, ops.RunParams{
+		TenantID: enginetest.Tenant, SubscriptionID: "s", Actor: enginetest.Mona, ID: requestID, Asked: time.Now(),
+	})
+}
+
+// ranFor runs the trigger for all cards, and checks their number.
+func (w *waitWorld) ranFor(requestID string, cards int) {
+	w.t.Helper()
+	ran, err := w.runAll(requestID)
+	require.NoError(w.t, err)
+	require.Equal(w.t, cards, ran.Cards)
+}
+
+func TestT11_SchedulesOverCards(t *testing.T) {
+	t.Parallel()
+	playAll(t, map[string]func(*testing.T, *waitWorld){
+		"each time fires for the unfinished cards that match": func(t *testing.T, w *waitWorld) {
+			w.create("a", "b1", "open")
+			w.create("closed", "b1", "done")
+			w.create("elsewhere", "b2", "open")
+			w.create("pinned", "b1", "open")
+			w.save(func(s *trigger.Subscription) {
+				nightly(s)
+				s.On.To = ""
+				s.When = `card.title != "pinned"`
+			})
+			require.Equal(t, 1, w.dryRun().Total)
+			require.Regexp(t, "^it fires at 2000-01-02.00:00", w.explain("a").Short)
+			require.Contains(t, w.explain("closed").Short, "skips the card: it is finished")
+			require.Equal(t, []string{w.explain("a").Short}, w.preview("closed", tracker.Edit{Column: "open"}))
+			w.are()
+			w.after(waitDay)
+			w.work()
+			w.after(waitDay)
+			w.are("a launched", "a pending")
+		},
+		"when reads the body and the scheduled time": func(_ *testing.T, w *waitWorld) {
+			w.create("a", "b1", "ready")
+			w.do("a", tracker.Edit{Body: new("Remind me on 2000-01-03")})
+			w.save(func(s *trigger.Subscription) {
+				nightly(s)
+				s.When = `card.body.contains("Remind") && date(event.at, "%F") == "2000-01-03"`
+			})
+			w.after(waitDay)
+			w.are()
+			w.after(waitDay)
+			w.work()
+			w.are("a launched")
+		},
+		"idle compares with the latest activity": func(t *testing.T, w *waitWorld) {
+			w.create("a", "b1", "ready")
+			w.create("b", "b1", "ready")
+			w.after(4 * waitDay)
+			w.act("a", remark())
+			w.do("b", remark())
+			w.save(func(s *trigger.Subscription) {
+				nightly(s)
+				s.Idle = "5d"
+			})
+			require.Equal(t, 1, w.dryRun().Total)
+			require.Contains(t, w.explain("b").Short, "activity within 5d")
+			w.after(waitDay)
+			w.are("a pending")
+			w.do("a", remark())
+			w.work()
+			w.are("a no_longer_matches")
+		},
+		"idle waits for an overdue poll": func(t *testing.T, w *waitWorld) {
+			hook := &trigger.Hook{TenantID: enginetest.Tenant, ID: "forge", Revision: 1, HookSpec: trigger.HookSpec{Provider: "gitea", BoardID: "b1"}}
+			*hook.TokenField() = "token"
+			require.NoError(t, w.Store.Hooks().Save(t.Context(), hook))
+			polled := func(revision int64) {
+				now := w.Store.Now()
+				require.NoError(t, w.Store.HookStates().Save(t.Context(), &trigger.HookState{
+					TenantID: hook.TenantID, ID: trigger.HookFollowID(hook.ID), Revision: revision, At: now,
+					Follow: &trigger.HookFollow{AskedAt: now, NextAt: now.Add(time.Minute)},
+				}))
+			}
+			polled(1)
+			w.create("a", "b1", "ready")
+			w.save(func(s *trigger.Subscription) {
+				nightly(s)
+				s.Idle = "1h"
+			})
+			w.after(waitDay)
+			w.are()
+			polled(2)
+			w.are("a pending")
+		},
+		"an earlier launch skips only its own card": func(t *testing.T, w *waitWorld) {
+			w.save(nightly)
+			w.create("a", "b1", "ready")
+			w.after(waitDay)
+			w.create("b", "b1", "ready")
+			require.Equal(t, 1, w.dryRun().Busy)
+			w.after(waitDay)
+			w.are("a pending", "b pending")
+		},
+		"a queued launch waits for that of its card": func(t *testing.T, w *waitWorld) {
+			w.save(func(s *trigger.Subscription) {
+				nightly(s)
+				s.Overlap = trigger.OverlapQueue
+			})
+			w.create("a", "b1", "ready")
+			for range 3 {
+				w.after(waitDay)
+			}
+			w.are("a pending", "a pending")
+			_, finish := w.attempt()
+			w.after(time.Second)
+			queued, _ := w.attempt()
+			require.Positive(t, queued.Wait)
+			finish()
+			require.Equal(t, trigger.OutcomeLaunched, w.Worker.Evaluator.Evaluate(t.Context(), &w.Rows(t, enginetest.Tenant)[1]).Outcome)
+		},
+		"max_per_card holds a launch, and its card is then skipped": func(_ *testing.T, w *waitWorld) {
+			w.save(func(s *trigger.Subscription) {
+				s.On.Schedule = "0 * * * *"
+				s.MaxPerCard = new(1)
+			})
+			w.create("a", "b1", "ready")
+			for range 2 {
+				w.after(time.Hour)
+				w.work()
+			}
+			w.after(time.Hour)
+			w.are("a launched", "a card_limit")
+		},
+		"a manual run is one more occurrence": func(_ *testing.T, w *waitWorld) {
+			w.save(nightly)
+			w.create("a", "b1", "ready")
+			w.ranFor("first", 1)
+			w.after(0)
+			w.work()
+			w.after(waitDay)
+			w.are("a launched", "a pending")
+		},
+	})
+}
+
+func TestT11_RunAll(t *testing.T) {
+	t.Parallel()
+	existing := func(w *waitWorld, edit func(*trigger.Subscription)) {
+		w.create("a", "b1", "ready")
+		w.create("b", "b1", "open")
+		w.after(0)
+		w.save(edit)
+	}
+	playAll(t, map[string]func(*testing.T, *waitWorld){
+		"a repeated request runs once": func(t *testing.T, w *waitWorld) {
+			existing(w, func(*trigger.Subscription) {})
+			w.ranFor("first", 1)
+			require.Contains(t, w.Subscription(t, "s").Requires, "sweeps")
+			_, err := w.runAll("second")
+			require.ErrorContains(t, err, "still being applied")
+			w.after(0)
+			w.work()
+			w.ranFor("first", 1)
+			w.are("a launched")
+			require.Zero(t, w.Subscription(t, "s").Schedule.DueAt)
+		},
+		"it overrides no approval": func(_ *testing.T, w *waitWorld) {
+			existing(w, func(s *trigger.Subscription) { s.Approve = true })
+			w.ranFor("first", 1)
+			w.are("a approval")
+			w.ranFor("second", 0)
+		},
+		"a pause holds its launches": func(t *testing.T, w *waitWorld) {
+			existing(w, func(s *trigger.Subscription) { s.Order = trigger.OrderCard })
+			w.ranFor("first", 1)
+			w.PauseSub(t, "s")
+			w.are("a paused")
+		},
+		"other conditions end it": func(_ *testing.T, w *waitWorld) {
+			existing(w, func(*trigger.Subscription) {})
+			w.ranFor("first", 1)
+			w.save(func(s *trigger.Subscription) { s.On.To = "open" })
+			w.are()
+		},
+		"it takes the place of a waiting timer": func(_ *testing.T, w *waitWorld) {
+			existing(w, forDays(3))
+			w.are("a not_due")
+			w.ranFor("first", 1)
+			w.are("a no_longer_matches", "a pending")
+		},
+		"it rejects a trigger that needs an event": func(t *testing.T, w *waitWorld) {
+			created := trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindCreated}}
+			for want, spec := range map[string]trigger.SubscriptionSpec{
+				"on.command needs":   {BotID: "bot", On: trigger.EventFilter{Command: "fix"}},
+				"on.from needs":      {BotID: "bot", On: trigger.EventFilter{From: "open"}},
+				"on.kinds needs":     {BotID: "bot", On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindCommented}}},
+				"when needs":         {BotID: "bot", On: created, When: `"bug" in event.added`},
+				"args.to needs":      {BotID: "bot", On: created, Args: map[string]string{"to": "${event.to}"}},
+				"do.assign[0] needs": {On: created, Do: &trigger.CardAction{Assign: []string{"${actor.name}"}}},
+				"has no board":       {BotID: "bot", On: trigger.EventFilter{Schedule: "0 0 * * *"}},
+				"is disabled":        {BotID: "bot", On: created, Disabled: true},
+			} {
+				w.save(func(s *trigger.Subscription) { s.SubscriptionSpec = spec })
+				_, err := w.runAll(want)
+				require.ErrorContains(t, err, want)
+			}
+		},
+	})
+}
+
+// The sweep has two pages. Each write fails once before and once after it is applied, and a card moves out of the
+// second page.
+func TestT11_CrashAtEveryStep(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const cards = 510
+		w := newWaitWorld(t)
+		for i := range cards {
+			w.create(fmt.Sprintf("c%03d", i), "b1", "ready")
+		}
+		w.save(func(s *trigger.Subscription) {
+			nightly(s)
+			s.Overlap = trigger.OverlapQueue // so that a card's first row does not prevent a second one
+		})
+		w.after(0)
+		w.faults.Pass(waitDay)
+		failed := map[string]bool{}
+		var progress trigger.Sweep
+		cut := enginetest.MustInject(t, "each point once for each page", func(point string) error {
+			sub, err := w.faults.Store.Subscriptions().Get(t.Context(), enginetest.Tenant, "s")
+			if err != nil {
+				return err
+			}
+			point += sub.Schedule.Sweep.ID + sub.Schedule.Sweep.Progress.After.ID
+			if failed[point] {
+				return nil
+			}
+			failed[point] = true
+			return enginetest.ErrCut
+		})
+		moved := false
+		for rounds := 0; !progress.Progress.Done; rounds++ {
+			require.Less(t, rounds, 100)
+			w.faults.SetCut(cut)
+			_ = w.round() // the next one repeats it
+			w.faults.SetCut(nil)
+			if progress = w.Subscription(t, "s").Schedule.Sweep; progress.Progress.After.ID != "" && !moved {
+				w.do("c509", tracker.Edit{Position: "01"})
+				moved = true
+			}
+		}
+		require.True(t, moved)
+		for range 5 { // lost responses have left holes in the log
+			w.after(time.Minute)
+		}
+		fired := map[string]bool{}
+		for _, row := range w.Rows(t, enginetest.Tenant) {
+			fired[row.CardID] = true
+		}
+		require.Len(t, fired, cards)
+		require.Equal(t, map[trigger.State]int{trigger.StatePending: cards}, w.States(t))
+	})
+}
+
+func TestT11_ADigestIsOneRow(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newWaitWorld(t)
+		w.save(func(s *trigger.Subscription) {
+			nightly(s)
+			s.Digest = true
+		})
+		w.after(waitDay)
+		w.ranFor("empty", 0)
+		w.are()
+		for i := range 60 {
+			w.create(fmt.Sprintf("c%02d", i), "b1", "ready")
+		}
+		w.do("c59", tracker.Edit{Due: new("2000-02-01")})
+		w.after(waitDay)
+		sent, settle := w.attempt()
+		settle()
+		w.are(" launched")
+		var body trigger.LaunchBody
+		require.NoError(t, json.Unmarshal([]byte(sent.Rendered), &body))
+		require.Equal(t, 60, body.Total)
+		require.Len(t, body.Cards, 50)
+		require.Equal(t, trigger.DigestCard{Name: "b1-60", Title: "c59", Due: "2000-02-01"}, body.Cards[0])
+
+		bot, err := w.Store.Bots().Get(t.Context(), enginetest.Tenant, "bot")
+		require.NoError(t, err)
+		bot.Body = `{"text":"${total} cards, first ${cards[0].title}","all":"${json(cards)}"}`
+		bot.Revision++
+		require.NoError(t, w.Store.Bots().Save(t.Context(), bot))
+		w.ranFor("manual", 60)
+		w.ranFor("manual", 60)
+		w.are(" launched", " pending")
+		sent, _ = w.attempt()
+		require.Contains(t, sent.Rendered, `"text":"60 cards, first c59"`)
+		require.Contains(t, sent.Rendered, `"all":[{"name":"b1-60"`)
+	})
+}
