@@ -37,7 +37,7 @@ demo: build ## Watch sample GitHub deliveries fire two triggers (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
 # These suites play whole stories, and their tests are slow or need more than Go and git.
-NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/pages|e2e/publish|githubtest|models/.*|outsiders|providertest|slacktest)$$
+NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/pages|e2e/publish|githubtest|models/.*|outsiders|providertest|rules|slacktest)$$
 
 # The pattern of -skip matches no test. It puts the seed into the key of the test cache.
 .PHONY: quick
