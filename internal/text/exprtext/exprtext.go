@@ -4,6 +4,7 @@ package exprtext
 
 import (
 	"strings"
+	"unicode"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
@@ -37,12 +38,11 @@ func Whole(text string) (source string, ok bool) {
 	return rest[:len(rest)-1], true
 }
 
-var spacedPunctuation = lazyregexp.MustCompile(`\s*([^\w\s])\s*`)
-
 // Code returns an expression in a form that patterns can search. It has no comments and no optional spaces,
 // and each string is as many quotation marks as it had bytes.
 func Code(source string) string {
 	var out strings.Builder
+	out.Grow(len(source))
 	for i := 0; i < len(source); i++ {
 		switch c := source[i]; {
 		case strings.HasPrefix(source[i:], "//"):
@@ -51,14 +51,23 @@ func Code(source string) string {
 		case c == '"' || c == '\'':
 			raw := i > 0 && (source[i-1] == 'r' || source[i-1] == 'R')
 			end := textEnd(source, i, raw)
-			out.WriteString(strings.Repeat(`"`, end+1-i))
+			for range end + 1 - i {
+				out.WriteByte('"')
+			}
 			i = end
+		case c <= ' ':
+			afterWord := out.Len() > 0 && inWord(out.String()[out.Len()-1])
+			if afterWord && i+1 < len(source) && inWord(source[i+1]) {
+				out.WriteByte(' ')
+			}
 		default:
 			out.WriteByte(c)
 		}
 	}
-	return spacedPunctuation.ReplaceAllString(strings.TrimSpace(out.String()), "$1")
+	return out.String()
 }
+
+func inWord(c byte) bool { return c == '_' || unicode.IsLetter(rune(c)) || unicode.IsDigit(rune(c)) }
 
 var (
 	listField    = lazyregexp.MustCompile(`\.(labels|assignees|added|removed)$`)
