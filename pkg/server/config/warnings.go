@@ -67,6 +67,7 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	r.warnOfIdle(&w, s)
 	r.warnOfActionComments(&w, s)
 	r.warnOfTrackers(&w, s)
+	r.warnOfLocalCards(&w, s)
 	r.warnOfVariables(&w, s)
 	r.warnOfRivals(&w, s)
 	r.warnOfOutsiders(&w, s)

@@ -3,6 +3,7 @@ package waiting
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/duration"
@@ -20,6 +21,22 @@ const pollWaitMax = 30 * time.Second
 type latePoll struct {
 	hook   *trigger.Hook
 	follow *trigger.HookFollow
+}
+
+// readAt returns when a poll last read all changes of a repository. Only GitHub has no cursors.
+func (p latePoll) readAt(repository string) time.Time {
+	for _, c := range p.follow.Cursors {
+		if strings.EqualFold(c.Repository, repository) {
+			return c.ReadAt
+		}
+	}
+	return p.follow.AskedAt
+}
+
+// readNothingSince reports whether the polls since a time have failed for all repositories.
+func (p latePoll) readNothingSince(at time.Time) bool {
+	read := func(c trigger.HookCursor) bool { return !c.ReadAt.Before(at) }
+	return len(p.follow.Cursors) > 0 && !slices.ContainsFunc(p.follow.Cursors, read)
 }
 
 // readLatePolls returns the late polls of the boards on which idle timers of issues are due. Call it before
@@ -45,7 +62,7 @@ func (w *Waits) sweepAwaitsPoll(ctx context.Context, sub *trigger.Subscription) 
 	now := w.Store.Now()
 	at := sub.Schedule.Sweep.At
 	late, err := w.latePollsOf(ctx, sub.TenantID, []string{sub.On.BoardID}, now)
-	waits = slices.ContainsFunc(late, func(p latePoll) bool { return p.follow.AskedAt.Before(at) })
+	waits = slices.ContainsFunc(late, func(p latePoll) bool { return p.follow.AskedAt.Before(at) || p.readNothingSince(at) })
 	return now.Add(min(now.Sub(at)/10, pollWaitMax)), waits, err
 }
 
@@ -79,7 +96,7 @@ func (v *waitView) awaitsPoll(row *trigger.Effect, card *tracker.Card) (until ti
 	}
 	idleAt := duration.Later(row.DueAt, trigger.IdleAt(card, row.Idle))
 	for _, p := range v.latePolls {
-		if p.hook.BoardID == card.BoardID && p.hook.Serves(card.External) && p.follow.AskedAt.Before(idleAt) {
+		if p.hook.BoardID == card.BoardID && p.hook.Serves(card.External) && p.readAt(card.External.Repo).Before(idleAt) {
 			pause := min(max(v.now.Sub(idleAt)/10, time.Second), pollWaitMax)
 			return duration.Later(v.now, p.follow.NextAt).Add(pause), true
 		}
