@@ -166,7 +166,7 @@ func whyEffect(i item) string {
 	}
 	text := wording.Of(row)
 	if row.State == trigger.StateWaiting || row.Deferred() {
-		text.Text = localTimes(text.Text)
+		text.Text = localTimes(cmp.Or(i.str("short"), text.Text)) // an entry of a trigger's log has its time only there
 	}
 	switch {
 	case row.Deferred() && row.Run.Deferral.FailsAt.IsZero():

@@ -103,6 +103,7 @@ func payload(r *trigger.LaunchRequest) json.RawMessage {
 	_ = json.Unmarshal([]byte(r.Body), &body)
 	body.ID = r.Key
 	body.Vars = nil // it would be the eleventh field
+	body.LaunchDigest = nil
 	out, _ := json.Marshal(body)
 	if len(out) > payloadMaxBytes && body.Event.Webhook != nil && body.Event.Data != nil {
 		body.Event.Data = nil

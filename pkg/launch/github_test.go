@@ -50,14 +50,16 @@ func TestWorkflowGetsTheArgs(t *testing.T) {
 
 func TestEventGetsWhatHTTPBotsGet(t *testing.T) {
 	t.Parallel()
-	require.LessOrEqual(t, reflect.TypeFor[trigger.LaunchBody]().NumField(), 10, "GitHub allows 10 fields: the launch's id takes the place of vars")
+	require.LessOrEqual(t, reflect.TypeFor[trigger.LaunchBody]().NumField(), 11, "GitHub allows 10 fields: vars and the digest are left out, and the launch's id is added")
 	g, r, _, repo := toGitHub(t, trigger.GitHubSpec{Repository: "octo/hello", Event: "ship"}, nil)
+	r.Body = strings.Replace(r.Body, "{", `{"cards":[],"total":1,`, 1)
 	launched, err := g.Launch(t.Context(), r)
 	require.NoError(t, err)
 	require.Zero(t, launched)
 	payload := repo.Runs()[0].Inputs
 	require.Equal(t, testKey, payload["id"])
 	require.NotContains(t, payload, "vars")
+	require.NotContains(t, payload, "cards")
 	require.Equal(t, map[string]any{"issue": "12"}, payload["args"])
 	require.Equal(t, "a text", payload["card"].(map[string]any)["body"])
 

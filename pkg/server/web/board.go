@@ -259,6 +259,8 @@ func (b *boardPage) asked(t *api.BoardTrigger) phrase {
 		return phrase{article, " card from ", told.column(t.On.From), starts}
 	case len(c.Assignees) > 0:
 		return phrase{article, " card assigned to ", join(people(c.Assignees), "or"), starts}
+	case t.Idle != "":
+		return phrase{article, " card", starts}
 	case t.Do != nil && (t.Everywhere || t.When != "" || len(t.On.Actors) > 0):
 		return phrase{article, " change may fire "}
 	case t.Everywhere, t.When != "", len(t.On.Actors) > 0:
@@ -348,8 +350,10 @@ func (f cardFace) About() template.HTML {
 		words = append(words, " needs a repository")
 	case holdsOutsider(f.Run):
 		words = append(words, ": "+wording.Hold(f.Run.Reason).Text)
+	case isIdleTimer(f.Run):
+		words = idleWords(f.Run)
 	case f.Run.State == trigger.StateWaiting && f.Run.NotBefore != nil:
-		words = append(phrase{f.Run.Subscription, ": due "}, dueWords(f.Run)...)
+		words = phrase{f.Run.Subscription, ": due ", at(f.Run.NotBefore)}
 	case f.Run.Row().AwaitsTurn():
 		words = phrase{"for an earlier launch"}
 	case f.Run.State == trigger.StateWaiting:

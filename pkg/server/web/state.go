@@ -46,22 +46,16 @@ func latestWords(e *api.Effect) phrase {
 		return phrase{linked(text)} // in the bot's own words
 	case e.State == trigger.StatePending && e.Attempts > 0 && len(e.Errors) > 0:
 		return phrase{timed(wording.Sentence(text)), " Next attempt at ", at(e.NotBefore)}
+	case isIdleTimer(e):
+		return phrase{"Due ", at(e.NotBefore), wording.UnlessActive}
 	case e.State == trigger.StateWaiting && e.NotBefore != nil:
-		return append(phrase{"Due "}, dueWords(e)...)
+		return phrase{"Due ", at(e.NotBefore)}
 	case e.Job() == trigger.JobProgress && e.State.Live():
 		return phrase{"Reports the launch’s progress on the issue"}
 	case e.State == trigger.StatePending && len(e.Errors) == 0 && e.NotBefore != nil && e.NotBefore.After(time.Now()):
 		return phrase{"Starts at ", at(e.NotBefore)}
 	}
 	return timed(wording.Capital(text))
-}
-
-// dueWords says when a timer fires.
-func dueWords(e *api.Effect) phrase {
-	if e.Idle != "" {
-		return phrase{at(e.NotBefore), wording.UnlessActive}
-	}
-	return phrase{at(e.NotBefore)}
 }
 
 // clause says what is the matter with an effect, without ids and the names of fields.

@@ -415,6 +415,13 @@ func (x *Explainer) SubscriptionLog(ctx context.Context, tenantID, subscriptionI
 		}
 		rows = append(rows, slices.DeleteFunc(found, func(row trigger.Effect) bool { return row.Job() == trigger.JobThen })...)
 	}
+	listed := make([]*trigger.Effect, len(rows))
+	for i := range rows {
+		listed[i] = &rows[i]
+	}
+	if err := postponeIdle(ctx, x.store, tenantID, listed...); err != nil {
+		return nil, wrap(err)
+	}
 	page := &LogPage{Entries: []LogEntry{}}
 	for i := range rows {
 		if i == limit {

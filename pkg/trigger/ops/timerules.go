@@ -42,7 +42,7 @@ func (q *question) byIdle(ctx context.Context) (bool, error) {
 	if e := q.deciding(); e != nil && (e.Seq == 0 || e.Seq > q.h.head.Cursor) {
 		return false, nil
 	}
-	row, err := q.newestRow(ctx)
+	row, err := q.lastChangedRow(ctx)
 	switch {
 	case err != nil:
 		return false, err
@@ -56,6 +56,23 @@ func (q *question) byIdle(ctx context.Context) (bool, error) {
 		return true, nil
 	}
 	return false, nil
+}
+
+// lastChangedRow returns the subscription's row that was written last, among the card's newest; nil if there is none.
+// A timer can outlast newer rows, which have ended as its duplicates.
+func (q *question) lastChangedRow(ctx context.Context) (*trigger.Effect, error) {
+	var last trigger.Effect
+	query := trigger.EffectQuery{TenantID: q.sub.TenantID, CardIDs: []string{q.out.CardID}, Limit: explainPage}.Select(trigger.ViewStatus)
+	_, err := visitNewest(ctx, q.store, query, q.rows/explainPage, func(row *trigger.Effect) bool {
+		if row.SubscriptionID == q.sub.ID && row.Job() != trigger.JobThen && row.UpdatedAt.After(last.UpdatedAt) {
+			last = *row
+		}
+		return true
+	})
+	if err != nil || last.ID == "" {
+		return nil, err
+	}
+	return q.row(ctx, last.ID)
 }
 
 // bySweep answers for a schedule over cards: with the card's latest row, if any, and what the next time will do.
@@ -95,8 +112,9 @@ func (q *question) bySweep(ctx context.Context) error {
 	}
 	if row != nil {
 		q.out.Event = briefOf(&row.Event)
-		q.note("%s", wording.Sentence(next))
-		return q.byRow(ctx, row)
+		err := q.byRow(ctx, row)
+		q.out.Sentence += " " + wording.Sentence(next)
+		return err
 	}
 	q.say(answer, "%s", wording.Sentence(next))
 	q.out.Short = next

@@ -97,6 +97,9 @@ func TestW17_Idle(t *testing.T) {
 			w.after(0)
 			require.Equal(t, "it is due at "+wording.Time(due)+", unless something happens", w.explain("a").Short)
 			require.Equal(t, due, w.dryRun().Cards[0].DueAt)
+			log, err := ops.NewExplainer(w.Store).SubscriptionLog(t.Context(), enginetest.Tenant, "s", 0, 1)
+			require.NoError(t, err)
+			require.Equal(t, w.explain("a").Short, log.Entries[0].Short)
 			w.after(3*waitDay - time.Second)
 			w.are("a not_due")
 			w.after(time.Second)
@@ -162,6 +165,14 @@ func TestW17_Idle(t *testing.T) {
 			w.are("a not_due")
 			w.after(time.Second)
 			w.are("a pending")
+		},
+		"explain passes over a duplicate for an existing card": func(t *testing.T, w *waitWorld) {
+			w.save(func(s *trigger.Subscription) { s.Idle = "3d" })
+			w.create("a", "b1", "ready")
+			w.are("a not_due", "a no_longer_matches")
+			w.after(3 * waitDay)
+			w.work()
+			require.Equal(t, trigger.OutcomeLaunched, w.explain("a").Row.Outcome)
 		},
 		"a finished card has no timer until it is reopened": func(t *testing.T, w *waitWorld) {
 			w.create("old", "b1", "done")
