@@ -95,10 +95,11 @@ func TestSoakGiteaIncidents(t *testing.T) {
 	apply(t, flags, env, fmt.Sprintf(incidentsFile, bots.URL, freeport.Port(t), repo.Page()))
 	victim := chaos.Serve(t, env, "alpha", flags...)
 	survivor := chaos.Serve(t, env, "beta", flags...)
-	cli := func(args ...string) {
+	cli := func(args ...string) string {
 		t.Helper()
-		_, errOut, code := chaos.Run(t, env, slices.Concat(args, flags, []string{"--tenant", "acme"})...)
+		out, errOut, code := chaos.Run(t, env, slices.Concat(args, flags, []string{"--tenant", "acme"})...)
 		require.Zero(t, code, errOut)
+		return out + errOut
 	}
 	_, token, err := api.TokenCreate(t.Context(), store, api.TokenParams{Name: "shop", Role: trigger.RoleAdmin})
 	require.NoError(t, err)
@@ -145,7 +146,10 @@ func TestSoakGiteaIncidents(t *testing.T) {
 	heard(`Problem.* connection gitea`)
 
 	repaired.Store(true)
-	cli("launches", "retry", "--all", "--state", "failed", "--yes")
+	retry := []string{"launches", "retry", "--all", "--state", "failed", "--bot", "billing"}
+	digest := regexp.MustCompile(`--digest[ =](\w+)`).FindStringSubmatch(cli(retry...))
+	require.NotEmpty(t, digest)
+	cli(append(retry, "--digest", digest[1])...)
 	heard(`Cleared.* of billing failed: .*no invoice`)
 	survivor.Stop(t)
 	mu.Lock()
