@@ -10,8 +10,10 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // card is a card of a world. If it has an issue, people change that, except that they move the card on the board.
@@ -192,6 +194,19 @@ func describe(column string, labels, assignees []string) string {
 		words = append(words, "@"+login)
 	}
 	return strings.Join(words, " ")
+}
+
+// fired checks that the explanation of the card has a trigger's row, and how often a dry run says that it fires.
+func (c *card) fired(name string, times int) *card {
+	c.t.Helper()
+	var explained api.Page[ops.Explanation]
+	c.send(c.admin, http.MethodGet, c.path("cards/"+c.id+"/explain?subscription="+name), nil, &explained)
+	require.NotNil(c.t, explained.Items[0].Row, explained.Items[0].Sentence)
+	require.Empty(c.t, explained.Items[0].Notes)
+	var dry ops.DryRun
+	c.send(c.admin, http.MethodPost, c.path("subscriptions/"+name+"/dry-run"), object{}, &dry)
+	require.Equal(c.t, times, dry.Fired)
+	return c
 }
 
 // wasTold checks the comments that triggers have added to the card, and to its issue.

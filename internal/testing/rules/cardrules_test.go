@@ -84,7 +84,7 @@ triggers:
     do: {unassign: [ann]}`, func(w *world) {
 		c := w.open("Crash", "bug", "urgent").assign(ann)
 		c.post(mona, "labels", object{"remove": []string{"bug"}}).is("todo +urgent @ann")
-		c.post(mona, "labels", object{"remove": []string{"urgent"}, "add": []string{"later"}}).is("todo +later")
+		c.post(mona, "labels", object{"remove": []string{"urgent"}, "add": []string{"later"}}).is("todo +later").fired("off-call", 1)
 	}},
 
 	{15, "a card moves when its checklist is complete", issues, `

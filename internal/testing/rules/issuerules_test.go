@@ -1,10 +1,6 @@
 package rules
 
 import (
-	"net/http"
-
-	"github.com/stretchr/testify/require"
-
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -46,18 +42,7 @@ triggers:
 		c.is("review").wasTold().move(mona, "doing")
 		c.fix(ann, tracker.KindPullLinked)
 		c.is("review").wasTold("A member is on it")
-
-		var explained struct {
-			Items []struct {
-				Subscription, Sentence string
-				Row                    object
-			}
-		}
-		w.send(w.admin, http.MethodGet, w.path("cards/"+c.id+"/explain"), nil, &explained)
-		require.Len(w.t, explained.Items, 2)
-		for _, item := range explained.Items {
-			require.NotEmpty(w.t, item.Row, "%s: %s", item.Subscription, item.Sentence)
-		}
+		c.fired("in-review", 2).fired("by-state", 1)
 	}},
 
 	{23, "a merged pull request finishes its card", onlyIssues, `

@@ -71,6 +71,7 @@ func playAll(t *testing.T, store trigger.Store, github source) {
 				defer func() { <-slots }()
 				t.Run(fmt.Sprintf("%02d %s: %s", r.number, from, r.says), func(t *testing.T) {
 					w := s.newWorld(t, fmt.Sprintf("rule-%d-%s", r.number, from), from)
+					defer w.disconnect()
 					w.save(r.file)
 					r.play(w)
 					w.settle()

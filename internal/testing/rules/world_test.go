@@ -105,7 +105,7 @@ func (s *site) newWorld(t *testing.T, tenant string, from source) *world {
 	w.applyAt("/v1/apply", "tenants: [{id: "+tenant+"}]")
 	w.apply(boards)
 	if from != local {
-		w.connect(from)
+		w.connect(w.newGitHub(), from)
 	}
 	return w
 }
@@ -123,14 +123,19 @@ connections:
     secret: {env: SECRET}
     token: {env: GITHUB_TOKEN}`
 
-// connect lets the board work follow a public repository, and waits for the import.
-func (w *world) connect(from source) {
+// newGitHub gives the world a public repository.
+func (w *world) newGitHub() *githubtest.GitHub {
 	gh := githubtest.New(w.t)
 	w.repo = gh.Repo("octo/hello")
 	w.repo.Grant(eve, "none")
 	for _, member := range []string{mona, ann, bo} {
 		w.repo.Grant(member, "write")
 	}
+	return gh
+}
+
+// connect lets the board work follow the repository, and waits for the import.
+func (w *world) connect(gh *githubtest.GitHub, from source) {
 	w.apply(fmt.Sprintf(connection, gh.URL))
 	hook, err := w.store.Hooks().Get(w.t.Context(), w.tenant, "github")
 	require.NoError(w.t, err)
@@ -142,6 +147,14 @@ func (w *world) connect(from source) {
 		require.NoError(w.t, err)
 		return state.Follow != nil && !state.Follow.Import.EndedAt.IsZero()
 	})
+}
+
+// disconnect ends the polls, because another rule's stand-in may get the same port.
+func (w *world) disconnect() {
+	if w.repo != nil {
+		got := w.client.Send(w.t, w.admin, http.MethodDelete, w.path("hooks/github"), "*", "")
+		assert.Less(w.t, got.Status, 300, got.Body)
+	}
 }
 
 func (w *world) path(below string) string { return "/v1/tenants/" + w.tenant + "/" + below }
