@@ -27,8 +27,11 @@ var (
 	}
 )
 
-// warnOfKinds warns of custom kinds that resemble built-in ones.
+// warnOfKinds warns of custom kinds that resemble built-in ones, and of other kinds beside those of problems.
 func warnOfKinds(w *warnings, s *trigger.Subscription) {
+	if i := slices.IndexFunc(s.On.Kinds, func(k tracker.Kind) bool { return !trigger.IsProblemEvent(k) }); i >= 0 && s.Alerts() {
+		w.add(fmt.Sprintf("on.kinds[%d]", i), "the storm guard never pauses a trigger for problems, so it can't limit %s here: give that kind its own trigger", s.On.Kinds[i])
+	}
 	for i, kind := range s.On.Kinds {
 		if meant := builtInLike(kind); meant != "" {
 			w.add(fmt.Sprintf("on.kinds[%d]", i), "%s is a custom kind, which only occurs if another system sends it. Did you mean %s?", kind, meant)
