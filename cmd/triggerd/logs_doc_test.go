@@ -155,8 +155,13 @@ func TestLogsDoc(t *testing.T) {
 		known[m[1]], unused[m[1]] = true, true
 	}
 	told := make(map[[2]string]bool)
-	for _, m := range regexp.MustCompile("(?m)^\\| ([a-z]+) \\| `([^`]+)` \\|").FindAllStringSubmatch(section("Messages"), -1) {
-		told[[2]string{m[1], m[2]}] = false
+	message := regexp.MustCompile("(?m)^[|-] `([^`]+)`")
+	for _, part := range strings.Split(section("Messages"), "\n### Level `")[1:] {
+		level, entries, _ := strings.Cut(part, "`")
+		entries, _, _ = strings.Cut(entries, "\n### ")
+		for _, m := range message.FindAllStringSubmatch(entries, -1) {
+			told[[2]string{level, m[1]}] = false
+		}
 	}
 	var calls []logCall
 	for _, dir := range []string{"../../cmd", "../../pkg", "../../internal"} {
