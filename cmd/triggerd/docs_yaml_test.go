@@ -37,6 +37,8 @@ const readersConnection = `connections:
     repositories: [https://git.example.com/octo/hello]
     board: hello
     columns: {open: backlog, closed: done}
+    comments: true
+    blockers: true
     link_pull_requests: true
     secret: {env: GITEA_WEBHOOK_SECRET}
     token: {env: GITEA_TOKEN}

@@ -144,7 +144,7 @@ func supportOfVariables() (cases []supportCase) {
 	for _, row := range []struct{ kind, variables, where string }{
 		{"card.created", "card.title card.body card.name card.url card.number card.author card.column card.board size(card.labels) size(card.assignees)", ""},
 		{"card.moved", "event.kind event.source event.card string(event.at) event.from event.to event.before.column actor.kind actor.id actor.login", ""},
-		{"card.labeled", "size(event.added) size(event.removed)", ""},
+		{"card.labeled", "size(event.added) size(event.removed) !card.external.pull_request", ""},
 		{"run.failed", "event.effect.bot card.title", ""},
 		{"triggerd.problem_opened", "event.problem.summary", ""},
 		{"ci.failed", "event.data.run.id event.data.jobs[0].event.from", ""},

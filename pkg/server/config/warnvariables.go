@@ -14,7 +14,7 @@ import (
 
 // These patterns search the result of exprtext.Code.
 var (
-	variablePath = lazyregexp.MustCompile(`(\bhas\(|\.)?\b((?:card|event|actor|run)(?:\.\w+)+)`)
+	variablePath = lazyregexp.MustCompile(`(\bhas\(|[.!])?\b((?:card|event|actor|run)(?:\.\w+)+)`)
 	dueBefore    = lazyregexp.MustCompile(`\bcard\.due<|>=?card\.due\b`)
 	dueIsSet     = lazyregexp.MustCompile(`(has|size)\(card\.due\)|\bcard\.due(!=|==|>|\.size)|(!=|==|<=?)card\.due\b`)
 )
@@ -22,7 +22,7 @@ var (
 // variableUse is a variable in one of a subscription's expressions.
 type variableUse struct {
 	field, path string
-	// tested is set if it is the argument of has.
+	// tested is set if it is the argument of has, or a negated boolean. Both work without a value.
 	tested bool
 }
 
@@ -40,8 +40,9 @@ func variableUses(s *trigger.Subscription, wanted []emptyVariable) (uses []varia
 				continue // searching is slow
 			}
 			for _, m := range variablePath.FindAllStringSubmatch(exprtext.Code(source), -1) {
+				tested := m[1] == "has(" || m[0] == "!card.external.pull_request"
 				if m[1] != "." { // otherwise it is a key in event.data
-					uses = append(uses, variableUse{field: field, path: m[2], tested: m[1] != ""})
+					uses = append(uses, variableUse{field: field, path: m[2], tested: tested})
 				}
 			}
 		}
