@@ -77,6 +77,7 @@ func Run(t *testing.T, newSubject func(*testing.T) Subject) {
 		"blockers, merges and deletions": (*world).relates,
 		"a person's unseen move wins":    (*world).yields,
 		"a due date follows the issue":   (*world).followsDue,
+		"variables have values":          (*world).suppliesVariables,
 		"events have their payloads":     (*world).carriesPayloads,
 	} {
 		t.Run(name, func(t *testing.T) {
