@@ -78,7 +78,7 @@ func (c *Card) TrackPullActivity(pr *PullRequest, now time.Time) (event *BoardEv
 		changed = true
 	}
 	for i := range f.Reviews {
-		if at := f.Reviews[i].At; !at.After(now) { // a future time would count anew at each reading
+		if at := f.Reviews[i].At; !at.After(now) { // a future time would count again at each reading
 			c.noteActivity(at, now)
 		}
 	}

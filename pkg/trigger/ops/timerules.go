@@ -48,7 +48,7 @@ func (q *question) byIdle(ctx context.Context) (bool, error) {
 		return false, err
 	case row != nil:
 		q.see(&row.Event)
-		q.note("The time starts again when the conditions hold anew, or at the next activity while they hold.")
+		q.note("The time starts again when the conditions next become true, or at the next activity while they hold.")
 		return true, q.byRow(ctx, row)
 	case q.sim.m.Finished(q.h.card.Snapshot()):
 		q.say(AnswerCondition, "The card is finished. A trigger with idle skips it, unless the trigger names its column.")
