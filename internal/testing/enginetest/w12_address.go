@@ -6,7 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 func (b *Bundle) setBotURL(t *testing.T, url string) {
@@ -56,6 +58,15 @@ func (b *Bundle) TestW12_ARepeatedLaunchHasTheSameAddress(t *testing.T) {
 
 func (b *Bundle) TestW12_AVanishingSegmentFailsTheLaunchUnsent(t *testing.T) {
 	id := b.addressedRow(t, "..", OneShot("go"))
+	b.Create(t, "c2", "open")
+	card := b.Change(t, "c2", Retitle("..")).Card
+	labeled, err := b.Board.Foresee(t.Context(), card, AddLabel("go"))
+	require.NoError(t, err)
+	previews, err := ops.NewExplainer(b.Real).Preview(t.Context(), card, []*tracker.BoardEvent{labeled})
+	require.NoError(t, err)
+	require.Len(t, previews[0].Waits, 1)
+	require.Contains(t, previews[0].Waits[0].Short, "path segment")
+
 	b.Work(t, 1)
 	row := b.Row(t, id)
 	require.Equal(t, trigger.ReasonPermanent, row.Reason)
