@@ -95,7 +95,7 @@ func (o *openings) open(title, column string, f *fault) bool {
 		})
 		close(f.resume)
 	}
-	row := o.finish(id, f)
+	row := o.finish(id)
 	require.Equal(t, trigger.OutcomeApplied, row.Outcome, "%s: %+v", title, row.Errors)
 	o.send(o.Webhooks()...)
 
@@ -117,8 +117,8 @@ func (o *openings) open(title, column string, f *fault) bool {
 	return f.happened.Load()
 }
 
-// finish waits for the end of a row. While that waits for a missing issue, a late request arrives, and the time passes.
-func (o *openings) finish(id string, f *fault) (row *trigger.Effect) {
+// finish waits for the end of a row. It skips the row's wait for a missing issue.
+func (o *openings) finish(id string) (row *trigger.Effect) {
 	ctx := o.t.Context()
 	o.await(func() bool {
 		var err error
@@ -127,7 +127,6 @@ func (o *openings) finish(id string, f *fault) (row *trigger.Effect) {
 		}
 		now := o.Mem.Now()
 		if draft := row.Posted.Issue; row.State == trigger.StatePending && draft != nil && row.NotBefore.Sub(now) > 10*time.Second {
-			f.arrive()
 			posted := trigger.Posted{Issue: new(*draft)}
 			posted.Issue.MissedAt = now.Add(-time.Minute)
 			step := trigger.DueStep(now)
@@ -137,13 +136,12 @@ func (o *openings) finish(id string, f *fault) (row *trigger.Effect) {
 		}
 		return !row.State.Live()
 	})
-	f.arrive()
 	return row
 }
 
 // fault is what happens to one opening.
 type fault struct {
-	// loses drops the response to the first write. delays also holds its request back until arrive.
+	// loses drops the response to the first write. delays also holds its request back until the issue was looked for.
 	loses, delays bool
 	// diesAt is the step at which the attempt ends without a further write. There is one before and after each
 	// write of the row, and those surround the requests and the writes of the card.
@@ -191,6 +189,7 @@ func (s *openingFaults) EffectUpdate(ctx context.Context, fence trigger.Fence, s
 			return errors.New("the replica is down")
 		}
 	}
+	f.arrive() // the first write after a fault follows the search
 	f.step()
 	defer f.step()
 	return s.Store.EffectUpdate(ctx, fence, step)
