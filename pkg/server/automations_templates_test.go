@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -30,7 +31,7 @@ func (a *automation) awaitTimer(card, name string) {
 	require.Eventually(a.t, func() bool {
 		rows, _ := a.store.EffectList(a.t.Context(), trigger.EffectQuery{TenantID: "home", CardIDs: []string{id}, Limit: 100})
 		return slices.ContainsFunc(rows, func(row trigger.Effect) bool {
-			return row.SubscriptionID == name && row.State == trigger.StateWaiting
+			return tracker.NameOf(row.SubscriptionID) == name && row.State == trigger.StateWaiting
 		})
 	}, servertest.Wait, servertest.Tick)
 }

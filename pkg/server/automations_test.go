@@ -189,7 +189,7 @@ func (a *automation) callsService() {
 
 func (a *automation) notifiesSlack() {
 	a.label(a.create("Checkout is down"), "urgent")
-	require.Regexp(a.t, `^/services/`+automationSecret+` .*"Urgent: Checkout is down http\S+/cards/team-1"`, servertest.Recv(a.t, a.requests))
+	require.Regexp(a.t, `^/services/`+automationSecret+` .*"Urgent: Checkout is down http\S+/w/home/cards/\S+"`, servertest.Recv(a.t, a.requests))
 }
 
 func (a *automation) followsIssues() {

@@ -77,8 +77,8 @@ func TestActionsInTheWebUI(t *testing.T) {
 	require.NoError(t, s.Mem.Boards().Save(t.Context(), board))
 	build := func(fields ...string) string {
 		got := editor.post(t, "/w/acme/triggers/new", append([]string{"event", "enters", "on.to", "todo"}, fields...)...)
-		require.Equal(t, "/w/acme/triggers", got.Path)
-		return got.Body
+		require.Equal(t, http.StatusOK, got.Status)
+		return editor.get(t, "/w/acme/triggers").Body
 	}
 	require.Contains(t, build("name", "greet", "bot", noBot, "do.add_labels", "new, seen", "do.comment", "Hello <b>${card.title}"),
 		"add the labels new, seen and comment “Hello &lt;b&gt;${card.title}”")

@@ -32,7 +32,7 @@ var ordinaryTriggers = []struct{ spec, sentence string }{
 		`"on":{"kinds":["card.created"]},"do":{"due":"3d","assign":["${['ana', 'bo'][card.number % 2]}"]}`,
 		"When a card is created, assign ana and bo in turn and set the due date 3d ahead",
 	},
-	{`"on":{"kinds":["pull_request.linked"],"zone":"Asia/Tokyo"},"do":{"due":"none","create":{"board":"plan","title":"T","assignees":["${card.assignees}"]}}`, "remove the due date and create"},
+	{`"on":{"kinds":["pull_request.linked"],"zone":"Asia/Tokyo"},"do":{"due":"none","create":{"board":"plan","title":"T","assignees":["${card.assignees}"]}}`, "remove the due date, create the card"},
 	{`"on":{"kinds":["card.labeled"]},"if":{"labels_all":["old"]},"consume":["old"],"bot":"channel","max_per_card":5`, "When old is added to a card, notify channel on Slack and consume"},
 	{`"on":{"kinds":["card.labeled","card.created"]},"if":{"labels_any":["a","b"]},"bot":"channel","args":{"text":""}`, "When a or b is added to a card, notify"},
 	{`"on":{"kinds":["triggerd.problem_opened","triggerd.problem_cleared"]},"when":"event.problem.count > 1","bot":"channel"`, "When a problem opens or clears, and"},
@@ -183,6 +183,7 @@ func TestEditor_OffersToRunForExistingCards(t *testing.T) {
 	v.until(t, "/w/acme/triggers/new?event=created", "<b>2 cards</b>")
 	e := v.edit(t, "new").set("name", "bill", "event", eventLabeled, "if.labels_all", "billing", "bot", noBot+"assign", "do.assign", "maria")
 	e.send("").shows(t, "1 card already meets its conditions. Run it for that card…")
+	v.edit(t, "new").set("event", "created", "bot", "implementer").send("").shows(t, "2 cards already meet", "2 triggers")
 	const at = "/w/acme/triggers/bill/run-all"
 	v.get(t, at).shows(t, "Run bill for 1 card?", "It will assign maria.", "Invoice")
 	require.Equal(t, http.StatusForbidden, s.as(t, trigger.RoleViewer).get(t, at).Status)

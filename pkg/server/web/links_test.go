@@ -27,7 +27,8 @@ func TestLinksInTheWebUI(t *testing.T) {
 	}
 	editor, token := s.as(t, trigger.RoleEditor), s.token(t, trigger.RoleEditor)
 	saved := editor.post(t, "/w/acme/triggers/new", "shaped", "enters", "event", "merged", "name", "finish", "bot", noBot, "do.move", "done")
-	require.Contains(t, saved.Body, "has its pull request merged")
+	require.Equal(t, http.StatusOK, saved.Status)
+	require.Contains(t, editor.get(t, "/w/acme/triggers").Body, "has its pull request merged")
 
 	const url = "https://github.com/octo/hello/pull/7"
 	created := s.Send(t, token, http.MethodPost, "/v1/tenants/acme/cards", "", `{"board":"issues","column":"todo","title":"Card","links":["`+url+`","javascript:<b>"]}`)

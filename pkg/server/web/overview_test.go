@@ -27,8 +27,8 @@ func TestOverview(t *testing.T) {
 	require.NotContains(t, got.Body, "Pause all")
 	require.NotContains(t, v.post(t, "/w/acme/resume").Body, "<bdi>lunch")
 	v.post(t, "/w/acme/bots/"+servertest.BotID+"/pause", "note", "it moves")
-	require.Contains(t, v.get(t, "/w/acme/overview").Body, ": it moves")
-	require.NotContains(t, v.post(t, "/w/acme/resume", "bot", servertest.BotID).Body, ": it moves")
+	require.Contains(t, v.get(t, "/w/acme/overview").Body, "<bdi>it moves")
+	require.NotContains(t, v.post(t, "/w/acme/resume", "bot", servertest.BotID).Body, "<bdi>it moves")
 
 	require.Contains(t, s.as(t, trigger.RoleAdmin).get(t, "/w/acme/overview").Body, "Replicas")
 }

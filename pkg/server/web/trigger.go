@@ -36,6 +36,7 @@ type triggerPage struct {
 	YAML   string
 	Labels []string
 	Would  would
+	Offer  runOffer
 	// Template is what a new trigger started from. Without one, Templates may offer them.
 	Template  *gallery.Template
 	Templates *templateMenu
@@ -74,6 +75,7 @@ func (p *Pages) trigger(c *call) (*page, error) {
 	}
 	d := &triggerPage{builder: c.builder(words), Name: c.PathValue("name"), Edited: c.Method == http.MethodPost, form: c.PostForm}
 	d.At = c.to("triggers", cmp.Or(d.Name, "new"))
+	d.Offer = c.runOffer()
 	form, err := d.open(c)
 	if err != nil {
 		return nil, err
@@ -281,17 +283,14 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 func (c *call) triggerSaved(s *api.Subscription, message string) string {
 	if len(s.Warnings) > 0 {
 		c.say("Saved " + s.Name + ", but it may not work as intended. See the warning.")
-		return c.to("triggers", s.Name)
+		return c.to("triggers", s.Name) + c.offerQuery(s)
 	}
 	c.say(message)
 	if eventOf(&s.SubscriptionSpec) == eventCustom {
 		c.said.Link = c.to("new-webhook") + "?" + url.Values{"kind": {string(s.On.Kinds[0])}}.Encode()
 		c.said.Label = "Get an address for this event"
 	}
-	if !coversExistingCards(&s.SubscriptionSpec) && c.countMatching(s.Name) > 0 {
-		return c.to("triggers") + "?saved=" + s.Name
-	}
-	return c.to("triggers")
+	return c.to("triggers") + c.offerQuery(s)
 }
 
 // triggerCreate creates a trigger. Without a name it gets one that is free.

@@ -26,6 +26,29 @@ func (c *call) countMatching(name string) int {
 	return cards.Total
 }
 
+// runOffer offers to run a trigger that was just saved for the cards that already match.
+type runOffer struct {
+	Name, Link string
+	Cards      int
+}
+
+// offerQuery returns the query with which the page after a save makes that offer, if there is one to make.
+func (c *call) offerQuery(s *api.Subscription) string {
+	if coversExistingCards(&s.SubscriptionSpec) || c.countMatching(s.Name) == 0 {
+		return ""
+	}
+	return "?saved=" + s.Name
+}
+
+// runOffer returns the offer that the page's query asks for. It has no cards if there is none.
+func (c *call) runOffer() runOffer {
+	name := c.URL.Query().Get("saved")
+	if name == "" || !c.canEdit() {
+		return runOffer{}
+	}
+	return runOffer{name, c.to("triggers", name, "run-all"), c.countMatching(name)}
+}
+
 // runAllPage is the data of the page that asks before a trigger runs for all matching cards.
 type runAllPage struct {
 	would

@@ -74,9 +74,7 @@ type triggerList struct {
 	Rows      []triggerRow
 	Next      string
 	Templates *templateMenu
-	// Saved is the trigger that was just saved, and Matching the number of cards that it can be applied to.
-	Saved    string
-	Matching int
+	Offer     runOffer
 }
 
 // triggers lists the triggers.
@@ -91,9 +89,7 @@ func (p *Pages) triggers(c *call) (*page, error) {
 			return nil, err
 		}
 	}
-	if list.Saved = c.URL.Query().Get("saved"); list.Saved != "" && c.canEdit() {
-		list.Matching = c.countMatching(list.Saved)
-	}
+	list.Offer = c.runOffer()
 	if len(list.Rows) == 0 && len(list.Filter) == 0 {
 		list.Templates = c.templateMenu(words)
 	}
