@@ -215,6 +215,9 @@ components:
           type: string
         kind:
           type: string
+        name:
+          description: what people call the object; for a bulk decision, its action and progress
+          type: string
       required:
         - kind
         - id
@@ -379,6 +382,9 @@ components:
         created_at:
           format: date-time
           type: string
+        due:
+          description: the due date, such as 2027-03-31
+          type: string
         external:
           $ref: "#/components/schemas/External"
         id:
@@ -530,6 +536,9 @@ components:
             type: string
           maxItems: 100
           type: array
+        digest:
+          description: "with a schedule and a board: send one launch that lists the matching cards, instead of one for each card"
+          type: boolean
         disabled:
           description: a trigger fires only for events that happen while it is enabled
           type: boolean
@@ -543,11 +552,15 @@ components:
           description: fire once when the conditions have held this long without a break, such as 90m or 3d
           maxLength: 63
           type: string
+        idle:
+          description: "like for, but a change or comment by a person or a run postpones it. With a schedule: only cards without activity for this long"
+          maxLength: 63
+          type: string
         if:
           $ref: "#/components/schemas/Conditions"
           description: conditions on the card's state
         max_per_card:
-          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit
+          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot
           format: int64
           maximum: 1000
           minimum: 0
@@ -706,7 +719,7 @@ components:
           readOnly: true
           type: string
         kind:
-          description: "how the bot is launched. http: with a POST request; slack: a message to a channel; github: a GitHub Actions workflow; pull: the bot fetches its launches and needs no URL; echo: a built-in practice bot that says hello; amqp: a message to a broker, such as RabbitMQ"
+          description: "how the bot is launched. http: with an HTTP request; slack: a message to a channel; github: a GitHub Actions workflow; pull: the bot fetches its launches and needs no URL; echo: a built-in practice bot that says hello; amqp: a message to a broker, such as RabbitMQ"
           enum:
             - http
             - slack
@@ -737,6 +750,10 @@ components:
             type: string
           maxItems: 5
           type: array
+        method:
+          description: "with the kind http: POST (the default), PUT, PATCH, DELETE or GET. GET and DELETE send no body unless body is set"
+          maxLength: 16
+          type: string
         name:
           description: "the identity: unique among the tenant's resources of its kind, and it never changes"
           maxLength: 1000
@@ -803,7 +820,7 @@ components:
           readOnly: true
           type: string
         url:
-          description: an http or https URL; for the kind amqp, amqp://USER@HOST/VHOST or amqps://…, with the password as the secret. ${secret} is replaced with the bot's secret. A path or query that may contain a token is shown as /***; send that back to keep it
+          description: an http or https URL; for the kind amqp, amqp://USER@HOST/VHOST or amqps://…, with the password as the secret. ${secret} is replaced with the bot's secret. For the kind http, the path and the query may have expressions in ${…}. A path or query that may contain a token is shown as /***; send that back to keep it
           maxLength: 2048
           type: string
       required:
@@ -1379,6 +1396,9 @@ components:
         created_at:
           format: date-time
           type: string
+        due:
+          description: the due date, such as 2027-03-31
+          type: string
         external:
           $ref: "#/components/schemas/External"
         id:
@@ -1452,6 +1472,10 @@ components:
         create:
           $ref: "#/components/schemas/NewCard"
           description: a new card; the trigger needs no card of its own for it
+        due:
+          description: "the card's due date: a time from the event such as 3d, a date such as 2027-03-31, or none"
+          maxLength: 4096
+          type: string
         move:
           description: the column to move the card to, by name or id. Skipped if a person has moved the card since
           maxLength: 4096
@@ -1515,6 +1539,10 @@ components:
           description: "deprecated: use column"
           maxLength: 63
           minLength: 1
+          type: string
+        due:
+          description: the due date, such as 2027-03-31
+          maxLength: 63
           type: string
         labels:
           items:
@@ -1594,6 +1622,9 @@ components:
         created_at:
           format: date-time
           type: string
+        due:
+          description: the due date, such as 2027-03-31
+          type: string
         effects:
           description: the latest 20 effects, newest first; …/effects lists all
           items:
@@ -1669,6 +1700,10 @@ components:
           description: at most 256 KiB
           format: multiline
           maxLength: 262144
+          type: string
+        due:
+          description: the due date, such as 2027-03-31; none or an empty string removes it. Read-only for an issue on Gitea, Linear or Jira
+          maxLength: 63
           type: string
         links:
           description: replaces the links; a merged pull request that closed the card's issue stays
@@ -1764,6 +1799,11 @@ components:
         more:
           description: there are more than 100 causes
           type: boolean
+        other:
+          description: the other problems that cause an alert, such as a paused bot; none if a filter is set
+          items:
+            $ref: "#/components/schemas/Trouble"
+          type: array
         outbox:
           description: rejected documents of the event outbox, for an admin also those of no tenant; none if a filter is set
           items:
@@ -2244,6 +2284,9 @@ components:
           description: "with since: the events after this time were considered"
           format: date-time
           type: string
+        matching:
+          $ref: "#/components/schemas/Matching"
+          description: "for idle, and for a schedule with a board: the cards that it would fire for, and when"
         near:
           description: "with since: how many more cards missed by one condition"
           format: int64
@@ -2255,6 +2298,8 @@ components:
           items:
             type: string
           type: array
+        sample:
+          $ref: "#/components/schemas/Sample"
         verdicts:
           items:
             $ref: "#/components/schemas/DryRunVerdict"
@@ -2385,6 +2430,9 @@ components:
           description: the hook whose effect writes to GitHub
           type: string
         id:
+          type: string
+        idle:
+          description: the trigger's idle, if activity on the card postpones the launch
           type: string
         key:
           description: the idempotency key; every call that takes the id accepts it too
@@ -2627,6 +2675,9 @@ components:
           type: string
         id:
           type: string
+        idle:
+          description: the trigger's idle, if activity on the card postpones the launch
+          type: string
         key:
           description: the idempotency key; every call that takes the id accepts it too
           type: string
@@ -2825,7 +2876,15 @@ components:
           $ref: "#/components/schemas/CommentText"
         comment_id:
           type: string
+        contains:
+          description: the kinds of changes that the edit has made, if there are several
+          items:
+            type: string
+          type: array
         data: {}
+        due_only:
+          description: the due date has changed, and the title and the body have not
+          type: boolean
         eid:
           type: string
         fires:
@@ -2851,6 +2910,8 @@ components:
           type: string
         payload:
           type: string
+        problem:
+          $ref: "#/components/schemas/ProblemReport"
         projected_seq:
           format: int64
           type: integer
@@ -2957,7 +3018,7 @@ components:
           maxLength: 1000
           type: string
         zone:
-          description: the time zone of the schedule, such as Europe/Berlin
+          description: the time zone of the schedule and of an action's due, such as Europe/Berlin
           maxLength: 63
           type: string
       type: object
@@ -2985,6 +3046,10 @@ components:
           type: string
         card_id:
           type: string
+        distance:
+          description: how far the card is from firing the trigger. Each page begins with the lowest
+          format: int64
+          type: integer
         event:
           $ref: "#/components/schemas/EventBrief"
         failed:
@@ -3287,6 +3352,20 @@ components:
           type: string
       required:
         - repository
+      type: object
+    Grant:
+      additionalProperties: false
+      properties:
+        role:
+          enum:
+            - editor
+            - viewer
+          type: string
+        tenant:
+          type: string
+      required:
+        - tenant
+        - role
       type: object
     Guard:
       additionalProperties: false
@@ -3881,6 +3960,350 @@ components:
         - bot
         - condition
       type: object
+    LaunchBody:
+      properties:
+        args:
+          additionalProperties:
+            type: string
+          type: object
+        bot:
+          $ref: "#/components/schemas/LaunchBot"
+        card:
+          $ref: "#/components/schemas/LaunchCard"
+        cards:
+          items:
+            $ref: "#/components/schemas/ProtocolDigestCard"
+          type: array
+        effect_id:
+          type: string
+        event:
+          $ref: "#/components/schemas/LaunchEvent"
+        report_url:
+          type: string
+        subscription:
+          $ref: "#/components/schemas/LaunchSubscription"
+        tenant_id:
+          type: string
+        total:
+          format: int64
+          type: integer
+        type:
+          type: string
+        vars:
+          additionalProperties:
+            type: string
+          type: object
+      required:
+        - type
+        - effect_id
+        - tenant_id
+        - event
+        - subscription
+        - bot
+        - args
+      type: object
+    LaunchBot:
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+      required:
+        - id
+        - name
+      type: object
+    LaunchCard:
+      properties:
+        author:
+          $ref: "#/components/schemas/ProtocolAuthor"
+        body:
+          type: string
+        branch:
+          type: string
+        external:
+          $ref: "#/components/schemas/ProtocolExternal"
+        id:
+          type: string
+        name:
+          type: string
+        pull_request:
+          type: string
+        rev:
+          format: int64
+          type: integer
+        title:
+          type: string
+        url:
+          type: string
+      required:
+        - id
+        - name
+        - rev
+        - title
+        - body
+      type: object
+    LaunchComment:
+      properties:
+        at:
+          format: date-time
+          type: string
+        by:
+          type: string
+        id:
+          type: string
+        text:
+          type: string
+        url:
+          type: string
+      required:
+        - id
+        - by
+        - at
+        - text
+      type: object
+    LaunchEvent:
+      properties:
+        account:
+          $ref: "#/components/schemas/ProtocolAccount"
+        action:
+          $ref: "#/components/schemas/ProtocolActionRef"
+        actor:
+          $ref: "#/components/schemas/ProtocolActor"
+        added:
+          items:
+            type: string
+          type: array
+        after:
+          $ref: "#/components/schemas/ProtocolSnapshot"
+        answers:
+          items:
+            $ref: "#/components/schemas/ProtocolReply"
+          type: array
+        at:
+          format: date-time
+          type: string
+        before:
+          $ref: "#/components/schemas/ProtocolSnapshot"
+        board_id:
+          type: string
+        bulk:
+          type: string
+        by_run:
+          type: string
+        card:
+          type: string
+        card_id:
+          type: string
+        card_ref:
+          type: string
+        card_rev:
+          format: int64
+          type: integer
+        cause:
+          $ref: "#/components/schemas/ProtocolCause"
+        column_names:
+          additionalProperties:
+            type: string
+          type: object
+        command:
+          $ref: "#/components/schemas/ProtocolCommand"
+        command_by:
+          $ref: "#/components/schemas/ProtocolAuthor"
+        comment:
+          $ref: "#/components/schemas/ProtocolCommentText"
+        comment_id:
+          type: string
+        comments:
+          items:
+            $ref: "#/components/schemas/LaunchComment"
+          type: array
+        contains:
+          description: the kinds of changes that the edit has made, if there are several
+          items:
+            type: string
+          type: array
+        data: {}
+        due_only:
+          description: the due date has changed, and the title and the body have not
+          type: boolean
+        eid:
+          type: string
+        feedback:
+          items:
+            $ref: "#/components/schemas/LaunchFeedback"
+          type: array
+        fires:
+          type: string
+        from_column:
+          type: string
+        id:
+          type: string
+        kind:
+          type: string
+        late_comment:
+          type: string
+        logged_at:
+          format: date-time
+          type: string
+        mirrors_decision:
+          type: boolean
+        notice:
+          $ref: "#/components/schemas/ProtocolNotice"
+        occurred_at:
+          description: when the change, or the one that led to it, happened at its source
+          format: date-time
+          type: string
+        on_behalf_of:
+          type: string
+        payload:
+          type: string
+        problem:
+          $ref: "#/components/schemas/ProtocolProblemReport"
+        projected_seq:
+          format: int64
+          type: integer
+        removed:
+          items:
+            type: string
+          type: array
+        requires:
+          items:
+            type: string
+          type: array
+        seq:
+          format: int64
+          type: integer
+        source:
+          type: string
+        story:
+          $ref: "#/components/schemas/ProtocolStory"
+        tenant_id:
+          type: string
+        to_column:
+          type: string
+        traceparent:
+          type: string
+        tracker_at:
+          format: date-time
+          type: string
+        webhook:
+          $ref: "#/components/schemas/ProtocolWebhook"
+      required:
+        - id
+        - tenant_id
+        - seq
+        - source
+        - eid
+        - kind
+        - at
+        - actor
+      type: object
+    LaunchFeedback:
+      properties:
+        base:
+          type: string
+        bot_reviews:
+          items:
+            $ref: "#/components/schemas/LaunchComment"
+          type: array
+        checks_left_out:
+          format: int64
+          type: integer
+        conflicts:
+          type: boolean
+        failed_checks:
+          items:
+            $ref: "#/components/schemas/ProtocolCheck"
+          type: array
+        head:
+          type: string
+        left_out:
+          format: int64
+          type: integer
+        pull_request:
+          type: string
+        pushed_by:
+          type: string
+        reviews:
+          items:
+            $ref: "#/components/schemas/LaunchReview"
+          type: array
+        threads:
+          items:
+            $ref: "#/components/schemas/LaunchThread"
+          type: array
+      required:
+        - pull_request
+      type: object
+    LaunchReview:
+      properties:
+        at:
+          format: date-time
+          type: string
+        by:
+          type: string
+        comments:
+          items:
+            $ref: "#/components/schemas/ProtocolInlineComment"
+          type: array
+        commit:
+          type: string
+        id:
+          type: string
+        new:
+          type: boolean
+        text:
+          type: string
+        url:
+          type: string
+        verdict:
+          type: string
+      required:
+        - verdict
+        - id
+        - by
+        - at
+        - text
+      type: object
+    LaunchSubscription:
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+        revision:
+          format: int64
+          type: integer
+      required:
+        - id
+        - name
+        - revision
+      type: object
+    LaunchThread:
+      properties:
+        comments:
+          items:
+            $ref: "#/components/schemas/ProtocolThreadComment"
+          type: array
+        left_out:
+          format: int64
+          type: integer
+        line:
+          format: int64
+          type: integer
+        old_side:
+          type: boolean
+        outdated:
+          type: boolean
+        path:
+          type: string
+        start_line:
+          format: int64
+          type: integer
+      required:
+        - comments
+        - path
+      type: object
     LeftOut:
       additionalProperties: false
       properties:
@@ -3943,6 +4366,9 @@ components:
           type: integer
         created_at:
           format: date-time
+          type: string
+        due:
+          description: the due date, such as 2027-03-31
           type: string
         external:
           $ref: "#/components/schemas/External"
@@ -4070,6 +4496,11 @@ components:
           type: string
         name:
           type: string
+        other_tenants:
+          description: the further tenants of a session by single sign-on
+          items:
+            $ref: "#/components/schemas/Grant"
+          type: array
         revoked_at:
           format: date-time
           type: string
@@ -4106,6 +4537,59 @@ components:
         - status
         - created_at
       type: object
+    Matching:
+      additionalProperties: false
+      properties:
+        at:
+          description: the time for which the cards, as they are now, were checked
+          format: date-time
+          type: string
+        busy:
+          description: how many more are skipped, because an earlier launch of the trigger is held or in progress
+          format: int64
+          type: integer
+        cards:
+          description: the first 50
+          items:
+            $ref: "#/components/schemas/MatchingCard"
+          type: array
+        total:
+          description: how many cards the trigger would fire for
+          format: int64
+          type: integer
+      required:
+        - at
+        - total
+        - cards
+      type: object
+    MatchingCard:
+      additionalProperties: false
+      properties:
+        due_at:
+          description: when the trigger would fire for it, unless something happens
+          format: date-time
+          type: string
+        error:
+          description: set if the conditions can't be evaluated for the card
+          type: string
+        id:
+          type: string
+        name:
+          type: string
+        outsider:
+          description: set if the launch would be held or ignored, by the trust that the tracker has reported
+          enum:
+            - hold
+            - ignore
+          type: string
+        title:
+          type: string
+      required:
+        - id
+        - name
+        - title
+        - due_at
+      type: object
     Me:
       additionalProperties: false
       properties:
@@ -4114,6 +4598,11 @@ components:
         name:
           description: the name of the token
           type: string
+        other_tenants:
+          description: the further tenants of a session by single sign-on
+          items:
+            $ref: "#/components/schemas/Grant"
+          type: array
         role:
           enum:
             - admin
@@ -4122,7 +4611,7 @@ components:
             - bot
           type: string
         tenant:
-          description: the only tenant that the token is for; absent for admins
+          description: the token's tenant; absent for admins
           type: string
         token_id:
           type: string
@@ -4227,6 +4716,13 @@ components:
     NewCard:
       additionalProperties: false
       properties:
+        assignees:
+          description: the people to assign
+          items:
+            maxLength: 255
+            type: string
+          maxItems: 100
+          type: array
         board:
           description: the board; by default that of on.board
           maxLength: 1000
@@ -4240,6 +4736,9 @@ components:
           description: the column, by name or id; by default the first
           maxLength: 4096
           type: string
+        issue:
+          description: open an issue on the board's tracker, which the card follows. Only for a schedule without a board
+          type: boolean
         labels:
           description: the labels
           items:
@@ -4254,6 +4753,10 @@ components:
             type: string
           maxItems: 50
           type: array
+        repository:
+          description: "with issue: the repository, or Linear's team. Required unless the connection names exactly one"
+          maxLength: 255
+          type: string
         title:
           description: the title
           maxLength: 1024
@@ -4562,6 +5065,18 @@ components:
       required:
         - items
       type: object
+    PagePerson:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: "#/components/schemas/Person"
+          type: array
+        next:
+          type: string
+      required:
+        - items
+      type: object
     PagePreview:
       additionalProperties: false
       properties:
@@ -4736,6 +5251,34 @@ components:
         - launches
         - failed
       type: object
+    Person:
+      additionalProperties: false
+      properties:
+        name:
+          type: string
+        tokens:
+          items:
+            $ref: "#/components/schemas/Token"
+          type: array
+      required:
+        - name
+        - tokens
+      type: object
+    PersonBody:
+      additionalProperties: false
+      properties:
+        name:
+          maxLength: 100
+          minLength: 1
+          type: string
+        tenant:
+          description: only the tokens that give access to this tenant, including an admin's
+          maxLength: 63
+          pattern: ^[a-z0-9][a-z0-9-]*$
+          type: string
+      required:
+        - name
+      type: object
     PlaceBody:
       additionalProperties: false
       properties:
@@ -4873,6 +5416,31 @@ components:
       required:
         - field
         - message
+      type: object
+    ProblemReport:
+      additionalProperties: false
+      properties:
+        count:
+          description: how many launches or other things are affected; at least 1
+          format: int64
+          type: integer
+        id:
+          description: the same for each opening and clearing with this cause
+          type: string
+        kind:
+          description: as in get-status, or more if the limit of openings was reached
+          type: string
+        summary:
+          description: what is wrong and why, on one line
+          type: string
+        url:
+          description: the page that shows it
+          type: string
+      required:
+        - id
+        - kind
+        - summary
+        - count
       type: object
     Projection:
       additionalProperties: false
@@ -5072,6 +5640,505 @@ components:
         - revision
         - updated_at
       type: object
+    ProtocolAccount:
+      properties:
+        chooses_column:
+          type: boolean
+        hook_id:
+          type: string
+        login:
+          type: string
+        presumed:
+          type: string
+        repo:
+          type: string
+      type: object
+    ProtocolActionRef:
+      properties:
+        effect:
+          type: string
+        launch:
+          type: string
+        then:
+          type: string
+      required:
+        - effect
+      type: object
+    ProtocolActor:
+      properties:
+        id:
+          type: string
+        kind:
+          type: string
+        name:
+          type: string
+        via:
+          type: string
+      required:
+        - kind
+        - id
+      type: object
+    ProtocolAttachment:
+      properties:
+        comment_id:
+          type: string
+        name:
+          type: string
+        url:
+          type: string
+      required:
+        - name
+        - url
+      type: object
+    ProtocolAuthor:
+      properties:
+        approved:
+          type: boolean
+        name:
+          type: string
+        outsider:
+          type: boolean
+      type: object
+    ProtocolCause:
+      properties:
+        chain:
+          items:
+            $ref: "#/components/schemas/ProtocolCauseLink"
+          type: array
+        depth:
+          format: int64
+          type: integer
+      type: object
+    ProtocolCauseLink:
+      properties:
+        card_id:
+          type: string
+        subscription_id:
+          type: string
+      required:
+        - subscription_id
+        - card_id
+      type: object
+    ProtocolCheck:
+      properties:
+        base:
+          type: string
+        finished_at:
+          format: date-time
+          type: string
+        log:
+          type: string
+        name:
+          type: string
+        provisional:
+          type: boolean
+        rerun:
+          type: boolean
+        state:
+          type: string
+        summary:
+          type: string
+        url:
+          type: string
+        waits:
+          type: boolean
+        workflow:
+          type: string
+      required:
+        - name
+        - state
+      type: object
+    ProtocolCommand:
+      properties:
+        name:
+          type: string
+        text:
+          type: string
+      required:
+        - name
+        - text
+      type: object
+    ProtocolCommentText:
+      properties:
+        answer_to:
+          type: string
+        markdown:
+          type: string
+        text:
+          type: string
+        url:
+          type: string
+      required:
+        - text
+      type: object
+    ProtocolCost:
+      properties:
+        cost:
+          format: double
+          type: number
+        currency:
+          type: string
+      type: object
+    ProtocolDigestCard:
+      properties:
+        due:
+          type: string
+        name:
+          type: string
+        title:
+          type: string
+        url:
+          type: string
+      required:
+        - name
+        - title
+        - url
+        - due
+      type: object
+    ProtocolExternal:
+      properties:
+        id:
+          type: string
+        key:
+          type: string
+        number:
+          format: int64
+          type: integer
+        provider:
+          type: string
+        pull_request:
+          type: boolean
+        repo:
+          type: string
+        url:
+          type: string
+      required:
+        - provider
+        - repo
+        - number
+      type: object
+    ProtocolInlineComment:
+      properties:
+        at:
+          format: date-time
+          type: string
+        by:
+          type: string
+        id:
+          type: string
+        line:
+          format: int64
+          type: integer
+        path:
+          type: string
+        text:
+          type: string
+        url:
+          type: string
+      required:
+        - path
+        - id
+        - by
+        - at
+        - text
+      type: object
+    ProtocolNotice:
+      properties:
+        commit:
+          type: string
+        name:
+          type: string
+        pull_request:
+          type: string
+        result:
+          type: string
+        review:
+          type: string
+        url:
+          type: string
+      type: object
+    ProtocolProblemReport:
+      properties:
+        count:
+          description: how many launches or other things are affected; at least 1
+          format: int64
+          type: integer
+        id:
+          description: the same for each opening and clearing with this cause
+          type: string
+        kind:
+          description: as in get-status, or more if the limit of openings was reached
+          type: string
+        summary:
+          description: what is wrong and why, on one line
+          type: string
+        url:
+          description: the page that shows it
+          type: string
+      required:
+        - id
+        - kind
+        - summary
+        - count
+      type: object
+    ProtocolReply:
+      properties:
+        at:
+          format: date-time
+          type: string
+        attachments:
+          items:
+            $ref: "#/components/schemas/ProtocolAttachment"
+          type: array
+        by:
+          type: string
+        confirms:
+          type: boolean
+        generation:
+          format: int64
+          type: integer
+        id:
+          type: string
+        launches:
+          type: boolean
+        missed:
+          type: boolean
+        "n":
+          format: int64
+          type: integer
+        permission:
+          enum:
+            - allowed
+            - denied
+          type: string
+        question:
+          type: string
+        text:
+          type: string
+        unused:
+          type: boolean
+        url:
+          type: string
+      required:
+        - "n"
+        - id
+        - by
+        - at
+        - text
+      type: object
+    ProtocolRunText:
+      properties:
+        at:
+          format: date-time
+          type: string
+        attachments:
+          items:
+            $ref: "#/components/schemas/ProtocolAttachment"
+          type: array
+        body:
+          type: string
+        by:
+          type: string
+        rev:
+          format: int64
+          type: integer
+        title:
+          type: string
+      required:
+        - rev
+        - title
+      type: object
+    ProtocolRunUsage:
+      properties:
+        cost:
+          format: double
+          type: number
+        currency:
+          type: string
+        input_tokens:
+          format: int64
+          type: integer
+        other_costs:
+          description: the costs in other currencies, which cost leaves out
+          items:
+            $ref: "#/components/schemas/ProtocolCost"
+          type: array
+        output_tokens:
+          format: int64
+          type: integer
+      type: object
+    ProtocolRunWork:
+      properties:
+        branch:
+          type: string
+        commits:
+          format: int64
+          type: integer
+        conversation:
+          type: string
+        dir:
+          type: string
+        model:
+          type: string
+        notes:
+          items:
+            type: string
+          type: array
+        replaced:
+          type: string
+        uncommitted:
+          format: int64
+          type: integer
+        uncommitted_files:
+          items:
+            type: string
+          type: array
+      type: object
+    ProtocolSnapshot:
+      properties:
+        assignees:
+          items:
+            type: string
+          type: array
+        blocked_by:
+          items:
+            type: string
+          type: array
+        board_id:
+          type: string
+        column_id:
+          type: string
+        due:
+          type: string
+        external:
+          $ref: "#/components/schemas/ProtocolExternal"
+        incarnation:
+          type: string
+        label_revs:
+          items:
+            format: int64
+            type: integer
+          type: array
+        labels:
+          items:
+            type: string
+          type: array
+        open_pulls:
+          format: int64
+          type: integer
+        rev:
+          format: int64
+          type: integer
+        title:
+          type: string
+      required:
+        - incarnation
+        - rev
+        - board_id
+        - column_id
+        - title
+      type: object
+    ProtocolStoppedLaunch:
+      properties:
+        effect_id:
+          type: string
+        started_by:
+          type: string
+      required:
+        - effect_id
+      type: object
+    ProtocolStory:
+      properties:
+        attachments:
+          items:
+            $ref: "#/components/schemas/ProtocolAttachment"
+          type: array
+        edited_at:
+          format: date-time
+          type: string
+        entries:
+          items:
+            $ref: "#/components/schemas/ProtocolStoryEntry"
+          type: array
+        omitted:
+          format: int64
+          type: integer
+        pull_requests:
+          items:
+            type: string
+          type: array
+        started_by:
+          type: string
+        stopped:
+          items:
+            $ref: "#/components/schemas/ProtocolStoppedLaunch"
+          type: array
+      type: object
+    ProtocolStoryEntry:
+      properties:
+        at:
+          format: date-time
+          type: string
+        attachments:
+          items:
+            $ref: "#/components/schemas/ProtocolAttachment"
+          type: array
+        bot:
+          type: string
+        by:
+          type: string
+        id:
+          type: string
+        kind:
+          type: string
+        question:
+          type: string
+        received_at:
+          format: date-time
+          type: string
+        text:
+          type: string
+        url:
+          type: string
+      required:
+        - kind
+        - at
+        - text
+      type: object
+    ProtocolThreadComment:
+      properties:
+        at:
+          format: date-time
+          type: string
+        bot:
+          type: boolean
+        by:
+          type: string
+        id:
+          type: string
+        review:
+          type: string
+        text:
+          type: string
+        url:
+          type: string
+      required:
+        - id
+        - by
+        - at
+        - text
+      type: object
+    ProtocolWebhook:
+      properties:
+        omitted:
+          description: why the event lacks the webhook's payload
+          enum:
+            - too_large
+            - invalid
+            - secret
+            - outdated
+          type: string
+      type: object
     PullStatus:
       additionalProperties: false
       properties:
@@ -5198,6 +6265,84 @@ components:
         - by
         - at
         - text
+      type: object
+    Report:
+      properties:
+        after:
+          format: int64
+          type: integer
+        card_rev:
+          format: int64
+          type: integer
+        confirm:
+          type: boolean
+        earlier:
+          type: string
+        keep_comments:
+          type: boolean
+        keep_question:
+          type: boolean
+        run_id:
+          type: string
+        shut_down:
+          type: boolean
+        state:
+          enum:
+            - running
+            - needs_input
+            - succeeded
+            - failed
+            - stopped
+            - deferred
+          type: string
+        text:
+          type: string
+        unattended:
+          type: boolean
+        until:
+          format: date-time
+          type: string
+        url:
+          type: string
+        usage:
+          $ref: "#/components/schemas/ProtocolRunUsage"
+        wait:
+          format: int64
+          type: integer
+        work:
+          $ref: "#/components/schemas/ProtocolRunWork"
+      type: object
+    ReportDeferral:
+      properties:
+        text:
+          type: string
+        until:
+          format: date-time
+          type: string
+      required:
+        - until
+      type: object
+    ReportResponse:
+      properties:
+        deferred:
+          $ref: "#/components/schemas/ReportDeferral"
+          description: set if an earlier report has deferred the run, so that each of its processes learns of that
+        edit:
+          $ref: "#/components/schemas/ProtocolRunText"
+          description: the card's text, if a trusted person has changed it since the report's card_rev
+        question:
+          description: the run's open question
+          type: string
+        replies:
+          description: the replies after the report's cursor
+          items:
+            $ref: "#/components/schemas/ProtocolReply"
+          type: array
+        stop:
+          description: "the bot should end the run: a person wants that, or nobody waits for it any more"
+          type: boolean
+      required:
+        - stop
       type: object
     ResolveBody:
       additionalProperties: false
@@ -5336,6 +6481,9 @@ components:
     RunBody:
       additionalProperties: false
       properties:
+        all:
+          description: apply the trigger to all cards that meet its conditions now. It approves no text, and holds and max_per_card apply. A schedule with a board needs neither card nor all
+          type: boolean
         card:
           description: an issue (octo/hello#12, its URL, or a key such as ENG-1), a board and the card's number (work-7), or a card's id
           maxLength: 255
@@ -5370,8 +6518,12 @@ components:
     RunStarted:
       additionalProperties: false
       properties:
+        cards:
+          description: "after a run for all cards: how many match. Their launches are created in the background"
+          format: int64
+          type: integer
         effect:
-          description: the id of the launch, which is created within a second
+          description: the id of the launch, which is created within a second. After a run for all cards it is empty, except for a digest
           type: string
       required:
         - effect
@@ -5475,6 +6627,34 @@ components:
         - commits
         - uncommitted
       type: object
+    Sample:
+      additionalProperties: false
+      properties:
+        card:
+          description: absent if the event has no card
+          type: string
+        results:
+          items:
+            $ref: "#/components/schemas/SampleResult"
+          type: array
+      required:
+        - results
+      type: object
+    SampleResult:
+      additionalProperties: false
+      properties:
+        error:
+          type: string
+        field:
+          description: such as when, args.text or do.assign
+          type: string
+        text:
+          description: the beginning of the result. A list's entries are joined with commas
+          type: string
+      required:
+        - field
+        - text
+      type: object
     SecretBody:
       additionalProperties: false
       properties:
@@ -5525,6 +6705,9 @@ components:
           additionalProperties:
             type: string
           type: object
+        method:
+          description: absent for POST
+          type: string
         url:
           description: the bot's url; absent if the bot fetches its launches
           type: string
@@ -5589,6 +6772,8 @@ components:
         board_id:
           type: string
         column_id:
+          type: string
+        due:
           type: string
         external:
           $ref: "#/components/schemas/External"
@@ -5717,6 +6902,9 @@ components:
           description: the hook whose effect writes to GitHub
           type: string
         id:
+          type: string
+        idle:
+          description: the trigger's idle, if activity on the card postpones the launch
           type: string
         key:
           description: the idempotency key; every call that takes the id accepts it too
@@ -5869,6 +7057,9 @@ components:
           maxItems: 1000
           readOnly: true
           type: array
+        digest:
+          description: "with a schedule and a board: send one launch that lists the matching cards, instead of one for each card"
+          type: boolean
         disabled:
           description: a trigger fires only for events that happen while it is enabled
           type: boolean
@@ -5908,11 +7099,15 @@ components:
           pattern: ^[a-z0-9][a-z0-9-]{0,62}$
           readOnly: true
           type: string
+        idle:
+          description: "like for, but a change or comment by a person or a run postpones it. With a schedule: only cards without activity for this long"
+          maxLength: 63
+          type: string
         if:
           $ref: "#/components/schemas/Conditions"
           description: conditions on the card's state
         max_per_card:
-          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit
+          description: the maximum number of launches for one card within 24 hours; further ones are held for approval. 0 means no limit, which is the default for an action or a Slack bot
           format: int64
           maximum: 1000
           minimum: 0
@@ -6112,10 +7307,18 @@ components:
           type: integer
         last:
           $ref: "#/components/schemas/FiredBrief"
+        later:
+          description: effects that wait for a time or a blocker
+          format: int64
+          type: integer
         name:
           type: string
         unclear:
           description: effects that are in the state reconcile, also older ones
+          format: int64
+          type: integer
+        unsent:
+          description: how many of those in days ended without a launch or an action
           format: int64
           type: integer
         waiting:
@@ -6138,6 +7341,14 @@ components:
           description: only events after this number can fire it
           format: int64
           type: integer
+        changed_at:
+          format: date-time
+          maxLength: 1000
+          type: string
+        changed_by:
+          description: who last created, edited, enabled or disabled it
+          maxLength: 1000
+          type: string
         dangling:
           description: fields that refer to something deleted
           items:
@@ -6441,6 +7652,9 @@ components:
           type: string
         id:
           type: string
+        idle:
+          description: the trigger's idle, if activity on the card postpones the launch
+          type: string
         key:
           description: the idempotency key; every call that takes the id accepts it too
           type: string
@@ -6538,7 +7752,7 @@ components:
             type: string
           type: array
         also:
-          description: the other kinds of changes that the action made
+          description: the other kinds of changes that the edit or the action made
           items:
             $ref: "#/components/schemas/TimelineChange"
           type: array
@@ -6547,6 +7761,12 @@ components:
           type: string
         comment:
           $ref: "#/components/schemas/TimelineComment"
+        due:
+          description: the new due date, or none if the change removed it
+          type: string
+        due_only:
+          description: "with due: the title and the body have not changed"
+          type: boolean
         effects:
           items:
             $ref: "#/components/schemas/TimelineEffect"
@@ -6625,6 +7845,11 @@ components:
           type: boolean
         name:
           type: string
+        other_tenants:
+          description: the further tenants of a session by single sign-on
+          items:
+            $ref: "#/components/schemas/Grant"
+          type: array
         revoked_at:
           format: date-time
           type: string
@@ -6975,6 +8200,115 @@ info:
   version: "1"
 openapi: 3.1.0
 paths:
+  /r/{tenant}/{event}/{subscription}/{generation}/{mac}:
+    post:
+      description: Use the launch's report_url unchanged, including its query. It is the credential, so no token is needed.
+      operationId: report-run
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            type: string
+        - in: path
+          name: event
+          required: true
+          schema:
+            type: string
+        - in: path
+          name: subscription
+          required: true
+          schema:
+            type: string
+        - in: path
+          name: generation
+          required: true
+          schema:
+            type: string
+        - in: path
+          name: mac
+          required: true
+          schema:
+            type: string
+        - in: query
+          name: claim
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/Report"
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ReportResponse"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      security:
+        - {}
+      summary: Report a run's progress, question or result.
+      tags:
+        - bot-protocol
+    put:
+      description: Use the launch's report_url unchanged, including its query. It is the credential, so no token is needed.
+      operationId: replace-run-output
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            type: string
+        - in: path
+          name: event
+          required: true
+          schema:
+            type: string
+        - in: path
+          name: subscription
+          required: true
+          schema:
+            type: string
+        - in: path
+          name: generation
+          required: true
+          schema:
+            type: string
+        - in: path
+          name: mac
+          required: true
+          schema:
+            type: string
+        - in: query
+          name: claim
+          schema:
+            type: string
+      requestBody:
+        content:
+          text/plain:
+            schema:
+              type: string
+      responses:
+        "204":
+          description: No Content
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      security:
+        - {}
+      summary: Replace a run's output, with at most 1 MiB.
+      tags:
+        - bot-protocol
   /v1/apply:
     post:
       operationId: apply-fleet
@@ -7033,6 +8367,45 @@ paths:
             maximum: 100
             minimum: 1
             type: integer
+        - description: only calls with this token_name, ignoring case
+          explode: false
+          in: query
+          name: person
+          schema:
+            description: only calls with this token_name, ignoring case
+            maxLength: 255
+            type: string
+        - description: "only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
+          explode: false
+          in: query
+          name: object
+          schema:
+            description: "only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
+            maxLength: 400
+            type: string
+        - description: "only calls from this time on: an age such as 7d, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"
+          explode: false
+          in: query
+          name: since
+          schema:
+            description: "only calls from this time on: an age such as 7d, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"
+            maxLength: 63
+            type: string
+        - description: only calls up to this time, written like since. A date includes its day
+          explode: false
+          in: query
+          name: until
+          schema:
+            description: only calls up to this time, written like since. A date includes its day
+            maxLength: 63
+            type: string
+        - description: list each call of a bulk decision. By default, only each person's latest call is listed
+          explode: false
+          in: query
+          name: steps
+          schema:
+            description: list each call of a bulk decision. By default, only each person's latest call is listed
+            type: boolean
       responses:
         "200":
           content:
@@ -7046,7 +8419,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: "List the audit log of the installation, newest first: tokens, pauses of all tenants, and tenants that were created, renamed or deleted. For admins."
+      summary: "List the audit log of the installation, newest first: tokens, pauses of all tenants, and tenants that were created, renamed or deleted. With a filter, even an empty page may have a next one. For admins."
       tags:
         - audit
       x-roles:
@@ -7229,6 +8602,82 @@ paths:
       summary: "List the pauses of launches: of all tenants, individual tenants and bots. For admins."
       tags:
         - pauses
+      x-roles:
+        - admin
+  /v1/people:
+    get:
+      operationId: list-people
+      parameters:
+        - description: only the tokens that give access to this tenant, including an admin's
+          explode: false
+          in: query
+          name: tenant
+          schema:
+            description: only the tokens that give access to this tenant, including an admin's
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: the field next of the previous page
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: the field next of the previous page
+            maxLength: 600
+            pattern: ^[A-Za-z0-9_-]*$
+            type: string
+        - explode: false
+          in: query
+          name: limit
+          schema:
+            default: 50
+            format: int64
+            maximum: 100
+            minimum: 1
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/PagePerson"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: List who has access, by name, each with their active tokens, sessions and invitations. For admins.
+      tags:
+        - people
+      x-roles:
+        - admin
+  /v1/people/revoke:
+    post:
+      operationId: revoke-person
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/PersonBody"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Person"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Revoke all tokens, sessions and invitations of a name, and return them. For admins.
+      tags:
+        - people
       x-roles:
         - admin
   /v1/replicas:
@@ -7570,6 +9019,45 @@ paths:
             maximum: 100
             minimum: 1
             type: integer
+        - description: only calls with this token_name, ignoring case
+          explode: false
+          in: query
+          name: person
+          schema:
+            description: only calls with this token_name, ignoring case
+            maxLength: 255
+            type: string
+        - description: "only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
+          explode: false
+          in: query
+          name: object
+          schema:
+            description: "only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"
+            maxLength: 400
+            type: string
+        - description: "only calls from this time on: an age such as 7d, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"
+          explode: false
+          in: query
+          name: since
+          schema:
+            description: "only calls from this time on: an age such as 7d, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"
+            maxLength: 63
+            type: string
+        - description: only calls up to this time, written like since. A date includes its day
+          explode: false
+          in: query
+          name: until
+          schema:
+            description: only calls up to this time, written like since. A date includes its day
+            maxLength: 63
+            type: string
+        - description: list each call of a bulk decision. By default, only each person's latest call is listed
+          explode: false
+          in: query
+          name: steps
+          schema:
+            description: list each call of a bulk decision. By default, only each person's latest call is listed
+            type: boolean
       responses:
         "200":
           content:
@@ -7583,7 +9071,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: List the tenant's audit log, newest first. For admins.
+      summary: List the tenant's audit log, newest first. With a filter, even an empty page may have a next one. For admins.
       tags:
         - audit
       x-roles:
@@ -8913,7 +10401,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Change a card's title, body, blockers or links.
+      summary: Change a card's title, body, due date, blockers or links.
       tags:
         - cards
       x-roles:
@@ -9350,7 +10838,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Explain why the card did or did not fire a trigger, or each of the tenant's, up to 100 on a page.
+      summary: Explain why the card did or did not fire a trigger, or each of the tenant's, up to 100 on a page, nearest first.
       tags:
         - cards
       x-roles:
@@ -12089,6 +13577,13 @@ paths:
             description: "check all events within this period, such as 7d, and return one result for each card: the newest event that fires, or else the nearest miss"
             maxLength: 20
             type: string
+        - description: also evaluate the trigger's expressions for one card
+          explode: false
+          in: query
+          name: sample
+          schema:
+            description: also evaluate the trigger's expressions for one card
+            type: boolean
       requestBody:
         content:
           application/json:
@@ -12255,6 +13750,44 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/tenants/{tenant}/subscriptions/{name}/cards:
+    get:
+      operationId: get-subscription-cards
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Matching"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Count the cards that a run for all cards would fire the trigger for, and list the first 50.
+      tags:
+        - subscriptions
+      x-roles:
+        - admin
+        - editor
+        - viewer
   /v1/tenants/{tenant}/subscriptions/{name}/disable:
     post:
       operationId: disable-subscription
@@ -12364,6 +13897,13 @@ paths:
             description: "check all events within this period, such as 7d, and return one result for each card: the newest event that fires, or else the nearest miss"
             maxLength: 20
             type: string
+        - description: also evaluate the trigger's expressions for one card
+          explode: false
+          in: query
+          name: sample
+          schema:
+            description: also evaluate the trigger's expressions for one card
+            type: boolean
       requestBody:
         content:
           application/json:
@@ -12626,7 +14166,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Launch the trigger's bot now, regardless of its conditions, even if it is paused or disabled.
+      summary: Launch the trigger's bot now, regardless of its conditions, even if it is paused or disabled. Or apply the trigger to all matching cards.
       tags:
         - subscriptions
       x-roles:
@@ -12802,6 +14342,7 @@ tags:
   - name: me
   - name: overview
   - name: pauses
+  - name: people
   - name: practice
   - name: projections
   - name: replicas
@@ -12810,3 +14351,43 @@ tags:
   - name: subscriptions
   - name: tenants
   - name: tokens
+  - name: bot-protocol
+webhooks:
+  launch:
+    post:
+      description: Verify it with a Standard Webhooks library, and deduplicate by webhook-id. docs/reference/bot-protocol.md describes the fields.
+      operationId: launch
+      parameters:
+        - in: header
+          name: webhook-id
+          required: true
+          schema:
+            type: string
+        - in: header
+          name: webhook-timestamp
+          required: true
+          schema:
+            type: string
+        - in: header
+          name: webhook-signature
+          required: true
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/LaunchBody"
+        required: true
+      responses:
+        2XX:
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Report"
+          description: The bot accepts the launch. The body is optional.
+      security:
+        - {}
+      summary: The request that launches an HTTP bot, unless the bot has its own method or body.
+      tags:
+        - bot-protocol

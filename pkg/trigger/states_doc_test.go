@@ -206,6 +206,7 @@ func decisions(t *testing.T) (list []transition) {
 
 // updates has the steps that keep a row's state, by constructor. statesDoc does not show them.
 var updates = map[string]trigger.Step{
+	"AddressStep":            trigger.AddressStep(trigger.URLValues{}, "{}"),
 	"AnnounceAtStep":         trigger.AnnounceAtStep(at),
 	"AnnouncedStep":          trigger.AnnouncedStep(1, at),
 	"BotLaneStep":            trigger.BotLaneStep("bot"),
@@ -218,6 +219,7 @@ var updates = map[string]trigger.Step{
 	"EnableThenStep":         trigger.EnableThenStep(),
 	"ExtendRunStep":          trigger.ExtendRunStep(at),
 	"FreeSlotStep":           trigger.FreeSlotStep(at),
+	"HookLaneStep":           trigger.HookLaneStep("hook"),
 	"MadeGoodStep":           trigger.MadeGoodStep("later"),
 	"PlanStep":               trigger.PlanStep(&trigger.LaunchPlan{}),
 	"PostedStep":             trigger.PostedStep(trigger.Posted{Head: "abc"}),
