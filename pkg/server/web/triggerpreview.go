@@ -84,6 +84,10 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	}
 	w.Warnings = warningWords(dry.Warnings)
 	w.Sample = dry.Sample
+	if s.Alerts() {
+		w.Hint = "It fires once for each problem, such as a failing bot. Your first such trigger also announces the problems that are open now."
+		return w, nil
+	}
 	if dry.Matching != nil {
 		w.listMatching(c, dry.Matching)
 	}

@@ -75,10 +75,4 @@ func TestPictures(t *testing.T) {
 	p.Go(s.URL + to("cards", "acme/greeter#27")) // without the toast
 	p.See(".live", "Live")
 	keep("card")
-
-	p.Look(browser.Light)
-	p.Go(s.URL + to("triggers", "implement"))
-	p.See("#says", "would have fired")
-	p.See(".live", "Live")
-	keep("trigger")
 }

@@ -146,7 +146,9 @@ func TestRightToLeftTextIsInOrder(t *testing.T) {
 	p := s.open(t, "/w/home/cards/support-1")
 	p.See(".log", "commented")
 	for _, path := range []string{"cards/support-1", "cards/support-1/move", "triggers", "triggers/greet", "triggers/greet/run-all", "attention", "runs", "runs/1,tell", "bots/chat"} {
-		p.Go(s.URL + "/w/home/" + path)
-		p.Eval(checkDirection)
+		t.Run(path, func(t *testing.T) {
+			t.Parallel()
+			s.open(t, "/w/home/"+path).Eval(checkDirection)
+		})
 	}
 }
