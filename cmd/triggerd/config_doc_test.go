@@ -22,6 +22,9 @@ const configurationDoc = "../../docs/reference/configuration.md"
 // sharedBy is the number of command groups that must have a flag for it to be listed as shared.
 const sharedBy = 4
 
+// ownTableFrom is the number of flags from which a set of commands gets its own table.
+const ownTableFrom = 5
+
 // docFlag is a flag's row in the reference. Flags that compare equal are listed once.
 type docFlag struct{ name, short, variables, value, help string }
 
@@ -186,9 +189,33 @@ func (r *flagReference) group(group *kong.Node) {
 		r.table(own)
 		return
 	}
-	r.WriteString("\n| Commands | Flag | Description |\n|---|---|---|\n")
-	for _, f := range own {
-		fmt.Fprintf(r, "| %s %s\n", strings.Join(users[f], ", "), f.row())
+	r.flagsByCommands(own, users)
+}
+
+// flagsByCommands writes a table for each set of commands that has many flags, and one table for the other flags.
+func (r *flagReference) flagsByCommands(flags []docFlag, users map[docFlag][]string) {
+	var sets []string
+	flagsOf := make(map[string][]docFlag)
+	for _, f := range flags {
+		set := strings.Join(users[f], ", ")
+		if flagsOf[set] == nil {
+			sets = append(sets, set)
+		}
+		flagsOf[set] = append(flagsOf[set], f)
+	}
+	var others []string
+	for _, set := range sets {
+		if len(flagsOf[set]) >= ownTableFrom {
+			fmt.Fprintf(r, "\nFlags of `%s`:\n", strings.ReplaceAll(set, ", ", "`, `"))
+			r.table(flagsOf[set])
+			continue
+		}
+		for _, f := range flagsOf[set] {
+			others = append(others, "| "+set+" "+f.row()+"\n")
+		}
+	}
+	if len(others) > 0 {
+		r.WriteString("\n| Commands | Flag | Description |\n|---|---|---|\n" + strings.Join(others, ""))
 	}
 }
 

@@ -149,7 +149,7 @@ func TestDocsHaveEachCommandAndFlag(t *testing.T) {
 	require.NoError(t, err)
 	var missing []string
 	for _, leaf := range parser.Model.Leaves(true) {
-		wanted := []string{"| `triggerd " + commandNames(leaf)}
+		wanted := []string{"- `triggerd " + commandNames(leaf)}
 		for _, flag := range leaf.Flags {
 			if flag.Hidden && strings.HasPrefix(flag.Help, "Deprecated") {
 				require.Contains(t, manual.Read(t, "docs/reference/deprecated.md").Text, "`--"+flag.Name+"`")
