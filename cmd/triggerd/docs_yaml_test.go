@@ -25,7 +25,7 @@ import (
 const readersTenant = `tenants:
   - id: home
     boards:
-      - {name: work, columns: [{id: todo}, {id: ready}, {id: done}]}
+      - {name: work, columns: [{id: todo}, {id: ready}, {id: doing}, {id: done}]}
       - {name: hello, columns: [{id: backlog}, {id: ready}, {id: in-progress}, {id: review}, {id: done, terminal: true}]}
     bots: [{name: agent, kind: pull}]
 `
@@ -62,7 +62,7 @@ type exampleStore struct {
 }
 
 // applyExample applies a triggers.yaml, and returns the triggers that it stored. It must cause no error, and no warning
-// but the one that every trigger gets that reads a payload.
+// but those that the manual announces: for reading a payload, and for the local card of the nightly chore.
 func applyExample(t *testing.T, store exampleStore, text string) (triggers []*trigger.Subscription) {
 	t.Helper()
 	file, err := apply.Parse("triggers.yaml", []byte(text))
@@ -79,10 +79,14 @@ func applyExample(t *testing.T, store exampleStore, text string) (triggers []*tr
 		if ok {
 			triggers = append(triggers, stored)
 		}
-		if ok && stored.PayloadField() != "" {
+		switch {
+		case ok && stored.PayloadField() != "":
 			require.Len(t, change.Warnings, 1, text)
 			require.Contains(t, fmt.Sprint(change.Warnings[0]), "An event that polling found", text)
-		} else {
+		case ok && stored.Name() == "nightly":
+			require.Len(t, change.Warnings, 1, text)
+			require.Contains(t, fmt.Sprint(change.Warnings[0]), "the card stays local", text)
+		default:
 			require.Empty(t, change.Warnings, text)
 		}
 	}
@@ -109,6 +113,12 @@ func TestDocsYAML(t *testing.T) {
 			applyExample(t, store, readersConnection)
 			if page.Path == "docs/trackers.md" || page.Path == "docs/reference/payloads.md" {
 				applyExample(t, store, readersPayloads)
+			}
+			if page.Path == "docs/automations.md" { // it asks for its board and its connection first
+				connection := slices.IndexFunc(blocks, func(block manual.Block) bool { return strings.HasPrefix(block.Text, "connections:") })
+				require.Positive(t, connection)
+				applyExample(t, store, blocks[0].Text)
+				applyExample(t, store, blocks[connection].Text)
 			}
 			var triggers []*trigger.Subscription
 			for _, block := range blocks {
