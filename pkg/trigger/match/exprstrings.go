@@ -48,7 +48,7 @@ func stringOptions() []cel.EnvOption {
 	return []cel.EnvOption{
 		// Version 5 adds only the library's own costs, which would override textCost.
 		ext.Strings(ext.StringsVersion(4), ext.StringsMaxPrecision(precisionMax)),
-		guardQuadratic,
+		guardQuadratic, guardPatterns,
 		cel.ASTValidators(cel.ValidateRegexLiterals()), cel.RegexProgramSizeLimit(patternSizeMax),
 	}
 }

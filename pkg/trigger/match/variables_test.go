@@ -56,6 +56,7 @@ func TestFieldsAndFunctionsWorkEverywhere(t *testing.T) {
 		`card.assignees.map(a, "@" + a).join(" ") + card.labels.join()`:          "@bo @cysig/nodebug",
 		`"%s has %d".format([card.author, size(card.labels)])`:                   "Ana has 2",
 		`strings.quote(card.title)`:                                              `"Fix: café"`,
+		`matches(card.title, "^" + card.title.substring(0, 2))`:                  "true",
 		`card.labels.exists(l, l.matches("^sig/\\w+$"))`:                         "true",
 	} {
 		text := "${" + source + "}"
@@ -138,7 +139,9 @@ func TestTextFunctionsAreBounded(t *testing.T) {
 		`card.body.indexOf(card.body.substring(8000) + "b")`:                    "indexOf is too expensive",
 		`card.body.split("").exists(c, card.body.contains("b"))`:                "cost limit exceeded",
 		`card.body.split("").exists(c, card.body.matches("b.{400}"))`:           "cost limit exceeded",
-		`card.title.matches(card.body)`:                                         "exceeds limit",
+		`card.title.matches(card.body)`:                                         "regular expression is too large",
+		`matches(card.title, "(" + card.title + "){1000}")`:                     "regular expression is too large",
+		`card.title.matches(card.body.substring(0, 600))`:                       "exceeds limit",
 		`card.body.matches("(" + card.title)`:                                   "error parsing regexp",
 		`timestamp(card.title)`:                                                 "args.x",
 		`date(event.at, "%F", card.title)`:                                      "must be the name of a time zone",
@@ -160,6 +163,7 @@ func TestMistakesInFunctionsAreRejected(t *testing.T) {
 		`event.at + duration("2d") > event.at`: "48h for two days",
 		`event.at > timestamp("tomorrow")`:     "must be a time such as",
 		`card.title.matches("(a{100}){10}")`:   "exceeds limit",
+		`card.title.matches("(abcde){1000}")`:  "column 20: the regular expression is too large",
 		`event.before.body == ""`:              "undefined field 'body'",
 	} {
 		require.ErrorContains(t, match.Validate(onEdit(when)), want, when)
