@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/placeholder"
@@ -17,7 +18,7 @@ const hiddenRest = "/***"
 const pathShownBytes = 16
 
 // ShowURL returns a bot's URL without what may be secret in it. A URL with a token is never shown
-// whole. Without ${secret} or an expression in it, neither is one with a query or a long path.
+// whole. Without ${secret} in it, neither is one with a query or a long path, except as isPlainTemplate allows.
 func ShowURL(url string) string {
 	scheme, rest, _ := strings.Cut(url, "://")
 	at := strings.IndexAny(rest, "/?")
@@ -26,10 +27,30 @@ func ShowURL(url string) string {
 	}
 	short := len(rest)-at <= pathShownBytes && !strings.Contains(rest, "?")
 	hasToken := len(redact.InURL(placeholder.StripURL(url))) > 0 || redact.HasKnownToken(strings.Join(placeholder.InURL(url), " "))
-	if (short || strings.Contains(url, "${")) && !hasToken {
+	if (short || strings.Contains(url, redact.Placeholder) || isPlainTemplate(url)) && !hasToken {
 		return url
 	}
 	return scheme + "://" + rest[:at] + hiddenRest
+}
+
+// isPlainTemplate reports whether a URL has expressions, and no long fixed part: a whole path, a segment or a value.
+// Adding ?title=${card.title} to a private address must not reveal it.
+func isPlainTemplate(url string) bool {
+	if len(placeholder.InURL(url)) == 0 {
+		return false
+	}
+	const mark = "\x00"
+	template, _ := placeholder.ParseURL(url) // InURL has parsed it
+	_, rest, _ := strings.Cut(template.With(mark), "://")
+	path, query, _ := strings.Cut(rest[strings.IndexAny(rest, "/?"):], "?")
+	parts := []string{path}
+	if strings.Contains(path, mark) {
+		parts = strings.Split(path, "/")
+	}
+	for pair := range strings.SplitSeq(query, "&") {
+		parts = append(parts, pair[strings.Index(pair, "=")+1:])
+	}
+	return !slices.ContainsFunc(parts, func(part string) bool { return len(part) > pathShownBytes })
 }
 
 // ShowBot returns a bot's spec without what may be secret in its URLs.
