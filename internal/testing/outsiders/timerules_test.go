@@ -140,3 +140,27 @@ func TestW15_ActivityOnEveryTracker(t *testing.T) {
 	}
 	all.Wait()
 }
+
+// An outsider's reply moves a member's card. Neither a second reply nor saving the trigger later makes that the member's doing.
+func TestW15_ATimerKeepsTheOutsiderWhoMetItsConditions(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	const idle = `"on":{"board":"work","to":"ready"},"idle":"1s"`
+	w := newWorld(t, newGitea)
+	w.trigger("reply", `"on":{"board":"work","kinds":["card.commented"]},"outsiders":"allow","do":{"move":"ready"}`)
+	w.Open(mona, "todo")
+	w.Comment(eve, "Ready now")
+	require.Equal(t, "applied", w.result("reply"))
+	w.trigger("idle", `"bot":"agent",`+idle)
+	require.Equal(t, unapproved, w.result("idle"))
+
+	w.Comment(eve, "Please start")
+	w.trigger("later", `"bot":"agent","outsiders":"hold",`+idle)
+	w.trigger("labeled", `"bot":"agent","if":{"labels_all":["agent"]}`)
+	w.trigger("label", `"outsiders":"allow","do":{"add_labels":["agent"]},`+idle)
+	w.trigger("anywhere", `"bot":"agent","outsiders":"hold","on":{"board":"work"},"idle":"1s"`)
+	for name, want := range map[string]string{"idle": unapproved, "later": unapproved, "labeled": unapproved, "anywhere": launched} {
+		assert.Equal(t, want, w.result(name), name)
+	}
+	require.Len(t, w.rows("idle"), 2)
+}

@@ -61,6 +61,10 @@ func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.
 	if text != nil && (!row.Job().ForBot() || len(text.approvals) == 0) {
 		event.Account = rows.AccountOf(row, text.text)
 	}
+	required := func(s tracker.Setting) bool { return c.sub != nil && c.m.Requires(&row.Event, s) }
+	if setter, found := rows.OutsiderBehindTimer(row, c.card, required); found {
+		event.Account = setter
+	}
 	if text != nil && !event.Account.IsZero() && authorChoosesColumn(text.text) {
 		event.Account.ChoosesColumn = true
 	}

@@ -160,6 +160,21 @@ func AccountOf(row *trigger.Effect, card *tracker.Card) tracker.Account {
 	return row.Event.Account
 }
 
+// OutsiderBehindTimer returns the presumed outsider who set the latest of the card's required settings, if the row's
+// timer found the card in place or was restarted. Otherwise a comment would get that outsider past the hold of an
+// idle timer (W15, outsiders).
+func OutsiderBehindTimer(row *trigger.Effect, card *tracker.Card, required func(tracker.Setting) bool) (tracker.Account, bool) {
+	if card == nil || row.Event.Kind != trigger.KindTimerStarted || row.Approval() != nil {
+		return tracker.Account{}, false
+	}
+	for _, s := range slices.Backward(card.Setters) {
+		if required(s.Setting) {
+			return s.Account, s.Account.Presumed == tracker.Outsider
+		}
+	}
+	return tracker.Account{}, false
+}
+
 // EditedSinceDecision reports whether a possible outsider has edited the card after the row's event, or
 // after a person approved the row. An event that asks for an approval is no decision: its
 // notification must not be held in turn.
@@ -196,6 +211,13 @@ func InheritOccurrence(e *tracker.BoardEvent, row *trigger.Effect) {
 // InheritAuthor attributes a change that a row's action or run makes to the author of the row's card,
 // unless a decision covers the card's text (W15, outsiders). It follows InheritAccount. card may be nil.
 func InheritAuthor(e *tracker.BoardEvent, row *trigger.Effect, card *tracker.Card) {
+	// The trigger's conditions are unknown here, so any setting by an outsider counts.
+	byOutsider := func(setting tracker.Setting) bool {
+		return card.SetterOf(func(s tracker.Setting) bool { return s == setting }).Presumed == tracker.Outsider
+	}
+	if setter, found := OutsiderBehindTimer(row, card, byOutsider); found && card.TextAuthor().Presumed != tracker.Outsider {
+		e.Account = setter
+	}
 	if card == nil || card.TextAuthor().IsZero() || e.Account.Presumed == tracker.Outsider {
 		return
 	}
