@@ -25,6 +25,8 @@ var checks = []check{
 	{run: (*candidate).checkTrigger},
 	// This version supports all features of the event.
 	{run: (*candidate).checkFeatures},
+	// A manual run of a schedule over cards has its cards.
+	{run: (*candidate).checkManualRun},
 	// The bot exists.
 	{run: (*candidate).checkBot},
 	// The card has not left, if on_leave cancels the launch for that.
@@ -201,7 +203,7 @@ func (c *candidate) checkConditions(context.Context) (*Obstacle, error) {
 		return nil, nil
 	}
 	matches, err := c.m.Match(&row.Event)
-	old := row.Timer != "" || c.v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter
+	old := row.Timer != "" || c.v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter || c.eventLacksDue()
 	if err == nil && matches && c.card != nil && !byPerson(row) && row.Retries == 0 && old {
 		matches, _, err = c.m.StillHolds(row, c.card)
 	}
