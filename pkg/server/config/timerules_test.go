@@ -32,6 +32,8 @@ func TestRulesAboutTimeAreCheckedOnSaving(t *testing.T) {
 		{board + `"idle":"2 weeks"`, `^requires \[.*idle`},
 		{board + `"idle":"soon"`, `^idle: `},
 		{board + `"idle":"1d","for":"1d"`, `^idle: can't be combined with for`},
+		{board + `"idle":"1d","order":"trigger"`, `^order: .* with idle`},
+		{board + `"idle":"1d","order":"card"`, `^requires `},
 		{board + `"idle":"1d","digest":true`, `^digest: requires on.schedule`},
 		{`"bot":"web","on":{"board":"work","command":"fix"},"idle":"1d"`, `^idle: can be combined only`},
 		{`"bot":"web","on":{"schedule":"@daily"},"idle":"1d"`, `^idle: .* without on.board`},

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
@@ -67,6 +68,15 @@ func (t *Tail) findTimers(ctx context.Context, s *trigger.Subscription, cards ma
 	return nil
 }
 
+// withIdleCard returns a copy of a row's event. That of an idle timer shows the card as it is now, because it may
+// precede months of work on the card. card may be nil.
+func withIdleCard(event trigger.Event, row *trigger.Effect, card *tracker.Card) *trigger.Event {
+	if row.Idle != "" && card != nil {
+		event.After = card.Snapshot()
+	}
+	return &event
+}
+
 // yetToBegin reports whether nothing has been done for the row yet, and no person has decided that it launches.
 func yetToBegin(row *trigger.Effect) bool {
 	begun := !row.Unsent() || row.ConsumeMarked || row.Generation > 0
@@ -85,7 +95,7 @@ func (c *candidate) checkIdle(ctx context.Context) (*Obstacle, error) {
 		return nil, rows.Lookup(err)
 	case !c.m.WithBoards(boards).MayHold(c.card):
 		return endAs(trigger.OutcomeNoLongerMatches), nil
-	case trigger.IdleAt(c.card, c.row.Idle).After(c.v.Board.Clock.Now()):
+	case trigger.IdleAt(c.card, c.row.Idle).After(c.row.DueAt):
 		return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil
 	}
 	return nil, nil

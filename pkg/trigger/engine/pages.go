@@ -15,7 +15,7 @@ func (v *Evaluator) pagesURL() string {
 
 // eventFor returns a copy of the row's event for the subscription's expressions. card may be nil.
 func (v *Evaluator) eventFor(row *trigger.Effect, s *trigger.Subscription, card *tracker.Card) *trigger.Event {
-	event := *row.EventFor(s, card)
+	event := withIdleCard(*row.EventFor(s, card), row, card)
 	event.PagesURL = v.pagesURL()
-	return &event
+	return event
 }

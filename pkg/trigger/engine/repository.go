@@ -39,7 +39,7 @@ func (c *candidate) repository() string {
 	}
 	var body trigger.LaunchBody
 	if json.Unmarshal([]byte(stored), &body) != nil {
-		return c.m.Repository(&c.row.Event, c.card)
+		return c.m.Repository(withIdleCard(c.row.Event, c.row, c.card), c.card)
 	}
 	var issue *tracker.External
 	if body.Card != nil {

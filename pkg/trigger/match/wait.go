@@ -22,6 +22,9 @@ func (f *faults) checkWaits(s *trigger.Subscription) {
 	if s.WaitForBlockers && s.On.Schedule != "" {
 		f.add("wait_for_blockers", "can't be combined with on.schedule")
 	}
+	if s.IdleTimed() && s.Order == trigger.OrderTrigger {
+		f.add("order", "trigger can't be combined with idle, because one active card would hold up all later ones: use card")
+	}
 	if s.For == "" && s.Idle == "" {
 		return
 	}

@@ -205,6 +205,29 @@ func TestW17_Idle(t *testing.T) {
 			w.after(3 * waitDay)
 			w.are("a no_longer_matches", "a pending")
 		},
+		"two idle times within a pause fire once": func(t *testing.T, w *waitWorld) {
+			w.idleCard()
+			w.PauseSub(t, "s")
+			w.after(4 * waitDay)
+			w.do("a", remark())
+			w.after(4 * waitDay)
+			w.are("a paused", "a paused")
+			w.ResumeSub(t, "s")
+			w.work()
+			w.after(time.Second)
+			w.work()
+			w.are("a no_longer_matches", "a launched")
+		},
+		"its message is about the card as it became idle": func(t *testing.T, w *waitWorld) {
+			w.idleCard()
+			w.save(func(s *trigger.Subscription) {
+				s.Args = map[string]string{"text": `${card.title} in ${card.column}: ${card.assignees.join(", ")}`}
+			})
+			w.do("a", tracker.Edit{Title: new("Login"), Column: "open", Assign: []string{"ana"}})
+			w.after(3 * waitDay)
+			sent, _ := w.attempt()
+			require.Contains(t, sent.Rendered, `"text":"Login in open: ana"`)
+		},
 		"a stalled tail that repeats a comment fires nothing": func(t *testing.T, w *waitWorld) {
 			w.idleCard()
 			w.after(waitDay)
