@@ -89,7 +89,7 @@ func (m *Matcher) EventField() string {
 	return m.textReading(func(x *expression) bool { return x.details })
 }
 
-// textReading returns the first arg or text of an action that has such an expression; "" if there is none.
+// textReading returns the first arg, var or text of an action that has such an expression; "" if there is none.
 func (m *Matcher) textReading(reads func(*expression) bool) string {
 	has := func(t template) bool {
 		return slices.ContainsFunc(t, func(p templatePart) bool { return p.x != nil && reads(p.x) })
@@ -98,6 +98,12 @@ func (m *Matcher) textReading(reads func(*expression) bool) string {
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		if has(args[name]) {
 			return FieldPath("args", name)
+		}
+	}
+	vars, _ := m.vars()
+	for _, name := range slices.Sorted(maps.Keys(vars)) {
+		if has(vars[name]) {
+			return FieldPath("vars", name)
 		}
 	}
 	texts, _ := m.actions()

@@ -45,6 +45,10 @@ func (s *Selected) Busy(sub *trigger.Subscription) bool {
 // sweep continues the subscription's sweep. It appends the events of a page before it stores its progress, and
 // their ids are derived from the sweep and the card. So any replica can repeat a page (T11, sweeps).
 func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
+	// A card's event ends only a timer that precedes it in the log.
+	if done, err := w.startTimers(ctx, sub); !done {
+		return err
+	}
 	switch until, waits, err := w.sweepAwaitsPoll(ctx, sub); {
 	case err != nil:
 		return err

@@ -204,6 +204,12 @@ func TestT11_RunAll(t *testing.T) {
 			w.ranFor("first", 1)
 			w.are("a no_longer_matches", "a pending")
 		},
+		"and of a timer that was saved a moment ago": func(_ *testing.T, w *waitWorld) {
+			existing(w, forDays(3))
+			w.ranFor("first", 1)
+			w.after(0)
+			w.are("a no_longer_matches", "a pending")
+		},
 		"it rejects a trigger that needs an event": func(t *testing.T, w *waitWorld) {
 			created := trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindCreated}}
 			for want, spec := range map[string]trigger.SubscriptionSpec{
@@ -212,6 +218,7 @@ func TestT11_RunAll(t *testing.T) {
 				"on.kinds needs":     {BotID: "bot", On: trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindCommented}}},
 				"when needs":         {BotID: "bot", On: created, When: `"bug" in event.added`},
 				"args.to needs":      {BotID: "bot", On: created, Args: map[string]string{"to": "${event.to}"}},
+				"vars.to needs":      {BotID: "bot", On: created, Vars: map[string]string{"to": "${event.to}"}},
 				"do.assign[0] needs": {On: created, Do: &trigger.CardAction{Assign: []string{"${actor.name}"}}},
 				"has no board":       {BotID: "bot", On: trigger.EventFilter{Schedule: "0 0 * * *"}},
 				"is disabled":        {BotID: "bot", On: created, Disabled: true},

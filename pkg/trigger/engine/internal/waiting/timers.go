@@ -27,17 +27,8 @@ func (w *Waits) refresh(ctx context.Context, sub *trigger.Subscription) error {
 		sub.Edited(w.Store.Now())
 		return w.Store.Subscriptions().Save(ctx, sub)
 	}
-	for page := 0; sub.Timer.ID != "" && !sub.Schedule.Backfill.Done; page++ {
-		if page == backfillPages {
-			return nil
-		}
-		var err error
-		if sub.Schedule.Backfill, err = w.backfill(ctx, sub); err != nil {
-			return fmt.Errorf("start the timer for existing cards: %w", err)
-		}
-		if moved, err := moveSchedule(ctx, w.Store, sub, sub.Schedule); !moved {
-			return err
-		}
+	if done, err := w.startTimers(ctx, sub); !done {
+		return err
 	}
 	if err := Recheck(ctx, w.Store, trigger.SubscriptionKey{TenantID: sub.TenantID, SubscriptionID: sub.ID}, sub); err != nil {
 		return err
@@ -45,6 +36,23 @@ func (w *Waits) refresh(ctx context.Context, sub *trigger.Subscription) error {
 	w.WakeAnnouncer()
 	_, err := moveSchedule(ctx, w.Store, sub, trigger.ScheduleStatus{Backfill: sub.Schedule.Backfill, Sweep: sub.Schedule.Sweep})
 	return err
+}
+
+// startTimers continues the backfill of the subscription's timer, and reports whether nothing is left of it.
+func (w *Waits) startTimers(ctx context.Context, sub *trigger.Subscription) (bool, error) {
+	for page := 0; sub.Timer.ID != "" && !sub.Schedule.Backfill.Done; page++ {
+		if page == backfillPages {
+			return false, nil
+		}
+		var err error
+		if sub.Schedule.Backfill, err = w.backfill(ctx, sub); err != nil {
+			return false, fmt.Errorf("start the timer for existing cards: %w", err)
+		}
+		if moved, err := moveSchedule(ctx, w.Store, sub, sub.Schedule); !moved {
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // Recheck has the announcer check those waiting rows of a subscription that an edit may
