@@ -52,15 +52,16 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 	if a.Comment != "" {
 		add("comment", quote(a.Comment))
 	}
-	if a.Create != nil && a.Create.Issue {
-		where := ""
-		if a.Create.Repository != "" {
-			where = " in " + a.Create.Repository
+	if c := a.Create; c != nil {
+		switch {
+		case !c.Issue:
+			add("create the card", quote(c.Title))
+		case c.Repository == "":
+			add("open the issue", quote(c.Title))
+		default:
+			add("open the issue", quote(c.Title)+" in "+c.Repository)
 		}
-		add("open the issue", quote(a.Create.Title)+where)
-	} else if a.Create != nil {
-		add("create the card", quote(a.Create.Title))
-		add("assign it to", a.Create.Assignees...)
+		add("assign it to", c.Assignees...)
 	}
 	if n := len(steps); n > 1 {
 		return strings.Join(steps[:n-1], ", ") + " and " + steps[n-1]
