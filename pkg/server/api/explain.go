@@ -42,7 +42,7 @@ func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Su
 		}
 	}
 	if in.Sample {
-		if dry.Sample, err = a.explainer.Sample(ctx, s, dry, ops.SampleParams{PagesURL: a.PagesURL(), Actor: actor(ctx)}); err != nil {
+		if dry.Sample, err = a.explainer.Sample(ctx, s, dry, actor(ctx)); err != nil {
 			return nil, a.fail(err)
 		}
 	}

@@ -70,7 +70,7 @@ func (f *forecast) foreseeActions(r *fired) {
 	}
 	if err != nil {
 		action = r.sub.Do
-		r.failure = wording.Of(&trigger.Effect{State: trigger.StateFailed, Errors: []trigger.AttemptError{{Message: err.Error()}}})
+		r.fail(err)
 	}
 	if err == nil && changesNothing(action, card) {
 		action = &trigger.CardAction{}
@@ -80,11 +80,13 @@ func (f *forecast) foreseeActions(r *fired) {
 
 // changesNothing reports whether an evaluated action would leave the card as it is.
 func changesNothing(a *trigger.CardAction, card *tracker.Card) bool {
-	otherDue := a.Due != "" && a.Due != card.Due
-	if a.Create != nil || a.Comment != "" || otherDue {
+	if a.Create != nil || a.Comment != "" {
 		return false
 	}
 	edit := tracker.Edit{Column: a.Move, AddLabels: a.AddLabels, RemoveLabels: a.RemoveLabels, Assign: a.Assign, Unassign: a.Unassign}
+	if a.Due != "" {
+		edit.Due = &a.Due
+	}
 	event, err := edit.Apply(card.Clone())
 	return event == nil && err == nil
 }

@@ -147,6 +147,11 @@ func (r *fired) delay(text wording.Entry) {
 	r.Short = text.Text
 }
 
+// fail records that the row would fail with an error.
+func (r *fired) fail(err error) {
+	r.failure = wording.Of(&trigger.Effect{State: trigger.StateFailed, Errors: []trigger.AttemptError{{Message: err.Error()}}})
+}
+
 // add adds what the event would start.
 func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error {
 	if f.PagesURL != nil {

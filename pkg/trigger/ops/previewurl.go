@@ -1,7 +1,6 @@
 package ops
 
 import (
-	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -21,6 +20,6 @@ func (f *forecast) foreseeURL(r *fired, bot *trigger.Bot) {
 		_, err = match.StoredBot(&trigger.BotSpec{URL: bot.URL}).URLValues(launch, nil)
 	}
 	if err != nil {
-		r.failure = wording.Of(&trigger.Effect{State: trigger.StateFailed, Errors: []trigger.AttemptError{{Message: err.Error()}}})
+		r.fail(err)
 	}
 }

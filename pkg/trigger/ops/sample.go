@@ -30,17 +30,9 @@ type SampleResult struct {
 	Error string `json:"error,omitempty"`
 }
 
-// SampleParams supply what a sample can't take from the store.
-type SampleParams struct {
-	// PagesURL is the address of the web UI.
-	PagesURL string
-	// Actor causes the event, if no stored one fits.
-	Actor tracker.Actor
-}
-
 // Sample evaluates a valid subscription's expressions for the nearest card of its dry run, or else for a card of its
-// board. It returns nil if there is nothing to evaluate them on.
-func (x *Explainer) Sample(ctx context.Context, s *trigger.Subscription, dry *DryRun, p SampleParams) (*Sample, error) {
+// board. If no stored event fits, actor causes an example. It returns nil if there is nothing to evaluate them on.
+func (x *Explainer) Sample(ctx context.Context, s *trigger.Subscription, dry *DryRun, actor tracker.Actor) (*Sample, error) {
 	m := match.Stored(s)
 	event, err := x.sampleEvent(ctx, s, dry)
 	var card *tracker.Card
@@ -55,9 +47,11 @@ func (x *Explainer) Sample(ctx context.Context, s *trigger.Subscription, dry *Dr
 		return nil, nil //nolint:nilerr // the card was deleted
 	}
 	if event == nil {
-		event = x.imaginedEvent(s, card, p.Actor)
+		event = x.imaginedEvent(s, card, actor)
 	}
-	event.PagesURL = p.PagesURL
+	if x.PagesURL != nil {
+		event.PagesURL = x.PagesURL()
+	}
 	out := &Sample{Results: []SampleResult{}}
 	if card != nil {
 		out.Card = card.Name()
