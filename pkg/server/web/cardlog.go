@@ -249,6 +249,8 @@ func acted(e *ops.TimelineEntry, column func(id string) strong) phrase {
 	var parts []phrase
 	for _, c := range append([]ops.TimelineChange{{Kind: e.Kind, Added: e.Added, Removed: e.Removed}}, e.Also...) {
 		one := ops.TimelineEntry{EventBrief: ops.EventBrief{Kind: c.Kind}, FromColumn: e.FromColumn, ToColumn: e.ToColumn, Added: c.Added, Removed: c.Removed}
+		one.Actor = e.Actor
+		one.Title = e.Title
 		one.Due = e.Due
 		one.DueOnly = e.DueOnly
 		switch c.Kind {
