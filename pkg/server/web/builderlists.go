@@ -1,6 +1,10 @@
 package web
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/exprtext"
+)
 
 // splitEntries reads the input of an action's list. Commas separate its entries, except within ${…} and
 // within one of the entries that the list had before.
@@ -20,24 +24,14 @@ func splitEntries(text string, before []string) (list []string) {
 
 // entryEnd returns the index of the first comma outside ${…}, or the text's length.
 func entryEnd(text string) int {
-	depth := 0
-	var quote byte
 	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case depth == 0 && c == ',':
+		switch {
+		case text[i] == ',':
 			return i
-		case depth == 0 && !strings.HasSuffix(text[:i+1], "${"):
-		case quote != 0 && c == '\\':
-			i++
-		case c == quote:
-			quote = 0
-		case quote != 0:
-		case c == '"' || c == '\'':
-			quote = c
-		case c == '{':
-			depth++
-		case c == '}':
-			depth--
+		case strings.HasPrefix(text[i:], "${") && !strings.HasSuffix(text[:i], "$"):
+			if i = exprtext.End(text, i+2); i < 0 {
+				return len(text)
+			}
 		}
 	}
 	return len(text)

@@ -1,0 +1,14 @@
+package web
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestListsAreSplitWhereExpressionsEnd(t *testing.T) {
+	t.Parallel()
+	entries := []string{`${["a", "}"][0]}`, `${card.title.replace(r"\", "")}`, "$${a", "b}", `${["not", "closed"`}
+	require.Equal(t, entries, splitEntries(strings.Join(entries, ", "), nil))
+}
