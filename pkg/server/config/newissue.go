@@ -10,17 +10,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// trackersOfBoard returns a board's connections to trackers. known is false if they can't be read.
-func (r *References) trackersOfBoard(boardID string) (hooks []trigger.Hook, known bool) {
-	all, known := r.hooksOf(boardID)
-	for _, h := range all {
-		if h.BoardID == boardID && h.Provider != trigger.ProviderWebhook {
-			hooks = append(hooks, *h)
-		}
-	}
-	return hooks, known
-}
-
 // mayOpenIssues reports whether no card can fire the subscription, so that its issues cause no loop.
 func mayOpenIssues(s *trigger.Subscription) bool { return s.On.Schedule != "" && s.On.BoardID == "" }
 
@@ -48,9 +37,13 @@ func (r *References) checkNewIssue(s *trigger.Subscription, c *trigger.NewCard) 
 	case !mayOpenIssues(s):
 		return &tracker.FieldError{Field: "create.issue", Want: "is allowed only with on.schedule and without on.board, so that a new issue never opens another one"}
 	}
-	hooks, known := r.trackersOfBoard(c.BoardID)
+	trackers, known := r.trackersOf(c.BoardID)
 	if !known || r.Board(c.BoardID) == nil { // checkActions or Set reports a missing board
 		return nil
+	}
+	var hooks []trigger.Hook
+	for _, t := range trackers {
+		hooks = append(hooks, *t.Hook)
 	}
 	if slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.IsOn(c.Repository) }) {
 		if a, err := address.Parse(c.Repository); err == nil && a.Name != "" {
@@ -76,15 +69,15 @@ func (r *References) warnOfLocalCards(w *warnings, s *trigger.Subscription) {
 		if a.Create == nil || a.Create.Issue {
 			continue
 		}
-		hooks, _ := r.trackersOfBoard(cmp.Or(a.Create.BoardID, s.On.BoardID))
-		if len(hooks) == 0 {
+		boardID := cmp.Or(a.Create.BoardID, s.On.BoardID)
+		trackers, _ := r.trackersOf(boardID)
+		if boardID == "" || len(trackers) == 0 {
 			continue
 		}
 		remedy := "let an HTTP bot call its API"
-		if mayOpenIssues(s) && slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.HasToken() }) {
+		if mayOpenIssues(s) && slices.ContainsFunc(trackers, boardTracker.HasToken) {
 			remedy = "set create.issue: true"
 		}
-		first := slices.MinFunc(hooks, func(a, b trigger.Hook) int { return strings.Compare(a.ID, b.ID) })
-		w.add(path+".create", "the card stays local, and does not appear on %s: to open an issue there, %s", first.Title(), remedy)
+		w.add(path+".create", "the card stays local, and does not appear on %s: to open an issue there, %s", trackers[0].Title(), remedy)
 	}
 }

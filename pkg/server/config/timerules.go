@@ -28,19 +28,13 @@ func (r *References) lacksComments(s *trigger.Subscription) string {
 	if hasCards := s.On.Schedule == "" || s.Sweeps(); s.Idle == "" || !hasCards {
 		return ""
 	}
-	hooks, _ := r.hooksOf(s.On.BoardID)
-	var names []string
-	for _, h := range hooks {
-		feedsBoard := h.BoardID != "" && (s.On.BoardID == "" || s.On.BoardID == h.BoardID)
-		if feedsBoard && h.Provider != trigger.ProviderWebhook && !h.Comments {
-			names = append(names, h.Name())
-		}
-	}
-	if len(names) == 0 {
+	trackers, _ := r.trackersOf(s.On.BoardID)
+	i := slices.IndexFunc(trackers, func(t boardTracker) bool { return !t.Comments })
+	if i < 0 {
 		return ""
 	}
 	return fmt.Sprintf("the connection %[1]s does not import comments, so an issue under discussion would count as idle: "+
-		"set comments: true on it, or run `triggerd connections edit %[1]s --comments`", slices.Min(names))
+		"set comments: true on it, or run `triggerd connections edit %[1]s --comments`", trackers[i].Name())
 }
 
 // warnOfIdle warns of a connection that has stopped importing comments, and of a schedule with idle that requires

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -39,25 +38,18 @@ func (r *References) warnOfOutsiders(w *warnings, s *trigger.Subscription) {
 
 // outsiderRights returns what outsiders can do on the trackers of a board, or for "" of any board.
 func (r *References) outsiderRights(boardID string) (rights provider.OutsiderRights, connected bool) {
-	hooks, _ := r.hooksOf(boardID) // none are known after an error
-	for _, h := range hooks {
-		p := providers.Of(&h.HookSpec)
-		onBoard := h.BoardID != "" && (boardID == "" || h.BoardID == boardID)
-		if p == nil || !onBoard {
-			continue
-		}
-		connected = true
-		rights.ChooseColumn = rights.ChooseColumn || p.Info().Outsiders.ChooseColumn
-		rights.ChangeOthers = rights.ChangeOthers || p.Info().Outsiders.ChangeOthers
+	trackers, _ := r.trackersOf(boardID) // none are known after an error
+	for _, t := range trackers {
+		rights.ChooseColumn = rights.ChooseColumn || t.info.Outsiders.ChooseColumn
+		rights.ChangeOthers = rights.ChangeOthers || t.info.Outsiders.ChangeOthers
 	}
-	return rights, connected
+	return rights, len(trackers) > 0
 }
 
 // outsiderPolicies returns what an action does with each of its kinds of events that an outsider can cause.
 func outsiderPolicies(s *trigger.Subscription, rights provider.OutsiderRights) (policies []trigger.Outsiders) {
 	kinds := match.KindsOf(s)
-	overCards := s.On.Schedule != "" && s.On.BoardID != ""
-	if len(kinds) == 0 || overCards {
+	if len(kinds) == 0 || s.Sweeps() {
 		kinds = []tracker.Kind{tracker.KindCreated}
 	}
 	m := match.Stored(s)
