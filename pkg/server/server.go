@@ -229,7 +229,7 @@ func New(p Params) (*Server, error) {
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
 	s.alerts = alerts.New(alerts.Params{
-		Store: p.Store, Health: s.api.Health(), Relay: s.engine.Board.Relay, Logger: p.Logger, PagesURL: func() string { return s.base },
+		Store: p.Store, Health: s.api.Health(), Relay: s.engine.Board.Relay, Logger: p.Logger, PagesURL: s.pagesURL,
 	})
 	requests, cut := context.WithCancel(context.Background())
 	s.cutRequests = cut

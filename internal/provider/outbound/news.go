@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -148,7 +147,8 @@ func launchText(launch *trigger.Effect, post wording.Post, cause, base string) s
 		parts = append(parts, link("details", at))
 	}
 	if base != "" {
-		parts = append(parts, link("card", base+"/w/"+url.PathEscape(launch.TenantID)+"/cards/"+url.PathEscape(launch.CardID)))
+		card := tracker.Card{TenantID: launch.TenantID, ID: launch.CardID} // without its issue, so that the URL is its page
+		parts = append(parts, link("card", card.URL(base)))
 	}
 	return text + "\n\n" + strings.Join(parts, " · ")
 }
