@@ -420,6 +420,9 @@ func reasonOf(err error) string {
 		return ""
 	case len(refusal.Errors) > 0 && refusal.Errors[0].Message != "":
 		return refusal.Message + ": " + refusal.Errors[0].Message
+	case len(refusal.Errors) > 0 && refusal.Errors[0].Field != "":
+		first := refusal.Errors[0]
+		return fmt.Sprintf("%s: %s %s: %s", refusal.Message, first.Resource, first.Field, first.Code)
 	}
 	return refusal.Message
 }

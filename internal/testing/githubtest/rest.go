@@ -165,6 +165,13 @@ func (c *call) createIssue() Answer {
 	body, _ := field[string](c, "body")
 	labels, _ := field[[]any](c, "labels")
 	assignees, _ := field[[]any](c, "assignees")
+	for _, login := range names(assignees, "login") {
+		if c.repo().roles[c.gh.account(login)] == "none" {
+			a := problem(http.StatusUnprocessableEntity, "Validation Failed")
+			a.Body.(object)["errors"] = []object{{"resource": "Issue", "field": "assignees", "code": "invalid", "value": login}}
+			return a
+		}
+	}
 	i := c.repo().add(c.by.account, IssueSpec{Title: title, Body: body, Labels: names(labels, "name"), Assignees: names(assignees, "login")}, false)
 	i.opened()
 	return created(i.object())
