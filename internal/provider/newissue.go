@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/text/marker"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -29,15 +30,7 @@ func IssueKey(i *Issue) string {
 	if uuid.Validate(i.ID) == nil {
 		return i.ID
 	}
-	before, after, _ := strings.Cut(Marker("\n"), "\n")
-	at := strings.LastIndex(i.Body, before)
-	if at < 0 {
-		return ""
-	}
-	key, _, _ := strings.Cut(i.Body[at+len(before):], after)
-	if uuid.Validate(key) != nil {
-		return ""
-	}
+	_, key := marker.CutFromIssue(i.Body)
 	return key
 }
 

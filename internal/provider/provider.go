@@ -25,6 +25,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/marker"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -283,7 +284,7 @@ type Post struct {
 }
 
 // Marker returns the last line of triggerd's own comment.
-func Marker(key string) string { return "<!-- triggerd " + key + " -->" }
+func Marker(key string) string { return marker.Of(key) }
 
 // Field is a field of a webhook that may be null, and so empty, or absent, and so unknown.
 type Field[T any] struct {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/text/marker"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -35,7 +36,14 @@ func conditionBody(target any) (any, error) {
 	if !ok || card.event.Body == nil {
 		return nil, errNoBody
 	}
-	return *card.event.Body, nil
+	return unmarked(*card.event.Body), nil
+}
+
+// unmarked returns a body without the hidden line of create.issue. The card keeps that line, because its text is
+// compared with the issue's.
+func unmarked(body string) string {
+	text, _ := marker.CutFromIssue(body)
+	return text
 }
 
 func hasConditionBody(target any) bool {

@@ -47,7 +47,7 @@ const (
 var exprFields = map[string]map[string]*types.FieldType{
 	launchedCard: { // and the fields of Card
 		"title": textField(func(c *cardFacts) string { return c.now.Title }),
-		"body":  textField(func(c *cardFacts) string { return c.now.Body }),
+		"body":  textField(func(c *cardFacts) string { return unmarked(c.now.Body) }),
 		"name":  textField(func(c *cardFacts) string { return c.now.Name() }),
 		"url":   textField(func(c *cardFacts) string { return c.now.URL(c.event.PagesURL) }),
 	},
