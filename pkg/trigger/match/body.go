@@ -15,8 +15,8 @@ var bodyKinds = []tracker.Kind{tracker.KindCreated, tracker.KindEdited, trigger.
 // errNoBody fails a `when`. An unknown body must not count as empty, or a negated condition would fire.
 var errNoBody = errors.New("the event has no card.body, because it is no creation or edit, or an earlier version recorded it")
 
-// ReadsBody reports whether the subscription's `when` reads card.body, so that its events need tracker.BoardEvent.Body.
-func (m *Matcher) ReadsBody() bool { return m.when != nil && m.when.body }
+// needsBody reports whether the subscription's `when` reads card.body, so that its events need tracker.BoardEvent.Body.
+func (m *Matcher) needsBody() bool { return m.when != nil && m.when.body }
 
 // checkBody rejects card.body in `when` unless all of the subscription's events carry it.
 func (f *faults) checkBody(s *trigger.Subscription, when *expression) {

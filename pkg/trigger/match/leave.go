@@ -135,7 +135,7 @@ func (m *Matcher) breaksConditions(row *trigger.Effect, e *tracker.BoardEvent) b
 		return m.whenHolds(m.Seen(NewFacts(&fired)), c)
 	}
 	was, _ := holds(*e.Before)
-	if e.Body != nil && m.ReadsBody() {
+	if e.Body != nil && m.needsBody() {
 		fired.Body = e.Body
 	}
 	is, err := holds(*e.After)

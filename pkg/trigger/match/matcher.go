@@ -145,7 +145,7 @@ func (m *Matcher) StillHolds(row *trigger.Effect, card *tracker.Card) (bool, *tr
 		}
 	}
 	event := row.Event
-	if m.ReadsBody() {
+	if m.needsBody() {
 		event.Body = card.BodyForEvent()
 	}
 	holds, err := m.HoldsFor(&event, now)

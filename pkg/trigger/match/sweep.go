@@ -19,7 +19,7 @@ import (
 // SweepEvent returns a sweep's event for a card, with the person who counts as its cause (W15, outsiders).
 func (m *Matcher) SweepEvent(sweep *trigger.Sweep, card *tracker.Card) trigger.Event {
 	e := sweep.Event(m.sub, card)
-	if m.ReadsBody() {
+	if m.needsBody() {
 		e.Body = card.BodyForEvent()
 	}
 	e.Account = card.SetterOf(func(s tracker.Setting) bool { return m.Requires(&e, s) })
