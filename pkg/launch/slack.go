@@ -105,6 +105,9 @@ func slackMessage(body *trigger.LaunchBody) string {
 		return strings.TrimSpace(card + " The trigger *" + slackLine(body.Subscription.Name) + "* fired on its schedule.")
 	}
 	line := happened(body)
+	if pull := body.Event.Notice; pull != nil && body.Event.Kind == tracker.KindPullLinked {
+		return card + " " + slackLine(line) + ": " + slackLink(pull.URL, cmp.Or(pull.Name, pull.URL))
+	}
 	if body.Event.Kind == trigger.KindSubscriptionRun {
 		line = "The trigger *" + body.Subscription.Name + "* was run manually"
 	}
