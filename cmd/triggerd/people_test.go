@@ -28,3 +28,15 @@ func TestPeopleAndTheirChanges(t *testing.T) {
 	require.NotContains(t, o.ok(t, "audit", "ls", "--fleet", "--until", "1d"), "maria")
 	require.Contains(t, o.run(t, "audit", "ls", "--fleet", "--since", "soon").err, "--since")
 }
+
+func TestOnlyTheAuditTableGroupsABulkActionByDefault(t *testing.T) {
+	t.Parallel()
+	o := newOps(t)
+	o.rows(t, 1, 2, trigger.StateFailed)
+	o.ok(t, again(t, o.ok(t, "launches", "retry", "--tenant", "acme", "--all", "--state", "failed"))...)
+	table := o.ok(t, "audit", "ls", "--tenant", "acme")
+	require.Contains(t, table, "retry of 2 launches")
+	require.NotContains(t, table, "prepare-bulk")
+	require.Contains(t, o.ok(t, "audit", "ls", "--tenant", "acme", "--steps"), "prepare-bulk")
+	require.Contains(t, o.ok(t, "audit", "ls", "--tenant", "acme", "--json"), "prepare-bulk")
+}

@@ -164,7 +164,7 @@ type auditLsCmd struct {
 	Object string `env:"-" help:"Only changes of this: a name such as ship or work-7, a kind such as trigger, or trigger/ship." placeholder:"NAME"`
 	Since  string `env:"-" help:"Only from this time on: an age such as 7d, a date, or a time. The default zone is UTC." placeholder:"TIME"`
 	Until  string `env:"-" help:"Only up to this time. A date includes its day." placeholder:"TIME"`
-	Steps  bool   `env:"-" help:"List each request of a bulk action."`
+	Steps  bool   `env:"-" help:"List each request of a bulk action, as JSON and YAML do without a filter."`
 	listFlags
 	apiFlags
 }
@@ -193,6 +193,9 @@ func (c *auditLsCmd) Run(ctx context.Context, std streams) error {
 		query.Set("steps", "true")
 	}
 	return c.with(ctx, std, func(a *apiClient) error {
+		if !c.Steps && c.forPeople() && a.groupsAudit(ctx, path) {
+			query.Set("steps", "false")
+		}
 		return noTenant(c.Tenant, c.list(ctx, a, path, query, []column{
 			{head: "WHEN", path: "at"},
 			{head: "WHO", path: "token_name", cut: true},
@@ -223,4 +226,10 @@ func changedThings(i item) string {
 		out += c.str("kind") + " " + cmp.Or(c.str("after.name"), c.str("before.name"), trigger.ShortID(c.str("id")))
 	}
 	return out
+}
+
+// groupsAudit reports whether the server can list a bulk action as one entry. Version 0.5.0 rejects the parameter.
+func (a *apiClient) groupsAudit(ctx context.Context, path string) bool {
+	_, err := a.Get(ctx, path, url.Values{"steps": {"false"}, "limit": {"1"}}, nil)
+	return err == nil
 }

@@ -30,7 +30,15 @@ type AuditInput struct {
 	Object string `query:"object" maxLength:"400" doc:"only calls that changed this: a name or id such as ship or work-7, a kind such as trigger, or both, as in trigger/ship"`
 	Since  string `query:"since" maxLength:"63" doc:"only calls from this time on: an age such as 7d, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"`
 	Until  string `query:"until" maxLength:"63" doc:"only calls up to this time, written like since. A date includes its day"`
-	Steps  bool   `query:"steps" doc:"list each call of a bulk decision. By default, only each person's latest call is listed"`
+	Steps  string `query:"steps" enum:"true,false" doc:"true lists each call of a bulk decision, and false only each person's latest. The default is true, or false with a filter"`
+}
+
+// listsSteps is true for a request that version 0.5.0 accepts, so that a copy of the log stays complete.
+func (in *AuditInput) listsSteps() bool {
+	if in.Steps != "" {
+		return in.Steps == "true"
+	}
+	return in.Person+in.Object+in.Since+in.Until == ""
 }
 
 func (a *API) registerAudit(api huma.API) {
@@ -61,7 +69,7 @@ func (a *API) auditList(ctx context.Context, tenantID string, in *AuditInput) (*
 	if !filter.until.IsZero() {
 		after = max(after, trigger.AuditPlace(filter.until))
 	}
-	scan := auditScan{filter: filter, steps: in.Steps, after: after, listedBulks: strings.Fields(bulks)}
+	scan := auditScan{filter: filter, steps: in.listsSteps(), after: after, listedBulks: strings.Fields(bulks)}
 	items, more, err := scan.read(ctx, a.Store.Audit(), tenantID, in.Limit)
 	if err != nil {
 		return nil, a.fail(err)

@@ -77,15 +77,16 @@ func TestAuditShowsABulkDecisionOnce(t *testing.T) {
 	ana := b.role(t, trigger.RoleEditor, "acme", "ana")
 	const at = "/v1/tenants/acme/effects/bulk"
 	bulk := b.post(t, ana, at, `{"action":"replay","filter":{"state":"failed"}}`).bulk(t)
-	require.Equal(t, []string{"ana: retry of 3 launches (0 applied)"}, b.auditLines(t, ""))
+	require.Equal(t, []string{"ana: retry of 3 launches (0 applied)"}, b.auditLines(t, "steps=false"))
 	run := func(token string) {
 		b.post(t, token, at+"/"+bulk.ID+"/run", fmt.Sprintf(`{"digest":%q}`, bulk.Digest)).bulk(t)
 	}
 	run(ana)
 	b.post(t, ana, "/v1/tenants/acme/bots", `{"name":"between","kind":"pull"}`)
 	run(ana)
-	require.Equal(t, []string{"ana: retry of 3 launches", "ana: between"}, b.auditLines(t, ""))
-	require.Len(t, b.auditLines(t, "steps=true"), 4)
+	require.Equal(t, []string{"ana: retry of 3 launches", "ana: between"}, b.auditLines(t, "steps=false"))
+	require.Len(t, b.auditLines(t, "person=ana&steps=true"), 4)
+	require.Len(t, b.auditLines(t, ""), 4, "as in 0.5.0")
 	run(b.role(t, trigger.RoleEditor, "acme", "bob"))
 	require.Len(t, b.auditLines(t, "object=bulk"), 2, "another person's call hides nobody")
 }

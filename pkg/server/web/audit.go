@@ -26,7 +26,7 @@ func (c *call) auditLog() (auditLog, error) {
 	asked := c.URL.Query()
 	log := auditLog{Filter: Form{Values: asked, Errors: map[string]string{}}}
 	// The form for invitations has an input named person.
-	query := url.Values{"limit": {"50"}, "person": {asked.Get("who")}}
+	query := url.Values{"limit": {"50"}, "steps": {"false"}, "person": {asked.Get("who")}}
 	for _, name := range []string{"object", "since", "until", "after"} {
 		query.Set(name, asked.Get(name))
 	}
