@@ -11,15 +11,19 @@ import (
 func (a *API) registerInbox(api huma.API) {
 	huma.Get(api, "/v1/tenants/{tenant}/inbox", func(ctx context.Context, in *struct {
 		TenantInput
-		Texts bool `query:"texts" doc:"add whole questions, the texts that releases approve, and assignees to the first 300 items"`
+		Texts     bool `query:"texts" doc:"add whole questions, the texts that releases approve, and assignees to the first 300 items"`
+		ItemsOnly bool `query:"items_only" doc:"leave out problems, which cost about as much as get-status"`
 	},
 	) (*one[ops.Inbox], error) {
 		inbox, err := ops.ReadInbox(ctx, a.Store, in.Tenant, in.Texts)
+		if err == nil && !in.ItemsOnly {
+			err = a.Health().AddProblems(ctx, in.Tenant, inbox)
+		}
 		if err != nil {
 			return nil, a.fail(err)
 		}
 		return &one[ops.Inbox]{*inbox}, nil
-	}, named("get-inbox", "List what waits for a person: questions, holds, pull requests to review, and failures."))
+	}, named("get-inbox", "List what waits for a person: questions, holds, pull requests to review, failures, and other problems."))
 
 	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/pull-requests", func(ctx context.Context, in *struct{ CardInput }) (*one[Page[ops.PullStatus]], error) {
 		card, err := a.Board.CardGet(ctx, in.Tenant, in.Card)

@@ -209,6 +209,7 @@ func badParameters() []badParameter {
 		{"get-causes", "text", "/v1/tenants/acme/effects/causes?text=" + in + strings.Repeat("x", 200), "query.text"},
 		{"get-causes", "effects", "/v1/tenants/acme/effects/causes?effects=" + in, "query.effects"},
 		{"get-inbox", "tenant", "/v1/tenants/" + at + "/inbox", "path.tenant"},
+		{"get-inbox", "items_only", "/v1/tenants/acme/inbox?items_only=" + in, "query.items_only"},
 		{"get-inbox", "texts", "/v1/tenants/acme/inbox?texts=" + in, "query.texts"},
 		{"list-card-pull-requests", "tenant", "/v1/tenants/" + at + "/cards/x/pull-requests", "path.tenant"},
 		{"list-card-pull-requests", "card", "/v1/tenants/acme/cards/" + at + "/pull-requests", "path.card"},

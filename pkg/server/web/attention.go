@@ -148,6 +148,9 @@ func (p *Pages) attention(c *call) (*page, error) {
 		list = ops.CauseList{}
 	}
 	data.fill(inbox.Items, &list)
+	if len(list.Hooks)+len(list.Outbox)+len(list.Other)+len(list.Late) > 0 { // a filter hides them
+		data.All.Count += len(inbox.Problems)
+	}
 	if kind := data.Filter["kind"]; kind == "" || kind == "failed" {
 		data.Hooks = list.Hooks
 		data.Outbox = list.Outbox

@@ -92,6 +92,8 @@ func TestAttentionListsAFailingBot(t *testing.T) {
 	require.Contains(t, body, "Launches of implementer are paused")
 	require.Contains(t, body, "it keeps failing")
 	require.NotContains(t, body, "Nothing needs attention")
+	require.Contains(t, body, "All <b>1</b>")
+	require.Contains(t, s.as(t, trigger.RoleEditor).get(t, "/w/acme/attention/count").Body, `"count":"1"`)
 }
 
 func TestAttention(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -33,10 +34,12 @@ type call struct {
 	said said
 	// answer, if set, is shown in place of a redirect. It has a secret that is shown once.
 	answer *page
+	// problems is shared by all calls.
+	problems *cache.Map[string, recentProblems]
 }
 
 func (p *Pages) newCall(w http.ResponseWriter, r *http.Request) *call {
-	return &call{Request: r, w: w, public: p.public, Tenant: r.PathValue("tenant")}
+	return &call{Request: r, w: w, public: p.public, Tenant: r.PathValue("tenant"), problems: &p.problems}
 }
 
 // client returns a client of the API with a visitor's token.

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -72,20 +74,39 @@ func (i inboxItem) matches(f filter) bool {
 		(err != nil || time.Since(i.At) < age) && strings.Contains(tracker.Fold(text), tracker.Fold(f["text"]))
 }
 
+// Every page and every batch of a stream counts the inbox, so they share a tenant's problems for a while.
+const (
+	problemsKeptFor     = 10 * time.Second
+	problemsKeptTenants = 1000
+)
+
+// recentProblems are those of a tenant's inbox. They are the same for every role.
+type recentProblems struct {
+	list   []trigger.ProblemReport
+	readAt time.Time
+}
+
+// inbox reads the tenant's inbox. Without texts, its problems may be as old as problemsKeptFor.
 func (c *call) inbox(texts bool) (inbox ops.Inbox, err error) {
-	query := url.Values{}
-	if texts {
-		query.Set("texts", "true")
+	recent, _ := c.problems.Get(c.Tenant)
+	reuse := !texts && time.Since(recent.readAt) < problemsKeptFor
+	query := url.Values{"texts": {strconv.FormatBool(texts)}, "items_only": {strconv.FormatBool(reuse)}}
+	if _, err := c.api.Get(c.Context(), c.path("inbox"), query, &inbox); err != nil {
+		return inbox, err
 	}
-	_, err = c.api.Get(c.Context(), c.path("inbox"), query, &inbox)
-	return inbox, err
+	if reuse {
+		inbox.Problems = recent.list
+	} else {
+		c.problems.Put(c.Tenant, recentProblems{list: inbox.Problems, readAt: time.Now()}, problemsKeptTenants)
+	}
+	return inbox, nil
 }
 
 // badge is the number in the top bar and in the tab's title.
 type badge struct {
 	// Count is "" for none.
 	Count string `json:"count"`
-	// Digest changes when the items do.
+	// Digest changes when the items or the problems do.
 	Digest string `json:"digest"`
 }
 
@@ -94,14 +115,18 @@ func (c *call) badge() (badge, error) {
 		return badge{}, nil
 	}
 	inbox, err := c.inbox(false)
-	if err != nil || len(inbox.Items) == 0 {
+	count := len(inbox.Items) + len(inbox.Problems)
+	if err != nil || count == 0 {
 		return badge{}, err
 	}
 	sum := sha256.New()
 	for i := range inbox.Items {
 		_, _ = sum.Write([]byte(inbox.Items[i].ID))
 	}
-	return badge{atLeast(len(inbox.Items), inbox.AtLeast), hex.EncodeToString(sum.Sum(nil)[:8])}, nil
+	for _, problem := range inbox.Problems {
+		_, _ = sum.Write([]byte(problem.ID))
+	}
+	return badge{atLeast(count, inbox.AtLeast), hex.EncodeToString(sum.Sum(nil)[:8])}, nil
 }
 
 // serveBadge is for hidden tabs that have no stream.

@@ -9,6 +9,7 @@ import (
 	"github.com/klauspost/compress/gzhttp"
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
@@ -44,6 +45,8 @@ type Pages struct {
 	public  urlpath.Public
 	// links adds the public prefix to the addresses in HTML.
 	links *strings.Replacer
+	// problems has those of each tenant, for the badge.
+	problems cache.Map[string, recentProblems]
 }
 
 // Prefixes are the paths below which Pages serves, as patterns of http.ServeMux.

@@ -78,6 +78,8 @@ type InboxItem struct {
 type Inbox struct {
 	Items   []InboxItem `json:"items"`
 	AtLeast bool        `json:"at_least,omitempty" doc:"there may be more: only the latest 100 effects of each state are searched, or 1000 with texts"`
+	// Problems is set by Health.AddProblems.
+	Problems []trigger.ProblemReport `json:"problems,omitempty" doc:"the problems that have no item, such as a bot that is down or a broken connection"`
 }
 
 // inboxReader collects an Inbox.
