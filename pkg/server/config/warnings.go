@@ -59,6 +59,10 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	}
 	warnOfKinds(&w, s)
 	warnOfWildcards(&w, s)
+	warnOfPlaceholders(&w, s)
+	warnOfRemovals(&w, s)
+	r.warnOfSlackArgs(&w, s)
+	r.warnOfRepetition(&w, s)
 	r.warnOfHooks(&w, s)
 	r.warnOfPayload(&w, s)
 	r.warnOfPeople(&w, s)
@@ -105,7 +109,7 @@ func (r *References) warnOfPeople(w *warnings, s *trigger.Subscription) {
 }
 
 // checkedFields are the fields of `when` whose literals are checked.
-var checkedFields = slices.Concat(columnFields, []string{"card.board", "event.before.board", "card.labels", "event.kind", "event.effect.bot", "actor.kind", "actor.id"})
+var checkedFields = slices.Concat(columnFields, []string{"card.board", "event.before.board", "card.labels", "card.due", "event.kind", "event.effect.bot", "actor.kind", "actor.id"})
 
 func (r *References) warnOfWhen(w *warnings, s *trigger.Subscription) {
 	// fixed has the values that fields have whenever the subscription fires.
@@ -128,6 +132,8 @@ func (r *References) warnOfWhen(w *warnings, s *trigger.Subscription) {
 			why = "it is human, bot or system"
 		case l.Field == "actor.id" && strings.HasPrefix(l.Value, botActor):
 			why = "a bot's id is its name, without " + botActor
+		case l.Field == "card.due" && !isDate(l.Value):
+			why = `it is a date such as 2027-03-31. In a schedule, today is date(event.at, "%F")`
 		case !l.Required:
 		case l.Field == "card.labels" && tracker.ContainsFold(s.If.LabelsNone, l.Value):
 			why = "if.labels_none excludes it"

@@ -112,7 +112,7 @@ func emptyForKinds(s *trigger.Subscription) (empty []emptyVariable) {
 	byPerson := func(k tracker.Kind) bool { return trigger.HasCard(k) || trigger.IsCustomKind(k) }
 	mayHaveCard := func(k tracker.Kind) bool {
 		if k == trigger.KindScheduleDue {
-			return s.On.BoardID != "" && !s.Digest
+			return s.Sweeps() // a digest's `when` reads each card, and its args are rejected if they do
 		}
 		return k != trigger.KindBotPaused && !slices.Contains(trigger.ProblemKinds(), k)
 	}

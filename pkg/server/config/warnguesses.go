@@ -1,0 +1,95 @@
+package config
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// This file warns of rules that are written as in other products, and mean something else here.
+
+// foreignPlaceholder matches a variable in Jira's notation, such as {{issue.key}}.
+var foreignPlaceholder = lazyregexp.MustCompile(`\{\{ *(card|issue|event|actor)\.[\w.]{1,60} *\}\}`)
+
+func warnOfPlaceholder(w *warnings, field, text string) {
+	if found := foreignPlaceholder.FindString(text); found != "" {
+		w.add(field, "%s stays as it is: write a variable like ${card.title}", found)
+	}
+}
+
+// warnOfPlaceholders warns of an action's texts that seem to stand for a value, and are taken literally.
+func warnOfPlaceholders(w *warnings, s *trigger.Subscription) {
+	for path, action := range s.Actions() {
+		for field, text := range action.Texts() {
+			warnOfPlaceholder(w, path+"."+field, *text)
+			name, _, _ := strings.Cut(field, "[")
+			if wholeLists[name] == "card.assignees" && strings.EqualFold(tracker.ParsePerson(*text), "me") {
+				w.add(path+"."+field, `"me" is taken as a login: for whoever fires the trigger, write "${actor.login}"`)
+			}
+		}
+	}
+}
+
+// warnOfRemovals warns of conditions that seem to name what was removed. They test the card after the removal.
+func warnOfRemovals(w *warnings, s *trigger.Subscription) {
+	if len(s.On.Kinds) != 1 || s.When != "" || s.Timed() {
+		return
+	}
+	named := map[tracker.Kind][]string{
+		tracker.KindUnlabeled:  slices.Concat(s.If.LabelsNone, s.If.LabelsAll, s.If.LabelsAny),
+		tracker.KindUnassigned: s.If.Assignees,
+	}[s.On.Kinds[0]]
+	if len(named) > 0 {
+		w.add("on.kinds", "%s fires for any removal, and the conditions test what the card has afterwards. "+
+			"To name what was removed, use only when: (%q in event.removed)", s.On.Kinds[0], named[0])
+	}
+}
+
+func (r *References) notifiesSlack(s *trigger.Subscription) bool {
+	bot := r.Bots[tracker.NameOf(s.BotID)]
+	return bot != nil && bot.Kind == trigger.BotSlack
+}
+
+// warnOfSlackArgs warns of a message under another name than text.
+func (r *References) warnOfSlackArgs(w *warnings, s *trigger.Subscription) {
+	if !r.notifiesSlack(s) || len(s.Args) == 0 {
+		return
+	}
+	text, ok := s.Args["text"]
+	if !ok {
+		name := slices.Min(slices.Collect(maps.Keys(s.Args)))
+		w.add(match.FieldPath("args", name), "is not sent to Slack: the message is args.text")
+	}
+	warnOfPlaceholder(w, "args.text", text)
+}
+
+// warnOfRepetition warns of a schedule over cards whose result is the same for each card. Its board was probably
+// meant as the place for one result.
+func (r *References) warnOfRepetition(w *warnings, s *trigger.Subscription) {
+	if !s.Sweeps() || s.Digest || s.EditsCard() {
+		return
+	}
+	for _, use := range variableUses(s, []emptyVariable{{name: "card"}}) {
+		if use.field != "when" && (use.within("card") || use.within("event.card")) {
+			return
+		}
+	}
+	const repeats = "a schedule with a board fires for each matching card, and would "
+	switch {
+	case s.Do != nil && s.Do.Create != nil:
+		w.add("on.board", repeats+"create the same card for each. For one card, name the board only in do.create.board")
+	case r.notifiesSlack(s) && s.Args["text"] != "":
+		w.add("on.board", repeats+"send the same message for each. Add ${card.url} to the message, send a digest, or remove the board")
+	}
+}
+
+func isDate(text string) bool {
+	_, err := time.Parse(time.DateOnly, text)
+	return err == nil
+}
