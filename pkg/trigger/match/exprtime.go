@@ -39,8 +39,14 @@ func formatDate(args ...ref.Val) ref.Val {
 	return types.String(strftime.Format(stringOf(args[1]), at.In(zone)))
 }
 
-// timeLiteralFault says what is wrong with a literal string that is argument i of a function for times; "" if nothing is.
-func timeLiteralFault(function string, i int, arg ast.Expr) string {
+// dueIsText says how to compare a due date with a time.
+const dueIsText = `card.due is a text such as 2027-03-31: compare it with date(event.at, "%F")`
+
+// timeArgumentFault says what is wrong with argument i of a function for times; "" if nothing is.
+func timeArgumentFault(function string, i int, arg ast.Expr) string {
+	if function == "timestamp" && slices.Contains([]string{"card.due", "event.before.due"}, pathOf(arg)) {
+		return dueIsText
+	}
 	literal, ok := arg.AsLiteral().(types.String)
 	// CEL's error for a computed zone would repeat a card's text, so the methods of a time take only literals.
 	if !ok && !strings.HasPrefix(function, "get") {
@@ -74,4 +80,16 @@ func timeLiteralFault(function string, i int, arg ast.Expr) string {
 		}
 	}
 	return ""
+}
+
+// withDueAdvice adds the remedy to the compiler's error for an expression that compares a due date with the time.
+func withDueAdvice(fault *exprError, source string) *exprError {
+	switch {
+	case !strings.Contains(source, "card.due"):
+	case strings.Contains(fault.message, "(string, timestamp)"), strings.Contains(fault.message, "(timestamp, string)"):
+		fault.message += ". " + dueIsText
+	case strings.HasPrefix(fault.message, "event can be used only"), strings.HasPrefix(fault.message, "there is no clock"):
+		fault.message += ". To check due dates every day, use on.schedule with on.board"
+	}
+	return fault
 }

@@ -133,7 +133,7 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 		checked, issues = e.Check(checked)
 	}
 	if len(issues.Errors()) > 0 {
-		return nil, firstIssue(issues)
+		return nil, withDueAdvice(firstIssue(issues), source)
 	}
 	x := &expression{out: checked.OutputType(), constant: true}
 	if err := x.look(checked.NativeRep()); err != nil {
@@ -194,7 +194,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 			x.metered = true
 			for i, arg := range call.Args() {
 				x.computedKey = x.computedKey || arg.Kind() != ast.LiteralKind
-				if message := timeLiteralFault(call.FunctionName(), i, arg); message != "" {
+				if message := timeArgumentFault(call.FunctionName(), i, arg); message != "" {
 					refuse(arg, message)
 				}
 			}
