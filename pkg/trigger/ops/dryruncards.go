@@ -13,8 +13,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// farOff is how far a card was from firing a subscription if the event was of another kind, or a
-// move elsewhere.
+// farOff is how far a card was from firing a subscription if the event was of another kind or
+// board, or a move elsewhere.
 const farOff = 100
 
 // nearest is the event with which a card came nearest to firing a subscription.
@@ -101,7 +101,7 @@ func (sim simulator) approach(cards map[string]*nearest, e *trigger.Event) {
 	is := &nearest{DryRunVerdict: verdictOn(sim, e)}
 	is.missing = countMissing(&is.Verdict)
 	if slices.ContainsFunc(is.Conditions, func(c match.Condition) bool {
-		return !c.Held && slices.Contains([]string{"on.kinds", "on.from", "on.to", "snapshot"}, c.Name)
+		return !c.Held && slices.Contains([]string{"on.board", "on.kinds", "on.from", "on.to", "snapshot"}, c.Name)
 	}) {
 		is.missing += farOff
 	}

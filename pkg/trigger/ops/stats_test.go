@@ -122,6 +122,9 @@ func TestDryRun_ByTime(t *testing.T) {
 	got, cards = run(b.Explainer(), ops.DryRunParams{Since: time.Hour})
 	require.Equal(t, []string{"far", "near"}, cards[:2])
 	require.Equal(t, []int{2, 0, 4}, []int{got.Fired, got.Near, got.Cards})
+	s.On.BoardID = "b2"
+	got, _ = run(b.Explainer(), ops.DryRunParams{Since: time.Hour})
+	require.Zero(t, got.Near, "nor is a card on another board")
 	s.On, s.If = trigger.EventFilter{BoardID: "b1"}, trigger.Conditions{Columns: []string{"ready"}, LabelsAll: []string{"bug"}}
 
 	// Without time, some events are left out.
