@@ -39,6 +39,9 @@ var starts = []struct {
 	{"created", "a card is created", []tracker.Kind{tracker.KindCreated}},
 	{eventLabeled, "a label is added", []tracker.Kind{tracker.KindLabeled}},
 	{eventRelabeled, "a label is added to an existing card", []tracker.Kind{tracker.KindLabeled}},
+	{"unlabeled", "a card loses a label", []tracker.Kind{tracker.KindUnlabeled}},
+	{"assigned", "a card gets an assignee", []tracker.Kind{tracker.KindAssigned}},
+	{"edited", "a card is edited", []tracker.Kind{tracker.KindEdited}},
 	{eventIdle, "nothing happens to a card", nil},
 	{"commented", "someone comments", []tracker.Kind{tracker.KindCommented}},
 	{eventCommand, "someone gives the command", nil},
@@ -138,7 +141,9 @@ func eventOf(s *trigger.SubscriptionSpec) string {
 
 // aboutCards reports whether a sentence with this start is about a card in a column.
 func aboutCards(event string) bool {
-	return slices.Contains([]string{"is", "created", eventLabeled, eventRelabeled, eventIdle, eventSweep, "commented", eventCommand, "linked", "merged"}, event)
+	return slices.Contains([]string{
+		"is", "created", eventLabeled, eventRelabeled, "unlabeled", "assigned", "edited", eventIdle, eventSweep, "commented", eventCommand, "linked", "merged",
+	}, event)
 }
 
 // hasTarget reports whether a sentence with this start names the column that a card enters.

@@ -193,3 +193,14 @@ func TestEditor_OffersToRunForExistingCards(t *testing.T) {
 	require.NotContains(t, v.edit(t, "bill").set("event", eventCommand).send("").Body, "already meets")
 	require.NotContains(t, v.get(t, at).Body, "Run it</button>")
 }
+
+func TestEditor_OffersOtherChangesOfACard(t *testing.T) {
+	t.Parallel()
+	s, v := editorSite(t, 1)
+	for _, event := range []string{"unlabeled", "assigned", "edited"} {
+		require.True(t, v.edit(t, "new").set("name", event, "event", event, "if.columns", "done", "bot", "channel").save())
+		saved := s.savedTrigger(t, event)
+		require.Equal(t, []tracker.Kind{tracker.Kind("card." + event)}, saved.On.Kinds)
+		require.Equal(t, []string{"done"}, saved.If.Columns)
+	}
+}

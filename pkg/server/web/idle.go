@@ -30,3 +30,7 @@ func (d *cardPage) IdleTimers() (lines []template.HTML) {
 	}
 	return lines
 }
+
+// Idles reports whether the card shows only an idle timer. Every open card may have one, so the board does not
+// mark such a card as waiting.
+func (f cardFace) Idles() bool { return isIdleTimer(f.Run) }

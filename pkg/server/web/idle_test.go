@@ -21,5 +21,7 @@ func TestACardSaysWhenItWillBeIdle(t *testing.T) {
 	const says = "stale in 12 days, unless something happens"
 	editor := s.as(t, trigger.RoleEditor)
 	editor.until(t, "/w/acme/cards/"+card.ID, `<p class="soft">`+says)
-	require.Contains(t, editor.until(t, "/w/acme/boards/work", says).Body, "a card after 12d without activity fires")
+	board := editor.until(t, "/w/acme/boards/work", says).Body
+	require.Contains(t, board, "a card after 12d without activity fires")
+	require.NotRegexp(t, "Waiting.*"+says, board)
 }
