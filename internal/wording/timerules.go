@@ -1,6 +1,8 @@
 package wording
 
 import (
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -20,4 +22,15 @@ func NextSweep(s *trigger.SubscriptionSpec, at time.Time) string {
 		return "its digest at " + Time(at) + " includes the card if that still matches"
 	}
 	return "it fires at " + Time(at) + " if the card still matches"
+}
+
+// SpelledOut spells out a duration of one unit, such as 60d.
+func SpelledOut(span string) string {
+	for suffix, unit := range map[string]string{"w": "week", "d": "day", "h": "hour", "m": "minute", "s": "second"} {
+		number, ok := strings.CutSuffix(span, suffix)
+		if n, err := strconv.Atoi(number); ok && err == nil {
+			return Plural(n, unit)
+		}
+	}
+	return span
 }

@@ -101,8 +101,8 @@ func slackMessage(body *trigger.LaunchBody) string {
 			return slackReport(body.Event.Kind, &report, card)
 		}
 	}
-	if body.Event.Kind == trigger.KindScheduleDue {
-		return strings.TrimSpace(card + " The trigger *" + slackLine(body.Subscription.Name) + "* fired on its schedule.")
+	if line := slackTimeRule(body); line != "" {
+		return strings.TrimSpace(card + " " + slackLine(line))
 	}
 	line := happened(body)
 	if pull := body.Event.Notice; pull != nil && body.Event.Kind == tracker.KindPullLinked {
@@ -115,6 +115,25 @@ func slackMessage(body *trigger.LaunchBody) string {
 		line += " (" + who + ")"
 	}
 	return strings.TrimSpace(card+" "+slackLine(line)) + slackQuote(body.Event.Comment)
+}
+
+// slackTimeRule says why a timer, a schedule or a sweep has fired; "" for other launches. A timer's event only
+// began the wait, and is no news.
+func slackTimeRule(body *trigger.LaunchBody) string {
+	s := &body.Subscription
+	name := "trigger *" + s.Name + "*"
+	scheduled := body.Event.Kind == trigger.KindScheduleDue
+	switch {
+	case s.Idle != "":
+		return "has had no activity for " + wording.SpelledOut(s.Idle) + " (" + name + ")."
+	case s.For != "":
+		return "has matched the " + name + " for " + wording.SpelledOut(s.For) + "."
+	case scheduled && body.Card == nil:
+		return "The " + name + " fired on its schedule."
+	case scheduled, body.Event.Kind == trigger.KindRunAll:
+		return "matches the " + name + "."
+	}
+	return ""
 }
 
 // slackQuoteMaxBytes limits the quoted part of a comment. The card's link leads to the rest.

@@ -173,6 +173,9 @@ type LaunchSubscription struct {
 	ID       string `json:"id"`
 	Name     string `json:"name"`
 	Revision int64  `json:"revision"`
+	// For or Idle is the duration that has passed before the launch. Only bots of the kind slack get them.
+	For  string `json:"for,omitempty"`
+	Idle string `json:"idle,omitempty"`
 }
 
 // LaunchBot is the bot that is launched.

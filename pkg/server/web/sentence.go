@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"html/template"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/wording"
@@ -219,16 +218,7 @@ func (t teller) swept(cards string) phrase {
 	return out
 }
 
-// spanWords spells out a duration of one unit, such as 60d.
-func spanWords(span string) strong {
-	for suffix, unit := range map[string]string{"w": "week", "d": "day", "h": "hour", "m": "minute", "s": "second"} {
-		number, ok := strings.CutSuffix(span, suffix)
-		if n, err := strconv.Atoi(number); ok && err == nil {
-			return strong(wording.Plural(n, unit))
-		}
-	}
-	return strong(span)
-}
+func spanWords(span string) strong { return strong(wording.SpelledOut(span)) }
 
 // when states the trigger's expression.
 func (t teller) when() phrase {

@@ -202,6 +202,12 @@ func (v *Evaluator) renderBody(
 			return "", err
 		}
 	}
+	if b.Kind == trigger.BotSlack && event.Kind != trigger.KindSubscriptionRun {
+		body.Subscription.Idle = s.Idle
+		if row.Timer != "" { // a run for all cards does not wait for `for`
+			body.Subscription.For = s.For
+		}
+	}
 	if b.Kind == trigger.BotSlack && event.ToColumn != "" {
 		board, err := v.Config.Boards().Get(ctx, row.TenantID, event.BoardID)
 		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
