@@ -100,6 +100,8 @@ func causeOf(e *trigger.Event) string {
 		return linkIfWeb("failed checks", n.URL) + " (" + literal(n.Name) + ")" + commit
 	case e.Kind == tracker.KindConflicted:
 		return "a conflict with the base" + commit
+	case e.Kind == tracker.KindPullLinked:
+		return linkIfWeb("a newly linked pull request", n.URL)
 	case e.Kind == tracker.KindMerged:
 		return "the merge"
 	case e.Kind == tracker.KindPullClosed:
