@@ -84,7 +84,7 @@ linters:
         tracker:
           files: ["**/pkg/tracker/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/text/address, github.com/triggerd/triggerd/internal/text/lazyregexp]
+          allow: [$gostd, github.com/google/uuid, golang.org/x/text, github.com/triggerd/triggerd/internal/text/address, github.com/triggerd/triggerd/internal/text/duedate, github.com/triggerd/triggerd/internal/text/lazyregexp]
           deny:
             - {pkg: net/http, desc: the board does no I/O}
             - {pkg: os, desc: the board does no I/O}

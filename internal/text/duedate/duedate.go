@@ -64,7 +64,7 @@ func parseAhead(text string) (time.Duration, error) {
 	case "tomorrow":
 		return duration.Day, nil
 	}
-	ahead, err := duration.Parse(strings.TrimPrefix(strings.TrimPrefix(text, "in "), "+"))
+	ahead, err := duration.Parse(strings.TrimPrefix(strings.TrimPrefix(text, "in"), "+"))
 	switch {
 	case err != nil || ahead < 0:
 		return 0, errRelative

@@ -56,7 +56,7 @@ func parsePeriod(field, text string, now time.Time) (first, last time.Time, err 
 			return at, at, nil
 		}
 	}
-	if age, err := duration.Parse(strings.TrimSuffix(text, " ago")); err == nil && age >= 0 {
+	if age, err := duration.Parse(strings.TrimSuffix(text, "ago")); err == nil && age >= 0 {
 		return now.Add(-age), now.Add(-age), nil
 	}
 	return first, last, tracker.Fieldf(field, "must be an age such as 7d, a date such as 2027-03-31, or a time such as 2027-03-31T09:00:00Z")

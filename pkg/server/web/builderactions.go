@@ -235,7 +235,7 @@ func splitList(text string) (list []string) {
 }
 
 // inTurn matches the expression of the template "Take turns".
-var inTurn = lazyregexp.MustCompile(`^\$\{\[([^\]]*)\]\[card\.number % (\d+)\]\}$`)
+var inTurn = lazyregexp.MustCompile(`^\$\{\[([^\]]*)\]\[card\.number\s*%\s*(\d+)\]\}$`)
 
 // does says what one of the trigger's actions does.
 func (t teller) does(a *trigger.CardAction) string {
