@@ -3830,6 +3830,11 @@ components:
           items:
             $ref: "#/components/schemas/InboxItem"
           type: array
+        problems:
+          description: the problems that have no item, such as a bot that is down or a broken connection
+          items:
+            $ref: "#/components/schemas/ProblemReport"
+          type: array
       required:
         - items
       type: object
@@ -4267,7 +4272,11 @@ components:
       type: object
     LaunchSubscription:
       properties:
+        for:
+          type: string
         id:
+          type: string
+        idle:
           type: string
         name:
           type: string
@@ -8399,13 +8408,16 @@ paths:
             description: only calls up to this time, written like since. A date includes its day
             maxLength: 63
             type: string
-        - description: list each call of a bulk decision. By default, only each person's latest call is listed
+        - description: true lists each call of a bulk decision, and false only each person's latest. The default is true, or false with a filter
           explode: false
           in: query
           name: steps
           schema:
-            description: list each call of a bulk decision. By default, only each person's latest call is listed
-            type: boolean
+            description: true lists each call of a bulk decision, and false only each person's latest. The default is true, or false with a filter
+            enum:
+              - "true"
+              - "false"
+            type: string
       responses:
         "200":
           content:
@@ -9051,13 +9063,16 @@ paths:
             description: only calls up to this time, written like since. A date includes its day
             maxLength: 63
             type: string
-        - description: list each call of a bulk decision. By default, only each person's latest call is listed
+        - description: true lists each call of a bulk decision, and false only each person's latest. The default is true, or false with a filter
           explode: false
           in: query
           name: steps
           schema:
-            description: list each call of a bulk decision. By default, only each person's latest call is listed
-            type: boolean
+            description: true lists each call of a bulk decision, and false only each person's latest. The default is true, or false with a filter
+            enum:
+              - "true"
+              - "false"
+            type: string
       responses:
         "200":
           content:
@@ -12782,6 +12797,13 @@ paths:
           schema:
             description: add whole questions, the texts that releases approve, and assignees to the first 300 items
             type: boolean
+        - description: leave out problems, which cost about as much as get-status
+          explode: false
+          in: query
+          name: items_only
+          schema:
+            description: leave out problems, which cost about as much as get-status
+            type: boolean
       responses:
         "200":
           content:
@@ -12795,7 +12817,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: "List what waits for a person: questions, holds, pull requests to review, and failures."
+      summary: "List what waits for a person: questions, holds, pull requests to review, failures, and other problems."
       tags:
         - inbox
       x-roles:
