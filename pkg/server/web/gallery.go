@@ -227,6 +227,9 @@ func (p *Pages) templateAdd(c *call) (string, error) {
 	var saved api.Subscription
 	for _, s := range d.Triggers {
 		if err := c.api.Create(c.Context(), c.path("subscriptions"), api.Subscription{Named: s.Named, SubscriptionSpec: s.SubscriptionSpec}, &saved); err != nil {
+			if refused, ok := errors.AsType[*client.Error](err); !ok || refused.Status >= http.StatusInternalServerError {
+				names = append(names, s.Name) // it may have been saved
+			}
 			return "", errors.Join(err, c.deleteTriggers(names))
 		}
 		names = append(names, s.Name)
@@ -239,11 +242,13 @@ func (p *Pages) templateAdd(c *call) (string, error) {
 	return c.to("triggers"), nil
 }
 
-// deleteTriggers deletes triggers, even if the visitor has left.
+// deleteTriggers deletes those of the triggers that exist, even if the visitor has left.
 func (c *call) deleteTriggers(names []string) (err error) {
 	for _, name := range names {
 		_, failed := c.api.Do(context.WithoutCancel(c.Context()), client.Request{Method: http.MethodDelete, Path: c.path("subscriptions", name)}, nil)
-		err = errors.Join(err, failed)
+		if refused, ok := errors.AsType[*client.Error](failed); !ok || refused.Status != http.StatusNotFound {
+			err = errors.Join(err, failed)
+		}
 	}
 	return err
 }

@@ -1,12 +1,15 @@
 package web
 
 import (
+	"context"
 	"net/http"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/gallery"
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -86,6 +89,34 @@ func TestTemplatesFitTheBoard(t *testing.T) {
 	stored, err := s.Mem.Subscriptions().List(t.Context(), "acme")
 	require.NoError(t, err)
 	require.Len(t, stored, 3)
+}
+
+// The last of the template's three triggers can't be saved, or the store's answer to that is lost.
+func TestAHalfAddedTemplateIsRemoved(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	v := s.as(t, trigger.RoleEditor)
+	v.post(t, "/w/acme/new-board", "name", "plan", "columns", "Todo, Done")
+	require.True(t, v.openTemplate(t, "stale").save())
+	earlier, err := s.Mem.Subscriptions().List(t.Context(), "acme")
+	require.NoError(t, err)
+	for _, lost := range []bool{false, true} {
+		var saves atomic.Int32
+		s.Store.On("SubscriptionSave", func(context.Context) error {
+			switch {
+			case saves.Add(1) != 3:
+			case lost:
+				s.Store.Lose("SubscriptionSave")
+			default:
+				return servertest.ErrFault
+			}
+			return nil
+		})
+		require.Equal(t, http.StatusServiceUnavailable, v.openTemplate(t, "stale").send("").Status, "lost: %t", lost)
+		stored, err := s.Mem.Subscriptions().List(t.Context(), "acme")
+		require.NoError(t, err)
+		require.ElementsMatch(t, earlier, stored, "lost: %t", lost)
+	}
 }
 
 func TestTheWeeklyTemplateOpensAnIssueOnAConnectedBoard(t *testing.T) {
