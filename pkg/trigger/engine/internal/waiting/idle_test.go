@@ -205,6 +205,13 @@ func TestW17_Idle(t *testing.T) {
 			w.after(3 * waitDay)
 			w.are("a no_longer_matches", "a pending")
 		},
+		"an action that finishes the card just before the launch ends it": func(_ *testing.T, w *waitWorld) {
+			w.idleCard()
+			w.after(3 * waitDay)
+			w.act("a", tracker.Edit{Column: "done"})
+			w.work()
+			w.are("a no_longer_matches")
+		},
 		"two idle times within a pause fire once": func(t *testing.T, w *waitWorld) {
 			w.idleCard()
 			w.PauseSub(t, "s")

@@ -1,6 +1,7 @@
 package waiting_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"testing"
@@ -12,6 +13,8 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -86,18 +89,18 @@ func TestT11_SchedulesOverCards(t *testing.T) {
 			w.work()
 			w.are("a no_longer_matches")
 		},
-		"idle waits for an overdue poll": func(t *testing.T, w *waitWorld) {
+		"idle waits for an overdue poll that reads a repository": func(t *testing.T, w *waitWorld) {
 			hook := &trigger.Hook{TenantID: enginetest.Tenant, ID: "forge", Revision: 1, HookSpec: trigger.HookSpec{Provider: "gitea", BoardID: "b1"}}
 			*hook.TokenField() = "token"
 			require.NoError(t, w.Store.Hooks().Save(t.Context(), hook))
-			polled := func(revision int64) {
+			polled := func(revision int64, problem string, cursors ...trigger.HookCursor) {
 				now := w.Store.Now()
 				require.NoError(t, w.Store.HookStates().Save(t.Context(), &trigger.HookState{
 					TenantID: hook.TenantID, ID: trigger.HookFollowID(hook.ID), Revision: revision, At: now,
-					Follow: &trigger.HookFollow{AskedAt: now, NextAt: now.Add(time.Minute)},
+					Follow: &trigger.HookFollow{AskedAt: now, NextAt: now.Add(time.Minute), Problem: problem, Cursors: cursors},
 				}))
 			}
-			polled(1)
+			polled(1, "")
 			w.create("a", "b1", "ready")
 			w.save(func(s *trigger.Subscription) {
 				nightly(s)
@@ -105,8 +108,18 @@ func TestT11_SchedulesOverCards(t *testing.T) {
 			})
 			w.after(waitDay)
 			w.are()
-			polled(2)
+			polled(2, "")
 			w.are("a pending")
+			w.work()
+
+			unread := trigger.HookCursor{Repository: "octo/a", ReadAt: w.Store.Now()}
+			w.after(waitDay)
+			polled(3, "the tracker is down", unread)
+			w.after(time.Second)
+			w.are("a launched")
+			polled(4, "octo/a is gone", unread, trigger.HookCursor{Repository: "octo/b", ReadAt: w.Store.Now()})
+			w.after(time.Second)
+			w.are("a launched", "a pending")
 		},
 		"an earlier launch skips only its own card": func(t *testing.T, w *waitWorld) {
 			w.save(nightly)
@@ -114,6 +127,17 @@ func TestT11_SchedulesOverCards(t *testing.T) {
 			w.after(waitDay)
 			w.create("b", "b1", "ready")
 			require.Equal(t, 1, w.dryRun().Busy)
+			w.after(waitDay)
+			w.are("a pending", "b pending")
+		},
+		"a sweep waits for the rows of the previous one": func(t *testing.T, w *waitWorld) {
+			w.save(nightly)
+			w.create("a", "b1", "ready")
+			w.faults.Pass(waitDay)
+			require.NoError(t, w.Scheduler.Start(t.Context())) // without the tail
+			synctest.Wait()
+			w.Scheduler.Stop()
+			w.create("b", "b1", "ready")
 			w.after(waitDay)
 			w.are("a pending", "b pending")
 		},
@@ -321,5 +345,68 @@ func TestT11_ADigestIsOneRow(t *testing.T) {
 		sent, _ = w.attempt()
 		require.Contains(t, sent.Rendered, `"text":"60 cards, first c59"`)
 		require.Contains(t, sent.Rendered, `"all":[{"name":"b1-60"`)
+	})
+}
+
+func TestT11_ADigestAtItsLaunch(t *testing.T) {
+	t.Parallel()
+	listed := func(w *waitWorld, when string) {
+		w.create("1", "b1", "ready")
+		w.create("two", "b1", "ready")
+		w.save(func(s *trigger.Subscription) {
+			nightly(s)
+			s.Digest = true
+			s.When = when
+		})
+		w.after(waitDay)
+		w.are(" pending")
+	}
+	playAll(t, map[string]func(*testing.T, *waitWorld){
+		"it neither lists nor counts a deleted card": func(t *testing.T, w *waitWorld) {
+			listed(w, "")
+			w.remove("1")
+			sent, _ := w.attempt()
+			var body trigger.LaunchBody
+			require.NoError(t, json.Unmarshal([]byte(sent.Rendered), &body))
+			require.Equal(t, []trigger.DigestCard{{Name: "b1-2", Title: "two"}}, body.Cards)
+			require.Equal(t, 1, body.Total)
+		},
+		"it fails, and names the card that can't be evaluated": func(t *testing.T, w *waitWorld) {
+			listed(w, "int(card.title) > 0")
+			var failed *trigger.LaunchError
+			require.ErrorAs(t, w.Worker.Evaluator.Evaluate(t.Context(), &w.Rows(t, enginetest.Tenant)[0]).Err, &failed)
+			require.True(t, failed.Permanent)
+			require.Contains(t, failed.Message, "evaluate trigger s: b1-2: ")
+		},
+	})
+}
+
+// oneCardPages lists one card on each page.
+type oneCardPages struct{ trigger.Store }
+
+func (s oneCardPages) CardList(ctx context.Context, p tracker.CardListParams) (tracker.CardPage, error) {
+	p.Limit = 1
+	return s.Store.CardList(ctx, p)
+}
+
+func TestT11_ACardThatMovesIsSelectedOnce(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := newWaitWorld(t)
+		w.create("a", "b1", "open")
+		w.create("b", "b1", "ready")
+		w.save(func(s *trigger.Subscription) {
+			nightly(s)
+			s.On.To = ""
+		})
+		sub := w.Subscription(t, "s")
+		var visited []string
+		visit := func(s *engine.Selected) {
+			if visited = append(visited, s.Card.ID); len(visited) == 1 {
+				w.move("a", "ready")
+			}
+		}
+		require.NoError(t, engine.SelectCards(t.Context(), oneCardPages{w.Store}, match.Stored(sub), new(sub.ScheduledSweep(w.Store.Now())), visit))
+		require.Equal(t, []string{"a", "b"}, visited)
 	})
 }
