@@ -81,15 +81,3 @@ func timeArgumentFault(function string, i int, arg ast.Expr) string {
 	}
 	return ""
 }
-
-// withDueAdvice adds the remedy to the compiler's error for an expression that compares a due date with the time.
-func withDueAdvice(fault *exprError, source string) *exprError {
-	switch {
-	case !strings.Contains(source, "card.due"):
-	case strings.Contains(fault.message, "(string, timestamp)"), strings.Contains(fault.message, "(timestamp, string)"):
-		fault.message += ". " + dueIsText
-	case strings.HasPrefix(fault.message, "event can be used only"), strings.HasPrefix(fault.message, "there is no clock"):
-		fault.message += ". To check due dates every day, use on.schedule with on.board"
-	}
-	return fault
-}

@@ -40,9 +40,10 @@ func (m *Matcher) OutsidersFor(e *trigger.Event, bot trigger.BotKind) trigger.Ou
 // requiresTriage reports whether the subscription requires a label or an assignee.
 func (m *Matcher) requiresTriage() bool {
 	otherKind := func(k tracker.Kind) bool { return k != tracker.KindLabeled && k != tracker.KindAssigned }
-	return len(m.labelsAll)+len(m.labelsAny)+len(m.assignees) > 0 ||
-		m.when != nil && m.when.triage || m.launchesByDue() ||
-		len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, otherKind)
+	inConditions := len(m.labelsAll)+len(m.labelsAny)+len(m.assignees) > 0
+	inWhen := m.when != nil && m.when.triage
+	inKinds := len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, otherKind)
+	return inConditions || inWhen || inKinds || m.launchesByDue()
 }
 
 // requiresColumn reports whether the subscription requires a column.

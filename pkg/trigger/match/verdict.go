@@ -168,7 +168,8 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 		}
 		v.add("on.sources", m.acceptsSource(e), eitherOf("the source ", sources), string(e.Source), "it came from the source "+string(e.Source))
 	}
-	if m.sub.Timed() || e.Source == trigger.SourceBoard && e.Notice != nil && len(on.Actors) == 0 { // anyone's change counts
+	anyonesNotice := e.Source == trigger.SourceBoard && e.Notice != nil && len(on.Actors) == 0
+	if m.sub.Timed() || anyonesNotice { // anyone's change counts
 		return
 	}
 	name, wanted := "actor", "no bot: a bot's changes fire only triggers that name it"

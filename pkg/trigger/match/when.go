@@ -133,7 +133,7 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 		checked, issues = e.Check(checked)
 	}
 	if len(issues.Errors()) > 0 {
-		return nil, withDueAdvice(firstIssue(issues), source)
+		return nil, firstIssue(issues, source)
 	}
 	x := &expression{out: checked.OutputType(), constant: true}
 	if err := x.look(checked.NativeRep()); err != nil {
@@ -220,7 +220,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 }
 
 // firstIssue returns the first error of the compiler.
-func firstIssue(issues *cel.Issues) *exprError {
+func firstIssue(issues *cel.Issues, source string) *exprError {
 	errs := issues.Errors()
 	if len(errs) == 0 {
 		return &exprError{message: tracker.Clip(issues.Err().Error(), WhenErrorMax)}
@@ -246,7 +246,21 @@ func firstIssue(issues *cel.Issues) *exprError {
 			x.message = name + " can be used only with on.kinds, on.from or on.to: without them the trigger fires when its conditions become true, whatever the event"
 		}
 	}
+	if strings.Contains(source, "card.due") {
+		x.message += dueAdvice(first.Message)
+	}
 	return x
+}
+
+// dueAdvice returns the remedy for CEL's error in an expression that compares a due date with the time.
+func dueAdvice(issue string) string {
+	switch {
+	case strings.Contains(issue, "(string, timestamp)"), strings.Contains(issue, "(timestamp, string)"):
+		return ". " + dueIsText
+	case strings.HasPrefix(issue, "undeclared reference to 'event'"), strings.HasPrefix(issue, "undeclared reference to 'now'"):
+		return ". To check due dates every day, use on.schedule with on.board"
+	}
+	return ""
 }
 
 // holds evaluates a condition on the card before or after the event.
