@@ -131,7 +131,7 @@ func TestA1_AnActionWithoutEffectIsNotRepeated(t *testing.T) {
 	b.Pass(2 * time.Hour) // the conditions are checked again, and no longer hold
 	require.NoError(t, b.applyActions(t.Context()))
 	require.Equal(t, []string{"idea"}, b.Card(t, "c1").Labels)
-	require.Equal(t, trigger.OutcomeApplied, b.Rows(t)[0].Outcome)
+	require.Equal(t, trigger.OutcomeUnchanged, b.Rows(t)[0].Outcome)
 }
 
 func TestA2_ALaterActionWaitsForAnEarlierOne(t *testing.T) {

@@ -165,6 +165,7 @@ func TestApplyIsNoted(t *testing.T) {
 	b := setup(t)
 	var trail []change
 	ctx := context.WithValue(t.Context(), changesKey{}, &trail)
+	ctx = context.WithValue(ctx, tokenKey{}, &trigger.Token{Name: "root", Role: trigger.RoleAdmin})
 	in := func(text string, dryRun bool) *ApplyBody {
 		var body ApplyBody
 		require.NoError(t, json.Unmarshal([]byte(applyBody(t, text, dryRun)), &body))

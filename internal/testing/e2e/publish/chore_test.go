@@ -23,7 +23,9 @@ func TestNightlyChore(t *testing.T) {
 	_, example, _ := strings.Cut(manual.Read(t, "docs/automations.md").Section(t, "Run a nightly chore"), "```yaml\n")
 	example, _, _ = strings.Cut(example, "```")
 	m.write("nightly.yaml", example)
-	require.NotContains(t, m.cli("apply", "-f", filepath.Join(m.dir, "nightly.yaml")), "warning")
+	applied := m.cli("apply", "-f", filepath.Join(m.dir, "nightly.yaml"))
+	require.Contains(t, applied, "warning: do.create: the card stays local")
+	require.Equal(t, 1, strings.Count(applied, "warning"), applied)
 	m.startAgent()
 
 	m.write("script", `grep -q 'If all are current' "$LAUNCH_PROMPT_FILE" || exit 1`+describes(`{"no_change": true}`))
