@@ -108,7 +108,9 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/text
+            - github.com/triggerd/triggerd/internal/cron
             - cel.dev/cel-go
+            - github.com/ncruces/go-strftime
           deny:
             - {pkg: net, desc: the engine knows no network}
             - {pkg: database/sql, desc: the engine knows no database}
@@ -156,6 +158,7 @@ linters:
             - github.com/triggerd/triggerd/internal/wording
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
+            - github.com/triggerd/triggerd/internal/text/duedate
             - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match

@@ -205,6 +205,7 @@ func TestW30_ABotThatIsDown(t *testing.T) {
 }
 
 func TestW30_FailuresThatOpenTheBreakerAreOneIncident(t *testing.T) {
+	t.Parallel()
 	t.Run("launches", func(t *testing.T) {
 		unwatched(t, func(t *testing.T, w *world) {
 			w.editBot(func(s *trigger.BotSpec) { s.RetryFor = "1s" })
@@ -428,6 +429,7 @@ func (s ledgerStore) Receipts() trigger.Table[trigger.Receipt] {
 // A watcher is interrupted before and after each of its three calls for the ledger. Another continues, and then
 // the first one crashes or goes on.
 func TestW30_CrashOrStallAtEveryStep(t *testing.T) {
+	t.Parallel()
 	for name, result := range map[string]error{"crash": errors.New("killed"), "stall": nil} {
 		for step := 1; step <= 6; step++ {
 			t.Run(fmt.Sprint(name, " ", step), func(t *testing.T) {

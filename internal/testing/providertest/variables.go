@@ -13,11 +13,11 @@ func (w *world) suppliesVariables() {
 	const common = `card.title card.name card.url card.number card.author card.column card.board card.labels
 		card.external.repo card.external.number card.external.url event.at event.card event.before actor.id actor.login`
 	report := func(name string, on trigger.EventFilter, own string) {
-		text := "empty:"
+		var text strings.Builder
 		for variable := range strings.FieldsSeq(common + " " + own) {
-			text += "${has(" + variable + ") ? '' : ' " + variable + "'}"
+			text.WriteString("${has(" + variable + ") ? '' : ' " + variable + "'}")
 		}
-		w.subscribe(name, trigger.SubscriptionSpec{On: on, Do: &trigger.CardAction{Comment: text}})
+		w.subscribe(name, trigger.SubscriptionSpec{On: on, Do: &trigger.CardAction{Comment: "empty:" + text.String()}})
 	}
 	report("of-a-move", trigger.EventFilter{BoardID: boardID, To: "ready"}, "event.from event.to")
 	report("of-a-command", trigger.EventFilter{Command: "fix"}, "event.comment.text event.comment.url event.command.line")

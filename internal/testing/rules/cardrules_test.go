@@ -73,7 +73,7 @@ triggers:
     on: {board: work, kinds: [card.created]}
     do: {due: 3d}`, func(w *world) {
 		c := w.open("Crash")
-		require.EqualValues(w.t, date(w.firedAt(), 3), c.stored().Due)
+		require.Equal(w.t, date(w.firedAt(), 3), c.stored().Due)
 	}},
 
 	{13, "removing a label takes a person off the card", cards, `

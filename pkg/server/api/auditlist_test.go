@@ -32,8 +32,8 @@ func TestAuditFilters(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	day := b.Mem.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -10)
-	enter := func(hours time.Duration, who string, c change) {
-		at := day.Add(hours * time.Hour)
+	enter := func(hours int, who string, c change) {
+		at := day.Add(time.Duration(hours) * time.Hour)
 		e := trigger.AuditEntry{TenantID: "acme", ID: trigger.AuditID(at), Revision: 1, At: at, TokenName: who, AuditEnd: auditEnd(http.StatusOK, []change{c})}
 		require.NoError(t, b.Mem.Audit().Save(t.Context(), &e))
 	}

@@ -220,18 +220,19 @@ func TestSavingObjectsToWhatASetUpCannotDo(t *testing.T) {
 
 func TestEachFieldAndKindHasASupportCase(t *testing.T) {
 	t.Parallel()
-	specs := "outsiders: "
+	var specs strings.Builder
+	specs.WriteString("outsiders: ")
 	for _, c := range slices.Concat(supportOfFields(), supportOfKinds()) {
-		specs += c.spec + "\n"
+		specs.WriteString(c.spec + "\n")
 	}
 	for _, part := range []any{trigger.SubscriptionSpec{}, trigger.EventFilter{}, trigger.Conditions{}, trigger.CardAction{}, trigger.NewCard{}} {
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(part)) {
 			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-			assert.Regexp(t, `\b`+name+": ", specs)
+			assert.Regexp(t, `\b`+name+": ", specs.String())
 		}
 	}
 	for _, kind := range match.EventKinds() {
-		assert.Contains(t, specs, "["+string(kind)+"]")
+		assert.Contains(t, specs.String(), "["+string(kind)+"]")
 	}
 }
 

@@ -54,7 +54,7 @@ func variableUses(s *trigger.Subscription, wanted []emptyVariable) (uses []varia
 	}
 	add("when", s.When)
 	addArgs("args", s.Args)
-	addArgs("vars", s.Vars) //nolint:staticcheck // released files have them
+	addArgs("vars", s.Vars)
 	for path, a := range s.Actions() {
 		for field, text := range a.Texts() {
 			add(path+"."+field, exprtext.All(*text)...)
