@@ -122,7 +122,7 @@ func (m *Matcher) Action(a *trigger.CardAction, e *trigger.Event, card *tracker.
 			continue
 		}
 		if insertsItems(field, *text) {
-			if itemsOf[text], err = t.items(f); err != nil {
+			if itemsOf[text], err = t.items(f, listsPeople(field)); err != nil {
 				return nil, fmt.Errorf("%s: %w", field, err)
 			}
 			continue

@@ -11,6 +11,7 @@ import (
 	"cel.dev/cel-go/common/types/traits"
 
 	"github.com/triggerd/triggerd/internal/text/exprtext"
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -43,8 +44,8 @@ func compileActionText(field, text string, count *int) (template, *exprError) {
 	return template{{}, {x: x}, {}}, nil
 }
 
-// items evaluates an entry that insertsItems. A value that is no list is one item.
-func (t template) items(f *Facts) (items []string, err error) {
+// items evaluates an entry that insertsItems. A value that is no list is one item, unless it mentions several people.
+func (t template) items(f *Facts, people bool) (items []string, err error) {
 	v, err := t[1].x.value(f, &f.after)
 	if err != nil {
 		return nil, err
@@ -52,6 +53,9 @@ func (t template) items(f *Facts) (items []string, err error) {
 	list, ok := v.(traits.Lister)
 	if !ok {
 		list = types.NewRefValList(types.DefaultTypeAdapter, []ref.Val{v})
+	}
+	if text, ok := v.(types.String); ok && people {
+		list = types.NewStringList(types.DefaultTypeAdapter, nextMention.Split(string(text), -1))
 	}
 	for it := list.Iterator(); it.HasNext() == types.True; {
 		text, err := valueText(it.Next())
@@ -69,6 +73,15 @@ func (t template) items(f *Facts) (items []string, err error) {
 	}
 	return items, nil
 }
+
+// listsPeople reports whether a field of an action is an entry of a list of people.
+func listsPeople(field string) bool {
+	name, _, _ := strings.Cut(field, "[")
+	return slices.Contains([]string{"assign", "unassign", "create.assignees"}, name)
+}
+
+// nextMention matches the start of a further mention. A space alone separates nothing, because names can contain spaces.
+var nextMention = lazyregexp.MustCompile(`[\s,;]+(?:and\s+)?@`)
 
 // spliceLists replaces entries of the action's lists by their items, and removes empty entries.
 func spliceLists(a *trigger.CardAction, itemsOf map[*string][]string) {

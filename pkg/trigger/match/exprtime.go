@@ -12,6 +12,7 @@ import (
 	"github.com/ncruces/go-strftime"
 
 	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/text/duration"
 )
 
 // timeFunctions are the functions of CEL's standard library for times. None reads a clock.
@@ -66,7 +67,7 @@ func timeArgumentFault(function string, i int, arg ast.Expr) string {
 		}
 	case function == "duration":
 		if types.IsError(literal.ConvertToType(types.DurationType)) {
-			return "must be a duration in hours, minutes or seconds, such as 48h for two days"
+			return durationAdvice(text)
 		}
 	case function == "timestamp":
 		if types.IsError(literal.ConvertToType(types.TimestampType)) {
@@ -80,4 +81,18 @@ func timeArgumentFault(function string, i int, arg ast.Expr) string {
 		}
 	}
 	return ""
+}
+
+// durationAdvice says how to write a duration that CEL rejects.
+func durationAdvice(text string) string {
+	const want = "must be a duration in hours, minutes or seconds"
+	d, err := duration.Parse(text)
+	if err != nil {
+		return want + ", such as 168h for a week"
+	}
+	written := d.String()
+	if d%time.Hour == 0 {
+		written = strings.TrimSuffix(written, "0m0s")
+	}
+	return want + `: write "` + written + `"`
 }

@@ -160,7 +160,8 @@ func TestMistakesInFunctionsAreRejected(t *testing.T) {
 		`date(event.at, "%F", "Berlin") == ""`: "the zone must be the name of a time zone",
 		`event.at.getHours(card.title) > 9`:    "exact name of a time zone",
 		`event.at.getHours("Local") > 9`:       "exact name of a time zone",
-		`event.at + duration("2d") > event.at`: "48h for two days",
+		`event.at + duration("2d") > event.at`: `write "48h"`,
+		`event.at + duration("1w") > event.at`: `write "168h"`,
 		`event.at > timestamp("tomorrow")`:     "must be a time such as",
 		`card.title.matches("(a{100}){10}")`:   "exceeds limit",
 		`card.title.matches("(abcde){1000}")`:  "column 20: the regular expression is too large",
@@ -233,4 +234,22 @@ func TestReleasedExpressionsRequireNoNewFeature(t *testing.T) {
 	s.Edited(time.Time{})
 	require.NotContains(t, s.Requires, "rich_expressions")
 	require.NotContains(t, s.Requires, "action_lists")
+}
+
+func TestEachMentionIsOneAssignee(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string][]string{
+		"@ana @bo":               {"ana", "bo"},
+		"@Ana Lima, @bo and @cy": {"Ana Lima", "bo", "cy"},
+		"Lima, Ana":              {"Lima, Ana"},
+		"ana@example.com":        {"ana@example.com"},
+	} {
+		card, e := editedCard(text)
+		s := onEdit("")
+		s.Then.Started = &trigger.CardAction{Assign: []string{"${card.body}"}, AddLabels: []string{"${card.body}"}}
+		action, err := match.Stored(s).Action(s.Then.Started, e, card, nil)
+		require.NoError(t, err)
+		assert.Equal(t, want, tracker.ParsePeople(action.Assign))
+		assert.Equal(t, []string{text}, action.AddLabels)
+	}
 }
