@@ -53,6 +53,12 @@ func TestDemoStays(t *testing.T) {
 	status, body := ask(t, http.MethodGet, effects, nil, map[string]string{"Authorization": "Bearer " + token})
 	require.Equal(t, http.StatusOK, status)
 	require.Equal(t, 2, strings.Count(body, `"outcome":"launched"`))
+	for _, name := range []string{"greet-new-issues", "fix-bugs-once"} {
+		dryRun := strings.TrimSuffix(effects, "effects") + "subscriptions/" + name + "/dry-run"
+		status, body = ask(t, http.MethodPost, dryRun, nil, map[string]string{"Authorization": "Bearer " + token})
+		require.Equal(t, http.StatusOK, status)
+		require.NotContains(t, body, `"warnings"`)
+	}
 	status, _ = ask(t, http.MethodGet, effects, nil, nil)
 	require.Equal(t, http.StatusUnauthorized, status)
 	p.interrupt()

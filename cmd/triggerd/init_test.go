@@ -116,6 +116,7 @@ func TestInitOnGitea(t *testing.T) {
 	sh.run(t, "triggerd triggers edit start --max-per-card 1; triggerd hooks edit gitea --no-commands; git remote set-url origin git@127.0.0.1:"+repo.Name)
 	sh.run(t, "echo 'check: ./mine' >> .git/triggerd.yaml")
 	require.NotContains(t, out, "differs")
+	require.NotContains(t, out, "warning")
 	sh.run(t, "grep -v max_duration triggers.yaml > older; mv older triggers.yaml")
 	before := sh.call(t, exitDone, "triggerd export; cat triggers.yaml .git/triggerd.yaml")
 	out = sh.call(t, exitDone, "triggerd init")

@@ -3,6 +3,7 @@ package config
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -49,6 +50,20 @@ func warnOfRemovals(w *warnings, s *trigger.Subscription) {
 		w.add("on.kinds", "%s fires for any removal, and the conditions test what the card has afterwards. "+
 			"To name what was removed, use only when: (%q in event.removed)", s.On.Kinds[0], named[0])
 	}
+}
+
+// warnOfFurtherAssignees warns of a condition that seems to name who was assigned. Only conditions on labels work so.
+func warnOfFurtherAssignees(w *warnings, s *trigger.Subscription) {
+	namesPeople := slices.Contains(s.On.Kinds, tracker.KindAssigned) && len(s.If.Assignees) > 0
+	if !namesPeople || s.Timed() || strings.Contains(s.When, "event.added") {
+		return
+	}
+	var tests []string
+	for _, who := range tracker.ParsePeople(s.If.Assignees) {
+		tests = append(tests, strconv.Quote(who)+" in event.added")
+	}
+	w.add("if.assignees", "tests all of the card's assignees, so the trigger fires again for each further one. "+
+		"To name who was assigned, add when: (%s)", strings.Join(tests, " || "))
 }
 
 func (r *References) notifiesSlack(s *trigger.Subscription) bool {

@@ -32,6 +32,8 @@ func TestSavingCorrectsGuessesFromOtherProducts(t *testing.T) {
 		{unlabeled + `if: {labels_none: [blocked]}`, `"blocked" in event.removed`},
 		{unlabeled + `if: {labels_all: [bug]}, when: '"blocked" in event.removed'`, ""},
 		{`on: {kinds: [card.unassigned]}, bot: agent, if: {assignees: [ana]}`, `"ana" in event.removed`},
+		{`on: {kinds: [card.assigned]}, bot: agent, if: {assignees: [ana, bo]}`, `"ana" in event.added || "bo" in event.added`},
+		{`on: {kinds: [card.assigned]}, bot: agent, if: {assignees: [ana]}, when: '"ana" in event.added'`, ""},
 	} {
 		got := strings.Join(objections(refs, specOfYAML(t, c.spec)), "\n")
 		assert.Contains(t, got, c.want, c.spec)

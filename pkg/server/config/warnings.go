@@ -61,6 +61,7 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 	warnOfWildcards(&w, s)
 	warnOfPlaceholders(&w, s)
 	warnOfRemovals(&w, s)
+	warnOfFurtherAssignees(&w, s)
 	r.warnOfSlackArgs(&w, s)
 	r.warnOfRepetition(&w, s)
 	r.warnOfHooks(&w, s)

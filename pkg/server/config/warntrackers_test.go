@@ -251,3 +251,9 @@ func TestOneWarningNamesAllThatDoesNotReachTheIssue(t *testing.T) {
 	refs.PlannedHooks[0].BoardID = "another"
 	require.Empty(t, objections(refs, spec))
 }
+
+func TestAWarningNamesEachKindOfChangeOnce(t *testing.T) {
+	t.Parallel()
+	spec := specOfYAML(t, whenCreated+`bot: agent, then: {started: {comment: a}, succeeded: {comment: b, add_labels: [c]}, failed: {add_labels: [d]}}`)
+	require.Regexp(t, `(?m)^then.started.comment: .* The same applies to then.succeeded.add_labels$`, strings.Join(objections(setUp(t, "jira"), spec), "\n"))
+}

@@ -67,7 +67,11 @@ func warnOfUnwritten(w *warnings, s *trigger.Subscription, t boardTracker) {
 		if why != "" && fields[why] == nil {
 			reasons = append(reasons, why)
 		}
-		fields[why] = append(fields[why], c.field)
+		// Several steps of a run may make the same kind of change. The first stands for all.
+		sameKind := func(field string) bool { return lastName(field) == lastName(c.field) }
+		if !slices.ContainsFunc(fields[why], sameKind) {
+			fields[why] = append(fields[why], c.field)
+		}
 	}
 	for _, why := range reasons {
 		more := ""
@@ -77,6 +81,9 @@ func warnOfUnwritten(w *warnings, s *trigger.Subscription, t boardTracker) {
 		w.add(fields[why][0], "changes only the card, and never reaches the issue on %s: %s%s", t.Title(), why, more)
 	}
 }
+
+// lastName returns the last name in a field's path.
+func lastName(field string) string { return field[strings.LastIndex(field, ".")+1:] }
 
 // warnOfMove warns of a move to a column that the tracker can't show.
 func (r *References) warnOfMove(w *warnings, field, columnID string, t boardTracker) {

@@ -100,7 +100,7 @@ func (b *builder) SentenceErrors() (out []string) {
 // warningWords returns warnings as sentences.
 func warningWords(warnings []match.Warning) (out []string) {
 	for _, w := range warnings {
-		out = append(out, "“"+fieldLabel(w.Field)+"”: "+formWords(w.Field, w.Message))
+		out = appendOnce(out, "“"+fieldLabel(w.Field)+"”: "+formWords(w.Field, w.Message))
 	}
 	return out
 }
