@@ -16,9 +16,9 @@ func TestPeopleAndTheirChanges(t *testing.T) {
 	}
 	o.ok(t, "tokens", "invite", "maria", "--role", "admin")
 	require.Regexp(t, `maria +admin \(invited\), editor in acme +2`, o.ok(t, "people", "ls"))
-	require.Contains(t, o.missing(t, "people", "revoke", "Maria"), "Did you mean maria?")
+	require.Contains(t, o.missing(t, "people", "revoke", "marai"), "Did you mean maria?")
 	require.Equal(t, "access of maria revoked: 2 tokens\n", o.ok(t, "tokens", "revoke", "maria"))
-	require.Equal(t, "access of ci revoked: 2 tokens\n", o.ok(t, "people", "revoke", "ci"))
+	require.Equal(t, "access of CI revoked: 2 tokens\n", o.ok(t, "people", "revoke", "CI"))
 	require.NotContains(t, o.ok(t, "people", "ls"), "acme")
 
 	log := o.ok(t, "audit", "ls", "--fleet", "--object", "maria", "--since", "1d")

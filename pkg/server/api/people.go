@@ -12,7 +12,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// Person is a person or a program with access: all active tokens, sessions and invitations of one name.
+// Person is a person or a program with access: all active tokens, sessions and invitations of one name, ignoring case.
 type Person struct {
 	Name   string  `json:"name"`
 	Tokens []Token `json:"tokens"`
@@ -57,21 +57,22 @@ func (a *API) peopleList(ctx context.Context, in *peopleInput) (*one[Page[Person
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	slices.SortStableFunc(tokens, func(x, y trigger.Token) int { return cmp.Compare(x.Name, y.Name) })
+	slices.SortStableFunc(tokens, func(x, y trigger.Token) int { return cmp.Compare(tracker.Fold(x.Name), tracker.Fold(y.Name)) })
 	now := a.Store.Now()
 	people := []Person{}
 	for i := range tokens {
 		t := &tokens[i]
-		if t.Name <= after || !t.Active(now) {
+		name := tracker.Fold(t.Name)
+		if name <= after || !t.Active(now) {
 			continue
 		}
-		if len(people) == 0 || people[len(people)-1].Name != t.Name {
+		if len(people) == 0 || tracker.Fold(people[len(people)-1].Name) != name {
 			people = append(people, Person{Name: t.Name})
 		}
 		person := &people[len(people)-1]
 		person.Tokens = append(person.Tokens, NewToken(t, now))
 	}
-	people, next := firstOf(people, in.Limit, func(p *Person) string { return p.Name })
+	people, next := firstOf(people, in.Limit, func(p *Person) string { return tracker.Fold(p.Name) })
 	page := Page[Person]{Items: people}
 	if next != "" {
 		page.Next = newCursor("people", next)
@@ -85,7 +86,7 @@ func (a *API) personRevoke(ctx context.Context, in *struct{ Body PersonBody }) (
 	if err != nil {
 		return nil, a.fail(err)
 	}
-	tokens = slices.DeleteFunc(tokens, func(t trigger.Token) bool { return t.Name != in.Body.Name })
+	tokens = slices.DeleteFunc(tokens, func(t trigger.Token) bool { return tracker.Fold(t.Name) != tracker.Fold(in.Body.Name) })
 	if len(tokens) == 0 {
 		return nil, a.fail(tracker.ErrNotFound)
 	}

@@ -45,6 +45,17 @@ func TestAccessIsListedAndRevokedByPerson(t *testing.T) {
 	require.Equal(t, http.StatusNotFound, b.post(t, admin, "/v1/people/revoke", `{"name":"nobody"}`).Status)
 }
 
+func TestNamesOfPeopleIgnoreCase(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	admin := b.token(t, "")
+	for _, name := range []string{"Maria", "bob", "maria"} {
+		b.role(t, trigger.RoleEditor, "acme", name)
+	}
+	require.Len(t, body[Page[Person]](t, b.get(t, admin, "/v1/people"), http.StatusOK).Items, 3, "with the admin")
+	require.Len(t, body[Person](t, b.post(t, admin, "/v1/people/revoke", `{"name":"maria"}`), http.StatusOK).Tokens, 2)
+}
+
 // Every operation treats a session as it treats a token with the session's role in that tenant.
 func TestRolesInOtherTenants(t *testing.T) {
 	t.Parallel()

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -64,7 +65,7 @@ func (p *Pages) personRevokeAsk(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(people, func(row personRow) bool { return row.Name == c.FormValue("person") })
+	i := slices.IndexFunc(people, func(row personRow) bool { return strings.EqualFold(row.Name, c.FormValue("person")) })
 	if i < 0 {
 		return errorPage(http.StatusNotFound, "nobody of this name has access"), nil
 	}

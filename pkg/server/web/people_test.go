@@ -42,6 +42,9 @@ func TestAPersonReachesEachOfTheirTenantsUntilRevoked(t *testing.T) {
 		require.Equal(t, "/sign-in", mona.get(t, "/w/acme/runs").Path)
 	}
 
+	admin.post(t, revoke, "person", "nobody")
+	require.Contains(t, admin.get(t, "/w/shop/settings?log=fleet").Body, `class="narrow">(refused)`, "a phone hides the column of outcomes")
+
 	for query, want := range map[string]string{
 		"who=Mona@example.com&since=1d":     "sign in <span",
 		"who=bob":                           "No entries",
