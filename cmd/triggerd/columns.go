@@ -227,7 +227,7 @@ var subColumns = []column{
 		case i.str("status.failing") != "":
 			return "since " + wording.Ago(i.time("status.failing_since")) + ": " + i.str("status.failing")
 		case i.str("status.paused_by") != "":
-			return strings.TrimSuffix("by "+i.str("status.paused_by")+": "+i.str("status.paused_why"), ": ")
+			return strings.TrimSuffix("by "+wording.Who(i.str("status.paused_by"))+": "+i.str("status.paused_why"), ": ")
 		case i.str("status.dangling") != "":
 			return "not found: " + i.str("status.dangling")
 		}

@@ -260,6 +260,9 @@ func printDryRun(w io.Writer, dry *ops.DryRun, wide bool) error {
 		case v.Outsider == trigger.OutsidersIgnore:
 			fires = "ignored"
 			why = wording.Outcome(trigger.OutcomeOutsiderIgnored).Text
+		case v.Failure != "":
+			fires = "fails"
+			why = v.Failure
 		case v.Fires:
 			fires = "yes"
 		case v.Error != "":

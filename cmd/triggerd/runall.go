@@ -64,10 +64,12 @@ func printMatching(w io.Writer, found *ops.Matching) error {
 			fires = "held"
 		case card.Outsider == trigger.OutsidersIgnore:
 			fires = "ignored"
+		case card.Failure != "":
+			fires = "fails: " + card.Failure
 		}
 		t.rows = append(t.rows, []string{card.Name, wording.Time(card.DueAt), fires, card.Title})
 	}
-	if found.Total > 0 {
+	if len(found.Cards) > 0 {
 		if err := t.print(w); err != nil {
 			return err
 		}
@@ -75,6 +77,9 @@ func printMatching(w io.Writer, found *ops.Matching) error {
 	sum := "It would fire for " + wording.Plural(found.Total, "card")
 	if found.Busy > 0 {
 		sum += fmt.Sprintf(", and skip %d whose earlier launch is held or in progress", found.Busy)
+	}
+	if found.Errors > 0 {
+		sum += ". Its conditions can't be evaluated for " + wording.Plural(found.Errors, "card")
 	}
 	_, err := fmt.Fprintf(w, "%s.\n", sum)
 	return err

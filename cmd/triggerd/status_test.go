@@ -31,7 +31,7 @@ func TestStatus(t *testing.T) {
 	require.Regexp(t, `^✗ 3 launches of fixer failed \(first 1 h ago\)
     triggerd launches show 3/greet
     triggerd launches retry --all --state failed --cause [0-9a-f]{16}
-! launches of fixer are paused \([^)]+\): by \S+: it floods
+! launches of fixer are paused \([^)]+\) by \S+: it floods
     triggerd resume --tenant acme --bot fixer
 A retry by cause skips finished cards, and failures that a later run has made good.
 $`, r.out)

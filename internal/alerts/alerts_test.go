@@ -262,7 +262,7 @@ func TestW30_Pauses(t *testing.T) {
 		w.work(1, errRefused)
 		w.expect(2*time.Minute, "^opened retrying")
 		require.NoError(t, w.store.Pauses().Save(t.Context(), &trigger.Pause{TenantID: tenant, BotID: "bot", By: "mona", Revision: 1}))
-		w.expect(2*time.Minute, "^opened paused 1: launches of bot are paused: by mona") // which repairs nothing
+		w.expect(2*time.Minute, "^opened paused 1: launches of bot are paused by mona") // which repairs nothing
 	})
 }
 

@@ -68,7 +68,20 @@ func Cycle(names []string) string {
 }
 
 // Who names the author of a pause or a decision.
-func Who(by string) string { return cmp.Or(strings.TrimPrefix(by, "token:"), "an operator") }
+func Who(by string) string {
+	if by == trigger.StormGuard {
+		return "the storm guard"
+	}
+	return cmp.Or(strings.TrimPrefix(by, "token:"), "an operator")
+}
+
+// AfterTitle is Colon for the cause of a problem. A cause such as "by mona" continues the title without a colon.
+func AfterTitle(cause string) string {
+	if strings.HasPrefix(cause, "by ") {
+		return strings.TrimPrefix(Colon(cause), ":")
+	}
+	return Colon(cause)
+}
 
 // Colon returns ": text", or nothing if the text is empty.
 func Colon(text string) string {

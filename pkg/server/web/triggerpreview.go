@@ -111,6 +111,9 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 		case v.Outsider != "" && !v.LoopCut:
 			card.Why = outsiderWhy(v.Outsider)
 			w.Fires = append(w.Fires, card)
+		case v.Failure != "":
+			card.Why = wouldFail + v.Failure
+			w.Fires = append(w.Fires, card)
 		case v.Fires && v.LoopCut:
 			card.Why = wording.Outcome(trigger.OutcomeLoopCut).Sentences()
 			fallthrough
@@ -152,13 +155,18 @@ func (w *would) listMatching(c *call, matching *ops.Matching) {
 		if m.DueAt.After(matching.At) {
 			card.At = m.DueAt
 		}
+		if m.Failure != "" {
+			card.Why = wouldFail + m.Failure
+		}
 		if m.Outsider != "" {
 			card.Why = outsiderWhy(m.Outsider)
 		}
 		w.Fires = append(w.Fires, card)
 	}
-	w.MoreFires = matching.Total - len(w.Fires)
+	w.MoreFires = matching.Total + matching.Errors - len(w.Fires)
 }
+
+const wouldFail = "The launch would fail: "
 
 func outsiderWhy(o trigger.Outsiders) string {
 	return "An outsider did this or wrote the card: " + strings.ToLower(outsidersWords[o])

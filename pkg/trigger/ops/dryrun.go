@@ -70,6 +70,7 @@ type DryRunVerdict struct {
 	LoopCut bool `json:"loop_cut,omitempty"`
 	// Outsider goes by what the tracker reported with the event. A dry run does not ask it.
 	Outsider trigger.Outsiders `json:"outsider,omitempty" enum:"hold,ignore" doc:"set if the event was reported as an outsider's, or the card now has an outsider's text without an approval: the launch would be held, or the event ignored"`
+	Failure  string            `json:"failure,omitempty" doc:"set if the launch would fail, because the bot's URL can't be filled in"`
 
 	// event is set until foreseeTextHolds has checked the card.
 	event *trigger.Event
@@ -107,7 +108,8 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	if err != nil {
 		return nil, err
 	}
-	if bot, err := x.store.Bots().Get(ctx, tenantID, draft.BotID); err == nil {
+	bot, err := x.store.Bots().Get(ctx, tenantID, draft.BotID)
+	if err == nil {
 		sim.bot = bot.Kind
 	} else if ignoreNotFound(err) != nil {
 		return nil, wrap(err)
@@ -158,6 +160,9 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		simulate = x.simulateCards
 	}
 	if err := simulate(ctx, tenantID, sim, p, until, out); err != nil {
+		return nil, wrap(err)
+	}
+	if err := x.foreseeURLs(ctx, sim.m, bot, out.Verdicts); err != nil {
 		return nil, wrap(err)
 	}
 	if err := x.foreseeTextHolds(ctx, tenantID, sim, out.Verdicts); err != nil {

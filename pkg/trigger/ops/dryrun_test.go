@@ -258,3 +258,33 @@ func failedRow(t *testing.T, b *enginetest.Bundle, seq int64) string {
 	}
 	return id
 }
+
+func TestDryRun_ForeseesFailures(t *testing.T) {
+	b := enginetest.Embedded(t)
+	bot := &trigger.Bot{TenantID: enginetest.Tenant, ID: "bot1", Revision: 1}
+	bot.URL = `http://bot.invalid/${key}/${"ui" in card.labels ? "ui" : ""}/run`
+	bot.ToStored()
+	require.NoError(t, b.Real.Bots().Save(t.Context(), bot))
+	b.Create(t, "c1", "open", "bug")
+	b.Relayed(t, "c1")
+	b.Create(t, "c2", "open", "bug", "ui")
+	b.Relayed(t, "c2")
+	got, _ := dryRun(t, b, draft("bug"), ops.DryRunParams{})
+	require.Empty(t, got.Verdicts[0].Failure)
+	require.Contains(t, got.Verdicts[1].Failure, "url: ")
+
+	sweep, idle := draft("bug"), draft("bug")
+	sweep.On.Schedule = "0 9 * * *"
+	idle.Idle = "1d"
+	for _, s := range []*trigger.Subscription{sweep, idle} {
+		s.On.BoardID = b.Card(t, "c1").BoardID
+		s.When = `1 / (2 - size(card.labels)) == 1`
+		got, err := ops.NewExplainer(b.Real).DryRun(t.Context(), enginetest.Tenant, s, ops.DryRunParams{})
+		require.NoError(t, err)
+		require.Equal(t, 1, got.Matching.Total)
+		require.Equal(t, 1, got.Matching.Errors)
+		for _, card := range got.Matching.Cards {
+			require.Equal(t, card.ID == "c1", card.Failure != "", card)
+		}
+	}
+}

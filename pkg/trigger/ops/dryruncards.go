@@ -116,7 +116,7 @@ func (sim simulator) approach(cards map[string]*nearest, e *trigger.Event) {
 // verdictOn returns what the subscription makes of an event.
 func verdictOn(sim simulator, e *trigger.Event) DryRunVerdict {
 	v := DryRunVerdict{Verdict: sim.verdict(e), EventKind: e.Kind, CardID: e.CardID, Card: e.Card, At: e.At, Actor: e.Actor}
-	if v.Fires && !e.Decides() {
+	if v.Fires {
 		v.event = new(*e)
 	}
 	if e.After != nil {
@@ -146,7 +146,7 @@ func (x *Explainer) foreseeTextHolds(ctx context.Context, tenantID string, sim s
 		v := &verdicts[i]
 		event := v.event
 		v.event = nil
-		if event == nil || v.CardID == "" || v.Outsider != "" {
+		if event == nil || event.Decides() || v.CardID == "" || v.Outsider != "" {
 			continue
 		}
 		card, err := tracker.CardGet(ctx, x.store, tenantID, v.CardID)

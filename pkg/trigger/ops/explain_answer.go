@@ -150,13 +150,20 @@ func (q *question) bySchedule() {
 
 // asksFor reports whether the subscription names the event's kind and columns.
 func asksFor(s *trigger.Subscription, e *trigger.Event) bool {
-	// A comment without any command is no attempt to fire a command trigger.
-	if s.On.Command != "" && e.ParseCommand().Name == "" && (e.Comment == nil || !strings.Contains(tracker.Fold(e.Comment.Text), "/"+s.On.Command)) {
+	if s.On.Command != "" && !triesCommand(e, tracker.CommandName(s.On.Command)) {
 		return false
 	}
 	named := func(change tracker.BoardEvent) bool { return slices.Contains(match.KindsOf(s), change.Kind) }
 	return slices.ContainsFunc(append(e.Also(), e.BoardEvent), named) &&
 		(s.On.From == "" || s.On.From == e.FromColumn) && (s.On.To == "" || s.On.To == e.ToColumn)
+}
+
+// triesCommand reports whether the event's comment has the command, or is a person's failed attempt to give it.
+func triesCommand(e *trigger.Event, name string) bool {
+	if commands := e.ParseCommands(); len(commands) > 0 {
+		return slices.ContainsFunc(commands, func(c tracker.Command) bool { return c.Name == name })
+	}
+	return e.Comment != nil && e.Actor.Kind == tracker.ActorHuman && strings.Contains(tracker.Fold(e.Comment.Text), "/"+name)
 }
 
 // heldBefore reports whether the conditions are true and were so before the oldest

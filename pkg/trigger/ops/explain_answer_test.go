@@ -709,3 +709,16 @@ func TestExplain_NoSuchSubscription(t *testing.T) {
 	require.Empty(t, all)
 	require.False(t, more)
 }
+
+func TestExplain_ALaterCommandHidesNoEarlierOne(t *testing.T) {
+	b := enginetest.Embedded(t)
+	b.Bot(t, "bot1")
+	b.Subscribe(t, "s1", "go", func(s *trigger.Subscription) { s.On.Command = "due" })
+	b.Create(t, "c1", "open", "go")
+	b.Comment(t, "c1", "m1", "/label bug\n/due 3d")
+	b.Comment(t, "c1", "m2", "/due-soon")
+	b.Comment(t, "c1", "m3", "/assign ana")
+	b.Relayed(t, "c1")
+	b.Drain(t)
+	b.RequireExplained(t, "c1", "s1", ops.AnswerPending)
+}

@@ -96,7 +96,7 @@ func TestHealth(t *testing.T) {
 	}))
 	require.Equal(t, []ops.Trouble{
 		{Kind: ops.TroubleSubscriptionFails, Tenant: "storm", Subscription: "ship", Cause: "when: no such key"},
-		{Kind: ops.TroubleSubscriptionPaused, Tenant: "storm", Subscription: "ship", Cause: "by system:storm-guard: 101 matches", Count: 1, Effect: held, Card: "work-1"},
+		{Kind: ops.TroubleSubscriptionPaused, Tenant: "storm", Subscription: "ship", Cause: "by the storm guard: 101 matches", Count: 1, Effect: held, Card: "work-1"},
 		{Kind: ops.TroubleHeld, Tenant: "storm", Subscription: "ship", Reason: trigger.ReasonChanged, Count: 1, Effect: spent, Card: "work-1"},
 	}, look("storm"))
 

@@ -17,10 +17,11 @@ const matchingMax = 50
 
 // Matching has the cards that meet a subscription's conditions.
 type Matching struct {
-	At    time.Time      `json:"at" doc:"the time for which the cards, as they are now, were checked"`
-	Total int            `json:"total" doc:"how many cards the trigger would fire for"`
-	Busy  int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
-	Cards []MatchingCard `json:"cards" doc:"the first 50"`
+	At     time.Time      `json:"at" doc:"the time for which the cards, as they are now, were checked"`
+	Total  int            `json:"total" doc:"how many cards the trigger would fire for"`
+	Busy   int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
+	Errors int            `json:"errors,omitempty" doc:"for how many more cards the conditions can't be evaluated"`
+	Cards  []MatchingCard `json:"cards" doc:"the first 50"`
 }
 
 // MatchingCard is a card that meets a subscription's conditions.
@@ -31,6 +32,7 @@ type MatchingCard struct {
 	DueAt    time.Time         `json:"due_at" doc:"when the trigger would fire for it, unless something happens"`
 	Outsider trigger.Outsiders `json:"outsider,omitempty" enum:"hold,ignore" doc:"set if the launch would be held or ignored, by the trust that the tracker has reported"`
 	Error    string            `json:"error,omitempty" doc:"set if the conditions can't be evaluated for the card"`
+	Failure  string            `json:"failure,omitempty" doc:"set if the launch would fail, because the bot's URL can't be filled in"`
 }
 
 // Matching returns the cards to which RunAll would apply a subscription now, or the same *trigger.RefusedError.
@@ -56,7 +58,7 @@ func matchingCards(ctx context.Context, store trigger.Store, m *match.Matcher, s
 		case s.Busy(m.Subscription()):
 			out.Busy++
 		default:
-			if out.Total++; len(first) < matchingMax {
+			if out.count(s); len(first) < matchingMax {
 				first = append(first, dueCard{*s, sweep.At})
 			}
 		}
@@ -95,7 +97,7 @@ func idleCards(ctx context.Context, store trigger.Store, m *match.Matcher, cardI
 		if idleAt := trigger.IdleAt(s.Card, saved.Idle); idleAt.After(card.at) {
 			card.at = idleAt
 		}
-		out.Total++
+		out.count(s)
 		first = append(first, card)
 		slices.SortStableFunc(first, func(a, b dueCard) int { return a.at.Compare(b.at) })
 		first = first[:min(len(first), matchingMax)]
@@ -112,8 +114,20 @@ type dueCard struct {
 	at time.Time
 }
 
+func (out *Matching) count(s *engine.Selected) {
+	if s.Err != nil {
+		out.Errors++
+	} else {
+		out.Total++
+	}
+}
+
 // list sets Cards.
-func (out *Matching) list(ctx context.Context, store trigger.Store, m *match.Matcher, cards []dueCard) (err error) {
+func (out *Matching) list(ctx context.Context, store trigger.Store, m *match.Matcher, cards []dueCard) error {
+	bot, err := store.Bots().Get(ctx, m.Subscription().TenantID, m.Subscription().BotID)
+	if ignoreNotFound(err) != nil {
+		return err
+	}
 	checker := engine.NewChecker(store)
 	out.Cards = make([]MatchingCard, len(cards))
 	for i := range cards {
@@ -121,6 +135,8 @@ func (out *Matching) list(ctx context.Context, store trigger.Store, m *match.Mat
 		out.Cards[i] = MatchingCard{ID: c.Card.ID, Name: c.Card.Name(), Title: c.Card.Title, DueAt: c.at}
 		if c.Err != nil {
 			out.Cards[i].Error = c.Err.Error()
+		} else if err := urlFault(m, bot, &trigger.Effect{Event: c.Event}, c.Card); err != nil {
+			out.Cards[i].Failure = err.Error()
 		}
 		if out.Cards[i].Outsider, err = checker.Outsiders(ctx, m, &c.Event, c.Card); err != nil {
 			return err

@@ -47,7 +47,7 @@ func RunAll(ctx context.Context, store trigger.Store, relay *board.Relay, p RunP
 		if err != nil {
 			return RanAll{}, err
 		}
-		if repeated || found.Total == 0 {
+		if repeated || found.Total+found.Errors == 0 {
 			return RanAll{Cards: found.Total}, nil
 		}
 		sub.Schedule.Sweep = sweep
