@@ -2338,6 +2338,9 @@ components:
         event_seq:
           format: int64
           type: integer
+        failure:
+          description: set if the launch would fail, because the bot's URL can't be filled in
+          type: string
         fires:
           type: boolean
         loop_cut:
@@ -4562,6 +4565,10 @@ components:
           items:
             $ref: "#/components/schemas/MatchingCard"
           type: array
+        errors:
+          description: for how many more cards the conditions can't be evaluated
+          format: int64
+          type: integer
         total:
           description: how many cards the trigger would fire for
           format: int64
@@ -4580,6 +4587,9 @@ components:
           type: string
         error:
           description: set if the conditions can't be evaluated for the card
+          type: string
+        failure:
+          description: set if the launch would fail, because the bot's URL can't be filled in
           type: string
         id:
           type: string
