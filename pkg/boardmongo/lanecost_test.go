@@ -3,6 +3,7 @@ package boardmongo_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -35,7 +36,7 @@ func (c *laneCost) monitor() *event.CommandMonitor {
 			text := e.Command.String()
 			claim := e.CommandName == "update" && strings.Contains(text, "claimed_at")
 			settle := e.CommandName == "update" && strings.Contains(text, "trigger_effects") && !claim
-			if !strings.Contains(text, c.word) || settle {
+			if !strings.Contains(text, c.word) || settle || readsSettlesBack(e) {
 				return
 			}
 			c.mu.Lock()
@@ -58,6 +59,17 @@ func (c *laneCost) monitor() *event.CommandMonitor {
 			}
 		},
 	}
+}
+
+// readsSettlesBack reports whether the command is the second half of a settle, which has the rows of all lanes.
+func readsSettlesBack(e *event.CommandStartedEvent) bool {
+	projection, _ := e.Command.Lookup("projection").DocumentOK()
+	elements, _ := projection.Elements()
+	var fields []string
+	for _, element := range elements {
+		fields = append(fields, element.Key())
+	}
+	return slices.Equal(fields, []string{"tenant_id", "claim_id", "state"})
 }
 
 // lanesLauncher never answers for some bots.
