@@ -135,7 +135,7 @@ func (c *statusCmd) trouble(w io.Writer, t *ops.Trouble) error {
 	if details != nil {
 		what += " (" + strings.Join(details, ", ") + ")"
 	}
-	what += wording.AfterTitle(t.Cause)
+	what += t.AfterTitle(t.Cause)
 	if t.Tenant != "" && t.Tenant != c.Tenant {
 		what = t.Tenant + ": " + what
 	}

@@ -75,14 +75,6 @@ func Who(by string) string {
 	return cmp.Or(strings.TrimPrefix(by, "token:"), "an operator")
 }
 
-// AfterTitle is Colon for the cause of a problem. A cause such as "by mona" continues the title without a colon.
-func AfterTitle(cause string) string {
-	if strings.HasPrefix(cause, "by ") {
-		return strings.TrimPrefix(Colon(cause), ":")
-	}
-	return Colon(cause)
-}
-
 // Colon returns ": text", or nothing if the text is empty.
 func Colon(text string) string {
 	if text == "" {

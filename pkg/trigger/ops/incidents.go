@@ -145,7 +145,7 @@ func (h *health) incidentOf(id string, t *Trouble) Incident {
 	default:
 		in.Ongoing = !in.Secondary
 	}
-	summary := strings.Join(strings.Fields(t.Title()+wording.AfterTitle(cause)), " ")
+	summary := strings.Join(strings.Fields(t.Title()+t.AfterTitle(cause)), " ")
 	in.ProblemReport = trigger.ProblemReport{ID: id, Kind: string(t.Kind), Count: max(count, 1), Summary: tracker.ClipWithin(summary, tracker.TextMaxBytes)}
 	return in
 }

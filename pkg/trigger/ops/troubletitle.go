@@ -3,10 +3,19 @@ package ops
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
+
+// AfterTitle returns a cause as it follows the Title. The cause of a pause, such as "by mona", needs no colon.
+func (t *Trouble) AfterTitle(cause string) string {
+	if t.Kind == TroublePaused || t.Kind == TroubleSubscriptionPaused {
+		return strings.TrimPrefix(wording.Colon(cause), ":")
+	}
+	return wording.Colon(cause)
+}
 
 // Title says what is wrong, without the cause, such as "3 launches of billing failed".
 func (t *Trouble) Title() string {
