@@ -50,9 +50,9 @@ func TestViews_LeaveOutOnlyTheLargeParts(t *testing.T) {
 	want.TenantID = views[0].TenantID
 	want.Plan = nil
 	want.Rendered = ""
-	want.URLValues = nil
 	require.Equal(t, want, views[trigger.ViewWhole])
 
+	want.URLValues = nil
 	want.Run.Detail = ""
 	want.Run.Edit = nil
 	want.Cue.Run.Detail = ""
