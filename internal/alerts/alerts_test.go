@@ -240,6 +240,7 @@ func TestW30_AnOutageDoesNotClearWhenItsRetriesEnd(t *testing.T) {
 		w.editBot(func(s *trigger.BotSpec) { s.RetryFor = "3m" })
 		w.work(1, errRefused)
 		w.expect(10*time.Minute, "^opened retrying")
+		w.expect(5 * time.Minute) // the last back-off is random, and can end ten minutes after retry_for
 		require.Equal(t, 1, w.Count(t, trigger.StateFailed))
 		w.retry()
 		w.expect(time.Minute, "^cleared retrying")
