@@ -37,6 +37,19 @@ func (f *sandboxFlags) params(ctx context.Context, repo *git.Repo, bot, agentNam
 	}
 }
 
+// hostSource says where the user would allow another host. The file's name has no directory of this machine, because
+// a run's text may be published.
+func (f *sandboxFlags) hostSource(config *configFlag) sandbox.HostSource {
+	fromFlags := len(f.SandboxHost) > 0 && !config.file.has("sandbox-host")
+	switch {
+	case fromFlags, config.file.path == "":
+		return sandbox.HostSource{}
+	case config.Config != "":
+		return sandbox.HostSource{File: filepath.Base(config.Config), Listed: f.SandboxHost}
+	}
+	return sandbox.HostSource{File: ".git/triggerd.yaml", Listed: f.SandboxHost}
+}
+
 // checkSandboxFlags rejects the flags that would suggest a sandbox where there is none.
 func (c *botRunCmd) checkSandboxFlags() error {
 	const needsSandbox = "requires --sandbox"
@@ -58,6 +71,7 @@ func (c *botRunCmd) checkSandboxFlags() error {
 // confine gives the jobs their sandbox, and checks that a command can run in it.
 func (c *botRunCmd) confine(ctx context.Context, std streams, repo *git.Repo, jobs *job.Params) (err error) {
 	p := c.params(ctx, repo, c.Bot, c.Agent)
+	p.HostSource = c.hostSource(c.config())
 	p.Commands = append(p.Commands, c.Exec, c.Setup, c.Check)
 	p.Withheld = jobs.Hidden
 	if tokenFile, err := filepath.Abs(c.TokenFile); err == nil && c.TokenFile != "" {

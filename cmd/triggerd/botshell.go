@@ -54,6 +54,7 @@ func (c *botShellCmd) Run(ctx context.Context, std streams) error {
 	jobs := job.Params{Terminal: std.err, EndDetached: true}
 	jobs.Hidden = slices.DeleteFunc(forgeTokenVariables(), func(name string) bool { return slices.Contains(c.SandboxEnv, name) })
 	p := c.params(ctx, set.Repo, c.Bot, c.Agent)
+	p.HostSource = c.hostSource(c.config())
 	p.Commands = append(p.Commands, c.file.text("exec"), c.file.text("setup"), c.file.text("check"))
 	p.Private = append(p.Private, c.file.text("token-file"))
 	if jobs.Sandbox, err = sandbox.New(ctx, p); err != nil {

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -28,7 +27,7 @@ var silent = log.New(io.Discard, "", 0)
 
 // BoxParams describes the run that gets a Box.
 type BoxParams struct {
-	// Sockets is a directory to create. No command may be able to write it.
+	// Sockets is a directory to create, with a file beside it. No command may be able to write them.
 	Sockets string
 	// ReportURL is empty if there is no run.
 	ReportURL string
@@ -42,6 +41,8 @@ type Box struct {
 	gateway
 	sockets string
 	log     io.Writer
+	// accounts has the mount of the sandbox's own accountsFile.
+	accounts []Mount
 	// open ends with Close, which ends all connections.
 	open  context.Context
 	Close context.CancelFunc
@@ -54,7 +55,11 @@ type Box struct {
 
 // Open starts the proxy and the forwarded ports for a run.
 func (s *Sandbox) Open(p BoxParams) (*Box, error) {
-	b := &Box{Sandbox: s, gateway: newGateway(p.ReportURL), sockets: p.Sockets, log: p.Log}
+	accounts, err := writeAccounts(p.Sockets + ".passwd")
+	if err != nil {
+		return nil, fmt.Errorf("write the sandbox's %s: %w", accountsFile, err)
+	}
+	b := &Box{Sandbox: s, gateway: newGateway(p.ReportURL), sockets: p.Sockets, log: p.Log, accounts: accounts}
 	b.open, b.Close = context.WithCancel(context.Background())
 	if err := b.serve(); err != nil {
 		b.Close()
@@ -108,19 +113,6 @@ func (b *Box) noteRefused(h host) {
 		b.refused = append(b.refused, name)
 		fmt.Fprintf(b.log, "The sandbox refused a connection to %s.\n", name)
 	}
-}
-
-// Refusals returns sentences about the hosts that were refused; "" if there were none. The Box may be nil.
-func (b *Box) Refusals() string {
-	if b == nil {
-		return ""
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if len(b.refused) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("The sandbox refused connections to `%s`. If the work needs one, allow it with `--sandbox-host`.", strings.Join(b.refused, "`, `"))
 }
 
 // Unreachable returns, once, the error of the latest connection to a host that is allowed by name. The Box may be nil.

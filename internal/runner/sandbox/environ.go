@@ -23,6 +23,8 @@ var (
 	// userDirectories would lead an agent from the bot's home to the user's, which it can't see.
 	userDirectories = []string{"CLAUDE_CONFIG_DIR", "CODEX_HOME", "GEMINI_CLI_HOME", "OPENCODE_CONFIG_DIR"}
 	proxyVariables  = []string{"HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy", "YARN_HTTP_PROXY", "YARN_HTTPS_PROXY"}
+	// adminKeys manage an organization at a model's vendor. No agent needs one, so no prefix passes them.
+	adminKeys = []string{"ANTHROPIC_ADMIN_*", "OPENAI_ADMIN_*"}
 
 	variableForm = lazyregexp.MustCompile(`(?s)^[A-Za-z_]\w*(\*|=[^\x00]*)?$`)
 )
@@ -48,9 +50,10 @@ func environ(p Params) (env []string, err error) {
 			assigned = append(assigned, entry)
 		}
 	}
+	env = []string{"NODE_USE_ENV_PROXY=1"} // without it, Node.js and Corepack ignore the proxy
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
-		if matchesAny(patterns, name) && !withheld(name) && !slices.Contains(userDirectories, name) {
+		if passes(patterns, name) && !withheld(name) && !slices.Contains(userDirectories, name) {
 			env = append(env, variable)
 		}
 	}
@@ -59,8 +62,35 @@ func environ(p Params) (env []string, err error) {
 	for _, name := range proxyVariables {
 		env = append(env, name+"=http://"+proxyAddress)
 	}
-	const direct = "localhost,127.0.0.1,::1"
-	return append(env, "HOME="+Home, "NO_PROXY="+direct, "no_proxy="+direct), nil
+	const direct = "localhost,127.0.0.1,::1,0.0.0.0,.localhost"
+	return append(env, javaOptions(env), "HOME="+Home, "NO_PROXY="+direct, "no_proxy="+direct), nil
+}
+
+// javaOptions returns the variable that gives the proxy to every Java program. The user's own options in env come
+// last, and so override it.
+func javaOptions(env []string) string {
+	const assignment = "JAVA_TOOL_OPTIONS="
+	var own string
+	for _, variable := range env {
+		if value, found := strings.CutPrefix(variable, assignment); found {
+			own = " " + value
+		}
+	}
+	name, port, _ := strings.Cut(proxyAddress, ":")
+	options := []string{
+		"-Dhttp.proxyHost=" + name, "-Dhttp.proxyPort=" + port, "-Dhttps.proxyHost=" + name, "-Dhttps.proxyPort=" + port,
+		"-Daether.connector.http.useSystemProperties=true",   // Maven 3.9
+		"-Daether.transport.apache.useSystemProperties=true", // Maven 4
+	}
+	return assignment + strings.Join(options, " ") + own
+}
+
+// passes reports whether the patterns of --sandbox-env pass a variable.
+func passes(patterns []string, name string) bool {
+	if matchesAny(adminKeys, name) {
+		return slices.Contains(patterns, name)
+	}
+	return matchesAny(patterns, name)
 }
 
 func matchesAny(patterns []string, name string) bool {

@@ -50,6 +50,7 @@ func newView(p Params, self string) (view, error) {
 	shown := slices.DeleteFunc(toolchains(v.userHome, p.Commands), func(path string) bool {
 		return isReserved(path) || slices.ContainsFunc(private, func(secret string) bool { return contains(resolved(path), resolved(secret)) })
 	})
+	private = append(private, npmLogins(shown)...)
 	for _, pattern := range homeToolchains {
 		names, _ := fs.Glob(os.DirFS(v.userHome), pattern)
 		v.links = append(v.links, names...)

@@ -38,8 +38,11 @@ func (b *Box) proxy(w http.ResponseWriter, r *http.Request) {
 	fail := func(w http.ResponseWriter, _ *http.Request, err error) {
 		if errors.Is(err, errRefused) {
 			b.noteRefused(target)
-			http.Error(w, fmt.Sprintf("triggerd's sandbox does not allow %s. A person can allow it with --sandbox-host.", target), http.StatusForbidden)
+			http.Error(w, fmt.Sprintf("triggerd's sandbox does not allow %s. A person can add it to the runner's sandbox-host.", target), http.StatusForbidden)
 			return
+		}
+		if _, ok := errors.AsType[*net.DNSError](err); ok { // LookupAdvice would take its text for a lookup inside
+			err = errors.New("the runner found no address for it")
 		}
 		http.Error(w, fmt.Sprintf("%s can't be reached: %s", target, err), http.StatusBadGateway)
 	}

@@ -41,6 +41,8 @@ var namespaces = []string{"--unshare-all", "--die-with-parent", "--new-session",
 type Params struct {
 	// Hosts, Read and Env are the values of --sandbox-host, --sandbox-read and --sandbox-env.
 	Hosts, Read, Env []string
+	// HostSource is for the advice about a refused host.
+	HostSource HostSource
 	// Home is the bot's home directory. It is created if it is missing.
 	Home string
 	// Commands are the command lines that will run. Their programs are visible.
@@ -56,12 +58,13 @@ type Sandbox struct {
 	view              view
 	env               []string
 	hosts             hostList
+	source            HostSource
 	upstream          *httpproxy.Config
 }
 
 // New checks the parameters, and that this machine can have a sandbox. Its errors name the flags of `bots run`.
 func New(ctx context.Context, p Params) (s *Sandbox, err error) {
-	s = &Sandbox{home: p.Home, upstream: httpproxy.FromEnvironment()}
+	s = &Sandbox{home: p.Home, source: p.HostSource, upstream: httpproxy.FromEnvironment()}
 	if s.hosts, err = parseHosts(p.Hosts); err != nil {
 		return nil, err
 	}
@@ -122,7 +125,7 @@ func Probe(ctx context.Context) error {
 func (b *Box) Line(line, dir string, mounts []Mount) string {
 	own := []Mount{{Path: Home, Source: b.home, Writable: true}, {Path: socketsDir, Source: b.sockets}}
 	words := slices.Concat(
-		[]string{b.bwrap}, namespaces, b.view.arguments(append(own, mounts...)),
+		[]string{b.bwrap}, namespaces, b.view.arguments(slices.Concat(own, b.accounts, mounts)),
 		[]string{"--chdir", dir, "--", b.self, insideArg, line, b.view.userHome}, b.view.links,
 	)
 	for i, word := range words {

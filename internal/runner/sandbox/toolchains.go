@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 var (
@@ -23,8 +25,15 @@ var (
 	}
 	// programDirs are the names of the directories in the PATH that have nothing but programs.
 	programDirs = []string{"bin", "sbin", ".bin", "shims"}
-	// prefixMarks are beside the bin of an installation of Go, Java, conda and a virtual environment of Python.
-	prefixMarks = []string{"pkg/tool", "lib/modules", "conda-meta", "pyvenv.cfg"}
+	// prefixMarks are beside the bin of an installation of Go, Java, Maven, Gradle, CMake, conda and a virtual
+	// environment of Python.
+	prefixMarks = []string{"pkg/tool", "lib/modules", "bin/m2.conf", "lib/gradle-launcher-*.jar", "doc/cmake", "conda-meta", "pyvenv.cfg"}
+	// npmSettings are where npm's global settings are, below an installation of Node.js and below a version manager.
+	npmSettings = []string{
+		"etc/npmrc", "versions/node/*/etc/npmrc", "installs/node*/*/etc/npmrc", "node-versions/*/installation/etc/npmrc", "tools/image/node/*/etc/npmrc",
+	}
+	// npmLogin matches a token or password that is not taken from a variable.
+	npmLogin = lazyregexp.MustCompile(`(_auth|_authToken|_password)\s*=\s*["']?[^\s"'$]`)
 )
 
 // toolchains returns the paths outside the system that commands need for reading. Many don't exist.
@@ -52,6 +61,22 @@ func toolchains(home string, commands []string) (paths []string) {
 	}
 	slices.Sort(paths)
 	return slices.Compact(paths)
+}
+
+// npmLogins returns the files in some toolchains that have a login to a registry.
+func npmLogins(dirs []string) (files []string) {
+	for _, dir := range dirs {
+		for _, pattern := range npmSettings {
+			names, _ := fs.Glob(os.DirFS(dir), pattern)
+			for _, name := range names {
+				path := filepath.Join(dir, name)
+				if text, _ := os.ReadFile(path); npmLogin.MatchString(string(text)) {
+					files = append(files, path)
+				}
+			}
+		}
+	}
+	return files
 }
 
 // linkedPrograms returns the links in a directory that lead to a program.
@@ -92,7 +117,10 @@ func installation(dir string) []string {
 		found, _ := filepath.Glob(filepath.Join(prefix, pattern))
 		paths = append(paths, found...)
 	}
-	isMarked := slices.ContainsFunc(prefixMarks, func(mark string) bool { return resolved(filepath.Join(prefix, mark)) != "" })
+	isMarked := slices.ContainsFunc(prefixMarks, func(mark string) bool {
+		found, _ := fs.Glob(os.DirFS(prefix), mark)
+		return len(found) > 0
+	})
 	if isMarked && filepath.Base(prefix) != ".local" {
 		paths = append(paths, prefix)
 	}

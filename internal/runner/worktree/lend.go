@@ -127,7 +127,8 @@ func (p privateRepo) write() error {
 		p.replace("packed-refs", strings.TrimPrefix(p.refs+"\n", "\n")),
 		p.replace("objects/info/alternates", p.repo.CommonPath("objects")+"\n"),
 		p.copyFrom(p.source, "index", "MERGE_HEAD", "info/sparse-checkout"),
-		p.copyFrom(p.repo.CommonPath(""), "shallow", "info/exclude"),
+		p.copyFrom(p.repo.CommonPath(""), "shallow"),
+		p.replace("info/exclude", p.repo.IgnoreRules()),
 	)
 }
 
