@@ -46,6 +46,13 @@ func (r *Run) Unheard(ctx context.Context) ([]trigger.Reply, error) {
 	return replies, nil
 }
 
+// AllReplies returns the comments and answers of this run, including those that any of its processes has
+// received. It acknowledges none of them, and outlasts outages.
+func (r *Run) AllReplies(ctx context.Context) ([]trigger.Reply, error) {
+	response, err := r.insist(ctx, trigger.Report{After: new(0)})
+	return response.Replies, err
+}
+
 // collect adds the new replies to the backlog, whose lock the caller holds, and returns the response. Other
 // processes acknowledge a comment along with their answer, so it reads all replies, and then the unacknowledged ones.
 func (r *Run) collect(ctx context.Context) (reportResponse, error) {

@@ -68,13 +68,7 @@ func (r *Round) runCheck(ctx context.Context, commit string) error {
 	if err := cmp.Or(context.Cause(ctx), lendErr, err); err != nil {
 		return err
 	}
-	r.result.Checked = commit
-	r.result.Failure = ""
-	if failure != nil {
-		r.result.Failure = failure.Error()
-		r.result.Output = quoteEnd("The end of its output:", r.mask(redact.Terminal(last.Raw())))
-	}
-	return r.saveResult()
+	return r.state.checked(commit, failure, quoteEnd("The end of its output:", r.mask(redact.Terminal(last.Raw()))))
 }
 
 // execCheck runs the user's check within its limits.
@@ -90,8 +84,7 @@ func (d *Deliverer) execCheck(ctx context.Context, j *job.Job, out io.Writer) er
 // The output does not count, because tests print all kinds of errors.
 func (r *Round) checkObstacle() error {
 	if err := r.job.Box.Unreachable(); err != nil && r.result.Obstructed < obstructedMax {
-		r.result.Obstructed++
-		return cmp.Or(r.saveResult(), cause.Blame(cause.Outage, fmt.Errorf("the check could not reach a host of --sandbox-host: %w", err)))
+		return cmp.Or(r.state.obstructed(), cause.Blame(cause.Outage, fmt.Errorf("the check could not reach a host of --sandbox-host: %w", err)))
 	}
 	return cause.FullDisk(r.tree.StateDir, os.TempDir())
 }

@@ -40,24 +40,21 @@ func (r *Round) commit(ctx context.Context) error {
 	if err := r.tree.ForgetConflicts(ctx); err != nil || !d.refused {
 		return err
 	}
-	r.record.Refused = ""
-	r.record.Repairs = ""
-	return r.saveRecord()
+	return r.state.repaired()
 }
 
 // fold takes back the unpublished commits, and returns the new history.
 func (r *Round) fold(ctx context.Context, h worktree.History) (worktree.History, error) {
 	if h.Rewritten && len(h.Commits) > 0 && !r.tree.Includes(ctx, h, r.tree.State.Shared) {
-		r.result.Reworded = true
-		if err := r.saveResult(); err != nil {
+		if err := r.state.reworded(); err != nil {
 			return h, err
 		}
 	}
 	if err := r.tree.Fold(ctx, h, h.Floor); err != nil {
 		return h, err
 	}
-	if r.record.Repairs != "" {
-		if err := r.tree.Restage(ctx, r.record.Repairs, h.Floor); err != nil {
+	if r.record.Repairing != "" {
+		if err := r.tree.Restage(ctx, r.record.Repairing, h.Floor); err != nil {
 			return h, err
 		}
 	}
@@ -75,9 +72,8 @@ func (r *Round) requireResolved(ctx context.Context, h worktree.History) error {
 		reason := fmt.Sprintf("conflict markers are left in %s. The work stays in %s", worktree.List(c.Marked), r.tree.Dir)
 		return &refusal{fault: forbidden, reason: reason, advice: "Resolve the conflicts, so that the changes of both sides work."}
 	case c.Aborted:
-		r.forgetResult()
 		aborted := fmt.Errorf("the merge of %s was aborted, so the conflict remains. A retry merges it again", merge.Base)
-		return errors.Join(aborted, r.tree.ForgetConflicts(ctx))
+		return errors.Join(aborted, r.state.reopen(), r.tree.ForgetConflicts(ctx))
 	case len(c.Untouched) > 0 && r.result.Allowed[untouchedConflict] == "":
 		files := quoteEnd("These files are as git left them:", describeUnmarked(merge, c.Untouched))
 		said := quoteEnd("The run's result:", r.result.Text)

@@ -3,6 +3,7 @@
 // The card's branch on the remote is the truth, and a round adds only its own work to it. At each step it observes
 // the refs, the pull request and how the last run ended (observe.go), decides with a pure function (plan.go), and
 // applies that decision with the operations of package worktree, each of which happens completely or not at all.
+// What the refs can't tell is saved by the transitions in state.go. Before a push, a commit passes the list in gates.go.
 package deliver
 
 import (

@@ -4,67 +4,55 @@ import (
 	"context"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/runner/change"
+	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // inherit deals with the work that earlier runs have left, and makes this launch the worktree's owner.
-func (r *Round) inherit(ctx context.Context, last lastRun) error {
+func (r *Round) inherit(ctx context.Context, last lastRun) (err error) {
+	event := &r.job.Run.Event
+	b := beginning{last: last, launch: r.job.Run.EffectID}
 	if r.record.Launch == "" && last.finished { // version 0.4.0 did not store why its push had failed
-		r.record.Refused = r.d.repo.Resolve(ctx, "refs/heads/"+r.tree.Branch)
+		b.refused = r.d.repo.Resolve(ctx, "refs/heads/"+r.tree.Branch)
 	}
 	if last.stopped && !r.tree.IsNew() {
-		if err := r.findStoppedWork(ctx); err != nil {
+		if b.stoppedSince, err = r.findStoppedWork(ctx); err != nil {
 			return err
 		}
 	}
 	switch planInheritance(last) {
-	case adoptWork:
-	case buildOnWork:
-		r.record.Before = nil
+	case adoptWork, buildOnWork:
 	case resumeStoppedWork:
 		r.note("The last run was stopped. The worktree still has its unfinished work: keep only what is wanted now.")
 	case setStoppedWorkAside:
-		if err := r.setAside(ctx); err != nil {
+		if err := r.setAside(ctx, b.stoppedSince); err != nil {
 			return err
 		}
 	}
-	if r.result == nil {
-		r.forgetResult()
-	}
-	if last.asked {
-		r.record.Withdrawn = nil
-	}
-	if !last.sameLaunch {
-		r.record.Change = change.Change{Title: r.record.Change.Title, Description: r.record.Change.Description}
-	}
-	event := &r.job.Run.Event
 	byPersonOnForge := last.asked && event.Actor.Via != "" && r.cardIsOnForge()
-	if byPersonOnForge && r.pull == nil && r.record.Starter == "" {
-		r.record.Starter = event.Actor.ID
+	if byPersonOnForge && r.pull == nil {
+		b.starter = event.Actor.ID
 	}
-	r.record.Launch = r.job.Run.EffectID
-	r.record.Requests = requests(event)
-	r.record.Stopped = false
-	return r.saveRecord()
+	b.requests = requests(event)
+	return r.state.begin(b)
 }
 
-// findStoppedWork makes sure that the record says where the stopped work begins.
-func (r *Round) findStoppedWork(ctx context.Context) error {
+// findStoppedWork returns the checkpoint at which the stopped work begins.
+func (r *Round) findStoppedWork(ctx context.Context) (*worktree.Checkpoint, error) {
 	if r.tree.Has(ctx, r.record.Before) {
-		return nil
+		return r.record.Before, nil
 	}
 	h, err := r.observeHistory(ctx)
-	if err == nil {
-		r.record.Before = new(r.tree.CleanAt(h.Floor[0]))
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return new(r.tree.CleanAt(h.Floor[0])), nil
 }
 
-// setAside moves the work of a stopped run out of the worktree, and withdraws its request.
-func (r *Round) setAside(ctx context.Context) error {
-	if !r.tree.IsNew() {
-		ref, err := r.tree.SetAside(ctx, *r.record.Before)
+// setAside moves the work of a stopped run out of the worktree, and withdraws its request. since is nil for a new worktree.
+func (r *Round) setAside(ctx context.Context, since *worktree.Checkpoint) error {
+	if since != nil {
+		ref, err := r.tree.SetAside(ctx, *since)
 		if err != nil {
 			return err
 		}
@@ -72,10 +60,7 @@ func (r *Round) setAside(ctx context.Context) error {
 			r.notice("The work of a stopped run was set aside, and is not published. The runner's clone has it as `%s`.", ref)
 		}
 	}
-	r.record.Before = nil
-	r.record.Change = change.Change{}
-	r.record.Withdrawn = append(r.record.Withdrawn, r.record.Requests...)
-	r.withdrawRequests()
+	r.withdrawRequests(r.record.Requests...)
 	r.job.NewConversation = true
 	return nil
 }
@@ -96,9 +81,10 @@ func requests(event *trigger.LaunchEvent) (ids []string) {
 }
 
 // withdrawRequests removes what stopped runs were asked to do from the launch, unless a person has started it.
-func (r *Round) withdrawRequests() {
+// more has the requests that the record does not list as withdrawn yet.
+func (r *Round) withdrawRequests(more ...string) {
 	event := &r.job.Run.Event
-	withdrawn := slices.Clone(r.record.Withdrawn)
+	withdrawn := slices.Concat(r.record.Withdrawn, more)
 	wanted := askedByPerson(event)
 	for _, stopped := range r.story().Stopped {
 		wanted = wanted || stopped.EffectID == r.job.Run.EffectID
@@ -125,6 +111,5 @@ func (r *Round) markStart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.record.Before = &before
-	return r.saveRecord()
+	return r.state.startAt(before)
 }

@@ -19,7 +19,6 @@ const conflictsNamedMax = 100
 // catchUp gives the worktree what others have done to the card's branch, and reports whether that changed it.
 func (r *Round) catchUp(ctx context.Context) (moved bool, err error) {
 	ctx = context.WithoutCancel(ctx)
-	state := &r.tree.State
 	ref := r.sharedRef(ctx)
 	h, err := r.observeHistory(ctx)
 	if err != nil {
@@ -29,9 +28,7 @@ func (r *Round) catchUp(ctx context.Context) (moved bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if !slices.Contains(state.Sole, h.Tip) {
-		state.Sole = nil
-	}
+	r.state.sawTip(h.Tip)
 	if p.onBase {
 		ref = r.base.ref
 	}
@@ -40,12 +37,11 @@ func (r *Round) catchUp(ctx context.Context) (moved bool, err error) {
 	case stay:
 		return false, nil
 	case noteTip:
-		state.Shared = p.tip
-		return false, r.tree.SaveState()
+		return false, r.state.tookIn(p.tip)
 	case mergeTip:
 		err = r.tree.Merge(ctx, h, worktree.MergeParams{Name: name, Commit: p.tip, Message: r.mergeSubject(ctx, p.tip), Strict: !r.d.Agent})
 		if err == nil && r.tree.Contains(ctx, "HEAD", p.tip) {
-			state.Shared = p.tip
+			err = r.state.tookIn(p.tip)
 		}
 	case replayWork:
 		err = r.tree.Replay(ctx, h, worktree.ReplayParams{From: p.known, Onto: p.tip, Name: name, IsBase: p.onBase})
@@ -56,7 +52,7 @@ func (r *Round) catchUp(ctx context.Context) (moved bool, err error) {
 	if !p.extends {
 		r.note("%s no longer has the commit %.12s, so only the unpublished work was applied to it. Don't bring back what was removed.", name, p.known)
 	}
-	if m := state.Merge; m != nil {
+	if m := r.tree.State.Merge; m != nil {
 		reason := fmt.Sprintf("the work conflicts with %s in %s", name, worktree.List(m.Conflicts))
 		if !r.d.Agent {
 			reason += fmt.Sprintf(". Nothing is lost: resolve that in %s, and retry", r.tree.Dir)

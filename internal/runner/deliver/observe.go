@@ -64,7 +64,7 @@ func (r *Round) observeHistory(ctx context.Context) (worktree.History, error) {
 }
 
 func (r *Round) observePosition(ctx context.Context, h worktree.History) (position, error) {
-	state := &r.tree.State
+	state := r.tree.State
 	p := position{tip: h.Tip, known: state.Shared, unresolved: state.Merge != nil || r.tree.Rebasing()}
 	switch {
 	case p.unresolved:
@@ -94,7 +94,7 @@ func (r *Round) observePosition(ctx context.Context, h worktree.History) (positi
 }
 
 func (r *Round) observeDraft(ctx context.Context, h worktree.History) (draft, error) {
-	d := draft{rewritten: h.Rewritten, conflicted: r.tree.State.Merge != nil, refused: r.record.Repairs != "", named: r.record.Change.CommitMessage != ""}
+	d := draft{rewritten: h.Rewritten, conflicted: r.tree.State.Merge != nil, refused: r.record.Repairing != "", named: r.record.Change.CommitMessage != ""}
 	if !d.refused && r.record.Refused != "" { // a person may have repaired it
 		d.refused, _ = r.tree.Differs(ctx, r.record.Refused)
 	}

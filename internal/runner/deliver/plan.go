@@ -160,6 +160,7 @@ const (
 	forbidden    fault = "forbidden"
 	rejectedPush fault = "rejected"
 	newConflict  fault = "conflict"
+	newComment   fault = "comment"
 )
 
 // repairsMax is how often an agent gets its work back before a person is asked.
@@ -182,7 +183,7 @@ func planRemedy(f fault, hasAgent bool, repairs int) remedy {
 		return askPerson
 	case !hasAgent:
 		return failRun
-	case f == newConflict:
+	case f == newConflict, f == newComment:
 		return handOver
 	case repairs < repairsMax:
 		return handBack

@@ -78,9 +78,7 @@ func (r *Round) settle(ctx context.Context) error {
 			return err
 		}
 	}
-	r.tree.State.Settled = head
-	r.tree.State.Messages = nil
-	return r.tree.SaveState()
+	return r.state.settled(head)
 }
 
 // deliver applies the plan for the committed work.
@@ -144,9 +142,7 @@ func howToReword(o outcome) string {
 // ask ends the run with a question.
 func (r *Round) ask(question string) error {
 	r.job.Run.Ask(paragraphs(append(r.gaps, question)...))
-	r.record.Change.Squash = nil
-	r.tree.State.Messages = nil
-	return cmp.Or(r.saveRecord(), r.tree.SaveState(), errWaiting)
+	return cmp.Or(r.state.asked(), errWaiting)
 }
 
 // findGaps reports the work that no commit has.

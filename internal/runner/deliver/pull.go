@@ -28,7 +28,7 @@ var footerText = lazyregexp.MustCompile(`---\r?\n\r?\nChecked by triggerd: [^\r\
 
 // describe gives the pushed branch a pull request that describes it, and links the run to that.
 func (r *Round) describe(ctx context.Context) error {
-	if state := &r.tree.State; state.Replaced != state.Shared {
+	if state := r.tree.State; state.Replaced != state.Shared {
 		r.Replaced = state.Replaced
 	}
 	if r.forge() == nil {
@@ -76,9 +76,7 @@ func (r *Round) open(ctx context.Context) error {
 		Title: r.cleanTitle(cmp.Or(r.record.Change.Title, onlySubject(commits), r.cardTitle())),
 		Body:  paragraphs(r.description(cmp.Or(r.record.Change.Description, r.result.Text)), r.footer()),
 	}
-	r.record.Titles = append(r.record.Titles, textDigest(p.Title))
-	r.record.Bodies = append(r.record.Bodies, textDigest(p.Body))
-	if err := r.saveRecord(); err != nil {
+	if err := r.state.opening(p.Title, p.Body); err != nil {
 		return err
 	}
 	if r.pull, err = r.forge().Open(ctx, p); err != nil {
@@ -112,7 +110,7 @@ func (r *Round) updateTitle(ctx context.Context) error {
 		r.notice("The pull request keeps its title, because somebody else has written it. The agent proposes: %s", code(title))
 		return nil
 	}
-	return r.edit(ctx, &r.record.Titles, &r.pull.Title, provider.PullText{Title: title})
+	return r.edit(ctx, r.state.ownTitles, &r.pull.Title, provider.PullText{Title: title})
 }
 
 // updateBody is updateTitle for the description. The footer follows each push, even in a person's text.
@@ -140,9 +138,9 @@ func (r *Round) updateBody(ctx context.Context) error {
 	case textDigest(body) == textDigest(current):
 		return nil
 	case ours:
-		return r.edit(ctx, &r.record.Bodies, &r.pull.Body, provider.PullText{Body: body})
+		return r.edit(ctx, r.state.ownBodies, &r.pull.Body, provider.PullText{Body: body})
 	}
-	return r.edit(ctx, new([]string), &r.pull.Body, provider.PullText{Body: body}) // the text stays the person's
+	return r.edit(ctx, func(...string) error { return nil }, &r.pull.Body, provider.PullText{Body: body}) // the text stays the person's
 }
 
 func (r *Round) wroteBody() bool {
@@ -176,18 +174,16 @@ func (r *Round) defaultBodies() []string {
 }
 
 // edit replaces one text of the pull request. Until the forge has confirmed that, both versions are the runner's.
-func (r *Round) edit(ctx context.Context, digests *[]string, current *string, edited provider.PullText) error {
+func (r *Round) edit(ctx context.Context, own func(digests ...string) error, current *string, edited provider.PullText) error {
 	text := edited.Title + edited.Body
-	*digests = []string{textDigest(*current), textDigest(text)}
-	if err := r.saveRecord(); err != nil {
+	if err := own(textDigest(*current), textDigest(text)); err != nil {
 		return err
 	}
 	if err := r.forge().Edit(ctx, r.repository, r.pull.Number, edited); err != nil {
 		return fmt.Errorf("update the pull request: %w", err)
 	}
 	*current = text
-	*digests = []string{textDigest(text)}
-	return r.saveRecord()
+	return own(textDigest(text))
 }
 
 // description returns an agent's text as the description, without the footer.
@@ -242,7 +238,7 @@ func (r *Round) page(kind, id string) string {
 // requestReviews asks the person who started the card, once, and those whose requested changes this round had.
 func (r *Round) requestReviews(ctx context.Context) {
 	logins := strings.Fields(r.record.Starter)
-	r.record.Starter = ""
+	r.state.reviewRequested()
 	if !r.d.RequestReview {
 		return
 	}

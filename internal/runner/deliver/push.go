@@ -31,7 +31,7 @@ var (
 // lfsBatch is how many objects one command uploads.
 const lfsBatch = 500
 
-// vetAndPush pushes the branch if it passes the guards and the check. tip is its commit on origin, if it has one.
+// vetAndPush pushes the branch if it passes the gates. tip is its commit on origin, if it has one.
 func (r *Round) vetAndPush(ctx context.Context, tip string, rewrites bool) error {
 	if r.target == r.base.branch || r.target == r.base.defaultBranch {
 		return fmt.Errorf("the card's branch %s is the base, to which the runner never pushes", r.target)
@@ -47,26 +47,8 @@ func (r *Round) vetAndPush(ctx context.Context, tip string, rewrites bool) error
 	if commit == "" || !keepsTip { // an empty source would delete the branch
 		return cmp.Or(context.Cause(ctx), fmt.Errorf("the branch in %s lacks the commits of %s", r.tree.Dir, r.target))
 	}
-	lfsObjects, err := r.guardContent(ctx, commit, published)
-	if err != nil {
-		return err
-	}
-	if err := r.check(ctx, commit); err != nil {
-		return err
-	}
-	if err := r.guardProtected(ctx, commit, tip); err != nil {
-		return err
-	}
-	if err := r.mayPublish(ctx); err != nil {
-		return err
-	}
-	if err := r.requireSameBase(ctx); err != nil {
-		return err
-	}
-	if err := r.uploadLFS(ctx, lfsObjects); err != nil {
-		return err
-	}
-	if err := r.requireOpenPull(ctx); err != nil {
+	c := candidate{r: r, commit: commit, tip: tip, published: published}
+	if err := c.pass(ctx, gates); err != nil {
 		return err
 	}
 	if err := r.updateTitle(ctx); err != nil { // the checks that the push starts have to see it
@@ -75,26 +57,8 @@ func (r *Round) vetAndPush(ctx context.Context, tip string, rewrites bool) error
 	return r.push(ctx, commit, tip)
 }
 
-// requireSameBase returns errOvertaken if the base was rewritten during the check. The push's lease
-// covers only the card's branch.
-func (r *Round) requireSameBase(ctx context.Context) error {
-	if r.d.Check == "" {
-		return nil
-	}
-	if err := r.d.fetch(ctx, r.source, r.base.branch); err != nil {
-		return err
-	}
-	if !r.tree.Contains(ctx, r.d.repo.Resolve(ctx, r.base.ref), r.BaseCommit) {
-		return errOvertaken
-	}
-	return nil
-}
-
 // uploadLFS uploads objects of Git LFS. It runs in the user's checkout, so no .lfsconfig of the agent applies.
 func (r *Round) uploadLFS(ctx context.Context, ids []string) error {
-	if len(ids) == 0 {
-		return nil
-	}
 	if !r.d.repo.HasLFS {
 		return fmt.Errorf("the work has pointers to large files: %w", git.ErrNoLFS)
 	}
@@ -108,23 +72,14 @@ func (r *Round) uploadLFS(ctx context.Context, ids []string) error {
 			return fmt.Errorf("nothing was pushed, because the files of Git LFS could not be uploaded: %w", err)
 		}
 	}
-	return r.mayPublish(ctx)
+	return nil
 }
 
 // push moves origin's branch from tip to a commit. The lease also protects a branch that a person has just reset
 // to an earlier commit, which git would fast-forward.
 func (r *Round) push(ctx context.Context, commit, tip string) error {
-	state := &r.tree.State
-	sole := tip == "" || slices.Contains(state.Sole, tip)
-	state.Sole = nil
-	if sole {
-		state.Sole = strings.Fields(commit + " " + tip)
-	}
-	state.Replaced = tip
-	r.result.Pushing = commit
 	before := r.record.Before
-	r.record.Before = nil
-	if err := errors.Join(r.tree.SaveState(), r.saveResult(), r.saveRecord()); err != nil {
+	if err := r.state.pushing(commit, tip); err != nil {
 		return err
 	}
 	ref := "refs/heads/" + r.target
@@ -133,19 +88,13 @@ func (r *Round) push(ctx context.Context, commit, tip string) error {
 	if err != nil {
 		r.job.Log.Text(runlog.Failed, "The push\n"+err.Error())
 		err = r.pushError(out, err)
-		if _, refused := errors.AsType[*refusal](err); refused { // so a stop still withdraws only this run's work
-			r.record.Before = before
+		if _, refused := errors.AsType[*refusal](err); refused {
+			return cmp.Or(r.state.pushRejected(before), err)
 		}
 		return err
 	}
 	r.job.Log.Note(fmt.Sprintf("Pushed %.8s to %s.", commit, r.target))
-	state.Shared = commit
-	state.Settled = ""
-	state.Messages = nil
-	if sole {
-		state.Sole = []string{commit}
-	}
-	return r.tree.SaveState()
+	return r.state.pushed()
 }
 
 // pushError returns the error for a failed push with an output.

@@ -2,15 +2,12 @@ package deliver
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/runner/change"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // The files in a worktree's StateDir.
@@ -31,9 +28,9 @@ type record struct {
 	Before *worktree.Checkpoint `json:"before,omitempty"`
 	// Change is what the agent has said about the unpublished work.
 	Change change.Change `json:"change,omitzero"`
-	// Refused is a commit that could not be published. It moves to Repairs when a task runs, until the next commit.
-	Refused string `json:"refused,omitempty"`
-	Repairs string `json:"repairs,omitempty"`
+	// Refused is a commit that could not be published. It moves to Repairing when a task runs, until the next commit.
+	Refused   string `json:"refused,omitempty"`
+	Repairing string `json:"repairs,omitempty"`
 	// Notices are sentences for the next result, which also reaches the issue.
 	Notices []string `json:"notices,omitempty"`
 	// Titles and Bodies have the digests of what the pull request says unless a person has edited it.
@@ -49,9 +46,12 @@ type result struct {
 	Model        string `json:"model,omitempty"`
 	Conversation string `json:"conversation,omitempty"`
 
-	Launch string    `json:"launch"`
-	At     time.Time `json:"at"`
-	Text   string    `json:"text"`
+	Launch string `json:"launch"`
+	// At is when the task ended, or a person last allowed something. Versions up to 0.5.0 use it instead of Inputs.
+	At   time.Time `json:"at"`
+	Text string    `json:"text"`
+	// Inputs has the ids of what people had written for the task: see inputs.go. It is nil in a result of those versions.
+	Inputs []string `json:"inputs,omitzero"`
 	// Feedback has the FeedbackIDs of the run's launch.
 	Feedback []string `json:"feedback,omitempty"`
 	// Repairs counts how often the agent has got the work back since a person last answered.
@@ -71,20 +71,6 @@ type result struct {
 	Pushing string `json:"pushing,omitempty"`
 }
 
-func (r *Round) saveRecord() error {
-	if err := r.tree.Save(recordFile, r.record); err != nil {
-		return fmt.Errorf("save the round: %w", err)
-	}
-	return nil
-}
-
-func (r *Round) saveResult() error {
-	if err := r.tree.Save(resultFile, r.result); err != nil {
-		return fmt.Errorf("save the result: %w", err)
-	}
-	return nil
-}
-
 // recoverChange keeps an agent's change file beside the worktree, and records what a crashed run has left in it.
 // A resumed conversation does not say that again.
 func (r *Round) recoverChange() error {
@@ -93,8 +79,7 @@ func (r *Round) recoverChange() error {
 	}
 	r.job.ChangeDir = filepath.Join(r.tree.StateDir, "out")
 	if described, malformed := r.record.Change.WithFile(r.job.ChangeFile()); malformed == nil && described != r.record.Change {
-		r.record.Change = described
-		if err := r.saveRecord(); err != nil {
+		if err := r.state.described(described); err != nil {
 			return err
 		}
 	}
@@ -107,27 +92,10 @@ func (r *Round) launch() string { return r.job.Run.EffectID + " " + r.job.Run.Ev
 // has written something since, or the pull request has new feedback.
 func (r *Round) loadResult() *result {
 	var saved result
-	if !r.tree.Load(resultFile, &saved) || saved.Launch != r.launch() {
-		return nil
-	}
-	event := &r.job.Run.Event
-	isPermission := func(id string) bool { // one that the runner is about to ask for again
-		return slices.ContainsFunc(event.Answers, func(a trigger.Reply) bool { return a.ID == id && a.Confirms && a.Unused })
-	}
-	reviewed := slices.ContainsFunc(event.FeedbackIDs(), func(id string) bool { return !slices.Contains(saved.Feedback, id) })
-	answered := slices.ContainsFunc(event.Answers, func(a trigger.Reply) bool { return a.At.After(saved.At) && !isPermission(a.ID) })
-	commented := slices.ContainsFunc(event.Comments, func(c trigger.LaunchComment) bool { return c.At.After(saved.At) && !isPermission(c.ID) })
-	written := answered || commented || r.story().EditedAt.After(saved.At)
-	if reviewed || written {
+	if !r.tree.Load(resultFile, &saved) || saved.Launch != r.launch() || !saved.covers(&r.job.Run.Event) {
 		return nil
 	}
 	return &saved
-}
-
-// forgetResult makes the work unfinished again.
-func (r *Round) forgetResult() {
-	r.result = nil
-	Forget(r.tree.StateDir)
 }
 
 // Forget removes the saved result from a worktree's StateDir, so that the next run does the work again.

@@ -39,10 +39,7 @@ type Round struct {
 	// onlyMerges is set if a clean merge of the base is all that the launch needs.
 	onlyMerges bool
 
-	record record
-	// result is nil until the task has finished its work. repairs counts how often the agent has got that back.
-	result  *result
-	repairs int
+	state
 	// gaps say what the published work lacks.
 	gaps []string
 }
@@ -59,7 +56,7 @@ func (d *Deliverer) Round(j *job.Job, tree *worktree.Worktree) *Round {
 	}
 	j.Log.Secrets = func() []string { return slices.Collect(maps.Keys(r.secrets())) }
 	j.Run.MaskAlso(j.Log.Secrets)
-	tree.Load(recordFile, &r.record)
+	r.state = loadState(tree, &tree.State)
 	return r
 }
 
@@ -75,9 +72,7 @@ func (r *Round) note(format string, args ...any) {
 // notice is a note that also follows the result, so that the issue shows it.
 func (r *Round) notice(format string, args ...any) {
 	r.note(format, args...)
-	if notice := fmt.Sprintf(format, args...); !slices.Contains(r.record.Notices, notice) {
-		r.record.Notices = append(r.record.Notices, notice)
-	}
+	r.state.noticed(fmt.Sprintf(format, args...))
 }
 
 // gap is a note about what the published work lacks. It precedes the result, so that this is no plain success.
@@ -110,15 +105,17 @@ func (r *Round) Prepare(ctx context.Context) error {
 	}
 	last := r.observeLastRun()
 	r.withdrawRequests()
+	var saved *result
 	if !last.stopped {
-		r.result = r.loadResult()
+		saved = r.loadResult()
 	}
-	chosen, err := r.observeRemote(ctx)
+	chosen, err := r.observeRemote(ctx, saved != nil)
 	if err != nil {
 		return err
 	}
-	if r.tree.IsNew() || chosen.branch != r.tree.Branch {
-		r.result = nil // the worktree is about to get other work
+	keepsWork := !r.tree.IsNew() && chosen.branch == r.tree.Branch
+	if saved != nil && keepsWork {
+		r.state.resume(saved, r.inputs())
 	}
 	local := context.WithoutCancel(ctx)
 	if err := r.repair(local); err != nil {
@@ -154,7 +151,8 @@ func (r *Round) Prepare(ctx context.Context) error {
 }
 
 // observeRemote reads the base, the card's branches and its pull request, and chooses the branch to work on.
-func (r *Round) observeRemote(ctx context.Context) (chosen checkout, err error) {
+// Finished work stays on its branch.
+func (r *Round) observeRemote(ctx context.Context, finished bool) (chosen checkout, err error) {
 	if r.base, err = r.d.baseOn(ctx, r.source); err != nil {
 		return chosen, err
 	}
@@ -164,7 +162,7 @@ func (r *Round) observeRemote(ctx context.Context) (chosen checkout, err error) 
 	if err := r.fetch(ctx); err != nil {
 		return chosen, err
 	}
-	chosen, err = r.chooseBranch(ctx, r.result != nil)
+	chosen, err = r.chooseBranch(ctx, finished)
 	if err := cmp.Or(context.Cause(ctx), err); err != nil { // an interrupted git finds no branch
 		return chosen, err
 	}
@@ -192,11 +190,10 @@ func (r *Round) repair(ctx context.Context) error {
 
 // settleStart says which local commits the round leaves alone. Without a push, those of earlier runs are final.
 func (r *Round) settleStart(ctx context.Context) {
-	state := &r.tree.State
 	if r.d.PullRequest {
-		state.Settled = ""
-	} else if state.Settled == "" {
-		state.Settled = r.tree.Resolve(ctx, "refs/heads/"+r.tree.Branch)
+		r.state.keepUpTo("")
+	} else if r.tree.State.Settled == "" {
+		r.state.keepUpTo(r.tree.Resolve(ctx, "refs/heads/"+r.tree.Branch))
 	}
 }
 
@@ -234,8 +231,7 @@ func (r *Round) checkOut(ctx context.Context, p checkout) error {
 	}
 	if former := r.tree.Branch; isNew || p.branch != former {
 		unpushed := !isNew && r.tree.State.Shared != "" && !r.tree.Contains(ctx, r.tree.State.Shared, "refs/heads/"+former)
-		r.record.Before = nil
-		if err := r.saveRecord(); err != nil {
+		if err := r.state.switching(); err != nil {
 			return err
 		}
 		keptOn, err := r.tree.Switch(ctx, p.branch, cmp.Or(p.takesIn, r.BaseCommit))
@@ -247,8 +243,7 @@ func (r *Round) checkOut(ctx context.Context, p checkout) error {
 		}
 		r.settleStart(ctx)
 	}
-	r.tree.State.Follows = p.follows
-	return r.tree.SaveState()
+	return r.state.checkedOut(p.follows)
 }
 
 // setUp creates the worktree, and runs the set-up in it. Its output is logged once the secrets in its files are known.

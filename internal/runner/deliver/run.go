@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/change"
@@ -44,18 +43,11 @@ func (r *Round) Run(ctx context.Context, task job.Task) error {
 			r.gap("The check %s failed, and %s allowed publishing anyway.", code(r.mask(r.d.Check)), by)
 		}
 		run.SetResult(paragraphs(slices.Concat(r.gaps, []string{r.result.Text}, r.record.Notices)...))
-		r.record.Before = nil
-		r.record.Refused = ""
-		r.record.Change = change.Change{NoChange: r.record.Change.NoChange} // a retry may have to report this again
-		r.record.Notices = nil
-		return r.saveRecord()
+		return r.state.accept()
 	case errors.Is(err, errWaiting):
-		r.forgetResult()
-		return nil
+		return r.state.reopen()
 	case isStop(ctx, err):
-		r.record.Stopped = true
-		r.forgetResult()
-		return errors.Join(err, r.saveRecord())
+		return errors.Join(err, r.state.stop())
 	case r.result != nil && !r.pull.Ended():
 		r.note("The work and its result are saved: a retry only publishes it.")
 		run.SetResult("") // it would follow the error, and give each card's failure a cause of its own
@@ -89,7 +81,6 @@ func (r *Round) work(ctx context.Context, task job.Task) error {
 	run := r.job.Run
 	switch {
 	case r.result != nil:
-		r.repairs = r.result.Repairs
 		r.job.Model = r.result.Model
 		r.job.Conversation = r.result.Conversation
 		return nil
@@ -101,17 +92,19 @@ func (r *Round) work(ctx context.Context, task job.Task) error {
 			return err
 		}
 	}
-	r.result = &result{Launch: r.launch(), At: time.Now(), Text: r.mask(run.Result()), Feedback: run.Event.FeedbackIDs(), Repairs: r.repairs}
-	r.result.Model = r.job.Model
-	r.result.Conversation = r.job.Conversation
-	return r.saveResult()
+	finished := result{
+		Launch: r.launch(), Text: r.mask(run.Result()), Inputs: r.inputs(), Feedback: run.Event.FeedbackIDs(),
+		Model: r.job.Model, Conversation: r.job.Conversation,
+	}
+	if err := r.state.finish(finished); err != nil {
+		return err
+	}
+	return r.recordReplies(ctx) // after the save, because it waits out an outage of triggerd
 }
 
 // runTask runs the task, and records what it has said about its change.
 func (r *Round) runTask(ctx context.Context, task job.Task) error {
-	r.record.Repairs = cmp.Or(r.record.Refused, r.record.Repairs)
-	r.record.Change.NoChange = nil
-	if err := errors.Join(r.saveRecord(), r.tree.UpdateSubmodules(ctx)); err != nil {
+	if err := errors.Join(r.state.working(), r.tree.UpdateSubmodules(ctx)); err != nil {
 		return err
 	}
 	r.job.Guide = r.guide(ctx)
@@ -125,49 +118,56 @@ func (r *Round) runTask(ctx context.Context, task job.Task) error {
 		reason := fmt.Sprintf("the change file ($%s) is not valid: %s", change.FileEnv, r.mask(trigger.Summary(malformed.Error())))
 		return cmp.Or(err, error(&refusal{fault: forbidden, reason: reason, advice: "Describe the change again, with the tool `describe_change`."}))
 	}
-	r.record.Change = described
-	return cmp.Or(err, r.saveRecord())
+	return cmp.Or(err, r.state.described(described))
 }
 
 // remedy prepares another attempt after a refusal, or returns the error with which the run ends.
 func (r *Round) remedy(ctx context.Context, refused *refusal) error {
-	r.record.Refused = r.tree.Resolve(ctx, "HEAD")
-	if err := r.saveRecord(); err != nil {
+	if err := r.state.refuse(r.tree.Resolve(ctx, "HEAD")); err != nil {
 		return err
 	}
 	r.progress("Not published, because " + refused.reason + ".")
-	var answer string
 	switch planRemedy(refused.fault, r.d.Agent, r.repairs) {
-	case failRun:
-		if refused.fault != rejectedPush && refused.fault != newConflict { // a person can fix those without the script
-			r.forgetResult()
-		}
-		r.job.Run.SetResult("")
-		return refused
 	case handBack:
-		r.repairs++
+		r.job.Request = refused.request()
+		return r.state.handBack()
 	case handOver:
+		r.job.Request = refused.request()
+		return r.state.reopen()
 	case askPerson:
-		ask := r.job.Run.Confirm
-		if refused.fault == forbidden { // no answer allows it
-			ask = r.job.Run.AskAndWait
-		}
-		r.job.Log.Text(runlog.Question, refused.question())
-		reply, err := ask(ctx, refused.question())
-		if err != nil {
-			return err
-		}
-		r.job.Log.Reply(reply)
-		if reply.Allows() && refused.fault != forbidden {
-			return r.allow(refused, reply)
-		}
-		r.repairs = 0
-		reply.Question = ""
-		answer = job.PromptOf([]trigger.Reply{reply})
+		return r.askAbout(ctx, refused)
+	case failRun:
 	}
-	r.forgetResult()
-	r.job.Request = paragraphs("triggerd has not published your work, because "+refused.reason+".", refused.detail, refused.advice, answer)
-	return nil
+	r.job.Run.SetResult("")
+	if refused.fault == rejectedPush || refused.fault == newConflict { // a person can fix those without the script
+		return refused
+	}
+	return cmp.Or(r.state.reopen(), error(refused))
+}
+
+// askAbout asks a person about a refusal. The answer allows the work, or else goes to the agent.
+func (r *Round) askAbout(ctx context.Context, refused *refusal) error {
+	ask := r.job.Run.Confirm
+	if refused.fault == forbidden { // no answer allows it
+		ask = r.job.Run.AskAndWait
+	}
+	r.job.Log.Text(runlog.Question, refused.question())
+	reply, err := ask(ctx, refused.question())
+	if err != nil {
+		return err
+	}
+	r.job.Log.Reply(reply)
+	if reply.Allows() && refused.fault != forbidden {
+		return errors.Join(agent.AddGrants(r.tree.StateDir, refused.grants), r.state.allow(refused.fault, reply.By, reply.ID))
+	}
+	reply.Question = ""
+	r.job.Request = paragraphs(refused.request(), job.PromptOf([]trigger.Reply{reply}))
+	return r.state.instruct()
+}
+
+// request tells the agent about the refusal.
+func (e *refusal) request() string {
+	return paragraphs("triggerd has not published your work, because "+e.reason+".", e.detail, e.advice)
 }
 
 // question asks a person what to do about the refusal.
@@ -184,16 +184,6 @@ func (e *refusal) question() string {
 		offer = "Answer **yes** to keep these files as they are, and drop the other side's change. Any other answer goes to the agent."
 	}
 	return paragraphs("The work is not published, because "+e.reason+".", e.detail, offer)
-}
-
-// allow records that a person has allowed the work in spite of a refusal.
-func (r *Round) allow(refused *refusal, reply trigger.Reply) error {
-	if r.result.Allowed == nil {
-		r.result.Allowed = make(map[fault]string)
-	}
-	r.result.Allowed[refused.fault] = cmp.Or(reply.By, "a person")
-	r.result.At = time.Now() // this answer is no reason to run the task again
-	return errors.Join(agent.AddGrants(r.tree.StateDir, refused.grants), r.saveResult())
 }
 
 func paragraphs(texts ...string) string {

@@ -51,6 +51,9 @@ func (w *Worktree) Save(name string, value any) error {
 	return atomicfile.WriteJSON(filepath.Join(w.StateDir, name), value)
 }
 
+// Delete removes a file of Save, if there is one.
+func (w *Worktree) Delete(name string) error { return os.RemoveAll(filepath.Join(w.StateDir, name)) }
+
 // Load reads a file of Save, and reports whether there is one.
 func (w *Worktree) Load(name string, into any) bool {
 	text, err := os.ReadFile(filepath.Join(w.StateDir, name))
