@@ -103,8 +103,7 @@ func Begin(run *botkit.Run, p Params) (_ *Job, err error) {
 	if j.private, err = os.MkdirTemp("", "triggerd-run-"); err != nil {
 		return nil, fmt.Errorf("%w: write the prompt file: %w", botkit.ErrBroken, err)
 	}
-	err = errors.Join(os.Symlink(Self(), filepath.Join(j.private, "triggerd")), os.Mkdir(filepath.Dir(j.ChangeFile()), 0o700))
-	if err == nil {
+	if err = j.fillPrivate(); err == nil {
 		j.watchdog, err = startWatchdog(j.environ(), j.private)
 	}
 	if err != nil {
@@ -114,15 +113,24 @@ func Begin(run *botkit.Run, p Params) (_ *Job, err error) {
 	if p.Sandbox == nil {
 		return j, nil
 	}
-	box := sandbox.BoxParams{Sockets: filepath.Join(j.private, "ports"), ReportURL: run.ReportURL, Log: io.Discard}
-	if run.ReportURL != "" {
-		box.Log = io.MultiWriter(noteWriter{j.Log}, p.Terminal)
-	}
-	if j.Box, err = p.Sandbox.Open(box); err != nil {
+	if err := j.openBox(); err != nil {
 		j.End()
 		return nil, err
 	}
 	return j, nil
+}
+
+func (j *Job) fillPrivate() error {
+	return errors.Join(os.Symlink(Self(), filepath.Join(j.private, "triggerd")), os.Mkdir(filepath.Dir(j.ChangeFile()), 0o700))
+}
+
+func (j *Job) openBox() (err error) {
+	box := sandbox.BoxParams{Sockets: filepath.Join(j.private, "ports"), ReportURL: j.Run.ReportURL, Log: io.Discard}
+	if j.Run.ReportURL != "" {
+		box.Log = io.MultiWriter(noteWriter{j.Log}, j.Terminal)
+	}
+	j.Box, err = j.Sandbox.Open(box)
+	return err
 }
 
 // WithoutRun calls use with a job that belongs to no launch. It has no output but the terminal.
