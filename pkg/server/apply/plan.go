@@ -278,6 +278,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			}
 		case *trigger.Bot:
 			t.refs.Bots[it.name] = v
+			if was != nil {
+				c.Warnings = removedLimits(any(was).(*trigger.Bot), v)
+			}
 		case *trigger.Subscription:
 			if c.Action != Unchanged {
 				c.Next = v.On.Next(t.now, config.NextTimes)

@@ -38,7 +38,8 @@ type Change struct {
 	Details []string `json:"details,omitempty"`
 	// Next has the next times of a subscription's schedule that was created or updated.
 	Next []time.Time `json:"next,omitempty"`
-	// Warnings has the conditions of a subscription that can't hold, and the columns that a board keeps for its tracker.
+	// Warnings has the conditions of a subscription that can't hold, the columns that a board keeps for its tracker,
+	// and the spending limits that a bot loses.
 	Warnings []match.Warning `json:"warnings,omitempty"`
 	// Socket is set for a hook that connects to Slack, and so needs no path.
 	Socket bool `json:"socket,omitempty"`
