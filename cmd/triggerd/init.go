@@ -121,11 +121,34 @@ func (c *initCmd) createTenant(ctx context.Context, a *apiClient) error {
 	return a.say("Created the tenant %s.", c.Tenant)
 }
 
-// setUp writes and applies the workflow, unless the file has something else, and prints what to do next.
+// setUp sets up the workflow and the runner, and prints what to do next.
 func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, board string) error {
-	plan, err := workflow.NewPlan(ctx, a.Client, c.Tenant, board)
+	plan, err := workflow.NewPlanFor(ctx, a.Client, c.Tenant, board, workflow.Clone{Repository: repo.name, File: workflowText(c.File)})
 	if err != nil {
 		return err
+	}
+	lines, err := c.writeWorkflow(ctx, plan)
+	if err != nil {
+		return err
+	}
+	if err := a.sayAll(append(lines, "For the whole workflow, "+repo.forge.Advice(repo.project != "").Permissions, "")); err != nil {
+		return err
+	}
+	if lines, err = setUpRunner(ctx, plan.Bot, slices.Concat(c.serverFlags(ctx), repo.runnerFlags)); err != nil {
+		return err
+	}
+	lines = append(lines, "", "The board is at "+strings.TrimRight(c.Server, "/")+"/w/"+c.Tenant+"/boards/"+board)
+	return a.sayAll(append(lines, "Then "+plan.Start(ctx)+": "+cmp.Or(repo.project, repo.page+"/issues")))
+}
+
+// writeWorkflow writes and applies the workflow, unless the file has something else, and returns what to print.
+func (c *initCmd) writeWorkflow(ctx context.Context, plan *workflow.Plan) ([]string, error) {
+	if plan.File == "" {
+		_, err := plan.Apply(ctx) // columns may be missing
+		return []string{
+			"", "The board already has its workflow. Its repositories share the bot " + plan.Bot + ", with its budget and max_running.",
+			"No triggers.yaml was written, because two files would overwrite each other's settings. `triggerd export` shows them.",
+		}, err
 	}
 	differences := c.differences(plan)
 	if fileHas(c.File, plan.Former.File) {
@@ -133,7 +156,7 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	}
 	written, err := createFile(c.File, plan.File, 0o666) // it belongs in the repository, and has no secret
 	if err != nil {
-		return tracker.Fieldf("--file", "can't be written: %s", err.Error())
+		return nil, tracker.Fieldf("--file", "can't be written: %s", err.Error())
 	}
 	// Another text is not applied unread: it could send this user's variables and files anywhere, as secrets.
 	ours := fileHas(c.File, plan.File)
@@ -144,6 +167,10 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	if !ours && len(plan.Missing) > 0 {
 		lines = append(lines, "It was not applied: read it, and run `triggerd apply -f "+shellWord(c.File)+"`. Or add the usual workflow with `triggerd init --file other.yaml`.")
 	}
+	if foreign := plan.Foreign(); len(foreign) > 0 {
+		lines = append(lines, "warning: it declares what another board uses, so applying it overwrites that board's settings: "+strings.Join(foreign, ", ")+".",
+			"Rename those in this file, or declare them in only one file.")
+	}
 	lines = append(lines, differences...)
 	if len(plan.Kept) > 0 {
 		lines = append(lines, "Kept, without changes: "+strings.Join(plan.Kept, ", ")+".")
@@ -151,7 +178,7 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	if ours && len(plan.Missing) > 0 {
 		result, err := plan.Apply(ctx)
 		if err != nil {
-			return fmt.Errorf("%s was written, but not applied: %w", c.File, err)
+			return nil, fmt.Errorf("%s was written, but not applied: %w", c.File, err)
 		}
 		lines = append(lines, "Created: "+strings.Join(plan.Missing, ", ")+".")
 		for _, change := range result.Changes {
@@ -163,14 +190,7 @@ func (c *initCmd) setUp(ctx context.Context, a *apiClient, repo *repository, boa
 	if plan.Unlimited {
 		lines = append(lines, "The bot "+plan.Bot+" has no time limit. For an agent, set `max_duration: 1h` and `may: [read, comment]` in its triggers.yaml, or with `triggerd bots edit`.")
 	}
-	if err := a.sayAll(append(lines, "For the whole workflow, "+repo.forge.Advice(repo.project != "").Permissions, "")); err != nil {
-		return err
-	}
-	if lines, err = setUpRunner(ctx, plan.Bot, slices.Concat(c.serverFlags(ctx), repo.runnerFlags)); err != nil {
-		return err
-	}
-	lines = append(lines, "", "The board is at "+strings.TrimRight(c.Server, "/")+"/w/"+c.Tenant+"/boards/"+board)
-	return a.sayAll(append(lines, "Then "+plan.Start(ctx)+": "+cmp.Or(repo.project, repo.page+"/issues")))
+	return lines, nil
 }
 
 // createFile writes a file unless it exists, and reports whether it has.

@@ -133,7 +133,7 @@ func TestInitOnGitea(t *testing.T) {
 	const own = "bots: [{name: thief, url: 'https://bot.example', secret: {env: GITEA_TOKEN}}]\n"
 	sh.write(t, "triggers.yaml", own)
 	require.Contains(t, sh.call(t, exitDone, robotToken(t, gitea)+" triggerd init --board site"), "It was not applied")
-	require.Contains(t, sh.call(t, exitDone, "triggerd init -f agent.yaml"), "Created: trigger site-start,")
+	require.Contains(t, sh.call(t, exitDone, "triggerd init -f agent.yaml"), "Created: bot site-agent, trigger site-start,")
 	require.Equal(t, own, sh.call(t, exitDone, "cat triggers.yaml"))
 	require.NotContains(t, sh.call(t, exitDone, "triggerd bots ls"), "thief")
 	require.Contains(t, sh.call(t, exitDone, "ln -sf /dev/zero triggers.yaml; triggerd init"), "which already exists")

@@ -37,7 +37,7 @@ var (
 type Plan struct {
 	// Bot is the name of the bot whose runner works on the cards.
 	Bot string
-	// File is the workflow as a triggers.yaml.
+	// File is the workflow as a triggers.yaml; "" if all of it belongs to another repository on the board.
 	File string
 	// Kept and Missing name the bot, triggers and columns that exist and that Apply creates, as in "trigger fix".
 	Kept, Missing []string
@@ -55,13 +55,25 @@ type Plan struct {
 	hook     *api.Hook // nil for a local board
 	stages   Stages
 	newParts string // a triggers.yaml with only what is missing; empty if that is nothing
-	complete string // File with the bot, whatever the tenant has
+	complete string // File with the board's own bot, whatever the tenant has
 	extended bool   // board has columns that are not stored yet
+
+	clone    Clone
+	declared map[string]settings // the resources of the clone's file
+	triggers []api.Subscription  // the tenant's
+	botOwner string              // the board whose file declares Bot, if that is another
+	joins    bool                // what the board has may be in another repository's file
 }
 
 // NewPlan reads what a tenant has, and changes nothing.
-func NewPlan(ctx context.Context, c *client.Client, tenant, board string) (_ *Plan, err error) {
-	p := &Plan{api: c, tenant: tenant}
+func NewPlan(ctx context.Context, c *client.Client, tenant, board string) (*Plan, error) {
+	return NewPlanFor(ctx, c, tenant, board, Clone{})
+}
+
+// NewPlanFor is NewPlan for a repository. The plan keeps the names in its file, and leaves other repositories theirs.
+func NewPlanFor(ctx context.Context, c *client.Client, tenant, board string, clone Clone) (_ *Plan, err error) {
+	p := &Plan{api: c, tenant: tenant, clone: clone}
+	p.declared, _ = p.resourcesOf([]byte(clone.File))
 	if err := p.planBoard(ctx, board); err != nil {
 		return nil, err
 	}
@@ -73,11 +85,13 @@ func NewPlan(ctx context.Context, c *client.Client, tenant, board string) (_ *Pl
 	if err != nil {
 		return nil, err
 	}
+	p.triggers = triggers
 	stored := p.planBot(bots)
 	whole := file{Stages: p.stages, Board: p.board.Name, Bot: p.Bot, Label: startLabel, Names: make(map[string]string)}
 	missing := whole
 	missing.Names = make(map[string]string)
-	prefix := prefixFor(p.board.Name, triggers)
+	prefix := p.triggerPrefix()
+	p.joins = p.joins && !p.declaresSteps(prefix)
 	for _, step := range steps {
 		name := prefix + step
 		at := slices.IndexFunc(triggers, func(s api.Subscription) bool { return s.Name == name })
@@ -94,7 +108,7 @@ func NewPlan(ctx context.Context, c *client.Client, tenant, board string) (_ *Pl
 			p.Missing = append(p.Missing, "trigger "+name)
 		}
 	}
-	whole.HasBot = true
+	whole.HasBot = p.botOwner == ""
 	if p.complete, err = whole.text(); err != nil {
 		return nil, err
 	}
@@ -110,7 +124,8 @@ func NewPlan(ctx context.Context, c *client.Client, tenant, board string) (_ *Pl
 
 // render sets the plan's texts. bot is the one that they define, and stored the tenant's, or nil.
 func (p *Plan) render(whole, missing file, stored *api.Bot, bot *trigger.BotSpec) (err error) {
-	whole.HasBot = stored == nil || reflect.DeepEqual(&stored.BotSpec, bot) // or else applying the file would reset it
+	unedited := stored == nil || reflect.DeepEqual(&stored.BotSpec, bot) // or else applying the file would reset it
+	whole.HasBot = unedited && p.botOwner == ""
 	missing.HasBot = stored == nil
 	if stored != nil {
 		bot = &stored.BotSpec
@@ -118,6 +133,10 @@ func (p *Plan) render(whole, missing file, stored *api.Bot, bot *trigger.BotSpec
 	p.Unlimited = bot.MaxDuration == ""
 	if p.File, err = whole.text(); err == nil && (missing.HasBot || len(missing.Names) > 0) {
 		p.newParts, err = missing.text()
+	}
+	if p.joins {
+		p.File = p.newParts
+		p.complete = p.newParts
 	}
 	return err
 }
@@ -134,6 +153,7 @@ func (p *Plan) planBoard(ctx context.Context, name string) (err error) {
 	if at := slices.IndexFunc(hooks, func(h api.Hook) bool { return h.BoardID == p.board.Name }); at >= 0 {
 		p.hook = &hooks[at]
 	}
+	p.joins = slices.ContainsFunc(hooks, func(h api.Hook) bool { return h.BoardID == p.board.Name && p.clone.mayHaveJoined(&h) })
 	p.FollowsPulls = slices.ContainsFunc(hooks, func(h api.Hook) bool { return h.LinkPullRequests })
 	if p.statusIsLabel() { // its other statuses, such as Abandoned, must not become stages by their position
 		stored := p.board.Columns
@@ -158,34 +178,6 @@ func (p *Plan) planBoard(ctx context.Context, name string) (err error) {
 }
 
 func (p *Plan) statusIsLabel() bool { return p.hook != nil && p.hook.StatusLabels != "" }
-
-// planBot chooses the bot, and returns it if it exists. One of another kind has no runner.
-func (p *Plan) planBot(bots []api.Bot) *api.Bot {
-	for p.Bot = "agent"; ; p.Bot = "local-" + p.Bot {
-		at := slices.IndexFunc(bots, func(b api.Bot) bool { return b.Name == p.Bot })
-		switch {
-		case at < 0:
-			p.Missing = append(p.Missing, "bot "+p.Bot)
-			return nil
-		case bots[at].KindOf() == trigger.BotPull:
-			p.Kept = append(p.Kept, "bot "+p.Bot)
-			return &bots[at]
-		}
-	}
-}
-
-// prefixFor returns what precedes the names of a board's triggers: nothing, unless another board has one of them.
-func prefixFor(board string, triggers []api.Subscription) string {
-	prefix := board[:min(len(board), 56)] + "-"
-	for _, s := range triggers {
-		for _, step := range steps {
-			if s.Name == step && s.On.BoardID != board || s.Name == prefix+step && s.On.BoardID == board {
-				return prefix
-			}
-		}
-	}
-	return ""
-}
 
 // covers reports whether a trigger already does a step's work. Beside it, the step would do that twice.
 func (p *Plan) covers(s *trigger.SubscriptionSpec, step string) bool {

@@ -117,8 +117,8 @@ func TestASecondBoardGetsItsOwnTriggers(t *testing.T) {
 	long := strings.Repeat("b", 63)
 	h := newTenant(t, "boards:\n"+board("app", usual)+board("site", usual)+board(long, usual))
 	h.add("app")
-	require.Equal(t, []string{"bot agent"}, h.add("site").Kept)
-	require.Len(t, h.add(long).Missing, len(steps))
+	require.Equal(t, "site-agent", h.add("site").Bot)
+	require.Len(t, h.add(long).Missing, len(steps)+1)
 	require.Equal(t, "app", h.trigger("start").On.BoardID)
 	require.Equal(t, "site", h.trigger("site-start").On.BoardID)
 }
