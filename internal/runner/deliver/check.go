@@ -77,7 +77,12 @@ func (d *Deliverer) execCheck(ctx context.Context, j *job.Job, out io.Writer) er
 	defer cancel()
 	running, end := context.WithCancelCause(timed)
 	defer end(nil)
-	return j.Exec(running, job.Command{Line: d.Check, Stdout: io.MultiWriter(out, &floodGuard{end: end})})
+	var last job.Tail
+	err := j.Exec(running, job.Command{Line: d.Check, Stdout: io.MultiWriter(out, &last, &floodGuard{end: end})})
+	if advice := j.Box.LookupAdvice(last.Raw()); err != nil && advice != "" {
+		fmt.Fprintf(out, "\ntriggerd: %s.\n", advice)
+	}
+	return err
 }
 
 // checkObstacle returns the fault of the surroundings for which a check has failed, if the runner has seen one.

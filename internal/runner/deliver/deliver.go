@@ -255,9 +255,10 @@ func trackingRef(remote git.Remote, branch string) string {
 	return "refs/remotes/" + remote.Name + "/" + branch
 }
 
-// fetch updates the tracking refs of some branches of a remote. A branch may be a pattern.
+// fetch updates the tracking refs of some branches of a remote. A branch may be a pattern. Git adds the new tags
+// that point into them, from which many builds take their version.
 func (d *Deliverer) fetch(ctx context.Context, remote git.Remote, branches ...string) error {
-	args := []string{"fetch", "--quiet", "--prune", "--no-prune-tags", "--no-tags", "--no-recurse-submodules", "--no-write-fetch-head", "--", remote.Name}
+	args := []string{"fetch", "--quiet", "--prune", "--no-prune-tags", "--no-recurse-submodules", "--no-write-fetch-head", "--", remote.Name}
 	for _, branch := range branches {
 		if branch != "" {
 			args = append(args, "+refs/heads/"+branch+":"+trackingRef(remote, branch))
@@ -275,7 +276,7 @@ func (d *Deliverer) fetch(ctx context.Context, remote git.Remote, branches ...st
 	_, err := d.remotely(ctx, remote, args...)
 	if err != nil && retry.Sleep(ctx, staleLockAge) == nil { // another process may have been fetching, or was killed then
 		d.repo.UnlockRefs(trackingRef(remote, ""), staleLockAge)
-		_, err = d.remotely(ctx, remote, args...)
+		_, err = d.remotely(ctx, remote, slices.Insert(args, 1, "--no-tags")...) // a tag that can't be stored must stop no work
 	}
 	if err != nil {
 		return fmt.Errorf("fetch from %s: %w", remote.Name, err)

@@ -28,6 +28,9 @@ func (d *Deliverer) setUp(ctx context.Context, j *job.Job, out io.Writer) error 
 		return err
 	}
 	output := last.Raw()
+	if advice := j.Box.LookupAdvice(output); advice != "" {
+		return fmt.Errorf("%w. %s", err, advice)
+	}
 	return cause.Blame(cause.OfOutput(output[max(0, len(output)-causeBytes):]), err)
 }
 
