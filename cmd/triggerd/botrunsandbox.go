@@ -25,7 +25,7 @@ type sandboxFlags struct {
 
 // params returns the sandbox of a bot in a clone. agentName may be empty.
 func (f *sandboxFlags) params(ctx context.Context, repo *git.Repo, bot, agentName string) sandbox.Params {
-	command, hosts, env := agent.Needs(agentName)
+	command, hosts, env := agent.Needs(agentName, f.SandboxEnv...)
 	private := []string{repo.Dir, repo.CommonPath(""), repo.Worktrees, configDir(ctx)}
 	for _, server := range localLogins(configDir(ctx)) {
 		private = append(private, server.Data, server.Data+".key")

@@ -15,6 +15,8 @@ type needs struct {
 	hosts, urls []string
 	// env has the patterns of the variables with its key and settings.
 	env []string
+	// clouds add to the hosts and variables, if they are switched on.
+	clouds []cloud
 	// mode replaces the usual one. Codex's own sandbox does not work inside another.
 	mode acp.SessionModeId
 	// login is a command that needs no browser in the sandbox.
@@ -25,10 +27,11 @@ type needs struct {
 
 var (
 	claudeNeeds = needs{
-		hosts: []string{"api.anthropic.com", "console.anthropic.com", "platform.claude.com", "claude.ai"},
-		urls:  []string{"ANTHROPIC_BASE_URL"},
-		env:   []string{"ANTHROPIC_*", "CLAUDE_*"},
-		login: "claude-agent-acp --cli auth login",
+		hosts:  []string{"api.anthropic.com", "console.anthropic.com", "platform.claude.com", "claude.ai"},
+		urls:   []string{"ANTHROPIC_BASE_URL"},
+		env:    []string{"ANTHROPIC_*", "CLAUDE_*"},
+		clouds: claudeClouds,
+		login:  "claude-agent-acp --cli auth login",
 	}
 	codexNeeds = needs{
 		hosts:   []string{"api.openai.com", "auth.openai.com", "chatgpt.com"},
@@ -39,10 +42,11 @@ var (
 		isCodex: true,
 	}
 	geminiNeeds = needs{
-		hosts: []string{"generativelanguage.googleapis.com", "cloudcode-pa.googleapis.com", "oauth2.googleapis.com"},
-		urls:  []string{"GOOGLE_GEMINI_BASE_URL"},
-		env:   []string{"GEMINI_*", "GOOGLE_GEMINI_*", "GOOGLE_API_KEY", "GOOGLE_CLOUD_PROJECT"},
-		login: "env NO_BROWSER=true gemini",
+		hosts:  []string{"generativelanguage.googleapis.com", "cloudcode-pa.googleapis.com", "oauth2.googleapis.com"},
+		urls:   []string{"GOOGLE_GEMINI_BASE_URL"},
+		env:    []string{"GEMINI_*", "GOOGLE_GEMINI_*", "GOOGLE_API_KEY", "GOOGLE_CLOUD_PROJECT"},
+		clouds: geminiClouds,
+		login:  "env NO_BROWSER=true gemini",
 	}
 	opencodeNeeds = needs{
 		hosts: slices.Concat([]string{"opencode.ai", "models.opencode.ai", "models.dev"}, claudeNeeds.hosts, codexNeeds.hosts, geminiNeeds.hosts),
@@ -65,8 +69,8 @@ func codexVariables() (env []string) {
 }
 
 // Needs returns the command line for a value of --agent, and the hosts and variables that a sandbox has to allow
-// for it. Only a known agent has any.
-func Needs(name string) (command string, hosts, env []string) {
+// for it. Only a known agent has any. sandboxEnv has the values of --sandbox-env, which may switch on a cloud.
+func Needs(name string, sandboxEnv ...string) (command string, hosts, env []string) {
 	p := programOf(canonical(name))
 	hosts = slices.Clone(p.sandbox.hosts)
 	for _, variable := range p.sandbox.urls {
@@ -74,7 +78,16 @@ func Needs(name string) (command string, hosts, env []string) {
 			hosts = append(hosts, url)
 		}
 	}
-	return p.command, hosts, p.sandbox.env
+	env = slices.Clone(p.sandbox.env)
+	v := variablesOf(append(os.Environ(), sandboxEnv...))
+	for _, c := range p.sandbox.clouds {
+		if v.isOn(c.variable) {
+			cloudHosts, cloudEnv := c.needs(v)
+			hosts = append(hosts, slices.DeleteFunc(cloudHosts, func(host string) bool { return host == "" })...)
+			env = append(env, cloudEnv...)
+		}
+	}
+	return p.command, hosts, env
 }
 
 // canonical returns a value of --agent with a known name in lower case.

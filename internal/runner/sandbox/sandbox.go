@@ -60,6 +60,8 @@ type Sandbox struct {
 	hosts             hostList
 	source            HostSource
 	upstream          *httpproxy.Config
+	// keyFile is the source of keyFileInside, if there is one.
+	keyFile string
 }
 
 // New checks the parameters, and that this machine can have a sandbox. Its errors name the flags of `bots run`.
@@ -71,6 +73,7 @@ func New(ctx context.Context, p Params) (s *Sandbox, err error) {
 	if s.env, err = environ(p); err != nil {
 		return nil, err
 	}
+	s.passKeyFile(p.Env)
 	if s.self, err = os.Executable(); err != nil {
 		return nil, err
 	}
@@ -85,6 +88,9 @@ func New(ctx context.Context, p Params) (s *Sandbox, err error) {
 	}
 	return s, os.MkdirAll(s.home, 0o700)
 }
+
+// BotHome returns the bot's home directory, as the runner sees it.
+func (s *Sandbox) BotHome() string { return s.home }
 
 // ErrUnsupported is the error of Probe on another system than Linux.
 var ErrUnsupported = errors.New("the sandbox needs Linux: start the runner in a container or a virtual machine instead")
@@ -125,7 +131,7 @@ func Probe(ctx context.Context) error {
 func (b *Box) Line(line, dir string, mounts []Mount) string {
 	own := []Mount{{Path: Home, Source: b.home, Writable: true}, {Path: socketsDir, Source: b.sockets}}
 	words := slices.Concat(
-		[]string{b.bwrap}, namespaces, b.view.arguments(slices.Concat(own, b.accounts, mounts)),
+		[]string{b.bwrap}, namespaces, b.view.arguments(slices.Concat(own, b.accounts, b.keyFileMounts(), mounts)),
 		[]string{"--chdir", dir, "--", b.self, insideArg, line, b.view.userHome}, b.view.links,
 	)
 	for i, word := range words {
