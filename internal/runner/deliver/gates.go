@@ -11,8 +11,10 @@ import (
 // gates lists what must hold before a push. The first gate that fails decides: a *refusal gets a remedy,
 // errOvertaken starts publishing again, and any other error ends the run.
 var gates = []gate{
-	// The commits have no secret, and no file that does not belong in the repository.
+	// The commits have no secret, and no large or misplaced file.
 	{run: (*candidate).checkContent},
+	// The commits add no installed packages, caches or very many files, or a person has allowed that.
+	{run: (*candidate).checkBulk},
 	// The commit passes --check, or a person has allowed its failure.
 	{run: (*candidate).checkCommand, applies: (*candidate).hasCheck, slow: true},
 	// A person has granted each change to a protected file.

@@ -154,6 +154,7 @@ const (
 	// A person may allow work with these.
 	failedCheck       fault = "check"
 	largeFile         fault = "size"
+	bulkFiles         fault = "bulk"
 	protectedChange   fault = "protected"
 	untouchedConflict fault = "untouched"
 	// These have to be fixed.

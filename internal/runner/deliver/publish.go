@@ -41,6 +41,10 @@ func (r *Round) publishOnce(ctx context.Context) error {
 	if r.pull.Ended() {
 		return unreadable
 	}
+	r.advanceBase(ctx)
+	if unreadable == nil && r.d.PullRequest { // before the commit, because a fetch in a sandbox does not update the clone
+		unreadable = r.fetch(ctx)
+	}
 	shared := r.tree.State.Shared
 	if err := cmp.Or(r.commit(ctx), unreadable); err != nil {
 		return err
@@ -52,9 +56,6 @@ func (r *Round) publishOnce(ctx context.Context) error {
 	if !r.d.PullRequest {
 		return r.settle(ctx)
 	}
-	if err := r.fetch(ctx); err != nil {
-		return err
-	}
 	moved, err := r.catchUp(ctx)
 	if err != nil {
 		return err
@@ -65,6 +66,16 @@ func (r *Round) publishOnce(ctx context.Context) error {
 		}
 	}
 	return r.deliver(ctx)
+}
+
+// advanceBase moves BaseCommit to the newest commit of the base that the clone has. The task may have merged that
+// commit or rebased onto it, and whatever lies above BaseCommit counts as the card's own work.
+func (r *Round) advanceBase(ctx context.Context) {
+	ctx = context.WithoutCancel(ctx)
+	if newest := r.d.repo.Resolve(ctx, r.base.ref); r.tree.Contains(ctx, newest, r.BaseCommit) {
+		r.BaseCommit = newest
+		r.job.Base = newest
+	}
 }
 
 // settle checks and accepts the commits of a runner that publishes nothing.

@@ -37,10 +37,8 @@ func (r *Round) vetAndPush(ctx context.Context, tip string, rewrites bool) error
 		return fmt.Errorf("the card's branch %s is the base, to which the runner never pushes", r.target)
 	}
 	published := strings.Fields(tip + " " + r.BaseCommit)
-	if r.d.SignOff {
-		if err := r.tree.SignOff(ctx, published...); err != nil {
-			return fmt.Errorf("sign off the commits: %w", err)
-		}
+	if err := r.tree.Sign(ctx, r.d.SignOff, published...); err != nil {
+		return fmt.Errorf("sign the commits: %w", err)
 	}
 	commit := r.tree.Resolve(ctx, "HEAD")
 	keepsTip := tip == "" || rewrites || r.tree.Contains(ctx, commit, tip)

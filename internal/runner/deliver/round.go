@@ -214,10 +214,12 @@ func (r *Round) fetch(ctx context.Context) error {
 	if err := r.d.fetch(ctx, r.d.origin, ofOrigin...); err != nil {
 		return err
 	}
-	if r.BaseCommit = r.d.repo.Resolve(ctx, r.base.ref); r.BaseCommit == "" {
+	commit := r.d.repo.Resolve(ctx, r.base.ref)
+	if commit == "" {
 		return fmt.Errorf("the base %s does not exist any more: restart the runner with another --base", r.base.ref)
 	}
-	r.job.Base = r.BaseCommit
+	r.BaseCommit = commit
+	r.job.Base = commit
 	return nil
 }
 

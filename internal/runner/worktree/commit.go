@@ -116,9 +116,15 @@ func (w *Worktree) changedFromAll(ctx context.Context, commits []string, files s
 	return paths, nil
 }
 
-// SignOff adds the committer's sign-off to each commit of the branch that some others lack.
-func (w *Worktree) SignOff(ctx context.Context, others ...string) error {
+// Sign completes each commit of the branch that some others lack: with a signature if the clone signs its commits,
+// and with the committer's sign-off if signOff is set. A commit that lacks nothing keeps its id.
+func (w *Worktree) Sign(ctx context.Context, signOff bool, others ...string) error {
 	ctx = context.WithoutCancel(ctx)
+	setting, err := w.Run(ctx, "config", "--type=bool", "--default=false", "commit.gpgSign")
+	signs := setting == "true"
+	if err != nil || (!signs && !signOff) {
+		return err
+	}
 	commits, err := w.Log(ctx, "HEAD", others...)
 	if err != nil || len(commits) == 0 {
 		return err
@@ -131,14 +137,18 @@ func (w *Worktree) SignOff(ctx context.Context, others ...string) error {
 	replaced := make(map[string]string)
 	current := func(id string) string { return cmp.Or(replaced[id], id) }
 	for _, commit := range commits {
-		signed := Commit{ID: commit.ID, Message: withTrailer(commit.Message, trailer)}
+		signed := Commit{ID: commit.ID, Message: commit.Message}
+		if signOff {
+			signed.Message = withTrailer(commit.Message, trailer)
+		}
 		for _, parent := range commit.Parents {
 			signed.Parents = append(signed.Parents, current(parent))
 		}
-		if signed.Message == commit.Message && slices.Equal(signed.Parents, commit.Parents) {
+		lacksSignature := signs && !w.hasSignature(ctx, commit.ID)
+		if signed.Message == commit.Message && slices.Equal(signed.Parents, commit.Parents) && !lacksSignature {
 			continue
 		}
-		if replaced[commit.ID], err = w.recreate(ctx, signed); err != nil {
+		if replaced[commit.ID], err = w.recreate(ctx, signed, signs); err != nil {
 			return err
 		}
 	}
@@ -152,15 +162,22 @@ func (w *Worktree) SignOff(ctx context.Context, others ...string) error {
 	})
 }
 
+// hasSignature reports whether a commit has a signature of any format. Verifying one would need a list of trusted keys.
+func (w *Worktree) hasSignature(ctx context.Context, commit string) bool {
+	text, _ := w.Run(ctx, "cat-file", "commit", commit)
+	header, _, _ := strings.Cut(text, "\n\n")
+	return strings.Contains(header, "\ngpgsig")
+}
+
 // recreate returns a copy of a commit with its files and its author, and the given message and parents.
-func (w *Worktree) recreate(ctx context.Context, c Commit) (string, error) {
+func (w *Worktree) recreate(ctx context.Context, c Commit, signs bool) (string, error) {
 	const author = "--format=GIT_AUTHOR_NAME=%an%x00GIT_AUTHOR_EMAIL=%ae%x00GIT_AUTHOR_DATE=%aI"
 	variables, err := w.Run(ctx, "log", "-1", "--no-show-signature", author, c.ID, "--")
 	if err != nil {
 		return "", err
 	}
 	args := []string{"commit-tree", c.ID + "^{tree}"}
-	if signs, _ := w.Run(ctx, "config", "--bool", "commit.gpgSign"); signs == "true" {
+	if signs {
 		args = append(args, "--gpg-sign")
 	}
 	for _, parent := range c.Parents {
