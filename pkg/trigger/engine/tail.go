@@ -188,7 +188,7 @@ func (t *Tail) run(ctx context.Context) {
 			}
 		})
 	}
-	poll := cmp.Or(t.Poll, PollDefault)
+	pace := newPollPace(t.Poll)
 	var idle, busy time.Time // when to poll next, without and with events of other replicas
 	next := func() time.Time {
 		t.mu.Lock()
@@ -200,6 +200,7 @@ func (t *Tail) run(ctx context.Context) {
 	}
 	for ctx.Err() == nil {
 		for _, tenant := range t.takeWoken() {
+			pace.worked()
 			drain(tenant, causeWoken, func() {})
 		}
 		if began := time.Now(); !began.Before(next()) {
@@ -207,7 +208,10 @@ func (t *Tail) run(ctx context.Context) {
 			if err != nil && ctx.Err() == nil {
 				t.Logger.Warn().Err(err).Msg("tail: could not list tenants with work")
 			}
-			idle = time.Now().Add(loop.Jitter(poll))
+			if len(due) > 0 {
+				pace.worked()
+			}
+			idle = time.Now().Add(pace.next())
 			busy = began.Add(max(pollBusy, pollRest*time.Since(began)))
 			for _, tenant := range due[:preferred] {
 				drain(tenant, causePolled, func() {})

@@ -163,13 +163,19 @@ func (w *EffectWorker) run(ctx context.Context) {
 	defer cancel()
 	run := &workerRun{loop: ctx, attempts: attempts}
 	w.running.Store(run)
+	pace := newPollPace(w.Poll)
+	var settled int64
 	for ctx.Err() == nil {
 		more, err := w.round(run)
 		if err != nil && ctx.Err() == nil {
 			w.Logger.Warn().Err(err).Msg("worker: a round failed; will retry")
 		}
+		if n := w.stats.settled.Load(); n != settled || !w.noneDue.Load() {
+			settled = n
+			pace.worked()
+		}
 		if !more {
-			w.wake.Wait(ctx, loop.Jitter(cmp.Or(w.Poll, PollDefault)))
+			w.wake.Wait(ctx, pace.next())
 		}
 	}
 	timer := time.AfterFunc(cmp.Or(w.Grace, GraceDefault), cancel)
