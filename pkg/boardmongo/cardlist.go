@@ -129,13 +129,20 @@ func cardSpans(p tracker.CardListParams) (spans []bson.D, order bson.D) {
 	return spans, order
 }
 
-// CardCount implements tracker.CardStore.
+// CardCount implements tracker.CardStore. It counts index keys, which don't show whether a card is deleted. So it
+// leaves out the deleted cards by their ids. They are few, because they stay only until their events are in the log.
 func (s *Store) CardCount(ctx context.Context, tenantID, boardID, columnID string) (int, error) {
 	filter := bson.D{{Key: "tenant_id", Value: tenantID}, {Key: "board_id", Value: boardID}}
 	if columnID != "" {
 		filter = append(filter, bson.E{Key: "column_id", Value: columnID})
 	}
-	filter = append(filter, bson.E{Key: "deleted", Value: bson.D{{Key: "$ne", Value: true}}})
+	deleted, err := s.cardIDs(ctx, tenantID, indexDeleted, isDeleted)
+	if err != nil {
+		return 0, err
+	}
+	if len(deleted) > 0 {
+		filter = append(filter, bson.E{Key: "id", Value: bson.D{{Key: "$nin", Value: deleted}}})
+	}
 	octx, cancel := s.op(ctx)
 	defer cancel()
 	n, err := s.db.Collection(collCards).CountDocuments(octx, filter, options.Count().SetLimit(tracker.CardCountMax))

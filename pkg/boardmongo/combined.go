@@ -26,7 +26,7 @@ func (s *Store) MatchConfigGet(ctx context.Context, q trigger.MatchConfigQuery) 
 	}
 	out := trigger.MatchConfig{Bots: make(map[string]*trigger.Bot)}
 	var errs [3]error
-	out.Refs, errs[0] = decodeAll[trigger.SubscriptionRef](docs[0], nil)
+	out.Refs, errs[0] = s.refs.decode(q.TenantID, docs[0])
 	out.Projections, errs[1] = decodeAll[trigger.Projection](docs[1], nil)
 	out.Hooks, errs[2] = decodeAll[trigger.Hook](docs[2], nil)
 	for i := range docs[3] {

@@ -79,7 +79,7 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 		},
 		{
 			"lanes", engine.LaneSweepDefault,
-			map[string]int{"aggregate trigger_effects": 1, "find trigger_effects": 1},
+			map[string]int{"find trigger_effects": 2},
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Lanes },
 		},
 		{

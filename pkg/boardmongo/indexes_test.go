@@ -310,7 +310,7 @@ func TestIndexesAreUsed(t *testing.T) {
 			require.Len(t, page.Cards, 2)
 			return err
 		}},
-		{"CardCount", "cards", []string{"tenant_board_column"}, func() error {
+		{"CardCount", "cards", []string{"tenant_deleted", "tenant_board_column"}, func() error {
 			n, err := store.CardCount(ctx, tenant, "b1", "k3")
 			require.Positive(t, n)
 			return err
@@ -406,7 +406,7 @@ func TestIndexesAreUsed(t *testing.T) {
 		require.Len(t, p.Indexes, 1)
 		sweep = append(sweep, find.coll+" "+p.Indexes[0])
 	}
-	require.Equal(t, []string{"trigger_effects live_tenant_lane", "lanes _id_"}, sweep)
+	require.Equal(t, []string{"trigger_effects live_tenant_lane", "lanes _id_"}, slices.Compact(sweep))
 
 	// The totals over all tenants read only the rows that they count.
 	mon.reset()

@@ -99,34 +99,14 @@ var anyTenant = bson.E{Key: "tenant_id", Value: bson.D{{Key: "$gt", Value: ""}}}
 
 // LanesLate implements trigger.Lanes.
 func (s *Store) LanesLate(ctx context.Context) ([]trigger.LaneMark, error) {
-	type group struct {
-		ID struct {
-			TenantID string `bson:"tenant_id"`
-			Lane     string `bson:"lane"`
-		} `bson:"_id"`
-		Due     time.Time `bson:"due"`
-		Undated int       `bson:"undated"`
-	}
-	// Without the hint a server may use the index over_tenant, which has all done rows.
-	groups, err := aggregate[group](ctx, s, collEffects, indexLive, mongo.Pipeline{
-		{{Key: "$match", Value: bson.D{
-			anyTenant,
-			{Key: "state", Value: in([]trigger.State{trigger.StatePending, trigger.StateClaimed})},
-			{Key: "kind", Value: knownKinds},
-		}}},
-		{{Key: "$group", Value: bson.D{
-			{Key: "_id", Value: bson.D{{Key: "tenant_id", Value: "$tenant_id"}, {Key: "lane", Value: "$lane"}}},
-			{Key: "due", Value: bson.D{{Key: "$min", Value: bson.D{{Key: "$cond", Value: bson.A{dated, "$not_before", nil}}}}}},
-			{Key: "undated", Value: bson.D{{Key: "$sum", Value: bson.D{{Key: "$cond", Value: bson.A{dated, 0, 1}}}}}},
-		}}},
-	})
+	groups, err := s.laneFronts(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("lanes with live rows: %w", err)
 	}
 	for i := range groups {
-		if g := &groups[i]; g.Undated > 0 {
+		if g := &groups[i]; g.undated {
 			g.Due = s.Now()
-			if err := s.dateRows(ctx, g.ID.TenantID, g.ID.Lane, g.Due); err != nil {
+			if err := s.dateRows(ctx, g.TenantID, g.Lane, g.Due); err != nil {
 				return nil, err
 			}
 		}
@@ -135,7 +115,7 @@ func (s *Store) LanesLate(ctx context.Context) ([]trigger.LaneMark, error) {
 	for chunk := range slices.Chunk(groups, lanesPerRead) {
 		keys := make([]string, len(chunk))
 		for i, g := range chunk {
-			keys[i] = docKey(g.ID.TenantID, g.ID.Lane)
+			keys[i] = docKey(g.TenantID, g.Lane)
 		}
 		lanes, err := findAll[trigger.Lane](ctx, s, collLanes, bson.D{{Key: "_id", Value: in(keys)}})
 		if err != nil {
@@ -147,16 +127,12 @@ func (s *Store) LanesLate(ctx context.Context) ([]trigger.LaneMark, error) {
 		}
 		for i, g := range chunk {
 			if at := due[keys[i]]; at.IsZero() || at.After(g.Due) {
-				late = append(late, trigger.LaneMark{TenantID: g.ID.TenantID, Lane: g.ID.Lane, Due: g.Due.UTC()})
+				late = append(late, trigger.LaneMark{TenantID: g.TenantID, Lane: g.Lane, Due: g.Due.UTC()})
 			}
 		}
 	}
 	return late, nil
 }
-
-// dated is the expression for rows whose not_before is a date. Only damaged rows have
-// none.
-var dated = bson.D{{Key: "$eq", Value: bson.A{bson.D{{Key: "$type", Value: "$not_before"}}, "date"}}}
 
 // dateRows sets not_before of live rows of a lane that have none. Otherwise no claim would
 // find them.

@@ -72,6 +72,7 @@ const (
 	indexWaiting      = "waiting"
 	indexBlockers     = "tenant_blocked_by"
 	indexLinks        = "tenant_links"
+	indexDeleted      = "tenant_deleted"
 	indexToken        = "with_token"
 	// indexDeleting is read every few seconds. It has only the tenants that are being deleted.
 	indexDeleting = "deleting_at"
@@ -98,6 +99,8 @@ func asc(fields ...string) bson.D {
 
 var exists = bson.D{{Key: "$exists", Value: true}}
 
+var isDeleted = bson.D{{Key: "deleted", Value: true}}
+
 // upTo matches times up to t. The $exists is redundant, but without it some servers don't
 // use the partial indexes on times.
 func upTo(t time.Time) bson.D {
@@ -122,6 +125,7 @@ func indexes() []index {
 		{coll: collCards, name: indexBlockers, keys: asc("tenant_id", "blocked_by.card_id"), partial: bson.D{{Key: "blocked_by", Value: exists}}},
 		{coll: collCards, name: indexLinks, keys: asc("tenant_id", "links.key"), partial: bson.D{{Key: "links", Value: exists}}},
 		{coll: collCards, name: "tenant_open_pulls", keys: asc("tenant_id", "links.state"), partial: bson.D{{Key: "links.state", Value: tracker.PullOpen}}},
+		{coll: collCards, name: indexDeleted, keys: asc("tenant_id", "deleted"), partial: isDeleted},
 		{coll: collCards, name: "pending_at", keys: asc("pending_at"), partial: bson.D{{Key: "pending_at", Value: exists}}},
 		{coll: collEvents, name: "tenant_eid", keys: asc("tenant_id", "eid"), unique: true},
 		{coll: collEvents, name: "tenant_card_seq", keys: asc("tenant_id", "card_id", "seq")},

@@ -66,6 +66,7 @@ type Store struct {
 	reads, tokenReads batch.Group[[]query, [][]bson.Raw]
 	writes            batch.Group[write, bool]
 	seqs              seqGuesses
+	refs              refsCache
 
 	tables
 	deprecatedMethods

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -118,6 +119,8 @@ type Health struct {
 	Admin bool
 	// Config returns what is wrong with the configuration of a tenant.
 	Config func(ctx context.Context, tenantID string) ([]Trouble, error)
+
+	backlogs cache.Map[string, keptBacklog] // by tenant
 }
 
 // Check looks at one tenant or, if tenantID is empty, at all.
@@ -167,6 +170,8 @@ type health struct {
 	evidence *evidence
 	// besideInbox leaves out the rows that Causes and ReadInbox list.
 	besideInbox bool
+	// backlogIndex is set if the check may use the rows of an earlier one.
+	backlogIndex BacklogIndex
 }
 
 func (h *health) look(ctx context.Context, tenantID string) error {

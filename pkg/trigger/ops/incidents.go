@@ -38,7 +38,7 @@ type Incident struct {
 // Incidents returns the troubles of Check that need an operator, by incident and the worst first. open has the
 // incidents that were announced and not cleared, the oldest first.
 func (c *Health) Incidents(ctx context.Context, tenantID string, open []trigger.AnnouncedProblem) ([]Incident, error) {
-	h := c.newHealth()
+	h := c.newRepeatedHealth()
 	h.evidence = newEvidence()
 	if err := h.run(ctx, tenantID); err != nil {
 		return nil, err

@@ -27,7 +27,7 @@ func Late(ctx context.Context, store trigger.Store, tenantID string) ([]Trouble,
 
 // late is Late with what is known already.
 func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err error) {
-	rows, err := h.pending(ctx, tenantID)
+	rows, err := h.pendingOrKept(ctx, tenantID)
 	if err != nil {
 		return nil, err
 	}

@@ -106,7 +106,7 @@ func (k TroubleKind) severities() []Severity {
 
 // Totals runs Check for all tenants, and returns its result as numbers for the metrics.
 func (c *Health) Totals(ctx context.Context) (trigger.FleetHealth, error) {
-	h := c.newHealth()
+	h := c.newRepeatedHealth()
 	if err := h.run(ctx, ""); err != nil {
 		return trigger.FleetHealth{}, err
 	}
