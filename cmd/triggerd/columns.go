@@ -169,6 +169,8 @@ func whyEffect(i item) string {
 		text.Text = localTimes(cmp.Or(i.str("short"), text.Text)) // an entry of a trigger's log has its time only there
 	}
 	switch {
+	case row.AwaitsBase():
+		return "waits for the base branch" + wording.Colon(row.Run.Text)
 	case row.Deferred() && row.Run.Deferral.FailsAt.IsZero():
 		return "deferred, resumes " + wording.Ago(row.NotBefore) + wording.Colon(row.Run.Text)
 	case text.Status == wording.NeedsInput:

@@ -92,6 +92,9 @@ func (c *actFlags) act(ctx context.Context, std streams, action trigger.Action) 
 				}
 				continue
 			}
+			if row.ExceedsBudget {
+				a.note("%s", wording.ExceedsBudget)
+			}
 			if err := a.say("%s is %s", trigger.ShortID(row.ID), row.State); err != nil {
 				return err
 			}

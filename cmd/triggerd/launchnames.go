@@ -30,7 +30,7 @@ var atWork = inState(trigger.StateRunning, trigger.StateClaimed)
 var launchChoices = map[string]launchChoice{
 	"answer": {"open question", func(e *api.Effect) bool { return e.Row().Question() != "" }},
 	"stop":   {"run in progress", func(e *api.Effect) bool { return e.State == trigger.StateRunning || e.Row().Deferred() }},
-	"replay": {"failed launch", inState(trigger.StateFailed)},
+	"replay": {"failed launch", func(e *api.Effect) bool { return inState(trigger.StateFailed)(e) || e.Row().AwaitsBase() }},
 	"rerun": {"finished launch", func(e *api.Effect) bool {
 		return e.State == trigger.StateFailed || e.State == trigger.StateDone && e.Attempts > 0
 	}},

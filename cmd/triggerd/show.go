@@ -139,7 +139,9 @@ func showEffect(w io.Writer, row item) error {
 	if state == trigger.StatePending && len(e.Errors) > 0 {
 		add("next attempt", wording.Ago(row.time("not_before")))
 	}
-	if e.Row().Deferred() {
+	if e.Row().AwaitsBase() {
+		add("resumes", "when the base branch changes, or "+wording.Ago(*e.NotBefore))
+	} else if e.Row().Deferred() {
 		add("resumes", wording.Ago(*e.NotBefore))
 	}
 	if e.Wait != string(wording.WaitDeferred) {
@@ -197,6 +199,9 @@ func showEffect(w io.Writer, row item) error {
 		actions = []trigger.Action{trigger.ActionDiscard}
 	case state == trigger.StateDone:
 		actions = []trigger.Action{trigger.ActionRerun}
+	}
+	if e.Row().AwaitsBase() {
+		next = append(next, [2]string{"Check again:", "triggerd launches retry " + id})
 	}
 	for _, action := range actions {
 		command := string(action) + " " + id

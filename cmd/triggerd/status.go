@@ -213,7 +213,7 @@ func advise(t *ops.Trouble) (commands []string) {
 			commands = append(commands, "bots rotate "+t.Bot+" --secret-file FILE")
 		}
 		return append(commands, replay)
-	case ops.TroubleReconcile, ops.TroubleRetrying:
+	case ops.TroubleReconcile, ops.TroubleRetrying, ops.TroubleRedBase:
 		return []string{show}
 	case ops.TroubleNeedsInput:
 		t.Cause = wording.QuestionLine(t.Cause, false)

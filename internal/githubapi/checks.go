@@ -74,12 +74,18 @@ func Failed(conclusion string) bool {
 	return slices.Contains([]string{"failure", "timed_out", "startup_failure"}, conclusion)
 }
 
+// Cancelled reports whether a conclusion says that the run was ended before it had a result.
+func Cancelled(conclusion string) bool { return conclusion == "cancelled" || conclusion == "stale" }
+
 func (r *result) check() tracker.Check {
 	c := tracker.Check{Name: r.Name, State: tracker.CheckPassed, URL: r.URL, Summary: r.Output.Title, FinishedAt: cmp.Or(r.CompletedAt, r.UpdatedAt)}
-	if r.Status != "completed" {
+	switch {
+	case r.Status != "completed":
 		c.State = tracker.CheckPending
 		c.Waits = r.Status == "waiting" || r.Status == "action_required"
-	} else if Failed(r.Conclusion) {
+	case Cancelled(r.Conclusion):
+		c.State = tracker.CheckCancelled
+	case Failed(r.Conclusion):
 		c.State = tracker.CheckFailed
 	}
 	return c
@@ -98,16 +104,25 @@ func (r *result) isReview() bool {
 	return r.Name == checktext.CopilotReviewer || (r.Event == "dynamic" && strings.Contains(r.Path, checktext.CopilotReviewer))
 }
 
-// decide applies the state of a workflow run to one of its jobs.
+// decide applies the state of a workflow run to one of its jobs. Only a success excuses a failed job.
 func (r *result) decide(job *tracker.Check) {
 	job.Workflow = r.Name
 	switch run := r.check(); {
 	case job.State != tracker.CheckFailed:
 	case run.State == tracker.CheckPending:
 		job.Provisional = true
-	default:
-		job.State = run.State
+	case r.Conclusion == "success":
+		job.State = tracker.CheckPassed
 	}
+}
+
+// explains reports whether a job accounts for the state of its workflow run.
+func (r *result) explains(run tracker.CheckState) bool {
+	job := r.check().State
+	if job == tracker.CheckFailed || job == tracker.CheckPending {
+		return true
+	}
+	return run == tracker.CheckPassed || run == job
 }
 
 // pusher returns who has pushed the commit of some workflow runs, which are listed newest first; "" if they don't tell.
@@ -180,7 +195,7 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 		check := r.check()
 		check.Workflow = r.Name
 		hasChecks := slices.ContainsFunc(checks, func(o *result) bool {
-			return o.Suite.ID == r.SuiteID && (check.State == tracker.CheckPassed || o.check().State != tracker.CheckPassed)
+			return o.Suite.ID == r.SuiteID && o.explains(check.State)
 		})
 		if !ignored[r.SuiteID] && (!hasChecks || check.State == tracker.CheckPending) {
 			all = append(all, CommitCheck{Check: check, Run: r.ID, WorkflowID: r.WorkflowID, PushedBy: pushedBy})

@@ -18,19 +18,19 @@ const (
 	annotationMaxBytes = 580
 )
 
-// WithJobs replaces each failed workflow run by its jobs, if one of them has failed. So a token that can't read
+// WithJobs replaces each failed or cancelled workflow run by its jobs, if one of them explains that. So a token that can't read
 // check runs gets the same failures as any other.
 func (c *Client) WithJobs(ctx context.Context, repo string, checks []CommitCheck) (all []CommitCheck, _ error) {
 	for _, check := range checks {
 		var jobs []*result
-		if check.Run != 0 && check.State == tracker.CheckFailed {
+		if check.Run != 0 && (check.State == tracker.CheckFailed || check.Cancelled()) {
 			var err error
 			jobs, err = listOf[result](ctx, c.conditional(), fmt.Sprintf("repos/%s/actions/runs/%d/jobs", repo, check.Run), url.Values{})
 			if err != nil && !Denied(err) {
 				return nil, err
 			}
 		}
-		if !slices.ContainsFunc(jobs, func(r *result) bool { return Failed(r.Conclusion) }) {
+		if !slices.ContainsFunc(jobs, func(r *result) bool { return r.Status == "completed" && r.explains(check.State) }) {
 			all = append(all, check)
 			continue
 		}

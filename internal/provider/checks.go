@@ -53,11 +53,25 @@ func (r FailureReader) Complete(f, known *tracker.PullFeedback) {
 			}
 		}
 	}
-	for _, i := range failed {
+	logged := failed
+	if len(failed) == 0 {
+		logged = r.cancelled(f)
+	}
+	for _, i := range logged {
 		if known.Head != f.Head || known.LogOf(f.Checks[i]) == "" {
 			f.Checks[i].Log = r.Log(i)
 		}
 	}
+}
+
+// cancelled returns the indexes of the first cancelled checks. Without a failure, their logs may show what has hung.
+func (r FailureReader) cancelled(f *tracker.PullFeedback) (indexes []int) {
+	for i, c := range f.Checks {
+		if c.Cancelled() && !IgnoresCheck(r.Hook, c) && len(indexes) < tracker.CheckLogsMax {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
 }
 
 // stateAmong returns the state of a check among those of another commit, which may have only its whole workflow.

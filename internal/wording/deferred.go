@@ -9,7 +9,11 @@ var Deferred = Status{"queued", "Deferred"}
 const WaitDeferred WaitCode = "deferred"
 
 var (
-	deferred = Entry{Deferred, "waits", "it resumes at {due}: {text}", "The bot deferred its run, which uses no retry. To end the launch, stop it.", "will start again later"}
+	deferred     = Entry{Deferred, "waits", "it resumes at {due}: {text}", "The bot deferred its run, which uses no retry. To end the launch, stop it.", "will start again later"}
+	awaitingBase = Entry{
+		Deferred, "waits", "it continues when the base branch is fixed: {text}",
+		"Its work is kept, and is checked again when the base branch changes, or at {due}. The wait uses no retry.", "will start again later",
+	}
 	expiring = Entry{
 		Deferred, "waits", "it can't resume before {due}, and fails at {fails_at}: {text}",
 		"The bot deferred its run for longer than its retry_for. Raise that to keep the launch.", "will start again later",
@@ -17,6 +21,9 @@ var (
 )
 
 func deferredEntry(row *trigger.Effect) Entry {
+	if row.AwaitsBase() {
+		return awaitingBase
+	}
 	if row.Run.Deferral.FailsAt.IsZero() {
 		return deferred
 	}

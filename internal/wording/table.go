@@ -119,6 +119,7 @@ var outcomes = map[trigger.Outcome]Entry{
 	trigger.OutcomeLoopCut:              {NotStarted, "loop_cut", "it would cause a loop", "{loop} led to the event.", ""},
 	trigger.OutcomeAnswered:             {NotStarted, "not_launched", "the comment answered the bot's question", "An answer starts no second run of that bot.", ""},
 	trigger.OutcomeOutdated:             {Skipped, "not_launched", "the pull request has a newer commit, or its checks have passed since", "", ""},
+	trigger.OutcomeOtherPull:            {Skipped, "not_launched", trigger.OtherPullText, "For a separate pull request, start the bot on the issue.", ""},
 	trigger.OutcomePullEnded:            {Skipped, "not_launched", "the pull request was merged or closed", "", ""},
 	trigger.OutcomeReceived:             {Skipped, "not_launched", "another run has already received this", "Events that pile up give one round.", ""},
 	trigger.OutcomeOutsiderIgnored:      {NotStarted, "not_launched", "the trigger ignores outsiders", "{login} is an outsider.", ""},

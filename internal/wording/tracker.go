@@ -29,6 +29,9 @@ type Situation struct {
 	Commands bool
 }
 
+// ExceedsBudget is the warning for a person who has started a launch again, although its bot has reached its budget.
+const ExceedsBudget = "The bot has reached its daily budget, and this run exceeds it."
+
 // Sentences for trackers. A clause follows the name of a bot, a trigger or triggerd.
 const (
 	AnswerHere     = "To answer, write a comment here. It counts if you have triage or write access."
@@ -56,11 +59,13 @@ const (
 	SayYes           = "To allow the request, answer `yes`."
 	Released         = "was released, and starts soon."
 	Restarted        = "will start again soon."
+	Rechecks         = "will check its work again soon."
 
 	askWhy        = " For the current state, comment `/triggerd why`."
 	decideHere    = " Comment `/triggerd approve` to release it, or `/triggerd stop` to discard it."
 	decideOnCard  = " You can do that on the card in triggerd."
 	retryHere     = "To start it again, comment `/triggerd retry`."
+	recheckHere   = " To check again now, comment `/triggerd retry`."
 	fireAgain     = "A discarded launch can't be retried. For a new one, repeat what started it, such as the label or the command."
 	otherBlockers = "an issue elsewhere"
 )
@@ -140,6 +145,8 @@ func donePost(row *trigger.Effect, e Entry) Post {
 		return Post{Says: e.Bot, Why: cause}
 	case row.Outcome == trigger.OutcomeStopped, row.Outcome == trigger.OutcomeSucceeded:
 		return Post{Says: e.Bot, Quote: run.FullText()}
+	case row.Outcome == trigger.OutcomeOtherPull:
+		return Post{Says: states[trigger.StateDone].Bot, Why: Colon(e.Text), Next: e.More}
 	case e.Bot != "":
 		return Post{Says: e.Bot}
 	case e.Status == Done:
@@ -158,6 +165,8 @@ func waitPost(row *trigger.Effect, e Entry, s Situation) Post {
 	case row.State == trigger.StateHeld && row.Reason.AsksPerson():
 		p.Says = needsApproval
 		p.Next += decideOnCard
+	case row.AwaitsBase() && s.Wait == WaitDeferred && s.Commands:
+		p.Next += recheckHere
 	case row.State == trigger.StateWaiting:
 		p.Next += decideOnCard
 	case row.State == trigger.StatePending && s.Wait == "" && (row.Attempts == 0 || len(row.Errors) == 0):
@@ -186,6 +195,8 @@ func publicEntry(row *trigger.Effect, s Situation) Entry {
 	e := lookUp(row)
 	args := publicArgs(row, s.Trigger)
 	switch {
+	case s.Wait == WaitDeferred && row.AwaitsBase():
+		e = awaitingBase
 	case s.Wait == WaitDeferred && !row.Run.Deferral.FailsAt.IsZero():
 		e = expiring
 		args["fails_at"] = clock(row.Run.Deferral.FailsAt)

@@ -34,6 +34,10 @@ var tried = bson.E{Key: "$and", Value: bson.A{bson.D{{Key: "$or", Value: bson.A{
 	bson.D{{Key: "run.usage.cost", Value: positive}},
 	bson.D{{Key: "run.usage.input_tokens", Value: positive}},
 	bson.D{{Key: "run.usage.output_tokens", Value: positive}},
+}}}, bson.D{{Key: "$or", Value: bson.A{
+	bson.D{{Key: "maybe_sent", Value: true}},
+	bson.D{{Key: "failing_since", Value: exists}},
+	bson.D{{Key: "run.auto_retry", Value: bson.D{{Key: "$ne", Value: true}}}},
 }}}}}
 
 var positive = bson.D{{Key: "$gt", Value: 0}}

@@ -19,6 +19,7 @@ type fetched struct {
 	Launches    []fetchedLaunch `json:"launches"`
 	SilentAfter int             `json:"silent_after_seconds"`
 	Finished    []string        `json:"finished"`
+	Features    []string        `json:"features"`
 }
 
 type fetchedLaunch struct {
@@ -40,6 +41,8 @@ type fetchRequest struct {
 	Stranded     []trigger.Stranded `json:"stranded,omitempty"`
 	// A server before 0.5.0 rejects this.
 	Ended []trigger.EndedProcess `json:"ended,omitempty"`
+	// A server up to 0.5.0 rejects this.
+	Resume []trigger.BaseWait `json:"resume,omitempty"`
 }
 
 // The limits of what a fetch reports as stranded.
@@ -68,6 +71,10 @@ func (p *Puller) fetch(ctx context.Context, api *client.Client, self *process, i
 		request.ListFinished = true
 		request.Wait = int(keepWait.Seconds())
 	}
+	if p.Resume != nil {
+		request.Resume = p.Resume()
+		request.Resume = request.Resume[:min(len(request.Resume), keepsMax)]
+	}
 	request.Repositories = p.Repositories
 	request.Stranded = p.stranded()
 	path := client.Path("tenants", p.Tenant, "bots", p.Bot, "fetch")
@@ -75,6 +82,10 @@ func (p *Puller) fetch(ctx context.Context, api *client.Client, self *process, i
 		request.Wait = int(keepWait.Seconds())
 	}
 	err = api.Post(ctx, path, request, &got)
+	if client.Rejects(err, "resume") { // those launches resume at their time
+		request.Resume = nil
+		err = api.Post(ctx, path, request, &got)
+	}
 	if client.Rejects(err, "ended") { // their runs time out, unless a newer replica gets a fetch
 		request.Ended = nil
 		err = api.Post(ctx, path, request, &got)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -37,7 +38,7 @@ type Puller struct {
 	Asked func(run *Run, question string)
 	// Failed, if set, is called with the errors of runs (run is set) and of fetches. A failed
 	// fetch is retried, so without Failed a wrong Server goes unnoticed. The error of a deferred run
-	// wraps a *DeferredError whose Until is set.
+	// wraps a *DeferredError whose Until is set, unless it has a RedBase.
 	Failed func(run *Run, err error)
 	// Outage, if set, is called with the error when a run's reports stop reaching triggerd, and with
 	// nil when they reach it again. The run continues meanwhile.
@@ -62,6 +63,11 @@ type Puller struct {
 	// StateDir, if set, is a local directory in which the processes of this Instance register. After a crash or a
 	// power cut, the next one then ends the runs that were left behind.
 	StateDir string
+	// Resume, if set, returns the waits for a red base that should end, because that base has changed. It is called
+	// before each fetch, and only the first 100 count.
+	Resume func() []trigger.BaseWait
+	// OwnPullsOnly declines each launch that is trigger.LaunchBody.AboutOtherPull. It ends without a run.
+	OwnPullsOnly bool
 }
 
 const (
@@ -154,6 +160,7 @@ func (p *Puller) Run(ctx context.Context, work Work) error {
 				p.failed(nil, err)
 				continue
 			}
+			run.canAwaitBase = slices.Contains(got.Features, trigger.FeatureRedBase)
 			release := slots.take(run)
 			runs.Go(func() {
 				defer release()
@@ -188,6 +195,9 @@ func (p *Puller) execute(ctx context.Context, run *Run, slots *slots, work Work)
 	run.deferred = slots.extend
 	if p.Unattended {
 		run.makeUnattended(ctx.Done())
+	}
+	if p.OwnPullsOnly && run.AboutOtherPull() {
+		return run.declineOtherPull(ctx)
 	}
 	if why, left := slots.paused(); left > 0 {
 		err := retry(ctx, beginWithin, func(ctx context.Context) error {
@@ -225,6 +235,14 @@ func (p *Puller) reportURL(public string) string {
 		return public
 	}
 	return strings.TrimRight(p.Server, "/") + trigger.ReportPath + run
+}
+
+// declineOtherPull ends a launch before it begins. An older replica stores a stopped run with the text.
+func (r *Run) declineOtherPull(ctx context.Context) error {
+	return retry(ctx, beginWithin, func(ctx context.Context) error {
+		_, err := r.report(ctx, trigger.Report{State: trigger.RunStopped, OtherPull: true, Text: trigger.OtherPullText})
+		return err
+	})
 }
 
 // begin works on the launch once triggerd has accepted its first report. Otherwise somebody else

@@ -174,8 +174,9 @@ type reportResponse struct {
 	Replies  []trigger.Reply
 	Edit     *trigger.RunText
 	Deferred struct {
-		Until time.Time
-		Text  string
+		Until   time.Time
+		Text    string
+		RedBase string `json:"red_base"`
 	}
 }
 
@@ -199,6 +200,6 @@ func (r *Run) exchange(ctx context.Context, report trigger.Report) (reportRespon
 		return reportResponse{}, errors.New("the response to the report is not triggerd's")
 	}
 	r.setOpen(response.Question)
-	r.noteDeferral(response.Deferred.Until, response.Deferred.Text)
+	r.noteDeferral(new(DeferredError(response.Deferred)))
 	return response, nil
 }

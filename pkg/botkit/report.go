@@ -95,7 +95,7 @@ func (r *Run) report(ctx context.Context, report trigger.Report) (stop bool, err
 	}
 	report = report.Clean()
 	bare := trigger.Report{
-		State: report.State, Until: report.Until, After: report.After, ShutDown: report.ShutDown,
+		State: report.State, Until: report.Until, After: report.After, ShutDown: report.ShutDown, RedBase: report.RedBase, OtherPull: report.OtherPull,
 		KeepQuestion: report.KeepQuestion, KeepComments: report.KeepComments, Confirm: report.Confirm,
 	}
 	if stop, err = r.post(ctx, report); !errors.Is(err, errBlocked) || report == bare {

@@ -18,6 +18,9 @@ type DeferredError struct {
 	Until time.Time
 	// Text says why.
 	Text string
+	// RedBase, if set, is a commit of the base branch on which the check fails too. Only this launch then waits, for
+	// 30 minutes if Until is zero, and Puller.Resume can end that. It requires Run.CanAwaitBase.
+	RedBase string
 }
 
 func (e *DeferredError) Error() string { return cmp.Or(e.Text, "the run was deferred") }
@@ -63,6 +66,7 @@ func (r *Run) endReport(err, cause error) (trigger.Report, error) {
 	case defers:
 		end.State = trigger.RunDeferred
 		end.Text = deferred.Text
+		end.RedBase = deferred.RedBase
 		end.ShutDown = errors.Is(err, ErrShutDown)
 		if end.Until = deferred.Until; end.Until.After(time.Now()) { // JSON has no year after 9999
 			end.Until = trigger.DeferUntil(end.Until, 0, time.Now()).UTC()
@@ -78,13 +82,12 @@ func (r *Run) endReport(err, cause error) (trigger.Report, error) {
 }
 
 // noteDeferral records that triggerd has deferred the run, which another of its processes may have asked for.
-func (r *Run) noteDeferral(until time.Time, text string) {
-	if until.IsZero() {
+func (r *Run) noteDeferral(deferral *DeferredError) {
+	if deferral.Until.IsZero() {
 		return
 	}
-	deferral := &DeferredError{Until: until, Text: text}
 	r.deferral.Store(deferral)
-	if r.deferred != nil {
+	if r.deferred != nil && deferral.RedBase == "" {
 		r.deferred(*deferral)
 	}
 }

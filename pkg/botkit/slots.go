@@ -84,14 +84,14 @@ func (s *slots) extend(d DeferredError) {
 
 // record returns the error of a run's work. A deferral pauses all slots, and is returned with its time,
 // so that the launch and the pause end together. Runs that were in progress when a pause began meet the
-// same limit, so they neither double nor reset it.
+// same limit, so they neither double nor reset it. A red base pauses nothing.
 func (s *slots) record(err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now().Round(0) // the wall clock, which also advances while the machine sleeps
 	paused := s.pause.Until.After(now)
 	deferred, ok := errors.AsType[*DeferredError](err)
-	if !ok {
+	if !ok || deferred.RedBase != "" {
 		if !paused {
 			s.deferrals = 0
 		}

@@ -70,6 +70,7 @@ func (r *Run) unattendedEnd(ctx context.Context, slots *slots, err error) error 
 	switch {
 	case err == nil, errors.Is(err, ErrGoesOn), errors.Is(err, ErrStopped), errors.Is(context.Cause(ctx), ErrStopped):
 	case defers && !deferred.Until.IsZero(): // a limit outlasts a restart
+	case defers && deferred.RedBase != "":
 	case r.shutsDown(signalLag):
 		return shutDownError()
 	}

@@ -19,6 +19,9 @@ var reportStates = []trigger.RunState{trigger.RunGoing, trigger.RunNeedsInput, t
 // notANumber matches a field of a usage with a value that Python writes, and that JSON does not have.
 var notANumber = lazyregexp.MustCompile(`"(input_tokens|output_tokens|cost)"\s*:\s*-?(NaN|Infinity)`)
 
+// commitHash matches the hash of a commit, which may be abbreviated.
+var commitHash = lazyregexp.MustCompile(`^[0-9a-fA-F]{4,64}$`)
+
 // ParseReport reads what a bot says about its run: a JSON object, of which unknown fields are
 // ignored. An empty one says that the run goes on as before. Errors are *tracker.FieldErrors. If only
 // until or usage is invalid, the rest of the report is returned with the error.
@@ -35,7 +38,7 @@ func ParseReport(body []byte) (*trigger.Report, error) {
 			if m := notANumber.FindSubmatch(body); m != nil {
 				return nil, tracker.Fieldf("usage."+string(m[1]), "must be a finite number")
 			}
-			return nil, tracker.Fieldf("body", "must be a JSON object whose state, text, url and run_id are strings, after, wait and card_rev integers, and keep_question, unattended and shut_down booleans")
+			return nil, tracker.Fieldf("body", "must be a JSON object whose state, text, url, red_base and run_id are strings, after, wait and card_rev integers, and keep_question, unattended, other_pull_request and shut_down booleans")
 		}
 	}
 	if r.State == "" && r.Text != "" {
@@ -49,6 +52,9 @@ func ParseReport(body []byte) (*trigger.Report, error) {
 	}
 	if r.After != nil && *r.After < 0 {
 		return nil, tracker.Fieldf("after", "must be the n of a reply, or 0")
+	}
+	if r.RedBase != "" && !commitHash.MatchString(r.RedBase) {
+		return nil, tracker.Fieldf("red_base", "must be the hash of a commit")
 	}
 	var untilErr, usageErr error
 	r.Until, untilErr = parseUntil(r.State, fields.Until)

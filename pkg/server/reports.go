@@ -29,7 +29,7 @@ type reportAnswer = api.ReportResponse
 func answerEnded(row *trigger.Effect, generation int) reportAnswer {
 	answer := reportAnswer{Stop: true}
 	if row != nil && row.Deferred() && row.Generation == generation+1 {
-		answer.Deferred = &api.ReportDeferral{Until: row.Run.Deferral.Until, Text: row.Run.Text}
+		answer.Deferred = &api.ReportDeferral{Until: row.Run.Deferral.Until, Text: row.Run.Text, RedBase: row.Run.Deferral.RedBase}
 	}
 	return answer
 }

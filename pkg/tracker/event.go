@@ -214,6 +214,8 @@ type Notice struct {
 	// Commit is the head commit that an event of PullKinds is about, and Review the id of its review.
 	Commit string `json:"commit,omitempty"`
 	Review string `json:"review,omitempty"`
+	// FromRun says whether a run had reported PullRequest. Versions up to 0.5.0 don't set it.
+	FromRun *bool `json:"from_run,omitempty"`
 }
 
 // NewBoardEID returns a new EID.

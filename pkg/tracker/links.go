@@ -211,7 +211,7 @@ func (c *Card) TrackPull(pr *PullRequest, closes bool) *BoardEvent {
 		l.State = pr.State
 		l.Author = pr.Author
 	}
-	notice := &Notice{Name: pr.Title, Result: string(pr.State), URL: pr.URL, PullRequest: pr.URL}
+	notice := &Notice{Name: pr.Title, Result: string(pr.State), URL: pr.URL, PullRequest: pr.URL, FromRun: new(was.Reported)}
 	switch {
 	case slices.Equal(before, c.Links):
 		return nil

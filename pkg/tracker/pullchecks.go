@@ -18,11 +18,13 @@ const shortLogBytes = 2 << 10
 // CheckState is the state of a Check.
 type CheckState string
 
-// The states of a Check. One that was skipped, canceled or neutral has passed.
+// The states of a Check. One that was skipped or neutral has passed.
 const (
 	CheckPending CheckState = "pending"
 	CheckPassed  CheckState = "passed"
 	CheckFailed  CheckState = "failed"
+	// CheckCancelled has no result. It fires no event.
+	CheckCancelled CheckState = "cancelled"
 	// CheckAbsent is only for Check.Base: that commit has no such check.
 	CheckAbsent CheckState = "absent"
 )
@@ -47,12 +49,15 @@ type Check struct {
 	Base CheckState `json:"base,omitempty"`
 	// Waits is set for a pending check that waits for a person.
 	Waits bool `json:"waits,omitempty"`
-	// Rerun is set for a pending check that has failed on this commit before. Providers don't set it.
+	// Rerun is set for a pending or cancelled check that has failed on this commit before. Providers don't set it.
 	Rerun bool `json:"rerun,omitempty"`
 }
 
 // Counts reports whether the check has failed, and its workflow has finished.
 func (c Check) Counts() bool { return c.State == CheckFailed && !c.Provisional }
+
+// Cancelled reports whether the check was cancelled.
+func (c Check) Cancelled() bool { return c.State == CheckCancelled }
 
 // Running reports whether the check is pending, and will end without a person.
 func (c Check) Running() bool { return c.State == CheckPending && !c.Waits }
@@ -104,7 +109,7 @@ func (f *PullFeedback) AttemptOf(c Check) Check {
 // LogOf returns the log that the feedback has of a check; "" if it has none.
 func (f *PullFeedback) LogOf(c Check) string { return f.AttemptOf(c).Log }
 
-// mergeChecks keeps the first failed checks, and the first pending ones.
+// mergeChecks keeps the first failed checks, and the first pending and cancelled ones.
 func (f *PullFeedback) mergeChecks(old *PullFeedback) {
 	if !f.ChecksKnown {
 		f.Checks = old.Checks
@@ -132,7 +137,15 @@ func (f *PullFeedback) mergeChecks(old *PullFeedback) {
 	for i := range pending {
 		pending[i].Rerun = slices.ContainsFunc(old.Checks, pending[i].repeats)
 	}
-	f.Checks = slices.Concat(failed, pending)
+	cancelled := f.checksWhere(Check.Cancelled)
+	cancelled = cancelled[:min(len(cancelled), FailedChecksMax)]
+	for i := range cancelled {
+		c := &cancelled[i]
+		c.Rerun = slices.ContainsFunc(old.Checks, c.repeats)
+		c.Log = cmp.Or(c.Log, old.LogOf(*c))
+		c.ClipLog(shortLogBytes)
+	}
+	f.Checks = slices.Concat(failed, pending, cancelled)
 }
 
 // repeats reports whether a pending check is another attempt of a failed one, or of its workflow.

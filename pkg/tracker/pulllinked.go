@@ -55,7 +55,7 @@ func (c *Card) TrackLink(pr *PullRequest, wanted func() bool) (event *BoardEvent
 		mark.Unannounced = !news
 	}
 
-	notice := &Notice{Name: pr.Title, Result: string(PullOpen), URL: pr.URL, PullRequest: pr.URL}
+	notice := &Notice{Name: pr.Title, Result: string(PullOpen), URL: pr.URL, PullRequest: pr.URL, FromRun: new(link.Reported)}
 	event = &BoardEvent{Kind: KindLinksChanged, Actor: byLinks, Notice: notice}
 	if !c.Counts(link) {
 		event.Account = pr.Author

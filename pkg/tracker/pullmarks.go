@@ -38,6 +38,26 @@ func (c *Card) OpenPulls() (n int) {
 	return n
 }
 
+// IsOtherPull reports whether a URL is within a linked pull request that no run has reported, and that is not the card itself.
+func (c *Card) IsOtherPull(url string) bool {
+	_, pull := ParsePullURL(url)
+	link := c.Link(pull)
+	return link != nil && !link.Reported && !c.External.IsPull(pull)
+}
+
+// IsPull reports whether the card's issue is the pull request with a URL. x may be nil.
+func (x *External) IsPull(url string) bool { return x != nil && LinkKey(x.URL) == LinkKey(url) }
+
+// OtherPulls returns the open pull requests that trusted people have opened for the card themselves.
+func (c *Card) OtherPulls() (urls []string) {
+	for i := range c.Links {
+		if l := &c.Links[i]; l.State == PullOpen && c.Counts(l) && c.IsOtherPull(l.Value) {
+			urls = append(urls, l.Value)
+		}
+	}
+	return urls
+}
+
 // Watches reports whether a link is an open pull request that counts, or whose author was not looked up yet.
 func (c *Card) Watches(l *Link) bool {
 	return l.State == PullOpen && (c.Counts(l) || c.pullMark(l.Key) == nil)
@@ -153,6 +173,7 @@ func (pr *PullRequest) news(link *Link, mark *PullMark, since time.Time) (all []
 		n.URL = cmp.Or(n.URL, pr.URL)
 		n.Commit = cmp.Or(n.Commit, f.Head)
 		n.PullRequest = pr.URL
+		n.FromRun = new(link.Reported)
 		by = cmp.Or(by, Actor{Kind: ActorSystem, ID: "links"})
 		all = append(all, pullNews{key: key, event: &BoardEvent{Kind: kind, Actor: by, TrackerAt: at, OccurredAt: at, Notice: &n}})
 	}

@@ -164,6 +164,7 @@ func (e *Effect) Since() Since {
 		switch answer := e.Reply(h.ID); {
 		case answer != nil: // the new run may start long after the answer was written
 			return Since{Rev: e.CardRev, At: answer.At}
+		case h.From == StatePending: // it has only ended the wait for a red base
 		case h.Action == ActionRerun && h.CardRev > 0:
 			return Since{Rev: h.CardRev}
 		case h.Action == ActionRerun, e.Job().ForBot() && (h.Action == ActionReplay || h.Action == ActionForce):

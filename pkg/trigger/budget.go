@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -86,10 +87,37 @@ func (b *Bot) BudgetUsed(ctx context.Context, outbox EffectOutbox, now time.Time
 }
 
 // Begun reports whether the launch has had a run, or its bot may have started one. Runs that were deferred before
-// they used anything don't count, or an outage would exempt a whole queue from the budget.
+// they used anything don't count, or an outage would exempt a whole queue from the budget. Nor do the runs before
+// an automatic retry.
 func (e *Effect) Begun() bool {
 	onlyDeferred := e.ResumesDeferred() && !e.Run.Usage.positive()
-	return e.MaybeSent || (e.Run != nil && !onlyDeferred)
+	return e.MaybeSent || (e.Run != nil && !onlyDeferred && !e.Run.AutoRetry)
+}
+
+// LateUsageStep returns the step that adds the usage in a report of a run that has ended, as by max_duration. That
+// is the row's latest run, or the one before. ok is false if the report adds nothing, so it may be repeated.
+func (e *Effect) LateUsageStep(r *Report, generation int, bot *BotSpec, at time.Time) (step Step, ok bool) {
+	run := e.LatestRun()
+	var reporter Run
+	switch otherClaim := bot.Kind == BotPull && r.Claim != e.ClaimID; {
+	case generation == e.Generation && !otherClaim:
+		reporter = run
+	case generation == e.Generation-1:
+		reporter = Run{Usage: run.EarlierUsage, EarlierUsage: run.OlderUsage}
+	default:
+		return Step{}, false
+	}
+	added := reporter.usageAfter(r.Usage.clean()).minus(reporter.Usage)
+	addsCost := slices.ContainsFunc(added.Costs(), func(c Cost) bool { return c.Cost > 0 })
+	if e.Run == nil || (!added.positive() && !addsCost) {
+		return Step{}, false
+	}
+	if generation < e.Generation {
+		run.EarlierUsage = run.EarlierUsage.Add(added)
+	}
+	run.Usage = run.Usage.Add(added)
+	run.Days = withTotal(e.Run.totals(), at, run.Usage, false)
+	return Step{From: []State{e.State}, Set: map[string]any{"run": &run, "updated_at": e.nextUpdate(at)}}, true
 }
 
 // positive reports whether a usage, which may be nil, has tokens or a cost above zero.
@@ -105,7 +133,7 @@ func (e *Effect) DeferralsCount() bool { return e.ResumesDeferred() && e.Run.Def
 // AwaitBudgetStep resets a claimed row's count of deferrals, so that its wait for the budget does not use up retry_for.
 func (e *Effect) AwaitBudgetStep() Step {
 	run := e.LatestRun()
-	run.Deferral = &Deferral{Since: run.Deferral.Since, Until: run.Deferral.Until}
+	run.Deferral = &Deferral{Since: run.Deferral.Since, Until: run.Deferral.Until, RedSince: run.Deferral.RedSince}
 	run.Text = "the bot has reached its daily budget"
 	run.Detail = ""
 	return SetField("run", &run, StateClaimed)

@@ -18,7 +18,7 @@ type Action string
 // The actions. docs/reference/states.md shows where they lead.
 const (
 	// ActionReplay tries a failed row again, with the same idempotency key. If the run had
-	// failed, it launches it again with a new key.
+	// failed, it launches it again with a new key. It also ends the wait for a red base.
 	ActionReplay Action = "replay"
 	// ActionRerun launches for a done or failed row again, with a new idempotency key and a
 	// new body.
@@ -158,6 +158,7 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 		return Step{}, &RefusedError{Op: string(d.Action), ID: row.ID, Why: fmt.Sprintf(format, args...)}
 	}
 	from, ok := decisionsFrom[d.Action]
+	rechecks := d.Action == ActionReplay && row.AwaitsBase()
 	switch {
 	case !ok:
 		return Step{}, tracker.Fieldf("action", "must be one of %v", Actions())
@@ -165,7 +166,7 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 		return refuse("the launch is of kind %q, which this version does not support", row.Kind)
 	case row.State == StateClaimed && d.Action == ActionDiscard:
 		return refuse("the launch is claimed: a replica is sending it right now; retry when that attempt has ended")
-	case !slices.Contains(from, row.State):
+	case !slices.Contains(from, row.State) && !rechecks:
 		return refuse("the launch is %s, it must be %s", row.State, oneOf(from))
 	case !d.SeenAt.IsZero() && !d.SeenAt.Equal(row.UpdatedAt):
 		return refuse("the launch has changed since it was read; read it again")
@@ -183,8 +184,14 @@ func (d *Decision) Step(row *Effect) (Step, error) {
 	if d.approves(row) {
 		history[len(history)-1].CardRev = d.CardRev
 	}
+	history = history[max(0, len(history)-HistoryKept):]
+	if rechecks {
+		step := row.RecheckStep(d.At, d.At)
+		step.Set["history"] = history
+		return step, nil
+	}
 	set := map[string]any{
-		"history": history[max(0, len(history)-HistoryKept):], "updated_at": d.At,
+		"history": history, "updated_at": d.At,
 		"announce_at": time.Time{}, // the operator knows of it already
 		"slot":        "", "doubt_until": time.Time{},
 	}

@@ -22,13 +22,17 @@ const (
 
 // Deferral describes the consecutive deferrals of a launch.
 type Deferral struct {
-	// Since is the time of the first, and Count their number. Those for a shutdown don't count.
+	// Since is the time of the first, and Count their number. Those for a shutdown don't count, and one for a
+	// red base resets both.
 	Since time.Time `json:"since"`
 	Count int       `json:"count"`
 	// Until is when the latest ends.
 	Until time.Time `json:"until"`
 	// FailsAt is set if the bot's retry_for ends before Until.
 	FailsAt time.Time `json:"fails_at,omitempty,omitzero"`
+	// RedBase is the Report.RedBase of the latest. RedSince is the time of the first that had one.
+	RedBase  string    `json:"red_base,omitempty"`
+	RedSince time.Time `json:"red_since,omitempty,omitzero"`
 }
 
 // DeferUntil returns the end of a deferral that follows some consecutive ones. until is the time that the
@@ -57,11 +61,15 @@ func (e *Effect) Deferred() bool { return e.State == StatePending && e.ResumesDe
 // nextDeferral returns the row's Deferral after one more.
 func (e *Effect) nextDeferral(r *Report, bot *BotSpec, at time.Time) Deferral {
 	d := *cmp.Or(e.LatestRun().Deferral, &Deferral{})
+	if r.RedBase != "" {
+		return d.forRedBase(r, at)
+	}
+	d.RedBase = ""
 	if d.Count == 0 {
 		d.Since = at
 	}
 	if r.ShutDown {
-		return Deferral{Since: d.Since, Count: d.Count, Until: at}
+		return Deferral{Since: d.Since, Count: d.Count, Until: at, RedSince: d.RedSince}
 	}
 	d.Until = DeferUntil(r.Until, d.Count, at).Truncate(time.Millisecond)
 	d.Count++

@@ -139,7 +139,7 @@ func Outcomes() []Outcome {
 		OutcomeLaunched, OutcomeSucceeded, OutcomeStopped, OutcomePromoted, OutcomeProjected, OutcomeWritten, OutcomeUpToDate, OutcomeHookChanged, OutcomeNoComments, OutcomeMatched, OutcomeOneShotSpent, OutcomeLabelTakenOff,
 		OutcomeSubscriptionGone, OutcomeSubscriptionDisabled, OutcomeNoLongerMatches, OutcomeCardGone, OutcomeBotGone, OutcomeLoopCut, OutcomeOutsiderIgnored, OutcomeAnswered,
 		OutcomeAlreadyPromoted, OutcomeApplied, OutcomeMoveSkipped, OutcomeUnchanged, OutcomeSuperseded, OutcomeCardLeft, OutcomeLaunchedSince, OutcomeLookedUp, OutcomeCardExists,
-		OutcomeOutdated, OutcomePullEnded, OutcomeReceived,
+		OutcomeOutdated, OutcomePullEnded, OutcomeReceived, OutcomeOtherPull,
 	}
 }
 

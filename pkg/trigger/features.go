@@ -48,6 +48,7 @@ var knownFeatures = map[string]bool{
 	featureEffects:         true,
 	FeatureEvents:          true,
 	featureExpressions:     true,
+	featureFromRun:         true,
 	FeatureGitHub:          true,
 	featureIdle:            true,
 	featureLeave:           true,
@@ -172,6 +173,9 @@ func (s *Subscription) features() (list []string) {
 	}
 	if s.fieldReading(problemField) != "" {
 		list = append(list, FeatureProblems)
+	}
+	if s.fieldReading(fromRunField) != "" {
+		list = append(list, featureFromRun)
 	}
 	if s.PayloadField() != "" {
 		list = append(list, featurePayloads)

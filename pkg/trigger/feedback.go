@@ -23,6 +23,8 @@ type LaunchFeedback struct {
 	Reviews      []LaunchReview  `json:"reviews,omitempty"`
 	FailedChecks []tracker.Check `json:"failed_checks,omitempty"`
 	Conflicts    bool            `json:"conflicts,omitempty"`
+	// CancelledChecks have no result, for example after a timeout.
+	CancelledChecks []tracker.Check `json:"cancelled_checks,omitempty"`
 
 	// Threads are the unresolved ones. They repeat the comments of Reviews, with what those answer.
 	Threads []LaunchThread `json:"threads,omitempty"`
@@ -96,6 +98,9 @@ func (e *LaunchEvent) feedbackEntries(seen []string) (entries []StoryEntry) {
 		for i := range f.FailedChecks {
 			add(cmp.Or(f.FailedChecks[i].FinishedAt, e.At), f.checkText(&f.FailedChecks[i], head), e.Kind == tracker.KindChecksFailed)
 		}
+		for i := range f.CancelledChecks {
+			add(cmp.Or(f.CancelledChecks[i].FinishedAt, e.At), f.checkText(&f.CancelledChecks[i], head), false)
+		}
 		if f.ChecksLeftOut > 0 {
 			add(e.At, fmt.Sprintf("Further failed checks of %s that are left out: %d", head, f.ChecksLeftOut), false)
 		}
@@ -124,15 +129,19 @@ func (r *LaunchReview) text(pull string) string {
 
 // baseTexts has a sentence for each value of tracker.Check.Base.
 var baseTexts = map[tracker.CheckState]string{
-	tracker.CheckFailed:  "It fails on the base branch %s too, so the pull request may not be the cause.",
-	tracker.CheckPassed:  "It does not fail on the base branch %s.",
-	tracker.CheckPending: "It has not finished on the base branch %s.",
-	tracker.CheckAbsent:  "It has not run on the base branch %s.",
+	tracker.CheckFailed:    "It fails on the base branch %s too, so the pull request may not be the cause.",
+	tracker.CheckPassed:    "It does not fail on the base branch %s.",
+	tracker.CheckPending:   "It has not finished on the base branch %s.",
+	tracker.CheckCancelled: "It was cancelled on the base branch %s.",
+	tracker.CheckAbsent:    "It has not run on the base branch %s.",
 }
 
 // checkText quotes all that a check says, because whoever can change the code can choose it.
 func (f *LaunchFeedback) checkText(c *tracker.Check, head string) string {
 	text := fmt.Sprintf("The check %q failed on %s.", c.Name, head)
+	if c.Cancelled() {
+		text = fmt.Sprintf("The check %q was cancelled on %s, so it has not passed. A timeout, another failure or a person may have ended it.", c.Name, head)
+	}
 	if c.Provisional {
 		text += "\nIts workflow has not finished, and may allow this failure."
 	}

@@ -211,6 +211,8 @@ func (e *Effect) ReportStep(r *Report, generation int, bot *BotSpec, at time.Tim
 	switch {
 	case generation != e.Generation, bot.Kind == BotPull && r.Claim != e.ClaimID, e.State == StateDiscarded, e.State == StateDone && !launched, state.ended(), e.LatestRun().Exited:
 		return Step{}, false, ErrStop
+	case e.declines(r, bot):
+		return e.declineStep(at), false, nil
 	case changes && len(e.News()) >= RunStepsKept/2, state.goes() && told.goes() && changes && len(e.Run.Steps) >= stepsAtOnce && at.Sub(e.Run.latest()) < stepsApart:
 		return Step{}, false, ErrNews
 	}

@@ -85,7 +85,7 @@ func (e *Effect) Ordered(s *Subscription) bool {
 		switch {
 		case h.Action == ActionRelease && h.From == StateWaiting:
 			released = true
-		case h.Action == ActionReplay || h.Action == ActionRerun:
+		case h.Action == ActionReplay && h.From != StatePending, h.Action == ActionRerun:
 			released = false
 		}
 	}

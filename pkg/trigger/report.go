@@ -44,6 +44,12 @@ type Report struct {
 	Unattended bool `json:"unattended,omitempty"`
 	// ShutDown, with RunDeferred, says that only the runner ends: the launch is due at once, whatever retry_for says.
 	ShutDown bool `json:"shut_down,omitempty"`
+	// RedBase, with RunDeferred, is a commit of the base branch on which the bot's check fails too. The launch
+	// waits for a fix, whatever retry_for says, and a fetch can end that wait (BaseWait).
+	RedBase string `json:"red_base,omitempty"`
+	// OtherPull, with RunStopped in a pull bot's first report, declines a launch about a pull request that no run
+	// has opened. The launch ends with OutcomeOtherPull.
+	OtherPull bool `json:"other_pull_request,omitempty"`
 	// CardRev is the revision of the card's text that the runner has. It asks for a later edit (Run.Edit).
 	CardRev int64 `json:"card_rev,omitempty"`
 	// AskAgain, if set, is when a Follower should be asked for the run again.

@@ -74,6 +74,10 @@ type Run struct {
 	// Usage is the sum over all generations of the row, and EarlierUsage that without the latest.
 	Usage        *RunUsage `json:"usage,omitempty"`
 	EarlierUsage *RunUsage `json:"earlier_usage,omitempty"`
+	// OlderUsage is the sum without the latest two, to which a late report of the previous generation adds.
+	OlderUsage *RunUsage `json:"older_usage,omitempty"`
+	// AutoRetry is set while a run that retry_runs has requested has not started.
+	AutoRetry bool `json:"auto_retry,omitempty"`
 	// Days has the totals so far, for each day on which they changed. ByDay returns the differences.
 	Days []RunDay `json:"days,omitempty" doc:"the totals so far, for each day in UTC on which they changed"`
 	// Work is the latest state of the worktree that a generation has reported.
@@ -178,6 +182,7 @@ func (r *Run) next(report *Report, runID string, generation int, at time.Time) *
 	next.Confirm = report.Confirm && report.State == RunNeedsInput || next.Confirm && !changes
 	next.Work = cmp.Or(report.Work, next.Work)
 	next.HeardAt = at
+	next.AutoRetry = false
 	if next.StartedAt.IsZero() {
 		next.StartedAt = at
 	}
@@ -220,7 +225,7 @@ func (r *Run) anew() *Run {
 	if r == nil {
 		return nil
 	}
-	return &Run{Steps: r.Steps, Replies: r.Replies, Usage: r.Usage, EarlierUsage: r.Usage, Days: r.totals(), Work: r.Work}
+	return &Run{Steps: r.Steps, Replies: r.Replies, Usage: r.Usage, EarlierUsage: r.Usage, OlderUsage: r.EarlierUsage, Days: r.totals(), Work: r.Work}
 }
 
 // LatestRun returns what is known about the row's run; it is empty if nothing is.

@@ -79,6 +79,7 @@ func (e *Effect) RetryStep(fails Step, bot *BotSpec) (step Step, ok bool) {
 		return fails, false
 	}
 	run := failed.Run.anew()
+	run.AutoRetry = true
 	run.Steps = slices.Clone(run.Steps)
 	run.Steps[len(run.Steps)-1].State = RunRetried
 	step = Step{From: fails.From, Set: maps.Clone(fails.Set)}

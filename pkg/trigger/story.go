@@ -22,6 +22,10 @@ type Story struct {
 	Attachments []tracker.Attachment `json:"attachments,omitempty"`
 	// PullRequests are the open, linked pull requests that a run reported or a trusted person opened.
 	PullRequests []string `json:"pull_requests,omitempty"`
+	// OtherPulls are those of them that no run has reported.
+	OtherPulls []string `json:"other_pull_requests,omitempty"`
+	// OnOtherPull is set if the launch's comment was written on a pull request that no run has reported.
+	OnOtherPull bool `json:"on_other_pull_request,omitempty"`
 	// Entries are in order of time. Omitted counts the older ones that did not fit.
 	Entries []StoryEntry `json:"entries,omitempty"`
 	Omitted int          `json:"omitted,omitempty"`
@@ -78,6 +82,8 @@ func NewStory(row *Effect, card *tracker.Card, comments []tracker.Comment, launc
 			s.PullRequests = append(s.PullRequests, link.Value)
 		}
 	}
+	s.OtherPulls = card.OtherPulls()
+	s.OnOtherPull = row.Event.Comment != nil && card.IsOtherPull(row.Event.Comment.URL)
 	var written, answers, ends []StoryEntry
 	for _, c := range comments {
 		e := StoryEntry{Kind: StoryComment, ID: c.ID, At: c.At, ReceivedAt: c.ReceivedAt, Text: c.Body, URL: c.URL, Attachments: card.AttachmentsOf(c.ID)}

@@ -110,6 +110,7 @@ func (c *client) check(s commitStatus) tracker.Check {
 		out.State = tracker.CheckPending
 		out.Waits = checktext.WaitsForPerson(ownName, s.Description)
 	case "failure", "error":
+		out.State = tracker.CheckCancelled
 		if address.RunOfJob(s.URL) == "" || !canceled.MatchString(s.Description) {
 			out.State = tracker.CheckFailed
 		}

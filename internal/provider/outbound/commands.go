@@ -255,26 +255,42 @@ func (c *command) pointToQuestions() {
 	}
 }
 
-// retry starts each bot's latest launch again, if that has failed or was stopped. It approves no text.
+// retry starts each bot's latest launch again, if that has failed or was stopped. One that waits for a red base
+// checks again. It approves no text.
 func (c *command) retry(ctx context.Context) error {
 	seen := make(map[string]bool)
 	for _, row := range slices.Backward(c.known()) {
 		skipped := row.State.Over() && !row.Outcome.Launched() && !c.decided(&row)
-		if !row.Job().ForBot() || skipped || row.Reason == trigger.ReasonNotDue || seen[row.BotID] {
+		if !row.Job().ForBot() || skipped || row.Reason == trigger.ReasonNotDue {
+			continue
+		}
+		if seen[row.BotID] && !row.AwaitsBase() {
 			continue
 		}
 		seen[row.BotID] = true
-		if !wording.Retriable(&row) && !c.decided(&row) {
+		if !wording.Retriable(&row) && !row.AwaitsBase() && !c.decided(&row) {
 			continue
 		}
 		action := trigger.ActionReplay
 		if row.State == trigger.StateDone {
 			action = trigger.ActionRerun
 		}
-		if _, err := c.decide(ctx, &row, action, false); err != nil {
+		retried, err := c.decide(ctx, &row, action, false)
+		if err != nil {
 			return err
 		}
-		c.say(nameOf(&row), wording.Restarted)
+		exceeds, err := ops.ExceedsBudget(ctx, c.Store, retried)
+		if err != nil {
+			return err
+		}
+		reply := wording.Restarted
+		if retried.AwaitsBase() {
+			reply = wording.Rechecks
+		}
+		if exceeds {
+			reply += " " + wording.ExceedsBudget
+		}
+		c.say(nameOf(&row), reply)
 	}
 	c.sayIfSilent(wording.NothingToRetry)
 	return nil

@@ -53,7 +53,7 @@ func newsOf(launch *trigger.Effect, post wording.Post, posted bool, now time.Tim
 	case launch.State == trigger.StateHeld && launch.Reason.AsksPerson():
 		n.again = waitMax
 	case n.conclusion != "":
-	case launch.State.Over() && posted:
+	case launch.State.Over() && posted, launch.Outcome == trigger.OutcomeOtherPull && launch.Event.Comment != nil:
 		n.conclusion = "cancelled"
 	case launch.State.Over():
 		return news{}

@@ -66,6 +66,24 @@ func newestOpenPull(card *tracker.Card) string {
 	return ""
 }
 
+// otherPulls warns that a runner which opens pull requests works on an issue that already had somebody else's.
+// It returns "" for any other launch.
+func (a *Attempt) otherPulls(launch *trigger.Effect) string {
+	hadPull := launch.Event.After != nil && launch.Event.After.OpenPulls > 0
+	if !hadPull || a.Card == nil || !launch.Run.Unattended() {
+		return ""
+	}
+	var names []string
+	for _, url := range a.Card.OtherPulls() {
+		name := "one in another repository"
+		if pullNumber(a.Hook, a.Issue, url) != 0 {
+			name = url
+		}
+		names = append(names, name)
+	}
+	return naming("Somebody else already has an open pull request for this issue (%s). The bot works separately, without that code.", listOf(slices.Compact(names)))
+}
+
 // cause says in Markdown what has started the row's launch; "" unless that belongs to a pull request.
 func (a *Attempt) cause() string {
 	if a.originPull() == 0 {

@@ -35,6 +35,7 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 		return "", 0, err
 	}
 	asks := addQuestion(&post, launch, bot, a.Hook)
+	post.Next = sentences(post.Next, a.otherPulls(launch))
 	now, posted, refused := a.Store.Now(), &a.Row.Posted, false
 	checks := a.Check != nil
 	shown := idOf(&posted.Comment) != "" || posted.Check.ID != 0

@@ -143,10 +143,14 @@ func (w *work) nextOnPull() string {
 	switch {
 	case undecided:
 		return "wait for the unfinished checks, after which a failure counts"
+	case needsWork && w.card.IsOtherPull(w.pull.URL):
+		return "push a fix"
 	case needsWork && w.roundCommand() != "":
 		return "comment " + w.roundCommand() + " with what should change"
 	case needsWork:
 		return "push a fix"
+	case w.checks(tracker.CheckCancelled) != "":
+		return "run the cancelled checks again"
 	case w.reviewers(tracker.KindApproved) == "":
 		return "review the pull request"
 	case w.checks(tracker.CheckPending) != "":
@@ -205,7 +209,7 @@ func (w *work) pullState() string {
 	if w.pull.State != tracker.PullOpen {
 		return state
 	}
-	return sentences(state, sentences(w.problems()...),
+	return sentences(state, sentences(w.problems()...), naming("Cancelled checks: %s.", w.checks(tracker.CheckCancelled)),
 		naming("Unfinished checks: %s.", w.checks(tracker.CheckPending)), naming("It is approved by %s.", w.reviewers(tracker.KindApproved)))
 }
 

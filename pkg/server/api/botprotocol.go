@@ -24,8 +24,9 @@ type ReportResponse struct {
 
 // ReportDeferral says until when a run is deferred, and why.
 type ReportDeferral struct {
-	Until time.Time `json:"until"`
-	Text  string    `json:"text,omitempty"`
+	Until   time.Time `json:"until"`
+	Text    string    `json:"text,omitempty"`
+	RedBase string    `json:"red_base,omitempty"`
 }
 
 // describeBotProtocol adds launches and reports to the OpenAPI document. They are not operations of this package:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // NoteBody has the reason for an action.
@@ -26,7 +27,7 @@ func (b *NoteBody) note() string {
 // registerEffectActions registers what an operator can do to one effect.
 func (a *API) registerEffectActions(api huma.API) {
 	for action, summary := range map[trigger.Action]string{
-		trigger.ActionReplay:  "Retry a failed effect. The idempotency key is kept, unless the bot's run failed or was lost.",
+		trigger.ActionReplay:  "Retry a failed effect. The idempotency key is kept, unless the bot's run failed or was lost. A launch that waits for a red base becomes due.",
 		trigger.ActionRerun:   "Launch a done or failed effect again, with a new idempotency key and a new body.",
 		trigger.ActionDiscard: "Discard an effect that is pending, held, waiting, failed or unconfirmed (reconcile), or stop tracking a running one.",
 	} {
@@ -129,5 +130,7 @@ func (a *API) decide(ctx context.Context, in *EffectInput, d trigger.Decision) (
 		return nil, a.fail(inBody(err))
 	}
 	noteChange(ctx, "effect", row.ID, newEffect(before), newEffect(row))
-	return &one[EffectDetail]{newEffectDetail(row)}, nil
+	out := newEffectDetail(row)
+	out.ExceedsBudget, _ = ops.ExceedsBudget(ctx, a.Store, row) // the decision is stored, so the request must not fail
+	return &one[EffectDetail]{out}, nil
 }

@@ -64,6 +64,8 @@ type Effect struct {
 	AcceptedAt   *time.Time             `json:"accepted_at,omitempty" doc:"when the bot accepted the launch"`
 	DoneAt       *time.Time             `json:"done_at,omitempty"`
 	Idle         string                 `json:"idle,omitempty" doc:"the trigger's idle, if activity on the card postpones the launch"`
+
+	ExceedsBudget bool `json:"exceeds_budget,omitempty" doc:"in the response to a retry or a rerun: it starts although its bot has reached its daily budget"`
 }
 
 // newEffect returns a row as the API shows it.

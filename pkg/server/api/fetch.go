@@ -37,7 +37,8 @@ type FetchBody struct {
 	Repositories []string           `json:"repositories,omitempty" maxItems:"100" maxLength:"255" doc:"fetch only the launches of these repositories, each as OWNER/NAME or a URL"`
 	Stranded     []trigger.Stranded `json:"stranded,omitempty" maxItems:"20" doc:"the worktrees of finished cards that need attention, until the instance omits them or has not fetched for 90 seconds"`
 
-	Ended []trigger.EndedProcess `json:"ended,omitempty" maxItems:"20" doc:"earlier processes of this instance that are certainly gone. The runs that they still hold end"`
+	Ended  []trigger.EndedProcess `json:"ended,omitempty" maxItems:"20" doc:"earlier processes of this instance that are certainly gone. The runs that they still hold end"`
+	Resume []trigger.BaseWait     `json:"resume,omitempty" maxItems:"100" doc:"the launches that are deferred for one of these red bases become due"`
 }
 
 // FetchedLaunch is a launch for the instance that fetched it. Work begins when the first report to
@@ -55,6 +56,7 @@ type FetchedPage struct {
 	// SilentAfter is the bot's silent_after, in seconds.
 	SilentAfter int      `json:"silent_after_seconds" doc:"a run that does not report for this long is lost, and the instance must stop it"`
 	Finished    []string `json:"finished,omitempty" doc:"with list_finished: the cards of keeps that are in a terminal column or do not exist"`
+	Features    []string `json:"features,omitempty" doc:"with launches: red_base says that their reports may have that field"`
 }
 
 // marshalResponse writes a response as JSON. Fetched launches keep their bytes, as they do for an HTTP bot.
@@ -124,6 +126,9 @@ func (a *API) registerFetch(api huma.API) {
 		for _, l := range got {
 			out.Launches = append(out.Launches, FetchedLaunch{l.Key, l.Attempt, l.Generation, json.RawMessage(l.Body)})
 		}
+		if len(got) > 0 {
+			out.Features = []string{trigger.FeatureRedBase}
+		}
 		if in.Body.ListFinished && len(in.Body.Keeps) > 0 {
 			if out.Finished, err = a.finishedCards(ctx, in.Tenant, in.Body.Keeps); err != nil {
 				return nil, a.fail(err) // the repeated fetch returns the same launches
@@ -166,7 +171,7 @@ func (a *API) registerFetch(api huma.API) {
 
 // parse returns the fetch with its people and repositories in the form in which they are compared.
 func (b *FetchBody) parse() (f engine.Fetch, err error) {
-	f = engine.Fetch{ID: b.Fetch, Instance: b.Instance, Max: b.Max, Keeps: b.Keeps, Busy: b.Busy, Ended: b.Ended}
+	f = engine.Fetch{ID: b.Fetch, Instance: b.Instance, Max: b.Max, Keeps: b.Keeps, Busy: b.Busy, Ended: b.Ended, Resume: b.Resume}
 	for i, text := range b.Repositories {
 		repository := trigger.ParseRepository(text)
 		if repository == "" {

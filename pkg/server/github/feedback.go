@@ -75,7 +75,7 @@ type FeedbackDelivery struct {
 	// Number is that of the pull request. If it is 0, a check of the commit Head has finished.
 	Number int64
 	Head   string
-	// Passed is set for a check run that has not failed, and for a status that now waits for a person.
+	// Passed is set for a check run that has passed, and for a status that now waits for a person.
 	Passed bool
 	// Report is what the delivery itself says; nil for a check.
 	Report *tracker.PullRequest
@@ -119,7 +119,8 @@ func ParseFeedback(hook *trigger.Hook, body []byte) *FeedbackDelivery {
 	case decode(body, &b) != nil, !p.MergedAt.IsZero():
 		return nil
 	case b.SHA != "" && b.State != "pending", b.Action == "completed":
-		return &FeedbackDelivery{Head: cmp.Or(b.SHA, b.Check.Head, b.Run.Head), Passed: b.Check.Head != "" && !githubapi.Failed(b.Check.Conclusion)}
+		passed := b.Check.Head != "" && !githubapi.Failed(b.Check.Conclusion) && !githubapi.Cancelled(b.Check.Conclusion)
+		return &FeedbackDelivery{Head: cmp.Or(b.SHA, b.Check.Head, b.Run.Head), Passed: passed}
 	case b.SHA != "" && checktext.WaitsForPerson(b.Context, b.Description):
 		return &FeedbackDelivery{Head: b.SHA, Passed: true}
 	case p.Number <= 0 || !slices.Contains(feedbackActions, b.Action):

@@ -338,6 +338,8 @@ func (f cardFace) About() template.HTML {
 	words := phrase{f.Run.Bot}
 	took := tookOf(f.Run)
 	switch {
+	case f.Run.Row().AwaitsBase():
+		words = append(words, " waits for the base branch")
 	case f.Run.Row().Deferred():
 		words = append(words, ", until ", at(f.Run.NotBefore))
 	case f.wait == wording.WaitBudget:

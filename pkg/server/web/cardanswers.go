@@ -24,6 +24,9 @@ func (q *whyNot) status() wording.Status {
 
 // words returns the short form of the answer. Some answers are shown with links, times or names.
 func (q *whyNot) words() phrase {
+	if q.x.Row != nil && q.effect().Row().AwaitsBase() {
+		return phrase{"it continues when the base branch is fixed"}
+	}
 	if q.x.Row != nil && q.effect().Row().Deferred() {
 		return phrase{"it resumes at ", at(q.effect().NotBefore)}
 	}

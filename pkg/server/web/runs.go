@@ -307,8 +307,13 @@ func (p *Pages) runAct(c *call) (string, error) {
 		if rev := c.PostForm.Get("card_rev"); rev != "" && action == "release" {
 			request.Query = url.Values{"card_rev": {rev}}
 		}
-		if _, err := c.api.Do(c.Context(), request, nil); err != nil {
+		var out api.Effect
+		if _, err := c.api.Do(c.Context(), request, &out); err != nil {
 			return "", err
+		}
+		if out.ExceedsBudget {
+			c.say(wording.Actions[trigger.Action(action)].Result + " " + wording.ExceedsBudget)
+			return "", nil
 		}
 	}
 	c.say(wording.Actions[trigger.Actions()[known]].Result)

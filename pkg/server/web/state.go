@@ -32,6 +32,10 @@ func latestWords(e *api.Effect) phrase {
 		return phrase{wording.Sentence(wording.AbsentWait(e.Worker).String())}
 	case e.OverBudget:
 		return phrase{wording.Capital(wording.NewWait(wording.WaitBudget).Text)}
+	case e.Row().AwaitsBase() && !e.NotBefore.After(time.Now()):
+		return phrase{"The base branch failed its check. The work is checked again when a runner is free"}
+	case e.Row().AwaitsBase():
+		return phrase{"Continues when the base branch is fixed. ", linked(wording.Sentence(e.Run.Text)), " Next check by ", at(e.NotBefore)}
 	case e.Row().Deferred() && e.Run.Unattended() && e.Run.Deferral.Count == 0: // only for a shutdown
 		return phrase{"Resumes when a runner is free. ", linked(wording.Sentence(e.Run.Text))}
 	case e.Row().Deferred() && !e.Run.Deferral.FailsAt.IsZero():

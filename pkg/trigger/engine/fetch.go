@@ -46,6 +46,8 @@ type Fetch struct {
 	Busy bool
 	// Ended has earlier processes of the instance, whose runs end first.
 	Ended []trigger.EndedProcess
+	// Resume has the waits for a red base that end now.
+	Resume []trigger.BaseWait
 }
 
 // Fetched is a launch that an instance got. It has it for fetchLease. Its first report makes it a
@@ -70,6 +72,9 @@ func (w *EffectWorker) Fetch(ctx context.Context, bot *trigger.Bot, f Fetch) ([]
 	instance, err := w.registerInstance(context.WithoutCancel(ctx), bot, f) // ctx limits the waiting alone
 	if err == nil && w.Runs != nil {
 		err = w.Runs.EndOrphans(context.WithoutCancel(ctx), bot, f.Instance, f.Ended)
+	}
+	if err == nil && w.Runs != nil {
+		err = runs.EndBaseWaits(context.WithoutCancel(ctx), w.Runs, bot, f.Resume)
 	}
 	if err != nil || f.Busy {
 		return nil, err

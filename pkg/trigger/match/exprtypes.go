@@ -130,6 +130,8 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"name":   textField(func(n *tracker.Notice) string { return n.Name }),
 		"result": textField(func(n *tracker.Notice) string { return n.Result }),
 		"url":    textField(func(n *tracker.Notice) string { return n.URL }),
+		"from_run": field(cel.BoolType, func(n *tracker.Notice) any { return types.Bool(n.FromRun != nil && *n.FromRun) },
+			func(n *tracker.Notice) bool { return n.FromRun != nil }),
 	},
 	"Run": {
 		"id":     textField(func(r *trigger.RunFacts) string { return r.ID }),

@@ -14,6 +14,19 @@ const (
 	budgetRows   = 50
 )
 
+// ExceedsBudget reports whether a pending launch will start although its bot has reached its daily budget.
+func ExceedsBudget(ctx context.Context, store trigger.Store, row *trigger.Effect) (bool, error) {
+	if !row.State.Live() || row.Job() != trigger.JobLaunch || !row.Begun() {
+		return false, nil
+	}
+	bot, err := store.Bots().Get(ctx, row.TenantID, row.BotID)
+	if err != nil {
+		return false, ignoreNotFound(err)
+	}
+	used, err := bot.BudgetUsed(ctx, store, store.Now())
+	return bot.DailyBudget.ReachedBy(used), err
+}
+
 // uncountedBudgets returns a trouble for each bot whose latest runs have reported nothing that its budget counts.
 func (h *health) uncountedBudgets(ctx context.Context, tenantID string) (out []Trouble, err error) {
 	index, ok := h.Store.(trigger.RunIndex)

@@ -48,6 +48,7 @@ const (
 	TroubleSubscriptionPaused TroubleKind = "subscription_paused"
 	TroubleBlockerCycle       TroubleKind = "blocker_cycle"
 	TroubleBudget             TroubleKind = "budget_uncounted"
+	TroubleRedBase            TroubleKind = "red_base"
 	TroubleStranded           TroubleKind = "stranded"
 	TroubleHeld               TroubleKind = "held"
 	TroubleRetrying           TroubleKind = "retrying"
@@ -59,13 +60,13 @@ const (
 func troubleKinds() []TroubleKind {
 	return []TroubleKind{
 		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutbox,
-		TroubleReference, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleBudget, TroubleStranded, TroubleHeld, TroubleRetrying, TroubleWaiting, TroublePaused,
+		TroubleReference, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleHeld, TroubleRetrying, TroubleWaiting, TroublePaused,
 	}
 }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,subscription_failing,subscription_paused,blocker_cycle,budget_uncounted,stranded,held,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,subscription_failing,subscription_paused,blocker_cycle,budget_uncounted,red_base,stranded,held,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
 	// Tenant is empty if no replica runs, if the launches of all tenants are paused, or if documents of the outbox have none.
 	Tenant       string `json:"tenant,omitempty"`
@@ -93,12 +94,12 @@ type Trouble struct {
 	Until   *time.Time `json:"until,omitempty" doc:"when a pause ends by itself"`
 	Effect  string     `json:"effect,omitempty" doc:"the latest of the effects"`
 	Card    string     `json:"card,omitempty" doc:"the name of its card"`
-	// Repository is set if the launches wait for a worker in it.
-	Repository string `json:"repository,omitempty" doc:"waiting: the repository for which no worker is running"`
+	// Repository is set if the launches wait for a worker in it, or for its base branch.
+	Repository string `json:"repository,omitempty" doc:"waiting: the repository for which no worker is running. red_base: the one whose base branch fails its check"`
 	// Instance, Dir and Next are set for stranded work.
 	Instance string `json:"instance,omitempty" doc:"stranded: the worker that has the worktree"`
 	Dir      string `json:"dir,omitempty" doc:"stranded: the worktree's directory"`
-	Next     string `json:"next_step,omitempty" doc:"stranded, outbox_rejected: what to do"`
+	Next     string `json:"next_step,omitempty" doc:"stranded, outbox_rejected, red_base: what to do"`
 	Document string `json:"document,omitempty" doc:"outbox_rejected: the _id of one of the documents"`
 }
 
@@ -338,7 +339,11 @@ func (h *health) tenant(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	h.out.Troubles = append(h.out.Troubles, slices.Concat(wrong, stranded, uncounted)...)
+	red, err := h.redBases(ctx, id)
+	if err != nil {
+		return err
+	}
+	h.out.Troubles = append(h.out.Troubles, slices.Concat(wrong, stranded, uncounted, red)...)
 	subs, err := h.Subscriptions().List(ctx, id)
 	if err != nil {
 		return err

@@ -49,6 +49,9 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 	ofLine := make(map[string]int) // the trouble of a line's first row, by order key
 	for i := range rows {
 		row := &rows[i]
+		if waits[i].Code == wording.WaitDeferred && row.AwaitsBase() { // see redBases
+			continue
+		}
 		t := lateTrouble(tenantID, row, waits[i], failing[row.Lane])
 		if h.now.Sub(*t.Since) <= healthPatience && !reportedAtOnce(waits[i].Code) || !h.running && t.Kind == TroubleWaiting {
 			continue

@@ -18,7 +18,7 @@ type PullStatus struct {
 	Conflict    bool              `json:"conflict,omitempty" doc:"it can't be merged into its base"`
 	ChecksKnown bool              `json:"checks_known,omitempty" doc:"the tracker has reported the checks of the latest commit"`
 	NoChecks    bool              `json:"no_checks,omitempty" doc:"that commit has none"`
-	Checks      []tracker.Check   `json:"checks,omitempty" doc:"the checks of the latest commit that have failed or not finished, without their logs"`
+	Checks      []tracker.Check   `json:"checks,omitempty" doc:"the checks of the latest commit that have failed, were cancelled or have not finished, without their logs"`
 	Verdicts    []PullVerdict     `json:"verdicts,omitempty" doc:"each trusted reviewer's latest verdict"`
 }
 

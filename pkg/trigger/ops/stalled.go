@@ -41,7 +41,7 @@ func (h *health) absent(ctx context.Context, tenantID string) (out []Trouble, er
 	return out, err
 }
 
-// addStalled adds the rows whose unattended runner is absent, or has deferred them.
+// addStalled adds the rows whose unattended runner is absent, or has deferred them. A red base is one problem instead.
 func (r *inboxReader) addStalled(list []trigger.Effect) {
 	for i := range list {
 		row := &list[i]
@@ -51,7 +51,7 @@ func (r *inboxReader) addStalled(list []trigger.Effect) {
 			item = newInboxItem(InboxAbsent, row)
 			item.At = row.Run.RunnerAt
 			item.Summary = wording.AbsentWait(row.Worker).String()
-		case row.Deferred() && row.Run.Unattended():
+		case row.Deferred() && row.Run.Unattended() && !row.AwaitsBase():
 			item = newInboxItem(InboxDeferred, row)
 			item.At = row.Run.Deferral.Since
 			item.ID = fmt.Sprintf("%s %s %d", item.Kind, row.ID, item.At.Unix()) // the same throughout an outage

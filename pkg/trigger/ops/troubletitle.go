@@ -55,6 +55,11 @@ func (t *Trouble) Title() string {
 		return of("run") + " of " + t.Bot + " waiting for input"
 	case TroubleBudget:
 		return "the daily budget of " + t.Bot + " has no effect"
+	case TroubleRedBase:
+		if t.Repository == "" {
+			return launches + " waiting for the base branch"
+		}
+		return of("launch") + " waiting for the base branch of " + t.Repository
 	case TroubleStranded:
 		return "work is stranded on " + t.Instance + " in " + t.Dir
 	case TroubleHook:

@@ -97,8 +97,8 @@ func (h *Handler) deferChecks(ctx context.Context, d *delivery, f *github.Feedba
 		if err != nil {
 			return used, err
 		}
-		// A commit can have a hundred check runs. One that passes matters only if another has failed.
-		failed := known != nil && slices.ContainsFunc(known.Feedback.Checks, func(c tracker.Check) bool { return c.State == tracker.CheckFailed || c.Rerun })
+		// A commit can have a hundred check runs. One that passes matters only if another has failed or was cancelled.
+		failed := known != nil && slices.ContainsFunc(known.Feedback.Checks, func(c tracker.Check) bool { return c.State == tracker.CheckFailed || c.Cancelled() || c.Rerun })
 		otherCommit := known != nil && known.Feedback.Head != f.Head && !reading[tracker.LinkKey(url)]
 		if otherCommit || (f.Passed && !failed) {
 			continue

@@ -109,6 +109,7 @@ func (h *Handler) noticeEvent(ctx context.Context, hook *trigger.Hook, n *github
 	if card.link != nil {
 		e.Account = n.LinkedAccount(hook.ID, card.link)
 		e.Notice.PullRequest = card.link.Value
+		e.Notice.FromRun = new(card.link.Reported)
 	}
 	if n.ByBot() { // it may have followed from a launch
 		e.Cause, err = engine.InheritedCause(ctx, h.Store, hook.TenantID, card.BoardID, card.ID, now)

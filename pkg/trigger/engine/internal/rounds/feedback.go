@@ -91,6 +91,7 @@ func Feedback(ctx context.Context, store trigger.Store, row *trigger.Effect, car
 		addThreads(&out, f)
 		if pr.State == tracker.PullOpen && !h.replaced(f) {
 			out.FailedChecks = slices.DeleteFunc(slices.Clone(f.Checks), func(c tracker.Check) bool { return c.State != tracker.CheckFailed })
+			out.CancelledChecks = slices.DeleteFunc(slices.Clone(f.Checks), func(c tracker.Check) bool { return !c.Cancelled() })
 			// If the conflict has ended by itself, the merge still gives a new head, whose next conflict fires again.
 			fired := row.Event.Kind == tracker.KindConflicted && pr == h.own() && row.Event.Notice.Commit == f.Head
 			out.Conflicts = f.Merge == tracker.MergeConflict || fired
@@ -103,7 +104,7 @@ func Feedback(ctx context.Context, store trigger.Store, row *trigger.Effect, car
 		if out.Conflicts {
 			received = append(received, key(conflictKey, f.Head, pr.URL))
 		}
-		if len(out.Reviews)+len(out.Threads)+len(out.BotReviews)+out.LeftOut+len(out.FailedChecks) > 0 || out.Conflicts {
+		if len(out.Reviews)+len(out.Threads)+len(out.BotReviews)+out.LeftOut+len(out.FailedChecks)+len(out.CancelledChecks) > 0 || out.Conflicts {
 			all = append(all, out)
 		}
 	}

@@ -160,6 +160,7 @@ func (h *history) behind(foreseen bool) *trigger.Effect {
 // startedAt returns when a launch's first run began; zero if its bot has certainly not started.
 func startedAt(o *trigger.Effect) time.Time {
 	switch steps := o.LatestRun().Steps; {
+	case o.Outcome == trigger.OutcomeOtherPull:
 	case o.Generation > 0 && len(steps) > 0:
 		return steps[0].At
 	case o.Generation > 0 || o.Outcome.Launched() || o.Run != nil || maybeSent(o):

@@ -102,6 +102,12 @@ func DeliverComment(ctx context.Context, r *Runs, e *trigger.Event, commanded, l
 		return cmp.Or(tracker.Typed(reply.Text), reply.Text), nil // a person may answer by quoting an option
 	}
 	for i := range found {
+		if slices.Contains(commanded, found[i].BotID) {
+			// It is due before the command's own launch, which builds on its work.
+			if err := r.recheck(ctx, &found[i], e.At.Add(-time.Millisecond)); err != nil {
+				return nil, err
+			}
+		}
 		if found[i].State != trigger.StateRunning && found[i].Reply(reply.ID) == nil {
 			continue
 		}

@@ -6,6 +6,7 @@
 package runs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -108,6 +109,9 @@ func (r *Runs) Report(ctx context.Context, tenantID, effectID string, generation
 			return nil, fail(err)
 		}
 		step, needsSlot, err := row.ReportStep(report, generation, &bot.BotSpec, r.Clock.Now())
+		if errors.Is(err, trigger.ErrStop) {
+			return row, cmp.Or(r.addLateUsage(ctx, row, bot, generation, report), err)
+		}
 		if err != nil {
 			return row, err
 		}
@@ -124,6 +128,8 @@ func (r *Runs) Report(ctx context.Context, tenantID, effectID string, generation
 		}
 		n, err := r.apply(ctx, row, step, bot, needsSlot && bot.MaxRunning() > 0)
 		switch {
+		case errors.Is(err, trigger.ErrStop):
+			return row, cmp.Or(r.addLateUsage(ctx, row, bot, generation, report), err)
 		case err != nil:
 			return row, err
 		case n > 0:
@@ -145,6 +151,23 @@ func (r *Runs) Report(ctx context.Context, tenantID, effectID string, generation
 		}
 	}
 	return nil, fail(tracker.ErrConflict)
+}
+
+// addLateUsage stores the usage of a report whose run is no longer wanted (W28, budget). After a conflict, the bot
+// repeats the report.
+func (r *Runs) addLateUsage(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, generation int, report *trigger.Report) error {
+	step, ok := row.LateUsageStep(report, generation, &bot.BotSpec, r.Clock.Now())
+	if !ok {
+		return nil
+	}
+	if row.State == trigger.StateClaimed && bot.Kind != trigger.BotPull { // the attempt's result would overwrite it
+		return trigger.ErrNews
+	}
+	n, err := r.Outbox.EffectUpdateMany(ctx, []trigger.Effect{*row}, step)
+	if err == nil && n == 0 {
+		return trigger.ErrNews
+	}
+	return err
 }
 
 // LinkReported links the row's card to the pull request that a report names, if any.
@@ -234,6 +257,9 @@ func (r *Runs) apply(ctx context.Context, row *trigger.Effect, step trigger.Step
 // updateBreaker updates the circuit breaker of a bot whose run has started or ended. That proves that the
 // bot accepts launches, which ends its automatic pause unless its runs keep failing.
 func (r *Runs) updateBreaker(ctx context.Context, row *trigger.Effect) {
+	if row.Run == nil { // the bot has declined the launch
+		return
+	}
 	report := trigger.Report{State: row.Run.State, Text: row.Run.Text}
 	failing := r.worker != nil && r.worker.RecordRun(rows.LaneOf(row), report)
 	if !failing && report.State != trigger.RunFailed {
