@@ -3,16 +3,52 @@ package project
 import (
 	"context"
 	"encoding/json"
+	"path"
+	"slices"
 	"strings"
+
+	"golang.org/x/mod/modfile"
 )
 
 var goVariables = []string{"GOPROXY", "GOSUMDB", "GOPRIVATE", "GONOPROXY", "GONOSUMDB", "GOINSECURE"}
 
-func (s *survey) goCommands() (setup, check string) {
+// goWorkspaceTests tests each module of a workspace: "./..." ends at the borders of one, and "work" needs Go 1.25.
+const goWorkspaceTests = `go list -m -f '"{{.Dir}}/..."' | xargs go test`
+
+func (s *survey) goCommands() commands {
+	c := commands{test: "go test ./..."}
 	if !s.has("vendor/modules.txt") {
-		setup = "go mod download"
+		c.setup = "go mod download"
 	}
-	return setup, "go test ./..."
+	covered := []string{"."}
+	if s.has("go.work") {
+		c.test = goWorkspaceTests
+		c.complete = true
+		covered = s.goWorkspace()
+	}
+	for _, test := range s.find("*_test.go") {
+		module := path.Dir(test)
+		for module != "." && !s.has(module+"/go.mod") {
+			module = path.Dir(module)
+		}
+		if !slices.Contains(covered, module) {
+			addOnce(&s.uncovered, module)
+		}
+	}
+	return c
+}
+
+// goWorkspace returns the directories of the modules in go.work.
+func (s *survey) goWorkspace() (dirs []string) {
+	work, err := modfile.ParseWork("go.work", []byte(s.read("go.work")), nil)
+	if err != nil {
+		s.noteInvalid("go.work", err)
+		return nil
+	}
+	for _, use := range work.Use {
+		dirs = append(dirs, path.Clean(use.Path))
+	}
+	return dirs
 }
 
 func (s *survey) goRegistries(ctx context.Context) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,48 +21,68 @@ var (
 	npmScope     = lazyregexp.MustCompile(`^@[\w.-]+:registry$`)
 	npmLogin     = lazyregexp.MustCompile(`(?m)^ *//([^/\s]+)\S*:_(?:auth|password)`)
 	yarnRegistry = lazyregexp.MustCompile(`(?m)^(?:registry|npmRegistryServer:) +(\S+)`)
+	// lockedURL matches the address of a package in the lock file of Yarn 1.
+	lockedURL = lazyregexp.MustCompile(`(?m)^ +resolved\s"(https?://[^/"]+)`)
 )
 
-// manifest is a package.json.
-type manifest struct {
-	PackageManager string
-	Scripts        struct{ Test, Build string }
+// nodeManager is a package manager for package.json.
+type nodeManager struct {
+	name  string
+	files []string
+	// test runs the script of that name. runInMembers runs a script in those packages of a workspace that have it.
+	test, runInMembers string
 }
 
-func (s *survey) manifest() (m manifest) {
-	_ = json.Unmarshal([]byte(s.read("package.json")), &m) // the set-up reports an invalid one
-	return m
+var (
+	npm          = nodeManager{"npm", []string{"package-lock.json", "npm-shrinkwrap.json"}, "npm test", "npm run --workspaces --if-present"}
+	nodeManagers = []nodeManager{
+		{"pnpm", []string{"pnpm-lock.yaml", "pnpm-workspace.yaml"}, "pnpm test", "pnpm -r run"},
+		{"bun", []string{"bun.lock", "bun.lockb"}, "bun run test", "bun run --filter '*'"},
+		{"yarn", []string{"yarn.lock"}, "yarn test", ""},
+		npm,
+	}
+)
+
+func (s *survey) nodeManager() nodeManager {
+	declared, _, _ := strings.Cut(s.manifest(".").PackageManager, "@")
+	if i := slices.IndexFunc(nodeManagers, func(m nodeManager) bool { return m.name == declared }); i >= 0 {
+		return nodeManagers[i]
+	}
+	if i := slices.IndexFunc(nodeManagers, func(m nodeManager) bool { return s.has(m.files...) }); i >= 0 {
+		return nodeManagers[i]
+	}
+	return npm
 }
 
-func (s *survey) nodeManager() string {
-	switch name, _, _ := strings.Cut(s.manifest().PackageManager, "@"); {
-	case slices.Contains([]string{"npm", "pnpm", "yarn"}, name):
-		return name
-	case s.has("pnpm-lock.yaml"):
-		return "pnpm"
-	case s.has("yarn.lock"):
-		return "yarn"
+func (s *survey) nodeCommands() commands {
+	p := scripts{survey: s, manager: s.nodeManager(), packages: make(map[string]manifest), covered: make(map[script]bool)}
+	for _, name := range s.find("package.json") {
+		p.packages[path.Dir(name)] = s.manifest(path.Dir(name))
 	}
-	return "npm"
-}
-
-func (s *survey) nodeCommands() (setup, check string) {
-	manager := s.nodeManager()
-	setup = manager + " install"
-	if manager == "npm" && s.has("package-lock.json", "npm-shrinkwrap.json") {
-		setup = "npm ci"
+	c := commands{setup: p.manager.name + " install", test: p.choose(testNames, false)}
+	if p.manager.name == npm.name && s.has(npm.files...) {
+		c.setup = "npm ci"
 	}
-	switch scripts := s.manifest().Scripts; {
-	case scripts.Test != "" && !strings.Contains(scripts.Test, "no test specified"): // as `npm init` writes it
-		check = manager + " test"
-	case scripts.Build != "":
-		check = manager + " run build"
+	c.setup += s.scopeFlags
+	if c.test == "" && p.manager.name == "bun" && slices.ContainsFunc(s.files, testFile.MatchString) {
+		c.test = "bun test"
 	}
-	return setup + s.scopeFlags, check
+	if c.test == "" || p.needsBuild() {
+		c.build = p.choose([]string{"build"}, false)
+	}
+	for _, names := range lintNames {
+		c.lint = chain(c.lint, p.choose(names, true))
+	}
+	for _, dir := range s.nested("package.json") {
+		if p.packages[dir].Scripts["test"] != "" && !p.covered[script{dir, "test"}] {
+			s.uncovered = append(s.uncovered, dir)
+		}
+	}
+	return c
 }
 
 func (s *survey) nodeRegistries(ctx context.Context) {
-	s.allowFrom(npmRegistry, ".npmrc")
+	s.allowFrom(captures(npmRegistry), ".npmrc")
 	registryLines := strings.Join(npmRegistry.FindAllString(s.read(".npmrc"), -1), "\n")
 	for name, text := range map[string]string{".npmrc": registryLines, "package.json": "{}"} {
 		if err := os.WriteFile(filepath.Join(s.scratch, name), []byte(text), 0o600); err != nil {
@@ -74,27 +95,47 @@ func (s *survey) nodeRegistries(ctx context.Context) {
 	addHiddenRegistries(own, registryLines+"\n"+readText(own["userconfig"]))
 	inside := s.npmSettings(ctx, s.withoutNodeSettings())
 	addHiddenRegistries(inside, registryLines)
-	switch s.nodeManager() {
+	switch s.nodeManager().name {
 	case "pnpm":
 		if registry := s.ask(ctx, nil, "pnpm", "config", "get", "registry"); webURL.MatchString(registry) {
 			own["registry"] = registry
 		}
 	case "yarn":
-		s.yarnRegistries(ctx)
+		s.yarnRegistries(ctx, own["registry"])
+	case "bun":
+		s.share(tomlURLs, ".bunfig.toml")
+		s.allowFrom(tomlURLs, "bunfig.toml")
 	}
 	if own["registry"] == "" {
 		s.noteUnknown("npm")
 	}
 	s.allow(own["registry"])
+	s.passCorepackRegistry(own["registry"], own["registry"] != inside["registry"])
 	for _, key := range slices.Sorted(maps.Keys(own)) {
 		if own[key] != inside[key] {
 			s.passNPMSetting(key, own[key])
 		}
 	}
+	if s.nodeManager().name == "yarn" { // it downloads from these addresses, whatever the registry is
+		s.allowFrom(captures(lockedURL), "yarn.lock")
+	}
 	for _, match := range npmLogin.FindAllStringSubmatch(s.read(".npmrc")+"\n"+readText(own["userconfig"]), -1) {
 		if slices.Contains(s.Hosts, match[1]) {
 			s.noteCredentials(".npmrc")
 		}
+	}
+}
+
+// passCorepackRegistry makes Corepack download the package manager from an allowed host. It ignores npm's settings,
+// and has other hosts for Yarn.
+func (s *survey) passCorepackRegistry(registry string, custom bool) {
+	const variable = "COREPACK_NPM_REGISTRY"
+	switch manager := s.nodeManager().name; {
+	case manager == "bun", manager == "npm" && s.manifest(".").PackageManager == "":
+	case os.Getenv(variable) != "":
+		s.set(variable, os.Getenv(variable))
+	case custom, manager == "yarn":
+		s.set(variable, strings.TrimSuffix(registry, "/"))
 	}
 }
 
@@ -112,15 +153,12 @@ func (s *survey) passNPMSetting(key, value string) {
 	switch {
 	case key == "registry":
 		s.set("npm_config_registry", value)
-		if s.manifest().PackageManager != "" {
-			s.set("COREPACK_NPM_REGISTRY", strings.TrimSuffix(value, "/"))
-		}
 	case key == "cafile":
 		s.set("npm_config_cafile", value)
 		s.show(value)
 	case npmScope.MatchString(key):
 		s.allow(value)
-		if withoutCredentials(value) == value && s.nodeManager() != "yarn" {
+		if withoutCredentials(value) == value && slices.Contains([]string{"npm", "pnpm"}, s.nodeManager().name) {
 			s.scopeFlags += " --" + key + "=" + sandbox.Quote(value)
 		} else {
 			s.note("If the project needs your setting %s, repeat it in `triggerd bots shell`.", key)
@@ -145,8 +183,9 @@ func (s *survey) npmSettings(ctx context.Context, env []string) map[string]strin
 	return settings
 }
 
-func (s *survey) yarnRegistries(ctx context.Context) {
-	if s.allowFrom(yarnRegistry, ".yarnrc", ".yarnrc.yml") {
+// yarnRegistries passes on Yarn's registry, or npm's if Corepack has not downloaded Yarn yet.
+func (s *survey) yarnRegistries(ctx context.Context, fallback string) {
+	if s.allowFrom(captures(yarnRegistry), ".yarnrc", ".yarnrc.yml") {
 		return
 	}
 	variable := "YARN_REGISTRY"
@@ -159,5 +198,5 @@ func (s *survey) yarnRegistries(ctx context.Context) {
 			return
 		}
 	}
-	s.noteUnknown("Yarn")
+	s.set(variable, fallback)
 }

@@ -6,34 +6,40 @@ package project
 
 import (
 	"context"
-	"io"
+	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
 // Proposal has values for the flags of `bots run`. None contains a credential.
 type Proposal struct {
 	Setup, Check     string
 	Hosts, Read, Env []string
+	// CI are lines that show the commands of the project's CI.
+	CI []string
 	// Notes are sentences about what the user should verify or add.
 	Notes []string
 }
 
-// kinds are the kinds of projects. A checkout can be several.
-var kinds = []struct {
-	files []string
-	// registries runs before commands, and only for a sandbox.
-	registries func(*survey, context.Context)
-	commands   func(*survey) (setup, check string)
-}{
-	{[]string{"go.mod"}, (*survey).goRegistries, (*survey).goCommands},
-	{[]string{"package.json"}, (*survey).nodeRegistries, (*survey).nodeCommands},
-	{pythonFiles, (*survey).pythonRegistries, (*survey).pythonCommands},
-	{[]string{"Cargo.toml"}, (*survey).cargoRegistries, (*survey).cargoCommands},
+// commands are the parts of a proposal, in the order in which they run.
+type commands struct {
+	setup, build, lint, test string
+	// complete says that test reaches tests that a Makefile's target often misses, so the target does not replace it.
+	complete bool
+}
+
+func (c commands) and(other commands) commands {
+	severalSuites := c.test != "" && other.test != ""
+	return commands{
+		setup:    chain(c.setup, other.setup),
+		build:    chain(c.build, other.build),
+		lint:     chain(c.lint, other.lint),
+		test:     chain(c.test, other.test),
+		complete: c.complete || other.complete || severalSuites,
+	}
 }
 
 // survey is the state of Inspect.
@@ -41,15 +47,19 @@ type survey struct {
 	Proposal
 	// dir is the checkout, and scratch the directory in which package managers run.
 	dir, scratch string
+	// files are the project's own, and ignored the files and directories that git ignores.
+	files   []string
+	ignored map[string]bool
 	// scopeFlags name the user's registries for npm's scopes, which no variable can.
 	scopeFlags string
-	// activate is a command that has to precede the check.
+	// activate is a command that has to precede the check, and provided are the programs that it adds to the PATH.
 	activate string
+	provided []string
+	// uncovered are the directories of projects that the check does not reach.
+	uncovered []string
 }
 
-var testTarget = lazyregexp.MustCompile(`(?m)^([\w.-]+ +)*test( +[\w.-]+)* *::?([^:=]|$)`)
-
-// Inspect returns the proposal for the checkout in dir. Unless it is for a sandbox, it has only the commands.
+// Inspect returns the proposal for the checkout in dir. Unless it is for a sandbox, it has no hosts, paths or variables.
 func Inspect(ctx context.Context, dir string, sandbox bool) Proposal {
 	s := &survey{dir: dir}
 	var err error
@@ -58,23 +68,32 @@ func Inspect(ctx context.Context, dir string, sandbox bool) Proposal {
 		sandbox = false
 	}
 	defer func() { _ = os.RemoveAll(s.scratch) }()
+	s.list(ctx)
+	var all commands
 	for _, kind := range kinds {
-		if !s.has(kind.files...) {
-			continue
+		switch {
+		case s.has(kind.unless...):
+		case s.has(kind.files...):
+			if sandbox {
+				kind.registries(s, ctx)
+			}
+			all = all.and(kind.commands(s))
+		default:
+			s.uncovered = append(s.uncovered, s.nested(kind.files...)...)
 		}
-		if sandbox {
-			kind.registries(s, ctx)
-		}
-		setup, check := kind.commands(s)
-		s.Setup = chain(s.Setup, setup)
-		s.Check = chain(s.Check, check)
 	}
-	if testTarget.MatchString(s.read("GNUmakefile", "makefile", "Makefile")) {
-		s.Check = "make test"
+	all = s.withMake(all)
+	s.Setup = all.setup
+	if check := chain(all.build, all.lint, all.test); check != "" {
+		s.Check = chain(s.activate, check)
 	}
-	if s.Check != "" {
-		s.Check = chain(s.activate, s.Check)
+	if s.Check != "" && all.test == "" {
+		s.note("The check runs no tests. Add your command for them to `check`.")
 	}
+	s.need(callsOf(chain(s.Setup, s.Check))...)
+	s.noteUnknownTools()
+	s.noteUncovered()
+	s.CI = s.describeCI()
 	return s.Proposal
 }
 
@@ -82,35 +101,6 @@ func chain(commands ...string) string {
 	return strings.Join(slices.DeleteFunc(commands, func(command string) bool { return command == "" }), " && ")
 }
 
-// has reports whether the checkout has one of the files.
-func (s *survey) has(names ...string) bool {
-	return slices.ContainsFunc(names, func(name string) bool {
-		_, err := os.Stat(filepath.Join(s.dir, name))
-		return err == nil
-	})
-}
-
-// read returns the joined texts of files of the checkout.
-func (s *survey) read(names ...string) string {
-	var texts []string
-	for _, name := range names {
-		texts = append(texts, readText(filepath.Join(s.dir, name)))
-	}
-	return strings.Join(texts, "\n")
-}
-
-const fileMaxBytes = 8 << 20
-
-// readText returns the beginning of a regular file; "" for anything else.
-func readText(path string) string {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { //nolint:gosec // a file of the user's checkout or home
-		return ""
-	}
-	f, err := os.Open(path) //nolint:gosec // as above
-	if err != nil {
-		return ""
-	}
-	defer func() { _ = f.Close() }()
-	data, _ := io.ReadAll(io.LimitReader(f, fileMaxBytes))
-	return strings.ReplaceAll(strings.TrimPrefix(string(data), "\ufeff"), "\r\n", "\n")
+func (s *survey) note(format string, args ...any) {
+	addOnce(&s.Notes, redact.OneLine(fmt.Sprintf(format, args...)))
 }

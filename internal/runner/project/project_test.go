@@ -61,7 +61,7 @@ func TestCommands(t *testing.T) {
 		setup, check string
 	}{
 		{files{"Makefile": "test := 1\n.PHONY: test\nunit-test:\n"}, "", ""},
-		{files{"Makefile": "lint test: build\r\n", "go.mod": ""}, "go mod download", "make test"},
+		{files{"Makefile": "lint test: build\r\n", "go.mod": ""}, "go mod download", "make lint && make test"},
 		{files{"go.mod": "", "vendor/modules.txt": "", "package.json": tested}, "npm install", "go test ./... && npm test"},
 		{files{"package.json": "\ufeff" + tested, "package-lock.json": ""}, "npm ci", "npm test"},
 		{files{"package.json": `{"scripts": {"test": "echo no test specified"}}`, "yarn.lock": ""}, "yarn install", ""},
@@ -75,7 +75,9 @@ func TestCommands(t *testing.T) {
 		{files{"setup.py": "", "tests/test_a.py": "def test_a(): pass"}, pip + "-e . pytest", active + "python -m pytest"},
 		{files{"requirements.txt": "", "Makefile": "test:"}, pip + "-r requirements.txt", active + "make test"},
 	} {
-		require.Equal(t, Proposal{Setup: c.setup, Check: c.check}, Inspect(t.Context(), c.files.write(t), false), c.files)
+		p := Inspect(t.Context(), c.files.write(t), false)
+		p.Notes = nil // they depend on the machine's programs
+		require.Equal(t, Proposal{Setup: c.setup, Check: c.check}, p, c.files)
 	}
 }
 
@@ -100,7 +102,7 @@ func TestNodeSettings(t *testing.T) {
 	tier.Needs(t, "Node.js")
 	home := files{".npmrc": "registry=https://a.example/\n//a.example/:_authToken=s3cret\n", "bin/yarn": "#!/bin/sh\ntouch ran; echo https://y.example"}
 	p := inspect(t, home, files{"package.json": "", "yarn.lock": ""})
-	require.Equal(t, []string{"YARN_REGISTRY=https://y.example", "npm_config_registry=https://a.example/"}, p.Env)
+	require.Equal(t, []string{"YARN_REGISTRY=https://y.example", "COREPACK_NPM_REGISTRY=https://a.example", "npm_config_registry=https://a.example/"}, p.Env)
 	require.Contains(t, p.Notes[0], "credentials in .npmrc")
 
 	p = inspect(t, home, files{"package.json": "", ".npmrc": "registry=https://b.example\n@a:registry=https://*/\n@b:registry=https://c.example/${HOME}"})

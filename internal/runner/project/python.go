@@ -17,9 +17,7 @@ var (
 	requirementFiles = []string{"requirements.txt", "requirements-dev.txt", "requirements-test.txt", "dev-requirements.txt", "test-requirements.txt"}
 	pythonFiles      = append([]string{"pyproject.toml", "setup.py", "setup.cfg", "pytest.ini", "tox.ini"}, requirementFiles...)
 
-	packageTable = lazyregexp.MustCompile(`(?m)^\[(project|build-system)\]`)
-	testExtra    = lazyregexp.MustCompile(`(?m)^\[project\.optional-dependencies\].*\n(?:(?:[^\[\n].*)?\n)*?(tests?|testing|dev) *=`)
-	indexOption  = lazyregexp.MustCompile(`(?m)^(?:-i|-f|--index-url|--extra-index-url|--find-links)[ =]+(\S+)`)
+	indexOption = lazyregexp.MustCompile(`(?m)^(?:-i|-f|--index-url|--extra-index-url|--find-links)[ =]+(\S+)`)
 )
 
 // pipDefaults prints the URLs of pip's own index and of its files.
@@ -29,64 +27,71 @@ func (s *survey) pythonManager() string {
 	switch {
 	case s.has("uv.lock"):
 		return "uv"
-	case s.has("poetry.lock") || strings.Contains(s.read("pyproject.toml"), "[tool.poetry"):
+	case s.has("poetry.lock") || s.pyproject().Tool.Poetry != nil:
 		return "poetry"
 	}
 	return "pip"
 }
 
-func (s *survey) pythonCommands() (setup, check string) {
+func (s *survey) pythonCommands() (c commands) {
+	p := s.pyproject()
 	tests := s.pythonTests()
-	var extra string
-	if match := testExtra.FindStringSubmatch(s.read("pyproject.toml")); match != nil {
-		extra = match[1]
-	}
-	python := "python"
+	installed := p.installed()
+	var run string
 	switch s.pythonManager() {
 	case "uv":
-		setup = "uv sync" + option("--extra", extra)
-		python = "uv run python"
+		c.setup = "uv sync" + repeated("--extra", p.extras()) + repeated("--group", p.groups())
+		if p.Tool.UV.Workspace != nil {
+			c.setup += " --all-packages"
+		}
+		run = "uv run "
 	case "poetry":
-		setup = "poetry install" + option("--extras", extra)
-		python = "poetry run python"
+		c.setup = "poetry install" + repeated("--extras", p.extras())
+		run = "poetry run "
 	default:
-		setup = chain("python3 -m venv .venv", "echo '*' > .venv/.gitignore", s.pipInstall(extra, tests == "pytest"))
+		c.setup = chain("python3 -m venv .venv", "echo '*' > .venv/.gitignore", s.pipInstall(p, tests == "pytest"))
+		installed = append(installed, requirementName.FindAllString(s.read(requirementFiles...), -1)...)
 		s.activate = ". .venv/bin/activate"
+		s.provided = append([]string{"python", "pip", tests}, installed...)
+	}
+	for _, linter := range s.pythonLinters(p, installed) {
+		c.lint = chain(c.lint, run+linter)
 	}
 	if tests != "" {
-		check = python + " -m " + tests
+		c.test = run + "python -m " + tests
 	}
-	return setup, check
+	return c
 }
 
-// option returns the words that give a flag its value; "" without a value.
-func option(flag, value string) string {
-	if value == "" {
-		return ""
-	}
-	return " " + flag + " " + value
+// repeated returns the words that give a flag each of the values.
+func repeated(flag string, values []string) string {
+	return strings.Join(append([]string{""}, values...), " "+flag+" ")
 }
 
 // pipInstall returns the command that installs what the tests need; "" if that is nothing.
-func (s *survey) pipInstall(extra string, pytest bool) string {
+func (s *survey) pipInstall(p pyproject, pytest bool) string {
+	const install = ".venv/bin/pip install "
 	var args []string
 	for _, name := range requirementFiles {
 		if s.has(name) {
 			args = append(args, "-r", name)
 		}
 	}
-	if extra != "" {
+	if extra := strings.Join(p.extras(), ","); extra != "" {
 		args = append(args, "-e", "'.["+extra+"]'")
-	} else if s.has("setup.py") || packageTable.MatchString(s.read("pyproject.toml")) {
+	} else if s.has("setup.py") || p.Project != nil || p.BuildSystem != nil {
 		args = append(args, "-e", ".")
 	}
 	if pytest {
 		args = append(args, "pytest")
 	}
+	if groups := repeated("--group", p.groups()); groups != "" {
+		return chain(install+"'pip>=25.1'", install+strings.Join(args, " ")+groups)
+	}
 	if args == nil {
 		return ""
 	}
-	return ".venv/bin/pip install " + strings.Join(args, " ")
+	return install + strings.Join(args, " ")
 }
 
 // pythonTests returns the module that runs the tests, with its arguments; "" if there are none.
@@ -106,6 +111,9 @@ func (s *survey) pythonTests() string {
 			return "unittest discover -s " + dir
 		}
 	}
+	if s.find("test_*.py", "*_test.py") != nil {
+		return "pytest"
+	}
 	return ""
 }
 
@@ -124,7 +132,7 @@ func (s *survey) pythonRegistries(ctx context.Context) {
 		for _, name := range []string{"UV_DEFAULT_INDEX", "UV_INDEX_URL", "UV_INDEX", "UV_EXTRA_INDEX_URL"} {
 			s.set(name, os.Getenv(name))
 		}
-		s.share(".config/uv/uv.toml")
+		s.share(tomlURLs, ".config/uv/uv.toml")
 	case "pip":
 		index = s.passPipSettings(s.ask(ctx, nil, python, "-m", "pip", "config", "list"))
 	}
@@ -135,8 +143,8 @@ func (s *survey) pythonRegistries(ctx context.Context) {
 	if defaults == "" {
 		s.noteUnknown("pip")
 	}
-	s.allowFrom(indexOption, requirementFiles...)
-	s.allowFrom(tomlURL, "uv.lock", "poetry.lock")
+	s.allowFrom(captures(indexOption), requirementFiles...)
+	s.allowFrom(tomlURLs, "uv.lock", "poetry.lock")
 	s.noteNetrc()
 }
 

@@ -2,7 +2,6 @@ package project
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"net/url"
 	"os"
@@ -27,10 +26,8 @@ var (
 	webURL    = lazyregexp.MustCompile(`https?://[^\s,|"']+`)
 	plainHost = lazyregexp.MustCompile(`^[\w.:-]+$`)
 	// userinfo matches the credentials of a URL, even if they contain characters that should be escaped.
-	userinfo = lazyregexp.MustCompile(`://[^\s/]*@|://[^\s/:\[]*:\d*[^\d\s/,|]\S*@`)
-	// tomlURL matches a setting of uv, Poetry or Cargo that names a registry.
-	tomlURL    = lazyregexp.MustCompile(`(?m)^[^#\n]*\b(?:url|registry|index) *= *\[?["'](?:sparse\+)?(http[^"']+)`)
-	tomlSecret = lazyregexp.MustCompile(`(?i)token|password|secret|\benv\b`)
+	userinfo   = lazyregexp.MustCompile(`://[^\s/]*@|://[^\s/:\[]*:\d*[^\d\s/,|]\S*@`)
+	secretWord = lazyregexp.MustCompile(`(?i)token|password|passphrase|secret|credentials|<httpHeaders|\benv\b`)
 )
 
 // ask returns the output of a package manager; "" if it fails. env overrides the user's variables.
@@ -54,8 +51,6 @@ func addOnce(list *[]string, entry string) {
 		*list = append(*list, entry)
 	}
 }
-
-func (s *survey) note(format string, args ...any) { addOnce(&s.Notes, fmt.Sprintf(format, args...)) }
 
 func (s *survey) noteUnknown(manager string) {
 	s.note("%s did not name all its hosts. The dry run lists those to add to `sandbox-host`.", manager)
@@ -82,13 +77,26 @@ func (s *survey) allow(setting string) {
 	}
 }
 
-// allowFrom adds the hosts that a pattern captures in files of the checkout, and reports whether there are any.
+// finder returns the values of one kind in the text of a file.
+type finder func(text string) []string
+
+// captures returns a finder for the first group of a pattern.
+func captures(pattern *lazyregexp.Regexp) finder {
+	return func(text string) (values []string) {
+		for _, match := range pattern.FindAllStringSubmatch(text, -1) {
+			values = append(values, match[1])
+		}
+		return values
+	}
+}
+
+// allowFrom adds the hosts of the URLs in files of the checkout, and reports whether there are any.
 // Others have written those files, so the user is told.
-func (s *survey) allowFrom(pattern *lazyregexp.Regexp, names ...string) (found bool) {
+func (s *survey) allowFrom(urls finder, names ...string) (found bool) {
 	for _, name := range names {
 		known := len(s.Hosts)
-		for _, match := range pattern.FindAllStringSubmatch(s.read(name), -1) {
-			s.allow(match[1])
+		for _, address := range urls(s.read(name)) {
+			s.allow(address)
 			found = true
 		}
 		if added := s.Hosts[known:]; len(added) > 0 {
@@ -130,16 +138,14 @@ func (s *survey) show(paths ...string) {
 	}
 }
 
-// share makes a TOML file in the user's home visible if it names registries, and has no secret.
-func (s *survey) share(name string) {
+// share makes a file in the user's home visible if it names registries, and has no secret.
+func (s *survey) share(urls finder, name string) {
 	text := readText(filepath.Join(os.Getenv("HOME"), name))
-	matches := tomlURL.FindAllStringSubmatch(text, -1)
-	for _, match := range matches {
-		s.allow(match[1])
-	}
+	found := urls(text)
+	s.allow(strings.Join(found, " "))
 	switch {
-	case matches == nil:
-	case tomlSecret.MatchString(text) || withoutCredentials(text) != text:
+	case len(found) == 0:
+	case secretWord.MatchString(text) || withoutCredentials(text) != text:
 		s.note("~/%s may have credentials, so the sandbox does not get it. Create the bot's own in `triggerd bots shell`.", name)
 	default:
 		addOnce(&s.Read, "~/"+name)
