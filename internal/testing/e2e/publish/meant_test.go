@@ -1,0 +1,114 @@
+//go:build unix
+
+package publish_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/forgetest"
+)
+
+// agentGit begins a git command of a script that may create commits.
+const agentGit = "git -c user.name=a -c user.email=a@example.com "
+
+// takesInBase has the ways in which an agent gets the newest base. The last one does not update the clone's refs,
+// like a fetch in a sandbox.
+var takesInBase = []string{
+	"git fetch -q origin main; " + agentGit + "merge -q --no-edit origin/main",
+	agentGit + "pull -q --rebase origin main",
+	agentGit + `pull -q --no-rebase --no-edit "$(git remote get-url origin)" main`,
+}
+
+func TestW21_WhatTheAgentMergesIsNotItsChange(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	clone := s.repo.Clone(t)
+	forgetest.Shell(t, clone, `git remote set-url origin "$1"`, s.repo.Dir)
+	s.agent(clone, "--forge-url", s.forge.URL, "--repository", s.repo.Name, "--check", "test ! -e wrong")
+	for _, takeIn := range takesInBase {
+		s.newCard("Fix the login")
+		s.write("repair", "set -e; "+pause+"; "+takeIn+"; rm wrong")
+		for _, round := range []string{"first", "later"} {
+			s.start("ship", "echo "+round+" > a; touch wrong")
+			s.whilePaused(func() { s.repo.Push(t, "main", "echo more >> colleague") })
+			branch := s.require(succeeded, s.ended(0)).Work.Branch
+			require.Equal(t, []string{"a"}, s.files(branch), "%s round: %s", round, takeIn)
+			require.Equal(t, round, s.show(branch, "a"))
+			require.Equal(t, s.show("main", "colleague"), s.show(branch, "colleague"))
+			require.NotContains(t, s.repo.Git(t, "log", "--format=%B", "main.."+branch), "by a person")
+		}
+	}
+}
+
+func (s *site) comment(text string) {
+	s.Helper()
+	s.call(http.MethodPost, "cards/"+s.card+"/comments", `{"body": "`+text+`"}`, new(any))
+}
+
+func TestW16_ACommentDuringTheCheckArrivesBeforeThePush(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	a := s.agent(s.repo.Clone(t), "--check", `cat a >> "$SITE/checked"; grep -q semicolons a || { `+pause+"; }")
+	s.write("repair", "echo semicolons > a")
+	s.start("ship", "echo commas > a")
+	s.whilePaused(func() {
+		s.comment("Use semicolons")
+		s.await("the comment's arrival at the run", func() bool { return len(s.latest().Run.Replies) > 0 })
+	})
+	branch := s.require(succeeded, s.ended(0)).Work.Branch
+	require.Len(t, a.Prompts(), 2)
+	require.Contains(t, lastPrompt(a), "Use semicolons")
+	require.Equal(t, "commas\nsemicolons\n", s.read("checked"))
+	require.Equal(t, "semicolons", s.show(branch, "a"))
+	require.NotContains(t, s.repo.Git(t, "log", "-p", branch), "commas")
+}
+
+func TestW22_PackagesAndVeryManyFilesNeedAPermission(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	a := s.agent(s.repo.Clone(t))
+	s.write("repair", "echo node_modules > .gitignore")
+	branch := s.round(succeeded, "mkdir -p web/node_modules/x __pycache__; touch a web/node_modules/x/i.js __pycache__/a.pyc; "+commit+"; rm -r __pycache__").Work.Branch
+	require.Contains(t, lastPrompt(a), "installed packages or caches in __pycache__, web/node_modules.")
+	require.Equal(t, []string{".gitignore", "a"}, strings.Fields(s.repo.Git(t, "log", "--format=", "--name-only", "main.."+branch)))
+
+	s.write("repair", "")
+	s.repo.Push(t, "main", "mkdir theirs; cd theirs; seq 1001 | xargs touch; cd ..")
+	s.automatic(s.repo.Pulls()[0])
+	s.start("ship", "mkdir icons; cd icons; for i in $(seq 1001); do echo svg > $i; done")
+	require.Regexp(t, `(?s)add 1001 files, which is more than 1000, in icons\..*publish it anyway`, s.question())
+	require.Len(t, s.files(branch), 2)
+	s.reply("yes")
+	s.require(succeeded, s.ended(0))
+
+	s.conflict.Store(nil)
+	s.round(succeeded, "mv icons images")
+	require.Contains(t, s.files(branch), "images/1001", "a moved file is not new")
+}
+
+func TestW21_ACloneThatSignsPushesOnlySignedCommits(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	clone := s.repo.Clone(t)
+	forgetest.Shell(t, clone, `ssh-keygen -q -t ed25519 -N '' -f "$1/key"; echo "* $(cat "$1/key.pub")" > "$1/signers"
+		git config gpg.format ssh; git config user.signingKey "$1/key"; git config commit.gpgSign yes`, s.dir)
+	s.runner(clone, "--pull-request", "--check", "true")
+	const unsigned = commit + " --no-gpg-sign" // as in a sandbox, which lacks the key
+	branch := s.round(succeeded, "echo x > a; "+unsigned+"; echo x > b").Work.Branch
+
+	s.start("ship", "echo x > c; "+unsigned+"; "+pause)
+	var persons string
+	s.whilePaused(func() {
+		s.repo.Push(t, branch, "echo x > d")
+		persons = s.repo.Git(t, "rev-parse", branch)
+	})
+	s.require(succeeded, s.ended(0))
+	log := s.repo.Git(t, "-c", "gpg.ssh.allowedSignersFile="+s.dir+"/signers", "log", "--first-parent", "--format=%G? %an", "main.."+branch)
+	require.Regexp(t, `^G .+\nG a\nG .+\nG a$`, log, "the agent stays the author")
+	require.Equal(t, persons, s.repo.Git(t, "rev-parse", branch+"^2"), "a person's unsigned commit stays")
+	require.Contains(t, s.repo.Pulls()[0].Body, s.repo.Git(t, "rev-parse", branch), "the signed commit was checked")
+}
