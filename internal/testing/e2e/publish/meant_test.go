@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
 )
 
@@ -44,9 +45,12 @@ func TestW21_WhatTheAgentMergesIsNotItsChange(t *testing.T) {
 	}
 }
 
-func (s *site) comment(text string) {
+// commentToRun comments on the card, and waits until the run can read that.
+func (s *site) commentToRun(text string) {
 	s.Helper()
+	before := len(s.latest().Run.Replies)
 	s.call(http.MethodPost, "cards/"+s.card+"/comments", `{"body": "`+text+`"}`, new(any))
+	s.await("the comment's arrival at the run", func() bool { return len(s.latest().Run.Replies) > before })
 }
 
 func TestW16_ACommentDuringTheCheckArrivesBeforeThePush(t *testing.T) {
@@ -55,10 +59,7 @@ func TestW16_ACommentDuringTheCheckArrivesBeforeThePush(t *testing.T) {
 	a := s.agent(s.repo.Clone(t), "--check", `cat a >> "$SITE/checked"; grep -q semicolons a || { `+pause+"; }")
 	s.write("repair", "echo semicolons > a")
 	s.start("ship", "echo commas > a")
-	s.whilePaused(func() {
-		s.comment("Use semicolons")
-		s.await("the comment's arrival at the run", func() bool { return len(s.latest().Run.Replies) > 0 })
-	})
+	s.whilePaused(func() { s.commentToRun("Use semicolons") })
 	branch := s.require(succeeded, s.ended(0)).Work.Branch
 	require.Len(t, a.Prompts(), 2)
 	require.Contains(t, lastPrompt(a), "Use semicolons")
@@ -111,4 +112,38 @@ func TestW21_ACloneThatSignsPushesOnlySignedCommits(t *testing.T) {
 	require.Regexp(t, `^G .+\nG a\nG .+\nG a$`, log, "the agent stays the author")
 	require.Equal(t, persons, s.repo.Git(t, "rev-parse", branch+"^2"), "a person's unsigned commit stays")
 	require.Contains(t, s.repo.Pulls()[0].Body, s.repo.Git(t, "rev-parse", branch), "the signed commit was checked")
+}
+
+func TestPublish_ARetryKnowsWhatTheAgentHasHeard(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	clone := s.repo.Clone(t)
+	ask := acptest.Step{Tool: "ask", Args: map[string]string{"question": "Which branch?"}}
+	a := acptest.New(t, acptest.Script{Turns: []acptest.Turn{
+		{Steps: []acptest.Step{{Say: "Done."}}},
+		{Once: true, Steps: []acptest.Step{ask, {Shell: `sh "$SITE/script" >&2`}}},
+	}})
+	startDoomed := func() {
+		r := s.runner(clone, "--pull-request", "--agent", a.Command)
+		s.atCreation(false, func() { _ = r.Process.Kill() })
+	}
+	startDoomed()
+	s.start("ship", "echo x > a; "+pause)
+	s.question()
+	s.reply("main")
+	s.whilePaused(func() {
+		s.call(http.MethodPatch, "cards/"+s.card, `{"body": "Also the logout"}`, new(any))
+		s.commentToRun("Use semicolons")
+	})
+	s.require(failed, s.ended(0))
+	require.Regexp(t, "(?s)Also the logout.*Use semicolons", lastPrompt(a))
+
+	startDoomed()
+	s.require(failed, s.retry())
+	require.Len(t, a.Prompts(), 2, "it has had the answer, the edit and the comment")
+
+	s.call(http.MethodPost, "cards/"+s.card+"/comments", `{"body": "And tabs"}`, new(any))
+	s.runner(clone, "--pull-request", "--agent", a.Command)
+	s.require(succeeded, s.retry())
+	require.Contains(t, lastPrompt(a), "And tabs")
 }
