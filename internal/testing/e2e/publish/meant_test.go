@@ -53,7 +53,7 @@ func (s *site) commentToRun(text string) {
 	s.await("the comment's arrival at the run", func() bool { return len(s.latest().Run.Replies) > before })
 }
 
-func TestW16_ACommentDuringTheCheckArrivesBeforeThePush(t *testing.T) {
+func TestW21_ACommentDuringTheCheckArrivesBeforeThePush(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	a := s.agent(s.repo.Clone(t), "--check", `cat a >> "$SITE/checked"; grep -q semicolons a || { `+pause+"; }")
