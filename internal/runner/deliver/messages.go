@@ -90,22 +90,26 @@ func (r *Round) cardTitle() string { return cmp.Or(r.card.Title, r.job.Run.Subsc
 
 // cleanTitle returns a text as the title of a pull request.
 func (r *Round) cleanTitle(text string) string {
-	return clipRunes(disarmBelowScope(redact.OneLine(r.mask(text))), change.TitleMaxRunes)
+	return clipRunes(disarmBelowScope(redact.OneLine(r.mask(text)), r.card.External), change.TitleMaxRunes)
 }
 
 // cleanMessage returns a text as a commit message.
 func (r *Round) cleanMessage(text string) string {
 	subject, body, _ := strings.Cut(r.mask(text), "\n")
-	return disarmBelowScope(paragraphs(subject, wrap(strings.Trim(body, "\n"))))
+	return disarmBelowScope(paragraphs(subject, wrap(strings.Trim(body, "\n"))), r.card.External)
 }
 
 // packageScope matches the beginning of a subject whose scope is a package of npm, which linters compare exactly.
 var packageScope = lazyregexp.MustCompile(`^[a-z]+\(@[a-z0-9-]+/[a-z0-9.-]+\)!?: `)
 
-// disarmBelowScope disarms a title or a commit message, except for its packageScope.
-func disarmBelowScope(text string) string {
+// disarmBelowScope disarms a title or a commit message, except for its packageScope. issue is the card's, or nil.
+func disarmBelowScope(text string, issue *tracker.External) string {
+	var project string
+	if issue != nil {
+		project, _, _ = strings.Cut(issue.Key, "-")
+	}
 	scope := packageScope.FindString(text)
-	return scope + disarm.Plain(text[len(scope):])
+	return scope + disarm.Plain(text[len(scope):], project)
 }
 
 var (

@@ -32,5 +32,9 @@ func TestRoundSubject(t *testing.T) {
 }
 
 func TestAPackageStaysAScope(t *testing.T) {
-	assert.Equal(t, "chore(@app/ui): ask @\u2060mona", disarmBelowScope("chore(@app/ui): ask @mona"))
+	assert.Equal(t, "chore(@app/ui): ask @\u2060mona", disarmBelowScope("chore(@app/ui): ask @mona", nil))
+}
+
+func TestOnlyKeysOfTheCardsProjectAreDisarmed(t *testing.T) {
+	assert.Equal(t, "fix: ENG-\u20602, fix UTF-8", disarmBelowScope("fix: ENG-2, fix UTF-8", &tracker.External{Key: "ENG-1"}))
 }

@@ -21,12 +21,16 @@ const (
 	passesMax = 4
 	// referenceWithin is how far behind a keyword its reference is searched.
 	referenceWithin = 500
+	// beforeReference matches what may stand between a keyword and the name of an issue.
+	beforeReference = `^(?:[*_~]|</?\w+>)*[\s\p{Zs}:](?:\W|_|</?\w+>)*(?:\[[^\]]*\]\()?\S*`
+	// forgeIssue matches the name of an issue on GitHub or Gitea, up to its first digit.
+	forgeIssue = `[#!]\d|(?:\b|_)(?i:gh)-\d|` + address.NumberedPattern
 )
 
 var (
 	keyword = lazyregexp.MustCompile(`(?i)(?:clos|resolv|complet)(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|reopen(?:s|ed)?`)
 	// reference matches what follows a keyword that names an issue: of GitHub, Gitea, Linear or Jira.
-	reference = lazyregexp.MustCompile(`^(?:[*_~]|</?\w+>)*[\s\p{Zs}:](?:\W|_|</?\w+>)*(?:\[[^\]]*\]\()?\S*(?:[#!]\d|(?i:gh)-\d|` + address.NumberedPattern + `|[A-Z]-\d)`)
+	reference = lazyregexp.MustCompile(beforeReference + `(?:` + forgeIssue + `|[A-Z]-\d)`)
 	// command matches a line that starts with /name, also after mentions, in emphasis or in a code span, but not with a path.
 	command = lazyregexp.MustCompile("(?m)^([\\s\\p{Zs}\\p{Cf}`*]*(?:@\\S+?[\\t\\p{Zs}]+[`*]*)*/)([\\pL\\pN][\\pL\\pM\\pN_-]*[:,.!?`*]*(?:$|[ \\t\\r\\f\\p{Zs}]))")
 	skipsCI = lazyregexp.MustCompile(`(?i)\[(?:(?:skip|no) (?:ci|actions)|(?:ci|actions) skip)\]|skip-checks:`)
@@ -39,9 +43,6 @@ var (
 
 	parser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()
 )
-
-// Plain disarms a text that is not rendered as Markdown, such as a commit message or a title.
-func Plain(s string) string { return mentions(directives(s)) }
 
 // Markdown disarms a description or a comment. An image becomes a link, and HTML is shown as text. A code block
 // that is left open is closed, so that text may follow.
@@ -61,12 +62,15 @@ func Markdown(s string) string {
 }
 
 // directives disarms closing keywords and commands.
-func directives(s string) string {
+func directives(s string) string { return directivesFor(s, reference.MatchString) }
+
+// directivesFor is directives with its own test of whether the text after a keyword names an issue.
+func directivesFor(s string, namesIssue func(string) bool) string {
 	s = skipsCI.ReplaceAllStringFunc(s, func(m string) string { return m[:1] + joiner + m[1:] })
 	var out strings.Builder
 	done := 0
 	for _, at := range keyword.FindAllStringIndex(s, -1) {
-		if reference.MatchString(s[at[1]:min(len(s), at[1]+referenceWithin)]) {
+		if namesIssue(s[at[1]:min(len(s), at[1]+referenceWithin)]) {
 			out.WriteString(s[done:at[0]+1] + joiner)
 			done = at[0] + 1
 		}

@@ -47,7 +47,7 @@ func TestMarkdown(t *testing.T) {
 	t.Parallel()
 	for in, want := range markdownCases {
 		require.Equal(t, want, visible(Markdown(in)))
-		for _, out := range []string{Markdown(in), Plain(in), Literal(in), "@maria " + After("@maria ", in)} {
+		for _, out := range []string{Markdown(in), Plain(in, ""), Literal(in), "@maria " + After("@maria ", in)} {
 			require.Empty(t, tracker.TypedCommands(out), out)
 		}
 	}
@@ -68,7 +68,17 @@ func TestMarkdown_KeepsOrdinaryText(t *testing.T) {
 
 func TestPlain(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, "F°ix #1 for `@°mona` <b>\n/°fix", visible(Plain("Fix #1 for `@mona` <b>\n/fix")))
+	require.Equal(t, "F°ix #1 for `@°mona` <b>\n/°fix", visible(Plain("Fix #1 for `@mona` <b>\n/fix", "")))
+	for _, want := range []string{
+		"fix: UTF-8 names are cut short", "fix: CVE-2025-1234 in the parser", "Fix SHA-256 sums\n\nThis fixes ISO-8601 too.", "fix: high-5 emoji",
+		"fix(ui)!: X-1 header", "feat: #12", "fix: #°12 again, see #13", "hotfix: octo/hello#°3", "fix: GH-°4", "fix: ENG-°12", "F°ix ENG-12",
+		"fix: https://h.example/o/r/issues/°7", "fix: c°lose #1\n\nf°ix: #2",
+	} {
+		got := Plain(strings.ReplaceAll(want, "°", ""), "ENG")
+		require.Equal(t, want, visible(got))
+		require.Equal(t, got, Plain(got, "ENG"), "a title is disarmed again as a subject")
+	}
+	require.Equal(t, "fix: ENG-12", Plain("fix: ENG-12", ""))
 }
 
 // Whatever the text, a renderer that allows HTML finds no image in it, and text that follows it is a paragraph.
