@@ -74,6 +74,7 @@ func Secrets(text string, known ...string) string {
 		}
 	}
 	find(text, values, hide)
+	findEncoded(text, known, hide)
 	if strings.ContainsAny(text, "\\%\x1b") { // an escape begins with one of these
 		plain, offsets := unescape(text)
 		find(plain, values, func(from, to int) { hide(offsets[from], offsets[to]) })
