@@ -188,6 +188,10 @@ func printEvents(std streams) runner.Events {
 			broken := errors.Is(err, botkit.ErrBroken)
 			if deferred, ok := errors.AsType[*botkit.DeferredError](err); ok && !broken {
 				std.note("%s: deferred: %s", runner.Name(run), masked)
+				if deferred.RedBase != "" {
+					std.note("The card continues when the base moves. Other cards still start.")
+					return
+				}
 				std.note("Nothing starts here until %s, unless you restart this command.", deferred.Until.Local().Format(time.DateTime))
 				return
 			}

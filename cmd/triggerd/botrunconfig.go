@@ -34,7 +34,7 @@ var dependentKeys = []struct{ keys, needed []string }{
 	{[]string{"allow", "permissions", "model"}, []string{"agent"}},
 	{[]string{"secret-file"}, []string{"forward"}},
 	{[]string{"worktree", "pull-request", "sandbox"}, []string{"agent", "exec"}},
-	{[]string{"base", "setup", "repository", "check", "branch-prefix"}, []string{"agent", "pull-request"}},
+	{[]string{"base", "setup", "repository", "check", "clean-check", "branch-prefix"}, []string{"agent", "pull-request"}},
 	{[]string{"forge-url", "signoff", "request-review", "rewrite"}, []string{"pull-request"}},
 	{[]string{"check-timeout"}, []string{"check"}},
 	{[]string{"sandbox-host", "sandbox-read", "sandbox-env"}, []string{"sandbox"}},

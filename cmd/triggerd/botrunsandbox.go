@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -98,7 +99,7 @@ func (c *botRunCmd) dryRun(ctx context.Context, std streams, p runner.Params) er
 		return nil
 	}
 	return job.WithoutRun(p.Job, func(j *job.Job) error {
-		err := p.Worktrees.Deliverer.Rehearse(ctx, j)
+		err := p.Worktrees.Deliverer.Rehearse(ctx, j, io.Discard)
 		if refusals := j.Box.Refusals(); refusals != "" {
 			std.note("%s", refusals)
 		}

@@ -23,11 +23,12 @@ type worktreeFlags struct {
 	Worktree    bool   `env:"-" help:"With --exec: run each card in its own git worktree and branch of the current repository."`
 	PullRequest bool   `env:"-" help:"With --agent or --exec: after a successful run, commit, push to origin and open a pull request. The token is TRIGGERD_FORGE_TOKEN, the forge's usual variable, or that of gh. Implies --worktree."`
 	Base        string `env:"-" help:"With --agent or --pull-request: the branch or commit from which new branches start; by default the remote's default branch." placeholder:"REF"`
-	Setup       string `env:"-" help:"With --agent or --pull-request: a shell command that runs once in each new worktree, on the base." placeholder:"COMMAND"`
+	Setup       string `env:"-" help:"With --agent or --pull-request: a shell command that runs in each new worktree, and again after other people's commits." placeholder:"COMMAND"`
 	Repository  names  `env:"-" help:"With --agent or --pull-request: take the cards of this repository, instead of those that the remotes name. Repeatable." placeholder:"OWNER/NAME"`
 	ForgeURL    string `env:"-" name:"forge-url" help:"With --pull-request: the web address of origin's forge, if the URL of origin does not show it." placeholder:"URL"`
 
 	Check         string `env:"-" help:"With --agent or --pull-request: a shell command that the finished commit has to pass, such as 'make test'. An agent gets its failure back twice, and then a person is asked." placeholder:"COMMAND"`
+	CleanCheck    bool   `env:"-" help:"Run --setup and --check in a fresh checkout of the commit. If the base fails too, the card waits for its repair."`
 	CheckTimeout  string `env:"-" help:"With --check: how long it may take; by default 30m." placeholder:"TIME"`
 	Signoff       bool   `env:"-" help:"With --pull-request: add your Signed-off-by to every commit that is pushed."`
 	BranchPrefix  string `env:"-" help:"With --agent or --pull-request: what the names of new branches begin with, instead of triggerd/." placeholder:"PREFIX"`
@@ -45,6 +46,10 @@ func (c *botRunCmd) checkPublishFlags() error {
 	switch {
 	case c.Check != "" && !c.delivers():
 		return tracker.Fieldf("--check", needsDelivery)
+	case c.CleanCheck && !c.delivers():
+		return tracker.Fieldf("--clean-check", needsDelivery)
+	case c.CleanCheck && c.Check == "" && !c.configFlag.file.has("clean-check"): // init writes the key even if it finds no tests
+		return tracker.Fieldf("--clean-check", "requires --check")
 	case c.CheckTimeout != "" && c.Check == "":
 		return tracker.Fieldf("--check-timeout", "requires --check")
 	case c.CheckTimeout != "" && trigger.Duration(c.CheckTimeout, 0) <= 0:
@@ -127,6 +132,7 @@ func (c *botRunCmd) worktrees(ctx context.Context, std streams, token string, jo
 			Set: set, Remotes: remotes, Repositories: c.Repository, Print: std.note,
 			Base: c.Base, Setup: c.Setup, ForgeURL: c.ForgeURL, PullRequest: c.PullRequest,
 			Check: c.Check, CheckTimeout: trigger.Duration(c.CheckTimeout, 0), BranchPrefix: c.BranchPrefix,
+			CleanCheck: c.CleanCheck, ModelAccess: agent.ModelAccess(c.Agent, c.SandboxEnv),
 			SignOff: c.Signoff, RequestReview: c.RequestReview, Rewrite: c.Rewrite,
 			Agent: c.Agent != "", Permissions: agent.Permissions(c.Permissions), Token: token, Patient: !c.DryRun,
 		})

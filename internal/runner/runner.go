@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -51,6 +52,8 @@ type Runner struct {
 	puller *botkit.Puller
 	work   botkit.Work
 	events Events
+	// worktrees may be nil.
+	worktrees *Worktrees
 }
 
 // New returns a Runner. It does not contact the server.
@@ -92,7 +95,7 @@ func New(p Params) *Runner {
 	}
 	host, _ := os.Hostname()
 	puller.Instance = cmp.Or(p.Instance, host+"-"+id)
-	return &Runner{puller: puller, work: work, events: p.Events}
+	return &Runner{puller: puller, work: work, events: p.Events, worktrees: p.Worktrees}
 }
 
 // makeUnattended lets a runner's cards outlast its restarts. id identifies its worktrees.
@@ -141,6 +144,13 @@ func logEnd(j *job.Job, took time.Duration, err error) {
 
 // Run executes launches until ctx ends, and then waits for those in progress to stop.
 func (r *Runner) Run(ctx context.Context) error {
+	if r.worktrees != nil && r.worktrees.Deliverer != nil {
+		var watcher sync.WaitGroup
+		defer watcher.Wait()
+		watching, stop := context.WithCancel(ctx)
+		defer stop()
+		watcher.Go(func() { r.worktrees.Deliverer.WatchBases(watching) })
+	}
 	return r.puller.Run(ctx, func(ctx context.Context, run *botkit.Run) error {
 		r.events.Started(run)
 		return r.work(ctx, run)

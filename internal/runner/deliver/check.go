@@ -3,13 +3,12 @@ package deliver
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/runner/agent"
-	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -29,51 +28,138 @@ const (
 const repairAdvice = "Fix that in the files, or correct the commit message with the tool `describe_change`. " +
 	"triggerd then replaces the unpublished commits by one, so you need no git command."
 
+const cleanAdvice = "The check runs in a fresh checkout of the commit. That has no file that git ignores, and no package that only you have installed."
+
 // check runs the user's command on a commit, unless that has passed it, or a person has allowed its failure.
 func (r *Round) check(ctx context.Context, commit string) error {
 	if r.d.Check == "" {
 		return nil
 	}
 	accepted := func() bool { return r.result.Failure == "" || r.result.Allowed[failedCheck] != "" }
-	beingAsked := r.d.Agent && r.repairs >= repairsMax && r.result.Output != ""
-	known := r.result.Checked == commit && (accepted() || beingAsked)
-	if !known {
+	outOfRepairs := r.repairs >= repairsMax && r.result.Output != ""
+	beingAsked := r.d.Agent && (outOfRepairs || r.result.BaseFails)
+	checkedAlike := r.result.Checked == commit && r.result.Clean == r.d.CleanCheck
+	if known := checkedAlike && (accepted() || beingAsked); !known {
 		if err := r.runCheck(ctx, commit); err != nil {
 			return err
 		}
 	}
-	if accepted() {
+	switch {
+	case accepted():
 		return nil
+	case r.d.CleanCheck && !r.result.BaseFails:
+		return r.blameBase(ctx, commit)
 	}
-	reason := fmt.Sprintf("the check %s failed (%s)", code(r.mask(r.d.Check)), r.result.Failure)
-	return &refusal{fault: failedCheck, reason: reason, detail: r.result.Output, advice: repairAdvice}
+	return r.checkRefusal()
 }
 
-// runCheck runs the command, undoes what it leaves in the worktree, and saves its outcome with the result.
-func (r *Round) runCheck(ctx context.Context, commit string) error {
-	r.progress("Checking: " + r.mask(r.d.Check))
-	var failure, lendErr error
-	var last job.Tail
-	err := r.tree.Borrow(ctx, func() {
-		lendErr = r.tree.Lend(ctx, r.job, func() error {
-			_ = r.job.Box.Unreachable() // that was an earlier command's
-			failure = r.d.execCheck(ctx, r.job, &last)
-			r.logCommand("The check", &last, failure)
-			if failure == nil {
-				return nil
-			}
-			return r.checkObstacle()
-		})
-	})
-	if err := cmp.Or(context.Cause(ctx), lendErr, err); err != nil {
+// checkRefusal returns the refusal for the result's failed check.
+func (r *Round) checkRefusal() *refusal {
+	command := "the check " + code(r.mask(r.d.Check))
+	if r.result.SetupFailed {
+		command = "the check's set-up " + code(r.mask(r.d.Setup))
+	}
+	refused := &refusal{fault: failedCheck, reason: fmt.Sprintf("%s failed (%s)", command, r.result.Failure), detail: r.result.Output, advice: repairAdvice}
+	if r.result.Clean {
+		refused.advice = paragraphs(repairAdvice, cleanAdvice)
+	}
+	if r.result.BaseFails {
+		refused.reason += ", and the base fails too"
+		refused.beyondRepair = true
+	}
+	return refused
+}
+
+// runCheck runs the command, and saves its outcome with the result.
+func (r *Round) runCheck(ctx context.Context, commit string) (err error) {
+	var v verdict
+	if r.d.CleanCheck {
+		v, err = r.checkCleanly(ctx, *r.job, commit)
+	} else {
+		v, err = r.checkInWorktree(ctx)
+	}
+	if err == nil || v.failure != nil { // a stopped check has output too
+		r.logVerdict("The", &v)
+	}
+	if err != nil {
 		return err
 	}
-	return r.state.checked(commit, failure, quoteEnd("The end of its output:", r.mask(redact.Terminal(last.Raw()))))
+	if err := r.checkObstacle(&v); err != nil {
+		return err
+	}
+	content, err := r.tree.Run(ctx, "log", "-1", "--no-show-signature", "--format=%T %s", commit, "--")
+	if err != nil {
+		return err
+	}
+	failure := v.failure
+	if exit, ok := errors.AsType[*job.ExitError](failure); ok { // the set-up's error repeats its output
+		failure = exit
+	} else if failure != nil {
+		failure = errors.New(r.mask(failure.Error()))
+	}
+	r.state.tried(attempt{content: textDigest(content + r.record.Change.CommitMessage), clean: r.d.CleanCheck, failed: failure != nil, inSetup: v.inSetup})
+	return r.state.checked(commit, failure, r.quoteOutput("The end of its output:", &v))
+}
+
+// checkCleanly checks a commit in a fresh checkout.
+func (r *Round) checkCleanly(ctx context.Context, j job.Job, commit string) (verdict, error) {
+	announce := func(text string) { r.progress(r.mask(text)) }
+	return r.d.try(ctx, j, trial{commit: commit, announce: announce, setupOut: io.Discard, checkOut: io.Discard, inspect: r.learnSecretsOf})
+}
+
+// checkInWorktree checks the worktree, and undoes what the command leaves there.
+func (r *Round) checkInWorktree(ctx context.Context) (v verdict, err error) {
+	if err := r.renewSetup(ctx); err != nil {
+		return v, err
+	}
+	r.progress("Checking: " + r.mask(r.d.Check))
+	var lendErr error
+	err = r.tree.Borrow(ctx, func() {
+		lendErr = r.tree.Lend(ctx, r.job, func() error {
+			v = r.d.tryCheck(ctx, r.job, io.Discard)
+			return v.fullDisk(r.tree.StateDir)
+		})
+	})
+	return v, cmp.Or(context.Cause(ctx), lendErr, err)
+}
+
+// logVerdict logs how a check has ended. whose begins the sentence.
+func (r *Round) logVerdict(whose string, v *verdict) {
+	command := " check"
+	if v.inSetup {
+		command = " set-up"
+	}
+	r.logCommand(whose+command, &v.output, v.failure)
+}
+
+func (r *Round) quoteOutput(label string, v *verdict) string {
+	return quoteEnd(label, r.mask(redact.Terminal(v.output.Raw())))
+}
+
+// passedText says where the result's commit has passed the check, and at which try.
+func (r *Round) passedText(command string) string {
+	place := "the worktree"
+	if r.result.Clean {
+		place = "a fresh checkout"
+	}
+	text := fmt.Sprintf("In %s, %s passed on %s.", place, command, r.result.Checked)
+	const unreliable = " It took %v tries without a change, so the check may be unreliable."
+	switch {
+	case r.result.Tries == 2:
+		text += fmt.Sprintf(unreliable, "two")
+	case r.result.Tries > 2:
+		text += fmt.Sprintf(unreliable, r.result.Tries)
+	}
+	return text
+}
+
+func (d *Deliverer) withCheckTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, d.CheckTimeout, fmt.Errorf("it did not end within the --check-timeout of %s", d.CheckTimeout))
 }
 
 // execCheck runs the user's check within its limits.
 func (d *Deliverer) execCheck(ctx context.Context, j *job.Job, out io.Writer) error {
-	timed, cancel := context.WithTimeoutCause(ctx, d.CheckTimeout, fmt.Errorf("it did not end within the --check-timeout of %s", d.CheckTimeout))
+	timed, cancel := d.withCheckTimeout(ctx)
 	defer cancel()
 	running, end := context.WithCancelCause(timed)
 	defer end(nil)
@@ -85,13 +171,16 @@ func (d *Deliverer) execCheck(ctx context.Context, j *job.Job, out io.Writer) er
 	return err
 }
 
-// checkObstacle returns the fault of the surroundings for which a check has failed, if the runner has seen one.
-// The output does not count, because tests print all kinds of errors.
-func (r *Round) checkObstacle() error {
-	if err := r.job.Box.Unreachable(); err != nil && r.result.Obstructed < obstructedMax {
-		return cmp.Or(r.state.obstructed(), cause.Blame(cause.Outage, fmt.Errorf("the check could not reach a host of --sandbox-host: %w", err)))
+// checkObstacle returns the fault of the surroundings for which a check has failed, unless the same work has
+// been deferred too often for one.
+func (r *Round) checkObstacle(v *verdict) error {
+	switch {
+	case v.obstacle == nil, r.result == nil:
+		return v.obstacle
+	case r.result.Obstructed >= obstructedMax:
+		return nil
 	}
-	return cause.FullDisk(r.tree.StateDir, os.TempDir())
+	return cmp.Or(r.state.obstructed(), v.obstacle)
 }
 
 // floodGuard ends a command that prints too much.

@@ -25,8 +25,10 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/git"
+	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // staleLockAge is the age at which the lock file of a remote's ref is taken for that of a killed git.
@@ -49,6 +51,9 @@ type Params struct {
 	BranchPrefix                    string
 	SignOff, RequestReview, Rewrite bool
 	Check                           string
+	// CleanCheck runs Setup and Check in a fresh checkout. In a sandbox, they then lack ModelAccess.
+	CleanCheck  bool
+	ModelAccess sandbox.ModelAccess
 	// CheckTimeout is defaultCheckTimeout if it is zero.
 	CheckTimeout time.Duration
 	// Agent is set if the task is an agent, which can repair its work, and has these Permissions.
@@ -77,6 +82,9 @@ type Deliverer struct {
 
 	// fetching is held during a fetch: two would compete for the locks of refs.
 	fetching chan struct{}
+
+	bases      baseChecks
+	endedWaits atomic.Pointer[[]trigger.BaseWait]
 }
 
 // New checks the remote, the base and the forge's token. An error says how to fix what is missing.
@@ -86,6 +94,7 @@ func New(ctx context.Context, p Params) (*Deliverer, error) {
 	if err := d.repo.CheckVersion(ctx); err != nil {
 		return nil, err
 	}
+	d.CleanCheck = p.CleanCheck && p.Check != ""
 	d.CheckTimeout = cmp.Or(p.CheckTimeout, defaultCheckTimeout)
 	d.BranchPrefix = cmp.Or(p.BranchPrefix, worktree.DefaultBranchRoot)
 	p.Set.UseBranchRoot(d.BranchPrefix)

@@ -42,6 +42,9 @@ func (r *Round) guide(ctx context.Context) string {
 	if r.d.Check != "" {
 		sentences = append(sentences, "The commit has to pass "+code(r.mask(r.d.Check))+".")
 	}
+	if r.d.CleanCheck {
+		sentences = append(sentences, cleanAdvice)
+	}
 	subjects, _ := r.tree.Run(ctx, "log", "-10", "--no-merges", "--no-show-signature", "--format=%s", r.BaseCommit, "--")
 	parts := []string{strings.Join(sentences, " "), trigger.PromptSection("The base's latest subjects, as examples:", tracker.ClipWithin(subjects, shownMaxBytes))}
 	if r.pull != nil && r.seriesOf(r.target) > 0 {

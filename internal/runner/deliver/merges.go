@@ -33,7 +33,13 @@ func (r *Round) catchUp(ctx context.Context) (moved bool, err error) {
 		ref = r.base.ref
 	}
 	name := strings.TrimPrefix(strings.TrimPrefix(ref, "refs/heads/"), "refs/remotes/")
-	switch planCatchUp(p) {
+	plan := planCatchUp(p)
+	if plan == mergeTip || plan == replayWork {
+		if err := r.state.bringingIn(); err != nil {
+			return false, err
+		}
+	}
+	switch plan {
 	case stay:
 		return false, nil
 	case noteTip:
@@ -52,14 +58,20 @@ func (r *Round) catchUp(ctx context.Context) (moved bool, err error) {
 	if !p.extends {
 		r.note("%s no longer has the commit %.12s, so only the unpublished work was applied to it. Don't bring back what was removed.", name, p.known)
 	}
-	if m := r.tree.State.Merge; m != nil {
-		reason := fmt.Sprintf("the work conflicts with %s in %s", name, worktree.List(m.Conflicts))
-		if !r.d.Agent {
-			reason += fmt.Sprintf(". Nothing is lost: resolve that in %s, and retry", r.tree.Dir)
-		}
-		return true, &refusal{fault: newConflict, reason: reason, advice: conflictRequest(m)}
+	return true, r.conflictWith(name)
+}
+
+// conflictWith returns a refusal if the branch that was just brought in has left conflicts.
+func (r *Round) conflictWith(name string) error {
+	m := r.tree.State.Merge
+	if m == nil {
+		return nil
 	}
-	return true, nil
+	reason := fmt.Sprintf("the work conflicts with %s in %s", name, worktree.List(m.Conflicts))
+	if !r.d.Agent {
+		reason += fmt.Sprintf(". Nothing is lost: resolve that in %s, and retry", r.tree.Dir)
+	}
+	return &refusal{fault: newConflict, reason: reason, advice: conflictRequest(m)}
 }
 
 // mergeBase merges the base of the card's pull request if that conflicts, and asks the agent to resolve what is
@@ -72,6 +84,9 @@ func (r *Round) mergeBase(ctx context.Context) error {
 		}
 		h, err := r.observeHistory(local)
 		if err != nil {
+			return err
+		}
+		if err := r.state.bringingIn(); err != nil {
 			return err
 		}
 		merge := worktree.MergeParams{Name: r.base.branch, Commit: r.BaseCommit, Message: r.mergeSubject(local, r.BaseCommit)}

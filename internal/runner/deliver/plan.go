@@ -161,6 +161,7 @@ const (
 	forbidden    fault = "forbidden"
 	rejectedPush fault = "rejected"
 	newConflict  fault = "conflict"
+	redBase      fault = "base"
 	newComment   fault = "comment"
 )
 
@@ -184,7 +185,7 @@ func planRemedy(f fault, hasAgent bool, repairs int) remedy {
 		return askPerson
 	case !hasAgent:
 		return failRun
-	case f == newConflict, f == newComment:
+	case f == newConflict, f == newComment, f == redBase:
 		return handOver
 	case repairs < repairsMax:
 		return handBack

@@ -65,6 +65,9 @@ func (r *Round) publishOnce(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := r.leaveRedBase(ctx); err != nil {
+		return err
+	}
 	return r.deliver(ctx)
 }
 
@@ -80,6 +83,9 @@ func (r *Round) advanceBase(ctx context.Context) {
 
 // settle checks and accepts the commits of a runner that publishes nothing.
 func (r *Round) settle(ctx context.Context) error {
+	if err := r.leaveRedBase(ctx); err != nil {
+		return err
+	}
 	if err := r.findGaps(ctx); err != nil {
 		return err
 	}

@@ -202,7 +202,7 @@ func (r *Round) footer() string {
 	switch command := code(r.mask(r.d.Check)); {
 	case r.result.Checked == "":
 	case r.result.Failure == "":
-		sentences = append(sentences, fmt.Sprintf("%s passed on %s.", command, r.result.Checked))
+		sentences = append(sentences, r.passedText(command))
 	default:
 		by := code(r.result.Allowed[failedCheck])
 		sentences = append(sentences, fmt.Sprintf("%s **failed** on %s, and %s allowed publishing anyway.", command, r.result.Checked, by))

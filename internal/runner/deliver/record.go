@@ -38,6 +38,14 @@ type record struct {
 	Bodies []string `json:"bodies,omitempty"`
 	// Starter is the login of the person who started the card, until their review is requested.
 	Starter string `json:"starter,omitempty"`
+	// SetupStale is set if the worktree has got other people's commits since the set-up last passed.
+	SetupStale bool `json:"setup_stale,omitempty"`
+	// Failed identifies the files and the message that have last failed the check, and Failures counts how often.
+	Failed   string `json:"failed,omitempty"`
+	Failures int    `json:"failures,omitempty"`
+	// ToldRedBase is set once the launch's agent has heard that the base fails too. Waits has the launches that wait for it.
+	ToldRedBase bool       `json:"told_red_base,omitempty"`
+	Waits       []baseWait `json:"waits,omitempty"`
 }
 
 // result is the result of a run whose success triggerd has yet to accept.
@@ -63,6 +71,13 @@ type result struct {
 	Failure string `json:"failure,omitempty"`
 	// Output is the quoted end of its output. A restart must not change the question about it.
 	Output string `json:"output,omitempty"`
+	// Clean is set if the check has run in a fresh checkout, and SetupFailed if the Failure is that of its set-up.
+	Clean       bool `json:"clean,omitempty"`
+	SetupFailed bool `json:"setup_failed,omitempty"`
+	// Tries counts the checks of the same files and message.
+	Tries int `json:"tries,omitempty"`
+	// BaseFails is set if the base fails too, and the launch can't wait for it.
+	BaseFails bool `json:"base_fails,omitempty"`
 	// Obstructed counts the failures of the check that were deferred for an unreachable host.
 	Obstructed int `json:"obstructed,omitempty"`
 	// Allowed names the person who has allowed publishing in spite of each fault.

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/runner/git"
@@ -38,6 +39,12 @@ type Round struct {
 	pull   *provider.Pull
 	// onlyMerges is set if a clean merge of the base is all that the launch needs.
 	onlyMerges bool
+	// waited has the card's waits for a red base, as they were when the round began.
+	waited []baseWait
+	began  time.Time
+	// wantsBase is set while the work has to get the current base, because its own has failed the check.
+	// chasedBase is set once publishing has started over for that, until the task runs again.
+	wantsBase, chasedBase bool
 
 	state
 	// gaps say what the published work lacks.
@@ -57,6 +64,9 @@ func (d *Deliverer) Round(j *job.Job, tree *worktree.Worktree) *Round {
 	j.Log.Secrets = func() []string { return slices.Collect(maps.Keys(r.secrets())) }
 	j.Run.MaskAlso(j.Log.Secrets)
 	r.state = loadState(tree, &tree.State)
+	r.began = time.Now()
+	r.waited = r.record.Waits
+	r.wantsBase = slices.ContainsFunc(r.waited, func(w baseWait) bool { return w.Launch == j.Run.EffectID })
 	return r
 }
 
@@ -107,7 +117,7 @@ func (r *Round) Prepare(ctx context.Context) error {
 	r.withdrawRequests()
 	var saved *result
 	if !last.stopped {
-		saved = r.loadResult()
+		saved = cmp.Or(r.loadResult(), r.waitingResult(last))
 	}
 	chosen, err := r.observeRemote(ctx, saved != nil)
 	if err != nil {
@@ -137,7 +147,9 @@ func (r *Round) Prepare(ctx context.Context) error {
 	if r.result != nil {
 		return nil
 	}
-	_, err = r.catchUp(ctx)
+	if _, err = r.catchUp(ctx); err == nil {
+		_, err = r.followBase(ctx)
+	}
 	if _, conflicts := errors.AsType[*refusal](err); conflicts && r.d.Agent {
 		err = nil // its prompt names them
 	}
@@ -236,6 +248,11 @@ func (r *Round) checkOut(ctx context.Context, p checkout) error {
 		if err := r.state.switching(); err != nil {
 			return err
 		}
+		if leavesBase := p.takesIn != "" && r.runsBranchCode(); !isNew || leavesBase {
+			if err := r.state.bringingIn(); err != nil {
+				return err
+			}
+		}
 		keptOn, err := r.tree.Switch(ctx, p.branch, cmp.Or(p.takesIn, r.BaseCommit))
 		if err != nil {
 			return err
@@ -262,12 +279,15 @@ func (r *Round) setUp(ctx context.Context) error {
 	if output != nil {
 		r.learnSetupSecrets()
 		r.logCommand("The set-up", output, err)
+		return r.blameBaseForSetup(ctx, err, output.Raw())
 	}
 	return err
 }
 
-func (r *Round) learnSetupSecrets() {
-	for _, text := range r.tree.SetupEnvFiles() {
+func (r *Round) learnSetupSecrets() { r.learnSecretsOf(r.tree) }
+
+func (r *Round) learnSecretsOf(tree *worktree.Worktree) {
+	for _, text := range tree.SetupEnvFiles() {
 		r.d.secrets.addEnvFile(text)
 	}
 }

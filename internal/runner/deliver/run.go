@@ -27,6 +27,8 @@ type refusal struct {
 	reason, detail, advice string
 	// grants are stored if a person allows it.
 	grants agent.Grants
+	// beyondRepair is set if the agent gets no further turn before a person is asked.
+	beyondRepair bool
 }
 
 func (e *refusal) Error() string { return paragraphs(e.reason, e.detail) }
@@ -107,11 +109,15 @@ func (r *Round) runTask(ctx context.Context, task job.Task) error {
 	if err := errors.Join(r.state.working(), r.tree.UpdateSubmodules(ctx)); err != nil {
 		return err
 	}
+	if err := r.renewSetup(ctx); err != nil {
+		return err
+	}
 	r.job.Guide = r.guide(ctx)
 	err := r.tree.Lend(ctx, r.job, func() error { return task(ctx, r.job) })
 	r.tree.Unlock()
 	r.job.NewConversation = false
 	r.job.Continues = true
+	r.chasedBase = false
 	described, malformed := r.record.Change.WithFile(r.job.ChangeFile())
 	_ = os.RemoveAll(r.job.ChangeFile())
 	if malformed != nil {
@@ -127,7 +133,11 @@ func (r *Round) remedy(ctx context.Context, refused *refusal) error {
 		return err
 	}
 	r.progress("Not published, because " + refused.reason + ".")
-	switch planRemedy(refused.fault, r.d.Agent, r.repairs) {
+	repairs := r.repairs
+	if refused.beyondRepair {
+		repairs = repairsMax
+	}
+	switch planRemedy(refused.fault, r.d.Agent, repairs) {
 	case handBack:
 		r.job.Request = refused.request()
 		return r.state.handBack()
@@ -162,7 +172,10 @@ func (r *Round) askAbout(ctx context.Context, refused *refusal) error {
 	}
 	reply.Question = ""
 	r.job.Request = paragraphs(refused.request(), job.PromptOf([]trigger.Reply{reply}))
-	return r.state.instruct()
+	if err := r.state.instruct(); err != nil || refused.fault != failedCheck {
+		return err
+	}
+	return r.followBaseAfterAnswer(ctx)
 }
 
 // request tells the agent about the refusal.

@@ -3,9 +3,11 @@ package deliver
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
+	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/job"
 )
@@ -13,7 +15,7 @@ import (
 // causeBytes is how much of the end of the set-up's output is searched for the cause of its failure.
 const causeBytes = 2 << 10
 
-// setUp runs the user's command for a new worktree.
+// setUp runs the user's command that prepares a worktree.
 func (d *Deliverer) setUp(ctx context.Context, j *job.Job, out io.Writer) error {
 	var last job.Tail
 	err := j.Exec(ctx, job.Command{Line: d.Setup, Stdout: io.MultiWriter(out, &last)})
@@ -34,33 +36,47 @@ func (d *Deliverer) setUp(ctx context.Context, j *job.Job, out io.Writer) error 
 	return cause.Blame(cause.OfOutput(output[max(0, len(output)-causeBytes):]), err)
 }
 
-// Rehearse runs the set-up and the check on the base, in a temporary worktree. Their output goes to the terminal.
-func (d *Deliverer) Rehearse(ctx context.Context, j *job.Job) error {
-	remote := d.remoteOf(d.defaultRepository())
-	b, err := d.baseOn(ctx, remote)
-	if err != nil {
-		return err
-	}
-	if err := d.fetch(ctx, remote, b.branch); err != nil {
-		return err
-	}
-	j.Base = d.repo.Resolve(ctx, b.ref)
-	d.Print("Trying %s, at %.12s.", cmp.Or(d.Base, b.branch, b.ref), j.Base)
-	return d.Set.Try(ctx, j, j.Base, func() error {
-		if d.Setup != "" {
-			d.Print("Setting up: %s", d.Setup)
-			if err := d.setUp(ctx, j, j.Terminal); err != nil {
-				return err
-			}
-		}
-		if d.Check == "" {
-			d.Print("There is no --check, so work is published even if its tests fail.")
-			return nil
-		}
-		d.Print("Checking: %s", d.Check)
-		if err := d.execCheck(ctx, j, j.Terminal); err != nil {
-			return fmt.Errorf("--check fails on the base: %w", err)
-		}
+// renewSetup repeats the set-up if the runner has brought in other people's commits since the last one. Its failure
+// is only noted, because the work may be the cause, or a command that can't run twice.
+func (r *Round) renewSetup(ctx context.Context) error {
+	if r.d.Setup == "" || !r.record.SetupStale {
 		return nil
+	}
+	command := code(r.mask(r.d.Setup))
+	if r.tree.State.Merge != nil || r.tree.Rebasing() { // a lock file may have conflict markers
+		r.note("Dependencies may be outdated during the conflict. The set-up is %s.", command)
+		return nil
+	}
+	var files string
+	if r.d.Agent && r.d.Permissions != agent.Allow && !r.runsBranchCode() { // the agent's code needs a permission
+		files = r.BaseCommit
+	}
+	r.progress("Setting up again: " + r.mask(r.d.Setup))
+	timed, cancel := context.WithTimeoutCause(ctx, max(r.d.CheckTimeout, defaultCheckTimeout), errors.New("it took too long"))
+	defer cancel()
+	var v verdict
+	var lendErr error
+	err := r.tree.SetUpAgain(ctx, files, func() {
+		lendErr = r.tree.Lend(ctx, r.job, func() error {
+			_ = r.job.Box.Unreachable() // that was an earlier command's
+			v = r.d.trySetup(timed, r.job, io.Discard)
+			return v.fullDisk(r.tree.StateDir)
+		})
 	})
+	if err := cmp.Or(context.Cause(ctx), lendErr, err); err != nil {
+		return err
+	}
+	r.learnSetupSecrets()
+	r.logCommand("The set-up", &v.output, v.failure)
+	if v.failure == nil {
+		return r.state.setUpDone()
+	}
+	r.note("The set-up %s failed after other people's commits were brought in, so dependencies may be outdated.", command)
+	if r.result == nil { // the task may repair it, and it runs again before the check
+		return nil
+	}
+	return r.checkObstacle(&v)
 }
+
+// runsBranchCode reports whether the user has accepted that the runner executes the code of a card's branch.
+func (r *Round) runsBranchCode() bool { return r.d.Check != "" || r.job.Box != nil }

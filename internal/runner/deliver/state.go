@@ -109,7 +109,9 @@ func (s *state) begin(b beginning) error {
 	if b.last.asked {
 		s.record.Withdrawn = nil
 	}
-	if !b.last.sameLaunch {
+	resumesWait := s.endWait(b) && s.result != nil
+	if !b.last.sameLaunch && !resumesWait {
+		s.record.ToldRedBase = false
 		s.record.Change = change.Change{Title: s.record.Change.Title, Description: s.record.Change.Description}
 	}
 	s.record.Refused = cmp.Or(b.refused, s.record.Refused)
@@ -118,6 +120,36 @@ func (s *state) begin(b beginning) error {
 	s.record.Requests = b.requests
 	s.record.Stopped = false
 	return s.save(recordPart, resultPart)
+}
+
+// endWait removes the launch's wait for the base, and reports whether it had one. A stop may withdraw the work of
+// the other waiting launches, so they lose their results.
+func (s *state) endWait(b beginning) (waited bool) {
+	var others []baseWait
+	for _, w := range s.record.Waits {
+		if b.last.stopped {
+			w.Result = nil
+		}
+		if w.Launch == b.launch {
+			waited = true
+		} else {
+			others = append(others, w)
+		}
+	}
+	s.record.Waits = others
+	return waited
+}
+
+// bringingIn precedes a step that gives the worktree other people's commits.
+func (s *state) bringingIn() error {
+	s.record.SetupStale = true
+	return s.save(recordPart)
+}
+
+// setUpDone records that the set-up has passed on those commits.
+func (s *state) setUpDone() error {
+	s.record.SetupStale = false
+	return s.save(recordPart)
 }
 
 // switching precedes a switch to another branch, on which the old checkpoint means nothing.
@@ -203,6 +235,24 @@ func (s *state) checked(commit string, failure error, output string) error {
 		s.result.Failure = failure.Error()
 		s.result.Output = output
 	}
+	return s.save(resultPart)
+}
+
+// awaitingBase precedes a launch's deferral for a red base. Its work is checked again when it resumes.
+func (s *state) awaitingBase(w baseWait) error {
+	if s.result != nil {
+		s.result.Checked = ""
+		s.result.Failure = ""
+		s.result.Output = ""
+		w.Result = new(*s.result)
+	}
+	s.record.Waits = append(slices.Clip(s.record.Waits), w)
+	return s.save(recordPart, resultPart)
+}
+
+// cannotAwaitBase records that a person has to decide about a failure that the base has too.
+func (s *state) cannotAwaitBase() error {
+	s.result.BaseFails = true
 	return s.save(resultPart)
 }
 
@@ -320,6 +370,8 @@ func (s *state) accept() error {
 	s.record.Refused = ""
 	s.record.Change = change.Change{NoChange: s.record.Change.NoChange} // a retry may have to report this again
 	s.record.Notices = nil
+	s.record.ToldRedBase = false
+	s.record.Failures = 0
 	return s.save(recordPart)
 }
 
@@ -353,3 +405,28 @@ func (s *state) noticed(sentence string) {
 
 // reviewRequested forgets the person who started the card, who is asked for only one review.
 func (s *state) reviewRequested() { s.record.Starter = "" }
+
+// toldRedBase records that the agent gets its one turn for a red base.
+func (s *state) toldRedBase() { s.record.ToldRedBase = true }
+
+// attempt describes one run of the check.
+type attempt struct {
+	// content identifies the commit's files and message. Its id changes even with a repair that changes nothing.
+	content                string
+	clean, failed, inSetup bool
+}
+
+// tried precedes checked, and counts the tries of the same content.
+func (s *state) tried(a attempt) {
+	if s.record.Failed != a.content {
+		s.record.Failures = 0
+	}
+	s.result.Tries = s.record.Failures + 1
+	s.result.Clean = a.clean
+	s.result.SetupFailed = a.inSetup
+	s.result.BaseFails = false
+	if a.failed {
+		s.record.Failed = a.content
+		s.record.Failures++
+	}
+}

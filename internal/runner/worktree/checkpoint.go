@@ -20,6 +20,7 @@ type Checkpoint struct {
 	// Files is a tree or a commit with the files, including the uncommitted ones.
 	Files string `json:"files"`
 	// These are the fields of State that describe the work.
+	Start    string   `json:"start,omitempty"`
 	Shared   string   `json:"shared,omitempty"`
 	Settled  string   `json:"settled,omitempty"`
 	Messages []string `json:"messages,omitempty"`
@@ -40,7 +41,7 @@ func (w *Worktree) Checkpoint(ctx context.Context) (Checkpoint, error) {
 
 // CleanAt returns the state in which the branch is at a commit, and nothing is uncommitted.
 func (w *Worktree) CleanAt(commit string) Checkpoint {
-	return Checkpoint{Tip: commit, Head: commit, Files: commit, Shared: w.State.Shared, Settled: w.State.Settled}
+	return Checkpoint{Tip: commit, Head: commit, Files: commit, Start: w.State.Start, Shared: w.State.Shared, Settled: w.State.Settled}
 }
 
 // Has reports whether git still has the objects of a checkpoint, which may be nil.
@@ -171,6 +172,7 @@ func (w *Worktree) restore(ctx context.Context, c Checkpoint) error {
 		}
 	}
 	w.disownSubmoduleMoves(ctx)
+	w.State.Start = cmp.Or(c.Start, w.State.Start) // versions up to 0.5.0 stored none
 	w.State.Shared = c.Shared
 	w.State.Settled = c.Settled
 	w.State.Messages = c.Messages

@@ -63,7 +63,12 @@ type ReplayParams struct {
 	From, Onto, Name string
 	// IsBase is set if Onto is the base, and not a shared commit.
 	IsBase bool
+	// Strict makes a conflict ErrConflict, which leaves the worktree as it was.
+	Strict bool
 }
+
+// ErrConflict is the error of a strict replay.
+var ErrConflict = errors.New("the work has conflicts")
 
 // Replay moves the branch to another commit, and applies only the worktree's own changes there. They are then
 // uncommitted, and may have conflicts.
@@ -83,6 +88,9 @@ func (w *Worktree) Replay(ctx context.Context, h History, p ReplayParams) error 
 			if err := w.completeBase(ctx, h.Base, p); err != nil {
 				return err
 			}
+		}
+		if w.State.Merge != nil && p.Strict {
+			return ErrConflict
 		}
 		if w.State.Merge != nil {
 			w.State.Merge.Theirs = p.Onto

@@ -59,3 +59,9 @@ func (w *Worktree) Load(name string, into any) bool {
 	text, err := os.ReadFile(filepath.Join(w.StateDir, name))
 	return err == nil && json.Unmarshal(text, into) == nil
 }
+
+// Peek is Load for the worktree of a card, which a run may be using.
+func (s *Set) Peek(cardID, name string, into any) bool {
+	w := Worktree{StateDir: s.StateDir(cardID)}
+	return w.StateDir != "" && w.Load(name, into)
+}
