@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -33,6 +34,7 @@ func (s *survey) list(ctx context.Context) {
 	_ = fs.WalkDir(os.DirFS(s.dir), ".", func(name string, entry fs.DirEntry, _ error) error {
 		switch {
 		case name == ".":
+		case strings.ContainsFunc(name, unicode.IsControl): // names reach the terminal and the commands
 		case entry.IsDir():
 			if s.ignored[name] || foreignDir.MatchString(entry.Name()) || strings.Count(name, "/") >= listedMaxDepth {
 				return fs.SkipDir

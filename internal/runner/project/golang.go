@@ -26,16 +26,29 @@ func (s *survey) goCommands() commands {
 		c.complete = true
 		covered = s.goWorkspace()
 	}
-	for _, test := range s.find("*_test.go") {
-		module := path.Dir(test)
-		for module != "." && !s.has(module+"/go.mod") {
-			module = path.Dir(module)
-		}
-		if !slices.Contains(covered, module) {
-			addOnce(&s.uncovered, module)
+	for _, module := range s.testedGoModules() {
+		switch {
+		case slices.Contains(covered, module):
+		case s.has("go.work"), auxiliaryDir.MatchString(module + "/"): // the project keeps it apart
+			s.uncovered = append(s.uncovered, module)
+		default:
+			c.test = chain(c.test, inDir(module, "go test ./..."))
+			c.complete = true
 		}
 	}
 	return c
+}
+
+// testedGoModules returns the directories of the modules that have tests.
+func (s *survey) testedGoModules() (dirs []string) {
+	for _, test := range s.find("*_test.go") {
+		dir := path.Dir(test)
+		for dir != "." && !s.has(dir+"/go.mod") {
+			dir = path.Dir(dir)
+		}
+		addOnce(&dirs, dir)
+	}
+	return dirs
 }
 
 // goWorkspace returns the directories of the modules in go.work.

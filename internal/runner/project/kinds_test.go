@@ -90,6 +90,8 @@ func TestKinds(t *testing.T) {
 	)
 	expect(t, map[string]expectation{
 		"go.work":       {files{"go.work": "use ./a", "a/go.mod": "", "a/a_test.go": "", "b/go.mod": "", "b/c/c_test.go": ""}, goWorkspaceTests, "projects in b."},
+		"Go modules":    {files{"go.mod": "", "a/go.mod": "", "a/a_test.go": "", "b/go.mod": ""}, "go test ./... && (cd './a' && go test ./...)", ""},
+		"opaque linter": {files{"Makefile": "test:\nlint:\n\t$(foreach a,$(B),(cd $(a) && revive) &&) true"}, "make test", "only make can"},
 		"Maven":         {files{"pom.xml": "", "build.gradle": ""}, "mvn -B test", ""},
 		"Maven modules": {files{"pom.xml": "<module>a</module>", "mvnw": ""}, "./mvnw -B verify -Dgpg.skip", ""},
 		"Gradle":        {files{"settings.gradle.kts": ""}, "gradle --no-daemon check", "need gradle"},

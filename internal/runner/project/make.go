@@ -107,7 +107,7 @@ func (s *survey) withMake(c commands) commands {
 		c.test = cmp.Or(s.makeTarget(m, testNames, covered, s.obstacle), c.test)
 	}
 	for _, names := range lintNames {
-		c.lint = chain(c.lint, s.makeTarget(m, names, covered, s.obstacle))
+		c.lint = chain(c.lint, s.makeTarget(m, names, covered, s.lintObstacle))
 	}
 	return c
 }
@@ -121,6 +121,14 @@ func (s *survey) obstacle(calls []call) string {
 		return "downloads its tools"
 	}
 	return s.lack(calls)
+}
+
+// lintObstacle also rejects a linter that can't be identified, since it may be missing or rewrite files.
+func (s *survey) lintObstacle(calls []call) string {
+	if slices.ContainsFunc(calls, func(c call) bool { return strings.HasPrefix(c[0], "$") }) {
+		return "has a command that only make can evaluate"
+	}
+	return s.obstacle(calls)
 }
 
 // makeTarget returns the command for the first usable one of the targets; "" if there is none, or the check covers it.

@@ -74,7 +74,8 @@ func (s *survey) nodeCommands() commands {
 		c.lint = chain(c.lint, p.choose(names, true))
 	}
 	for _, dir := range s.nested("package.json") {
-		if p.packages[dir].Scripts["test"] != "" && !p.covered[script{dir, "test"}] {
+		isCovered := p.covered[script{dir, "test"}] || (c.test != "" && s.inWorkspace(dir))
+		if p.packages[dir].Scripts["test"] != "" && !isCovered {
 			s.uncovered = append(s.uncovered, dir)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
@@ -101,7 +100,7 @@ func (p scripts) command(name string) (command string, list []script) {
 	for _, dir := range p.members() {
 		if p.packages[dir].Scripts[name] != "" && p.survey.inWorkspace(dir) {
 			list = append(list, script{dir, name})
-			command = chain(command, "(cd "+sandbox.Quote("./"+dir)+" && "+p.manager.name+" run "+name+")")
+			command = chain(command, inDir(dir, p.manager.name+" run "+name))
 		}
 	}
 	wouldFail := name == "test" && slices.ContainsFunc(p.members(), func(dir string) bool { return p.packages[dir].placeholder })

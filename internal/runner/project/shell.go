@@ -7,6 +7,7 @@ import (
 
 	"mvdan.cc/sh/v3/syntax"
 
+	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
@@ -14,6 +15,11 @@ import (
 type call []string
 
 func (c call) String() string { return strings.Join(c, " ") }
+
+// inDir returns a command that runs another in a directory of the checkout.
+func inDir(dir, command string) string {
+	return "(cd " + sandbox.Quote("./"+dir) + " && " + command + ")"
+}
 
 // callsOf returns the simple commands of a shell script, without running or expanding anything.
 func callsOf(script string) (calls []call) {
@@ -54,7 +60,7 @@ var (
 	}{
 		{words(`--(fix|write|apply|apply-unsafe|in-place|updateSnapshot|update-snapshots)(=true)?`), nil, rewrites},
 		{words(`(prettier|gofmt|gofumpt|goimports|shfmt)( .*)? -w|clang-format( .*)? -i|(jest|vitest)( .*)? (-u|--update)`), nil, rewrites},
-		{words(`(go|cargo|deno|dprint|golangci-lint) fmt|ruff format|black|isort|oxfmt|gts fix|lint-staged|pre-commit run`), words(`install|--check\S*|--?diff|-c`), rewrites},
+		{words(`(go|cargo|deno|dprint|golangci-lint) fmt|go mod tidy|ruff format|black|isort|oxfmt|gts fix|lint-staged|pre-commit run`), words(`install|--check\S*|--?diff|-c`), rewrites},
 		{words(`vue-cli-service lint`), words(`--no-fix`), rewrites},
 		{words(`--watch(All)?(=true)?|--ui|nodemon|cypress open|vitest (watch|dev)|(tsc|mocha|ava|vitest)( .*)? -w`), words(`--watch(All)? false`), watches},
 		{words(`ng test`), words(`--no-watch|--watch[= ]false`), watches},
