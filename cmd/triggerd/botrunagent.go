@@ -14,7 +14,7 @@ import (
 type agentFlags struct {
 	Allow       []string `env:"-" sep:"none" help:"With --agent: a command that the agent may run with any arguments, such as 'make test'. Repeat it for several." placeholder:"COMMAND"`
 	Permissions string   `env:"-" help:"With --agent: what happens to its other requests: ask on the card, allow or deny. The default is ask, or allow with --sandbox." placeholder:"MODE"`
-	Model       string   `env:"-" help:"With --agent: its model; an unknown name lists the choices. A trigger's args.model then overrides it." placeholder:"NAME"`
+	Model       string   `env:"-" help:"With --agent: its model; an unknown name lists the choices. opencode needs one, here or in its settings. A trigger's args.model then overrides it." placeholder:"NAME"`
 }
 
 // agent checks the flags and the agent's program, and returns the agent's task; nil without --agent.
@@ -31,7 +31,7 @@ func (c *botRunCmd) agent(ctx context.Context, std streams, jobs job.Params) (jo
 	}
 	a, err := agent.New(agent.Params{
 		Agent: c.Agent, Allow: c.Allow, Permissions: agent.Permissions(c.Permissions), PullRequest: c.PullRequest, Version: version,
-		Check: c.Check, Model: c.Model, Sandboxed: c.Sandbox,
+		Check: c.Check, Model: c.Model, Sandboxed: c.Sandbox, Settings: agentSettings(ctx, jobs),
 	})
 	if err != nil {
 		return nil, err
@@ -40,7 +40,14 @@ func (c *botRunCmd) agent(ctx context.Context, std streams, jobs job.Params) (jo
 	if c.DryRun {
 		check = a.Rehearse
 	}
-	if err := job.WithoutRun(jobs, func(j *job.Job) error { return check(ctx, j) }); err != nil {
+	err = job.WithoutRun(jobs, func(j *job.Job) error {
+		err := check(ctx, j)
+		if err == nil || j.Model != "" {
+			std.note("%s", a.DescribeModel(j))
+		}
+		return err
+	})
+	if err != nil {
 		if _, exited := errors.AsType[*job.ExitError](err); exited && c.Sandbox {
 			err = fmt.Errorf("%w\nIf it starts outside the sandbox, name the directory of its installation with --sandbox-read", err)
 		}
@@ -50,4 +57,13 @@ func (c *botRunCmd) agent(ctx context.Context, std streams, jobs job.Params) (jo
 		std.note("With --permissions allow, the agent can run any command as you, and so can whoever writes its cards.")
 	}
 	return a.Work, nil
+}
+
+// agentSettings says where the jobs' agent finds its own settings.
+func agentSettings(ctx context.Context, jobs job.Params) agent.Settings {
+	top, _, _ := findRunnerFile(ctx)
+	if jobs.Sandbox == nil {
+		return agent.UserSettings(top)
+	}
+	return agent.Settings{Home: jobs.Sandbox.BotHome(), Clone: top, Env: jobs.Sandbox.Environ()}
 }

@@ -134,7 +134,7 @@ func TestAgent_FromLabelToPullRequest(t *testing.T) {
 	s.comment("/fix use the cache")
 	second, _ := s.awaitRun("fix", trigger.RunSucceeded, "It uses the cache.")
 	require.Equal(t, first.URL, second.URL)
-	require.Len(t, s.agent.Texts("session/new"), 1, "the conversation continues")
+	require.Len(t, s.agent.Texts("session/new"), 2, "the conversation continues; the first only names the model")
 	require.Len(t, s.agent.Prompts(), 2)
 	require.Subset(t, []string{"allow_once"}, s.agent.Texts("permission"))
 	want := &trigger.RunUsage{InputTokens: new(int64(acptest.InputTokens)), OutputTokens: new(int64(acptest.OutputTokens)), Cost: new(acptest.Cost), Currency: "USD"}
@@ -176,12 +176,13 @@ func TestAgent_ACommentIsTheNextPrompt(t *testing.T) {
 	s := newAgentSite(t, acptest.Script{Dialect: acptest.Opencode, Turns: []acptest.Turn{
 		agentTurn("", acptest.Step{Write: "schema.sql", Text: "x"}, acptest.Step{Shell: "until [ -f " + proceed + " ]; do sleep 0.05; done"}, acptest.Step{Say: "First."}),
 		agentTurn("touch the schema", acptest.Step{Shell: "mv schema.sql login.txt"}, acptest.Step{Say: "Second."}),
-	}})
+	}}, "--model", "small")
 	s.agent.Await("session/prompt", 1)
 	s.comment("Don't touch the schema.")
 	require.NoError(t, os.WriteFile(proceed, nil, 0o600))
 	run, _ := s.awaitRun("label", trigger.RunSucceeded, "Second.")
 	require.Len(t, s.agent.Prompts(), 2)
+	require.Contains(t, s.out.String(), "The agent's model is small.")
 	require.EqualValues(t, 2*acptest.InputTokens, *run.Usage.InputTokens)
 	require.InDelta(t, 2*acptest.Cost, *run.Usage.Cost, 1e-9)
 	require.Equal(t, "login.txt", strings.TrimSpace(s.repo.Git(t, "log", "--format=", "--name-only", "main.."+s.repo.Pulls()[0].Head)))

@@ -18,6 +18,7 @@ import (
 type runnerSettings struct {
 	Bot           string   `yaml:"bot"`
 	Agent         string   `yaml:"agent"`
+	Model         string   `yaml:"model,omitempty"`
 	PullRequest   bool     `yaml:"pull-request"`
 	RequestReview bool     `yaml:"request-review"`
 	Parallel      int      `yaml:"parallel"`
@@ -121,6 +122,8 @@ func proposeRunner(ctx context.Context, top, bot string, probed error) (_ runner
 		notes = append(notes, "No tests were found. Add your command as `check`, or work is published untested.")
 	}
 	notes = append(notes, found.Notes...)
+	model, modelNotes := chosen.Complete(top, confined)
+	notes = append(notes, modelNotes...)
 	if confined && probed != nil {
 		notes = append(notes, strings.Split("The runner will not start until the sandbox works: "+probed.Error()+".", "\n")...)
 	}
@@ -132,7 +135,7 @@ func proposeRunner(ctx context.Context, top, bot string, probed error) (_ runner
 			"To leave it unattended, start the runner in a container or a virtual machine.")
 	}
 	return runnerSettings{
-		Bot: bot, Agent: chosen.Name, PullRequest: true, RequestReview: true, Parallel: 3, Setup: found.Setup, Check: found.Check,
+		Bot: bot, Agent: chosen.Name, Model: model, PullRequest: true, RequestReview: true, Parallel: 3, Setup: found.Setup, Check: found.Check,
 		Sandbox: confined, SandboxHost: found.Hosts, SandboxRead: found.Read, SandboxEnv: found.Env,
 	}, notes
 }

@@ -41,6 +41,8 @@ type Params struct {
 	Sandboxed   bool
 	// Model is the id or name of a model, if the user has chosen one.
 	Model string
+	// Settings may name the model instead.
+	Settings Settings
 	// PullRequest tells the agent that the runner opens a pull request.
 	PullRequest bool
 	// Version is triggerd's.
@@ -65,6 +67,8 @@ type Agent struct {
 	// checkSteps are allowed too, but without further arguments: one may be "rm -rf dist".
 	checkSteps [][]string
 	timeouts   timeouts
+	// configuredModel takes the place of --model for opencode.
+	configuredModel string
 }
 
 // New returns an Agent. Its errors name the flags of `bots run`.
@@ -90,6 +94,11 @@ func New(p Params) (*Agent, error) {
 	if p.Sandboxed && a.program.sandbox.isCodex {
 		a.program.env = slices.Concat(a.program.env, codexVariables())
 	}
+	if a.program.isOpencode {
+		if err := a.configureOpencode(); err != nil {
+			return nil, err
+		}
+	}
 	a.checkSteps = commandsOf(parseLine(p.Check)...)
 	if only := unwrapLine(p.Check); len(only) > 0 {
 		a.allowed = append(a.allowed, only)
@@ -106,7 +115,8 @@ func New(p Params) (*Agent, error) {
 
 // Check starts the agent, and ends it after the handshake and the choice of its model. An error says how to fix it.
 func (a *Agent) Check(ctx context.Context, j *job.Job) error {
-	err := a.try(ctx, j, a.params.Model != "")
+	isKnown := a.program.install != "" // such an agent names its model in a conversation, which costs nothing without a prompt
+	err := a.try(ctx, j, isKnown || a.chosenModel() != "")
 	if kind := cause.Of(err); kind == cause.Login || cause.Passes(err) { // launches wait for that
 		return nil
 	}

@@ -41,6 +41,9 @@ func newCard(t *testing.T, script acptest.Script, p Params) *card {
 	if p.Agent == "" {
 		p.Agent = c.script.Command
 	}
+	if p.Settings.Env == nil {
+		p.Settings.Env = []string{inlineSettings + `={"model": "large"}`}
+	}
 	var err error
 	c.Agent, err = New(p)
 	require.NoError(t, err)

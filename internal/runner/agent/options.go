@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/coder/acp-go-sdk"
+
+	"github.com/triggerd/triggerd/internal/runner/job"
 )
 
 // methodSetModel selects a model of an agent that has no config options, such as Gemini CLI.
@@ -33,8 +35,8 @@ type configOption struct {
 
 // choice is a value of a config option, a group of such values, a mode or a model.
 type choice struct {
-	Value, ID, ModelID, Name string
-	Options                  []choice
+	Value, ID, ModelID, Name, Description string
+	Options                               []choice
 }
 
 func (c choice) id() string { return cmp.Or(c.Value, c.ID, c.ModelID) }
@@ -100,27 +102,58 @@ func (c *conversation) setMode(ctx context.Context, p *process, session *opened)
 	return nil
 }
 
-// setModel selects the model of --model, or the one with which the trigger overrides that.
-func (c *conversation) setModel(ctx context.Context, p *process, session *opened) error {
-	if c.params.Model == "" {
-		c.job.Model = session.model()
-		return nil
+// chosenModel returns the model that every conversation gets; "" if the agent decides.
+func (a *Agent) chosenModel() string { return cmp.Or(a.params.Model, a.configuredModel) }
+
+// DescribeModel returns sentences about the model that Check or Rehearse has found in a job.
+func (a *Agent) DescribeModel(j *job.Job) string {
+	const choose = " To choose one, pass --model, or set `model` in the runner's file."
+	switch {
+	case a.chosenModel() != "":
+		return "The agent's model is " + cmp.Or(j.Model, a.chosenModel()) + "."
+	case j.Model == "":
+		return "The agent has not named its model, which its own settings decide."
+	case a.params.Sandboxed:
+		return "The agent's model is " + j.Model + ", its default in the sandbox, which hides your own settings." + choose
 	}
+	return "The agent's model is " + j.Model + ", from its own settings or defaults."
+}
+
+// noteModel records a conversation's model. Outside a run it adds the description, because an id may be just "default".
+func (c *conversation) noteModel(models []choice, id string) {
+	c.job.Model = id
+	i := slices.IndexFunc(models, func(model choice) bool { return model.id() == id && model.Description != "" })
+	if i >= 0 && c.job.ReportURL() == "" {
+		c.job.Model += " (" + strings.TrimSuffix(models[i].Description, ".") + ")"
+	}
+}
+
+// setModel selects the chosen model, or the one with which the trigger overrides --model.
+func (c *conversation) setModel(ctx context.Context, p *process, session *opened) error {
+	option, models := session.option("model", session.Models.AvailableModels)
 	field := "--model"
-	name := c.params.Model
-	if override := strings.TrimSpace(c.job.Run.Args["model"]); override != "" {
+	name := c.chosenModel()
+	switch override := strings.TrimSpace(c.job.Run.Args["model"]); {
+	case name == "":
+		c.noteModel(models, session.model())
+		return nil
+	case c.configuredModel != "":
+		field = "the model in opencode's settings"
+	case override != "":
 		field = "the trigger's args.model"
 		name = override
 	}
-	option, models := session.option("model", session.Models.AvailableModels)
 	id, err := findModel(models, name)
+	if c.program.isOpencode {
+		err = c.checkOpencodeModel(session, err)
+	}
 	if err == nil {
 		err = c.choose(ctx, p, option, methodSetModel, selection{ModelID: id})
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", field, c.blame(err))
 	}
-	c.job.Model = id
+	c.noteModel(models, id)
 	return nil
 }
 

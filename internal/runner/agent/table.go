@@ -26,6 +26,8 @@ type program struct {
 	sandbox needs
 	// hidesExit is set if it reports every command as completed, without its exit status.
 	hidesExit bool
+	// isOpencode is set for the agent that needs configureOpencode.
+	isOpencode bool
 }
 
 var programs = map[string]program{
@@ -72,6 +74,8 @@ var programs = map[string]program{
 		install: "npm install --global opencode-ai",
 		login:   "opencode auth login",
 		sandbox: opencodeNeeds,
+
+		isOpencode: true,
 	},
 }
 

@@ -18,11 +18,11 @@ func (p *program) offer(result object) {
 	switch p.Dialect {
 	case Plain:
 	case Gemini:
-		result["models"] = object{"availableModels": listed}
+		result["models"] = object{"availableModels": listed, "currentModelId": models[0][0]}
 	default:
 		result["configOptions"] = []object{
 			{"id": "mode", "category": "mode", "type": "select", "options": modeValues},
-			{"id": "model", "category": "model", "type": "select", "options": modelValues},
+			{"id": "model", "category": "model", "type": "select", "options": modelValues, "currentValue": models[0][0]},
 		}
 	}
 }

@@ -102,7 +102,7 @@ func (m *machine) continueCards(r release, v versions) {
 	m.requirePublished(stopped, "fix", "first.txt", "own.txt", "second.txt")
 
 	require.Equal(t, []string{published.session, crashed.session, stopped.session}, agent.Texts("session/resume"))
-	require.Empty(t, agent.Texts("session/new"))
+	require.Len(t, agent.Texts("session/new"), 1, "only that of the start, which names the model")
 
 	m.run("cards", "move", finishedCard, "--to", "done")
 	m.await("the removal of a finished card's worktree and state", func() bool {
@@ -129,7 +129,7 @@ func (m *machine) continueKilledCard(agent *acptest.Agent) {
 	require.Equal(t, changeTitle, pull.Title)
 	require.Contains(t, pull.Body, changeDescription)
 	require.Contains(t, agent.Texts("session/resume"), killed.session)
-	require.Empty(t, agent.Texts("session/new"))
+	require.Len(t, agent.Texts("session/new"), 1)
 }
 
 // requirePublished checks that a run succeeds in the card's worktree, and that its branch then adds exactly these files.

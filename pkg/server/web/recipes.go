@@ -19,12 +19,12 @@ type recipeBook struct {
 	Services []serviceRecipe
 }
 
-// agentRecipe runs a coding agent on the visitor's machine. Name is the value of --agent.
-type agentRecipe struct{ Name, Title string }
+// agentRecipe runs a coding agent on the visitor's machine. Name is the value of --agent, and Flags are further ones.
+type agentRecipe struct{ Name, Title, Flags string }
 
 // Command returns the command that runs the agent as a bot.
 func (r agentRecipe) Command(bot string) string {
-	return workflow.RunnerCommand(bot, r.Name)
+	return strings.TrimSpace(workflow.RunnerCommand(bot, r.Name) + " " + r.Flags)
 }
 
 // serviceRecipe is a bot that calls a service's API.

@@ -3,7 +3,7 @@ agents:
   - {name: claude, title: Claude Code}
   - {name: codex, title: Codex}
   - {name: gemini, title: Gemini CLI}
-  - {name: opencode, title: opencode}
+  - {name: opencode, title: opencode, flags: --model PROVIDER/MODEL}
 services:
   - name: claude
     title: Claude Code routine
