@@ -38,7 +38,8 @@ func (c *Client) SignIn(ctx context.Context, repository string) (provider.Accoun
 	}
 	own, _ := address.ParseClone(repo.URL)
 	c.public = cmp.Or(own.Server, c.Server())
-	return provider.Account{Login: user.Login, Repository: cmp.Or(repo.Name, repository)}, nil
+	c.repository = cmp.Or(repo.Name, repository)
+	return provider.Account{Login: user.Login, Repository: c.repository}, nil
 }
 
 // Has reports whether a page is on the forge.

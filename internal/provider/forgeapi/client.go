@@ -47,6 +47,8 @@ type Params struct {
 	TokenAdvice string
 	// Apps is set if a token without an account is an App's, for which repositories list no permissions.
 	Apps bool
+	// SignsImages is set if rendered Markdown has links to a private repository's images that need no token.
+	SignsImages bool
 	// FindQuery returns the query that lists at least the pull requests of OWNER:BRANCH.
 	FindQuery func(label string) string
 	// Branch returns the name of a pull request's branch, given the ref and the label of its head.
@@ -58,6 +60,8 @@ type Client struct {
 	params Params
 	// public is the server in the forge's own links.
 	public string
+	// repository is that of SignIn.
+	repository string
 	// limit is the latest response that has named a time for the next request.
 	limit atomic.Pointer[rest.Error]
 }
@@ -134,7 +138,7 @@ var client = &http.Client{Timeout: requestTimeout, CheckRedirect: func(next *htt
 	return nil
 }}
 
-// Send sends one request to the API, and decodes its response.
+// Send sends one request to the API, and decodes its response, or copies it if into is an io.Writer.
 func (c *Client) Send(ctx context.Context, method, path string, body []byte, into any) error {
 	if limit := c.limit.Load(); limit != nil && time.Now().Before(limit.Until) {
 		return limit
@@ -154,9 +158,15 @@ func (c *Client) Send(ctx context.Context, method, path string, body []byte, int
 		return outage(fmt.Errorf("%s can't be reached: %w", c.Server(), err))
 	}
 	defer func() { _ = response.Body.Close() }()
-	decoder := json.NewDecoder(io.LimitReader(response.Body, responseMaxBytes))
+	content := io.LimitReader(response.Body, responseMaxBytes)
+	decoder := json.NewDecoder(content)
 	if response.StatusCode/100 == 2 {
-		if err := decoder.Decode(into); err != nil {
+		if raw, ok := into.(io.Writer); ok {
+			_, err = io.Copy(raw, content)
+		} else {
+			err = decoder.Decode(into)
+		}
+		if err != nil {
 			return outage(fmt.Errorf("%w of %s: %w", errUnreadable, c.Server(), err))
 		}
 		return nil

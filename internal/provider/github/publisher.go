@@ -38,7 +38,7 @@ func newPublisher(server string) publisher {
 		token.Envs = TokenEnvs
 	}
 	return publisher{forgeapi.New(forgeapi.Params{
-		Info: Provider{}.Info(), Server: server, API: api, Token: token, Apps: true,
+		Info: Provider{}.Info(), Server: server, API: api, Token: token, Apps: true, SignsImages: true,
 		TokenAdvice: "Run `gh auth login --hostname " + host + "`, or `export " + provider.TokenEnv +
 			"=TOKEN` with a token that may write contents and pull requests, and restart the runner",
 		FindQuery: func(label string) string { return "head=" + url.QueryEscape(label) },
