@@ -12,6 +12,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/runner"
 	"github.com/triggerd/triggerd/internal/runner/job"
+	"github.com/triggerd/triggerd/internal/runner/testoutput"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/botkit"
@@ -33,7 +34,7 @@ type botRunCmd struct {
 	MaxDuration string `env:"-" help:"For the bot that this command creates: how long a run may take, such as 2h." placeholder:"TIME"`
 	RetryRuns   int    `env:"-" help:"For the bot that this command creates: how often a failed run is started again." placeholder:"N"`
 	Instance    string `name:"runner" env:"-" help:"Name of this runner, shown to operators; by default derived from the host name." placeholder:"NAME"`
-	DryRun      bool   `env:"-" help:"Check the agent, the forge and the server, run --setup and --check on the base, and exit. It takes no card."`
+	DryRun      bool   `env:"-" help:"Check the agent and its login, the variables, the forge and the server, run --setup and --check on the base, and exit. It takes no card."`
 	agentFlags
 	worktreeFlags
 	Sandbox bool `env:"-" help:"Confine the agent, --exec, --setup and --check with bubblewrap, on Linux. Commands then need no permission. Implies --worktree."`
@@ -107,9 +108,13 @@ func (c *botRunCmd) Run(ctx context.Context, std streams) error {
 	if p.Worktrees, err = c.worktrees(ctx, std, token, &p.Job); err != nil {
 		return err
 	}
+	if err := c.checkVariables(std); err != nil {
+		return err
+	}
 	p.Agent, err = c.agent(ctx, std, p.Job)
+	var tests testoutput.Watcher
 	if c.DryRun {
-		err = errors.Join(err, c.dryRun(ctx, std, p))
+		err = errors.Join(err, c.dryRun(ctx, std, p, &tests))
 	}
 	if err != nil {
 		return err
@@ -131,7 +136,7 @@ func (c *botRunCmd) Run(ctx context.Context, std streams) error {
 		return err
 	}
 	if c.DryRun {
-		std.note("The dry run has passed. It took no card, and sent the model no prompt.")
+		c.announcePassed(std, &tests)
 		return nil
 	}
 	std.note("%s is waiting for launches. Press Ctrl-C to stop.", c.Bot)

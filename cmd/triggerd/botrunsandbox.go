@@ -2,14 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/runner"
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/job"
@@ -91,21 +88,4 @@ func (c *botRunCmd) confine(ctx context.Context, std streams, repo *git.Repo, jo
 		std.note("As root, they can read root's files in /etc and /opt. Prefer an ordinary user.")
 	}
 	return nil
-}
-
-// dryRun runs the set-up and the check on the base.
-func (c *botRunCmd) dryRun(ctx context.Context, std streams, p runner.Params) error {
-	if !c.delivers() {
-		return nil
-	}
-	return job.WithoutRun(p.Job, func(j *job.Job) error {
-		err := p.Worktrees.Deliverer.Rehearse(ctx, j, io.Discard)
-		if refusals := j.Box.Refusals(); refusals != "" {
-			std.note("%s", refusals)
-		}
-		if _, failed := errors.AsType[*job.ExitError](err); failed && c.Sandbox {
-			std.note("If the command works outside the sandbox, it may need --sandbox-read or --sandbox-env. Try it with `triggerd bots shell`.")
-		}
-		return err
-	})
 }
