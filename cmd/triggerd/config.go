@@ -133,6 +133,7 @@ func (f *boardFlags) set(body item) error { //nolint:unparam // as the other kin
 type botsCmd struct {
 	Run     botRunCmd                                     `cmd:"" help:"Act as a bot: run a script, or call a local server, for each launch. No public URL is needed."`
 	Shell   botShellCmd                                   `cmd:"" help:"Open a shell in a bot's sandbox, to log in or to try a command."`
+	Service botServiceCmd                                 `cmd:"" help:"Write a systemd user unit for this clone's runner, with the variables that it uses."`
 	Who     botWhoCmd                                     `cmd:"" help:"List the runners that fetch a bot's launches, and the launches that each holds."`
 	Test    botTestCmd                                    `cmd:"" help:"Send the bot a test launch with a sample card."`
 	Ls      lsCmd[botKind]                                `cmd:"" help:"List a tenant's bots."`
