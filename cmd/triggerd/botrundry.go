@@ -59,7 +59,7 @@ func (c *botRunCmd) announcePassed(std streams, tests *testoutput.Watcher) {
 		place = "as `check` in " + c.config().file.path
 	}
 	if c.delivers() && c.Check == "" {
-		std.note("warning: there is no check, so the work is not tested. Give the command for your tests %s.", place)
+		std.note("warning: there is no --check, so work is published even if its tests fail. Give the command for your tests %s.", place)
 	}
 	if report := tests.NoTests(); report != "" {
 		std.note("warning: the check ran no test, according to its output (%q). Give the command for your tests %s.", report, place)

@@ -120,8 +120,6 @@ func (d *Deliverer) Rehearse(ctx context.Context, j *job.Job, checkOutput io.Wri
 		return cmp.Or(err, v.failure)
 	case v.failure != nil:
 		return fmt.Errorf("--check fails on the base: %w", v.failure)
-	case d.Check == "":
-		d.Print("There is no --check, so work is published even if its tests fail.")
 	}
 	return nil
 }
