@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -24,6 +25,7 @@ type runnerSettings struct {
 	Parallel      int      `yaml:"parallel"`
 	Setup         string   `yaml:"setup,omitempty"`
 	Check         string   `yaml:"check,omitempty"`
+	CleanCheck    bool     `yaml:"clean-check,omitempty"`
 	Sandbox       bool     `yaml:"sandbox,omitempty"`
 	SandboxHost   []string `yaml:"sandbox-host,omitempty,flow"`
 	SandboxRead   []string `yaml:"sandbox-read,omitempty,flow"`
@@ -115,13 +117,17 @@ func proposeRunner(ctx context.Context, top, bot string, probed error) (_ runner
 	chosen := agent.Choose()
 	confined := !errors.Is(probed, sandbox.ErrUnsupported)
 	found := project.Inspect(ctx, top, confined)
+	notes = slices.Concat(found.CI, found.Notes)
+	if found.Check == "" {
+		notes = append(notes, "No tests were found, so work would be published untested. Write your commands in .git/triggerd.yaml:", "")
+		if found.Setup == "" {
+			notes = append(notes, "  setup: COMMAND  # installs the dependencies")
+		}
+		notes = append(notes, "  check: COMMAND  # runs the linters and the tests", "")
+	}
 	if chosen.Install != "" {
 		notes = append(notes, "Install the agent with `"+chosen.Install+"`, or set `agent` to another of "+strings.Join(agent.Names, ", ")+".")
 	}
-	if found.Check == "" {
-		notes = append(notes, "No tests were found. Add your command as `check`, or work is published untested.")
-	}
-	notes = append(notes, found.Notes...)
 	model, modelNotes := chosen.Complete(top, confined)
 	notes = append(notes, modelNotes...)
 	if confined && probed != nil {
@@ -136,6 +142,6 @@ func proposeRunner(ctx context.Context, top, bot string, probed error) (_ runner
 	}
 	return runnerSettings{
 		Bot: bot, Agent: chosen.Name, Model: model, PullRequest: true, RequestReview: true, Parallel: 3, Setup: found.Setup, Check: found.Check,
-		Sandbox: confined, SandboxHost: found.Hosts, SandboxRead: found.Read, SandboxEnv: found.Env,
+		CleanCheck: true, Sandbox: confined, SandboxHost: found.Hosts, SandboxRead: found.Read, SandboxEnv: found.Env,
 	}, notes
 }

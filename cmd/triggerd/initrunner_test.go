@@ -35,6 +35,17 @@ func TestInit_ProposesWhatTheMachineHas(t *testing.T) {
 	}
 }
 
+func TestInit_ShowsCIAndWhereToWriteCommands(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "Gemfile"), nil, 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, ".woodpecker.yml"), []byte("steps: [{commands: [rake spec]}]"), 0o600))
+	settings, notes := proposeRunner(t.Context(), dir, "agent", nil)
+	require.Empty(t, settings.Check)
+	require.True(t, settings.CleanCheck)
+	require.Regexp(t, `(?s)rake spec.*Gemfile.*\.git/triggerd\.yaml.*check: COMMAND`, strings.Join(notes, "\n"))
+}
+
 func TestInit_WritesWhatTheRunnerReads(t *testing.T) {
 	settings := runnerSettings{Bot: "agent", Agent: "claude", Setup: "echo '*: a' #1", Sandbox: true, SandboxHost: []string{"[::1]:4873"}}
 	text, err := settings.text([]runnerFlag{{"tenant", "null"}, {name: "insecure-http"}, {"repository", "octo/hello"}})
