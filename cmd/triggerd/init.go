@@ -151,8 +151,10 @@ func (c *initCmd) writeWorkflow(ctx context.Context, plan *workflow.Plan) ([]str
 		}, err
 	}
 	differences := c.differences(plan)
-	if fileHas(c.File, plan.Former.File) {
-		plan = plan.Former
+	for _, released := range []*workflow.Plan{plan.Former, plan.Previous} {
+		if fileHas(c.File, released.File) {
+			plan = released
+		}
 	}
 	written, err := createFile(c.File, plan.File, 0o666) // it belongs in the repository, and has no secret
 	if err != nil {

@@ -17,6 +17,11 @@ import (
 // valueMaxBytes limits a value of the user's file in a difference.
 const valueMaxBytes = 200
 
+// reasons explains the lines of the workflow without which it does harm.
+var reasons = map[string]string{
+	"when: event.notice.from_run": " (without the line `when: event.notice.from_run`, it also fires for people's own pull requests)",
+}
+
 // section is a triggers.yaml, or one of its tenants.
 type section struct {
 	ID                            string
@@ -44,7 +49,7 @@ func (p *Plan) Differences(text []byte) (lines []string, valid bool) {
 			was, is := have[resource][path], today[resource][path]
 			if was != is {
 				was = tracker.Clip(redact.Secrets(redact.OneLine(was)), valueMaxBytes)
-				lines = append(lines, resource+": "+path+": "+cmp.Or(was, "not set")+" → "+is)
+				lines = append(lines, resource+": "+path+": "+cmp.Or(was, "not set")+" → "+is+reasons[path+": "+is])
 			}
 		}
 	}

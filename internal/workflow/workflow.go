@@ -47,6 +47,8 @@ type Plan struct {
 	Unlimited bool
 	// Former is the plan of version 0.4.0, for a repository that has committed its File.
 	Former *Plan
+	// Previous is the same for version 0.5.0.
+	Previous *Plan
 
 	api      *client.Client
 	tenant   string
@@ -113,8 +115,15 @@ func NewPlanFor(ctx context.Context, c *client.Client, tenant, board string, clo
 		return nil, err
 	}
 	former := *p
+	previous := *p
+	p.Previous = &previous
 	p.Former = &former
 	if err := p.render(whole, missing, stored, &usualBot); err != nil {
+		return nil, err
+	}
+	whole.AnyPull = true
+	missing.AnyPull = true
+	if err := previous.render(whole, missing, stored, &usualBot); err != nil {
 		return nil, err
 	}
 	whole.Former = true

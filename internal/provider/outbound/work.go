@@ -143,8 +143,6 @@ func (w *work) nextOnPull() string {
 	switch {
 	case undecided:
 		return "wait for the unfinished checks, after which a failure counts"
-	case needsWork && w.card.IsOtherPull(w.pull.URL):
-		return "push a fix"
 	case needsWork && w.roundCommand() != "":
 		return "comment " + w.roundCommand() + " with what should change"
 	case needsWork:
@@ -166,12 +164,19 @@ func (w *work) roundCommand() (command string) {
 		s := &w.triggers[i]
 		switch {
 		case s.On.Command == "" || s.BotID == "" || s.Disabled || !w.hook.Comments:
+		case w.mayDecline(w.bots[s.BotID]):
 		case first >= 0 && s.BotID != w.launches[first].BotID:
 		case command == "" || s.On.Command == "fix": // the usual workflow's
 			command = "`/" + s.On.Command + "`"
 		}
 	}
 	return command
+}
+
+// mayDecline reports whether a bot's runner may decline a command, because the pull request is somebody else's.
+func (w *work) mayDecline(bot *trigger.Bot) bool {
+	hasRunner := bot != nil && bot.Kind == trigger.BotPull
+	return hasRunner && w.pull != nil && w.card.IsOtherPull(w.pull.URL)
 }
 
 // howToStart names what the first trigger that launches a bot lacks.

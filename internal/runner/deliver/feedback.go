@@ -25,6 +25,16 @@ func withoutReviews(threads []trigger.LaunchThread, removed func(reviewID string
 	return kept
 }
 
+// dropOthersFeedback removes the reviews, checks and conflicts of other people's pull requests, whose code the
+// round neither has nor publishes to.
+func (r *Round) dropOthersFeedback() {
+	if !r.d.PullRequest {
+		return
+	}
+	event := &r.job.Run.Event
+	event.Feedback = slices.DeleteFunc(event.Feedback, func(f trigger.LaunchFeedback) bool { return r.job.IsOtherPull(f.PullRequest) })
+}
+
 // nameCommitters asks git about the failed commits whose pusher the forge does not name.
 func (r *Round) nameCommitters(ctx context.Context) {
 	for i := range r.job.Run.Event.Feedback {

@@ -75,14 +75,24 @@ func (j *Job) work() string {
 	}
 	add("Branch:", cmp.Or(j.Branch, card.Branch))
 	add("Pull request:", cmp.Or(j.PullRequest, card.PullRequest))
-	add("Pull request:", cmp.Or(event.Notice, &tracker.Notice{}).PullRequest)
-	for _, url := range cmp.Or(event.Story, &trigger.Story{}).PullRequests {
-		add("Pull request:", url)
+	ofEvent := cmp.Or(event.Notice, &tracker.Notice{}).PullRequest
+	for _, url := range append([]string{ofEvent}, j.story().PullRequests...) {
+		if j.IsOtherPull(url) {
+			add("Somebody else's open pull request for this card, which is not your branch:", url)
+		} else {
+			add("Pull request:", url)
+		}
 	}
 	for _, note := range j.Notes {
 		add("Note:", note)
 	}
 	return strings.Join(lines, "\n")
+}
+
+// IsOtherPull reports whether a URL is that of an open pull request of the card that somebody else has opened.
+func (j *Job) IsOtherPull(url string) bool {
+	same := func(other string) bool { return tracker.LinkKey(other) == tracker.LinkKey(url) }
+	return !same(j.PullRequest) && slices.ContainsFunc(j.story().OtherPulls, same)
 }
 
 func joinLines(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -153,11 +154,14 @@ func (r *Runs) Report(ctx context.Context, tenantID, effectID string, generation
 	return nil, fail(tracker.ErrConflict)
 }
 
+// lateUsageFor is how long after a row's last change usage is added, so that an old report URL can't use up a budget.
+const lateUsageFor = 24 * time.Hour
+
 // addLateUsage stores the usage of a report whose run is no longer wanted (W28, budget). After a conflict, the bot
 // repeats the report.
 func (r *Runs) addLateUsage(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, generation int, report *trigger.Report) error {
 	step, ok := row.LateUsageStep(report, generation, &bot.BotSpec, r.Clock.Now())
-	if !ok {
+	if !ok || r.Clock.Now().Sub(row.UpdatedAt) > lateUsageFor {
 		return nil
 	}
 	if row.State == trigger.StateClaimed && bot.Kind != trigger.BotPull { // the attempt's result would overwrite it
