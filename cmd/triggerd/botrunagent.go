@@ -45,6 +45,9 @@ func (c *botRunCmd) agent(ctx context.Context, std streams, jobs job.Params) (jo
 		if err == nil || j.Model != "" {
 			std.note("%s", a.DescribeModel(j))
 		}
+		if err == nil && c.DryRun {
+			return a.CheckLogin(ctx, j)
+		}
 		return err
 	})
 	if err != nil {
