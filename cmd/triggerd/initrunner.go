@@ -134,7 +134,7 @@ func proposeRunner(ctx context.Context, top, bot string, probed error) (_ runner
 		notes = append(notes, strings.Split("The runner will not start until the sandbox works: "+probed.Error()+".", "\n")...)
 	}
 	if confined {
-		notes = append(notes, "The sandbox hides your own login from the agent. Export "+chosen.KeyVariable+", or log in there once:",
+		notes = append(notes, "The sandbox hides your own login from the agent. Export "+chosen.KeyVariable+", or log in there once"+chosen.LoginTerms+":",
 			"", "  triggerd bots shell -- "+chosen.Login)
 	} else {
 		notes = append(notes, "There is no sandbox, because it needs Linux. The agent can reach all that your user can, and asks on the card before it runs a command other than the check.",

@@ -13,10 +13,17 @@ type Choice struct {
 	Install string
 	// Login is the command that logs in inside a sandbox, and KeyVariable the alternative.
 	Login, KeyVariable string
+	// LoginTerms is a clause that says who may log in; "" if everybody may.
+	LoginTerms string
 }
 
 var keyVariables = map[string]string{
 	"claude": "ANTHROPIC_API_KEY", "codex": "OPENAI_API_KEY", "gemini": "GEMINI_API_KEY", "opencode": "OPENCODE_API_KEY",
+}
+
+var loginTerms = map[string]string{
+	"claude": ", if Anthropic's terms allow that for your account (https://code.claude.com/docs/en/agent-sdk/overview)",
+	"gemini": ", if your organization has a license",
 }
 
 // Choose returns the first known agent that is installed, or else one that lacks only its adapter, or else the first.
@@ -29,6 +36,7 @@ func Choose() (c Choice) {
 	c.Name = Names[at]
 	c.Login = programs[c.Name].sandbox.login
 	c.KeyVariable = keyVariables[c.Name]
+	c.LoginTerms = loginTerms[c.Name]
 	return c
 }
 
