@@ -35,7 +35,17 @@ func (r *Repo) lfsDefaults() []setting {
 	return []setting{
 		{"filter.lfs.process", inCheckout + "git-lfs filter-process"},
 		{"filter.lfs.required", "true"},
-		{"lfs.storage", filepath.Join(r.common, "lfs")},
+		{"lfs.storage", "lfs"}, // relative, because the side of a file:// remote inherits it
+	}
+}
+
+// lfsStorage returns the settings for a directory in which the user keeps the objects. The process that stands for a
+// file:// remote must not inherit it: it would find each object there, and copy none.
+func (r *Repo) lfsStorage(dir string) []setting {
+	return []setting{
+		{"lfs.storage", absolute(r.common, dir)},
+		{"lfs.customtransfer.lfs-standalone-file.path", "git"},
+		{"lfs.customtransfer.lfs-standalone-file.args", "-c lfs.storage=lfs lfs standalone-file"},
 	}
 }
 
@@ -47,7 +57,7 @@ func (r *Repo) LFSObject(id string) string {
 			storage = s.value
 		}
 	}
-	return filepath.Join(storage, "objects", id[:2], id[2:4], id)
+	return filepath.Join(absolute(r.common, storage), "objects", id[:2], id[2:4], id)
 }
 
 // InLFS returns those of some paths that the attributes assign to Git LFS.

@@ -99,7 +99,7 @@ func (r *Repo) readConfig(ctx context.Context) (formatFile string, err error) {
 		case omitted.MatchString(key), strings.Contains(value, r.Worktrees):
 		case strings.HasPrefix(key, "filter.lfs.") && !r.HasLFS: // it would fail every checkout
 		case key == "lfs.storage":
-			config = append(config, setting{key, absolute(r.common, value)})
+			config = append(config, r.lfsStorage(value)...)
 		case format.MatchString(key):
 			section, name, _ := strings.Cut(key, ".")
 			formatFile += fmt.Sprintf("[%s]\n%s = %s\n", section, name, strconv.Quote(value))

@@ -1,0 +1,31 @@
+//go:build unix
+
+package publish_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/forgetest"
+)
+
+func TestRepository_GitLFSWithALocalRemote(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.repo.Push(t, "main", "echo '*.psd filter=lfs -text' > .gitattributes")
+	origin := "file://" + s.repo.Dir
+	forgetest.Shell(t, t.TempDir(), `git clone -q "$1" .; git lfs install --local; echo old > old.psd; `+commit+"; git push -q", origin)
+	for content, setting := range map[string]string{"usual": "true", "moved": "git config lfs.storage " + t.TempDir()} {
+		clone := filepath.Join(s.dir, content)
+		forgetest.Shell(t, s.dir, `GIT_LFS_SKIP_SMUDGE=1 git clone -q "$1" "$2"; cd "$2"; `+setting, origin, clone)
+		r := s.runner(clone, "--pull-request")
+		s.newCard("Draw")
+		branch := s.round(succeeded, "echo $(cat old.psd) "+content+" > new.psd").Work.Branch
+		r.stop()
+		require.Contains(t, s.show(branch, "new.psd"), "oid sha256:")
+		fresh := forgetest.Shell(t, t.TempDir(), `git clone -q "$1" .; git show "origin/$2:new.psd" | git lfs smudge 2>/dev/null`, origin, branch)
+		require.Equal(t, "old "+content, fresh)
+	}
+}
