@@ -160,9 +160,11 @@ const (
 	// These have to be fixed.
 	forbidden    fault = "forbidden"
 	rejectedPush fault = "rejected"
-	newConflict  fault = "conflict"
-	redBase      fault = "base"
-	newComment   fault = "comment"
+	// blockedPush is a push that origin rejects for a reason that only a person can remove.
+	blockedPush fault = "blocked"
+	newConflict fault = "conflict"
+	redBase     fault = "base"
+	newComment  fault = "comment"
 )
 
 // repairsMax is how often an agent gets its work back before a person is asked.
@@ -185,6 +187,8 @@ func planRemedy(f fault, hasAgent bool, repairs int) remedy {
 		return askPerson
 	case !hasAgent:
 		return failRun
+	case f == blockedPush:
+		return askPerson
 	case f == newConflict, f == newComment, f == redBase:
 		return handOver
 	case repairs < repairsMax:

@@ -99,6 +99,7 @@ func TestPlanRemedy(t *testing.T) {
 		failedCheck:       {failRun, handBack, handBack, askPerson},
 		largeFile:         {failRun, handBack, handBack, askPerson},
 		forbidden:         {failRun, handBack, handBack, askPerson},
+		blockedPush:       {failRun, askPerson, askPerson, askPerson},
 		rejectedPush:      {failRun, handBack, handBack, askPerson},
 		newConflict:       {failRun, handOver, handOver, handOver},
 		protectedChange:   {askPerson, askPerson, askPerson, askPerson},

@@ -8,25 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/git"
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/runlog"
-	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // errOvertaken means that the branch has changed on origin since the runner fetched it.
 var errOvertaken = errors.New("somebody else has changed the branch meanwhile")
-
-var (
-	// rejection matches the line of `git push --porcelain` for a ref that was not updated.
-	rejection = lazyregexp.MustCompile(`(?m)^!\t\S+\t(\[([a-z ]+)\].*)$`)
-	// These match git's reasons for a remote's rejection that don't concern the commits.
-	lostRace      = lazyregexp.MustCompile(`cannot lock ref|failed to (lock|update ref)|incorrect old value`)
-	remoteProblem = lazyregexp.MustCompile(`(?i)unpacker error|unable to |internal server error|permission denied|\(fail(ure|ed)\)|email privacy`)
-	// pushNoise matches what git adds to the message of a remote.
-	pushNoise = lazyregexp.MustCompile(`\b(git push|remote|error): |failed to push some refs to .*`)
-)
 
 // lfsBatch is how many objects one command uploads.
 const lfsBatch = 500
@@ -85,28 +72,12 @@ func (r *Round) push(ctx context.Context, commit, tip string) error {
 		"--force-with-lease="+ref+":"+tip, r.d.origin.Name, commit+":"+ref)
 	if err != nil {
 		r.job.Log.Text(runlog.Failed, "The push\n"+err.Error())
-		err = r.pushError(out, err)
-		if _, refused := errors.AsType[*refusal](err); refused {
+		err = r.pushError(out, err, tip == "")
+		if strings.Contains(out, "[remote rejected]") {
 			return cmp.Or(r.state.pushRejected(before), err)
 		}
 		return err
 	}
 	r.job.Log.Note(fmt.Sprintf("Pushed %.8s to %s.", commit, r.target))
 	return r.state.pushed()
-}
-
-// pushError returns the error for a failed push with an output.
-func (r *Round) pushError(out string, err error) error {
-	found := rejection.FindStringSubmatch(out)
-	switch {
-	case found == nil:
-		return fmt.Errorf("push to origin: %w", err)
-	case found[2] == "rejected", lostRace.MatchString(found[1]):
-		return fmt.Errorf("push to origin: %w: %w", errOvertaken, err)
-	case found[2] != "remote rejected", remoteProblem.MatchString(found[1]):
-		return cause.Blame(cause.Outage, fmt.Errorf("origin rejected the push: %s: %w", found[1], err))
-	}
-	said := strings.TrimSpace(pushNoise.ReplaceAllString(err.Error(), ""))
-	reason := tracker.ClipWithin(r.mask(strings.TrimSuffix("origin rejected the push: "+found[1]+": "+said, ": ")), shownMaxBytes)
-	return &refusal{fault: rejectedPush, reason: reason, advice: repairAdvice}
 }

@@ -138,6 +138,9 @@ func (r *Round) Prepare(ctx context.Context) error {
 		return err
 	}
 	r.learnSetupSecrets() // before the task can remove a file
+	if err := r.adoptBranchPrefix(local); err != nil {
+		return err
+	}
 	r.nameCommitters(ctx)
 	r.job.Branch = r.tree.Branch
 	if r.pull != nil && !r.pull.Ended() {

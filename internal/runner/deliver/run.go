@@ -149,7 +149,7 @@ func (r *Round) remedy(ctx context.Context, refused *refusal) error {
 	case failRun:
 	}
 	r.job.Run.SetResult("")
-	if refused.fault == rejectedPush || refused.fault == newConflict { // a person can fix those without the script
+	if refused.fault == rejectedPush || refused.fault == blockedPush || refused.fault == newConflict { // a person can fix those without the script
 		return refused
 	}
 	return cmp.Or(r.state.reopen(), error(refused))
@@ -189,7 +189,7 @@ func (e *refusal) question() string {
 	switch e.fault {
 	case forbidden:
 		offer = "What should the agent do? Your answer goes to it."
-	case rejectedPush:
+	case rejectedPush, blockedPush:
 		offer = "Answer **yes** to push it again. Any other answer goes to the agent."
 	case protectedChange:
 		offer = "Answer **yes** to allow this content. Any other answer denies it, and goes to the agent."
