@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 
@@ -14,7 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/runner/testoutput"
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/secrets"
 	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -189,7 +188,7 @@ func printEvents(std streams) runner.Events {
 				std.note("%s: stopped", runner.Name(run))
 				return
 			}
-			masked := redact.Secrets(err.Error(), redact.EnvironSecrets(os.Environ())...)
+			masked := secrets.OfEnviron().Mask(err.Error())
 			broken := errors.Is(err, botkit.ErrBroken)
 			if deferred, ok := errors.AsType[*botkit.DeferredError](err); ok && !broken {
 				std.note("%s: deferred: %s", runner.Name(run), masked)

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/secrets"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -21,8 +22,7 @@ import (
 // doesn't know the runner's variables.
 func (a *apiClient) Do(ctx context.Context, r client.Request, out any) (http.Header, error) { //nolint:unparam // it replaces client.Client.Do
 	if inRun() && r.Body != nil {
-		secrets := append(redact.EnvironSecrets(os.Environ()), os.Getenv(reportURLEnv))
-		masked, err := maskBody(r, append(secrets, envFileSecrets()...))
+		masked, err := maskBody(r, runSecrets())
 		if err != nil {
 			return nil, fmt.Errorf("mask secrets in the request: %w", err)
 		}
@@ -31,16 +31,19 @@ func (a *apiClient) Do(ctx context.Context, r client.Request, out any) (http.Hea
 	return a.Client.Do(ctx, r, out)
 }
 
-// envFileSecrets returns the secrets in the environment files of the working directory, which an agent may quote.
-func envFileSecrets() (secrets []string) {
+// runSecrets returns the secrets that a command inside a run knows: its variables, and the environment files of its
+// working directory, which an agent may quote.
+func runSecrets() []string {
 	const maxBytes = 1 << 20
+	known := secrets.OfEnviron()
+	known.Add(reportURLEnv, os.Getenv(reportURLEnv))
 	variants, _ := filepath.Glob(".env.*")
 	for _, name := range append(variants, ".env") {
 		target, _ := filepath.EvalSymlinks(name)
 		text, _ := untrusted.Read(target, maxBytes) // most projects have none
-		secrets = append(secrets, redact.EnvironSecrets(redact.EnvFileVariables(string(text)))...)
+		known.AddEnvFile(string(text))
 	}
-	return secrets
+	return known.Values()
 }
 
 // Post is that of client.Client, through Do.

@@ -51,7 +51,7 @@ func attachRun() (*botkit.Run, error) {
 	if err != nil {
 		return nil, errBadReportURL
 	}
-	run.MaskAlso(envFileSecrets)
+	run.MaskAlso(runSecrets)
 	return run, nil
 }
 

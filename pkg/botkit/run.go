@@ -12,13 +12,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/secrets"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -111,7 +110,7 @@ func newRun(key string, raw []byte, silent, every time.Duration, secret string) 
 	if err := json.Unmarshal(raw, &r.LaunchBody); err != nil {
 		return nil, fmt.Errorf("the launch %s is not valid JSON: %w", key, err)
 	}
-	r.secrets = append(redact.EnvironSecrets(os.Environ()), secret, credential(r.ReportURL))
+	r.secrets = append(secrets.OfEnviron().Values(), secret, credential(r.ReportURL))
 	return r, nil
 }
 

@@ -126,7 +126,7 @@ func (c *conversation) alwaysGrants(call toolCall) bool {
 // ask asks a person on the card. The caller holds c.asking, so the turn has not ended.
 func (c *conversation) ask(ctx context.Context, t *turn, call toolCall) bool {
 	var answer trigger.Reply
-	question, err := call.question(c.dir, c.job.Log.Secrets()...)
+	question, err := call.question(c.dir, c.job.Log.Secrets.Values()...)
 	if err == nil {
 		c.job.Log.Text(runlog.Question, strings.TrimSuffix(question, howToAnswer))
 		answer, err = c.job.Run.Confirm(ctx, question)

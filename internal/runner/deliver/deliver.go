@@ -28,6 +28,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/sandbox"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/secrets"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -76,7 +77,8 @@ type Deliverer struct {
 	// forge is origin's, and is nil unless pull requests are opened.
 	forge   provider.Publisher
 	account provider.Account
-	secrets *secrets
+	// setupSecrets are those of the set-up's .env files. They outlast a run, whose agent may move such a file.
+	setupSecrets secrets.Set
 	// needsToken is set once git's own credentials have failed, and the forge's token has not.
 	needsToken atomic.Bool
 
@@ -89,8 +91,7 @@ type Deliverer struct {
 
 // New checks the remote, the base and the forge's token. An error says how to fix what is missing.
 func New(ctx context.Context, p Params) (*Deliverer, error) {
-	d := &Deliverer{Params: p, repo: p.Set.Repo, secrets: newSecrets(), fetching: make(chan struct{}, 1)}
-	d.secrets.add("the runner's token", p.Token)
+	d := &Deliverer{Params: p, repo: p.Set.Repo, fetching: make(chan struct{}, 1)}
 	if err := d.repo.CheckVersion(ctx); err != nil {
 		return nil, err
 	}

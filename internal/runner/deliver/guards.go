@@ -2,13 +2,10 @@ package deliver
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -18,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/secrets"
 )
 
 // fileMaxBytes is the size from which GitHub warns about a file.
@@ -25,8 +23,9 @@ const fileMaxBytes = 50 << 20
 
 // content is what a push would send.
 type content struct {
+	finder *secrets.Finder
 	// leaks says where each secret is.
-	leaks map[string]string
+	leaks map[string][]string
 	// files has the paths of all files outside Git LFS, and large those above fileMaxBytes.
 	files, large []string
 	lfsObjects   []string
@@ -34,18 +33,14 @@ type content struct {
 
 // guardContent refuses commits that have what must not be pushed. It returns their objects of Git LFS.
 func (r *Round) guardContent(ctx context.Context, commit string, published []string) (lfsObjects []string, err error) {
-	c := content{leaks: make(map[string]string)}
-	names := r.secrets()
-	secrets := slices.Collect(maps.Keys(names))
-	if err := r.tree.Objects(ctx, commit, published, func(o git.Object) error { return c.add(o, r.d.repo, secrets) }); err != nil {
+	names := r.job.Log.Secrets.Names()
+	c := content{finder: secrets.NewFinder(names), leaks: make(map[string][]string)}
+	if err := r.tree.Objects(ctx, commit, published, func(o git.Object) error { return c.add(o, r.d.repo) }); err != nil {
 		return nil, err
 	}
-	var leaks []string
-	for secret, where := range c.leaks {
-		_, missing := r.tree.Pipe(ctx, secret, "grep", "--quiet", "--fixed-strings", "-f", "-", r.BaseCommit, "--")
-		if missing != nil {
-			leaks = append(leaks, fmt.Sprintf("%s (%s)", where, names[secret]))
-		}
+	leaks, err := r.newLeaks(ctx, c.leaks, names)
+	if err != nil {
+		return nil, err
 	}
 	c.large = slices.DeleteFunc(c.large, func(path string) bool { return r.wasLarge(ctx, path, published) })
 	envFiles, _, err := r.tree.Unstaged(ctx)
@@ -83,25 +78,25 @@ func (r *Round) guardContent(ctx context.Context, commit string, published []str
 }
 
 // add adds an object, and for a pointer the file that Git LFS has for it.
-func (c *content) add(o git.Object, repo *git.Repo, secrets []string) error {
+func (c *content) add(o git.Object, repo *git.Repo) error {
 	in := bufio.NewReader(o.Content)
 	switch {
 	case o.Size == 0:
 		return nil
 	case o.Type == "tree":
-		return c.search(in, "a file's name", secrets)
+		return c.search(in, "a file's name")
 	case o.Type == "commit":
 		for line := "header"; len(line) > len("\n"); { // an author's name may be a weak password too
 			line, _ = in.ReadString('\n')
 		}
-		return c.search(in, "a commit message", secrets)
+		return c.search(in, "a commit message")
 	}
 	start, _ := in.Peek(git.PointerMaxBytes)
 	if id := git.ParsePointer(start); id != "" && o.Size < git.PointerMaxBytes {
 		c.lfsObjects = append(c.lfsObjects, id)
 		if file, err := os.Open(repo.LFSObject(id)); err == nil { // otherwise its upload fails
 			defer func() { _ = file.Close() }()
-			return c.search(io.MultiReader(in, file), o.Path, secrets)
+			return c.search(io.MultiReader(in, file), o.Path)
 		}
 	} else {
 		c.files = append(c.files, o.Path)
@@ -109,30 +104,16 @@ func (c *content) add(o git.Object, repo *git.Repo, secrets []string) error {
 	if o.Size > fileMaxBytes {
 		c.large = append(c.large, o.Path)
 	}
-	return c.search(in, o.Path, secrets)
+	return c.search(in, o.Path)
 }
 
 // search records the secrets that a stream has.
-func (c *content) search(in io.Reader, where string, secrets []string) error {
-	const chunkBytes = 1 << 20
-	var window bytes.Buffer
-	for {
-		_, err := io.CopyN(&window, in, chunkBytes)
-		overlap := 0
-		for _, secret := range secrets {
-			overlap = max(overlap, len(secret))
-			if bytes.Contains(window.Bytes(), []byte(secret)) {
-				c.leaks[secret] = where
-			}
-		}
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		window.Next(max(0, window.Len()-overlap))
+func (c *content) search(in io.Reader, where string) error {
+	found, err := c.finder.Find(in)
+	for _, value := range found {
+		c.leaks[value] = append(c.leaks[value], where)
 	}
+	return err
 }
 
 // wasLarge reports whether a file is above fileMaxBytes in one of some commits.
@@ -180,7 +161,7 @@ func (r *Round) guardProtected(ctx context.Context, commit, tip string) error {
 			diffs[i] = paths[i] + "\n" + diffs[i]
 		}
 	}
-	quoted, whole := agent.Quote("The changes:", strings.Join(diffs, "\n"), r.job.Log.Secrets()...)
+	quoted, whole := agent.Quote("The changes:", strings.Join(diffs, "\n"), r.job.Log.Secrets.Values()...)
 	refused.detail = quoted
 	if !whole || len(quoted) > quotedMaxBytes {
 		refused.detail = fmt.Sprintf("The changes can't be shown here in full. To read them, run `git diff %.12s %.12s` in the runner's clone.", parents[0], commit)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -61,8 +60,7 @@ func (d *Deliverer) Round(j *job.Job, tree *worktree.Worktree) *Round {
 	if d.forge != nil {
 		j.Attachments = d.forge
 	}
-	j.Log.Secrets = func() []string { return slices.Collect(maps.Keys(r.secrets())) }
-	j.Run.MaskAlso(j.Log.Secrets)
+	j.Log.Secrets.Include(d.knownSecrets)
 	r.state = loadState(tree, &tree.State)
 	r.began = time.Now()
 	r.waited = r.record.Waits
@@ -291,7 +289,7 @@ func (r *Round) learnSetupSecrets() { r.learnSecretsOf(r.tree) }
 
 func (r *Round) learnSecretsOf(tree *worktree.Worktree) {
 	for _, text := range tree.SetupEnvFiles() {
-		r.d.secrets.addEnvFile(text)
+		r.d.setupSecrets.AddEnvFile(text)
 	}
 }
 

@@ -1,70 +1,52 @@
 package deliver
 
 import (
-	"maps"
-	"os"
-	"slices"
-	"strings"
-	"sync"
+	"context"
+	"fmt"
 
+	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/text/redact"
-	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/internal/text/secrets"
 )
 
-// secrets are the values that the runner knows to be secret. It is safe for concurrent use.
-type secrets struct {
-	mu sync.Mutex
-	// names says what each value is.
-	names map[string]string
-}
-
-func newSecrets() *secrets {
-	s := &secrets{names: make(map[string]string)}
-	for _, variable := range os.Environ() {
-		s.addVariable(variable)
-	}
-	return s
-}
-
-func (s *secrets) add(name, value string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if value != "" && !strings.HasPrefix(value, "-----") { // every key has the same first and last line
-		s.names[value] = name
-	}
-}
-
-// addVariable adds the value of NAME=VALUE, if that is a secret's name.
-func (s *secrets) addVariable(variable string) {
-	name, _, _ := strings.Cut(variable, "=")
-	for _, value := range redact.EnvironSecrets([]string{variable}) {
-		s.add(name, value)
-	}
-}
-
-// addEnvFile adds the variables of an environment file.
-func (s *secrets) addEnvFile(text string) {
-	for _, variable := range redact.EnvFileVariables(text) {
-		s.addVariable(variable)
-	}
-}
-
-// secrets returns the names of the runner's and the run's secrets, by their values.
-func (r *Round) secrets() map[string]string {
-	known := r.d.secrets
-	known.mu.Lock()
-	defer known.mu.Unlock()
-	names := maps.Clone(known.names)
-	if _, credential, ok := strings.Cut(r.job.Run.ReportURL, trigger.ReportPath); ok { // a sandbox has it behind another address
-		names[credential] = "the run's credential"
-	}
-	if r.d.forge != nil {
-		names[r.d.forge.Token().Value()] = "the forge's token"
+// knownSecrets returns the secrets that the Deliverer adds to those of each run.
+func (d *Deliverer) knownSecrets() secrets.Names {
+	names := d.setupSecrets.Names()
+	names[d.Token] = "the runner's token"
+	if d.forge != nil {
+		names[d.forge.Token().Value()] = "the forge's token"
 	}
 	return names
 }
 
-// mask masks secrets, also those that the run does not know because they are not from a variable.
-func (r *Round) mask(text string) string {
-	return redact.Secrets(redact.Controls(text), slices.Collect(maps.Keys(r.secrets()))...)
+// mask returns a text without the run's secrets.
+func (r *Round) mask(text string) string { return r.job.Log.Secrets.Mask(redact.Controls(text)) }
+
+// newLeaks describes the secrets that were found, except those that a file of the base has too. places says where
+// each value is.
+func (r *Round) newLeaks(ctx context.Context, places map[string][]string, names secrets.Names) (leaks []string, err error) {
+	if len(places) == 0 {
+		return nil, nil
+	}
+	leaked := make(secrets.Names)
+	for value := range places {
+		leaked[value] = names[value]
+	}
+	finder := secrets.NewFinder(leaked)
+	err = r.tree.Objects(ctx, r.BaseCommit+"^{tree}", nil, func(o git.Object) error {
+		if o.Type != "blob" || len(leaked) == 0 {
+			return nil
+		}
+		public, err := finder.Find(o.Content)
+		for _, value := range public {
+			delete(leaked, value)
+		}
+		return err
+	})
+	for value, name := range leaked {
+		for _, place := range places[value] {
+			leaks = append(leaks, fmt.Sprintf("%s (%s)", place, name))
+		}
+	}
+	return leaks, err
 }

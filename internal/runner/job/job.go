@@ -99,6 +99,9 @@ func Begin(run *botkit.Run, p Params) (_ *Job, err error) {
 	j := &Job{Params: p, Run: run, Log: NewLog(io.Discard)}
 	if run.ReportURL != "" {
 		j.Log.out = run.Output()
+		_, credential, _ := strings.Cut(run.ReportURL, trigger.ReportPath) // a sandbox has it behind another address
+		j.Log.Secrets.Add("the run's credential", credential)
+		run.MaskAlso(j.Log.Secrets.Values)
 	}
 	if j.private, err = os.MkdirTemp("", "triggerd-run-"); err != nil {
 		return nil, fmt.Errorf("%w: write the prompt file: %w", botkit.ErrBroken, err)

@@ -2,13 +2,13 @@ package job
 
 import (
 	"io"
-	"os"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/internal/text/runlog"
+	"github.com/triggerd/triggerd/internal/text/secrets"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -22,9 +22,8 @@ const (
 // Log writes a run's log. It masks a text before it cuts or indents it, because either would disguise a
 // secret (W29, the log). It is safe for concurrent use.
 type Log struct {
-	// Secrets returns the secrets that are not in the environment. Set it before a command runs.
-	Secrets func() []string
-	environ []string
+	// Secrets are all that the run knows. They are masked in its texts, and never pushed.
+	Secrets *secrets.Set
 
 	mu      sync.Mutex
 	out     io.Writer
@@ -33,12 +32,12 @@ type Log struct {
 
 // NewLog returns a Log that writes to out.
 func NewLog(out io.Writer) *Log {
-	return &Log{out: out, Secrets: func() []string { return nil }, environ: redact.EnvironSecrets(os.Environ())}
+	return &Log{out: out, Secrets: secrets.OfEnviron()}
 }
 
 // Mask returns plain text without secrets.
 func (l *Log) Mask(text string) string {
-	return redact.Secrets(redact.Terminal(text), append(l.Secrets(), l.environ...)...)
+	return l.Secrets.Mask(redact.Terminal(text))
 }
 
 // Write adds a script's output as it is.

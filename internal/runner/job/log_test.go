@@ -15,7 +15,7 @@ func TestW29_NoCutOrIndentDisguisesASecret(t *testing.T) {
 	const secret = "QQQQQQ\nWWWWWW"
 	var out strings.Builder
 	log := NewLog(&out)
-	log.Secrets = func() []string { return []string{secret} }
+	log.Secrets.Add("a key", secret)
 	text := strings.Repeat(secret+" ", 3000)
 	log.Text(runlog.Message, text)
 	log.Outcome(runlog.Failed, text, text, 100)

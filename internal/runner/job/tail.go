@@ -2,10 +2,10 @@ package job
 
 import (
 	"bytes"
-	"os"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/secrets"
 )
 
 // A Tail keeps tailKeptBytes, so that it can mask a long secret, and shows tailShownBytes.
@@ -43,7 +43,7 @@ func (t *Tail) Lines() string {
 
 // Suffix returns a colon and the end of the output, on one line and without secrets; "" if there is no output.
 func (t *Tail) Suffix() string {
-	text := redact.OneLine(redact.Secrets(string(t.data), redact.EnvironSecrets(os.Environ())...))
+	text := redact.OneLine(secrets.OfEnviron().Mask(string(t.data)))
 	switch {
 	case text == "":
 		return ""

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
-	"github.com/triggerd/triggerd/internal/text/redact"
+	"github.com/triggerd/triggerd/internal/text/secrets"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -37,14 +37,14 @@ func environ(p Params) (env []string, err error) {
 	patterns := slices.Concat(plainVariables, pathVariables)
 	var assigned []string
 	for _, entry := range p.Env {
-		switch name, _, hasValue := strings.Cut(entry, "="); {
+		switch name, value, hasValue := strings.Cut(entry, "="); {
 		case !variableForm.MatchString(entry):
 			return nil, tracker.Fieldf("--sandbox-env", "must be NAME, PREFIX* or NAME=VALUE: repeat it for several")
 		case withheld(name):
 			return nil, tracker.Fieldf("--sandbox-env", "can't pass %s, which is the runner's own", name)
 		case !hasValue:
 			patterns = append(patterns, name)
-		case len(redact.EnvironSecrets([]string{entry})) > 0: // only those of the environment are masked
+		case secrets.IsDeclared(name, value): // only those of the environment are masked
 			return nil, tracker.Fieldf("--sandbox-env", "must not have the value of a secret: export %s, and give only its name", name)
 		default:
 			assigned = append(assigned, entry)

@@ -36,7 +36,6 @@ func Line(text string, secrets ...string) string {
 // These match the names under which secrets are usually passed. They differ because conventions do:
 // the parameter "key" is a credential, and the header X-Partition-Key is not.
 var (
-	secretVariable  = lazyregexp.MustCompile(`(?i)SECRET|PASSW(OR)?D|PASSPHRASE|CREDENTIAL|(TOKEN|APIKEY|ACCESSKEY)($|_)|(^|_)(KEYS?|PASS|SSHPASS|PW|PAT|AUTH|AUTH_CONFIG|HEADERS|COOKIE|DSN|WEBHOOK|WEBHOOK_URL)(_?\d*|_B(ASE)?64)$|_KEY_|_PWD$`)
 	secretParameter = lazyregexp.MustCompile(`(?i)(token|secret|password|signature|api_?key)$|^(key|sig|code|auth)$`)
 	secretHeader    = lazyregexp.MustCompile(`(?i)(authorization|cookie|token|secret|password|(api|auth|access)[_-]?key)$`)
 )
@@ -91,30 +90,6 @@ func URI(text, uri string) string {
 		}
 	}
 	return Secrets(userinfo.ReplaceAllString(text, "//"+Mask+"@"))
-}
-
-// connectionString matches a value that contains a password, whatever its variable is called.
-var connectionString = lazyregexp.MustCompile(`(?i)(^|[; ])(password|accountkey|sharedaccesskey)=`)
-
-// environMinBytes is the length of the shortest value that is masked. Shorter ones, such as "false",
-// are settings.
-const environMinBytes = 6
-
-// EnvironSecrets returns the values of secret-looking variables, for Secrets. environ is as from
-// os.Environ. Each line of a value is a secret of its own.
-func EnvironSecrets(environ []string) (secrets []string) {
-	for _, variable := range environ {
-		name, value, _ := strings.Cut(variable, "=")
-		if !secretVariable.MatchString(name) && !connectionString.MatchString(value) {
-			continue
-		}
-		for line := range strings.Lines(value) {
-			if line = strings.TrimSpace(line); len(line) >= environMinBytes {
-				secrets = append(secrets, line)
-			}
-		}
-	}
-	return secrets
 }
 
 var (

@@ -25,22 +25,3 @@ func TestTerminal(t *testing.T) {
 	}
 	require.Equal(t, "one two 👩\u200d💻", OneLine(" one\r\n\ttwo\u2028👩\u200d💻\n\x1b[?25h"))
 }
-
-func TestEnvironSecrets(t *testing.T) {
-	t.Parallel()
-	for _, name := range []string{"GH_TOKEN", "ANTHROPIC_API_KEY", "AWS_SECRET_ACCESS_KEY", "PGPASSWORD", "MYSQL_PWD", "db_pass", "SENTRY_DSN", "SSH_KEY_2", "APIKEY"} {
-		require.Equal(t, []string{"hunter2"}, EnvironSecrets([]string{name + "=hunter2"}), name)
-	}
-	for _, variable := range []string{
-		"SSHPASS=hunter2", "DB_PW=hunter2", "S3_ACCESSKEY=hunter2", "SIGNING_KEYS=hunter2", `DOCKER_AUTH_CONFIG={"auth":"hunter2"}`,
-		"OTEL_EXPORTER_OTLP_HEADERS=x-team=hunter2", "DATABASE=host=db password=hunter2", "JDBC_URL=jdbc:sqlserver://db;Password=hunter2",
-		"STORAGE=AccountName=a;AccountKey=hunter2",
-	} {
-		require.NotContains(t, Secrets(variable, EnvironSecrets([]string{variable})...), "hunter2")
-	}
-	require.Equal(t, []string{"first=line", "second line"}, EnvironSecrets([]string{"DEPLOY_KEY=first=line\r\n}\nsecond line\n"}))
-	require.Empty(t, EnvironSecrets([]string{
-		"PWD=/home/mona", "OLDPWD=/home/mona", "PATH=/usr/bin", "SSH_AUTH_SOCK=/run/agent", "GIT_AUTHOR_NAME=Mona Lisa",
-		"MAX_TOKENS=100000", "KEYBOARD=dvorak", "USE_TOKEN=false",
-	}))
-}

@@ -1,0 +1,160 @@
+package secrets
+
+import (
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/pem"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func ofVariable(variable string) *Set {
+	s := new(Set)
+	name, value, _ := strings.Cut(variable, "=")
+	s.AddVariable(name, value)
+	return s
+}
+
+func ofFile(text string) *Set {
+	s := new(Set)
+	s.AddEnvFile(text)
+	return s
+}
+
+func find(t *testing.T, s *Set, text string) []string {
+	t.Helper()
+	found, err := NewFinder(s.Names()).Find(strings.NewReader(text))
+	require.NoError(t, err)
+	return found
+}
+
+func encoded(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+
+func wrapped(text string) string { return regexp.MustCompile(`.{76}`).ReplaceAllString(text, "$0\n") }
+
+func newKey(t *testing.T) (private, public string) {
+	t.Helper()
+	key, err := rsa.GenerateKey(rand.Reader, 1024) //nolint:gosec // a short key is generated faster
+	require.NoError(t, err)
+	der, err := x509.MarshalPKIXPublicKey(key.Public())
+	require.NoError(t, err)
+	private = string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}))
+	return private, string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))
+}
+
+func account(key string) string {
+	return "{\n\"type\": \"service_account\",\n\"token_uri\": \"https://oauth.example/token\",\n\"private_key\": " + strconv.Quote(key) + "\n}"
+}
+
+func TestW22_AKeyIsProtectedInEverySpelling(t *testing.T) {
+	t.Parallel()
+	key, public := newKey(t)
+	other, _ := newKey(t)
+	spellings := map[string]string{
+		"lines":          key,
+		"one line":       strings.ReplaceAll(key, "\n", `\n`),
+		"escaped twice":  strings.ReplaceAll(key, "\n", `\\r\\n`),
+		"spaces":         strings.ReplaceAll(key, "\n", " "),
+		"CRLF":           strings.ReplaceAll(key, "\n", "\r\n"),
+		"indented":       strings.ReplaceAll(key, "\n", "\n    "),
+		"JSON":           account(key),
+		"JSON of PHP":    strings.ReplaceAll(account(key), "/", `\/`),
+		"base64":         encoded(key),
+		"wrapped base64": wrapped(encoded(key)),
+		"base64 of JSON": wrapped(encoded(account(key))),
+	}
+	lines := strings.Split(key, "\n")
+	sets := map[string]*Set{"unquoted": ofFile("A=" + key), "double quotes": ofFile(`A_KEY="` + key + `"`), "any name": ofVariable("FIREBASE=" + account(key))}
+	for name, value := range spellings {
+		sets[name] = ofVariable("SIGNING_KEY=" + value)
+		sets[name+" in a file"] = ofFile("what?\nSIGNING_KEY='" + value + "'\n")
+	}
+	spellings["a single line"] = lines[8]
+	spellings["wrapped anew"] = wrapped(strings.Join(lines[1:len(lines)-2], ""))
+	for given, s := range sets {
+		for written, text := range spellings {
+			assert.NotEmpty(t, find(t, s, "key: "+text), "%s as %s", given, written)
+			middle := text[len(text)/2:][:20]
+			assert.NotContains(t, s.Mask("key: "+text), middle, "%s as %s", given, written)
+		}
+		assert.Empty(t, find(t, s, public+other+account(other)), given)
+	}
+}
+
+func TestOpenSSHKeysShareTheirFirstLine(t *testing.T) {
+	t.Parallel()
+	generate := func() string {
+		body := "openssh-key-v1" + strings.Repeat("\x00", 48) + rand.Text() + rand.Text()
+		return string(pem.EncodeToMemory(&pem.Block{Type: "OPENSSH PRIVATE KEY", Bytes: []byte(body)}))
+	}
+	key := generate()
+	s := ofVariable("SSH_KEY=" + key)
+	require.NotEmpty(t, find(t, s, key))
+	require.Empty(t, find(t, s, generate()))
+}
+
+func TestSecretVariables(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{
+		"GH_TOKEN", "ANTHROPIC_API_KEY", "AWS_SECRET_ACCESS_KEY", "PGPASSWORD", "MYSQL_PWD", "db_pass", "SENTRY_DSN", "SSH_KEY_2", "APIKEY",
+		"SSHPASS", "DB_PW", "S3_ACCESSKEY", "SIGNING_KEYS",
+	} {
+		assert.Equal(t, Names{"hunter2": name}, ofVariable(name+"=hunter2").Names())
+	}
+	for _, variable := range []string{
+		`DOCKER_AUTH_CONFIG={"auth":"hunter2"}`, `API_KEYS={"live":"hunter2"}`, "OTEL_EXPORTER_OTLP_HEADERS=x-team=hunter2", "DATABASE=host=db password=hunter2",
+		"JDBC_URL=jdbc:sqlserver://db;Password=hunter2", "STORAGE=AccountName=a;AccountKey=hunter2", "DATABASE_URL=postgres://app:hunter2@db/app",
+		"DB_PASSWORD=hunterXqPzLm", "DB_PASSWORD=hunter-moon", "SMTP_PASSWORD=hunterqwzxkvbnmp",
+	} {
+		for _, s := range []*Set{ofVariable(variable), ofFile(variable)} {
+			assert.NotContains(t, s.Mask(variable), "hunter")
+			assert.NotEmpty(t, find(t, s, variable), variable)
+		}
+	}
+	assert.ElementsMatch(t, []string{"first=line", "second line"}, ofVariable("DEPLOY_KEY=first=line\r\n}\nsecond line\n").Values())
+}
+
+func TestAnOrdinaryValueIsNoSecret(t *testing.T) {
+	t.Parallel()
+	for _, variable := range []string{
+		"PWD=/home/mona", "OLDPWD=/home/mona", "PATH=/usr/bin", "SSH_AUTH_SOCK=/run/agent", "GIT_AUTHOR_NAME=Mona Lisa", "MAX_TOKENS=100000",
+		"KEYBOARD=dvorak", "USE_TOKEN=false", "PGPASSWORD=postgres", "API_KEY=CHANGE_ME", "SECRET=Password", "API_KEY=", "PGPASSWORD=${DB_PASSWORD}",
+		"DATABASE_URL=postgres://postgres:postgres@db/app", "STRIPE=a1b2c3d4e5",
+	} {
+		assert.Empty(t, ofVariable(variable).Values(), variable)
+		assert.Empty(t, ofFile(variable).Values(), variable)
+	}
+}
+
+func TestW22_ABadLineHidesNoOtherSecret(t *testing.T) {
+	t.Parallel()
+	const file = "\uFEFFKEY=first-1\nBAD\nPORT=3000\nexport A_KEY = \"second\\\"2\" # note\nB_KEY='third-3\nfourth-4'\nC_KEY=fifth$X5 # a # b\nC_KEY: sixth-6\n# D_KEY=seventh-7"
+	for _, bad := range []string{"", "source ./other", "just words", `X_KEY="unclosed`, "X='unclosed", "a-b=c", "=", "[section]", "\x00\xff", "export"} {
+		for _, lineBreak := range []string{"\n", "\r\n"} {
+			values := ofFile(strings.NewReplacer("BAD", bad, "\n", lineBreak).Replace(file)).Values()
+			assert.Subset(t, values, []string{"first-1", `second"2`, "third-3", "fourth-4", "fifth$X5", "sixth-6", "seventh-7"}, bad)
+			assert.NotContains(t, values, "PORT=3000", bad)
+		}
+	}
+}
+
+func TestFinder(t *testing.T) {
+	t.Parallel()
+	const value = `p9 K/Q"m<é?>2`
+	s := ofVariable("API_KEY=" + value)
+	s.Add("another", "swordfish", "")
+	for _, text := range []string{
+		value, url.QueryEscape(value), `p9 K\/Q\"m<\u00e9?>2`, encoded(value + "\n"), encoded("a" + value), encoded("mona:" + value + "x"),
+	} {
+		assert.Equal(t, []string{value}, find(t, s, strings.Repeat("x", chunkBytes-5)+text), "across chunks: %s", text)
+		assert.Equal(t, "***", s.Mask(text))
+	}
+}
