@@ -57,6 +57,8 @@ type timeouts struct {
 	silence time.Duration
 	// cancel limits the response to session/cancel, and exit the time from the end of its input to SIGTERM.
 	cancel, exit time.Duration
+	// probe limits a whole probe.
+	probe time.Duration
 }
 
 // Agent runs one agent's program for each job. It is safe for concurrent use.
@@ -87,6 +89,7 @@ func New(p Params) (*Agent, error) {
 	}
 	a := &Agent{params: p, program: programOf(p.Agent), timeouts: timeouts{
 		handshake: 45 * time.Second, setup: 2 * time.Minute, silence: 30 * time.Minute, cancel: 2 * time.Second, exit: time.Second,
+		probe: 5 * time.Minute,
 	}}
 	if p.Sandboxed && p.Permissions == Allow {
 		a.program.mode = cmp.Or(a.program.sandbox.mode, a.program.mode)
@@ -149,17 +152,19 @@ func (a *Agent) Work(ctx context.Context, j *job.Job) error {
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	c := newConversation(a, j, abort)
-	err := c.converse(ctx)
-	if errors.Is(err, errResumeBroke) {
-		err = c.converse(ctx)
-	}
-	if _, ofCard := errors.AsType[promptError](err); !ofCard {
+	err := c.attempt(ctx)
+	if _, ofCard := errors.AsType[promptError](err); !ofCard || cause.Of(err) != cause.Card {
 		return err
 	}
 	j.Log.Note("Starting a new conversation, because " + err.Error())
 	c.secondTry = true
+	former := c.session()
 	c.save(func(s *state) { s.Session = session{} })
-	return c.converse(ctx)
+	err = c.attempt(ctx)
+	if cause.Of(err) != cause.Card && !c.calledTool.Load() { // the former conversation was not the cause
+		c.save(func(s *state) { s.Session = former })
+	}
+	return err
 }
 
 // fix returns what to do about a program that does not complete the handshake.

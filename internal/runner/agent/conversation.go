@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coder/acp-go-sdk"
@@ -40,6 +41,10 @@ type conversation struct {
 	explanations int
 	// secondTry is set once a prompt has failed for the card. It gets no images, which may have been the cause.
 	secondTry bool
+	// isProbe is set for the conversation of a probe, and probePassed for one whose probe has succeeded.
+	isProbe, probePassed bool
+	// calledTool is set if the agent has called a tool since its latest prompt.
+	calledTool atomic.Bool
 	// asking is held while a person is asked.
 	asking chan struct{}
 

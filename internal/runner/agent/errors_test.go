@@ -21,16 +21,16 @@ func TestW26_ACardsErrorGetsOneNewConversation(t *testing.T) {
 		{{Error: "The stream is too long", Code: 500}},
 		{codexFails, {Say: "The input is too long"}, {Stop: "end_turn"}},
 	} {
-		always := newCard(t, does(steps...), Params{})
+		always := newCard(t, acptest.Script{Turns: []acptest.Turn{{When: "Fix the login", Steps: steps}}}, Params{})
 		err := always.failure()
 		require.ErrorContains(t, err, "is too long")
 		require.Equal(t, cause.Card, cause.Of(err))
-		require.Len(t, always.script.Texts("session/new"), 2)
+		require.Len(t, always.script.Texts("session/new"), 3, "the probe has its own")
 
 		resumed := newCard(t, acptest.Script{Turns: []acptest.Turn{{Steps: []step{{Say: "Done."}}}, {When: laterRound, Steps: steps}}}, Params{})
 		resumed.result()
 		require.Equal(t, "Done.", resumed.result())
-		require.Equal(t, resumed.script.Prompts()[0], resumed.script.Prompts()[2], "the whole story")
+		require.Equal(t, resumed.script.Prompts()[0], resumed.script.Prompts()[3], "the whole story")
 	}
 }
 

@@ -139,7 +139,7 @@ func (c *conversation) setModel(ctx context.Context, p *process, session *opened
 		return nil
 	case c.configuredModel != "":
 		field = "the model in opencode's settings"
-	case override != "":
+	case override != "" && !c.isProbe: // one trigger's model must not pause the other triggers
 		field = "the trigger's args.model"
 		name = override
 	}

@@ -41,7 +41,8 @@ func (c *conversation) permit(ctx context.Context, request acp.RequestPermission
 	}
 	c.mu.Lock()
 	t := c.turn
-	if t == nil {
+	c.calledTool.Store(true)
+	if t == nil || c.isProbe {
 		c.mu.Unlock()
 		return cancelled
 	}

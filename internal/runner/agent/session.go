@@ -74,7 +74,7 @@ func (c *conversation) save(change func(*state)) {
 
 // store writes the state. The run continues if that fails. The caller holds c.mu.
 func (c *conversation) store() {
-	if c.job.StateDir == "" {
+	if c.job.StateDir == "" || c.isProbe {
 		return
 	}
 	if err := atomicfile.WriteJSON(filepath.Join(c.job.StateDir, stateFile), c.state); err != nil {
@@ -160,7 +160,7 @@ func (c *conversation) session() session {
 
 // servers returns triggerd's MCP server. Agents don't pass their own environment on to it.
 func (c *conversation) servers() []acp.McpServer {
-	if c.job.ReportURL() == "" {
+	if c.job.ReportURL() == "" || c.isProbe {
 		return []acp.McpServer{}
 	}
 	env := []acp.EnvVariable{{Name: job.ReportURLEnv, Value: c.job.ReportURL()}}

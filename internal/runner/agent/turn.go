@@ -90,6 +90,7 @@ func (c *conversation) beginTurn(ctx context.Context) *turn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.turn = &turn{}
+	c.calledTool.Store(false)
 	c.turn.ctx, c.turn.cancel = context.WithCancel(ctx)
 	return c.turn
 }
@@ -135,6 +136,7 @@ func (c *conversation) update(n acp.SessionNotification) {
 		c.endMessage()
 		c.logPlan(u.Plan.Entries)
 	case u.ToolCall != nil:
+		c.calledTool.Store(true)
 		c.endMessage()
 		t.forget(u.ToolCall.ToolCallId)
 		c.track(acp.ToolCallUpdate{

@@ -55,6 +55,8 @@ type Script struct {
 type Turn struct {
 	// When is a text that the prompt must contain.
 	When string
+	// While is a file that must exist.
+	While string
 	// Once makes the turn match only one prompt, over all processes of the agent.
 	Once  bool
 	Steps []Step

@@ -193,6 +193,9 @@ func (p *program) sessionFile() string { return filepath.Join(p.dir, "session-"+
 func (p *program) prompt(text string) object {
 	appendTo(p.sessionFile(), nil)
 	for i, turn := range slices.Backward(p.Turns) {
+		if _, err := os.Stat(turn.While); turn.While != "" && err != nil {
+			continue
+		}
 		if !strings.Contains(text, turn.When) || turn.Once && os.Mkdir(filepath.Join(p.dir, fmt.Sprint("played-", i)), 0o700) != nil {
 			continue
 		}

@@ -39,8 +39,9 @@ type step struct {
 	ask string
 	// describe has the arguments for its tool describe_change.
 	describe object
-	// reject responds with the status 400 and blockedText.
+	// reject responds with blockedText and the status, by default 400.
 	reject bool
+	status int
 }
 
 const blockedText = "Output blocked by content filtering policy"
@@ -172,7 +173,7 @@ func (m *model) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	req.confined = m.confined.Load()
 	next := m.next(req)
 	if next.reject {
-		w.WriteHeader(http.StatusBadRequest)
+		w.WriteHeader(cmp.Or(next.status, http.StatusBadRequest))
 		_ = json.NewEncoder(w).Encode(object{"type": "error", "error": object{"type": "invalid_request_error", "message": blockedText}})
 		return
 	}

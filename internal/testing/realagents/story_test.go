@@ -49,7 +49,7 @@ func TestSoakAgents(t *testing.T) {
 	for _, scenario := range []struct {
 		name string
 		play func(*testing.T, *machine)
-	}{{"limit", usageLimit}, {"late", lateAnswer}, {"story", wholeStory}, {"sandbox", sandbox}, {"confined", confined}, {"log", logged}} {
+	}{{"limit", usageLimit}, {"late", lateAnswer}, {"story", wholeStory}, {"sandbox", sandbox}, {"confined", confined}, {"log", logged}, {"account", brokenAccount}} {
 		for _, p := range programs {
 			t.Run(p.name+"/"+scenario.name, func(t *testing.T) {
 				t.Parallel()
@@ -59,6 +59,12 @@ func TestSoakAgents(t *testing.T) {
 			})
 		}
 	}
+	t.Run(programs[0].name+"/protected", func(t *testing.T) {
+		t.Parallel()
+		m := newMachine(t, gitea, programs[0], true)
+		m.applyTutorial(t)
+		protectedBranches(t, m)
+	})
 }
 
 // wholeStory takes an issue from its label to a merged pull request, and stops the run of another.
