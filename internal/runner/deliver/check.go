@@ -87,7 +87,7 @@ func (r *Round) runCheck(ctx context.Context, commit string) (err error) {
 	if err := r.checkObstacle(&v); err != nil {
 		return err
 	}
-	content, err := r.tree.Run(ctx, "log", "-1", "--no-show-signature", "--format=%T %s", commit, "--")
+	content, err := r.contentOf(context.WithoutCancel(ctx), commit)
 	if err != nil {
 		return err
 	}
@@ -97,8 +97,27 @@ func (r *Round) runCheck(ctx context.Context, commit string) (err error) {
 	} else if failure != nil {
 		failure = errors.New(r.mask(failure.Error()))
 	}
-	r.state.tried(attempt{content: textDigest(content + r.record.Change.CommitMessage), clean: r.d.CleanCheck, failed: failure != nil, inSetup: v.inSetup})
+	r.state.tried(attempt{content: content, clean: r.d.CleanCheck, failed: failure != nil, inSetup: v.inSetup})
 	return r.state.checked(commit, failure, r.quoteOutput("The end of its output:", &v))
+}
+
+// contentOf identifies what the task has decided about a commit: its files, and the messages that it has supplied.
+func (r *Round) contentOf(ctx context.Context, commit string) (string, error) {
+	h, err := r.observeHistory(ctx)
+	if err != nil {
+		return "", err
+	}
+	var messages []string
+	for _, c := range h.Commits {
+		if c.ByAgent() {
+			messages = append(messages, c.Message)
+		}
+	}
+	if messages == nil { // a repair has folded its commits
+		messages = r.tree.State.Messages
+	}
+	files, err := r.tree.Run(ctx, "rev-parse", commit+"^{tree}")
+	return textDigest(fmt.Sprintln(files, r.record.Change.CommitMessage, r.record.Change.Title, messages)), err
 }
 
 // checkCleanly checks a commit in a fresh checkout.

@@ -90,6 +90,18 @@ func (r *Round) blameBase(ctx context.Context, commit string) error {
 	return r.checkRefusal()
 }
 
+// endRedBaseTurn records whether the agent has changed anything in its turn for a red base, if it has just had that.
+func (r *Round) endRedBaseTurn(ctx context.Context) error {
+	if r.beforeRedBase == nil || r.tree.Rebasing() {
+		return nil
+	}
+	changed, err := r.tree.Differs(context.WithoutCancel(ctx), r.beforeRedBase.Checked)
+	if err == nil {
+		r.state.answeredRedBase(changed)
+	}
+	return err
+}
+
 // blameBaseForSetup returns the error for the set-up of a new worktree; nil if it has passed. A missing program or host is
 // the fault of the runner's settings, which no later commit repairs.
 func (r *Round) blameBaseForSetup(ctx context.Context, failure error, output string) error {

@@ -22,6 +22,8 @@ type state struct {
 	result *result
 	// repairs counts how often the agent has got its work back. The next result stores the count.
 	repairs int
+	// beforeRedBase is the result that the turn for a red base has replaced, until the work is published again.
+	beforeRedBase *result
 }
 
 // stateFiles stores a state. Each call replaces or removes one file atomically.
@@ -407,7 +409,19 @@ func (s *state) noticed(sentence string) {
 func (s *state) reviewRequested() { s.record.Starter = "" }
 
 // toldRedBase records that the agent gets its one turn for a red base.
-func (s *state) toldRedBase() { s.record.ToldRedBase = true }
+func (s *state) toldRedBase() {
+	s.record.ToldRedBase = true
+	s.beforeRedBase = s.result
+}
+
+// answeredRedBase follows that turn. If it has changed no file, its text is about the base, and the earlier text
+// still describes the work.
+func (s *state) answeredRedBase(changed bool) {
+	if !changed {
+		s.result.Text = s.beforeRedBase.Text
+	}
+	s.beforeRedBase = nil
+}
 
 // attempt describes one run of the check.
 type attempt struct {
