@@ -100,7 +100,7 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 		{
 			"fleet", 2 * time.Second,
 			map[string]int{
-				"find fleet": 1, "insert fleet": 1, "update fleet": 2, "find pauses": 1, "aggregate trigger_effects": 8,
+				"find fleet": 1, "insert fleet": 1, "update fleet": 2, "find pauses": 1, "aggregate trigger_effects": 4,
 				"aggregate tenant_heads": 1, "aggregate trigger_subscriptions": 1,
 			},
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Fleet },

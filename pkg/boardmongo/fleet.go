@@ -82,6 +82,10 @@ func (s *Store) countRows(ctx context.Context, out *trigger.FleetNumbers, now ti
 	if err := s.countDue(ctx, out, now, live(trigger.StatePending, due), pauses, most); err != nil {
 		return err
 	}
+	empty, err := s.emptyIndexes(ctx)
+	if err != nil {
+		return err
+	}
 	for _, c := range []struct {
 		what, index string
 		filter      bson.D
@@ -98,6 +102,9 @@ func (s *Store) countRows(ctx context.Context, out *trigger.FleetNumbers, now ti
 		}},
 	} {
 		out.Effects[c.what] = 0
+		if empty[c.index] {
+			continue
+		}
 		found, err := s.tallies(ctx, collEffects, c.index, c.filter, most, bson.D{{Key: "_id", Value: nil}})
 		if err != nil {
 			return err
@@ -108,6 +115,25 @@ func (s *Store) countRows(ctx context.Context, out *trigger.FleetNumbers, now ti
 		out.Cap(c.what, out.Effects[c.what], most)
 	}
 	return nil
+}
+
+// emptyIndexes reports which indexes have no row. That spares an idle installation a query for each state.
+func (s *Store) emptyIndexes(ctx context.Context) (map[string]bool, error) {
+	empty := make(map[string]bool)
+	for _, index := range []struct {
+		name   string
+		states []trigger.State
+	}{
+		{indexLive, []trigger.State{trigger.StatePending, trigger.StateClaimed}},
+		{indexParked, []trigger.State{trigger.StateRunning, trigger.StateFailed, trigger.StateReconcile, trigger.StateHeld, trigger.StateDiscarded}},
+	} {
+		found, err := s.tallies(ctx, collEffects, index.name, bson.D{anyTenant, {Key: "state", Value: in(index.states)}}, 1, bson.D{{Key: "_id", Value: nil}})
+		if err != nil {
+			return nil, err
+		}
+		empty[index.name] = len(found) == 0
+	}
+	return empty, nil
 }
 
 // countDue counts the due rows that the filter matches, apart from those that are paused. If there are

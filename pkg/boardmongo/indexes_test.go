@@ -423,7 +423,7 @@ func TestIndexesAreUsed(t *testing.T) {
 		counts = append(counts, strings.Join(append(p.Indexes, find.coll), " "))
 	}
 	live, parked := "live_tenant_lane trigger_effects", "open_tenant_state trigger_effects"
-	require.Equal(t, []string{live, live, live, live, parked, parked, parked, parked, "line trigger_effects", "dirty_drain_after tenant_heads", "paused trigger_subscriptions"}, counts)
+	require.Equal(t, []string{live, live, parked, live, live, live, parked, parked, parked, parked, "line trigger_effects", "dirty_drain_after tenant_heads", "paused trigger_subscriptions"}, counts)
 
 	// The lift of a head reads the lowest and highest seq of a tenant's events and rows (T4,
 	// heads).

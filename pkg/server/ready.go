@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,8 @@ import (
 const (
 	// readyEvery is how often a replica checks whether it can work.
 	readyEvery = 3 * time.Second
+	// dataEvery is after how many rounds a ready replica checks the data's format and its seal key again.
+	dataEvery = 3
 	// heartbeatStale is the age at which a replica's own heartbeat shows that it can't write.
 	heartbeatStale = 5 * engine.BeatEveryDefault
 )
@@ -36,6 +39,8 @@ type readiness struct {
 	key seal.KeyCheck
 	// keyErr is the latest result of key.
 	keyErr error
+	// ticks counts the rounds of the loop.
+	ticks int
 	// fault is the latest result of all checks.
 	fault atomic.Pointer[error]
 }
@@ -43,7 +48,7 @@ type readiness struct {
 func newReadiness(p *Params) *readiness {
 	r := &readiness{p: p, key: seal.KeyCheck{Store: p.Store, Sealer: p.Sealer}}
 	r.fault.Store(new(error))
-	r.Loop = loop.New(loop.Config{Logger: p.Logger, Interval: readyEvery, Delay: readyEvery, Failed: "readyz: the replica can't work"}, r.round)
+	r.Loop = loop.New(loop.Config{Logger: p.Logger, Interval: readyEvery, Delay: readyEvery, Failed: "readyz: the replica can't work"}, r.tick)
 	return r
 }
 
@@ -68,9 +73,21 @@ func (r *readiness) checkKey(ctx context.Context) error {
 	return nil
 }
 
-// round runs the checks. It returns a fault only when it begins, so that it is logged once.
-func (r *readiness) round(ctx context.Context) error {
-	err := r.check(ctx)
+// tick checks only the heartbeat, unless something is wrong or the other checks are due.
+func (r *readiness) tick(ctx context.Context) error {
+	r.ticks++
+	wasReady := *r.fault.Load() == nil
+	if wasReady && r.ticks%dataEvery != 0 {
+		return r.record(r.checkHeartbeat(ctx))
+	}
+	return r.round(ctx)
+}
+
+// round runs all checks.
+func (r *readiness) round(ctx context.Context) error { return r.record(r.check(ctx)) }
+
+// record stores the result of checks. It returns a fault only when it begins, so that it is logged once.
+func (r *readiness) record(err error) error {
 	if was := *r.fault.Swap(&err); was != nil && notReady(was) == notReady(err) {
 		return nil
 	}
@@ -85,6 +102,11 @@ func (r *readiness) check(ctx context.Context) error {
 		}
 		r.keyErr = r.key.Run(ctx)
 	}
+	return cmp.Or(r.checkHeartbeat(ctx), r.keyErr)
+}
+
+func (r *readiness) checkHeartbeat(ctx context.Context) error {
+	store := r.p.Store
 	me, err := store.Replicas().Get(ctx, "", r.p.Name)
 	switch {
 	case err != nil:
@@ -92,7 +114,7 @@ func (r *readiness) check(ctx context.Context) error {
 	case store.Now().Sub(me.At) > heartbeatStale:
 		return errNoHeartbeat
 	}
-	return r.keyErr
+	return nil
 }
 
 // notReady describes a fault for a probe, which needs no token. The log has the details.

@@ -61,6 +61,15 @@ func TestReadyzFailsWhenTheReplicaCannotWork(t *testing.T) {
 	store.err = nil
 	require.Contains(t, probe(fresh), `"ready"`)
 
+	store.err = storeformat.Check(storeformat.Current + 1)
+	for range dataEvery - 1 {
+		require.NoError(t, b.server.readiness.tick(t.Context()), "only the heartbeat is read")
+	}
+	require.ErrorIs(t, b.server.readiness.tick(t.Context()), storeformat.ErrUnsupported)
+	_ = b.server.readiness.tick(t.Context())
+	require.Contains(t, b.get(t, "", "/readyz").Body, "format", "a fresh heartbeat does not hide the fault")
+	store.err = nil
+
 	// Another process reseals with a key that this replica lacks.
 	other, err := seal.Parse(seal.NewKey())
 	require.NoError(t, err)
