@@ -1,6 +1,7 @@
 package boardmongo
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -92,11 +93,22 @@ func (s *Store) lookUp(ctx context.Context, tenantID string, queries []query) (m
 		}
 		return c.Aggregate(ctx, s.union(queries, tenantID), options.Aggregate().SetBatchSize(findBatch))
 	})
-	found := make(map[foundBy][]bson.Raw, len(docs))
+	byQuery := make([][]bson.Raw, len(queries))
+	byQuery[0] = docs[:0] // in place, because the first query may find a thousand triggers
 	for _, raw := range docs {
-		q := queries[branchOf(raw, len(queries))]
-		by := foundBy{q.coll, q.valueOf(raw)}
-		found[by] = append(found[by], raw)
+		i := branchOf(raw, len(queries))
+		byQuery[i] = append(byQuery[i], raw)
+	}
+	found := make(map[foundBy][]bson.Raw)
+	for i, q := range queries {
+		if len(q.values) == 1 {
+			found[foundBy{q.coll, q.values[0]}] = byQuery[i]
+			continue
+		}
+		for _, raw := range byQuery[i] {
+			by := foundBy{q.coll, q.valueOf(raw)}
+			found[by] = append(found[by], raw)
+		}
 	}
 	return found, err
 }
@@ -157,6 +169,9 @@ func branch(i int, coll string, stages mongo.Pipeline) mongo.Pipeline {
 
 // branchOf returns which of n branches has found a document.
 func branchOf(raw bson.Raw, n int) int {
+	if n == 1 || !bytes.Contains(raw, []byte(branchField)) { // much cheaper than a failed lookup
+		return 0
+	}
 	i, _ := raw.Lookup(branchField).AsInt64OK()
 	return min(max(int(i), 0), n-1)
 }

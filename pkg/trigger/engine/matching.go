@@ -24,6 +24,8 @@ type matchedBatch struct {
 	// guard remembers once the batch is written.
 	subs  map[string]*activeSubscription
 	storm *tenantStorm
+	// reviewed is that of the compiledSet of subs.
+	reviewed map[string]*activeSubscription
 	// bots were read with the subscriptions, by id.
 	bots map[string]*trigger.Bot
 	// leaveApplied says that on_leave was applied to the rows that existed before the batch.
@@ -57,6 +59,7 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 		return matchedBatch{}, err
 	}
 	out.subs = targets.subs.subs
+	out.reviewed = targets.subs.reviewed
 	out.bots = targets.Bots
 	out.targets = targets
 	// Leave an event whose card can't be read, and those after it, to the next batch.

@@ -22,7 +22,7 @@ func (t *Tail) review(ctx context.Context, tenantID string, events []trigger.Eve
 	if t.waits == nil {
 		return nil
 	}
-	if err := t.leave(ctx, tenantID, leaveEvents(events, batch), batch.subs); err != nil {
+	if err := t.leave(ctx, tenantID, leaveEvents(events, batch), batch.reviewed); err != nil {
 		return fmt.Errorf("apply on_leave: %w", err)
 	}
 	if err := t.closeQuestions(ctx, tenantID, events); err != nil {
@@ -30,7 +30,7 @@ func (t *Tail) review(ctx context.Context, tenantID string, events []trigger.Eve
 	}
 	var waiting []*match.Matcher
 	var withRounds []string
-	for _, m := range batch.subs {
+	for _, m := range batch.reviewed {
 		s := m.Subscription()
 		if s.Timed() || s.WaitForBlockers {
 			waiting = append(waiting, m.WithBoards(batch.targets.boards))
@@ -70,7 +70,7 @@ func (t *Tail) deliverComments(ctx context.Context, events []trigger.Event, batc
 		}
 		// A card that is finished with a comment must stop its run before the comment can continue it.
 		if !batch.leaveApplied {
-			if err := t.leave(ctx, e.TenantID, events, batch.subs); err != nil {
+			if err := t.leave(ctx, e.TenantID, events, batch.reviewed); err != nil {
 				return err
 			}
 			batch.leaveApplied = true

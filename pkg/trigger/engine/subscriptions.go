@@ -30,6 +30,12 @@ type compiledSet struct {
 	createsLinks bool
 	// idle has those with idle timers, by id.
 	idle []*activeSubscription
+	// reviewed has the subscriptions whose existing rows an event can change, by id.
+	reviewed map[string]*activeSubscription
+	// botsByKind has some bots of the subscriptions in byKind, and under "" those of anyKind.
+	botsByKind map[tracker.Kind][]string
+	// refs are the versions of subs in the store's order; nil if a subscription changed while they were read.
+	refs []trigger.SubscriptionRef
 	// unknown is set when a subscription needs a feature of a newer version.
 	unknown error
 }
@@ -54,6 +60,8 @@ func (c *compiledSet) forKind(e *trigger.Event, f func(*activeSubscription)) {
 
 func compile(subs map[string]*activeSubscription) *compiledSet {
 	c := &compiledSet{subs: subs, byKind: make(map[tracker.Kind][]*activeSubscription)}
+	c.reviewed = make(map[string]*activeSubscription)
+	c.botsByKind = make(map[tracker.Kind][]string)
 	for _, m := range subs {
 		s := m.Subscription()
 		if err := trigger.CheckFeatures("trigger "+s.ID, s.Requires); err != nil {
@@ -63,11 +71,17 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 		if s.IdleTimed() {
 			c.idle = append(c.idle, m)
 		}
+		waits := s.Timed() || s.WaitForBlockers
+		if waits || s.Rounds > 0 || s.LeavePolicy() != trigger.LeaveKeep {
+			c.reviewed[s.ID] = m
+		}
 		if len(m.Kinds) == 0 {
+			c.botsByKind[""] = withLikelyBots(c.botsByKind[""], s.BotID)
 			c.anyKind = append(c.anyKind, m)
 		}
 		for _, k := range m.Kinds {
 			c.byKind[k] = append(c.byKind[k], m)
+			c.botsByKind[k] = withLikelyBots(c.botsByKind[k], s.BotID)
 		}
 	}
 	slices.SortFunc(c.idle, func(a, b *activeSubscription) int { return cmp.Compare(a.Subscription().ID, b.Subscription().ID) })
@@ -114,11 +128,21 @@ func readConfig(ctx context.Context, store tailConfig, q trigger.MatchConfigQuer
 func (c *subscriptionCache) likelyBots(tenantID string, events []trigger.Event) (ids []string) {
 	have, _ := c.tenants.Get(tenantID)
 	for i := 0; have != nil && i < len(events); i++ {
-		have.forKind(&events[i], func(m *activeSubscription) {
-			if id := m.Subscription().BotID; id != "" && len(ids) < likelyBotsMax && !slices.Contains(ids, id) {
-				ids = append(ids, id)
-			}
-		})
+		ids = withLikelyBots(ids, have.botsByKind[events[i].Kind]...)
+		for _, other := range events[i].Also() {
+			ids = withLikelyBots(ids, have.botsByKind[other.Kind]...)
+		}
+		ids = withLikelyBots(ids, have.botsByKind[""]...)
+	}
+	return ids
+}
+
+// withLikelyBots adds the bots that ids lacks, up to likelyBotsMax.
+func withLikelyBots(ids []string, more ...string) []string {
+	for _, id := range more {
+		if id != "" && len(ids) < likelyBotsMax && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
 	}
 	return ids
 }
@@ -126,8 +150,7 @@ func (c *subscriptionCache) likelyBots(tenantID string, events []trigger.Event) 
 // load returns the enabled subscriptions that refs name (T7, new triggers). It reads only those that have changed.
 func (c *subscriptionCache) load(ctx context.Context, store tailConfig, tenantID string, refs []trigger.SubscriptionRef) (*compiledSet, error) {
 	have, _ := c.tenants.Get(tenantID)
-	changed := func(ref trigger.SubscriptionRef) bool { return !have.has(ref) }
-	if have != nil && len(refs) == len(have.subs) && !slices.ContainsFunc(refs, changed) {
+	if have != nil && have.hasExactly(refs) {
 		return have, nil
 	}
 	next := make(map[string]*activeSubscription, len(refs))
@@ -149,6 +172,9 @@ func (c *subscriptionCache) load(ctx context.Context, store tailConfig, tenantID
 		}
 	}
 	set := compile(next)
+	if set.hasExactly(refs) {
+		set.refs = refs
+	}
 	if len(next) == 0 {
 		c.tenants.Delete(tenantID)
 	} else {
@@ -182,6 +208,15 @@ func readSubscriptions(ctx context.Context, store tailConfig, tenantID string, i
 		out = append(out, s)
 	}
 	return out, nil
+}
+
+// hasExactly reports whether the set holds the subscriptions of refs, in their revisions, and no others.
+func (c *compiledSet) hasExactly(refs []trigger.SubscriptionRef) bool {
+	if len(refs) != len(c.subs) {
+		return false
+	}
+	changed := func(ref trigger.SubscriptionRef) bool { return !c.has(ref) }
+	return slices.Equal(c.refs, refs) || !slices.ContainsFunc(refs, changed) // the first test is much cheaper
 }
 
 // has reports whether the set holds the subscription in the ref's revision.
