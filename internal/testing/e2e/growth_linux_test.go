@@ -39,10 +39,12 @@ const growthConfig = `tenants:
       - {name: once, bot: bot, max_per_minute: 0, on: {board: work, kinds: [card.labeled]}, if: {labels_all: [go]}, consume: [go]}
 `
 
-// grownServer is a server on the embedded store, with its bot.
+// grownServer is a server with its bot. It uses the embedded store, unless env names a database.
 type grownServer struct {
 	b               *testing.B
 	dir, url, token string
+	binary          string
+	env             []string
 	cmd             *exec.Cmd
 	cards           []string
 	used            int // cards that a call has picked
@@ -193,9 +195,9 @@ func (s *grownServer) start(args ...string) {
 	free.Close()
 	s.url = free.URL
 	args = append([]string{"serve", "--listen", free.Listener.Addr().String(), "--bot-networks", "127.0.0.1/32"}, args...)
-	s.cmd = exec.CommandContext(s.b.Context(), cmp.Or(os.Getenv("TRIGGERD_BINARY"), chaos.Binary), args...)
+	s.cmd = exec.CommandContext(s.b.Context(), cmp.Or(s.binary, os.Getenv("TRIGGERD_BINARY"), chaos.Binary), args...)
 	s.cmd.Dir = s.dir
-	s.cmd.Env = []string{"HOME=" + s.dir, "SECRET=" + strings.Repeat("s", 32)}
+	s.cmd.Env = append([]string{"HOME=" + s.dir, "SECRET=" + strings.Repeat("s", 32)}, s.env...)
 	s.cmd.Stdout, s.cmd.Stderr = log, log
 	require.NoError(s.b, s.cmd.Start())
 	require.Eventually(s.b, func() bool {
