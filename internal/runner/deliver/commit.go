@@ -27,7 +27,14 @@ func (r *Round) commit(ctx context.Context) error {
 		return err
 	}
 	if planFold(d) {
+		lost, err := r.lostInRebase(ctx, h)
+		if err != nil {
+			return err
+		}
 		if h, err = r.fold(ctx, h); err != nil {
+			return err
+		}
+		if err := r.reportLost(lost); err != nil {
 			return err
 		}
 	}

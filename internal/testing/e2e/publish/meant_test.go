@@ -45,6 +45,20 @@ func TestW21_WhatTheAgentMergesIsNotItsChange(t *testing.T) {
 	}
 }
 
+func TestW21_ARebaseDropsNoWorkSilently(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	a := s.agent(s.repo.Clone(t))
+	branch := s.round(succeeded, "echo x > a").Work.Branch
+	s.repo.Push(t, "main", "echo x > colleague")
+	s.repo.Push(t, branch, "git merge -q --no-commit origin/main; echo x > b")
+	s.repo.Push(t, "main", "echo more >> colleague")
+	s.write("repair", "git checkout origin/"+branch+" -- b")
+	s.round(succeeded, agentGit+"rebase -q origin/main; echo x > c")
+	require.Equal(t, []string{"a", "b", "c"}, s.files(branch))
+	require.Contains(t, lastPrompt(a), "dropped a pushed merge commit, which had changes of its own in b.")
+}
+
 // commentToRun comments on the card, and waits until the run can read that.
 func (s *site) commentToRun(text string) {
 	s.Helper()
