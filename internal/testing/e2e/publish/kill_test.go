@@ -79,46 +79,64 @@ func TestPublish_RunnerKilledAtEachStep(t *testing.T) {
 		forgetest.Gitea:  {"before update-index", "after commit", "before push", "before creation", "after creation"},
 		forgetest.GitHub: {"before commit", "before fetch", "after push", "after creation", "before report"},
 	}
-	forEachForge(t, func(t *testing.T, s *site) {
-		git, err := exec.LookPath("git")
-		require.NoError(t, err)
-		s.write("git", killingGit)
-		clone := s.repo.Clone(t)
-		start := func() *runner {
-			return s.runner(clone, "PATH="+s.dir+":"+os.Getenv("PATH"), "REAL_GIT="+git, "--pull-request")
+	forEachForge(t, func(t *testing.T, s *site) { killAtEachStep(t, s, steps[s.forge.Kind]) })
+}
+
+func TestPublish_RunnerKilledAtEachStepWithACleanCheck(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.write("setup", "")
+	s.write("check", "")
+	steps := []string{"after commit", "after worktree", "in setup", "in check", "before push", "after push", "after creation", "before report"}
+	killAtEachStep(t, s, steps, "--clean-check", "--setup", `mkdir build && sh "$SITE/setup"`, "--check", `mkdir build/out && sh "$SITE/check"`)
+	for i, pull := range s.repo.Pulls() {
+		require.Contains(t, passedCleanly.FindStringSubmatch(pull.Body), s.repo.Git(t, "rev-parse", pull.Head), steps[i])
+	}
+}
+
+// killAtEachStep starts a card for each step, kills the runner there, and requires that a retry delivers the work.
+func killAtEachStep(t *testing.T, s *site, steps []string, flags ...string) {
+	t.Helper()
+	git, err := exec.LookPath("git")
+	require.NoError(t, err)
+	s.write("git", killingGit)
+	clone := s.repo.Clone(t)
+	start := func() *runner {
+		return s.runner(clone, append([]string{"PATH=" + s.dir + ":" + os.Getenv("PATH"), "REAL_GIT=" + git, "--pull-request"}, flags...)...)
+	}
+	r := start()
+	for n, step := range steps {
+		t.Log(step)
+		victim := r.Process
+		switch when, what, _ := strings.Cut(step, " "); what {
+		case "creation":
+			s.atCreation(when == "after", func() { _ = victim.Kill() })
+		case "report":
+			s.onRequest.Store(new(func(r *http.Request, body string) bool {
+				if !strings.Contains(body, `"state":"succeeded"`) {
+					return false
+				}
+				_ = victim.Kill()
+				// This stands for the minutes after which a silent run is lost.
+				if response, err := http.Post(s.front+r.RequestURI, "application/json", strings.NewReader(`{"state": "failed"}`)); err == nil {
+					_ = response.Body.Close()
+				}
+				return true
+			}))
+		case "setup", "check":
+			s.write(what, fmt.Sprintf(`if [ -e a ]; then : > "$0"; kill -KILL %d; fi`, victim.Pid))
+		default:
+			s.write("step", step+"\n")
 		}
-		r := start()
-		for n, step := range steps[s.forge.Kind] {
-			t.Log(step)
-			victim := r.Process
-			switch when, what, _ := strings.Cut(step, " "); what {
-			case "creation":
-				s.atCreation(when == "after", func() { _ = victim.Kill() })
-			case "report":
-				s.onRequest.Store(new(func(r *http.Request, body string) bool {
-					if !strings.Contains(body, `"state":"succeeded"`) {
-						return false
-					}
-					_ = victim.Kill()
-					// This stands for the minutes after which a silent run is lost.
-					if response, err := http.Post(s.front+r.RequestURI, "application/json", strings.NewReader(`{"state": "failed"}`)); err == nil {
-						_ = response.Body.Close()
-					}
-					return true
-				}))
-			default:
-				s.write("step", step+"\n")
-			}
-			s.newCard(strconv.Itoa(n))
-			s.start("ship", work)
-			require.EqualError(t, r.Wait(), "signal: killed")
-			s.onRequest.Store(nil)
-			s.require(failed, s.ended(0))
-			r = start()
-			s.requireDelivered(s.retry(), n)
-			require.NoError(t, os.Remove(filepath.Join(s.dir, "runs")))
-		}
-	})
+		s.newCard(strconv.Itoa(n))
+		s.start("ship", work)
+		require.EqualError(t, r.Wait(), "signal: killed")
+		s.onRequest.Store(nil)
+		s.require(failed, s.ended(0))
+		r = start()
+		s.requireDelivered(s.retry(), n)
+		require.NoError(t, os.Remove(filepath.Join(s.dir, "runs")))
+	}
 }
 
 func TestPublish_MergedBeforeTheRetry(t *testing.T) {

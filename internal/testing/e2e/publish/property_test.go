@@ -59,6 +59,10 @@ type history struct {
 	restart func()
 	clone   string
 	n       int
+	current *runner
+	// clean is set with --clean-check. verified counts the lines of the file "passed" that verifyPassed has read.
+	clean    bool
+	verified int
 	// finished files have to be published by the next success, stopped ones only if a person asks, and banned ones never.
 	finished, stopped, banned []string
 	// kept commits have to stay on the branch.
@@ -73,7 +77,11 @@ func TestW21_RandomHistories(t *testing.T) {
 		t.Run(strconv.FormatUint(first+i, 10), func(t *testing.T) {
 			t.Parallel()
 			h := newHistory(t, first+i)
-			events := []func(){h.plainRound, h.disturbedRound, h.disturbedRound, h.stoppedRound, h.crashedRound, h.crashedRound, h.rejectedRound, h.personActs}
+			events := []func(){h.plainRound, h.disturbedRound, h.disturbedRound, h.stoppedRound, h.crashedRound, h.crashedRound, h.rejectedRound, h.othersAct, h.mergingRound}
+			if h.clean {
+				events = append(events, h.redRound, h.redRound, h.ignoredRound, h.ignoredRound)
+			}
+			h.verify()
 			for range 4 {
 				events[h.rand.IntN(len(events))]()
 				h.verify()
@@ -86,23 +94,26 @@ func TestW21_RandomHistories(t *testing.T) {
 
 func newHistory(t *testing.T, seed uint64) *history {
 	t.Helper()
-	h := &history{site: newSite(t, forgetest.Gitea), rand: rand.New(rand.NewPCG(seed, 0)), banned: []string{"bad", "junk"}}
+	h := &history{site: newSite(t, forgetest.Gitea), rand: rand.New(rand.NewPCG(seed, 0)), banned: []string{"bad", "junk", "needs"}}
 	git, err := exec.LookPath("git")
 	require.NoError(t, err)
 	h.write("crashing-git", crashingGit)
 	h.write("check", "")
 	h.rejectBadFiles()
 	h.clone = h.repo.Clone(t)
-	args := []string{"PATH=" + h.dir + ":" + os.Getenv("PATH"), "REAL_GIT=" + git, "--pull-request", "--check", `echo x > junk; sh "$SITE/check"`}
+	const check = `echo x > junk; sh "$SITE/check" && ` + suite + ` && git rev-parse HEAD >> "$SITE/passed"`
+	args := []string{"PATH=" + h.dir + ":" + os.Getenv("PATH"), "REAL_GIT=" + git, "--pull-request", "--check", check}
 	forgetest.Shell(t, h.clone, `git remote set-url origin "$1"`, h.repo.Dir) // it takes fewer processes than HTTP
 	args = append(args, "--forge-url", h.forge.URL, "--repository", h.repo.Name)
 	if h.flip() {
 		args = append(args, "--signoff")
 	}
-	h.restart = func() { h.runner(h.clone, args...) }
+	if h.clean = seed%3 != 0; h.clean {
+		args = append(args, "--clean-check")
+	}
+	h.restart = func() { h.current = h.runner(h.clone, args...) }
 	h.restart()
-	h.round(succeeded, "echo work-0 > work-0")
-	h.pull = h.repo.Pulls()[0]
+	h.firstRound()
 	return h
 }
 
@@ -122,14 +133,13 @@ func (h *history) begin(what, line string) (file string, asked bool) {
 	asked = h.flip()
 	h.conflict.Store(nil)
 	if !asked {
-		moved := h.newFile("base")
-		h.repo.Push(h, "main", "echo "+moved+" > "+moved)
+		h.baseMoves()
 		h.automatic(h.pull)
 	}
 	file = h.newFile("work")
 	habit := []string{"", "", commit, commit + " --amend || true"}[h.rand.IntN(4)] // git amends nothing during a merge
 	h.Logf("%s: %s, asked: %t, with %q", what, file, asked, habit)
-	h.start("ship", fmt.Sprintf("rm -f bad; echo %[1]s > %[1]s\n%[2]s\n%[3]s\necho > \"$SITE/%[1]s\"", file, habit, line))
+	h.start("ship", fmt.Sprintf("rm -f bad needs; echo %[1]s > %[1]s\n%[2]s\n%[3]s\necho > \"$SITE/%[1]s\"", file, habit, line))
 	return file, asked
 }
 
@@ -168,7 +178,7 @@ func (h *history) disturbedRound() {
 		h.write("check", `: > "$SITE/check"; `+pause+"\n")
 	}
 	file, asked := h.begin("disturbed round", line)
-	h.whilePaused(h.personActs)
+	h.whilePaused(h.othersAct)
 	h.finish(file, asked, h.require(succeeded, h.ended(0)))
 }
 
@@ -200,7 +210,7 @@ func (h *history) crashedRound() {
 	}
 	h.restart()
 	if h.flip() {
-		h.personActs()
+		h.othersAct()
 	}
 	if h.read(file) == "" || h.flip() {
 		h.Log("retry")
@@ -228,11 +238,11 @@ func (h *history) personActs() {
 		h.Log("a person adds", file)
 		h.repo.Push(h, branch, add)
 	}
-	remaining := slices.Concat(h.filesAt(branch), h.filesAt("main"))
-	h.banned = append(h.banned, slices.DeleteFunc(before, func(file string) bool { return slices.Contains(remaining, file) })...)
+	remaining := h.filesAt(branch)
+	h.banned = append(h.banned, slices.DeleteFunc(before, func(file string) bool { return isOfBase(file) || slices.Contains(remaining, file) })...)
 	h.kept = strings.Fields(h.repo.Git(h, "rev-list", branch))
 	h.finished = append(h.finished, h.filesAt(branch)...)
-	h.finished = slices.DeleteFunc(h.finished, func(file string) bool { return strings.HasPrefix(file, "base") })
+	h.finished = slices.DeleteFunc(h.finished, isOfBase)
 }
 
 // verify checks what has to hold at any time.
@@ -247,4 +257,8 @@ func (h *history) verify() {
 	require.Empty(h, h.repo.Git(h, "diff", "--name-only", "--diff-filter=a", "main..."+branch), "nothing of the base is reverted")
 	require.Equal(h, "work-0", h.show(branch, "work-0"))
 	require.Len(h, h.repo.Pulls(), 1)
+	require.NotRegexp(h, "base-", h.files(branch), "nothing of the base becomes the card's change")
+	if h.clean {
+		h.verifyPassed()
+	}
 }
