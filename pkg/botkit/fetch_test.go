@@ -42,8 +42,9 @@ func serverRejecting(t *testing.T, unknown ...string) *client.Client {
 
 func TestFetchFromAnOlderServer(t *testing.T) {
 	t.Parallel()
-	api := serverRejecting(t, "ended", "stranded", "repositories")
+	api := serverRejecting(t, "resume", "ended", "stranded", "repositories")
 	p := &Puller{Tenant: "acme", Bot: "me", Stranded: func() []trigger.Stranded { return []trigger.Stranded{{CardID: "c1"}} }}
+	p.Resume = func() []trigger.BaseWait { return []trigger.BaseWait{{CardID: "c1", RedBase: "abc123"}} }
 	got, err := p.fetch(t.Context(), api, &process{ended: []trigger.EndedProcess{{ID: "earlier"}}}, "id", false)
 	require.NoError(t, err)
 	require.Len(t, got.Launches, 1)

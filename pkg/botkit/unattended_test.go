@@ -51,6 +51,7 @@ func TestW20_HowAnUnattendedRunEnds(t *testing.T) {
 		"a child dies first":        {killed, soon, trigger.RunDeferred, true},
 		"that looks like an outage": {&DeferredError{}, soon, trigger.RunDeferred, true},
 		"a limit with a time":       {&DeferredError{Until: time.Now()}, soon, trigger.RunDeferred, false},
+		"a red base":                {&DeferredError{RedBase: "abc123"}, soon, trigger.RunDeferred, false},
 		"a failure":                 {killed, never, trigger.RunFailed, false},
 		"a missing program":         {ErrBroken, never, trigger.RunDeferred, false},
 		"a success":                 {nil, 0, trigger.RunSucceeded, false},
@@ -67,6 +68,16 @@ func TestW20_HowAnUnattendedRunEnds(t *testing.T) {
 			require.Equal(t, c.shutDown, end.ShutDown, name)
 		})
 	}
+}
+
+func TestW20_ARedBasePausesNoRunner(t *testing.T) {
+	t.Parallel()
+	slots := newSlots(&Puller{Unattended: true})
+	red := &DeferredError{RedBase: "abc123", Until: time.Now().Add(time.Hour)}
+	require.Equal(t, red, slots.record(red))
+	(&Run{deferred: slots.extend}).noteDeferral(red) // the response to a repeated report
+	_, left := slots.paused()
+	require.Negative(t, left)
 }
 
 func TestAPauseEndsSoonAfterItsOutage(t *testing.T) {

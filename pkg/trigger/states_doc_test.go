@@ -216,6 +216,8 @@ var updates = map[string]trigger.Step{
 	"DueStep":                trigger.DueStep(at),
 	"Effect.LeaveStep":       (&trigger.Effect{State: trigger.StateRunning}).LeaveStep(trigger.Departure{}, at),
 	"Effect.AwaitBudgetStep": (&trigger.Effect{Run: &trigger.Run{Deferral: &trigger.Deferral{Count: 1}}}).AwaitBudgetStep(),
+	"Effect.LateUsageStep":   lateUsage(),
+	"Effect.RecheckStep":     (&trigger.Effect{}).RecheckStep(at, at),
 	"EnableThenStep":         trigger.EnableThenStep(),
 	"ExtendRunStep":          trigger.ExtendRunStep(at),
 	"FreeSlotStep":           trigger.FreeSlotStep(at),
@@ -359,3 +361,9 @@ func constructors(t *testing.T) (names []string) {
 }
 
 func typeName(f *ast.Field) string { return strings.TrimPrefix(types.ExprString(f.Type), "*") }
+
+func lateUsage() trigger.Step {
+	failed := &trigger.Effect{State: trigger.StateFailed, Run: &trigger.Run{}}
+	step, _ := failed.LateUsageStep(&trigger.Report{Usage: &trigger.RunUsage{Cost: new(1.0)}}, 0, &trigger.BotSpec{}, at)
+	return step
+}

@@ -34,4 +34,8 @@ func testCanceledJobs(t *testing.T, f *following) {
 	}
 	require.Equal(t, []string{"checks_failed by links"}, f.poll(t))
 	require.Len(t, f.pulls(t)[0].Feedback.FailedChecks(), 1)
+	checks := f.pulls(t)[0].Feedback.Checks
+	require.Len(t, checks, 3)
+	require.True(t, checks[1].Cancelled())
+	require.True(t, checks[2].Cancelled())
 }

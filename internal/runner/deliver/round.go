@@ -112,6 +112,7 @@ func (r *Round) Prepare(ctx context.Context) error {
 		return err
 	}
 	last := r.observeLastRun()
+	r.dropOthersFeedback()
 	r.withdrawRequests()
 	var saved *result
 	if !last.stopped {

@@ -42,9 +42,9 @@ func (b *Bundle) newCrew(t *testing.T, stores ...trigger.Store) *crew {
 	return c
 }
 
-func (c *crew) nextNoon() {
-	now := c.Now()
-	c.Pass(now.Truncate(oneDay).Add(oneDay + 12*time.Hour).Sub(now))
+func (b *Bundle) nextNoon() {
+	now := b.Now()
+	b.Pass(now.Truncate(oneDay).Add(oneDay + 12*time.Hour).Sub(now))
 }
 
 func (c *crew) queue(cardID string) {

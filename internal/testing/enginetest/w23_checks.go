@@ -2,6 +2,7 @@ package enginetest
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -33,6 +34,16 @@ func (b *Bundle) TestW23_OnlyACheckThatHasPassedSinceNeedsNoRound(t *testing.T) 
 		s.attempt()
 	}
 	s.requireStates("outdated", "running")
+}
+
+func (b *Bundle) TestW23_ACancelledCheckHasNotPassed(t *testing.T) {
+	s := b.pullStory(t, 9)
+	s.checksFail()
+	s.pull.Feedback.Checks = []tracker.Check{{Name: "lint", State: tracker.CheckCancelled, Log: "still linting"}}
+	s.poll()
+	s.round()
+	event := trigger.LaunchEvent{Conversation: trigger.Conversation{Feedback: s.feedback()}}
+	require.Regexp(t, `(?s)"lint" was cancelled.*still linting`, event.TranscriptSince(time.Time{}))
 }
 
 func (b *Bundle) TestW23_AReviewWithoutAVerdictIsOneRoundOfATriggerThatNamesIt(t *testing.T) {

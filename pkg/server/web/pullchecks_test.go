@@ -11,6 +11,7 @@ func TestAPullRequestWithoutChecksHasPassedNone(t *testing.T) {
 	t.Parallel()
 	for text, checks := range map[string][]tracker.Check{
 		"The forge has reported no checks": nil,
+		"Cancelled:":                       {{Name: "test", State: tracker.CheckCancelled}},
 		"Checks passed on the forge":       {{Name: "test", State: tracker.CheckPassed}},
 		"Waits for a person":               {{Name: "deploy", State: tracker.CheckPending, Waits: true}},
 		"also on the base branch":          {{Name: "test", State: tracker.CheckFailed, Base: tracker.CheckFailed}},
