@@ -1,0 +1,57 @@
+package deliver
+
+import (
+	"context"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestBaseChecks_OneCheckServesAllRounds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var bases baseChecks
+		var stopped atomic.Bool
+		// checks counts those that twelve concurrent rounds cause.
+		checks := func(commit string, notBefore time.Time) int {
+			var count atomic.Int32
+			var rounds sync.WaitGroup
+			for range 12 {
+				rounds.Go(func() {
+					_, _ = bases.of(commit).get(t.Context(), notBefore, func() (baseResult, error) {
+						count.Add(1)
+						time.Sleep(time.Minute)
+						if stopped.Swap(false) {
+							return baseResult{red: true}, context.Canceled
+						}
+						return baseResult{red: commit == "red"}, nil
+					})
+				})
+			}
+			rounds.Wait()
+			return int(count.Load())
+		}
+		stopped.Store(true)
+		require.Equal(t, 2, checks("green", time.Time{}), "another round takes over from a stopped one")
+		require.Equal(t, 1, checks("red", time.Time{}))
+		time.Sleep(29 * time.Minute)
+		require.Zero(t, checks("red", time.Time{}))
+		time.Sleep(time.Minute)
+		require.Equal(t, 1, checks("red", time.Time{}))
+		time.Sleep(time.Second)
+		require.Equal(t, 1, checks("red", time.Now()), "a person's retry")
+		require.Zero(t, checks("green", time.Time{}))
+		require.True(t, bases.of("green").hasPassed())
+		require.False(t, bases.of("red").hasPassed())
+
+		for i := range baseChecksMax {
+			bases.of(strconv.Itoa(i))
+		}
+		require.Equal(t, 1, checks("green", time.Time{}), "the oldest result is dropped")
+	})
+}

@@ -1,0 +1,195 @@
+//go:build unix
+
+package publish_test
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// unbroken is a check that fails with the text of the file "broken". It logs each commit in the file "checks".
+const unbroken = `git rev-parse HEAD >> "$SITE/checks"; ! cat broken "$SITE/broken" 2>/dev/null | grep .`
+
+// breakBase makes main fail that check, and returns its commit.
+func (s *site) breakBase(text string) string {
+	s.repo.Push(s, "main", "echo "+text+" > broken")
+	return s.repo.Git(s, "rev-parse", "main")
+}
+
+// awaitRuns waits until n launches have a run in a state, with a text. None may fail or ask.
+func (s *site) awaitRuns(n int, state trigger.RunState, text string) {
+	s.Helper()
+	s.await("runs that have "+string(state), func() bool {
+		var list struct{ Items []launch }
+		s.call(http.MethodGet, "effects?limit=100", "", &list)
+		return n == len(slices.DeleteFunc(list.Items, func(l launch) bool {
+			require.NotContains(s, []trigger.RunState{failed, trigger.RunNeedsInput}, l.Run.State, l.Run.Text)
+			if l.Run.State == "" && l.Run.Deferral != nil {
+				l.Run.State = trigger.RunDeferred
+			}
+			return l.Run.State != state || !strings.Contains(l.Run.Text, text)
+		}))
+	})
+}
+
+func TestW26_CardsWaitForARedBase(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	red := s.breakBase("the parser fails")
+	a := s.agent(s.repo.Clone(t), "--check", unbroken, "--clean-check", "--parallel", "3")
+	for _, title := range []string{"a", "b", "shared"} {
+		s.newCard(title)
+		s.start("ship", `echo ours > "$LAUNCH_TITLE"`)
+	}
+	s.awaitRuns(3, trigger.RunDeferred, red[:12])
+	require.Len(t, a.Prompts(), 3*2)
+	require.Regexp(t, `(?s)the base \(\w+\) fails too.*the parser fails.*on the base.*the parser fails`, lastPrompt(a))
+	require.Empty(t, s.repo.Branches(t))
+
+	s.newCard("Repair the base")
+	s.write("repair", "rm broken")
+	s.round(succeeded, "echo still > broken")
+	require.Equal(t, 1, strings.Count(s.read("checks"), red))
+
+	s.write("repair", "echo both > shared")
+	s.repo.Push(t, "main", "rm broken; echo theirs > shared")
+	s.awaitRuns(4, succeeded, "")
+	require.Len(t, a.Prompts(), 4*2+1, "only the conflict needs a prompt")
+	require.Contains(t, lastPrompt(a), "conflicts with main in shared")
+	require.Len(t, s.repo.Pulls(), 4)
+	for _, pull := range s.repo.Pulls()[1:] {
+		require.Equal(t, []string{pull.Title}, s.files(pull.Head))
+		require.Equal(t, s.repo.Git(t, "rev-parse", "main"), s.repo.Git(t, "rev-parse", pull.Head+"^@"))
+		require.NotContains(t, pull.Body, "tries")
+		require.Equal(t, pull.Title != "shared", strings.Contains(pull.Body, "All tests pass."), "the last turn that changed files describes the work")
+	}
+}
+
+func TestW26_WaitingWorkOutlastsRetriesCommandsAndRestarts(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	clone := s.repo.Clone(t)
+	args := []string{"--pull-request", "--check", "test -e fixed || { " + unbroken + "; }", "--clean-check"}
+	r := s.runner(clone, args...)
+	branch := s.round(succeeded, "echo x > a").Work.Branch
+	pushed := s.repo.Git(t, "rev-parse", branch)
+	base := s.repo.Git(t, "rev-parse", "main")
+
+	s.write("broken", "a certificate has expired")
+	s.start("ship", "echo x > b")
+	s.awaitRuns(1, trigger.RunDeferred, base[:12])
+	s.act("replay", "{}")
+	s.await("another check of the base", func() bool { return strings.Count(s.read("checks"), base) == 2 })
+	s.awaitRuns(1, trigger.RunDeferred, base[:12])
+	require.Equal(t, "\n\n", s.read("runs"))
+	s.start("ship", "echo x > c")
+	s.awaitRuns(2, trigger.RunDeferred, base[:12])
+	require.NotContains(t, r.printed(), "Nothing starts here")
+	r.stop()
+
+	runs := s.read("runs")
+	s.repo.Push(t, "main", "touch fixed")
+	s.runner(clone, args...)
+	s.awaitRuns(3, succeeded, "")
+	require.Equal(t, runs, s.read("runs"), "neither launch repeats its work")
+	require.Equal(t, []string{"a", "b", "c"}, s.files(branch))
+	require.Contains(t, s.repo.Git(t, "rev-list", branch), pushed)
+	require.Contains(t, s.repo.Pulls()[0].Body, "passed on "+s.repo.Git(t, "rev-parse", branch))
+}
+
+func TestW26_ABaseThatBreaksTheSetupOrIsRepairedMeanwhile(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.repo.Push(t, "main", "touch bad.lock")
+	a := s.agent(s.repo.Clone(t), "--setup", "test ! -e bad.lock", "--check", unbroken, "--clean-check")
+	s.start("ship", "echo x > a; "+pause)
+	s.awaitRuns(1, trigger.RunDeferred, "the set-up fails on the base")
+	require.Empty(t, a.Prompts())
+	s.repo.Push(t, "main", "rm bad.lock; echo x > broken")
+	s.whilePaused(func() { s.repo.Push(t, "main", "rm broken") })
+	s.awaitRuns(1, succeeded, "")
+	require.Len(t, a.Prompts(), 1)
+	require.Equal(t, []string{"a"}, s.files(s.repo.Pulls()[0].Head))
+}
+
+// hideFeatures presents the server to later runners as one that announces no features.
+func (s *site) hideFeatures() {
+	address := strings.TrimPrefix(s.front, "http://")
+	proxy := proxyTo(func() string { return address })
+	proxy.ModifyResponse = func(r *http.Response) error {
+		body, err := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(body, []byte(`"features"`), []byte(`"whatever"`))))
+		return err
+	}
+	front := httptest.NewServer(proxy)
+	s.Cleanup(front.Close)
+	s.front = front.URL
+}
+
+func TestRedBase_AnOlderServerAsksAPerson(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.hideFeatures()
+	s.breakBase("x")
+	a := s.agent(s.repo.Clone(t), "--check", unbroken, "--clean-check")
+	s.start("ship", "echo x > a")
+	require.Regexp(t, `(?s)and the base fails too.*publish it anyway`, s.question())
+	require.Len(t, a.Prompts(), 2)
+	s.repo.Push(t, "main", "rm broken")
+	s.write("repair", `ls > "$SITE/seen"`)
+	s.reply("Try again")
+	require.Equal(t, []string{"a"}, s.files(s.require(succeeded, s.ended(0)).Work.Branch))
+	require.ElementsMatch(t, []string{"README.md", "a"}, strings.Fields(s.read("seen")))
+}
+
+func TestW21_UnpushedWorkFollowsTheBase(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.breakBase("x")
+	const setup = `mkdir -p build; cat README.md > build/installed; cat README.md > "left-$(wc -l < README.md)"; echo x >> README.md; echo >> "$SITE/setups"`
+	s.runner(s.repo.Clone(t), "--pull-request", "--setup", setup, "--check", "cmp README.md build/installed && { "+unbroken+"; }")
+	s.round(failed, "echo ours > a")
+	s.repo.Push(t, "main", "rm broken; echo a dependency >> README.md")
+	branch := s.round(succeeded, "cmp README.md build/installed").Work.Branch
+	require.Equal(t, []string{"a"}, s.files(branch))
+	require.Contains(t, s.repo.Pulls()[0].Body, "In the worktree, ")
+
+	s.start("ship", "echo x > b; "+pause)
+	s.whilePaused(func() { s.repo.Push(t, branch, "echo another >> README.md") })
+	s.require(succeeded, s.ended(0))
+	require.Equal(t, "\n\n\n", s.read("setups"), "only other people's commits repeat it")
+
+	s.repo.Push(t, "main", "echo theirs > a; echo third > c")
+	s.automatic(s.repo.Pulls()[0])
+	s.round(succeeded, "echo both > a")
+	require.Equal(t, "\n\n\n\n", s.read("setups"))
+	require.Equal(t, []string{"README.md", "a", "b"}, s.files(branch))
+
+	s.conflict.Store(nil)
+	s.newCard("A script can't resolve conflicts")
+	s.round(failed, "echo ours > d; exit 1")
+	s.repo.Push(t, "main", "echo theirs > d")
+	require.Equal(t, "ours", s.show(s.round(succeeded, "true").Work.Branch, "d"))
+}
+
+func TestW22_ARepeatedSetupNeedsNoPermission(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.agent(s.repo.Clone(t), "--setup", `cat README.md > "$SITE/seen"`)
+	branch := s.round(succeeded, "echo by the agent > README.md; echo x > a").Work.Branch
+	s.repo.Push(t, branch, "echo x > b")
+	s.write("seen", "")
+	s.round(succeeded, "echo x > c")
+	require.Equal(t, s.show("main", "README.md"), strings.TrimSpace(s.read("seen")), "it sees only the base's files")
+	require.Equal(t, []string{"README.md", "a", "b", "c"}, s.files(branch))
+}
