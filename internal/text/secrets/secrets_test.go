@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"encoding/pem"
 	"net/url"
+	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -156,5 +157,16 @@ func TestFinder(t *testing.T) {
 	} {
 		assert.Equal(t, []string{value}, find(t, s, strings.Repeat("x", chunkBytes-5)+text), "across chunks: %s", text)
 		assert.Equal(t, "***", s.Mask(text))
+	}
+}
+
+func TestTheExamplesOfTheGuide(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../../docs/agents.md")
+	require.NoError(t, err)
+	rows := regexp.MustCompile("`(\\w+=\\S+)` \\| (Yes|No)").FindAllStringSubmatch(string(page), -1)
+	require.NotEmpty(t, rows)
+	for _, row := range rows {
+		assert.Equal(t, row[2] == "Yes", len(find(t, ofVariable(row[1]), row[1])) > 0, row[1])
 	}
 }
