@@ -5,6 +5,7 @@ package main
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -25,6 +26,10 @@ type sampleProject struct {
 	files, home map[string]string
 	// prepare runs before the first commit, and passed is in the output of the tests.
 	prepare, passed string
+	// byName puts the registry at namedRegistry.
+	byName bool
+	// dryRun replaces the usual command.
+	dryRun string
 }
 
 func zipOf(t *testing.T, files map[string]string) string {
@@ -100,11 +105,14 @@ func pythonProject(t *testing.T) sampleProject {
 	}
 }
 
-// TestSoakProjects builds and tests three projects in the sandbox, with what init has written.
+// TestSoakProjects builds and tests small projects in the sandbox, with what init has written.
 func TestSoakProjects(t *testing.T) {
-	tier.Needs(t, "Node.js, and Python with venv")
+	tier.Needs(t, "Node.js, Corepack, Maven, Gradle, and Python with venv")
 	t.Parallel()
-	for name, p := range map[string]sampleProject{"Go": goProject(t), "Node.js": nodeProject(), "Python": pythonProject(t)} {
+	for name, p := range map[string]sampleProject{
+		"Go": goProject(t), "Node.js": nodeProject(), "Python": pythonProject(t),
+		"go.work": workspaceProject(t), "Corepack": corepackProject(t), "Maven": mavenProject(t), "Gradle": gradleProject(),
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p.try(t)
@@ -119,8 +127,15 @@ func (p sampleProject) try(t *testing.T) {
 	sh.env = append(sh.env, robotToken(t, gitea), "PYENV_ROOT="+os.Getenv("PYENV_ROOT"))
 	registry := httptest.NewServer(http.FileServer(http.Dir(filepath.Join(sh.dir, "registry"))))
 	t.Cleanup(registry.Close)
+	address := registry.URL
+	listed := "'" + registry.Listener.Addr().String() + "'"
+	if p.byName {
+		sh.serveByName(t, registry.Config.Handler)
+		address = "https://" + namedRegistry
+		listed = namedRegistry
+	}
 	for name, text := range p.home {
-		sh.write(t, name, strings.ReplaceAll(text, "{URL}", registry.URL))
+		sh.write(t, name, strings.ReplaceAll(text, "{URL}", address))
 	}
 	agent := acptest.New(t, acptest.Script{Dialect: acptest.Claude})
 	sh.env = append(sh.env, "PATH="+agent.Installed()+":"+sh.dir+":"+os.Getenv("PATH"))
@@ -132,13 +147,13 @@ func (p sampleProject) try(t *testing.T) {
 	sh.run(t, p.prepare)
 	sh.pushAll(t, origin)
 
-	require.Contains(t, sh.call(t, exitDone, "triggerd init"), "sandbox-host: ['"+registry.Listener.Addr().String()+"']\n")
+	require.Contains(t, sh.call(t, exitDone, "triggerd init"), "sandbox-host: ["+listed+"]\n")
 	if !sandboxtest.Available(t) {
 		require.Contains(t, sh.call(t, exitFailed, "triggerd bots run --dry-run"), "bubblewrap")
 		return
 	}
 	defer sh.run(t, `chmod -R u+w "$PWD.worktrees"`) // Go's module cache is read-only
-	out := sh.call(t, exitDone, "triggerd bots run --dry-run")
+	out := sh.call(t, exitDone, cmp.Or(p.dryRun, "triggerd bots run --dry-run"))
 	require.Contains(t, out, "Commands run in a sandbox")
 	require.Regexp(t, p.passed, out)
 	require.NotContains(t, out, "refused")
