@@ -28,7 +28,9 @@ var foreignText = []string{
 	"internal/runner/deliver/push.go",      // git push
 	"internal/runner/git/lfs.go",           // the pointers of Git LFS
 	"internal/runner/git/ssh.go",           // ssh -G
-	"internal/runner/project/node.go",      // the placeholder of npm init
+	"internal/runner/project/java.go",      // mvn --version
+	"internal/runner/project/manifest.go",  // the placeholder of npm init
+	"internal/runner/project/node.go",      // yarn.lock
 	"internal/runner/worktree/history.go",  // the trailers of commits
 	"internal/text/checktext/checktext.go", // the statuses of other services
 	"internal/text/redact/envfile.go",      // .env files

@@ -21,8 +21,8 @@ const (
 
 var (
 	ciFiles = []string{
-		".github/workflows/*.y*ml", ".gitea/workflows/*.y*ml", ".forgejo/workflows/*.y*ml",
-		".gitlab-ci.yml", ".woodpecker.y*ml", ".woodpecker/*.y*ml", ".drone.yml", ".circleci/config.yml", ".travis.yml",
+		".*/workflows/*.y*ml", ".*-ci.yml", // each forge puts its own name there
+		".woodpecker.y*ml", ".woodpecker/*.y*ml", ".drone.yml", ".circleci/config.yml", ".travis.yml",
 	}
 	commandKeys = []string{"run", "script", "command", "commands"}
 	// settingKeys have values that are not commands, whatever their keys are.

@@ -20,7 +20,7 @@ var (
 
 	// mavenVerifies matches a POM that checks more after the phase test, or whose modules may need each other's packages.
 	mavenVerifies    = lazyregexp.MustCompile(`<module>|<artifactId>[\w-]*(failsafe|checkstyle|spotless|spotbugs|pmd)`)
-	mavenHome        = lazyregexp.MustCompile(`(?m)^Maven\shome:\s(.+)$`)
+	mavenHome        = lazyregexp.MustCompile(`(?m)^Maven home: (.+)$`)
 	wrapperURL       = lazyregexp.MustCompile(`(?m)^(?:distribution|wrapper)Url\s*=\s*(\S+)`)
 	gradleRepository = lazyregexp.MustCompile(`\bmaven\s*(?:\(|\{[^{}]*?[uU]rl)[^"'\n]*["'](https?://[^"'$]+)`)
 )

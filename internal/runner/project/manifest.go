@@ -16,7 +16,7 @@ import (
 var (
 	exportedFile = lazyregexp.MustCompile(`"(\./[^"*]+\.[cm]?[jt]s)"\s*(?:[,}\]]|$)`)
 	// placeholderTest matches the script that `npm init` writes.
-	placeholderTest = lazyregexp.MustCompile(`no\stests?\sspecified`)
+	placeholderTest = lazyregexp.MustCompile(`no tests? specified`)
 )
 
 // manifest is a package.json.

@@ -22,7 +22,7 @@ var (
 	npmLogin     = lazyregexp.MustCompile(`(?m)^ *//([^/\s]+)\S*:_(?:auth|password)`)
 	yarnRegistry = lazyregexp.MustCompile(`(?m)^(?:registry|npmRegistryServer:) +(\S+)`)
 	// lockedURL matches the address of a package in the lock file of Yarn 1.
-	lockedURL = lazyregexp.MustCompile(`(?m)^ +resolved\s"(https?://[^/"]+)`)
+	lockedURL = lazyregexp.MustCompile(`(?m)^ +resolved "(https?://[^/"]+)`)
 )
 
 // nodeManager is a package manager for package.json.
