@@ -18,6 +18,8 @@ type Token struct {
 	// Ask returns the token of the forge's own tool, or "". It may be nil. Tool names that source in messages.
 	Ask  func(context.Context) string
 	Tool string
+	// ToolEnvs are the variables with which the tool finds its login.
+	ToolEnvs []string
 
 	source string
 	value  atomic.Pointer[string]

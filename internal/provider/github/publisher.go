@@ -33,6 +33,7 @@ func newPublisher(server string) publisher {
 	host := address.Host(server)
 	api := server + "/api/v3"
 	token := &provider.Token{Envs: EnterpriseTokenEnvs, Tool: fromGH, Ask: func(ctx context.Context) string { return askGH(ctx, host) }}
+	token.ToolEnvs = []string{"GH_CONFIG_DIR"}
 	if isHosted(server) {
 		api = "https://api." + host
 		token.Envs = TokenEnvs

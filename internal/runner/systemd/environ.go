@@ -20,11 +20,11 @@ import (
 const sshAgentVariable = "SSH_AUTH_SOCK"
 
 var (
-	// ownVariables are read by the runner itself, and by git and gh for it.
+	// ownVariables are read by the runner itself, and by git for it.
 	ownVariables = []string{
 		"PATH", "HOME", "TMPDIR", "XDG_CONFIG_HOME",
 		"HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "all_proxy", "no_proxy",
-		"GIT_CONFIG_*", "GIT_SSH*", "GIT_SSL_*", "GIT_LFS_*", "GIT_ASKPASS", "GIT_EXEC_PATH", "GNUPGHOME", "GH_CONFIG_DIR",
+		"GIT_CONFIG_*", "GIT_SSH*", "GIT_SSL_*", "GIT_LFS_*", "GIT_ASKPASS", "GIT_EXEC_PATH", "GNUPGHOME",
 		"GIT_AUTHOR_NAME", "GIT_AUTHOR_EMAIL", "GIT_COMMITTER_NAME", "GIT_COMMITTER_EMAIL", "EMAIL",
 	}
 	// toolVariables have the settings of usual tools, which commands inherit if there is no sandbox.
@@ -110,6 +110,7 @@ func (r Runner) remoteVariables(ctx context.Context) (names, warnings []string, 
 	}
 	token := forge.Token()
 	token.Find(ctx)
+	names = append(names, token.ToolEnvs...)
 	switch {
 	case token.Value() == "":
 		return nil, nil, fmt.Errorf("there is no token for %s: export %s", forge.Server(), token.Source())
