@@ -49,7 +49,7 @@ func TestSoakAgents(t *testing.T) {
 	for _, scenario := range []struct {
 		name string
 		play func(*testing.T, *machine)
-	}{{"limit", usageLimit}, {"late", lateAnswer}, {"story", wholeStory}, {"sandbox", sandbox}, {"confined", confined}, {"log", logged}, {"account", brokenAccount}} {
+	}{{"limit", usageLimit}, {"late", lateAnswer}, {"story", wholeStory}, {"sandbox", sandbox}, {"confined", confined}, {"log", logged}, {"dryrun", dryRun}, {"account", brokenAccount}} {
 		for _, p := range programs {
 			t.Run(p.name+"/"+scenario.name, func(t *testing.T) {
 				t.Parallel()
