@@ -35,6 +35,9 @@ func (c *conversation) blame(err error) error {
 	if !ok {
 		return err
 	}
+	if advice := c.job.Box.LookupAdvice(rejected.Error()); advice != "" { // no outage, but no card can work either
+		return cause.Blame(cause.Machine, fmt.Errorf("%w. %s", err, advice))
+	}
 	kind := rejected.kind()
 	switch {
 	case kind != cause.Login:
