@@ -60,6 +60,9 @@ func Open(ctx context.Context, dir string) (*Repo, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start this command in a git repository: %w", err)
 	}
+	if strings.Count(out, "\n") > 1 {
+		return nil, errors.New("the path of this repository has a line break, which the runner's worktrees don't support: rename the directory")
+	}
 	r := &Repo{}
 	r.Dir, r.GitDir, _ = strings.Cut(out, "\n")
 	r.Worktrees = r.Dir + ".worktrees"
