@@ -25,7 +25,7 @@ const (
 printf 'test:\n\t@grep -q 42 answer || { echo FAIL play:unrelated; exit 1; }\n' > Makefile
 git add -A; git commit -qm 'Test the answer'; git push -q`
 	alertTriggers = `bots:
-  - {name: ops, url: "%s"}
+  - {name: ops, url: "%s", secret: {env: OPS_SECRET}}
 triggers:
   - {name: tell-ops, on: {kinds: [triggerd.problem_opened, triggerd.problem_cleared]}, bot: ops}
 `
@@ -99,7 +99,7 @@ func (m *machine) receiveAlerts(t *testing.T) <-chan string {
 	}))
 	t.Cleanup(receiver.Close)
 	m.write(t, "alerts.yaml", fmt.Sprintf(alertTriggers, receiver.URL))
-	m.shell(t, "triggerd apply -f ~/alerts.yaml")
+	m.shell(t, "OPS_SECRET=a-made-up-secret-for-the-receiver-of-alerts triggerd apply -f ~/alerts.yaml")
 	return alerts
 }
 
