@@ -43,20 +43,18 @@ func (r *Round) renewSetup(ctx context.Context) error {
 		return nil
 	}
 	command := code(r.mask(r.d.Setup))
-	if r.tree.State.Merge != nil || r.tree.Rebasing() { // a lock file may have conflict markers
-		r.note("Dependencies may be outdated during the conflict. The set-up is %s.", command)
+	conflicted := r.tree.State.Merge != nil || r.tree.Rebasing() // a lock file may have conflict markers
+	needsPermission := r.d.Agent && r.d.Permissions != agent.Allow && !r.runsBranchCode()
+	if conflicted || needsPermission {
+		r.note("Dependencies may be outdated, because the set-up %s has not run since other people's commits were brought in.", command)
 		return nil
-	}
-	var files string
-	if r.d.Agent && r.d.Permissions != agent.Allow && !r.runsBranchCode() { // the agent's code needs a permission
-		files = r.BaseCommit
 	}
 	r.progress("Setting up again: " + r.mask(r.d.Setup))
 	timed, cancel := context.WithTimeoutCause(ctx, max(r.d.CheckTimeout, defaultCheckTimeout), errors.New("it took too long"))
 	defer cancel()
 	var v verdict
 	var lendErr error
-	err := r.tree.SetUpAgain(ctx, files, func() {
+	err := r.tree.SetUpAgain(ctx, func() {
 		lendErr = r.tree.Lend(ctx, r.job, func() error {
 			_ = r.job.Box.Unreachable() // that was an earlier command's
 			v = r.d.trySetup(timed, r.job, io.Discard)

@@ -182,14 +182,14 @@ func TestW21_UnpushedWorkFollowsTheBase(t *testing.T) {
 	require.Equal(t, "ours", s.show(s.round(succeeded, "true").Work.Branch, "d"))
 }
 
-func TestW22_ARepeatedSetupNeedsNoPermission(t *testing.T) {
+func TestW22_TheSetupBypassesNoPermission(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
-	s.agent(s.repo.Clone(t), "--setup", `cat README.md > "$SITE/seen"`)
+	a := s.agent(s.repo.Clone(t), "--setup", `cat README.md > "$SITE/seen"`)
 	branch := s.round(succeeded, "echo by the agent > README.md; echo x > a").Work.Branch
 	s.repo.Push(t, branch, "echo x > b")
 	s.write("seen", "")
 	s.round(succeeded, "echo x > c")
-	require.Equal(t, s.show("main", "README.md"), strings.TrimSpace(s.read("seen")), "it sees only the base's files")
-	require.Equal(t, []string{"README.md", "a", "b", "c"}, s.files(branch))
+	require.Empty(t, s.read("seen"), "it would run the agent's code")
+	require.Contains(t, lastPrompt(a), "Dependencies may be outdated")
 }
