@@ -155,6 +155,7 @@ const (
 	failedCheck       fault = "check"
 	largeFile         fault = "size"
 	bulkFiles         fault = "bulk"
+	droppedMerge      fault = "dropped"
 	protectedChange   fault = "protected"
 	untouchedConflict fault = "untouched"
 	// These have to be fixed.

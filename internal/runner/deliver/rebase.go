@@ -9,8 +9,6 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 )
 
-const droppedMerge fault = "dropped"
-
 // lostInRebase returns the files in which the task's rebase may have undone published work. A rebase silently
 // omits merge commits, and a round that merges has its own changes in such a commit.
 func (r *Round) lostInRebase(ctx context.Context, h worktree.History) ([]string, error) {
