@@ -111,7 +111,7 @@ func (s *survey) nodeRegistries(ctx context.Context) {
 		s.noteUnknown("npm")
 	}
 	s.allow(own["registry"])
-	s.passCorepackRegistry(own["registry"], own["registry"] != inside["registry"])
+	s.passCorepackSettings(own["registry"], own["registry"] != inside["registry"])
 	for _, key := range slices.Sorted(maps.Keys(own)) {
 		if own[key] != inside[key] {
 			s.passNPMSetting(key, own[key])
@@ -127,16 +127,28 @@ func (s *survey) nodeRegistries(ctx context.Context) {
 	}
 }
 
-// passCorepackRegistry makes Corepack download the package manager from an allowed host. It ignores npm's settings,
+// corepackVariables are passed on if the user has set them, as is needed for a mirror without npm's signatures.
+var corepackVariables = []string{"COREPACK_INTEGRITY_KEYS", "COREPACK_DEFAULT_TO_LATEST", "COREPACK_ENABLE_AUTO_PIN"}
+
+// passCorepackSettings makes Corepack download the package manager from an allowed host. It ignores npm's settings,
 // and has other hosts for Yarn.
-func (s *survey) passCorepackRegistry(registry string, custom bool) {
+func (s *survey) passCorepackSettings(registry string, custom bool) {
 	const variable = "COREPACK_NPM_REGISTRY"
 	switch manager := s.nodeManager().name; {
 	case manager == "bun", manager == "npm" && s.manifest(".").PackageManager == "":
+		return
 	case os.Getenv(variable) != "":
 		s.set(variable, os.Getenv(variable))
 	case custom, manager == "yarn":
 		s.set(variable, strings.TrimSuffix(registry, "/"))
+	}
+	for _, name := range corepackVariables {
+		switch value, isSet := os.LookupEnv(name); {
+		case len(value) > 1: // public keys, which the sandbox would take for a secret
+			addOnce(&s.Env, name)
+		case isSet:
+			addOnce(&s.Env, name+"="+value)
+		}
 	}
 }
 

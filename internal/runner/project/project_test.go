@@ -115,6 +115,17 @@ func TestNodeSettings(t *testing.T) {
 	require.Contains(t, p.Notes[0], "credentials")
 }
 
+func TestCorepackSettings(t *testing.T) {
+	home := files{"bin/npm": "#!/bin/sh\n", "bin/yarn": "#!/bin/sh\n"}
+	p := inspect(t, home, files{"package.json": "{}", "yarn.lock": `  resolved "https://y.example/a.tgz"`})
+	require.Equal(t, []string{"y.example"}, p.Hosts)
+	require.Empty(t, p.Env, "signatures are verified unless the user says otherwise")
+	for value, entry := range map[string]string{"0": "COREPACK_INTEGRITY_KEYS=0", `{"npm": []}`: "COREPACK_INTEGRITY_KEYS"} {
+		t.Setenv("COREPACK_INTEGRITY_KEYS", value)
+		require.Equal(t, []string{entry}, Inspect(t.Context(), ".", true).Env)
+	}
+}
+
 func TestPipSettings(t *testing.T) {
 	tier.Needs(t, "Python")
 	settings := "[global]\nindex-url = https://me:a/s3cret@a.example/simple\nfind-links = https://d.example/?token=s3cret\n" +
