@@ -73,6 +73,7 @@ func New(ctx context.Context, p Params) (s *Sandbox, err error) {
 	if s.env, err = environ(p); err != nil {
 		return nil, err
 	}
+	s.env = append(nodeDefaults(ctx), s.env...)
 	s.passKeyFile(p.Env)
 	if s.self, err = os.Executable(); err != nil {
 		return nil, err
