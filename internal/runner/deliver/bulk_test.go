@@ -16,7 +16,7 @@ func TestInstalledDir(t *testing.T) {
 		"target/CACHEDIR.TAG":       "target",
 		"api/vendor/modules.txt":    "api/vendor",
 		"src/app.egg-info/PKG-INFO": "src/app.egg-info",
-		"docs/node_modules.md":      "",
+		"tool/node_modules.js":      "",
 		"my_node_modules/a.js":      "",
 		"internal/cache/cache.go":   "",
 		"src/vendor/invoice.go":     "",
