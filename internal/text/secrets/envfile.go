@@ -13,8 +13,8 @@ import (
 // assignment is also parsed by itself, so a malformed line hides no other.
 func (s *Set) AddEnvFile(text string) {
 	text = strings.TrimPrefix(text, "\uFEFF")
-	isValid := s.addParsed(text)
-	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+	lines := strings.FieldsFunc(text, isLineBreak)
+	isValid := s.addParsed(strings.Join(lines, "\n"))
 	for i, line := range lines {
 		if !isValid && !s.addParsed(line) {
 			s.addParsed(quotedAssignment(lines[i:]))

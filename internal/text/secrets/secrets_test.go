@@ -139,7 +139,7 @@ func TestW22_ABadLineHidesNoOtherSecret(t *testing.T) {
 	t.Parallel()
 	const file = "\uFEFFKEY=first-1\nBAD\nPORT=3000\nexport A_KEY = \"second\\\"2\" # note\nB_KEY='third-3\nfourth-4'\nC_KEY=fifth$X5 # a # b\nC_KEY: sixth-6\n# D_KEY=seventh-7"
 	for _, bad := range []string{"", "source ./other", "just words", `X_KEY="unclosed`, "X='unclosed", "a-b=c", "=", "[section]", "\x00\xff", "export"} {
-		for _, lineBreak := range []string{"\n", "\r\n"} {
+		for _, lineBreak := range []string{"\n", "\r\n", "\r"} {
 			values := ofFile(strings.NewReplacer("BAD", bad, "\n", lineBreak).Replace(file)).Values()
 			assert.Subset(t, values, []string{"first-1", `second"2`, "third-3", "fourth-4", "fifth$X5", "sixth-6", "seventh-7"}, bad)
 			assert.NotContains(t, values, "PORT=3000", bad)

@@ -76,7 +76,7 @@ func parts(name, value string) (found []string) {
 			return append(fields, value)
 		}
 	}
-	for line := range strings.Lines(withoutArmour(value)) {
+	for line := range strings.FieldsFuncSeq(withoutArmour(value), isLineBreak) {
 		found = append(found, strings.TrimSpace(line))
 		if strings.Contains(line, `\n`) {
 			found = append(found, keyLines(line)...)
@@ -84,6 +84,8 @@ func parts(name, value string) (found []string) {
 	}
 	return found
 }
+
+func isLineBreak(r rune) bool { return r == '\n' || r == '\r' }
 
 // inJSON returns the secrets in a document of credentials. Fields such as its type and its project are not secret.
 func inJSON(name string, node any) (found []string) {
