@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -98,21 +100,32 @@ func (r result) String() string {
 	text := fmt.Appendf(nil, "%-26s %5.0f %6d %6.1f %6.1f %6.1f %6.1f %7d %4d %5d %8.1f %6.1f %6.2f %7.2f %6.2f %6.2f %6.2f  %s",
 		r.System, r.Rate, r.Sent, r.P50, r.P95, r.P99, r.AnswerP95, r.Refused, r.Lost, r.Doubled,
 		c["commands"], c["writes"], c["syncs"], c["database_cpu_ms"], c["server_cpu_ms"], c["tool_cpu_ms"], c["other_cpu_ms"], verdict)
+	for _, name := range slices.Sorted(maps.Keys(c)) {
+		if command, ok := strings.CutPrefix(name, sentPrefix); ok && c[name] >= 0.03 {
+			text = fmt.Appendf(text, "\n  %5.2f x %s", c[name], command)
+		}
+	}
 	for _, s := range r.Statements {
 		text = fmt.Appendf(text, "\n  %5.2f x %4.0f µs (planning %4.0f)  %s", s.PerChange, s.CPU, s.Planning, s.Shape)
 	}
 	return string(text)
 }
 
-// lostAfter is how long no launch may arrive before the missing ones count as lost.
-const lostAfter = 15 * time.Second
+// lostAfter is how long no launch may arrive before the missing ones count as lost. On a starved
+// database, a launch may wait for the end of a lease.
+func lostAfter() time.Duration {
+	if *suspend > 0 {
+		return 3 * time.Minute
+	}
+	return 15 * time.Second
+}
 
 // await waits for the launches of the accepted changes, and returns how many did not arrive.
 func (b *bot) await(ctx context.Context, changes []*change) (lost int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, c := range changes {
-		for since := time.Now(); c.err == nil && c.launched.IsZero() && lost == 0 && ctx.Err() == nil && time.Since(since) < lostAfter; {
+		for since := time.Now(); c.err == nil && c.launched.IsZero() && lost == 0 && ctx.Err() == nil && time.Since(since) < lostAfter(); {
 			b.mu.Unlock()
 			time.Sleep(10 * time.Millisecond)
 			b.mu.Lock()
@@ -156,14 +169,22 @@ func (s *system) load(ctx context.Context, b *bot, rate float64, d time.Duration
 		}
 		s.next++
 		changes = append(changes, c)
-		requests.Go(func() {
-			err := s.change(ctx, s.serverOf(i, card), card)
-			b.mu.Lock()
-			defer b.mu.Unlock()
-			c.answered, c.err = time.Now(), err
-		})
+		requests.Go(func() { s.send(ctx, b, s.serverOf(i, card), card, c) })
 	}
 	requests.Wait()
+	return b.summarize(ctx, r, changes)
+}
+
+// send makes a change, and records the response.
+func (s *system) send(ctx context.Context, b *bot, server int, card *card, c *change) {
+	err := s.change(ctx, server, card)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	c.answered, c.err = time.Now(), err
+}
+
+// summarize waits for the launches of the changes, and adds their counts and times to r.
+func (b *bot) summarize(ctx context.Context, r result, changes []*change) result {
 	r.Lost = b.await(ctx, changes)
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -201,10 +222,15 @@ const afterwards = 300 * time.Millisecond
 // turn starts the servers, warms them up, makes one trial and stops them. The data stays.
 func (s *system) turn(ctx context.Context, b *bot, rate float64, d time.Duration) (result, error) {
 	defer s.stop()
-	if err := s.start(ctx, max(*cardsMin, int(rate))); err != nil {
+	if err := s.start(ctx, max(*cardsMin, int(rate), *moves)); err != nil {
 		return result{}, err
 	}
-	warm := s.load(ctx, b, rate, max(time.Second/2, time.Duration(float64(3**tenants)/rate*float64(time.Second))))
+	var warm, r result
+	if *moves > 0 {
+		warm = s.saturate(ctx, b, min(*moves, 10**tenants))
+	} else {
+		warm = s.load(ctx, b, rate, max(time.Second/2, time.Duration(float64(3**tenants)/rate*float64(time.Second))))
+	}
 	time.Sleep(afterwards)
 	if err := s.beginProfile(ctx); err != nil {
 		return result{}, err
@@ -213,7 +239,16 @@ func (s *system) turn(ctx context.Context, b *bot, rate float64, d time.Duration
 	if err != nil {
 		return result{}, err
 	}
-	r := s.load(ctx, b, rate, d)
+	endStarving, err := starve(ctx)
+	if err != nil {
+		return result{}, err
+	}
+	if *moves > 0 {
+		r = s.saturate(ctx, b, *moves)
+	} else {
+		r = s.load(ctx, b, rate, d)
+	}
+	endStarving()
 	time.Sleep(afterwards)
 	if r.Cost, err = s.usage(ctx); err != nil {
 		return r, err
@@ -225,7 +260,8 @@ func (s *system) turn(ctx context.Context, b *bot, rate float64, d time.Duration
 	r.Doubled, b.doubled = b.doubled, 0
 	b.mu.Unlock()
 	r.Lost += warm.Lost
-	r.Passed = !r.CutShort && r.Refused+r.Lost+r.Doubled == 0 && r.P95 < limit.Seconds()*1000
+	inTime := *moves > 0 || r.P95 < limit.Seconds()*1000
+	r.Passed = !r.CutShort && r.Refused+r.Lost+r.Doubled == 0 && inTime
 	r.Statements, err = s.endProfile(ctx, r.Sent)
 	return r, err
 }

@@ -30,7 +30,7 @@ type figure []float64
 
 func measure(ctx context.Context) (err error) {
 	c := &comparison{end: time.Now().Add(*budget), Flags: map[string]string{}}
-	for _, name := range []string{"for", "p95", "hold", "rows", "tenants", "cards", "replicas", "route", "runs", "source", "one-shot", "max-per-minute", "river-cooldown"} {
+	for _, name := range []string{"moves", "in-flight", "starve", "wire", "for", "p95", "hold", "rows", "tenants", "cards", "replicas", "route", "runs", "source", "one-shot", "max-per-minute", "river-cooldown"} {
 		c.Flags[name] = flag.Lookup(name).Value.String()
 	}
 	if c.bot, err = startBot(ctx); err != nil {
@@ -48,9 +48,12 @@ func measure(ctx context.Context) (err error) {
 		}
 	}
 	fmt.Println(header)
-	if *rates != "" {
+	switch {
+	case *moves > 0:
+		err = c.compare(ctx, make([]float64, max(1, *runs))) // these trials have no rate
+	case *rates != "":
 		err = c.fixedRates(ctx)
-	} else {
+	default:
 		err = c.highestRates(ctx)
 	}
 	return errors.Join(err, c.check(ctx), c.save())
@@ -72,12 +75,21 @@ func (c *comparison) trial(ctx context.Context, s *system, rate float64, d time.
 
 // fixedRates runs a trial of each system at each of the given rates.
 func (c *comparison) fixedRates(ctx context.Context) error {
-	trials := make([][]result, len(c.systems))
+	var all []float64
 	for text := range strings.SplitSeq(*rates, ",") {
 		rate, err := strconv.ParseFloat(text, 64)
 		if err != nil || rate <= 0 || rate > rateMax {
 			return fmt.Errorf("-rate %s: must be a number up to %d", text, rateMax)
 		}
+		all = append(all, rate)
+	}
+	return c.compare(ctx, all)
+}
+
+// compare runs a trial of each system for each rate, and prints the medians.
+func (c *comparison) compare(ctx context.Context, rates []float64) error {
+	trials := make([][]result, len(c.systems))
+	for _, rate := range rates {
 		for i, s := range c.systems {
 			r, err := c.trial(ctx, s, rate, *length)
 			if err != nil {
@@ -89,6 +101,9 @@ func (c *comparison) fixedRates(ctx context.Context) error {
 	c.print("median p50, ms", medians(trials, func(r result) float64 { return r.P50 }))
 	c.print("median p95, ms", medians(trials, func(r result) float64 { return r.P95 }))
 	c.print("median commands", medians(trials, func(r result) float64 { return r.Cost["commands"] }))
+	if *wire {
+		c.print("median inserts of each row", medians(trials, func(r result) float64 { return r.Cost[rowInserts] }))
+	}
 	c.print("median CPU ms", medians(trials, func(r result) float64 { return r.Cost["database_cpu_ms"] + r.Cost["server_cpu_ms"] }))
 	return nil
 }
@@ -187,7 +202,7 @@ func (c *comparison) print(title string, f figure) {
 	fmt.Printf("\n%-34s %8s  %s to it\n", title, "", c.systems[0].name)
 	for i, s := range c.systems {
 		if f[i] > 0 {
-			fmt.Printf("  %-32s %8.1f  %.2f\n", s.name, f[i], f[0]/f[i])
+			fmt.Printf("  %-32s %8.2f  %.2f\n", s.name, f[i], f[0]/f[i])
 		}
 	}
 	fmt.Println()

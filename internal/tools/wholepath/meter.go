@@ -22,6 +22,9 @@ func (s *system) usage(ctx context.Context) (usage, error) {
 	for _, c := range s.servers {
 		u["server_cpu_ms"] += cpu(c.Process.Pid)
 	}
+	if s.wire != nil {
+		s.wire.addTo(u)
+	}
 	if s.mongo != nil {
 		status, err := s.mongo.Database("admin").RunCommand(ctx, bson.M{"serverStatus": 1}).Raw()
 		if err != nil {
@@ -134,7 +137,6 @@ func shape(entry bson.Raw) string {
 			fields = append(fields, e.Key())
 		}
 	}
-	_, collection, _ := strings.Cut(text("ns"), ".")
 	stage, _, _ := strings.Cut(text("planSummary"), " ")
 	plan := []string{stage}
 	if entry.Lookup("command", "u").Type == bson.TypeArray || entry.Lookup("command", "update").Type == bson.TypeArray {
@@ -145,7 +147,14 @@ func shape(entry bson.Raw) string {
 			plan = append(plan, mark)
 		}
 	}
-	return fmt.Sprintf("%s %s %v %s", text("op"), collection, fields, strings.Join(plan, " "))
+	return fmt.Sprintf("%s %s %v %s", text("op"), collectionOf(entry), fields, strings.Join(plan, " "))
+}
+
+// collectionOf returns the collection in a document's field ns.
+func collectionOf(doc bson.Raw) string {
+	namespace, _ := doc.Lookup("ns").StringValueOK()
+	_, collection, _ := strings.Cut(namespace, ".")
+	return collection
 }
 
 func median(all []float64) float64 {

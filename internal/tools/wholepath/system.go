@@ -33,6 +33,7 @@ type system struct {
 	binary        string // of triggerd; empty for a peer
 	dir, database string
 	mongo         *mongo.Client
+	wire          *wireCounter // or nil
 	pg            *pgx.Conn
 	replicas      int
 	route         string
@@ -81,6 +82,11 @@ func newSystem(ctx context.Context, name string, n int) (s *system, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if *wire && s.kind == "triggerd" {
+		if s.wire, err = startWireCounter(ctx, *mongoURI); err != nil {
+			return nil, err
+		}
+	}
 	if s.dir, err = os.MkdirTemp("", "wholepath"); err != nil {
 		return nil, err
 	}
@@ -110,7 +116,11 @@ func (s *system) command(ctx context.Context, args ...string) *exec.Cmd {
 	c.Env = []string{"SECRET=whsec_" + secret, "TRIGGERD_SEAL_KEY=" + secret, "TRIGGERD_BY=wholepath", "GOGC=" + os.Getenv("GOGC"), "XDG_CONFIG_HOME=" + s.dir}
 	switch s.kind {
 	case "triggerd":
-		c.Env = append(c.Env, "TRIGGERD_MONGO_URI="+*mongoURI, "TRIGGERD_DATABASE="+s.database)
+		uri := *mongoURI
+		if s.wire != nil {
+			uri = s.wire.uri
+		}
+		c.Env = append(c.Env, "TRIGGERD_MONGO_URI="+uri, "TRIGGERD_DATABASE="+s.database)
 	case "embedded":
 		c.Env = append(c.Env, "TRIGGERD_DATA="+filepath.Join(s.dir, "triggerd.db"))
 	case "memory":

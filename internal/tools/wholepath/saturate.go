@@ -1,0 +1,65 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// saturate makes n changes, and keeps -in-flight requests open meanwhile. The result has the rate that it reached.
+func (s *system) saturate(ctx context.Context, b *bot, n int) result {
+	var requests errgroup.Group
+	requests.SetLimit(*inFlight)
+	changes := make([]*change, n)
+	began := time.Now()
+	for i := range changes {
+		card := s.cards[s.next%len(s.cards)]
+		s.next++
+		requests.Go(func() error {
+			changes[i] = &change{due: time.Now()}
+			b.mu.Lock()
+			b.latest[card.title] = changes[i]
+			b.mu.Unlock()
+			s.send(ctx, b, s.serverOf(i, card), card, changes[i])
+			return nil
+		})
+	}
+	_ = requests.Wait()
+	r := b.summarize(ctx, result{System: s.name}, changes)
+	r.Rate = round(float64(n) / time.Since(began).Seconds())
+	return r
+}
+
+// starvedSlice is how long a starved database runs between two suspensions.
+const starvedSlice = 10 * time.Millisecond
+
+// starve suspends the database repeatedly, as a container's CPU limit does, until end is called.
+func starve(ctx context.Context) (end func(), err error) {
+	if *suspend <= 0 {
+		return func() {}, nil
+	}
+	if *mongoPID <= 1 {
+		return nil, errors.New("-starve: set -mongo-pid to the process of the database")
+	}
+	if err := syscall.Kill(*mongoPID, syscall.SIGCONT); err != nil {
+		return nil, errors.Join(errors.New("-mongo-pid: can't signal that process"), err)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for ctx.Err() == nil {
+			_ = syscall.Kill(*mongoPID, syscall.SIGSTOP)
+			time.Sleep(*suspend)
+			_ = syscall.Kill(*mongoPID, syscall.SIGCONT)
+			time.Sleep(starvedSlice)
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}, nil
+}
