@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
+	"github.com/triggerd/triggerd/internal/service/bsondoc"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -277,9 +278,31 @@ func (s *Store) EventSeqsByEID(ctx context.Context, tenantID string, eids []stri
 
 // EventList implements trigger.EventLog.
 func (s *Store) EventList(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
-	events, err := s.eventsFind(ctx, tenantID, s.seqRange(tenantID, after, upTo), options.Find().SetSort(asc("_id")))
+	events, err := s.eventsBetween(ctx, tenantID, after, upTo)
 	if err != nil {
 		return nil, fmt.Errorf("list events of %s after %d: %w", tenantID, after, err)
+	}
+	return events, nil
+}
+
+// eventsBetween reads a few events by their keys, in a command that other tenants share, and more as a range.
+func (s *Store) eventsBetween(ctx context.Context, tenantID string, after, upTo int64) ([]trigger.Event, error) {
+	if after < 0 || upTo <= after || upTo-after > maxShared {
+		return s.eventsFind(ctx, tenantID, s.seqRange(tenantID, after, upTo), options.Find().SetSort(asc("_id")))
+	}
+	keys := make([]string, upTo-after)
+	for i := range keys {
+		keys[i] = trigger.EventID(tenantID, after+1+int64(i))
+	}
+	docs, err := s.findShared(ctx, lookup{coll: collEvents, field: "_id"}, tenantID, keys...)
+	if err != nil {
+		return nil, err
+	}
+	events := make([]trigger.Event, len(docs))
+	for i, raw := range docs {
+		if events[i], err = decodeEvent(tenantID, raw); err != nil {
+			return nil, err
+		}
 	}
 	return events, nil
 }
@@ -302,14 +325,18 @@ func (s *Store) EventListByCard(ctx context.Context, tenantID, cardID string, be
 // it returns the event with Undecodable set, and the others as usual (T5, poison events).
 func (s *Store) eventsFind(ctx context.Context, tenantID string, filter bson.D, opts *options.FindOptionsBuilder) ([]trigger.Event, error) {
 	return findEach(ctx, s, collEvents, filter, func(cur *mongo.Cursor) (trigger.Event, error) {
-		var d doc[trigger.Event]
-		if err := cur.Decode(&d); err != nil {
-			seq, ok := cur.Current.Lookup("seq").AsInt64OK()
-			if !ok {
-				return d.V, fmt.Errorf("decode an event without a seq: %w", err)
-			}
-			d.V = trigger.Event{TenantID: tenantID, Seq: seq, Undecodable: err.Error()}
-		}
-		return d.V, nil
+		return decodeEvent(tenantID, cur.Current)
 	}, opts)
+}
+
+func decodeEvent(tenantID string, raw bson.Raw) (trigger.Event, error) {
+	var d doc[trigger.Event]
+	if err := bsondoc.Unmarshal(raw, &d); err != nil {
+		seq, ok := raw.Lookup("seq").AsInt64OK()
+		if !ok {
+			return d.V, fmt.Errorf("decode an event without a seq: %w", err)
+		}
+		d.V = trigger.Event{TenantID: tenantID, Seq: seq, Undecodable: err.Error()}
+	}
+	return d.V, nil
 }

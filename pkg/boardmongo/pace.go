@@ -9,14 +9,28 @@ import (
 // pace makes shared commands wait for more calls while the writes are busy (ADR 31).
 func (s *Store) pace() {
 	delay := func(p batch.Pace) func() time.Duration {
-		p.Quick = 5 * time.Millisecond // a delay makes more calls share a command, and would sustain itself under a light load
-		p.Enough = batch.MaxCalls / 2
-		return func() time.Duration { return s.writes.Load.Delay(p) }
+		return func() time.Duration { return s.delayAt(p) }
 	}
 	// Five writes precede a launch, one after the other.
-	s.writes.Delay = delay(batch.Pace{PerCall: 0.6, Max: 2 * time.Millisecond})
+	s.writes.Delay = delay(batch.Pace{PerCall: 0.6, Share: 0.5, Max: 2 * time.Millisecond})
 	// The callers that one write has served read at almost the same time.
-	s.reads.Delay = delay(batch.Pace{PerCall: 0.12, Max: 1200 * time.Microsecond})
+	s.reads.Delay = delay(batch.Pace{PerCall: 0.12, Share: 0.25, Max: 1200 * time.Microsecond})
 	// Requests arrive one by one. Those that share the read of their tokens share their next reads too.
-	s.tokenReads.Delay = delay(batch.Pace{PerCall: 3, Max: 50 * time.Millisecond, Gather: 750 * time.Millisecond})
+	s.tokenReads.Delay = delay(batch.Pace{PerCall: 3, Share: 2, Max: 50 * time.Millisecond, Gather: 750 * time.Millisecond})
 }
+
+func (s *Store) delayAt(p batch.Pace) time.Duration {
+	p.Quick = 5 * time.Millisecond // a delay makes more calls share a command, and would sustain itself under a light load
+	p.Enough = batch.MaxCalls / 2
+	return s.writes.Load.Delay(p)
+}
+
+var _ batch.Timed = (*Store)(nil)
+
+// CommandDuration returns how long a write usually takes now, or 0 if none has ended lately. The engine
+// extends some of its time limits while the database is slow.
+func (s *Store) CommandDuration() time.Duration { return s.writes.Load.Recent() }
+
+// SharingDelay returns how long the engine should collect events before it matches them, so that more of
+// them share each command. It is 0 unless the database is overloaded.
+func (s *Store) SharingDelay() time.Duration { return s.delayAt(batch.Pace{PerCall: 0.4, Share: 4}) }

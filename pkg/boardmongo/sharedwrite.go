@@ -29,7 +29,7 @@ type write struct {
 }
 
 var (
-	// errNotSent marks the calls of a shared command from the first one with a rejected statement.
+	// errNotSent marks a call that its shared command has not completed. The caller sends it by itself.
 	errNotSent = errors.New("the shared command stopped before this write was complete")
 	// errUnconfirmed says that a resent update changed nothing, possibly because of its first attempt.
 	errUnconfirmed = errors.New("the outcome of the write is unknown")
@@ -124,7 +124,11 @@ func (s *Store) writeAgain(ctx context.Context, w write) (bool, error) {
 	return false, cmp.Or(rerr, err, errUnconfirmed)
 }
 
-// writeTogether sends the calls in one ordered bulkWrite, which has a result for each statement.
+// sharedAttempts is the most commands that one group of calls shares. Otherwise a tenant with many rejected
+// statements would delay the others by one command for each (T6).
+const sharedAttempts = 4
+
+// writeTogether sends the calls in one command. The calls after a rejected statement share another one.
 func (s *Store) writeTogether(ctx context.Context, calls []*batch.Call[write, bool]) error {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
@@ -132,6 +136,26 @@ func (s *Store) writeTogether(ctx context.Context, calls []*batch.Call[write, bo
 	slices.SortStableFunc(calls, func(a, b *batch.Call[write, bool]) int {
 		return cmp.Or(cmp.Compare(a.In.coll, b.In.coll), cmp.Compare(len(a.In.docs), len(b.In.docs)))
 	})
+	for range sharedAttempts {
+		complete, err := s.writeOrdered(ctx, calls)
+		if err != nil || complete == len(calls) {
+			return err
+		}
+		calls[complete].Err = errNotSent // by itself, it gets its own error
+		calls = calls[complete+1:]
+		if len(calls) < 2 || !s.hasBulkWrite.Load() {
+			break
+		}
+	}
+	for _, c := range calls {
+		c.Err = errNotSent
+	}
+	return nil
+}
+
+// writeOrdered sends one ordered bulkWrite, which has a result for each statement. It returns the number of
+// calls before the first rejected statement, and sets their results.
+func (s *Store) writeOrdered(ctx context.Context, calls []*batch.Call[write, bool]) (int, error) {
 	var statements []mongo.ClientBulkWrite
 	for _, c := range calls {
 		for _, model := range s.modelsOf(c.In) {
@@ -142,19 +166,18 @@ func (s *Store) writeTogether(ctx context.Context, calls []*batch.Call[write, bo
 	stop := len(statements)
 	if err != nil {
 		if stop, err = s.stoppedAt(err); err != nil {
-			return fmt.Errorf("write for %d calls: %w", len(calls), err)
+			return 0, fmt.Errorf("write for %d calls: %w", len(calls), err)
 		}
 	}
 	end := 0
-	for _, c := range calls {
+	for i, c := range calls {
 		end += len(c.In.keys)
 		if end > stop {
-			c.Err = errNotSent
-			continue
+			return i, nil
 		}
 		c.Out = c.In.update == nil || res.UpdateResults[end-1].ModifiedCount > 0
 	}
-	return nil
+	return len(calls), nil
 }
 
 // stoppedAt returns the index of the statement that the server rejected, if those before it are durable

@@ -14,7 +14,8 @@ import (
 const (
 	// MaxCalls is the most calls that share a command.
 	MaxCalls = 500
-	// MaxWait is how long a command delays the next one at most, unless its group's Delay is longer. After that, both are in flight.
+	// MaxWait is how long a command delays the next one at most, unless its group's Delay is longer or the
+	// database is slow (overtakeAfter). After that, both are in flight.
 	MaxWait = 50 * time.Millisecond
 	// StallAfter is the least time after which a shared command is canceled, and its calls are sent
 	// separately. On a slow database it is stallFactor times the usual duration of a command.
@@ -23,6 +24,9 @@ const (
 	// IsolateFor is how long a tenant shares no command with others after it has stalled one.
 	IsolateFor = time.Minute
 )
+
+// overtakeAfter is how long a command delays the next one. Commands that overlap share fewer calls.
+var overtakeAfter = Limit{Commands: 3, Min: MaxWait, Max: 2 * time.Second}
 
 // Call is one call of Do. A Send function reads In and sets Out and Err.
 type Call[In, Out any] struct {
@@ -116,7 +120,7 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 	c.done = make(chan struct{})
 	f.waiting = append(f.waiting, c)
 	if f.timer == nil {
-		f.timer = time.AfterFunc(max(MaxWait, g.delay())-time.Since(f.began), func() { g.next(q, f) })
+		f.timer = time.AfterFunc(g.waitLimit()-time.Since(f.began), func() { g.next(q, f) })
 	}
 	return q, nil
 }
@@ -198,6 +202,10 @@ func (g *Group[In, Out]) measure(ctx context.Context, calls []*Call[In, Out], se
 	return nil
 }
 
+func (g *Group[In, Out]) waitLimit() time.Duration {
+	return max(overtakeAfter.at(g.Load.Recent()), g.delay())
+}
+
 func (g *Group[In, Out]) stallLimit() time.Duration {
 	return max(StallAfter, stallFactor*g.Load.usual())
 }
@@ -230,10 +238,15 @@ func (g *Group[In, Out]) isolate(tenant string) (end func()) {
 }
 
 const (
-	// loadMaxAge is how long after the latest command a Load is forgotten.
-	loadMaxAge = 250 * time.Millisecond
+	// A Load is forgotten once no command has ended for loadMaxAge, and for the duration of loadCommands.
+	loadMaxAge   = 250 * time.Millisecond
+	loadCommands = 8
 	// minDelay is the shortest delay. A timer for less would take longer than that.
 	minDelay = 500 * time.Microsecond
+	// maxDelay bounds Pace.Share.
+	maxDelay = time.Second
+	// quickestMaxAge is how long the quickest command is remembered. A new primary may be farther away.
+	quickestMaxAge = 10 * time.Minute
 	// gatherCalls is the least divisor of Pace.Gather, and so bounds the delay on a slow database.
 	gatherCalls = 6
 )
@@ -247,6 +260,8 @@ type Pace struct {
 	// has time to spare.
 	Quick time.Duration
 	Max   time.Duration
+	// Share, if set, raises Max to this multiple of the time by which the load has lengthened a command.
+	Share float64
 	// Gather, if set, raises Max to Gather divided by the calls of an average command, because few calls take longer to gather.
 	Gather time.Duration
 	// Enough is the number of calls from which a larger command saves little, and a delay only limits the rate.
@@ -260,6 +275,9 @@ type Load struct {
 	extra  float64       // the moving average of their calls beyond the first
 	latest int           // the calls of the latest one
 	at     time.Time     // when that ended
+
+	quickest   time.Duration
+	quickestAt time.Time
 }
 
 // Record adds a command that has just ended.
@@ -267,8 +285,13 @@ func (l *Load) Record(calls int, took time.Duration) {
 	const weight = 8
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if time.Since(l.at) > loadMaxAge {
+	if l.paused() {
 		l.extra = 0
+		l.took = min(l.took, took) // the database may have recovered long ago
+	}
+	if took <= l.quickest || time.Since(l.quickestAt) > quickestMaxAge {
+		l.quickest = took
+		l.quickestAt = time.Now()
 	}
 	l.took += (took - l.took) / weight
 	l.extra += (float64(calls-1) - l.extra) / weight
@@ -281,12 +304,26 @@ func (l *Load) Delay(p Pace) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	limit := max(p.Max, time.Duration(float64(p.Gather)/max(gatherCalls, 1+l.extra)))
+	overload := l.took - max(p.Quick, 2*l.quickest) // a distant database is slow without being busy
+	limit = max(limit, min(time.Duration(p.Share*float64(overload)), maxDelay))
 	delay := min(time.Duration(p.PerCall*l.extra*float64(l.took-p.Quick)), limit)
-	if delay < minDelay || l.latest >= p.Enough || time.Since(l.at) > loadMaxAge {
+	if delay < minDelay || l.latest >= p.Enough || l.paused() {
 		return 0
 	}
 	return delay
 }
+
+// Recent returns the usual duration of a command, or 0 if none has ended lately.
+func (l *Load) Recent() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.paused() {
+		return 0
+	}
+	return l.took
+}
+
+func (l *Load) paused() bool { return time.Since(l.at) > max(loadMaxAge, loadCommands*l.took) }
 
 func (l *Load) usual() time.Duration {
 	l.mu.Lock()

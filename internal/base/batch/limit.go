@@ -1,0 +1,31 @@
+package batch
+
+import "time"
+
+// Timed is an optional interface of a store that measures its commands.
+type Timed interface {
+	// CommandDuration returns how long a write usually takes now, or 0 if none has ended lately.
+	CommandDuration() time.Duration
+	// SharingDelay returns how long background work should wait for more work. It is 0 unless the store is overloaded.
+	SharingDelay() time.Duration
+}
+
+// Limit is a time limit that grows while the database is slow. If a fixed limit expires under overload, the
+// work that is then repeated adds to the overload.
+type Limit struct {
+	// Commands is the limit, as a multiple of the usual duration of a command.
+	Commands int
+	Min, Max time.Duration
+}
+
+// On returns the present limit for a store. It is Min unless the store is Timed.
+func (l Limit) On(store any) time.Duration {
+	if timed, ok := store.(Timed); ok {
+		return l.at(timed.CommandDuration())
+	}
+	return l.Min
+}
+
+func (l Limit) at(command time.Duration) time.Duration {
+	return min(max(l.Min, time.Duration(l.Commands)*command), l.Max)
+}
