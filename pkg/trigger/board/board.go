@@ -50,8 +50,9 @@ func (b *Board) CardGet(ctx context.Context, tenantID, cardID string) (*tracker.
 	return card, err
 }
 
-// relayWait bounds the relay after an edit, so that a caller does not wait for what a sweeper can do.
-const relayWait = 3 * time.Second
+// relayWait bounds the relay after an edit, so that a caller does not wait for what a sweeper can do. A relay
+// that is canceled may leave a hole, and its sweep costs several commands.
+var relayWait = batch.Limit{Commands: 30, Min: 3 * time.Second, Max: 15 * time.Second}
 
 // Edit changes a card as Change does, and relays the event into the log. A failed
 // relay is only logged: the events are safe on the card, and a sweeper relays them.
@@ -71,7 +72,7 @@ func (b *Board) edit(ctx context.Context, tenantID, cardID string, from *tracker
 	if err != nil || changed.Event == nil {
 		return changed, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, relayWait)
+	ctx, cancel := context.WithTimeout(ctx, relayWait.On(b.Cards))
 	defer cancel()
 	if err := b.Relay.relayWritten(ctx, stored(w), began); err != nil {
 		b.Relay.Logger.Warn().Err(err).Str("tenant", tenantID).Str("card", cardID).Msg("board: the event could not be relayed; a sweeper will relay it")

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -15,11 +16,12 @@ const (
 	// cleanupDelay is about how long relayed events stay on their cards. It is well below SweepAfterDefault. Jitter
 	// keeps the commands of tenants that became busy together from arriving in bursts.
 	cleanupDelay = 1600 * time.Millisecond
-	// cleanupTimeout bounds a cleanup. A sweeper removes what it leaves.
-	cleanupTimeout = 3 * time.Second
 	// rememberedMax bounds each of the maps with which a board saves commands.
 	rememberedMax = 10_000
 )
+
+// cleanupTimeout bounds a cleanup. A sweeper removes what it leaves, with a command for each card.
+var cleanupTimeout = batch.Limit{Commands: 10, Min: 3 * time.Second, Max: 10 * time.Second}
 
 // cleanup removes relayed events from their cards after cleanupDelay, with one call for each tenant. Until
 // then the cards are as a crash after the insert leaves them (E3, nothing is lost). It works only while
@@ -91,7 +93,7 @@ func (c *cleanup) remove(store tracker.CardStore, tenantID string) {
 	delete(c.tenants, tenantID)
 	c.events -= t.events
 	c.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout.On(store))
 	defer cancel()
 	for cards := range batches(slices.Collect(maps.Values(t.cards))) {
 		if store.CardPendingRemove(ctx, tenantID, cards) != nil {

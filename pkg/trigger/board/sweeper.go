@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -23,6 +24,9 @@ const (
 	sweepParallel     = 16
 )
 
+// sweepAfter leaves a card to its writer for longer than the relay (relayWait) and the cleanup take.
+var sweepAfter = batch.Limit{Commands: 50, Min: SweepAfterDefault, Max: 25 * time.Second}
+
 // Sweeper relays events that a crash left pending on cards (E3, nothing is lost).
 // Any number of sweepers may run: each moves a card's mark forward by a conditional
 // write before it relays, so two of them don't work on the same card.
@@ -32,7 +36,7 @@ type Sweeper struct {
 	Cards tracker.CardStore
 	Relay *Relay
 	Clock trigger.Clock
-	After time.Duration // how old a mark must be; SweepAfterDefault if 0
+	After time.Duration // how old a mark must be; if 0, SweepAfterDefault, or more on a slow database
 
 	parallel int // concurrent calls of one step; 1 if 0
 }
@@ -55,7 +59,7 @@ func (s *Sweeper) round(ctx context.Context) error {
 func (s *Sweeper) Sweep(ctx context.Context) (swept int, err error) {
 	for {
 		now := s.Clock.Now()
-		page, err := s.Cards.CardsPending(ctx, now.Add(-cmp.Or(s.After, SweepAfterDefault)), sweepPage)
+		page, err := s.Cards.CardsPending(ctx, now.Add(-cmp.Or(s.After, sweepAfter.On(s.Cards))), sweepPage)
 		if err != nil {
 			return swept, err
 		}

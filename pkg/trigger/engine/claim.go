@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/admission"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -22,9 +23,6 @@ const (
 	claimMin = 8
 	// reclaimEvery is how often a lane is searched for expired leases.
 	reclaimEvery = time.Second
-	// viewMaxAge is how long the rows of one claim share the configuration and cards that
-	// were read for them.
-	viewMaxAge = 200 * time.Millisecond
 	// queueWait is how long the rows of one claim wait for slots. Then their bot has become slow, and they
 	// are handed back.
 	queueWait = 2 * time.Second
@@ -35,6 +33,10 @@ const (
 	// own, and the other lanes wait meanwhile.
 	slotsPerRound = 4
 )
+
+// viewMaxAge is how long the rows of one claim share the configuration and cards that were read for them (W6,
+// conditions). Four writes and some reads lie between a card's write and its launch, and each may wait for another.
+var viewMaxAge = batch.Limit{Commands: 12, Min: 200 * time.Millisecond, Max: 2 * time.Second}
 
 // watchEpoch measures the database's clock after each change of the primary, before
 // anything is claimed. The leases were set by the clock of the old primary, so nothing is
@@ -333,9 +335,9 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 	until := time.Now().Add(min(queueWait, half-time.Since(claimedAt)))
 	w.inflight.Go(func() {
 		v, readAt := w.evaluator(rows, w.wake.Nudge), time.Now()
-		if k != nil && time.Since(k.at) <= viewMaxAge {
-			v.adopt(k, rows)
-			readAt = k.at
+		maxAge := viewMaxAge.On(w.Outbox)
+		if k != nil && time.Since(k.at) <= maxAge {
+			readAt = v.adopt(k, rows, maxAge)
 		}
 		execute := func(row trigger.Effect, noSlot bool) {
 			a := attempt{lane: lane, row: row, evaluator: v, claimedAt: claimedAt, noSlot: noSlot}
@@ -346,7 +348,7 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 		}
 		for i, row := range waiting {
 			noSlot := !w.pool.Await(run.loop, lane, claimedAt, until)
-			if time.Since(readAt) > viewMaxAge {
+			if time.Since(readAt) > maxAge {
 				// The configuration may have changed since it was read (W6, conditions).
 				v, readAt = w.evaluator(waiting[i:], w.wake.Nudge), time.Now()
 			}

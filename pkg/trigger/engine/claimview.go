@@ -31,25 +31,26 @@ type claimView struct {
 // known is what this replica has just read or written for a batch. Preclaimed rows use it in place of
 // reads, within the same age limit (viewMaxAge). It is read-only.
 type known struct {
-	at    time.Time // none of it is older
-	subs  map[string]*activeSubscription
-	bots  map[string]*trigger.Bot
-	cards map[string]*tracker.Card
+	at      time.Time // when the configuration was read
+	cardsAt time.Time // no card is older, and it is not after at
+	subs    map[string]*activeSubscription
+	bots    map[string]*trigger.Bot
+	cards   map[string]*tracker.Card
 	// rivals counts the rows that want a label, or may after a replay, by the seq of their event.
 	rivals map[int64]int
 }
 
 // newKnown returns what a batch that was matched at a time knows. now is the database's time.
 func newKnown(b *matchedBatch, at time.Time, cards []*tracker.Card, now time.Time) *known {
-	k := &known{at: at, subs: b.subs, bots: b.bots, cards: make(map[string]*tracker.Card, len(cards)), rivals: make(map[int64]int)}
+	k := &known{at: at, cardsAt: at, subs: b.subs, bots: b.bots, cards: make(map[string]*tracker.Card, len(cards)), rivals: make(map[int64]int)}
 	for _, card := range cards {
 		age := now.Sub(card.UpdatedAt)
 		if have := k.cards[card.ID]; have != nil && have.Incarnation == card.Incarnation && have.Rev > card.Rev {
 			continue
 		}
 		k.cards[card.ID] = card
-		if written := time.Now().Add(-age); written.Before(k.at) {
-			k.at = written
+		if written := time.Now().Add(-age); written.Before(k.cardsAt) {
+			k.cardsAt = written
 		}
 	}
 	for i := range b.rows {
@@ -72,14 +73,15 @@ func (k *known) botOf(lane rows.Lane) *trigger.Bot {
 	return nil
 }
 
-// adopt fills the cache of a new evaluator for the rows of a claim.
-func (v *Evaluator) adopt(k *known, claimed []trigger.Effect) {
+// adopt fills the cache of a new evaluator for the rows of a claim, without the cards if one is older than
+// maxAge. It returns the time of the oldest value.
+func (v *Evaluator) adopt(k *known, claimed []trigger.Effect, maxAge time.Duration) time.Time {
 	c := v.view
 	c.rivals = k.rivals
 	for id, bot := range k.bots {
 		c.bots.entry(id).value = bot
 	}
-	current := true
+	current := time.Since(k.cardsAt) <= maxAge
 	for i := range claimed {
 		row := &claimed[i]
 		if m := k.subs[row.SubscriptionID]; m != nil {
@@ -88,9 +90,11 @@ func (v *Evaluator) adopt(k *known, claimed []trigger.Effect) {
 		card := k.cards[row.CardID]
 		current = current && (row.CardID == "" || card != nil && card.Rev >= row.CardRev && !rows.CardRecreated(row, card))
 	}
-	if current {
-		c.cardsOnce.Do(func() { c.cards = k.cards })
+	if !current {
+		return k.at
 	}
+	c.cardsOnce.Do(func() { c.cards = k.cards })
+	return k.cardsAt
 }
 
 // unrivaled reports whether the row is known to be the only one of its event that wants a label.

@@ -13,7 +13,9 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -103,11 +105,11 @@ type Tail struct {
 	warned  cache.Seen                         // warnings that are logged once
 	closed  cache.Map[string, int64]           // the highest hole that was closed, by tenant
 	boards  recent[trigger.Key, tracker.Board] // see mayFinish
-	looks   cache.Map[string, *time.Timer]     // by tenant; see awaitsTurn
 	meter   tailMeter
 	// handover has the events of this replica's relay. busyUntil is the end of frequent polls.
 	handover  handover
 	busyUntil time.Time
+	turnWaits turnWaits
 	// evals counts the evaluations of subscriptions, and evalErrs those that failed.
 	evals, evalErrs atomic.Int64
 	storm           storms
@@ -219,6 +221,19 @@ func (t *Tail) run(ctx context.Context) {
 			stepIn(due[preferred:])
 		}
 		t.wake.Wait(ctx, time.Until(next()))
+		t.gather(ctx)
+	}
+}
+
+// gather waits while the database is overloaded. The tenants that are woken meanwhile are then drained
+// together: they share their commands, and each batch has more events.
+func (t *Tail) gather(ctx context.Context) {
+	timed, ok := t.Log.(batch.Timed)
+	if !ok {
+		return
+	}
+	if delay := timed.SharingDelay(); delay > 0 {
+		_ = retry.Sleep(ctx, delay)
 	}
 }
 
@@ -330,6 +345,9 @@ func (t *Tail) serve(ctx context.Context, tenant string, why drainCause) {
 	began := time.Now()
 	if why == causeWoken {
 		head = t.handover.head(tenant, t.Epochs.Epoch())
+		if head == nil && t.turnWaits.has(tenant) {
+			return // it is woken again when its turn may have begun
+		}
 	}
 	if head == nil {
 		head, err = t.Heads.HeadGet(ctx, tenant)

@@ -5,17 +5,21 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Replicas take turns with a tenant's log: the one that allocated the seq after the cursor matches the next
 // batch. The others leave the tenant alone until the head's DrainAfter, which that replica has set. This only
 // saves double work, which is harmless (T1, no lost matches).
-const (
+var (
 	// turnHold is how long a turn lasts at most, and so the longest delay that a dead writer adds.
-	turnHold = 500 * time.Millisecond
-	// turnLook is the least time between two reads of the head by a replica that waits for its turn.
-	turnLook = 15 * time.Millisecond
+	turnHold = batch.Limit{Commands: 30, Min: 500 * time.Millisecond, Max: 10 * time.Second}
+	// othersHold is the longest turn to expect of another replica, whose commands may be slower.
+	othersHold = batch.Limit{Commands: 4 * turnHold.Commands, Min: turnHold.Min, Max: turnHold.Max}
+)
+
+const (
 	// clockMargin is how far a replica's estimate of the database's time is expected to lag.
 	clockMargin = 20 * time.Millisecond
 	// ownMax bounds a tenant's remembered allocations.
@@ -40,7 +44,7 @@ func (l reservingLog) SeqAllocate(ctx context.Context, tenantID string, n int, l
 	if !ok || t == nil {
 		return l.EventLog.SeqAllocate(ctx, tenantID, n, lost)
 	}
-	first, cursor, err := reserver.SeqReserve(ctx, tenantID, n, lost, turnHold)
+	first, cursor, err := reserver.SeqReserve(ctx, tenantID, n, lost, turnHold.On(l.EventLog))
 	if err != nil {
 		return 0, err
 	}
@@ -74,22 +78,22 @@ func (t *Tail) nextTurn(head *trigger.Head, full bool) time.Duration {
 	if writes, _ := t.handover.turn(head); !writes || full || t.alone() {
 		return 0
 	}
-	return turnHold
+	return turnHold.On(t.Log)
 }
 
-// awaitsTurn reports whether the tenant is left to another replica for now. If this one has later events, it
-// looks again soon, or less often if reading the head took long (T6, fair between tenants).
+// awaitsTurn reports whether the tenant is left to another replica for now. If this one has later events, the
+// tenant is woken when the other's batch should have ended, or later if reading the head took long (T6, fair between tenants).
 func (t *Tail) awaitsTurn(head *trigger.Head, took time.Duration) bool {
 	later, next := t.handover.turn(head)
 	_, reserves := t.Log.(trigger.SeqReserver)
 	// A longer wait is no turn, but follows an error or a hole.
 	left := head.DrainAfter.Sub(t.Clock.Now())
-	if next || !reserves || left <= clockMargin || left > turnHold+clockMargin {
+	if next || !reserves || left <= clockMargin || left > othersHold.On(t.Log)+clockMargin {
+		t.turnWaits.remove(head.TenantID)
 		return false
 	}
 	if later {
-		start := func() *time.Timer { return time.AfterFunc(turnHold, func() { t.Wake(head.TenantID) }) }
-		t.looks.GetOrCreate(head.TenantID, tenantsMax, start).Reset(max(turnLook, 4*took))
+		t.turnWaits.add(head.TenantID, head.Cursor, max(turnStep.On(t.Log), min(4*took, turnStep.Max)), t.Wake)
 	}
 	return true
 }

@@ -21,8 +21,9 @@ import (
 // reservingStore is one replica's connection to a store that reserves seqs, as MongoDB's does.
 type reservingStore struct {
 	*meteredStore
-	heads  *sync.Mutex // makes a reservation one write
-	frozen atomic.Bool // its tail hangs
+	heads        *sync.Mutex // makes a reservation one write
+	frozen       atomic.Bool // its tail hangs
+	sharingDelay atomic.Int64
 }
 
 func (s *reservingStore) SeqReserve(ctx context.Context, tenantID string, n int, lost bool, hold time.Duration) (first, cursor int64, err error) {
@@ -204,17 +205,19 @@ func TestNobodyWaitsForAnAbsentWriter(t *testing.T) {
 	}
 }
 
-func TestT6_AReplicaThatAwaitsItsTurnLooksAtAFixedRate(t *testing.T) {
+func TestT6_ChangesThatAwaitTheirTurnCauseNoReads(t *testing.T) {
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		_, replicas := startReplicas(t, 2, engine.Timing{})
-		replicas[0].store.frozen.Store(true)
-		touchAll(t, replicas[0].Board, 1, 0)
-		touchAll(t, replicas[1].Board, 20, 5*time.Millisecond)
-		replicas[1].store.take()
-		time.Sleep(240 * time.Millisecond)
-		require.LessOrEqual(t, replicas[1].store.take()["HeadGet"], 13, "a read of 4 ms, and a rest of 16")
-	})
+	for _, changes := range []int{1, 60} {
+		synctest.Test(t, func(t *testing.T) {
+			_, replicas := startReplicas(t, 2, engine.Timing{})
+			replicas[0].store.frozen.Store(true)
+			touchAll(t, replicas[0].Board, 1, 0)
+			end := time.After(400 * time.Millisecond)
+			touchAll(t, replicas[1].Board, changes, 5*time.Millisecond)
+			<-end
+			require.Equal(t, 7, replicas[1].store.take()["HeadGet"], "%d changes; the waits are 16, 32 and then 64 ms", changes)
+		})
+	}
 }
 
 // After the end of a turn, or beside an older version, another replica may match a part of the batch.
