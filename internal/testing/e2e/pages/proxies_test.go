@@ -123,6 +123,12 @@ func write(t *testing.T, dir, name, text string) string {
 
 func nginx(t *testing.T, dir, address, config string) *exec.Cmd {
 	t.Helper()
+	return nginxWith(t, dir, address, "", config)
+}
+
+// nginxWith is nginx with further directives in the http block.
+func nginxWith(t *testing.T, dir, address, upstreams, config string) *exec.Cmd {
+	t.Helper()
 	main := write(t, dir, "main.conf", fmt.Sprintf(`daemon off;
 master_process off;
 pid nginx.pid;
@@ -135,13 +141,14 @@ http {
     fastcgi_temp_path fastcgi;
     scgi_temp_path scgi;
     uwsgi_temp_path uwsgi;
+    %s
     server {
         listen %s;
         root empty;
         include %s;
     }
 }
-`, address, write(t, dir, "triggerd.conf", config)))
+`, upstreams, address, write(t, dir, "triggerd.conf", config)))
 	return exec.Command(program(t, "nginx", "nginx"), "-p", dir, "-c", main)
 }
 
