@@ -79,7 +79,7 @@
 //   - The tail doesn't read the head (engine/handover.go). Condition: the events follow the cursor that it has written,
 //     or that their allocation returned.
 //   - A preclaimed row uses the tail's trigger and the card as written (engine/claimview.go). Condition: they are at
-//     most 200 ms old, like the reads that the rows of any claim share.
+//     most viewMaxAge old, like the reads that the rows of any claim share.
 //   - A one-shot label skips the search for competing rows (engine/claimview.go). Condition: its batch has no other row
 //     of the event that wants a label.
 //   - The tail doesn't read the board to learn whether a move finishes a card (engine/finished.go). Condition: it has
@@ -100,7 +100,8 @@
 //
 // # Crash recovery
 //
-//   - A crash after the card's write leaves a pending event. Sweeper relays it within 8 seconds.
+//   - A crash after the card's write leaves a pending event. Sweeper relays it within 8 seconds, or later
+//     on a slow database.
 //   - A crash after allocating a seq leaves a hole as well. The event gets a new number, and the tail closes the hole.
 //   - A crash after the event's insert leaves the event in the log and on its card. Sweeper removes it from the card.
 //   - A crash after inserting some rows leaves an unmoved cursor. The batch is repeated, and finds those rows.
