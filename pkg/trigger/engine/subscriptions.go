@@ -1,10 +1,10 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
@@ -62,7 +62,8 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 	c := &compiledSet{subs: subs, byKind: make(map[tracker.Kind][]*activeSubscription)}
 	c.reviewed = make(map[string]*activeSubscription)
 	c.botsByKind = make(map[tracker.Kind][]string)
-	for _, m := range subs {
+	for _, id := range slices.Sorted(maps.Keys(subs)) { // as they lie in memory, which makes matching faster
+		m := subs[id]
 		s := m.Subscription()
 		if err := trigger.CheckFeatures("trigger "+s.ID, s.Requires); err != nil {
 			c.unknown = err
@@ -84,7 +85,6 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 			c.botsByKind[k] = withLikelyBots(c.botsByKind[k], s.BotID)
 		}
 	}
-	slices.SortFunc(c.idle, func(a, b *activeSubscription) int { return cmp.Compare(a.Subscription().ID, b.Subscription().ID) })
 	return c
 }
 
