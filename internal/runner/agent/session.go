@@ -112,6 +112,9 @@ func (c *conversation) start(ctx context.Context, say func(string)) (*process, e
 
 // open resumes the card's session or starts a new one, and sets its model and mode.
 func (c *conversation) open(ctx context.Context, p *process) error {
+	if err := c.selectVertex(ctx, p); err != nil {
+		return err
+	}
 	offers, resumed, err := c.resume(ctx, p)
 	if err != nil {
 		return err
