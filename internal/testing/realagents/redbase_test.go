@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -61,7 +62,7 @@ func TestSoakRedBase(t *testing.T) {
 	n.Await(t, "the alert", func() bool { return len(alerts) > 0 })
 	require.Regexp(t, "problem_opened.*red_base", <-alerts)
 
-	n.awaitSuccess(t, n.label(t, repair).card, 1)
+	n.awaitLaunch(t, n.label(t, repair).card, "the success", func(e api.Effect) bool { return e.Run.State == trigger.RunSucceeded })
 	pulls := n.pullRequests(t)
 	require.Len(t, pulls, 1, "the others still wait")
 	(&giteatest.Issue{Repo: n.repo, Number: pulls[0].Number}).Merge(t, giteatest.Owner)
