@@ -280,6 +280,22 @@ components:
         - outcome
         - changes
       type: object
+    BaseWait:
+      additionalProperties: false
+      properties:
+        card_id:
+          maxLength: 255
+          minLength: 1
+          type: string
+        red_base:
+          description: the commit that the deferral has named
+          maxLength: 64
+          minLength: 1
+          type: string
+      required:
+        - card_id
+        - red_base
+      type: object
     Blocker:
       additionalProperties: false
       properties:
@@ -2222,6 +2238,11 @@ components:
         fails_at:
           format: date-time
           type: string
+        red_base:
+          type: string
+        red_since:
+          format: date-time
+          type: string
         since:
           format: date-time
           type: string
@@ -2426,6 +2447,9 @@ components:
         event_seq:
           format: int64
           type: integer
+        exceeds_budget:
+          description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -2666,6 +2690,9 @@ components:
         event_seq:
           format: int64
           type: integer
+        exceeds_budget:
+          description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -3204,6 +3231,12 @@ components:
             type: string
           maxItems: 100
           type: array
+        resume:
+          description: the launches that are deferred for one of these red bases become due
+          items:
+            $ref: "#/components/schemas/BaseWait"
+          maxItems: 100
+          type: array
         stranded:
           description: the worktrees of finished cards that need attention, until the instance omits them or has not fetched for 90 seconds
           items:
@@ -3243,6 +3276,11 @@ components:
     FetchedPage:
       additionalProperties: false
       properties:
+        features:
+          description: "with launches: red_base says that their reports may have that field"
+          items:
+            type: string
+          type: array
         finished:
           description: "with list_finished: the cards of keeps that are in a terminal column or do not exist"
           items:
@@ -4214,6 +4252,10 @@ components:
           items:
             $ref: "#/components/schemas/LaunchComment"
           type: array
+        cancelled_checks:
+          items:
+            $ref: "#/components/schemas/ProtocolCheck"
+          type: array
         checks_left_out:
           format: int64
           type: integer
@@ -4863,6 +4905,8 @@ components:
       properties:
         commit:
           type: string
+        from_run:
+          type: boolean
         name:
           type: string
         pull_request:
@@ -5865,6 +5909,8 @@ components:
       properties:
         commit:
           type: string
+        from_run:
+          type: boolean
         name:
           type: string
         pull_request:
@@ -6082,6 +6128,12 @@ components:
         omitted:
           format: int64
           type: integer
+        on_other_pull_request:
+          type: boolean
+        other_pull_requests:
+          items:
+            type: string
+          type: array
         pull_requests:
           items:
             type: string
@@ -6162,7 +6214,7 @@ components:
       additionalProperties: false
       properties:
         checks:
-          description: the checks of the latest commit that have failed or not finished, without their logs
+          description: the checks of the latest commit that have failed, were cancelled or have not finished, without their logs
           items:
             $ref: "#/components/schemas/Check"
           type: array
@@ -6301,6 +6353,10 @@ components:
           type: boolean
         keep_question:
           type: boolean
+        other_pull_request:
+          type: boolean
+        red_base:
+          type: string
         run_id:
           type: string
         shut_down:
@@ -6333,6 +6389,8 @@ components:
       type: object
     ReportDeferral:
       properties:
+        red_base:
+          type: string
         text:
           type: string
         until:
@@ -6419,6 +6477,8 @@ components:
           type: integer
         answer_at_url:
           type: boolean
+        auto_retry:
+          type: boolean
         confirm:
           type: boolean
         days:
@@ -6444,6 +6504,8 @@ components:
         heard_at:
           format: date-time
           type: string
+        older_usage:
+          $ref: "#/components/schemas/RunUsage"
         progress:
           items:
             $ref: "#/components/schemas/RunLine"
@@ -6914,6 +6976,9 @@ components:
         event_seq:
           format: int64
           type: integer
+        exceeds_budget:
+          description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -7663,6 +7728,9 @@ components:
         event_seq:
           format: int64
           type: integer
+        exceeds_budget:
+          description: "in the response to a retry or a rerun: it starts although its bot has reached its daily budget"
+          type: boolean
         generation:
           format: int64
           type: integer
@@ -8008,6 +8076,7 @@ components:
             - subscription_paused
             - blocker_cycle
             - budget_uncounted
+            - red_base
             - stranded
             - held
             - retrying
@@ -8015,14 +8084,14 @@ components:
             - paused
           type: string
         next_step:
-          description: "stranded, outbox_rejected: what to do"
+          description: "stranded, outbox_rejected, red_base: what to do"
           type: string
         projection:
           type: string
         reason:
           type: string
         repository:
-          description: "waiting: the repository for which no worker is running"
+          description: "waiting: the repository for which no worker is running. red_base: the one whose base branch fails its check"
           type: string
         severity:
           description: "critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"
@@ -11893,7 +11962,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
-      summary: Retry a failed effect. The idempotency key is kept, unless the bot's run failed or was lost.
+      summary: Retry a failed effect. The idempotency key is kept, unless the bot's run failed or was lost. A launch that waits for a red base becomes due.
       tags:
         - effects
       x-roles:
