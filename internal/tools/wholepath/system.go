@@ -157,7 +157,7 @@ func (s *system) start(ctx context.Context, cards int) error {
 		for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 			if _, err := call(ctx, "GET", 1+i, "/readyz", nil); err == nil {
 				break
-			} else if time.Since(began) > 40*time.Second || ctx.Err() != nil {
+			} else if time.Since(began) > 2*time.Minute || ctx.Err() != nil {
 				return err
 			}
 		}
