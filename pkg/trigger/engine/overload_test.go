@@ -19,6 +19,14 @@ import (
 func (s *reservingStore) CommandDuration() time.Duration { return 2 * time.Duration(s.delay.Load()) }
 func (s *reservingStore) SharingDelay() time.Duration    { return time.Duration(s.sharingDelay.Load()) }
 
+// EventInsertMany fails after its deadline, as it does on MongoDB.
+func (s *reservingStore) EventInsertMany(ctx context.Context, tenantID string, events []trigger.Event) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return s.meteredStore.EventInsertMany(ctx, tenantID, events)
+}
+
 func (s *reservingStore) CardsGet(ctx context.Context, tenantID string, ids []string) ([]*tracker.Card, error) {
 	s.count("CardsGet", 1)
 	return s.Store.CardsGet(ctx, tenantID, ids)
