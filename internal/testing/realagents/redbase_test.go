@@ -104,13 +104,19 @@ func (m *machine) receiveAlerts(t *testing.T) <-chan string {
 	return alerts
 }
 
-// turns counts the requests that a play's last step has answered, by worktree.
+// turns counts the requests that end with a prompt of the runner, by worktree. Claude Code also asks for suggestions.
 func (m *model) turns() map[string]int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	turns := make(map[string]int)
 	for _, r := range m.requests {
-		if play, done := r.position(); done >= len(m.plays[play])-1 {
+		var last entry
+		for _, e := range r.entries {
+			if e.role != "system" && !strings.HasPrefix(e.text, "<system-reminder>") {
+				last = e
+			}
+		}
+		if last.role == roleUser && strings.Contains(last.text, "triggerd") {
 			turns[r.dir]++
 		}
 	}
