@@ -111,6 +111,9 @@ func (l Links) fire(ctx context.Context, card *tracker.Card, pr *tracker.PullReq
 	if card.Deleted {
 		return nil, nil
 	}
+	if card, err = l.reportOwnBranch(ctx, card, pr); err != nil {
+		return nil, err
+	}
 	if changes, err = l.addCommands(ctx, card, pr); err != nil {
 		return changes, err
 	}

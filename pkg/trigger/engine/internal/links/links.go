@@ -182,20 +182,7 @@ func LinkReported(ctx context.Context, l Links, row *trigger.Effect, reported st
 	if !slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.LinkPullRequests && h.IsOn(url) && h.Owns(repository) }) {
 		return err
 	}
-	_, err = l.Board.Edit(ctx, row.TenantID, row.CardID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		if card == nil || rows.CardRecreated(row, card) {
-			return nil, nil, nil
-		}
-		event := card.ReportLink(url)
-		if event == nil {
-			return nil, nil, nil
-		}
-		event.Actor = tracker.Actor{Kind: tracker.ActorBot, ID: row.BotID, Name: tracker.NameOf(row.BotID)}
-		event.ByRun = row.ID
-		rows.InheritAccount(event, row)
-		return card, event, nil
-	})
-	if err != nil {
+	if _, err := l.reportLink(ctx, row, url); err != nil {
 		return err
 	}
 	known, err := pullReceipt(ctx, l.Store, row.TenantID, url, "")
@@ -209,6 +196,23 @@ func LinkReported(ctx context.Context, l Links, row *trigger.Effect, reported st
 	}
 	_, err = l.fireLinked(ctx, row.TenantID, url)
 	return err
+}
+
+// reportLink records on a row's card that its run has reported a pull request.
+func (l Links) reportLink(ctx context.Context, row *trigger.Effect, url string) (tracker.Changed, error) {
+	return l.Board.Edit(ctx, row.TenantID, row.CardID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		if card == nil || rows.CardRecreated(row, card) {
+			return nil, nil, nil
+		}
+		event := card.ReportLink(url)
+		if event == nil {
+			return nil, nil, nil
+		}
+		event.Actor = tracker.Actor{Kind: tracker.ActorBot, ID: row.BotID, Name: tracker.NameOf(row.BotID)}
+		event.ByRun = row.ID
+		rows.InheritAccount(event, row)
+		return card, event, nil
+	})
 }
 
 // Resolve gives the card's links the known state of their pull requests, except those that it had
