@@ -134,6 +134,9 @@ func (c *actFlags) bulk(ctx context.Context, a *apiClient, action trigger.Action
 			return err
 		}
 	}
+	if b.ExceedsBudget > 0 {
+		a.note("%s", wording.BulkExceedsBudget(b.ExceedsBudget))
+	}
 	if c.Digest == "" {
 		return c.show(a, &b, again)
 	}

@@ -32,6 +32,11 @@ type Situation struct {
 // ExceedsBudget is the warning for a person who has started a launch again, although its bot has reached its budget.
 const ExceedsBudget = "The bot has reached its daily budget, and this run exceeds it."
 
+// BulkExceedsBudget is ExceedsBudget for n launches of a bulk decision.
+func BulkExceedsBudget(n int) string {
+	return Plural(n, "launch") + " will exceed a bot's daily budget, which has already been reached."
+}
+
 // Sentences for trackers. A clause follows the name of a bot, a trigger or triggerd.
 const (
 	AnswerHere     = "To answer, write a comment here. It counts if you have triage or write access."

@@ -44,6 +44,8 @@ type Bulk struct {
 	// LeftOutSample has the first.
 	LeftOut       int           `json:"left_out,omitempty"`
 	LeftOutSample []BulkLeftOut `json:"left_out_sample,omitempty"`
+	// ExceedsBudget counts the rows that will start although their bot has reached its daily budget.
+	ExceedsBudget int `json:"exceeds_budget,omitempty"`
 	// PerMinute is how many rows are due in a minute; all are immediately if 0.
 	PerMinute int `json:"per_minute,omitempty"`
 	// Next is the index of the next row to decide about.

@@ -37,6 +37,7 @@ type Bulk struct {
 	LeftOut       int                   `json:"left_out,omitempty" doc:"with matching or causes: how many effects were excluded"`
 	LeftOutSample []trigger.BulkLeftOut `json:"left_out_sample,omitempty" doc:"the first of these"`
 	PerMinute     int                   `json:"per_minute,omitempty"`
+	ExceedsBudget int                   `json:"exceeds_budget,omitempty" doc:"how many launches start although their bot has reached its daily budget"`
 	// Done is the sum of Applied and Refused.
 	Done      int       `json:"done"`
 	Applied   int       `json:"applied"`
@@ -50,7 +51,7 @@ type Bulk struct {
 func newBulk(b *trigger.Bulk) Bulk {
 	return Bulk{
 		ID: b.ID, Action: b.Action, Filter: b.Filter, Only: b.Only, By: b.By, Note: b.Note, Count: b.Count, More: b.More, Digest: b.Digest,
-		Sample: append([]string{}, b.Sample...), Cards: b.Cards, Last: b.Last,
+		Sample: append([]string{}, b.Sample...), Cards: b.Cards, Last: b.Last, ExceedsBudget: b.ExceedsBudget,
 		LeftOut: b.LeftOut, LeftOutSample: b.LeftOutSample, PerMinute: b.PerMinute, Done: b.Next, Applied: b.Applied, Refused: b.Refused, Stopped: b.Stopped, Finished: b.Finished(), CreatedAt: b.CreatedAt,
 	}
 }

@@ -335,6 +335,9 @@ func (a *ask) Minutes() string { return wording.Span(time.Duration(a.Bulk.Count-
 // MoreLeftOut is how many launches are left out that are not listed.
 func (a *ask) MoreLeftOut() int { return a.Bulk.LeftOut - len(a.Bulk.LeftOutSample) }
 
+// BudgetWarning says how many launches exceed a budget.
+func (a *ask) BudgetWarning() string { return wording.BulkExceedsBudget(a.Bulk.ExceedsBudget) }
+
 // Title asks the question that the panel answers.
 func (a *ask) Title() string {
 	if a.Bulk.Count == 0 {

@@ -3,6 +3,7 @@ package ops
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -16,15 +17,50 @@ const (
 
 // ExceedsBudget reports whether a pending launch will start although its bot has reached its daily budget.
 func ExceedsBudget(ctx context.Context, store trigger.Store, row *trigger.Effect) (bool, error) {
+	return newBudgetCheck(store, store, store.Now()).exceededBy(ctx, row)
+}
+
+// budgetCheck is ExceedsBudget for many rows of a tenant. It sums each bot's usage once.
+type budgetCheck struct {
+	tables  trigger.Tables
+	outbox  trigger.EffectOutbox
+	now     time.Time
+	reached map[string]bool
+}
+
+func newBudgetCheck(tables trigger.Tables, outbox trigger.EffectOutbox, now time.Time) budgetCheck {
+	return budgetCheck{tables: tables, outbox: outbox, now: now, reached: make(map[string]bool)}
+}
+
+func (c budgetCheck) exceededBy(ctx context.Context, row *trigger.Effect) (bool, error) {
 	if !row.State.Live() || row.Job() != trigger.JobLaunch || !row.Begun() {
 		return false, nil
 	}
-	bot, err := store.Bots().Get(ctx, row.TenantID, row.BotID)
+	if reached, known := c.reached[row.BotID]; known {
+		return reached, nil
+	}
+	c.reached[row.BotID] = false // a deleted bot has no budget
+	bot, err := c.tables.Bots().Get(ctx, row.TenantID, row.BotID)
 	if err != nil {
 		return false, ignoreNotFound(err)
 	}
-	used, err := bot.BudgetUsed(ctx, store, store.Now())
-	return bot.DailyBudget.ReachedBy(used), err
+	used, err := bot.BudgetUsed(ctx, c.outbox, c.now)
+	c.reached[row.BotID] = bot.DailyBudget.ReachedBy(used)
+	return c.reached[row.BotID], err
+}
+
+// count adds a row to Bulk.ExceedsBudget if the decision makes it exceed its bot's budget.
+func (c budgetCheck) count(ctx context.Context, b *trigger.Bulk, row *trigger.Effect) error {
+	decision := trigger.Decision{Action: b.Action}
+	step, err := decision.Step(row)
+	if err != nil {
+		return err
+	}
+	exceeds, err := c.exceededBy(ctx, new(step.Apply(*row)))
+	if exceeds {
+		b.ExceedsBudget++
+	}
+	return err
 }
 
 // uncountedBudgets returns a trouble for each bot whose latest runs have reported nothing that its budget counts.

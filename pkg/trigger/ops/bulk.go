@@ -123,6 +123,7 @@ func (dl *DeadLetters) bulkList(ctx context.Context, p *BulkParams) (*trigger.Bu
 		return nil, nil, fmt.Errorf("prepare bulk decision: %w", err)
 	}
 	check := launchCheck{dl: dl, tenantID: p.TenantID, matching: p.Matching, boards: boards, matchers: make(map[string]*match.Matcher)}
+	budgets := newBudgetCheck(dl.Tables, dl.Outbox, b.CreatedAt)
 	began := time.Now()
 	for after, pages := "", 0; !b.More; pages++ {
 		if err := ctx.Err(); err != nil { // the caller has left
@@ -149,6 +150,9 @@ func (dl *DeadLetters) bulkList(ctx context.Context, p *BulkParams) (*trigger.Bu
 			}
 			if b.More = len(list.Items) == trigger.BulkMax; b.More {
 				break
+			}
+			if err := budgets.count(ctx, b, &rows[i]); err != nil {
+				return nil, nil, fmt.Errorf("prepare bulk decision: %w", err)
 			}
 			list.Items = append(list.Items, trigger.BulkItem{ID: rows[i].ID, UpdatedAt: rows[i].UpdatedAt})
 			if len(b.Sample) < bulkSample {
