@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"net/url"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -123,12 +124,38 @@ func TestSecretVariables(t *testing.T) {
 	assert.ElementsMatch(t, []string{"first=line", "second line"}, ofVariable("DEPLOY_KEY=first=line\r\n}\nsecond line\n").Values())
 }
 
+func TestW22_ACredentialIsProtectedWithoutItsSurroundings(t *testing.T) {
+	t.Parallel()
+	const credential = "k7Qx9mZp2Lk7Qx9m"
+	for _, form := range []string{
+		"DB=jdbc:postgresql://db/app?user=app&password=*&ssl=true", "DB=Host=db;Password=*;Port=1", "DB=host=db password='*' port=1",
+		"DB=host=db password=* port=1", "DB=app:*@tcp(db:3306)/app", "DB=mongodb://app:*@a:1,b:2/app", "DB=redis://:*@db",
+		"CUSTOM_HEADERS=X-Api-Key: *", "AUTH=Bearer *", "SECRET_PATH=*",
+	} {
+		assert.Contains(t, ofVariable(strings.Replace(form, "*", credential, 1)).Values(), credential, form)
+	}
+	assert.ElementsMatch(t, []string{"k7%2fx!9m", "k7/x!9m"}, ofVariable("DB=postgres://app:k7%2fx!9m@db").Values())
+}
+
+func TestW22_TheKeyFileOfVertexIsProtected(t *testing.T) {
+	key, _ := newKey(t)
+	path := filepath.Join(t.TempDir(), "login.json")
+	t.Setenv(googleLoginVariable, path)
+	for secret, file := range map[string]string{key: account(key), "1//k7Qx9mZp2L": `{"type": "authorized_user", "refresh_token": "1//k7Qx9mZp2L"}`} {
+		require.NoError(t, os.WriteFile(path, []byte(file), 0o600))
+		assert.NotEmpty(t, find(t, OfEnviron(), secret))
+		assert.Empty(t, find(t, OfEnviron(), account("")+"authorized_user"))
+	}
+}
+
 func TestAnOrdinaryValueIsNoSecret(t *testing.T) {
 	t.Parallel()
 	for _, variable := range []string{
 		"PWD=/home/mona", "OLDPWD=/home/mona", "PATH=/usr/bin", "SSH_AUTH_SOCK=/run/agent", "GIT_AUTHOR_NAME=Mona Lisa", "MAX_TOKENS=100000",
 		"KEYBOARD=dvorak", "USE_TOKEN=false", "PGPASSWORD=postgres", "API_KEY=CHANGE_ME", "SECRET=Password", "API_KEY=", "PGPASSWORD=${DB_PASSWORD}",
 		"DATABASE_URL=postgres://postgres:postgres@db/app", "STRIPE=a1b2c3d4e5",
+		"DB_DSN=postgres://postgres:postgres@db/app", "DB=Host=db;Password=postgres;Port=5432", "DB=host=db password=postgres port=5432",
+		"DSN=root:secret@tcp(db)/app", "DATABASE_URL=postgres://app:<password>@db", "TLS_KEY_FILE=./certs/dev.key", "GOOGLE_APPLICATION_CREDENTIALS=key.json",
 	} {
 		assert.Empty(t, ofVariable(variable).Values(), variable)
 		assert.Empty(t, ofFile(variable).Values(), variable)

@@ -3,6 +3,7 @@
 package secrets
 
 import (
+	"encoding/json"
 	"maps"
 	"os"
 	"slices"
@@ -10,6 +11,12 @@ import (
 	"sync"
 
 	"github.com/triggerd/triggerd/internal/text/redact"
+)
+
+const (
+	// googleLoginVariable names the file with the model's key on Vertex AI, which the sandbox shows to the agent.
+	googleLoginVariable = "GOOGLE_APPLICATION_CREDENTIALS"
+	loginMaxBytes       = 64 << 10
 )
 
 // Names maps the value of each secret to a name that may be shown, such as that of its variable.
@@ -29,7 +36,19 @@ func OfEnviron() *Set {
 		name, value, _ := strings.Cut(variable, "=")
 		s.AddVariable(name, value)
 	}
+	s.Add(googleLoginVariable, inLoginFile(os.Getenv(googleLoginVariable))...)
 	return s
+}
+
+// inLoginFile returns the secrets in a JSON file of credentials, which may be missing.
+func inLoginFile(path string) []string {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > loginMaxBytes {
+		return nil
+	}
+	text, _ := os.ReadFile(path)
+	var document any
+	_ = json.Unmarshal(text, &document) // no program can log in with a malformed file
+	return inJSON("", document)
 }
 
 // Add adds values that are secret whatever they look like. A value keeps its first name.

@@ -3,7 +3,6 @@ package secrets
 import (
 	"encoding/base64"
 	"encoding/json"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -22,8 +21,11 @@ var (
 	secretName = lazyregexp.MustCompile(`(?i)SECRET|PASSW(OR)?D|PASSPHRASE|CREDENTIAL|(TOKEN|APIKEY|ACCESSKEY)($|_)|(^|_)(KEYS?|PASS|SSHPASS|PW|PAT|AUTH|AUTH_CONFIG|HEADERS|COOKIE|DSN|WEBHOOK|WEBHOOK_URL)(_?\d*|_B(ASE)?64)$|_KEY_|_PWD$`)
 	// tokenEndpoint matches the name of the public address at which OAuth issues tokens.
 	tokenEndpoint = lazyregexp.MustCompile(`(?i)TOKEN_(UR[IL]|ENDPOINT)$`)
-	// connectionString matches a value that contains a password, whatever its variable is called.
-	connectionString = lazyregexp.MustCompile(`(?i)(^|[; ])(password|accountkey|sharedaccesskey)=`)
+	// locationName and filePath match a variable that only says where a secret is.
+	locationName = lazyregexp.MustCompile(`(?i)_(FILE|PATH|DIR)$|^` + googleLoginVariable + `$`)
+	filePath     = lazyregexp.MustCompile(`^[\w~-]*[./][\w./-]+$`)
+	// headerToken matches the credential in an HTTP header.
+	headerToken = lazyregexp.MustCompile(`(?i)(?:\b(?:bearer|basic) |(?:key|token): *)([\w.~+/=-]{16,})`)
 	// plainWord matches one word, or a placeholder such as CHANGE_ME or dev-secret, but no letters in random case.
 	plainWord = lazyregexp.MustCompile(`^([A-Z]+|[A-Z]?[a-z]+|(?i:(change|your|my[_-]|dev[_-]|test|local)[a-z_-]+))$`)
 	// reference matches a value that only names another variable.
@@ -36,14 +38,23 @@ func IsDeclared(name, value string) bool {
 }
 
 func declaresSecret(name, value string) bool {
-	isNamed := secretName.MatchString(name) && !tokenEndpoint.MatchString(name)
-	return isNamed || connectionString.MatchString(value)
+	switch {
+	case strings.HasSuffix(strings.ToUpper(name), "DSN") && isPlainConnection(value), isLocation(name, value):
+		return false
+	case secretName.MatchString(name) && !tokenEndpoint.MatchString(name):
+		return true
+	}
+	return connectionString.MatchString(value) && !isPlainConnection(value)
 }
 
-// inVariable returns the secrets in a variable. A private key and the password of a URL count under any name.
+func isLocation(name, value string) bool {
+	return locationName.MatchString(name) && filePath.MatchString(value) && !redact.MayHoldToken(value)
+}
+
+// inVariable returns the secrets in a variable. A private key and the password of a connection count under any name.
 func inVariable(name, value string) []string {
 	value = strings.TrimSpace(value)
-	found := slices.Concat(privateKeys(value), urlPassword(value))
+	found := slices.Concat(privateKeys(value), passwords(value))
 	if decoded, err := base64.StdEncoding.DecodeString(value); err == nil {
 		found = append(found, privateKeys(string(decoded))...)
 	}
@@ -59,15 +70,6 @@ func isOrdinary(value string) bool {
 	return isWord || len(value) < valueMinBytes || reference.MatchString(value)
 }
 
-func urlPassword(value string) []string {
-	u, err := url.Parse(value)
-	if err != nil {
-		return nil
-	}
-	password, _ := u.User.Password()
-	return []string{password}
-}
-
 // parts splits a secret value into what stays intact when a program reformats it: its lines, or the fields of JSON.
 func parts(name, value string) (found []string) {
 	var document any
@@ -78,6 +80,7 @@ func parts(name, value string) (found []string) {
 	}
 	for line := range strings.FieldsFuncSeq(withoutArmour(value), isLineBreak) {
 		found = append(found, strings.TrimSpace(line))
+		found = append(found, groups(headerToken, line)...)
 		if strings.Contains(line, `\n`) {
 			found = append(found, keyLines(line)...)
 		}
