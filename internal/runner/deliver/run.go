@@ -112,6 +112,7 @@ func (r *Round) runTask(ctx context.Context, task job.Task) error {
 	if err := r.renewSetup(ctx); err != nil {
 		return err
 	}
+	r.tree.DownloadLFS(ctx, r.BaseCommit)
 	r.job.Guide = r.guide(ctx)
 	err := r.tree.Lend(ctx, r.job, func() error { return task(ctx, r.job) })
 	r.tree.Unlock()

@@ -25,6 +25,8 @@ func (r *Repo) PrivateConfig(commit string) string {
 	settings = append(settings, setting{"core.bare", "false"}, setting{"gc.auto", "0"}, setting{"gc.packRefs", "false"}, setting{"maintenance.auto", "false"})
 	if r.HasLFS {
 		settings = append(settings, setting{"filter.lfs.process", "git-lfs filter-process"})
+		// A missing file would end a merge halfway, and leave the base's other files as the card's work.
+		settings = append(settings, setting{"lfs.skipdownloaderrors", "true"})
 	}
 	if len(commit) == sha256Digits {
 		settings = append(settings, setting{"core.repositoryformatversion", "1"}, setting{"extensions.objectformat", "sha256"})

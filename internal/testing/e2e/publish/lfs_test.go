@@ -29,3 +29,22 @@ func TestRepository_GitLFSWithALocalRemote(t *testing.T) {
 		require.Equal(t, "old "+content, fresh)
 	}
 }
+
+func TestSandbox_AMergeOfTheBaseBringsFilesOfGitLFS(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.repo.Push(t, "main", "echo '*.psd filter=lfs -text' > .gitattributes")
+	origin := "file://" + s.repo.Dir
+	clone := s.repo.Clone(t)
+	forgetest.Shell(t, clone, `git config lfs.url "$1"`, origin)
+	if s.refusesSandbox(clone) {
+		return
+	}
+	s.runner(clone, s.confine(clone, "--pull-request")...)
+	branch := s.round(succeeded, "echo ours > a").Work.Branch
+	forgetest.Shell(t, t.TempDir(), `git clone -q "$1" .; git lfs install --local; echo pixels > new.psd; echo theirs > b; `+commit+"; git push -q", origin)
+	s.repo.Push(t, "main", "echo lost | git lfs clean > unavailable.psd")
+	s.round(succeeded, "git merge --no-edit origin/main; cp new.psd a")
+	require.Equal(t, "pixels", s.show(branch, "a"))
+	require.Equal(t, []string{"a"}, s.files(branch))
+}
