@@ -33,4 +33,7 @@ func TestDryRunSaysWhatIsMissing(t *testing.T) {
 		require.Contains(t, out, "no value is set for DB_URL:")
 		require.Contains(t, out, "no variable matches APP_*")
 	}
+
+	sh.run(t, "git config commit.gpgSign true; git config gpg.program false")
+	require.Contains(t, sh.call(t, exitFailed, script), "can't sign commits")
 }

@@ -101,8 +101,11 @@ func (v *verdict) fullDisk(dir string) error {
 	return cause.FullDisk(dir, os.TempDir())
 }
 
-// Rehearse runs a trial of the base. Its output goes to the terminal, and that of the check also to checkOutput.
+// Rehearse tries the signing key, and runs a trial of the base. Its output goes to the terminal, and that of the check also to checkOutput.
 func (d *Deliverer) Rehearse(ctx context.Context, j *job.Job, checkOutput io.Writer) error {
+	if err := d.repo.CheckSigning(ctx); err != nil {
+		return err
+	}
 	remote := d.remoteOf(d.defaultRepository())
 	b, err := d.baseOn(ctx, remote)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
@@ -25,6 +26,7 @@ func (w *Worktree) Commit(ctx context.Context, message string) error {
 	if differs || len(merging) > 0 {
 		message = withTrailer(message, BotTrailer+": "+w.set.bot)
 		_, err = w.Pipe(ctx, message, "commit", "--quiet", "--allow-empty", "--cleanup=whitespace", "--file=-")
+		err = w.blameSigning(ctx, err)
 	}
 	return err
 }
@@ -120,8 +122,7 @@ func (w *Worktree) changedFromAll(ctx context.Context, commits []string, files s
 // and with the committer's sign-off if signOff is set. A commit that lacks nothing keeps its id.
 func (w *Worktree) Sign(ctx context.Context, signOff bool, others ...string) error {
 	ctx = context.WithoutCancel(ctx)
-	setting, err := w.Run(ctx, "config", "--type=bool", "--default=false", "commit.gpgSign")
-	signs := setting == "true"
+	signs, err := w.Signs(ctx)
 	if err != nil || (!signs && !signOff) {
 		return err
 	}
@@ -149,7 +150,7 @@ func (w *Worktree) Sign(ctx context.Context, signOff bool, others ...string) err
 			continue
 		}
 		if replaced[commit.ID], err = w.recreate(ctx, signed, signs); err != nil {
-			return err
+			return w.blameSigning(ctx, err)
 		}
 	}
 	if len(replaced) == 0 {
@@ -160,6 +161,14 @@ func (w *Worktree) Sign(ctx context.Context, signOff bool, others ...string) err
 		w.State.Shared = current(w.State.Shared)
 		return w.place(ctx, current(was.Head))
 	})
+}
+
+// blameSigning replaces the error of a commit, which may be nil, if no card's commit could be signed.
+func (w *Worktree) blameSigning(ctx context.Context, err error) error {
+	if err == nil || cause.Of(err) != cause.Card {
+		return err
+	}
+	return cmp.Or(w.set.Repo.CheckSigning(ctx), err)
 }
 
 // hasSignature reports whether a commit has a signature of any format. Verifying one would need a list of trusted keys.
