@@ -51,6 +51,7 @@ func Condition(name string, s *trigger.SubscriptionSpec, board *tracker.Board) s
 // expressionWords has the conditions of the workflow and the templates, which their users have not written.
 var expressionWords = map[string]string{
 	`card.open_pull_requests == 0`:                        "no pull request is open",
+	`event.notice.from_run`:                               "a bot’s run opened the pull request",
 	`!has(card.assignees)`:                                "nobody is assigned",
 	`actor.kind == "human"`:                               "a person did it",
 	`actor.kind == "human" && actor.login == card.author`: "the card’s author did it",

@@ -6,10 +6,22 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
+
+func TestEachConditionOfTheWorkflowHasWords(t *testing.T) {
+	t.Parallel()
+	h := newTenant(t, "boards:\n"+board("app", usual))
+	h.add("app")
+	for _, name := range []string{"start", "fix", "revise", "finish", "back"} {
+		if when := h.trigger(name).When; when != "" {
+			require.NotEmpty(t, wording.Expression(when), when)
+		}
+	}
+}
 
 func TestW6_TakingACardBackStopsAnyRound(t *testing.T) {
 	t.Parallel()
