@@ -74,6 +74,9 @@ func setUpRunner(ctx context.Context, bot string, flags []runnerFlag) ([]string,
 		kept += " It is for another bot: to run this workflow, set `bot: " + bot + "`."
 		fallthrough
 	case err == nil:
+		if file.text("check") != "" && !file.has("clean-check") {
+			kept += " Add `clean-check: true` to check each commit in a fresh checkout, and to let cards wait while the base branch fails."
+		}
 		return append([]string{kept}, startAdvice(file.lacking(flags))...), nil
 	case !errors.Is(err, fs.ErrNotExist):
 		return strings.Split(kept+" Correct it before you run `triggerd bots run`:\n"+err.Error(), "\n"), nil

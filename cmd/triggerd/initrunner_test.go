@@ -59,6 +59,15 @@ func TestInit_WritesWhatTheRunnerReads(t *testing.T) {
 	require.Equal(t, names{"octo/hello"}, c.Repository)
 }
 
+func TestInit_SuggestsACleanCheckForAnOlderFile(t *testing.T) {
+	for keys, suggests := range map[string]bool{"check: make": true, "check: make\nclean-check: false": false, "parallel: 2": false} {
+		enterClone(t, "bot: agent\nagent: claude\n"+keys)
+		lines, err := setUpRunner(t.Context(), "agent", nil)
+		require.NoError(t, err)
+		require.Equal(t, suggests, strings.Contains(lines[0], "`clean-check: true`"), keys)
+	}
+}
+
 func TestInit_AppliesTheFileOfTheLastRelease(t *testing.T) {
 	t.Parallel()
 	released, err := os.ReadFile("testdata/init-0.4.0.yaml")
