@@ -79,6 +79,8 @@ func TestRepeatedHealthChecksReadOnlyAChangedBacklog(t *testing.T) {
 	store := openStore(t, sent)
 	mark := trigger.LaneMark{TenantID: "acme", Lane: "bot:b", Due: store.Now().Add(-time.Hour)}
 	rows := addBacklog(t, store, mark, trigger.StatePending, 50)
+	agent := &trigger.Bot{TenantID: "acme", ID: "agent", Revision: 1, BotSpec: trigger.BotSpec{Reports: true}}
+	require.NoError(t, store.Bots().Save(ctx, agent)) // so that the check looks for a red base too
 	health := &ops.Health{Store: store, Served: true, Config: func(context.Context, string) ([]ops.Trouble, error) { return nil, nil }}
 	check := func(late int) (fetched int) {
 		return fetchedBy(t, store, sent, "trigger_effects", func() {

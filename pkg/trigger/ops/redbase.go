@@ -54,16 +54,24 @@ func (h *health) behindRedBase(ctx context.Context, tenantID string) ([]trigger.
 		return nil, err
 	}
 	byID := make(map[string]trigger.Effect)
-	for _, state := range []trigger.State{trigger.StatePending, trigger.StateClaimed, trigger.StateRunning} {
-		rows, err := newestIn(ctx, h, tenantID, state, causeRows, trigger.ViewSummary)
-		if err != nil {
-			return nil, err
-		}
+	add := func(rows []trigger.Effect) {
 		for i := range rows {
 			if d := rows[i].LatestRun().Deferral; d != nil && !d.RedSince.IsZero() {
 				byID[rows[i].ID] = rows[i]
 			}
 		}
+	}
+	pending, err := h.pendingOrKept(ctx, tenantID)
+	if err != nil {
+		return nil, err
+	}
+	add(pending)
+	for _, state := range []trigger.State{trigger.StateClaimed, trigger.StateRunning} {
+		rows, err := newestIn(ctx, h, tenantID, state, causeRows, trigger.ViewSummary)
+		if err != nil {
+			return nil, err
+		}
+		add(rows)
 	}
 	return slices.SortedFunc(maps.Values(byID), func(a, b trigger.Effect) int {
 		return cmp.Or(a.Run.Deferral.Since.Compare(b.Run.Deferral.Since), cmp.Compare(a.ID, b.ID))
