@@ -42,6 +42,8 @@ var checks = []check{
 	// In a sweep: the card's earlier launch has ended, and the card still matches.
 	{run: (*candidate).checkOverlap, unstored: true},
 	{run: (*candidate).checkSwept},
+	// A digest still has a card.
+	{run: (*candidate).checkDigest},
 	// The card's blockers are finished.
 	{run: (*candidate).checkBlockers, initialWait: trigger.ReasonBlocked},
 	// No outsider caused the event or wrote unapproved text.

@@ -25,6 +25,9 @@ type claimView struct {
 	cardsOnce sync.Once
 	cards     map[string]*tracker.Card // by id; nil if reading them failed
 
+	boardsMu sync.Mutex
+	boards   map[string]*tracker.Board // by id; nil until they are read
+
 	rivals map[int64]int // known.rivals, or nil
 }
 
@@ -135,6 +138,24 @@ func (c *claimView) cardGet(ctx context.Context, tenantID, id string) (*tracker.
 		return nil, fmt.Errorf("card %s/%s: %w", tenantID, id, tracker.ErrNotFound)
 	}
 	return card, nil
+}
+
+// boards returns the tenant's boards by id. The rows of a claim share them, so the caller must not change them.
+func (v *Evaluator) boards(ctx context.Context, tenantID string) (map[string]*tracker.Board, error) {
+	c := v.view
+	if c == nil {
+		return rows.ReadBoards(ctx, v.Config.Boards(), tenantID)
+	}
+	c.boardsMu.Lock()
+	defer c.boardsMu.Unlock()
+	if c.boards == nil {
+		boards, err := rows.ReadBoards(ctx, c.Boards(), tenantID)
+		if err != nil {
+			return nil, err
+		}
+		c.boards = boards
+	}
+	return c.boards, nil
 }
 
 func (c *claimView) Subscriptions() trigger.Table[trigger.Subscription] { return c.subs }

@@ -89,7 +89,7 @@ func (c *candidate) checkIdle(ctx context.Context) (*Obstacle, error) {
 	if c.row.Idle == "" || !yetToBegin(c.row) || writtenBy(c.row, c.card) != "" {
 		return nil, nil
 	}
-	boards, err := rows.ReadBoards(ctx, c.v.Config.Boards(), c.row.TenantID)
+	boards, err := c.v.boards(ctx, c.row.TenantID)
 	switch {
 	case err != nil:
 		return nil, rows.Lookup(err)

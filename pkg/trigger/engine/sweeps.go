@@ -33,7 +33,7 @@ func (c *candidate) checkSwept(ctx context.Context) (*Obstacle, error) {
 	if !c.row.Event.Swept() || !yetToBegin(c.row) || writtenBy(c.row, c.card) != "" {
 		return nil, nil
 	}
-	boards, err := rows.ReadBoards(ctx, c.v.Config.Boards(), c.row.TenantID)
+	boards, err := c.v.boards(ctx, c.row.TenantID)
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}
@@ -71,27 +71,51 @@ func (c *candidate) checkOverlap(ctx context.Context) (*Obstacle, error) {
 	return nil, nil
 }
 
-// digest returns the cards of a digest's launch as they are now; nil for any other launch.
-func (v *Evaluator) digest(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot) (*trigger.LaunchDigest, error) {
-	if row.Event.Kind != trigger.KindScheduleDue || row.Event.Payload == "" {
+func isDigest(row *trigger.Effect) bool {
+	return row.Event.Kind == trigger.KindScheduleDue && row.Event.Payload != ""
+}
+
+// checkDigest ends a digest whose cards have all been deleted, unless its bot may have received it.
+func (c *candidate) checkDigest(ctx context.Context) (*Obstacle, error) {
+	if c.foreseen || !isDigest(c.row) || !yetToBegin(c.row) {
 		return nil, nil
 	}
+	if _, total, err := c.v.digestCards(ctx, c.row, c.sub); err != nil || total > 0 {
+		return nil, err
+	}
+	return endAs(trigger.OutcomeCardGone), nil
+}
+
+// digestCards returns the listed cards of a digest and its total, both without the listed cards that were deleted.
+func (v *Evaluator) digestCards(ctx context.Context, row *trigger.Effect, s *trigger.Subscription) (cards []*tracker.Card, total int, err error) {
 	var found waiting.Digest
 	if err := json.Unmarshal([]byte(row.Event.Payload), &found); err != nil {
-		return nil, rows.Permanent("read the cards of the digest: %v", err)
+		return nil, 0, rows.Permanent("read the cards of the digest: %v", err)
 	}
 	if found.Error != "" {
-		return nil, rows.Permanent("evaluate trigger %s: %s", s.Name(), found.Error)
+		return nil, 0, rows.Permanent("evaluate trigger %s: %s", s.Name(), found.Error)
 	}
-	cards, err := board.ReadCards(ctx, v.Board.Cards, row.TenantID, found.CardIDs)
+	cards, err = board.ReadCards(ctx, v.Board.Cards, row.TenantID, found.CardIDs)
 	if err != nil {
-		return nil, rows.Lookup(err)
+		return nil, 0, rows.Lookup(err)
 	}
 	slices.SortFunc(cards, func(a, b *tracker.Card) int {
 		return slices.Index(found.CardIDs, a.ID) - slices.Index(found.CardIDs, b.ID)
 	})
 	deleted := len(found.CardIDs) - len(cards)
-	digest := &trigger.LaunchDigest{Cards: []trigger.DigestCard{}, Total: found.Total - deleted}
+	return cards, found.Total - deleted, nil
+}
+
+// digest returns the cards of a digest's launch as they are now; nil for any other launch.
+func (v *Evaluator) digest(ctx context.Context, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot) (*trigger.LaunchDigest, error) {
+	if !isDigest(row) {
+		return nil, nil
+	}
+	cards, total, err := v.digestCards(ctx, row, s)
+	if err != nil {
+		return nil, err
+	}
+	digest := &trigger.LaunchDigest{Cards: []trigger.DigestCard{}, Total: total}
 	for _, card := range cards {
 		title, err := v.digestTitle(ctx, row, s, b, card)
 		if err != nil {

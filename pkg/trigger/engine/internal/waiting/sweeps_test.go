@@ -371,6 +371,13 @@ func TestT11_ADigestAtItsLaunch(t *testing.T) {
 			require.Equal(t, []trigger.DigestCard{{Name: "b1-2", Title: "two"}}, body.Cards)
 			require.Equal(t, 1, body.Total)
 		},
+		"it is not sent if all its cards were deleted": func(_ *testing.T, w *waitWorld) {
+			listed(w, "")
+			w.remove("1")
+			w.remove("two")
+			w.work()
+			w.are(" " + string(trigger.OutcomeCardGone))
+		},
 		"it fails, and names the card that can't be evaluated": func(t *testing.T, w *waitWorld) {
 			listed(w, "int(card.title) > 0")
 			var failed *trigger.LaunchError
