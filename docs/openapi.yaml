@@ -1106,6 +1106,10 @@ components:
         done:
           format: int64
           type: integer
+        exceeds_budget:
+          description: how many launches start although their bot has reached its daily budget
+          format: int64
+          type: integer
         filter:
           $ref: "#/components/schemas/EffectFilter"
         finished:
