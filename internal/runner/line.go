@@ -26,7 +26,7 @@ type scriptLine struct {
 // reportKeys are the fields of trigger.Report and of scriptLine.
 var reportKeys = []string{
 	"state", "text", "earlier", "url", "run_id", "until", "usage", "work", "after", "wait", "keep_question",
-	"keep_comments", "confirm", "unattended", "card_rev", "shut_down", "result", "message", "error",
+	"keep_comments", "confirm", "unattended", "card_rev", "shut_down", "red_base", "other_pull_request", "result", "message", "error",
 }
 
 // parseLine reads a line. Plain text is a report of progress. A JSON object is a report if it has a text, or only

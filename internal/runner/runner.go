@@ -128,7 +128,7 @@ func asJob(task job.Task, p Params) botkit.Work {
 		if p.Agent != nil {
 			logEnd(j, time.Since(began), err)
 		}
-		return err
+		return j.Log.Secrets.MaskError(err)
 	}
 }
 

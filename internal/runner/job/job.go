@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -99,8 +100,9 @@ func Begin(run *botkit.Run, p Params) (_ *Job, err error) {
 	j := &Job{Params: p, Run: run, Log: NewLog(io.Discard)}
 	if run.ReportURL != "" {
 		j.Log.out = run.Output()
-		_, credential, _ := strings.Cut(run.ReportURL, trigger.ReportPath) // a sandbox has it behind another address
-		j.Log.Secrets.Add("the run's credential", credential)
+		if address, _, _ := strings.Cut(run.ReportURL, "?"); strings.Contains(address, trigger.ReportPath) {
+			j.Log.Secrets.Add("the run's credential", path.Base(address))
+		}
 		run.MaskAlso(j.Log.Secrets.Values)
 	}
 	if j.private, err = os.MkdirTemp("", "triggerd-run-"); err != nil {

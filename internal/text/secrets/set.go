@@ -93,3 +93,19 @@ func (s *Set) Values() []string { return slices.Collect(maps.Keys(s.Names())) }
 
 // Mask returns a text without the secrets of the set, and without those that redact.Secrets knows by their form.
 func (s *Set) Mask(text string) string { return redact.Secrets(text, s.Values()...) }
+
+// MaskError returns an error that wraps err, and whose text is masked. It returns nil for nil.
+func (s *Set) MaskError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &maskedError{text: s.Mask(err.Error()), cause: err}
+}
+
+type maskedError struct {
+	text  string
+	cause error
+}
+
+func (e *maskedError) Error() string { return e.text }
+func (e *maskedError) Unwrap() error { return e.cause }

@@ -35,3 +35,14 @@ func TestW22_AKeyIsASecretAndAWordIsNone(t *testing.T) {
 	require.Equal(t, []string{subject}, s.subjects(run.Work.Branch))
 	require.Equal(t, subject, s.repo.Pulls()[0].Title)
 }
+
+func TestW22_AFailedSetupsErrorHasNoSecretOfItsFiles(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.write("env", "SHOP_KEY=lantern42\n")
+	r := s.runner(s.repo.Clone(t), "--pull-request", "--setup", `cp "$SITE/env" .env; . ./.env; echo "rejected $SHOP_KEY"; false`)
+	run := s.round(failed, "true")
+	require.Contains(t, run.Text, "rejected ***")
+	s.await("the runner's message", func() bool { return strings.Contains(r.printed(), "--setup failed") })
+	require.NotContains(t, r.printed(), "lantern42")
+}
