@@ -25,7 +25,7 @@
 //   - Clock: Measures the database's time. Every 30 s.
 //   - Streams: Feeds all of a tenant's open streams with at most two reads per second. Every 0.9 s or on wake-up.
 //
-// After 5 s without work, the tail and the worker poll only once a second.
+// After 10 s without work, the tail and the worker poll only once a second.
 //
 // Those with an asterisk preferably run on one replica. This saves work; correctness doesn't depend on it.
 package server

@@ -9,7 +9,7 @@ import (
 
 // After restAfter without work, the interval of a loop's polls grows by restFactor, but not beyond restPollMax.
 const (
-	restAfter   = 5 * time.Second
+	restAfter   = 10 * time.Second
 	restFactor  = 5
 	restPollMax = time.Second
 )

@@ -23,7 +23,7 @@ func TestT6_IdlePollsBackOff(t *testing.T) {
 			require.InDelta(t, want, calls["HeadsDirty"], delta)
 			require.InDelta(t, want, calls["LanesDue"], delta)
 		}
-		time.Sleep(10 * time.Second)
+		time.Sleep(15 * time.Second)
 		requirePolls(time.Minute, 60, 1)
 
 		touchAll(t, p.Board, 1, 0)
@@ -37,4 +37,22 @@ func TestT6_IdlePollsBackOff(t *testing.T) {
 		time.Sleep(1100 * time.Millisecond)
 		require.EqualValues(t, 2, p.launched.Load(), "the next poll finds another process's write")
 	})
+}
+
+func TestT1_AReplicaAtRestReplacesAFrozenWriterASecondLater(t *testing.T) {
+	t.Parallel()
+	for frozen := range 2 {
+		synctest.Test(t, func(t *testing.T) {
+			p, replicas := startReplicas(t, 2, engine.Timing{})
+			time.Sleep(time.Minute)
+			writer, other := replicas[frozen], replicas[1-frozen]
+			writer.store.frozen.Store(true)
+			touchAll(t, writer.Board, 1, 0)
+			time.Sleep(2 * time.Second)
+			if !other.Members.Prefers("acme") {
+				time.Sleep(2 * time.Second)
+			}
+			require.EqualValues(t, 1, p.launched.Load())
+		})
+	}
 }
