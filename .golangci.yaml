@@ -276,6 +276,8 @@ linters:
         text: SA1019 # they implement and test the deprecated names
       - text: 'SA1019: .*\.Vars is deprecated' # the product still sends them
         linters: [staticcheck]
+      - path: internal/runner/deliver/
+        text: could remove embedded field "state" # the selector marks a transition
       - path: internal/testing/servertest/store\.go
         text: exported method # each is one of trigger.Store, which says what it does
       - path: internal/testing/enginetest/

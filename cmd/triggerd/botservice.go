@@ -17,7 +17,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-const tokenFileEnv = "TRIGGERD_TOKEN_FILE" //nolint:gosec // a variable's name
+const tokenFileEnv = "TRIGGERD_TOKEN_FILE"
 
 // serverVariables lead a runner to its server.
 var serverVariables = []string{"TRIGGERD_SERVER", urlEnv, tokenEnv, tokenFileEnv, "TRIGGERD_INSECURE_HTTP", "TRIGGERD_TENANT"}

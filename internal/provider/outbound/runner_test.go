@@ -83,7 +83,7 @@ func TestW28_ARerunIsToldThatItExceedsTheBudget(t *testing.T) {
 	issue.Label(t, writer, "agent")
 	rerun := func() string {
 		path := "/v1/tenants/acme/effects/" + url.PathEscape(w.launch(trigger.StateFailed).ID) + "/rerun"
-		return string(w.Send(t, w.admin, http.MethodPost, path, "", "{}").Body)
+		return w.Send(t, w.admin, http.MethodPost, path, "", "{}").Body
 	}
 	require.NotContains(t, rerun(), "exceeds_budget")
 	require.Contains(t, rerun(), `"exceeds_budget":true`)

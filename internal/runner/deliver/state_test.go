@@ -75,6 +75,7 @@ func TestState_SurvivesACrashBetweenAnyTwoSaves(t *testing.T) {
 	first := random.Seed(t)
 	for i := range random.Longer(uint64(500)) {
 		t.Run(strconv.FormatUint(first+i, 10), func(t *testing.T) {
+			t.Parallel()
 			m := &simulation{T: t, rand: rand.New(rand.NewPCG(first+i, 0)), files: newMemoryFiles(), launch: 1}
 			for range runs {
 				m.files.writesLeft = m.rand.IntN(writesMax)

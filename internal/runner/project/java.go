@@ -108,7 +108,7 @@ func (m mavenMirror) replacesCentral() bool {
 }
 
 func parseMaven(text string) (file mavenFile) {
-	decoder := xml.NewDecoder(strings.NewReader(strings.ToValidUTF8(text, "")))
+	decoder := xml.NewDecoder(strings.NewReader(strings.ToValidUTF8(text, ""))) //nolint:gosec // it fills only plain fields
 	decoder.Entity = xml.HTMLEntity
 	decoder.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // URLs are ASCII
 	_ = decoder.Decode(&file)                                                                // Maven reports an invalid one

@@ -44,7 +44,7 @@ func wrapped(text string) string { return regexp.MustCompile(`.{76}`).ReplaceAll
 
 func newKey(t *testing.T) (private, public string) {
 	t.Helper()
-	key, err := rsa.GenerateKey(rand.Reader, 1024) //nolint:gosec // a short key is generated faster
+	key, err := rsa.GenerateKey(rand.Reader, 1024)
 	require.NoError(t, err)
 	der, err := x509.MarshalPKIXPublicKey(key.Public())
 	require.NoError(t, err)

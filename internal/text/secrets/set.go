@@ -42,10 +42,10 @@ func OfEnviron() *Set {
 
 // inLoginFile returns the secrets in a JSON file of credentials, which may be missing.
 func inLoginFile(path string) []string {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > loginMaxBytes {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > loginMaxBytes { //nolint:gosec // the user names the file
 		return nil
 	}
-	text, _ := os.ReadFile(path)
+	text, _ := os.ReadFile(path) //nolint:gosec // the user names the file
 	var document any
 	_ = json.Unmarshal(text, &document) // no program can log in with a malformed file
 	return inJSON("", document)
