@@ -102,7 +102,11 @@ func (m *machine) continueCards(r release, v versions) {
 	m.requirePublished(stopped, "fix", "first.txt", "own.txt", "second.txt")
 
 	require.Equal(t, []string{published.session, crashed.session, stopped.session}, agent.Texts("session/resume"))
-	require.Len(t, agent.Texts("session/new"), 1, "only that of the start, which names the model")
+	sessions := 0
+	if v.runner == chaos.Binary {
+		sessions = 1 // its start opens one, to name the model
+	}
+	require.Len(t, agent.Texts("session/new"), sessions)
 
 	m.run("cards", "move", finishedCard, "--to", "done")
 	m.await("the removal of a finished card's worktree and state", func() bool {
@@ -113,6 +117,7 @@ func (m *machine) continueCards(r release, v versions) {
 	require.Len(t, m.repo.Branches(t), 5)
 	if r.since(release050) {
 		m.continueKilledCard(agent)
+		require.Len(t, agent.Texts("session/new"), sessions)
 	}
 	stop()
 }
@@ -129,7 +134,6 @@ func (m *machine) continueKilledCard(agent *acptest.Agent) {
 	require.Equal(t, changeTitle, pull.Title)
 	require.Contains(t, pull.Body, changeDescription)
 	require.Contains(t, agent.Texts("session/resume"), killed.session)
-	require.Len(t, agent.Texts("session/new"), 1)
 }
 
 // requirePublished checks that a run succeeds in the card's worktree, and that its branch then adds exactly these files.
