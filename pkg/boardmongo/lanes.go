@@ -78,6 +78,20 @@ func (s *Store) LanesDue(ctx context.Context, now time.Time, limit int) ([]trigg
 	return lanes, nil
 }
 
+// PausesAndAnyLaneDue returns all pauses, and whether LanesDue would find a lane. An idle worker polls for both
+// with this one command.
+func (s *Store) PausesAndAnyLaneDue(ctx context.Context, now time.Time) (pauses []trigger.Pause, due bool, err error) {
+	all := mongo.Pipeline{{{Key: "$match", Value: idsAfter("", "")}}, {{Key: "$sort", Value: asc("_id")}}}
+	oneDue := mongo.Pipeline{{{Key: "$match", Value: bson.D{{Key: "due_at", Value: upTo(now)}}}}, {{Key: "$limit", Value: 1}}}
+	docs, err := readEach(ctx, s, collPauses, rawOf, func(ctx context.Context, c *mongo.Collection) (*mongo.Cursor, error) {
+		return c.Aggregate(ctx, slices.Concat(all, branch(1, collLanes, oneDue)))
+	})
+	isLane := func(raw bson.Raw) bool { return branchOf(raw, 2) == 1 }
+	due = slices.ContainsFunc(docs, isLane)
+	pauses, err = decodeAll[trigger.Pause](slices.DeleteFunc(docs, isLane), err)
+	return pauses, due, err
+}
+
 // LaneReschedule implements trigger.Lanes.
 func (s *Store) LaneReschedule(ctx context.Context, lane trigger.Lane, due time.Time) (bool, error) {
 	filter := bson.D{{Key: "_id", Value: docKey(lane.TenantID, lane.Lane)}, {Key: "version", Value: lane.Version}}

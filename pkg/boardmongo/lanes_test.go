@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
@@ -36,4 +37,24 @@ func TestLaneMarksAreSentInBoundedCommands(t *testing.T) {
 	due, err := store.LanesDue(ctx, now, len(marks))
 	require.NoError(t, err)
 	require.Len(t, due, len(marks)-1)
+}
+
+func TestPausesAndAnyLaneDue(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	store := bare(t, testdb.Name(t), nil) // without a collection of pauses at first
+	now := store.Now()
+	require.NoError(t, store.LaneMarkMany(ctx, []trigger.LaneMark{{TenantID: "acme", Lane: "bot:b", Due: now}}))
+	for saved, tenantID := range []string{"other", "acme", ""} {
+		want, err := store.Pauses().List(ctx, "")
+		require.NoError(t, err)
+		require.Len(t, want, saved)
+		for at, wantDue := range map[time.Time]bool{now.Add(-time.Second): false, now: true} {
+			pauses, due, err := store.PausesAndAnyLaneDue(ctx, at)
+			require.NoError(t, err)
+			require.Equal(t, want, pauses)
+			require.Equal(t, wantDue, due)
+		}
+		require.NoError(t, store.Pauses().Save(ctx, &trigger.Pause{TenantID: tenantID, Revision: 1}))
+	}
 }

@@ -124,6 +124,7 @@ func New(p Params) *Engine {
 		Slots: t.Slots, Lease: t.Lease, AttemptDeadline: t.AttemptDeadline, RetryBase: t.RetryBase, RetryCap: t.RetryCap,
 		Poll: t.Poll, Grace: t.Grace, StoreTimeout: t.StoreTimeout, Meters: p.Meters, Settled: settled, Parked: wakeAnnouncer,
 	}
+	worker.restPoller, _ = s.(restPoller)
 	*e = Engine{
 		Board: cards, Tail: tail, Worker: worker, Members: members, Runs: botRuns, Streams: streams,
 		Events:    Events{Store: s, Board: cards},

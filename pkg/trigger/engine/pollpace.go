@@ -2,9 +2,12 @@ package engine
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // After restAfter without work, the interval of a loop's polls grows by restFactor, but not beyond restPollMax.
@@ -27,11 +30,33 @@ func newPollPace(poll time.Duration) *pollPace {
 // worked ends the back-off.
 func (p *pollPace) worked() { p.workedAt = time.Now() }
 
+func (p *pollPace) resting() bool { return time.Since(p.workedAt) >= restAfter }
+
 // next returns the time until the next poll. At rest there is no jitter, so that a worker still reads the pauses
 // each second.
 func (p *pollPace) next() time.Duration {
-	if time.Since(p.workedAt) < restAfter || p.interval >= restPollMax {
+	if !p.resting() || p.interval >= restPollMax {
 		return loop.Jitter(p.interval)
 	}
 	return min(restFactor*p.interval, restPollMax)
+}
+
+// restPoller is an optional interface of a store that can answer both polls of an idle worker with one command.
+type restPoller interface {
+	PausesAndAnyLaneDue(ctx context.Context, now time.Time) (pauses []trigger.Pause, due bool, err error)
+}
+
+// staysAtRest is the round of a worker at rest. It returns false if a whole round is needed, which also reports errors.
+func (w *EffectWorker) staysAtRest(run *workerRun) bool {
+	if w.restPoller == nil || w.Epochs.Epoch() != w.epoch {
+		return false
+	}
+	began := time.Now()
+	pauses, due, err := w.restPoller.PausesAndAnyLaneDue(run.loop, w.Clock.Now())
+	if err != nil || due {
+		return false
+	}
+	run.pauses.Store(rows.NewPauses(pauses, began, w.Clock.Now(), run.pauses.Load()))
+	w.stats.rounds.Add(1)
+	return true
 }

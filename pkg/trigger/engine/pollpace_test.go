@@ -1,12 +1,15 @@
 package engine_test
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -55,4 +58,42 @@ func TestT1_AReplicaAtRestReplacesAFrozenWriterASecondLater(t *testing.T) {
 			require.EqualValues(t, 1, p.launched.Load())
 		})
 	}
+}
+
+// restingStore combines a worker's polls, as MongoDB's store does.
+type restingStore struct{ *meteredStore }
+
+func (s restingStore) PausesAndAnyLaneDue(ctx context.Context, now time.Time) ([]trigger.Pause, bool, error) {
+	pauses, pausesErr := s.Pauses().List(ctx, "")
+	lanes, lanesErr := s.Store.LanesDue(ctx, now, 1)
+	return pauses, len(lanes) > 0, errors.Join(pausesErr, lanesErr)
+}
+
+func TestW9_AWorkerAtRestSeesPausesAndDueLanes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := startWholePath(t)
+		p.Stop()
+		e := engine.New(engine.Params{Store: restingStore{p.store}, Launcher: p, Name: "resting"})
+		require.NoError(t, e.Start(t.Context()))
+		defer e.Stop()
+		touchAll(t, e.Board, 1, 0)
+		time.Sleep(15 * time.Second)
+		p.store.take()
+		time.Sleep(time.Minute)
+		require.Zero(t, p.store.take()["LanesDue"])
+		touchAll(t, e.Board, 1, 0)
+		synctest.Wait()
+		require.EqualValues(t, 1, e.Worker.Preclaimed(), "which needs fresh pauses")
+
+		time.Sleep(time.Minute)
+		pause := &trigger.Pause{TenantID: "acme", Revision: 1, Until: p.store.Now().Add(time.Minute)}
+		require.NoError(t, p.store.Pauses().Save(t.Context(), pause))
+		time.Sleep(1100 * time.Millisecond)
+		touchAll(t, e.Board, 1, 0)
+		time.Sleep(58 * time.Second)
+		require.EqualValues(t, 1, p.launched.Load())
+		time.Sleep(2 * time.Second)
+		require.EqualValues(t, 2, p.launched.Load())
+	})
 }

@@ -71,6 +71,8 @@ type EffectWorker struct {
 	pulls    rows.Signals // sent when there may be launches to fetch
 	stats    workerStats
 
+	restPoller restPoller // nil unless the store is one
+
 	rerouteAt cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
 
 	rounds   int               // rounds so far
@@ -166,12 +168,19 @@ func (w *EffectWorker) run(ctx context.Context) {
 	pace := newPollPace(w.Poll)
 	var settled int64
 	for ctx.Err() == nil {
+		if n := w.stats.settled.Load(); n != settled {
+			settled = n
+			pace.worked()
+		}
+		if pace.resting() && w.staysAtRest(run) {
+			w.wake.Wait(ctx, pace.next())
+			continue
+		}
 		more, err := w.round(run)
 		if err != nil && ctx.Err() == nil {
 			w.Logger.Warn().Err(err).Msg("worker: a round failed; will retry")
 		}
-		if n := w.stats.settled.Load(); n != settled || !w.noneDue.Load() {
-			settled = n
+		if !w.noneDue.Load() {
 			pace.worked()
 		}
 		if !more {

@@ -36,8 +36,12 @@ func ReadPauses(ctx context.Context, store trigger.Table[trigger.Pause], clock t
 	if err != nil {
 		return nil, err
 	}
-	at := clock.Now()
-	return &Pauses{pauses: pauses, read: read, at: at, downtimes: cmp.Or(previous, &Pauses{}).downtimesAt(at, pauses)}, nil
+	return NewPauses(pauses, read, clock.Now(), previous), nil
+}
+
+// NewPauses returns a reading that began at this machine's time read, and ended at the database's time at.
+func NewPauses(pauses []trigger.Pause, read, at time.Time, previous *Pauses) *Pauses {
+	return &Pauses{pauses: pauses, read: read, at: at, downtimes: cmp.Or(previous, &Pauses{}).downtimesAt(at, pauses)}
 }
 
 // Due reports whether it is time for the next reading.
