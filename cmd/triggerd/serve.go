@@ -33,7 +33,7 @@ type timingFlags struct {
 	RetryCap        time.Duration `help:"Maximum back-off." default:"10m"`
 	Grace           time.Duration `help:"How long a shutdown waits for work in flight." default:"30s"`
 	ShutdownDelay   time.Duration `help:"How long a shutdown keeps serving after /readyz fails, so that a load balancer can remove the replica. --grace follows." default:"0s"`
-	Poll            time.Duration `help:"How often to look for work without a notification, with jitter. An idle replica waits five times as long, up to a second." default:"200ms"`
+	Poll            time.Duration `help:"How often to look for work without a notification, with jitter. An idle replica waits at least a second, unless you set less than the default." default:"200ms"`
 	HoleWait        time.Duration `help:"How long the tail waits for the event of a seq before it skips that seq." default:"3s"`
 	GitHubEvery     time.Duration `name:"github-every" help:"How often to poll GitHub for changes that it did not deliver. Unless it is set, connections that receive no webhooks are polled every 15s, or 4s on Gitea and Forgejo." default:"5m"`
 	EventRetention  time.Duration `help:"Minimum retention of events." default:"168h"`

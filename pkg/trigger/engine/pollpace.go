@@ -10,11 +10,11 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// After restAfter without work, the interval of a loop's polls grows by restFactor, but not beyond restPollMax.
+// After restAfter without work, a loop polls every restPoll. An interval below the default never backs off, because
+// its user wants a short delay.
 const (
-	restAfter   = 10 * time.Second
-	restFactor  = 5
-	restPollMax = time.Second
+	restAfter = 10 * time.Second
+	restPoll  = time.Second
 )
 
 // pollPace lets the polls of an idle loop back off. A wake-up does not wait for a poll.
@@ -30,15 +30,17 @@ func newPollPace(poll time.Duration) *pollPace {
 // worked ends the back-off.
 func (p *pollPace) worked() { p.workedAt = time.Now() }
 
-func (p *pollPace) resting() bool { return time.Since(p.workedAt) >= restAfter }
+func (p *pollPace) resting() bool {
+	return p.interval >= PollDefault && time.Since(p.workedAt) >= restAfter
+}
 
 // next returns the time until the next poll. At rest there is no jitter, so that a worker still reads the pauses
 // each second.
 func (p *pollPace) next() time.Duration {
-	if !p.resting() || p.interval >= restPollMax {
+	if !p.resting() || p.interval >= restPoll {
 		return loop.Jitter(p.interval)
 	}
-	return min(restFactor*p.interval, restPollMax)
+	return restPoll
 }
 
 // restPoller is an optional interface of a store that can answer both polls of an idle worker with one command.
