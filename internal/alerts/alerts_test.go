@@ -204,6 +204,15 @@ func TestW30_ABotThatIsDown(t *testing.T) {
 	}
 }
 
+func TestW30_ABotThatHangsIsAnnouncedDuringAnAttempt(t *testing.T) {
+	unwatched(t, func(_ *testing.T, w *world) {
+		w.work(1, context.DeadlineExceeded)
+		pass(110 * time.Second) // the second attempt has begun, and lasts until the third minute ends
+		w.watch(interval)
+		w.expect(65*time.Second, "^opened .* of bot ")
+	})
+}
+
 func TestW30_FailuresThatOpenTheBreakerAreOneIncident(t *testing.T) {
 	t.Parallel()
 	t.Run("launches", func(t *testing.T) {

@@ -31,8 +31,11 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 	if err != nil {
 		return nil, err
 	}
-	h.evidence.addPending(rows)
 	more := len(rows) >= causeRows
+	if rows, err = h.withRetries(ctx, tenantID, rows); err != nil {
+		return nil, err
+	}
+	h.evidence.addPending(rows)
 	paused := trigger.CoveredBy(h.pauses)
 	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return paused(tenantID, row.Lane) }) // the pause is a Trouble
 	waits, err := h.limits(ctx, tenantID, rows)
@@ -84,6 +87,19 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		}
 	}
 	return h.addOrdered(ctx, tenantID, out, ofLine)
+}
+
+// withRetries adds to the pending rows those that are being retried at this moment. The row of a bot that hangs is
+// pending only briefly, so a check would often miss the outage (W30, alerts).
+func (h *health) withRetries(ctx context.Context, tenantID string, rows []trigger.Effect) ([]trigger.Effect, error) {
+	claimed, err := newestIn(ctx, h, tenantID, trigger.StateClaimed, causeRows, trigger.ViewSummary)
+	for i := range claimed {
+		isSame := func(row trigger.Effect) bool { return row.ID == claimed[i].ID }
+		if !claimed[i].FailingSince.IsZero() && !slices.ContainsFunc(rows, isSame) {
+			rows = append(rows, claimed[i])
+		}
+	}
+	return rows, err
 }
 
 // reportedAtOnce reports whether a wait is not expected to end within healthPatience.
