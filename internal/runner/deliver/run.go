@@ -51,7 +51,11 @@ func (r *Round) Run(ctx context.Context, task job.Task) error {
 	case isStop(ctx, err):
 		return errors.Join(err, r.state.stop())
 	case r.result != nil && !r.pull.Ended():
-		r.note("The work and its result are saved: a retry continues with checking and publishing.")
+		if deferred, ok := errors.AsType[*botkit.DeferredError](err); ok && deferred.RedBase != "" {
+			r.note("The work and its result are saved: a retry checks the work again.")
+		} else {
+			r.note("The work and its result are saved: a retry only publishes it.")
+		}
 		run.SetResult("") // it would follow the error, and give each card's failure a cause of its own
 	}
 	return err
