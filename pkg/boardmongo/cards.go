@@ -237,11 +237,12 @@ func (s *Store) CardPendingRemove(ctx context.Context, tenantID string, cards []
 		bson.D{{Key: "$eq", Value: bson.A{"$pending", bson.A{}}}},
 		bson.D{{Key: "$ne", Value: bson.A{"$deleted", true}}},
 	}}}
-	remove := mongo.NewUpdateManyModel().SetFilter(s.byID(collCards, tenantID, in(keys))).SetHint(indexID).SetUpdate(mongo.Pipeline{
+	remove := mongo.Pipeline{
 		{{Key: "$set", Value: bson.D{{Key: "pending", Value: left}}}},
 		{{Key: "$set", Value: bson.D{{Key: "pending_at", Value: bson.D{{Key: "$cond", Value: bson.A{settled, "$$REMOVE", "$pending_at"}}}}}}},
-	})
-	if _, err := s.bulkWrite(ctx, collCards, []mongo.WriteModel{remove}); err != nil {
+	}
+	overloaded := s.SharingDelay() > 0 // otherwise the removal would only delay the writes that precede a launch
+	if _, err := s.write(ctx, write{tenantID: tenantID, coll: collCards, keys: keys, many: true, alone: !overloaded, update: remove}); err != nil {
 		return fmt.Errorf("remove pending events from %d cards of %s: %w", len(keys), tenantID, err)
 	}
 	if len(deleted) == 0 {

@@ -14,7 +14,7 @@ func (s *Store) pace() {
 	// Five writes precede a launch, one after the other.
 	s.writes.Delay = delay(batch.Pace{PerCall: 0.6, Share: 0.5, Max: 2 * time.Millisecond})
 	// The callers that one write has served read at almost the same time.
-	s.reads.Delay = delay(batch.Pace{PerCall: 0.12, Share: 0.25, Max: 1200 * time.Microsecond})
+	s.reads.Delay = delay(batch.Pace{PerCall: 0.4, Spare: 2, Share: 0.5, Max: 1200 * time.Microsecond})
 	// Requests arrive one by one. Those that share the read of their tokens share their next reads too.
 	s.tokenReads.Delay = delay(batch.Pace{PerCall: 3, Share: 2, Max: 50 * time.Millisecond, Gather: 750 * time.Millisecond})
 }
@@ -33,4 +33,6 @@ func (s *Store) CommandDuration() time.Duration { return s.writes.Load.Recent() 
 
 // SharingDelay returns how long the engine should collect events before it matches them, so that more of
 // them share each command. It is 0 unless the database is overloaded.
-func (s *Store) SharingDelay() time.Duration { return s.delayAt(batch.Pace{PerCall: 0.4, Share: 4}) }
+func (s *Store) SharingDelay() time.Duration {
+	return s.delayAt(batch.Pace{PerCall: 3, Spare: 6, Share: 16}) // about half of a replica's turn with a tenant
+}

@@ -15,12 +15,13 @@ import (
 	"github.com/triggerd/triggerd/internal/service/bsondoc"
 )
 
-// write is a conditional update that changes one document, or some inserts. If its shared command fails, it is
+// write is a conditional update, or some inserts. If its shared command fails, it is
 // sent again. So a second application, even a late one, must be impossible or harmless.
 type write struct {
 	tenantID, coll string
 	alone          bool // it shares no command
 	keys           []string
+	many           bool       // the update changes the documents of all keys; it may be repeated, and needs no proof
 	docs           []bson.Raw // to insert, one for each key
 	unordered      bool       // an insert that fails does not stop the later ones
 	conditions     bson.D     // of the update, apart from the key and those in replaceIf
@@ -76,7 +77,7 @@ func numberIs(path string, n int64) bson.D {
 func (s *Store) write(ctx context.Context, w write) (bool, error) {
 	ctx, cancel := s.op(ctx)
 	defer cancel()
-	if w.alone || len(w.docs) > maxShared || !s.hasBulkWrite.Load() {
+	if w.alone || len(w.keys) > maxShared || !s.hasBulkWrite.Load() {
 		return s.writeAlone(ctx, w)
 	}
 	applied, err := s.writes.Do(ctx, s.shardKey(w.coll, w.tenantID), w.tenantID, w, s.sendWrites)
@@ -90,7 +91,7 @@ func (s *Store) sendWrites(ctx context.Context, calls []*batch.Call[write, bool]
 	switch c := calls[0]; {
 	case len(calls) > 1:
 		return s.writeTogether(ctx, calls)
-	case c.Resent:
+	case c.Resent && !c.In.many:
 		c.Out, err = s.writeAgain(ctx, c.In)
 	default:
 		c.Out, err = s.writeAlone(ctx, c.In)
@@ -100,7 +101,7 @@ func (s *Store) sendWrites(ctx context.Context, calls []*batch.Call[write, bool]
 
 func (s *Store) writeAlone(ctx context.Context, w write) (bool, error) {
 	if w.update != nil {
-		res, err := s.bulkWrite(ctx, w.coll, []mongo.WriteModel{&mongo.UpdateOneModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}})
+		res, err := s.bulkWrite(ctx, w.coll, []mongo.WriteModel{s.updateModelOf(w)})
 		if err != nil {
 			return false, fmt.Errorf("%s: %w", w.coll, err)
 		}
@@ -108,6 +109,13 @@ func (s *Store) writeAlone(ctx context.Context, w write) (bool, error) {
 	}
 	_, err := s.db.Collection(w.coll).InsertMany(ctx, w.docs, options.InsertMany().SetOrdered(!w.unordered))
 	return err == nil, err
+}
+
+func (s *Store) updateModelOf(w write) mongo.WriteModel {
+	if w.many {
+		return &mongo.UpdateManyModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}
+	}
+	return &mongo.UpdateOneModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}
 }
 
 // writeAgain sends a write that may have been applied already. A missing match or a duplicate key may then
@@ -171,7 +179,7 @@ func (s *Store) writeOrdered(ctx context.Context, calls []*batch.Call[write, boo
 	}
 	end := 0
 	for i, c := range calls {
-		end += len(c.In.keys)
+		end += c.In.statements()
 		if end > stop {
 			return i, nil
 		}
@@ -213,23 +221,34 @@ func (s *Store) modelsOf(w write) []mongo.ClientWriteModel {
 			models[i] = &mongo.ClientInsertOneModel{Document: raw}
 		}
 		return models
-	case s.router.Load():
+	case s.router.Load() && !w.many:
 		return []mongo.ClientWriteModel{&mongo.ClientUpdateOneModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}}
 	}
-	// The filter matches one document. As updateMany the command is not a retryable write, whose records
+	// Most filters match one document. As updateMany the command is not a retryable write, whose records
 	// make each statement more expensive. writeAgain takes the place of the driver's retry.
 	return []mongo.ClientWriteModel{&mongo.ClientUpdateManyModel{Filter: s.filterOf(w), Update: w.update, Hint: w.hint()}}
 }
 
+// statements counts the models that modelsOf returns.
+func (w write) statements() int {
+	if w.update != nil {
+		return 1
+	}
+	return len(w.docs)
+}
+
 // hint returns the index for an update. A filter with only the key needs none, and is slower with one.
 func (w write) hint() any {
-	if len(w.conditions) == 0 {
+	if len(w.conditions) == 0 && !w.many {
 		return nil
 	}
 	return indexID
 }
 
 func (s *Store) filterOf(w write) bson.D {
+	if w.many {
+		return append(s.byID(w.coll, w.tenantID, in(w.keys)), w.conditions...)
+	}
 	return append(s.byID(w.coll, w.tenantID, w.keys[0]), w.conditions...)
 }
 

@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 func TestT6_CallsAfterARejectedStatementShareACommand(t *testing.T) {
@@ -34,6 +36,37 @@ func TestT6_CallsAfterARejectedStatementShareACommand(t *testing.T) {
 	stored, err := s.Database().Collection("audit").CountDocuments(t.Context(), bson.M{})
 	require.NoError(t, err)
 	require.EqualValues(t, 13, stored, "a to m")
+}
+
+// The removal is one statement for several cards, so the results of the later calls must not shift.
+func TestE3_UnderOverloadPendingEventsAreRemovedInASharedCommand(t *testing.T) {
+	t.Parallel()
+	s, ctx := newSharing(t), t.Context()
+	s.needBulkWrite()
+	s.Busy()
+	s.untilShared(func(tenant string) bool {
+		ids := []string{"x", "y", "z"}
+		var relayed []*tracker.Card
+		for _, id := range ids {
+			event := tracker.BoardEvent{EID: tracker.NewBoardEID()}
+			card := &tracker.Card{TenantID: tenant, ID: id, Incarnation: "i", Rev: 1, Pending: []tracker.BoardEvent{event}}
+			require.NoError(t, s.CardsWrite(ctx, tracker.CardWrite{Next: card, Event: &event})[0])
+			relayed = append(relayed, card)
+		}
+		relayed[2].Pending = nil
+		calls := append(s.succeeding(tenant+"other"), func() { assert.NoError(t, s.CardPendingRemove(ctx, tenant, relayed)) })
+		s.Overload()
+		s.together(s.anyWrite, calls...)()
+
+		cards, err := s.CardsGet(ctx, tenant, ids)
+		require.NoError(t, err)
+		left := make(map[string]int)
+		for _, card := range cards {
+			left[card.ID] = len(card.Pending)
+		}
+		require.Equal(t, map[string]int{"x": 0, "y": 0, "z": 1}, left)
+		return s.sent(len(calls), "ops")
+	})
 }
 
 func TestTenantsShareAReadOfTheirEvents(t *testing.T) {

@@ -256,6 +256,8 @@ const (
 type Pace struct {
 	// PerCall is the delay, in commands, for each call beyond the first that an average command serves.
 	PerCall float64
+	// Spare is how many of those calls do not count. While commands serve so few, the database keeps up.
+	Spare float64
 	// Quick is the part of a command's duration that does not count. A database that responds so quickly
 	// has time to spare.
 	Quick time.Duration
@@ -306,7 +308,7 @@ func (l *Load) Delay(p Pace) time.Duration {
 	limit := max(p.Max, time.Duration(float64(p.Gather)/max(gatherCalls, 1+l.extra)))
 	overload := l.took - max(p.Quick, 2*l.quickest) // a distant database is slow without being busy
 	limit = max(limit, min(time.Duration(p.Share*float64(overload)), maxDelay))
-	delay := min(time.Duration(p.PerCall*l.extra*float64(l.took-p.Quick)), limit)
+	delay := min(time.Duration(p.PerCall*max(0, l.extra-p.Spare)*float64(l.took-p.Quick)), limit)
 	if delay < minDelay || l.latest >= p.Enough || l.paused() {
 		return 0
 	}

@@ -260,6 +260,19 @@ func TestAQuickDatabaseGetsNoDelay(t *testing.T) {
 	})
 }
 
+func TestSpareCallsCauseNoDelay(t *testing.T) {
+	pace := batch.Pace{PerCall: 1, Spare: 6, Max: time.Second, Enough: 100}
+	run(t, func(t *testing.T, _ *database) {
+		for calls, delay := range map[int]time.Duration{2: 0, 7: 0, 10: 30 * ms} {
+			var load batch.Load
+			for range 100 {
+				load.Record(calls, 10*ms)
+			}
+			require.Equal(t, delay, load.Delay(pace).Round(ms), "commands with %d calls", calls)
+		}
+	})
+}
+
 func TestFewCallsAreGatheredForLonger(t *testing.T) {
 	pace := batch.Pace{PerCall: 100, Max: 30 * ms, Gather: 600 * ms, Enough: 100}
 	run(t, func(t *testing.T, _ *database) {
