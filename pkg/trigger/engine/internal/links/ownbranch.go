@@ -26,7 +26,9 @@ func (l Links) reportOwnBranch(ctx context.Context, card *tracker.Card, pr *trac
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(launches, func(row trigger.Effect) bool { return hasOpened(&row, pr.Feedback) })
+	i := slices.IndexFunc(launches, func(row trigger.Effect) bool {
+		return slices.Contains(unfinished, row.State) && hasOpened(&row, pr.Feedback) // a store may ignore States
+	})
 	if i < 0 {
 		return card, nil
 	}

@@ -1,6 +1,7 @@
 package links_test
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"time"
@@ -8,9 +9,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
+
+// anyStateStore ignores EffectQuery.States, as a store may.
+type anyStateStore struct{ *boardmem.Store }
+
+func (s anyStateStore) EffectList(ctx context.Context, q trigger.EffectQuery) ([]trigger.Effect, error) {
+	q.States = nil
+	return s.Store.EffectList(ctx, q)
+}
 
 func TestW23_FeedbackThatOvertakesARunsReportIsFromThatRun(t *testing.T) {
 	t.Parallel()
@@ -34,6 +44,7 @@ func TestW23_FeedbackThatOvertakesARunsReportIsFromThatRun(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := withCard(t)
+			r.Store = anyStateStore{r.Store.(*boardmem.Store)}
 			_, err := r.Store.EffectMaterialize(t.Context(), enginetest.Tenant, []trigger.Effect{{
 				ID: trigger.EffectID(trigger.EventID(enginetest.Tenant, 1), "start"), TenantID: enginetest.Tenant, Kind: trigger.KindLaunch,
 				State: c.state, CardID: pullCard, BotID: "agent", CreatedAt: time.Now(), Run: &trigger.Run{Work: &trigger.RunWork{Branch: own}},
