@@ -134,3 +134,10 @@ func (s *Store) Overload() {
 		s.writes.Load.Record(100, time.Second)
 	}
 }
+
+// Contend makes the store behave for a while as if another replica wrote to its tenants.
+func (s *Store) Contend() {
+	s.seqs.mu.Lock()
+	defer s.seqs.mu.Unlock()
+	s.seqs.missed = 1
+}

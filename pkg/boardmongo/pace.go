@@ -22,6 +22,9 @@ func (s *Store) pace() {
 func (s *Store) delayAt(p batch.Pace) time.Duration {
 	p.Quick = 5 * time.Millisecond // a delay makes more calls share a command, and would sustain itself under a light load
 	p.Enough = batch.MaxCalls / 2
+	if !s.seqs.contended() {
+		p.Share = 0 // the commands of the only active replica are full anyway, and longer delays would lower its rate
+	}
 	return s.writes.Load.Delay(p)
 }
 
@@ -32,7 +35,7 @@ var _ batch.Timed = (*Store)(nil)
 func (s *Store) CommandDuration() time.Duration { return s.writes.Load.Recent() }
 
 // SharingDelay returns how long the engine should collect events before it matches them, so that more of
-// them share each command. It is 0 unless the database is overloaded.
+// them share each command. It is 0 unless several active replicas overload the database.
 func (s *Store) SharingDelay() time.Duration {
 	return s.delayAt(batch.Pace{PerCall: 3, Spare: 6, Share: 16}) // about half of a replica's turn with a tenant
 }

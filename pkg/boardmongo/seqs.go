@@ -21,6 +21,10 @@ const (
 	// headWritesKept is the length of a head's last_writes. Others may follow a write before it is resent or read.
 	// It suffices because a relay combines the concurrent allocations of a tenant.
 	headWritesKept = 32
+	// A store is contended if another writer has preceded contendedShare of its latest allocations, of which
+	// about contendedOver count.
+	contendedShare = 0.2
+	contendedOver  = 32
 )
 
 // seqGuess is what a store knows of a head's seq from its own allocations.
@@ -34,6 +38,14 @@ type seqGuess struct {
 type seqGuesses struct {
 	mu       sync.Mutex // guards the guesses
 	byTenant cache.Map[string, *seqGuess]
+	missed   float64 // the moving share of allocations with an unexpected result
+}
+
+// contended reports whether other replicas often write to the same tenants.
+func (g *seqGuesses) contended() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.missed > contendedShare
 }
 
 // begin returns the seq that an allocation of n will find after those in flight, and whether that is likely.
@@ -48,6 +60,10 @@ func (g *seqGuesses) begin(tenantID string, n int64) (before int64, likely bool,
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		guess.inFlight -= n
+		g.missed -= g.missed / contendedOver
+		if overtaken := guess.seq > 0 && seq > before+n; overtaken {
+			g.missed += 1.0 / contendedOver
+		}
 		if seq != before+n {
 			*guess = seqGuess{seq: seq, inFlight: guess.inFlight}
 		}

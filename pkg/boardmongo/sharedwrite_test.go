@@ -56,6 +56,7 @@ func TestE3_UnderOverloadPendingEventsAreRemovedInASharedCommand(t *testing.T) {
 		relayed[2].Pending = nil
 		calls := append(s.succeeding(tenant+"other"), func() { assert.NoError(t, s.CardPendingRemove(ctx, tenant, relayed)) })
 		s.Overload()
+		s.Contend()
 		s.together(s.anyWrite, calls...)()
 
 		cards, err := s.CardsGet(ctx, tenant, ids)
