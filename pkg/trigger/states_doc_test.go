@@ -76,7 +76,7 @@ func automatic(t *testing.T) []transition {
 
 	return []transition{{
 		name:    "materialize",
-		meaning: "The tail, which reads the event log, inserts an event's rows. A row starts as `claimed` if a worker has room, `done` if it would continue a loop, and `failed` for a poison event. Its trigger may also hold it, discard it or make it wait",
+		meaning: "The tail inserts an event's rows. A row starts as `claimed` if a worker has room, `done` if it would continue a loop, and `failed` for a poison event. The trigger may also hold, discard or delay the row",
 		steps: stepsTo(func(to trigger.State) trigger.Step { return trigger.SetField("state", to, newRow) },
 			trigger.StatePending, trigger.StateClaimed, trigger.StateHeld, trigger.StateWaiting, trigger.StateDiscarded, trigger.StateDone, trigger.StateFailed),
 	}, {
@@ -113,7 +113,7 @@ func automatic(t *testing.T) []transition {
 		steps:       []trigger.Step{running.LoseStep(at)},
 	}, {
 		name:        "runner restarted",
-		meaning:     "Its earlier process had left the launch behind",
+		meaning:     "The runner's earlier process had left the launch behind",
 		constructor: "Effect.OrphanStep",
 		steps: []trigger.Step{
 			(&trigger.Effect{State: trigger.StateClaimed}).OrphanStep(trigger.EndedProcess{}, at),
@@ -137,7 +137,7 @@ func automatic(t *testing.T) []transition {
 		steps:       []trigger.Step{deferral},
 	}, {
 		name:        "deferred too long",
-		meaning:     "The bot's `retry_for` has ended before the deferral",
+		meaning:     "The bot's `retry_for` ran out during the deferral",
 		constructor: "Effect.DeferralLimitStep",
 		steps:       []trigger.Step{deferred.DeferralLimitStep(&bot, at.Add(bot.RetriesFor()))},
 	}, {
@@ -162,13 +162,13 @@ func automatic(t *testing.T) []transition {
 		steps:       []trigger.Step{trigger.PostStep(at, at)},
 	}, {
 		name:        "wait over",
-		meaning:     "The row is due and unblocked, so it continues like a new one. Or it ends: after a break, or because its card or trigger was deleted or changed",
+		meaning:     "The row is due and unblocked, and continues like a new row. The row ends instead if the conditions stopped holding, or the card or trigger was deleted or changed",
 		constructor: "WaitResult.Step",
 		steps: stepsTo(func(to trigger.State) trigger.Step { return trigger.WaitResult{Fate: trigger.Fate{State: to}}.Step(at) },
 			trigger.StatePending, trigger.StateHeld, trigger.StateDone, trigger.StateDiscarded),
 	}, {
 		name:        "card left",
-		meaning:     "`on_leave` cancelled an unsent launch. If it was to continue an earlier run, its outcome is `stopped`",
+		meaning:     "`on_leave` cancelled an unsent launch. If the launch continued an earlier run, the outcome is `stopped`",
 		constructor: "Effect.CancelStep",
 		steps:       cancels,
 	}, {
@@ -186,10 +186,10 @@ func decisions(t *testing.T) (list []transition) {
 	meanings := map[trigger.Action]string{
 		trigger.ActionReplay:  "Retries with the same idempotency key, or a new one after a failed or lost run. The CLI also calls it `retry`",
 		trigger.ActionRerun:   "Launches again with a new key (`<id>#1`) and, unless it consumed a label, a new body",
-		trigger.ActionDiscard: "Abandons or cancels it. A running bot is told to stop. A consumed label stays consumed",
-		trigger.ActionConfirm: "Records that the bot received it",
-		trigger.ActionForce:   "Sends it again",
-		trigger.ActionRelease: "Launches it regardless of the trigger's state, and ends a wait",
+		trigger.ActionDiscard: "Abandons the launch, and tells a running bot to stop. A consumed label stays consumed",
+		trigger.ActionConfirm: "Records that the bot received the launch",
+		trigger.ActionForce:   "Sends the launch again",
+		trigger.ActionRelease: "Sends the launch regardless of the trigger's state, and ends a wait",
 	}
 	for _, action := range trigger.Actions() {
 		require.Contains(t, meanings, action)
