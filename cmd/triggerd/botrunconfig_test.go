@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/manual"
 )
 
 // enterClone changes to a new clone with a runner's file, and returns its directory.
@@ -89,6 +90,16 @@ func TestRunnerFile_FlagsOverrideIt(t *testing.T) {
 		require.False(t, c.Sandbox)
 		require.Contains(t, strings.Join(c.notes, " "), "There is no sandbox")
 	}
+}
+
+func TestRunnerFile_OfTheManual(t *testing.T) {
+	enterClone(t, manual.Example(t, "docs/reference/init.md", "allow:"))
+	c := parsedRunner(t, "")
+	require.Equal(t, "agent", c.Bot)
+	require.Equal(t, "claude", c.Agent)
+	require.Equal(t, []string{"make test", "make lint"}, c.Allow)
+	require.Equal(t, []string{"ls"}, parsedRunner(t, "--allow ls").Allow)
+	require.Empty(t, parsedRunner(t, "--exec true").Allow)
 }
 
 func TestRunnerFile_WithBot(t *testing.T) {

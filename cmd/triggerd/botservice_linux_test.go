@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/sandboxtest"
 )
 
@@ -67,10 +68,11 @@ func TestServiceSavesOnlyTheRunnersVariables(t *testing.T) {
 	sh.run(t, "test ! -e ~/.config/systemd")
 
 	const unused = "MODE OPENAI_API_KEY ANTHROPIC_ADMIN_KEY AWS_SECRET_ACCESS_KEY GITHUB_TOKEN TRIGGERD_SEAL_KEY SSH_AUTH_SOCK GOFLAGS"
-	for name := range strings.FieldsSeq("DB_URL APP_A CLAUDE_CODE_OAUTH_TOKEN JAVA_HOME HTTPS_PROXY MORE " + unused) {
+	for name := range strings.FieldsSeq("DB_URL APP_A CLAUDE_CODE_OAUTH_TOKEN JAVA_HOME HTTPS_PROXY DATABASE_URL " + unused) {
 		sh.env = append(sh.env, name+"=its-value")
 	}
-	require.NotContains(t, sh.call(t, exitDone, "triggerd bots service --env MORE; cat ~/.config/systemd/user/*"), "its-value")
+	example := manual.Example(t, "docs/reference/init.md", "bots service")
+	require.NotContains(t, sh.call(t, exitDone, example+"; cat ~/.config/systemd/user/*"), "its-value")
 	saved := sh.call(t, exitDone, "cd ~/.config/triggerd/runners; stat -c %a *; cut -d= -f1 * | xargs")
-	require.Equal(t, "600\nAPP_A CLAUDE_CODE_OAUTH_TOKEN DB_URL HOME HTTPS_PROXY JAVA_HOME MORE PATH TRIGGERD_SERVER TRIGGERD_TOKEN\n", saved)
+	require.Equal(t, "600\nAPP_A CLAUDE_CODE_OAUTH_TOKEN DATABASE_URL DB_URL HOME HTTPS_PROXY JAVA_HOME PATH TRIGGERD_SERVER TRIGGERD_TOKEN\n", saved)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -61,6 +62,21 @@ func TestCompletion(t *testing.T) {
 			out, err := check.CombinedOutput()
 			require.NoError(t, err, "%s: %s", shell, out)
 		}
+	}
+}
+
+func TestTheManualsLinesEnableCompletion(t *testing.T) {
+	tier.Needs(t, "bash and zsh")
+	t.Parallel()
+	example := manual.Example(t, "docs/reference/cli.md", "completion bash")
+	sh := startReaderShell(t)
+	// Without a terminal, the scripts call the registered function as the Tab key would.
+	for shell, script := range map[string]string{
+		"bash": `LINE; COMP_WORDS=(triggerd tr); COMP_CWORD=1; registered=$(complete -p triggerd); ${registered#*-F }; echo $COMPREPLY`,
+		"zsh":  `autoload compinit; compinit -Di; LINE; words=(triggerd tr); CURRENT=2; compadd() { echo ${(P)2} }; $_comps[triggerd]`,
+	} {
+		sh.write(t, "rc", strings.Replace(script, "LINE", find(t, example, `(.*completion `+shell+`.*)`), 1))
+		require.Equal(t, "triggers\n", sh.call(t, exitDone, shell+" rc"), shell)
 	}
 }
 

@@ -153,7 +153,7 @@ func TestInitNamesWhatItLacks(t *testing.T) {
 		gitea.URL + "/octo/no-issues":           "are turned off",
 		sh.server + "/octo/hello":               "pass --tracker with its name",
 		"a/b --tracker-server http://u:pw@host": "must be a URL",
-		"ssh://git@127.0.0.1:2222/" + repo.Name + ".git --tracker-server " + gitea.URL: "triggerd serve --bot-networks 127.0.0.1/32\n",
+		"ssh://git@127.0.0.1:2222/" + repo.Name + ".git --forge-url " + gitea.URL: "triggerd serve --bot-networks 127.0.0.1/32\n",
 	} {
 		require.Contains(t, sh.call(t, exitFailed, "triggerd init "+args), want)
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/manual"
 )
 
 func TestTyped_LeavesOutWhatOthersWrote(t *testing.T) {
@@ -76,6 +78,7 @@ func TestTypedCommand(t *testing.T) {
 	} {
 		require.Equal(t, want, TypedCommand(comment), "%q", comment)
 	}
+	require.Equal(t, Command{"fix", "use the cache"}, TypedCommand(manual.Example(t, "docs/reference/input.md", "> /deploy")))
 }
 
 func TestWithoutHTMLComments(t *testing.T) {

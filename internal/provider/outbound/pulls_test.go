@@ -1,7 +1,9 @@
 package outbound_test
 
 import (
+	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/tier"
+	"github.com/triggerd/triggerd/pkg/botkit"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -108,4 +111,33 @@ func TestTheManualsSecondAgentPlansAndReviews(t *testing.T) {
 		ran = append(ran, tracker.NameOf(row.SubscriptionID))
 	}
 	require.Equal(t, []string{"plan", "start", "review", "address", "review", "address"}, ran)
+}
+
+func TestTheManualsFourthRoundIsHeld(t *testing.T) {
+	w := newWorld(t, true)
+	example := manual.Example(t, "docs/reference/pull-requests.md", "rounds:")
+	body, err := json.Marshal(api.ApplyBody{File: strings.ReplaceAll(example, "agent", "remote")})
+	require.NoError(t, err)
+	w.post("apply", "%s", body)
+	w.trigger("start", onLabel+`,"bot":"remote"`)
+	issue, pull := w.linkedPull()
+	w.runner(botkit.Puller{Bot: "remote"}, func(_ context.Context, run *botkit.Run) error {
+		run.Link(pull.URL)
+		return nil
+	})
+	issue.Label(t, writer, "agent")
+	w.await(func() bool {
+		card, err := tracker.CardGet(t.Context(), w.Mem, tenantID, w.launch(trigger.StateDone).CardID)
+		require.NoError(t, err)
+		return card.Links[0].Reported
+	})
+	branch, _ := pull.Head(t)
+	for rounds := range 4 {
+		w.await(func() bool {
+			return len(w.rows(func(row *trigger.Effect) bool { return row.Outcome == trigger.OutcomeSucceeded })) == 1+rounds
+		})
+		w.repo.Commit(t, giteatest.Robot, branch, fmt.Sprint("attempt", rounds))
+		pull.Status(t, "lint", "failure")
+	}
+	require.Equal(t, trigger.ReasonRounds, w.launch(trigger.StateHeld).Reason)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/runner/job"
 	"github.com/triggerd/triggerd/internal/testing/acptest"
+	"github.com/triggerd/triggerd/internal/testing/manual"
 )
 
 const unknownError = "This workspace has been mothballed"
@@ -64,5 +65,6 @@ func TestAProbeGetsNoPermissionAndCounts(t *testing.T) {
 	})
 	require.ErrorContains(t, err, unknownError)
 	require.Equal(t, cause.Card, cause.Of(err))
+	require.Contains(t, c.script.Prompts(), manual.Example(t, "docs/reference/agents.md", "test of the connection"))
 	require.NoFileExists(t, filepath.Join(c.dir, "a"))
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -48,11 +50,13 @@ func TestSoakShards(t *testing.T) {
 	require.NotZero(t, code)
 	require.Contains(t, errOut, "clusterManager")
 	require.NotContains(t, acme.run(chaos.Binary, "schema", "check", "-o", "json"), "tenant_slot", "a rejected command changes nothing")
+	example := manual.Example(t, "docs/reference/scaling.md", "schema shard")
+	shard, doctor, _ := strings.Cut(strings.NewReplacer("triggerd ", "", `"$CLUSTER_MANAGER_URI"`, manager).Replace(example), "\n")
 	for range 2 {
-		acme.run(chaos.Binary, "schema", "shard", "--mongo-uri", manager)
+		acme.run(chaos.Binary, strings.Fields(shard)...)
 	}
 	await("sharded", 5)
-	assert.Contains(t, acme.run(chaos.Binary, "doctor"), "One shard has all")
+	assert.Contains(t, acme.run(chaos.Binary, strings.Fields(doctor)...), "One shard has all")
 
 	for _, coll := range shardedCollections {
 		cluster.MoveTenant("triggerd", coll, "globex", second)

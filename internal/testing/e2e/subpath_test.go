@@ -19,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -47,7 +48,9 @@ func TestAForgeUnderASubPath(t *testing.T) {
 	bare := forgetest.Start(t, forgetest.Other).Repo(t, repo.Name)
 	clone := bare.Clone(t)
 	forgetest.Shell(t, clone, `git remote set-url origin "$1"; git config "url.$2.insteadOf" "$1"`, "git@127.0.0.1:"+repo.Name+".git", bare.Dir)
-	fromInitToTheMerge(t, repo, clone, "--forge-url", gitea.URL+"/")
+	example := manual.Example(t, "docs/reference/init.md", "https://example.com/git")
+	flags := strings.NewReplacer("triggerd init ", "", "https://example.com/git", gitea.URL+"/").Replace(example)
+	fromInitToTheMerge(t, repo, clone, strings.Fields(flags)...)
 	require.Equal(t, "round\nround", bare.Git(t, "show", bare.Branches(t)[0]+":login.txt"))
 }
 
@@ -117,4 +120,6 @@ func fromInitToTheMerge(t *testing.T, repo *giteatest.Repo, clone string, initFl
 	await("done", tracker.PullMerged)
 	wait.Until(t, "the issue to be closed", func() bool { return issue.State(t).Closed })
 	require.Len(t, agent.Prompts(), 2)
+	follow := strings.NewReplacer("triggerd ", "", "'", "").Replace(manual.Example(t, "docs/reference/agents.md", "runs logs"))
+	require.Regexp(t, `(?s)Fixed\..*Pushed`, run(strings.Fields(follow)...))
 }

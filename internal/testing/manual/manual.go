@@ -127,6 +127,14 @@ func Read(t *testing.T, name string) Page {
 	return page
 }
 
+// Example returns the only code block of a page that contains a text, without its last line break.
+func Example(t *testing.T, page, containing string) string {
+	t.Helper()
+	blocks := slices.DeleteFunc(Read(t, page).Blocks, func(b Block) bool { return !strings.Contains(b.Text, containing) })
+	require.Len(t, blocks, 1, "%s: code blocks with %q", page, containing)
+	return strings.TrimSuffix(blocks[0].Text, "\n")
+}
+
 // Section returns the text under a level-two heading.
 func (p Page) Section(t *testing.T, heading string) string {
 	t.Helper()

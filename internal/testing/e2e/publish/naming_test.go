@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -97,17 +98,17 @@ func TestW21_OnlyRewriteReplacesPushedCommits(t *testing.T) {
 	clone := s.repo.Clone(t)
 	r := s.runner(clone, "--pull-request")
 	branch := s.round(succeeded, "echo x > a").Work.Branch
-	squash := describes(`{"squash": true, "commit_message": "fix: all of it"}`)
+	squash := describes(manual.Example(t, "docs/reference/publishing.md", `"squash"`))
 	require.Contains(t, s.round(trigger.RunNeedsInput, commit+" --amend").Text, "start the runner with `--rewrite`")
 	s.answer("echo x > b" + squash)
 	require.Contains(t, s.require(succeeded, s.ended(1)).Text, "Warning: Only the changed files were published")
-	require.Equal(t, []string{"Fix the login", "fix: all of it"}, s.subjects(branch))
+	require.Equal(t, []string{"Fix the login", "fix: trim the name"}, s.subjects(branch))
 	r.stop()
 
 	s.runner(clone, "--pull-request", "--rewrite", "--check", `sh "$SITE/check"`)
 	s.write("check", "")
 	s.round(succeeded, squash)
-	require.Equal(t, []string{"fix: all of it"}, s.subjects(branch))
+	require.Equal(t, []string{"fix: trim the name"}, s.subjects(branch))
 
 	s.write("check", `: > "$SITE/check"; `+pause+"\n")
 	s.start("ship", "echo x > c"+squash)

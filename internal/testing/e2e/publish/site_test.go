@@ -292,7 +292,11 @@ func (s *site) command(clone string, args ...string) *runner {
 // runner starts a runner, and waits for the end of its checks.
 func (s *site) runner(clone string, args ...string) *runner {
 	s.Helper()
-	r := s.command(clone, args...)
+	return s.startRunner(s.command(clone, args...))
+}
+
+func (s *site) startRunner(r *runner) *runner {
+	s.Helper()
 	log, err := os.CreateTemp(s.dir, "log")
 	require.NoError(s, err)
 	r.log = filepath.Base(log.Name())

@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -109,6 +110,9 @@ func TestWorktree_Plain(t *testing.T) {
 	}, run.Work)
 	require.Empty(t, s.repo.Branches(t))
 	require.NotContains(t, forgetest.Shell(t, clone, "cat .git/config"), run.Work.Branch)
+
+	forgetest.Shell(t, clone, `git config user.name mona; git config user.email mona@example.com; git config "url.$1.insteadOf" "$2"`, s.repo.Dir, s.repo.URL)
+	s.round(succeeded, manual.Example(t, "docs/reference/worktrees.md", "git pull")+"\ntest -e fresh; test -e a")
 }
 
 // The script plants a program wherever git would start one. Each would create the file "ran".
