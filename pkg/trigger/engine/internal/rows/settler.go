@@ -32,7 +32,7 @@ type SettleRequest struct {
 // NewSettler returns a settler whose commands have the given timeout.
 func NewSettler(outbox trigger.EffectOutbox, lanes trigger.Lanes, timeout time.Duration, log zerolog.Logger) *Settler {
 	s := &Settler{outbox: outbox, lanes: lanes, timeout: timeout, log: log}
-	pace := batch.Pace{PerCall: 8, Share: 8, Max: batch.MaxWait, Enough: 50} // no launch waits for a settle
+	pace := batch.Pace{PerCall: 8, Max: batch.MaxWait, Enough: 50} // only a launch behind an order, a limit or a label waits for a settle
 	s.group.Delay = func() time.Duration { return s.group.Load.Delay(pace) }
 	return s
 }
