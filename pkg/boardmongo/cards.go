@@ -241,8 +241,10 @@ func (s *Store) CardPendingRemove(ctx context.Context, tenantID string, cards []
 		{{Key: "$set", Value: bson.D{{Key: "pending", Value: left}}}},
 		{{Key: "$set", Value: bson.D{{Key: "pending_at", Value: bson.D{{Key: "$cond", Value: bson.A{settled, "$$REMOVE", "$pending_at"}}}}}}},
 	}
-	overloaded := s.SharingDelay() > 0 // otherwise the removal would only delay the writes that precede a launch
-	if _, err := s.write(ctx, write{tenantID: tenantID, coll: collCards, keys: keys, many: true, alone: !overloaded, update: remove}); err != nil {
+	// Below saturation, the removal would only delay the writes that precede a launch. Behind a router, an update
+	// of many documents would keep the driver from retrying those writes.
+	shared := s.SharingDelay() > 0 && !s.router.Load()
+	if _, err := s.write(ctx, write{tenantID: tenantID, coll: collCards, keys: keys, many: true, alone: !shared, update: remove}); err != nil {
 		return fmt.Errorf("remove pending events from %d cards of %s: %w", len(keys), tenantID, err)
 	}
 	if len(deleted) == 0 {

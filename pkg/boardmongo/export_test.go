@@ -139,5 +139,5 @@ func (s *Store) Overload() {
 func (s *Store) Contend() {
 	s.seqs.mu.Lock()
 	defer s.seqs.mu.Unlock()
-	s.seqs.missed = 1
+	s.seqs.overtakenShare = 1
 }

@@ -21,8 +21,8 @@ const (
 	// headWritesKept is the length of a head's last_writes. Others may follow a write before it is resent or read.
 	// It suffices because a relay combines the concurrent allocations of a tenant.
 	headWritesKept = 32
-	// A store is contended if another writer has preceded contendedShare of its latest allocations, of which
-	// about contendedOver count.
+	// A store is contended if other writers have overtaken more than contendedShare of its allocations, in a
+	// moving average over contendedOver allocations.
 	contendedShare = 0.2
 	contendedOver  = 32
 )
@@ -36,16 +36,16 @@ type seqGuess struct {
 
 // seqGuesses has a guess for each tenant. A wrong or missing guess only costs time.
 type seqGuesses struct {
-	mu       sync.Mutex // guards the guesses
-	byTenant cache.Map[string, *seqGuess]
-	missed   float64 // the moving share of allocations with an unexpected result
+	mu             sync.Mutex // guards the guesses
+	byTenant       cache.Map[string, *seqGuess]
+	overtakenShare float64 // the moving share of allocations that another writer has overtaken
 }
 
 // contended reports whether other replicas often write to the same tenants.
 func (g *seqGuesses) contended() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.missed > contendedShare
+	return g.overtakenShare > contendedShare
 }
 
 // begin returns the seq that an allocation of n will find after those in flight, and whether that is likely.
@@ -60,9 +60,9 @@ func (g *seqGuesses) begin(tenantID string, n int64) (before int64, likely bool,
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		guess.inFlight -= n
-		g.missed -= g.missed / contendedOver
+		g.overtakenShare -= g.overtakenShare / contendedOver
 		if overtaken := guess.seq > 0 && seq > before+n; overtaken {
-			g.missed += 1.0 / contendedOver
+			g.overtakenShare += 1.0 / contendedOver
 		}
 		if seq != before+n {
 			*guess = seqGuess{seq: seq, inFlight: guess.inFlight}
