@@ -32,7 +32,7 @@ func (completionCmd) Help() string {
 	return `Add one of these lines to ~/.bashrc, to ~/.zshrc after compinit, or to
 ~/.config/fish/config.fish:
 
-    source <(triggerd completion bash)
+    eval "$(triggerd completion bash)"
     source <(triggerd completion zsh)
     triggerd completion fish | source`
 }

@@ -24,7 +24,7 @@ type matchedBatch struct {
 	// guard remembers once the batch is written.
 	subs  map[string]*activeSubscription
 	storm *tenantStorm
-	// reviewed is that of the compiledSet of subs.
+	// reviewed has the subscriptions whose existing rows an event can change, by id.
 	reviewed map[string]*activeSubscription
 	// bots were read with the subscriptions, by id.
 	bots map[string]*trigger.Bot
