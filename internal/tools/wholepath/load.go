@@ -30,6 +30,8 @@ type change struct {
 
 // bot receives the launches. Its lock also guards the changes.
 type bot struct {
+	endStarving func() // of the latest trial, if it has starved the database
+
 	mu      sync.Mutex
 	latest  map[string]*change // by the card's title
 	keys    map[string]bool
@@ -120,12 +122,25 @@ func lostAfter() time.Duration {
 	return 15 * time.Second
 }
 
+// starvedPatience is how long the database stays starved while no launch arrives. A launch is lost only if it
+// doesn't arrive afterwards either.
+const starvedPatience = time.Minute
+
 // await waits for the launches of the accepted changes, and returns how many did not arrive.
 func (b *bot) await(ctx context.Context, changes []*change) (lost int) {
+	if b.endStarving != nil && b.awaitFor(ctx, changes, starvedPatience) > 0 {
+		fmt.Println("launches are overdue, so the database is no longer suspended")
+		b.endStarving()
+	}
+	return b.awaitFor(ctx, changes, lostAfter())
+}
+
+// awaitFor is await, until no launch has arrived for some time.
+func (b *bot) awaitFor(ctx context.Context, changes []*change, patience time.Duration) (lost int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, c := range changes {
-		for since := time.Now(); c.err == nil && c.launched.IsZero() && lost == 0 && ctx.Err() == nil && time.Since(since) < lostAfter(); {
+		for since := time.Now(); c.err == nil && c.launched.IsZero() && lost == 0 && ctx.Err() == nil && time.Since(since) < patience; {
 			b.mu.Unlock()
 			time.Sleep(10 * time.Millisecond)
 			b.mu.Lock()
@@ -242,6 +257,9 @@ func (s *system) turn(ctx context.Context, b *bot, rate float64, d time.Duration
 	endStarving, err := starve(ctx)
 	if err != nil {
 		return result{}, err
+	}
+	if *suspend > 0 {
+		b.endStarving = endStarving
 	}
 	if *moves > 0 {
 		r = s.saturate(ctx, b, *moves)
