@@ -85,7 +85,10 @@ func (o *outward) Write(ctx context.Context, row, launch *trigger.Effect) (trigg
 	case after == nil || after.External == nil || tracker.IsGitHub(after.External.Provider):
 		return (&writeback.Writer{Store: o.p.Store, Board: o.board, Access: o.access, Base: o.base}).Write(ctx, row, launch)
 	}
-	return (&outbound.Attempt{Store: o.p.Store, Board: o.board, Base: o.base, Row: row, CatchUp: o.webhooks.CatchUp}).Write(ctx, launch, o.webhooks.Client)
+	attempt := &outbound.Attempt{
+		Store: o.p.Store, Board: o.board, Base: o.base, Row: row, CatchUp: o.webhooks.CatchUp, RefreshStatuses: o.webhooks.RefreshStatuses,
+	}
+	return attempt.Write(ctx, launch, o.webhooks.Client)
 }
 
 // lookUpTrust asks a hook's tracker for a person's access.

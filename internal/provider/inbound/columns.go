@@ -114,13 +114,54 @@ func (c *Cards) formerStatus(ctx context.Context, hook *trigger.Hook, follow *tr
 
 // followOf returns what is known of a hook's tracker, with a column for the status of each report.
 func (c *Cards) followOf(ctx context.Context, hook *trigger.Hook, reports []provider.Report) (*trigger.HookFollow, error) {
+	return c.editFollow(ctx, hook, func(follow *trigger.HookFollow) (bool, error) { return c.learn(ctx, hook, follow, reports) })
+}
+
+// RefreshStatuses reads a hook's statuses between two polls, and stores them if they have changed.
+func (h *Handler) RefreshStatuses(ctx context.Context, hook *trigger.Hook) error {
+	_, err := h.editFollow(ctx, hook, func(follow *trigger.HookFollow) (bool, error) {
+		client, err := h.Client(hook)
+		if err != nil {
+			return false, err
+		}
+		before := follow.Statuses
+		err = h.listStatuses(ctx, client, hook, follow)
+		return !slices.Equal(before, follow.Statuses), err
+	})
+	if errors.Is(err, ErrColumns) { // a poll reports it
+		return nil
+	}
+	return err
+}
+
+// listStatuses gives follow the statuses that the tracker has now, each with a column.
+func (c *Cards) listStatuses(ctx context.Context, client provider.Client, hook *trigger.Hook, follow *trigger.HookFollow) error {
+	part, cancel := provider.Share(ctx)
+	defer cancel()
+	found, err := client.Statuses(part)
+	if err != nil {
+		return err
+	}
+	statuses, err := c.SetColumns(ctx, hook, follow.Statuses, found)
+	if err != nil {
+		return err
+	}
+	follow.Statuses = statuses
+	if mapper, ok := client.(provider.LabelMapper); ok {
+		follow.StatusLabels = mapper.StatusLabels()
+	}
+	return nil
+}
+
+// editFollow returns what is known of a hook's tracker after an edit, and stores that if the edit reports a change.
+func (c *Cards) editFollow(ctx context.Context, hook *trigger.Hook, edit func(*trigger.HookFollow) (bool, error)) (*trigger.HookFollow, error) {
 	for range retry.Attempts(ctx) {
 		state, err := trigger.HookStateOf(ctx, c.Store, hook.TenantID, trigger.HookFollowID(hook.ID))
 		if err != nil {
 			return nil, err
 		}
 		state.Follow = cmp.Or(state.Follow, &trigger.HookFollow{})
-		if learned, err := c.learn(ctx, hook, state.Follow, reports); !learned {
+		if changed, err := edit(state.Follow); !changed {
 			return state.Follow, err
 		}
 		state.Revision++

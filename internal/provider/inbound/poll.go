@@ -161,20 +161,9 @@ func (t *Turn) tolerate(ctx context.Context, what string, err error) error {
 
 // readStatuses updates the columns. After a failure, issues bring their own statuses.
 func (h *Handler) readStatuses(ctx context.Context, t *Turn) error {
-	part, cancel := provider.Share(ctx)
-	defer cancel()
-	var statuses []trigger.HookStatus
-	found, err := t.client.Statuses(part)
-	if err == nil {
-		statuses, err = h.SetColumns(ctx, t.Hook, t.Follow.Statuses, found)
-	}
-	if err != nil {
+	if err := h.listStatuses(ctx, t.client, t.Hook, t.Follow); err != nil {
 		t.Follow.ListedAt = time.Time{}
 		return t.tolerate(ctx, "the statuses", err)
-	}
-	t.Follow.Statuses = statuses
-	if mapper, ok := t.client.(provider.LabelMapper); ok {
-		t.Follow.StatusLabels = mapper.StatusLabels()
 	}
 	t.Follow.ListedAt = h.Store.Now()
 	return t.Pause(ctx)

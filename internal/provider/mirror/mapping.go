@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -64,6 +65,14 @@ func (m *Mapping) statusColumn(id string) string {
 
 // lacksColumn reports whether id names a status for which no column stands.
 func (m *Mapping) lacksColumn(id string) bool { return id != "" && m.statusColumn(id) == "" }
+
+// LacksStatusFor reports whether a card is in a column for which neither a known status nor an issue's state stands.
+func (m *Mapping) LacksStatusFor(card *tracker.Card) bool {
+	if !m.follows(card) || card.ColumnID == m.OpenColumn || card.ColumnID == m.ClosedColumn {
+		return false
+	}
+	return !slices.ContainsFunc(m.Project.Statuses, func(s trigger.HookStatus) bool { return s.Column == card.ColumnID })
+}
 
 // follows reports whether the card's column follows the hook's project. Another board has other
 // columns, and may follow another project.

@@ -39,6 +39,8 @@ type Attempt struct {
 	Mapping func(context.Context) (m mirror.Mapping, known bool, err error)
 	// CatchUp, if set, applies what the card lacks of its issue. Without it, the Writer has to return ErrMoved.
 	CatchUp func(context.Context, *trigger.Hook, *tracker.External) error
+	// RefreshStatuses, if set, stores the statuses that the tracker has now, for Mapping.
+	RefreshStatuses func(context.Context, *trigger.Hook) error
 	// Check, if set, returns a check run that shows a launch's progress, too.
 	Check func(Progress) Part
 
@@ -163,7 +165,7 @@ var ErrMoved = errors.New("the issue was moved on its tracker")
 // change writes what the row's event changed, as the card is now: one change after the other, until
 // the tracker lacks nothing of it. A change that the tracker refuses does not hold up the others.
 func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
-	m, known, err := a.Mapping(ctx)
+	m, known, err := a.currentMapping(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -206,6 +208,23 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 		}
 	}
 	return "", &trigger.LaunchError{Message: "the card is still changing", Definite: true, Busy: true, RetryAfter: time.Minute}
+}
+
+// currentMapping is Mapping, but asks the tracker before a move is left unwritten because its column has no status.
+// The status may be newer than the last poll, as it is right after `triggerd connect` has created it.
+func (a *Attempt) currentMapping(ctx context.Context) (m mirror.Mapping, known bool, err error) {
+	m, known, err = a.Mapping(ctx)
+	if err != nil || !known || a.RefreshStatuses == nil {
+		return m, known, err
+	}
+	writesMove := a.Card != nil && a.moved() && a.Hook.Writes.Moves != trigger.Off
+	if !writesMove || !m.LacksStatusFor(a.Card) {
+		return m, known, nil
+	}
+	if err := a.RefreshStatuses(ctx, a.Hook); err != nil && !IsPermanent(err) { // a poll reports a permanent error
+		return m, known, err
+	}
+	return a.Mapping(ctx)
 }
 
 // moved reports whether the row's event has moved the card.
