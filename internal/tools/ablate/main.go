@@ -171,7 +171,7 @@ func (p *program) run(ctx context.Context, tests []string, env ...string) (strin
 		names[i] = "^" + strings.ReplaceAll(name, "/", "$/^") + "$"
 	}
 	test := exec.CommandContext(ctx, p.path, "-test.v", "-test.timeout=20m", "-test.run", strings.Join(names, "|")) //nolint:gosec // from the table
-	env = append(env, "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+p.overlay)                                      // some tests build triggerd
+	env = append(env, "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+p.overlay)                                       // some tests build triggerd
 	test.Dir, test.Env = p.dir, append(os.Environ(), env...)
 	out, err := test.CombinedOutput()
 	return string(out), err
