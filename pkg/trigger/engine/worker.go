@@ -89,6 +89,7 @@ type EffectWorker struct {
 type workerRun struct {
 	loop     context.Context // ends when Stop is called
 	attempts context.Context // ends after the grace period
+	pool     *admission.Pool // for callers that don't enter the run: a restart replaces the worker's pool
 	epoch    atomic.Int64
 	pauses   atomic.Pointer[rows.Pauses]
 
@@ -163,7 +164,7 @@ func (w *EffectWorker) run(ctx context.Context) {
 	w.takeover = &takeover{}
 	attempts, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	run := &workerRun{loop: ctx, attempts: attempts}
+	run := &workerRun{loop: ctx, attempts: attempts, pool: w.pool}
 	w.running.Store(run)
 	pace := newPollPace(w.Poll)
 	var settled int64
@@ -289,10 +290,11 @@ type WorkerGauges struct {
 
 // Gauges returns the worker's current load. It may be called at any time.
 func (w *EffectWorker) Gauges() WorkerGauges {
-	if w.running.Load() == nil {
+	run := w.running.Load()
+	if run == nil {
 		return WorkerGauges{}
 	}
-	return WorkerGauges(w.pool.Gauges())
+	return WorkerGauges(run.pool.Gauges())
 }
 
 // Rounds counts how often the worker has read the due lanes.
