@@ -355,6 +355,7 @@ func TestConnectionIsReused(t *testing.T) {
 				_, _ = io.WriteString(w, strings.Repeat("x", c.bytes))
 			})
 			h := newHTTP(t, HTTPParams{})
+			h.transport.IdleConnTimeout = 0 // a busy machine can take longer than idleTimeout between launches
 			for range 3 {
 				_, err := h.Launch(t.Context(), request(s.URL))
 				require.Equal(t, c.code == 200, err == nil)
