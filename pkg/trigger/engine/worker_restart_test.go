@@ -12,7 +12,7 @@ import (
 )
 
 // A replica's heartbeat reads the gauges. Only the race detector shows an unguarded read.
-func TestGaugesCanBeReadWhileTheWorkerRestarts(t *testing.T) {
+func TestStartStopWhileGaugesAreRead(t *testing.T) {
 	t.Parallel()
 	worker := setup(t, 0, nil).worker
 	reading, stopReading := context.WithCancel(t.Context())
