@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common"
 	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/cost"
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
@@ -35,8 +35,8 @@ const (
 	// estimate for the largest card when the subscription is saved, and the count
 	// during the evaluation.
 	whenCostMax = 20_000
-	// whenTimeMax ends a loop on a machine that hangs.
-	whenTimeMax = time.Second
+	// whenIterationsMax limits the iterations of all loops of an evaluation. Some cost nothing, as in filter(x, false).
+	whenIterationsMax = 20_000_000
 	// WhenErrorMax is the maximum length of an error message.
 	WhenErrorMax = 300
 )
@@ -139,22 +139,25 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 	if err := x.look(checked.NativeRep()); err != nil {
 		return nil, err
 	}
-	cost, err := e.EstimateCost(checked, exprCost{})
+	estimate, err := e.EstimateCost(checked, exprCost{})
 	if err != nil {
 		return nil, &exprError{message: tracker.Clip(err.Error(), WhenErrorMax)}
 	}
-	if cost.Max > whenCostMax && !x.data && !x.metered {
-		return nil, &exprError{message: fmt.Sprintf("is too expensive: up to %d units on the largest card, at most %d are allowed", cost.Max, whenCostMax)}
+	if estimate.Max > whenCostMax && !x.data && !x.metered {
+		return nil, &exprError{message: fmt.Sprintf("is too expensive: up to %d units on the largest card, at most %d are allowed", estimate.Max, whenCostMax)}
 	}
-	opts := []cel.ProgramOption{
-		cel.EvalOptions(cel.OptOptimize), cel.CostLimit(whenCostMax), cel.CostTracking(exprCost{}),
-	}
+	limit := uint64(whenCostMax)
+	var charges cost.ActualCostEstimator = exprCost{}
 	if x.metered {
-		opts = append(opts, cel.CostLimit(textCostMax), cel.CostTracking(textCost{}))
+		limit = textCostMax
+		charges = textCost{}
 	}
+	opts := []cel.ProgramOption{cel.EvalOptions(cel.OptOptimize), cel.CostLimit(limit)}
 	if x.loops {
-		opts = append(opts, cel.InterruptCheckFrequency(100))
+		charges = workCost{usual: charges, perUnit: workMax / limit}
+		opts = append(opts, cel.InterruptCheckFrequency(whenIterationsMax))
 	}
+	opts = append(opts, cel.CostTracking(charges))
 	if x.program, err = e.Program(checked, opts...); err != nil {
 		return nil, &exprError{message: tracker.Clip(err.Error(), WhenErrorMax)}
 	}
@@ -290,6 +293,8 @@ func (x *expression) value(f *Facts, card *cardFacts) (ref.Val, error) {
 	return v, err
 }
 
+var errIterations = errors.New("too many iterations")
+
 // eval evaluates the expression. vars is what cel.Program takes.
 func (x *expression) eval(vars any) (out ref.Val, err error) {
 	defer func() {
@@ -301,8 +306,9 @@ func (x *expression) eval(vars any) (out ref.Val, err error) {
 		v, _, err := x.program.Eval(vars)
 		return v, x.plainError(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), whenTimeMax)
-	defer cancel()
+	// CEL first looks at the context after whenIterationsMax iterations, so one that has already ended is a counter.
+	ctx, cancel := context.WithCancelCause(context.Background())
+	cancel(errIterations)
 	v, _, err := x.program.ContextEval(ctx, vars)
 	return v, x.plainError(err)
 }
