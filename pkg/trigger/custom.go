@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -19,30 +18,6 @@ import (
 // FeatureEvents is required by triggers that name a custom kind or read its fields. The events
 // themselves don't require it: they fire no other trigger.
 const FeatureEvents = "events"
-
-var customFields = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*(data|card)\b`)
-
-// fieldReading returns the subscription's first field with an expression that reads one of an event's fields;
-// "" if there is none.
-func (s *Subscription) fieldReading(fields *lazyregexp.Regexp) string {
-	reads := func(text string) bool { return strings.Contains(text, "${") && fields.MatchString(text) }
-	switch {
-	case fields.MatchString(s.When):
-		return "when"
-	case slices.ContainsFunc(slices.Collect(maps.Values(s.Args)), reads):
-		return "args"
-	case slices.ContainsFunc(slices.Collect(maps.Values(s.Vars)), reads):
-		return "vars"
-	}
-	for path, a := range s.Actions() {
-		for field, text := range a.Texts() {
-			if reads(*text) {
-				return path + "." + field
-			}
-		}
-	}
-	return ""
-}
 
 // Limits of a custom event.
 const (

@@ -5,7 +5,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/text/duedate"
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -16,10 +15,8 @@ const (
 	featureMonthDays = "month_days"
 )
 
-var dueField = lazyregexp.MustCompile(`\b(card|before)[\s)]*\.\s*due\b`)
-
 // DueField returns the first field of the subscription that reads a card's due date; "" if there is none.
-func (s *Subscription) DueField() string { return s.fieldReading(dueField) }
+func (s *Subscription) DueField() string { return s.fieldReading("card.due", "event.before.due") }
 
 // SetsDue reports whether one of the subscription's actions changes a due date.
 func (s *SubscriptionSpec) SetsDue() bool {
@@ -29,17 +26,6 @@ func (s *SubscriptionSpec) SetsDue() bool {
 		}
 	}
 	return false
-}
-
-// dateFeatures returns the features that the subscription's dates need.
-func (s *Subscription) dateFeatures() (list []string) {
-	if s.SetsDue() || s.DueField() != "" {
-		list = append(list, featureDue)
-	}
-	if cron.HasMonthDays(s.On.Schedule) {
-		list = append(list, featureMonthDays)
-	}
-	return list
 }
 
 // ResolveDue replaces the Due of a row's action, whose expressions are evaluated, by a date or "none". A time

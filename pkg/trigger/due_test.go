@@ -47,5 +47,5 @@ func TestDatesRequireFeatures(t *testing.T) {
 		}
 	}
 	plain := SubscriptionSpec{On: EventFilter{Schedule: "0 9 * jul *"}, Args: map[string]string{"a": "card.due", "b": "${event.data.due}"}}
-	require.Empty(t, (&Subscription{SubscriptionSpec: plain}).dateFeatures())
+	require.Equal(t, []string{featureSchedule, featureExpressions, FeatureEvents, featurePayloads}, (&Subscription{SubscriptionSpec: plain}).features())
 }

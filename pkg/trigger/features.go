@@ -2,11 +2,10 @@ package trigger
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 )
 
 // Features of subscriptions that older versions don't know. Without this list an
@@ -23,15 +22,11 @@ const (
 	featureVars        = "vars"
 )
 
-// featureComments is on.command, and the fields of expressions that readsComments matches.
+// featureComments is on.command, and its paths in pathFeatures.
 const featureComments = "comments"
-
-var readsComments = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*(comment|command|effect[\s)]*\.\s*(url|text))\b`)
 
 // featureRunDetail is run.detail in the texts of actions.
 const featureRunDetail = "run_detail"
-
-var readsRunDetail = lazyregexp.MustCompile(`(?s)\$\{.*\brun[\s)]*\.\s*detail\b`)
 
 // FeatureGitHub is required by events and rows that older versions would take for something else:
 // imported cards, notices, and what is written to GitHub.
@@ -93,9 +88,6 @@ func CheckFeatures(what string, requires []string) error {
 	return nil
 }
 
-// cardInArgs matches an arg that names one of the fields of featureCardInArgs after a ${.
-var cardInArgs = lazyregexp.MustCompile(`(?s)(^|[^$])\$\{.*\bcard[\s)]*\.\s*(name|body|url)\b`)
-
 // features returns the features that the subscription uses. Those of a newer version
 // stay, since a save keeps their fields.
 func (s *Subscription) features() (list []string) {
@@ -104,99 +96,48 @@ func (s *Subscription) features() (list []string) {
 			list = append(list, f)
 		}
 	}
-	if s.When != "" {
-		list = append(list, featureWhen)
+	ofExpressions := s.expressionFeatures()
+	// The order is part of the stored form.
+	for _, f := range []struct {
+		name    string
+		byField bool
+	}{
+		{featureWhen, s.When != ""},
+		{featureLimits, s.Approve || s.MaxPerCard != nil},
+		{featureRounds, s.Rounds > 0},
+		{featureSchedule, s.Type().Scheduled()},
+		{featureIdle, s.Idle != ""},
+		{featureSweeps, s.Sweeps() || s.Schedule.Sweep.Active()},
+		{featureDue, s.SetsDue() || s.DueField() != ""},
+		{featureMonthDays, cron.HasMonthDays(s.On.Schedule)},
+		{featureWaits, s.Waits()},
+		{featureOrder, s.Order != ""},
+		{featureLeave, s.LeavePolicy() != LeaveKeep},
+		{featureOutsiders, s.Outsiders != ""},
+		{featureActions, s.Do != nil || !s.Then.IsZero()},
+		{featureNewIssue, s.opensIssue()},
+		{name: featureRunDetail},
+		{featureVars, len(s.Vars) > 0},
+		{featureExpressions, s.hasTemplateArgs()},
+		{featureComments, s.Type() == ruletype.Command},
+		{name: featureCardInArgs},
+		{name: featureEffects},
+		{name: featurePulls},
+		{name: FeatureEvents},
+		{name: FeatureProblems},
+		{name: featureFromRun},
+		{featurePayloads, s.PayloadField() != ""},
+		{name: featureRichExpressions},
+		{featureActionLists, s.hasActionLists()},
+	} {
+		if f.byField || slices.Contains(ofExpressions, f.name) {
+			list = append(list, f.name)
+		}
 	}
-	if s.Approve || s.MaxPerCard != nil {
-		list = append(list, featureLimits)
-	}
-	if s.Rounds > 0 {
-		list = append(list, featureRounds)
-	}
-	if s.On.Schedule != "" {
-		list = append(list, featureSchedule)
-	}
-	if s.Idle != "" {
-		list = append(list, featureIdle)
-	}
-	if s.Sweeps() || s.Schedule.Sweep.Active() {
-		list = append(list, featureSweeps)
-	}
-	list = append(list, s.dateFeatures()...)
-	if s.Waits() {
-		list = append(list, featureWaits)
-	}
-	if s.Order != "" {
-		list = append(list, featureOrder)
-	}
-	if s.LeavePolicy() != LeaveKeep {
-		list = append(list, featureLeave)
-	}
-	if s.Outsiders != "" {
-		list = append(list, featureOutsiders)
-	}
-	if s.Do != nil || !s.Then.IsZero() {
-		list = append(list, featureActions)
-	}
-	if s.opensIssue() {
-		list = append(list, featureNewIssue)
-	}
-	if s.readsRunDetail() {
-		list = append(list, featureRunDetail)
-	}
-	if len(s.Vars) > 0 {
-		list = append(list, featureVars)
-	}
-	texts := slices.AppendSeq(slices.Collect(maps.Values(s.Args)), maps.Values(s.Vars))
-	expression := func(text string) bool { return strings.Contains(text, "${") }
-	if slices.ContainsFunc(texts, expression) {
-		list = append(list, featureExpressions)
-	}
-	usesComments := func(text string) bool { return expression(text) && readsComments.MatchString(text) }
-	if s.On.Command != "" || readsComments.MatchString(s.When) || slices.ContainsFunc(texts, usesComments) {
-		list = append(list, featureComments)
-	}
-	if slices.ContainsFunc(texts, cardInArgs.MatchString) {
-		list = append(list, featureCardInArgs)
-	}
-	// Any text with the word "effect" counts as a use. A false positive does no harm: it
-	// only makes replicas of older versions leave the subscription to others.
-	usesEffect := func(text string) bool { return expression(text) && strings.Contains(text, "effect") }
-	if strings.Contains(s.When, "effect") || slices.ContainsFunc(texts, usesEffect) {
-		list = append(list, featureEffects)
-	}
-	if s.readsOpenPulls(texts) {
-		list = append(list, featurePulls)
-	}
-	if s.fieldReading(customFields) != "" {
-		list = append(list, FeatureEvents)
-	}
-	if s.fieldReading(problemField) != "" {
-		list = append(list, FeatureProblems)
-	}
-	if s.fieldReading(fromRunField) != "" {
-		list = append(list, featureFromRun)
-	}
-	if s.PayloadField() != "" {
-		list = append(list, featurePayloads)
-	}
-	list = append(list, s.expressionFeatures()...)
 	for _, k := range s.On.Kinds {
 		if f := InfoOf(k).TriggerFeature; f != "" && !slices.Contains(list, f) {
 			list = append(list, f)
 		}
 	}
 	return list
-}
-
-// readsRunDetail reports whether a text of one of the subscription's actions uses run.detail.
-func (s *Subscription) readsRunDetail() bool {
-	for _, action := range s.Actions() {
-		for _, text := range action.Texts() {
-			if readsRunDetail.MatchString(*text) {
-				return true
-			}
-		}
-	}
-	return false
 }

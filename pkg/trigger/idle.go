@@ -10,12 +10,6 @@ import (
 // featureIdle is required by subscriptions with idle.
 const featureIdle = "idle"
 
-// Timed reports whether the subscription gives each matching card a timer: it has `for`, or idle without a schedule.
-func (s *SubscriptionSpec) Timed() bool { return s.For != "" || s.IdleTimed() }
-
-// IdleTimed reports whether the subscription has timers that activity postpones.
-func (s *SubscriptionSpec) IdleTimed() bool { return s.Idle != "" && s.On.Schedule == "" }
-
 // IdleAt returns when a card will have had no activity for the duration idle; zero if that is empty.
 func IdleAt(card *tracker.Card, idle string) time.Time {
 	if idle == "" {

@@ -3,8 +3,6 @@ package trigger
 import (
 	"strings"
 	"time"
-
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
 
 // OutcomeOtherPull is the outcome of a launch that its bot has declined with Report.OtherPull.
@@ -15,8 +13,6 @@ const OtherPullText = "somebody else opened the pull request, and the bot change
 
 // featureFromRun is required by subscriptions that read event.notice.from_run.
 const featureFromRun = "from_run"
-
-var fromRunField = lazyregexp.MustCompile(`\.\s*from_run\b`)
 
 // AboutOtherPull reports whether the launch is for an event or a comment of a pull request that no run has reported,
 // and that is not the card itself. It is false if the server does not say so.

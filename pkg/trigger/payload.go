@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -100,15 +99,13 @@ func (e *Effect) EventFor(s *Subscription, card *tracker.Card) *Event {
 	return &event
 }
 
-var dataField = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*data\b`)
-
 // PayloadField returns the first field of the subscription that reads event.data; "" if there is none, or if
 // the subscription names a custom kind.
 func (s *Subscription) PayloadField() string {
 	if slices.ContainsFunc(s.On.Kinds, IsCustomKind) {
 		return ""
 	}
-	return s.fieldReading(dataField)
+	return s.fieldReading("event.data")
 }
 
 // JSON encodes the body. A tracker's payload keeps its bytes.

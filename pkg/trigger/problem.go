@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -20,8 +19,6 @@ const ProblemActor = "triggerd"
 
 // FeatureProblems is required by those events, and by subscriptions that name their kinds or read event.problem.
 const FeatureProblems = "problems"
-
-var problemField = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*problem\b`)
 
 // ProblemKinds lists the kinds of events that report a problem.
 func ProblemKinds() []tracker.Kind { return []tracker.Kind{KindProblemOpened, KindProblemCleared} }

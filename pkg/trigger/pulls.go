@@ -2,8 +2,6 @@ package trigger
 
 import (
 	"context"
-	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -23,16 +21,4 @@ type OpenPullIndex interface {
 	// deleted, in any order: up to limit of them, or all for 0. Only their ID, BoardID, ColumnID, Links and
 	// Pulls are certain to be set, and of those not Fired.
 	CardsWithOpenPulls(ctx context.Context, tenantID string, limit int) ([]tracker.Card, error)
-}
-
-// readsOpenPulls reports whether the subscription's condition, one of texts or an action uses card.open_pull_requests.
-func (s *Subscription) readsOpenPulls(texts []string) bool {
-	const field = "open_pull_requests"
-	for _, action := range s.Actions() {
-		for _, text := range action.Texts() {
-			texts = append(slices.Clip(texts), *text)
-		}
-	}
-	reads := func(text string) bool { return strings.Contains(text, "${") && strings.Contains(text, field) }
-	return strings.Contains(s.When, field) || slices.ContainsFunc(texts, reads)
 }

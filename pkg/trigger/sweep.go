@@ -30,14 +30,6 @@ type Sweep struct {
 // Active reports whether the scheduler has yet to finish the sweep.
 func (w *Sweep) Active() bool { return w.ID != "" && !w.Progress.Done }
 
-// Sweeps reports whether the subscription is a schedule over the cards of a board.
-func (s *SubscriptionSpec) Sweeps() bool { return s.On.Schedule != "" && s.On.BoardID != "" }
-
-// ScheduledOnce reports whether each time of the subscription's schedule gives one launch, which has no card.
-func (s *SubscriptionSpec) ScheduledOnce() bool {
-	return s.On.Schedule != "" && (s.On.BoardID == "" || s.Digest)
-}
-
 // ScheduledSweep returns the sweep for a time of the subscription's schedule.
 func (s *Subscription) ScheduledSweep(at time.Time) Sweep {
 	e := ScheduleEvent(s, at)

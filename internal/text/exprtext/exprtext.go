@@ -1,13 +1,8 @@
-// Package exprtext finds the CEL expressions in texts with ${…}. It does not compile them, so packages that must
-// not depend on CEL can use it.
+// Package exprtext finds the CEL expressions in texts with ${…}, and what an expression reads. It does not compile
+// them, so packages that must not depend on CEL can use it.
 package exprtext
 
-import (
-	"strings"
-	"unicode"
-
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
-)
+import "strings"
 
 // All returns the expressions of a text.
 func All(text string) (sources []string) {
@@ -38,79 +33,6 @@ func Whole(text string) (source string, ok bool) {
 	return rest[:len(rest)-1], true
 }
 
-// Code returns an expression in a form that patterns can search. It has no comments and no optional spaces,
-// and each string is as many quotation marks as it had bytes.
-func Code(source string) string {
-	var out strings.Builder
-	out.Grow(len(source))
-	for i := 0; i < len(source); i++ {
-		switch c := source[i]; {
-		case strings.HasPrefix(source[i:], "//"):
-			comment, _, _ := strings.Cut(source[i:], "\n")
-			i += len(comment) - 1
-		case c == '"' || c == '\'':
-			raw := i > 0 && (source[i-1] == 'r' || source[i-1] == 'R')
-			end := textEnd(source, i, raw)
-			for range end + 1 - i {
-				out.WriteByte('"')
-			}
-			i = end
-		case c <= ' ':
-			afterWord := out.Len() > 0 && inWord(out.String()[out.Len()-1])
-			if afterWord && i+1 < len(source) && inWord(source[i+1]) {
-				out.WriteByte(' ')
-			}
-		default:
-			out.WriteByte(c)
-		}
-	}
-	return out.String()
-}
-
-func inWord(c byte) bool { return c == '_' || unicode.IsLetter(rune(c)) || unicode.IsDigit(rune(c)) }
-
-var (
-	listField    = lazyregexp.MustCompile(`\.(labels|assignees|added|removed)$`)
-	listFunction = lazyregexp.MustCompile(`\.(map|filter|split)$`)
-	operandEnd   = lazyregexp.MustCompile(`[\w)\]}]$`)
-	nestedLists  = lazyregexp.MustCompile(`(\[\[.*\]\]|:\[.*\]\})$`)
-)
-
-// YieldsList reports whether an expression yields a list, as far as its text shows. The last operand decides,
-// because both sides of + and both branches of ?: have one type.
-func YieldsList(source string) bool { return endsInList(Code(source)) }
-
-func endsInList(code string) bool {
-	if !strings.HasSuffix(code, ")") && !strings.HasSuffix(code, "]") {
-		return listField.MatchString(code)
-	}
-	open := lastGroup(code)
-	if open < 0 {
-		return false
-	}
-	if before := code[:open]; operandEnd.MatchString(before) { // a call or an index
-		return listFunction.MatchString(before) || nestedLists.MatchString(before)
-	}
-	return code[open] == '[' || endsInList(code[open+1:len(code)-1])
-}
-
-// lastGroup returns the index of the bracket that the last byte of code closes, or -1.
-func lastGroup(code string) int {
-	depth := 0
-	for i := len(code) - 1; i >= 0; i-- {
-		switch code[i] {
-		case ')', ']':
-			depth++
-		case '(', '[':
-			depth--
-		}
-		if depth == 0 {
-			return i
-		}
-	}
-	return -1
-}
-
 // End returns the index of the } that ends the expression at from, or -1. It
 // skips CEL strings and comments.
 func End(s string, from int) int {
@@ -139,10 +61,7 @@ func End(s string, from int) int {
 
 // textEnd returns the index of the last quote of the CEL string that begins at i.
 func textEnd(s string, i int, raw bool) int {
-	quote := s[i : i+1]
-	if three := strings.Repeat(quote, 3); strings.HasPrefix(s[i:], three) {
-		quote = three
-	}
+	quote := quoteAt(s, i)
 	for i += len(quote); i < len(s); i++ {
 		switch {
 		case s[i] == '\\' && !raw:
@@ -152,4 +71,12 @@ func textEnd(s string, i int, raw bool) int {
 		}
 	}
 	return i
+}
+
+// quoteAt returns the one or three quotation marks with which the CEL string at i begins.
+func quoteAt(s string, i int) string {
+	if three := strings.Repeat(s[i:i+1], 3); strings.HasPrefix(s[i:], three) {
+		return three
+	}
+	return s[i : i+1]
 }

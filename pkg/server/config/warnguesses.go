@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -55,7 +56,7 @@ func warnOfRemovals(w *warnings, s *trigger.Subscription) {
 // warnOfFurtherAssignees warns of a condition that seems to name who was assigned. Only conditions on labels work so.
 func warnOfFurtherAssignees(w *warnings, s *trigger.Subscription) {
 	namesPeople := slices.Contains(s.On.Kinds, tracker.KindAssigned) && len(s.If.Assignees) > 0
-	if !namesPeople || s.Timed() || strings.Contains(s.When, "event.added") {
+	if !namesPeople || s.Timed() || exprtext.ReadsAny(s.When, "event.added") {
 		return
 	}
 	var tests []string
@@ -90,8 +91,8 @@ func (r *References) warnOfRepetition(w *warnings, s *trigger.Subscription) {
 	if !s.Sweeps() || s.Digest || s.EditsCard() {
 		return
 	}
-	for _, use := range variableUses(s, []emptyVariable{{name: "card"}}) {
-		if use.field != "when" && (use.within("card") || use.within("event.card")) {
+	for _, use := range variableUses(s, "card", "event.card") {
+		if use.field != "when" {
 			return
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/text/spelling"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -108,8 +110,7 @@ func (r *References) commentFiring(from, s *trigger.Subscription) string {
 // takesAnyComment reports whether a subscription fires on comments without selecting them by their
 // text, or telling people from actions.
 func takesAnyComment(s *trigger.Subscription) bool {
-	if !slices.Contains(s.On.Kinds, tracker.KindCommented) || s.On.Command != "" ||
-		strings.Contains(s.When, "event.comment") || strings.Contains(s.When, "event.command") {
+	if !slices.Contains(s.On.Kinds, tracker.KindCommented) || s.Type() == ruletype.Command || exprtext.ReadsAny(s.When, "event.comment", "event.command") {
 		return false
 	}
 	return !selectsActor(s, "actor.kind", "actor.id")

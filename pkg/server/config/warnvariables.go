@@ -1,89 +1,64 @@
 package config
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/exprtext"
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// These patterns search the result of exprtext.Code.
-var (
-	variablePath = lazyregexp.MustCompile(`(\bhas\(|[.!])?\b((?:card|event|actor|run)(?:\.\w+)+)`)
-	dueBefore    = lazyregexp.MustCompile(`\bcard\.due<|>=?card\.due\b`)
-	dueIsSet     = lazyregexp.MustCompile(`(has|size)\(card\.due\)|\bcard\.due(!=|==|>|\.size)|(!=|==|<=?)card\.due\b`)
-)
-
 // variableUse is a variable in one of a subscription's expressions.
 type variableUse struct {
-	field, path string
-	// tested is set if it is the argument of has, or a negated boolean. Both work without a value.
-	tested bool
+	exprtext.Use
+	field string
 }
 
-// within reports whether the use is of a variable, or of one of its fields.
-func (u variableUse) within(variable string) bool { return strings.HasPrefix(u.path+".", variable+".") }
+// tested reports whether the variable is the argument of has, or a negated boolean. Both work without a value.
+func (u variableUse) tested() bool {
+	return u.Call == "has" || (u.Left == "!" && u.Path == "card.external.pull_request")
+}
 
-// variableUses returns the variables of the subscription's expressions that may name one of the wanted.
-func variableUses(s *trigger.Subscription, wanted []emptyVariable) (uses []variableUse) {
-	add := func(field string, sources ...string) {
-		for _, source := range sources {
-			named := func(v emptyVariable) bool {
-				return strings.Contains(source, v.name[strings.LastIndexByte(v.name, '.')+1:])
-			}
-			if !slices.ContainsFunc(wanted, named) {
-				continue // searching is slow
-			}
-			for _, m := range variablePath.FindAllStringSubmatch(exprtext.Code(source), -1) {
-				tested := m[1] == "has(" || m[0] == "!card.external.pull_request"
-				if m[1] != "." { // otherwise it is a key in event.data
-					uses = append(uses, variableUse{field: field, path: m[2], tested: tested})
-				}
-			}
-		}
-	}
-	addArgs := func(field string, args map[string]string) {
-		for _, name := range slices.Sorted(maps.Keys(args)) {
-			add(match.FieldPath(field, name), exprtext.All(args[name])...)
-		}
-	}
-	add("when", s.When)
-	addArgs("args", s.Args)
-	addArgs("vars", s.Vars)
-	for path, a := range s.Actions() {
-		for field, text := range a.Texts() {
-			add(path+"."+field, exprtext.All(*text)...)
+// variableUses returns the uses of the wanted variables in the subscription's expressions.
+func variableUses(s *trigger.Subscription, wanted ...exprtext.Path) (uses []variableUse) {
+	for field, source := range s.Expressions() {
+		for _, use := range exprtext.UsesOf(source, wanted...) {
+			uses = append(uses, variableUse{use, field})
 		}
 	}
 	return uses
 }
 
 // emptyVariable is a variable that has no value for a subscription. why completes "which is empty".
-type emptyVariable struct{ name, why string }
+type emptyVariable struct {
+	name exprtext.Path
+	why  string
+}
 
 // warnOfVariables warns of variables that are empty for the subscription's events or cards, unless it
 // tests them with has.
 func (r *References) warnOfVariables(w *warnings, s *trigger.Subscription) {
-	empty := slices.Concat(emptyForKinds(s), r.emptyForBoard(s))
-	uses := variableUses(s, empty)
-	for _, v := range empty {
-		first := slices.IndexFunc(uses, func(u variableUse) bool { return u.within(v.name) })
-		tested := slices.ContainsFunc(uses, func(u variableUse) bool { return u.tested && u.within(v.name) })
-		if first >= 0 && !tested {
-			w.add(uses[first].field, "reads %s, which is empty %s", v.name, v.why)
+	for _, v := range slices.Concat(emptyForKinds(s), r.emptyForBoard(s)) {
+		if uses := variableUses(s, v.name); len(uses) > 0 && !slices.ContainsFunc(uses, variableUse.tested) {
+			w.add(uses[0].field, "reads %s, which is empty %s", v.name, v.why)
 		}
 	}
-	if s.DueField() != "when" {
-		return
-	}
-	if code := exprtext.Code(s.When); dueBefore.MatchString(code) && !dueIsSet.MatchString(code) {
+	if due := exprtext.UsesOf(s.When, "card.due"); slices.ContainsFunc(due, hasUpperBound) && !slices.ContainsFunc(due, excludesEmpty) {
 		w.add("when", "also holds for cards without a due date, because an empty card.due sorts first: begin with has(card.due) &&")
 	}
+}
+
+// hasUpperBound reports whether a value must be less than another.
+func hasUpperBound(u exprtext.Use) bool {
+	return slices.Contains([]string{"<", "<="}, u.Right) || slices.Contains([]string{">", ">="}, u.Left)
+}
+
+// excludesEmpty reports whether a use can tell an empty text from one that sorts early.
+func excludesEmpty(u exprtext.Use) bool {
+	compared := slices.Contains([]string{"==", "!=", ">", ">="}, u.Right) || slices.Contains([]string{"==", "!=", "<", "<="}, u.Left)
+	return compared || u.Call == "has" || u.Call == "size"
 }
 
 func oneOf(kinds ...tracker.Kind) func(tracker.Kind) bool {
@@ -100,7 +75,7 @@ func emptyForKinds(s *trigger.Subscription) (empty []emptyVariable) {
 	if len(kinds) == 0 { // a comment can't make conditions true
 		kinds = slices.DeleteFunc(tracker.Kinds(), oneOf(tracker.KindCommented))
 	}
-	need := func(has func(tracker.Kind) bool, why string, names ...string) {
+	need := func(has func(tracker.Kind) bool, why string, names ...exprtext.Path) {
 		if slices.ContainsFunc(kinds, has) {
 			return
 		}
@@ -139,7 +114,7 @@ func (r *References) emptyForBoard(s *trigger.Subscription) (empty []emptyVariab
 	if !known || (len(trackers) == 0 && s.On.BoardID == "") { // a trigger for all boards may precede their connections
 		return nil
 	}
-	add := func(name, why string) { empty = append(empty, emptyVariable{name, why}) }
+	add := func(name exprtext.Path, why string) { empty = append(empty, emptyVariable{name, why}) }
 	hooks, _ := r.hooksOf(s.On.BoardID)
 	linked := slices.ContainsFunc(hooks, linksPulls)
 	if !linked && !slices.ContainsFunc(s.On.Kinds, hasNotice) { // warnOfHooks covers those kinds
