@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/slackbody"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -188,35 +189,9 @@ func (v *Evaluator) renderBody(
 	}
 	if card != nil {
 		body.Card = &trigger.LaunchCard{ID: card.ID, Name: card.Name(), Rev: card.Rev, Title: card.Title, Body: card.Body, External: card.External}
-		if b.Kind != trigger.BotSlack { // a notification is not worth a look-up
-			body.Card.Author = v.authorOf(ctx, card)
-		} else if !card.Deleted {
-			body.Card.URL = card.URL(event.PagesURL)
-		}
 	}
-	if b.Kind == trigger.BotPull && card != nil {
-		if author := body.Card.Author; author != nil {
-			author.Approved = author.Outsider && card.Approved()
-		}
-		if err := rounds.AddStory(ctx, v.Outbox, &body, row, b, card, comments); err != nil {
-			return "", err
-		}
-	}
-	if b.Kind == trigger.BotSlack && event.Kind != trigger.KindSubscriptionRun {
-		body.Subscription.Idle = s.Idle
-		if row.Timer != "" { // a run for all cards does not wait for `for`
-			body.Subscription.For = s.For
-		}
-	}
-	if b.Kind == trigger.BotSlack && event.ToColumn != "" {
-		board, err := v.Config.Boards().Get(ctx, row.TenantID, event.BoardID)
-		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
-			return "", rows.Lookup(err)
-		}
-		body.Event.ColumnNames = map[string]string{event.ToColumn: board.ColumnTitle(event.ToColumn)}
-		if event.FromColumn != "" {
-			body.Event.ColumnNames[event.FromColumn] = board.ColumnTitle(event.FromColumn)
-		}
+	if err := v.completeBody(ctx, &body, row, s, b, card, comments); err != nil {
+		return "", err
 	}
 	if event.Source == trigger.SourceExternal || event.Webhook != nil {
 		return body.JSON() // json.Marshal would escape parts of the data
@@ -226,6 +201,26 @@ func (v *Evaluator) renderBody(
 		return "", fmt.Errorf("render launch %s: %w", row.ID, err)
 	}
 	return string(out), nil
+}
+
+// completeBody adds what depends on the kind of bot.
+func (v *Evaluator) completeBody(
+	ctx context.Context, body *trigger.LaunchBody, row *trigger.Effect, s *trigger.Subscription, b *trigger.Bot, card *tracker.Card, comments []tracker.Comment,
+) error {
+	if b.Kind == trigger.BotSlack { // a notification is not worth a look-up of the author
+		return rows.Lookup(slackbody.Complete(ctx, body, slackbody.Sources{Row: row, Trigger: s, Card: card, Boards: v.Config.Boards()}))
+	}
+	if card == nil {
+		return nil
+	}
+	body.Card.Author = v.authorOf(ctx, card)
+	if b.Kind != trigger.BotPull {
+		return nil
+	}
+	if author := body.Card.Author; author != nil {
+		author.Approved = author.Outsider && card.Approved()
+	}
+	return rounds.AddStory(ctx, v.Outbox, body, row, b, card, comments)
 }
 
 // comments returns the card's comments for a bot that takes part in its conversation: one that may read them,
