@@ -127,7 +127,7 @@ func (f *EventFilter) Next(now time.Time, n int) (times []time.Time) {
 // reschedule sets when the schedule is due, after an edit. What is due already stays so.
 func (s *Subscription) reschedule(now time.Time) {
 	next := &s.Schedule
-	if s.On.Schedule == "" || s.Disabled {
+	if !s.Type().Scheduled() || s.Disabled {
 		next.NextAt, next.DueAt = time.Time{}, time.Time{}
 		return
 	}

@@ -93,7 +93,7 @@ func (s *Subscription) retime(now time.Time) {
 			s.Timer = Timer{ID: fmt.Sprintf("%d-%d", now.UnixMilli(), s.Revision), Digest: digest, Since: now}
 		}
 	}
-	if refresh && s.On.Schedule == "" {
+	if refresh && !s.Type().Scheduled() {
 		s.Schedule = s.Schedule.RefreshAt(now)
 	}
 	s.resumeSweep(sweep, now)

@@ -5,13 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// mayOpenIssues reports whether no card can fire the subscription, so that its issues cause no loop.
-func mayOpenIssues(s *trigger.Subscription) bool { return s.On.Schedule != "" && s.On.BoardID == "" }
 
 // checkNewIssues returns what is wrong with create.issue and create.repository. It replaces a repository's URL
 // by its name.
@@ -34,7 +32,7 @@ func (r *References) checkNewIssue(s *trigger.Subscription, c *trigger.NewCard) 
 		return &tracker.FieldError{Field: "create.repository", Want: "needs issue: true, because a local card has no repository"}
 	case !c.Issue:
 		return nil
-	case !mayOpenIssues(s):
+	case !s.Type().Allows(ruletype.NewIssue):
 		return &tracker.FieldError{Field: "create.issue", Want: "is allowed only with on.schedule and without on.board, so that a new issue never opens another one"}
 	}
 	trackers, known := r.trackersOf(c.BoardID)
@@ -75,7 +73,7 @@ func (r *References) warnOfLocalCards(w *warnings, s *trigger.Subscription) {
 			continue
 		}
 		remedy := "let an HTTP bot call its API"
-		if mayOpenIssues(s) && slices.ContainsFunc(trackers, boardTracker.HasToken) {
+		if s.Type().Allows(ruletype.NewIssue) && slices.ContainsFunc(trackers, boardTracker.HasToken) {
 			remedy = "set create.issue: true"
 		}
 		w.add(path+".create", "the card stays local, and does not appear on %s: to open an issue there, %s", trackers[0].Title(), remedy)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -25,7 +26,7 @@ func (r *References) checkTimeRules(s *trigger.Subscription) (found []tracker.Fi
 
 // lacksComments says which connection hides comments from a subscription with idle; "" if none does.
 func (r *References) lacksComments(s *trigger.Subscription) string {
-	if hasCards := s.On.Schedule == "" || s.Sweeps(); s.Idle == "" || !hasCards {
+	if s.Idle == "" || !s.Type().Allows(ruletype.IdleTime) {
 		return ""
 	}
 	trackers, _ := r.trackersOf(s.On.BoardID)

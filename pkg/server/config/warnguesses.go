@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -88,7 +89,7 @@ func (r *References) warnOfSlackArgs(w *warnings, s *trigger.Subscription) {
 // warnOfRepetition warns of a schedule over cards whose result is the same for each card. Its board was probably
 // meant as the place for one result.
 func (r *References) warnOfRepetition(w *warnings, s *trigger.Subscription) {
-	if !s.Sweeps() || s.Digest || s.EditsCard() {
+	if s.Type() != ruletype.Sweep || s.EditsCard() {
 		return
 	}
 	for _, use := range variableUses(s, "card", "event.card") {

@@ -118,7 +118,7 @@ func takesAnyComment(s *trigger.Subscription) bool {
 
 // actsOnAnyComment reports whether a subscription has an action that comments fire, whoever wrote them.
 func actsOnAnyComment(s *trigger.Subscription) bool {
-	onComments := slices.Contains(s.On.Kinds, tracker.KindCommented) && s.On.Command == ""
+	onComments := slices.Contains(s.On.Kinds, tracker.KindCommented) && s.Type() != ruletype.Command
 	if s.Do == nil || !onComments {
 		return false
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -57,7 +58,7 @@ func (r *References) warnOfTrackers(w *warnings, s *trigger.Subscription) {
 		r.warnOfWrites(w, s, t)
 		r.warnOfUnseenKinds(w, s, t)
 		r.warnOfStatusLabels(w, s, t)
-		if s.On.Command != "" && !t.Comments {
+		if s.Type() == ruletype.Command && !t.Comments {
 			w.add("on.command", "%s", t.unseenComments())
 		}
 		if why := t.withoutBlockers(); s.WaitForBlockers && why != "" {
@@ -91,7 +92,7 @@ func (r *References) warnOfUnseenKinds(w *warnings, s *trigger.Subscription, t b
 		notice := t.IsGitHub() && slices.Contains(tracker.NoticeKinds(), kind)
 		needsWebhook := notice || (kind == tracker.KindDeleted && !t.info.Trash)
 		switch {
-		case kind == tracker.KindCommented && !t.Comments && s.On.Command == "":
+		case kind == tracker.KindCommented && !t.Comments && s.Type() != ruletype.Command:
 			w.add(field, "%s", t.unseenComments())
 		case kind == tracker.KindReordered:
 			w.add(field, "%s fires only for changes in triggerd: the order of issues on %s is not followed", kind, t.Title())

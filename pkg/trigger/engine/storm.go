@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -165,7 +166,7 @@ func counts(s *trigger.Subscription, row *trigger.Effect) bool {
 // isScreenedComment reports whether the event is an outsider's comment that the subscription holds or
 // ignores. It starts nothing, so it must not pause the subscription for trusted people.
 func isScreenedComment(s *trigger.Subscription, e *trigger.Event) bool {
-	screens := s.Outsiders != trigger.OutsidersAllow && (s.Outsiders != "" || s.On.Command != "")
+	screens := s.Outsiders != trigger.OutsidersAllow && (s.Outsiders != "" || s.Type() == ruletype.Command)
 	return screens && e.Kind == tracker.KindCommented && e.Actor.Kind == tracker.ActorHuman && e.Account.Presumed == tracker.Outsider
 }
 

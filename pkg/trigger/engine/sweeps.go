@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -152,7 +153,7 @@ func (v *Evaluator) digestTitle(ctx context.Context, row *trigger.Effect, s *tri
 func (k *Checker) Outsiders(ctx context.Context, m *match.Matcher, e *trigger.Event, card *tracker.Card) (trigger.Outsiders, error) {
 	row := rows.New(m.Subscription(), e, k.v.Board.Clock)
 	c := &candidate{v: k.v, row: &row, sub: m.Subscription(), m: m, card: card, foreseen: true}
-	if obstacle, err := c.checkBot(ctx); obstacle != nil || err != nil || c.sub.Digest {
+	if obstacle, err := c.checkBot(ctx); obstacle != nil || err != nil || c.sub.Type() == ruletype.Digest {
 		return "", err
 	}
 	switch fate, err := c.outsiderFate(ctx, k.v.newTextCheck(&row, m, card)); {

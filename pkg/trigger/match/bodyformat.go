@@ -11,7 +11,6 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
 
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -69,7 +68,15 @@ func escapeXML(value string) string {
 // expression's value, which keeps its type.
 type typedValue struct{ x *expression }
 
-var typedSyntax = lazyregexp.MustCompile(`(?s)^(\$\{\s*json\()(.*)\)\s*\}$`)
+// cutTyped returns the expression of a text that is ${json(EXPRESSION)}, and what precedes the expression.
+func cutTyped(text string) (before, source string, ok bool) {
+	rest, opens := strings.CutPrefix(text, "${")
+	rest, closes := strings.CutSuffix(rest, "}")
+	rest, calls := strings.CutPrefix(strings.TrimSpace(rest), "json(")
+	source, callEnds := strings.CutSuffix(rest, ")")
+	isWhole := opens && closes
+	return text[:strings.IndexByte(text, '(')+1], source, isWhole && calls && callEnds
+}
 
 // scalarTypes are the types that can be written as text.
 var scalarTypes = []*types.Type{cel.StringType, cel.IntType, cel.DoubleType, cel.BoolType, cel.TimestampType}

@@ -15,7 +15,7 @@ func (f *faults) checkDue(s *trigger.Subscription) {
 			f.add(path+".due", "%s", err)
 		}
 	}
-	if !s.SetsDue() || s.On.Zone == "" || s.On.Schedule != "" { // checkSchedule checks the zone
+	if !s.SetsDue() || s.On.Zone == "" || s.Type().Scheduled() { // checkSchedule checks the zone
 		return
 	}
 	if _, err := cron.Zone(s.On.Zone); err != nil {

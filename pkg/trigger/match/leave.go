@@ -3,6 +3,7 @@ package match
 import (
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -90,7 +91,7 @@ func (m *Matcher) takesBack(e *tracker.BoardEvent, board *tracker.Board) bool {
 		return c.ID == m.sub.On.To || m.sub.On.To == "" && slices.Contains(m.sub.If.Columns, c.ID)
 	})
 	movedBack := to >= 0 && e.ByPerson() && to < index(e.Before.ColumnID)
-	isRound := m.sub.On.Command != "" || m.sub.Rounds > 0
+	isRound := m.sub.Type() == ruletype.Command || m.sub.Rounds > 0
 	working := m.workingColumn(board)
 	worksInPlace := isRound && working == "" && m.sub.On.To == ""
 	switch {

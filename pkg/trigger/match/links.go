@@ -3,17 +3,15 @@ package match
 import (
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-var readsEventCard = lazyregexp.MustCompile(`\bevent[\s)]*\.\s*card\b`)
-
 // DependsOnCard reports whether the card of a custom event decides if the event fires the subscription,
 // or what its action does.
 func (m *Matcher) DependsOnCard(e *trigger.Event) bool {
-	return m.needsCard || m.sub.On.BoardID != "" || readsEventCard.MatchString(m.sub.When) || m.CreatesNamedCard(e)
+	return m.needsCard || m.sub.On.BoardID != "" || exprtext.ReadsAny(m.sub.When, "event.card") || m.CreatesNamedCard(e)
 }
 
 // CreatesLinks reports whether the subscription's `do` creates a card with links.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -310,23 +311,17 @@ func (m *Matcher) whenHolds(f *Facts, card *cardFacts) (bool, error) {
 // FiresOnEvent reports whether every accepted event fires the subscription while the
 // conditions hold. Otherwise only an event with which they become true does
 // (docs/reference/triggers-yaml.md).
-func FiresOnEvent(s *trigger.Subscription) bool {
-	if s.Timed() {
-		return false
-	}
-	return len(s.On.Kinds) > 0 || s.On.From != "" || s.On.To != "" || s.On.Schedule != "" || s.On.Command != ""
-}
+func FiresOnEvent(s *trigger.Subscription) bool { return !s.Type().OnEdge() }
 
 // KindsOf returns the kinds that the subscription accepts, each once; none if it accepts
 // all. If it names a column but no kind, it accepts cards that are created or moved.
 func KindsOf(s *trigger.Subscription) []tracker.Kind {
-	if s.On.Schedule != "" {
+	switch t := s.Type(); {
+	case t.Scheduled():
 		return []tracker.Kind{trigger.KindScheduleDue}
-	}
-	if s.On.Command != "" {
+	case t == ruletype.Command:
 		return []tracker.Kind{tracker.KindCommented}
-	}
-	if len(s.On.Kinds) == 0 && FiresOnEvent(s) {
+	case t == ruletype.Event && len(s.On.Kinds) == 0:
 		return []tracker.Kind{tracker.KindMoved, tracker.KindCreated}
 	}
 	var kinds []tracker.Kind

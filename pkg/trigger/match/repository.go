@@ -1,13 +1,17 @@
 package match
 
 import (
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// readsCardText matches the expressions that may read a field of the card that events don't hold.
-var readsCardText = lazyregexp.MustCompile(`\b(name|body|url)\b`)
+// readsCardText reports whether an expression reads a field of the card that events don't hold.
+func readsCardText(source string) bool {
+	return exprtext.ReadsAny(source, "card.name", "card.body", "card.url")
+}
 
 // Repository returns the trigger.Effect.Repository of a launch for the event. card is the event's card as
 // it is now, or nil. The result is "" if it depends on a card that is not given, or if the arg can't be evaluated.
@@ -33,7 +37,7 @@ func (m *Matcher) Repository(e *trigger.Event, card *tracker.Card) string {
 	if !computed {
 		return trigger.RepositoryOf(nil, arg)
 	}
-	if card == nil && e.CardID != "" && readsCardText.MatchString(arg) {
+	if card == nil && e.CardID != "" && slices.ContainsFunc(exprtext.All(arg), readsCardText) {
 		return ""
 	}
 	only := func() (map[string]template, error) { return map[string]template{trigger.ArgRepository: t}, nil }

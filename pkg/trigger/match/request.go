@@ -125,8 +125,8 @@ func compileTexts(value any, path string, depth int, count *int, found *faults) 
 	}
 	switch value := value.(type) {
 	case string:
-		if m := typedSyntax.FindStringSubmatch(value); m != nil && depth > 0 {
-			typed, err := compileTyped(m[1], m[2], count)
+		if before, source, ok := cutTyped(value); ok && depth > 0 {
+			typed, err := compileTyped(before, source, count)
 			if err != nil {
 				found.add(path, "%s", err.Error())
 			}

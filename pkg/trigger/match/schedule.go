@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -11,13 +12,14 @@ import (
 // checkSchedule refuses a schedule that is invalid, or has conditions but no board. Without one it refuses
 // the fields that go with it.
 func (f *faults) checkSchedule(s *trigger.Subscription) {
-	on, scheduled := s.On, s.On.Schedule != ""
+	t := s.Type()
+	scheduled := t.Scheduled()
+	on := s.On
 	on.Schedule, on.Zone = "", ""
-	if s.Sweeps() {
+	if t.SelectsCards() {
 		on.BoardID = ""
 		on.To = ""
 	}
-	boardless := scheduled && !s.Sweeps()
 	const needsBoard = "can't be combined with on.schedule without on.board, which has no card"
 	for _, c := range []struct {
 		field string
@@ -25,15 +27,15 @@ func (f *faults) checkSchedule(s *trigger.Subscription) {
 		want  string
 	}{
 		{"on.zone", !scheduled && s.On.Zone != "" && !s.SetsDue(), "requires on.schedule, or an action with due"},
-		{"missed", !scheduled && s.Missed != "", "requires on.schedule"},
-		{"overlap", !scheduled && s.Overlap != "", "requires on.schedule"},
+		{"missed", !t.Allows(ruletype.Missed) && s.Missed != "", "requires on.schedule"},
+		{"overlap", !t.Allows(ruletype.Overlap) && s.Overlap != "", "requires on.schedule"},
 		{"missed", !slices.Contains([]trigger.Missed{"", trigger.MissedOnce, trigger.MissedSkip}, s.Missed), "must be once or skip"},
 		{"overlap", !slices.Contains([]trigger.Overlap{"", trigger.OverlapSkip, trigger.OverlapQueue}, s.Overlap), "must be skip or queue"},
 		{"on", scheduled && !noFilters(&on), "a schedule can't be combined with any field but zone, board, and with a board also to: create a separate trigger"},
-		{"if", boardless && !noConditions(&s.If), needsBoard},
-		{"when", boardless && s.When != "", needsBoard},
-		{"idle", boardless && s.Idle != "", needsBoard},
-		{"mode", s.ScheduledOnce() && s.Mode == trigger.ModePromote, "must be direct with on.schedule, which has no card"},
+		{"if", !t.Allows(ruletype.Conditions) && !noConditions(&s.If), needsBoard},
+		{"when", !t.Allows(ruletype.Conditions) && s.When != "", needsBoard},
+		{"idle", !t.Allows(ruletype.IdleTime) && s.Idle != "", needsBoard},
+		{"mode", !t.Allows(ruletype.Promote) && s.Mode == trigger.ModePromote, "must be direct with on.schedule, which has no card"},
 	} {
 		if c.wrong {
 			f.add(c.field, "%s", c.want)

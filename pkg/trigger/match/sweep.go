@@ -9,6 +9,7 @@ import (
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -75,7 +76,7 @@ func (m *Matcher) EventField() string {
 	switch {
 	case m.sub.Sweeps():
 		return ""
-	case on.Command != "":
+	case m.sub.Type() == ruletype.Command:
 		return "on.command"
 	case on.From != "":
 		return "on.from"

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -92,7 +93,7 @@ func (f *faults) checkRounds(s *trigger.Subscription) {
 	case s.Rounds == 0:
 	case !s.Launches():
 		f.add("rounds", "counts a bot's launches, so it can't be combined with do or with mode %s", trigger.ModePromote)
-	case s.On.Schedule != "":
+	case !s.Type().Allows(ruletype.Rounds):
 		f.add("rounds", "can't be combined with on.schedule")
 	}
 }
@@ -102,7 +103,7 @@ func (f *faults) checkFilters(s *trigger.Subscription) {
 	switch {
 	case noFilters(&s.On) && stateless:
 		f.add("on, if", "at least one event filter or state condition is required: a trigger that matches everything is rejected")
-	case stateless && !FiresOnEvent(s) && !s.Timed(): // checkWaits checks those with timers
+	case stateless && s.Type() == ruletype.State: // checkWaits checks those with timers
 		f.add("on, if", "name a kind, a from or to column, or a state condition: sources, boards and actors alone would match everything they do")
 	}
 	for i, k := range s.On.Kinds {

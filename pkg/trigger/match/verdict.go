@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -85,7 +86,7 @@ func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) 
 		m.describeEdge(&v, f)
 	}
 	v.Summary = v.summary(m.onEvent)
-	if v.Fires && m.sub.For != "" {
+	if v.Fires && m.sub.Type() == ruletype.Timer {
 		v.Summary += " The launch is due once they have held for " + m.sub.For + "."
 	}
 	if v.Fires && m.sub.IdleTimed() {

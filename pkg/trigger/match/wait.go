@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -19,10 +20,10 @@ var stateKinds = []tracker.Kind{
 
 // checkWaits rejects `for` unless the subscription describes a state that can last.
 func (f *faults) checkWaits(s *trigger.Subscription) {
-	if s.WaitForBlockers && s.On.Schedule != "" {
+	if s.WaitForBlockers && !s.Type().Allows(ruletype.WaitForBlockers) {
 		f.add("wait_for_blockers", "can't be combined with on.schedule")
 	}
-	if s.IdleTimed() && s.Order == trigger.OrderTrigger {
+	if s.Order == trigger.OrderTrigger && !s.Type().Allows(ruletype.TriggerOrder) {
 		f.add("order", "trigger can't be combined with idle, because one active card would hold up all later ones: use card")
 	}
 	if s.For == "" && s.Idle == "" {
@@ -45,7 +46,7 @@ func (f *faults) checkWaits(s *trigger.Subscription) {
 	switch i := slices.IndexFunc(s.On.Kinds, func(k tracker.Kind) bool { return !slices.Contains(stateKinds, k) }); {
 	case s.For != "" && s.Idle != "":
 		f.add("idle", "can't be combined with for: activity postpones idle, and does not postpone for")
-	case !s.Timed(): // checkSchedule checks the rest
+	case s.Idle != "" && s.Type().Scheduled(): // checkSchedule checks the rest
 	case i >= 0:
 		f.add(fmt.Sprintf("on.kinds[%d]", i), "%s", moment)
 	case !noFilters(&rest):

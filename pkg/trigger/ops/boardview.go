@@ -229,7 +229,7 @@ func (x *Explainer) boardTriggers(ctx context.Context, board *tracker.Board) (ou
 	}
 	for _, m := range matchers {
 		s := m.sub
-		if s.On.Schedule != "" || !m.AboutCards() {
+		if s.Type().Scheduled() || !m.AboutCards() {
 			continue
 		}
 		t := BoardTrigger{Subscription: s, matcher: m.Matcher, Everywhere: s.On.To == "" && len(s.If.Columns) == 0, OnHold: s.Paused}

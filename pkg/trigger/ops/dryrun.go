@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -135,7 +136,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		}
 		out.Fired = out.Matching.Total
 		out.Notes = append(out.Notes, "These cards would match at its next scheduled time, if none of them changes.")
-		if draft.Digest {
+		if draft.Type() == ruletype.Digest {
 			out.Notes = append(out.Notes, "One launch lists them. Without any card, nothing is sent.")
 		}
 		return out, nil
@@ -146,10 +147,10 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		}
 		out.Notes = append(out.Notes, "A launch follows only after "+draft.Idle+" without activity. Cards that already match count from when the trigger is saved.")
 	}
-	if draft.On.Schedule != "" {
+	if draft.Type().Scheduled() {
 		out.Notes = append(out.Notes, "It runs on its cron schedule, and for no other event.")
 	}
-	if draft.For != "" {
+	if draft.Type() == ruletype.Timer {
 		out.Notes = append(out.Notes, "These events would start the time. A launch follows only if the conditions then hold for "+draft.For+".")
 	}
 	if slices.Contains(draft.On.Kinds, tracker.KindPullLinked) {

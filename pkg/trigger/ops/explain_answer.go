@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -56,7 +57,7 @@ func (q *question) answer(ctx context.Context) error {
 		return q.bySweep(ctx)
 	}
 	e := q.deciding()
-	if q.sub.On.Schedule != "" && e == nil {
+	if q.sub.Type().Scheduled() && e == nil {
 		q.bySchedule()
 		return nil
 	}
@@ -150,7 +151,7 @@ func (q *question) bySchedule() {
 
 // asksFor reports whether the subscription names the event's kind and columns.
 func asksFor(s *trigger.Subscription, e *trigger.Event) bool {
-	if s.On.Command != "" && !triesCommand(e, tracker.CommandName(s.On.Command)) {
+	if s.Type() == ruletype.Command && !triesCommand(e, tracker.CommandName(s.On.Command)) {
 		return false
 	}
 	named := func(change tracker.BoardEvent) bool { return slices.Contains(match.KindsOf(s), change.Kind) }

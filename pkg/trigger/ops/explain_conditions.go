@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -16,7 +17,7 @@ func Concerns(s *trigger.Subscription, boardID string) bool {
 	if s.Sweeps() {
 		return s.On.BoardID == boardID
 	}
-	if s.On.Schedule != "" || cmp.Or(s.On.BoardID, boardID) != boardID {
+	if s.Type().Scheduled() || cmp.Or(s.On.BoardID, boardID) != boardID {
 		return false
 	}
 	kinds := match.KindsOf(s)
@@ -28,7 +29,7 @@ func Stage(s *trigger.Subscription) int {
 	switch {
 	case s.BotID == "":
 		return 2
-	case s.On.Command != "" || s.Rounds > 0:
+	case s.Type() == ruletype.Command || s.Rounds > 0:
 		return 1
 	}
 	return 0

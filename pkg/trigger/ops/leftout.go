@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -105,7 +105,7 @@ func needsSnapshots(row *trigger.Effect, m *match.Matcher, card *tracker.Card) b
 	if m == nil || card == nil {
 		return false
 	}
-	return row.ConsumeMarked || strings.Contains(m.Subscription().When, "before") ||
+	return row.ConsumeMarked || exprtext.ReadsAny(m.Subscription().When, "event.before") ||
 		slices.ContainsFunc(card.Labelings, func(l tracker.Labeling) bool { return l.UsedBy != "" })
 }
 

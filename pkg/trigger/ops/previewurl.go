@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -47,7 +48,7 @@ func (x *Explainer) foreseeURLs(ctx context.Context, m *match.Matcher, bot *trig
 
 // fillsURL reports whether single cards or events may supply a part of the bot's URL.
 func fillsURL(s *trigger.Subscription, bot *trigger.Bot) bool {
-	return bot != nil && bot.HasOwnRequestLine() && s.Launches() && !s.Digest
+	return bot != nil && bot.HasOwnRequestLine() && s.Launches() && s.Type() != ruletype.Digest
 }
 
 // urlFault returns an error if the bot's URL can't be filled in for a row. bot and card may be nil.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -43,7 +44,7 @@ func (dl *DeadLetters) SubscriptionRun(ctx context.Context, p RunParams) (effect
 	switch {
 	case sub.PausedBy == trigger.StormGuard:
 		return "", &trigger.RefusedError{Op: "run", ID: sub.Name(), Why: "the storm guard has paused it: resume it first"}
-	case sub.Digest:
+	case sub.Type() == ruletype.Digest:
 		return "", tracker.Fieldf("card", "can't be chosen: a digest lists all matching cards")
 	case p.CardID != "":
 		card, err := dl.Board.CardGet(ctx, p.TenantID, p.CardID)

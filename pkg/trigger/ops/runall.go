@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -36,7 +37,7 @@ func RunAll(ctx context.Context, store trigger.Store, relay *board.Relay, p RunP
 			return RanAll{}, err
 		}
 		sweep := sub.ManualSweep(p.ID, p.Actor, store.Now())
-		if sub.Digest {
+		if sub.Type() == ruletype.Digest {
 			return runDigest(ctx, store, relay, m, &sweep, p.Asked)
 		}
 		repeated := sub.Schedule.Sweep.ID == sweep.ID
@@ -78,7 +79,7 @@ func runnableForAll(sub *trigger.Subscription) (*match.Matcher, error) {
 	}
 	m := match.Stored(sub)
 	switch field := m.EventField(); {
-	case sub.On.Schedule != "" && !sub.Sweeps():
+	case sub.Type() == ruletype.Schedule:
 		return nil, refuseRun(sub, "its schedule has no board, and so no cards: run it once instead")
 	case field != "":
 		return nil, refuseRun(sub, field+" needs the details of an event, so it can't be applied to all cards: run it for one card")

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -42,7 +43,7 @@ func (x *Explainer) Sample(ctx context.Context, s *trigger.Subscription, dry *Dr
 	if ignoreNotFound(err) != nil {
 		return nil, fmt.Errorf("sample of trigger %q of %s: %w", s.ID, s.TenantID, err)
 	}
-	needsNothing := s.On.Schedule != "" && !s.Sweeps()
+	needsNothing := s.Type() == ruletype.Schedule
 	if err != nil || (event == nil && card == nil && !needsNothing) {
 		return nil, nil //nolint:nilerr // the card was deleted
 	}
@@ -113,7 +114,7 @@ func (x *Explainer) imaginedEvent(s *trigger.Subscription, card *tracker.Card, a
 	if e.Kind == tracker.KindCommented {
 		e.Comment = &tracker.CommentText{Text: "(the comment)"}
 	}
-	if s.On.Command != "" {
+	if s.Type() == ruletype.Command {
 		e.Comment.Text = "/" + s.On.Command + " (its text)"
 	}
 	if card != nil {
@@ -139,7 +140,7 @@ func (s *Sample) addWhen(m *match.Matcher, e *trigger.Event) {
 		return
 	}
 	alone.If = trigger.Conditions{}
-	if alone.Timed() || alone.Sweeps() { // for these, on.to is a condition too
+	if alone.Type().ToIsState() {
 		alone.On.To = ""
 	}
 	holds, err := match.Stored(&alone).HoldsFor(e, cmp.Or(e.After, &tracker.Snapshot{}))

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -47,7 +48,7 @@ func simulatorOf(s *trigger.Subscription, compile, compileLoose func(*trigger.Su
 	}
 	loose := *s
 	loose.On.Actors = nil
-	if !match.FiresOnEvent(s) && !s.Timed() {
+	if s.Type() == ruletype.State {
 		loose.On = trigger.EventFilter{} // the conditions become true, whatever the filters say
 	}
 	if sim.loose = compileLoose(&loose); sim.loose.Broken() != nil {

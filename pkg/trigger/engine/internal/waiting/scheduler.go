@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/maintenance"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -150,7 +151,7 @@ func (s *Scheduler) fire(ctx context.Context, sub *trigger.Subscription, step *t
 		return to, fmt.Errorf("look for earlier launches: %w", err)
 	case busy:
 		return step.Busy, nil
-	case sub.Digest:
+	case sub.Type() == ruletype.Digest:
 		var total int
 		if event, total, err = DigestEvent(ctx, s.waits.Store, s.waits.Matchers.Of(sub), new(sub.ScheduledSweep(step.At))); err != nil || total == 0 {
 			return to, err

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/loop"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -118,7 +119,7 @@ func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, swee
 			q.CardIDs = append(q.CardIDs, card.ID)
 		}
 	}
-	if len(selected) == 0 || sub.Digest {
+	if len(selected) == 0 || sub.Type() == ruletype.Digest {
 		return selected, next, nil
 	}
 	byCard, err := rows.ByCard(ctx, store, q.Select(trigger.ViewSummary))
