@@ -9,6 +9,15 @@ import (
 // unknown test becomes the constant that favors a true result, so the result is true whenever the original can be.
 func (ts Tokens) Assume(unknown func(test Tokens) bool) Tokens { return ts.assume(unknown, true) }
 
+// Tests returns the tests of a boolean expression.
+func (ts Tokens) Tests() (tests []Tokens) {
+	ts.Assume(func(test Tokens) bool {
+		tests = append(tests, test)
+		return false
+	})
+	return tests
+}
+
 func (ts Tokens) assume(unknown func(Tokens) bool, favored bool) Tokens {
 	last := len(ts) - 1
 	logical := ts.outermost("&&", "||")

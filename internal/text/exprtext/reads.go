@@ -126,6 +126,8 @@ func (ts Tokens) YieldsList() bool {
 	switch {
 	case open < 0:
 		return ts.endsInField("labels", "assignees", "added", "removed")
+	case ts.at(open - 1).is("in"):
+		return false
 	case !ts.at(open - 1).endsOperand(): // a literal, or parentheses
 		return ts[open].is("[") || (ts[open].is("(") && ts[open+1:len(ts)-1].YieldsList())
 	case ts[open].is("("):

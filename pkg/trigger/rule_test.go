@@ -1,0 +1,53 @@
+package trigger
+
+import (
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+func TestType(t *testing.T) {
+	t.Parallel()
+	sweep := EventFilter{Schedule: "@daily", BoardID: "work", To: "review"}
+	comments := []tracker.Kind{tracker.KindCommented}
+	for want, specs := range map[ruletype.Type][]SubscriptionSpec{
+		ruletype.Event:    {{On: EventFilter{Kinds: comments}}, {On: EventFilter{From: "todo"}}, {On: EventFilter{To: "done"}}},
+		ruletype.Command:  {{On: EventFilter{Command: "fix", Kinds: comments}}},
+		ruletype.State:    {{On: EventFilter{BoardID: "work"}, When: "has(card.due)"}},
+		ruletype.Timer:    {{On: EventFilter{To: "review"}, For: "1d"}},
+		ruletype.Idle:     {{On: EventFilter{To: "review"}, Idle: "1d"}},
+		ruletype.Schedule: {{On: EventFilter{Schedule: "@daily"}}},
+		ruletype.Sweep:    {{On: sweep}, {On: sweep, Idle: "1d"}},
+		ruletype.Digest:   {{On: sweep, Digest: true}},
+	} {
+		for i := range specs {
+			assert.Equal(t, want, specs[i].Type(), i)
+		}
+	}
+}
+
+func TestOnlyAReadOfAPathRequiresItsFeature(t *testing.T) {
+	t.Parallel()
+	for _, row := range pathFeatures {
+		required := func(source string) []string {
+			var s Subscription
+			switch {
+			case row.in&inWhen != 0:
+				s.When = source
+			case row.in&inArgs != 0:
+				s.Args = map[string]string{"a": "${" + source + "}"}
+			default:
+				s.Do = &CardAction{Comment: "${" + source + "}"}
+			}
+			return s.features()
+		}
+		for _, path := range row.paths {
+			assert.Contains(t, required(string(path)), row.feature, path)
+			assert.NotContains(t, required(strconv.Quote(string(path))), row.feature, path)
+		}
+	}
+}
