@@ -2,7 +2,6 @@ package match
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -33,8 +32,7 @@ func (m *Matcher) namesColumn(id string) bool {
 	if m.sub.On.To == id || slices.Contains(m.sub.If.Columns, id) {
 		return true
 	}
-	quoted := strings.Contains(m.sub.When, `"`+id+`"`) || strings.Contains(m.sub.When, "'"+id+"'")
-	return quoted && m.when != nil && m.when.column
+	return m.when != nil && slices.Contains(m.when.columnTexts, id)
 }
 
 // holdsPlace reports whether the card is where a subscription with timers requires it to be.

@@ -89,3 +89,29 @@ func isConjunct(e ast.NavigableExpr) bool {
 	parent, ok := e.Parent()
 	return !ok || parent.AsCall().FunctionName() == operators.LogicalAnd && isConjunct(parent)
 }
+
+// columnTexts returns the strings that a checked expression tests a column against: those whose nearest enclosing
+// condition reads a column. Unlike Literals, it also finds the string in card.column.startsWith("done").
+func columnTexts(a *ast.AST) (texts []string) {
+	root := ast.NavigateAST(a)
+	readsColumn := make(map[int64]bool)
+	for _, e := range ast.MatchDescendants(root, ast.KindMatcher(ast.SelectKind)) {
+		for above := slices.Contains([]string{"card.column", "event.before.column", "event.to"}, pathOf(e)); above; e, above = e.Parent() {
+			readsColumn[e.ID()] = true
+		}
+	}
+	for _, e := range ast.MatchDescendants(root, ast.KindMatcher(ast.LiteralKind)) {
+		if text, ok := e.AsLiteral().(types.String); ok && readsColumn[conditionAround(e).ID()] {
+			texts = append(texts, string(text))
+		}
+	}
+	return texts
+}
+
+// conditionAround returns the nearest boolean expression that contains e, or else the whole expression.
+func conditionAround(e ast.NavigableExpr) ast.NavigableExpr {
+	if parent, ok := e.Parent(); ok && !e.Type().IsExactType(types.BoolType) {
+		return conditionAround(parent)
+	}
+	return e
+}

@@ -17,6 +17,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/interpreter"
 
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -52,6 +53,8 @@ type expression struct {
 	constant, card bool
 	// triage is set if the expression reads labels, assignees or the body, and column if it reads the card's column.
 	triage, column bool
+	// columnTexts are the strings that the expression tests that column against.
+	columnTexts []string
 	// body is set if the expression reads card.body.
 	body bool
 	// data is set if the expression reads event.data, or a request to a hook. Its size is unknown, so only
@@ -138,6 +141,9 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 	x := &expression{out: checked.OutputType(), constant: true}
 	if err := x.look(checked.NativeRep()); err != nil {
 		return nil, err
+	}
+	if x.column {
+		x.columnTexts = columnTexts(checked.NativeRep())
 	}
 	estimate, err := e.EstimateCost(checked, exprCost{})
 	if err != nil {
@@ -249,7 +255,7 @@ func firstIssue(issues *cel.Issues, source string) *exprError {
 			x.message = name + " can be used only with on.kinds, on.from or on.to: without them the trigger fires when its conditions become true, whatever the event"
 		}
 	}
-	if strings.Contains(source, "card.due") {
+	if exprtext.ReadsAny(source, "card.due") {
 		x.message += dueAdvice(first.Message)
 	}
 	return x
