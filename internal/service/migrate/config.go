@@ -136,7 +136,7 @@ func (m *migration) subscriptions(ctx context.Context) error {
 		s.When = t.expression(s.When)
 		for _, texts := range []map[string]string{s.Args, s.Vars} {
 			for name, text := range texts {
-				texts[name] = expressionForm.ReplaceAllStringFunc(text, t.expression)
+				texts[name] = t.template(text)
 			}
 		}
 		if s.Mode == trigger.ModeDirect {

@@ -154,7 +154,7 @@ func record(t *testing.T) *fixture {
 		require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, configuration, bots.URL, board), 0o600))
 		run("apply", "-f", file)
 	}
-	uuidIn := func(text string) string { return uuidForm.FindString(text) }
+	uuidIn := regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`).FindString
 	f.Admin = regexp.MustCompile(`trg_\S+`).FindString(run("tokens", "create", "root", "--role", "admin"))
 	apply("unknown")
 	apply(uuidIn(run("boards", "show", "work", "--tenant", "acme")))

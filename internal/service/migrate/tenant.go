@@ -3,13 +3,15 @@ package migrate
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/text/format1"
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -117,13 +119,19 @@ func (t *tenant) refs(fields ...*string) {
 	}
 }
 
-var (
-	uuidForm       = lazyregexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
-	expressionForm = lazyregexp.MustCompile(`\$\{[^}]*\}`)
-)
-
 // expression replaces the UUIDs of resources in CEL by their names, which is what card.board and
 // the like are now.
-func (t *tenant) expression(text string) string {
-	return uuidForm.ReplaceAllStringFunc(text, func(uuid string) string { return tracker.NameOf(t.ref(uuid)) })
+func (t *tenant) expression(source string) string {
+	for _, uuid := range slices.Sorted(maps.Keys(t.resources)) {
+		source = strings.ReplaceAll(source, uuid, tracker.NameOf(t.ref(uuid)))
+	}
+	return source
+}
+
+// template applies expression to each ${…} of a text.
+func (t *tenant) template(text string) string {
+	for _, source := range exprtext.All(text) {
+		text = strings.Replace(text, "${"+source+"}", "${"+t.expression(source)+"}", 1)
+	}
+	return text
 }
