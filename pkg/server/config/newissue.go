@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -35,7 +34,7 @@ func (r *References) checkNewIssue(s *trigger.Subscription, c *trigger.NewCard) 
 	case !s.Type().Allows(ruletype.NewIssue):
 		return &tracker.FieldError{Field: "create.issue", Want: "is allowed only with on.schedule and without on.board, so that a new issue never opens another one"}
 	}
-	trackers, known := r.trackersOf(c.BoardID)
+	trackers, known := r.tenant().TrackersOf(c.BoardID)
 	if !known || r.Board(c.BoardID) == nil { // checkActions or Set reports a missing board
 		return nil
 	}
@@ -59,23 +58,4 @@ func (r *References) checkNewIssue(s *trigger.Subscription, c *trigger.NewCard) 
 		return &tracker.FieldError{Field: "create.labels", Want: "has a label that stands for a column: use create.column instead"}
 	}
 	return nil
-}
-
-// warnOfLocalCards warns of a new card that people who work in the board's tracker never see.
-func (r *References) warnOfLocalCards(w *warnings, s *trigger.Subscription) {
-	for path, a := range s.Actions() {
-		if a.Create == nil || a.Create.Issue {
-			continue
-		}
-		boardID := cmp.Or(a.Create.BoardID, s.On.BoardID)
-		trackers, _ := r.trackersOf(boardID)
-		if boardID == "" || len(trackers) == 0 {
-			continue
-		}
-		remedy := "let an HTTP bot call its API"
-		if s.Type().Allows(ruletype.NewIssue) && slices.ContainsFunc(trackers, boardTracker.HasToken) {
-			remedy = "set create.issue: true"
-		}
-		w.add(path+".create", "the card stays local, and does not appear on %s: to open an issue there, %s", trackers[0].Title(), remedy)
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -182,17 +183,14 @@ func (r *References) columnIDs(v any) []tracker.FieldError {
 	return nil
 }
 
-// The fields of `when` that have ids of columns, and logins.
-var (
-	columnFields = []string{"card.column", "event.before.column", "event.from", "event.to"}
-	personFields = []string{"card.assignees", "event.before.assignees", "actor.id"}
-)
+// personFields are the fields of `when` that have logins.
+var personFields = []string{"card.assignees", "event.before.assignees", "actor.id"}
 
 // normalizeWhen returns a subscription's `when` with ids for the names of columns, and logins
 // for mentions. Neither would ever be equal to its field.
 func (r *References) normalizeWhen(s *trigger.Subscription) string {
 	when := []rune(s.When)
-	for _, l := range slices.Backward(match.Literals(s.When, slices.Concat(columnFields, personFields))) {
+	for _, l := range slices.Backward(match.Literals(s.When, slices.Concat(lint.ColumnFields, personFields))) {
 		value := l.Value
 		if slices.Contains(personFields, l.Field) {
 			value = tracker.ParsePerson(value)

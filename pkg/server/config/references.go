@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/rule/chain"
+	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -18,7 +20,7 @@ import (
 // "actor", which is a person's login or a bot, such as "bot:fixer".
 
 // botActor begins an actor that is a bot.
-const botActor = "bot:"
+const botActor = lint.BotActor
 
 // References has what the resources of a tenant can refer to.
 type References struct {
@@ -35,6 +37,8 @@ type References struct {
 	storedHooks  func() ([]trigger.Hook, error)
 	// hookState reads a state of one of the tenant's hooks.
 	hookState func(id string) (*trigger.HookState, error)
+	// chains bounds and remembers the warnings' searches for triggers that fire each other.
+	chains *chain.Finder
 	// noLinkIndex, noBlockerIndex and noQueueIndex are set if the store lacks that interface.
 	noLinkIndex, noBlockerIndex, noQueueIndex bool
 	noConnectedHooks                          bool
@@ -61,7 +65,10 @@ func ReadReferences(ctx context.Context, tables trigger.Tables, tenantID string)
 	_, links := tables.(trigger.LinkIndex)
 	_, blockers := tables.(trigger.BlockerIndex)
 	_, queues := tables.(trigger.QueueIndex)
-	return &References{Boards: ByName(boards), Bots: ByName(bots), Projections: projections, stored: stored, storedHooks: hooks, hookState: hookState, noConnectedHooks: !connected, noLinkIndex: !links, noBlockerIndex: !blockers, noQueueIndex: !queues}, err
+	return &References{
+		Boards: ByName(boards), Bots: ByName(bots), Projections: projections, stored: stored, storedHooks: hooks, hookState: hookState,
+		chains: new(chain.Finder), noConnectedHooks: !connected, noLinkIndex: !links, noBlockerIndex: !blockers, noQueueIndex: !queues,
+	}, err
 }
 
 // ByName returns a map of resources by name.

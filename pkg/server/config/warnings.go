@@ -2,151 +2,53 @@ package config
 
 import (
 	"cmp"
-	"fmt"
+	"maps"
 	"slices"
-	"strings"
+	"sync"
 
-	"github.com/triggerd/triggerd/internal/cron"
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
-	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/internal/rule/chain"
+	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// warningsMax limits the warnings of one subscription.
-const warningsMax = 10
-
-type warnings []match.Warning
-
-func (w *warnings) add(field, format string, args ...any) {
-	if next := (match.Warning{Field: field, Message: fmt.Sprintf(format, args...)}); len(*w) < warningsMax && !slices.Contains(*w, next) {
-		*w = append(*w, next)
-	}
-}
-
 // Warnings returns the conditions of a valid subscription that can't hold. They are not errors,
 // because earlier versions accepted them, and a board or a column may be added later.
 func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
-	var w warnings
-	unwanted := tracker.InFold(s.If.LabelsNone)
-	if i := slices.IndexFunc(s.If.LabelsAll, unwanted); i >= 0 {
-		w.add("if.labels_none", "never holds: if.labels_all requires the label %q", s.If.LabelsAll[i])
-	}
-	if len(s.If.LabelsAny) > 0 && !slices.ContainsFunc(s.If.LabelsAny, func(l string) bool { return !unwanted(l) }) {
-		w.add("if.labels_none", "never holds: it excludes every label of if.labels_any")
-	}
-	for _, label := range slices.Concat(s.If.LabelsAll, s.If.LabelsAny, s.If.LabelsNone) {
-		if strings.ContainsAny(strings.TrimSpace(label), "\u00a0\u200b\u202f\ufeff") {
-			w.add("if", "the label %q has a no-break or zero-width space, so it differs from the label as people type it", label)
-		}
-	}
-	switch {
-	case s.On.From != "" && s.On.From == s.On.To:
-		w.add("on.to", "never holds: it is the same column as on.from")
-	case s.On.To != "" && len(s.If.Columns) > 0 && !slices.Contains(s.If.Columns, s.On.To):
-		w.add("if.columns", "never holds: after the move the card is in the column of on.to")
-	case slices.Equal(s.If.Columns, []string{s.On.From}):
-		w.add("if.columns", "never holds: after the move the card has left the column of on.from")
-	}
-	if s.On.BoardID != "" && s.Do != nil && !s.EditsCard() && slices.ContainsFunc(s.On.Kinds, trigger.IsCustomKind) {
-		w.add("on.board", "a custom event without a card is on no board, and does not fire this trigger: to choose the new card's board, use do.create.board")
-	}
-	if slices.Equal(s.On.Kinds, []tracker.Kind{trigger.KindBotPaused}) && (s.On.BoardID != "" || match.Stored(s).AboutCards()) {
-		w.add("on.kinds", "never fires: %s has no card, so the trigger can't have on.board or a condition on a card", trigger.KindBotPaused)
-	}
-	if text := cron.DaysWarning(s.On.Schedule); text != "" {
-		w.add("on.schedule", "%s", text)
-	}
-	warnOfKinds(&w, s)
-	warnOfWildcards(&w, s)
-	warnOfPlaceholders(&w, s)
-	warnOfRemovals(&w, s)
-	warnOfFurtherAssignees(&w, s)
-	r.warnOfSlackArgs(&w, s)
-	r.warnOfRepetition(&w, s)
-	r.warnOfHooks(&w, s)
-	r.warnOfPayload(&w, s)
-	r.warnOfPeople(&w, s)
-	r.warnOfWhen(&w, s)
-	r.warnOfLoops(&w, s)
-	r.warnOfIdle(&w, s)
-	r.warnOfActionComments(&w, s)
-	r.warnOfTrackers(&w, s)
-	r.warnOfLocalCards(&w, s)
-	r.warnOfVariables(&w, s)
-	r.warnOfRivals(&w, s)
-	r.warnOfOutsiders(&w, s)
-	r.warnOfMissingBlockers(&w, s)
-	return w
+	return r.tenant().Warnings(new(*s)) // the search for loops remembers the address, and the caller may change s
 }
 
-// loginForm matches logins on GitHub, including those of Apps.
-var loginForm = lazyregexp.MustCompile(`^[\w-]+(\[bot\])?$`)
-
-func (r *References) warnOfPeople(w *warnings, s *trigger.Subscription) {
-	for i, who := range s.If.Assignees {
-		if !loginForm.MatchString(tracker.ParsePerson(who)) && !r.hasDisplayNames(s) {
-			w.add(fmt.Sprintf("if.assignees[%d]", i), "%q is not a login, so it never matches an issue on GitHub: give each person's login, such as octocat", who)
-		}
-	}
-	for i, who := range s.On.Actors {
-		switch field := fmt.Sprintf("on.actors[%d]", i); {
-		case r.Bots[who] != nil:
-			w.add(field, "%q matches only a person with this name: for the bot, write %s%s", who, botActor, who)
-		case strings.ContainsAny(who, " ,;/*") && !strings.HasPrefix(who, "token:") && !r.hasDisplayNames(s):
-			w.add(field, "%q is not a login or an email address, so it matches only an API token with this name: teams, patterns and full names are not supported", who)
-		}
-	}
-	only := func(is func(tracker.Kind) bool) bool {
-		return len(s.On.Kinds) > 0 && !slices.ContainsFunc(s.On.Kinds, func(k tracker.Kind) bool { return !is(k) })
-	}
-	if only(trigger.IsEffectEvent) && len(s.On.Actors) > 0 && !tracker.ContainsFold(s.On.Actors, "effects") {
-		w.add("on.actors", `never holds: triggerd itself causes these events. To select a bot, use when: event.effect.bot == "NAME"`)
-	}
-	namesBot := slices.ContainsFunc(s.On.Actors, func(who string) bool { return tracker.NameOf(who) != who })
-	if only(func(k tracker.Kind) bool { return k == tracker.KindPromoted }) && !namesBot {
-		w.add("on.actors", "must name a bot, such as %sNAME: only bots cause %s", botActor, tracker.KindPromoted)
+// tenant returns the configuration as it will be after the planned changes.
+func (r *References) tenant() *lint.Tenant {
+	return &lint.Tenant{
+		Boards:    r.Boards,
+		Bots:      r.Bots,
+		Triggers:  sync.OnceValue(r.subscriptions),
+		Hooks:     sync.OnceValues(r.hooks),
+		HookState: r.hookState,
+		Chains:    cmp.Or(r.chains, new(chain.Finder)),
 	}
 }
 
-// checkedFields are the fields of `when` whose literals are checked.
-var checkedFields = slices.Concat(columnFields, []string{"card.board", "event.before.board", "card.labels", "card.due", "event.kind", "event.effect.bot", "actor.kind", "actor.id"})
-
-func (r *References) warnOfWhen(w *warnings, s *trigger.Subscription) {
-	// fixed has the values that fields have whenever the subscription fires.
-	fixed := map[string]string{"card.board": tracker.NameOf(s.On.BoardID), "card.column": s.On.To, "event.to": s.On.To, "event.from": s.On.From}
-	kinds := match.KindsOf(s)
-	for _, l := range match.Literals(s.When, checkedFields) {
-		why := ""
-		switch {
-		case l.Value == "":
-			continue // the field is not set
-		case slices.Contains(columnFields, l.Field) && !slices.Contains(r.columnsNamed(s, l.Value), l.Value):
-			why = "there is no column with this id"
-		case strings.HasSuffix(l.Field, ".board") && r.Boards[l.Value] == nil:
-			why = "there is no board with this name"
-		case l.Field == "event.effect.bot" && r.Bots[l.Value] == nil:
-			why = "there is no bot with this name"
-		case l.Field == "event.kind" && !slices.Contains(kinds, tracker.Kind(l.Value)):
-			why = fmt.Sprintf("the trigger only receives events of the kinds %v", kinds)
-		case l.Field == "actor.kind" && !slices.Contains([]tracker.ActorKind{tracker.ActorHuman, tracker.ActorBot, tracker.ActorSystem}, tracker.ActorKind(l.Value)):
-			why = "it is human, bot or system"
-		case l.Field == "actor.id" && strings.HasPrefix(l.Value, botActor):
-			why = "a bot's id is its name, without " + botActor
-		case l.Field == "card.due" && !isDate(l.Value):
-			why = `it is a date such as 2027-03-31. In a schedule, today is date(event.at, "%F")`
-		case !l.Required:
-		case l.Field == "card.labels" && tracker.ContainsFold(s.If.LabelsNone, l.Value):
-			why = "if.labels_none excludes it"
-		case l.Field == "card.column" && len(s.If.Columns) > 0 && !slices.Contains(s.If.Columns, l.Value):
-			why = "if.columns excludes it"
-		case !l.InList:
-			if fixed[l.Field] = cmp.Or(fixed[l.Field], l.Value); fixed[l.Field] != l.Value {
-				why = fmt.Sprintf("another condition requires %q", fixed[l.Field])
-			}
-		}
-		if why != "" {
-			w.add("when", "%s never matches %q: %s", l.Field, tracker.Clip(l.Value, tracker.LabelMaxBytes), why)
-		}
+func (r *References) subscriptions() (sorted []*trigger.Subscription) {
+	var stored []trigger.Subscription
+	if r.stored != nil {
+		stored = r.stored()
 	}
+	byName := ByName(stored)
+	maps.Copy(byName, ByName(r.Planned))
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		sorted = append(sorted, byName[name])
+	}
+	return sorted
+}
+
+func (r *References) hooks() (byName map[string]*trigger.Hook, known bool) {
+	if r.storedHooks == nil {
+		return nil, false
+	}
+	stored, err := r.storedHooks()
+	byName = ByName(stored)
+	maps.Copy(byName, ByName(r.PlannedHooks))
+	return byName, err == nil
 }

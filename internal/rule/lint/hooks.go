@@ -1,8 +1,7 @@
-package config
+package lint
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider/providers"
@@ -11,7 +10,7 @@ import (
 )
 
 // warnOfHooks warns of kinds that only a connection emits, if none of the subscription's board can.
-func (r *References) warnOfHooks(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfHooks(w *warnings, s *trigger.Subscription) {
 	for i, kind := range s.On.Kinds {
 		emits, needs := emitter(kind)
 		if emits == nil {
@@ -28,7 +27,7 @@ func (r *References) warnOfHooks(w *warnings, s *trigger.Subscription) {
 }
 
 // warnOfPayload warns that only some events have the payload that the subscription reads.
-func (r *References) warnOfPayload(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfPayload(w *warnings, s *trigger.Subscription) {
 	field := s.PayloadField()
 	if field == "" {
 		return
@@ -78,13 +77,8 @@ func hasFeedback(h *trigger.Hook) bool {
 
 // hooksOf returns the hooks that may emit events for a board, or for "" any board. If none of the board's own hosts
 // pull requests, runs may link its cards to those of another board's. known is false if they can't be read.
-func (r *References) hooksOf(boardID string) (hooks []*trigger.Hook, known bool) {
-	if r.storedHooks == nil {
-		return nil, false
-	}
-	stored, err := r.storedHooks()
-	byName := ByName(stored)
-	maps.Copy(byName, ByName(r.PlannedHooks))
+func (r *Tenant) hooksOf(boardID string) (hooks []*trigger.Hook, known bool) {
+	byName, known := r.Hooks()
 	var others []*trigger.Hook
 	for _, h := range byName {
 		if boardID == "" || h.BoardID == boardID {
@@ -96,5 +90,5 @@ func (r *References) hooksOf(boardID string) (hooks []*trigger.Hook, known bool)
 	if !slices.ContainsFunc(hooks, hasFeedback) {
 		hooks = append(hooks, others...)
 	}
-	return hooks, err == nil
+	return hooks, known
 }

@@ -1,4 +1,4 @@
-package config
+package lint
 
 import (
 	"slices"
@@ -39,7 +39,7 @@ type emptyVariable struct {
 
 // warnOfVariables warns of variables that are empty for the subscription's events or cards, unless it
 // tests them with has.
-func (r *References) warnOfVariables(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfVariables(w *warnings, s *trigger.Subscription) {
 	for _, v := range slices.Concat(emptyForKinds(s), r.emptyForBoard(s)) {
 		if uses := variableUses(s, v.name); len(uses) > 0 && !slices.ContainsFunc(uses, variableUse.tested) {
 			w.add(uses[0].field, "reads %s, which is empty %s", v.name, v.why)
@@ -109,8 +109,8 @@ func emptyForKinds(s *trigger.Subscription) (empty []emptyVariable) {
 }
 
 // emptyForBoard returns the variables that the connections of the subscription's board don't supply.
-func (r *References) emptyForBoard(s *trigger.Subscription) (empty []emptyVariable) {
-	trackers, known := r.trackersOf(s.On.BoardID)
+func (r *Tenant) emptyForBoard(s *trigger.Subscription) (empty []emptyVariable) {
+	trackers, known := r.TrackersOf(s.On.BoardID)
 	if !known || (len(trackers) == 0 && s.On.BoardID == "") { // a trigger for all boards may precede their connections
 		return nil
 	}
@@ -127,7 +127,7 @@ func (r *References) emptyForBoard(s *trigger.Subscription) (empty []emptyVariab
 		}
 		return empty
 	}
-	if !slices.ContainsFunc(trackers, func(t boardTracker) bool { return t.PullRequests }) {
+	if !slices.ContainsFunc(trackers, func(t BoardTracker) bool { return t.PullRequests }) {
 		add("card.external.pull_request", "for all cards: only a connection to GitHub with pull_requests: true gives pull requests cards")
 	}
 	if kinds := match.KindsOf(s); len(kinds) == 0 || slices.ContainsFunc(kinds, trigger.HasCard) {

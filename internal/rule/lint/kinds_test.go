@@ -1,4 +1,4 @@
-package config
+package lint_test
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -41,7 +42,7 @@ func TestNearMissesOfKindsAreWarnedOf(t *testing.T) {
 		"alert.resolved":                "",
 		"slack.command":                 "",
 	} {
-		found := (&References{}).Warnings(onKinds("mine", tracker.KindMoved, kind))
+		found := (&config.References{}).Warnings(onKinds("mine", tracker.KindMoved, kind))
 		if meant == "" {
 			require.Empty(t, found, kind)
 			continue
@@ -73,7 +74,7 @@ func TestTriggersThatActionsCommentsFireAreWarnedOf(t *testing.T) {
 		stale.Do = &trigger.CardAction{AddLabels: []string{"stale"}, Comment: "Is this still needed?"}
 		revive := onKinds("revive", tracker.KindCommented)
 		c.change(stale, revive)
-		refs := &References{Planned: []trigger.Subscription{*stale, *revive}}
+		refs := &config.References{Planned: []trigger.Subscription{*stale, *revive}}
 		for _, saved := range []*trigger.Subscription{stale, revive} { // either may be saved last
 			if found := refs.Warnings(saved); c.warns {
 				require.Contains(t, fmt.Sprint(found), `when: actor.kind == "human"`, name)

@@ -1,4 +1,4 @@
-package config
+package lint_test
 
 import (
 	"strings"

@@ -1,4 +1,4 @@
-package config
+package lint
 
 import (
 	"slices"
@@ -8,8 +8,8 @@ import (
 
 // warnOfMissingBlockers warns of an action that finishes a card after its blockers, if it may fire for a new card.
 // People link the blockers afterwards, when the card is already finished.
-func (r *References) warnOfMissingBlockers(w *warnings, s *trigger.Subscription) {
-	board := r.Board(s.On.BoardID)
+func (r *Tenant) warnOfMissingBlockers(w *warnings, s *trigger.Subscription) {
+	board := r.board(s.On.BoardID)
 	if !s.WaitForBlockers || s.Do == nil || board == nil {
 		return
 	}

@@ -1,4 +1,4 @@
-package config
+package lint
 
 import (
 	"maps"
@@ -68,13 +68,13 @@ func warnOfFurtherAssignees(w *warnings, s *trigger.Subscription) {
 		"To name who was assigned, add when: (%s)", strings.Join(tests, " || "))
 }
 
-func (r *References) notifiesSlack(s *trigger.Subscription) bool {
+func (r *Tenant) notifiesSlack(s *trigger.Subscription) bool {
 	bot := r.Bots[tracker.NameOf(s.BotID)]
 	return bot != nil && bot.Kind == trigger.BotSlack
 }
 
 // warnOfSlackArgs warns of a message under another name than text.
-func (r *References) warnOfSlackArgs(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfSlackArgs(w *warnings, s *trigger.Subscription) {
 	if !r.notifiesSlack(s) || len(s.Args) == 0 {
 		return
 	}
@@ -88,7 +88,7 @@ func (r *References) warnOfSlackArgs(w *warnings, s *trigger.Subscription) {
 
 // warnOfRepetition warns of a schedule over cards whose result is the same for each card. Its board was probably
 // meant as the place for one result.
-func (r *References) warnOfRepetition(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfRepetition(w *warnings, s *trigger.Subscription) {
 	if s.Type() != ruletype.Sweep || s.EditsCard() {
 		return
 	}

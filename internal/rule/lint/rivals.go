@@ -1,7 +1,6 @@
-package config
+package lint
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -9,13 +8,12 @@ import (
 )
 
 // warnOfRivals warns if another enabled subscription can consume one of the same labels, at the same rank.
-func (r *References) warnOfRivals(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfRivals(w *warnings, s *trigger.Subscription) {
 	if s.Disabled || len(s.Consume) == 0 {
 		return
 	}
-	others := r.others(s)
-	for _, name := range slices.Sorted(maps.Keys(others)) {
-		other := others[name]
+	for _, other := range r.others(s) {
+		name := other.Name()
 		if other.Disabled || other.Rank != s.Rank || !mayShareCard(s, other) {
 			continue
 		}

@@ -1,9 +1,10 @@
-package config
+package lint
 
 import (
 	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -11,7 +12,7 @@ import (
 
 // warnOfOutsiders warns if an action on a connected board leaves `outsiders` unset, and would hold or ignore an
 // outsider's event. Its author is a member, so their own test would not show that.
-func (r *References) warnOfOutsiders(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfOutsiders(w *warnings, s *trigger.Subscription) {
 	if s.Do == nil || s.Outsiders != "" {
 		return
 	}
@@ -37,8 +38,8 @@ func (r *References) warnOfOutsiders(w *warnings, s *trigger.Subscription) {
 }
 
 // outsiderRights returns what outsiders can do on the trackers of a board, or for "" of any board.
-func (r *References) outsiderRights(boardID string) (rights provider.OutsiderRights, connected bool) {
-	trackers, _ := r.trackersOf(boardID) // none are known after an error
+func (r *Tenant) outsiderRights(boardID string) (rights provider.OutsiderRights, connected bool) {
+	trackers, _ := r.TrackersOf(boardID) // none are known after an error
 	for _, t := range trackers {
 		rights.ChooseColumn = rights.ChooseColumn || t.info.Outsiders.ChooseColumn
 		rights.ChangeOthers = rights.ChangeOthers || t.info.Outsiders.ChangeOthers
@@ -80,9 +81,10 @@ func outsiderEvent(kind tracker.Kind, rights provider.OutsiderRights) *trigger.E
 
 // followsOutsidersAction reports whether another action, which outsiders can cause, may fire the subscription. By
 // default, that is held.
-func (r *References) followsOutsidersAction(s *trigger.Subscription, rights provider.OutsiderRights) bool {
+func (r *Tenant) followsOutsidersAction(s *trigger.Subscription, rights provider.OutsiderRights) bool {
+	boards := r.boardsByID()
 	for _, other := range r.others(s) {
-		if other.Disabled || other.Do == nil || !r.mayFire(other, other.Do, s) {
+		if other.Disabled || other.Do == nil || !r.Chains.Fires(boards, chain.Action{CardAction: other.Do, Of: other}, s) {
 			continue
 		}
 		plain := *other

@@ -1,12 +1,12 @@
-package config
+package lint
 
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/chain"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/text/spelling"
@@ -65,23 +65,22 @@ func builtInLike(kind tracker.Kind) tracker.Kind {
 
 // warnOfActionComments warns if an action's comment may fire another subscription that seems to
 // wait for people's comments. Both subscriptions get the warning, since either may be saved last.
-func (r *References) warnOfActionComments(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfActionComments(w *warnings, s *trigger.Subscription) {
 	const advice = `To react only to people, %s when: actor.kind == "human"`
 	comments := false
 	for _, a := range s.Actions() {
 		comments = comments || a.Comment != ""
 	}
 	listens := takesAnyComment(s)
-	if actsOnAnyComment(s) {
+	if actsOnAnyComment(s) && r.commentFiring(anyCommenter, s) != "" {
 		w.add("on.kinds", "%s also fires for the comments of other triggers' actions. "+advice, tracker.KindCommented, "add")
 		listens = false
 	}
 	if !comments && !listens {
 		return
 	}
-	others := r.others(s)
-	for _, name := range slices.Sorted(maps.Keys(others)) {
-		other := others[name]
+	for _, other := range r.others(s) {
+		name := other.Name()
 		if other.Disabled {
 			continue
 		}
@@ -89,18 +88,26 @@ func (r *References) warnOfActionComments(w *warnings, s *trigger.Subscription) 
 			w.add("on.kinds", "%s also fires for the comments of the trigger %s. "+advice, tracker.KindCommented, name, "add")
 			listens = false // one example is enough
 		}
-		if path := r.commentFiring(s, other); path != "" && takesAnyComment(other) {
+		if !comments || !takesAnyComment(other) {
+			continue
+		}
+		if path := r.commentFiring(s, other); path != "" {
 			w.add(path+".comment", "also fires the trigger %s. "+advice, name, "give that trigger")
 		}
 	}
 }
 
+// anyCommenter stands for a trigger that comments any text on any card.
+var anyCommenter = &trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{Do: &trigger.CardAction{Comment: "${card.title}"}}}
+
 // commentFiring returns the path of an action of one subscription whose comment may fire s; "" if there is none.
-func (r *References) commentFiring(from, s *trigger.Subscription) string {
-	onComments := *s
-	onComments.On.Kinds = []tracker.Kind{tracker.KindCommented}
+func (r *Tenant) commentFiring(from, s *trigger.Subscription) string {
+	if len(s.On.Kinds) > 1 {
+		s = new(*s)
+		s.On.Kinds = []tracker.Kind{tracker.KindCommented}
+	}
 	for path, a := range from.Actions() {
-		if a.Comment != "" && r.mayFire(from, a, &onComments) {
+		if a.Comment != "" && r.Chains.Fires(r.boardsByID(), chain.Action{CardAction: a, Of: from}, s) {
 			return path
 		}
 	}

@@ -1,10 +1,11 @@
-package config
+package lint_test
 
 import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -15,7 +16,7 @@ func TestActionsThatMayLoopAreWarnedOf(t *testing.T) {
 	enters := func(column string) trigger.EventFilter { return trigger.EventFilter{BoardID: "work", To: column} }
 	on := func(kind tracker.Kind) trigger.EventFilter { return trigger.EventFilter{Kinds: []tracker.Kind{kind}} }
 	move := func(column string) *trigger.CardAction { return &trigger.CardAction{Move: column} }
-	refs := &References{Planned: []trigger.Subscription{
+	refs := &config.References{Planned: []trigger.Subscription{
 		{ID: "review", SubscriptionSpec: spec{On: enters("review"), Then: trigger.Then{Failed: move("rework")}}},
 		{ID: "rework", SubscriptionSpec: spec{On: enters("rework"), Do: move("ready")}},
 		{ID: "off", SubscriptionSpec: spec{On: enters("done"), Do: move("ready"), Disabled: true}},

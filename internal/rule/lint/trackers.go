@@ -1,4 +1,4 @@
-package config
+package lint
 
 import (
 	"fmt"
@@ -13,25 +13,25 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// boardTracker is a connection that brings a tracker's issues to a board.
-type boardTracker struct {
+// BoardTracker is a connection that brings a tracker's issues to a board.
+type BoardTracker struct {
 	*trigger.Hook
 	info provider.Info
 	// hasAPI is set if the connection can have a token.
 	hasAPI bool
 }
 
-// trackersOf returns the trackers of a board, or for "" of all boards, by name. known is false if they can't be read.
-func (r *References) trackersOf(boardID string) (trackers []boardTracker, known bool) {
+// TrackersOf returns the trackers of a board, or for "" of all boards, by name. known is false if they can't be read.
+func (r *Tenant) TrackersOf(boardID string) (trackers []BoardTracker, known bool) {
 	hooks, known := r.hooksOf(boardID)
 	for _, h := range hooks {
 		p := providers.Of(&h.HookSpec)
 		onBoard := h.BoardID != "" && (boardID == "" || h.BoardID == boardID)
 		if p != nil && onBoard && h.Provider != trigger.ProviderWebhook {
-			trackers = append(trackers, boardTracker{Hook: h, info: p.Info(), hasAPI: hasAPI(h)})
+			trackers = append(trackers, BoardTracker{Hook: h, info: p.Info(), hasAPI: hasAPI(h)})
 		}
 	}
-	slices.SortFunc(trackers, func(a, b boardTracker) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(trackers, func(a, b BoardTracker) int { return strings.Compare(a.ID, b.ID) })
 	return trackers, known
 }
 
@@ -41,7 +41,7 @@ func hasAPI(h *trigger.Hook) bool {
 }
 
 // withoutAPI says why triggerd can't call the tracker; "" if it can.
-func (t boardTracker) withoutAPI() string {
+func (t BoardTracker) withoutAPI() string {
 	switch {
 	case !t.hasAPI:
 		return "triggerd only receives the webhooks of " + t.Title()
@@ -52,8 +52,8 @@ func (t boardTracker) withoutAPI() string {
 }
 
 // warnOfTrackers warns of what a subscription needs from the trackers of its board, and does not get.
-func (r *References) warnOfTrackers(w *warnings, s *trigger.Subscription) {
-	trackers, _ := r.trackersOf(s.On.BoardID)
+func (r *Tenant) warnOfTrackers(w *warnings, s *trigger.Subscription) {
+	trackers, _ := r.TrackersOf(s.On.BoardID)
 	for _, t := range trackers {
 		r.warnOfWrites(w, s, t)
 		r.warnOfUnseenKinds(w, s, t)
@@ -70,12 +70,12 @@ func (r *References) warnOfTrackers(w *warnings, s *trigger.Subscription) {
 	}
 }
 
-func (t boardTracker) unseenComments() string {
+func (t BoardTracker) unseenComments() string {
 	return fmt.Sprintf("does not fire for comments on %s: set comments: true on the connection %s", t.Title(), t.Name())
 }
 
 // withoutBlockers says why the tracker's blockers don't reach the cards; "" if they do.
-func (t boardTracker) withoutBlockers() string {
+func (t BoardTracker) withoutBlockers() string {
 	if why := t.withoutAPI(); why != "" && !t.IsGitHub() { // only GitHub has a webhook for them
 		return why
 	}
@@ -86,7 +86,7 @@ func (t boardTracker) withoutBlockers() string {
 }
 
 // warnOfUnseenKinds warns of changes on the tracker that cause no event.
-func (r *References) warnOfUnseenKinds(w *warnings, s *trigger.Subscription, t boardTracker) {
+func (r *Tenant) warnOfUnseenKinds(w *warnings, s *trigger.Subscription, t BoardTracker) {
 	for i, kind := range s.On.Kinds {
 		field := fmt.Sprintf("on.kinds[%d]", i)
 		notice := t.IsGitHub() && slices.Contains(tracker.NoticeKinds(), kind)
@@ -106,17 +106,17 @@ func (r *References) warnOfUnseenKinds(w *warnings, s *trigger.Subscription, t b
 }
 
 // onlyPolls reports whether a hook has a token, and has never accepted a webhook.
-func (r *References) onlyPolls(h *trigger.Hook) bool {
+func (r *Tenant) onlyPolls(h *trigger.Hook) bool {
 	if !h.HasToken() {
 		return false
 	}
-	state, err := r.hookState(trigger.HookDeliveriesID(h.ID))
+	state, err := r.HookState(trigger.HookDeliveriesID(h.ID))
 	return err == nil && state.Accepted() == nil
 }
 
 // warnOfStatusLabels warns of conditions on labels that stand for columns. Cards don't have those labels.
-func (r *References) warnOfStatusLabels(w *warnings, s *trigger.Subscription, t boardTracker) {
-	board := r.Board(t.BoardID)
+func (r *Tenant) warnOfStatusLabels(w *warnings, s *trigger.Subscription, t BoardTracker) {
+	board := r.board(t.BoardID)
 	if t.StatusLabels == "" || board == nil {
 		return
 	}
@@ -138,7 +138,7 @@ func (r *References) warnOfStatusLabels(w *warnings, s *trigger.Subscription, t 
 }
 
 // hasDisplayNames reports whether a tracker of the subscription's board names people by their full names.
-func (r *References) hasDisplayNames(s *trigger.Subscription) bool {
-	trackers, _ := r.trackersOf(s.On.BoardID)
-	return slices.ContainsFunc(trackers, func(t boardTracker) bool { return t.info.DisplayNames })
+func (r *Tenant) hasDisplayNames(s *trigger.Subscription) bool {
+	trackers, _ := r.TrackersOf(s.On.BoardID)
+	return slices.ContainsFunc(trackers, func(t BoardTracker) bool { return t.info.DisplayNames })
 }

@@ -1,10 +1,12 @@
-package config
+package lint
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -16,7 +18,7 @@ type cardChange struct {
 	option, setting string
 }
 
-func cardChanges(s *trigger.Subscription, t boardTracker) (changes []cardChange) {
+func cardChanges(s *trigger.Subscription, t BoardTracker) (changes []cardChange) {
 	writes := t.Writes
 	add := func(field string, used bool, option, setting string) {
 		if used {
@@ -39,7 +41,7 @@ func cardChanges(s *trigger.Subscription, t boardTracker) (changes []cardChange)
 }
 
 // warnOfWrites warns of changes that a subscription makes to a card, and that its issue does not get.
-func (r *References) warnOfWrites(w *warnings, s *trigger.Subscription, t boardTracker) {
+func (r *Tenant) warnOfWrites(w *warnings, s *trigger.Subscription, t BoardTracker) {
 	warnOfUnwritten(w, s, t)
 	for path, a := range s.Actions() {
 		if a.Due != "" && !t.IsGitHub() {
@@ -56,7 +58,7 @@ func (r *References) warnOfWrites(w *warnings, s *trigger.Subscription, t boardT
 }
 
 // warnOfUnwritten gives one warning for each reason for which the connection does not write a change.
-func warnOfUnwritten(w *warnings, s *trigger.Subscription, t boardTracker) {
+func warnOfUnwritten(w *warnings, s *trigger.Subscription, t BoardTracker) {
 	var reasons []string
 	fields := make(map[string][]string)
 	for _, c := range cardChanges(s, t) {
@@ -86,8 +88,8 @@ func warnOfUnwritten(w *warnings, s *trigger.Subscription, t boardTracker) {
 func lastName(field string) string { return field[strings.LastIndex(field, ".")+1:] }
 
 // warnOfMove warns of a move to a column that the tracker can't show.
-func (r *References) warnOfMove(w *warnings, field, columnID string, t boardTracker) {
-	board := r.Board(t.BoardID)
+func (r *Tenant) warnOfMove(w *warnings, field, columnID string, t BoardTracker) {
+	board := r.board(t.BoardID)
 	if board == nil || board.Column(columnID) == nil || columnID == t.Columns.Closed {
 		return
 	}
@@ -98,7 +100,7 @@ func (r *References) warnOfMove(w *warnings, field, columnID string, t boardTrac
 		}
 		return
 	}
-	state, err := r.hookState(trigger.HookFollowID(t.ID))
+	state, err := r.HookState(trigger.HookFollowID(t.ID))
 	if err != nil || state.Follow == nil || len(state.Follow.Statuses) == 0 { // the first poll reads them
 		return
 	}
@@ -108,7 +110,7 @@ func (r *References) warnOfMove(w *warnings, field, columnID string, t boardTrac
 }
 
 // warnOfAssignees warns of people that the tracker can't assign.
-func warnOfAssignees(w *warnings, field string, people []string, t boardTracker) {
+func warnOfAssignees(w *warnings, field string, people []string, t BoardTracker) {
 	if t.info.OneAssignee && len(people) > 1 {
 		w.add(field, "names %d people, but an issue on %s has only one assignee", len(people), t.Title())
 	}
@@ -116,5 +118,24 @@ func warnOfAssignees(w *warnings, field string, people []string, t boardTracker)
 		if !match.HasExpression(who) && strings.ContainsAny(who, " ,;@/") {
 			w.add(field, "%q is not a login, so %s can't assign it: give each person's login, such as octocat", who, t.Title())
 		}
+	}
+}
+
+// warnOfLocalCards warns of a new card that people who work in the board's tracker never see.
+func (r *Tenant) warnOfLocalCards(w *warnings, s *trigger.Subscription) {
+	for path, a := range s.Actions() {
+		if a.Create == nil || a.Create.Issue {
+			continue
+		}
+		boardID := cmp.Or(a.Create.BoardID, s.On.BoardID)
+		trackers, _ := r.TrackersOf(boardID)
+		if boardID == "" || len(trackers) == 0 {
+			continue
+		}
+		remedy := "let an HTTP bot call its API"
+		if s.Type().Allows(ruletype.NewIssue) && slices.ContainsFunc(trackers, BoardTracker.HasToken) {
+			remedy = "set create.issue: true"
+		}
+		w.add(path+".create", "the card stays local, and does not appear on %s: to open an issue there, %s", trackers[0].Title(), remedy)
 	}
 }

@@ -1,4 +1,4 @@
-package config
+package lint_test
 
 import (
 	"encoding/json"
@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -26,13 +27,13 @@ var setUps = strings.Fields(`local
 	linear linear-token linear-webhooks linear-writes linear-comments linear-links linear-blockers
 	jira jira-comments`)
 
-func setUp(t *testing.T, name string) *References {
+func setUp(t *testing.T, name string) *config.References {
 	t.Helper()
 	store, ctx := boardmem.New(), t.Context()
 	columns := []tracker.Column{{ID: "todo"}, {ID: "doing"}, {ID: "done", Terminal: true}, {ID: "dropped", Terminal: true}}
 	require.NoError(t, store.Boards().Save(ctx, &tracker.Board{TenantID: "acme", ID: "work", Revision: 1, BoardSpec: tracker.BoardSpec{Columns: columns}}))
 	require.NoError(t, store.Bots().Save(ctx, &trigger.Bot{TenantID: "acme", ID: tracker.NewID("agent", uuid.NewString()), Revision: 1, BotSpec: trigger.BotSpec{Reports: true}}))
-	refs, err := ReadReferences(ctx, store, "acme")
+	refs, err := config.ReadReferences(ctx, store, "acme")
 	require.NoError(t, err)
 	provider, lacks, _ := strings.Cut(name, "-")
 	if provider == "local" {
@@ -182,9 +183,9 @@ func specOfYAML(t *testing.T, fields string) *trigger.SubscriptionSpec {
 }
 
 // objections returns the errors of saving a trigger, or else its warnings.
-func objections(refs *References, spec *trigger.SubscriptionSpec) (all []string) {
+func objections(refs *config.References, spec *trigger.SubscriptionSpec) (all []string) {
 	s := &trigger.Subscription{TenantID: "acme", ID: "rule"}
-	for _, fault := range append(Set(refs, &Subscriptions, s, spec), match.Faults(s)...) {
+	for _, fault := range append(config.Set(refs, &config.Subscriptions, s, spec), match.Faults(s)...) {
 		all = append(all, fault.Field+": "+fault.Want)
 	}
 	if len(all) > 0 {
@@ -198,7 +199,7 @@ func objections(refs *References, spec *trigger.SubscriptionSpec) (all []string)
 
 func TestSavingObjectsToWhatASetUpCannotDo(t *testing.T) {
 	t.Parallel()
-	refs := make(map[string]*References)
+	refs := make(map[string]*config.References)
 	for _, name := range setUps {
 		refs[name] = setUp(t, name)
 	}

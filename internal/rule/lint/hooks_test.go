@@ -1,4 +1,4 @@
-package config
+package lint_test
 
 import (
 	"testing"
@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -36,7 +37,7 @@ func TestKindsThatNoConnectionFiresAreWarnedOf(t *testing.T) {
 		"a merge before any connection": {tracker.KindMerged, nil, ""},
 		"a kind that needs no tracker":  {tracker.KindMoved, nil, ""},
 	} {
-		refs, err := ReadReferences(t.Context(), boardmem.New(), "acme")
+		refs, err := config.ReadReferences(t.Context(), boardmem.New(), "acme")
 		require.NoError(t, err)
 		refs.PlannedHooks = c.hooks
 		s := onKinds("mine", c.kind)

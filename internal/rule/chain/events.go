@@ -1,0 +1,82 @@
+package chain
+
+import (
+	"cmp"
+
+	"github.com/triggerd/triggerd/internal/text/duedate"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// The examples' values that no trigger names. A text with an expression likewise stands for its unknown result.
+const (
+	unnamed = "(unnamed)"
+	oldDue  = "2001-01-01"
+	newDue  = "2001-01-02"
+)
+
+func snapshot(card *tracker.Card) *tracker.Snapshot {
+	s := card.Snapshot()
+	s.Author = unnamed
+	return s
+}
+
+// edit applies the action to a card that has fired the action's trigger. It returns the event; nil if nothing changes.
+func (a Action) edit(card *tracker.Card) *trigger.Event {
+	card.RemoveLabels(a.Of.Consume)
+	if started := a.Of.Then.Started; started != nil && started != a.CardAction {
+		if _, err := editOf(started).Apply(card); err != nil {
+			return nil
+		}
+	}
+	if a.Of.Do == nil {
+		card.RemoveLabels(a.AddLabels) // the run may have removed them
+	}
+	before := snapshot(card)
+	change, err := editOf(a.CardAction).Apply(card)
+	if err != nil {
+		return nil
+	}
+	if a.Comment != "" {
+		change = cmp.Or(change, &tracker.BoardEvent{Kind: tracker.KindCommented})
+		change.CommentID = unnamed
+		change.Comment = &tracker.CommentText{Text: a.Comment}
+	}
+	if change == nil {
+		return nil
+	}
+	change.Before = before
+	return a.event(change, card)
+}
+
+func editOf(a *trigger.CardAction) tracker.Edit {
+	edit := tracker.Edit{Column: a.Move, AddLabels: a.AddLabels, RemoveLabels: a.RemoveLabels, Assign: a.Assign, Unassign: a.Unassign}
+	if a.Due != "" {
+		date, err := duedate.Parse(a.Due)
+		if err != nil { // a time from the event, or an expression
+			date = newDue
+		}
+		edit.Due = &date
+	}
+	return edit
+}
+
+// create returns the event of the card that the action creates.
+func (a Action) create(boards Boards) *trigger.Event {
+	c := a.Create
+	card := &tracker.Card{BoardID: cmp.Or(c.BoardID, a.Of.On.BoardID), ColumnID: c.Column, Title: c.Title, Labels: c.Labels, Assignees: c.Assignees}
+	if board := boards[card.BoardID]; board != nil && len(board.Columns) > 0 {
+		card.ColumnID = cmp.Or(card.ColumnID, board.Columns[0].ID)
+	}
+	return a.event(&tracker.BoardEvent{Kind: tracker.KindCreated, ToColumn: card.ColumnID, Body: &c.Body}, card)
+}
+
+// event completes a change that the action has made to a card.
+func (a Action) event(change *tracker.BoardEvent, card *tracker.Card) *trigger.Event {
+	change.Actor = tracker.Actor{Kind: tracker.ActorSystem, ID: a.Of.ID, Name: a.Of.Name()}
+	change.Action = &tracker.ActionRef{}
+	change.BoardID = card.BoardID
+	change.CardID = unnamed
+	change.After = snapshot(card)
+	return &trigger.Event{Source: trigger.SourceBoard, BoardEvent: *change}
+}
