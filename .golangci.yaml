@@ -32,7 +32,7 @@ linters:
     - wastedassign
   settings:
     # Imports point one way (docs/dev/architecture.md):
-    # tracker <- trigger <- match <- engine <- ops <- server/api <- server <- cmd
+    # tracker <- trigger <- match <- engine <- ops <- server/api <- server <- cli <- cmd
     # boardmongo, boardmem and launch import tracker and trigger alone.
     # `$` ends a path: without it a package is allowed with all below it.
     depguard:
@@ -67,7 +67,23 @@ linters:
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/server, desc: the runner knows the server by its API}
             - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: the runner knows the server by its API}
-            - {pkg: github.com/alecthomas/kong, desc: flags belong to cmd/triggerd}
+            - {pkg: github.com/alecthomas/kong, desc: flags belong to internal/cli}
+        # The command line: cli/internal/* <- the groups of commands <- cli <- cmd.
+        commands:
+          files: ["**/internal/cli/*/**"]
+          list-mode: lax
+          allow: [github.com/triggerd/triggerd/internal/cli/internal/]
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: groups of commands share only internal/cli/internal}
+        below-cli:
+          files: ["!**/internal/cli/**", "!**/cmd/triggerd/*.go"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/internal/cli, desc: the command line is the top layer of the product}
+        program:
+          files: ["**/cmd/triggerd/*.go"]
+          list-mode: strict
+          allow: [$gostd, github.com/triggerd/triggerd/internal/cli$]
         product:
           files: ["!**/internal/{testing,tools}/**", "!**/storetest/**", "!$test"]
           list-mode: lax
@@ -267,7 +283,7 @@ linters:
   exclusions:
     generated: strict
     rules:
-      - path: _test\.go|storetest/|internal/testing/enginetest/|internal/testing/servertest/|internal/testing/testdb/|internal/testing/chaos/|internal/testing/story/
+      - path: _test\.go|storetest/|internal/testing/enginetest/|internal/testing/servertest/|internal/testing/testdb/|internal/testing/chaos/|internal/testing/story/|internal/testing/clitest/
         linters: [gosec, noctx, unparam]
       - path: deprecated\.go|internal/service/legacy/legacystore/
         linters: [revive]

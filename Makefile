@@ -148,7 +148,7 @@ fmt: $(LINTER) ## Format
 
 .PHONY: docs
 docs: ## Write what of docs/ is made from the code
-	go generate ./pkg/trigger ./pkg/trigger/engine ./pkg/server/apply ./internal/gallery ./cmd/triggerd
+	go generate ./pkg/trigger ./pkg/trigger/engine ./pkg/server/apply ./internal/gallery ./internal/cli
 	go run ./internal/tools/openapi > docs/openapi.yaml.new && mv docs/openapi.yaml.new docs/openapi.yaml
 	cp docs/ops/alerts.yaml deploy/helm/triggerd/
 

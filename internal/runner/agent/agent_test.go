@@ -24,7 +24,7 @@ import (
 
 type step = acptest.Step
 
-// card is a card on which nobody writes. The tests of cmd/triggerd have a real server and people.
+// card is a card on which nobody writes. The tests of internal/cli have a real server and people.
 type card struct {
 	*Agent
 	script        *acptest.Agent

@@ -223,7 +223,7 @@ func (p *program) callMCP(step Step) (string, error) {
 	ctx := context.Background()
 	server := p.servers[0]
 	cmd := exec.CommandContext(ctx, server.Command, server.Args...) //nolint:gosec // the client under test names it
-	cmd.Args[0] = "triggerd"                                        // under this name, the test binary of cmd/triggerd is the program
+	cmd.Args[0] = "triggerd"                                        // under this name, the test binary of internal/cli is the program
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH")}
 	cmd.Stderr = os.Stderr
 	for _, v := range server.Env {

@@ -18,7 +18,7 @@ type plantedBreak struct{ kind, file, find, replace, pkg, test, want string }
 // The compatibility tests fail if a break of each kind is planted in a copy of the source. Each copy has to be
 // compiled, so breaks share one unless they would hide each other.
 func TestSoakPlantedBreaks(t *testing.T) {
-	const gate, cli = "./internal/testing/compat", "./cmd/triggerd"
+	const gate, cli = "./internal/testing/compat", "./internal/cli"
 	requireNoticed(t, []plantedBreak{
 		{"Go name", "pkg/botkit/handler.go", `\bfunc NewHandler\(`, "func New(", gate, "GoAPI", "NewHandler: removed"},
 		{"Go interface", "pkg/trigger/launch.go", `type Stopper interface \{`, "$0\nFollower", gate, "GoAPI", "Follow: added"},
@@ -28,10 +28,10 @@ func TestSoakPlantedBreaks(t *testing.T) {
 		{"stored field", "pkg/tracker/card.go", `json:"upstream`, `json:"remote`, gate, "StoredData", "upstream"},
 	})
 	requireNoticed(t, []plantedBreak{
-		{"command", "cmd/triggerd/main.go", `(Pauses +pausesCmd +.cmd:"")`, `$1 name:"paused"`, cli, "CommandLine", "pauses: exists"},
-		{"flag", "cmd/triggerd/serve.go", `name:"http-timeout"`, `name:"bot-timeout"`, cli, "CommandLine", "serve: --http-timeout takes a value"},
-		{"default", "cmd/triggerd/serve.go", `default:"64"`, `default:"32"`, cli, "CommandLine", "serve: --slots defaults to 64"},
-		{"variable", "cmd/triggerd/connect.go", `tokenEnv = "TRIGGERD_TOKEN"`, `tokenEnv = "TRIGGERD_API_TOKEN"`, cli, "CommandLine", "variable TRIGGERD_TOKEN"},
+		{"command", "internal/cli/cli.go", `(Pauses +tenants\.PausesCmd +.cmd:"")`, `$1 name:"paused"`, cli, "CommandLine", "pauses: exists"},
+		{"flag", "internal/cli/serve/serve.go", `name:"http-timeout"`, `name:"bot-timeout"`, cli, "CommandLine", "serve: --http-timeout takes a value"},
+		{"default", "internal/cli/serve/serve.go", `default:"64"`, `default:"32"`, cli, "CommandLine", "serve: --slots defaults to 64"},
+		{"variable", "internal/cli/internal/call/connect.go", `TokenEnv = "TRIGGERD_TOKEN"`, `TokenEnv = "TRIGGERD_API_TOKEN"`, cli, "CommandLine", "variable TRIGGERD_TOKEN"},
 		{"bucket", "pkg/boardmem/store.go", `\(s, "comments"`, `(s, "notes"`, gate, "StoredData/file", "had 1 items, and has 0"},
 		{"collection", "pkg/boardmongo/schema.go", `= "bulk_rows"`, `= "bulk_items"`, gate, "StoredData/mongo", "bulk rows"},
 	})

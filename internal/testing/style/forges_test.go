@@ -43,7 +43,7 @@ func findInProduct(t *testing.T, files fs.FS, rule func(file string, n ast.Node)
 }
 
 var (
-	runnerOrInit = regexp.MustCompile(`^(internal/(runner|workflow)/|cmd/triggerd/(init|botrun|runner))`)
+	runnerOrInit = regexp.MustCompile(`^(internal/(runner|workflow)/|internal/cli/bots/(init|botrun|runner))`)
 	forgeName    = regexp.MustCompile(`(?i)github|gitea\b|gitea(?-i:[A-Z_])|forgejo|gitlab|\bGH_`)
 	modulePath   = regexp.MustCompile(`^"github\.com/[\w-]+/`)
 
@@ -95,8 +95,8 @@ func forgePathIn(call *ast.CallExpr) (found string) {
 func TestTheRunnerAndInitNameNoForge(t *testing.T) {
 	t.Parallel()
 	require.Empty(t, findInProduct(t, os.DirFS("../../.."), namesAForge), "ask provider.Info or provider.Publisher")
-	require.Equal(t, []string{"cmd/triggerd/init.go: GitHub", "internal/runner/a.go: gitea", "internal/runner/a.go: github"}, findInProduct(t, fstest.MapFS{
-		"cmd/triggerd/init.go": {Data: []byte(`package a; var v = f.IsGitHub() // Forgejo`)},
+	require.Equal(t, []string{"internal/cli/bots/init.go: GitHub", "internal/runner/a.go: gitea", "internal/runner/a.go: github"}, findInProduct(t, fstest.MapFS{
+		"internal/cli/bots/init.go": {Data: []byte(`package a; var v = f.IsGitHub() // Forgejo`)},
 		"internal/runner/a.go": {Data: []byte(`package a; import "github.com/a/b/gitea"; const c = "github.com"`)},
 	}, namesAForge))
 }

@@ -1,0 +1,76 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rs/zerolog"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/exit"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/cli/internal/storage"
+	"github.com/triggerd/triggerd/pkg/boardmongo"
+)
+
+// DoctorCmd is `triggerd doctor`.
+type DoctorCmd struct {
+	Output string `short:"o" help:"Output format: ${enum}." enum:"table,json" default:"table"`
+	storage.MongoFlags
+}
+
+// Help implements kong.HelpProvider.
+func (DoctorCmd) Help() string {
+	return `The exit code is 3 if triggerd can't work with the database as it is. The check writes to a temporary collection and drops it afterwards.`
+}
+
+// Run checks the database.
+func (c *DoctorCmd) Run(ctx context.Context, std output.Streams) error {
+	if c.MongoURI == "" {
+		return std.Say("Without --mongo-uri there is no database to check. `triggerd fsck` checks a file.")
+	}
+	store, err := storage.RequiredMongo(c.MongoFlags).Connect(ctx, zerolog.Nop()) // the diagnosis has the warnings
+	if err != nil {
+		return err
+	}
+	defer storage.CloseStore(store)
+	d, err := store.Diagnose(ctx)
+	if err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		err = output.PrintJSON(std.Out, d)
+	} else {
+		err = c.print(std, d)
+	}
+	if err == nil && slices.ContainsFunc(d.Problems, func(p boardmongo.Problem) bool { return p.Severe }) {
+		err = exit.ErrTroubles
+	}
+	return err
+}
+
+func (c *DoctorCmd) print(std output.Streams, d *boardmongo.Diagnosis) error {
+	if err := std.Say("%s. A write takes %d ms.", d.Server, d.WriteMillis); err != nil {
+		return err
+	}
+	for _, coll := range slices.Sorted(maps.Keys(d.Documents)) {
+		var counts []string
+		for _, shard := range slices.Sorted(maps.Keys(d.Documents[coll])) {
+			counts = append(counts, fmt.Sprintf("%d on %s", d.Documents[coll][shard], shard))
+		}
+		if err := std.Say("%s is sharded by tenant. Documents: %s.", coll, strings.Join(counts, ", ")); err != nil {
+			return err
+		}
+	}
+	for _, p := range d.Problems {
+		if err := output.PrintTrouble(std.Out, p.Severe, p.What+" "+p.Do); err != nil {
+			return err
+		}
+	}
+	if len(d.Problems) == 0 {
+		return std.Say("No problems found.")
+	}
+	return nil
+}

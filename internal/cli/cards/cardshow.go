@@ -1,0 +1,76 @@
+package cards
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/call"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/cli/internal/view"
+	"github.com/triggerd/triggerd/internal/listing"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// CardsShowCmd is `triggerd cards show`.
+type CardsShowCmd struct {
+	CardFlags
+	call.WebFlag
+	call.OutputFlag
+	call.APIFlags
+	// Prepare, if set, changes the card before it is shown as text, without its runs' texts.
+	Prepare func(card output.Item) `kong:"-"`
+}
+
+// Run shows one card.
+func (c *CardsShowCmd) Run(ctx context.Context, std output.Streams) error {
+	return c.of(ctx, &c.APIFlags, std, func(a *call.APIClient) error {
+		var text json.RawMessage
+		if _, err := a.Get(ctx, c.Path("cards", c.ID), nil, &text); err != nil {
+			return c.missing(err)
+		}
+		if c.Web {
+			return c.Browse(ctx, a, c.Path("cards", c.ID))
+		}
+		if !c.ForPeople() {
+			return c.Print(a.Out, text)
+		}
+		card, err := output.DecodeItem(c.NameColumns(ctx, a, c.Path())(text))
+		if err != nil {
+			return err
+		}
+		if launches, ok := card["effects"].([]any); ok && c.Output != "wide" {
+			card["effects"] = slices.DeleteFunc(launches, func(e any) bool { return !listing.IsWork(&view.EffectOf(output.Mapping(e)).Effect) })
+		}
+		if c.Prepare != nil {
+			c.Prepare(card)
+		}
+		if err := view.ShowCard(a.Out, card, c.Output == "wide"); err != nil || c.Prepare != nil {
+			return err
+		}
+		detail := output.ItemAs[api.CardDetail](card)
+		if err := printWaits(ctx, a, c.Tenant, detail.Effects); err != nil {
+			return err
+		}
+		return view.PrintCardRuns(a.Out, detail)
+	})
+}
+
+// printWaits says what the first pending launches wait for.
+func printWaits(ctx context.Context, a *call.APIClient, tenant string, effects []api.Effect) error {
+	const launchesMax = 3
+	pending := slices.DeleteFunc(slices.Clone(effects), func(e api.Effect) bool { return e.State != trigger.StatePending && !e.RunnerAbsent })
+	for _, e := range pending[:min(len(pending), launchesMax)] {
+		var detail api.EffectDetail
+		_, _ = a.Get(ctx, call.TenantPath(tenant, "effects", e.ID), nil, &detail) // a run's credential may read only the card
+		if detail.Waits == "" {
+			continue
+		}
+		if _, err := fmt.Fprintf(a.Out, "\n%s waits: %s\n", trigger.ShortID(e.ID), output.Plain(output.LocalTimes(detail.Waits))); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,276 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"reflect"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+	_ "time/tzdata" // for machines and containers without zone files
+
+	"github.com/alecthomas/kong"
+
+	"github.com/triggerd/triggerd/internal/cli/admin"
+	"github.com/triggerd/triggerd/internal/cli/bots"
+	"github.com/triggerd/triggerd/internal/cli/cards"
+	"github.com/triggerd/triggerd/internal/cli/connections"
+	"github.com/triggerd/triggerd/internal/cli/internal/build"
+	"github.com/triggerd/triggerd/internal/cli/internal/call"
+	"github.com/triggerd/triggerd/internal/cli/internal/exit"
+	"github.com/triggerd/triggerd/internal/cli/internal/input"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/cli/monitor"
+	"github.com/triggerd/triggerd/internal/cli/runs"
+	"github.com/triggerd/triggerd/internal/cli/serve"
+	"github.com/triggerd/triggerd/internal/cli/tenants"
+	"github.com/triggerd/triggerd/internal/cli/triggers"
+	"github.com/triggerd/triggerd/internal/text/redact"
+)
+
+// cli has the commands, the everyday ones first. Their aliases are in aliases.go.
+type cli struct {
+	Init     bots.InitCmd         `cmd:"" group:"everyday" help:"Set up the repository of this clone: connect it, add the workflow, and write the runner's settings."`
+	Status   monitor.StatusCmd    `cmd:"" group:"everyday" help:"Show what needs attention, and what to do."`
+	Cards    cards.CardsCmd       `cmd:"" group:"everyday" help:"Create, move, label, assign and comment on cards."`
+	Runs     runs.RunsCmd         `cmd:"" group:"everyday" help:"List, watch, answer and stop runs."`
+	Launches runs.LaunchesCmd     `cmd:"" group:"everyday" help:"List launches. Retry, discard or release them."`
+	Triggers triggers.TriggersCmd `cmd:"" group:"everyday" help:"Manage triggers, and explain why a card did or did not fire one."`
+	Apply    triggers.ApplyCmd    `cmd:"" group:"everyday" help:"Update the configuration to match a triggers.yaml."`
+	Browse   cards.BrowseCmd      `cmd:"" group:"everyday" help:"Open the web UI."`
+
+	Serve       serve.ServeCmd             `cmd:"" group:"start" help:"Run a server."`
+	Demo        serve.DemoCmd              `cmd:"" group:"start" help:"Watch sample GitHub deliveries launch a bot."`
+	Login       tenants.LoginCmd           `cmd:"" group:"start" help:"Store a server's URL and a token for later commands."`
+	Logout      tenants.LogoutCmd          `cmd:"" group:"start" help:"Remove the stored login."`
+	Whoami      tenants.WhoamiCmd          `cmd:"" group:"start" help:"Show your name, role and server."`
+	GitHub      connections.GitHubCmd      `cmd:"" name:"github" group:"start" help:"Connect GitHub, so that issues become cards, and check the connection."`
+	Connect     connections.ConnectCmd     `cmd:"" group:"start" help:"Connect another tracker, such as Gitea."`
+	Connections connections.ConnectionsCmd `cmd:"" group:"start" help:"Manage connections to trackers, and hooks for custom events."`
+	Boards      triggers.BoardsCmd         `cmd:"" group:"start" help:"Manage boards."`
+	Bots        bots.BotsCmd               `cmd:"" group:"start" help:"Manage bots and their secrets, or act as one."`
+	MCP         mcpCmd                     `cmd:"" name:"mcp" group:"start" help:"Offer tools to an agent: an MCP server on standard input and output."`
+
+	Stats  monitor.StatsCmd  `cmd:"" group:"watch" help:"Show what each bot did, and what that cost."`
+	Events cards.EventsCmd   `cmd:"" group:"watch" help:"Show what happened to cards."`
+	Pause  tenants.PauseCmd  `cmd:"" group:"watch" help:"Pause the launches of a bot, a tenant or everything."`
+	Resume tenants.ResumeCmd `cmd:"" group:"watch" help:"Resume paused launches."`
+	Pauses tenants.PausesCmd `cmd:"" group:"watch" help:"List what is paused: bots, tenants or everything; with --tenant, triggers too."`
+
+	Export      triggers.ExportCmd      `cmd:"" group:"manage" help:"Print the configuration as a triggers.yaml, without secrets."`
+	Tenants     tenants.TenantsCmd      `cmd:"" group:"manage" help:"Manage tenants."`
+	People      tenants.PeopleCmd       `cmd:"" group:"manage" help:"List and revoke access by person."`
+	Tokens      tenants.TokensCmd       `cmd:"" group:"manage" help:"Manage API tokens."`
+	Projections triggers.ProjectionsCmd `cmd:"" group:"manage" help:"Manage boards that mirror each other."`
+	Audit       tenants.AuditCmd        `cmd:"" group:"manage" help:"Show the audit log: who changed what."`
+
+	Doctor      admin.DoctorCmd      `cmd:"" group:"run" help:"Check whether a MongoDB deployment is suitable for triggerd."`
+	Fsck        admin.FsckCmd        `cmd:"" group:"run" help:"Check the stored data for inconsistencies."`
+	Backup      admin.BackupCmd      `cmd:"" group:"run" help:"Write a backup of all data, while replicas run."`
+	Restore     admin.RestoreCmd     `cmd:"" group:"run" help:"Restore a backup into an empty database or a new data file."`
+	Reseal      admin.ResealCmd      `cmd:"" group:"run" help:"Encrypt all stored secrets with the first seal key."`
+	Schema      admin.SchemaCmd      `cmd:"" group:"run" help:"Check or create the database's indexes."`
+	Migrate     admin.MigrateCmd     `cmd:"" group:"run" help:"Convert a database of version 0.1.0 to the current format."`
+	Bench       admin.BenchCmd       `cmd:"" group:"run" help:"Measure the engine on this machine."`
+	BenchGrowth admin.BenchGrowthCmd `cmd:"" hidden:"" group:"run" help:"Measure how history, backlogs and idle tenants slow it down."`
+	Completion  completionCmd        `cmd:"" group:"run" help:"Print a shell completion script for commands, flags and names."`
+	Version     versionCmd           `cmd:"" group:"run" help:"Print the version."`
+}
+
+var groups = []kong.Group{
+	{Key: "everyday", Title: "Everyday:"},
+	{Key: "start", Title: "Set up:"},
+	{Key: "watch", Title: "Monitor:"},
+	{Key: "manage", Title: "Manage:"},
+	{Key: "run", Title: "Operate a server:"},
+	{Key: "where", Title: "Server or database:"},
+}
+
+const description = `Move a card, and your agent starts.
+
+    triggerd demo                                     see it work
+    triggerd serve                                    run a server; it prints a token
+    triggerd login https://triggerd.example.com       or use a server elsewhere
+    triggerd init                                     in a clone: set up its repository
+    triggerd bots run                                 and start its agent
+    triggerd triggers ls                              what launches which bot
+    triggerd launches ls                              what was launched
+    triggerd runs watch work-7                        follow the run of a card
+    triggerd status                                   what needs attention
+
+Commands find your login, or the server on this machine. To choose, name a server
+(TRIGGERD_SERVER and TRIGGERD_TOKEN), a database (TRIGGERD_MONGO_URI), or the
+data file of a stopped server (TRIGGERD_DATA).`
+
+// Main runs the command that the process's arguments name, and returns the exit code.
+func Main(programVersion string) int {
+	build.Version = programVersion
+	return run(os.Args[1:], output.Streams{Out: os.Stdout, Err: os.Stderr})
+}
+
+func run(args []string, std output.Streams) int {
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // subscribing to it would undo nohup
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
+	defer stop()
+	context.AfterFunc(ctx, stop) // a second signal ends the process at once
+	if dir, err := os.UserConfigDir(); err == nil {
+		ctx = call.WithConfigDir(ctx, filepath.Join(dir, "triggerd"))
+	}
+	return runContext(ctx, args, std)
+}
+
+// runContext runs a command until it is through, or ctx ends. It returns the
+// exit code.
+func runContext(ctx context.Context, args []string, std output.Streams) int {
+	code := -1
+	var c cli
+	parser, err := newParser(&c, args,
+		kong.Writers(std.Out, std.Err), kong.Exit(func(status int) { code = status }),
+		kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(std),
+	)
+	if err != nil {
+		fmt.Fprintln(std.Err, "triggerd:", err)
+		return exit.Usage
+	}
+	if len(args) > 0 && args[0] == completeCommand {
+		complete(ctx, parser.Model, args[1:], std.Out)
+		return exit.Done
+	}
+	kctx, err := parser.Parse(asHelp(parser.Model.Node, args))
+	if code >= 0 {
+		return code // --help was printed
+	}
+	if err := checkEnvironment(parser.Model, os.Environ()); err != nil {
+		fmt.Fprintln(std.Err, "triggerd:", err)
+		return exit.Usage
+	}
+	if err != nil {
+		var command *kong.Node
+		if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
+			command = wrong.Context.Selected()
+		}
+		text := output.PlainLines(redact.URI(err.Error(), ""))
+		if command != nil { // kong's name for it includes the aliases
+			text = strings.Replace(text, command.Path(), commandNames(command), 1)
+		}
+		fmt.Fprintf(std.Err, "triggerd: %s\n%s\n", text, usageHint(command, args))
+		return exit.Usage
+	}
+	err = runCommand(ctx, kctx, std)
+	if _, wrong := errors.AsType[exit.UsageError](err); wrong || errors.Is(err, call.ErrNoTenant) {
+		fmt.Fprintf(std.Err, "triggerd: %s\n%s\n", err, usageHint(kctx.Selected(), nil))
+		return exit.Usage
+	}
+	if err != nil && !errors.Is(err, exit.ErrSilent) && !errors.Is(err, exit.ErrDiffers) && !errors.Is(err, exit.ErrTroubles) {
+		fmt.Fprintln(std.Err, "triggerd:", output.PlainLines(redact.Secrets(strings.TrimSpace(call.Advice(call.Flagged(err, kctx.Flags()))))))
+	}
+	if code, ok := errors.AsType[exit.CommandExit](err); ok {
+		return int(code)
+	}
+	return exitCode(err)
+}
+
+// configured is a command that also reads its flags from a file.
+type configured interface {
+	ConfigNotes() []string
+	LocateInConfig(err error) error
+}
+
+// runCommand completes the flags of a parsed command, and runs it.
+func runCommand(ctx context.Context, kctx *kong.Context, std output.Streams) (err error) {
+	if command, ok := kctx.Selected().Target.Addr().Interface().(configured); ok {
+		for _, note := range command.ConfigNotes() {
+			std.Note("%s", redact.URI(note, ""))
+		}
+		defer func() { err = command.LocateInConfig(err) }()
+	}
+	if err := applyAliases(kctx); err != nil {
+		return err
+	}
+	call.ApplyDeprecated(kctx.Selected())
+	call.ChooseTarget(ctx, kctx, std)
+	if err := call.ApplyDefaults(ctx, kctx.Selected().Target.Addr().Interface()); err != nil {
+		return err
+	}
+	return kctx.Run()
+}
+
+// newParser returns the parser for a call. It knows the called command alone, because kong
+// works for 30 ms on the flags of all. With other arguments it knows every command.
+func newParser(c *cli, args []string, options ...kong.Option) (*kong.Kong, error) {
+	var called bool
+	var others []string
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[cli]()) {
+		if name := strings.ToLower(f.Name); len(args) > 0 && (args[0] == name || slices.Contains(commandAliases[name], args[0])) {
+			called = true
+		} else {
+			others = append(others, f.Name)
+		}
+	}
+	if called {
+		options = append(options, kong.IgnoreFields(`^cli\.(`+strings.Join(others, "|")+`)$`))
+	}
+	return kong.New(c, append(options,
+		kong.Name("triggerd"), kong.Description(description), kong.DefaultEnvars("TRIGGERD"), kong.ExplicitGroups(groups),
+		bots.ForgeVars(),
+		kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(input.DecodeDuration)),
+		kong.PostBuild(addAliases), kong.PostBuild(addDeprecatedFlags), kong.PostBuild(addExamples), kong.Help(printHelp),
+		kong.PostBuild(func(k *kong.Kong) error {
+			for _, c := range k.Model.Children { // which would be under the title of their group
+				for _, c := range c.Children {
+					c.Group = &kong.Group{Key: "commands", Title: "Commands:"}
+				}
+			}
+			return nil
+		}),
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true, FlagsLast: true, NoExpandSubcommands: true, NoAppDescFormat: true, WrapUpperBound: output.TableWidth}),
+	)...)
+}
+
+// asHelp returns the arguments that print the help or the version, if they ask for it in
+// another way: "help triggers", "--version", or a group of commands without one of them.
+func asHelp(app *kong.Node, args []string) []string {
+	if len(args) > 0 && args[0] == "--version" {
+		return []string{"version"}
+	}
+	if len(args) > 0 && args[0] == "help" {
+		return append(slices.Clone(args[1:]), "--help")
+	}
+	node := app
+	for _, arg := range args {
+		i := slices.IndexFunc(node.Children, func(c *kong.Node) bool { return c.Name == arg || slices.Contains(c.Aliases, arg) })
+		if i < 0 {
+			return args
+		}
+		node = node.Children[i]
+	}
+	if len(node.Children) > 0 && node.DefaultCmd == nil {
+		return append(slices.Clone(args), "--help")
+	}
+	return args
+}
+
+type versionCmd struct{}
+
+func (versionCmd) Run(std output.Streams) error {
+	rev := ""
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "vcs.revision" {
+				rev = " " + s.Value
+			}
+		}
+		rev += " " + info.GoVersion
+	}
+	_, err := fmt.Fprintf(std.Out, "triggerd %s%s\n", build.Version, rev)
+	return err
+}

@@ -1,0 +1,267 @@
+package cli
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/alecthomas/kong"
+	"github.com/stretchr/testify/require"
+)
+
+//go:generate go test -run TestConfigurationDoc . -update-docs
+
+var updateDocs = flag.Bool("update-docs", false, "write the reference into docs/reference/configuration.md")
+
+const configurationDoc = "../../docs/reference/configuration.md"
+
+// sharedBy is the number of command groups that must have a flag for it to be listed as shared.
+const sharedBy = 4
+
+// ownTableFrom is the number of flags from which a set of commands gets its own table.
+const ownTableFrom = 5
+
+// docFlag is a flag's row in the reference. Flags that compare equal are listed once.
+type docFlag struct{ name, short, variables, value, help string }
+
+func newDocFlag(f *kong.Flag) docFlag {
+	d := docFlag{name: "`--" + f.Name + "`", help: strings.ReplaceAll(f.Help, "|", `\|`)}
+	if f.Short != 0 {
+		d.short = "`-" + string(f.Short) + "`, "
+	}
+	if len(f.Envs) > 0 {
+		d.variables = ", `" + strings.Join(f.Envs, "`, `") + "`"
+	}
+	switch {
+	case f.Required:
+		d.value = " Required."
+	case f.Default != "":
+		d.value = " Default: `" + f.Default + "`."
+	}
+	return d
+}
+
+func (d docFlag) row() string {
+	return fmt.Sprintf("| %s%s%s | %s%s |", d.short, d.name, d.variables, d.help, d.value)
+}
+
+func docFlags(leaf *kong.Node) (out []docFlag) {
+	for _, f := range leaf.Flags {
+		if !f.Hidden && f.Name != "help" {
+			out = append(out, newDocFlag(f))
+		}
+	}
+	return out
+}
+
+// flagReference renders the commands in groups, such as `triggerd bots`.
+type flagReference struct {
+	strings.Builder
+	groups []*kong.Node
+	// connection are the flags that choose a server or database; shared are other frequent ones.
+	connection, shared []docFlag
+}
+
+// groupCommands returns the visible commands of a group. A command without subcommands is its own group.
+func groupCommands(group *kong.Node) []*kong.Node {
+	if group.Leaf() {
+		return []*kong.Node{group}
+	}
+	return group.Leaves(true)
+}
+
+// classify finds the connection flags, which every command with --by has, and the shared flags.
+func (r *flagReference) classify() {
+	groupsWith := make(map[docFlag]int)
+	for _, group := range r.groups {
+		seen := make(map[docFlag]bool)
+		for _, leaf := range groupCommands(group) {
+			flags := docFlags(leaf)
+			for _, f := range flags {
+				seen[f] = true
+			}
+			if !slices.ContainsFunc(flags, func(f docFlag) bool { return f.name == "`--by`" }) {
+				continue
+			}
+			if r.connection == nil {
+				r.connection = flags
+			}
+			r.connection = slices.DeleteFunc(r.connection, func(f docFlag) bool { return !slices.Contains(flags, f) })
+		}
+		for f := range seen {
+			groupsWith[f]++
+		}
+	}
+	// Of differing flags with one name, only the most frequent is shared.
+	byName := make(map[string]docFlag)
+	for _, f := range slices.SortedFunc(maps.Keys(groupsWith), func(a, b docFlag) int { return strings.Compare(a.row(), b.row()) }) {
+		if groupsWith[f] >= sharedBy && groupsWith[f] > groupsWith[byName[f.name]] && !slices.Contains(r.connection, f) {
+			byName[f.name] = f
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		r.shared = append(r.shared, byName[name])
+	}
+}
+
+func (r *flagReference) connects(leaf *kong.Node) bool {
+	flags := docFlags(leaf)
+	return !slices.ContainsFunc(r.connection, func(f docFlag) bool { return !slices.Contains(flags, f) })
+}
+
+func (r *flagReference) table(flags []docFlag) {
+	r.WriteString("\n| Flag | Description |\n|---|---|\n")
+	for _, f := range flags {
+		r.WriteString(f.row() + "\n")
+	}
+}
+
+// docCommand is a command's entry in the reference.
+type docCommand struct {
+	call, help string
+	shared     []string
+}
+
+// commands lists a group's commands. The shared flags that all of them take are named once.
+func (r *flagReference) commands(commands []docCommand) {
+	common := slices.Clone(commands[0].shared)
+	for _, c := range commands {
+		common = slices.DeleteFunc(common, func(name string) bool { return !slices.Contains(c.shared, name) })
+	}
+	for _, c := range commands {
+		fmt.Fprintf(r, "- `%s`: %s", c.call, c.help)
+		further := slices.DeleteFunc(c.shared, func(name string) bool { return slices.Contains(common, name) })
+		if len(further) > 0 {
+			fmt.Fprintf(r, " Takes %s.", strings.Join(further, ", "))
+		}
+		r.WriteString("\n")
+	}
+	if len(common) > 0 {
+		fmt.Fprintf(r, "\nShared flags: %s.\n", strings.Join(common, ", "))
+	}
+}
+
+// group writes a group's commands, and each of their own flags once.
+func (r *flagReference) group(group *kong.Node) {
+	fmt.Fprintf(r, "\n## triggerd %s\n\n", group.Name)
+	if len(group.Aliases) > 0 {
+		fmt.Fprintf(r, "Alias: `%s`.\n\n", strings.Join(group.Aliases, "`, `"))
+	}
+	var commands []docCommand
+	var own []docFlag
+	users := make(map[docFlag][]string)
+	for _, leaf := range groupCommands(group) {
+		var shared []string
+		for _, f := range docFlags(leaf) {
+			switch {
+			case slices.Contains(r.connection, f) && r.connects(leaf):
+			case slices.Contains(r.connection, f), slices.Contains(r.shared, f):
+				shared = append(shared, f.name)
+			default:
+				if users[f] == nil {
+					own = append(own, f)
+				}
+				users[f] = append(users[f], leaf.Name)
+			}
+		}
+		call := []string{"triggerd", group.Name}
+		if leaf != group {
+			call = append(call, leaf.Name)
+		}
+		for _, p := range leaf.Positional {
+			call = append(call, p.Summary())
+		}
+		help := leaf.Help
+		if leaf != group && len(leaf.Aliases) > 0 {
+			help += " Alias: `" + strings.Join(leaf.Aliases, "`, `") + "`."
+		}
+		commands = append(commands, docCommand{call: strings.Join(call, " "), help: help, shared: shared})
+	}
+	r.commands(commands)
+	if len(own) == 0 {
+		return
+	}
+	if group.Leaf() {
+		r.table(own)
+		return
+	}
+	r.flagsByCommands(own, users)
+}
+
+// flagsByCommands writes a table for each set of commands that has many flags, and one table for the other flags.
+func (r *flagReference) flagsByCommands(flags []docFlag, users map[docFlag][]string) {
+	var sets []string
+	flagsOf := make(map[string][]docFlag)
+	for _, f := range flags {
+		set := strings.Join(users[f], ", ")
+		if flagsOf[set] == nil {
+			sets = append(sets, set)
+		}
+		flagsOf[set] = append(flagsOf[set], f)
+	}
+	var others []string
+	for _, set := range sets {
+		if len(flagsOf[set]) >= ownTableFrom {
+			fmt.Fprintf(r, "\nFlags of `%s`:\n", strings.ReplaceAll(set, ", ", "`, `"))
+			r.table(flagsOf[set])
+			continue
+		}
+		for _, f := range flagsOf[set] {
+			others = append(others, "| "+set+" "+f.row()+"\n")
+		}
+	}
+	if len(others) > 0 {
+		r.WriteString("\n| Commands | Flag | Description |\n|---|---|---|\n" + strings.Join(others, ""))
+	}
+}
+
+// reference renders all commands and flags as Markdown, from the parser's model.
+func reference(t *testing.T) string {
+	t.Helper()
+	var c cli
+	parser, err := newParser(&c, nil)
+	require.NoError(t, err)
+	var r flagReference
+	for _, group := range parser.Model.Children {
+		if !group.Hidden {
+			r.groups = append(r.groups, group)
+		}
+	}
+	r.classify()
+	require.NotEmpty(t, r.connection)
+	var local []string
+	for _, group := range r.groups {
+		if !slices.ContainsFunc(groupCommands(group), r.connects) {
+			local = append(local, group.Name)
+		}
+	}
+	fmt.Fprintf(&r, "\n## Connection flags\n\nAll commands take these, except `%s`, which list those that they take.\n", strings.Join(local, "`, `"))
+	r.table(r.connection)
+	r.WriteString("\n## Shared flags\n\nThe sections below say which commands take these.\n")
+	r.table(r.shared)
+	for _, group := range r.groups {
+		r.group(group)
+	}
+	return r.String() + "\n"
+}
+
+func TestConfigurationDoc(t *testing.T) {
+	t.Parallel()
+	const begin, end = "<!-- flags: written by make docs -->\n", "<!-- end of flags -->\n"
+	text, err := os.ReadFile(configurationDoc)
+	require.NoError(t, err)
+	before, rest, ok := strings.Cut(string(text), begin)
+	require.True(t, ok)
+	_, after, ok := strings.Cut(rest, end)
+	require.True(t, ok)
+	want := before + begin + reference(t) + end + after
+	if *updateDocs {
+		require.NoError(t, os.WriteFile(configurationDoc, []byte(want), 0o644))
+		return
+	}
+	require.Equal(t, want, string(text), "docs/reference/configuration.md is not what the command line has: run `make docs`")
+}

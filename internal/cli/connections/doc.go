@@ -1,0 +1,2 @@
+// Package connections has the commands that connect trackers: github, connect and connections.
+package connections

@@ -1,0 +1,6 @@
+// Package cli is triggerd's command line: it parses a call, runs the command, and turns its error into an exit code.
+//
+// The commands are in the packages below, in groups that don't import each other and share those in
+// internal. Only mcp and completion are here, because they use several groups. The tests of this package
+// drive the whole command line, so that they link the program once.
+package cli

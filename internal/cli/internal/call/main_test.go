@@ -1,0 +1,9 @@
+package call
+
+import (
+	"testing"
+
+	"github.com/triggerd/triggerd/internal/testing/clitest"
+)
+
+func TestMain(m *testing.M) { clitest.Main(m) }

@@ -1,0 +1,2 @@
+// Package monitor has the commands that summarize problems and costs: status and stats.
+package monitor

@@ -1,0 +1,245 @@
+package monitor
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/call"
+	"github.com/triggerd/triggerd/internal/cli/internal/exit"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// StatusCmd is `triggerd status`.
+type StatusCmd struct {
+	Tenant string `help:"The tenant. By default that of the login or the token, or else all tenants." placeholder:"ID"`
+	Fleet  bool   `env:"-" help:"All tenants, even if TRIGGERD_TENANT names one."`
+	Person string `env:"-" help:"Only this person's questions, holds and pull requests." placeholder:"LOGIN"`
+	call.OutputFlag
+	call.APIFlags
+}
+
+// OptionalTenant returns the flag that narrows the command to one tenant.
+func (c *StatusCmd) OptionalTenant() *string { return &c.Tenant }
+
+// Help implements kong.HelpProvider.
+func (StatusCmd) Help() string {
+	return `Each problem is listed with the commands that show or fix it. For monitoring, the exit code is 0 if there are no problems, and 3 otherwise.`
+}
+
+// Run says what is not all right.
+func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
+	if c.Person != "" && !c.ForPeople() {
+		return tracker.Fieldf("--person", "applies only to the table: JSON and YAML have the problems by cause")
+	}
+	path, where := client.Path("status"), "all tenants"
+	if c.Tenant != "" && !c.Fleet {
+		if err := call.CheckTenant(c.Tenant); err != nil {
+			return err
+		}
+		path, where = call.TenantPath(c.Tenant, "status"), "tenant "+c.Tenant
+	}
+	return c.With(ctx, std, func(a *call.APIClient) error {
+		var text json.RawMessage
+		_, err := a.Get(ctx, path, nil, &text)
+		switch {
+		case c.Tenant != "" && !c.Fleet:
+			err = call.NoTenant(c.Tenant, err)
+		case call.IsStatus(err, http.StatusForbidden), call.IsStatus(err, http.StatusNotFound):
+			err = tracker.Fieldf("--tenant", "is required, because the token is not an admin token")
+		}
+		var report ops.HealthReport
+		if err == nil {
+			err = json.Unmarshal(text, &report)
+		}
+		if err == nil {
+			if c.ForPeople() {
+				err = c.say(ctx, a, &report, where)
+			} else {
+				err = c.Print(a.Out, text)
+			}
+		}
+		if err == nil && c.ForPeople() && c.Tenant != "" && !c.Fleet {
+			err = c.sayUsage(ctx, a)
+		}
+		if err == nil && len(report.Troubles) > 0 {
+			err = exit.ErrTroubles
+		}
+		return err
+	})
+}
+
+func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.HealthReport, where string) error {
+	others, err := c.sayInboxes(ctx, a, report.Troubles)
+	if err != nil {
+		return err
+	}
+	if len(report.Troubles) == 0 {
+		return a.Say("No problems in %s.", where)
+	}
+	for i := range others {
+		if err := c.trouble(a.Out, &others[i]); err != nil {
+			return err
+		}
+	}
+	if slices.ContainsFunc(report.Troubles, func(t ops.Trouble) bool { return t.Kind == ops.TroubleFailed && t.Bot != "" }) {
+		if _, err := fmt.Fprintln(a.Out, "A retry by cause skips finished cards, and failures that a later run has made good."); err != nil {
+			return err
+		}
+	}
+	if report.MoreTenants {
+		a.Note("There may be more: only the first tenants with problems were checked.")
+	}
+	return nil
+}
+
+// sayUsage prints the tenant's usage, if its bots report any.
+func (c *StatusCmd) sayUsage(ctx context.Context, a *call.APIClient) error {
+	var overview ops.Overview
+	if _, err := a.Get(ctx, call.TenantPath(c.Tenant, "overview"), nil, &overview); err != nil || overview.Usage == nil {
+		return err
+	}
+	launches := 0
+	for _, hour := range overview.Hours {
+		launches += hour.Launches
+	}
+	return a.Say("Usage in 24 hours: %s", wording.UsageSum(overview.Usage, launches))
+}
+
+// trouble prints one trouble: what, how many, since when and why, then the commands.
+func (c *StatusCmd) trouble(w io.Writer, t *ops.Trouble) error {
+	what := t.Title()
+	commands := advise(t)
+	var details []string
+	switch {
+	case t.Since != nil && t.Count > 1:
+		details = append(details, "first "+wording.Ago(*t.Since))
+	case t.Since != nil:
+		details = append(details, wording.Ago(*t.Since))
+	}
+	if t.Until != nil {
+		details = append(details, "ends "+wording.Ago(*t.Until))
+	}
+	switch {
+	case t.Card != "" && t.Count > 1:
+		details = append(details, "latest "+t.Card)
+	case t.Card != "":
+		details = append(details, t.Card)
+	}
+	if details != nil {
+		what += " (" + strings.Join(details, ", ") + ")"
+	}
+	what += t.AfterTitle(t.Cause)
+	if t.Tenant != "" && t.Tenant != c.Tenant {
+		what = t.Tenant + ": " + what
+	}
+	for i, command := range commands {
+		args := strings.Split(command, " ")
+		if t.Tenant != "" && t.Tenant != c.Tenant && args[0] != "tenants" && !slices.Contains(args, "--tenant") {
+			command += " --tenant " + t.Tenant
+		}
+		commands[i] = "triggerd " + command
+	}
+	if t.Next != "" {
+		commands = append(commands, output.Plain(t.Next))
+	}
+	return output.PrintTrouble(w, t.Severity != ops.SeverityInfo, what, commands...)
+}
+
+// advise returns the commands that show or fix a trouble, and adapts its cause to the terminal.
+func advise(t *ops.Trouble) (commands []string) {
+	show := "launches show " + trigger.ShortID(t.Effect)
+	group := "--cause " + t.CauseID
+	if t.CauseID == "" { // an older server
+		group = "--reason " + string(t.Reason)
+	}
+	switch t.Kind {
+	case ops.TroubleNoReplica:
+		return []string{"serve"}
+	case ops.TroubleReference:
+		for _, of := range [][2]string{{t.Subscription, "triggers"}, {t.Projection, "projections"}, {t.Hook, "connections"}} {
+			if of[0] != "" {
+				return []string{of[1] + " edit " + of[0] + " " + flagFor(t.Cause)}
+			}
+		}
+	case ops.TroubleLog:
+		return []string{"tenants show " + t.Tenant}
+	case ops.TroubleUnlogged:
+		return []string{"fsck"}
+	case ops.TroubleFailed:
+		if t.Reason == trigger.ReasonPoison {
+			return []string{show}
+		}
+		commands = []string{show}
+		replay := "launches retry --all --state failed " + group
+		if t.Webhooks {
+			return []string{show, replay}
+		}
+		if t.Hook != "" {
+			return []string{show, "connections check " + t.Hook, replay}
+		}
+		if t.BotKind == trigger.BotGitHub && t.Status == http.StatusForbidden { // GitHub knows the token
+			t.Cause += ". Give the bot's token that access on GitHub, then retry"
+		} else if t.Status == http.StatusUnauthorized || t.Status == http.StatusForbidden { // it refuses the signature
+			t.Cause += ". Give triggerd the bot's secret, then retry"
+			commands = append(commands, "bots rotate "+t.Bot+" --secret-file FILE")
+		}
+		return append(commands, replay)
+	case ops.TroubleReconcile, ops.TroubleRetrying, ops.TroubleRedBase:
+		return []string{show}
+	case ops.TroubleNeedsInput:
+		t.Cause = wording.QuestionLine(t.Cause, false)
+		return []string{"runs show " + trigger.ShortID(t.Effect), "runs answer " + trigger.ShortID(t.Effect) + " 'TEXT'"}
+	case ops.TroubleBudget:
+		return []string{"stats", "bots edit " + t.Bot + " --daily-tokens N"}
+	case ops.TroubleHook, ops.TroubleWebhook:
+		return []string{"connections check " + t.Hook}
+	case ops.TroublePayload:
+		return []string{"connections deliveries " + t.Hook}
+	case ops.TroubleSubscriptionFails:
+		return []string{"triggers show " + t.Subscription}
+	case ops.TroubleSubscriptionPaused:
+		return []string{"triggers resume " + t.Subscription}
+	case ops.TroubleHeld:
+		return []string{show, "launches release --all --state held " + group}
+	case ops.TroubleBlockerCycle:
+		return []string{"launches ls --state waiting", "cards edit CARD --blocked-by ''"}
+	case ops.TroubleWaiting:
+		if t.Cause == "" {
+			t.Cause = "no replica has claimed them: all slots are busy, or the database is slow"
+		}
+		t.Cause = output.LocalTimes(t.Cause)
+		return []string{show}
+	case ops.TroublePaused:
+		switch {
+		case t.Tenant == "":
+			return []string{"resume --fleet"}
+		case t.Bot == "":
+			return []string{"tenants resume " + t.Tenant}
+		}
+		return []string{"resume --tenant " + t.Tenant + " --bot " + t.Bot}
+	}
+	return nil
+}
+
+// flagFor returns the flag of an edit that changes a field with a reference.
+func flagFor(field string) string {
+	name, _, _ := strings.Cut(field, "[")
+	if flag, path, _ := strings.Cut(name, "."); flag == "do" || flag == "then" {
+		return "--" + flag + " " + path + "=NAME"
+	}
+	if of, _, _ := strings.Cut(name, "."); of == "columns" && !strings.HasSuffix(name, ".open") && !strings.HasSuffix(name, ".closed") {
+		return "--map FROM=TO"
+	}
+	name = name[strings.LastIndex(name, ".")+1:]
+	return "--" + strings.TrimSuffix(strings.ReplaceAll(name, "_", "-"), "s") + " NAME"
+}

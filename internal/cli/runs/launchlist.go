@@ -1,0 +1,118 @@
+package runs
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/call"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/cli/internal/view"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+type effectsLsCmd struct {
+	call.TenantFlag
+	filterFlags
+	Card string `env:"-" help:"Only launches of this card." placeholder:"CARD"`
+	All  bool   `env:"-" help:"Also list timers, write-backs, webhooks and other background work in the table."`
+	call.ListFlags
+	call.APIFlags
+}
+
+// Run lists launches.
+func (c *effectsLsCmd) Run(ctx context.Context, std output.Streams) error {
+	if err := errors.Join(c.filterFlags.check(), c.ListFlags.Check()); err != nil {
+		return err
+	}
+	query := c.query()
+	if c.Card != "" {
+		query.Set("card", c.Card)
+	}
+	return c.Of(ctx, &c.APIFlags, std, func(a *call.APIClient) error {
+		var err error
+		if c.ForPeople() {
+			err = c.table(ctx, a, query)
+		} else {
+			err = c.List(ctx, a, c.Path("effects"), query, nil)
+		}
+		if c.Card != "" {
+			err = call.NoCard(c.Tenant, c.Card, err)
+		}
+		return c.unknown(ctx, a, c.Tenant, err)
+	})
+}
+
+// leavesOut reports whether the table omits a launch. A filter asks for the timers and actions that it selects.
+func (c *effectsLsCmd) leavesOut(e *api.Effect) bool {
+	asked := c.Subscription != "" || c.Reason != "any" || c.State != "any" && c.State != string(trigger.StateDone)
+	return !c.All && isBackground(e) && (!asked || e.Job().ForHook())
+}
+
+// tableReadsMax limits the requests that fill a table if background work is left out.
+const tableReadsMax = 20
+
+// table prints the runs in progress, however old they are, and then the other launches.
+func (c *effectsLsCmd) table(ctx context.Context, a *call.APIClient, query url.Values) error {
+	var shown client.Page
+	var ids []string
+	leftOut := 0
+	read := func(state, after string) (next string, err error) {
+		query.Set("state", state)
+		query.Set("after", after)
+		page, err := a.Pages(ctx, c.Path("effects"), query, c.Limit-len(ids))
+		if err != nil {
+			return "", err
+		}
+		launches, err := decodeLaunches(page.Items)
+		for i := range launches {
+			switch e := &launches[i]; {
+			case slices.Contains(ids, e.ID), c.State == "any" && c.After != "" && e.State == trigger.StateRunning: // listed first
+			case c.leavesOut(e):
+				leftOut++
+			default:
+				ids = append(ids, e.ID)
+				shown.Items = append(shown.Items, page.Items[i])
+			}
+		}
+		return page.After(), err
+	}
+	if c.State == "any" && c.After == "" {
+		if _, err := read(string(trigger.StateRunning), ""); err != nil {
+			return err
+		}
+	}
+	next, ended := c.After, false
+	for reads := 0; !ended && len(ids) < c.Limit && reads < tableReadsMax; reads++ {
+		var err error
+		if next, err = read(c.body().State, next); err != nil {
+			return err
+		}
+		ended = next == ""
+	}
+	if len(ids) == 0 {
+		if err := a.TenantThere(ctx, c.Path("effects")); err != nil {
+			return err
+		}
+	}
+	if len(ids) == 0 && c.Card != "" {
+		if _, err := a.Get(ctx, c.Path("cards", c.Card), nil, nil); err != nil {
+			return err
+		}
+	}
+	if err := c.PrintItems(a, view.EffectColumns, &shown); err != nil {
+		return err
+	}
+	if leftOut > 0 {
+		a.Note("%d left out (timers, write-backs and other background work): --all lists them.", leftOut)
+	}
+	if next != "" {
+		a.Note(call.MoreNote, next)
+	} else if !ended {
+		a.Note("There may be more: raise --limit.")
+	}
+	return nil
+}

@@ -1,0 +1,148 @@
+package triggers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/call"
+	"github.com/triggerd/triggerd/internal/cli/internal/input"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/cli/internal/resource"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+type subsDryRunCmd struct {
+	Name string `arg:"" optional:"" help:"The trigger's name; or pass --file."`
+	call.TenantFlag
+	File   string `short:"f" env:"-" help:"A draft with the fields of a trigger, as YAML or JSON." placeholder:"FILE"`
+	Card   string `env:"-" help:"Only events of this card, such as octo/hello#12 or work-7." placeholder:"CARD"`
+	Last   int    `env:"-" help:"How many events, starting with the newest: 1 to 1000." default:"50"`
+	Before int64  `env:"-" help:"Only events before this number: the value that the previous page printed."`
+	Since  string `env:"-" help:"All events within this period, such as 7d, with one result for each card. --last is then the number of cards." placeholder:"TIME"`
+	call.OutputFlag
+	call.APIFlags
+}
+
+// Run makes a dry run.
+func (c *subsDryRunCmd) Run(ctx context.Context, std output.Streams) error {
+	switch {
+	case (c.Name == "") == (c.File == ""):
+		return errors.New("pass either a trigger's name, or a draft with --file")
+	case c.Before < 0:
+		return tracker.Fieldf("--before", "must not be negative")
+	}
+	if err := input.CheckRange("--last", c.Last, 1, ops.DryRunLastMax); err != nil {
+		return err
+	}
+	request := client.Request{Method: http.MethodPost, Path: c.Path("subscriptions", "dry-run"), Reads: true, Query: url.Values{"last": {strconv.Itoa(c.Last)}}}
+	if c.File != "" {
+		draft, err := resource.SubscriptionResource.BodyOf(c.File)
+		if err != nil {
+			return err
+		}
+		request.Body = draft
+	}
+	if c.Card != "" {
+		if err := call.CheckCards(c.Card); err != nil {
+			return err
+		}
+		request.Query.Set("card", c.Card)
+	}
+	if c.Since != "" {
+		request.Query.Set("since", c.Since)
+	}
+	if c.Before > 0 {
+		request.Query.Set("before", strconv.FormatInt(c.Before, 10))
+	}
+	return c.Of(ctx, &c.APIFlags, std, func(a *call.APIClient) error {
+		if c.Name != "" {
+			request.Path = c.Path("subscriptions", c.Name, "dry-run")
+		}
+		var dry ops.DryRun
+		_, err := a.Do(ctx, request, &dry)
+		switch {
+		case err != nil && c.Name != "":
+			return resource.SubscriptionResource.Missing(err, c.Tenant, c.Name)
+		case err != nil:
+			return call.NoTenant(c.Tenant, err)
+		case len(dry.Verdicts) == 0:
+			if err := a.TenantThere(ctx, request.Path); err != nil {
+				return err
+			}
+		}
+		if !c.ForPeople() {
+			return c.Print(a.Out, dry)
+		}
+		for _, w := range dry.Warnings {
+			a.Note("warning: %s", w)
+		}
+		if dry.Matching != nil {
+			if err := printMatching(a.Out, dry.Matching); err != nil {
+				return err
+			}
+			_, err := fmt.Fprintf(a.Out, "Nothing was written.\n%s\n", strings.Join(dry.Notes, "\n"))
+			return err
+		}
+		return printDryRun(a.Out, &dry, c.Output == "wide")
+	})
+}
+
+// printDryRun prints a line for each event. A wide one has the whole reason, also of those that fire.
+func printDryRun(w io.Writer, dry *ops.DryRun, wide bool) error {
+	t := output.Table{Rows: [][]string{{"EVENT", "CARD", "KIND", "FIRES", "WHY"}}, Cut: []bool{4: !wide}}
+	for i := range dry.Verdicts {
+		v := &dry.Verdicts[i]
+		fires, why := "no", ""
+		switch {
+		case v.LoopCut:
+			fires, why = "cut", wording.Outcome(trigger.OutcomeLoopCut).Text
+		case v.Outsider == trigger.OutsidersHold:
+			fires = "held"
+			why = wording.Hold(trigger.ReasonOutsider).Text
+		case v.Outsider == trigger.OutsidersIgnore:
+			fires = "ignored"
+			why = wording.Outcome(trigger.OutcomeOutsiderIgnored).Text
+		case v.Failure != "":
+			fires = "fails"
+			why = v.Failure
+		case v.Fires:
+			fires = "yes"
+		case v.Error != "":
+			fires, why = "error", v.Error
+		case len(v.Unmet()) > 0:
+			why = v.Unmet()[0].Short
+		}
+		if wide && !v.LoopCut {
+			why = v.Summary
+		}
+		t.Rows = append(t.Rows, []string{strconv.FormatInt(v.EventSeq, 10), cmp.Or(v.Card, v.CardID), string(v.EventKind), fires, why})
+	}
+	if err := t.Print(w); err != nil {
+		return err
+	}
+	of, what := len(dry.Verdicts), "events"
+	if !dry.From.IsZero() {
+		of, what = dry.Cards, "cards"
+	}
+	_, err := fmt.Fprintf(w, "\n%d of %d %s fire it. Nothing was written.\n", dry.Fired, of, what)
+	for _, n := range dry.Notes {
+		if err == nil {
+			_, err = fmt.Fprintln(w, n)
+		}
+	}
+	if err == nil && dry.Next > 0 {
+		_, err = fmt.Fprintf(w, "Earlier events: --before %d\n", dry.Next)
+	}
+	return err
+}
