@@ -1,0 +1,96 @@
+package words
+
+import (
+	"cmp"
+
+	"github.com/triggerd/triggerd/internal/rule"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Effect says what the trigger does when it fires.
+func (r *Rule) Effect() Phrase {
+	s := r.spec
+	out := r.deed()
+	if s.Rounds > 0 {
+		out = say("{} for up to {}", out, strong(wording.Plural(s.Rounds, "round")))
+	}
+	switch s.Order {
+	case trigger.OrderCard:
+		out = say("{} in order for each card", out)
+	case trigger.OrderTrigger:
+		out = say("{} in order", out)
+	}
+	if s.WaitForBlockers {
+		out = say("{} once the card’s blockers are finished", out)
+	}
+	if s.Approve {
+		out = say("after approval, {}", out)
+	}
+	switch {
+	case len(s.Consume) == 0:
+		return out
+	case len(s.Consume) == 1 && len(r.required(r.Clauses)) == 1:
+		return say("{} and consume the label", out)
+	}
+	return say("{} and consume {}", out, join(each(s.Consume, r.label), "and"))
+}
+
+// deed is Effect without its options.
+func (r *Rule) deed() Phrase {
+	s := r.spec
+	bot := strong(s.BotID)
+	switch {
+	case s.Do != nil:
+		return plain(r.Does(s.Do))
+	case r.Type == ruletype.Digest:
+		return say("send {} a digest of the cards{}", strong(cmp.Or(s.BotID, "a bot")), r.swept())
+	case s.BotID == "":
+		return plain("launch a bot")
+	case s.Mode == trigger.ModePromote && s.ToColumn != "":
+		return say("assign {} to the card and move it to {}", bot, r.column(s.ToColumn))
+	case s.Mode == trigger.ModePromote:
+		return say("assign {} to the card", bot)
+	case r.names.Channel:
+		return say("notify {} on Slack", bot)
+	}
+	return say("launch {}", bot)
+}
+
+// Does says what one of the trigger's actions does.
+func (r *Rule) Does(a *trigger.CardAction) string {
+	a = a.Clone()
+	for i, assignee := range a.Assign {
+		if people := rotation(assignee); people != nil {
+			a.Assign[i] = join(each(people, plain), "and").String() + " in turn"
+		}
+	}
+	return wording.Does(a, r.names.Board)
+}
+
+// Then says what each action of `then` does: "; when it starts, move the card to Doing".
+func (r *Rule) Then() (out []Phrase) {
+	for m, a := range r.spec.Then.All() {
+		out = append(out, plain("; "+wording.Moments[m]+", "+r.Does(a)))
+	}
+	return out
+}
+
+func (r *Rule) onLeave() Phrase {
+	switch r.spec.OnLeave {
+	case trigger.LeaveCancel:
+		return plain("; cancel it if the card leaves first")
+	case trigger.LeaveStop:
+		return plain("; stop it if the card is taken back")
+	}
+	return nil
+}
+
+// dueZone names the time zone of a trigger without a schedule.
+func (r *Rule) dueZone() Phrase {
+	if r.Type.Scheduled() || !r.Clauses.Has(rule.Zone) {
+		return nil
+	}
+	return plain("; due dates follow the time in " + zoneName(r.spec.On.Zone))
+}
