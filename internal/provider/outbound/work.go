@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -18,9 +19,8 @@ const namesMax = 5
 // work is what the beginning of a reply to `why` depends on.
 type work struct {
 	*command
-	board *tracker.Board
-	// triggers are those that concern the card, in the order in which it meets them.
-	triggers []trigger.Subscription
+	// issue has the card's triggers in the order in which the card meets them.
+	issue *words.Issue
 	// pull is nil if the card has none.
 	pull *tracker.PullRequest
 }
@@ -36,14 +36,14 @@ func (c *command) sayState(ctx context.Context, triggers []trigger.Subscription)
 	if err != nil {
 		return nil, err
 	}
-	w := &work{command: c, board: board, triggers: triggers, pull: c.meantPull(pulls)}
+	w := &work{command: c, issue: c.issueOn(board, triggers), pull: c.meantPull(pulls)}
 	launch := w.decisive()
 	if launch == nil {
 		state := "is running nothing for this issue."
 		if w.finished() {
 			state = "is running nothing, because this issue is finished."
 		}
-		c.reply = append(c.reply, sentences(bold(ownName), state, w.pullState(), "Next step: "+w.nextStep()+"."))
+		c.reply = append(c.reply, sentences(bold(ownName), state, w.pullState(), "Next step: "+w.nextStep(ctx)+"."))
 		return nil, nil //nolint:nilnil // as documented
 	}
 	post, err := postOf(ctx, c.Store, launch, true)
@@ -111,29 +111,30 @@ func (w *work) lastLaunch() *trigger.Effect {
 	return nil
 }
 
-func (w *work) finished() bool {
-	column := w.board.Column(w.card.ColumnID)
-	return w.card.ColumnID == w.hook.Columns.Closed || (column != nil && column.Terminal)
-}
+func (w *work) finished() bool { return w.issue.Finishes(w.card.ColumnID) }
 
 // nextStep says what a person can do while nothing runs.
-func (w *work) nextStep() string {
+func (w *work) nextStep(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, explainTime)
+	defer cancel()
+	command := w.roundCommand(ctx)
 	pullOpen := w.pull != nil && w.pull.State == tracker.PullOpen
 	last := w.lastLaunch()
 	switch {
 	case w.finished():
 		return "reopen the issue if it needs more work"
 	case pullOpen:
-		return w.nextOnPull()
+		return w.nextOnPull(command)
 	case w.pull != nil && w.pull.State == tracker.PullMerged:
 		return "close the issue"
-	case w.pull == nil && last != nil && last.Outcome == trigger.OutcomeSucceeded && w.roundCommand() != "":
-		return "read the last result, and comment " + w.roundCommand() + " if it needs more work"
+	case w.pull == nil && last != nil && last.Outcome == trigger.OutcomeSucceeded && command != "":
+		return "read the last result, and comment " + command + " if it needs more work"
 	}
-	return w.howToStart()
+	return w.startAdvice(ctx)
 }
 
-func (w *work) nextOnPull() string {
+// nextOnPull is nextStep for an open pull request. command is the result of roundCommand.
+func (w *work) nextOnPull(command string) string {
 	if pullNumber(w.hook, w.card.External, w.pull.URL) == 0 {
 		return "review the pull request"
 	}
@@ -143,8 +144,8 @@ func (w *work) nextOnPull() string {
 	switch {
 	case undecided:
 		return "wait for the unfinished checks, after which a failure counts"
-	case needsWork && w.roundCommand() != "":
-		return "comment " + w.roundCommand() + " with what should change"
+	case needsWork && command != "":
+		return "comment " + command + " with what should change"
 	case needsWork:
 		return "push a fix"
 	case w.checks(tracker.CheckCancelled) != "":
@@ -157,13 +158,13 @@ func (w *work) nextOnPull() string {
 	return "merge the pull request"
 }
 
-// roundCommand returns the command that launches the bot which has begun the work, or else any bot; "" if none does.
-func (w *work) roundCommand() (command string) {
+// roundCommand returns the command that launches the bot which has begun the work, or else any agent; "" if none does.
+func (w *work) roundCommand(ctx context.Context) (command string) {
 	first := slices.IndexFunc(w.launches, func(row trigger.Effect) bool { return w.pull != nil && row.LatestRun().URL == w.pull.URL })
-	for i := range w.triggers {
-		s := &w.triggers[i]
+	for _, m := range w.issue.Triggers {
+		s := m.Subscription()
 		switch {
-		case s.On.Command == "" || s.BotID == "" || s.Disabled || !w.hook.Comments:
+		case !w.startsByCommand(ctx, m):
 		case w.mayDecline(w.bots[s.BotID]):
 		case first >= 0 && s.BotID != w.launches[first].BotID:
 		case command == "" || s.On.Command == "fix": // the usual workflow's
@@ -177,28 +178,6 @@ func (w *work) roundCommand() (command string) {
 func (w *work) mayDecline(bot *trigger.Bot) bool {
 	hasRunner := bot != nil && bot.Kind == trigger.BotPull
 	return hasRunner && w.pull != nil && w.card.IsOtherPull(w.pull.URL)
-}
-
-// howToStart names what the first trigger that launches a bot lacks.
-func (w *work) howToStart() string {
-	at := slices.IndexFunc(w.triggers, func(s trigger.Subscription) bool { return s.BotID != "" && !s.Disabled })
-	if at < 0 {
-		return "add or enable a trigger that launches a bot"
-	}
-	s := &w.triggers[at]
-	labels := slices.DeleteFunc(slices.Clone(s.If.LabelsAll), w.card.HasLabel)
-	elsewhere := s.On.To != "" && s.On.To != w.card.ColumnID
-	switch {
-	case len(labels) > 0:
-		return "add the label " + literal(labels[0]) + " to the issue"
-	case elsewhere && w.hook.StatusLabels != "":
-		return "add the label " + literal(w.hook.StatusLabels+"/"+w.board.ColumnTitle(s.On.To)) + " to the issue"
-	case elsewhere:
-		return "move the issue to " + literal(w.board.ColumnTitle(s.On.To))
-	case s.On.Command != "":
-		return "comment `/" + s.On.Command + "`"
-	}
-	return "run the trigger " + bold(s.Name()) + " for this issue in triggerd"
 }
 
 // pullState describes the pull request; "" if there is none.
