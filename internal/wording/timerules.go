@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -18,7 +19,7 @@ var idleTimer = Entry{
 
 // NextSweep says what the next time of a schedule over cards does with a matching card.
 func NextSweep(s *trigger.SubscriptionSpec, at time.Time) string {
-	if s.Digest {
+	if s.Type() == ruletype.Digest {
 		return "its digest at " + Time(at) + " includes the card if that still matches"
 	}
 	return "it fires at " + Time(at) + " if the card still matches"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -18,7 +18,7 @@ func TestEachConditionOfTheWorkflowHasWords(t *testing.T) {
 	h.add("app")
 	for _, name := range []string{"start", "fix", "revise", "finish", "back"} {
 		if when := h.trigger(name).When; when != "" {
-			require.NotEmpty(t, wording.Expression(when), when)
+			require.NotEmpty(t, words.Expression(when), when)
 		}
 	}
 }

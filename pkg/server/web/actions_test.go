@@ -45,46 +45,26 @@ func TestInvalidActionsAreRejected(t *testing.T) {
 	}
 }
 
-func TestASaveKeepsActions(t *testing.T) {
-	t.Parallel()
-	all := &trigger.CardAction{
-		Move: "review", AddLabels: []string{"a, b", "c"}, Unassign: []string{"mona"}, Comment: "One\ntwo ",
-		Create: &trigger.NewCard{BoardID: "plan", Title: "Next", Labels: []string{"d"}},
-	}
-	on := onEvents{BoardID: "plan", To: "ready"}
-	for _, spec := range []trigger.SubscriptionSpec{
-		{On: on, Do: all},
-		{On: on, BotID: "fixer", Then: trigger.Then{Started: &trigger.CardAction{Move: "${card.column}"}, Succeeded: all}},
-	} {
-		shown := &builder{vocabulary: testWords(), draft: draftFrom(spec)}
-		shown.read(nil)
-		saved := &builder{vocabulary: testWords(), draft: draftFrom(spec)}
-		require.Empty(t, saved.read(shown.values()))
-		require.Equal(t, spec, saved.Spec)
-		require.Empty(t, shown.kept())
-	}
-}
-
 // Triggers with actions are built in the web UI, and the card says what each did, or why it did not.
 func TestActionsInTheWebUI(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
-	editor, token := s.as(t, trigger.RoleEditor), s.token(t, trigger.RoleEditor)
+	editorPage, token := s.as(t, trigger.RoleEditor), s.token(t, trigger.RoleEditor)
 	board, err := s.Mem.Boards().Get(t.Context(), "acme", "issues")
 	require.NoError(t, err)
 	board.Columns = append(board.Columns, tracker.Column{ID: "doing", Name: "Doing"})
 	board.Revision++
 	require.NoError(t, s.Mem.Boards().Save(t.Context(), board))
 	build := func(fields ...string) string {
-		got := editor.post(t, "/w/acme/triggers/new", append([]string{"event", "enters", "on.to", "todo"}, fields...)...)
+		got := editorPage.post(t, "/w/acme/triggers/new", append([]string{"event", "enters", "on.to", "todo"}, fields...)...)
 		require.Equal(t, http.StatusOK, got.Status)
-		return editor.get(t, "/w/acme/triggers").Body
+		return editorPage.get(t, "/w/acme/triggers").Body
 	}
 	require.Contains(t, build("name", "greet", "bot", noBot, "do.add_labels", "new, seen", "do.comment", "Hello <b>${card.title}"),
 		"add the labels new, seen and comment “Hello &lt;b&gt;${card.title}”")
 	require.Contains(t, build("name", "work", "bot", servertest.BotID, "on_leave", "keep", "then.started.move", "doing", "then.started.assign", "@mona"),
 		"; when it starts, move the card to Doing and assign mona")
-	require.Contains(t, editor.get(t, "/w/acme/triggers/new").Body, `name="max_per_card" value=""`, "the default depends on do")
+	require.Contains(t, editorPage.get(t, "/w/acme/triggers/new").Body, `name="max_per_card" value=""`, "the default depends on do")
 
 	s.createCard(t, token, "doing", "Card", "")
 	api := func(method, path, body string) string {
@@ -95,7 +75,7 @@ func TestActionsInTheWebUI(t *testing.T) {
 	preview := api(http.MethodPost, "cards/issues-1/preview", `{}`)
 	require.Contains(t, preview, "and comment “Hello <b>Card”")
 	require.Contains(t, preview, `"then":[{"then":"started","does":"move the card to Doing and assign mona"}]`)
-	require.Contains(t, editor.get(t, "/w/acme/cards/issues-1/move").Body, "Launches implementer, and will add the labels new, seen")
+	require.Contains(t, editorPage.get(t, "/w/acme/cards/issues-1/move").Body, "Launches implementer, and will add the labels new, seen")
 
 	api(http.MethodPost, "cards/issues-1/move", `{"column":"todo"}`)
 	api(http.MethodPost, "cards/issues-1/move", `{"column":"done"}`)
@@ -104,7 +84,7 @@ func TestActionsInTheWebUI(t *testing.T) {
 		servertest.Recv(t, s.Settled)
 	}
 	const skipped = "the move to Doing was skipped because mona moved the card to Done"
-	page := editor.get(t, "/w/acme/cards/issues-1").Body
+	page := editorPage.get(t, "/w/acme/cards/issues-1").Body
 	require.Contains(t, page, "when it starts: "+skipped)
 	require.Regexp(t, `<b>greet</b> added <span class="label">new</span> and <span class="label">seen</span> and commented: “Hello &lt;b&gt;Card”`, page)
 	require.Contains(t, api(http.MethodGet, "cards/issues-1/explain", ""), `"outcome":"move_skipped","short":"`+skipped)

@@ -2,7 +2,6 @@ package web
 
 import (
 	"net/http"
-	"net/url"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,25 +27,25 @@ func TestAnswerField(t *testing.T) {
 	first := s.asking(t, 1, func(*trigger.Run) {})
 	exited := s.asking(t, 2, func(r *trigger.Run) { r.Exited = true })
 	s.asking(t, 3, func(r *trigger.Run) { r.AnswerAtURL = true })
-	editor, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
+	editorPage, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
 	for _, path := range []string{"cards/card-1", "runs/1,greet", "attention"} {
-		page := editor.get(t, "/w/acme/"+path).Body
+		page := editorPage.get(t, "/w/acme/"+path).Body
 		require.Contains(t, page, `name="text:1/greet" form="answer-1/greet"`, path)
 		require.Contains(t, page, `<form id="answer-1/greet" method="post" action="/w/acme/runs/1,greet/answer"`, path)
 		require.NotContains(t, viewer.get(t, "/w/acme/"+path).Body, "Your answer", path)
 	}
-	page := editor.get(t, "/w/acme/attention").Body
+	page := editorPage.get(t, "/w/acme/attention").Body
 	require.Contains(t, page, `name="text:2/greet"`, "each run with the same question has its field")
 	require.NotContains(t, page, `name="text:3/greet"`)
-	require.NotContains(t, editor.get(t, "/w/acme/cards/card-3").Body, "Your answer")
+	require.NotContains(t, editorPage.get(t, "/w/acme/cards/card-3").Body, "Your answer")
 
-	editor.post(t, "/w/acme/runs/1,greet/answer", "text:1/greet", "yes", "question", "Ready?").shows(t, "another question")
-	editor.post(t, "/w/acme/runs/1,greet/answer", "text:1/greet", "yes,\r\n<i>it</i> is").shows(t, "implementer gets your answer.")
+	editorPage.post(t, "/w/acme/runs/1,greet/answer", "text:1/greet", "yes", "question", "Ready?").shows(t, "another question")
+	editorPage.post(t, "/w/acme/runs/1,greet/answer", "text:1/greet", "yes,\r\n<i>it</i> is").shows(t, "implementer gets your answer.")
 	row, err := s.Mem.EffectGet(t.Context(), "acme", first)
 	require.NoError(t, err)
 	require.Equal(t, "yes,\n<i>it</i> is", row.Answers()[0].Text)
-	editor.get(t, "/w/acme/runs/1,greet").shows(t, "mona wrote: yes, &lt;i&gt;it&lt;/i&gt; is")
-	editor.post(t, "/w/acme/runs/2,greet/answer", "text:2/greet", "no").shows(t, "starts a new run")
+	editorPage.get(t, "/w/acme/runs/1,greet").shows(t, "mona wrote: yes, &lt;i&gt;it&lt;/i&gt; is")
+	editorPage.post(t, "/w/acme/runs/2,greet/answer", "text:2/greet", "no").shows(t, "starts a new run")
 	require.Equal(t, trigger.StatePending, s.state(t, exited))
 }
 
@@ -99,15 +98,4 @@ func TestBotFormSetsRights(t *testing.T) {
 	require.Equal(t, []trigger.Right{trigger.RightRead, trigger.RightLabel}, save("read", "label"))
 	require.Contains(t, v.get(t, "/w/acme/bots/"+servertest.BotID+"/edit").Body, `name="may-pull" value="label" checked`)
 	require.Equal(t, []trigger.Right{trigger.RightNone}, save())
-}
-
-func TestTheBuilderHasCommands(t *testing.T) {
-	t.Parallel()
-	b := &builder{vocabulary: testWords(), isNew: true}
-	require.Empty(t, b.read(url.Values{"event": {"command"}, "on.command": {" /Ship"}, "bot": {"fixer"}}))
-	require.Equal(t, "ship", b.Spec.On.Command)
-	require.Equal(t, trigger.OutsidersHold, b.Spec.Outsiders)
-	require.Empty(t, b.kept())
-	require.Contains(t, b.sentence(&b.Spec), "gets the command <code>/ship</code>")
-	require.Len(t, b.read(url.Values{"event": {"command"}, "on.command": {""}}), 1)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -59,7 +60,7 @@ type boardPage struct {
 
 	// waits says what the queued launches on the board wait for.
 	waits map[route]wording.WaitCode
-	words vocabulary
+	words editor.Vocabulary
 	// spends reports whether a launch would spend a label.
 	spends func(label string) bool
 	// severalRepos says that cards are of issues in more than one repository.
@@ -165,109 +166,6 @@ func (b *boardPage) Empty() bool {
 
 // Hidden returns how many cards of a long column are not shown.
 func (b *boardPage) Hidden(column *api.BoardColumn) int { return column.Count - len(column.Cards) }
-
-// listening returns the triggers that a change on the board may fire. Others, such as those for a review or a
-// run's end, would make a column promise what a move does not do.
-func (b *boardPage) listening() (out []*api.BoardTrigger) {
-	byChange := func(k tracker.Kind) bool { return !trigger.InfoOf(k).OptIn && !trigger.IsCustomKind(k) }
-	for i := range b.Triggers {
-		if t := &b.Triggers[i]; len(t.On.Kinds) == 0 || slices.ContainsFunc(t.On.Kinds, byChange) {
-			out = append(out, t)
-		}
-	}
-	return out
-}
-
-// Everywhere says what starts in every column.
-func (b *boardPage) Everywhere() template.HTML {
-	var out []phrase
-	for _, t := range b.listening() {
-		if t.Everywhere {
-			out = append(out, phrase{b.listens(t)})
-		}
-	}
-	return join(out, "and").html()
-}
-
-// Listens says what each trigger of a column starts.
-func (b *boardPage) Listens(column *api.BoardColumn) (out []template.HTML) {
-	for _, t := range b.listening() {
-		if slices.Contains(column.Triggers, t.Name) {
-			out = append(out, b.listens(t))
-		}
-	}
-	return out
-}
-
-// Line is the class of a column: what crosses the line under its name starts something (armed), or
-// waits (held), or neither.
-func (b *boardPage) Line(column *api.BoardColumn) string {
-	line := ""
-	for _, t := range b.listening() {
-		if slices.Contains(column.Triggers, t.Name) {
-			if !t.OnHold {
-				return " armed"
-			}
-			line = " held"
-		}
-	}
-	return line
-}
-
-// listens says in few words what a trigger starts, with a link to it: "ship-it starts implementer".
-func (b *boardPage) listens(t *api.BoardTrigger) template.HTML {
-	name := cmp.Or(t.BotID, t.Name)
-	words := append(b.asked(t), strong(name))
-	if t.OnHold {
-		words = phrase{template.HTML(`<span class="state held">`), icon("held"), " ", name, " is paused", template.HTML(`</span>`)}
-	}
-	return template.HTML(`<a href="`+template.HTMLEscapeString(b.To("triggers", t.Name))+`">`) + words.html() + `</a>` //nolint:gosec // escaped
-}
-
-// asked says which cards start the trigger's bot, up to the bot's name.
-func (b *boardPage) asked(t *api.BoardTrigger) phrase {
-	told, starts := teller{&b.words, &t.SubscriptionSpec}, " starts "
-	switch {
-	case t.Do != nil:
-		starts = " fires "
-	case t.Mode == trigger.ModePromote:
-		starts = " assigns "
-	case t.Approve:
-		starts = " needs approval to start "
-	}
-	if t.For != "" {
-		starts = " after " + t.For + starts
-	}
-	if t.Idle != "" {
-		starts = " after " + t.Idle + " without activity" + starts
-	}
-	c := &t.If
-	article := "A"
-	if t.Everywhere { // it follows "In every column, "
-		article = "a"
-	}
-	switch labels := told.labels(slices.Concat(c.LabelsAll, c.LabelsAny)); {
-	case t.On.Command != "":
-		return phrase{code("/" + t.On.Command), starts}
-	case len(labels) > 0 && len(c.LabelsAny) > 0:
-		return phrase{join(labels, "or"), starts}
-	case len(labels) > 0:
-		return phrase{join(labels, "and"), starts}
-	case slices.Equal(t.On.Kinds, []tracker.Kind{tracker.KindCreated}):
-		return phrase{article, " new card", starts}
-	case t.On.From != "":
-		return phrase{article, " card from ", told.column(t.On.From), starts}
-	case len(c.Assignees) > 0:
-		return phrase{article, " card assigned to ", join(people(c.Assignees), "or"), starts}
-	case t.Idle != "":
-		return phrase{article, " card", starts}
-	case t.Do != nil && (t.Everywhere || t.When != "" || len(t.On.Actors) > 0):
-		return phrase{article, " change may fire "}
-	case t.Everywhere, t.When != "", len(t.On.Actors) > 0:
-		return phrase{t.Name, starts}
-	}
-	return phrase{"Any card", starts}
-}
 
 // cardFace is a card as a board shows it, in the template "card".
 type cardFace struct {
@@ -414,7 +312,7 @@ func (p *Pages) cardCreate(c *call) (string, error) {
 	board := c.PathValue("board")
 	body := api.CardBody{Board: board, Column: c.PostForm.Get("column"), Title: strings.TrimSpace(c.PostForm.Get("title")), Body: c.plain("body")}
 	body.Due = c.PostForm.Get("due")
-	for _, l := range splitList(c.PostForm.Get("labels")) {
+	for _, l := range editor.SplitList(c.PostForm.Get("labels")) {
 		body.Labels = append(body.Labels, api.NameText(l))
 	}
 	var made api.Card

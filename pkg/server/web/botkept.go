@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -32,9 +33,9 @@ func (f *botForm) Kept() (out []string) {
 	if showsRuns(&f.BotSpec) {
 		shown = append(shown, runInputs...)
 	}
-	fields := fieldsOf(config.WithoutDefaults(f.BotSpec))
+	fields := editor.FieldsOf(config.WithoutDefaults(f.BotSpec))
 	for _, path := range slices.Sorted(maps.Keys(fields)) {
-		if !slices.ContainsFunc(shown, func(name string) bool { return within(path, name) }) {
+		if !slices.ContainsFunc(shown, func(name string) bool { return editor.Within(path, name) }) {
 			out = append(out, path+": "+strings.Trim(fields[path], `"`))
 		}
 	}

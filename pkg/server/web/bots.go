@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -208,14 +209,14 @@ func (p *Pages) botShown(c *call, name, secret string) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	words := vocabulary{Boards: boards, Bots: []api.Bot{data.Bot}}
+	words := editor.Vocabulary{Boards: boards, Bots: []api.Bot{data.Bot}}
 	subs, err := all[api.Subscription](c, "subscriptions")
 	if err != nil {
 		return nil, err
 	}
 	for i := range subs {
 		if s := &subs[i]; s.BotID == name {
-			data.Triggers = append(data.Triggers, namedTrigger{s.Name, s.Disabled, words.sentence(&s.SubscriptionSpec)})
+			data.Triggers = append(data.Triggers, namedTrigger{s.Name, s.Disabled, styled(words.Rule(&s.SubscriptionSpec).Sentence()).html()})
 		}
 	}
 	if data.Kind == trigger.BotPull {

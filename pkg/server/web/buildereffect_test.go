@@ -10,7 +10,6 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // ordinaryTriggers have the fields of rules without an agent, with their sentences.
@@ -58,22 +57,6 @@ func TestEditor_KeepsTheFieldsOfOrdinaryRules(t *testing.T) {
 	}
 }
 
-func TestEditor_KeepsAnIssueToOpen(t *testing.T) {
-	t.Parallel()
-	spec := trigger.SubscriptionSpec{
-		On: onEvents{Schedule: "0 9 * * 1"}, Do: &trigger.CardAction{Create: &trigger.NewCard{BoardID: "plan", Title: "T", Issue: true, Repository: "octo/hello"}},
-	}
-	b := &builder{vocabulary: testWords(), draft: draftFrom(spec)}
-	b.read(nil)
-	form := b.values()
-	require.Empty(t, b.read(form))
-	require.Equal(t, spec, b.Spec)
-	require.Empty(t, b.kept())
-	form.Set("do.create.issue", "")
-	b.read(form)
-	require.Equal(t, &trigger.NewCard{BoardID: "plan", Title: "T"}, b.Spec.Do.Create)
-}
-
 func TestEditor_DefaultsFollowWhatTheTriggerDoes(t *testing.T) {
 	t.Parallel()
 	s, v := editorSite(t, 1)
@@ -113,7 +96,6 @@ func TestEditor_AnActionHasOnlyTheStepsShown(t *testing.T) {
 	e.preview("add", "do.assign")
 	require.True(t, e.set("do.assign", `${["a}", 'b'][card.number % 2]}, mona`).save())
 	require.Equal(t, &trigger.CardAction{Comment: "Hi", Assign: []string{`${["a}", 'b'][card.number % 2]}`, "mona"}}, s.savedTrigger(t, "steps").Do)
-	require.Equal(t, []string{"it's", "a, b", "c"}, splitEntries("it's, a, b,, c,", []string{"a, b"}))
 }
 
 func TestEditor_LeadsToAMissingBot(t *testing.T) {
@@ -143,34 +125,6 @@ func TestEditor_ShowsResultsForARealCard(t *testing.T) {
 
 	v.post(t, card+"/comments", "body", "/fix the typo")
 	v.until(t, "/w/acme/triggers/new?event=command&bot=-comment&do.comment=$%7Bevent.command.line%7D", "<bdi>the typo</bdi>")
-}
-
-// Whatever the event, each variable is valid in the fields that offer it.
-func TestEditor_OffersOnlyValidVariables(t *testing.T) {
-	t.Parallel()
-	for _, start := range starts {
-		d := draftFrom(trigger.SubscriptionSpec{BotID: "fixer", Idle: "1d", If: ifCard{LabelsAll: []string{"a"}}})
-		d.Event = start.value
-		d.Chosen.Kinds = []tracker.Kind{"ci.failed"}
-		b := &builder{vocabulary: testWords(), draft: d}
-		b.read(nil)
-		for _, v := range b.Variables() {
-			sub := trigger.Subscription{TenantID: "acme", ID: "t", SubscriptionSpec: b.Spec}
-			card := &trigger.NewCard{BoardID: "plan", Title: "T"}
-			sub.Then.Started = &trigger.CardAction{Create: card}
-			for _, scope := range v.Scopes {
-				switch text := "${" + v.Expression + "}"; scope {
-				case inWhen:
-					sub.When = "size([" + v.Expression + "]) > 0"
-				case inText:
-					sub.Args = map[string]string{"text": text}
-				case inList, inThen:
-					card.Labels = []string{text}
-				}
-			}
-			require.Empty(t, match.Faults(&sub), "%s: %s", start.value, v.Expression)
-		}
-	}
 }
 
 func TestEditor_OffersToRunForExistingCards(t *testing.T) {

@@ -25,9 +25,3 @@ func TestBuilderTakesCustomKinds(t *testing.T) {
 	require.Equal(t, []tracker.Kind{"build.red", "alert.firing"}, s.savedTrigger(t, "red").On.Kinds)
 	require.Contains(t, v.get(t, "/w/acme/triggers").Body, "the event <code>build.red</code> or <code>alert.firing</code> arrives")
 }
-
-func TestKindWordsNameCustomKinds(t *testing.T) {
-	t.Parallel()
-	spec := trigger.SubscriptionSpec{On: onEvents{Kinds: []tracker.Kind{"alert.resolved", tracker.KindMoved, tracker.KindEdited}}}
-	require.Equal(t, "the event alert.resolved arrives or the card moves to another column or is edited", testWords().condition("on.kinds", &spec))
-}

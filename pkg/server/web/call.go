@@ -14,7 +14,9 @@ import (
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -268,7 +270,7 @@ func refusedForm(c *call, err *client.Error) Form {
 	for _, field := range err.Fields {
 		name := strings.TrimPrefix(field.Field, "body.")
 		input, _, _ := strings.Cut(name, "[") // one input has all entries of a list
-		f.Errors[input] = cmp.Or(f.Errors[input], formWords(name, field.Message))
+		f.Errors[input] = cmp.Or(f.Errors[input], editor.FormWords(name, field.Message))
 		if !c.PostForm.Has(input) {
 			others.Fields = append(others.Fields, field)
 		}
@@ -345,4 +347,19 @@ func (p *Pages) takeSaid(c *call) (s said) {
 // canEdit reports whether the visitor may change the workspace.
 func (c *call) canEdit() bool {
 	return c.Me != nil && (c.Me.Role == trigger.RoleAdmin || c.Me.Role == trigger.RoleEditor)
+}
+
+// refusal says why the API has rejected a request.
+func refusal(err *client.Error) string {
+	if err.Problem && err.Status == http.StatusNotFound { // its field is no form's
+		return wording.Sentence(err.Detail)
+	}
+	if len(err.Fields) == 0 {
+		return wording.Sentence(err.Error())
+	}
+	var sentences []string
+	for _, f := range err.Fields {
+		sentences = append(sentences, editor.FieldSentence(strings.TrimPrefix(f.Field, "body."), f.Message))
+	}
+	return strings.Join(sentences, " ")
 }

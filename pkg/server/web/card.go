@@ -13,6 +13,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -54,7 +55,7 @@ type cardPage struct {
 	// Gone says that the card was deleted. Then only Log is set.
 	Gone bool
 
-	words    *vocabulary
+	words    *editor.Vocabulary
 	triggers []api.Subscription
 	// launches are the card's latest effects, newest first.
 	launches []*api.Effect

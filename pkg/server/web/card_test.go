@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -69,19 +70,19 @@ func TestCard_TheWayToYes(t *testing.T) {
 		token := s.token(t, trigger.RoleEditor)
 		s.do(t, token, http.MethodPost, "/subscriptions", shipTrigger, nil)
 		card := "/w/acme/cards/" + s.cardIn(t, token, "Take a <b>name</b>", "todo", "bug")
-		editor, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
+		editorPage, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
 
-		got := editor.until(t, card, "Nothing started")
+		got := editorPage.until(t, card, "Nothing started")
 		got.shows(t, "Why didn’t it start?", "it fires when the card has the label ship-it", "Add ship-it", "Launches implementer, consumes ship-it.", "Nothing started: it has no ship-it")
 		require.Contains(t, got.Body, "Take a &lt;b&gt;name&lt;/b&gt;")
 		require.NotContains(t, got.Body, "Take a <b>")
 		require.NotContains(t, viewer.get(t, card).Body, `method="post" action="`+card, "viewers change nothing")
 
-		got = editor.post(t, card+"/labels", "add", "ship-it")
+		got = editorPage.post(t, card+"/labels", "add", "ship-it")
 		require.Equal(t, card, got.Path)
 		got.shows(t, "implementer starts.", "ship fired")
 		servertest.Recv(t, s.Settled)
-		got = editor.until(t, card, "Run again")
+		got = editorPage.until(t, card, "Run again")
 		got.shows(t, "Triggers for this card", "ship started at", "ship fired and consumed ship-it", "Launched implementer")
 		require.NotContains(t, got.Body, "removed <span", "the launch tells it")
 	})
@@ -200,7 +201,7 @@ func TestImportedCard(t *testing.T) {
 	t.Parallel()
 	e := &api.TimelineEntry{}
 	e.Kind = tracker.KindImported
-	require.EqualValues(t, "Imported from GitHub", (&told{cardPage: &cardPage{words: &vocabulary{}}}).entry(e).Did)
+	require.EqualValues(t, "Imported from GitHub", (&told{cardPage: &cardPage{words: &editor.Vocabulary{}}}).entry(e).Did)
 }
 
 // A card's page has what the board and the first page of explanations leave out.
@@ -213,9 +214,9 @@ func TestCardWithManyLabelsAndTriggers(t *testing.T) {
 		sub.On.BoardID = "elsewhere"
 		require.NoError(t, s.Mem.Subscriptions().Save(t.Context(), &sub))
 	}
-	editor := s.token(t, trigger.RoleEditor)
-	s.do(t, editor, "POST", "/subscriptions", `{"name":"z","bot":"implementer","on":{"board":"issues","to":"done"},"if":{"labels_all":["l9"]},"consume":["l9"]}`, nil)
-	id := s.cardIn(t, editor, "Many", "todo", "l1", "l2", "l3", "l4", "l5", "l6", "l7", "l8", "l9")
+	editorPage := s.token(t, trigger.RoleEditor)
+	s.do(t, editorPage, "POST", "/subscriptions", `{"name":"z","bot":"implementer","on":{"board":"issues","to":"done"},"if":{"labels_all":["l9"]},"consume":["l9"]}`, nil)
+	id := s.cardIn(t, editorPage, "Many", "todo", "l1", "l2", "l3", "l4", "l5", "l6", "l7", "l8", "l9")
 	v := s.as(t, trigger.RoleViewer)
 	board := v.get(t, "/w/acme/boards/issues").Body
 	require.Contains(t, board, `armed">l9</span><span class="label">l1<`)
@@ -230,9 +231,9 @@ func TestCardWithManyLabelsAndTriggers(t *testing.T) {
 func TestCardWithSeveralAssignees(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
-	editor := s.token(t, trigger.RoleEditor)
-	s.do(t, editor, "POST", "/cards", `{"board":"issues","column":"todo","title":"One","assignees":["a"]}`, nil)
-	s.do(t, editor, "POST", "/cards", `{"board":"issues","column":"todo","title":"Three","assignees":["a","b","c"]}`, nil)
+	editorPage := s.token(t, trigger.RoleEditor)
+	s.do(t, editorPage, "POST", "/cards", `{"board":"issues","column":"todo","title":"One","assignees":["a"]}`, nil)
+	s.do(t, editorPage, "POST", "/cards", `{"board":"issues","column":"todo","title":"Three","assignees":["a","b","c"]}`, nil)
 	board := s.as(t, trigger.RoleViewer).get(t, "/w/acme/boards/issues").Body
 	require.Contains(t, board, "+2 assignees")
 	require.NotContains(t, board, "+0 assignees")

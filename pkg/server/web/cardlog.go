@@ -184,7 +184,7 @@ func (t *told) entry(e *api.TimelineEntry) logEntry {
 }
 
 func (t *told) did(e *api.TimelineEntry) phrase {
-	return did(&e.TimelineEntry, func(id string) strong { return t.words.columnOf(t.Board, id) })
+	return did(&e.TimelineEntry, func(id string) strong { return strong(t.words.BoardNamed(t.Board).ColumnTitle(id)) })
 }
 
 // actorOf returns the subject of the sentence about an entry.
@@ -291,7 +291,7 @@ func (t *told) missing(list []ops.Missing) phrase {
 	for _, m := range list {
 		required := ""
 		if sub := t.triggers[m.Subscription]; sub != nil {
-			required = t.words.condition(m.Name, &sub.SubscriptionSpec)
+			required = t.words.Rule(&sub.SubscriptionSpec).Condition(m.Name)
 		}
 		m.Bot = cmp.Or(m.Bot, m.Subscription)
 		switch {

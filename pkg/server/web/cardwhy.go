@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -142,7 +142,7 @@ func (q *whyNot) why() (why, error) {
 		return w, err
 	}
 	switch w.Fixes = append(fixes, w.Fixes...); {
-	case len(fixes) > 0 && match.FiresOnEvent(&trigger.Subscription{SubscriptionSpec: q.s.SubscriptionSpec}):
+	case len(fixes) > 0 && !q.s.Type().OnEdge():
 		w.far = nextStep
 	case len(w.Fixes) > 0:
 		w.far, w.Icon = missesOne, "x"
@@ -234,8 +234,8 @@ const previewsMax = 5
 func foresight(p *ops.Preview, name string) template.HTML {
 	is := func(f ops.Foreseen) bool { return f.Subscription == name }
 	if i := slices.IndexFunc(p.Waits, is); i >= 0 {
-		_, words := waitVerdict(&p.Waits[i])
-		return append(words, ".").html()
+		_, verdict := waitVerdict(&p.Waits[i])
+		return append(verdict, ".").html()
 	}
 	if !slices.ContainsFunc(p.Starts, is) {
 		return ""
@@ -246,15 +246,16 @@ func foresight(p *ops.Preview, name string) template.HTML {
 // wants lists the conditions in people's words. Those that hold for all triggers are listed only if
 // they did not hold.
 func (q *whyNot) wants(v *match.Verdict) (out []want) {
+	said := q.d.words.Rule(&q.s.SubscriptionSpec)
 	for i := range v.Conditions {
 		c := &v.Conditions[i]
-		words := q.d.words.condition(c.Name, &q.s.SubscriptionSpec)
+		text := said.Condition(c.Name)
 		obvious := slices.Contains([]string{"actor", "edge", "on.board"}, c.Name)
-		if words == "" || (c.Held && obvious) {
+		if text == "" || (c.Held && obvious) {
 			continue
 		}
-		required := phrase{wording.Capital(words)}
-		if c.Name == "when" && wording.Expression(q.s.When) == "" {
+		required := phrase{wording.Capital(text)}
+		if c.Name == "when" && words.Expression(q.s.When) == "" {
 			required = append(required, ": ", code(q.s.When))
 		}
 		out = append(out, want{c.Held, required.html(), foundFor(c).html()})
@@ -271,13 +272,4 @@ func foundFor(c *match.Condition) phrase {
 		return phrase{c.Short}
 	}
 	return phrase{"not with its latest change"}
-}
-
-// condition says what a trigger's condition requires.
-func (v *vocabulary) condition(name string, s *trigger.SubscriptionSpec) string {
-	var board tracker.Board
-	if i := slices.IndexFunc(v.Boards, func(b api.Board) bool { return b.Name == s.On.BoardID }); i >= 0 {
-		board.BoardSpec = v.Boards[i].BoardSpec
-	}
-	return wording.Condition(name, s, &board)
 }

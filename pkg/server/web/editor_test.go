@@ -19,8 +19,21 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// editor is the trigger editor in a browser. It knows only the page's HTML.
-type editor struct {
+// Values of the editor's menus.
+const (
+	noBot        = "-"
+	newBot       = "+"
+	stepCreate   = "create.title"
+	otherTimes   = "other"
+	eventOther   = "other"
+	eventSweep   = "sweep"
+	eventIdle    = "idle"
+	eventCommand = "command"
+	eventLabeled = "labeled"
+)
+
+// editorPage is the trigger editor in a browser. It knows only the page's HTML.
+type editorPage struct {
 	t    *testing.T
 	v    *visitor
 	page seen
@@ -30,14 +43,14 @@ type editor struct {
 	did []string
 }
 
-func (v *visitor) edit(t *testing.T, path string) *editor {
+func (v *visitor) edit(t *testing.T, path string) *editorPage {
 	t.Helper()
-	e := &editor{t: t, v: v, did: []string{path}}
+	e := &editorPage{t: t, v: v, did: []string{path}}
 	e.load(v.get(t, "/w/acme/triggers/"+path))
 	return e
 }
 
-func (e *editor) load(page seen) {
+func (e *editorPage) load(page seen) {
 	e.t.Helper()
 	doc, err := html.Parse(strings.NewReader(page.Body))
 	require.NoError(e.t, err)
@@ -51,7 +64,7 @@ func (e *editor) load(page seen) {
 }
 
 // all returns the elements whose attribute has a value.
-func (e *editor) all(attribute, value string) (found []*html.Node) {
+func (e *editorPage) all(attribute, value string) (found []*html.Node) {
 	for n := range e.doc.Descendants() {
 		if is, ok := attrOf(n, attribute); ok && is == value {
 			found = append(found, n)
@@ -70,10 +83,10 @@ func textOf(n *html.Node) string {
 	return text.String()
 }
 
-func (e *editor) yaml() string { return textOf(e.all("id", "yaml")[0]) }
+func (e *editorPage) yaml() string { return textOf(e.all("id", "yaml")[0]) }
 
 // controls returns the inputs that a person can change.
-func (e *editor) controls() (found []*html.Node) {
+func (e *editorPage) controls() (found []*html.Node) {
 	for n := range e.form.Descendants() {
 		name, _ := attrOf(n, "name")
 		kind, _ := attrOf(n, "type")
@@ -85,7 +98,7 @@ func (e *editor) controls() (found []*html.Node) {
 }
 
 // shown returns the values that the controls show, without empty ones.
-func (e *editor) shown() url.Values {
+func (e *editorPage) shown() url.Values {
 	values := url.Values{}
 	for pair := range slices.Chunk(formValues(e.form), 2) {
 		if pair[1] != "" && !slices.Contains([]string{"base", "etag", "as", "name", "template"}, pair[0]) {
@@ -112,7 +125,7 @@ func choices(menu *html.Node) (values []string) {
 }
 
 // enter types or chooses a value, or clicks a checkbox or a radio button.
-func (e *editor) enter(n *html.Node, value string) {
+func (e *editorPage) enter(n *html.Node, value string) {
 	name, _ := attrOf(n, "name")
 	e.did = append(e.did, name+"="+value)
 	switch kind, _ := attrOf(n, "type"); {
@@ -137,18 +150,18 @@ func (e *editor) enter(n *html.Node, value string) {
 	}
 }
 
-func (e *editor) send(suffix string, more ...string) seen {
+func (e *editorPage) send(suffix string, more ...string) seen {
 	action, _ := attrOf(e.form, "action")
 	return e.v.post(e.t, action+suffix, append(formValues(e.form), more...)...)
 }
 
-func (e *editor) preview(more ...string) {
+func (e *editorPage) preview(more ...string) {
 	e.did = append(e.did, "preview "+strings.Join(more, "="))
 	e.load(e.send("/preview", append(more, "live", "1")...))
 }
 
 // set enters pairs of names and values, and waits for the preview after each.
-func (e *editor) set(pairs ...string) *editor {
+func (e *editorPage) set(pairs ...string) *editorPage {
 	e.t.Helper()
 	for pair := range slices.Chunk(pairs, 2) {
 		require.NotEmpty(e.t, e.all("name", pair[0]), "no %s after %q", pair[0], e.did)
@@ -159,7 +172,7 @@ func (e *editor) set(pairs ...string) *editor {
 }
 
 // save reports whether the trigger was saved. If not, the editor has the page that says why.
-func (e *editor) save() bool {
+func (e *editorPage) save() bool {
 	e.did = append(e.did, "save")
 	got := e.send("")
 	if got.Status != http.StatusOK {
@@ -177,7 +190,7 @@ var typedInto = map[string][]string{
 }
 
 // changeAny changes one control, the menus that reshape the page more often than others.
-func (e *editor) changeAny(r *rand.Rand, mayAdd bool) {
+func (e *editorPage) changeAny(r *rand.Rand, mayAdd bool) {
 	controls := e.controls()
 	for _, name := range []string{"event", "bot", "on.board", "days", "if.labels_all", "if.labels_none"} {
 		controls = append(controls, slices.Repeat(e.all("name", name), 6)...)
@@ -200,7 +213,7 @@ func (e *editor) changeAny(r *rand.Rand, mayAdd bool) {
 }
 
 // complete fills in the blanks of a step or an event that was just chosen.
-func (e *editor) complete() {
+func (e *editorPage) complete() {
 	blanks := []string{"idle", "5d", "do.due", "3d", "do.comment", "c", "do.add_labels", "a", "do.remove_labels", "r", "do.assign", "a", "do.unassign", "u", "do.create.title", "T"}
 	for pair := range slices.Chunk(blanks, 2) {
 		if len(e.all("name", pair[0])) > 0 && !e.shown().Has(pair[0]) {
@@ -210,14 +223,14 @@ func (e *editor) complete() {
 }
 
 // lookThroughMenu chooses other entries of a menu, and then the first one again.
-func (e *editor) lookThroughMenu(r *rand.Rand) {
+func (e *editorPage) lookThroughMenu(r *rand.Rand) {
 	name := []string{"event", "event", "bot", "on.board", "days", "spend"}[r.IntN(6)]
 	was, shown, spec := e.shown().Get(name), e.shown(), e.yaml()
 	if was == "" || len(e.all("name", "on.board")) == 0 && name == "on.board" {
 		return
 	}
 	for range 2 {
-		others := filled(choices(e.all("name", name)[0]))
+		others := slices.DeleteFunc(choices(e.all("name", name)[0]), func(value string) bool { return value == "" })
 		e.set(name, others[r.IntN(len(others))])
 	}
 	e.set(name, was)
@@ -275,7 +288,7 @@ func TestEditor_SavesWhatItShows(t *testing.T) {
 			for seed := range uint64(sequences) {
 				r := rand.New(rand.NewPCG(seed, uint64(boards)))
 				name := fmt.Sprint("seed-", seed)
-				var e *editor
+				var e *editorPage
 				if i := int(seed) % (len(specs) + 2); i < len(specs) {
 					s.do(t, token, http.MethodPost, "/subscriptions", fmt.Sprintf(`{"name":%q,%s}`, name, specs[i]), nil)
 					e = v.edit(t, name)
@@ -299,7 +312,7 @@ func TestEditor_SavesWhatItShows(t *testing.T) {
 }
 
 // savesWhatItShows saves, sometimes right after an edit that had no preview, and checks the result.
-func (e *editor) savesWhatItShows(s *site, r *rand.Rand, name string) (saved bool) {
+func (e *editorPage) savesWhatItShows(s *site, r *rand.Rand, name string) (saved bool) {
 	displayed := e.yaml()
 	if r.IntN(2) == 0 {
 		e.changeAny(r, false)

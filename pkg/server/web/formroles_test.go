@@ -16,7 +16,7 @@ func TestFormsRequireAnEditorAndTheSameOrigin(t *testing.T) {
 	s.work(t)
 	blocked, blocker := s.newCard(t, "todo", "Blocked"), s.newCard(t, "todo", "Blocker")
 	asking := s.asking(t, 100, func(*trigger.Run) {})
-	editor, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
+	editorPage, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
 	stored := func() []any {
 		row, err := s.Mem.EffectGet(t.Context(), "acme", asking)
 		require.NoError(t, err)
@@ -33,12 +33,12 @@ func TestFormsRequireAnEditorAndTheSameOrigin(t *testing.T) {
 	} {
 		before := stored()
 		viewer.post(t, "/w/acme"+path, form...)
-		editor.post(t, "/w/other"+path, form...)
-		foreign := editor.form(t, "/w/acme"+path, form...)
+		editorPage.post(t, "/w/other"+path, form...)
+		foreign := editorPage.form(t, "/w/acme"+path, form...)
 		foreign.Header.Set("Origin", "http://other.example")
-		require.Equal(t, http.StatusForbidden, editor.do(t, foreign).Status, path)
+		require.Equal(t, http.StatusForbidden, editorPage.do(t, foreign).Status, path)
 		require.Equal(t, before, stored(), path)
-		editor.post(t, "/w/acme"+path, form...)
+		editorPage.post(t, "/w/acme"+path, form...)
 		require.NotEqual(t, before, stored(), path)
 	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -71,7 +72,7 @@ func TestFormWords_CoverTheMessages(t *testing.T) {
 		require.NotEmpty(t, files, pattern)
 		for _, path := range slices.DeleteFunc(files, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
 			for _, message := range slices.DeleteFunc(messagesOf(t, path), own.MatchString) {
-				if words := formWords("", message); len(apiWordsIn(words)) > 0 {
+				if words := editor.FormWords("", message); len(apiWordsIn(words)) > 0 {
 					t.Errorf("%s: %q needs a label for %v", path, words, apiWordsIn(words))
 				}
 				checked++
@@ -103,14 +104,6 @@ func messagesOf(t *testing.T, path string) (texts []string) {
 	return texts
 }
 
-func TestFormWords_LeaveUsersTextAlone(t *testing.T) {
-	t.Parallel()
-	require.Equal(t, `never holds: “Has the label” requires the label "on.to"`, formWords("if", `never holds: if.labels_all requires the label "on.to"`))
-	require.Equal(t, "can't be there: there is no card octo/on.to#1, 'max_running'", formWords("x", "can't be there: there is no card octo/on.to#1, 'max_running'"))
-	require.Equal(t, "Did you mean “a pull request is merged”?", formWords("on.kinds[0]", "Did you mean pull_request.merged?"))
-	require.Equal(t, "it only receives [card.moved]", formWords("when", "it only receives [card.moved]"))
-}
-
 func TestForms_SayWhatIsWrongInTheirOwnWords(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -137,7 +130,7 @@ func TestForms_SayWhatIsWrongInTheirOwnWords(t *testing.T) {
 		got := v.post(t, "/w/acme/"+strings.TrimPrefix(form[0], "/w/acme/"), form[1:]...)
 		doc, err := html.Parse(strings.NewReader(got.Body))
 		require.NoError(t, err)
-		page := &editor{doc: doc}
+		page := &editorPage{doc: doc}
 		var texts strings.Builder
 		for _, n := range slices.Concat(page.all("class", "error"), page.all("role", "alert"), page.all("id", "say")) {
 			texts.WriteString(textOf(n))

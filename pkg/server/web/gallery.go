@@ -16,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -23,9 +24,9 @@ import (
 type templatePage struct {
 	*gallery.Template
 	gallery.Values
-	Questions []control
+	Questions []editor.Control
 	// Lacking is the kind of bot that the visitor has to add first, if any.
-	Lacking  *botUse
+	Lacking  *editor.BotUse
 	Triggers []apply.Subscription
 	// Taken has the template's names that the tenant already uses.
 	Taken []string
@@ -33,18 +34,18 @@ type templatePage struct {
 	Errors, Warnings []string
 	YAML             string
 
-	words *vocabulary
+	words *editor.Vocabulary
 	form  url.Values
 }
 
 // Sentence says what one of the triggers does.
 func (d *templatePage) Sentence(s *apply.Subscription) template.HTML {
-	return d.words.sentence(&s.SubscriptionSpec)
+	return styled(d.words.Rule(&s.SubscriptionSpec).Sentence()).html()
 }
 
 // ask adds a question, and returns its answer so far.
-func (d *templatePage) ask(question control) string {
-	if answer := strings.TrimSpace(d.form.Get(question.Name)); question.Options == nil || offers(question.Options, answer) {
+func (d *templatePage) ask(question editor.Control) string {
+	if answer := strings.TrimSpace(d.form.Get(question.Name)); question.Options == nil || editor.Offers(question.Options, answer) {
 		question.Value = answer
 	}
 	d.Questions = append(d.Questions, question)
@@ -70,7 +71,7 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 	}
 	file := d.Parse()
 	if len(file.Bots) > 0 {
-		d.chooseBot(useOf(&file.Bots[0].BotSpec))
+		d.chooseBot(editor.UseOf(&file.Bots[0].BotSpec))
 	}
 	example := &file.Triggers[0]
 	if example.Do != nil && example.Do.Create != nil {
@@ -79,14 +80,14 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 		}
 	}
 	if example.On.Zone != "" {
-		d.Zone = cmp.Or(d.ask(control{Name: "zone", Label: "Time zone", Hint: "UTC", List: "zones"}), "UTC")
+		d.Zone = cmp.Or(d.ask(editor.Control{Name: "zone", Label: "Time zone", Hint: "UTC", List: "zones"}), "UTC")
 	}
 	d.Triggers = d.Fill(&d.Values)
 	return d, d.chooseNames(c)
 }
 
 func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string {
-	question := control{Name: string(ask.Kind), Label: ask.Label, Hint: "such as " + ask.Example}
+	question := editor.Control{Name: string(ask.Kind), Label: ask.Label, Hint: "such as " + ask.Example}
 	switch ask.Kind {
 	case gallery.People:
 		question.Hint = "names or logins, such as ana, bo"
@@ -96,7 +97,7 @@ func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string 
 		question.Value = cmp.Or(map[string]string{"ready": stages.Ready, "review": stages.Review, "done": stages.Done}[ask.Example], stages.Todo)
 		var certain []string
 		for _, c := range columns {
-			question.Options = append(question.Options, option{c.ID, c.Title()})
+			question.Options = append(question.Options, editor.Option{Value: c.ID, Text: c.Title()})
 			if strings.EqualFold(c.Title(), ask.Example) || (c.Terminal && ask.Example == "done") {
 				certain = append(certain, c.ID)
 			}
@@ -108,8 +109,8 @@ func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string 
 	return d.ask(question)
 }
 
-func (d *templatePage) chooseBot(use *botUse) {
-	switch names := d.words.botsFor(use); len(names) {
+func (d *templatePage) chooseBot(use *editor.BotUse) {
+	switch names := d.words.BotsFor(use); len(names) {
 	case 0:
 		d.Lacking = use
 	case 1:
@@ -129,17 +130,17 @@ func (d *templatePage) chooseRepository(c *call) error {
 	d.Issues = true
 	switch named := hooks[i].Repositories; {
 	case len(named) == 0 || strings.Contains(strings.Join(named, ""), "*"):
-		d.Repository = d.ask(control{Name: "repository", Label: fieldLabel("do.create.repository"), Hint: "such as octo/hello"})
+		d.Repository = d.ask(editor.Control{Name: "repository", Label: editor.FieldLabel("do.create.repository"), Hint: "such as octo/hello"})
 	case len(named) > 1:
-		d.Repository = d.ask(menuOf("repository", fieldLabel("do.create.repository"), named))
+		d.Repository = d.ask(menuOf("repository", editor.FieldLabel("do.create.repository"), named))
 	}
 	return nil
 }
 
-func menuOf(name, label string, values []string) control {
-	menu := control{Name: name, Label: label, Value: values[0]}
+func menuOf(name, label string, values []string) editor.Control {
+	menu := editor.Control{Name: name, Label: label, Value: values[0]}
 	for _, value := range values {
-		menu.Options = append(menu.Options, option{value, value})
+		menu.Options = append(menu.Options, editor.Option{Value: value, Text: value})
 	}
 	return menu
 }
@@ -183,7 +184,7 @@ func (d *templatePage) check(c *call) error {
 		} else if err != nil {
 			return err
 		}
-		d.Warnings = slices.Compact(append(d.Warnings, warningWords(dry.Warnings)...))
+		d.Warnings = slices.Compact(append(d.Warnings, editor.WarningWords(dry.Warnings)...))
 	}
 	return nil
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-func (v *visitor) openTemplate(t *testing.T, name string) *editor {
+func (v *visitor) openTemplate(t *testing.T, name string) *editorPage {
 	t.Helper()
-	e := &editor{t: t, v: v}
+	e := &editorPage{t: t, v: v}
 	e.load(v.get(t, "/w/acme/templates/"+name+"?board=plan"))
 	return e
 }
 
 // questions returns the names of the inputs.
-func (e *editor) questions() (names []string) {
+func (e *editorPage) questions() (names []string) {
 	for _, n := range e.controls() {
 		name, _ := attrOf(n, "name")
 		names = append(names, name)

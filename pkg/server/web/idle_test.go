@@ -19,9 +19,9 @@ func TestACardSaysWhenItWillBeIdle(t *testing.T) {
 	var card struct{ ID string }
 	s.do(t, token, http.MethodPost, "/cards", `{"board":"work","column":"todo","title":"Invoice"}`, &card)
 	const says = "stale in 12 days, unless something happens"
-	editor := s.as(t, trigger.RoleEditor)
-	editor.until(t, "/w/acme/cards/"+card.ID, `<p class="soft">`+says)
-	board := editor.until(t, "/w/acme/boards/work", says).Body
+	editorPage := s.as(t, trigger.RoleEditor)
+	editorPage.until(t, "/w/acme/cards/"+card.ID, `<p class="soft">`+says)
+	board := editorPage.until(t, "/w/acme/boards/work", says).Body
 	require.Contains(t, board, "a card after 12d without activity fires")
 	require.NotRegexp(t, "Waiting.*"+says, board)
 }

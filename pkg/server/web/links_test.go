@@ -25,10 +25,10 @@ func TestLinksInTheWebUI(t *testing.T) {
 		hooks[i].Revision++
 		require.NoError(t, s.Mem.Hooks().Save(t.Context(), &hooks[i]))
 	}
-	editor, token := s.as(t, trigger.RoleEditor), s.token(t, trigger.RoleEditor)
-	saved := editor.post(t, "/w/acme/triggers/new", "shaped", "enters", "event", "merged", "name", "finish", "bot", noBot, "do.move", "done")
+	editorPage, token := s.as(t, trigger.RoleEditor), s.token(t, trigger.RoleEditor)
+	saved := editorPage.post(t, "/w/acme/triggers/new", "shaped", "enters", "event", "merged", "name", "finish", "bot", noBot, "do.move", "done")
 	require.Equal(t, http.StatusOK, saved.Status)
-	require.Contains(t, editor.get(t, "/w/acme/triggers").Body, "has its pull request merged")
+	require.Contains(t, editorPage.get(t, "/w/acme/triggers").Body, "has its pull request merged")
 
 	const url = "https://github.com/octo/hello/pull/7"
 	created := s.Send(t, token, http.MethodPost, "/v1/tenants/acme/cards", "", `{"board":"issues","column":"todo","title":"Card","links":["`+url+`","javascript:<b>"]}`)
@@ -42,11 +42,11 @@ func TestLinksInTheWebUI(t *testing.T) {
 	servertest.Recv(t, s.Settled)
 
 	for _, path := range []string{"boards/issues", "cards/issues-1"} {
-		page := editor.get(t, "/w/acme/"+path).Body
+		page := editorPage.get(t, "/w/acme/"+path).Body
 		require.Regexp(t, `href="`+url+`"[^>]*>Pull request #7 .*?</a> <span class="soft">\(merged\)</span>`, page)
 		require.Contains(t, page, `>javascript:&lt;b&gt;</span>`)
 	}
-	log := editor.get(t, "/w/acme/cards/issues-1").Body
+	log := editorPage.get(t, "/w/acme/cards/issues-1").Body
 	require.Contains(t, log, `<b>GitHub</b> reported <a href="`+url+`">Pull request #7</a> as open`)
 	require.Contains(t, log, `<b>lisa</b> merged <a href="`+url+`">Pull request #7</a>`)
 	require.Contains(t, s.Send(t, token, http.MethodGet, "/v1/tenants/acme/cards/issues-1/explain", "", "").Body, `"outcome":"applied"`)

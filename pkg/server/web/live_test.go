@@ -71,8 +71,8 @@ func TestLive(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
 	s.run(t)
-	editor, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
-	one, two := editor.follow(t, "/w/acme/stream?board=issues&after=0"), viewer.follow(t, "/w/acme/stream?board=issues&after=0")
+	editorPage, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
+	one, two := editorPage.follow(t, "/w/acme/stream?board=issues&after=0"), viewer.follow(t, "/w/acme/stream?board=issues&after=0")
 	s.put(t, "c1", "todo")
 	n := until(t, one, "card", "Card c1")
 	var part livePart
@@ -95,7 +95,7 @@ func TestLive(t *testing.T) {
 	until(t, two, "card", `{"id":"card-c1"}`)
 
 	require.Equal(t, "/sign-in", s.visit(t).get(t, "/w/acme/stream").Path)
-	require.Equal(t, http.StatusNotFound, editor.get(t, "/w/other/stream").Status)
+	require.Equal(t, http.StatusNotFound, editorPage.get(t, "/w/other/stream").Status)
 }
 
 // Streams share what was rendered, but not one visitor's error.

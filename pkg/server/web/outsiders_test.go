@@ -16,9 +16,9 @@ func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
 	s.run(t)
-	editor := s.as(t, trigger.RoleEditor)
+	editorPage := s.as(t, trigger.RoleEditor)
 	sentence := []string{"shaped", "is", "event", "is", "if.labels_all", "agent", "bot", servertest.BotID, "name", "ship"}
-	editor.post(t, "/w/acme/triggers/new", sentence...)
+	editorPage.post(t, "/w/acme/triggers/new", sentence...)
 	eve := tracker.Account{Login: "eve", Repo: "octo/hello", Presumed: tracker.Outsider}
 	change := func(f tracker.Changer) {
 		_, err := s.engine.Board.ChangeMany(t.Context(), "acme", []string{"c1"}, f)
@@ -30,10 +30,10 @@ func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
 	})
 	held := servertest.Recv(t, s.Settled)
 	require.Equal(t, trigger.ReasonOutsider, held.Reason)
-	require.Contains(t, editor.get(t, "/w/acme/boards/issues").Body, "an outsider fired the trigger")
-	require.Contains(t, editor.get(t, "/w/acme/attention").Body, "implementer is held: an outsider fired the trigger")
-	require.Contains(t, editor.post(t, "/w/acme/triggers/new/preview", sentence...).Body, "An outsider did this or wrote the card: hold the launch")
-	page := editor.get(t, "/w/acme/cards/c1")
+	require.Contains(t, editorPage.get(t, "/w/acme/boards/issues").Body, "an outsider fired the trigger")
+	require.Contains(t, editorPage.get(t, "/w/acme/attention").Body, "implementer is held: an outsider fired the trigger")
+	require.Contains(t, editorPage.post(t, "/w/acme/triggers/new/preview", sentence...).Body, "An outsider did this or wrote the card: hold the launch")
+	page := editorPage.get(t, "/w/acme/cards/c1")
 	require.Contains(t, page.Body, "an outsider fired the trigger")
 	require.Equal(t, 1, strings.Count(page.Body, `name="card_rev" value="1"`), "only beside the text that it approves")
 
@@ -43,22 +43,22 @@ func TestW15_TheCardSaysWhyAndReleases(t *testing.T) {
 		return card, nil, nil
 	})
 	release := "/w/acme/runs/1,ship/release"
-	editor.post(t, release, "card_rev", page.hidden(t, "card_rev"))
+	editorPage.post(t, release, "card_rev", page.hidden(t, "card_rev"))
 	for held.Reason != trigger.ReasonOutsiderEdit {
 		held = servertest.Recv(t, s.Settled)
 		require.Empty(t, s.Launched, "the page showed the first text")
 	}
-	page = editor.get(t, "/w/acme/cards/c1")
+	page = editorPage.get(t, "/w/acme/cards/c1")
 	require.Contains(t, page.Body, "an outsider edited the title or body")
 	require.Contains(t, page.Body, "[//]: # (not &lt;b&gt;rendered&lt;/b&gt;)", "the bot gets what Markdown hides")
-	editor.post(t, release, "card_rev", page.hidden(t, "card_rev"))
+	editorPage.post(t, release, "card_rev", page.hidden(t, "card_rev"))
 	require.Contains(t, servertest.Recv(t, s.Launched).Body, "second text")
 }
 
 func TestTheBuilderWritesOutsiders(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
-	editor := s.as(t, trigger.RoleEditor)
+	editorPage := s.as(t, trigger.RoleEditor)
 	require.NoError(t, s.Mem.Bots().Save(t.Context(), &trigger.Bot{TenantID: "acme", ID: "slack", Revision: 1, BotSpec: trigger.BotSpec{Kind: trigger.BotSlack}}))
 	stored := func(name string) trigger.Outsiders {
 		sub, err := s.Mem.Subscriptions().Get(t.Context(), "acme", name)
@@ -70,13 +70,13 @@ func TestTheBuilderWritesOutsiders(t *testing.T) {
 		trigger.OutsidersAllow:  {"bot", "slack", "outsiders", ""},
 		trigger.OutsidersIgnore: {"bot", servertest.BotID, "outsiders", "ignore"},
 	} {
-		editor.post(t, "/w/acme/triggers/new", append(choice, "shaped", "created", "event", "created", "name", string(want))...)
+		editorPage.post(t, "/w/acme/triggers/new", append(choice, "shaped", "created", "event", "created", "name", string(want))...)
 		require.Equal(t, want, stored(string(want)))
 	}
 
 	s.Subscribe(t)
-	page := editor.get(t, "/w/acme/triggers/greet")
-	saved := editor.post(t, "/w/acme/triggers/greet", "shaped", "created", "event", "created", "outsiders", "", "base", page.hidden(t, "base"), "etag", page.hidden(t, "etag"))
+	page := editorPage.get(t, "/w/acme/triggers/greet")
+	saved := editorPage.post(t, "/w/acme/triggers/greet", "shaped", "created", "event", "created", "outsiders", "", "base", page.hidden(t, "base"), "etag", page.hidden(t, "etag"))
 	require.Contains(t, saved.Body, "Saved greet.")
 	require.Empty(t, stored("greet"), "saving a trigger does not change what it does")
 }

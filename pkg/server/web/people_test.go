@@ -31,8 +31,8 @@ func TestAPersonReachesEachOfTheirTenantsUntilRevoked(t *testing.T) {
 		require.Equal(t, http.StatusNotFound, mona.get(t, "/w/sales/runs").Status)
 	}
 	const revoke = "/w/acme/settings/revoke-person"
-	editor := s.as(t, trigger.RoleEditor)
-	require.Equal(t, http.StatusNotFound, editor.post(t, revoke, "person", "mona@example.com").Status)
+	editorPage := s.as(t, trigger.RoleEditor)
+	require.Equal(t, http.StatusNotFound, editorPage.post(t, revoke, "person", "mona@example.com").Status)
 
 	admin := s.as(t, trigger.RoleAdmin)
 	require.Equal(t, 1, strings.Count(admin.get(t, "/w/acme/settings").Body, `aria-label="Revoke mona@example.com"`))

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -17,6 +18,6 @@ func TestEventsOfPullRequestsHaveWords(t *testing.T) {
 		require.NotContains(t, words, "ran the check", kind)
 		require.NotContains(t, words, "<b>", kind)
 		require.Contains(t, words, resultName(notice.PullRequest), kind)
-		require.NotEqual(t, eventOther, eventOf(&trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{kind}}}), kind)
+		require.NotEqual(t, eventOther, editor.EventOf(&trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: []tracker.Kind{kind}}}), kind)
 	}
 }

@@ -71,16 +71,16 @@ func TestAQuestionIsWholeAndStaysBesideItsAnswer(t *testing.T) {
 			r.Detail = request(command)
 		})
 	}
-	editor, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
+	editorPage, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
 	const end = "make test\nrm -r two\n</code></pre>"
 	form := regexp.MustCompile(`id="answer-2/greet"[^>]*><input type="hidden" name="question" value="([^"]*)"`)
 	for _, path := range []string{"cards/card-2", "runs/2,greet", "attention"} {
 		require.Contains(t, viewer.get(t, "/w/acme/"+path).Body, end, path)
-		require.Equal(t, request("rm -r two"), html.UnescapeString(form.FindStringSubmatch(editor.get(t, "/w/acme/"+path).Body)[1]), path)
+		require.Equal(t, request("rm -r two"), html.UnescapeString(form.FindStringSubmatch(editorPage.get(t, "/w/acme/"+path).Body)[1]), path)
 	}
 
 	answer := func(question string) seen { // browsers send line breaks as CRLF
-		return editor.post(t, "/w/acme/runs/2,greet/answer", "text:2/greet", "- **no**", "question", strings.ReplaceAll(question, "\n", "\r\n"))
+		return editorPage.post(t, "/w/acme/runs/2,greet/answer", "text:2/greet", "- **no**", "question", strings.ReplaceAll(question, "\n", "\r\n"))
 	}
 	answer(request("rm -r one")).shows(t, "another question")
 	answer(request("rm -r two")).shows(t, "gets your answer")

@@ -16,12 +16,13 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // triggerPage is the data of the builder's page.
 type triggerPage struct {
-	*builder
+	*editor.Builder
 	// Name is empty for a new trigger. Then Suggested is made of the sentence.
 	Name, Suggested string
 	Stored          *api.Subscription
@@ -31,8 +32,6 @@ type triggerPage struct {
 	Edited bool
 	// At is the address of the trigger. A preview has another one.
 	At     string
-	Lines  []line
-	Kept   []string
 	YAML   string
 	Labels []string
 	Would  would
@@ -49,11 +48,11 @@ func (d *triggerPage) Typed(name string) string {
 	if d.form.Has(name) {
 		return d.form.Get(name)
 	}
-	return d.values().Get(name)
+	return d.Values().Get(name)
 }
 
 // CopyOf returns the trigger that a new one duplicates, if any.
-func (d *triggerPage) CopyOf() string { return d.draft.CopyOf }
+func (d *triggerPage) CopyOf() string { return d.Draft.CopyOf }
 
 // PausedWords says who paused the trigger, and why.
 func (d *triggerPage) PausedWords() string {
@@ -73,30 +72,29 @@ func (p *Pages) trigger(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &triggerPage{builder: c.builder(words), Name: c.PathValue("name"), Edited: c.Method == http.MethodPost, form: c.PostForm}
+	d := &triggerPage{Builder: c.builder(words), Name: c.PathValue("name"), Edited: c.Method == http.MethodPost, form: c.PostForm}
 	d.At = c.to("triggers", cmp.Or(d.Name, "new"))
 	d.Offer = c.runOffer()
 	form, err := d.open(c)
 	if err != nil {
 		return nil, err
 	}
-	unreadable := d.read(form)
-	base, err := json.Marshal(d.draft)
+	unreadable := d.Read(form)
+	base, err := json.Marshal(d.Draft)
 	if err != nil {
 		return nil, err
 	}
 	d.Base = string(base)
 	pg := &page{Template: "trigger", Title: cmp.Or(d.Name, "New trigger"), Tab: "triggers", Scripts: []string{"trigger.js"}, Data: d}
-	if d.note(c.form.fields, true); len(c.form.fields) > 0 {
+	if d.Note(c.form.fields, true); len(c.form.fields) > 0 {
 		c.form.Problem = "" // each stands at its field
 	}
-	d.Suggested = d.nameFrom(d.Template)
-	if d.Would.Hint = d.note(unreadable, false); d.Would.Hint == "" {
+	d.Suggested = d.NameFrom(d.Template)
+	if d.Would.Hint = d.Note(unreadable, false); d.Would.Hint == "" {
 		if d.Would, err = c.would(d); err != nil {
 			return nil, err
 		}
 	}
-	d.Lines, d.Kept = d.lines(), d.kept()
 	named := config.Named{Name: cmp.Or(d.Name, typedName(d.Typed("name")), d.Suggested)}
 	if d.YAML, err = (apply.Subscription{Named: named, SubscriptionSpec: d.Spec}).YAML(); err != nil {
 		return nil, err
@@ -107,8 +105,8 @@ func (p *Pages) trigger(c *call) (*page, error) {
 	return pg, err
 }
 
-func (c *call) builder(words *vocabulary) *builder {
-	return &builder{vocabulary: words, isNew: c.PathValue("name") == "", Wrong: make(map[string]string)}
+func (c *call) builder(words *editor.Vocabulary) *editor.Builder {
+	return &editor.Builder{Vocabulary: words, IsNew: c.PathValue("name") == "", Wrong: make(map[string]string)}
 }
 
 // open sets the draft that the page begins with, and returns the form to apply to it.
@@ -121,21 +119,21 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 	}
 	query, board := c.URL.Query(), c.currentBoard(d.Boards)
 	d.Template = gallery.Named(c.FormValue("template"))
-	d.draft = draftFrom(trigger.SubscriptionSpec{})
+	d.Draft = editor.DraftFrom(trigger.SubscriptionSpec{})
 	switch {
 	case c.Method == http.MethodPost:
 		d.ETag = c.PostForm.Get("etag")
-		d.draft, err = baseOf(c.PostForm)
+		d.Draft, err = editor.BaseOf(c.PostForm)
 		return c.PostForm, err
 	case d.Name != "":
 		d.Template = nil
-		d.draft = draftFrom(d.Stored.SubscriptionSpec)
+		d.Draft = editor.DraftFrom(d.Stored.SubscriptionSpec)
 	case query.Has("copy"):
 		var original api.Subscription
 		_, err = c.api.Get(c.Context(), c.path("subscriptions", query.Get("copy")), nil, &original)
 		original.Disabled = false
-		d.draft = draftFrom(original.SubscriptionSpec)
-		d.draft.CopyOf = original.Name
+		d.Draft = editor.DraftFrom(original.SubscriptionSpec)
+		d.Draft.CopyOf = original.Name
 	case query.Has("event"):
 		return query, nil
 	case d.Template != nil:
@@ -143,84 +141,23 @@ func (d *triggerPage) open(c *call) (form url.Values, err error) {
 		if err != nil {
 			return nil, err
 		}
-		d.draft = draftFrom(filled.Triggers[0].SubscriptionSpec)
+		d.Draft = editor.DraftFrom(filled.Triggers[0].SubscriptionSpec)
 		if filled.Lacking != nil {
-			d.draft.Bot = newBot + filled.Lacking.name
+			d.Draft.Bot = filled.Lacking.Placeholder()
 		}
 		// As the suggestion, the value follows if the visitor chooses an agent instead.
-		if d.draft.Outsiders == d.draft.SuggestedOutsiders(trigger.BotSlack) {
-			d.draft.Outsiders = ""
+		if d.Draft.Outsiders == d.Draft.SuggestedOutsiders(trigger.BotSlack) {
+			d.Draft.Outsiders = ""
 		}
 	default:
-		if d.draft.Bot = query.Get("bot"); d.draft.Bot == "" {
-			d.Templates = c.templateMenu(d.vocabulary)
+		if d.Draft.Bot = query.Get("bot"); d.Draft.Bot == "" {
+			d.Templates = c.templateMenu(d.Vocabulary)
 		}
 		if len(d.Boards) > 1 || query.Has("board") {
-			d.draft.Chosen.BoardID = board.Name
+			d.Draft.Chosen.BoardID = board.Name
 		}
 	}
 	return nil, err
-}
-
-// baseOf returns the draft that a form was made from. It is a part of the form, so that nobody's
-// later change gets into this edit.
-func baseOf(form url.Values) (d draft, err error) {
-	base := form.Get("base")
-	if base == "" {
-		return draftFrom(trigger.SubscriptionSpec{}), nil
-	}
-	if json.Unmarshal([]byte(base), &d) != nil || d.Event == "" {
-		return d, &client.Error{Status: http.StatusBadRequest, Problem: true, Detail: "the form is invalid: reload the page"}
-	}
-	d.Opened = cmp.Or(d.Opened, eventOf(&d.SubscriptionSpec)) // a form of an earlier version lacks it
-	if d.Bot == noBot && d.Do != nil {
-		d.Steps = stepsOf(d.Do)
-	}
-	return d, nil
-}
-
-// Hours are suggestions for the time of a schedule.
-func (b *builder) Hours() (out []string) {
-	for hour := range 24 {
-		out = append(out, fmt.Sprintf("%02d:00", hour))
-	}
-	return out
-}
-
-// Limits says what the limits are.
-func (b *builder) Limits() string {
-	perCard := "no limit per card"
-	if n := b.PerCard(); n > 0 {
-		perCard = fmt.Sprintf("%d per card per day", n)
-	}
-	perMinute := "no limit per minute"
-	if n := b.PerMinute(); n > 0 {
-		perMinute = fmt.Sprintf("%d per minute", n)
-	}
-	if !b.Shows("max_per_card") {
-		return wording.Capital(perMinute)
-	}
-	return wording.Capital(perCard + ", " + perMinute)
-}
-
-// PerCard returns how often the trigger may fire for a card in a day; 0 if there is no limit.
-func (b *builder) PerCard() int {
-	chosen := b.Spec.BotID != "" || b.Spec.MaxPerCard != nil
-	if !chosen || !b.HasCard() {
-		return 0
-	}
-	return b.Spec.PerCardFor(b.kindOfBot(b.Spec.BotID))
-}
-
-// PerMinute returns the limit of the storm guard.
-func (b *builder) PerMinute() int {
-	if b.Spec.Alerts() {
-		return 0
-	}
-	if b.Spec.MaxPerMinute == nil {
-		return trigger.MaxPerMinuteDefault
-	}
-	return *b.Spec.MaxPerMinute
 }
 
 // labels returns the labels in use, the most used first.
@@ -250,18 +187,18 @@ func (p *Pages) triggerSave(c *call) (string, error) {
 		return "", err
 	}
 	b := c.builder(words)
-	if b.draft, err = baseOf(c.PostForm); err != nil {
+	if b.Draft, err = editor.BaseOf(c.PostForm); err != nil {
 		return "", err
 	}
-	if wrong := b.read(c.PostForm); len(wrong) > 0 {
+	if wrong := b.Read(c.PostForm); len(wrong) > 0 {
 		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Fields: wrong}
 	}
-	if b.unseen {
+	if b.Unseen {
 		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: "not saved yet: your last choice has changed other parts of the trigger. Check them, then save again"}
 	}
 	body := api.Subscription{SubscriptionSpec: b.Spec}
 	if body.Name = c.PathValue("name"); body.Name == "" {
-		return p.triggerCreate(c, &body, b.nameFrom(gallery.Named(c.PostForm.Get("template"))))
+		return p.triggerCreate(c, &body, b.NameFrom(gallery.Named(c.PostForm.Get("template"))))
 	}
 	match := c.PostForm.Get("etag")
 	if c.PostForm.Get("anyway") != "" {
@@ -286,7 +223,7 @@ func (c *call) triggerSaved(s *api.Subscription, message string) string {
 		return c.to("triggers", s.Name) + c.offerQuery(s)
 	}
 	c.say(message)
-	if eventOf(&s.SubscriptionSpec) == eventCustom {
+	if editor.EventOf(&s.SubscriptionSpec) == editor.EventCustom {
 		c.said.Link = c.to("new-webhook") + "?" + url.Values{"kind": {string(s.On.Kinds[0])}}.Encode()
 		c.said.Label = "Get an address for this event"
 	}

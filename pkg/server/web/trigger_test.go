@@ -33,19 +33,19 @@ func TestAnEmptyBuilderBecomesATriggerThatFires(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
 	s.run(t)
-	editor, token := s.as(t, trigger.RoleEditor), s.token(t, trigger.RoleEditor)
+	editorPage, token := s.as(t, trigger.RoleEditor), s.token(t, trigger.RoleEditor)
 	s.createCard(t, token, "todo", "Earlier", `"ship-it"`)
 	s.createCard(t, token, "todo", "Almost", `"docs"`)
-	got := editor.get(t, "/w/acme/triggers")
+	got := editorPage.get(t, "/w/acme/triggers")
 	require.Contains(t, got.Body, "No triggers yet")
-	got = editor.get(t, "/w/acme/triggers/new")
+	got = editorPage.get(t, "/w/acme/triggers/new")
 	require.Equal(t, http.StatusOK, got.Status, got.Body)
 	require.Contains(t, got.Body, `<option value="todo">To do</option>`)
 	require.Contains(t, got.Body, `<option value="ship-it">`, "a label in use")
 	require.Contains(t, got.Body, "Choose a column or a label")
 
 	sentence := []string{"event", "is", "base", got.hidden(t, "base"), "if.columns", "todo", "if.labels_all", "ship-it", "bot", servertest.BotID, "spend", "*"}
-	got = editor.post(t, "/w/acme/triggers/new/preview", sentence...)
+	got = editorPage.post(t, "/w/acme/triggers/new/preview", sentence...)
 	require.Equal(t, http.StatusOK, got.Status)
 	require.Contains(t, got.Body, "would have fired for <b>1 card</b>")
 	require.Contains(t, got.Body, "It has no ship-it")
@@ -53,7 +53,7 @@ func TestAnEmptyBuilderBecomesATriggerThatFires(t *testing.T) {
 	_, err := s.Mem.Subscriptions().Get(t.Context(), "acme", "ship-it-implementer")
 	require.ErrorIs(t, err, tracker.ErrNotFound, "a preview saves nothing")
 
-	got = editor.post(t, "/w/acme/triggers/new", sentence...)
+	got = editorPage.post(t, "/w/acme/triggers/new", sentence...)
 	require.Equal(t, "/w/acme/triggers", got.Path, got.Body)
 	require.Contains(t, got.Body, `When a card in <b>To do</b> has <span class="label armed">ship-it</span>, launch <b>implementer</b> and consume the label`)
 	require.Contains(t, got.Body, "Created ship-it-implementer.")
@@ -63,7 +63,7 @@ func TestAnEmptyBuilderBecomesATriggerThatFires(t *testing.T) {
 	require.Empty(t, s.Launched, "the earlier card does not count")
 
 	// The same sentence again gets another name.
-	editor.post(t, "/w/acme/triggers/new", sentence...)
+	editorPage.post(t, "/w/acme/triggers/new", sentence...)
 	_, err = s.Mem.Subscriptions().Get(t.Context(), "acme", "ship-it-implementer-2")
 	require.NoError(t, err)
 }
@@ -71,22 +71,22 @@ func TestAnEmptyBuilderBecomesATriggerThatFires(t *testing.T) {
 func TestTheBuilderShowsWhatIsRefused(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
-	editor := s.as(t, trigger.RoleEditor)
+	editorPage := s.as(t, trigger.RoleEditor)
 	form := []string{"event", "is", "if.columns", "todo", "bot", servertest.BotID, "when", "card.titel == \"<b>\"", "name", "My Trigger"}
 	for _, path := range []string{"/w/acme/triggers/new", "/w/acme/triggers/new/preview"} {
-		got := editor.post(t, path, form...)
+		got := editorPage.post(t, path, form...)
 		require.Contains(t, got.Body, `card.titel == &#34;&lt;b&gt;&#34;</textarea>`, "what was typed stays")
 		require.Regexp(t, `id="wrong-when">.*titel`, got.Body)
 		require.Contains(t, got.Body, "Correct the marked field first.")
 		require.Contains(t, got.Body, `value="My Trigger"`)
 	}
-	require.Equal(t, http.StatusUnprocessableEntity, editor.post(t, "/w/acme/triggers/new", form...).Status)
-	got := editor.post(t, "/w/acme/triggers/new", "event", "is", "if.columns", "todo", "bot", servertest.BotID, "max_per_card", "many")
+	require.Equal(t, http.StatusUnprocessableEntity, editorPage.post(t, "/w/acme/triggers/new", form...).Status)
+	got := editorPage.post(t, "/w/acme/triggers/new", "event", "is", "if.columns", "todo", "bot", servertest.BotID, "max_per_card", "many")
 	require.Contains(t, got.Body, "must be a whole number")
 	require.Contains(t, got.Body, `value="many"`)
-	got = editor.post(t, "/w/acme/triggers/new", "event", "is", "if.columns", "todo", "bot", servertest.BotID, "name", "new")
+	got = editorPage.post(t, "/w/acme/triggers/new", "event", "is", "if.columns", "todo", "bot", servertest.BotID, "name", "new")
 	require.Contains(t, got.Body, "The name can’t be new")
-	got = editor.post(t, "/w/acme/triggers/new", "event", "is", "if.columns", "todo")
+	got = editorPage.post(t, "/w/acme/triggers/new", "event", "is", "if.columns", "todo")
 	require.Equal(t, http.StatusUnprocessableEntity, got.Status, "no bot")
 }
 
@@ -116,32 +116,32 @@ func TestButtonsOfATrigger(t *testing.T) {
 	s := setup(t)
 	s.Subscribe(t)
 	s.run(t)
-	editor, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
+	editorPage, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
 	const at = "/w/acme/triggers/greet"
 	sub := func() *trigger.Subscription {
 		sub, err := s.Mem.Subscriptions().Get(t.Context(), "acme", "greet")
 		require.NoError(t, err)
 		return sub
 	}
-	editor.post(t, at+"/pause")
+	editorPage.post(t, at+"/pause")
 	require.True(t, sub().Paused)
-	require.Contains(t, editor.get(t, at).Body, "mona paused it. Its launches are held")
-	require.Contains(t, editor.get(t, "/w/acme/triggers").Body, "Paused")
-	editor.post(t, at+"/resume")
+	require.Contains(t, editorPage.get(t, at).Body, "mona paused it. Its launches are held")
+	require.Contains(t, editorPage.get(t, "/w/acme/triggers").Body, "Paused")
+	editorPage.post(t, at+"/resume")
 	require.False(t, sub().Paused)
-	editor.post(t, at+"/disable")
+	editorPage.post(t, at+"/disable")
 	require.True(t, sub().Disabled)
-	require.Contains(t, editor.get(t, at).Body, "It is disabled")
-	editor.post(t, at+"/enable")
+	require.Contains(t, editorPage.get(t, at).Body, "It is disabled")
+	editorPage.post(t, at+"/enable")
 	require.False(t, sub().Disabled)
 
 	s.createCard(t, s.token(t, trigger.RoleEditor), "todo", "Run me", "")
 	servertest.Recv(t, s.Launched)
-	editor.post(t, at+"/run", "card", "issues-1")
+	editorPage.post(t, at+"/run", "card", "issues-1")
 	require.Contains(t, servertest.Recv(t, s.Launched).Body, "Run me")
-	req := editor.form(t, at+"/run", "card", "issues-9")
+	req := editorPage.form(t, at+"/run", "card", "issues-9")
 	req.Header.Set("Referer", s.URL+at)
-	require.Contains(t, editor.do(t, req).Body, "not found")
+	require.Contains(t, editorPage.do(t, req).Body, "not found")
 
 	require.NotContains(t, viewer.get(t, at).Body, "formaction", "a viewer sees no buttons that change things")
 	require.NotContains(t, viewer.get(t, "/w/acme/triggers").Body, "New trigger")
@@ -149,24 +149,24 @@ func TestButtonsOfATrigger(t *testing.T) {
 	require.False(t, sub().Paused)
 	require.Equal(t, http.StatusNotFound, viewer.get(t, "/w/acme/triggers/nothing").Status)
 
-	require.Equal(t, "/w/acme/triggers", editor.post(t, at+"/delete").Path)
-	require.Equal(t, http.StatusNotFound, editor.get(t, at).Status)
+	require.Equal(t, "/w/acme/triggers", editorPage.post(t, at+"/delete").Path)
+	require.Equal(t, http.StatusNotFound, editorPage.get(t, at).Status)
 }
 
 func TestScheduleInTheBuilder(t *testing.T) {
 	t.Parallel()
 	s := setup(t)
-	editor := s.as(t, trigger.RoleEditor)
+	editorPage := s.as(t, trigger.RoleEditor)
 	form := []string{"event", "schedule", "days", "1-5", "time", "07:00", "on.zone", "Europe/Berlin", "bot", servertest.BotID, "name", "digest"}
-	got := editor.post(t, "/w/acme/triggers/new/preview", form...)
+	got := editorPage.post(t, "/w/acme/triggers/new/preview", form...)
 	require.Contains(t, got.Body, "Next times")
 	require.Contains(t, got.Body, ">07:00</span>")
-	got = editor.post(t, "/w/acme/triggers/new/preview", "event", "schedule", "on.zone", "Mars", "bot", servertest.BotID)
+	got = editorPage.post(t, "/w/acme/triggers/new/preview", "event", "schedule", "on.zone", "Mars", "bot", servertest.BotID)
 	require.Contains(t, got.Body, "must be the name of a time zone")
-	got = editor.post(t, "/w/acme/triggers/new", form...)
+	got = editorPage.post(t, "/w/acme/triggers/new", form...)
 	require.Contains(t, got.Body, "Every weekday at <b>07:00</b> in Berlin, launch <b>implementer</b>")
 	require.Contains(t, got.Body, "Next <time")
-	require.Contains(t, editor.get(t, "/w/acme/triggers/digest").Body, "Run it now")
+	require.Contains(t, editorPage.get(t, "/w/acme/triggers/digest").Body, "Run it now")
 }
 
 func TestStatusOfTriggers(t *testing.T) {

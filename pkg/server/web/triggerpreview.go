@@ -9,10 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/config"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -61,28 +63,28 @@ const wouldList = 8
 // would tries the trigger on the last seven days, and adds what is wrong with it to the form.
 func (c *call) would(d *triggerPage) (w would, err error) {
 	s := d.Spec
-	w.Timed = s.For != ""
+	w.Timed = s.Type() == ruletype.Timer
 	if s.Do == nil && s.BotID == "" {
-		if len(d.Bots) == 0 || d.Lacking() != nil || s.Digest {
-			w.Hint = d.note([]client.Field{{Field: "bot"}}, false)
+		if len(d.Bots) == 0 || d.Lacking() != nil || d.Type() == ruletype.Digest {
+			w.Hint = d.Note([]client.Field{{Field: "bot"}}, false)
 			return w, nil
 		}
 		s.BotID = d.Bots[0].Name // which one does not matter here
 	}
 	query := url.Values{"since": {"7d"}, "last": {"100"}, "sample": {"true"}}
-	if d.byClock() {
+	if d.ByClock() {
 		query.Set("since", "1m") // past events don't matter
 	}
 	dry, err := c.dryRun(cmp.Or(d.Name, "draft"), &s, query)
 	if isStatus(err, http.StatusUnprocessableEntity) {
 		refused, _ := errors.AsType[*client.Error](err)
-		w.Hint = cmp.Or(d.note(refused.Fields, false), refusal(refused))
+		w.Hint = cmp.Or(d.Note(refused.Fields, false), refusal(refused))
 		return w, nil
 	}
 	if err != nil {
 		return w, err
 	}
-	w.Warnings = warningWords(dry.Warnings)
+	w.Warnings = editor.WarningWords(dry.Warnings)
 	w.Sample = dry.Sample
 	if s.Alerts() {
 		w.Hint = "It fires once for each problem, such as a failing bot. Your first such trigger also announces the problems that are open now."
@@ -169,7 +171,7 @@ func (w *would) listMatching(c *call, matching *ops.Matching) {
 const wouldFail = "The launch would fail: "
 
 func outsiderWhy(o trigger.Outsiders) string {
-	return "An outsider did this or wrote the card: " + strings.ToLower(outsidersWords[o])
+	return "An outsider did this or wrote the card: " + strings.ToLower(editor.OutsidersWords[o])
 }
 
 // times adds when a schedule is due, and what it did last.
@@ -193,4 +195,21 @@ func (c *call) times(d *triggerPage, w *would) error {
 	}
 	slices.SortStableFunc(w.Last, func(a, b lastTime) int { return b.At.Compare(a.At) })
 	return err
+}
+
+// fieldResult is what a field's expressions yield for a card.
+type fieldResult struct{ For, Text, Error string }
+
+// Result returns nil if the field has no expression, or there is no card to try it on.
+func (d *triggerPage) Result(path string) *fieldResult {
+	sample := d.Would.Sample
+	if sample == nil {
+		return nil
+	}
+	for _, r := range sample.Results {
+		if r.Field == path {
+			return &fieldResult{For: cmp.Or(sample.Card, "example"), Text: r.Text, Error: r.Error}
+		}
+	}
+	return nil
 }

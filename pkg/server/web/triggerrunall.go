@@ -12,7 +12,9 @@ import (
 )
 
 // coversExistingCards reports whether a trigger fires without a new change of a card.
-func coversExistingCards(s *trigger.SubscriptionSpec) bool { return s.Timed() || s.On.Schedule != "" }
+func coversExistingCards(s *trigger.SubscriptionSpec) bool {
+	return s.Type().Timed() || s.Type().Scheduled()
+}
 
 // matching returns the cards that a run for all cards would cover now.
 func (c *call) matching(name string) (cards ops.Matching, err error) {
@@ -69,7 +71,7 @@ func (p *Pages) runAllAsk(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &runAllPage{Name: s.Name, Does: teller{words, &s.SubscriptionSpec}.effect().text()}
+	d := &runAllPage{Name: s.Name, Does: words.Rule(&s.SubscriptionSpec).Effect().String()}
 	cards, err := c.matching(s.Name)
 	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status < http.StatusInternalServerError {
 		d.Refusal = refusal(refused)

@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -29,13 +30,13 @@ func (p *Pages) triggerRoutes() {
 }
 
 // vocabulary reads what sentences about triggers need.
-func (c *call) vocabulary() (*vocabulary, error) {
+func (c *call) vocabulary() (*editor.Vocabulary, error) {
 	boards, err := c.boards()
 	if err != nil {
 		return nil, err
 	}
 	bots, err := c.bots()
-	return &vocabulary{boards, bots}, err
+	return &editor.Vocabulary{Boards: boards, Bots: bots}, err
 }
 
 // triggerRow is a trigger in the list.
@@ -69,7 +70,7 @@ const triggersPerPage = 100
 
 // triggerList is the data of the list of triggers.
 type triggerList struct {
-	*vocabulary
+	*editor.Vocabulary
 	Filter    filter
 	Rows      []triggerRow
 	Next      string
@@ -83,7 +84,7 @@ func (p *Pages) triggers(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := &triggerList{vocabulary: words, Filter: c.filter("board", "text"), Next: c.URL.Query().Get("after")}
+	list := &triggerList{Vocabulary: words, Filter: c.filter("board", "text"), Next: c.URL.Query().Get("after")}
 	for more := true; more; more = list.Next != "" && len(list.Rows) < triggersPerPage {
 		if err := list.readNext(c); err != nil {
 			return nil, err
@@ -118,8 +119,8 @@ func (l *triggerList) readNext(c *call) error {
 	}
 	for i := range found {
 		s := &found[i]
-		t := teller{l.vocabulary, &s.SubscriptionSpec}
-		row := triggerRow{Name: s.Name, Bot: s.BotID, Sentence: t.gist().html(), Whole: t.whole().text(), Steps: len(t.then()), Stats: byName[s.Name], Change: "pause"}
+		t := l.Rule(&s.SubscriptionSpec)
+		row := triggerRow{Name: s.Name, Bot: s.BotID, Sentence: styled(t.Gist()).html(), Whole: t.Sentence().String(), Steps: len(t.Then()), Stats: byName[s.Name], Change: "pause"}
 		if s.Paused {
 			row.Change = "resume"
 		}
@@ -137,11 +138,11 @@ func (l *triggerList) readNext(c *call) error {
 // passes reports whether a trigger concerns the filter's board, and has all of its words.
 func (l *triggerList) passes(s *api.Subscription) bool {
 	board := l.Filter["board"]
-	concerns := board == "" || s.On.BoardID == board || s.On.BoardID == "" && s.On.Schedule == ""
+	concerns := board == "" || s.On.BoardID == board || s.On.BoardID == "" && !s.Type().Scheduled()
 	for _, a := range s.Actions() {
 		concerns = concerns || a.Create != nil && a.Create.BoardID == board
 	}
-	text := tracker.Fold(s.Name + " " + teller{l.vocabulary, &s.SubscriptionSpec}.whole().text())
+	text := tracker.Fold(s.Name + " " + l.Rule(&s.SubscriptionSpec).Sentence().String())
 	return concerns && !slices.ContainsFunc(strings.Fields(tracker.Fold(l.Filter["text"])), func(word string) bool { return !strings.Contains(text, word) })
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 )
 
 // workflowPage is the data of the page that gives a board the workflow of `triggerd init`.
@@ -48,6 +49,6 @@ func (p *Pages) workflowApply(c *call) (string, error) {
 // and none for the changes of any board's cards.
 func (b *boardPage) OffersWorkflow() bool {
 	return b.CanEdit && !slices.ContainsFunc(b.Triggers, func(t api.BoardTrigger) bool {
-		return t.On.BoardID == b.Name || (t.Everywhere && byPeople(t.On.Kinds))
+		return t.On.BoardID == b.Name || (t.Everywhere && editor.ByPeople(t.On.Kinds))
 	})
 }

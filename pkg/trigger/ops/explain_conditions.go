@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -14,7 +15,7 @@ import (
 
 // Concerns reports whether a card of a board can fire a trigger.
 func Concerns(s *trigger.Subscription, boardID string) bool {
-	if s.Sweeps() {
+	if s.Type().SelectsCards() {
 		return s.On.BoardID == boardID
 	}
 	if s.Type().Scheduled() || cmp.Or(s.On.BoardID, boardID) != boardID {
@@ -38,13 +39,11 @@ func Stage(s *trigger.Subscription) int {
 // byCondition answers with what the event lacked, and with what would fire the trigger now.
 func (q *question) byCondition(event string) {
 	q.say(AnswerCondition, "%s did not fire the trigger%s.", wording.Capital(event), wording.Colon(q.lacked()))
-	if needs := q.needs(); len(needs) > 0 {
+	said := words.Of(&q.sub.SubscriptionSpec, words.Names{Board: q.h.boards[q.sub.On.BoardID]})
+	if needs := q.needs(said); len(needs) > 0 {
 		q.out.Short = "it fires when " + strings.Join(needs, ", and ")
-		if q.sub.For != "" {
-			q.out.Short += ", after " + q.sub.For
-		}
-		if q.sub.IdleTimed() {
-			q.out.Short += ", after " + q.sub.Idle + " without activity"
+		if delay := said.Delay(); delay != "" {
+			q.out.Short += ", " + delay
 		}
 		q.out.Sentence += " " + wording.Sentence(q.out.Short)
 	}
@@ -59,7 +58,7 @@ func (q *question) lacked() string {
 }
 
 // needs returns the event that the trigger waits for, and the conditions that the card does not meet now.
-func (q *question) needs() (needs []string) {
+func (q *question) needs(said *words.Rule) (needs []string) {
 	on := &q.sub.On
 	kindIsImplied := on.Command != "" || on.From != "" || on.To != ""
 	for _, c := range cmp.Or(q.out.Latest, q.out.Verdict).Conditions {
@@ -72,7 +71,7 @@ func (q *question) needs() (needs []string) {
 		default:
 			needed = !c.Held && (c.OfCard() || c.Name == "on.board")
 		}
-		if text := wording.Condition(c.Name, &q.sub.SubscriptionSpec, q.h.boards[on.BoardID]); needed && text != "" {
+		if text := said.Condition(c.Name); needed && text != "" {
 			needs = append(needs, text)
 		}
 	}

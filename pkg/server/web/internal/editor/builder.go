@@ -1,4 +1,6 @@
-package web
+// Package editor is the model behind the page that edits a trigger. It turns a trigger into a sentence with menus,
+// and applies the page's form to it. It does no I/O: package web has the handlers and the templates.
+package editor
 
 import (
 	"encoding/json"
@@ -6,26 +8,29 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/gallery"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// builder is a trigger that is being edited. The page shows it as a sentence with menus
-// (lines), and the form says how the visitor changed it (read).
-type builder struct {
-	*vocabulary
-	draft draft
+// Builder is a trigger that is being edited. The page shows it as a sentence with menus
+// (Lines), and the form says how the visitor changed it (Read).
+type Builder struct {
+	*Vocabulary
+	Draft Draft
 	// Spec is the trigger that the page shows and that is saved, and Event the start of its sentence.
 	Spec  trigger.SubscriptionSpec
 	Event string
 	// Wrong has the errors of fields, as sentences.
 	Wrong map[string]string
-	isNew bool
+	// IsNew says that the trigger is not stored yet.
+	IsNew bool
 	// addsColumn gives the sentence another menu of columns.
 	addsColumn bool
-	// unseen says that the form's menus have changed the trigger in a way that its page did not show.
-	unseen bool
+	// Unseen says that the form's menus have changed the trigger in a way that its page did not show.
+	Unseen bool
 }
 
 // starts are the starts of sentences that one can choose.
@@ -60,7 +65,7 @@ var starts = []struct {
 	{eventProblem, "a problem opens or clears", trigger.ProblemKinds()},
 	{eventAsks, "a bot asks, or a launch is held", []tracker.Kind{trigger.KindRunNeedsInput, trigger.KindEffectHeld}},
 	{eventAttention, "something needs attention", wording.NeedsAttention},
-	{eventCustom, "another system sends the event", nil},
+	{EventCustom, "another system sends the event", nil},
 	{"schedule", "a schedule is due", nil},
 	{eventSweep, "a schedule checks the cards", nil},
 }
@@ -74,7 +79,7 @@ const (
 	eventMoves    = "moves"
 	eventSchedule = "schedule"
 	eventCommand  = "command"
-	eventCustom   = "custom"
+	EventCustom   = "custom"
 	eventOther    = "other"
 
 	eventLabeled   = "labeled"
@@ -102,17 +107,17 @@ func kindsOfStart(event string) []tracker.Kind {
 	return nil
 }
 
-// eventOf returns the start of a trigger's sentence.
-func eventOf(s *trigger.SubscriptionSpec) string {
+// EventOf returns the start of a trigger's sentence.
+func EventOf(s *trigger.SubscriptionSpec) string {
 	switch {
-	case s.Sweeps():
+	case s.Type().SelectsCards():
 		return eventSweep
-	case s.On.Schedule != "":
+	case s.Type() == ruletype.Schedule:
 		return eventSchedule
-	case s.On.Command != "":
+	case s.Type() == ruletype.Command:
 		return eventCommand
 	case len(s.On.Kinds) > 0 && !slices.ContainsFunc(s.On.Kinds, func(k tracker.Kind) bool { return !trigger.IsCustomKind(k) }):
-		return eventCustom
+		return EventCustom
 	case len(s.On.Kinds) > 0:
 		kinds := slices.Sorted(slices.Values(s.On.Kinds))
 		switch namesLabel := len(asked(s)) > 0; {
@@ -133,7 +138,7 @@ func eventOf(s *trigger.SubscriptionSpec) string {
 		return eventMoves
 	case s.On.To != "":
 		return eventEnters
-	case s.Idle != "":
+	case s.Type() == ruletype.Idle:
 		return eventIdle
 	}
 	return "is"
@@ -156,22 +161,35 @@ func canLast(event string) bool {
 
 // cardless reports whether such events may come without a card.
 func cardless(event string) bool {
-	return slices.Contains([]string{eventCustom, eventProblem, eventAsks, eventAttention}, event)
+	return slices.Contains([]string{EventCustom, eventProblem, eventAsks, eventAttention}, event)
+}
+
+// Type returns the type that the trigger has once the visitor has completed its sentence.
+func (b *Builder) Type() ruletype.Type {
+	return ruletype.Of(ruletype.Given{
+		Kinds:    b.Event != "is",
+		Command:  b.Event == eventCommand,
+		Schedule: b.Event == eventSchedule || b.Event == eventSweep,
+		Board:    b.Event == eventSweep,
+		For:      b.Spec.For != "",
+		Idle:     b.Event == eventIdle || b.Spec.Idle != "",
+		Digest:   b.Spec.Digest,
+	})
 }
 
 // Scheduled reports whether the trigger has a schedule.
-func (b *builder) Scheduled() bool { return b.Event == eventSchedule || b.Event == eventSweep }
+func (b *Builder) Scheduled() bool { return b.Type().Scheduled() }
 
 // HasCard reports whether the trigger's launches or actions can have a card.
-func (b *builder) HasCard() bool {
-	return b.Event != eventSchedule && b.Event != eventProblem && !b.Spec.Digest
+func (b *Builder) HasCard() bool {
+	return b.Type().HasCard() && b.Event != eventProblem
 }
 
-// byClock reports whether time fires the trigger, so that nobody is its actor.
-func (b *builder) byClock() bool { return b.Scheduled() || b.Event == eventIdle }
+// ByClock reports whether time fires the trigger, so that nobody is its actor.
+func (b *Builder) ByClock() bool { return b.Scheduled() || b.Event == eventIdle }
 
-// byPeople reports whether people can cause events of these kinds.
-func byPeople(kinds []tracker.Kind) bool {
+// ByPeople reports whether people can cause events of these kinds.
+func ByPeople(kinds []tracker.Kind) bool {
 	return !slices.ContainsFunc(kinds, func(k tracker.Kind) bool { return trigger.SourceOf(k) == trigger.SourceCustom })
 }
 
@@ -181,32 +199,38 @@ func followsRun(kind tracker.Kind) bool {
 }
 
 // Shows reports whether the page has a field's folded row: if the field applies to the trigger, or is set.
-func (b *builder) Shows(field string) bool {
+func (b *Builder) Shows(field string) bool {
 	s := &b.Spec
 	hasCard := b.HasCard()
-	timed := b.byClock() || s.For != "" || s.Idle != ""
-	hasActor := !timed && b.Event != eventCustom && byPeople(s.On.Kinds)
+	t := b.Type()
+	timed := t.Scheduled() || t.Timed()
+	hasActor := !timed && b.Event != EventCustom && ByPeople(s.On.Kinds)
 	takesArgs := s.BotID != "" && !b.isChannel(s.BotID)
 	_, args := b.splitPairs()
 	launches := s.BotID != "" && s.Launches()
 	runs := launches && !b.isChannel(s.BotID)
+	mayRepeat := runs && slices.ContainsFunc(s.On.Kinds, followsRun)
 	mayWait := runs || s.Waits() || s.Approve
 	return map[string]bool{
 		"on.actors":         len(s.On.Actors) > 0 || (hasCard && hasActor),
-		"wait_for_blockers": !b.Scheduled() && hasCard,
+		"wait_for_blockers": t.Allows(ruletype.WaitForBlockers) && hasCard,
+		"when":              t.Allows(ruletype.Conditions),
+		"missed":            t.Allows(ruletype.Missed),
+		"overlap":           t.Allows(ruletype.Overlap),
+		"order.trigger":     s.Order == trigger.OrderTrigger || t.Allows(ruletype.TriggerOrder),
 		"args":              s.Do == nil && (len(args) > 0 || takesArgs),
-		"outsiders":         s.Outsiders != "" || hasCard || s.Digest,
+		"outsiders":         s.Outsiders != "" || hasCard || t.SelectsCards(),
 		"for":               s.For != "" || canLast(b.Event),
 		"on_leave":          s.OnLeave != "" || (hasCard && mayWait),
 		"order":             s.Order != "" || launches,
 		"max_per_card":      s.MaxPerCard != nil || hasCard,
-		"rounds":            s.Rounds != 0 || (runs && slices.ContainsFunc(s.On.Kinds, followsRun)),
+		"rounds":            s.Rounds != 0 || (t.Allows(ruletype.Rounds) && mayRepeat),
 		"rank":              s.Rank != 0 || len(s.Consume) > 0,
 	}[field]
 }
 
 // Args returns what the bot receives, and room for one more text.
-func (b *builder) Args() []arg {
+func (b *Builder) Args() []arg {
 	if !b.Shows("args") {
 		return nil
 	}
@@ -216,7 +240,7 @@ func (b *builder) Args() []arg {
 
 // bound cuts lists that the API refuses anyway, so that nothing here takes long for them. They stay
 // longer than the API allows.
-func (d *draft) bound() {
+func (d *Draft) bound() {
 	for _, list := range []*[]string{&d.Consume, &d.If.LabelsAll, &d.If.LabelsAny, &d.If.LabelsNone, &d.If.Columns, &d.If.Assignees, &d.Columns, &d.Chosen.Actors} {
 		*list = (*list)[:min(len(*list), tracker.LabelsMax+1)]
 		for i := range *list {
@@ -242,11 +266,11 @@ func spendOf(s *trigger.SubscriptionSpec) string {
 	return "="
 }
 
-// kept returns the fields that the form has no input for: "mode: promote".
-func (b *builder) kept() (out []string) {
+// Kept returns the fields that the form has no input for: "mode: promote".
+func (b *Builder) Kept() (out []string) {
 	s := b.Spec
 	s.Args = nil
-	shown, fields := b.values(), fieldsOf(s)
+	shown, fields := b.Values(), FieldsOf(s)
 	otherwise := []string{"on.kinds", "on.board", "on.schedule", "consume", "disabled", "do"} // menus and notices show them
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		if !shown.Has(name) && !slices.Contains(otherwise, name) {
@@ -256,8 +280,8 @@ func (b *builder) kept() (out []string) {
 	return out
 }
 
-// fieldsOf returns the fields of a spec by path, as JSON.
-func fieldsOf[S trigger.SubscriptionSpec | trigger.BotSpec](s S) map[string]string {
+// FieldsOf returns the fields of a spec by path, as JSON.
+func FieldsOf[S trigger.SubscriptionSpec | trigger.BotSpec](s S) map[string]string {
 	out := make(map[string]string)
 	var walk func(path string, v json.RawMessage)
 	walk = func(path string, v json.RawMessage) {
@@ -276,9 +300,9 @@ func fieldsOf[S trigger.SubscriptionSpec | trigger.BotSpec](s S) map[string]stri
 }
 
 // name makes a name of the sentence: ship-it-implementer.
-func (b *builder) name() string {
-	if b.draft.CopyOf != "" {
-		return strings.TrimRight(b.draft.CopyOf[:min(len(b.draft.CopyOf), 55)], "-") + "-copy"
+func (b *Builder) name() string {
+	if b.Draft.CopyOf != "" {
+		return strings.TrimRight(b.Draft.CopyOf[:min(len(b.Draft.CopyOf), 55)], "-") + "-copy"
 	}
 	s := &b.Spec
 	about := map[bool]string{true: b.Event, false: "trigger"}[b.Event != "is"]
@@ -296,7 +320,10 @@ func (b *builder) name() string {
 	return strings.TrimRight(name[:min(len(name), 60)], "-") // there is room for a number
 }
 
-// isChannel reports whether a bot is a channel that gets a message.
-func (v *vocabulary) isChannel(bot string) bool {
-	return v.kindOfBot(bot) == trigger.BotSlack
+// NameFrom suggests the name of a new trigger. template may be nil.
+func (b *Builder) NameFrom(template *gallery.Template) string {
+	if template != nil {
+		return template.Name
+	}
+	return b.name()
 }

@@ -1,4 +1,4 @@
-package web
+package editor
 
 import (
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -6,43 +6,43 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// outsidersWords says what a trigger does with an outsider's event.
-var outsidersWords = map[trigger.Outsiders]string{
+// OutsidersWords says what a trigger does with an outsider's event.
+var OutsidersWords = map[trigger.Outsiders]string{
 	trigger.OutsidersHold:   "Hold the launch",
 	trigger.OutsidersAllow:  "Launch",
 	trigger.OutsidersIgnore: "Ignore it",
 }
 
 // Outsiders returns the visitor's choice for outsiders. It is empty for "Automatic".
-func (b *builder) Outsiders() trigger.Outsiders {
+func (b *Builder) Outsiders() trigger.Outsiders {
 	if b.Spec.Outsiders == "" {
 		return ""
 	}
-	return b.draft.Outsiders
+	return b.Draft.Outsiders
 }
 
 // applyOutsiders decides for a new trigger that concerns people's cards, unless the visitor has.
-func (b *builder) applyOutsiders() {
+func (b *Builder) applyOutsiders() {
 	s := &b.Spec
-	undecided := s.Outsiders == "" && b.isNew && b.draft.CopyOf == ""
-	if undecided && b.Shows("outsiders") && byPeople(s.On.Kinds) {
+	undecided := s.Outsiders == "" && b.IsNew && b.Draft.CopyOf == ""
+	if undecided && b.Shows("outsiders") && ByPeople(s.On.Kinds) {
 		s.Outsiders = s.SuggestedOutsiders(b.kindOfBot(s.BotID))
 	}
 }
 
 // outsidersText says what a value of `outsiders` means for this trigger.
-func (b *builder) outsidersText(o trigger.Outsiders) string {
+func (b *Builder) outsidersText(o trigger.Outsiders) string {
 	switch {
 	case b.ordinary() && o == trigger.OutsidersAllow:
 		return "Allow it"
 	case b.ordinary() && o == trigger.OutsidersHold:
 		return "Hold it for approval"
 	}
-	return outsidersWords[o]
+	return OutsidersWords[o]
 }
 
 // OutsidersWords says what the trigger does with an outsider's event.
-func (b *builder) OutsidersWords() string {
+func (b *Builder) OutsidersWords() string {
 	kind := trigger.BotHTTP
 	if b.isChannel(b.Spec.BotID) {
 		kind = trigger.BotSlack
@@ -61,7 +61,7 @@ func (b *builder) OutsidersWords() string {
 }
 
 // onComments reports whether only comments fire the trigger.
-func (b *builder) onComments() bool { return b.Event == eventCommand || b.Event == "commented" }
+func (b *Builder) onComments() bool { return b.Event == eventCommand || b.Event == "commented" }
 
 // outsidersChoice is a radio button.
 type outsidersChoice struct {
@@ -70,7 +70,7 @@ type outsidersChoice struct {
 }
 
 // OutsidersMenu returns the choices for outsiders.
-func (b *builder) OutsidersMenu() []outsidersChoice {
+func (b *Builder) OutsidersMenu() []outsidersChoice {
 	out := []outsidersChoice{{"", "Automatic"}}
 	for _, o := range []trigger.Outsiders{trigger.OutsidersHold, trigger.OutsidersIgnore, trigger.OutsidersAllow} {
 		out = append(out, outsidersChoice{o, b.outsidersText(o)})

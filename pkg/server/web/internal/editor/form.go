@@ -1,4 +1,4 @@
-package web
+package editor
 
 import (
 	"cmp"
@@ -28,8 +28,8 @@ func conditionLists(s *trigger.SubscriptionSpec) map[string]*[]string {
 	}
 }
 
-// values returns what the form sends if the visitor changes nothing.
-func (b *builder) values() url.Values {
+// Values returns what the form sends if the visitor changes nothing.
+func (b *Builder) Values() url.Values {
 	s := &b.Spec
 	v := url.Values{"on.actors": {strings.Join(s.On.Actors, ", ")}, "rank": {numberText(s.Rank)}, "rounds": {numberText(s.Rounds)}}
 	for name, text := range textFields(s) {
@@ -41,7 +41,7 @@ func (b *builder) values() url.Values {
 	if !b.ForInSentence() {
 		v.Set("for", s.For)
 	}
-	for _, l := range b.lines() {
+	for _, l := range b.Lines() {
 		for _, p := range l.Parts {
 			v.Add(p.Name, p.Value)
 		}
@@ -95,31 +95,31 @@ func unixLines(texts []string) (out []string) {
 	return out
 }
 
-// read applies a form to the draft that its page showed, and returns the fields that can't be read.
+// Read applies a form to the draft that its page showed, and returns the fields that can't be read.
 // Without a form it only sets Spec.
-func (b *builder) read(form url.Values) (wrong []client.Field) {
-	b.draft.bound()
+func (b *Builder) Read(form url.Values) (wrong []client.Field) {
+	b.Draft.bound()
 	b.apply()
 	if len(form) == 0 {
 		return nil
 	}
-	edited := edits(b.values(), form)
+	edited := edits(b.Values(), form)
 	wrong = b.fill(edited)
-	b.draft.Approve = form.Has("approve")
+	b.Draft.Approve = form.Has("approve")
 	if b.Shows("wait_for_blockers") {
-		b.draft.WaitForBlockers = form.Has("wait_for_blockers")
+		b.Draft.WaitForBlockers = form.Has("wait_for_blockers")
 	}
 	b.apply()
 	before := b.summary()
 	b.reshape(edited)
 	b.apply()
-	b.unseen = form.Has("base") && differsUnseen(before, b.summary(), form)
+	b.Unseen = form.Has("base") && differsUnseen(before, b.summary(), form)
 	return append(wrong, b.faults()...)
 }
 
 // fill copies edits to the draft, except those of the menus that reshape the page.
-func (b *builder) fill(edited url.Values) (wrong []client.Field) {
-	d := &b.draft
+func (b *Builder) fill(edited url.Values) (wrong []client.Field) {
+	d := &b.Draft
 	texts := textFields(&d.SubscriptionSpec)
 	maps.Copy(texts, map[string]*string{
 		"on.command": &d.Chosen.Command, "on.from": &d.Chosen.From, "on.to": &d.Chosen.To, "on.schedule": &d.Chosen.Schedule, "on.zone": &d.Chosen.Zone,
@@ -146,7 +146,7 @@ func (b *builder) fill(edited url.Values) (wrong []client.Field) {
 		d.Columns = filled(edited["on.to"])
 	}
 	if edited.Has("on.actors") {
-		d.Chosen.Actors = splitList(edited.Get("on.actors"))
+		d.Chosen.Actors = SplitList(edited.Get("on.actors"))
 	}
 	if edited.Has("on.kinds") {
 		d.Chosen.Kinds = splitKinds(edited.Get("on.kinds"))
@@ -160,8 +160,8 @@ func (b *builder) fill(edited url.Values) (wrong []client.Field) {
 	return b.fillNumbers(edited)
 }
 
-func (b *builder) fillNumbers(edited url.Values) (wrong []client.Field) {
-	d := &b.draft
+func (b *Builder) fillNumbers(edited url.Values) (wrong []client.Field) {
+	d := &b.Draft
 	read := func(name string) *int {
 		typed := strings.TrimSpace(edited.Get(name))
 		n, err := strconv.Atoi(typed)
@@ -186,7 +186,7 @@ func (b *builder) fillNumbers(edited url.Values) (wrong []client.Field) {
 }
 
 // fillArgs reads what the bot receives, from pairs of inputs.
-func (b *builder) fillArgs(edited url.Values) {
+func (b *Builder) fillArgs(edited url.Values) {
 	if !edited.Has("arg") && !edited.Has("value") {
 		return
 	}
@@ -201,12 +201,12 @@ func (b *builder) fillArgs(edited url.Values) {
 	for len(pairs) > 0 && pairs[len(pairs)-1] == (arg{}) {
 		pairs = pairs[:len(pairs)-1]
 	}
-	b.draft.Pairs = slices.Concat(message, pairs)
+	b.Draft.Pairs = slices.Concat(message, pairs)
 }
 
 // reshape applies the menus that decide which other fields the page has, and the menu "and…".
-func (b *builder) reshape(edited url.Values) {
-	d := &b.draft
+func (b *Builder) reshape(edited url.Values) {
+	d := &b.Draft
 	if edited.Has("on.board") {
 		*d.board() = edited.Get("on.board")
 		d.Reshaped = true
@@ -214,13 +214,13 @@ func (b *builder) reshape(edited url.Values) {
 	if edited.Has("bot") {
 		d.Bot = edited.Get("bot")
 	}
-	if use := b.Lacking(); use != nil && len(b.botsFor(use)) == 1 { // the visitor has added it in another tab
-		d.Bot = b.botsFor(use)[0]
+	if use := b.Lacking(); use != nil && len(b.BotsFor(use)) == 1 { // the visitor has added it in another tab
+		d.Bot = b.BotsFor(use)[0]
 	}
-	if offers(dayMenu, edited.Get("days")) {
+	if Offers(dayMenu, edited.Get("days")) {
 		d.Days = edited.Get("days")
 	}
-	if offers(b.startMenu(), edited.Get("event")) {
+	if Offers(b.startMenu(), edited.Get("event")) {
 		d.Event = edited.Get("event")
 		d.Reshaped = true
 	}
@@ -244,9 +244,9 @@ func (b *builder) reshape(edited url.Values) {
 }
 
 // summary returns the values that matter to the saved trigger, including those without an input.
-func (b *builder) summary() url.Values {
-	v := b.values()
-	v["kept"] = b.kept()
+func (b *Builder) summary() url.Values {
+	v := b.Values()
+	v["kept"] = b.Kept()
 	v["spend"] = b.Spec.Consume
 	return v
 }
@@ -264,15 +264,15 @@ func differsUnseen(before, after, form url.Values) bool {
 }
 
 // faults returns what is wrong with inputs that the API does not get as they were typed.
-func (b *builder) faults() (wrong []client.Field) {
+func (b *Builder) faults() (wrong []client.Field) {
 	add := func(field, message string) { wrong = append(wrong, client.Field{Field: field, Message: message}) }
 	on := &b.Spec.On
-	switch _, ok := b.draft.schedule(); {
+	switch _, ok := b.Draft.schedule(); {
 	case b.Event == eventCommand && on.Command == "":
 		add("on.command", "is required")
-	case b.Event == eventCustom && len(on.Kinds) == 0:
+	case b.Event == EventCustom && len(on.Kinds) == 0:
 		add("on.kinds", "is required")
-	case b.Event == eventCustom:
+	case b.Event == EventCustom:
 		if i := slices.IndexFunc(on.Kinds, func(k tracker.Kind) bool { return !trigger.IsCustomKind(k) }); i >= 0 {
 			add("on.kinds", "is invalid: "+trigger.CustomKindRule(on.Kinds[i]))
 		}
@@ -285,7 +285,7 @@ func (b *builder) faults() (wrong []client.Field) {
 	case b.Scheduled() && on.Schedule == "":
 		add("on.schedule", "is required")
 	}
-	used := slices.DeleteFunc(slices.Clone(b.draft.Pairs), func(pair arg) bool { return pair == (arg{}) })
+	used := slices.DeleteFunc(slices.Clone(b.Draft.Pairs), func(pair arg) bool { return pair == (arg{}) })
 	if b.Spec.Do == nil && len(used) > len(b.Spec.Args) {
 		add("args", "must have different names")
 	}

@@ -1,4 +1,4 @@
-package web
+package editor
 
 import (
 	"strings"
@@ -8,12 +8,12 @@ import (
 )
 
 // kindsControl returns the input for a trigger's custom kinds.
-func (b *builder) kindsControl() control {
+func (b *Builder) kindsControl() Control {
 	kinds := make([]string, len(b.Spec.On.Kinds))
 	for i, k := range b.Spec.On.Kinds {
 		kinds[i] = string(k)
 	}
-	return control{Name: "on.kinds", Label: "Event kind", Value: strings.Join(kinds, ", "), Hint: "such as ci.failed", Wrong: b.Error("on.kinds")}
+	return Control{Name: "on.kinds", Label: "Event kind", Value: strings.Join(kinds, ", "), Hint: "such as ci.failed", Wrong: b.Error("on.kinds")}
 }
 
 // splitKinds reads that input, whose kinds are separated by commas or spaces.
@@ -25,7 +25,7 @@ func splitKinds(typed string) (kinds []tracker.Kind) {
 }
 
 // CustomKind returns the first kind of a trigger that another system fires, if it has one yet.
-func (b *builder) CustomKind() tracker.Kind {
+func (b *Builder) CustomKind() tracker.Kind {
 	if len(b.Spec.On.Kinds) == 0 {
 		return ""
 	}

@@ -1,10 +1,10 @@
-package web
+package editor
 
 import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -62,24 +62,24 @@ func stepsOf(a *trigger.CardAction) (steps []string) {
 }
 
 // acts reports whether the visitor has chosen an action.
-func (d *draft) acts() bool { return strings.HasPrefix(d.Bot, noBot) }
+func (d *Draft) acts() bool { return strings.HasPrefix(d.Bot, noBot) }
 
 // addStep gives the action a further line, unless it has that step.
-func (d *draft) addStep(field string) {
+func (d *Draft) addStep(field string) {
 	if d.Bot != noBot+field && !slices.Contains(d.Steps, field) {
 		d.Steps = append(d.Steps, field)
 	}
 }
 
 // possibleSteps returns the steps that go with the event.
-func (b *builder) possibleSteps() []actionStep {
+func (b *Builder) possibleSteps() []actionStep {
 	return slices.DeleteFunc(slices.Clone(actionSteps), func(s actionStep) bool { return !b.HasCard() && s.field != stepCreate })
 }
 
 // steps returns the action's lines. There is at least one.
-func (b *builder) steps() (steps []actionStep) {
+func (b *Builder) steps() (steps []actionStep) {
 	possible := b.possibleSteps()
-	for _, field := range append([]string{strings.TrimPrefix(b.draft.Bot, noBot)}, b.draft.Steps...) {
+	for _, field := range append([]string{strings.TrimPrefix(b.Draft.Bot, noBot)}, b.Draft.Steps...) {
 		i := slices.IndexFunc(possible, func(s actionStep) bool { return s.field == field })
 		if i >= 0 && !slices.Contains(steps, possible[i]) {
 			steps = append(steps, possible[i])
@@ -91,12 +91,12 @@ func (b *builder) steps() (steps []actionStep) {
 	return steps
 }
 
-func (b *builder) hasStep(field string) bool {
+func (b *Builder) hasStep(field string) bool {
 	return slices.ContainsFunc(b.steps(), func(s actionStep) bool { return s.field == field })
 }
 
-// botUse is what a trigger does with a kind of bot.
-type botUse struct {
+// BotUse is what a trigger does with a kind of bot.
+type BotUse struct {
 	name string
 	// verb precedes a bot's name in the menu, and lacking is the entry if the tenant has no such bot.
 	verb, lacking string
@@ -105,13 +105,17 @@ type botUse struct {
 }
 
 var (
-	useNotify = &botUse{"notify", "notify ", "notify a Slack channel", "Slack channel", "?recipe=slack"}
-	useCall   = &botUse{"call", "call a service: ", "call a service", "service", "?kind=http"}
-	useLaunch = &botUse{"launch", "launch ", "launch an agent or a script", "agent or script", ""}
-	botUses   = []*botUse{useNotify, useCall, useLaunch}
+	useNotify = &BotUse{"notify", "notify ", "notify a Slack channel", "Slack channel", "?recipe=slack"}
+	useCall   = &BotUse{"call", "call a service: ", "call a service", "service", "?kind=http"}
+	useLaunch = &BotUse{"launch", "launch ", "launch an agent or a script", "agent or script", ""}
+	botUses   = []*BotUse{useNotify, useCall, useLaunch}
 )
 
-func useOf(bot *trigger.BotSpec) *botUse {
+// Placeholder returns the menu's value for such a bot while the tenant has none.
+func (u *BotUse) Placeholder() string { return newBot + u.name }
+
+// UseOf returns what a trigger does with a bot.
+func UseOf(bot *trigger.BotSpec) *BotUse {
 	switch {
 	case bot.KindOf() == trigger.BotSlack:
 		return useNotify
@@ -121,28 +125,10 @@ func useOf(bot *trigger.BotSpec) *botUse {
 	return useLaunch
 }
 
-// botsFor returns the names of the bots that have a use.
-func (v *vocabulary) botsFor(use *botUse) (names []string) {
-	for i := range v.Bots {
-		if useOf(&v.Bots[i].BotSpec) == use {
-			names = append(names, v.Bots[i].Name)
-		}
-	}
-	return names
-}
-
-// kindOfBot returns "" if there is no such bot.
-func (v *vocabulary) kindOfBot(name string) trigger.BotKind {
-	if i := slices.IndexFunc(v.Bots, func(b api.Bot) bool { return b.Name == name }); i >= 0 {
-		return v.Bots[i].KindOf()
-	}
-	return ""
-}
-
 // Lacking returns the kind of bot that the visitor has asked for and has yet to add, or nil.
-func (b *builder) Lacking() *botUse {
+func (b *Builder) Lacking() *BotUse {
 	for _, use := range botUses {
-		if b.draft.Bot == newBot+use.name {
+		if b.Draft.Bot == use.Placeholder() {
 			return use
 		}
 	}
@@ -150,69 +136,69 @@ func (b *builder) Lacking() *botUse {
 }
 
 // ordinary reports whether the trigger only applies an action or sends a message.
-func (b *builder) ordinary() bool { return b.draft.acts() || b.isChannel(b.draft.Bot) }
+func (b *Builder) ordinary() bool { return b.Draft.acts() || b.isChannel(b.Draft.Bot) }
 
 // mayConsume reports whether the trigger may consume its labels. An ordinary one does only if it was saved so.
-func (b *builder) mayConsume() bool {
-	return len(b.draft.Consume) > 0 || (b.HasCard() && !b.ordinary())
+func (b *Builder) mayConsume() bool {
+	return len(b.Draft.Consume) > 0 || (b.HasCard() && !b.ordinary())
 }
 
-func (b *builder) effectMenu() (menu []option) {
-	if b.draft.Bot == "" {
-		menu = append(menu, option{"", "do what?"})
+func (b *Builder) effectMenu() (menu []Option) {
+	if b.Draft.Bot == "" {
+		menu = append(menu, Option{"", "do what?"})
 	}
 	for _, step := range b.possibleSteps() {
-		menu = append(menu, option{noBot + step.field, step.words})
+		menu = append(menu, Option{noBot + step.field, step.words})
 	}
 	for _, use := range botUses {
 		verb := use.verb
 		if b.Spec.Mode == trigger.ModePromote {
 			verb = "assign the bot "
 		}
-		bots := b.botsFor(use)
+		bots := b.BotsFor(use)
 		for _, name := range bots {
-			menu = append(menu, option{name, verb + name})
+			menu = append(menu, Option{name, verb + name})
 		}
 		if len(bots) == 0 || b.Lacking() == use {
-			menu = append(menu, option{newBot + use.name, use.lacking})
+			menu = append(menu, Option{use.Placeholder(), use.lacking})
 		}
 	}
 	return menu
 }
 
 // effectLines returns the lines that say what the trigger does.
-func (b *builder) effectLines() []line {
-	menu := control{Name: "bot", Label: "What it does", Value: b.draft.Bot, Wrong: b.wrong("bot", 0)}
+func (b *Builder) effectLines() []line {
+	menu := Control{Name: "bot", Label: "What it does", Value: b.Draft.Bot, Wrong: b.wrong("bot", 0)}
 	out := []line{{}}
-	if b.draft.acts() {
+	if b.Draft.acts() {
 		menu.Value = noBot + b.steps()[0].field
 		out = b.stepLines()
 	}
 	menu.Options = withValue(b.effectMenu(), menu.Value)
 	out[0].Word = "then"
-	out[0].Parts = append([]control{menu}, out[0].Parts...)
+	out[0].Parts = append([]Control{menu}, out[0].Parts...)
 	if b.isChannel(b.Spec.BotID) {
 		out[0].Parts = append(out[0].Parts, b.messageControl())
 	}
-	hasLabel := b.offersLabel() || len(asked(&b.draft.SubscriptionSpec)) > 0
-	chosen := b.Spec.BotID != "" || b.draft.acts()
+	hasLabel := b.offersLabel() || len(asked(&b.Draft.SubscriptionSpec)) > 0
+	chosen := b.Spec.BotID != "" || b.Draft.acts()
 	if hasLabel && chosen && b.mayConsume() && b.HasCard() {
-		out = append(out, line{Word: "and", Parts: []control{b.spendControl()}})
+		out = append(out, line{Word: "and", Parts: []Control{b.spendControl()}})
 	}
 	if !b.Scheduled() && b.Spec.SetsDue() {
 		zone := b.zoneControl()
 		zone.Before = "the time zone"
-		out = append(out, line{Word: "in", Parts: []control{zone}})
+		out = append(out, line{Word: "in", Parts: []Control{zone}})
 	}
 	return out
 }
 
 // stepLines returns a line for each step of `do`. The menu supplies the words of the first.
-func (b *builder) stepLines() (out []line) {
+func (b *Builder) stepLines() (out []line) {
 	edits, creates := b.actionFields("do", editable(b.Spec.Do))
 	fields := slices.Concat(edits, creates)
 	for i, step := range b.steps() {
-		c := fields[slices.IndexFunc(fields, func(f actionField) bool { return f.Name == "do."+step.field })].control
+		c := fields[slices.IndexFunc(fields, func(f actionField) bool { return f.Name == "do."+step.field })].Control
 		c.Hint = step.hint
 		c.Before = step.before
 		if i > 0 {
@@ -221,13 +207,13 @@ func (b *builder) stepLines() (out []line) {
 		if c.Options != nil {
 			c.Options[0].Text = "which column?"
 		}
-		out = append(out, line{Word: "and", Parts: []control{c}})
+		out = append(out, line{Word: "and", Parts: []Control{c}})
 	}
 	last := &out[len(out)-1]
 	last.AddID = "and-do"
 	for _, step := range b.possibleSteps() {
 		if !b.hasStep(step.field) {
-			last.Add = append(last.Add, option{"do." + step.field, step.words})
+			last.Add = append(last.Add, Option{"do." + step.field, step.words})
 		}
 	}
 	return out
@@ -236,11 +222,11 @@ func (b *builder) stepLines() (out []line) {
 // messageArg is the argument that a Slack bot sends instead of its default message.
 const messageArg = "text"
 
-func (b *builder) messageControl() control {
-	c := control{Name: "message", Label: "Message", Captioned: true, Multiline: true, Path: "args." + messageArg, Value: b.Spec.Args[messageArg]}
+func (b *Builder) messageControl() Control {
+	c := Control{Name: "message", Label: "Message", Captioned: true, Multiline: true, Path: "args." + messageArg, Value: b.Spec.Args[messageArg]}
 	c.Wrong = b.Error(c.Path)
 	switch {
-	case b.Spec.Digest:
+	case b.Type() == ruletype.Digest:
 		c.Hint = "An optional heading. The cards follow, with their links."
 	case b.HasCard():
 		c.Hint = "Leave it empty to say what happened, with a link to the card."
@@ -251,10 +237,10 @@ func (b *builder) messageControl() control {
 }
 
 // splitPairs returns the argument that the field Message edits, if there is one, and a copy of the others.
-func (b *builder) splitPairs() (message, others []arg) {
-	others = slices.Clone(b.draft.Pairs)
+func (b *Builder) splitPairs() (message, others []arg) {
+	others = slices.Clone(b.Draft.Pairs)
 	i := slices.IndexFunc(others, func(pair arg) bool { return pair.Name == messageArg })
-	if i < 0 || !b.isChannel(b.draft.Bot) {
+	if i < 0 || !b.isChannel(b.Draft.Bot) {
 		return nil, others
 	}
 	message = []arg{others[i]}
@@ -262,7 +248,7 @@ func (b *builder) splitPairs() (message, others []arg) {
 }
 
 // setMessage replaces the message. A blank one stands for the default.
-func (d *draft) setMessage(text string) {
+func (d *Draft) setMessage(text string) {
 	d.Pairs = slices.DeleteFunc(d.Pairs, func(pair arg) bool { return pair.Name == messageArg })
 	if strings.TrimSpace(text) != "" {
 		d.Pairs = append(d.Pairs, arg{messageArg, text})

@@ -1,4 +1,4 @@
-package web
+package editor
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ import (
 )
 
 // explain says what is wrong with a field. unfinished reports that the visitor only has yet to fill it in.
-func (b *builder) explain(f client.Field) (text string, unfinished bool) {
+func (b *Builder) explain(f client.Field) (text string, unfinished bool) {
 	s := &b.Spec
 	_, badDuration := s.Delay()
 	switch name := f.Field; {
@@ -27,11 +27,11 @@ func (b *builder) explain(f client.Field) (text string, unfinished bool) {
 		return "Give the new card a title.", true
 	case name == "idle" && s.Idle == "":
 		return "Enter the time without activity.", true
-	case name == "on.board" && s.On.BoardID == "" && b.byClock():
+	case name == "on.board" && s.On.BoardID == "" && b.ByClock():
 		return "Choose a board.", true
 	case name == "on.board" && s.On.BoardID == "":
 		return "Choose the board that these columns are on.", true
-	case name == "on.kinds" && b.Event == eventCustom && len(s.On.Kinds) == 0:
+	case name == "on.kinds" && b.Event == EventCustom && len(s.On.Kinds) == 0:
 		return "Name the event that the other system sends.", true
 	case strings.HasSuffix(name, ".create.board") && f.Code == "":
 		return "Choose a board for the new card.", true
@@ -42,14 +42,14 @@ func (b *builder) explain(f client.Field) (text string, unfinished bool) {
 	case name == "for" && badDuration == nil:
 		return "A duration needs a state that lasts, such as a column or a label. It can’t depend on where the card came from, or on who changed it.", false
 	case name == "name" || name == "etag": // the page says what they are about
-		return formWords(name, f.Message), false
+		return FormWords(name, f.Message), false
 	}
-	return fieldSentence(f.Field, f.Message), false
+	return FieldSentence(f.Field, f.Message), false
 }
 
-// note records errors of fields, and returns the next step for the preview. Until the visitor tries to save,
+// Note records errors of fields, and returns the next step for the preview. Until the visitor tries to save,
 // a field that is not filled in yet is no error.
-func (b *builder) note(fields []client.Field, saving bool) (hint string) {
+func (b *Builder) Note(fields []client.Field, saving bool) (hint string) {
 	for _, f := range fields {
 		f.Field = strings.TrimPrefix(f.Field, "body.")
 		text, unfinished := b.explain(f)
@@ -65,15 +65,15 @@ func (b *builder) note(fields []client.Field, saving bool) (hint string) {
 	return hint
 }
 
-// within reports whether a path is that of a field, or of something in it.
-func within(path, field string) bool {
+// Within reports whether a path is that of a field, or of something in it.
+func Within(path, field string) bool {
 	return path == field || strings.HasPrefix(path, field+"[") || strings.HasPrefix(path, field+".")
 }
 
 // Error returns the error of a field, or of something in it.
-func (b *builder) Error(name string) string {
+func (b *Builder) Error(name string) string {
 	for _, field := range slices.Sorted(maps.Keys(b.Wrong)) {
-		if within(field, name) {
+		if Within(field, name) {
 			return b.Wrong[field]
 		}
 	}
@@ -81,7 +81,7 @@ func (b *builder) Error(name string) string {
 }
 
 // SentenceErrors returns the errors that stand below the sentence: all that have no other place.
-func (b *builder) SentenceErrors() (out []string) {
+func (b *Builder) SentenceErrors() (out []string) {
 	placed := []string{"name", "etag", "then", "on.actors", "outsiders", "on_leave", "order", "max_per_card", "max_per_minute", "when", "rank", "rounds"}
 	if b.Shows("args") {
 		placed = append(placed, "args")
@@ -90,17 +90,19 @@ func (b *builder) SentenceErrors() (out []string) {
 		placed = append(placed, "for")
 	}
 	for _, field := range slices.Sorted(maps.Keys(b.Wrong)) {
-		if !slices.ContainsFunc(placed, func(name string) bool { return within(field, name) }) {
+		if !slices.ContainsFunc(placed, func(name string) bool { return Within(field, name) }) {
 			out = append(out, b.Wrong[field])
 		}
 	}
 	return out
 }
 
-// warningWords returns warnings as sentences.
-func warningWords(warnings []match.Warning) (out []string) {
+// WarningWords returns warnings as sentences.
+func WarningWords(warnings []match.Warning) (out []string) {
 	for _, w := range warnings {
-		out = appendOnce(out, "“"+fieldLabel(w.Field)+"”: "+formWords(w.Field, w.Message))
+		if text := "“" + FieldLabel(w.Field) + "”: " + FormWords(w.Field, w.Message); !slices.Contains(out, text) {
+			out = append(out, text)
+		}
 	}
 	return out
 }

@@ -1,4 +1,4 @@
-package web
+package editor
 
 import (
 	"net/url"
@@ -7,11 +7,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 type (
@@ -58,27 +60,27 @@ func TestASaveKeepsWhatTheSentenceCanNotSay(t *testing.T) {
 		"each day":           {trigger.SubscriptionSpec{On: onEvents{Schedule: "5 7 * * *", Zone: "Asia/Tokyo"}}, nil},
 	} {
 		c.spec.BotID = "fixer"
-		shown := &builder{vocabulary: v, draft: draftFrom(c.spec)}
-		shown.read(nil)
-		saved := &builder{vocabulary: v, draft: draftFrom(c.spec)}
-		require.Empty(t, saved.read(shown.values()), name)
+		shown := &Builder{Vocabulary: v, Draft: DraftFrom(c.spec)}
+		shown.Read(nil)
+		saved := &Builder{Vocabulary: v, Draft: DraftFrom(c.spec)}
+		require.Empty(t, saved.Read(shown.Values()), name)
 		require.Equal(t, c.spec, saved.Spec, name)
-		require.Equal(t, c.kept, shown.kept(), name)
+		require.Equal(t, c.kept, shown.Kept(), name)
 	}
 }
 
 // What the visitor has chosen goes into the next sentence, if that has room for it.
 func TestTheSentenceGetsAnotherStart(t *testing.T) {
 	t.Parallel()
-	choose := func(b *builder, change ...string) {
-		form := b.values()
+	choose := func(b *Builder, change ...string) {
+		form := b.Values()
 		for i := 0; i+1 < len(change); i += 2 {
 			form.Set(change[i], change[i+1])
 		}
-		b.read(form)
+		b.Read(form)
 	}
-	b := &builder{vocabulary: testWords(), draft: draftFrom(trigger.SubscriptionSpec{})}
-	b.read(url.Values{"event": {"is"}, "spend": {"*"}})
+	b := &Builder{Vocabulary: testWords(), Draft: DraftFrom(trigger.SubscriptionSpec{})}
+	b.Read(url.Values{"event": {"is"}, "spend": {"*"}})
 	choose(b, "bot", "fixer", "if.columns", "ready", "if.labels_all", "ship-it")
 	require.Equal(t, trigger.SubscriptionSpec{
 		BotID: "fixer", On: onEvents{BoardID: "plan"}, If: ifCard{Columns: []string{"ready"}, LabelsAll: []string{"ship-it"}}, Consume: []string{"ship-it"},
@@ -104,21 +106,106 @@ func TestTheSentenceGetsAnotherStart(t *testing.T) {
 
 func TestNumbersThatAreNone(t *testing.T) {
 	t.Parallel()
-	b := &builder{vocabulary: testWords(), draft: draftFrom(trigger.SubscriptionSpec{})}
-	wrong := b.read(url.Values{"event": {"is"}, "max_per_card": {"many"}, "rank": {"1"}, "max_per_minute": {" "}})
+	b := &Builder{Vocabulary: testWords(), Draft: DraftFrom(trigger.SubscriptionSpec{})}
+	wrong := b.Read(url.Values{"event": {"is"}, "max_per_card": {"many"}, "rank": {"1"}, "max_per_minute": {" "}})
 	require.Len(t, wrong, 1)
 	require.Equal(t, "max_per_card", wrong[0].Field)
 	require.Equal(t, 1, b.Spec.Rank)
 	require.Nil(t, b.Spec.MaxPerMinute)
-	wrong = b.read(url.Values{"event": {"schedule"}, "days": {"*"}, "time": {"25:00"}})
+	wrong = b.Read(url.Values{"event": {"schedule"}, "days": {"*"}, "time": {"25:00"}})
 	require.Equal(t, "time", wrong[0].Field)
 }
 
 func TestLongListsAreCutBeforeTheyAreShown(t *testing.T) {
 	t.Parallel()
-	b := &builder{vocabulary: testWords(), draft: draftFrom(trigger.SubscriptionSpec{})}
+	b := &Builder{Vocabulary: testWords(), Draft: DraftFrom(trigger.SubscriptionSpec{})}
 	many := slices.Repeat([]string{"ready"}, 5000)
-	b.read(url.Values{"if.columns": many, "if.labels_all": many})
+	b.Read(url.Values{"if.columns": many, "if.labels_all": many})
 	require.Len(t, b.Spec.If.Columns, tracker.LabelsMax+1, "still more than the API accepts")
 	require.Len(t, b.Spec.If.LabelsAll, tracker.LabelsMax+1)
+}
+
+func testWords() *Vocabulary {
+	return &Vocabulary{
+		Boards: []api.Board{{Named: config.Named{Name: "plan"}, BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{
+			{ID: "todo"}, {ID: "ready", Name: "Ready"}, {ID: "review", Name: "In review"},
+		}}}},
+		Bots: []api.Bot{{Named: config.Named{Name: "fixer"}}, {Named: config.Named{Name: "team"}, BotSpec: trigger.BotSpec{Kind: trigger.BotSlack}}},
+	}
+}
+
+func TestASaveKeepsActions(t *testing.T) {
+	t.Parallel()
+	all := &trigger.CardAction{
+		Move: "review", AddLabels: []string{"a, b", "c"}, Unassign: []string{"mona"}, Comment: "One\ntwo ",
+		Create: &trigger.NewCard{BoardID: "plan", Title: "Next", Labels: []string{"d"}},
+	}
+	on := onEvents{BoardID: "plan", To: "ready"}
+	for _, spec := range []trigger.SubscriptionSpec{
+		{On: on, Do: all},
+		{On: on, BotID: "fixer", Then: trigger.Then{Started: &trigger.CardAction{Move: "${card.column}"}, Succeeded: all}},
+	} {
+		shown := &Builder{Vocabulary: testWords(), Draft: DraftFrom(spec)}
+		shown.Read(nil)
+		saved := &Builder{Vocabulary: testWords(), Draft: DraftFrom(spec)}
+		require.Empty(t, saved.Read(shown.Values()))
+		require.Equal(t, spec, saved.Spec)
+		require.Empty(t, shown.Kept())
+	}
+}
+
+func TestTheBuilderHasCommands(t *testing.T) {
+	t.Parallel()
+	b := &Builder{Vocabulary: testWords(), IsNew: true}
+	require.Empty(t, b.Read(url.Values{"event": {"command"}, "on.command": {" /Ship"}, "bot": {"fixer"}}))
+	require.Equal(t, "ship", b.Spec.On.Command)
+	require.Equal(t, trigger.OutsidersHold, b.Spec.Outsiders)
+	require.Empty(t, b.Kept())
+	require.Contains(t, b.Rule(&b.Spec).Sentence().String(), "gets the command /ship")
+	require.Contains(t, b.Rule(&b.Spec).Sentence(), words.Part{Style: words.Code, Text: "/ship"})
+	require.Len(t, b.Read(url.Values{"event": {"command"}, "on.command": {""}}), 1)
+}
+
+func TestEditor_KeepsAnIssueToOpen(t *testing.T) {
+	t.Parallel()
+	spec := trigger.SubscriptionSpec{
+		On: onEvents{Schedule: "0 9 * * 1"}, Do: &trigger.CardAction{Create: &trigger.NewCard{BoardID: "plan", Title: "T", Issue: true, Repository: "octo/hello"}},
+	}
+	b := &Builder{Vocabulary: testWords(), Draft: DraftFrom(spec)}
+	b.Read(nil)
+	form := b.Values()
+	require.Empty(t, b.Read(form))
+	require.Equal(t, spec, b.Spec)
+	require.Empty(t, b.Kept())
+	form.Set("do.create.issue", "")
+	b.Read(form)
+	require.Equal(t, &trigger.NewCard{BoardID: "plan", Title: "T"}, b.Spec.Do.Create)
+}
+
+// Whatever the event, each variable is valid in the fields that offer it.
+func TestEditor_OffersOnlyValidVariables(t *testing.T) {
+	t.Parallel()
+	for _, start := range starts {
+		d := DraftFrom(trigger.SubscriptionSpec{BotID: "fixer", Idle: "1d", If: ifCard{LabelsAll: []string{"a"}}})
+		d.Event = start.value
+		d.Chosen.Kinds = []tracker.Kind{"ci.failed"}
+		b := &Builder{Vocabulary: testWords(), Draft: d}
+		b.Read(nil)
+		for _, v := range b.Variables() {
+			sub := trigger.Subscription{TenantID: "acme", ID: "t", SubscriptionSpec: b.Spec}
+			card := &trigger.NewCard{BoardID: "plan", Title: "T"}
+			sub.Then.Started = &trigger.CardAction{Create: card}
+			for _, scope := range v.Scopes {
+				switch text := "${" + v.Expression + "}"; scope {
+				case inWhen:
+					sub.When = "size([" + v.Expression + "]) > 0"
+				case inText:
+					sub.Args = map[string]string{"text": text}
+				case inList, inThen:
+					card.Labels = []string{text}
+				}
+			}
+			require.Empty(t, match.Faults(&sub), "%s: %s", start.value, v.Expression)
+		}
+	}
 }

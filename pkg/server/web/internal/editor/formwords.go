@@ -1,12 +1,10 @@
-package web
+package editor
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -54,15 +52,15 @@ var (
 	actionPath = lazyregexp.MustCompile(`^then\.\w+`)
 )
 
-// fieldLabel returns what forms call a field of the API.
-func fieldLabel(path string) string {
+// FieldLabel returns what forms call a field of the API.
+func FieldLabel(path string) string {
 	path = actionPath.ReplaceAllString(pathNoise.ReplaceAllString(path, ""), "do")
 	root, _, _ := strings.Cut(path, ".")
 	return cmp.Or(fieldLabels[path], fieldLabels[root], wording.Capital(strings.ReplaceAll(root, "_", " ")))
 }
 
-// formWords returns a message of the API about a field, with labels in place of the fields and events that it names.
-func formWords(field, text string) string {
+// FormWords returns a message of the API about a field, with labels in place of the fields and events that it names.
+func FormWords(field, text string) string {
 	return term.ReplaceAllStringFunc(text, func(found string) string {
 		label := ""
 		if strings.ContainsAny(found, "._") {
@@ -93,22 +91,7 @@ func eventWords(kind tracker.Kind) string {
 	return ""
 }
 
-// fieldSentence says what is wrong with a field, without the field beside it.
-func fieldSentence(field, text string) string {
-	return wording.Sentence(fieldLabel(field) + ": " + formWords(field, text))
-}
-
-// refusal says why the API has rejected a request.
-func refusal(err *client.Error) string {
-	if err.Problem && err.Status == http.StatusNotFound { // its field is no form's
-		return wording.Sentence(err.Detail)
-	}
-	if len(err.Fields) == 0 {
-		return wording.Sentence(err.Error())
-	}
-	var sentences []string
-	for _, f := range err.Fields {
-		sentences = append(sentences, fieldSentence(strings.TrimPrefix(f.Field, "body."), f.Message))
-	}
-	return strings.Join(sentences, " ")
+// FieldSentence says what is wrong with a field, without the field beside it.
+func FieldSentence(field, text string) string {
+	return wording.Sentence(FieldLabel(field) + ": " + FormWords(field, text))
 }

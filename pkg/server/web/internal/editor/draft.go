@@ -1,21 +1,26 @@
-package web
+package editor
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
+	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// draft has everything that the visitor has entered, also what the chosen event, board or bot has no
+// Draft has everything that the visitor has entered, also what the chosen event, board or bot has no
 // use for. So going back in a menu brings it back. The form carries the draft from request to request,
-// and the page shows and saves only the part that applies (builder.apply).
-type draft struct {
+// and the page shows and saves only the part that applies (Builder.apply).
+type Draft struct {
 	// On, If.Columns, BotID and Consume stay as the trigger was opened.
 	trigger.SubscriptionSpec
 	// Opened is the start of the sentence that the trigger was opened with.
@@ -65,9 +70,9 @@ const (
 	suggestedRounds = 3
 )
 
-// draftFrom begins to edit a trigger.
-func draftFrom(s trigger.SubscriptionSpec) draft {
-	d := draft{SubscriptionSpec: s, Event: eventOf(&s), Bot: s.BotID, Chosen: s.On, Spend: spendOf(&s), Timed: s.For != ""}
+// DraftFrom begins to edit a trigger.
+func DraftFrom(s trigger.SubscriptionSpec) Draft {
+	d := Draft{SubscriptionSpec: s, Event: EventOf(&s), Bot: s.BotID, Chosen: s.On, Spend: spendOf(&s), Timed: s.Type() == ruletype.Timer}
 	d.Opened = d.Event
 	if s.Do != nil {
 		steps := stepsOf(s.Do)
@@ -77,8 +82,8 @@ func draftFrom(s trigger.SubscriptionSpec) draft {
 		}
 	}
 	d.Idles = s.Idle != ""
-	d.Zoned = s.On.Schedule != "" || s.SetsDue()
-	if d.Event != eventCustom {
+	d.Zoned = s.Type().Scheduled() || s.SetsDue()
+	if d.Event != EventCustom {
 		d.Chosen.Kinds = nil
 	}
 	if cardless(d.Event) {
@@ -108,13 +113,13 @@ func draftFrom(s trigger.SubscriptionSpec) draft {
 }
 
 // namesTarget reports whether the sentence's column is on.to. A schedule's is, if it was written so.
-func (d *draft) namesTarget() bool {
+func (d *Draft) namesTarget() bool {
 	writtenSo := d.Event == eventSweep && d.Opened == eventSweep && d.On.To != ""
 	return hasTarget(d.Event) || writtenSo
 }
 
 // board returns the choice of a board that goes with the event.
-func (d *draft) board() *string {
+func (d *Draft) board() *string {
 	if cardless(d.Event) {
 		return &d.CardlessBoard
 	}
@@ -122,7 +127,7 @@ func (d *draft) board() *string {
 }
 
 // rounds returns the number of rounds that goes with the event.
-func (d *draft) rounds() *int {
+func (d *Draft) rounds() *int {
 	kinds := kindsOfStart(d.Event)
 	if d.Event != d.Opened && (slices.Contains(kinds, tracker.KindChecksFailed) || slices.Contains(kinds, tracker.KindConflicted)) {
 		return &d.NewRounds
@@ -131,7 +136,7 @@ func (d *draft) rounds() *int {
 }
 
 // schedule returns the schedule. If the time can't be read, that is the one that the draft began with.
-func (d *draft) schedule() (schedule string, ok bool) {
+func (d *Draft) schedule() (schedule string, ok bool) {
 	at := d.Time
 	if d.Days == "hour" {
 		at = "00:" + "00"[min(len(d.Minute), 2):] + d.Minute
@@ -144,14 +149,15 @@ func (d *draft) schedule() (schedule string, ok bool) {
 }
 
 // apply sets Spec to the part of the draft that applies to its event, board and bot.
-func (b *builder) apply() {
-	d, s := &b.draft, &b.Spec
+func (b *Builder) apply() {
+	d, s := &b.Draft, &b.Spec
 	*s = d.SubscriptionSpec
 	b.Event = d.Event
 	for _, list := range conditionLists(s) {
 		*list = filled(*list)
 	}
 	b.applyEvent()
+	b.applyType()
 	b.applyBot()
 	b.applyActions()
 	b.applyBoard()
@@ -171,8 +177,8 @@ func (b *builder) apply() {
 	s.Consume = only(s.Consume, tracker.InFold(asked(s)))
 }
 
-func (b *builder) applyEvent() {
-	d, s := &b.draft, &b.Spec
+func (b *Builder) applyEvent() {
+	d, s := &b.Draft, &b.Spec
 	opened := d.Event == d.Opened
 	if !opened { // what the sentence can't show belongs to the event that it came with
 		s.On = trigger.EventFilter{Kinds: kindsOfStart(d.Event)}
@@ -183,7 +189,7 @@ func (b *builder) applyEvent() {
 		s.Rounds = *d.rounds()
 	}
 	s.On.Actors = d.Chosen.Actors
-	if !opened && (b.byClock() || !byPeople(s.On.Kinds)) {
+	if !opened && (b.ByClock() || !ByPeople(s.On.Kinds)) {
 		s.On.Actors = nil
 	}
 	if !opened && !canLast(d.Event) {
@@ -205,8 +211,6 @@ func (b *builder) applyEvent() {
 			s.MaxPerMinute = nil
 		}
 	case eventSweep:
-		s.WaitForBlockers = false
-		s.Rounds = 0
 		s.On.Schedule, _ = d.schedule()
 	case eventSchedule:
 		s.On = trigger.EventFilter{}
@@ -215,14 +219,10 @@ func (b *builder) applyEvent() {
 		return
 	case eventCommand:
 		s.On.Command = d.Chosen.Command
-	case eventCustom:
+	case EventCustom:
 		s.On.Kinds = d.Chosen.Kinds
 	case eventMoves:
 		s.On.From = b.onBoard(d.Chosen.From)
-	}
-	if d.Event != eventSweep {
-		s.Missed = ""
-		s.Overlap = ""
 	}
 	if d.namesTarget() {
 		s.On.To = b.onBoard(d.Chosen.To)
@@ -235,6 +235,28 @@ func (b *builder) applyEvent() {
 		s.On.Kinds = entering
 	case d.Event == eventMoves && s.On.From == "":
 		s.On.Kinds = kindsOfStart(eventMoves)
+	}
+}
+
+// applyType removes the options that the trigger's type does not allow, and for which the page has no input.
+func (b *Builder) applyType() {
+	s := &b.Spec
+	t := b.Type()
+	if !t.Allows(ruletype.WaitForBlockers) {
+		s.WaitForBlockers = false
+	}
+	if !t.Allows(ruletype.Rounds) {
+		s.Rounds = 0
+	}
+	if !t.Allows(ruletype.Missed) {
+		s.Missed = ""
+	}
+	if !t.Allows(ruletype.Overlap) {
+		s.Overlap = ""
+	}
+	if !t.Allows(ruletype.Promote) {
+		s.Mode = ""
+		s.ToColumn = ""
 	}
 }
 
@@ -251,8 +273,8 @@ func labelKinds(s *trigger.SubscriptionSpec) []tracker.Kind {
 }
 
 // showsIdle reports whether the sentence has a line for `idle`.
-func (b *builder) showsIdle() bool {
-	d := &b.draft
+func (b *Builder) showsIdle() bool {
+	d := &b.Draft
 	if d.Event == eventSweep {
 		return d.Idles || d.IdleAdded
 	}
@@ -279,15 +301,15 @@ func withoutCard(s *trigger.SubscriptionSpec, opened bool) {
 	}
 }
 
-func (b *builder) applyBot() {
+func (b *Builder) applyBot() {
 	s := &b.Spec
-	if !b.draft.acts() {
-		s.BotID = b.draft.Bot
+	if !b.Draft.acts() {
+		s.BotID = b.Draft.Bot
 		if b.Lacking() != nil {
 			s.BotID = ""
 		}
 		s.Do = nil
-		s.Args = argsOf(b.draft.Pairs)
+		s.Args = argsOf(b.Draft.Pairs)
 		return
 	}
 	s.BotID = ""
@@ -316,12 +338,12 @@ func argsOf(pairs []arg) (args map[string]string) {
 }
 
 // applyBoard sets the board of the trigger's columns and new cards if there is only one to choose.
-func (b *builder) applyBoard() {
+func (b *Builder) applyBoard() {
 	s := &b.Spec
 	if s.On.BoardID != "" || len(b.Boards) != 1 {
 		return
 	}
-	newlyIdle := b.Event == eventIdle && b.draft.Opened != eventIdle
+	newlyIdle := b.Event == eventIdle && b.Draft.Opened != eventIdle
 	needed := b.Event == eventSweep || newlyIdle || len(s.If.Columns) > 0 || s.On.From+s.On.To+s.ToColumn != ""
 	for _, a := range s.Actions() {
 		needed = needed || a.Move != "" && !match.HasExpression(a.Move)
@@ -338,10 +360,10 @@ func (b *builder) applyBoard() {
 }
 
 // onBoard returns the column, or "" if it was chosen for another board. A deleted column stays.
-func (b *builder) onBoard(id string) string {
+func (b *Builder) onBoard(id string) string {
 	has := func(c tracker.Column) bool { return c.ID == id }
 	elsewhere := slices.ContainsFunc(b.Boards, func(board api.Board) bool { return slices.ContainsFunc(board.Columns, has) })
-	if b.draft.Reshaped && elsewhere && !offers(b.columnMenu(""), id) {
+	if b.Draft.Reshaped && elsewhere && !Offers(b.columnMenu(""), id) {
 		return ""
 	}
 	return id
@@ -367,4 +389,21 @@ func first(list []string) string {
 		return ""
 	}
 	return list[0]
+}
+
+// BaseOf returns the draft that a form was made from. It is a part of the form, so that nobody's
+// later change gets into this edit.
+func BaseOf(form url.Values) (d Draft, err error) {
+	base := form.Get("base")
+	if base == "" {
+		return DraftFrom(trigger.SubscriptionSpec{}), nil
+	}
+	if json.Unmarshal([]byte(base), &d) != nil || d.Event == "" {
+		return d, &client.Error{Status: http.StatusBadRequest, Problem: true, Detail: "the form is invalid: reload the page"}
+	}
+	d.Opened = cmp.Or(d.Opened, EventOf(&d.SubscriptionSpec)) // a form of an earlier version lacks it
+	if d.Bot == noBot && d.Do != nil {
+		d.Steps = stepsOf(d.Do)
+	}
+	return d, nil
 }

@@ -1,14 +1,12 @@
-package web
+package editor
 
 import (
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/wording"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -25,7 +23,7 @@ type actionForm struct {
 
 // actionField is a field of an action in the builder. It edits a text, a list or a flag.
 type actionField struct {
-	control
+	Control
 
 	text *string
 	list *[]string
@@ -59,7 +57,7 @@ type actionSlot struct {
 }
 
 // actionSlots returns the fields of `then` that the trigger can have an action in.
-func (b *builder) actionSlots() (slots []actionSlot) {
+func (b *Builder) actionSlots() (slots []actionSlot) {
 	s := &b.Spec
 	if s.BotID == "" && s.Then.IsZero() {
 		return nil
@@ -79,10 +77,10 @@ func (b *builder) actionSlots() (slots []actionSlot) {
 }
 
 // actionFields returns the fields of an action. They edit a, which must have a Create.
-func (b *builder) actionFields(path string, a *trigger.CardAction) (edits, creates []actionField) {
+func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creates []actionField) {
 	field := func(name, hint string, f actionField) actionField {
 		f.Name = path + "." + name
-		f.Label = fieldLabel(f.Name)
+		f.Label = FieldLabel(f.Name)
 		f.Hint = hint
 		switch {
 		case f.list != nil:
@@ -102,27 +100,27 @@ func (b *builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		return f
 	}
 	edits = []actionField{
-		field("move", "", actionField{text: &a.Move, control: control{Options: b.columnMenu("don’t move it")}}),
-		field("add_labels", "", actionField{list: &a.AddLabels, control: control{List: "labels"}}),
-		field("remove_labels", "", actionField{list: &a.RemoveLabels, control: control{List: "labels"}}),
+		field("move", "", actionField{text: &a.Move, Control: Control{Options: b.columnMenu("don’t move it")}}),
+		field("add_labels", "", actionField{list: &a.AddLabels, Control: Control{List: "labels"}}),
+		field("remove_labels", "", actionField{list: &a.RemoveLabels, Control: Control{List: "labels"}}),
 		field("assign", "", actionField{list: &a.Assign}),
 		field("unassign", "", actionField{list: &a.Unassign}),
 		field("due", "such as 3d", actionField{text: &a.Due}),
-		field("comment", "such as: Ready for review. ${run.url}", actionField{text: &a.Comment, control: control{Multiline: true}}),
+		field("comment", "such as: Ready for review. ${run.url}", actionField{text: &a.Comment, Control: Control{Multiline: true}}),
 	}
 	c := a.Create
 	creates = []actionField{
 		field("create.title", "", actionField{text: &c.Title}),
-		field("create.board", "", actionField{text: &c.BoardID, control: control{Options: b.boardMenu("the trigger’s board")}}),
+		field("create.board", "", actionField{text: &c.BoardID, Control: Control{Options: b.boardMenu("the trigger’s board")}}),
 		field("create.column", "by default, the first", actionField{text: &c.Column}),
 		field("create.labels", "", actionField{list: &c.Labels}),
 		field("create.assignees", "", actionField{list: &c.Assignees}),
 		field("create.links", "", actionField{list: &c.Links}),
-		field("create.body", "", actionField{text: &c.Body, control: control{Multiline: true}}),
+		field("create.body", "", actionField{text: &c.Body, Control: Control{Multiline: true}}),
 	}
-	if b.Event == eventSchedule {
-		where := []option{{"", "a card on the board only"}, {flagText(true), "an issue on the board’s tracker"}}
-		creates = append(creates, field("create.issue", "", actionField{flag: &c.Issue, control: control{Options: where}}))
+	if b.Type().Allows(ruletype.NewIssue) {
+		where := []Option{{"", "a card on the board only"}, {flagText(true), "an issue on the board’s tracker"}}
+		creates = append(creates, field("create.issue", "", actionField{flag: &c.Issue, Control: Control{Options: where}}))
 		if c.Issue {
 			creates = append(creates, field("create.repository", "if the connection has several", actionField{text: &c.Repository}))
 		}
@@ -142,7 +140,7 @@ func editable(a *trigger.CardAction) *trigger.CardAction {
 }
 
 // Actions returns the forms for those parts of the trigger's actions that the sentence does not show.
-func (b *builder) Actions() (forms []actionForm) {
+func (b *Builder) Actions() (forms []actionForm) {
 	if b.Spec.Do != nil && b.hasStep(stepCreate) {
 		_, creates := b.actionFields("do", editable(b.Spec.Do))
 		return []actionForm{{Path: "new-card", Title: "The new card", Open: true, Edits: creates[1:]}} // the sentence has the title
@@ -159,7 +157,7 @@ func (b *builder) Actions() (forms []actionForm) {
 			form.NewCard = nil
 		}
 		if *slot.action != nil {
-			form.Does = wording.Capital(teller{b.vocabulary, &b.Spec}.does(*slot.action))
+			form.Does = wording.Capital(b.Rule(&b.Spec).Does(*slot.action))
 		}
 		forms = append(forms, form)
 	}
@@ -185,8 +183,8 @@ func eachAction(s *trigger.SubscriptionSpec, change func(path string, a *trigger
 }
 
 // fillActions copies the edits of actions to the draft.
-func (b *builder) fillActions(edited url.Values) {
-	eachAction(&b.draft.SubscriptionSpec, func(path string, a *trigger.CardAction) {
+func (b *Builder) fillActions(edited url.Values) {
+	eachAction(&b.Draft.SubscriptionSpec, func(path string, a *trigger.CardAction) {
 		edits, creates := b.actionFields(path, a)
 		for _, f := range slices.Concat(edits, creates) {
 			if !edited.Has(f.Name) {
@@ -194,14 +192,14 @@ func (b *builder) fillActions(edited url.Values) {
 			}
 			f.set(edited.Get(f.Name))
 			if path == "do" {
-				b.draft.addStep(stepOf(f.Name))
+				b.Draft.addStep(stepOf(f.Name))
 			}
 		}
 	})
 }
 
 // applyActions removes from Spec's actions what does not go with its event and board, and the steps without a line.
-func (b *builder) applyActions() {
+func (b *Builder) applyActions() {
 	s := &b.Spec
 	eachAction(s, func(path string, a *trigger.CardAction) {
 		edits, creates := b.actionFields(path, a)
@@ -213,51 +211,23 @@ func (b *builder) applyActions() {
 		if !b.HasCard() {
 			*a = trigger.CardAction{Create: a.Create}
 		}
-		if b.Event != eventSchedule || !a.Create.Issue {
+		if !b.Type().Allows(ruletype.NewIssue) || !a.Create.Issue {
 			a.Create.Issue = false
 			a.Create.Repository = ""
 		}
 		a.Move = b.onBoard(a.Move)
 	})
-	if b.draft.acts() && s.Do == nil {
+	if b.Draft.acts() && s.Do == nil {
 		s.Do = &trigger.CardAction{}
 	}
 }
 
-// splitList returns the entries of a text with commas.
-func splitList(text string) (list []string) {
+// SplitList returns the entries of a text with commas.
+func SplitList(text string) (list []string) {
 	for entry := range strings.SplitSeq(text, ",") {
 		if entry = strings.TrimSpace(entry); entry != "" {
 			list = append(list, entry)
 		}
 	}
 	return list
-}
-
-// inTurn matches the expression of the template "Take turns".
-var inTurn = lazyregexp.MustCompile(`^\$\{\[([^\]]*)\]\[card\.number\s*%\s*(\d+)\]\}$`)
-
-// does says what one of the trigger's actions does.
-func (t teller) does(a *trigger.CardAction) string {
-	var board *tracker.Board
-	for i := range t.Boards {
-		if t.Boards[i].Name == t.s.On.BoardID {
-			board = &tracker.Board{BoardSpec: t.Boards[i].BoardSpec}
-		}
-	}
-	a = a.Clone()
-	for i, entry := range a.Assign {
-		if m := inTurn.FindStringSubmatch(entry); m != nil && m[2] == strconv.Itoa(len(splitList(m[1]))) {
-			a.Assign[i] = join(each(splitList(m[1]), func(name string) string { return strings.Trim(name, `'"`) }), "and").text() + " in turn"
-		}
-	}
-	return wording.Does(a, board)
-}
-
-// then says what the actions of `then` do: "; when it starts, move the card to Doing".
-func (t teller) then() (out phrase) {
-	for m, a := range t.s.Then.All() {
-		out = append(out, "; "+wording.Moments[m]+", "+t.does(a))
-	}
-	return out
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/gallery"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 )
 
 // templateMenu offers the templates for one of the boards.
@@ -16,7 +17,7 @@ type templateMenu struct {
 	At, Gallery, Workflow string
 }
 
-func (c *call) templateMenu(v *vocabulary) *templateMenu {
+func (c *call) templateMenu(v *editor.Vocabulary) *templateMenu {
 	return &templateMenu{Templates: gallery.All(), Boards: v.Boards, Board: c.currentBoard(v.Boards).Name, At: c.to("triggers", "new"), Gallery: c.to("templates"), Workflow: c.to("workflow")}
 }
 
@@ -31,12 +32,4 @@ func (c *call) currentBoard(boards []api.Board) *api.Board {
 		name = last.Value
 	}
 	return &boards[max(0, slices.IndexFunc(boards, func(b api.Board) bool { return b.Name == name }))]
-}
-
-// nameFrom suggests the name of a new trigger. template may be nil.
-func (b *builder) nameFrom(template *gallery.Template) string {
-	if template != nil {
-		return template.Name
-	}
-	return b.name()
 }

@@ -1,4 +1,4 @@
-package web
+package editor
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -30,7 +31,7 @@ const (
 )
 
 // Scopes returns the kinds of input that the control belongs to.
-func (c control) Scopes() []scope {
+func (c Control) Scopes() []scope {
 	scopes := []scope{cmp.Or(c.scope, inText)}
 	if strings.HasPrefix(c.Path, "then.") {
 		scopes = append(scopes, inThen)
@@ -39,13 +40,13 @@ func (c control) Scopes() []scope {
 }
 
 // Variables returns the common expressions that have a value for the trigger's event.
-func (b *builder) Variables() []variable { return append(b.cardVariables(), b.eventVariables()...) }
+func (b *Builder) Variables() []variable { return append(b.cardVariables(), b.eventVariables()...) }
 
-func (b *builder) cardVariables() (out []variable) {
+func (b *Builder) cardVariables() (out []variable) {
 	offer := func(about, expression string, scopes ...scope) {
 		if b.HasCard() {
 			out = append(out, variable{about, expression, scopes})
-		} else if b.Spec.Digest && slices.Contains(scopes, inWhen) { // only its condition has a card
+		} else if b.Type() == ruletype.Digest && slices.Contains(scopes, inWhen) { // only its condition has a card
 			out = append(out, variable{about, expression, []scope{inWhen}})
 		}
 	}
@@ -67,10 +68,10 @@ func (b *builder) cardVariables() (out []variable) {
 	return out
 }
 
-func (b *builder) eventVariables() (out []variable) {
+func (b *Builder) eventVariables() (out []variable) {
 	sub := &trigger.Subscription{SubscriptionSpec: b.Spec}
 	scopes := []scope{inText, inList}
-	if match.FiresOnEvent(sub) && b.Event != eventSchedule { // a condition on a state can't read the event
+	if t := b.Type(); !t.OnEdge() && t.Allows(ruletype.Conditions) { // a condition on a state can't read the event
 		scopes = append(scopes, inWhen)
 	}
 	offer := func(about, expression string) { out = append(out, variable{about, expression, scopes}) }
@@ -82,7 +83,7 @@ func (b *builder) eventVariables() (out []variable) {
 		offer("The rest of the command", "event.command.line")
 	case slices.Contains(kinds, tracker.KindCommented):
 		offer("The comment", "event.comment.text")
-	case b.Event == eventCustom:
+	case b.Event == EventCustom:
 		offer("The event’s data", "event.data")
 	case b.Spec.Alerts():
 		offer("The problem", "event.problem.summary")
@@ -101,28 +102,11 @@ func (b *builder) eventVariables() (out []variable) {
 }
 
 // Control returns the input for an argument's value.
-func (a arg) Control() control {
-	return control{Name: "value", Label: "Text", Value: a.Value, Hint: "such as: Fix ${card.title}", Multiline: true, Path: "args." + a.Name}
+func (a arg) Control() Control {
+	return Control{Name: "value", Label: "Text", Value: a.Value, Hint: "such as: Fix ${card.title}", Multiline: true, Path: "args." + a.Name}
 }
 
 // WhenControl returns the input for the extra condition.
-func (b *builder) WhenControl() control {
-	return control{Name: "when", Label: "In CEL", Value: b.Spec.When, Hint: `such as: card.title.startsWith("Fix")`, Multiline: true, Path: "when", scope: inWhen}
-}
-
-// fieldResult is what a field's expressions yield for a card.
-type fieldResult struct{ For, Text, Error string }
-
-// Result returns nil if the field has no expression, or there is no card to try it on.
-func (d *triggerPage) Result(path string) *fieldResult {
-	sample := d.Would.Sample
-	if sample == nil {
-		return nil
-	}
-	for _, r := range sample.Results {
-		if r.Field == path {
-			return &fieldResult{For: cmp.Or(sample.Card, "example"), Text: r.Text, Error: r.Error}
-		}
-	}
-	return nil
+func (b *Builder) WhenControl() Control {
+	return Control{Name: "when", Label: "In CEL", Value: b.Spec.When, Hint: `such as: card.title.startsWith("Fix")`, Multiline: true, Path: "when", scope: inWhen}
 }

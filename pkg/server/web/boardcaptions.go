@@ -1,0 +1,98 @@
+package web
+
+import (
+	"cmp"
+	"html/template"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/rule"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// listening returns the triggers that a change on the board may fire. Others, such as those for a review or a
+// run's end, would make a column promise what a move does not do.
+func (b *boardPage) listening() (out []*api.BoardTrigger) {
+	byChange := func(k tracker.Kind) bool { return !trigger.InfoOf(k).OptIn && !trigger.IsCustomKind(k) }
+	for i := range b.Triggers {
+		if t := &b.Triggers[i]; len(t.On.Kinds) == 0 || slices.ContainsFunc(t.On.Kinds, byChange) {
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
+// Everywhere says what starts in every column. The triggers without a caption come last, by name.
+func (b *boardPage) Everywhere() template.HTML {
+	var captions, names []phrase
+	for _, t := range b.listening() {
+		if !t.Everywhere {
+			continue
+		}
+		if caption := b.caption(t); caption != nil {
+			captions = append(captions, b.linkTo(t, caption))
+		} else {
+			names = append(names, b.linkTo(t, phrase{strong(t.Name)}))
+		}
+	}
+	others := phrase{"the triggers ", join(names, "and"), " apply"}
+	if len(names) == 1 {
+		others = phrase{"the trigger ", names[0], " applies"}
+	}
+	switch {
+	case len(names) == 0:
+		return join(captions, "and").html()
+	case len(captions) == 0:
+		return others.html()
+	}
+	return phrase{join(captions, "and"), ", and ", others}.html()
+}
+
+// Listens says what each trigger of a column starts.
+func (b *boardPage) Listens(column *api.BoardColumn) (out []template.HTML) {
+	for _, t := range b.listening() {
+		if !slices.Contains(column.Triggers, t.Name) || !rule.Of(&t.SubscriptionSpec).AppliesIn(column.ID) {
+			continue
+		}
+		caption := b.caption(t)
+		if caption == nil {
+			caption = phrase{"The trigger ", strong(t.Name), " applies"}
+		}
+		out = append(out, b.linkTo(t, caption).html())
+	}
+	return out
+}
+
+// Line is the class of a column: what crosses the line under its name starts something (armed), or
+// waits (held), or neither.
+func (b *boardPage) Line(column *api.BoardColumn) string {
+	line := ""
+	for _, t := range b.listening() {
+		if slices.Contains(column.Triggers, t.Name) && b.words.Rule(&t.SubscriptionSpec).FiresOnMoveTo(column.ID) {
+			if !t.OnHold {
+				return " armed"
+			}
+			line = " held"
+		}
+	}
+	return line
+}
+
+// caption says in few words what a trigger starts: "ship-it starts implementer". It is nil if only the name fits.
+func (b *boardPage) caption(t *api.BoardTrigger) phrase {
+	if t.OnHold {
+		return phrase{template.HTML(`<span class="state held">`), icon("held"), " ", cmp.Or(t.BotID, t.Name), " is paused", template.HTML(`</span>`)}
+	}
+	return styled(b.words.Rule(&t.SubscriptionSpec).Caption(t.Name))
+}
+
+// linkTo links a text to a trigger. The link's title is the trigger's sentence.
+func (b *boardPage) linkTo(t *api.BoardTrigger, text phrase) phrase {
+	href := template.HTMLEscapeString(b.To("triggers", t.Name))
+	title := template.HTMLEscapeString(tracker.Clip(b.words.Rule(&t.SubscriptionSpec).Sentence().String(), captionTitleMax))
+	return phrase{template.HTML(`<a href="` + href + `" title="` + title + `">`), text, template.HTML(`</a>`)} //nolint:gosec // escaped
+}
+
+// captionTitleMax bounds the size of a board whose triggers have long lists, and name many columns.
+const captionTitleMax = 1000

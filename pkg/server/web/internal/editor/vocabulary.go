@@ -1,0 +1,56 @@
+package editor
+
+import (
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/rule/words"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Vocabulary has what sentences about triggers need besides the triggers. A page fills in what it
+// has: an unknown column is called by its id.
+type Vocabulary struct {
+	// Boards have the titles of columns. If there are several, sentences name them.
+	Boards []api.Board
+	// Bots tell which of them are channels.
+	Bots []api.Bot
+}
+
+// BotsFor returns the names of the bots that have a use.
+func (v *Vocabulary) BotsFor(use *BotUse) (names []string) {
+	for i := range v.Bots {
+		if UseOf(&v.Bots[i].BotSpec) == use {
+			names = append(names, v.Bots[i].Name)
+		}
+	}
+	return names
+}
+
+// kindOfBot returns "" if there is no such bot.
+func (v *Vocabulary) kindOfBot(name string) trigger.BotKind {
+	if i := slices.IndexFunc(v.Bots, func(b api.Bot) bool { return b.Name == name }); i >= 0 {
+		return v.Bots[i].KindOf()
+	}
+	return ""
+}
+
+// isChannel reports whether a bot is a channel that gets a message.
+func (v *Vocabulary) isChannel(bot string) bool {
+	return v.kindOfBot(bot) == trigger.BotSlack
+}
+
+// BoardNamed returns nil if there is no such board.
+func (v *Vocabulary) BoardNamed(name string) *tracker.Board {
+	if i := slices.IndexFunc(v.Boards, func(b api.Board) bool { return b.Name == name }); i >= 0 {
+		return &tracker.Board{BoardSpec: v.Boards[i].BoardSpec}
+	}
+	return nil
+}
+
+// Rule returns the words of a trigger.
+func (v *Vocabulary) Rule(s *trigger.SubscriptionSpec) *words.Rule {
+	board := v.BoardNamed(s.On.BoardID)
+	return words.Of(s, words.Names{Board: board, OnlyBoard: board != nil && len(v.Boards) == 1, Channel: v.isChannel(s.BotID)})
+}
