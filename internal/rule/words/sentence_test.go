@@ -116,8 +116,8 @@ func TestSentenceHasRareClauses(t *testing.T) {
 
 func TestOutline(t *testing.T) {
 	t.Parallel()
-	r := wordsOf(t, `"on":{"board":"plan","to":"ready","actors":["mona"],"sources":["board"]},"if":{"labels_any":["a","b"]},"when":"true"`)
-	require.Equal(t, "to ready, with one of a, b, by mona, source board, on plan, when true", r.Outline())
+	r := wordsOf(t, `"on":{"board":"plan","to":"ready","actors":["mona"],"sources":["board"]},"if":{"labels_any":["a","b"]},"when":"card.number > 1"`)
+	require.Equal(t, "to ready, with one of a, b, by mona, source board, on plan, when card.number > 1", r.Outline())
 	r = wordsOf(t, `"on":{"board":"plan","schedule":"0 9 * * *","zone":"Asia/Tokyo"},"idle":"5d","digest":true`)
 	require.Equal(t, "0 9 * * *, Asia/Tokyo, on plan, idle for 5d, as a digest", r.Outline())
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -218,7 +219,9 @@ var SubColumns = []output.Column{
 	}},
 	{Head: "BOT", Path: "bot"},
 	{Head: "DOES", Show: doOf, Cut: true},
-	{Head: "FIRES WHEN", Show: firesWhen, Cut: true},
+	{Head: "FIRES WHEN", Cut: true, Show: func(i output.Item) string {
+		return words.Of(output.ItemAs[trigger.SubscriptionSpec](i), words.Names{}).Outline()
+	}},
 	{Head: "NOTE", Cut: true, Show: func(i output.Item) string {
 		switch {
 		case i.Str("status.failing") != "":
@@ -251,36 +254,6 @@ func SkippedTimes(i output.Item) string {
 		return ""
 	}
 	return (&trigger.Skipped{From: from, To: to, Why: trigger.SkipReason(i.Str("status.skipped.why"))}).Text()
-}
-
-// firesWhen says in a few words when a subscription fires.
-func firesWhen(i output.Item) string {
-	var parts []string
-	add := func(format, path string) {
-		if v := i.Str(path); v != "" {
-			parts = append(parts, fmt.Sprintf(format, v))
-		}
-	}
-	add("%s", "on.schedule")
-	add("%s", "on.zone")
-	add("%s", "on.kinds")
-	add("comment /%s", "on.command")
-	add("from %s", "on.from")
-	add("to %s", "on.to")
-	add("in %s", "if.columns")
-	add("with %s", "if.labels_all")
-	add("with one of %s", "if.labels_any")
-	add("without %s", "if.labels_none")
-	add("assigned to %s", "if.assignees")
-	add("by %s", "on.actors")
-	add("on %s", "on.board")
-	add("when %s", "when")
-	add("for %s", "for")
-	add("idle for %s", "idle")
-	if digest, _ := i["digest"].(bool); digest {
-		parts = append(parts, "as a digest")
-	}
-	return strings.Join(parts, ", ")
 }
 
 // OtherFields returns a column for each field that is set and that cols don't show, so that a new
