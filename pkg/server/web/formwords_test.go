@@ -65,7 +65,7 @@ func TestFormWords_CoverTheMessages(t *testing.T) {
 	checked := 0
 	for _, pattern := range []string{
 		"../config/*.go", "../../tracker/validate.go", "../../tracker/blockers.go", "../../launch/amqp.go", "../../launch/github.go", "../../launch/headers.go", "../../launch/kinds.go",
-		"../../launch/secret.go", "../../trigger/match/*.go", "../api/connect.go", "../api/blockers.go", "../api/tokens.go",
+		"../../launch/secret.go", "../../trigger/match/*.go", "../api/connect.go", "../api/blockers.go", "../api/tokens.go", "../../../internal/rule/lint/*.go",
 	} {
 		files, err := filepath.Glob(pattern)
 		require.NoError(t, err)
