@@ -172,6 +172,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording
+            - github.com/triggerd/triggerd/internal/rule
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text/duedate
@@ -245,11 +246,30 @@ linters:
             - {pkg: go.mongodb.org, desc: the server knows stores by their ports}
             - {pkg: github.com/triggerd/triggerd/cmd, desc: imports point one way}
         web:
-          files: ["**/pkg/server/web/*.go", "!$test"]
+          files: ["**/pkg/server/web/*.go", "**/pkg/server/web/internal/**", "!$test"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/pkg/server$, desc: the server has the pages}
             - {pkg: github.com/triggerd/triggerd/pkg/trigger/engine, desc: pages call the API}
+        editor:
+          files: ["**/pkg/server/web/internal/editor/*.go", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: net/http, desc: package web has the handlers}
+            - {pkg: html/template, desc: package web has the templates}
+        words:
+          files: ["**/internal/rule/*.go", "**/internal/rule/words/*.go", "!$test"]
+          list-mode: strict
+          allow:
+            - $gostd
+            - github.com/triggerd/triggerd/internal/cron
+            - github.com/triggerd/triggerd/internal/rule$
+            - github.com/triggerd/triggerd/internal/rule/ruletype
+            - github.com/triggerd/triggerd/internal/text
+            - github.com/triggerd/triggerd/internal/wording
+            - github.com/triggerd/triggerd/pkg/tracker
+            - github.com/triggerd/triggerd/pkg/trigger$
+            - github.com/triggerd/triggerd/pkg/trigger/match
         api:
           files: ["**/pkg/server/api/*.go", "!$test"]
           list-mode: lax
