@@ -5,7 +5,12 @@ import (
 	"strings"
 
 	"github.com/joho/godotenv"
+
+	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 )
+
+// commentAsValue matches an assignment without a value, and the beginning of its comment. In "KEY=#abc", the # begins a value.
+var commentAsValue = lazyregexp.MustCompile(`(?m)^([\w.# \t-]+[=:])([ \t]+#|#[ \t])`)
 
 // AddEnvFile adds the secrets of a file such as .env.
 //
@@ -13,6 +18,7 @@ import (
 // assignment is also parsed by itself, so a malformed line hides no other.
 func (s *Set) AddEnvFile(text string) {
 	text = strings.TrimPrefix(text, "\uFEFF")
+	text = commentAsValue.ReplaceAllString(text, "$1\n$2") // godotenv would take the comment for the value
 	lines := strings.FieldsFunc(text, isLineBreak)
 	isValid := s.addParsed(strings.Join(lines, "\n"))
 	for i, line := range lines {

@@ -197,3 +197,20 @@ func TestTheExamplesOfTheGuide(t *testing.T) {
 		assert.Equal(t, row[2] == "Yes", len(find(t, ofVariable(row[1]), row[1])) > 0, row[1])
 	}
 }
+
+func TestACommentIsNoValue(t *testing.T) {
+	t.Parallel()
+	for _, line := range []string{
+		"API_KEY= # optional", "API_KEY=\t#optional", "export API_KEY =  # see $DOCS # page 2", "API_KEY=# it's optional", "API_KEY: # optional",
+		"# API_KEY=\t# optional", `API_KEY="" # optional`, "API_KEY= # optional\nOTHER_KEY=${API_KEY}",
+	} {
+		for _, before := range []string{"", "what?\r\n"} {
+			assert.Equal(t, Names{"hunter2": "DB_PASSWORD"}, ofFile(before+line+"\r\nDB_PASSWORD=hunter2 # required").Names(), line)
+		}
+	}
+	for line, secret := range map[string]string{
+		"API_KEY=#hunter2": "#hunter2", `API_KEY= "# hunter2"`: "# hunter2", "API_KEY='a\nhunter2\nb= # c'": "hunter2",
+	} {
+		assert.Contains(t, ofFile(line).Values(), secret, line)
+	}
+}
