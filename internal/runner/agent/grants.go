@@ -19,9 +19,6 @@ import (
 // grantsFile is the name of the Grants in a job's StateDir.
 const grantsFile = "grants.json"
 
-// Protected reports whether a change of a path in a worktree needs a permission.
-func Protected(path string) bool { return protected.MatchString(path) }
-
 // Quote returns a label and an untrusted text as a question shows them, and whether masking hides nothing but
 // secrets in it.
 func Quote(label, text string, secrets ...string) (quoted string, whole bool) {

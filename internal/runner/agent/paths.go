@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -13,14 +14,35 @@ import (
 // pathMaxBytes is the length of the longest path that is resolved.
 const pathMaxBytes = 4096
 
-// protected matches the paths in a worktree whose contents run with more rights than the agent has: git's files,
-// agents' settings, and CI workflows. The worktree itself, and .github, contain such paths.
-var protected = lazyregexp.MustCompile(`(?i)^\.$|(^|/)(` + strings.Join([]string{
-	`\.git`,
-	`\.(claude|codex|gemini|opencode|agents|cursor|env)`, `\.(mcp|claude)\.json`, `opencode\.jsonc?`,
-	`\.(github|gitea|forgejo)(/workflows|/actions|$)`, `\.(circleci|buildkite|woodpecker)`, `Jenkinsfile`,
-	`(\.gitlab-ci|\.woodpecker|\.drone|\.travis|azure-pipelines|bitbucket-pipelines)\.ya?ml`,
-}, "|") + `)(/|$)`)
+// These match the paths in a worktree whose contents run with more rights than the agent has.
+var (
+	// settingsPath matches git's files and agents' settings.
+	settingsPath = pathWith(`\.git`, `\.(claude|codex|gemini|opencode|agents|cursor|env)`, `\.(mcp|claude)\.json`, `opencode\.jsonc?`)
+	// ciPath matches CI workflows, and directories such as .github that contain them.
+	ciPath = pathWith(
+		`\.(github|gitea|forgejo)(/workflows|/actions|$)`, `\.(circleci|buildkite|woodpecker)`, `Jenkinsfile`,
+		`(\.gitlab-ci|\.woodpecker|\.drone|\.travis|azure-pipelines|bitbucket-pipelines)\.ya?ml`,
+	)
+)
+
+// pathWith returns a pattern for the paths that have one of some parts, at any depth and in any letter case.
+func pathWith(parts ...string) *lazyregexp.Regexp {
+	return lazyregexp.MustCompile(`(?i)(^|/)(` + strings.Join(parts, "|") + `)(/|$)`)
+}
+
+// Protected reports whether a change of a clean path in a worktree needs a permission. No CI reads the workflows of
+// a vendored library, but it does run the packages inside one of the project's own actions.
+func Protected(path string) bool {
+	if path == "." || settingsPath.MatchString(path) {
+		return true
+	}
+	parts := ciPath.Split(path, 2)
+	if len(parts) < 2 {
+		return false
+	}
+	above := strings.Split(parts[0], "/")
+	return !slices.Contains(above, "vendor") && !slices.Contains(above, "node_modules")
+}
 
 // inside reports whether a path stays in the worktree dir and, for an edit, is not protected there.
 func inside(dir, path string, edit bool) bool {
@@ -31,7 +53,7 @@ func inside(dir, path string, edit bool) bool {
 	if !filepath.IsAbs(path) {
 		path = dir + string(filepath.Separator) + path
 	}
-	if named, err := filepath.Rel(dir, path); err != nil || edit && filepath.IsLocal(named) && protected.MatchString(named) {
+	if named, err := filepath.Rel(dir, path); err != nil || (edit && filepath.IsLocal(named) && Protected(named)) {
 		return false
 	}
 	root, _ := resolve(dir)
@@ -39,7 +61,7 @@ func inside(dir, path string, edit bool) bool {
 	for _, reading := range []string{path, filepath.Clean(path)} {
 		target, ok := resolve(reading)
 		relative, err := filepath.Rel(root, target)
-		if !ok || err != nil || !filepath.IsLocal(relative) || edit && protected.MatchString(relative) {
+		if !ok || err != nil || !filepath.IsLocal(relative) || (edit && Protected(relative)) {
 			return false
 		}
 	}

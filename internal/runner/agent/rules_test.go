@@ -144,7 +144,7 @@ func TestGrants_Paths(t *testing.T) {
 	}
 	for link, target := range map[string]string{
 		"link": "tree", "tree/out": "../outside/deep", "tree/in": "src/deep", "tree/ci": ".github/workflows",
-		"tree/dangling": "../outside/new", "tree/loop": "loop", "tree/.claude": "src",
+		"tree/dangling": "../outside/new", "tree/loop": "loop", "tree/.claude": "src", "tree/src/vendor": "../.github/workflows",
 	} {
 		require.NoError(t, os.Symlink(target, filepath.Join(base, link)))
 	}
@@ -159,6 +159,7 @@ func TestGrants_Paths(t *testing.T) {
 	for _, path := range []string{
 		"a.go", "./new/dir/a.go", dir + "/src/a.go", base + "/tree/a.go", "src/../a.go", "in/a.go", "..a", "größe.txt",
 		".gitignore", ".github/CODEOWNERS", "src/workflows/a.md", "my.git/a", ".env.example",
+		"vendor/a.example/log/.travis.yml", "vendor/Jenkinsfile", "web/node_modules/a/.github/workflows/a.yml", "tools/vendor/a/.github",
 	} {
 		require.True(t, grants("edit", path) && grants("delete", path) && grants("read", path) && grants("move", "b", path), path)
 	}
@@ -172,6 +173,8 @@ func TestGrants_Paths(t *testing.T) {
 		".", ".git", ".git/hooks/pre-commit", ".GIT/config", "sub/.git/config", "src/../.git", ".claude/settings.json", "pkg/.Claude/a",
 		".codex/config.toml", ".gemini/settings.json", ".opencode/plugin/a.js", "opencode.jsonc", ".mcp.json", ".env", "ci/a.yml",
 		".github", ".github//workflows/a.yml", ".GitHub/Workflows/a.yml", ".github/actions/a/action.yml", ".gitea/workflows/a", ".forgejo/workflows/a", ".gitlab-ci.yml",
+		".github/actions/a/node_modules/b/index.js", ".github/actions/vendor/.travis.yml", ".circleci/vendor/a/Jenkinsfile", "my-vendor/.travis.yml",
+		"vendors/.travis.yml", "vendor/a/.claude/settings.json", "node_modules/a/.circleci/.mcp.json", "vendor/a/.git/config", "src/vendor/a.yml",
 	} {
 		require.True(t, grants("read", path), path)
 		require.False(t, grants("edit", path) || grants("delete", path) || grants("edit", "a", path) || grants("move", "a", path), path)

@@ -152,3 +152,15 @@ func TestW22_AGrantedEditIsNotAskedAgain(t *testing.T) {
 	s.newCard("Everything is allowed")
 	s.round(succeeded, "true")
 }
+
+func TestW22_AVendoredWorkflowNeedsNoPermission(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.repo.Push(t, "main", "mkdir -p vendor/log; echo x > vendor/log/.travis.yml")
+	s.agent(s.repo.Clone(t))
+	s.start("ship", "cd vendor/log; rm .travis.yml; echo y > Jenkinsfile; echo z > .mcp.json")
+	require.Contains(t, s.question(), "protected files: vendor/log/.mcp.json.")
+	s.write("repair", "rm vendor/log/.mcp.json")
+	s.reply("no")
+	require.Equal(t, []string{"vendor/log/.travis.yml", "vendor/log/Jenkinsfile"}, s.files(s.require(succeeded, s.ended(0)).Work.Branch))
+}
