@@ -30,6 +30,9 @@ var (
 
 	// plumbing matches the lines of a step that check nothing.
 	plumbing = lazyregexp.MustCompile(`^(#|[{}()]?$|(echo|printf|set|export|mkdir|cd|sudo|brew|nvm|if|elif|for)\s[^&;]*(;\s*(then|do))?$|(else|fi|then|do|done)$)`)
+	// dirChange matches each cd command of a line, and subshell the parts of a line whose cd has no lasting effect.
+	dirChange = lazyregexp.MustCompile(`(?:^|&&|;)\s*cd\s+([^&;|#]+)`)
+	subshell  = lazyregexp.MustCompile(`(^|\s)\(.*\)`)
 	// checkingAction matches the actions and shared workflows that stand for a command.
 	checkingAction = lazyregexp.MustCompile(`lint|pre-commit|clippy|ruff|staticcheck|/workflows/`)
 	matrixValue    = lazyregexp.MustCompile(`\$\{\{\s*matrix\.([\w-]+)\s*\}\}`)
@@ -92,7 +95,7 @@ func (s *survey) workflows() (found []workflow) {
 				continue
 			}
 			w := workflow{file: name}
-			if w.collect("", document.Content[0], &yaml.Node{}); w.commands != nil {
+			if w.collect("", document.Content[0], &stepScope{matrix: &yaml.Node{}}); w.commands != nil {
 				found = append(found, w)
 			}
 		}
@@ -110,20 +113,49 @@ func checksChanges(on *yaml.Node) bool {
 	})
 }
 
+// stepScope is what a command depends on beside its own line.
+type stepScope struct {
+	matrix *yaml.Node
+	// cd has the commands that lead to the current directory, each followed by "&&".
+	cd string
+}
+
+// inside returns the scope for the values of a mapping, such as a job or a step.
+func (s *stepScope) inside(mapping *yaml.Node) *stepScope {
+	inner := *s
+	if own := child(child(mapping, "strategy"), "matrix"); !own.IsZero() {
+		inner.matrix = own
+	}
+	for _, settings := range []*yaml.Node{child(child(mapping, "defaults"), "run"), mapping} {
+		if dir := child(settings, "working-directory").Value; dir != "" {
+			inner.cd = "cd " + dir + " && "
+		}
+	}
+	return &inner
+}
+
+// follow records the changes of directory in a line of a script, as far as a line can show them.
+func (s *stepScope) follow(line string) {
+	if strings.HasPrefix(line, "#") || len(s.cd) > shownMaxRunes {
+		return
+	}
+	for _, found := range dirChange.FindAllStringSubmatch(subshell.ReplaceAllString(line, ""), -1) {
+		s.cd += "cd " + strings.TrimSpace(found[1]) + " && "
+	}
+}
+
 // collect adds the commands in the value of a key. It follows no alias, so a cycle can't trap it.
-func (w *workflow) collect(key string, value, matrix *yaml.Node) {
+func (w *workflow) collect(key string, value *yaml.Node, scope *stepScope) {
 	switch {
 	case slices.Contains(settingKeys, key):
 	case value.Kind == yaml.MappingNode:
-		if own := child(child(value, "strategy"), "matrix"); !own.IsZero() {
-			matrix = own
-		}
+		inner := scope.inside(value)
 		for pair := range slices.Chunk(value.Content, 2) {
-			w.collect(pair[0].Value, pair[1], matrix)
+			w.collect(pair[0].Value, pair[1], inner)
 		}
 	case value.Kind != yaml.ScalarNode:
 		for _, item := range value.Content {
-			w.collect(key, item, matrix)
+			w.collect(key, item, scope)
 		}
 	case key == "uses" && checkingAction.MatchString(value.Value):
 		action, _, _ := strings.Cut(value.Value, "@")
@@ -131,8 +163,9 @@ func (w *workflow) collect(key string, value, matrix *yaml.Node) {
 	case slices.Contains(commandKeys, key):
 		for line := range strings.Lines(strings.ReplaceAll(value.Value, "\\\n", " ")) {
 			if line = strings.TrimSpace(line); !plumbing.MatchString(line) {
-				addOnce(&w.commands, withMatrix(line, matrix))
+				addOnce(&w.commands, withMatrix(scope.cd+line, scope.matrix))
 			}
+			scope.follow(line)
 		}
 	}
 }

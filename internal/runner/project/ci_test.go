@@ -38,3 +38,28 @@ jobs:
 	require.Equal(t, []string{"  .gitlab-ci.yml", "    rake", ""}, p.CI[6:])
 	require.Contains(t, p.Notes[0], "broken.yml could not be read")
 }
+
+func TestCICommandsKeepTheirDirectory(t *testing.T) {
+	t.Parallel()
+	p := Inspect(t.Context(), files{
+		".github/workflows/a.yml": `
+jobs:
+  a:
+    steps:
+      - run: |
+          cd tests # all of them
+          ./run.sh
+          cd ../examples
+          ./run.sh
+      - run: git diff
+  b:
+    defaults: {run: {working-directory: web}}
+    steps: [{run: lint}, {run: lint, working-directory: api}]
+`,
+		".gitlab-ci.yml": "a: {script: [(true; cd doc; make), cd lib && make, rake]}\nb: {script: [rake]}",
+	}.write(t), false)
+	require.Equal(t, []string{
+		"  .github/workflows/a.yml", "    cd tests && ./run.sh", "    cd tests && cd ../examples && ./run.sh", "    git diff", "    cd web && lint", "    cd api && lint",
+		"  .gitlab-ci.yml", "    (true; cd doc; make)", "    cd lib && make", "    cd lib && rake", "    rake", "",
+	}, p.CI[2:])
+}

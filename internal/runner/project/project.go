@@ -93,6 +93,7 @@ func Inspect(ctx context.Context, dir string, sandbox bool) Proposal {
 	s.need(callsOf(chain(s.Setup, s.Check))...)
 	s.noteUnknownTools()
 	s.noteUncovered()
+	s.noteEnvFiles(sandbox)
 	s.CI = s.describeCI()
 	return s.Proposal
 }
