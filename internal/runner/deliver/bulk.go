@@ -31,6 +31,7 @@ const bulkAdvice = "Delete the files that don't belong in the repository, or add
 	"triggerd then replaces the unpublished commits by one, so you need no git command. If the card needs them all, change nothing, and a person will be asked."
 
 // checkBulk refuses commits that add installed packages, caches or very many files, unless a person has allowed that.
+// A script does what its author has decided, so its work only gets a warning.
 func (c *candidate) checkBulk(ctx context.Context) error {
 	if c.r.result.Allowed[bulkFiles] != "" {
 		return nil
@@ -43,9 +44,14 @@ func (c *candidate) checkBulk(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if bulk := describeBulk(added, published); bulk != "" {
-		return &refusal{fault: bulkFiles, reason: "its commits add " + c.r.mask(bulk), advice: bulkAdvice}
+	bulk := c.r.mask(describeBulk(added, published))
+	if bulk == "" {
+		return nil
 	}
+	if c.hasAgent() {
+		return &refusal{fault: bulkFiles, reason: "its commits add " + bulk, advice: bulkAdvice}
+	}
+	c.warnings = append(c.warnings, "The commits add "+bulk+".")
 	return nil
 }
 

@@ -13,7 +13,7 @@ import (
 var gates = []gate{
 	// The commits have no secret, and no large or misplaced file.
 	{run: (*candidate).checkContent},
-	// The commits add no installed packages, caches or very many files, or a person has allowed that.
+	// An agent's commits add no installed packages, caches or very many files, or a person has allowed that.
 	{run: (*candidate).checkBulk},
 	// The commit passes --check, or a person has allowed its failure.
 	{run: (*candidate).checkCommand, applies: (*candidate).hasCheck, slow: true},
@@ -49,6 +49,8 @@ type candidate struct {
 	// published has the commits whose history origin has already.
 	published  []string
 	lfsObjects []string
+	// warnings are sentences about faults that don't prevent the push.
+	warnings []string
 }
 
 // pass runs some gates in order, and returns nil if the candidate passes all.

@@ -31,6 +31,9 @@ func (r *Round) describe(ctx context.Context) error {
 	if state := r.tree.State; state.Replaced != state.Shared {
 		r.Replaced = state.Replaced
 	}
+	for _, warning := range r.result.Warnings {
+		r.gap("%s", warning)
+	}
 	if r.forge() == nil {
 		r.notePushOnly()
 		return nil

@@ -39,6 +39,7 @@ func (r *Round) vetAndPush(ctx context.Context, tip string, rewrites bool) error
 	if err := r.updateTitle(ctx); err != nil { // the checks that the push starts have to see it
 		return err
 	}
+	r.state.warned(c.warnings)
 	return r.push(ctx, commit, tip)
 }
 

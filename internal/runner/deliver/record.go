@@ -84,6 +84,8 @@ type result struct {
 	Allowed map[fault]string `json:"allowed,omitempty"`
 	// Pushing is the last commit whose push has begun.
 	Pushing string `json:"pushing,omitempty"`
+	// Warnings are sentences about that push. A retry after the push passes no gate that would find them again.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // recoverChange keeps an agent's change file beside the worktree, and records what a crashed run has left in it.

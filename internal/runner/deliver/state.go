@@ -405,6 +405,9 @@ func (s *state) noticed(sentence string) {
 	}
 }
 
+// warned precedes pushing, and records the warnings about that push.
+func (s *state) warned(sentences []string) { s.result.Warnings = sentences }
+
 // reviewRequested forgets the person who started the card, who is asked for only one review.
 func (s *state) reviewRequested() { s.record.Starter = "" }
 

@@ -161,3 +161,34 @@ func TestPublish_ARetryKnowsWhatTheAgentHasHeard(t *testing.T) {
 	s.require(succeeded, s.retry())
 	require.Contains(t, lastPrompt(a), "And tabs")
 }
+
+func TestW22_AScriptsLargeChangeIsPublishedWithAWarning(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.repo.Push(t, "main", "mkdir docs vendor; echo x > docs/index.html; echo x > vendor/modules.txt")
+	clone := s.repo.Clone(t)
+	r := s.runner(clone, "MODEL_API_KEY=hunter2hunter2", "--pull-request")
+	for i, c := range []struct {
+		script, warning string
+		files           int
+	}{
+		{"for i in $(seq 1200); do echo page > docs/$i.html; done", "1200 files, which is more than 1000, in docs.", 1200},
+		{"mkdir vendor/lib; for i in $(seq 1200); do echo code > vendor/lib/$i.go; done", "1200 files, which is more than 1000, in vendor.", 1200},
+		{"mkdir -p tools/vendor; echo y > tools/vendor/modules.txt", "installed packages or caches in tools/vendor.", 1},
+	} {
+		s.newCard("Generate")
+		run := s.round(succeeded, c.script)
+		require.Len(t, s.files(run.Work.Branch), c.files)
+		require.Contains(t, run.FullText(), "Warning: The commits add "+c.warning)
+		require.Contains(t, s.repo.Pulls()[i].Body, "Warning: The commits add "+c.warning)
+	}
+
+	s.newCard("A secret among packages")
+	require.Contains(t, s.round(failed, `mkdir .venv; echo "$MODEL_API_KEY" > .venv/key`).Text, "a secret in .venv/key")
+
+	s.atCreation(false, func() { _ = r.Process.Kill() })
+	s.round(failed, "echo x > .venv/key")
+	s.runner(clone, "--pull-request")
+	require.Contains(t, s.require(succeeded, s.retry()).Text, "caches in .venv.", "the warning outlasts a crash after the push")
+	require.Contains(t, s.repo.Pulls()[3].Body, "caches in .venv.")
+}
