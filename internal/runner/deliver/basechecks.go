@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// redBaseTrusted is how long a failure of the base counts. Its cause may be outside the repository.
-	redBaseTrusted = 30 * time.Minute
+	// baseTrusted is how long a result of the base counts. The check may depend on something outside the repository.
+	baseTrusted = 30 * time.Minute
 	// baseChecksMax is how many commits' results are remembered.
 	baseChecksMax = 64
 )
@@ -24,12 +24,19 @@ type baseResult struct {
 	at     time.Time
 }
 
-func (b *baseResult) expiry() time.Time { return b.at.Add(redBaseTrusted) }
+func (b *baseResult) expiry() time.Time { return b.at.Add(baseTrusted) }
+
+// freshness has the times before which a failure and a success of the base don't count.
+type freshness struct{ red, green time.Time }
 
 // holds reports whether a result, which may be nil, spares another check.
-func (b *baseResult) holds(notBefore time.Time) bool {
-	if b == nil || !b.red {
-		return b != nil
+func (b *baseResult) holds(since freshness) bool {
+	if b == nil {
+		return false
+	}
+	notBefore := since.green
+	if b.red {
+		notBefore = since.red
 	}
 	return !b.at.Before(notBefore) && time.Now().Before(b.expiry())
 }
@@ -62,16 +69,16 @@ func (c *baseChecks) of(commit string) *baseCheck {
 	return added
 }
 
-// get returns the commit's result, and calls check if there is none, or only a failure from before a time. Other
+// get returns the commit's result, and calls check if there is none, or only an outdated one. Other
 // callers wait for that call. If it returns an error, such as its run's stop, the next one takes over.
-func (b *baseCheck) get(ctx context.Context, notBefore time.Time, check func() (baseResult, error)) (*baseResult, error) {
+func (b *baseCheck) get(ctx context.Context, since freshness, check func() (baseResult, error)) (*baseResult, error) {
 	select {
 	case b.running <- struct{}{}:
 		defer func() { <-b.running }()
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	if known := b.result.Load(); known.holds(notBefore) {
+	if known := b.result.Load(); known.holds(since) {
 		return known, nil
 	}
 	found, err := check()
@@ -84,7 +91,8 @@ func (b *baseCheck) get(ctx context.Context, notBefore time.Time, check func() (
 	return &found, nil
 }
 
-func (b *baseCheck) hasPassed() bool {
+// hasFailed reports whether the latest check of the commit in this process has failed.
+func (b *baseCheck) hasFailed() bool {
 	known := b.result.Load()
-	return known != nil && !known.red
+	return known != nil && known.red
 }

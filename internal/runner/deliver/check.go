@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/runner/agent"
 	"github.com/triggerd/triggerd/internal/runner/job"
@@ -97,11 +98,17 @@ func (r *Round) runCheck(ctx context.Context, commit string) (err error) {
 	} else if failure != nil {
 		failure = errors.New(r.mask(failure.Error()))
 	}
+	if failure == nil {
+		r.failedChecks = nil
+	} else {
+		r.failedChecks = append(r.failedChecks, time.Now())
+	}
 	r.state.tried(attempt{content: content, clean: r.d.CleanCheck, failed: failure != nil, inSetup: v.inSetup})
 	return r.state.checked(commit, failure, r.quoteOutput("The end of its output:", &v))
 }
 
 // contentOf identifies what the task has decided about a commit: its files, and the messages that it has supplied.
+// The result differs after a restart, because a check that passes with corrected settings is not unreliable.
 func (r *Round) contentOf(ctx context.Context, commit string) (string, error) {
 	h, err := r.observeHistory(ctx)
 	if err != nil {
@@ -117,7 +124,7 @@ func (r *Round) contentOf(ctx context.Context, commit string) (string, error) {
 		messages = r.tree.State.Messages
 	}
 	files, err := r.tree.Run(ctx, "rev-parse", commit+"^{tree}")
-	return textDigest(fmt.Sprintln(files, r.record.Change.CommitMessage, r.record.Change.Title, messages)), err
+	return textDigest(fmt.Sprintln(files, r.record.Change.CommitMessage, r.record.Change.Title, messages, r.d.started.UnixNano())), err
 }
 
 // checkCleanly checks a commit in a fresh checkout.

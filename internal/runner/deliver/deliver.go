@@ -29,7 +29,6 @@ import (
 	"github.com/triggerd/triggerd/internal/runner/worktree"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/secrets"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // staleLockAge is the age at which the lock file of a remote's ref is taken for that of a killed git.
@@ -85,13 +84,15 @@ type Deliverer struct {
 	// fetching is held during a fetch: two would compete for the locks of refs.
 	fetching chan struct{}
 
-	bases      baseChecks
-	endedWaits atomic.Pointer[[]trigger.BaseWait]
+	// started is when this process began. Earlier checks may have had other settings.
+	started time.Time
+	bases   baseChecks
+	waits   atomic.Pointer[[]watchedWait]
 }
 
 // New checks the remote, the base and the forge's token. An error says how to fix what is missing.
 func New(ctx context.Context, p Params) (*Deliverer, error) {
-	d := &Deliverer{Params: p, repo: p.Set.Repo, fetching: make(chan struct{}, 1)}
+	d := &Deliverer{Params: p, repo: p.Set.Repo, fetching: make(chan struct{}, 1), started: time.Now()}
 	if err := d.repo.CheckVersion(ctx); err != nil {
 		return nil, err
 	}

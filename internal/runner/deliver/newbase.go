@@ -17,22 +17,35 @@ const basePoll = 10 * time.Second
 // WatchBases keeps EndedWaits current until ctx ends. It contacts a remote only while a card waits for it.
 func (d *Deliverer) WatchBases(ctx context.Context) {
 	for {
-		d.endedWaits.Store(new(d.findEndedWaits(ctx)))
+		d.waits.Store(new(d.findWaits(ctx)))
 		if retry.Sleep(ctx, basePoll) != nil {
 			return
 		}
 	}
 }
 
-// EndedWaits returns the cards that wait for a base which has moved, or has passed the check since.
-func (d *Deliverer) EndedWaits() []trigger.BaseWait {
-	if ended := d.endedWaits.Load(); ended != nil {
-		return *ended
-	}
-	return nil
+// watchedWait is a card's saved wait. moved is set if its base has another commit by now.
+type watchedWait struct {
+	trigger.BaseWait
+	moved bool
 }
 
-func (d *Deliverer) findEndedWaits(ctx context.Context) (ended []trigger.BaseWait) {
+// EndedWaits returns the cards that wait for a base which has moved, has passed the check since, or has not been
+// checked since a restart. It reads the results anew, or a card whose base has failed again would resume at once.
+func (d *Deliverer) EndedWaits() (ended []trigger.BaseWait) {
+	waits := d.waits.Load()
+	if waits == nil {
+		return nil
+	}
+	for _, w := range *waits {
+		if w.moved || !d.bases.of(w.RedBase).hasFailed() {
+			ended = append(ended, w.BaseWait)
+		}
+	}
+	return ended
+}
+
+func (d *Deliverer) findWaits(ctx context.Context) (waits []watchedWait) {
 	tips := make(map[string]string)
 	for _, card := range d.Set.Cards() {
 		var saved record
@@ -47,12 +60,10 @@ func (d *Deliverer) findEndedWaits(ctx context.Context) (ended []trigger.BaseWai
 				tip = d.repo.Resolve(ctx, w.Ref)
 				tips[w.Ref] = tip
 			}
-			if moved := tip != "" && tip != w.Commit; moved || d.bases.of(w.Commit).hasPassed() {
-				ended = append(ended, trigger.BaseWait{CardID: card, RedBase: w.Commit})
-			}
+			waits = append(waits, watchedWait{BaseWait: trigger.BaseWait{CardID: card, RedBase: w.Commit}, moved: tip != "" && tip != w.Commit})
 		}
 	}
-	return ended
+	return waits
 }
 
 // baseName returns what people call the base.

@@ -21,9 +21,6 @@ var errEnded = errors.New("the pull request has ended")
 // publish commits and checks the work and, with Params.PullRequest, pushes it and opens its pull request. Each
 // step can be repeated.
 func (r *Round) publish(ctx context.Context) (err error) {
-	if err := r.endRedBaseTurn(ctx); err != nil {
-		return err
-	}
 	for range racesMax {
 		r.gaps = nil
 		if err = r.publishOnce(ctx); !errors.Is(err, errOvertaken) {

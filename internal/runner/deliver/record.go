@@ -31,6 +31,8 @@ type record struct {
 	// Refused is a commit that could not be published. It moves to Repairing when a task runs, until the next commit.
 	Refused   string `json:"refused,omitempty"`
 	Repairing string `json:"repairs,omitempty"`
+	// RefusedText is the text of that commit's result.
+	RefusedText string `json:"refused_text,omitempty"`
 	// Notices are sentences for the next result, which also reaches the issue.
 	Notices []string `json:"notices,omitempty"`
 	// Titles and Bodies have the digests of what the pull request says unless a person has edited it.
@@ -38,7 +40,9 @@ type record struct {
 	Bodies []string `json:"bodies,omitempty"`
 	// Starter is the login of the person who started the card, until their review is requested.
 	Starter string `json:"starter,omitempty"`
-	// SetupStale is set if the worktree has got other people's commits since the set-up last passed.
+	// Setup is the digest of the last run's set-up command. Versions up to 0.6.0 stored none.
+	Setup string `json:"setup,omitempty"`
+	// SetupStale is set if that command has changed, or other people's commits have arrived, since the set-up last passed.
 	SetupStale bool `json:"setup_stale,omitempty"`
 	// Failed identifies the files and the message that have last failed the check, and Failures counts how often.
 	Failed   string `json:"failed,omitempty"`

@@ -60,7 +60,7 @@ func planRedBase(f redBaseFacts) redBasePlan {
 
 // blameBase returns the error for a commit that has failed a clean check, after checking the base that it contains.
 func (r *Round) blameBase(ctx context.Context, commit string) error {
-	base, err := r.checkBase(ctx, cmp.Or(r.tree.MergeBase(context.WithoutCancel(ctx), r.BaseCommit, commit), r.BaseCommit))
+	base, err := r.checkBase(ctx, cmp.Or(r.tree.MergeBase(context.WithoutCancel(ctx), r.BaseCommit, commit), r.BaseCommit), r.greenSince())
 	if err != nil {
 		return err
 	}
@@ -69,6 +69,9 @@ func (r *Round) blameBase(ctx context.Context, commit string) error {
 	}
 	if err := r.fetch(ctx); err != nil {
 		return err
+	}
+	if len(r.failedChecks) > repairsMax { // the agent has used its turns on this failure already
+		r.state.toldRedBase()
 	}
 	facts := redBaseFacts{moved: r.BaseCommit != base.commit, chased: r.chasedBase, hasAgent: r.d.Agent, told: r.record.ToldRedBase, canWait: r.canWait()}
 	switch planRedBase(facts) {
@@ -90,16 +93,13 @@ func (r *Round) blameBase(ctx context.Context, commit string) error {
 	return r.checkRefusal()
 }
 
-// endRedBaseTurn records whether the agent has changed anything in its turn for a red base, if it has just had that.
-func (r *Round) endRedBaseTurn(ctx context.Context) error {
-	if r.beforeRedBase == nil || r.tree.Rebasing() {
-		return nil
+// greenSince returns the time before which a success of the base does not count. Before a person is asked or a script
+// fails, the base has to pass after the work's first failure, because a service that the tests use may have broken.
+func (r *Round) greenSince() time.Time {
+	if len(r.failedChecks) == 0 || planRemedy(failedCheck, r.d.Agent, r.repairs) == handBack {
+		return time.Time{}
 	}
-	changed, err := r.tree.Differs(context.WithoutCancel(ctx), r.beforeRedBase.Checked)
-	if err == nil {
-		r.state.answeredRedBase(changed)
-	}
-	return err
+	return r.failedChecks[0]
 }
 
 // blameBaseForSetup returns the error for the set-up of a new worktree; nil if it has passed. A missing program or host is
@@ -113,7 +113,7 @@ func (r *Round) blameBaseForSetup(ctx context.Context, failure error, output str
 	if bySandbox || exit.NotStarted() || cause.Of(failure) != cause.Card {
 		return failure
 	}
-	base, err := r.checkBase(ctx, r.BaseCommit)
+	base, err := r.checkBase(ctx, r.BaseCommit, time.Now())
 	if err != nil || !base.inSetup {
 		return cmp.Or(err, failure)
 	}
@@ -123,14 +123,23 @@ func (r *Round) blameBaseForSetup(ctx context.Context, failure error, output str
 // canWait reports whether the launch can wait for its base. Without a card, its worktree ends with the run.
 func (r *Round) canWait() bool { return r.job.Run.Card != nil && r.job.Run.CanAwaitBase() }
 
-// checkBase returns the result of a commit of the base. A launch that arrives while the card still waits for that
-// commit is a person's retry or command, for which no earlier failure counts.
-func (r *Round) checkBase(ctx context.Context, commit string) (*baseResult, error) {
-	var notBefore time.Time
-	if slices.ContainsFunc(r.waited, func(w baseWait) bool { return w.Commit == commit && r.began.Before(w.Until) }) {
-		notBefore = r.began
+// interruptsWait reports whether a person's retry or command has started the round while the card was waiting for
+// a commit. A wait from before a restart ends without a person.
+func (r *Round) interruptsWait(commit string) bool {
+	return slices.ContainsFunc(r.waited, func(w baseWait) bool {
+		checked := w.Until.Add(-baseTrusted)
+		return w.Commit == commit && checked.After(r.d.started) && r.began.Before(w.Until)
+	})
+}
+
+// checkBase returns the result of a commit of the base. No success before greenSince counts, and no failure before
+// a person's retry or command.
+func (r *Round) checkBase(ctx context.Context, commit string, greenSince time.Time) (*baseResult, error) {
+	since := freshness{green: greenSince}
+	if r.interruptsWait(commit) {
+		since.red = r.began
 	}
-	return r.d.bases.of(commit).get(ctx, notBefore, func() (baseResult, error) {
+	return r.d.bases.of(commit).get(ctx, since, func() (baseResult, error) {
 		r.progress(fmt.Sprintf("Checking the base, %.12s.", commit))
 		j := *r.job
 		j.Run = &botkit.Run{} // all cards share the result
@@ -161,14 +170,22 @@ func (r *Round) awaitBase(base *baseResult) error {
 	return &botkit.DeferredError{RedBase: base.commit, Until: wait.Until, Text: text}
 }
 
-// waitingResult returns the result with which this launch began to wait, if the launches that have run since have
-// left no unfinished work; otherwise nil.
+// waitingResult returns the result with which this launch began to wait, if it is still valid; otherwise nil.
 func (r *Round) waitingResult(last lastRun) *result {
-	if !last.finished && r.record.Before != nil {
+	if saved := r.record.waitingResult(r.launch(), last); saved != nil && saved.covers(&r.job.Run.Event) {
+		return saved
+	}
+	return nil
+}
+
+// waitingResult returns the result with which a launch began to wait, if the launches that have run since have
+// left no unfinished work; otherwise nil.
+func (r record) waitingResult(launch string, last lastRun) *result {
+	if !last.finished && r.Before != nil {
 		return nil
 	}
-	for _, w := range r.record.Waits {
-		if w.Result != nil && w.Result.Launch == r.launch() && w.Result.covers(&r.job.Run.Event) {
+	for _, w := range r.Waits {
+		if w.Result != nil && w.Result.Launch == launch {
 			return w.Result
 		}
 	}

@@ -44,6 +44,10 @@ type Round struct {
 	// wantsBase is set while the work has to get the current base, because its own has failed the check.
 	// chasedBase is set once publishing has started over for that, until the task runs again.
 	wantsBase, chasedBase bool
+	// failedChecks has the times of the run's failed checks since the last success, or since a person's answer.
+	failedChecks []time.Time
+	// onlyRepairs is set if the agent's latest request has no words of a person.
+	onlyRepairs bool
 
 	state
 	// gaps say what the published work lacks.
@@ -133,6 +137,7 @@ func (r *Round) Prepare(ctx context.Context) error {
 	if err := r.inherit(local, last); err != nil {
 		return err
 	}
+	setupChanged := r.state.usesSetup(textDigest(r.d.Setup), r.tree.IsNew())
 	if err := r.checkOut(ctx, chosen); err != nil {
 		return err
 	}
@@ -145,6 +150,9 @@ func (r *Round) Prepare(ctx context.Context) error {
 	if r.pull != nil && !r.pull.Ended() {
 		r.job.PullRequest = r.pull.URL
 		r.job.Run.Link(r.pull.URL)
+	}
+	if r.result != nil && setupChanged {
+		return r.renewSetup(ctx)
 	}
 	if r.result != nil {
 		return nil

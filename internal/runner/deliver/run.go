@@ -99,13 +99,31 @@ func (r *Round) work(ctx context.Context, task job.Task) error {
 		}
 	}
 	finished := result{
-		Launch: r.launch(), Text: r.mask(run.Result()), Inputs: r.inputs(), Feedback: run.Event.FeedbackIDs(),
+		Launch: r.launch(), Text: r.resultText(ctx), Inputs: r.inputs(), Feedback: run.Event.FeedbackIDs(),
 		Model: r.job.Model, Conversation: r.job.Conversation,
 	}
 	if err := r.state.finish(finished); err != nil {
 		return err
 	}
 	return r.recordReplies(ctx) // after the save, because it waits out an outage of triggerd
+}
+
+// resultText returns the text that describes the finished work. After a turn that has changed no file of a refused
+// commit, that is still the earlier text. What the agent has replied to a person then follows the result.
+func (r *Round) resultText(ctx context.Context) string {
+	said := r.mask(r.job.Run.Result())
+	earlier := r.record.RefusedText
+	conflicted := r.tree.State.Merge != nil || r.tree.Rebasing()
+	if !r.d.Agent || earlier == "" || conflicted {
+		return said
+	}
+	if changed, err := r.tree.Differs(context.WithoutCancel(ctx), r.record.Repairing); changed || err != nil {
+		return said // the result has to be saved even if git fails
+	}
+	if !r.onlyRepairs && said != earlier {
+		r.state.noticed(said)
+	}
+	return earlier
 }
 
 // runTask runs the task, and records what it has said about its change.
@@ -142,7 +160,9 @@ func (r *Round) remedy(ctx context.Context, refused *refusal) error {
 	if refused.beyondRepair {
 		repairs = repairsMax
 	}
-	switch planRemedy(refused.fault, r.d.Agent, repairs) {
+	plan := planRemedy(refused.fault, r.d.Agent, repairs)
+	r.onlyRepairs = plan != askPerson && refused.fault != newComment
+	switch plan {
 	case handBack:
 		r.job.Request = refused.request()
 		return r.state.handBack()
@@ -175,6 +195,7 @@ func (r *Round) askAbout(ctx context.Context, refused *refusal) error {
 	if reply.Allows() && refused.fault != forbidden {
 		return errors.Join(agent.AddGrants(r.tree.StateDir, refused.grants), r.state.allow(refused.fault, reply.By, reply.ID))
 	}
+	r.failedChecks = nil
 	reply.Question = ""
 	r.job.Request = paragraphs(refused.request(), job.PromptOf([]trigger.Reply{reply}))
 	if err := r.state.instruct(); err != nil || refused.fault != failedCheck {

@@ -36,7 +36,7 @@ func (d *Deliverer) setUp(ctx context.Context, j *job.Job, out io.Writer) error 
 	return cause.Blame(cause.OfOutput(output[max(0, len(output)-causeBytes):]), err)
 }
 
-// renewSetup repeats the set-up if the runner has brought in other people's commits since the last one. Its failure
+// renewSetup repeats the set-up if its command has changed, or the runner has brought in other people's commits. Its failure
 // is only noted, because the work may be the cause, or a command that can't run twice.
 func (r *Round) renewSetup(ctx context.Context) error {
 	if r.d.Setup == "" || !r.record.SetupStale {
@@ -46,7 +46,7 @@ func (r *Round) renewSetup(ctx context.Context) error {
 	conflicted := r.tree.State.Merge != nil || r.tree.Rebasing() // a lock file may have conflict markers
 	needsPermission := r.d.Agent && r.d.Permissions != agent.Allow && !r.runsBranchCode()
 	if conflicted || needsPermission {
-		r.note("Dependencies may be outdated, because the set-up %s has not run since other people's commits were brought in.", command)
+		r.note("Dependencies may be outdated, because the set-up %s has not run on the current files.", command)
 		return nil
 	}
 	r.progress("Setting up again: " + r.mask(r.d.Setup))
@@ -69,7 +69,7 @@ func (r *Round) renewSetup(ctx context.Context) error {
 	if v.failure == nil {
 		return r.state.setUpDone()
 	}
-	r.note("The set-up %s failed after other people's commits were brought in, so dependencies may be outdated.", command)
+	r.note("The set-up %s failed when it was repeated, so dependencies may be outdated.", command)
 	if r.result == nil { // the task may repair it, and it runs again before the check
 		return nil
 	}

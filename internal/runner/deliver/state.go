@@ -22,8 +22,6 @@ type state struct {
 	result *result
 	// repairs counts how often the agent has got its work back. The next result stores the count.
 	repairs int
-	// beforeRedBase is the result that the turn for a red base has replaced, until the work is published again.
-	beforeRedBase *result
 }
 
 // stateFiles stores a state. Each call replaces or removes one file atomically.
@@ -114,6 +112,7 @@ func (s *state) begin(b beginning) error {
 	resumesWait := s.endWait(b) && s.result != nil
 	if !b.last.sameLaunch && !resumesWait {
 		s.record.ToldRedBase = false
+		s.record.RefusedText = ""
 		s.record.Change = change.Change{Title: s.record.Change.Title, Description: s.record.Change.Description}
 	}
 	s.record.Refused = cmp.Or(b.refused, s.record.Refused)
@@ -225,6 +224,7 @@ func (s *state) reworded() error {
 func (s *state) repaired() error {
 	s.record.Refused = ""
 	s.record.Repairing = ""
+	s.record.RefusedText = ""
 	return s.save(recordPart)
 }
 
@@ -237,12 +237,15 @@ func (s *state) checked(commit string, failure error, output string) error {
 		s.result.Failure = failure.Error()
 		s.result.Output = output
 	}
-	return s.save(resultPart)
+	return s.save(recordPart, resultPart) // tried has changed the record
 }
 
-// awaitingBase precedes a launch's deferral for a red base. Its work is checked again when it resumes.
+// awaitingBase precedes a launch's deferral for a red base. Its work is checked again when it resumes. The base
+// explains the failures so far, so they count neither as tries nor as repairs.
 func (s *state) awaitingBase(w baseWait) error {
+	s.record.Failures = 0
 	if s.result != nil {
+		s.result.Repairs = 0
 		s.result.Checked = ""
 		s.result.Failure = ""
 		s.result.Output = ""
@@ -254,8 +257,9 @@ func (s *state) awaitingBase(w baseWait) error {
 
 // cannotAwaitBase records that a person has to decide about a failure that the base has too.
 func (s *state) cannotAwaitBase() error {
+	s.record.Failures = 0
 	s.result.BaseFails = true
-	return s.save(resultPart)
+	return s.save(recordPart, resultPart)
 }
 
 // obstructed counts a check that could not reach a host.
@@ -267,6 +271,9 @@ func (s *state) obstructed() error {
 // refuse records that a commit can't be published as it is.
 func (s *state) refuse(commit string) error {
 	s.record.Refused = commit
+	if s.result != nil {
+		s.record.RefusedText = s.result.Text
+	}
 	return s.save(recordPart)
 }
 
@@ -370,6 +377,7 @@ func (s *state) stop() error {
 func (s *state) accept() error {
 	s.record.Before = nil
 	s.record.Refused = ""
+	s.record.RefusedText = ""
 	s.record.Change = change.Change{NoChange: s.record.Change.NoChange} // a retry may have to report this again
 	s.record.Notices = nil
 	s.record.ToldRedBase = false
@@ -412,18 +420,14 @@ func (s *state) warned(sentences []string) { s.result.Warnings = sentences }
 func (s *state) reviewRequested() { s.record.Starter = "" }
 
 // toldRedBase records that the agent gets its one turn for a red base.
-func (s *state) toldRedBase() {
-	s.record.ToldRedBase = true
-	s.beforeRedBase = s.result
-}
+func (s *state) toldRedBase() { s.record.ToldRedBase = true }
 
-// answeredRedBase follows that turn. If it has changed no file, its text is about the base, and the earlier text
-// still describes the work.
-func (s *state) answeredRedBase(changed bool) {
-	if !changed {
-		s.result.Text = s.beforeRedBase.Text
-	}
-	s.beforeRedBase = nil
+// usesSetup records the digest of the set-up's command, and reports whether the worktree was set up with another.
+func (s *state) usesSetup(digest string, isNew bool) (changed bool) {
+	changed = !isNew && s.record.Setup != "" && s.record.Setup != digest
+	s.record.Setup = digest
+	s.record.SetupStale = s.record.SetupStale || changed
+	return changed
 }
 
 // attempt describes one run of the check.

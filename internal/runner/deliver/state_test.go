@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,7 +19,10 @@ import (
 
 const refsFile = "worktree.json"
 
-var errCrash = errors.New("the runner has crashed")
+var (
+	errCrash = errors.New("the runner has crashed")
+	errTests = errors.New("exit status 1")
+)
 
 // memoryFiles implements stateFiles. It fails once writesLeft has reached 0.
 type memoryFiles struct {
@@ -58,8 +62,8 @@ type simulation struct {
 	rand  *rand.Rand
 	files *memoryFiles
 	s     state
-	// launch and commit number the latest ones. No stop may withdraw a commit up to kept.
-	launch, commit, kept int
+	// launch is the current one of launches, and commit the latest. No stop may withdraw a commit up to kept.
+	launch, launches, commit, kept int
 	// tip and title are those on the forge. shared is set once a person has pushed.
 	tip, title string
 	shared     bool
@@ -67,16 +71,21 @@ type simulation struct {
 	stopped, finished int
 	// refused is set from a saved refusal until the commit is replaced or published.
 	refused bool
+	// failures counts the saved failures of the current commit since the last wait for the base or successful run.
+	failures int
+	// told is the launch whose turn for a red base was saved. waiting has the commit of each launch whose wait was.
+	told    int
+	waiting map[string]string
 }
 
 func TestState_SurvivesACrashBetweenAnyTwoSaves(t *testing.T) {
 	t.Parallel()
-	const runs, writesMax = 12, 24
+	const runs, writesMax = 12, 32
 	first := random.Seed(t)
 	for i := range random.Longer(uint64(500)) {
 		t.Run(strconv.FormatUint(first+i, 10), func(t *testing.T) {
 			t.Parallel()
-			m := &simulation{T: t, rand: rand.New(rand.NewPCG(first+i, 0)), files: newMemoryFiles(), launch: 1}
+			m := &simulation{T: t, rand: rand.New(rand.NewPCG(first+i, 0)), files: newMemoryFiles(), launch: 1, launches: 1, waiting: make(map[string]string)}
 			for range runs {
 				m.files.writesLeft = m.rand.IntN(writesMax)
 				m.run()
@@ -113,12 +122,16 @@ func (m *simulation) run() {
 		return
 	}
 	for m.work() {
-		switch m.rand.IntN(6) {
+		switch m.rand.IntN(8) {
 		case 0:
 			m.stop()
 		case 1: // the forge is down
 		case 2, 3:
 			if m.refuse() {
+				continue
+			}
+		case 4, 5:
+			if m.meetRedBase() {
 				continue
 			}
 		default:
@@ -128,11 +141,56 @@ func (m *simulation) run() {
 	}
 }
 
+// chooseLaunch checks the saved waits, and picks a new launch, one that waits, or a retry of the last one.
+func (m *simulation) chooseLaunch() {
+	waits := m.s.record.Waits
+	require.Len(m, waits, len(m.waiting), "a launch has one wait, until it runs again")
+	for _, w := range waits {
+		require.Equal(m, m.waiting[w.Launch], cmp.Or(w.Result, &result{}).Text, "only a stop takes a waiting launch's result")
+	}
+	switch {
+	case m.oneIn(2):
+		return
+	case len(waits) > 0 && m.oneIn(2):
+		m.launch, _ = strconv.Atoi(waits[m.rand.IntN(len(waits))].Launch)
+	default:
+		m.launches++
+		m.launch = m.launches
+	}
+}
+
+// survives reports whether the process crashes only after some more writes.
+func (m *simulation) survives(writes int) bool { return m.files.writesLeft >= writes }
+
+func (m *simulation) begin(last lastRun, launch string) bool {
+	writes := 1
+	if last.stopped { // the result is removed first
+		writes++
+	}
+	recorded := m.survives(writes)
+	err := m.s.begin(beginning{last: last, launch: launch, requests: []string{launch}, stoppedSince: m.s.record.Before})
+	if !recorded {
+		return false
+	}
+	delete(m.waiting, launch)
+	if last.stopped {
+		for other := range m.waiting {
+			m.waiting[other] = ""
+		}
+	}
+	if !last.sameLaunch {
+		m.told = 0
+		m.finished = 0
+	}
+	if m.s.result != nil {
+		m.finished = m.launch
+	}
+	return err == nil
+}
+
 func (m *simulation) prepare() bool {
 	s := &m.s
-	if m.oneIn(2) {
-		m.launch++
-	}
+	m.chooseLaunch()
 	if m.tip != "" && m.oneIn(10) {
 		m.tip = "by a person"
 		m.shared = true
@@ -143,11 +201,15 @@ func (m *simulation) prepare() bool {
 	if saved.Launch == launch && !last.stopped {
 		require.NotEqual(m, strconv.Itoa(m.stopped), saved.Text, "a stopped run's result is not resumed")
 		s.resume(&saved, nil)
+	} else if waited := s.record.waitingResult(launch, last); waited != nil && !last.stopped {
+		require.Empty(m, waited.Checked, "waiting work is checked again")
+		require.Zero(m, waited.Repairs)
+		s.resume(waited, nil)
 	}
 	if planInheritance(last) == buildOnWork {
 		m.kept = m.commit
 	}
-	if s.begin(beginning{last: last, launch: launch, requests: []string{launch}, stoppedSince: s.record.Before}) != nil {
+	if !m.begin(last, launch) {
 		return false
 	}
 	s.sawTip(m.tip)
@@ -174,7 +236,10 @@ func (m *simulation) work() bool {
 		if m.refused {
 			require.NotEmpty(m, s.record.Repairing, "the next commit replaces a refused one")
 		}
-		m.commit++
+		if s.record.Repairing == "" || m.stopped == m.commit || m.oneIn(2) { // a repair may change nothing
+			m.commit++
+			m.failures = 0
+		}
 		finished := result{Launch: s.record.Launch, Text: m.head(), Inputs: []string{}}
 		if !m.saved(s.described(change.Change{Title: m.head(), Squash: new(true)})) || !m.saved(s.finish(finished)) {
 			return false
@@ -200,10 +265,62 @@ func (m *simulation) stop() {
 	}
 }
 
+// check ends a check of the current commit. failure may be nil.
+func (m *simulation) check(failure error) bool {
+	s := &m.s
+	s.tried(attempt{content: m.head(), clean: true, failed: failure != nil})
+	require.Equal(m, m.failures+1, s.result.Tries, "only unexplained failures of the same content count")
+	if failure != nil && m.survives(1) {
+		m.failures++
+	}
+	return m.saved(s.checked(m.head(), failure, "its output"))
+}
+
+// meetRedBase fails the check of the work and of the base, and reports whether the run continues.
+func (m *simulation) meetRedBase() bool {
+	s := &m.s
+	if !m.check(errTests) {
+		return false
+	}
+	plan := planRedBase(redBaseFacts{hasAgent: true, told: s.record.ToldRedBase, canWait: !m.oneIn(4)})
+	if plan == tellAgent {
+		return m.tellRedBase()
+	}
+	recorded := m.survives(1)
+	if recorded {
+		m.failures = 0
+	}
+	if plan == leaveToPerson {
+		m.saved(s.cannotAwaitBase())
+		return false
+	}
+	if recorded {
+		m.waiting[s.record.Launch] = s.result.Text
+	}
+	m.saved(s.awaitingBase(baseWait{Launch: s.record.Launch, Commit: "red"}))
+	return false
+}
+
+func (m *simulation) tellRedBase() bool {
+	s := &m.s
+	require.NotEqual(m, m.launch, m.told, "the agent gets one turn for a red base")
+	s.toldRedBase()
+	if !m.saved(s.refuse(m.head())) {
+		return false
+	}
+	m.told = m.launch
+	m.refused = true
+	if !m.saved(s.reopen()) {
+		return false
+	}
+	m.finished = 0
+	return true
+}
+
 // refuse fails the check, and reports whether the run continues.
 func (m *simulation) refuse() bool {
 	s := &m.s
-	if !m.saved(s.checked(m.head(), errors.New("exit status 1"), "2 tests fail")) || !m.saved(s.refuse(m.head())) {
+	if !m.check(errTests) || !m.saved(s.refuse(m.head())) {
 		return false
 	}
 	m.refused = true
@@ -227,7 +344,11 @@ func (m *simulation) publish() {
 		m.saved(s.asked())
 		return
 	}
+	if !m.check(nil) {
+		return
+	}
 	before := s.record.Before
+	s.warned([]string{m.head()})
 	if !m.saved(s.pushing(m.head(), m.tip)) {
 		return
 	}
@@ -238,8 +359,9 @@ func (m *simulation) publish() {
 	m.tip = m.head()
 	m.kept = m.commit
 	m.refused = false
-	if m.saved(s.pushed()) && m.describe() {
-		m.saved(s.accept())
+	if m.saved(s.pushed()) && m.describe() && m.saved(s.accept()) {
+		m.failures = 0
+		m.told = 0
 	}
 }
 

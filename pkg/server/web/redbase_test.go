@@ -33,5 +33,5 @@ func TestW20_ALaunchSaysThatItWaitsForItsBase(t *testing.T) {
 	v := s.as(t, trigger.RoleEditor)
 	v.get(t, "/w/acme/boards/issues").shows(t, "waits for the base branch")
 	v.get(t, "/w/acme/cards/card-1").shows(t, cause, "Check again")
-	v.get(t, "/w/acme/attention").shows(t, cause, "Fix the base branch.")
+	v.get(t, "/w/acme/attention").shows(t, cause, "Fix the base branch.", "triggerd bots run --dry-run")
 }

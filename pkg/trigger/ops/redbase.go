@@ -40,7 +40,8 @@ func (h *health) redBases(ctx context.Context, tenantID string) (out []Trouble, 
 			group.Effect = t.Effect
 			group.Card = t.Card
 			group.Cause = row.Run.Text
-			group.Next = "Fix the base branch. The launches then continue by themselves."
+			group.Next = "Fix the base branch. The launches then continue by themselves. " +
+				"If it passes elsewhere, run `triggerd bots run --dry-run`, correct the runner's settings, and restart the runner."
 		}
 	}
 	return out, err

@@ -164,3 +164,28 @@ func TestW22_AVendoredWorkflowNeedsNoPermission(t *testing.T) {
 	s.reply("no")
 	require.Equal(t, []string{"vendor/log/.travis.yml", "vendor/log/Jenkinsfile"}, s.files(s.require(succeeded, s.ended(0)).Work.Branch))
 }
+
+func TestCheck_ATurnWithoutAChangeKeepsTheDescription(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.agent(s.repo.Clone(t), "--check", `sh "$SITE/check"`)
+	requireFirstText := func(pull forgetest.Pull) {
+		for _, text := range []string{pull.Body, s.repo.Git(t, "log", "-1", pull.Head)} {
+			require.Contains(t, text, "All tests pass.")
+			require.NotContains(t, text, "really")
+		}
+	}
+	s.write("check", `! rm "$SITE/flaky"`)
+	run := s.round(succeeded, `echo x > a; touch "$SITE/flaky"`)
+	require.NotContains(t, run.FullText(), "really")
+	requireFirstText(s.repo.Pulls()[0])
+	require.Contains(t, s.repo.Pulls()[0].Body, "It took two tries")
+
+	s.newCard("A person asks")
+	s.write("check", `if rm "$SITE/slow"; then `+pause+"; fi")
+	s.start("ship", `echo x > a; touch "$SITE/slow"`)
+	s.whilePaused(func() { s.commentToRun("Do they pass?") })
+	run = s.require(succeeded, s.ended(0))
+	require.Contains(t, run.FullText(), "All tests pass.\n\nNow they really pass.", "the reply reaches the person")
+	requireFirstText(s.repo.Pulls()[1])
+}

@@ -193,3 +193,93 @@ func TestW22_TheSetupBypassesNoPermission(t *testing.T) {
 	require.Empty(t, s.read("seen"), "it would run the agent's code")
 	require.Contains(t, lastPrompt(a), "Dependencies may be outdated")
 }
+
+func TestW26_ARestartChecksARedBaseAgain(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	s.repo.Push(t, "main", "echo .env >> .gitignore")
+	base := s.repo.Git(t, "rev-parse", "main")
+	clone := s.repo.Clone(t)
+	args := []string{"--pull-request", "--clean-check", "--check", unbroken + " && test -e .env"}
+	r := s.runner(clone, args...)
+	for _, title := range []string{"a", "b"} {
+		s.newCard(title)
+		s.start("ship", `pwd > "$SITE/dir-$LAUNCH_TITLE"; echo x > "$LAUNCH_TITLE"`)
+	}
+	s.awaitRuns(2, trigger.RunDeferred, base[:12])
+	r.stop()
+
+	s.write("checks", "")
+	r = s.runner(clone, args...)
+	s.await("both cards' checks", func() bool { return strings.Count(r.printed(), ": deferred: ") >= 2 })
+	s.awaitRuns(2, trigger.RunDeferred, base[:12])
+	r.stop()
+	require.Len(t, strings.Fields(s.read("checks")), 2+1, "the cards share one check of the base, and wait again")
+
+	s.runner(clone, append(args, "--setup", "echo PORT=1 >> .env")...)
+	s.awaitRuns(2, succeeded, "")
+	require.Equal(t, "\n\n", s.read("runs"))
+	for _, pull := range s.repo.Pulls() {
+		require.Equal(t, []string{pull.Title}, s.files(pull.Head))
+		require.NotContains(t, pull.Body, "unreliable")
+		require.FileExists(t, strings.TrimSpace(s.read("dir-"+pull.Title))+"/.env")
+	}
+	require.Equal(t, "PORT=1", s.show(s.round(succeeded, "cp .env seen").Work.Branch, "seen"), "the changed set-up runs once")
+}
+
+func TestCheck_CorrectedSettingsAreNoFlakyCheck(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	clone := s.repo.Clone(t)
+	const check = `test -n "$DB" && test -e build`
+	r := s.runner(clone, "--pull-request", "--check", check, "--setup", "true")
+	s.round(failed, "echo x > a")
+	r.stop()
+	s.runner(clone, "DB=test", "--pull-request", "--check", check, "--setup", "touch build")
+	s.require(succeeded, s.retry())
+	require.NotContains(t, s.repo.Pulls()[0].Body, "unreliable")
+}
+
+func TestW26_ABaseThatHasPassedCanTurnRed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, forgetest.Gitea)
+	base := s.repo.Git(t, "rev-parse", "main")
+	a := s.agent(s.repo.Clone(t), "--check", unbroken, "--clean-check")
+	s.start("ship", "echo own > broken")
+	s.question()
+	require.Equal(t, 1, strings.Count(s.read("checks"), base), "the base's success is newer than the first failure")
+	s.reply("yes")
+	s.require(succeeded, s.ended(0))
+
+	s.write("broken", "the service is down")
+	s.newCard("Later")
+	s.start("ship", "echo x > a")
+	s.awaitRuns(1, trigger.RunDeferred, base[:12])
+	require.Equal(t, 2, strings.Count(s.read("checks"), base))
+	s.write("broken", "")
+	s.act("replay", "{}")
+	s.awaitRuns(2, succeeded, "")
+	require.Len(t, a.Prompts(), 3+3)
+	require.NotContains(t, s.repo.Pulls()[1].Body, "unreliable")
+}
+
+func TestW26_AScriptWaitsForABaseThatHasTurnedRed(t *testing.T) {
+	t.Parallel()
+	for _, command := range []string{"set-up", "check"} {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			s := newSite(t, forgetest.Gitea)
+			s.runner(s.repo.Clone(t), "--pull-request", "--clean-check", "--setup", `test ! -e "$SITE/set-up"`, "--check", `test ! -e "$SITE/check" && test ! -e wrong`)
+			s.round(failed, "touch wrong")
+			s.write(command, "fails")
+			s.newCard("Later")
+			s.start("ship", "echo x > a")
+			var run trigger.Run
+			s.await("the end of the run", func() bool {
+				run = s.latest().Run
+				return run.Deferral != nil || run.State == failed
+			})
+			require.Contains(t, run.Text, "the "+command+" fails on the base")
+		})
+	}
+}
