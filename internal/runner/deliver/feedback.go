@@ -26,9 +26,9 @@ func withoutReviews(threads []trigger.LaunchThread, removed func(reviewID string
 }
 
 // dropOthersFeedback removes the reviews, checks and conflicts of other people's pull requests, whose code the
-// round neither has nor publishes to.
+// round neither has nor publishes to. A script that was launched for such a pull request keeps them.
 func (r *Round) dropOthersFeedback() {
-	if !r.d.PullRequest {
+	if !r.d.PullRequest || (!r.d.Agent && r.job.Run.AboutOtherPull()) {
 		return
 	}
 	event := &r.job.Run.Event
