@@ -62,8 +62,24 @@ func environ(p Params) (env []string, err error) {
 	for _, name := range proxyVariables {
 		env = append(env, name+"=http://"+proxyAddress)
 	}
-	const direct = "localhost,127.0.0.1,::1,0.0.0.0,.localhost"
+	direct := directHosts(p.Hosts)
 	return append(env, javaOptions(env), "HOME="+Home, "NO_PROXY="+direct, "no_proxy="+direct), nil
+}
+
+// directHosts returns the value of NO_PROXY, which names the sandbox itself. If --sandbox-host has a name such as
+// registry.localhost, that means the user's machine, which only the proxy reaches.
+func directHosts(allowed []string) string {
+	direct := "localhost,127.0.0.1,::1"
+	for _, alias := range []string{"0.0.0.0", ".localhost"} {
+		isAllowed := slices.ContainsFunc(allowed, func(text string) bool {
+			h, _ := parseHost(text)
+			return strings.HasSuffix(h.name, alias)
+		})
+		if !isAllowed {
+			direct += "," + alias
+		}
+	}
+	return direct
 }
 
 // javaOptions returns the variable that gives the proxy to every Java program. The user's own options in env come

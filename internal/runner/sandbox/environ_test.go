@@ -24,3 +24,16 @@ func TestEnviron(t *testing.T) {
 		require.NotContains(t, err.Error(), "hunter2")
 	}
 }
+
+func TestAnAllowedNameOfTheMachineUsesTheProxy(t *testing.T) {
+	t.Parallel()
+	for allowed, direct := range map[string]string{
+		"localhost:5432":                 "0.0.0.0,.localhost",
+		"http://Registry.localhost:4873": "0.0.0.0",
+		"0.0.0.0:4000":                   ".localhost",
+	} {
+		env, err := environ(Params{Hosts: []string{allowed}})
+		require.NoError(t, err)
+		require.Contains(t, env, "NO_PROXY=localhost,127.0.0.1,::1,"+direct)
+	}
+}
