@@ -15,6 +15,7 @@ import (
 
 	"github.com/tailscale/hujson"
 
+	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -44,19 +45,40 @@ func UserSettings(clone string) Settings {
 	return Settings{Home: os.Getenv("HOME"), Clone: clone, Env: os.Environ()}
 }
 
-// configureOpencode fixes opencode's model, and fails if the user has chosen none.
+// configureOpencode fixes opencode's model, if the user has chosen one.
 func (a *Agent) configureOpencode() error {
 	inline, err := standardJSON([]byte(cmp.Or(variablesOf(a.params.Settings.Env)[inlineSettings], "{}")))
 	if err != nil { // the error may quote a key
 		return errors.New(inlineSettings + " must be JSON, so that triggerd can add its own settings for opencode")
 	}
 	a.program.env = append([]string{inlineSettings + "=" + string(mergeJSON(inline, []byte(withoutTitles)))}, a.program.env...)
-	if a.params.Model != "" {
-		return nil
+	if a.params.Model == "" {
+		a.configuredModel = a.params.Settings.opencodeModel()
 	}
-	if a.configuredModel = a.params.Settings.opencodeModel(); a.configuredModel != "" {
-		return nil
+	return nil
+}
+
+// opencodeChoice returns the model to select in a conversation; "" if it keeps its own. That is allowed only for a
+// provider that the user has set up, which the runner can't always read: a command line may bring its own settings.
+func (a *Agent) opencodeChoice(current string) (string, error) {
+	provider, _, hasProvider := strings.Cut(current, "/")
+	isUsers := hasProvider && provider != "opencode"
+	chosen := a.chosenModel()
+	switch {
+	case isUsers && (chosen == "" || a.guessesModel()):
+		return "", nil
+	case chosen == "":
+		return "", cause.Blame(cause.Machine, a.modelRequired())
 	}
+	return chosen, nil
+}
+
+// guessesModel reports whether the model comes from settings that the user's own command line may override.
+func (a *Agent) guessesModel() bool {
+	return a.configuredModel != "" && !slices.Contains(Names, a.params.Agent)
+}
+
+func (a *Agent) modelRequired() error {
 	const required = "is required for opencode, which would otherwise send your code to a free model of its own choice. "
 	if own := UserSettings(a.params.Settings.Clone).opencodeModel(); own != "" && a.params.Sandboxed {
 		return tracker.Fieldf("--model", required+"The sandbox hides your own settings: pass the flag, or add `model: %s` to the runner's file", own)
@@ -73,8 +95,7 @@ func (c *conversation) checkOpencodeModel(session *opened, notFound error) error
 	if notFound != nil {
 		return fmt.Errorf("%w. It offers a provider's models only if it has that provider's key or login", notFound)
 	}
-	isGuess := c.configuredModel != "" && !slices.Contains(Names, c.params.Agent)
-	if isGuess && session.model() != c.configuredModel {
+	if c.guessesModel() && session.model() != c.configuredModel {
 		return fmt.Errorf("it is %q, but this command starts with %q: choose one with --model", c.configuredModel, session.model())
 	}
 	return nil

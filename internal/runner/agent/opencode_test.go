@@ -21,12 +21,38 @@ func writeSettings(t *testing.T, path, text string) {
 	require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 }
 
+func withDefaultModel(t *testing.T, model string, p Params, settings string) *card {
+	t.Helper()
+	script := does(step{Say: "Done."})
+	script.Dialect = acptest.Opencode
+	script.DefaultModel = model
+	p.Settings.Env = []string{inlineSettings + "=" + settings}
+	return newCard(t, script, p)
+}
+
+func (c *card) checkAtStart() error {
+	return job.WithoutRun(job.Params{}, func(j *job.Job) error { return c.Check(c.t.Context(), j) })
+}
+
+func TestOpencode_KeepsAModelOfTheUsersProvider(t *testing.T) {
+	t.Parallel()
+	for line, settings := range map[string]string{"opencode": "{}", "opencode acp --own": `{"model": "small"}`} {
+		c := withDefaultModel(t, "anthropic/mine", Params{Agent: line}, settings)
+		require.NoError(t, c.checkAtStart())
+		c.result()
+		require.Empty(t, c.script.Texts("model"))
+	}
+}
+
 func TestOpencode_UsesOnlyTheChosenModel(t *testing.T) {
 	t.Parallel()
-	for _, line := range []string{"opencode", "npx opencode-ai acp"} {
-		_, err := New(Params{Agent: line})
-		require.ErrorContains(t, err, "is required for opencode")
+	for _, line := range []string{"opencode", "opencode acp --own"} {
+		c := withDefaultModel(t, "opencode/free", Params{Agent: line}, "{}")
+		require.ErrorContains(t, c.checkAtStart(), "is required for opencode")
+		require.ErrorContains(t, c.failure(), "is required for opencode")
+		require.Empty(t, c.script.Prompts())
 	}
+	require.True(t, programOf("npx opencode-ai acp").isOpencode)
 
 	script := does(step{Shell: "printenv " + inlineSettings + " > settings"})
 	script.Dialect = acptest.Opencode
@@ -78,7 +104,7 @@ func TestOpencode_InitProposesOnlyTheUsersModel(t *testing.T) {
 	model, _ = chosen.Complete("", true)
 	require.Equal(t, "anthropic/mine", model)
 	require.Equal(t, "ANTHROPIC_API_KEY", chosen.KeyVariable)
-	_, err := New(Params{Agent: "opencode", Sandboxed: true})
+	err := withDefaultModel(t, "opencode/free", Params{Agent: "opencode", Sandboxed: true}, "{}").modelRequired()
 	require.ErrorContains(t, err, "`model: anthropic/mine`")
 }
 

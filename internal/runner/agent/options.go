@@ -133,6 +133,12 @@ func (c *conversation) setModel(ctx context.Context, p *process, session *opened
 	option, models := session.option("model", session.Models.AvailableModels)
 	field := "--model"
 	name := c.chosenModel()
+	if c.program.isOpencode {
+		var err error
+		if name, err = c.opencodeChoice(session.model()); err != nil {
+			return err
+		}
+	}
 	switch override := strings.TrimSpace(c.job.Run.Args["model"]); {
 	case name == "":
 		c.noteModel(models, session.model())

@@ -41,6 +41,8 @@ const (
 // Script is what an agent does.
 type Script struct {
 	Dialect Dialect
+	// DefaultModel is the model with which a conversation opens, instead of "large".
+	DefaultModel string
 	// Turns are the reactions to prompts. The last one that matches is played.
 	Turns []Turn
 	// Before has steps to play before the response to a method, such as "initialize".

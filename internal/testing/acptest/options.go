@@ -1,6 +1,9 @@
 package acptest
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // models has the names of the models that every dialect but Plain offers, after their ids.
 var models = [][2]string{{"large", "Large 2"}, {"small", "Small 2"}}
@@ -15,14 +18,15 @@ func (p *program) offer(result object) {
 	for _, mode := range modes[p.Dialect] {
 		modeValues = append(modeValues, object{"value": mode, "name": mode})
 	}
+	current := cmp.Or(p.DefaultModel, models[0][0])
 	switch p.Dialect {
 	case Plain:
 	case Gemini:
-		result["models"] = object{"availableModels": listed, "currentModelId": models[0][0]}
+		result["models"] = object{"availableModels": listed, "currentModelId": current}
 	default:
 		result["configOptions"] = []object{
 			{"id": "mode", "category": "mode", "type": "select", "options": modeValues},
-			{"id": "model", "category": "model", "type": "select", "options": modelValues, "currentValue": models[0][0]},
+			{"id": "model", "category": "model", "type": "select", "options": modelValues, "currentValue": current},
 		}
 	}
 }
