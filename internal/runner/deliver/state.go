@@ -88,7 +88,7 @@ type beginning struct {
 	refused string
 }
 
-// begin makes a launch the worktree's owner, and removes a saved result that was not resumed.
+// begin makes a launch the worktree's owner, ends its wait for the base, and removes a saved result that was not resumed.
 func (s *state) begin(b beginning) error {
 	if b.last.stopped { // a stopped run's result must not outlast record.Stopped
 		if err := s.reopen(); err != nil {
@@ -109,7 +109,12 @@ func (s *state) begin(b beginning) error {
 	if b.last.asked {
 		s.record.Withdrawn = nil
 	}
-	resumesWait := s.endWait(b) && s.result != nil
+	if b.last.stopped {
+		s.dropWaitingResults()
+	}
+	isOwn := func(w baseWait) bool { return w.Launch == b.launch }
+	waited := slices.ContainsFunc(s.record.Waits, isOwn)
+	resumesWait := waited && s.result != nil
 	if !b.last.sameLaunch && !resumesWait {
 		s.record.ToldRedBase = false
 		s.record.RefusedText = ""
@@ -120,25 +125,19 @@ func (s *state) begin(b beginning) error {
 	s.record.Launch = b.launch
 	s.record.Requests = b.requests
 	s.record.Stopped = false
-	return s.save(recordPart, resultPart)
+	if err := s.save(recordPart, resultPart); err != nil || !waited {
+		return err
+	}
+	// Until now, the wait may have had the only copy of the result.
+	s.record.Waits = slices.DeleteFunc(slices.Clone(s.record.Waits), isOwn)
+	return s.save(recordPart)
 }
 
-// endWait removes the launch's wait for the base, and reports whether it had one. A stop may withdraw the work of
-// the other waiting launches, so they lose their results.
-func (s *state) endWait(b beginning) (waited bool) {
-	var others []baseWait
-	for _, w := range s.record.Waits {
-		if b.last.stopped {
-			w.Result = nil
-		}
-		if w.Launch == b.launch {
-			waited = true
-		} else {
-			others = append(others, w)
-		}
+// dropWaitingResults follows a stop, which may withdraw the work of the launches that wait for the base.
+func (s *state) dropWaitingResults() {
+	for i := range s.record.Waits {
+		s.record.Waits[i].Result = nil
 	}
-	s.record.Waits = others
-	return waited
 }
 
 // bringingIn precedes a step that gives the worktree other people's commits.

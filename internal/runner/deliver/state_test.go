@@ -172,7 +172,12 @@ func (m *simulation) begin(last lastRun, launch string) bool {
 	if !recorded {
 		return false
 	}
-	delete(m.waiting, launch)
+	if planInheritance(last) == buildOnWork {
+		m.kept = m.commit
+	}
+	if err == nil {
+		delete(m.waiting, launch)
+	}
 	if last.stopped {
 		for other := range m.waiting {
 			m.waiting[other] = ""
@@ -205,9 +210,6 @@ func (m *simulation) prepare() bool {
 		require.Empty(m, waited.Checked, "waiting work is checked again")
 		require.Zero(m, waited.Repairs)
 		s.resume(waited, nil)
-	}
-	if planInheritance(last) == buildOnWork {
-		m.kept = m.commit
 	}
 	if !m.begin(last, launch) {
 		return false
