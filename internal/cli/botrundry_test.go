@@ -30,9 +30,14 @@ func TestDryRunSaysWhatIsMissing(t *testing.T) {
 	sh.call(t, exit.Done, `STATUS='{"loggedIn": false, "apiProvider": "bedrock"}'`+claude)
 
 	if sandboxtest.Available(t) {
-		out := sh.call(t, exit.Failed, "SET=1 "+script+"--sandbox --sandbox-env SET --sandbox-env DB_URL --sandbox-env 'APP_*'")
-		require.Contains(t, out, "no value is set for DB_URL:")
+		out := sh.call(t, exit.Done, "SET=1 "+script+"--sandbox --sandbox-env SET --sandbox-env DB_URL --sandbox-env 'APP_*'")
+		require.Regexp(t, "warning: .*no value is set for DB_URL:", out)
 		require.Contains(t, out, "no variable matches APP_*")
+
+		sh.write(t, ".env", "PORT=3000")
+		const copiesEnv = script + `--sandbox --clean-check --setup "cp '$PWD/.env' .env" --check 'grep PORT .env'`
+		require.Contains(t, sh.call(t, exit.Failed, copiesEnv), "--sandbox-read")
+		sh.call(t, exit.Done, copiesEnv+" --sandbox-read .env")
 	}
 
 	sh.run(t, "git config commit.gpgSign true; git config gpg.program false")

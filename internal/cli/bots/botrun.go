@@ -115,9 +115,7 @@ func (c *botRunCmd) Run(ctx context.Context, std output.Streams) error {
 	if p.Worktrees, err = c.worktrees(ctx, std, token, &p.Job); err != nil {
 		return err
 	}
-	if err := c.checkVariables(std); err != nil {
-		return err
-	}
+	c.warnOfUnsetVariables(std)
 	p.Agent, err = c.agent(ctx, std, p.Job)
 	var tests testoutput.Watcher
 	if c.DryRun {

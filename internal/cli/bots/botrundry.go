@@ -25,14 +25,11 @@ func requireVariables(std output.Streams, flag string, entries []string) error {
 	return nil
 }
 
-// checkVariables fails a dry run that lacks a variable of --sandbox-env. A real runner starts, with a warning.
-func (c *botRunCmd) checkVariables(std output.Streams) error {
-	err := requireVariables(std, "--sandbox-env", c.SandboxEnv)
-	if err == nil || c.DryRun {
-		return err
+// warnOfUnsetVariables names the variables of --sandbox-env that have no value. The commands may not need them.
+func (c *botRunCmd) warnOfUnsetVariables(std output.Streams) {
+	if err := requireVariables(std, "--sandbox-env", c.SandboxEnv); err != nil {
+		std.Note("warning: %s.", c.configFlag.file.locate(err))
 	}
-	std.Note("warning: %s.", c.configFlag.file.locate(err))
-	return nil
 }
 
 // dryRun runs the set-up and the check on the base.

@@ -25,7 +25,7 @@ type worktreeFlags struct {
 	Worktree    bool        `env:"-" help:"With --exec: run each card in its own git worktree and branch of the current repository."`
 	PullRequest bool        `env:"-" help:"With --agent or --exec: after a successful run, commit, push to origin and open a pull request. The token is TRIGGERD_FORGE_TOKEN, the forge's usual variable, or that of gh. Implies --worktree."`
 	Base        string      `env:"-" help:"With --agent or --pull-request: the branch or commit from which new branches start; by default the remote's default branch." placeholder:"REF"`
-	Setup       string      `env:"-" help:"With --agent or --pull-request: a shell command that runs in each new worktree, and again after other people's commits." placeholder:"COMMAND"`
+	Setup       string      `env:"-" help:"With --agent or --pull-request: a shell command that runs in each new worktree, and again after other people's commits or a change of the command." placeholder:"COMMAND"`
 	Repository  input.Names `env:"-" help:"With --agent or --pull-request: take the cards of this repository, instead of those that the remotes name. Repeatable." placeholder:"OWNER/NAME"`
 	ForgeURL    string      `env:"-" name:"forge-url" help:"With --pull-request: the web address of origin's forge, if the URL of origin does not show it." placeholder:"URL"`
 
