@@ -92,6 +92,8 @@ func (r *Rule) occasion(cs rule.Clauses) Phrase {
 // matchingCard describes a card as briefly as possible.
 func (r *Rule) matchingCard(cs rule.Clauses) Phrase {
 	switch {
+	case r.Type == ruletype.Idle && !r.namesColumn(): // it skips terminal columns
+		return say("an open card{}", r.described(cs))
 	case len(cs) == 0 && r.Type != ruletype.Idle:
 		return plain("any card")
 	case len(cs) == 1 && cs.Has(rule.LabelsAll):

@@ -30,7 +30,8 @@ type Issue struct {
 	Bots map[string]*trigger.Bot
 }
 
-// StartsAgent reports whether a trigger launches an agent for a card that is unfinished, and has no other work yet.
+// StartsAgent reports whether a trigger launches an agent for an unfinished card, without waiting for a pull
+// request, a run or another system.
 func (is *Issue) StartsAgent(s *trigger.Subscription) bool {
 	r := rule.Of(&s.SubscriptionSpec)
 	isOpen := func(c tracker.Column) bool { return r.AppliesIn(c.ID) && !is.Finishes(c.ID) }

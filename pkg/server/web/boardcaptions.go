@@ -36,17 +36,15 @@ func (b *boardPage) Everywhere() template.HTML {
 			names = append(names, b.linkTo(t, phrase{strong(t.Name)}))
 		}
 	}
-	others := phrase{"the triggers ", join(names, "and"), " apply"}
-	if len(names) == 1 {
-		others = phrase{"the trigger ", names[0], " applies"}
-	}
 	switch {
 	case len(names) == 0:
 		return join(captions, "and").html()
-	case len(captions) == 0:
-		return others.html()
+	case len(captions) > 0:
+		return phrase{join(captions, "and"), ". Other triggers: ", join(names, "and")}.html()
+	case len(names) == 1:
+		return phrase{"the trigger ", names[0], " applies"}.html()
 	}
-	return phrase{join(captions, "and"), ", and ", others}.html()
+	return phrase{"these triggers apply: ", join(names, "and")}.html()
 }
 
 // Listens says what each trigger of a column starts.

@@ -22,6 +22,6 @@ func TestACardSaysWhenItWillBeIdle(t *testing.T) {
 	editorPage := s.as(t, trigger.RoleEditor)
 	editorPage.until(t, "/w/acme/cards/"+card.ID, `<p class="soft">`+says)
 	board := editorPage.until(t, "/w/acme/boards/work", says).Body
-	require.Contains(t, board, "a card after 12d without activity fires")
+	require.Contains(t, board, "an open card after 12d without activity fires")
 	require.NotRegexp(t, "Waiting.*"+says, board)
 }

@@ -74,6 +74,7 @@ var starts = []struct {
 // sends a message for each failed launch.
 var formerStarts = []string{eventRelabeled, eventAttention}
 
+// The values of starts.
 const (
 	eventEnters   = "enters"
 	eventMoves    = "moves"
