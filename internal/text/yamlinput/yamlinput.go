@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"sort"
 	"strconv"
@@ -22,6 +21,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/nesting"
 )
 
 // AliasMessage is the error for an alias where none is allowed or defined.
@@ -33,11 +33,14 @@ type Error struct {
 	Path, Message string
 }
 
-// Read returns the top node of a file, adapted to the schema. It is nil if the file is empty or
-// has a syntax error. The caller still has to validate the values.
+// Read returns the top node of a file, adapted to the schema. It is nil if the file is empty, nests
+// too deep or has a syntax error. The caller still has to validate the values.
 func Read(data []byte, schemas huma.Registry, schema *huma.Schema) (*yaml.Node, []Error) {
 	data = fromJSON(UTF8(data))
 	docs, err := decode(data)
+	if deep, ok := errors.AsType[*nesting.LineError](err); ok {
+		return nil, []Error{{Line: deep.Line, Message: deep.Error()}}
+	}
 	if err != nil {
 		return nil, []Error{syntaxError(data, err)}
 	}
@@ -92,14 +95,14 @@ func fromJSON(data []byte) []byte {
 func decode(data []byte) (docs []yaml.Node, err error) {
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	for len(docs) < 2 {
-		var doc yaml.Node
-		switch err := dec.Decode(&doc); {
+		switch doc, err := nesting.DecodeYAML(dec); {
 		case errors.Is(err, io.EOF):
 			return docs, nil
 		case err != nil:
 			return nil, err
+		default:
+			docs = append(docs, doc)
 		}
-		docs = append(docs, doc)
 	}
 	return docs, nil
 }
@@ -194,7 +197,7 @@ func (r *reader) adapt(n *yaml.Node, s *huma.Schema, path string) {
 		r.adapt(&entry, s.Items, path)
 	case n.Kind == yaml.SequenceNode && (s.Type == "" || s.Items != nil):
 		for i, entry := range n.Content {
-			r.adapt(entry, cmp.Or(s.Items, s), fmt.Sprintf("%s[%d]", path, i))
+			r.adapt(entry, cmp.Or(s.Items, s), fieldpath.Index(path, i))
 		}
 	case n.Kind == yaml.MappingNode:
 		for i := 0; i+1 < len(n.Content); i += 2 {
@@ -208,9 +211,9 @@ func (r *reader) adapt(n *yaml.Node, s *huma.Schema, path string) {
 			}
 			value := n.Content[i+1]
 			if rest != nil && value.Style == 0 && issueNumber.MatchString(value.LineComment) {
-				r.errs = append(r.errs, Error{value.Line, fieldpath.Join(path, key), "must be a string: quote it, because # begins a comment"})
+				r.errs = append(r.errs, Error{value.Line, fieldpath.Key(path, key), "must be a string: quote it, because # begins a comment"})
 			} else if field := cmp.Or(s.Properties[key], rest); field != nil {
-				r.adapt(value, field, fieldpath.Join(path, key))
+				r.adapt(value, field, fieldpath.Key(path, key))
 			}
 		}
 	}

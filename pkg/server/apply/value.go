@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/triggerd/triggerd/internal/service/legacy"
+	"github.com/triggerd/triggerd/internal/text/fieldpath"
 	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/pkg/launch"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -155,7 +156,7 @@ func (p *parser) value(n *yaml.Node, s *huma.Schema, path string) (any, bool) {
 	case n.Kind == yaml.SequenceNode:
 		list := []any{}
 		for i, item := range n.Content {
-			at := fmt.Sprintf("%s[%d]", path, i)
+			at := fieldpath.Index(path, i)
 			p.file.lines[at] = item.Line
 			v, _ := p.value(item, s.Items, at)
 			list = append(list, v)
@@ -185,7 +186,7 @@ func (p *parser) mapping(n *yaml.Node, s *huma.Schema, path string, isSecret boo
 	out, first := make(map[string]any), make(map[string]int)
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
-		at, field := match.FieldPath(path, key.Value), s.Properties[key.Value]
+		at, field := fieldpath.Key(path, key.Value), s.Properties[key.Value]
 		if rest, ok := s.AdditionalProperties.(*huma.Schema); ok {
 			field = rest
 			if rest.Type == huma.TypeString {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"html"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -115,5 +116,9 @@ func TestBotBody(t *testing.T) {
 		require.Equal(t, http.StatusUnprocessableEntity, got.Status)
 		require.Contains(t, got.Body, typed+"</textarea>")
 		require.Regexp(t, `id="wrong-body">.*`+message, got.Body)
+	}
+	deep := strings.Repeat("[", 201) + strings.Repeat("]", 201)
+	for _, typed := range []string{deep, `"` + deep + `"`, `{"a":` + deep + "}"} {
+		require.Regexp(t, `id="wrong-body">.*more than 200 nested levels`, edit(typed).Body)
 	}
 }

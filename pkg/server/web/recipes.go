@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/triggerd/triggerd/internal/text/nesting"
 	"github.com/triggerd/triggerd/internal/text/placeholder"
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -79,13 +80,26 @@ func readRequest(form url.Values, b *trigger.BotSpec) error {
 	case strings.HasPrefix(trimmed, "{") && placeholder.UnquotedInJSON(trimmed):
 		return wrong("body", "is not valid JSON: "+placeholder.QuoteInJSON)
 	case strings.HasPrefix(trimmed, "{"), json.Valid([]byte(trimmed)):
-		if err := b.Body.UnmarshalJSON([]byte(trimmed)); err != nil {
-			return wrong("body", "is not valid JSON: "+err.Error())
-		}
+		return readJSONBody(trimmed, &b.Body)
 	default:
 		text, err := trigger.EncodeJSON(typed)
 		b.Body = trigger.Template(text)
 		return err
+	}
+	return nil
+}
+
+// readJSONBody reads a request template that was typed as JSON, with or without quotes around it.
+func readJSONBody(typed string, body *trigger.Template) error {
+	unquoted := typed
+	if text, ok := trigger.Template(typed).Text(); ok && json.Valid([]byte(text)) {
+		unquoted = text
+	}
+	if err := nesting.CheckJSON([]byte(unquoted)); err != nil {
+		return wrong("body", err.Error())
+	}
+	if err := body.UnmarshalJSON([]byte(typed)); err != nil {
+		return wrong("body", "is not valid JSON: "+err.Error())
 	}
 	return nil
 }
