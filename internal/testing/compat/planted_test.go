@@ -22,6 +22,7 @@ func TestSoakPlantedBreaks(t *testing.T) {
 	requireNoticed(t, []plantedBreak{
 		{"Go name", "pkg/botkit/handler.go", `\bfunc NewHandler\(`, "func New(", gate, "GoAPI", "NewHandler: removed"},
 		{"Go interface", "pkg/trigger/launch.go", `type Stopper interface \{`, "$0\nFollower", gate, "GoAPI", "Follow: added"},
+		{"new Go name", "pkg/tracker/card.go", `\z`, "func (*Card) Planted() {}", gate, "ExportedNames", "pkg/tracker.Card.Planted"},
 		{"route", "pkg/server/api/cardedits.go", `/reorder"`, `/sort"`, gate, "HTTPAPI", "/reorder: removed"},
 		{"API field", "pkg/server/api/tokens.go", `json:"ttl`, `json:"lifetime`, gate, "HTTPAPI", "request.ttl: removed"},
 		{"YAML key", "docs/triggers.schema.json", `"labels_any"`, `"any_label"`, gate, "TriggersYAML", "labels_any: removed"},

@@ -23,7 +23,7 @@ import (
 // The server and the runner are upgraded in either order, and cards continue across each step.
 func TestSoakRunnerBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
-	t.Cleanup(chaos.Build())
+	buildBinary()
 	for _, r := range runnerReleases {
 		t.Run(string(r), func(t *testing.T) {
 			t.Parallel()

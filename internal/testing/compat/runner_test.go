@@ -37,13 +37,13 @@ const (
 )
 
 // runnerReleases are those whose runner keeps state.
-var runnerReleases = []release{release040, release050}
+var runnerReleases = []release{release040, release050, release060}
 
 // A runner continues the cards of a released one, from the files that it has left.
 func TestCompat_Runner(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	t.Cleanup(chaos.Build())
+	buildBinary()
 	for _, r := range runnerReleases {
 		t.Run(string(r), func(t *testing.T) {
 			t.Parallel()
@@ -103,7 +103,7 @@ func (m *machine) continueCards(r release, v versions) {
 
 	require.Equal(t, []string{published.session, crashed.session, stopped.session}, agent.Texts("session/resume"))
 	sessions := 0
-	if v.runner == chaos.Binary {
+	if v.runner == chaos.Binary || r.since(release060) {
 		sessions = 1 // its start opens one, to name the model
 	}
 	require.Len(t, agent.Texts("session/new"), sessions)

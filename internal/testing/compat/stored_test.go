@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -169,13 +170,19 @@ func shifted(v any, by time.Duration) any {
 
 func openFile(t *testing.T, r release, shift time.Duration) trigger.Store {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "triggerd.db")
-	require.NoError(t, os.WriteFile(path, r.gunzip(t, "file.db.gz"), 0o600))
-	rewriteDocuments(t, path, func(doc bson.D) bson.D { return shifted(doc, shift).(bson.D) })
-	store, err := boardmem.Open(path)
+	store, err := boardmem.Open(restoreFile(t, r.gunzip(t, "file.db.gz"), shift))
 	require.NoError(t, err)
 	t.Cleanup(func() { assert.NoError(t, store.Close()) })
 	return store
+}
+
+// restoreFile writes an embedded store's file, with all its times moved.
+func restoreFile(t *testing.T, recorded []byte, shift time.Duration) (path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "triggerd.db")
+	require.NoError(t, os.WriteFile(path, recorded, 0o600))
+	rewriteDocuments(t, path, func(doc bson.D) bson.D { return shifted(doc, shift).(bson.D) })
+	return path
 }
 
 // rewriteDocuments changes each document of an embedded store's file.
@@ -208,8 +215,14 @@ func rewriteDocuments(t *testing.T, path string, change func(bson.D) bson.D) {
 
 func openMongo(t *testing.T, r release, shift time.Duration) trigger.Store {
 	t.Helper()
+	return restoreMongo(t, r.gunzip(t, "mongo.db.json.gz"), shift)
+}
+
+// restoreMongo fills a database from Extended JSON, with all its times moved.
+func restoreMongo(t *testing.T, recorded []byte, shift time.Duration) *boardmongo.Store {
+	t.Helper()
 	var collections map[string][]bson.D
-	require.NoError(t, bson.UnmarshalExtJSON(r.gunzip(t, "mongo.db.json.gz"), true, &collections))
+	require.NoError(t, bson.UnmarshalExtJSON(recorded, true, &collections))
 	store := testdb.Store(t)
 	for name, docs := range collections {
 		for _, doc := range docs {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -119,6 +120,7 @@ func succeed(t *testing.T, binary string, env []string, args ...string) string {
 // Each version creates an installation in the database triggerd. Then this version gets a URI that names staging.
 func TestSoakTheDatabaseOfEachRelease(t *testing.T) {
 	const current, first = "current", "ced786f"
+	upTo050 := []string{first, "d13e297", "9640295", "ca4acbf0", "a9df64bb"}
 	for _, commit := range append([]string{current, first}, releases...) {
 		t.Run(commit, func(t *testing.T) {
 			creator := chaos.Binary
@@ -136,7 +138,7 @@ func TestSoakTheDatabaseOfEachRelease(t *testing.T) {
 			}
 			succeed(t, chaos.Binary, production, "schema", "apply")
 			succeed(t, chaos.Binary, staging, "tenants", "create", "trial")
-			isFallback := commit != current
+			isFallback := slices.Contains(upTo050, commit)
 			require.Equal(t, isFallback, strings.Contains(succeed(t, chaos.Binary, staging, "tenants", "ls"), "live"))
 			require.Equal(t, isFallback, strings.Contains(succeed(t, chaos.Binary, production, "tenants", "ls"), "trial"))
 		})

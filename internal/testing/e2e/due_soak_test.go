@@ -16,7 +16,7 @@ import (
 
 func TestSoakDueDateBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
-	previous := chaos.BuildRelease(t, chaos.PreviousRelease)
+	previous := chaos.BuildRelease(t, "a9df64bb") // 0.5.0, the last release without due dates
 	env := []string{"TRIGGERD_SEAL_KEY=" + seal.NewKey()}
 	store := []string{"--mongo-uri", testdb.URI(t), "--database", testdb.Name(t)}
 	run := func(binary, command string) string {

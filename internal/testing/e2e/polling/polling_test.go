@@ -75,7 +75,7 @@ func TestBenchPolling(t *testing.T) {
 	reviewed := follow(newRepository(t, gitea, 10, 0))
 	time.Sleep(settling)
 
-	fmt.Fprintf(os.Stdout, "\n%-56s %10s %10s\n", "", chaos.PreviousRelease, "this build")
+	fmt.Fprintf(os.Stdout, "\n%-56s %10s %10s\n", "", "0.4.0", "this build")
 	measureLabels(t, none, hundred)
 	recovered := [2]<-chan float64{none.systems[0].crash(t), none.systems[1].crash(t)}
 	time.Sleep(max(settling, time.Until(opened.Add(idleAfter))))
