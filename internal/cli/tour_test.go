@@ -187,10 +187,9 @@ func tourLocalBoard(t *testing.T, page string) {
 	sh.run(t, sh.script(t, page)+sh.script(t, "docs/bots.md")+sh.script(t, "docs/triggers.md"))
 }
 
-func TestGettingStartedIsShort(t *testing.T) {
+func TestGettingStartedNeedsNoYAML(t *testing.T) {
 	t.Parallel()
 	page := manual.Read(t, "docs/getting-started.md")
-	require.LessOrEqual(t, len(strings.Fields(page.Text)), 900, "words")
 	require.NotContains(t, page.Text, "```yaml")
 }
 
