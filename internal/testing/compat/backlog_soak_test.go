@@ -22,7 +22,7 @@ import (
 )
 
 // A new replica joins a released one that has waiting timers, a half-finished sweep and open alerts.
-func TestSoakBacklogBesideThePreviousRelease(t *testing.T) {
+func TestSoakBesideThePreviousRelease(t *testing.T) {
 	t.Parallel()
 	buildBinary()
 	for _, r := range backlogReleases {
