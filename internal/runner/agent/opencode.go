@@ -17,6 +17,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/runner/cause"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/nesting"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -48,6 +49,9 @@ func UserSettings(clone string) Settings {
 // configureOpencode fixes opencode's model, if the user has chosen one.
 func (a *Agent) configureOpencode() error {
 	inline, err := standardJSON([]byte(cmp.Or(variablesOf(a.params.Settings.Env)[inlineSettings], "{}")))
+	if errors.Is(err, nesting.ErrTooDeep) {
+		return fmt.Errorf("%s %w", inlineSettings, err)
+	}
 	if err != nil { // the error may quote a key
 		return errors.New(inlineSettings + " must be JSON, so that triggerd can add its own settings for opencode")
 	}
@@ -152,6 +156,9 @@ func readSettings(path string) []byte {
 
 // standardJSON removes a byte order mark, comments and trailing commas.
 func standardJSON(text []byte) ([]byte, error) {
+	if err := nesting.CheckJSON(text); err != nil {
+		return nil, err
+	}
 	return hujson.Standardize(fmt.Appendf(nil, "%s\n", bytes.TrimPrefix(text, []byte("\ufeff"))))
 }
 

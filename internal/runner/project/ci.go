@@ -1,7 +1,9 @@
 package project
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"slices"
@@ -10,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/nesting"
 	"github.com/triggerd/triggerd/internal/text/redact"
 )
 
@@ -87,10 +90,7 @@ func (s *survey) workflows() (found []workflow) {
 	for _, pattern := range ciFiles {
 		names, _ := fs.Glob(os.DirFS(s.dir), pattern)
 		for _, name := range names {
-			var document yaml.Node
-			if err := yaml.Unmarshal([]byte(s.read(name)), &document); err != nil {
-				s.noteInvalid(name, err)
-			}
+			document := s.readYAML(name)
 			if len(document.Content) == 0 || !checksChanges(child(document.Content[0], "on")) {
 				continue
 			}
@@ -101,6 +101,15 @@ func (s *survey) workflows() (found []workflow) {
 		}
 	}
 	return checksFirst(found, func(w workflow) bool { return slices.ContainsFunc(w.commands, checkWord.MatchString) })
+}
+
+// readYAML returns the first document in a file of the checkout, and tells the user if it is invalid.
+func (s *survey) readYAML(name string) *yaml.Node {
+	document, err := nesting.DecodeYAML(yaml.NewDecoder(strings.NewReader(s.read(name))))
+	if err != nil && !errors.Is(err, io.EOF) {
+		s.noteInvalid(name, err)
+	}
+	return &document
 }
 
 // checksChanges reports whether a workflow's events include a change of a branch. Other systems name no events.

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/nesting"
 )
 
 var (
@@ -108,11 +109,17 @@ func (m mavenMirror) replacesCentral() bool {
 }
 
 func parseMaven(text string) (file mavenFile) {
+	if nesting.CheckXML(mavenDecoder(text)) == nil {
+		_ = mavenDecoder(text).Decode(&file) // Maven reports an invalid one
+	}
+	return file
+}
+
+func mavenDecoder(text string) *xml.Decoder {
 	decoder := xml.NewDecoder(strings.NewReader(strings.ToValidUTF8(text, ""))) //nolint:gosec // it fills only plain fields
 	decoder.Entity = xml.HTMLEntity
 	decoder.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // URLs are ASCII
-	_ = decoder.Decode(&file)                                                                // Maven reports an invalid one
-	return file
+	return decoder
 }
 
 func mavenURLs(text string) (urls []string) {

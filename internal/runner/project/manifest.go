@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
+	"github.com/triggerd/triggerd/internal/text/nesting"
 )
 
 var (
@@ -30,7 +29,12 @@ type manifest struct {
 
 func (s *survey) manifest(dir string) (m manifest) {
 	name := path.Join(dir, "package.json")
-	err := json.Unmarshal([]byte(cmp.Or(s.read(name), "{}")), &m)
+	text := []byte(cmp.Or(s.read(name), "{}"))
+	if err := nesting.CheckJSON(text); err != nil {
+		s.noteInvalid(name, err)
+		return m
+	}
+	err := json.Unmarshal(text, &m)
 	if _, invalid := errors.AsType[*json.SyntaxError](err); invalid && dir == "." {
 		s.noteInvalid(name, err)
 	}
@@ -51,7 +55,7 @@ func (s *survey) inWorkspace(dir string) (member bool) {
 	if json.Unmarshal(declared, &workspace.Packages) != nil {
 		_ = json.Unmarshal(declared, &workspace) // Yarn's longer form
 	}
-	_ = yaml.Unmarshal([]byte(s.read("pnpm-workspace.yaml")), &workspace) // the set-up reports an invalid one
+	_ = s.readYAML("pnpm-workspace.yaml").Decode(&workspace) // the set-up reports an invalid one
 	for _, pattern := range workspace.Packages {
 		pattern, excluded := strings.CutPrefix(pattern, "!")
 		parent, _, deep := strings.Cut(path.Clean(pattern), "/**")

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+
+	"github.com/triggerd/triggerd/internal/text/nesting"
 )
 
 // registryKeys are the settings of uv, Poetry, Cargo and Bun that name a registry.
@@ -16,16 +18,23 @@ type table = *struct{}
 
 // readTOML decodes a file of the checkout, and tells the user if it is invalid.
 func readTOML[T any](s *survey, name string) (content T) {
-	if err := toml.Unmarshal([]byte(s.read(name)), &content); err != nil {
+	if err := decodeTOML(s.read(name), &content); err != nil {
 		s.noteInvalid(name, err)
 	}
 	return content
 }
 
+func decodeTOML[T any](text string, into *T) error {
+	if err := nesting.CheckTOML([]byte(text)); err != nil {
+		return err
+	}
+	return toml.Unmarshal([]byte(text), into)
+}
+
 // tomlURLs returns the registries that a file names at any depth.
 func tomlURLs(text string) []string {
 	var document map[string]any
-	_ = toml.Unmarshal([]byte(text), &document) // its package manager reports an invalid one
+	_ = decodeTOML(text, &document) // its package manager reports an invalid one
 	return registriesIn("", document)
 }
 
