@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
@@ -27,32 +28,39 @@ func (c *command) issueOn(board *tracker.Board, triggers []trigger.Subscription)
 }
 
 // startAdvice names the fewest steps that start an agent. It considers the triggers of later rounds only if no
-// trigger begins the work.
+// trigger begins the work. Without an agent, it names another bot and the steps that start that bot.
 func (w *work) startAdvice(ctx context.Context) string {
-	var first *trigger.Subscription
+	issue := *w.issue
+	issue.AnyBot = !slices.ContainsFunc(issue.Triggers, func(m *match.Matcher) bool { return w.issue.StartsAgent(m.Subscription()) })
+	var first, chosen *trigger.Subscription
 	var best words.Phrase
 	fewest := math.MaxInt
-	for _, m := range w.issue.Triggers {
+	for _, m := range issue.Triggers {
 		s := m.Subscription()
-		if !w.issue.StartsAgent(s) {
+		if !issue.StartsAgent(s) {
 			continue
 		}
 		if first = cmp.Or(first, s); ops.Stage(s) > ops.Stage(first) {
 			break
 		}
-		plan, advice := w.issue.NextStep(ctx, m)
+		plan, advice := issue.NextStep(ctx, m)
 		steps := len(plan)
 		if s.Type().Timed() || s.Type().Scheduled() {
 			steps += stepsPerWait
 		}
 		if advice != nil && steps < fewest {
+			chosen = s
 			best = advice
 			fewest = steps
 		}
 	}
 	switch {
+	case best != nil && issue.AnyBot:
+		return markdownOf(best) + ", if you want to start " + bold(tracker.NameOf(chosen.BotID))
 	case best != nil:
 		return markdownOf(best)
+	case first != nil && issue.AnyBot:
+		return "run the trigger " + bold(first.Name()) + " in triggerd, if you want to start " + bold(tracker.NameOf(first.BotID))
 	case first != nil:
 		return "run the trigger " + bold(first.Name()) + " for this issue in triggerd"
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// withServices adds triggers that advice must ignore. Their names come first.
+// withServices adds triggers that advice must ignore beside an agent. Their names come first.
 func (w *world) withServices() {
 	w.t.Helper()
 	w.post("bots", `{"name":"deploy","url":"http://bot.invalid/"}`)
@@ -18,12 +18,17 @@ func (w *world) withServices() {
 	w.trigger("a-release", `"on":{"board":"work","to":"done"},"bot":"agent"`)
 }
 
-func TestWhyNeitherFinishesTheIssueNorCallsAService(t *testing.T) {
+func TestWhyPrefersAnAgentAndNeverFinishesTheIssue(t *testing.T) {
 	w := newWorld(t, true)
-	w.withServices()
+	w.trigger("a-finish", `"on":{"board":"work","to":"done"},"bot":"agent"`)
 	issue := w.repo.Open(t, writer, "A bug")
 	issue.Comment(t, writer, "/triggerd why")
 	require.Contains(t, w.says(issue, "Next step"), "Next step: add or enable a trigger that launches an agent.")
+
+	w.withServices()
+	issue = w.repo.Open(t, writer, "Another bug")
+	issue.Comment(t, writer, "/triggerd why")
+	require.Contains(t, w.says(issue, "Next step"), "Next step: add the label live to the issue, if you want to start **deploy**.")
 
 	w.trigger("start", onLabel+`,"bot":"agent"`)
 	issue = w.labelled()

@@ -3,7 +3,7 @@ package chain
 import (
 	"cmp"
 
-	"github.com/triggerd/triggerd/internal/text/duedate"
+	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -12,7 +12,6 @@ import (
 const (
 	unnamed = "(unnamed)"
 	oldDue  = "2001-01-01"
-	newDue  = "2001-01-02"
 )
 
 func snapshot(card *tracker.Card) *tracker.Snapshot {
@@ -25,7 +24,7 @@ func snapshot(card *tracker.Card) *tracker.Snapshot {
 func (a Action) edit(card *tracker.Card) *trigger.Event {
 	card.RemoveLabels(a.Of.Consume)
 	if started := a.Of.Then.Started; started != nil && started != a.CardAction {
-		if _, err := editOf(started).Apply(card); err != nil {
+		if _, err := rule.EditOf(started).Apply(card); err != nil {
 			return nil
 		}
 	}
@@ -33,7 +32,7 @@ func (a Action) edit(card *tracker.Card) *trigger.Event {
 		card.RemoveLabels(a.AddLabels) // the run may have removed them
 	}
 	before := snapshot(card)
-	change, err := editOf(a.CardAction).Apply(card)
+	change, err := rule.EditOf(a.CardAction).Apply(card)
 	if err != nil {
 		return nil
 	}
@@ -47,18 +46,6 @@ func (a Action) edit(card *tracker.Card) *trigger.Event {
 	}
 	change.Before = before
 	return a.event(change, card)
-}
-
-func editOf(a *trigger.CardAction) tracker.Edit {
-	edit := tracker.Edit{Column: a.Move, AddLabels: a.AddLabels, RemoveLabels: a.RemoveLabels, Assign: a.Assign, Unassign: a.Unassign}
-	if a.Due != "" {
-		date, err := duedate.Parse(a.Due)
-		if err != nil { // a time from the event, or an expression
-			date = newDue
-		}
-		edit.Due = &date
-	}
-	return edit
 }
 
 // create returns the event of the card that the action creates.

@@ -28,6 +28,8 @@ type Issue struct {
 	Triggers []*match.Matcher
 	// Bots is indexed by id.
 	Bots map[string]*trigger.Bot
+	// AnyBot makes every bot count as an agent. The advice must then name the bot.
+	AnyBot bool
 }
 
 // StartsAgent reports whether a trigger launches an agent for an unfinished card, without waiting for a pull
@@ -44,7 +46,7 @@ func (is *Issue) StartsAgent(s *trigger.Subscription) bool {
 
 func (is *Issue) launchesAgent(s *trigger.Subscription) bool {
 	bot := is.Bots[s.BotID]
-	return s.Launches() && bot != nil && bot.KnowsRuns()
+	return s.Launches() && bot != nil && (is.AnyBot || bot.KnowsRuns())
 }
 
 // Finishes reports whether a card in the column is finished.
@@ -148,8 +150,8 @@ func (is *Issue) consequences(first *trigger.Event, card *tracker.Card) (finishe
 			fired[m] = true
 			callsService = callsService || (s.Launches() && !is.launchesAgent(s))
 			edit := tracker.Edit{Column: s.ToColumn}
-			if a := s.Do; a != nil {
-				edit = tracker.Edit{Column: a.Move, AddLabels: a.AddLabels, RemoveLabels: a.RemoveLabels, Assign: a.Assign, Unassign: a.Unassign}
+			if s.Do != nil {
+				edit = rule.EditOf(s.Do)
 			}
 			if e := is.change(card, edit, tracker.Actor{Kind: tracker.ActorSystem}); e != nil {
 				events = append(events, e)
