@@ -109,6 +109,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/rule/ruletype
             - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/cron
@@ -121,6 +122,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/rule/ruletype
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/text
@@ -149,6 +151,8 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/rule/ruletype
+            - github.com/triggerd/triggerd/internal/service/slackbody
             - github.com/triggerd/triggerd/pkg/trigger/engine/internal
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
@@ -169,6 +173,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/text/exprtext
             - github.com/triggerd/triggerd/pkg/tracker
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording
@@ -257,6 +262,15 @@ linters:
           deny:
             - {pkg: net/http, desc: package web has the handlers}
             - {pkg: html/template, desc: package web has the templates}
+        ruletype:
+          files: ["**/internal/rule/ruletype/*.go", "**/internal/text/exprtext/*.go", "!$test"]
+          list-mode: strict
+          allow: [$gostd]
+        lint:
+          files: ["**/internal/rule/{chain,lint}/*.go", "!$test"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/pkg/server, desc: the server asks for the warnings}
         words:
           files: ["**/internal/rule/*.go", "**/internal/rule/words/*.go", "!$test"]
           list-mode: strict
