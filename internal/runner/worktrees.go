@@ -67,7 +67,7 @@ func (t *Worktrees) configure(puller *botkit.Puller) {
 	puller.Stranded = t.stranded
 	if t.Deliverer != nil {
 		puller.Repositories = t.Repositories
-		puller.OwnPullsOnly = t.Deliverer.PullRequest && t.Deliverer.Agent
+		puller.OwnPullsOnly = t.Deliverer.PullRequest
 		puller.Resume = t.Deliverer.EndedWaits
 	}
 }

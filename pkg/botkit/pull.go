@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/client"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -67,8 +66,7 @@ type Puller struct {
 	// Resume, if set, returns the waits for a red base that should end, because that base has changed. It is called
 	// before each fetch, and only the first 100 count.
 	Resume func() []trigger.BaseWait
-	// OwnPullsOnly declines each launch that is trigger.LaunchBody.AboutOtherPull, except one for the merge or closing
-	// of that pull request, whose work competes with nobody's. A declined launch ends without a run.
+	// OwnPullsOnly declines each launch that is trigger.LaunchBody.AboutOtherPull. It ends without a run.
 	OwnPullsOnly bool
 }
 
@@ -198,8 +196,7 @@ func (p *Puller) execute(ctx context.Context, run *Run, slots *slots, work Work)
 	if p.Unattended {
 		run.makeUnattended(ctx.Done())
 	}
-	pullEnded := run.Event.Kind == tracker.KindMerged || run.Event.Kind == tracker.KindPullClosed
-	if p.OwnPullsOnly && run.AboutOtherPull() && !pullEnded {
+	if p.OwnPullsOnly && run.AboutOtherPull() {
 		return run.declineOtherPull(ctx)
 	}
 	if why, left := slots.paused(); left > 0 {

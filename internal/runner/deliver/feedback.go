@@ -26,9 +26,9 @@ func withoutReviews(threads []trigger.LaunchThread, removed func(reviewID string
 }
 
 // dropOthersFeedback removes the reviews, checks and conflicts of other people's pull requests, whose code the
-// round neither has nor publishes to. A script that was launched for such a pull request keeps them.
+// round neither has nor publishes to.
 func (r *Round) dropOthersFeedback() {
-	if !r.d.PullRequest || (!r.d.Agent && r.job.Run.AboutOtherPull()) {
+	if !r.d.PullRequest {
 		return
 	}
 	event := &r.job.Run.Event

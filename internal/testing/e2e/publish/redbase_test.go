@@ -123,16 +123,12 @@ func TestW26_ABaseThatBreaksTheSetupOrIsRepairedMeanwhile(t *testing.T) {
 }
 
 // hideFeatures presents the server to later runners as one that announces no features.
-func (s *site) hideFeatures() { s.replaceInResponses(`"features"`, `"whatever"`) }
-
-// replaceInResponses changes what later runners get from the server.
-func (s *site) replaceInResponses(text, by string) {
+func (s *site) hideFeatures() {
 	address := strings.TrimPrefix(s.front, "http://")
 	proxy := proxyTo(func() string { return address })
 	proxy.ModifyResponse = func(r *http.Response) error {
 		body, err := io.ReadAll(r.Body)
-		r.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(body, []byte(text), []byte(by))))
-		r.Header.Del("Content-Length")
+		r.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(body, []byte(`"features"`), []byte(`"whatever"`))))
 		return err
 	}
 	front := httptest.NewServer(proxy)
