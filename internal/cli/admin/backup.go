@@ -67,7 +67,7 @@ func streamName(path, stream string) string {
 
 // stream calls read with a backup of the server or the store.
 func (c *BackupCmd) stream(ctx context.Context, std output.Streams, read func(io.Reader) error) error {
-	if c.Server != "" || c.MongoURI != "" && c.Data != "" { // With rejects the latter
+	if c.Server != "" || (c.MongoURI != "" && c.Data != "") { // With rejects the latter
 		return c.With(ctx, std, func(a *call.APIClient) error {
 			body, err := a.Download(ctx, client.Path("backup"))
 			if err != nil {

@@ -242,7 +242,7 @@ func (c *botRunCmd) make(ctx context.Context, a *call.APIClient) error {
 	if err == nil && outdated && !c.DryRun {
 		c.raiseSilentAfter(ctx, a)
 	}
-	if err == nil && (c.MaxDuration != "" && trigger.Duration(c.MaxDuration, 0) != trigger.Duration(bot.MaxDuration, 0) || c.RetryRuns != 0 && c.RetryRuns != bot.RetryRuns) {
+	if err == nil && ((c.MaxDuration != "" && trigger.Duration(c.MaxDuration, 0) != trigger.Duration(bot.MaxDuration, 0)) || (c.RetryRuns != 0 && c.RetryRuns != bot.RetryRuns)) {
 		return fmt.Errorf("the bot %s already exists with another --max-duration or --retry-runs: change them with `triggerd bots edit %s`", c.Bot, c.Bot)
 	}
 	if !call.IsStatus(err, http.StatusNotFound) {

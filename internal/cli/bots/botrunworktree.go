@@ -94,7 +94,7 @@ func (c *botRunCmd) CheckWorktreeFlags() error {
 	for i, text := range c.Repository {
 		c.Repository[i] = trigger.ParseRepository(text)
 	}
-	if c.Repository != nil && len(c.Repository) == 0 || slices.Contains(c.Repository, "") {
+	if (c.Repository != nil && len(c.Repository) == 0) || slices.Contains(c.Repository, "") {
 		return tracker.Fieldf("--repository", "must be OWNER/NAME, such as octo/hello")
 	}
 	return c.checkPublishFlags()
@@ -106,7 +106,7 @@ func (c *botRunCmd) worktrees(ctx context.Context, std output.Streams, token str
 	if err := c.CheckSandboxFlags(); err != nil {
 		return nil, err
 	}
-	if err := c.CheckWorktreeFlags(); err != nil || !c.Worktree && !c.delivers() {
+	if err := c.CheckWorktreeFlags(); err != nil || (!c.Worktree && !c.delivers()) {
 		return nil, err
 	}
 	bot := tracker.NameOf(c.Bot)

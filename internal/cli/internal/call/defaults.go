@@ -143,7 +143,7 @@ func (c *APIFlags) Resolve(ctx context.Context) (err error) {
 func (c *APIFlags) resolveRun() error {
 	reportURL := os.Getenv(ReportURLEnv)
 	server, tenant, ok := trigger.SplitReportURL(reportURL)
-	elsewhere := c.MongoURI != "" || c.Data != "" || c.Server != "" && !sameServer(c.Server, server)
+	elsewhere := c.MongoURI != "" || c.Data != "" || (c.Server != "" && !sameServer(c.Server, server))
 	switch {
 	case elsewhere && c.OwnToken():
 		return nil
@@ -202,7 +202,7 @@ func (a *APIClient) OnlyTenant(ctx context.Context) (string, error) {
 
 // runRefusal explains the rejection of a call that used the run's credential. Other errors stay.
 func (c *APIFlags) runRefusal(err error) error {
-	if !InRun() || c.OwnToken() || !IsStatus(err, http.StatusForbidden) && !IsStatus(err, http.StatusUnauthorized) {
+	if !InRun() || c.OwnToken() || (!IsStatus(err, http.StatusForbidden) && !IsStatus(err, http.StatusUnauthorized)) {
 		return err
 	}
 	// Not wrapped, because the usual advice is about tokens.

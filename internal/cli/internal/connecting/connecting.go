@@ -59,8 +59,8 @@ func (c Progress) follow(ctx context.Context, a *call.APIClient, hook string, st
 		waits, noWebhook = false, false
 		for _, s := range steps {
 			pending := s.State == connect.Waits && (c.Pings || s.Name != "deliveries")
-			waits = waits || pending && s.Name != "webhook" && s.Name != "permissions"
-			noWebhook = noWebhook || pending && s.Name == "deliveries"
+			waits = waits || (pending && s.Name != "webhook" && s.Name != "permissions")
+			noWebhook = noWebhook || (pending && s.Name == "deliveries")
 			bad = bad || s.State == connect.Failed
 			how := string(s.State)
 			if s.State == connect.Waits {

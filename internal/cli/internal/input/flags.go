@@ -21,7 +21,7 @@ func FlagNamed(command *kong.Node, name string) *kong.Flag {
 // address. Another name may be of any address, and no host is all of them.
 func Loopback(host string) bool {
 	addr, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && addr.Unmap().IsLoopback()
+	return host == "localhost" || (err == nil && addr.Unmap().IsLoopback())
 }
 
 // CheckRange returns an error that names the flag if n is outside the range.

@@ -70,7 +70,7 @@ func PrintColumns(w io.Writer, cols []Column, items []Item, wide bool) error {
 			cells[j] = c.Text(items[j], wide)
 			filled = filled || cells[j] != ""
 		}
-		if !filled || c.Wide && !wide {
+		if !filled || (c.Wide && !wide) {
 			continue
 		}
 		t.Cut = append(t.Cut, c.Cut && !wide)

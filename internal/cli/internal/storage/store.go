@@ -214,7 +214,7 @@ func init() { zerolog.TimeFieldFormat = time.RFC3339Nano } // a global of the pa
 // Logger returns a logger with the chosen level and format.
 func (f LogFlags) Logger(w io.Writer) zerolog.Logger {
 	level, _ := zerolog.ParseLevel(f.LogLevel) // the enum admits only levels
-	if f.LogFormat == "console" || f.LogFormat == "auto" && output.Terminal(w) {
+	if f.LogFormat == "console" || (f.LogFormat == "auto" && output.Terminal(w)) {
 		w = zerolog.ConsoleWriter{Out: w, TimeFormat: time.TimeOnly, NoColor: true}
 	}
 	return zerolog.New(zerolog.SyncWriter(w)).Level(level).With().Timestamp().Logger()
