@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
@@ -101,12 +100,12 @@ func (c *CardFlags) of(ctx context.Context, f *call.APIFlags, std output.Streams
 func (c *CardFlags) missing(err error) error { return call.NoCard(c.Tenant, c.ID, err) }
 
 // change changes a card, and says in a sentence how it is now.
-func (c *CardFlags) change(ctx context.Context, f *call.APIFlags, out call.OutputFlag, std output.Streams, method string, body any, now func(output.Item) string, verb ...string) error {
+func (c *CardFlags) change(ctx context.Context, f *call.APIFlags, out call.OutputFlag, std output.Streams, body any, now func(output.Item) string, verb string) error {
 	return c.of(ctx, f, std, func(a *call.APIClient) error {
 		var text json.RawMessage
 		if _, err := a.Do(ctx, client.Request{
-			Method: method, Path: c.Path(append([]string{"cards", c.ID}, verb...)...), Body: body,
-			Creates: len(verb) == 1 && verb[0] == "comments",
+			Method: http.MethodPost, Path: c.Path("cards", c.ID, verb), Body: body,
+			Creates: verb == "comments",
 		}, &text); err != nil {
 			return c.missing(err)
 		}
@@ -217,32 +216,6 @@ func (c *CardsCreateCmd) defaultPlace(ctx context.Context, a *call.APIClient, bo
 	return nil
 }
 
-type cardsEditCmd struct {
-	CardFlags
-	Title     string      `env:"-" help:"The new title." placeholder:"TEXT"`
-	BlockedBy input.Names `env:"-" help:"The cards that have to be finished first. It replaces the list; an empty value clears it." placeholder:"CARD"`
-	Link      []string    `env:"-" sep:"none" help:"A link. Repeat it for more. It replaces the list; an empty value clears it." placeholder:"LINK"`
-	dueFlag
-	TextFlags
-	call.OutputFlag
-	call.APIFlags
-}
-
-// Run edits a card.
-func (c *cardsEditCmd) Run(ctx context.Context, std output.Streams) error {
-	body := output.Item{}
-	output.Given(body, "title", c.Title, c.Title != "")
-	output.Given(body, "blocked_by", c.BlockedBy, c.BlockedBy != nil)
-	output.Given(body, "links", slices.DeleteFunc(c.Link, func(l string) bool { return l == "" }), c.Link != nil)
-	if err := cmp.Or(c.set(body), c.setDue(body)); err != nil {
-		return err
-	}
-	if len(body) == 0 {
-		return errors.New("nothing to change: pass --title, --body or --body-file, or --due, --blocked-by or --link")
-	}
-	return c.change(ctx, &c.APIFlags, c.OutputFlag, std, http.MethodPatch, body, func(card output.Item) string { return "card " + view.CardName(card) + " updated" })
-}
-
 // placeFlags say where in a column.
 type placeFlags struct {
 	Above  string `env:"-" help:"Right above this card." placeholder:"CARD"`
@@ -327,7 +300,7 @@ func (c *CardsMoveCmd) Run(ctx context.Context, std output.Streams) error {
 		return err
 	}
 	if len(c.IDs) == 1 {
-		return c.one().change(ctx, &c.APIFlags, c.OutputFlag, std, http.MethodPost, body, func(card output.Item) string {
+		return c.one().change(ctx, &c.APIFlags, c.OutputFlag, std, body, func(card output.Item) string {
 			return fmt.Sprintf("card %s is in %s", view.CardName(card), card.Str("column"))
 		}, "move")
 	}
@@ -363,7 +336,7 @@ func (c *cardsReorderCmd) Run(ctx context.Context, std output.Streams) error {
 	if len(body) == 0 {
 		return errors.New("a position is required: pass --top, --bottom, --above or --below")
 	}
-	return c.change(ctx, &c.APIFlags, c.OutputFlag, std, http.MethodPost, body, func(card output.Item) string {
+	return c.change(ctx, &c.APIFlags, c.OutputFlag, std, body, func(card output.Item) string {
 		return fmt.Sprintf("card %s reordered in %s", view.CardName(card), card.Str("column"))
 	}, "reorder")
 }
@@ -399,7 +372,7 @@ func (c *CardsLabelCmd) Run(ctx context.Context, std output.Streams) error {
 		return err
 	}
 	if len(c.IDs) == 1 {
-		return c.one().change(ctx, &c.APIFlags, c.OutputFlag, std, http.MethodPost, body, func(card output.Item) string {
+		return c.one().change(ctx, &c.APIFlags, c.OutputFlag, std, body, func(card output.Item) string {
 			return fmt.Sprintf("card %s has the labels: %s", view.CardName(card), cmp.Or(card.Str("labels"), "none"))
 		}, "labels")
 	}
@@ -419,7 +392,7 @@ func (c *cardsAssignCmd) Run(ctx context.Context, std output.Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.change(ctx, &c.APIFlags, c.OutputFlag, std, http.MethodPost, body, func(card output.Item) string {
+	return c.change(ctx, &c.APIFlags, c.OutputFlag, std, body, func(card output.Item) string {
 		return fmt.Sprintf("card %s is assigned to: %s", view.CardName(card), cmp.Or(card.Str("assignees"), "nobody"))
 	}, "assignees")
 }
@@ -443,7 +416,7 @@ func (c *CardsCommentCmd) Run(ctx context.Context, std output.Streams) error {
 		return errors.New("pass the comment either as an argument, or with --body or --body-file")
 	}
 	output.Given(body, "body", strings.Join(c.Text, " "), len(c.Text) > 0)
-	return c.change(ctx, &c.APIFlags, c.OutputFlag, std, http.MethodPost, body, func(output.Item) string { return "card " + c.ID + " has a new comment" }, "comments")
+	return c.change(ctx, &c.APIFlags, c.OutputFlag, std, body, func(output.Item) string { return "card " + c.ID + " has a new comment" }, "comments")
 }
 
 // CardsCommentsCmd is `triggerd cards comments`.

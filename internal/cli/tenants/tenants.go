@@ -121,7 +121,9 @@ type tenantsEditCmd struct {
 func (c *tenantsEditCmd) Run(ctx context.Context, std output.Streams) error {
 	one := oneTenant{c.ID, c.APIFlags}
 	return one.with(ctx, std, func(a *call.APIClient) error {
+		var before output.Item
 		text, err := resource.Replace(ctx, a, call.TenantPath(c.ID), func(was output.Item) output.Item {
+			before = was
 			body := output.Item{"name": cmp.Or(c.Name, was.Str("name"))}
 			output.Given(body, "launches_per_day", was["launches_per_day"], was["launches_per_day"] != nil)
 			output.Given(body, "launches_per_day", c.LaunchesPerDay, c.LaunchesPerDay != nil)
@@ -133,7 +135,11 @@ func (c *tenantsEditCmd) Run(ctx context.Context, std output.Streams) error {
 		if err != nil {
 			return err
 		}
-		return c.Done(a, text, "tenant %s updated", c.ID)
+		after, err := output.DecodeItem(text)
+		if err != nil {
+			return err
+		}
+		return c.Done(a, text, "tenant %s %s", c.ID, resource.EditResult(before, after, "name", "launches_per_day"))
 	})
 }
 

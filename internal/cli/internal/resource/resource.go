@@ -231,7 +231,9 @@ func (c *EditCmd[K, F, P]) Run(ctx context.Context, std output.Streams) error {
 		return errors.New("nothing to change: pass a flag or --file")
 	}
 	return WithResource[K](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
+		var before output.Item
 		text, err := Replace(ctx, a, path, func(was output.Item) output.Item {
+			before = specOf(was)
 			delete(was, "status")
 			addColumnIDs(change, was)
 			was.Merge(change)
@@ -240,7 +242,15 @@ func (c *EditCmd[K, F, P]) Run(ctx context.Context, std output.Streams) error {
 		if err != nil {
 			return err
 		}
-		return c.Made(a, text, k.resource().one+" "+c.Name+" updated")
+		after, err := output.DecodeItem(text)
+		if err != nil {
+			return err
+		}
+		if k.resource() == &BoardResource && needsReplace(before, after, change) {
+			a.Note("An edit does not reorder or remove columns. To do that, save `triggerd boards show %[1]s --tenant %[2]s -o yaml` to a file, "+
+				"change its columns, and run `triggerd boards replace %[1]s --tenant %[2]s -f FILE`.", c.Name, c.Tenant)
+		}
+		return c.Made(a, text, k.resource().one+" "+c.Name+" "+specResult(before, specOf(after), change))
 	})
 }
 
