@@ -43,7 +43,7 @@ func (c *FsckCmd) Run(ctx context.Context, std output.Streams) error {
 		return err
 	}
 	if !c.ForPeople() {
-		err = c.OutputFlag.Print(std.Out, report)
+		err = c.Print(std.Out, report)
 	} else {
 		err = c.print(std, report)
 	}

@@ -28,7 +28,7 @@ func requireVariables(std output.Streams, flag string, entries []string) error {
 // warnOfUnsetVariables names the variables of --sandbox-env that have no value. The commands may not need them.
 func (c *botRunCmd) warnOfUnsetVariables(std output.Streams) {
 	if err := requireVariables(std, "--sandbox-env", c.SandboxEnv); err != nil {
-		std.Note("warning: %s.", c.configFlag.file.locate(err))
+		std.Note("warning: %s.", c.file.locate(err))
 	}
 }
 
@@ -53,8 +53,8 @@ func (c *botRunCmd) dryRun(ctx context.Context, std output.Streams, p runner.Par
 func (c *botRunCmd) announcePassed(std output.Streams, tests *testoutput.Watcher) {
 	std.Note("The dry run has passed. It took no card, and sent the model no prompt.")
 	place := "with --check"
-	if c.configFlag.file.path != "" {
-		place = "as `check` in " + c.configFlag.file.path
+	if c.file.path != "" {
+		place = "as `check` in " + c.file.path
 	}
 	if c.delivers() && c.Check == "" {
 		std.Note("warning: there is no --check, so work is published even if its tests fail. Give the command for your tests %s.", place)

@@ -50,7 +50,7 @@ func (c *botRunCmd) checkPublishFlags() error {
 		return tracker.Fieldf("--check", needsDelivery)
 	case c.CleanCheck && !c.delivers():
 		return tracker.Fieldf("--clean-check", needsDelivery)
-	case c.CleanCheck && c.Check == "" && !c.configFlag.file.has("clean-check"): // init writes the key even if it finds no tests
+	case c.CleanCheck && c.Check == "" && !c.file.has("clean-check"): // init writes the key even if it finds no tests
 		return tracker.Fieldf("--clean-check", "requires --check")
 	case c.CheckTimeout != "" && c.Check == "":
 		return tracker.Fieldf("--check-timeout", "requires --check")

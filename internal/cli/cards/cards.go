@@ -94,7 +94,7 @@ func (c *CardFlags) of(ctx context.Context, f *call.APIFlags, std output.Streams
 	if err := call.CheckCards(c.ID); err != nil {
 		return err
 	}
-	return c.TenantFlag.Of(ctx, f, std, do)
+	return c.Of(ctx, f, std, do)
 }
 
 func (c *CardFlags) missing(err error) error { return call.NoCard(c.Tenant, c.ID, err) }
@@ -252,7 +252,7 @@ func (c *ManyFlags) of(ctx context.Context, f *call.APIFlags, std output.Streams
 	if err := call.CheckCards(c.IDs...); err != nil {
 		return err
 	}
-	return c.TenantFlag.Of(ctx, f, std, do)
+	return c.Of(ctx, f, std, do)
 }
 
 // many changes several cards by one call, and shows what became of each.
@@ -428,7 +428,7 @@ type CardsCommentsCmd struct {
 
 // Run lists comments.
 func (c *CardsCommentsCmd) Run(ctx context.Context, std output.Streams) error {
-	return c.CardFlags.list(ctx, &c.APIFlags, &c.ListFlags, std, "comments", view.CommentColumns)
+	return c.list(ctx, &c.APIFlags, &c.ListFlags, std, "comments", view.CommentColumns)
 }
 
 type cardsEventsCmd struct {
@@ -439,7 +439,7 @@ type cardsEventsCmd struct {
 
 // Run lists a card's events.
 func (c *cardsEventsCmd) Run(ctx context.Context, std output.Streams) error {
-	return c.CardFlags.list(ctx, &c.APIFlags, &c.ListFlags, std, "events", view.EventColumns)
+	return c.list(ctx, &c.APIFlags, &c.ListFlags, std, "events", view.EventColumns)
 }
 
 type cardsEffectsCmd struct {
@@ -450,7 +450,7 @@ type cardsEffectsCmd struct {
 
 // Run lists a card's effects.
 func (c *cardsEffectsCmd) Run(ctx context.Context, std output.Streams) error {
-	return c.CardFlags.list(ctx, &c.APIFlags, &c.ListFlags, std, "effects", view.EffectColumns)
+	return c.list(ctx, &c.APIFlags, &c.ListFlags, std, "effects", view.EffectColumns)
 }
 
 type cardsDeleteCmd struct {

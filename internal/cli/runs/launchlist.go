@@ -25,7 +25,7 @@ type effectsLsCmd struct {
 
 // Run lists launches.
 func (c *effectsLsCmd) Run(ctx context.Context, std output.Streams) error {
-	if err := errors.Join(c.filterFlags.check(), c.ListFlags.Check()); err != nil {
+	if err := errors.Join(c.check(), c.Check()); err != nil {
 		return err
 	}
 	query := c.query()

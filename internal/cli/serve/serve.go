@@ -80,7 +80,7 @@ func (c *ServeCmd) Check() error {
 	if _, err := c.openID(c.PublicURL); err != nil {
 		return err
 	}
-	return errors.Join(c.listenFlags.check(), c.StoreFlags.Check(), c.checkDebug())
+	return errors.Join(c.check(), c.StoreFlags.Check(), c.checkDebug())
 }
 
 // Run serves until the context ends.

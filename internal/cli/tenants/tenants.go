@@ -59,7 +59,7 @@ func (c *oneTenant) with(ctx context.Context, std output.Streams, do func(*call.
 	if err := checkTenantID(c.ID); err != nil {
 		return err
 	}
-	return c.APIFlags.With(ctx, std, func(a *call.APIClient) error { return call.NoTenant(c.ID, do(a)) })
+	return c.With(ctx, std, func(a *call.APIClient) error { return call.NoTenant(c.ID, do(a)) })
 }
 
 func checkTenantID(id string) error {

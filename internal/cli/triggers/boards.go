@@ -23,7 +23,7 @@ type boardFlags struct {
 	Column input.Names `env:"-" help:"A column, left to right: Name, ID or ID:Name, then :terminal if its cards are finished. An edit adds it or renames it; replace removes columns." placeholder:"NAME"`
 }
 
-func (f *boardFlags) Set(body output.Item) error { //nolint:unparam // as the other kinds' flags
+func (f *boardFlags) Set(body output.Item) error {
 	var cols []any
 	for _, text := range f.Column {
 		text, terminal := strings.CutSuffix(text, ":terminal")

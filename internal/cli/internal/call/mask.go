@@ -20,7 +20,7 @@ import (
 
 // Do makes a call. Inside a run it masks secrets in the texts that it sends, because the server
 // doesn't know the runner's variables.
-func (a *APIClient) Do(ctx context.Context, r client.Request, out any) (http.Header, error) { //nolint:unparam // it replaces client.Client.Do
+func (a *APIClient) Do(ctx context.Context, r client.Request, out any) (http.Header, error) {
 	if InRun() && r.Body != nil {
 		masked, err := maskBody(r, RunSecrets())
 		if err != nil {
