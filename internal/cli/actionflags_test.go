@@ -35,7 +35,7 @@ func TestActionsOnTheCommandLine(t *testing.T) {
   - id: acme
     subscriptions:
       - name: back
-        on: {board: work, to: Review}
+        on: {board: work, kinds: [card.moved]}
         do: {move: Review, add_labels: stale}
 `), 0o600))
 	applied := o.run(t, "apply", "-f", file)

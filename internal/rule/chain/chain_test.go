@@ -122,6 +122,7 @@ func TestLoopsOfSeveralActions(t *testing.T) {
 	}{
 		"two states that fight": {[]string{`if: {labels_none: [x]}, do: {add_labels: [x]}`, `if: {labels_all: [x]}, do: {remove_labels: [x]}`}, true},
 		"two moves that fight":  {[]string{`on: {from: todo}, do: {move: todo}`, `on: {to: todo}, do: {move: doing}`}, true},
+		"a move to its column":  {[]string{`on: {to: doing}, do: {move: doing, add_labels: [x]}`}, false},
 		"a consumed label":      {[]string{`if: {labels_all: [go]}, consume: [go], then: {failed: {add_labels: [go]}}`}, true},
 		"a label during a run":  {[]string{`if: {labels_none: [busy]}, then: {started: {add_labels: [busy]}, succeeded: {remove_labels: [busy]}}`}, true},
 		"a new card that moves": {[]string{`on: {to: done}, do: {create: {title: Next}}`, `on: {to: todo}, do: {move: done}`}, true},
