@@ -138,7 +138,8 @@ func (l *triggerList) readNext(c *call) error {
 // passes reports whether a trigger concerns the filter's board, and has all of its words.
 func (l *triggerList) passes(s *api.Subscription) bool {
 	board := l.Filter["board"]
-	concerns := board == "" || s.On.BoardID == board || s.On.BoardID == "" && !s.Type().Scheduled()
+	onAllBoards := s.On.BoardID == "" && !s.Type().Scheduled()
+	concerns := board == "" || s.On.BoardID == board || onAllBoards
 	for _, a := range s.Actions() {
 		concerns = concerns || a.Create != nil && a.Create.BoardID == board
 	}

@@ -27,7 +27,7 @@ func (m *Matcher) Outsiders(bot trigger.BotKind) trigger.Outsiders {
 // And so is a trigger that requires a column, where outsiders can choose that.
 func (m *Matcher) OutsidersFor(e *trigger.Event, bot trigger.BotKind) trigger.Outsiders {
 	switch {
-	case m.sub.Outsiders != "" || bot == trigger.BotSlack && m.sub.Type() != ruletype.Command:
+	case m.sub.Outsiders != "", bot == trigger.BotSlack && m.sub.Type() != ruletype.Command:
 	case e.Action != nil, e.ByRun != "", e.Notice != nil && e.Notice.PullRequest != "":
 		return trigger.OutsidersHold
 	case e.Kind == tracker.KindCommented:
