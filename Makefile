@@ -39,12 +39,15 @@ demo: build ## Watch sample GitHub deliveries fire two triggers (embedded store)
 # These suites play whole stories, and their tests are slow or need more than Go and git.
 NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/pages|e2e/publish|githubtest|models/.*|outsiders|providertest|rules|slacktest)$$
 
+# Tests also wait, so `make quick` runs this many more packages at once than there are cores.
+EXTRA_PACKAGES := 2
+
 # The pattern of -skip matches no test. It puts the seed into the key of the test cache.
 .PHONY: quick
 quick: export RAPID_SEED := $(or $(RAPID_SEED),1)
 quick: ## The fast tests that need only Go and git
 	$(FAST) cores=$$(getconf _NPROCESSORS_ONLN) && \
-		$(GO_TEST) -short -skip seed-$(RAPID_SEED) -p $$((cores + 2)) -parallel $$((4 * cores)) $$(go list ./... | grep -Ev '$(NEVER_QUICK)')
+		$(GO_TEST) -short -skip seed-$(RAPID_SEED) -p $$((cores + $(EXTRA_PACKAGES))) -parallel $$((4 * cores)) $$(go list ./... | grep -Ev '$(NEVER_QUICK)')
 
 # docs/dev/testing.md describes these. The names are common, so other programs' variables must not narrow or break a run.
 STEP :=
