@@ -11,7 +11,9 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    container: golang:1.26-bookworm # the tests install Debian's packages
+    container:
+      image: golang:1.26-bookworm # the tests install Debian's packages
+      options: --privileged --shm-size 4g --volume /tmp # Docker's defaults forbid the sandbox
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
@@ -29,6 +31,6 @@ jobs:
           go-version-file: go.mod
       - run: make quick
       - name: Compile all tests, including the long ones
-        run: go test -trimpath -vet=off -tags soak -exec true ./...
+        run: source scripts/fast-builds.sh && go test -trimpath -vet=off -tags soak -exec true ./...
         env:
           CGO_ENABLED: "0"

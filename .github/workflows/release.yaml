@@ -7,7 +7,9 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-24.04
-    container: golang:1.26-bookworm
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --shm-size 4g --volume /tmp # Docker's defaults forbid the sandbox
     timeout-minutes: 75
     steps:
       - uses: actions/checkout@v4
