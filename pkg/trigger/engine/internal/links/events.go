@@ -173,15 +173,18 @@ func (x Events) earlier(ctx context.Context, e *trigger.Event, c *trigger.Custom
 	return &trigger.SentEvent{Seq: found[0].Seq, Duplicate: true, CardID: found[0].CardID, Card: found[0].Card}, nil
 }
 
-// tailWaitMax is how long Send waits for the tail before it rejects an event whose card does not exist.
+// tailWaitMax is how long Send waits for the tail if an event's card does not exist.
 const tailWaitMax = 2 * time.Second
+
+var errTailBehind = errors.New("look for the event's card: earlier events may create it, and are not matched yet; retry")
 
 // expectsCard reports whether a card with the link exists, or an earlier event's action has yet to create it.
 func (x Events) expectsCard(ctx context.Context, tenantID, link string) (bool, error) {
 	if !Finder(x).HasLines() {
 		return false, nil
 	}
-	if err := x.awaitTail(ctx, tenantID); err != nil {
+	matched, err := x.awaitTail(ctx, tenantID)
+	if err != nil {
 		return false, err
 	}
 	line, err := rows.ReadLine(ctx, x.Store, tenantID, trigger.LinkOrderKey(link))
@@ -189,26 +192,32 @@ func (x Events) expectsCard(ctx context.Context, tenantID, link string) (bool, e
 		return err == nil, err
 	}
 	card, err := Finder(x).Find(ctx, tenantID, link, rows.LaterSeq)
+	if err == nil && card == nil && !matched {
+		return false, errTailBehind
+	}
 	return card != nil, err
 }
 
 // awaitTail waits until the events that the log has now are matched, for up to tailWaitMax.
-func (x Events) awaitTail(ctx context.Context, tenantID string) error {
+func (x Events) awaitTail(ctx context.Context, tenantID string) (matched bool, err error) {
 	var last int64
 	deadline := time.Now().Add(tailWaitMax)
 	for range retry.Attempts(ctx) {
 		head, err := x.Store.HeadGet(ctx, tenantID)
 		if errors.Is(err, tracker.ErrNotFound) {
-			break
+			return true, nil
 		}
 		if err != nil {
-			return err
+			return false, err
 		}
-		if last = cmp.Or(last, head.Seq); head.Cursor >= last || time.Now().After(deadline) {
+		if last = cmp.Or(last, head.Seq); head.Cursor >= last {
+			return true, nil
+		}
+		if time.Now().After(deadline) {
 			break
 		}
 	}
-	return nil
+	return false, ctx.Err()
 }
 
 // Finder finds the cards that custom events name.

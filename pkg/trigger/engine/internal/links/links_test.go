@@ -154,3 +154,27 @@ func TestE8_AReleasedActionWaitsForNoPausedOne(t *testing.T) {
 		require.Equal(t, map[string]string{"1": "open"}, columnsByTitle(t, store))
 	})
 }
+
+func TestE8_ASlowTailMakesNoEventInvalid(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r := monitoring(t, boardmem.New(), "down")
+		send := func(ctx context.Context, link string) error {
+			event := trigger.CustomEvent{ID: link, Kind: "check.up", Card: link}
+			_, err := r.Events.Send(ctx, engine.SendParams{TenantID: enginetest.Tenant, Event: event, Actor: enginetest.Mona})
+			return err
+		}
+		var invalid *tracker.FieldError
+		err := send(t.Context(), "check:web")
+		require.ErrorContains(t, err, "not matched yet")
+		require.NotErrorAs(t, err, &invalid)
+
+		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		require.ErrorIs(t, send(impatient, "check:web"), context.DeadlineExceeded)
+
+		r.Drain(t, enginetest.Tenant)
+		require.ErrorAs(t, send(t.Context(), "check:mail"), &invalid)
+		require.NoError(t, send(t.Context(), "check:web"))
+	})
+}
