@@ -60,7 +60,6 @@ type Lacking struct {
 // something else changes first. What follows from a launch, and what projections do, is not in it.
 func (x *Explainer) Preview(ctx context.Context, card *tracker.Card, events []*tracker.BoardEvent) ([]Preview, error) {
 	wrap := func(err error) error { return fmt.Errorf("preview of card %s/%s: %w", card.TenantID, card.ID, err) }
-	until := time.Now().Add(x.Time)
 	head, err := readHead(ctx, x.store, card.TenantID)
 	if err != nil {
 		return nil, wrap(err)
@@ -78,6 +77,7 @@ func (x *Explainer) Preview(ctx context.Context, card *tracker.Card, events []*t
 	if err := f.readOpenRows(ctx); err != nil {
 		return nil, wrap(err)
 	}
+	until := time.Now().Add(x.Time)
 	out := make([]Preview, 0, len(events))
 	for _, e := range events {
 		p := Preview{Column: card.ColumnID, Starts: []Foreseen{}, Waits: []Foreseen{}, Lacks: []Lacking{}}

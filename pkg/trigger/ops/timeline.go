@@ -106,10 +106,11 @@ type Missing struct {
 // after is nil. A page can be short before the last one. Events go after some days, but rows and
 // comments stay longer, and are then told without them.
 func (x *Explainer) Timeline(ctx context.Context, tenantID, cardID string, after *TimelineKey, limit int) (*Timeline, error) {
-	t := timeline{Explainer: x, until: time.Now().Add(x.Time / 5)}
+	t := timeline{Explainer: x}
 	if err := t.read(ctx, tenantID, cardID, after); err != nil {
 		return nil, fmt.Errorf("timeline of card %s/%s: %w", tenantID, cardID, err)
 	}
+	t.until = time.Now().Add(x.Time / 5) // a slow database must not use up the time for evaluating
 	return t.page(after, limit), nil
 }
 
