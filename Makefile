@@ -13,7 +13,7 @@ LINTER := bin/golangci-lint-$(LINTER_VERSION)/bin/golangci-lint
 export CGO_ENABLED := 0
 export GOFLAGS := $(shell go env GOFLAGS) -trimpath
 
-# Tests and the linter compile with CI's flags, which take a third less time than those of a release.
+# Recipes share compiled packages through these settings. A line that starts a server must not use them: they set GOGC.
 FAST := source scripts/fast-builds.sh &&
 
 # The timeout only ends a package that hangs, so it is far longer than a slow or busy machine needs.
@@ -26,7 +26,7 @@ help: ## List the targets
 .PHONY: build
 build: ## Build bin/triggerd
 	@mkdir -p bin
-	go build -ldflags '$(LDFLAGS)' -o bin/triggerd ./cmd/triggerd
+	$(FAST) go build -ldflags '-w $(LDFLAGS)' -o bin/triggerd ./cmd/triggerd
 
 .PHONY: start
 start: build ## Serve on this machine, and print a link to sign in
@@ -112,15 +112,15 @@ testdb: bin/testdb ## Run a database for `go test`, until Ctrl-C
 .PHONY: screenshots
 screenshots: tools ## Take the pictures in docs/ again
 	@mkdir -p docs/pictures
-	TRIGGERD_TEST_PICTURES=$(CURDIR)/docs/pictures go test -count 1 -run TestPictures ./internal/testing/e2e/pages
+	$(FAST) TRIGGERD_TEST_PICTURES=$(CURDIR)/docs/pictures go test -count 1 -run TestPictures ./internal/testing/e2e/pages
 
 .PHONY: release
 release: ## Archives, deb and rpm packages, and checksums in dist/ (PLATFORMS="linux/amd64 …")
-	@scripts/release $(VERSION) $(PLATFORMS)
+	@$(FAST) scripts/release $(VERSION) $(PLATFORMS)
 
 .PHONY: ablate
 ablate: npm-packages bin/testdb ## Take out the guards of internal/tools/ablate/guards.md, one at a time: a test must fail (GUARDS="W2 W7")
-	bin/testdb go run ./internal/tools/ablate $(GUARDS)
+	$(FAST) bin/testdb go run ./internal/tools/ablate $(GUARDS)
 
 .PHONY: bench
 bench: build bin/testdb ## The whole path, from a card's move to the bot, beside the peers; an hour (PARTS="tenant latency" runs some)
@@ -151,8 +151,8 @@ fmt: $(LINTER) ## Format
 
 .PHONY: docs
 docs: ## Write what of docs/ is made from the code
-	go generate ./pkg/trigger ./pkg/trigger/engine ./pkg/server/apply ./internal/gallery ./internal/cli
-	go run ./internal/tools/openapi > docs/openapi.yaml.new && mv docs/openapi.yaml.new docs/openapi.yaml
+	$(FAST) go generate ./pkg/trigger ./pkg/trigger/engine ./pkg/server/apply ./internal/gallery ./internal/cli
+	$(FAST) go run ./internal/tools/openapi > docs/openapi.yaml.new && mv docs/openapi.yaml.new docs/openapi.yaml
 	cp docs/ops/alerts.yaml deploy/helm/triggerd/
 
 # conda-forge has the linter built. To compile it takes minutes.
