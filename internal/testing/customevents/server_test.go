@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/seal"
 	"github.com/triggerd/triggerd/pkg/server"
@@ -119,6 +120,12 @@ func (r *replica) request(line, body string, headers ...string) (int, string) {
 // call sends an admin's request, and requires a status.
 func (r *replica) call(want int, line, body string) string {
 	r.Helper()
+	if line == send && want == http.StatusUnprocessableEntity { // while the tail is behind, an unknown card gets 503
+		wait.Until(r.T, "the earlier events are matched", func() bool {
+			head, err := r.store.HeadGet(r.Context(), tenant)
+			return err != nil || head.Cursor >= head.Seq // a tenant without events has no head
+		})
+	}
 	status, text := r.request(line, body, "Authorization", "Bearer "+r.admin)
 	require.Equal(r, want, status, text)
 	return text
