@@ -105,7 +105,7 @@ func (f *Finder) editFires(boards Boards, p pair) bool {
 	if f.fired == nil {
 		f.fired = make(map[pair]bool)
 	}
-	f.fired[p] = f.tryExamples(boards, p)
+	f.fired[p] = !p.syncsLabel() && f.tryExamples(boards, p)
 	return f.fired[p]
 }
 
@@ -130,7 +130,7 @@ func (f *Finder) tryExamples(boards Boards, p pair) bool {
 	var noEvent trigger.Event
 	for card := range p.examples(ownWhen, targetWhen) {
 		f.spent += p.weight()
-		if holds, _ := own.HoldsFor(&noEvent, snapshot(card)); holds && matches(target, p.action.edit(card)) {
+		if holds, _ := own.HoldsFor(&noEvent, snapshot(card)); holds && matches(target, p.edit(card)) {
 			return true
 		}
 		if f.spent > examplesMax {

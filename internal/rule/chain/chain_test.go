@@ -69,6 +69,7 @@ func TestWhenDecidesWhetherATriggerFiresItself(t *testing.T) {
 		looping: []string{
 			``, `actor.kind != "bot"`, `actor.kind == "human" || card.title.contains("x")`, `!card.title.contains("x")`,
 			`event.comment.text.contains("Thank")`, `card.author == "mona"`, `card.column == "doing" && "mona" in card.assignees`,
+			`card.labels.exists(l, l.startsWith("area/") && l.endsWith("-ui"))`,
 			`has(card.due)`, `card.open_pull_requests > 0`, `card.number > 3 ? true : actor.kind == "human"`,
 		},
 	}, {
@@ -95,7 +96,7 @@ func TestWhenDecidesWhetherATriggerFiresItself(t *testing.T) {
 		looping: []string{``},
 	}, {
 		kind: "assigned", do: `assign: ["${card.author}"]`,
-		safe:    []string{`size(card.assignees) == 0`},
+		safe:    []string{`size(card.assignees) == 0`, `!(card.author in card.assignees)`},
 		looping: []string{`"mona" in event.added`},
 	}, {
 		kind: "moved", do: `move: doing`,
@@ -127,6 +128,18 @@ func TestLoopsOfSeveralActions(t *testing.T) {
 		"a label during a run":  {[]string{`if: {labels_none: [busy]}, then: {started: {add_labels: [busy]}, succeeded: {remove_labels: [busy]}}`}, true},
 		"a new card that moves": {[]string{`on: {to: done}, do: {create: {title: Next}}`, `on: {to: todo}, do: {move: done}`}, true},
 		"a label after a run":   {[]string{`if: {labels_all: [go], labels_none: [failed]}, consume: [go], then: {succeeded: {remove_labels: [failed]}}`}, false},
+		"a computed removal": {[]string{
+			`on: {kinds: [card.unlabeled]}, if: {labels_none: [go]}, do: {add_labels: [go]}`,
+			`on: {kinds: [card.labeled]}, if: {labels_all: [go]}, do: {remove_labels: ["${card.labels}"]}`,
+		}, true},
+		"a computed removal of people": {[]string{
+			`on: {kinds: [card.unassigned]}, when: '!has(card.assignees)', do: {assign: [mona]}`,
+			`on: {kinds: [card.assigned]}, if: {assignees: [mona]}, do: {unassign: ["${card.assignees}"]}`,
+		}, true},
+		"a label that follows the title": {[]string{
+			`if: {labels_none: [wip]}, when: 'card.title.startsWith("WIP")', do: {add_labels: [wip]}`,
+			`if: {labels_all: [wip]}, when: '!card.title.startsWith("WIP")', do: {remove_labels: [wip]}`,
+		}, false},
 		"a reminder and its removal": {[]string{
 			`if: {labels_none: [bug, feature, untyped]}, do: {add_labels: [untyped]}`,
 			`if: {labels_all: [untyped], labels_any: [bug, feature]}, do: {remove_labels: [untyped]}`,

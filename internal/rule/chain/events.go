@@ -2,6 +2,7 @@ package chain
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -11,17 +12,19 @@ import (
 // The examples' values that no trigger names. A text with an expression likewise stands for its unknown result.
 const (
 	unnamed = "(unnamed)"
+	author  = "${card.author}"
 	oldDue  = "2001-01-01"
 )
 
 func snapshot(card *tracker.Card) *tracker.Snapshot {
 	s := card.Snapshot()
-	s.Author = unnamed
+	s.Author = author
 	return s
 }
 
 // edit applies the action to a card that has fired the action's trigger. It returns the event; nil if nothing changes.
-func (a Action) edit(card *tracker.Card) *trigger.Event {
+func (p pair) edit(card *tracker.Card) *trigger.Event {
+	a := p.action
 	card.RemoveLabels(a.Of.Consume)
 	if started := a.Of.Then.Started; started != nil && started != a.CardAction {
 		if _, err := rule.EditOf(started).Apply(card); err != nil {
@@ -32,7 +35,11 @@ func (a Action) edit(card *tracker.Card) *trigger.Event {
 		card.RemoveLabels(a.AddLabels) // the run may have removed them
 	}
 	before := snapshot(card)
-	change, err := rule.EditOf(a.CardAction).Apply(card)
+	edit := rule.EditOf(a.CardAction)
+	if isComputed(a.RemoveLabels) { // the result may be whatever the target excludes
+		edit.RemoveLabels = slices.Concat(a.RemoveLabels, p.target.If.LabelsNone)
+	}
+	change, err := edit.Apply(card)
 	if err != nil {
 		return nil
 	}

@@ -62,6 +62,9 @@ func (p pair) variations(likeliest *tracker.Card, whens []exprtext.Tokens) (all 
 		all = append(all, func(c *tracker.Card) { c.Labels = toggled(c.Labels, label) })
 	}
 	people := representatives(slices.Concat(own.Assignees, target.Assignees), own.Assignees, target.Assignees, a.Assign, a.Unassign)
+	if valuesFor(paths{"card.author"}, whens) != nil {
+		people = append(people, author)
+	}
 	for _, person := range distinct(people, valuesFor(assigneePaths, whens)) {
 		all = append(all, func(c *tracker.Card) { c.Assignees = toggled(c.Assignees, person) })
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/text/exprtext"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
@@ -17,7 +18,8 @@ var (
 	duePaths      = paths{"card.due", "event.before.due"}
 	// eventPaths follow from the action alone. Several are always empty in an action's event.
 	eventPaths = paths{
-		"actor", "event.kind", "event.source", "event.to", "event.added", "event.removed", "event.comment", "event.command",
+		"actor.kind", "actor.id", "actor.name", "actor.login",
+		"event.kind", "event.source", "event.to", "event.added", "event.removed", "event.comment", "event.command",
 		"event.notice", "event.effect", "event.problem", "event.data",
 	}
 )
@@ -31,8 +33,10 @@ type knowledge struct {
 	exact paths
 	// varied paths take the values that the triggers name, and one other value.
 	varied paths
-	// opaque paths have placeholders, so they only show whether there is a value. This overrides the other lists.
+	// opaque paths have placeholders, so they only show whether there is a value. This overrides the lists above.
 	opaque paths
+	// unknown overrides all other lists.
+	unknown paths
 }
 
 // knownBefore is the knowledge about the card that has fired the action's trigger. Its event is unknown.
@@ -55,11 +59,17 @@ func (p pair) knownOfEdit() knowledge {
 	}
 	a := p.action
 	k.computed(a.AddLabels, "card.labels", "event.added")
-	k.computed(a.RemoveLabels, "card.labels", "event.removed")
+	k.computed(a.RemoveLabels, "event.removed")
 	k.computed(a.Assign, "card.assignees", "event.added")
-	k.computed(a.Unassign, "card.assignees", "event.removed")
+	k.computed(a.Unassign, "event.removed")
 	k.computed([]string{a.Move}, "card.column", "event.to")
 	k.computed([]string{a.Comment}, "event.comment.text", "event.command.text", "event.command.line")
+	if isComputed(a.RemoveLabels) {
+		k.unknown = append(k.unknown, "card.labels")
+	}
+	if isComputed(a.Unassign) {
+		k.unknown = append(k.unknown, "card.assignees")
+	}
 	return k
 }
 
@@ -74,28 +84,32 @@ func (p pair) knownOfCreation() knowledge {
 	return k
 }
 
+func isComputed(texts []string) bool { return slices.ContainsFunc(texts, match.HasExpression) }
+
 // computed makes paths opaque if one of the action's texts for them has an expression.
 func (k *knowledge) computed(texts []string, affected ...exprtext.Path) {
-	if slices.ContainsFunc(texts, match.HasExpression) {
+	if isComputed(texts) {
 		k.opaque = append(k.opaque, affected...)
 	}
 }
 
 // decidable returns a `when` without the tests that the examples can't decide; nil if no test remains.
 func (k knowledge) decidable(when string) exprtext.Tokens {
-	rest := exprtext.Scan(when).Assume(k.lacks)
+	rest := exprtext.Scan(when).Assume(k.undecidable)
 	if len(rest.Reads().Uses) == 0 {
 		return nil
 	}
 	return rest
 }
 
-// lacks reports whether a test could have a result for a real card that it has for no example, or is costly.
-func (k knowledge) lacks(test exprtext.Tokens) bool {
+// undecidable reports whether a test could have a result for a real card that it has for no example, or is costly.
+func (k knowledge) undecidable(test exprtext.Tokens) bool {
 	reads := test.Reads()
 	counts := slices.ContainsFunc(test, func(t exprtext.Token) bool { return t.Kind == exprtext.Number && t.Text != "0" })
 	computes := slices.ContainsFunc(reads.Functions, func(name string) bool { return !slices.Contains(plainFunctions, name) })
-	if isCostly(test, reads.Functions) {
+	// A macro's body may ask several things of one entry, which none of the strings is by itself.
+	combines := slices.ContainsFunc(test, func(t exprtext.Token) bool { return t.Text == "&&" })
+	if reads.Any(k.unknown...) || isCostly(test, reads.Functions) {
 		return true
 	}
 	return slices.ContainsFunc(reads.Uses, func(use exprtext.Use) bool {
@@ -105,7 +119,7 @@ func (k knowledge) lacks(test exprtext.Tokens) bool {
 			comparesValue := ordered || len(stringsOf(test)) > 0
 			return counts || computes || comparesValue
 		case use.Path.Within(k.varied...):
-			return counts || computes
+			return counts || computes || combines
 		}
 		return !use.Path.Within(k.exact...)
 	})
@@ -131,4 +145,19 @@ func stringsOf(tokens exprtext.Tokens) (values []string) {
 		}
 	}
 	return values
+}
+
+// syncsLabel reports whether the triggers seem to keep a label in step with a field that no action changes: the
+// action removes a label that a state trigger excludes, and their expressions test that field differently. No example
+// can decide such tests, so they are taken to exclude each other.
+func (p pair) syncsLabel() bool {
+	own := p.action.Of.When
+	if !p.target.Type().OnEdge() || own == p.target.When {
+		return false
+	}
+	bothRead := func(field exprtext.Path) bool {
+		return exprtext.ReadsAny(own, field) && exprtext.ReadsAny(p.target.When, field)
+	}
+	unchanging := paths{"card.title", "card.author", "card.number", "card.external", "card.open_pull_requests"}
+	return slices.ContainsFunc(unchanging, bothRead) && slices.ContainsFunc(p.action.RemoveLabels, tracker.InFold(p.target.If.LabelsNone))
 }
