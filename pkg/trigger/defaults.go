@@ -1,9 +1,6 @@
 package trigger
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 )
@@ -27,12 +24,9 @@ func (s *SubscriptionSpec) SuggestedOutsiders(bot BotKind) Outsiders {
 
 // readsCommentText reports whether an expression reads a comment's text, also at any depth of a payload.
 func (s *SubscriptionSpec) readsCommentText() bool {
-	isText := func(use exprtext.Use) bool {
-		_, field, _ := strings.Cut(string(use.Path), ".comment.")
-		return use.Path.Within("event.command") || exprtext.Path(field).Within("text", "body")
-	}
 	for _, source := range s.Expressions() {
-		if slices.ContainsFunc(exprtext.Scan(source).Reads().Uses, isText) {
+		tokens := exprtext.Scan(source)
+		if tokens.Reads().Any("event.command") || tokens.Selects("comment", "text", "body") {
 			return true
 		}
 	}

@@ -92,7 +92,7 @@ func (s *SubscriptionSpec) fieldReading(paths ...exprtext.Path) string {
 			continue
 		}
 		if sectionOf(field) == inArgs {
-			return field[:len("args")]
+			return field[:strings.IndexAny(field, ".[")]
 		}
 		return field
 	}

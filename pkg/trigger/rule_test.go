@@ -51,3 +51,16 @@ func TestOnlyAReadOfAPathRequiresItsFeature(t *testing.T) {
 		}
 	}
 }
+
+func TestAnActionThatReadsACommentIgnoresOutsidersByDefault(t *testing.T) {
+	t.Parallel()
+	for when, want := range map[string]Outsiders{
+		`(event.comment).text == "close"`:                       OutsidersIgnore,
+		`event.data.items[0].comment.body == "close"`:           OutsidersIgnore,
+		`event.data.items.exists(i, i.comment.body == "close")`: OutsidersIgnore,
+		`card.title == "comment.text"`:                          OutsidersAllow,
+	} {
+		s := SubscriptionSpec{When: when, Do: &CardAction{Move: "done"}}
+		assert.Equal(t, want, s.SuggestedOutsiders(""), when)
+	}
+}

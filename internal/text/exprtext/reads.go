@@ -119,6 +119,19 @@ func (ts Tokens) useAt(name int) Use {
 	}
 }
 
+// Selects reports whether the expression selects one of the fields from anything with a name. Unlike Reads, it also
+// finds comment.body in event.data.items[0].comment.body.
+func (ts Tokens) Selects(name string, fields ...string) bool {
+	named := false
+	for i, t := range ts {
+		if named && t.is(".") && ts.at(i+1).is(fields...) {
+			return true
+		}
+		named = t.is(name) || (named && t.is(")"))
+	}
+	return false
+}
+
 // YieldsList reports whether the expression yields a list, as far as its text shows. The last operand decides,
 // because both sides of + and both branches of ?: have one type.
 func (ts Tokens) YieldsList() bool {
