@@ -1,5 +1,5 @@
 // Package rule is the model of a trigger's meaning: its type, and a clause for each field that decides when it
-// fires. Code that describes or checks triggers asks this model instead of interpreting their fields.
+// fires. These packages complete the model:
 //
 //   - ruletype names the types, and says what each type allows.
 //   - text/exprtext says what an expression reads.

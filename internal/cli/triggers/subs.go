@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -125,7 +126,7 @@ func (c *subsRunCmd) Run(ctx context.Context, std output.Streams) error {
 				return err
 			}
 			if c.All || sub.Sweeps() {
-				return c.runAll(ctx, std, a, path, !c.Yes && !sub.Digest)
+				return c.runAll(ctx, std, a, path, !c.Yes && sub.Type() != ruletype.Digest)
 			}
 		}
 		var run api.RunStarted

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/rule/words"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -48,7 +49,8 @@ func (w *work) startAdvice(ctx context.Context) string {
 		if s.Type().Timed() || s.Type().Scheduled() {
 			steps += stepsPerWait
 		}
-		if advice != nil && steps < fewest {
+		earlier := steps == fewest && firstColumn(issue.Board, s) < firstColumn(issue.Board, chosen)
+		if advice != nil && (steps < fewest || earlier) {
 			chosen = s
 			best = advice
 			fewest = steps
@@ -65,6 +67,12 @@ func (w *work) startAdvice(ctx context.Context) string {
 		return "run the trigger " + bold(first.Name()) + " for this issue in triggerd"
 	}
 	return "add or enable a trigger that launches an agent"
+}
+
+// firstColumn returns the index of the leftmost column in which a trigger applies.
+func firstColumn(board *tracker.Board, s *trigger.Subscription) int {
+	r := rule.Of(&s.SubscriptionSpec)
+	return slices.IndexFunc(board.Columns, func(c tracker.Column) bool { return r.AppliesIn(c.ID) })
 }
 
 // stepsPerWait ranks advice to wait after all advice that starts an agent immediately.

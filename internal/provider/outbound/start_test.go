@@ -55,3 +55,13 @@ func TestFollowingTheAdviceFiresTheTrigger(t *testing.T) {
 	require.Equal(t, "start", tracker.NameOf(w.launch(trigger.StatePending).SubscriptionID))
 	require.Len(t, w.rows(func(row *trigger.Effect) bool { return row.Job().ForBot() }), 1)
 }
+
+func TestWhyAdvisesTheEarliestStartDespiteATimer(t *testing.T) {
+	w := newWorld(t, true)
+	w.trigger("a-later", `"on":{"board":"work","to":"doing"},"bot":"agent"`)
+	w.trigger("expire", onLabel+`,"for":"90d","do":{"move":"done"}`)
+	w.trigger("start", onLabel+`,"bot":"agent"`)
+	issue := w.repo.Open(t, writer, "A bug")
+	issue.Comment(t, writer, "/triggerd why")
+	require.Contains(t, w.says(issue, "Next step"), "Next step: add the label agent to the issue.")
+}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/rule"
-	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -16,7 +15,7 @@ import (
 const plansMax = 16
 
 // Issue is a card for which a person asks how to start an agent. An agent is a bot whose runs are known. Any other
-// bot may be a service, such as a deployment, which advice must not call.
+// bot may be a service, such as a deployment, which only the step that starts the agent may also call.
 type Issue struct {
 	Card  *tracker.Card
 	Board *tracker.Board
@@ -141,7 +140,7 @@ func (is *Issue) consequences(first *trigger.Event, card *tracker.Card) (finishe
 		finishes = finishes || is.Finishes(events[0].After.ColumnID)
 		for _, m := range is.Triggers {
 			s := m.Subscription()
-			if fired[m] || s.Type() == ruletype.Idle { // the agent's work postpones an idle timer
+			if fired[m] || s.Type().Timed() { // the agent starts before a timer is due
 				continue
 			}
 			if matches, _ := m.Match(events[0]); !matches { // a failed evaluation fires nothing
@@ -152,8 +151,12 @@ func (is *Issue) consequences(first *trigger.Event, card *tracker.Card) (finishe
 			edit := tracker.Edit{Column: s.ToColumn}
 			if s.Do != nil {
 				edit = rule.EditOf(s.Do)
+				if s.Do.Comment != "" {
+					edit.Comment = &tracker.Comment{Body: s.Do.Comment}
+				}
 			}
-			if e := is.change(card, edit, tracker.Actor{Kind: tracker.ActorSystem}); e != nil {
+			if e := is.change(card, edit, tracker.Actor{Kind: tracker.ActorSystem, ID: s.ID, Name: s.Name()}); e != nil {
+				e.Action = &tracker.ActionRef{}
 				events = append(events, e)
 			}
 		}
@@ -171,6 +174,7 @@ func (is *Issue) change(card *tracker.Card, edit tracker.Edit, actor tracker.Act
 	}
 	*card = *edited
 	if edit.Comment != nil {
+		change.CommentID = "example"
 		change.Comment = edit.Comment.Text()
 	}
 	return is.event(change, actor, before, card)
