@@ -67,7 +67,7 @@ func newWorld(t *testing.T, webhooks bool, before ...func(*world)) *world {
 	w.URL = "http://" + replica.Addr()
 	_, w.admin, err = api.TokenCreate(t.Context(), w.Mem, api.TokenParams{Name: "lisa", Role: trigger.RoleAdmin})
 	require.NoError(t, err)
-	w.post("boards", `{"name":"work","columns":[{"id":"todo"},{"id":"done","terminal":true}]}`)
+	w.post("boards", `{"name":"work","columns":[{"id":"todo"},{"id":"doing"},{"id":"done","terminal":true}]}`)
 	for _, name := range []string{"agent", "flaky", "asker"} {
 		w.post("bots", `{"name":%q,"url":"http://bot.invalid/","reports":true}`, name)
 	}
