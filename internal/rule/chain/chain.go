@@ -78,10 +78,14 @@ func (f *Finder) Loop(boards Boards, a Action, others []*trigger.Subscription) *
 	}
 	editors := slices.DeleteFunc(slices.Clone(others), func(s *trigger.Subscription) bool { return s.Disabled || !s.EditsCard() })
 	reached := f.FiredBy(boards, a, editors)
+	soleReaction := len(reached) == 1 // otherwise another reaction may change the card first
 	// A loop is cut for each card by itself, so the cards that the other triggers create don't count.
 	for i := 0; i < min(len(reached), loopLengthMax); i++ {
 		for _, action := range reached[i].Actions() {
 			next := Action{action, reached[i]}
+			if soleReaction && i == 0 && a.leavesNothingFor(next) {
+				continue
+			}
 			if f.editFires(boards, pair{next, a.Of}) {
 				return reached[i]
 			}

@@ -140,6 +140,9 @@ func TestLoopsOfSeveralActions(t *testing.T) {
 			`if: {labels_none: [wip]}, when: 'card.title.startsWith("WIP")', do: {add_labels: [wip]}`,
 			`if: {labels_all: [wip]}, when: '!card.title.startsWith("WIP")', do: {remove_labels: [wip]}`,
 		}, false},
+		"a label and its column": {[]string{`if: {labels_all: [a]}, do: {move: doing}`, `on: {to: doing}, do: {add_labels: [a]}`}, false},
+		"a column and its label": {[]string{`on: {to: doing}, do: {add_labels: [a]}`, `if: {labels_all: [a]}, do: {move: doing}`}, false},
+		"a label that returns":   {[]string{`if: {labels_all: [a]}, consume: [a], do: {move: doing}`, `on: {to: doing}, do: {add_labels: [a]}`}, true},
 		"a reminder and its removal": {[]string{
 			`if: {labels_none: [bug, feature, untyped]}, do: {add_labels: [untyped]}`,
 			`if: {labels_all: [untyped], labels_any: [bug, feature]}, do: {remove_labels: [untyped]}`,

@@ -74,3 +74,26 @@ func (a Action) event(change *tracker.BoardEvent, card *tracker.Card) *trigger.E
 	change.After = snapshot(card)
 	return &trigger.Event{Source: trigger.SourceBoard, BoardEvent: *change}
 }
+
+// leavesNothingFor reports whether the next action changes nothing after this one, because the card has what this
+// action's trigger requires. Two triggers that mirror a label and a column end that way.
+func (a Action) leavesNothingFor(next Action) bool {
+	if a.Of.Do == nil || next.Of.Do == nil || a.Create != nil {
+		return false
+	}
+	removes := len(next.RemoveLabels)+len(next.Unassign)+len(next.Of.Consume) > 0
+	alwaysChanges := next.Comment != "" || next.Due != ""
+	if removes || alwaysChanges || isComputed(a.RemoveLabels) {
+		return false
+	}
+	card := &tracker.Card{ColumnID: unnamed, Labels: slices.Clone(a.Of.If.LabelsAll)}
+	if columns := columnsBeforeAction(a.Of); len(columns) == 1 {
+		card.ColumnID = columns[0]
+	}
+	card.RemoveLabels(a.Of.Consume)
+	if _, err := rule.EditOf(a.CardAction).Apply(card); err != nil {
+		return false
+	}
+	change, err := rule.EditOf(next.CardAction).Apply(card)
+	return change == nil && err == nil
+}
