@@ -80,7 +80,7 @@ func (f *Finder) Loop(boards Boards, a Action, others []*trigger.Subscription) *
 	reached := f.FiredBy(boards, a, editors)
 	soleReaction := len(reached) == 1 // otherwise another reaction may change the card first
 	// A loop is cut for each card by itself, so the cards that the other triggers create don't count.
-	for i := 0; i < min(len(reached), loopLengthMax); i++ {
+	for i := 0; i < min(len(reached), loopLengthMax); i++ { //nolint:intrange // reached grows in the loop
 		for _, action := range reached[i].Actions() {
 			next := Action{action, reached[i]}
 			if soleReaction && i == 0 && a.leavesNothingFor(next) {

@@ -45,7 +45,7 @@ func code(text string) Phrase   { return Phrase{{Code, text}} }
 func say(pattern string, phrases ...Phrase) (out Phrase) {
 	for i, text := range strings.Split(pattern, "{}") {
 		if i > 0 {
-			out = append(out, phrases[i-1]...)
+			out = append(out, phrases[i-1]...) //nolint:gosec // a pattern is constant, and has a phrase for each {}
 		}
 		if text != "" {
 			out = append(out, Part{Plain, text})

@@ -69,17 +69,17 @@ func environ(p Params) (env []string, err error) {
 // directHosts returns the value of NO_PROXY, which names the sandbox itself. If --sandbox-host has a name such as
 // registry.localhost, that means the user's machine, which only the proxy reaches.
 func directHosts(allowed []string) string {
-	direct := "localhost,127.0.0.1,::1"
+	direct := []string{"localhost", "127.0.0.1", "::1"}
 	for _, alias := range []string{"0.0.0.0", ".localhost"} {
 		isAllowed := slices.ContainsFunc(allowed, func(text string) bool {
 			h, _ := parseHost(text)
 			return strings.HasSuffix(h.name, alias)
 		})
 		if !isAllowed {
-			direct += "," + alias
+			direct = append(direct, alias)
 		}
 	}
-	return direct
+	return strings.Join(direct, ",")
 }
 
 // javaOptions returns the variable that gives the proxy to every Java program. The user's own options in env come

@@ -97,7 +97,7 @@ func TestTheRunnerAndInitNameNoForge(t *testing.T) {
 	require.Empty(t, findInProduct(t, os.DirFS("../../.."), namesAForge), "ask provider.Info or provider.Publisher")
 	require.Equal(t, []string{"internal/cli/bots/init.go: GitHub", "internal/runner/a.go: gitea", "internal/runner/a.go: github"}, findInProduct(t, fstest.MapFS{
 		"internal/cli/bots/init.go": {Data: []byte(`package a; var v = f.IsGitHub() // Forgejo`)},
-		"internal/runner/a.go": {Data: []byte(`package a; import "github.com/a/b/gitea"; const c = "github.com"`)},
+		"internal/runner/a.go":      {Data: []byte(`package a; import "github.com/a/b/gitea"; const c = "github.com"`)},
 	}, namesAForge))
 }
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
-	"net/http"
+	"net/http" //nolint:depguard // only for a status code
 	"net/url"
 	"slices"
 	"strings"
