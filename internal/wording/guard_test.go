@@ -31,6 +31,7 @@ var foreignText = []string{
 	"internal/runner/git/ssh.go",            // ssh -G
 	"internal/runner/project/java.go",       // mvn --version
 	"internal/runner/project/manifest.go",   // the placeholder of npm init
+	"internal/text/nesting/yaml.go",         // the YAML parser at its own limit
 	"internal/runner/project/node.go",       // yarn.lock
 	"internal/runner/worktree/history.go",   // the trailers of commits
 	"internal/text/checktext/checktext.go",  // the statuses of other services
