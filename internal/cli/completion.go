@@ -166,14 +166,17 @@ var completedLists = map[string]string{
 // completedMax is how many entries of a list are read, if the server is quick enough.
 const completedMax = 500
 
+// completionWait is how long a shell waits for names. Tests lengthen it.
+var completionWait = time.Second
+
 // namesOf returns the names of the tenant's boards, bots and so on, from the server that the
-// flags or the environment name. A shell waits for it, so it gives up after a second.
+// flags or the environment name.
 func namesOf(ctx context.Context, what string, given map[string]string) (names []string) {
 	server := call.APIFlags{
 		Server:    cmp.Or(given["server"], os.Getenv("TRIGGERD_SERVER")),
 		TokenFile: cmp.Or(given["token-file"], os.Getenv("TRIGGERD_TOKEN_FILE")),
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	ctx, cancel := context.WithTimeout(ctx, completionWait)
 	defer cancel()
 	if server.Resolve(ctx) != nil || server.Server == "" {
 		return nil

@@ -24,6 +24,7 @@ import (
 const program = "triggerd"
 
 func TestMain(m *testing.M) {
+	completionWait = wait
 	if filepath.Base(os.Args[0]) == program {
 		os.Exit(Main(build.Version))
 	}

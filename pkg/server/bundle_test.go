@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"net"
 	"net/http"
@@ -83,10 +84,19 @@ func (b *bundle) startVirtual(t *testing.T) *bundle {
 	require.NoError(t, b.server.Start(t.Context()))
 	require.NoError(t, b.server.listener.Close()) // a wait on a real socket would stop the clock
 	require.ErrorIs(t, <-b.server.Failed(), net.ErrClosed)
-	b.Client.Transport = pipenet.Serve(t, b.server.http)
+	serve := pipenet.Serve
+	if b.server.p.TLSCert != "" {
+		serve = pipenet.ServeTLS
+	}
+	b.Client.Transport = serve(t, b.server.http)
 	t.Cleanup(b.server.Stop)
 	b.URL = "http://" + b.server.Addr()
 	return b
+}
+
+// dial connects to a replica of startVirtual.
+func (b *bundle) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return b.Client.Transport.(*http.Transport).DialContext(ctx, network, address)
 }
 
 // token creates a viewer's token for the tenant, or an admin's token if tenant is

@@ -5,12 +5,12 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -77,7 +77,6 @@ func TestTooLargeBodies(t *testing.T) {
 // everything, and then the connection is closed.
 func TestTooLargeBodiesOnTheWire(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
 	head := fmt.Sprintf("POST /v1/tenants/acme/hooks/%s HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n", servertest.HookID)
 	chunk := strings.Repeat(" ", 1<<20)
 	for name, send := range map[string]func(w io.Writer) error{
@@ -100,19 +99,21 @@ func TestTooLargeBodiesOnTheWire(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", strings.TrimPrefix(b.URL, "http://"))
-			require.NoError(t, err)
-			defer func() { _ = conn.Close() }()
-			require.NoError(t, conn.SetDeadline(time.Now().Add(servertest.Wait)))
-			require.NoError(t, send(conn))
-			resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
-			require.NoError(t, err)
-			defer func() { _ = resp.Body.Close() }()
-			require.Equal(t, http.StatusRequestEntityTooLarge, resp.StatusCode)
-			require.True(t, resp.Close)
-			rest, err := io.ReadAll(resp.Body)
-			require.NoError(t, err)
-			require.Contains(t, string(rest), "25 MiB")
+			synctest.Test(t, func(t *testing.T) { // a webhook has eight seconds
+				conn, err := build(t).startVirtual(t).dial(t.Context(), "tcp", "")
+				require.NoError(t, err)
+				defer func() { _ = conn.Close() }()
+				require.NoError(t, conn.SetDeadline(time.Now().Add(servertest.Wait)))
+				require.NoError(t, send(conn))
+				resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
+				require.NoError(t, err)
+				defer func() { _ = resp.Body.Close() }()
+				require.Equal(t, http.StatusRequestEntityTooLarge, resp.StatusCode)
+				require.True(t, resp.Close)
+				rest, err := io.ReadAll(resp.Body)
+				require.NoError(t, err)
+				require.Contains(t, string(rest), "25 MiB")
+			})
 		})
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -45,22 +46,30 @@ func putFile(t *testing.T, path string, text []byte) {
 }
 
 // serial returns the serial number of the certificate that a new connection gets.
-func serial(t *testing.T, addr string) int64 {
+func serial(t *testing.T, b *bundle) int64 {
 	t.Helper()
-	conn, err := (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}).DialContext(t.Context(), "tcp", addr)
+	plain, err := b.dial(t.Context(), "tcp", b.server.Addr())
 	require.NoError(t, err)
+	conn := tls.Client(plain, &tls.Config{InsecureSkipVerify: true})
+	require.NoError(t, conn.HandshakeContext(t.Context()))
 	defer func() { _ = conn.Close() }()
-	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.Int64()
+	return conn.ConnectionState().PeerCertificates[0].SerialNumber.Int64()
 }
 
+// Time is virtual, because HTTP/2 gives a new connection only two seconds.
 func TestTLS(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, servesTLS)
+}
+
+func servesTLS(t *testing.T) {
+	t.Helper()
 	dir := t.TempDir()
 	certFile, keyFile := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	cert, key := pair(t, 1, time.Hour)
 	putFile(t, certFile, cert)
 	putFile(t, keyFile, key)
-	b := start(t, func(_ *bundle, p *Params) { p.TLSCert, p.TLSKey = certFile, keyFile })
+	b := build(t, func(_ *bundle, p *Params) { p.TLSCert, p.TLSKey = certFile, keyFile }).startVirtual(t)
 	addr := b.server.Addr()
 	roots := x509.NewCertPool()
 	require.True(t, roots.AppendCertsFromPEM(cert))
@@ -69,7 +78,7 @@ func TestTLS(t *testing.T) {
 		version       uint16
 	}
 	get := func(scheme string, config *tls.Config) (a answered, err error) {
-		client := &http.Client{Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true, ForceAttemptHTTP2: true}}
+		client := &http.Client{Transport: &http.Transport{DialContext: b.dial, TLSClientConfig: config, DisableKeepAlives: true, ForceAttemptHTTP2: true}}
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, scheme+"://"+addr+"/readyz", http.NoBody)
 		require.NoError(t, err)
 		resp, err := client.Do(req)
@@ -97,7 +106,7 @@ func TestTLS(t *testing.T) {
 	cert, key = pair(t, 2, time.Hour)
 	putFile(t, certFile, cert)
 	putFile(t, keyFile, key)
-	require.Eventually(t, func() bool { return serial(t, addr) == 2 }, servertest.Wait, 50*time.Millisecond)
+	require.Eventually(t, func() bool { return serial(t, b) == 2 }, servertest.Wait, 50*time.Millisecond)
 	require.Contains(t, b.Logs.String(), "the TLS certificate was replaced")
 	require.NotContains(t, b.Logs.String(), `"level":"error"`, "a failed handshake is not logged as an error")
 }

@@ -4,6 +4,7 @@ package pipenet
 
 import (
 	"context"
+	"io"
 	"net"
 	"net/http"
 	"testing"
@@ -12,14 +13,42 @@ import (
 // Serve runs the server until the test ends, and returns a transport that reaches it at any address.
 func Serve(tb testing.TB, server *http.Server) *http.Transport {
 	tb.Helper()
+	return &http.Transport{DialContext: listen(tb, server, server.Serve).dial}
+}
+
+// ServeTLS is Serve for a server with a certificate. Its connections have buffers, because both sides of TLS may
+// write at once.
+func ServeTLS(tb testing.TB, server *http.Server) *http.Transport {
+	tb.Helper()
+	l := listen(tb, server, func(l net.Listener) error { return server.ServeTLS(l, "", "") })
+	return &http.Transport{DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+		far, err := l.dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		client, near := net.Pipe()
+		go relay(far, near)
+		go relay(near, far)
+		return client, nil
+	}}
+}
+
+func relay(to, from net.Conn) {
+	_, _ = io.Copy(to, from) // either side sees the end of the connection
+	_ = to.Close()
+	_, _ = io.Copy(io.Discard, from)
+}
+
+func listen(tb testing.TB, server *http.Server, serve func(net.Listener) error) *listener {
+	tb.Helper()
 	open, stop := context.WithCancel(context.WithoutCancel(tb.Context()))
 	l := &listener{conns: make(chan net.Conn), closed: open.Done(), stop: stop}
-	go func() { _ = server.Serve(l) }() // fails only when it is closed
+	go func() { _ = serve(l) }() // fails only when it is closed
 	tb.Cleanup(func() {
 		stop()
 		_ = server.Close()
 	})
-	return &http.Transport{DialContext: l.dial}
+	return l
 }
 
 type listener struct {
