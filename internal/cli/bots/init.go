@@ -225,7 +225,8 @@ func (c *InitCmd) differences(plan *workflow.Plan) []string {
 	}
 	found, valid := plan.Differences([]byte(text))
 	if !valid {
-		return []string{"It can't be compared with today's workflow, because it is not a valid triggers.yaml."}
+		return []string{"It can't be compared with today's workflow, because it is not a valid triggers.yaml. " +
+			"To see why, run `triggerd apply --dry-run -f " + output.ShellWord(c.File) + "`."}
 	}
 	if len(found) == 0 {
 		return nil

@@ -31,7 +31,7 @@ type watchedWait struct {
 }
 
 // EndedWaits returns the cards that wait for a base which has moved, has passed the check since, or has not been
-// checked since a restart. It reads the results anew, or a card whose base has failed again would resume at once.
+// checked since a restart. It reads the results again, or a card whose base has failed again would resume at once.
 func (d *Deliverer) EndedWaits() (ended []trigger.BaseWait) {
 	waits := d.waits.Load()
 	if waits == nil {
