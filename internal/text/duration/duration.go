@@ -3,6 +3,7 @@ package duration
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -23,6 +24,9 @@ var units = map[string]time.Duration{
 	"d": Day, "day": Day,
 	"w": 7 * Day, "wk": 7 * Day, "week": 7 * Day,
 }
+
+// calendarUnits has the usual number of days in the units that Parse rejects.
+var calendarUnits = map[string]float64{"mo": 30, "mon": 30, "month": 30, "y": 365, "yr": 365, "year": 365}
 
 var (
 	term = lazyregexp.MustCompile(`^(\d+\.?\d*|\.\d+)\s*(\pL+)(?:,?\s+)?`)
@@ -53,10 +57,13 @@ func Parse(text string) (time.Duration, error) {
 			name = strings.TrimSuffix(name, "s")
 		}
 		unit := units[name]
+		n, _ := strconv.ParseFloat(m[1], 64) // term has checked it
+		if days := calendarUnits[name]; days > 0 {
+			return 0, fmt.Errorf("must be a duration without months or years, whose lengths vary: write %.0fd", min(n, 999)*days)
+		}
 		if unit == 0 {
 			return 0, errForm
 		}
-		n, _ := strconv.ParseFloat(m[1], 64) // term has checked it
 		if n*float64(unit) >= float64(math.MaxInt64-sum) {
 			return 0, errRange
 		}

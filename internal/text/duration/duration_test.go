@@ -23,7 +23,7 @@ func TestParse(t *testing.T) {
 		require.Equal(t, want, got, text)
 	}
 	for text, want := range map[string]string{
-		"": "such as", "30": "such as", "d": "such as", "1dx": "such as", "1d12": "such as", "1 month": "such as", "1y": "such as",
+		"": "such as", "30": "such as", "d": "such as", "1dx": "such as", "1d12": "such as", "3 months": "write 90d", "1y": "write 365d",
 		"1,5h": "such as", "1d,5h": "such as", "1 000h": "such as", "1e3d": "such as", "1:30": "such as", "1d-1h": "such as",
 		"6M": "minutes or months", "999999d": "290 years", "15000w 15000w": "290 years",
 	} {
