@@ -152,6 +152,7 @@ linters:
           allow:
             - $gostd
             - github.com/triggerd/triggerd/internal/rule/ruletype
+            - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/slackbody
             - github.com/triggerd/triggerd/pkg/trigger/engine/internal
             - github.com/triggerd/triggerd/pkg/tracker

@@ -85,9 +85,8 @@
         outsiders: allow
         do: {add_labels: [stale], comment: Inactive for 60 days. Reply within a week to keep it open.}
       - name: stale-clear
-        on: {board: team, kinds: [card.commented, card.edited, card.moved]}
+        on: {board: team, kinds: [card.activity]}
         if: {labels_all: [stale]}
-        when: actor.kind == "human"
         outsiders: allow
         do: {remove_labels: [stale]}
       - name: stale-close

@@ -153,7 +153,9 @@ type Comment struct {
 	ID, Body, URL string
 	By            Person
 	At            time.Time
-	// Edited comments fire nothing. Don't report the webhook of an edit.
+	// Seq is as in Action, if comments are entries of the same history.
+	Seq int64
+	// Edited comments count only as activity. Don't report the webhook of an edit.
 	Edited bool
 }
 

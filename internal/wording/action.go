@@ -62,6 +62,7 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 			add("open the issue", quote(c.Title)+" in "+c.Repository)
 		}
 		add("assign it to", c.Assignees...)
+		add("give it the due date", c.Due)
 	}
 	if n := len(steps); n > 1 {
 		return strings.Join(steps[:n-1], ", ") + " and " + steps[n-1]

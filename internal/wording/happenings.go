@@ -20,6 +20,7 @@ var Happenings = []struct {
 	{ACard, []tracker.Kind{tracker.KindAssigned}, "is assigned"},
 	{ACard, []tracker.Kind{tracker.KindUnassigned}, "is unassigned"},
 	{ACard, []tracker.Kind{tracker.KindCommented}, "gets a comment"},
+	{ACard, []tracker.Kind{tracker.KindActivity}, "has any activity"},
 	{ACard, []tracker.Kind{tracker.KindReordered}, "moves within its column"},
 	{ACard, []tracker.Kind{tracker.KindPromoted}, "gets a bot"},
 	{ACard, []tracker.Kind{tracker.KindDeleted}, "is deleted"},

@@ -125,6 +125,7 @@ var Changes = map[tracker.Kind]Change{
 	tracker.KindUnassigned:      {"is no longer assigned to {removed}", "unassigned {removed}"},
 	tracker.KindEdited:          {"was edited", "edited the description"},
 	tracker.KindCommented:       {"has a new comment", "commented"},
+	tracker.KindActivity:        {"had activity", "worked on it"},
 	tracker.KindDeleted:         {"was deleted", "deleted it"},
 	tracker.KindReordered:       {"was reordered in its column", "moved it within its column"},
 	tracker.KindPromoted:        {"was assigned to a bot", "assigned a bot to it"},

@@ -5,14 +5,18 @@ import (
 	"time"
 )
 
+// KindActivity stands in a subscription for each event that IsActivity. The log has the kind only for a comment that
+// was edited before it was read.
+const KindActivity Kind = "card.activity"
+
 // IsActivity reports whether the event postpones a trigger with idle: a change or comment by a person or a run, or
-// a push or review on a linked pull request.
+// the linking of a pull request, and a push or review on it.
 func (e *BoardEvent) IsActivity() bool {
 	switch e.Kind {
 	case "", KindReordered, KindProjected, KindImported, KindDeleted:
 		return false
 	}
-	if e.Notice != nil && (e.Notice.Review != "" || e.Notice.Result == pullUpdated) {
+	if e.Notice != nil && (e.NewPull || e.Notice.Review != "" || e.Notice.Result == pullUpdated) {
 		return true
 	}
 	return e.Action == nil && (e.ByPerson() || e.ByRun != "")
@@ -89,5 +93,9 @@ func (c *Card) TrackPullActivity(pr *PullRequest, now time.Time) (event *BoardEv
 		return nil, true
 	}
 	notice := &Notice{Name: pr.Title, Result: pullUpdated, URL: pr.URL, PullRequest: pr.URL}
-	return &BoardEvent{Kind: KindLinksChanged, Actor: Actor{Kind: ActorSystem, ID: "links"}, Notice: notice}, true
+	event = &BoardEvent{Kind: KindLinksChanged, Actor: byLinks, Notice: notice}
+	if pushed := changed; pushed && !c.Counts(c.Link(pr.URL)) {
+		event.Account = pr.Author
+	}
+	return event, true
 }

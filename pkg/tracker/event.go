@@ -148,6 +148,12 @@ type BoardEvent struct {
 	// OccurredAt is when the change happened at its source, if that is known. What a trigger does in
 	// response has the same time. The storm guard counts by it, so that a backlog is no storm.
 	OccurredAt time.Time `json:"occurred_at,omitempty,omitzero" doc:"when the change, or the one that led to it, happened at its source"`
+	// Entry is set if the change was made on the external tracker.
+	Entry Entry `json:"-" bson:"entry,omitempty"`
+	// OvertakenBy has the card's revisions with the changes that were made on the tracker after the event's comment,
+	// and arrived before it. Earlier is the card without such changes, if that differs (T12, comments in order).
+	OvertakenBy []int64   `json:"-" bson:"overtaken_by,omitempty"`
+	Earlier     *Snapshot `json:"-" bson:"earlier,omitempty"`
 
 	BoardID string `json:"board_id,omitempty"`
 	CardID  string `json:"card_id,omitempty"`
@@ -185,6 +191,8 @@ type BoardEvent struct {
 	ByRun string `json:"by_run,omitempty"`
 	// Notice says what happened around the card (NoticeKinds, PullKinds, KindMerged and KindLinksChanged).
 	Notice *Notice `json:"notice,omitempty"`
+	// NewPull is set if a pull request has just been linked to the card by its text.
+	NewPull bool `json:"-" bson:"new_pull,omitempty"`
 	// Webhook is set if a webhook of a connection with `payload` caused the event.
 	Webhook *Webhook `json:"webhook,omitempty"`
 

@@ -222,11 +222,12 @@ func (c *Card) TrackPull(pr *PullRequest, closes bool) *BoardEvent {
 		return &BoardEvent{Kind: KindMerged, Actor: pr.MergedBy, TrackerAt: pr.MergedAt, OccurredAt: pr.MergedAt, Notice: notice}
 	}
 	event := &BoardEvent{Kind: KindLinksChanged, Actor: byLinks, Notice: notice}
+	event.NewPull = was.Value == "" && pr.State == PullOpen && !pr.Old
 	if pr.Old && c.OpenPulls() > open {
 		event.Actor = byImport
 	}
 	presumed := !was.Reported && c.pullMark(LinkKey(pr.URL)) == nil
-	if presumed && c.OpenPulls() != open { // the author's access has yet to be looked up
+	if event.NewPull || (presumed && c.OpenPulls() != open) { // the author's access has yet to be looked up
 		event.Account = pr.Author
 	}
 	return event

@@ -36,6 +36,7 @@ type NewCard struct {
 	Assignees  []string `json:"assignees,omitempty" maxItems:"100" maxLength:"255" doc:"the people to assign"`
 	Issue      bool     `json:"issue,omitempty" doc:"open an issue on the board's tracker, which the card follows. Only for a schedule without a board"`
 	Repository string   `json:"repository,omitempty" maxLength:"255" doc:"with issue: the repository, or Linear's team. Required unless the connection names exactly one"`
+	Due        string   `json:"due,omitempty" maxLength:"4096" doc:"the new card's due date: a time from the event such as 7d, or a date"`
 }
 
 // EditsCard reports whether the action changes the trigger's card. a may be nil.
@@ -84,6 +85,7 @@ func (a *CardAction) Texts() iter.Seq2[string, *string] {
 			one("create.column", &c.Column)
 			one("create.title", &c.Title)
 			one("create.body", &c.Body)
+			one("create.due", &c.Due)
 			each("create.labels", c.Labels)
 			each("create.assignees", c.Assignees)
 			each("create.links", c.Links)
@@ -182,6 +184,23 @@ func (e *Effect) Since() Since {
 	return Since{Rev: e.CardRev}
 }
 
+// follows reports whether a change of the row's card comes after a point of the row. A change that has overtaken
+// the row's comment comes after that comment (T12, comments in order).
+func (e *Effect) follows(since Since, rev int64, at time.Time) bool {
+	if since.Rev == e.CardRev && !byRerun(e) && slices.Contains(e.Event.OvertakenBy, rev) {
+		return at.After(since.At)
+	}
+	return rev > since.Rev && at.After(since.At)
+}
+
+// byRerun reports whether a person has run the row, or the launch that it follows, again.
+func byRerun(e *Effect) bool {
+	if e.Job() == JobThen {
+		return e.Cue.Generation > 0
+	}
+	return slices.ContainsFunc(e.History, func(h HistoryEntry) bool { return h.Action == ActionRerun })
+}
+
 // OverridingMove returns the latest move of the card that overrides a move by the row's action,
 // or nil (A3, people win).
 func (s *Subscription) OverridingMove(row *Effect, card *tracker.Card, board *tracker.Board) *tracker.Move {
@@ -199,7 +218,7 @@ func (s *Subscription) OverridingMove(row *Effect, card *tracker.Card, board *tr
 		column := board.Column(m.Column)
 		own := m.Actor.Kind == tracker.ActorSystem && m.Actor.ID == s.ID
 		switch {
-		case m.Rev <= since.Rev || !m.At.After(since.At):
+		case !row.follows(since, m.Rev, m.At):
 		case m.ByPerson && !slices.Contains(expected, m.Column), !m.ByPerson && !own && column != nil && column.Terminal:
 			return &moves[i]
 		}

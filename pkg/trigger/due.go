@@ -18,22 +18,31 @@ const (
 // DueField returns the first field of the subscription that reads a card's due date; "" if there is none.
 func (s *Subscription) DueField() string { return s.fieldReading("card.due", "event.before.due") }
 
-// SetsDue reports whether one of the subscription's actions changes a due date.
+// SetsDue reports whether one of the subscription's actions sets a due date.
 func (s *SubscriptionSpec) SetsDue() bool {
 	for _, a := range s.Actions() {
 		if a.Due != "" {
 			return true
 		}
 	}
-	return false
+	return s.createsWithDue()
 }
 
-// ResolveDue replaces the Due of a row's action, whose expressions are evaluated, by a date or "none". A time
+// ResolveDue replaces each Due of a row's action, whose expressions are evaluated, by a date or "none". A time
 // ahead counts from the row's event, from the end of its timer, or from the moment of `then`.
 // ResolveDue clears the field if the card's date follows its issue. card may be nil.
 func (s *SubscriptionSpec) ResolveDue(a *CardAction, row *Effect, card *tracker.Card) error {
-	if a.Due == "" || card == nil || card.External.OwnsDue() {
+	if card == nil || card.External.OwnsDue() {
 		a.Due = ""
+	}
+	if err := s.resolveDue("due", &a.Due, row); err != nil || a.Create == nil {
+		return err
+	}
+	return s.resolveDue("create.due", &a.Create.Due, row)
+}
+
+func (s *SubscriptionSpec) resolveDue(field string, due *string, row *Effect) error {
+	if *due == "" {
 		return nil
 	}
 	zone, err := cron.Zone(cmp.Or(s.On.Zone, "UTC"))
@@ -44,10 +53,10 @@ func (s *SubscriptionSpec) ResolveDue(a *CardAction, row *Effect, card *tracker.
 	if row.Job() == JobThen { // the row was created when the run started or ended
 		from = row.CreatedAt
 	}
-	date, err := duedate.Resolve(a.Due, from.In(zone))
+	date, err := duedate.Resolve(*due, from.In(zone))
 	if err != nil {
-		return tracker.Fieldf("due", "%s", err)
+		return tracker.Fieldf(field, "%s", err)
 	}
-	a.Due = cmp.Or(date, duedate.None)
+	*due = cmp.Or(date, duedate.None)
 	return nil
 }

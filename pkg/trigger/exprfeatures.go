@@ -22,6 +22,7 @@ var pathFeatures = []struct {
 	paths   []exprtext.Path
 }{
 	{featureRunDetail, inActions, []exprtext.Path{"run.detail"}},
+	{featureTrusted, anywhere, []exprtext.Path{"actor.trusted"}},
 	{featureComments, inWhen | inArgs, []exprtext.Path{"event.comment", "event.command", "event.effect.url", "event.effect.text"}},
 	{featureCardInArgs, inArgs, []exprtext.Path{"card.name", "card.body", "card.url"}},
 	{featureEffects, inWhen | inArgs, []exprtext.Path{"event.effect"}},

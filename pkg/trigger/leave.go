@@ -81,7 +81,7 @@ func (e *Effect) Precedes(change *tracker.BoardEvent) bool {
 			since.At = h.At
 		}
 	}
-	return change.CardRev > since.Rev && change.At.After(since.At)
+	return e.follows(since, change.CardRev, change.At)
 }
 
 // Stopping reports whether the row's run has to stop, because a person or on_leave asked for that.

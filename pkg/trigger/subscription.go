@@ -174,6 +174,10 @@ type Guard struct {
 	DiscardTo int64 `json:"discard_to,omitempty"`
 	// DiscardedAt is when DiscardTo was set.
 	DiscardedAt time.Time `json:"discarded_at,omitempty,omitzero"`
+	// StormFrom is the minute in which too many timers started, if that has paused the subscription. A discard
+	// sets StormTo, and covers the timers that started between the two although they are not due.
+	StormFrom time.Time `json:"storm_from,omitempty,omitzero"`
+	StormTo   time.Time `json:"storm_to,omitempty,omitzero"`
 }
 
 // Fate says what happens to a row before it launches: its new state, and why.
@@ -221,8 +225,17 @@ func (e *Effect) Fate(s *Subscription) Fate {
 }
 
 // discards reports whether a discard of the whole subscription covers the row. It
-// does not if an operator has decided about the row since.
+// does not if an operator has decided about the row since, or if the row is a timer that was not due.
 func (s *Subscription) discards(e *Effect) bool {
+	if e.Timer != "" && e.DueAt.After(s.Guard.DiscardedAt) && !s.Guard.inStorm(&e.Event) {
+		return false
+	}
 	n := len(e.History)
 	return s.Guard.DiscardTo > 0 && e.EventSeq <= s.Guard.DiscardTo && (n == 0 || !e.History[n-1].At.After(s.Guard.DiscardedAt))
+}
+
+// inStorm reports whether a timer's event belongs to a discarded storm. A backfill or an import is no storm.
+func (g *Guard) inStorm(e *Event) bool {
+	byChange := e.Kind != KindTimerStarted && e.Kind != tracker.KindImported
+	return byChange && !e.At.Before(g.StormFrom) && e.At.Before(g.StormTo)
 }

@@ -38,14 +38,6 @@ type BlockerIndex interface {
 	CardsBlockedBy(ctx context.Context, tenantID string, cardIDs []string) ([]string, error)
 }
 
-// Timer identifies the conditions of a subscription with `for`. An edit of them, or enabling the
-// subscription, starts a new timer, and the rows of the old one end.
-type Timer struct {
-	ID     string    `json:"id"`
-	Digest string    `json:"digest"`
-	Since  time.Time `json:"since"`
-}
-
 // Backfill is how far the scheduler has come in starting a Timer for the existing cards, or in a Sweep.
 type Backfill struct {
 	Done bool `json:"done,omitempty"`
@@ -87,11 +79,8 @@ func (s *Subscription) retime(now time.Time) {
 	}
 	s.reschedule(now)
 	if digest := s.timerDigest(); digest != s.Timer.Digest {
-		s.Timer = Timer{}
+		s.Timer = s.Timer.next(digest, s.Revision, now)
 		s.Schedule.Backfill = Backfill{}
-		if digest != "" {
-			s.Timer = Timer{ID: fmt.Sprintf("%d-%d", now.UnixMilli(), s.Revision), Digest: digest, Since: now}
-		}
 	}
 	if refresh && !s.Type().Scheduled() {
 		s.Schedule = s.Schedule.RefreshAt(now)
@@ -153,7 +142,7 @@ func (e *Effect) AwaitsBlockers(s *Subscription) bool {
 // WaitFate is Fate for a waiting row, whose timer may also have been replaced.
 func (e *Effect) WaitFate(s *Subscription) Fate {
 	fate := e.Fate(s)
-	if !fate.State.Over() && s != nil && e.Timer != "" && e.Timer != s.Timer.ID {
+	if !fate.State.Over() && s != nil && e.Timer != "" && !s.Timer.Owns(e) {
 		return Fate{State: StateDone, Outcome: OutcomeNoLongerMatches}
 	}
 	return fate
@@ -166,6 +155,8 @@ type WaitResult struct {
 	CheckAt time.Time
 	// Postponed makes CheckAt the time at which the row is due.
 	Postponed bool
+	// Timer is set if another timer takes the row over. Idle is then that timer's.
+	Timer, Idle string
 	// Kind, Lane and BotID are set if an edit of the subscription has given the row another bot or an action.
 	Kind        EffectKind
 	Lane, BotID string
@@ -178,6 +169,10 @@ func (r WaitResult) Step(at time.Time) Step {
 		set["kind"] = r.Kind
 		set["lane"] = r.Lane
 		set["bot_id"] = r.BotID
+	}
+	if r.Timer != "" {
+		set["timer"] = r.Timer
+		set["idle"] = r.Idle
 	}
 	switch {
 	case r.Postponed:

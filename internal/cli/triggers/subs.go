@@ -154,7 +154,13 @@ func (c *subsResumeCmd) Run(ctx context.Context, std output.Streams) error {
 		if err := a.Post(ctx, path+"/resume", body, &p); err != nil {
 			return err
 		}
-		return a.Say("trigger %s is resumed; %d held launches were %s, others follow within seconds", p.Name, p.Released+p.Discarded, became)
+		if err := a.Say("trigger %s is resumed; %d held launches were %s, others follow within seconds", p.Name, p.Released+p.Discarded, became); err != nil {
+			return err
+		}
+		if c.Discard {
+			a.Note("Timers that are not due keep waiting, except those of a storm that caused the pause. The number includes those.")
+		}
+		return nil
 	})
 }
 

@@ -201,7 +201,7 @@ func (t translator) pull(i *issue) *tracker.PullRequest {
 
 func (t translator) comment(e *entry) provider.Comment {
 	return provider.Comment{
-		ID: decimal(e.ID), Body: e.Body, URL: e.URL, By: t.person(e.User), At: e.CreatedAt.UTC(),
+		ID: decimal(e.ID), Body: e.Body, URL: e.URL, By: t.person(e.User), At: e.CreatedAt.UTC(), Seq: e.ID,
 		Edited: e.UpdatedAt.After(e.CreatedAt.Add(settling)),
 	}
 }

@@ -6,14 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -163,26 +161,4 @@ func (c *Cards) Remember(ctx context.Context, tenantID, id, fingerprint string) 
 		return nil
 	}
 	return err
-}
-
-// AddComment adds a comment from a tracker to a card, unless the card has it, and relays its event.
-func (c *Cards) AddComment(ctx context.Context, card *tracker.Card, comment board.TrackerComment) (tracker.Changed, error) {
-	comment.Quiet = comment.Quiet || comment.At.Before(card.Upstream.Since) // an earlier card of the issue had it
-	if comment.Actor.Kind == tracker.ActorBot && !comment.Quiet {
-		var err error
-		if comment.Cause, err = engine.InheritedCause(ctx, c.Store, card.TenantID, card.BoardID, card.ID, c.Store.Now()); err != nil {
-			return tracker.Changed{}, fmt.Errorf("look up the cause: %w", err)
-		}
-	}
-	if _, ok := tracker.OwnCommand(comment.Body); ok {
-		hook, err := c.Store.Hooks().Get(ctx, card.TenantID, strings.TrimPrefix(comment.Actor.Via, "hook:"))
-		if err != nil {
-			return tracker.Changed{}, fmt.Errorf("read the connection of a command: %w", err)
-		}
-		comment.Commands = hook.Commands
-	}
-	if comment.BeforeEdit {
-		ctx = tracker.EditWebhook(ctx, func(w *tracker.Webhook) { w.Text = cmp.Or(w.Text, unknownText) })
-	}
-	return c.Board.AddTrackerComment(ctx, card.TenantID, card.ID, comment)
 }

@@ -243,13 +243,13 @@ func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments 
 		if !a.hook.TakesComment(c.Body) || provider.IsOwnComment(c.Body) || card.HasComment(stored, &comment.Comment) {
 			continue
 		}
-		comment.Quiet = c.Edited || !a.since.IsZero() && c.At.Before(duration.Later(a.since, a.follow.CommentsSince))
+		comment.Quiet = !a.since.IsZero() && c.At.Before(duration.Later(a.since, a.follow.CommentsSince))
 		comment.BeforeEdit = a.otherText
 		if !comment.Quiet || !comment.ByOutsider() { // an import does not look up the whole public
 			comment.Trust = a.Trust
 		}
 		var changed tracker.Changed
-		changed, err = a.AddComment(ctx, card, comment)
+		changed, err = Comment{TrackerComment: comment, Edited: c.Edited, Seq: c.Seq, History: a.report.Actions, Mapping: a.m}.AddTo(ctx, &a.Cards, card)
 		a.count(changed.Event)
 	}
 	if errors.Is(err, tracker.ErrNotFound) {

@@ -53,6 +53,8 @@ type Change struct {
 	contains []tracker.Kind
 	// snapshot is the issue as it is now, if the change is its reconstructed creation.
 	snapshot *Change
+	// movedAt is the time of a move in a project's history. At is then that of the item's snapshot.
+	movedAt time.Time
 }
 
 // Status is the status of an issue.

@@ -65,6 +65,7 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 			event := g.create()
 			g.attribute(nil, event)
 			event.OccurredAt = g.occurredAt(nil)
+			event.Entry = d.entry()
 			return g.card, event, nil
 		case d.Gone() && card.BoardID != m.BoardID:
 			return nil, nil, nil // only a hook of the card's own board deletes it
@@ -86,6 +87,7 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 			event.FromColumn = was.ColumnID
 		case event != nil:
 			event.OccurredAt = g.occurredAt(was)
+			event.Entry = d.entry()
 		}
 		return card, event, nil
 	}

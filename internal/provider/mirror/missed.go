@@ -247,6 +247,7 @@ func (d *Change) take(m *Mapping, card *tracker.Card, labels []provider.Named, p
 		if now != nil && p.Value.ID == now.ID && !m.toldStatus(card, p) {
 			if !now.Inline {
 				d.At = now.At
+				d.movedAt = p.At
 			}
 			return fieldStatus
 		}

@@ -58,7 +58,7 @@ func (p pair) edit(card *tracker.Card) *trigger.Event {
 // create returns the event of the card that the action creates.
 func (a Action) create(boards Boards) *trigger.Event {
 	c := a.Create
-	card := &tracker.Card{BoardID: cmp.Or(c.BoardID, a.Of.On.BoardID), ColumnID: c.Column, Title: c.Title, Labels: c.Labels, Assignees: c.Assignees}
+	card := &tracker.Card{BoardID: cmp.Or(c.BoardID, a.Of.On.BoardID), ColumnID: c.Column, Title: c.Title, Labels: c.Labels, Assignees: c.Assignees, Due: c.Due}
 	if board := boards[card.BoardID]; board != nil && len(board.Columns) > 0 {
 		card.ColumnID = cmp.Or(card.ColumnID, board.Columns[0].ID)
 	}

@@ -81,6 +81,9 @@ func (p pair) knownOfCreation() knowledge {
 	k.computed([]string{c.Column}, "card.column", "event.to")
 	k.computed([]string{c.Title}, "card.title")
 	k.computed([]string{c.Body}, "card.body")
+	if c.Due != "" {
+		k.opaque = append(k.opaque, "card.due")
+	}
 	return k
 }
 

@@ -92,7 +92,7 @@ func (r *Tenant) warnOfUnseenKinds(w *warnings, s *trigger.Subscription, t Board
 		notice := t.IsGitHub() && slices.Contains(tracker.NoticeKinds(), kind)
 		needsWebhook := notice || (kind == tracker.KindDeleted && !t.info.Trash)
 		switch {
-		case kind == tracker.KindCommented && !t.Comments && s.Type() != ruletype.Command:
+		case (kind == tracker.KindCommented || kind == tracker.KindActivity) && !t.Comments && s.Type() != ruletype.Command:
 			w.add(field, "%s", t.unseenComments())
 		case kind == tracker.KindReordered:
 			w.add(field, "%s fires only for changes in triggerd: the order of issues on %s is not followed", kind, t.Title())

@@ -75,6 +75,9 @@ func emptyForKinds(s *trigger.Subscription) (empty []emptyVariable) {
 	if len(kinds) == 0 { // a comment can't make conditions true
 		kinds = slices.DeleteFunc(tracker.Kinds(), oneOf(tracker.KindCommented))
 	}
+	if slices.Contains(kinds, tracker.KindActivity) {
+		kinds = slices.Concat(kinds, tracker.Kinds(), tracker.PullKinds())
+	}
 	need := func(has func(tracker.Kind) bool, why string, names ...exprtext.Path) {
 		if slices.ContainsFunc(kinds, has) {
 			return

@@ -75,6 +75,8 @@ func (r *Rule) occasion(cs rule.Clauses) Phrase {
 		return onCard(r.command(r.spec.On.Command), cs)
 	case r.firesOnlyOn(tracker.KindCommented):
 		return onCard(plain("a comment"), cs)
+	case r.firesOnlyOn(tracker.KindActivity):
+		return onCard(plain("any activity"), cs)
 	case labels != nil:
 		return onCard(say("adding {}", labels), rest)
 	case r.firesOnlyOn(tracker.KindCreated):

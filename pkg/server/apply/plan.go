@@ -285,6 +285,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			if c.Action != Unchanged {
 				c.Next = v.On.Next(t.now, config.NextTimes)
 			}
+			if restarts := was != nil && *k.Switch(was).Disabled && v.Timer.ID != ""; restarts {
+				c.Details = append(c.Details, "all its timers start again")
+			}
 			if len(t.errs) == 0 {
 				c.Warnings = t.refs.Warnings(v)
 			}

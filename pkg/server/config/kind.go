@@ -189,8 +189,9 @@ var (
 			return &trigger.Subscription{TenantID: tenantID, ID: id}
 		},
 		Spec: func(s *trigger.Subscription) any { return &s.SubscriptionSpec },
-		Check: func(refs *References, _, s *trigger.Subscription) []tracker.FieldError {
+		Check: func(refs *References, was, s *trigger.Subscription) []tracker.FieldError {
 			found := append(refs.checkColumns(s), refs.checkActions(s)...)
+			s.Replaces(was)
 			found = append(found, refs.checkTimeRules(s)...)
 			found = append(found, refs.checkNewIssues(s)...)
 			if s.Order != "" && refs.noQueueIndex {

@@ -69,7 +69,11 @@ func (f *Found) report(m *Mapping) (*IssueDelivery, *mirror.Found, error) {
 			d.status.At = f.ItemAt.Add(-skew)
 		}
 	}
-	found := &mirror.Found{Now: d.Change(""), Since: f.Since, Until: f.Until, InferMove: f.InferMove}
+	return d, &mirror.Found{Now: d.Change(""), Since: f.Since, Until: f.Until, InferMove: f.InferMove, History: f.Actions(m)}, nil
+}
+
+// Actions translates the history into the form that all trackers share.
+func (f *Found) Actions(m *Mapping) (actions []provider.Action) {
 	for _, p := range f.History {
 		by := userOf(p.By)
 		by.ID = p.By.ID
@@ -86,9 +90,9 @@ func (f *Found) report(m *Mapping) (*IssueDelivery, *mirror.Found, error) {
 			a.Value = provider.Named{ID: statusID(m, p.Value)}
 			a.From = statusID(m, p.Was)
 		}
-		found.History = append(found.History, a)
+		actions = append(actions, a)
 	}
-	return d, found, nil
+	return actions
 }
 
 // statusID returns the id of the project's status with this name. For one that was renamed or deleted it

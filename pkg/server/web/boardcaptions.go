@@ -14,7 +14,9 @@ import (
 // listening returns the triggers that a change on the board may fire. Others, such as those for a review or a
 // run's end, would make a column promise what a move does not do.
 func (b *boardPage) listening() (out []*api.BoardTrigger) {
-	byChange := func(k tracker.Kind) bool { return !trigger.InfoOf(k).OptIn && !trigger.IsCustomKind(k) }
+	byChange := func(k tracker.Kind) bool {
+		return k == tracker.KindActivity || (!trigger.InfoOf(k).OptIn && !trigger.IsCustomKind(k))
+	}
 	for i := range b.Triggers {
 		if t := &b.Triggers[i]; len(t.On.Kinds) == 0 || slices.ContainsFunc(t.On.Kinds, byChange) {
 			out = append(out, t)

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -192,13 +193,18 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 	at := func(last ...string) string { return c.path(append([]string{"subscriptions", name}, last...)...) }
 	switch change {
 	case "pause", "disable", "enable":
-		if err := c.api.Post(c.Context(), at(change), nil, nil); err != nil {
+		var spec trigger.SubscriptionSpec
+		if err := c.api.Post(c.Context(), at(change), nil, &spec); err != nil {
 			return "", err
+		}
+		fromNow := "It fires for changes from now on."
+		if spec.Timed() {
+			fromNow = "All its timers start again."
 		}
 		c.say(map[string]string{
 			"pause":   "Paused " + name + ". Its launches are held until you resume it.",
 			"disable": "Disabled " + name + ".",
-			"enable":  "Enabled " + name + ". It fires for changes from now on.",
+			"enable":  "Enabled " + name + ". " + fromNow,
 		}[change])
 	case "resume":
 		var done api.SubscriptionPause

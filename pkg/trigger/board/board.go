@@ -278,7 +278,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 			}
 			w.Comment = &comment
 			event.CommentID = comment.ID
-			if !comment.Command {
+			if !comment.Command && event.Kind != tracker.KindActivity {
 				event.Comment = cmp.Or(event.Comment, comment.Text())
 			}
 			event.NewComment = nil

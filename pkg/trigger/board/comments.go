@@ -35,6 +35,8 @@ type TrackerComment struct {
 	BeforeEdit bool
 	// OccurredAt is when the comment was written, if At is only when it arrived.
 	OccurredAt time.Time
+	// Complete, if set, can change the comment's event within the card's write.
+	Complete func(card *tracker.Card, event *tracker.BoardEvent) error
 }
 
 // AddTrackerComment adds a comment from an external tracker to the card, unless the card has it or
@@ -80,6 +82,9 @@ func (b *Board) AddTrackerComment(ctx context.Context, tenantID, cardID string, 
 				event.TrackerAt = c.At.Add(-time.Millisecond)
 			}
 		}
-		return card, event, nil
+		if c.Complete != nil {
+			err = c.Complete(card, event)
+		}
+		return card, event, err
 	})
 }

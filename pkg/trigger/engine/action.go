@@ -26,12 +26,17 @@ func (v *Evaluator) act(ctx context.Context, row *trigger.Effect, sub *trigger.S
 	if action == nil {
 		return v.close(ctx, row, Evaluation{Outcome: trigger.OutcomeNoLongerMatches})
 	}
+	if row.Job() == trigger.JobThen { // it has passed no checks of its own
+		if err := v.resolveTrust(ctx, row, sub); err != nil {
+			return Evaluation{Err: err}
+		}
+	}
 	if action.Create != nil {
-		if ev := v.create(ctx, row, sub, action); ev.Outcome == "" || !action.EditsCard() {
+		if ev := v.create(ctx, row, sub, action); ev.Outcome == "" || ev.Outcome == trigger.OutcomeNoLongerMatches || !action.EditsCard() {
 			return ev
 		}
 	}
-	return v.writeOnce(ctx, row, row.CardID, func(card *tracker.Card) (cardWrite, error) {
+	ev := v.writeOnce(ctx, row, row.CardID, func(card *tracker.Card) (cardWrite, error) {
 		if card == nil || rows.CardRecreated(row, card) {
 			outcome, err := v.appliedBeforeDeletion(ctx, row)
 			return cardWrite{outcome: cmp.Or(outcome, trigger.OutcomeCardGone)}, err
@@ -39,8 +44,17 @@ func (v *Evaluator) act(ctx context.Context, row *trigger.Effect, sub *trigger.S
 		if outcome := writtenBy(row, card); outcome != "" {
 			return cardWrite{outcome: outcome}, nil
 		}
+		if action.Create == nil { // otherwise the state was tested before the creation
+			if ended, err := v.stateEnded(ctx, row, sub, card); ended || err != nil {
+				return cardWrite{outcome: trigger.OutcomeNoLongerMatches}, err
+			}
+		}
 		return v.planEdit(ctx, row, sub, action, card)
 	})
+	if ev.Outcome == trigger.OutcomeNoLongerMatches {
+		return v.close(ctx, row, ev)
+	}
+	return ev
 }
 
 // create creates the action's new card, unless it would be a duplicate.
@@ -190,7 +204,7 @@ func (v *Evaluator) planCreate(ctx context.Context, row *trigger.Effect, sub *tr
 			return w, err
 		}
 	}
-	source, err := v.card(ctx, row)
+	source, err := v.root().card(ctx, row) // as it is now, and not as the claim has read it
 	if errors.Is(err, tracker.ErrNotFound) && row.Event.After != nil {
 		source, err = cardOf(row), nil
 	}
@@ -199,6 +213,9 @@ func (v *Evaluator) planCreate(ctx context.Context, row *trigger.Effect, sub *tr
 	}
 	if late, err := v.superseded(ctx, row, source); late || err != nil {
 		return cardWrite{outcome: trigger.OutcomeSuperseded}, err
+	}
+	if ended, err := v.stateEnded(ctx, row, sub, source); ended || err != nil {
+		return cardWrite{outcome: trigger.OutcomeNoLongerMatches}, err
 	}
 	if action, err = v.render(row, sub, action, source); err != nil {
 		return w, err
@@ -213,7 +230,7 @@ func (v *Evaluator) planCreate(ctx context.Context, row *trigger.Effect, sub *tr
 		return w, err
 	}
 	w.card = &tracker.Card{BoardID: board.ID, ColumnID: column.ID, Title: create.Title, Body: create.Body, Labels: tracker.UniqueFold(create.Labels)}
-	if _, err := (tracker.Edit{Links: &create.Links, Assign: create.Assignees}).Apply(w.card); err != nil {
+	if _, err := (tracker.Edit{Links: &create.Links, Assign: create.Assignees, Due: &create.Due}).Apply(w.card); err != nil {
 		return w, rows.Permanent("the new card can't take its links or assignees: %v", err)
 	}
 	for i := range w.card.Links {

@@ -197,17 +197,17 @@ func (c *textCheck) searchHistory(ctx context.Context) error {
 		if err != nil && !errors.Is(err, tracker.ErrNotFound) {
 			return err
 		}
-		if bot == nil || !onlyNotifies(row, bot) {
+		if bot == nil || !decidesNothing(row, bot) {
 			c.add(approval)
 		}
 	}
 	return nil
 }
 
-// onlyNotifies reports whether the row is a message that nobody was asked to release. The person who fired it has
-// decided nothing about the card.
-func onlyNotifies(row *trigger.Effect, bot *trigger.Bot) bool {
-	return bot.Kind == trigger.BotSlack && row.Approval() == nil
+// decidesNothing reports whether the row is a message or a reaction to any activity, which nobody was asked to
+// release. The person who fired it has decided nothing about the card.
+func decidesNothing(row *trigger.Effect, bot *trigger.Bot) bool {
+	return (bot.Kind == trigger.BotSlack || row.Event.Kind == tracker.KindActivity) && row.Approval() == nil
 }
 
 // events returns the card's newest changes.

@@ -21,6 +21,8 @@ import (
 // Checks only read. Two limits need a write, and are therefore not listed: the claim that precedes the
 // checks enforces pauses and max_running, and the count that follows them launches_per_day.
 var checks = []check{
+	// With actor.trusted: `when` holds for the access that the tracker confirms.
+	{run: (*candidate).checkTrust},
 	// The trigger exists, is neither disabled nor paused, and needs no approval.
 	{run: (*candidate).checkTrigger},
 	// This version supports all features of the event.
@@ -29,6 +31,8 @@ var checks = []check{
 	{run: (*candidate).checkManualRun},
 	// The bot exists.
 	{run: (*candidate).checkBot},
+	// For a state trigger's action: the rest of an edit on a tracker has had time to arrive.
+	{run: (*candidate).checkPieces},
 	// The card has not left, if on_leave cancels the launch for that.
 	{run: (*candidate).checkOnLeave},
 	// The card exists.
@@ -37,6 +41,10 @@ var checks = []check{
 	{run: (*candidate).checkLabels},
 	// The event matches the trigger as it is now.
 	{run: (*candidate).checkConditions},
+	// With card.activity: the conditions held before the whole edit.
+	{run: (*candidate).checkActivity},
+	// With a timer: no edit of the trigger has changed when the row is due.
+	{run: (*candidate).checkTimer},
 	// With idle: the card has had no activity since its timer was due.
 	{run: (*candidate).checkIdle},
 	// In a sweep: the card's earlier launch has ended, and the card still matches.
@@ -199,15 +207,15 @@ func (c *candidate) checkLabels(context.Context) (*Obstacle, error) {
 const recheckCardAfter = time.Hour
 
 // checkConditions matches the event again, and the current card if the event is old (W6, conditions).
-func (c *candidate) checkConditions(context.Context) (*Obstacle, error) {
+func (c *candidate) checkConditions(ctx context.Context) (*Obstacle, error) {
 	row := c.row
 	if row.LaunchAnyway {
 		return nil, nil
 	}
-	matches, err := c.m.Match(&row.Event)
+	matches, err := rows.EventMatches(c.m, row)
 	old := row.Timer != "" || c.v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter || c.eventLacksDue()
 	if err == nil && matches && c.card != nil && !byPerson(row) && row.Retries == 0 && old {
-		matches, _, err = c.m.StillHolds(row, c.card)
+		matches, err = c.stillHolds(ctx)
 	}
 	switch {
 	case err != nil:
@@ -218,6 +226,15 @@ func (c *candidate) checkConditions(context.Context) (*Obstacle, error) {
 		return suspend(trigger.StateHeld, trigger.ReasonChanged), nil
 	}
 	return endAs(trigger.OutcomeNoLongerMatches), nil
+}
+
+func (c *candidate) stillHolds(ctx context.Context) (bool, error) {
+	if needsState(c.row, c.sub) && !c.eventLacksDue() {
+		ended, err := c.v.stateEnded(ctx, c.row, c.sub, c.card)
+		return !ended, err
+	}
+	holds, _, err := c.m.StillHolds(c.row, c.card)
+	return holds, err
 }
 
 func (c *candidate) checkBlockers(ctx context.Context) (*Obstacle, error) {

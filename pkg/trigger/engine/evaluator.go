@@ -199,7 +199,7 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	}
 	c := &candidate{v: v, row: row, sub: sub, m: v.matcher(sub)}
 	obstacle, checkErr := c.firstObstacle(ctx)
-	if c.acceptedText != nil && !onlyNotifies(row, c.bot) {
+	if c.acceptedText != nil && !decidesNothing(row, c.bot) {
 		if c.card, err = c.acceptedText.record(ctx, c.card); err != nil {
 			return Evaluation{Err: rows.Lookup(err)}
 		}

@@ -60,7 +60,7 @@ func (t *Tail) findTimers(ctx context.Context, s *trigger.Subscription, cards ma
 			if err != nil {
 				return err
 			}
-			if row.State == trigger.StateWaiting && row.SubscriptionID == s.ID && row.Timer == s.Timer.ID {
+			if row.State == trigger.StateWaiting && row.SubscriptionID == s.ID && s.Timer.Owns(row) {
 				cards[row.CardID] = true
 			}
 		}
@@ -81,6 +81,16 @@ func withIdleCard(event trigger.Event, row *trigger.Effect, card *tracker.Card) 
 func yetToBegin(row *trigger.Effect) bool {
 	begun := !row.Unsent() || row.ConsumeMarked || row.Generation > 0
 	return !begun && !row.LaunchAnyway && !byPerson(row)
+}
+
+// checkTimer lets a due timer wait again if an edit has replaced it since, as during a pause. The announcer then
+// computes its time again.
+func (c *candidate) checkTimer(context.Context) (*Obstacle, error) {
+	replaced := c.sub != nil && c.sub.Timed() && c.row.Timer != "" && c.row.Timer != c.sub.Timer.ID
+	if !replaced || !yetToBegin(c.row) || writtenBy(c.row, c.card) != "" {
+		return nil, nil
+	}
+	return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil
 }
 
 // checkIdle lets a timer wait again if its card has had activity since the timer was due, as during a pause. It

@@ -25,7 +25,8 @@ func (t *Tail) awaitsCard(ctx context.Context, e *trigger.Event, earlier []trigg
 	if e.CardRef == "" || !subs.createsLinks || !t.finder.HasLines() {
 		return false
 	}
-	if e.LateComment == "" && !slices.ContainsFunc(subs.byKind[e.Kind], func(m *activeSubscription) bool { return m.DependsOnCard(e) }) {
+	depends := func(m *activeSubscription) bool { return slices.Contains(m.Kinds, e.Kind) && m.DependsOnCard(e) }
+	if e.LateComment == "" && !slices.ContainsFunc(slices.Concat(subs.byKind[e.Kind], subs.anyKind), depends) {
 		return false
 	}
 	key := trigger.LinkOrderKey(e.CardRef)

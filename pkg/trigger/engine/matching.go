@@ -181,12 +181,17 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if err == nil && (s.When == "" || f.Whens > whens) {
 			m.health.ok(e.Seq) // not if other conditions decided before `when` was evaluated
 		}
-		if err == nil && !fires || err != nil && targets.cardAwaited {
-			return
-		}
 		seen := e
-		if err == nil { // the kind, added and removed are those of the change that the subscription names
+		switch {
+		case err != nil && targets.cardAwaited:
+			return
+		case err != nil:
+		case fires: // the kind, added and removed are those of the change that the subscription names
 			seen = m.Seen(f).Event()
+		default:
+			if seen = rows.FiresWithOtherTrust(m.Matcher, e); seen == nil {
+				return
+			}
 		}
 		row := rows.New(s, seen, t.Clock)
 		if row.Job().ForBot() {
@@ -211,6 +216,7 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 				return t.Worker.bots.of(context.Background(), t.Worker.Evaluator, rows.LaneOf(&row))
 			})
 		}
+		decideTrustFirst(&row, s)
 		if hook != nil && hook.Writes.Tells() && row.Job().ForBot() {
 			row.HookID = hook.ID
 			if !row.State.Over() && row.Reason != trigger.ReasonNotDue {

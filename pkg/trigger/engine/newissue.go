@@ -88,7 +88,7 @@ func (v *Evaluator) draftIssue(ctx context.Context, row *trigger.Effect, sub *tr
 }
 
 // planIssueCard gives the card of a new issue what the issue could not be opened with: its links, and on GitHub
-// its column, which is then written back. card is nil if there is none.
+// its due date and its column, which is then written back. card is nil if there is none.
 func planIssueCard(row *trigger.Effect, planned, card *tracker.Card) (w cardWrite, err error) {
 	switch {
 	case card == nil && row.Attempts < trigger.AttemptsMin:
@@ -102,7 +102,11 @@ func planIssueCard(row *trigger.Effect, planned, card *tracker.Card) (w cardWrit
 	if movedByPerson || column == card.ColumnID || card.BoardID != planned.BoardID { // (A3, people win)
 		column = ""
 	}
-	if writtenBy(row, card) != "" || (column == "" && len(planned.Links) == 0) {
+	edit := tracker.Edit{Column: column}
+	if planned.Due != "" && !card.External.OwnsDue() {
+		edit.Due = &planned.Due
+	}
+	if writtenBy(row, card) != "" || (column == "" && edit.Due == nil && len(planned.Links) == 0) {
 		return w, nil
 	}
 	for _, link := range planned.Links {
@@ -110,7 +114,7 @@ func planIssueCard(row *trigger.Effect, planned, card *tracker.Card) (w cardWrit
 			card.Links = append(card.Links, link)
 		}
 	}
-	if w.event, err = (tracker.Edit{Column: column}).Apply(card); w.event != nil {
+	if w.event, err = edit.Apply(card); w.event != nil {
 		attributeAction(w.event, row, nil)
 	}
 	card.ActionMarks = append(card.ActionMarks, tracker.ActionMark{Effect: row.ID, Generation: row.Generation})

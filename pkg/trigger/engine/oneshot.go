@@ -110,6 +110,10 @@ func (v *Evaluator) consume(ctx context.Context, row *trigger.Effect, sub *trigg
 		if card.AuthorEdit.Rev != screened.AuthorEdit.Rev {
 			return nil, nil, errEdited
 		}
+		if ended, err := v.stateEnded(ctx, row, sub, card); ended || err != nil {
+			outcome = trigger.OutcomeNoLongerMatches
+			return nil, nil, err
+		}
 		plan, err := v.newPlan(ctx, row, sub, bot, card)
 		if err != nil {
 			return nil, nil, err

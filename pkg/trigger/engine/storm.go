@@ -125,7 +125,11 @@ func (t *Tail) guard(ctx context.Context, tenantID string, cursor int64, out *ma
 		if m == nil || m.Subscription().Paused || perMinute(m.Subscription()) == 0 {
 			continue
 		}
-		if err := g.subscription(ctx, m.Subscription(), rows[id]); err != nil {
+		var err error
+		if g.skipsTimers, err = t.hasCheapTimers(ctx, m.Subscription(), out.bots); err == nil {
+			err = g.subscription(ctx, m.Subscription(), rows[id])
+		}
+		if err != nil {
 			return fmt.Errorf("guard trigger %s: %w", id, err)
 		}
 	}
@@ -138,6 +142,23 @@ type guarding struct {
 	tenantID string
 	cursor   int64
 	known    *tenantStorm
+	// skipsTimers is set if the timers of the current subscription don't count.
+	skipsTimers bool
+}
+
+// hasCheapTimers reports whether a subscription's timers only lead to actions or Slack messages. bots may lack its bot.
+func (t *Tail) hasCheapTimers(ctx context.Context, s *trigger.Subscription, bots map[string]*trigger.Bot) (_ bool, err error) {
+	if !s.Timed() || s.Do != nil || t.waits == nil {
+		return s.Do != nil, nil
+	}
+	bot := bots[s.BotID]
+	if bot == nil {
+		bot, err = t.waits.Store.Bots().Get(ctx, s.TenantID, s.BotID)
+	}
+	if errors.Is(err, tracker.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil && bot.Kind == trigger.BotSlack, err
 }
 
 // subscription checks the rows of one subscription. If there are too many, it pauses the
@@ -147,7 +168,7 @@ func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, fo
 	if err != nil || at < 0 {
 		return err
 	}
-	if s, err = g.pause(ctx, s, minute); err != nil {
+	if s, err = g.pause(ctx, s, minute, found[at]); err != nil {
 		return err
 	}
 	for _, row := range found[at:] {
@@ -159,7 +180,10 @@ func (g *guarding) subscription(ctx context.Context, s *trigger.Subscription, fo
 }
 
 // counts reports whether the guard counts the row.
-func counts(s *trigger.Subscription, row *trigger.Effect) bool {
+func (g *guarding) counts(s *trigger.Subscription, row *trigger.Effect) bool {
+	if g.skipsTimers && row.Timer != "" {
+		return false
+	}
 	return row.Outcome != trigger.OutcomeLoopCut && row.Job() != trigger.JobThen && row.EventSeq > s.Guard.FromSeq && !isScreenedComment(s, &row.Event)
 }
 
@@ -167,7 +191,8 @@ func counts(s *trigger.Subscription, row *trigger.Effect) bool {
 // ignores. It starts nothing, so it must not pause the subscription for trusted people.
 func isScreenedComment(s *trigger.Subscription, e *trigger.Event) bool {
 	screens := s.Outsiders != trigger.OutsidersAllow && (s.Outsiders != "" || s.Type() == ruletype.Command)
-	return screens && e.Kind == tracker.KindCommented && e.Actor.Kind == tracker.ActorHuman && e.Account.Presumed == tracker.Outsider
+	likeComment := e.Kind == tracker.KindCommented || e.Kind == tracker.KindActivity
+	return screens && likeComment && e.Actor.Kind == tracker.ActorHuman && e.Account.Presumed == tracker.Outsider
 }
 
 // count counts the rows. It returns the index and the minute of the first row above the
@@ -175,7 +200,7 @@ func isScreenedComment(s *trigger.Subscription, e *trigger.Event) bool {
 func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches []*trigger.Effect) (at int, minute int64, err error) {
 	var fresh stormCount
 	for _, row := range matches {
-		if counts(s, row) {
+		if g.counts(s, row) {
 			fresh.add(row)
 		}
 	}
@@ -199,13 +224,13 @@ func (g *guarding) count(ctx context.Context, s *trigger.Subscription, matches [
 			if row.EventSeq <= from || !logged.IsZero() && logged.Before(time.Unix(low*60, 0).Add(-stormLate)) {
 				break
 			}
-			if counts(s, row) && minuteOf(row).arrived >= low {
+			if g.counts(s, row) && minuteOf(row).arrived >= low {
 				c.add(row)
 			}
 		}
 	}
 	for i, row := range matches {
-		if !counts(s, row) {
+		if !g.counts(s, row) {
 			continue
 		}
 		if c.add(row) > perMinute(s) {
@@ -279,7 +304,7 @@ func (c *stormCount) trim() {
 
 // pause pauses the subscription. It returns tracker.ErrConflict if the subscription was
 // changed since it was read.
-func (g *guarding) pause(ctx context.Context, s *trigger.Subscription, minute int64) (*trigger.Subscription, error) {
+func (g *guarding) pause(ctx context.Context, s *trigger.Subscription, minute int64, excess *trigger.Effect) (*trigger.Subscription, error) {
 	// Its schedule may have moved since s was read, without another revision.
 	next, err := g.Config.Subscriptions().Get(ctx, s.TenantID, s.ID)
 	if errors.Is(err, tracker.ErrNotFound) || err == nil && next.Revision != s.Revision {
@@ -292,6 +317,10 @@ func (g *guarding) pause(ctx context.Context, s *trigger.Subscription, minute in
 	at := time.Unix(minute*60, 0).UTC().Format("2006-01-02T15:04Z")
 	next.Paused, next.PausedBy = true, trigger.StormGuard
 	next.PausedWhy = fmt.Sprintf("%d matches in the minute %s, max_per_minute is %d", limit+1, at, limit)
+	if excess.Timer != "" {
+		next.Guard.StormFrom = time.Unix(minuteOf(excess).arrived*60, 0).UTC()
+		next.Guard.StormTo = time.Time{}
+	}
 	next.Edited(g.Clock.Now())
 	if err := g.Config.Subscriptions().Save(ctx, next); err != nil {
 		return nil, err

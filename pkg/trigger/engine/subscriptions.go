@@ -25,7 +25,7 @@ type activeSubscription struct {
 type compiledSet struct {
 	subs    map[string]*activeSubscription // by id
 	byKind  map[tracker.Kind][]*activeSubscription
-	anyKind []*activeSubscription // subscriptions that name no kind
+	anyKind []*activeSubscription // subscriptions that name no kind, or card.activity
 	// createsLinks is set if a subscription creates cards with links.
 	createsLinks bool
 	// idle has those with idle timers, by id.
@@ -76,9 +76,10 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 		if waits || s.Rounds > 0 || s.LeavePolicy() != trigger.LeaveKeep {
 			c.reviewed[s.ID] = m
 		}
-		if len(m.Kinds) == 0 {
+		if len(m.Kinds) == 0 || slices.Contains(m.Kinds, tracker.KindActivity) {
 			c.botsByKind[""] = withLikelyBots(c.botsByKind[""], s.BotID)
 			c.anyKind = append(c.anyKind, m)
+			continue
 		}
 		for _, k := range m.Kinds {
 			c.byKind[k] = append(c.byKind[k], m)

@@ -52,7 +52,7 @@ func TestFields_StormGuard(t *testing.T) {
 		for i := range w.Subs {
 			var count stormCount
 			for row, err := range g.earlier(t.Context(), w.Subs[i].ID) {
-				see([]any{row.EventSeq, row.Event.LoggedAt, counts(&w.Subs[i], row), count.add(row)}, err)
+				see([]any{row.EventSeq, row.Event.LoggedAt, g.counts(&w.Subs[i], row), count.add(row)}, err)
 			}
 			see(fmt.Sprint(count.units), nil) // JSON has no keys that are structs
 		}

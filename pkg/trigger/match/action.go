@@ -175,28 +175,3 @@ func actionFacts(e *trigger.Event, card *tracker.Card, run *trigger.RunFacts) *F
 	}
 	return f
 }
-
-// Seen returns the event as the subscription sees it. The event of an edit may contain several
-// kinds of changes: the result has the first kind that fires the subscription, or else one that the
-// subscription names.
-func (m *Matcher) Seen(f *Facts) *Facts {
-	f.commanded = m.sub.On.Command
-	single := f.e.Action == nil && len(f.e.Contains) == 0
-	if single || len(m.Kinds) == 0 {
-		return f
-	}
-	seen := f
-	for _, change := range append([]tracker.BoardEvent{f.e.BoardEvent}, f.e.Also()...) {
-		if !slices.Contains(m.Kinds, change.Kind) {
-			continue
-		}
-		e := *f.e
-		e.BoardEvent = change
-		seen = NewFacts(&e)
-		seen.commanded = f.commanded
-		if fires, err := m.fires(seen); fires || err != nil {
-			break
-		}
-	}
-	return seen
-}

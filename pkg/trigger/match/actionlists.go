@@ -26,7 +26,7 @@ func insertsItems(field, text string) bool {
 // compileActionText is compileTemplate for a text of an action. An entry that insertsItems may also yield a list.
 func compileActionText(field, text string, count *int) (template, *exprError) {
 	if !insertsItems(field, text) {
-		return compileTemplate(envOfActions, text, count)
+		return compileText(envOfActions, text, count, !strings.HasSuffix(field, "]"))
 	}
 	source, _ := exprtext.Whole(text)
 	indent, _, _ := strings.Cut(text, "${")

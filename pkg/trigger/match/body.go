@@ -3,7 +3,9 @@ package match
 import (
 	"errors"
 	"slices"
+	"strings"
 
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/text/marker"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -36,7 +38,7 @@ func conditionBody(target any) (any, error) {
 	if !ok || card.event.Body == nil {
 		return nil, errNoBody
 	}
-	return unmarked(*card.event.Body), nil
+	return withLineEnds(unmarked(*card.event.Body), card.seesCR), nil
 }
 
 // unmarked returns a body without the hidden line of create.issue. The card keeps that line, because its text is
@@ -49,4 +51,19 @@ func unmarked(body string) string {
 func hasConditionBody(target any) bool {
 	body, err := conditionBody(target)
 	return err == nil && body != ""
+}
+
+// withLineEnds returns a body or a comment for an expression. Browsers send CRLF, and other clients LF.
+func withLineEnds(text string, asWritten bool) string {
+	if asWritten {
+		return text
+	}
+	return strings.ReplaceAll(text, "\r\n", "\n")
+}
+
+// mentionsCR reports whether one of an expression's strings has a carriage return, or the pattern for one.
+func mentionsCR(source string) bool {
+	return slices.ContainsFunc(exprtext.Scan(source), func(t exprtext.Token) bool {
+		return t.Kind == exprtext.String && (strings.Contains(t.Value(), "\r") || strings.Contains(t.Value(), `\r`))
+	})
 }

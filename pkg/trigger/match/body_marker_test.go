@@ -16,7 +16,7 @@ func TestCardBodyOmitsTheMarkerOfAnOpenedIssue(t *testing.T) {
 	for _, c := range []struct{ body, want string }{
 		{hidden, ""},
 		{"Agenda\n\n" + hidden, "Agenda"},
-		{"Agenda\r\n\r\n" + hidden + "\r\nMinutes", "Agenda\r\nMinutes"},
+		{"Agenda\r\n\r\n" + hidden + "\r\nMinutes", "Agenda\nMinutes"},
 		{"<!-- triggerd reads this form -->\n", "<!-- triggerd reads this form -->\n"},
 	} {
 		card, e := editedCard(c.body)

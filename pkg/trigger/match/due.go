@@ -1,6 +1,7 @@
 package match
 
 import (
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/cron"
@@ -11,8 +12,13 @@ import (
 // checkDue checks the due dates of a subscription's actions, and the zone in which they count.
 func (f *faults) checkDue(s *trigger.Subscription) {
 	for path, a := range s.Actions() {
-		if _, err := duedate.Resolve(a.Due, time.Time{}); err != nil && !HasExpression(a.Due) {
-			f.add(path+".due", "%s", err)
+		for field, text := range a.Texts() {
+			if !strings.HasSuffix(field, "due") || HasExpression(*text) {
+				continue
+			}
+			if _, err := duedate.Resolve(*text, time.Time{}); err != nil {
+				f.add(path+"."+field, "%s", err)
+			}
 		}
 	}
 	if !s.SetsDue() || s.On.Zone == "" || s.Type().Scheduled() { // checkSchedule checks the zone

@@ -13,6 +13,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 )
 
 // timeFunctions are the functions of CEL's standard library for times. None reads a clock.
@@ -41,7 +42,14 @@ func formatDate(args ...ref.Val) ref.Val {
 }
 
 // dueIsText says how to compare a due date with a time.
-const dueIsText = `card.due is a text such as 2027-03-31: compare it with date(event.at, "%F")`
+var dueIsText = "card.due is a text such as 2027-03-31: compare it with " + exprtext.Today("")
+
+// withZone gives the hints of the errors a subscription's zone, which the compiler does not know.
+func (f *faults) withZone(zone string) {
+	for i := range *f {
+		(*f)[i].Want = strings.ReplaceAll((*f)[i].Want, exprtext.Today(""), exprtext.Today(zone))
+	}
+}
 
 // timeArgumentFault says what is wrong with argument i of a function for times; "" if nothing is.
 func timeArgumentFault(function string, i int, arg ast.Expr) string {

@@ -47,7 +47,7 @@ const (
 var exprFields = map[string]map[string]*types.FieldType{
 	launchedCard: { // and the fields of Card
 		"title": textField(func(c *cardFacts) string { return c.now.Title }),
-		"body":  textField(func(c *cardFacts) string { return unmarked(c.now.Body) }),
+		"body":  textField(func(c *cardFacts) string { return withLineEnds(unmarked(c.now.Body), c.seesCR) }),
 		"name":  textField(func(c *cardFacts) string { return c.now.Name() }),
 		"url":   textField(func(c *cardFacts) string { return c.now.URL(c.event.PagesURL) }),
 	},
@@ -96,7 +96,7 @@ var exprFields = map[string]map[string]*types.FieldType{
 			}
 			return f.e.Notice
 		}, func(f *Facts) bool { return f.e.Notice != nil }),
-		"comment": field(commentType, func(f *Facts) any { return cmp.Or(f.e.Comment, noComment) }, func(f *Facts) bool { return f.e.Comment != nil }),
+		"comment": field(commentType, func(f *Facts) any { return f }, func(f *Facts) bool { return f.e.Comment != nil }),
 		"command": field(commandType, func(f *Facts) any { return f }, func(f *Facts) bool { return f.command().Name != "" }),
 		"problem": eventProblem,
 		"data":    field(cel.DynType, func(f *Facts) any { return f.data() }, func(f *Facts) bool { return len(f.e.Data) > 0 }),
@@ -118,12 +118,12 @@ var exprFields = map[string]map[string]*types.FieldType{
 	},
 	"Problem": problemFields,
 	"Comment": {
-		"text": textField(func(c *tracker.CommentText) string { return c.Text }),
-		"url":  textField(func(c *tracker.CommentText) string { return c.URL }),
+		"text": textField(func(f *Facts) string { return withLineEnds(cmp.Or(f.e.Comment, noComment).Text, f.seesCR) }),
+		"url":  textField(func(f *Facts) string { return cmp.Or(f.e.Comment, noComment).URL }),
 	},
 	"Command": {
 		"name": textField(func(f *Facts) string { return f.command().Name }),
-		"text": textField(func(f *Facts) string { return f.command().Text }),
+		"text": textField(func(f *Facts) string { return withLineEnds(f.command().Text, f.seesCR) }),
 		"line": textField((*Facts).commandLine),
 	},
 	"Notice": {
@@ -141,10 +141,11 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"url":    textField(func(r *trigger.RunFacts) string { return r.URL }),
 	},
 	"Actor": {
-		"login": textField((*tracker.Actor).Login),
-		"kind":  textField(func(a *tracker.Actor) string { return string(a.Kind) }),
-		"id":    textField(func(a *tracker.Actor) string { return tracker.NameOf(a.ID) }),
-		"name":  textField(func(a *tracker.Actor) string { return a.Name }),
+		"login":   textField(func(e *trigger.Event) string { return e.Actor.Login() }),
+		"kind":    textField(func(e *trigger.Event) string { return string(e.Actor.Kind) }),
+		"id":      textField(func(e *trigger.Event) string { return tracker.NameOf(e.Actor.ID) }),
+		"name":    textField(func(e *trigger.Event) string { return e.Actor.Name }),
+		"trusted": field(cel.BoolType, func(e *trigger.Event) any { return types.Bool(byTrusted(e)) }, byTrusted),
 	},
 }
 

@@ -35,6 +35,8 @@ type Facts struct {
 	// dataParts replaces dataValue while the current expression reads parts of it, which wantsDataParts says.
 	dataParts      ref.Val
 	wantsDataParts bool
+	// seesCR is that of the current expression.
+	seesCR bool
 	// headers are those of a request to a hook.
 	headers map[string]string
 	// launch is set for a bot's request body.
@@ -48,8 +50,9 @@ type Facts struct {
 // cardFacts is the card before or after the event. s is never nil.
 type cardFacts struct {
 	s *tracker.Snapshot
-	// event is that of the current evaluation.
-	event *trigger.Event
+	// event and seesCR are those of the current evaluation.
+	event  *trigger.Event
+	seesCR bool
 	// now is the card at the launch, for args and a bot's request body.
 	now                      *tracker.Card
 	labels, assignees        lazyTexts

@@ -15,6 +15,8 @@ import (
 type Matcher struct {
 	sub     *trigger.Subscription
 	onEvent bool
+	// onActivity is set if Kinds has card.activity.
+	onActivity bool
 	// needsCard is set if the subscription asks something of a card, or changes it. An event
 	// without a card does not fire it.
 	needsCard bool
@@ -57,6 +59,7 @@ func Stored(s *trigger.Subscription) *Matcher {
 		vars:      sync.OnceValues(func() (map[string]template, error) { return firstFault(compileArgs("vars", s.Vars)) }),
 		actions:   sync.OnceValues(func() (map[string]template, error) { return firstFault(compileActions(s)) }),
 	}
+	m.onActivity = slices.Contains(m.Kinds, tracker.KindActivity)
 	if s.When != "" {
 		m.when, m.broken = compileWhen(s.When, m.onEvent)
 	}
@@ -101,7 +104,7 @@ func (m *Matcher) fires(f *Facts) (bool, error) {
 		return false, nil
 	}
 	if m.onEvent {
-		if !m.holds(&f.after) || !m.addedAsked(f) {
+		if !m.holds(&f.after) || !m.addedAsked(f) || !m.heldBeforeActivity(f) {
 			return false, nil
 		}
 		return m.whenHolds(f, &f.after)
@@ -205,7 +208,7 @@ func (m *Matcher) acceptsSource(e *trigger.Event) bool {
 // acceptsActor accepts a bot's change of a card only if the subscription names the bot.
 func (m *Matcher) acceptsActor(f *Facts) bool {
 	if len(m.actors) == 0 {
-		return !byBot(f.e) || m.sub.Timed()
+		return !byBot(f.e) || m.sub.Timed() || f.e.Kind == tracker.KindActivity
 	}
 	if slices.Contains(m.actors, f.foldedActor()) {
 		return true

@@ -21,13 +21,15 @@ func (m *Matcher) Outsiders(bot trigger.BotKind) trigger.Outsiders {
 	return trigger.OutsidersAllow
 }
 
-// OutsidersFor is Outsiders for one event. By default an outsider's comment starts nothing, and what
+// OutsidersFor is Outsiders for one event. By default an outsider's comment or card.activity starts nothing, and what
 // an outsider caused through an action or a run is held: it may have moved the card to where maintainers
 // put approved work. So is what an outsider's linked pull request fires: the card may be a maintainer's.
 // And so is a trigger that requires a column, where outsiders can choose that.
 func (m *Matcher) OutsidersFor(e *trigger.Event, bot trigger.BotKind) trigger.Outsiders {
 	switch {
 	case m.sub.Outsiders != "", bot == trigger.BotSlack && m.sub.Type() != ruletype.Command:
+	case e.Kind == tracker.KindActivity && e.ByRun == "":
+		return trigger.OutsidersIgnore
 	case e.Action != nil, e.ByRun != "", e.Notice != nil && e.Notice.PullRequest != "":
 		return trigger.OutsidersHold
 	case e.Kind == tracker.KindCommented:
@@ -77,3 +79,6 @@ func (m *Matcher) Requires(e *trigger.Event, s tracker.Setting) bool {
 	still, err := holds(&without)
 	return with && !still && err == nil
 }
+
+// byTrusted is actor.trusted. A worker replaces the presumed trust by the result of a look-up.
+func byTrusted(e *trigger.Event) bool { return e.Account.Presumed != tracker.Outsider }

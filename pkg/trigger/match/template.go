@@ -34,6 +34,8 @@ type template []templatePart
 type templatePart struct {
 	text string
 	x    *expression
+	// mentions is set if the expression followed an @, and yields a list of people.
+	mentions bool
 }
 
 // compileArgs compiles the args or vars that have expressions. It returns all errors.
@@ -49,7 +51,7 @@ func compileArgs(field string, args map[string]string) (map[string]template, []t
 		if !strings.Contains(args[name], "${") {
 			continue
 		}
-		t, err := compileTemplate(envOfArgs, args[name], &count)
+		t, err := compileText(envOfArgs, args[name], &count, true)
 		if err != nil {
 			found.add(FieldPath(field, name), "%s", err.Error())
 			continue
@@ -62,6 +64,11 @@ func compileArgs(field string, args map[string]string) (map[string]template, []t
 // compileTemplate compiles one value. ${ begins an expression; $${ stands for the text
 // "${". count is the number of expressions up to here.
 func compileTemplate(env func() (*cel.Env, error), value string, count *int) (template, *exprError) {
+	return compileText(env, value, count, false)
+}
+
+// compileText is compileTemplate for a text that may have @${card.assignees}.
+func compileText(env func() (*cel.Env, error), value string, count *int, mayMention bool) (template, *exprError) {
 	var t template
 	var text strings.Builder
 	for pos := 0; ; {
@@ -85,14 +92,19 @@ func compileTemplate(env func() (*cel.Env, error), value string, count *int) (te
 		if err != nil {
 			return nil, err.after(value[:at+2])
 		}
-		if !x.yields(x.out) {
+		before := text.String()
+		listsPeople := x.out.IsExactType(cel.ListType(cel.StringType)) && exprtext.ListsAssignees(value[at+2:end])
+		mentions := mayMention && listsPeople && strings.HasSuffix(before, "@")
+		if mentions {
+			before = strings.TrimSuffix(before, "@")
+		} else if !x.yields(x.out) {
 			message := fmt.Sprintf("must yield a string, a number, true or false, not %s", x.out)
 			if x.out.Kind() == types.ListKind {
 				message += `: add .join(", ")`
 			}
 			return nil, (&exprError{1, 1, message}).after(value[:at+2])
 		}
-		t = append(t, templatePart{text: text.String()}, templatePart{x: x})
+		t = append(t, templatePart{text: before}, templatePart{x: x, mentions: mentions})
 		text.Reset()
 		pos = end + 1
 	}
@@ -193,11 +205,8 @@ func (t template) render(f *Facts, limit int, escape func(string) string) (strin
 			if err != nil {
 				return "", err
 			}
-			if text, err = valueText(v); err != nil {
+			if text, err = p.format(v, escape); err != nil {
 				return "", err
-			}
-			if escape != nil {
-				text = escape(text)
 			}
 		}
 		if out.Len()+len(text) > limit {

@@ -76,6 +76,7 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 	f.checkArgs("args", s.Args)
 	f.checkArgs("vars", s.Vars)
 	f.checkExpressions(s)
+	f.withZone(s.On.Zone)
 	return f
 }
 

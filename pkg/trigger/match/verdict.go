@@ -85,6 +85,12 @@ func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) 
 	if !m.onEvent {
 		m.describeEdge(&v, f)
 	}
+	if m.onActivity && !m.heldBeforeActivity(f) {
+		v.add("edge", false, "conditions that also held before the activity", "they did not", "the conditions did not hold before it")
+	}
+	if f.after.s == e.Earlier {
+		v.dateToComment()
+	}
 	v.Summary = v.summary(m.onEvent)
 	if v.Fires && m.sub.Type() == ruletype.Timer {
 		v.Summary += " The launch is due once they have held for " + m.sub.For + "."
@@ -93,6 +99,20 @@ func (m *Matcher) VerdictOn(boards map[string]*tracker.Board, e *trigger.Event) 
 		v.Summary += " The launch is due once they have held for " + m.sub.Idle + " without activity."
 	}
 	return v
+}
+
+// dateToComment says of the conditions on the card that they are about an earlier state.
+func (v *Verdict) dateToComment() {
+	for i := range v.Conditions {
+		c := &v.Conditions[i]
+		if !c.OfCard() {
+			continue
+		}
+		c.Found += ", when the comment was written"
+		if !c.Held {
+			c.Short += " at the time of the comment"
+		}
+	}
 }
 
 // add adds a condition. short is only for one that did not hold.
@@ -170,7 +190,8 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 		v.add("on.sources", m.acceptsSource(e), eitherOf("the source ", sources), string(e.Source), "it came from the source "+string(e.Source))
 	}
 	anyonesNotice := e.Source == trigger.SourceBoard && e.Notice != nil && len(on.Actors) == 0
-	if m.sub.Timed() || anyonesNotice { // anyone's change counts
+	anyonesActivity := e.Kind == tracker.KindActivity && len(on.Actors) == 0
+	if m.sub.Timed() || anyonesNotice || anyonesActivity { // anyone's change counts
 		return
 	}
 	name, wanted := "actor", "no bot: a bot's changes fire only triggers that name it"
@@ -302,6 +323,9 @@ const (
 
 // kindWord says what happened to a card: "moved".
 func kindWord(k tracker.Kind) string {
+	if k == tracker.KindActivity {
+		return "worked on by a person or a run"
+	}
 	return strings.Replace(strings.TrimPrefix(string(k), "card."), "labeled", "labelled", 1)
 }
 

@@ -57,6 +57,8 @@ type expression struct {
 	columnTexts []string
 	// body is set if the expression reads card.body.
 	body bool
+	// seesCR is set if the expression mentions a carriage return, and so gets line ends as they were written.
+	seesCR bool
 	// data is set if the expression reads event.data, or a request to a hook. Its size is unknown, so only
 	// the cost of each evaluation is limited, and not the estimate.
 	data bool
@@ -138,7 +140,7 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 	if len(issues.Errors()) > 0 {
 		return nil, firstIssue(issues, source)
 	}
-	x := &expression{out: checked.OutputType(), constant: true}
+	x := &expression{out: checked.OutputType(), constant: true, seesCR: mentionsCR(source)}
 	if err := x.look(checked.NativeRep()); err != nil {
 		return nil, err
 	}
@@ -288,6 +290,8 @@ func (x *expression) holds(f *Facts, card *cardFacts) (bool, error) {
 func (x *expression) value(f *Facts, card *cardFacts) (ref.Val, error) {
 	f.dataRead = false
 	f.wantsDataParts = x.dataParts
+	f.seesCR = x.seesCR
+	card.seesCR = x.seesCR
 	card.event = f.e
 	v, err := x.eval(&exprVars{f: f, card: card})
 	if err != nil && f.readPartOfText() {
@@ -348,7 +352,7 @@ func (v *exprVars) ResolveName(name string) (any, bool) {
 	case "event":
 		return v.f, true
 	case "actor":
-		return &v.f.e.Actor, true
+		return v.f.e, true
 	case "data":
 		return v.f.data(), true
 	case "headers":

@@ -114,7 +114,7 @@ func (q *question) byWait(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool {
-		return row.SubscriptionID != q.sub.ID || row.Timer != q.sub.Timer.ID || row.Job() == trigger.JobThen
+		return row.SubscriptionID != q.sub.ID || !q.sub.Timer.Owns(&row) || row.Job() == trigger.JobThen
 	})
 	if i := slices.IndexFunc(rows, func(row trigger.Effect) bool { return row.State == trigger.StateWaiting }); i >= 0 {
 		row, err := q.store.EffectGet(ctx, q.sub.TenantID, rows[i].ID)

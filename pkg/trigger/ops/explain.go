@@ -209,6 +209,9 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 			if e.ChangesOpenPulls() && !match.FiresOnEvent(s) && s.When != "" {
 				return true
 			}
+			if asksForActivity(s, &e) {
+				return true
+			}
 			return e.Fires == s.ID || e.Fires == "" && slices.Contains(s.On.Kinds, e.Kind)
 		}
 		if slices.ContainsFunc(h.events, func(e trigger.Event) bool { return !changesCard(&e) && concerns(e) }) {

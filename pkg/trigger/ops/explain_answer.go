@@ -154,9 +154,16 @@ func asksFor(s *trigger.Subscription, e *trigger.Event) bool {
 	if s.Type() == ruletype.Command && !triesCommand(e, tracker.CommandName(s.On.Command)) {
 		return false
 	}
+	if asksForActivity(s, e) {
+		return true
+	}
 	named := func(change tracker.BoardEvent) bool { return slices.Contains(match.KindsOf(s), change.Kind) }
 	return slices.ContainsFunc(append(e.Also(), e.BoardEvent), named) &&
 		(s.On.From == "" || s.On.From == e.FromColumn) && (s.On.To == "" || s.On.To == e.ToColumn)
+}
+
+func asksForActivity(s *trigger.Subscription, e *trigger.Event) bool {
+	return slices.Contains(s.On.Kinds, tracker.KindActivity) && e.Source == trigger.SourceBoard && e.IsActivity()
 }
 
 // triesCommand reports whether the event's comment has the command, or is a person's failed attempt to give it.

@@ -175,6 +175,7 @@ func (c *launchCheck) refuses(row *trigger.Effect, m *match.Matcher, card *track
 	why.Outcome = trigger.OutcomeNoLongerMatches
 	e := row.Event
 	e.Before, e.After = nil, now
+	e.Earlier = nil
 	e.Body = card.BodyForEvent()
 	v := m.VerdictOn(c.boards, &e)
 	if i := slices.IndexFunc(v.Unmet(), match.Condition.OfCard); i >= 0 {

@@ -83,12 +83,15 @@ func idleCards(ctx context.Context, store trigger.Store, m *match.Matcher, cardI
 	err := engine.SelectCards(ctx, store, m, &trigger.Sweep{At: now.Add(delay + time.Hour)}, func(s *engine.Selected) {
 		card := dueCard{*s, saved.Timer.Since.Add(delay)}
 		card.Event = trigger.TimerEvent(&saved, s.Card)
-		i := slices.IndexFunc(s.Rows, func(row trigger.Effect) bool { return row.Timer == saved.Timer.ID && row.State == trigger.StateWaiting })
+		i := slices.IndexFunc(s.Rows, func(row trigger.Effect) bool { return saved.Timer.Owns(&row) && row.State == trigger.StateWaiting })
 		switch {
 		case cardID != "" && cardID != s.Card.ID:
 			return
 		case i >= 0:
 			card.at = s.Rows[i].DueAt
+			if s.Rows[i].Timer != saved.Timer.ID { // its time has yet to be computed again
+				card.at = s.Rows[i].Event.At.Add(delay)
+			}
 			card.Event = s.Rows[i].Event
 			card.Event.After = s.Card.Snapshot()
 		case saved.Schedule.Backfill.Done: // its timer has fired

@@ -155,19 +155,10 @@ func (dl *DeadLetters) SubscriptionResume(ctx context.Context, tenantID, id, by 
 		if s.Paused {
 			s.Guard.FromSeq = seq
 		}
+		if s.Guard.StormTo.IsZero() { // its timers are accepted
+			s.Guard.StormFrom = time.Time{}
+		}
 		return s.Paused
-	})
-}
-
-// SubscriptionDiscard ends the subscription's pause and discards everything that has not
-// launched for events up to now: held and pending rows, and matches that the tail has yet
-// to find. It returns how many held rows it discarded within some seconds; the lane
-// sweeper discards the rest.
-func (dl *DeadLetters) SubscriptionDiscard(ctx context.Context, tenantID, id, by string) (s *trigger.Subscription, discarded int, err error) {
-	return dl.resume(ctx, tenantID, id, by, trigger.StateDiscarded, func(s *trigger.Subscription, seq int64) bool {
-		s.Guard = trigger.Guard{FromSeq: seq, DiscardTo: seq, DiscardedAt: dl.Clock.Now()}
-		s.Schedule.NextAt = time.Time{} // its next time is counted from now on
-		return true
 	})
 }
 

@@ -173,7 +173,11 @@ func (f *forecast) add(ctx context.Context, p *Preview, e *trigger.Event) error 
 			}
 			continue
 		}
-		row := engine.NewRow(s, e, f.store)
+		seen := e
+		if fires {
+			seen = m.Seen(facts).Event()
+		}
+		row := engine.NewRow(s, seen, f.store)
 		r := &fired{row: &row, compiled: m, unevaluated: err != nil, Foreseen: newForeseen(s)}
 		if err != nil && (row.State == trigger.StatePending || row.State == trigger.StateWaiting) {
 			r.delay(wording.Unfired(string(AnswerEvaluation)))

@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/yamlinput"
 	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // Resource is one such kind.
@@ -335,11 +336,15 @@ func (c *DisableCmd[K]) Run(ctx context.Context, std output.Streams) error {
 func turn[K Kind](ctx context.Context, std output.Streams, n *NamedFlags, f *call.APIFlags, verb string) error {
 	var k K
 	return WithResource[K](ctx, std, f, n.TenantFlag, n.Name, func(a *call.APIClient, path string) error {
-		if err := a.Post(ctx, path+"/"+verb, nil, nil); err != nil {
+		var spec trigger.SubscriptionSpec
+		if err := a.Post(ctx, path+"/"+verb, nil, &spec); err != nil {
 			return err
 		}
 		if err := a.Say("%s %s is %sd", k.resource().one, n.Name, verb); err != nil || verb != "enable" || k.resource() != &SubscriptionResource {
 			return err
+		}
+		if spec.Timed() {
+			a.Note("Enabling a trigger starts all its timers again. To keep them, pause and resume it instead.")
 		}
 		held, _, err := a.List(ctx, n.Path("effects"), url.Values{"state": {"held"}, "reason": {"disabled"}, "subscription": {n.Name}}, 1)
 		if len(held) > 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -112,8 +113,7 @@ func (t *turn) linkComments(ctx context.Context, c *githubapi.Client, r *reposit
 	return nil
 }
 
-// addComments adds the comments up to a time that a card lacks. Those from before since and
-// edited ones fire nothing.
+// addComments adds the comments up to a time that a card lacks. Those from before since fire nothing.
 func (t *turn) addComments(ctx context.Context, cardID string, f *github.Found, comments []githubapi.IssueComment, since, until time.Time) error {
 	if len(comments) == 0 {
 		return nil
@@ -123,17 +123,23 @@ func (t *turn) addComments(ctx context.Context, cardID string, f *github.Found, 
 	if err == nil {
 		stored, err = t.Store.CardComments(ctx, card.TenantID, card.ID)
 	}
+	m := github.NewMapping(t.Hook, t.HookFollow)
+	var history []provider.Action
+	if cardID == f.CardID(t.Hook.TenantID) { // and not a card that a pull request is linked to
+		history = f.Actions(&m)
+	}
 	for i := 0; err == nil && i < len(comments); i++ {
 		comment, ok := f.Comment(t.Hook.ID, &comments[i])
 		if !ok || !t.Hook.TakesComment(comment.Body) || comment.At.After(until) || card.HasComment(stored, &comment) {
 			continue
 		}
-		c := board.TrackerComment{Comment: comment, Quiet: comments[i].Edited || comment.At.Before(duration.Later(since, t.CommentsSince))}
+		c := inbound.Comment{Edited: comments[i].Edited, History: history, Mapping: mirror.Mapping(m)}
+		c.TrackerComment = board.TrackerComment{Comment: comment, Quiet: comment.At.Before(duration.Later(since, t.CommentsSince))}
 		if !c.Quiet || !comment.ByOutsider() { // an import does not look up the whole public
 			c.Trust = t.Trust
 		}
 		var changed tracker.Changed
-		if changed, err = t.shared().AddComment(ctx, card, c); changed.Event != nil && !c.Quiet {
+		if changed, err = c.AddTo(ctx, t.shared(), card); changed.Event != nil && !c.Quiet && !c.Edited {
 			t.CountMissed()
 		}
 	}

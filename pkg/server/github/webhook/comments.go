@@ -35,7 +35,9 @@ func (h *Handler) comment(ctx context.Context, d *delivery) (*inbound.Answer, er
 			return answer, err
 		}
 		otherText := card.Title != mirror.Clean(issue.Issue.Title) || card.Body != issue.Issue.Body
-		changed, err := h.AddComment(ctx, card, board.TrackerComment{Comment: *comment, Trust: h.Trust, BeforeEdit: otherText})
+		changed, err := inbound.Comment{
+			TrackerComment: board.TrackerComment{Comment: *comment, Trust: h.Trust, BeforeEdit: otherText}, Seq: mirror.DeliveryOrder(d.ID),
+		}.AddTo(ctx, &h.Handler.Cards, card)
 		answer = accepted(card, changed.Event)
 		if !changed.Written {
 			answer.Status = "duplicate"

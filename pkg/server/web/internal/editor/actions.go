@@ -115,6 +115,7 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		field("create.column", "by default, the first", actionField{text: &c.Column}),
 		field("create.labels", "", actionField{list: &c.Labels}),
 		field("create.assignees", "", actionField{list: &c.Assignees}),
+		field("create.due", "such as 7d", actionField{text: &c.Due}),
 		field("create.links", "", actionField{list: &c.Links}),
 		field("create.body", "", actionField{text: &c.Body, Control: Control{Multiline: true}}),
 	}
@@ -173,7 +174,7 @@ func eachAction(s *trigger.SubscriptionSpec, change func(path string, a *trigger
 	for path, slot := range slots {
 		a := editable(*slot)
 		change(path, a)
-		if c := a.Create; c.Title+c.Body+c.BoardID+c.Column == "" && len(c.Labels)+len(c.Links)+len(c.Assignees) == 0 && !c.Issue {
+		if c := a.Create; c.Title+c.Body+c.BoardID+c.Column+c.Due == "" && len(c.Labels)+len(c.Links)+len(c.Assignees) == 0 && !c.Issue {
 			a.Create = nil
 		}
 		if *slot = a; !a.EditsCard() && a.Create == nil {

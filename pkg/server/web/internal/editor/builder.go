@@ -47,6 +47,7 @@ var starts = []struct {
 	{"unlabeled", "a card loses a label", []tracker.Kind{tracker.KindUnlabeled}},
 	{"assigned", "a card gets an assignee", []tracker.Kind{tracker.KindAssigned}},
 	{"edited", "a card is edited", []tracker.Kind{tracker.KindEdited}},
+	{eventActivity, "a card has any activity", []tracker.Kind{tracker.KindActivity}},
 	{eventIdle, "nothing happens to a card", nil},
 	{"commented", "someone comments", []tracker.Kind{tracker.KindCommented}},
 	{eventCommand, "someone gives the command", nil},
@@ -85,6 +86,7 @@ const (
 
 	eventLabeled   = "labeled"
 	eventRelabeled = "relabeled"
+	eventActivity  = "activity"
 	eventIdle      = "idle"
 	eventSweep     = "sweep"
 	eventProblem   = "problem"

@@ -48,7 +48,7 @@ func (b *Builder) OutsidersWords() string {
 		kind = trigger.BotSlack
 	}
 	var event trigger.Event
-	if b.onComments() {
+	if b.onComments() || b.Event == eventActivity {
 		event.Kind = tracker.KindCommented
 	}
 	m := match.Stored(&trigger.Subscription{SubscriptionSpec: b.Spec})

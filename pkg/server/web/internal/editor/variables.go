@@ -77,6 +77,9 @@ func (b *Builder) eventVariables() (out []variable) {
 	offer := func(about, expression string) { out = append(out, variable{about, expression, scopes}) }
 	if b.Shows("on.actors") {
 		offer("Who did it", "actor.login")
+		if slices.Contains(scopes, inWhen) {
+			out = append(out, variable{"They are no outsider", "actor.trusted", []scope{inWhen}})
+		}
 	}
 	switch kinds := match.KindsOf(sub); {
 	case b.Event == eventCommand:

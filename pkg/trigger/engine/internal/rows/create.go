@@ -45,6 +45,12 @@ func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger
 
 // SetFate sets the state of a new row: pending, held, waiting or discarded, as its subscription says.
 func SetFate(row *trigger.Effect, s *trigger.Subscription) {
+	if timed(row, s) { // a discard depends on the due time
+		delay, _ := s.Delay() // it was validated when it was saved
+		row.Timer = s.Timer.ID
+		row.Idle = s.Idle
+		row.DueAt = slices.MaxFunc([]time.Time{row.Event.At, s.Timer.Since}, time.Time.Compare).Add(delay)
+	}
 	fate := row.Fate(s)
 	row.State = fate.State
 	row.Reason = fate.Reason
@@ -57,16 +63,16 @@ func SetFate(row *trigger.Effect, s *trigger.Subscription) {
 	startWait(row, s)
 }
 
+func timed(row *trigger.Effect, s *trigger.Subscription) bool {
+	return s.Timed() && !row.Event.Swept() && !row.LaunchAnyway
+}
+
 // startWait makes a new row wait if its subscription says so. A pause and an approval apply afterwards.
 func startWait(row *trigger.Effect, s *trigger.Subscription) {
 	switch e := &row.Event; {
 	case row.State.Over() || row.LaunchAnyway:
 		return
-	case s.Timed() && !e.Swept():
-		delay, _ := s.Delay() // it was validated when it was saved
-		row.Timer = s.Timer.ID
-		row.Idle = s.Idle
-		row.DueAt = slices.MaxFunc([]time.Time{e.At, s.Timer.Since}, time.Time.Compare).Add(delay)
+	case timed(row, s):
 		row.Reason = trigger.ReasonNotDue
 		row.NotBefore = row.DueAt
 		if e.Kind == tracker.KindImported {

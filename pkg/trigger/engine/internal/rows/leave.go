@@ -64,7 +64,7 @@ func ReadDeparture(ctx context.Context, cards *board.Board, boards trigger.Table
 		return nil, nil
 	case errors.Is(err, tracker.ErrNotFound):
 		return &trigger.Departure{How: trigger.LeftByDeletion, At: cards.Clock.Now()}, nil
-	case err != nil || card.Rev <= row.CardRev:
+	case err != nil, card.Rev <= row.CardRev && len(row.Event.OvertakenBy) == 0:
 		return nil, err
 	}
 	logged, err := cards.Log.EventListByCard(ctx, row.TenantID, row.CardID, LaterSeq, departureEvents)
@@ -73,7 +73,9 @@ func ReadDeparture(ctx context.Context, cards *board.Board, boards trigger.Table
 	}
 	var events []*tracker.BoardEvent
 	for i := range slices.Backward(logged) {
-		if e := &logged[i]; e.Seq > row.EventSeq && e.Source == trigger.SourceBoard {
+		e := &logged[i]
+		later := e.Seq > row.EventSeq || slices.Contains(row.Event.OvertakenBy, e.CardRev)
+		if later && e.Source == trigger.SourceBoard {
 			events = append(events, &e.BoardEvent)
 		}
 	}

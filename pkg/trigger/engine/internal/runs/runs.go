@@ -216,7 +216,9 @@ func (r *Runs) orRetry(ctx context.Context, row *trigger.Effect, step trigger.St
 	if r.matchers != nil { // otherwise the next attempt checks it
 		m := r.matchers.Of(sub)
 		// An edit of the subscription would end the retry unsent, and nobody would hear of the failure.
-		if fires, failed := m.Match(&row.Event); !fires && failed == nil && !row.LaunchAnyway {
+		fires, failed := rows.EventMatches(m, row)
+		fires = fires || rows.FiresWithOtherTrust(m, &row.Event) != nil
+		if !fires && failed == nil && !row.LaunchAnyway {
 			return step, nil
 		}
 		begun := again.Apply(*row)

@@ -73,7 +73,8 @@ func changeRows(ctx context.Context, outbox trigger.EffectOutbox, tenantID strin
 }
 
 // timerChanges ends the rows whose time a break has voided. It also ends a row that was started for
-// an existing card if one of the card's own events has started the same timer before.
+// an existing card if one of the card's own events has started the same timer before, or the card keeps
+// its row from before an edit.
 func timerChanges(events []trigger.Event, subs []*match.Matcher, now time.Time) (changes []rowChange) {
 	broken := new(ended(trigger.OutcomeNoLongerMatches).Step(now))
 	gone := new(ended(trigger.OutcomeCardGone).Step(now))
@@ -90,7 +91,8 @@ func timerChanges(events []trigger.Event, subs []*match.Matcher, now time.Time) 
 				change.history = true
 				change.applies = func(row *trigger.Effect, ofCard []trigger.Effect) bool {
 					return row.EventSeq == e.Seq && slices.ContainsFunc(ofCard, func(o trigger.Effect) bool {
-						return o.SubscriptionID == id && o.Timer == row.Timer && o.EventSeq < e.Seq
+						kept := m.Subscription().Timer.Owns(&o) && !o.State.Over() && o.Unsent()
+						return o.SubscriptionID == id && (o.Timer == row.Timer || kept) && o.EventSeq < e.Seq
 					})
 				}
 			case m.Breaks(e), e.Swept() && e.Fires == id: // a run for all cards fires in place of the timer

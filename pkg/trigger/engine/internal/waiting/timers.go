@@ -62,7 +62,7 @@ func Recheck(ctx context.Context, store trigger.Store, key trigger.SubscriptionK
 	recheck := trigger.RecheckStep(now, uuid.NewString())
 	q := trigger.EffectQuery{TenantID: key.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateWaiting, SubscriptionID: key.SubscriptionID}}
 	return rows.UpdateEach(ctx, store, q, func(row *trigger.Effect, _ []trigger.Effect) *trigger.Step {
-		if dueLater(row, now) && !row.WaitFate(sub).State.Over() {
+		if dueLater(row, now) && !row.WaitFate(sub).State.Over() && !awaitsRetiming(row, sub) {
 			return nil
 		}
 		return &recheck
@@ -72,20 +72,24 @@ func Recheck(ctx context.Context, store trigger.Store, key trigger.SubscriptionK
 // backfill appends the timer's events for the next page of cards, and returns how far it has come.
 func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigger.Backfill, error) {
 	read := loop.WallTime()
+	boards, err := rows.ReadBoards(ctx, w.Store.Boards(), sub.TenantID)
+	if err != nil {
+		return trigger.Backfill{}, err
+	}
 	m := w.Matchers.Of(sub)
 	if sub.IdleTimed() {
-		boards, err := rows.ReadBoards(ctx, w.Store.Boards(), sub.TenantID)
-		if err != nil {
-			return trigger.Backfill{}, err
-		}
 		m = m.WithBoards(boards)
 	}
+	had := hadTimer(sub, boards)
 	cards, next, err := nextCards(ctx, w.Store, m, sub.Schedule.Backfill)
 	if err != nil {
 		return next, err
 	}
 	var events []trigger.Event
 	for _, card := range cards {
+		if had(card) {
+			continue
+		}
 		e := trigger.TimerEvent(sub, card)
 		// If the evaluation fails, the tail reports that.
 		if fires, err := m.Match(&e); fires || err != nil {

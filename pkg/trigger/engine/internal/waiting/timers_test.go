@@ -253,17 +253,14 @@ func TestW17_For(t *testing.T) {
 			}
 			require.Equal(w.t, []string{"b", "a"}, due)
 		},
-		"other conditions and enabling start it again": func(w *waitWorld) {
+		"enabling starts it again": func(w *waitWorld) {
 			start(w)
 			w.after(2 * waitDay)
-			w.save(func(s *trigger.Subscription) { s.If.LabelsNone = []string{"x"} })
-			w.after(2 * waitDay)
-			w.are("a no_longer_matches", "a not_due")
 			w.save(func(s *trigger.Subscription) { s.Disabled = true })
-			w.are("a no_longer_matches", "a subscription_disabled")
+			w.are("a subscription_disabled")
 			w.save(func(s *trigger.Subscription) { s.Disabled = false })
 			w.after(2 * waitDay)
-			w.are("a no_longer_matches", "a subscription_disabled", "a not_due")
+			w.are("a subscription_disabled", "a not_due")
 		},
 		"then it waits for blockers": func(w *waitWorld) {
 			w.save(enginetest.AwaitingBlockers)

@@ -158,6 +158,8 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		return checkTurn(row, sub, view.lines[row.OrderKey], view.now), nil
 	case card == nil || rows.CardRecreated(row, card):
 		return ended(trigger.OutcomeCardGone), nil
+	case awaitsRetiming(row, sub):
+		return w.retime(row, sub, card, view), nil
 	case row.DueAt.After(view.now):
 		return trigger.WaitResult{Fate: notDue, CheckAt: row.DueAt}, nil
 	case row.Timer != "":

@@ -1,0 +1,135 @@
+package mirror
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+
+	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// A poll stores an issue's comments after its changes, and a comment's webhook may arrive after that of a later
+// change. This file finds the card as it was when the comment was written (T12, comments in order).
+
+// entry returns the place of the change in its issue's history.
+func (d *Change) entry() tracker.Entry {
+	entry := tracker.Entry{At: cmp.Or(d.movedAt, d.changedAt()), Seq: d.Seq}
+	if d.Partial && d.Status != nil && !d.Status.SetAt.IsZero() {
+		entry.At = d.Status.SetAt
+	}
+	// "Close with comment" sends its two webhooks in any order.
+	if d.Action != provider.Closed && d.Action != provider.Reopened {
+		entry.Seq = cmp.Or(entry.Seq, DeliveryOrder(d.ID))
+	}
+	return entry
+}
+
+// DeliveryOrder returns the tracker.Entry.Seq of a webhook. That is 0 unless its id contains a time, as GitHub's do.
+func DeliveryOrder(deliveryID string) int64 {
+	id, err := uuid.Parse(deliveryID)
+	if err != nil || id.Version() != 1 {
+		return 0
+	}
+	return int64(id.Time())
+}
+
+// Moment is when a comment was written.
+type Moment struct {
+	tracker.Entry
+	// History is that of the card's issue, oldest first, if the tracker was asked. Mapping gives its columns.
+	History []provider.Action
+	Mapping Mapping
+}
+
+// precedes reports whether the comment came before a change. In a tie without an order, it did.
+func (m *Moment) precedes(change tracker.Entry) bool {
+	if change.At.Equal(m.At) {
+		return change.Seq == 0 || change.Seq > m.Seq
+	}
+	return change.At.After(m.At)
+}
+
+// MayBeOvertaken reports whether the card may have a change that was made after the comment.
+func (m *Moment) MayBeOvertaken(card *tracker.Card) bool {
+	for _, f := range card.Upstream.Facts {
+		if !f.At.Before(m.At) {
+			return true
+		}
+	}
+	return !card.Upstream.Seen.Before(m.At)
+}
+
+// Rewind returns the card without the changes that were made on the tracker after the comment, and their revisions.
+// The snapshot is nil if they make no difference. Changes that began in triggerd stay.
+func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.Snapshot, []int64) {
+	now := card.Snapshot()
+	now.LabelRevs = nil
+	earlier, revs := changes.Rewind(now, func(e *trigger.Event) bool {
+		// A change that only a snapshot shows has that snapshot's time, which the comment itself may have set.
+		revealedByComment := e.Actor.ID == "" && e.Entry.At.Equal(m.At)
+		return e.Kind != tracker.KindImported && !revealedByComment && m.precedes(e.Entry)
+	})
+	// A poll makes no event of a change that was undone before the poll, so only the history has it.
+	later := slices.DeleteFunc(slices.Clone(m.History), func(a provider.Action) bool { return !m.precedes(tracker.Entry{At: a.At, Seq: a.Seq}) })
+	own := make(map[string]bool)
+	for _, a := range later {
+		if key, w := writeOfAction(card, &a); WasSent(card, w, a.At) {
+			own[key] = true
+		}
+	}
+	for _, a := range slices.Backward(later) {
+		if key, w := writeOfAction(card, &a); !own[key] {
+			m.revert(earlier, card, &a, w)
+		}
+	}
+	if reflect.DeepEqual(earlier, now) {
+		return nil, revs
+	}
+	return earlier, revs
+}
+
+// writeOfAction returns a key for the value of the card that an entry has changed, and the write with that effect.
+func writeOfAction(card *tracker.Card, a *provider.Action) (key string, w provider.Write) {
+	switch a.Kind {
+	case provider.Labeled, provider.Unlabeled:
+		name := cmp.Or(a.Value.Name, card.Upstream.Facts[fieldLabel+a.Value.ID].Value)
+		return fieldLabel + tracker.Fold(name), provider.Write{Field: provider.WriteLabel, Value: Clean(name), Off: a.Kind == provider.Unlabeled}
+	case provider.Assigned, provider.Unassigned:
+		name := cmp.Or(a.Value.Name, card.Upstream.Facts[fieldAssignee+a.Value.ID].Value)
+		return fieldAssignee + tracker.Fold(name), provider.Write{Field: provider.WriteAssignee, Value: Clean(name), Off: a.Kind == provider.Unassigned}
+	case provider.Closed:
+		return fieldState, writeOf(fieldState, "", stateClosed)
+	case provider.Reopened:
+		return fieldState, writeOf(fieldState, stateClosed, "")
+	case provider.Moved:
+		return fieldState, writeOf(fieldStatus, a.From, a.Value.ID)
+	default:
+		return "", w
+	}
+}
+
+// revert takes an entry of the history out of a snapshot of the card.
+func (m *Moment) revert(s *tracker.Snapshot, card *tracker.Card, a *provider.Action, w provider.Write) {
+	columns := &m.Mapping
+	status := card.Upstream.Facts[columns.statusKey()].Value
+	closed := s.ColumnID == columns.ClosedColumn
+	stateDecides := columns.StatusIsLabel || columns.statusColumn(status) == ""
+	switch {
+	case w.Field == provider.WriteLabel:
+		s.Labels = history.With(s.Labels, w.Value, w.Off)
+	case w.Field == provider.WriteAssignee:
+		s.Assignees = history.With(s.Assignees, w.Value, w.Off)
+	case card.BoardID != columns.BoardID:
+	case a.Kind == provider.Moved && !columns.lacksColumn(a.From) && s.ColumnID == columns.column(a.Value.ID, ""):
+		s.ColumnID = columns.column(a.From, "")
+	case a.Kind == provider.Closed && stateDecides && closed:
+		s.ColumnID = columns.column(status, "")
+	case a.Kind == provider.Reopened && stateDecides && !closed:
+		s.ColumnID = columns.ClosedColumn
+	}
+}

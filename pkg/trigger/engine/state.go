@@ -1,0 +1,132 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+// A tracker reports one edit in pieces, such as the removal of one label and the addition of another. The states
+// between the pieces were never meant (A4, while the state holds).
+const (
+	// piecesWait is how long a state trigger's action waits for the rest of an edit.
+	piecesWait = 3 * time.Second
+	// piecesApart is how far the tracker's times for the pieces of one edit can differ.
+	piecesApart = 2 * time.Second
+)
+
+// needsState reports whether the row's action applies only while the conditions of its subscription hold. sub may
+// be nil. Timers and sweeps have checks of their own.
+func needsState(row *trigger.Effect, sub *trigger.Subscription) bool {
+	if sub == nil || sub.Do == nil || sub.Type() != ruletype.State || sub.OnLeave == trigger.LeaveKeep {
+		return false
+	}
+	requested := row.LaunchAnyway || byPerson(row) || row.Event.Swept()
+	// Consuming a label was the row's first write, which has tested the state.
+	return row.Job() == trigger.JobDo && !requested && !row.ConsumeMarked
+}
+
+// checkPieces lets a state trigger's action wait after a change on a tracker.
+func (c *candidate) checkPieces(context.Context) (*Obstacle, error) {
+	if c.foreseen || c.row.Event.Actor.Via == "" || !needsState(c.row, c.sub) {
+		return nil, nil
+	}
+	if wait := c.row.Event.At.Add(piecesWait).Sub(c.v.Board.Clock.Now()); wait > 0 {
+		return postpone(wait), nil
+	}
+	return nil, nil
+}
+
+// stateEnded reports whether the row's action needs a state that its card has left. Call it within the row's first write.
+func (v *Evaluator) stateEnded(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) (bool, error) {
+	if !needsState(row, sub) || card == nil || card.Rev <= row.CardRev {
+		return false, nil
+	}
+	all, err := history.Read(ctx, v.Board.Log, card)
+	if err != nil {
+		return false, rows.Lookup(err)
+	}
+	_, since := all.Split(row.CardRev)
+	m := v.matcher(sub)
+	if len(row.Consume) == 0 && endedAndResumed(m, since) {
+		return true, nil
+	}
+	holds, now, err := m.StillHolds(row, card)
+	if !holds {
+		caused := consequences(row, card, since)
+		unaffected, _ := since.Rewind(now, func(e *trigger.Event) bool { return caused[e.EID] })
+		holds, err = m.HoldsFor(&row.Event, unaffected)
+	}
+	if err != nil {
+		return false, rows.Permanent("evaluate trigger %s: %v", sub.Name(), err)
+	}
+	return !holds, nil
+}
+
+// endedAndResumed reports whether people have ended the state, and then fired the subscription again. The later
+// event has a row of its own. A failed evaluation counts as false.
+func endedAndResumed(m *match.Matcher, changes history.Changes) bool {
+	ended := false
+	for i := range changes {
+		e := &changes[i]
+		if e.Actor.Kind != tracker.ActorHuman {
+			continue
+		}
+		if fires, _ := m.Match(e); fires && ended {
+			return true
+		}
+		was, _ := m.HoldsFor(e, e.Before)
+		is, _ := m.HoldsFor(e, e.After)
+		ended = ended || (was && !is)
+	}
+	return false
+}
+
+// consequences returns the EIDs of the changes that the row's event has caused, directly or through other triggers.
+func consequences(row *trigger.Effect, card *tracker.Card, changes history.Changes) map[string]bool {
+	caused := make(map[string]bool)
+	causes := []string{row.Event.ID()}
+	for i := range changes {
+		e := &changes[i]
+		byRow := e.ByRun
+		if e.Action != nil {
+			byRow = e.Action.Effect
+		}
+		promoted := card.PromotedSeq == row.EventSeq && e.Actor.ID == card.BotID
+		if promoted || slices.Contains(causes, trigger.EffectEventID(byRow)) {
+			caused[e.EID] = true
+			causes = append(causes, e.ID())
+		}
+	}
+	return caused
+}
+
+// checkActivity ends the row of card.activity if `if` did not hold before the whole edit that its event is a piece of.
+func (c *candidate) checkActivity(ctx context.Context) (*Obstacle, error) {
+	event := c.row.Event
+	mayBePiece := event.Kind == tracker.KindActivity && !event.Entry.At.IsZero() && event.Before != nil
+	if c.foreseen || !mayBePiece || !yetToBegin(c.row) {
+		return nil, nil
+	}
+	all, err := history.Read(ctx, c.v.Board.Log, c.card)
+	if err != nil {
+		return nil, rows.Lookup(err)
+	}
+	previous, _ := all.Split(event.CardRev - 1)
+	event.Before, _ = previous.Rewind(event.Before, func(e *trigger.Event) bool {
+		samePerson := e.Actor == event.Actor || e.Actor.ID == "" || event.Actor.ID == ""
+		madeLater := e.Entry.At.After(event.Entry.At)
+		return madeLater || (samePerson && event.Entry.At.Sub(e.Entry.At) <= piecesApart)
+	})
+	if fires, err := c.m.Match(&event); !fires && err == nil {
+		return endAs(trigger.OutcomeNoLongerMatches), nil
+	}
+	return nil, nil
+}

@@ -1,0 +1,67 @@
+package engine
+
+import (
+	"context"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/text/exprtext"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+// The tail asks no tracker. If actor.trusted needs a look-up, the tail creates the row when either value would fire
+// the subscription, and the worker decides.
+
+// decideTrustFirst gives such a new row to a worker before it waits for its bot or for an approval.
+func decideTrustFirst(row *trigger.Effect, sub *trigger.Subscription) {
+	if row.State.Over() || !rows.TrustDecides(sub, &row.Event) {
+		return
+	}
+	if row.Job().ForBot() {
+		row.Lane = trigger.LanePromotions
+	}
+	if row.Reason == trigger.ReasonApproval {
+		row.State = trigger.StatePending
+		row.Reason = ""
+		row.AnnounceAt = time.Time{}
+	}
+}
+
+// resolveTrust gives the row's event the trust that the tracker confirms, if the subscription reads actor.trusted.
+// The result is not stored. sub may be nil.
+func (v *Evaluator) resolveTrust(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription) error {
+	if sub == nil || !rows.TrustIsOpen(&row.Event) || !readsTrust(sub) {
+		return nil
+	}
+	account := &row.Event.Account
+	switch outsider, err := v.isOutsider(ctx, row.TenantID, *account); {
+	case err != nil:
+		return rows.Lookup(err)
+	case outsider:
+		account.Presumed = tracker.Outsider
+	default:
+		account.Presumed = tracker.Trusted
+	}
+	return nil
+}
+
+func readsTrust(sub *trigger.Subscription) bool {
+	for _, source := range sub.Expressions() {
+		if exprtext.ReadsAny(source, "actor.trusted") {
+			return true
+		}
+	}
+	return false
+}
+
+// checkTrust ends a row whose `when` fails once actor.trusted is known.
+func (c *candidate) checkTrust(ctx context.Context) (*Obstacle, error) {
+	if err := c.v.resolveTrust(ctx, c.row, c.sub); err != nil {
+		return nil, err
+	}
+	if c.sub == nil || !rows.TrustDecides(c.sub, &c.row.Event) {
+		return nil, nil
+	}
+	return c.checkConditions(ctx)
+}
