@@ -39,6 +39,26 @@ func warnOfPlaceholders(w *warnings, s *trigger.Subscription) {
 	}
 }
 
+// warnOfTexts warns of expressions that fail for short texts, and of mentions that notify nobody.
+func warnOfTexts(w *warnings, s *trigger.Subscription) {
+	for field, source := range s.Expressions() {
+		tokens := exprtext.Scan(source)
+		reads := tokens.Reads()
+		for _, use := range reads.Uses {
+			cuts := use.Call == "substring" && len(use.Arguments) == 3 && use.Arguments[2].Kind == exprtext.Number
+			anyLength := use.Path.Within("card.title", "card.body", "event.comment", "event.command", "run.text", "run.detail")
+			if cuts && anyLength && !slices.Contains(reads.Functions, "size") {
+				w.add(field, "substring fails if %s has fewer than %s characters. Write size(%[1]s) > %[2]s ? %[1]s.substring(%[3]s) : %[1]s",
+					use.Path, use.Arguments[2].Text, use.Arguments)
+			}
+		}
+		insertsAt := slices.ContainsFunc(tokens, func(t exprtext.Token) bool { return t.Kind == exprtext.String && strings.HasSuffix(t.Value(), "@") })
+		if insertsAt && reads.Any("card.assignees") && strings.HasSuffix(field, ".comment") {
+			w.add(field, "an @ inside ${…} mentions nobody on a tracker. To mention each assignee, write @${card.assignees}")
+		}
+	}
+}
+
 // warnOfRemovals warns of conditions that seem to name what was removed. They test the card after the removal.
 func warnOfRemovals(w *warnings, s *trigger.Subscription) {
 	if len(s.On.Kinds) != 1 || s.When != "" || s.Timed() {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/cron"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -58,6 +59,11 @@ func (r *Tenant) Warnings(s *trigger.Subscription) []match.Warning {
 	}
 	warnOfKinds(&w, s)
 	warnOfWildcards(&w, s)
+	warnOfLabelPatterns(&w, s)
+	warnOfAddedLabels(&w, s)
+	warnOfTimes(&w, s)
+	warnOfRecurringLinks(&w, s)
+	warnOfTexts(&w, s)
 	warnOfPlaceholders(&w, s)
 	warnOfRemovals(&w, s)
 	warnOfFurtherAssignees(&w, s)
@@ -139,7 +145,7 @@ func (r *Tenant) warnOfWhen(w *warnings, s *trigger.Subscription) {
 		case l.Field == "actor.id" && strings.HasPrefix(l.Value, BotActor):
 			why = "a bot's id is its name, without " + BotActor
 		case l.Field == "card.due" && !isDate(l.Value):
-			why = `it is a date such as 2027-03-31. In a schedule, today is date(event.at, "%F")`
+			why = "it is a date such as 2027-03-31. In a schedule, today is " + exprtext.Today(s.On.Zone)
 		case !l.Required:
 		case l.Field == "card.labels" && tracker.ContainsFold(s.If.LabelsNone, l.Value):
 			why = "if.labels_none excludes it"
