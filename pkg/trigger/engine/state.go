@@ -55,7 +55,8 @@ func (v *Evaluator) stateEnded(ctx context.Context, row *trigger.Effect, sub *tr
 	}
 	_, since := all.Split(row.CardRev)
 	m := v.matcher(sub)
-	if len(row.Consume) == 0 && endedAndResumed(m, since) {
+	mayBePiece := row.Event.Actor.Via != "" && len(row.Consume) == 0
+	if mayBePiece && endedAndResumed(m, since) {
 		return true, nil
 	}
 	holds, now, err := m.StillHolds(row, card)
@@ -71,7 +72,7 @@ func (v *Evaluator) stateEnded(ctx context.Context, row *trigger.Effect, sub *tr
 }
 
 // endedAndResumed reports whether people have ended the state, and then fired the subscription again. The later
-// event has a row of its own. A failed evaluation counts as false.
+// event has a row and a wait of its own. A failed evaluation counts as false.
 func endedAndResumed(m *match.Matcher, changes history.Changes) bool {
 	ended := false
 	for i := range changes {

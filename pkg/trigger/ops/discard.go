@@ -12,10 +12,10 @@ import (
 // launched for events up to now: held, pending and waiting rows, and matches that the tail has yet
 // to find. Timers that are not due stay, except those of a storm that has caused the pause.
 //
-// It returns how many stored rows that concerns. Of the held ones, it counts those that it discarded
+// It returns how many waiting and held rows that concerns. Of the held ones, it counts those that it discarded
 // within some seconds; the lane sweeper discards the rest.
 func (dl *DeadLetters) SubscriptionDiscard(ctx context.Context, tenantID, id, by string) (s *trigger.Subscription, discarded int, err error) {
-	queued, err := dl.queuedRows(ctx, tenantID, id)
+	waiting, err := dl.waitingRows(ctx, tenantID, id)
 	if err != nil {
 		return nil, 0, fmt.Errorf("resume trigger %s: %w", id, err)
 	}
@@ -26,7 +26,7 @@ func (dl *DeadLetters) SubscriptionDiscard(ctx context.Context, tenantID, id, by
 		s.Guard.DiscardTo = seq
 		s.Guard.DiscardedAt = dl.Clock.Now()
 		if !s.Guard.StormFrom.IsZero() && s.Guard.StormTo.IsZero() {
-			s.Guard.StormTo = stormEnd(s, queued)
+			s.Guard.StormTo = stormEnd(s, waiting)
 		}
 		s.Schedule.NextAt = time.Time{} // its next time is counted from now on
 		return true
@@ -34,44 +34,39 @@ func (dl *DeadLetters) SubscriptionDiscard(ctx context.Context, tenantID, id, by
 	if err != nil {
 		return nil, 0, err
 	}
-	for i := range queued {
-		if row := &queued[i]; row.Fate(s).State == trigger.StateDiscarded && !row.Fate(&before).State.Over() {
+	for i := range waiting {
+		if row := &waiting[i]; row.Fate(s).State == trigger.StateDiscarded && !row.Fate(&before).State.Over() {
 			discarded++
 		}
 	}
 	return s, discarded, nil
 }
 
-// queuedRows returns a subscription's waiting and pending rows, with the fields that decide about a discard.
-func (dl *DeadLetters) queuedRows(ctx context.Context, tenantID, id string) (queued []trigger.Effect, _ error) {
+// waitingRows returns a subscription's waiting rows, with the fields that decide about a discard.
+func (dl *DeadLetters) waitingRows(ctx context.Context, tenantID, id string) (waiting []trigger.Effect, _ error) {
 	const page = 1000
-	for _, state := range []trigger.State{trigger.StatePending, trigger.StateWaiting} {
-		q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: state, SubscriptionID: id}, Limit: page}.Select(trigger.ViewTile)
-		for {
-			rows, err := dl.Outbox.EffectList(ctx, q)
-			if err != nil {
-				return nil, err
-			}
-			queued = append(queued, rows...)
-			if len(rows) < page {
-				break
-			}
-			q.AfterID = rows[page-1].ID
+	filter := trigger.EffectFilter{State: trigger.StateWaiting, SubscriptionID: id}
+	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: filter, Limit: page}.Select(trigger.ViewTile)
+	for {
+		rows, err := dl.Outbox.EffectList(ctx, q)
+		waiting = append(waiting, rows...)
+		if err != nil || len(rows) < page {
+			return waiting, err
 		}
+		q.AfterID = rows[page-1].ID
 	}
-	return queued, nil
 }
 
 // stormEnd returns the end of the first minute after the storm's beginning in which no more timers started than the
 // subscription allows.
-func stormEnd(s *trigger.Subscription, queued []trigger.Effect) time.Time {
+func stormEnd(s *trigger.Subscription, waiting []trigger.Effect) time.Time {
 	limit := trigger.MaxPerMinuteDefault
 	if s.MaxPerMinute != nil {
 		limit = *s.MaxPerMinute
 	}
 	started := make(map[int64]int)
-	for i := range queued {
-		started[queued[i].Event.At.Truncate(time.Minute).Unix()]++
+	for i := range waiting {
+		started[waiting[i].Event.At.Truncate(time.Minute).Unix()]++
 	}
 	last := s.Guard.StormFrom.Add(time.Minute)
 	for started[last.Unix()] > limit {
