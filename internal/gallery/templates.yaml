@@ -73,14 +73,15 @@
         do: {remove_labels: [needs info]}
 - name: stale
   title: Close stale cards
-  about: Warn after 60 days without activity. Close a week later, unless someone replies.
+  about: Warn after 60 days without activity. Close as not planned a week later, unless someone replies.
   asks:
-    - {kind: column, label: Column for closed cards, example: done}
+    - {kind: column, label: Column for abandoned cards, example: dropped}
   file: |
     triggers:
       - name: stale
         on: {board: team}
         if: {labels_none: [stale, pinned]}
+        when: card.open_pull_requests == 0 && !has(card.milestone)
         idle: 60d
         outsiders: allow
         do: {add_labels: [stale], comment: Inactive for 60 days. Reply within a week to keep it open.}
@@ -92,9 +93,10 @@
       - name: stale-close
         on: {board: team}
         if: {labels_all: [stale], labels_none: [pinned]}
+        when: card.open_pull_requests == 0 && !has(card.milestone)
         idle: 7d
         outsiders: allow
-        do: {move: done}
+        do: {move: dropped}
 - name: due-tomorrow
   title: Remind of due dates
   about: Comment on the day before a card is due.

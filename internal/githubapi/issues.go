@@ -69,8 +69,11 @@ func issuePath(repo string, number int64) string {
 // Past is a change of an issue.
 type Past struct {
 	// Action is as in webhooks: labeled, unlabeled, closed, reopened, assigned, unassigned; or renamed,
-	// or status.
+	// status or planned.
 	Action string
+	// Field is what was planned: milestone or type. Value and Was are a milestone's titles. A type's name is
+	// not read, because types belong to the organization, which a token may not see.
+	Field string
 	// Value is the label's name, the login of the assignee, the new title, or the new status, which is
 	// "" if it was taken away.
 	Value string
@@ -107,11 +110,18 @@ fragment past on Node {
   ... on AssignedEvent { createdAt actor { ...who } assignee { ...who } }
   ... on UnassignedEvent { createdAt actor { ...who } assignee { ...who } }
   ... on RenamedTitleEvent { createdAt actor { ...who } currentTitle previousTitle }
+  ... on MilestonedEvent { createdAt actor { ...who } milestoneTitle }
+  ... on DemilestonedEvent { createdAt actor { ...who } milestoneTitle }
+  ... on IssueTypeAddedEvent { createdAt actor { ...who } } # recent schema
+  ... on IssueTypeChangedEvent { createdAt actor { ...who } } # recent schema
+  ... on IssueTypeRemovedEvent { createdAt actor { ...who } } # recent schema
   ... on ProjectV2ItemStatusChangedEvent { createdAt actor { ...who } status previousStatus project { id } } # status event # project
 }` + actorFragment
 
 const historyTypes = `
   LABELED_EVENT, UNLABELED_EVENT, CLOSED_EVENT, REOPENED_EVENT, ASSIGNED_EVENT, UNASSIGNED_EVENT, RENAMED_TITLE_EVENT
+  MILESTONED_EVENT, DEMILESTONED_EVENT
+  ISSUE_TYPE_ADDED_EVENT, ISSUE_TYPE_CHANGED_EVENT, ISSUE_TYPE_REMOVED_EVENT # recent schema
   PROJECT_V2_ITEM_STATUS_CHANGED_EVENT # status event # project
 `
 
@@ -122,6 +132,7 @@ type pastEvent struct {
 	Actor, Assignee             *actor
 	Label                       *struct{ Name string }
 	CurrentTitle, PreviousTitle string
+	MilestoneTitle              string
 	Status, PreviousStatus      string
 	Project                     *struct{ ID string }
 }
@@ -139,6 +150,12 @@ func (e *pastEvent) past() *Past {
 		who := e.Assignee.account()
 		p.Value, p.ValueID = who.Login, who.ID
 	case "ClosedEvent", "ReopenedEvent":
+	case "MilestonedEvent":
+		return p.planned("milestone", "", e.MilestoneTitle)
+	case "DemilestonedEvent":
+		return p.planned("milestone", e.MilestoneTitle, "")
+	case "IssueTypeAddedEvent", "IssueTypeChangedEvent", "IssueTypeRemovedEvent":
+		return p.planned("type", "", "")
 	case "RenamedTitleEvent":
 		p.Action, p.Value, p.Was = "renamed", e.CurrentTitle, e.PreviousTitle
 		return p
@@ -153,6 +170,11 @@ func (e *pastEvent) past() *Past {
 	}
 	p.Action = strings.ToLower(strings.TrimSuffix(e.Type, "Event"))
 	return p
+}
+
+// planned returns the entry as the change of a milestone or a type.
+func (p *Past) planned(field, was, value string) *Past {
+	return &Past{Action: "planned", Field: field, Was: was, Value: value, By: p.By, At: p.At}
 }
 
 // history is a page of an issue's history.
@@ -222,6 +244,19 @@ func (c *Client) SetClosed(ctx context.Context, repo string, number int64, close
 	issue, _, err := do[struct {
 		UpdatedAt time.Time `json:"updated_at"`
 	}](ctx, c, listMaxBytes, http.MethodPatch, issuePath(repo, number), map[string]string{"state": state})
+	return issue.UpdatedAt, err
+}
+
+// CloseAs closes an issue as completed or not_planned, also one that is closed for another reason. It returns the
+// time of the change. GitHub's manual says that it may ignore the reason, so the result is checked.
+func (c *Client) CloseAs(ctx context.Context, repo string, number int64, reason string) (at time.Time, err error) {
+	issue, _, err := do[struct {
+		UpdatedAt time.Time `json:"updated_at"`
+		Reason    string    `json:"state_reason"`
+	}](ctx, c, listMaxBytes, http.MethodPatch, issuePath(repo, number), map[string]string{"state": "closed", "state_reason": reason})
+	if err == nil && issue.Reason != "" && issue.Reason != reason {
+		err = &trigger.LaunchError{Message: "GitHub did not close the issue as " + reason + ": change the reason there", Permanent: true, Definite: true}
+	}
 	return issue.UpdatedAt, err
 }
 

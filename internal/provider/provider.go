@@ -79,6 +79,8 @@ type Info struct {
 	OneAssignee bool
 	// DisplayNames is set if people may be known by their full names instead of logins.
 	DisplayNames bool
+	// Planning lists the planning fields that issues can have.
+	Planning []string
 	// SilentDue is set if changing a due date sends no webhook.
 	SilentDue bool
 	// StatusIsLabel is set if an issue is opened and closed independently of its status. A closed issue
@@ -257,10 +259,13 @@ const (
 	WriteAssignee = "assignee"
 )
 
+// StateNotPlanned is the state of an issue that is closed as not planned. Only GitHub gets such a Write.
+const StateNotPlanned = "not_planned"
+
 // Write is a change of a card that its issue lacks.
 type Write struct {
 	Field string
-	// Value is the id of the status ("" for none), "open" or "closed", the name of the label, or the
+	// Value is the id of the status ("" for none), "open", "closed" or StateNotPlanned, the name of the label, or the
 	// assignee's login.
 	Value string
 	// Off says that the label or the assignee is removed.

@@ -44,6 +44,9 @@ type Issue struct {
 	tracker.External
 	Title, Body string
 	Closed      bool
+	// NotPlanned is set if the issue was closed as not planned or as a duplicate, on a tracker that records a reason.
+	NotPlanned bool
+	Planning   Planning
 	// Due is the due date, such as 2027-03-31, or "" for none. It is nil if the snapshot does not say.
 	Due *string
 	// Status is zero if the issue has none. An unknown status gets a column.
@@ -124,6 +127,7 @@ const (
 	Renamed     Kind = "renamed" // Value.Name is the new title, and From the old one
 	Edited      Kind = "edited"  // the body
 	Rescheduled Kind = "due"     // Value.Name is the new due date, and From the old one; "" for none
+	Planned     Kind = "planned" // see Plan
 	Deleted     Kind = "deleted" // the report may be Partial
 	// Changed attributes all that is new in a webhook's snapshot to By.
 	Changed Kind = "changed"

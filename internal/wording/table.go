@@ -146,6 +146,10 @@ var reasons = map[trigger.Reason]Entry{
 	trigger.ReasonApproval:     {NeedsApproval, "needs_approval", "the trigger requires approval for each launch", decide, needsApproval},
 	trigger.ReasonOutsider:     {Held, "outsider", "an outsider fired the trigger or wrote the card", "{outsider} " + readFirst, needsApproval},
 	trigger.ReasonOutsiderEdit: {Held, "outsider_edit", "an outsider edited the title or body", readFirst, needsApproval},
+	trigger.ReasonNotPlanned: {
+		Held, "blocked", "a blocker was closed as not planned", "The card may depend on work that was never done. " + decide,
+		needsApproval + ": a blocker was closed as not planned",
+	},
 	trigger.ReasonRounds: {
 		Held, "rounds", "the bot has used up its rounds without a person's comment or review", "The limit is {rounds} in a row. Release the launch for as many more, or review the pull request.",
 		needsApproval + ": it has used up its rounds without a person's comment or review",

@@ -130,6 +130,7 @@ var Changes = map[tracker.Kind]Change{
 	tracker.KindReordered:       {"was reordered in its column", "moved it within its column"},
 	tracker.KindPromoted:        {"was assigned to a bot", "assigned a bot to it"},
 	tracker.KindBlockersChanged: {"got other blockers", "changed its blockers"},
+	tracker.KindPlanningChanged: {"got another milestone, type or priority", "changed its milestone, type or priority"},
 	trigger.KindTimerStarted:    {"already matched a new trigger", "started counting, because the card already matched a new trigger"},
 	trigger.KindScheduleDue:     {"matched a trigger's schedule", "ran a trigger for all matching cards"},
 	trigger.KindRunAll:          {"matched a trigger that was run for all cards", "ran a trigger for all matching cards"},

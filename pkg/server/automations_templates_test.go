@@ -89,7 +89,7 @@ func (a *automation) closesStale() {
 	a.comment(rescued)
 	a.await(rescued, isUnlabeled)
 	a.advance(7*day + time.Hour)
-	a.await(silent, inColumn("done"))
+	a.await(silent, inColumn("dropped"))
 	for _, card := range []string{rescued, discussed} {
 		require.Equal(a.t, "todo", a.card(card).Column)
 		require.Empty(a.t, a.card(card).Labels)

@@ -25,9 +25,9 @@ import (
 
 const staleBoard = `
 boards:
-  - {name: team, columns: [{id: todo}, {id: done, terminal: true}]}
+  - {name: team, columns: [{id: todo}, {id: done, terminal: true}, {id: dropped, terminal: true}]}
 connections:
-  - {name: gitea, provider: gitea, repositories: [%q], board: team, columns: {open: todo, closed: done}, comments: true, secret: {env: TOKEN}, token: {env: TOKEN}}
+  - {name: gitea, provider: gitea, repositories: [%q], board: team, columns: {open: todo, closed: done, not_planned: dropped}, link_pull_requests: true, comments: true, secret: {env: TOKEN}, token: {env: TOKEN}}
 `
 
 // staleBot is the gallery's stale bot on Gitea's stand-in, in virtual time.

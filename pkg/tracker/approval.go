@@ -19,11 +19,14 @@ type Approval struct {
 	At  time.Time `json:"at,omitempty,omitzero"`
 }
 
-// Setting is one label, assignee or column of a card. Labels and assignees are folded.
+// Setting is one label, assignee, column or planning field of a card. Labels and assignees are folded.
 type Setting struct {
 	Label    string `json:"label,omitempty"`
 	Assignee string `json:"assignee,omitempty"`
 	Column   string `json:"column,omitempty"`
+	// Field is one of PlanningFields, and Value its value. No approval is for one of them.
+	Field string `json:"field,omitempty"`
+	Value string `json:"value,omitempty"`
 }
 
 // OutdatedApproval returns the approval of an earlier text than any that the card has had.

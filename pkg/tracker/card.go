@@ -5,6 +5,7 @@
 package tracker
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -56,6 +57,9 @@ type Card struct {
 	ActiveRev int64 `json:"active_rev,omitempty"`
 	// Due is the card's due date, such as 2027-03-31. It has no time and no zone.
 	Due string `json:"due,omitempty"`
+	// Planning follows the card's issue, and OpenedAt is when that was created. See LacksPlanning.
+	Planning Planning  `json:"planning,omitempty,omitzero"`
+	OpenedAt time.Time `json:"opened_at,omitempty,omitzero"`
 	// Labels and Assignees keep the spelling in which they were added. No two entries
 	// are equal under Fold.
 	Labels    []string `json:"labels,omitempty"`
@@ -84,7 +88,7 @@ type Card struct {
 	AuthorEdit TextEdit `json:"author_edit,omitempty,omitzero"`
 	// Approvals are the latest approvals of a possible outsider's text, oldest first.
 	Approvals []Approval `json:"approvals,omitempty"`
-	// Setters says who set the column, the labels and the assignees, oldest first.
+	// Setters says who set the column, the labels, the assignees and Planning, oldest first.
 	Setters []Setter `json:"setters,omitempty"`
 	// OpenedBy is the login of the author of the card's issue, whatever their trust, or of the person who created a local card.
 	OpenedBy string `json:"opened_by,omitempty"`
@@ -183,6 +187,7 @@ func (c *Card) Snapshot() *Snapshot {
 		Labels: slices.Clone(c.Labels), Assignees: slices.Clone(c.Assignees),
 		External: c.External, BlockedBy: c.BlockerIDs(), OpenPulls: c.OpenPulls(), Due: c.Due,
 		Number: c.Number, Author: c.authorLogin(),
+		Planning: c.Planning, CreatedAt: cmp.Or(c.OpenedAt, c.CreatedAt), PlanningUnknown: c.LacksPlanning(),
 	}
 	since := make(map[string]int64, len(c.Labels))
 	for _, set := range c.Labelings {
@@ -217,6 +222,10 @@ type Snapshot struct {
 	// alike (W12, same key, same bytes).
 	Number int64  `json:"-" bson:"number,omitempty"`
 	Author string `json:"-" bson:"author,omitempty"`
+	// These are not sent either. CreatedAt is Card.OpenedAt, or else Card.CreatedAt. Read PlanningUnknown through LacksPlanning.
+	Planning        Planning  `json:"-" bson:"planning,omitempty"`
+	CreatedAt       time.Time `json:"-" bson:"created_at,omitempty"`
+	PlanningUnknown bool      `json:"-" bson:"planning_unknown,omitempty"`
 	// Due is Card.Due.
 	Due string `json:"due,omitempty"`
 }

@@ -83,6 +83,8 @@ func KindOfChange(before, after *Card) Kind {
 		return KindBlockersChanged
 	case !slices.Equal(before.Links, after.Links):
 		return KindLinksChanged
+	case before.Planning != after.Planning:
+		return KindPlanningChanged
 	case before.Position != after.Position:
 		return KindReordered
 	}

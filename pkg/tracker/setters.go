@@ -2,7 +2,7 @@ package tracker
 
 import "slices"
 
-// Setter records who gave a card one of its labels or assignees, or its column. A schedule over cards has no event
+// Setter records who gave a card one of its settings. A schedule over cards has no event
 // of a person, so it takes its cause from here (W15, outsiders).
 type Setter struct {
 	Setting Setting `json:"setting"`
@@ -59,6 +59,11 @@ func (s *Snapshot) settings() []Setting {
 	}
 	for _, who := range s.Assignees {
 		all = append(all, Setting{Assignee: Fold(who)})
+	}
+	for _, field := range PlanningFields() {
+		if value := *s.Planning.Field(field); value != "" {
+			all = append(all, Setting{Field: field, Value: value})
+		}
 	}
 	return all
 }

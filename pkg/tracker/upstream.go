@@ -35,6 +35,8 @@ type Sent struct {
 	Until time.Time `json:"until,omitempty,omitzero"`
 	// Waits says that the request was not sent yet: others have their turn first.
 	Waits bool `json:"waits,omitempty"`
+	// NotPlanned says that the issue is closed as not planned. Value is "closed", which older versions recognize.
+	NotPlanned bool `json:"not_planned,omitempty"`
 }
 
 // OwnWrite is the Delivery of what triggerd has written itself.
@@ -53,6 +55,7 @@ type Fact struct {
 	Quiet bool `json:"quiet,omitempty"`
 	// Told is the latest status that an event has reported, and ToldAt the time of that change. They stay when
 	// the item leaves the project, because an item that is restored has its old status.
+	// For a planning field that the card has learned late, changes up to ToldAt are no news.
 	Told   string    `json:"told,omitempty"`
 	ToldAt time.Time `json:"told_at,omitempty,omitzero"`
 }

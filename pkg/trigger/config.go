@@ -345,6 +345,8 @@ func HostOf(link string) string { return address.Host(link) }
 type HookColumns struct {
 	Open   string `json:"open" doc:"the column for open issues"`
 	Closed string `json:"closed" doc:"the column for closed issues"`
+
+	NotPlanned string `json:"not_planned,omitempty" doc:"a second terminal column, for issues that are closed as not planned or as duplicates"`
 }
 
 // Name returns the hook's name.

@@ -199,7 +199,7 @@ func (r Reason) ofRun() bool { return r == ReasonRunFailed || r == ReasonRunLost
 // AsksPerson reports whether rows that are held for this reason ask a person: may the bot be
 // launched? An event tells of them (KindEffectHeld).
 func (r Reason) AsksPerson() bool {
-	return r == ReasonApproval || r == ReasonCardLimit || r == ReasonRounds || r == ReasonOutsider || r == ReasonOutsiderEdit
+	return r == ReasonApproval || r == ReasonCardLimit || r == ReasonRounds || r == ReasonOutsider || r == ReasonOutsiderEdit || r == ReasonNotPlanned
 }
 
 // PauseReasons lists the reasons of held rows that a resume releases.

@@ -27,6 +27,7 @@ var pathFeatures = []struct {
 	{featureCardInArgs, inArgs, []exprtext.Path{"card.name", "card.body", "card.url"}},
 	{featureEffects, inWhen | inArgs, []exprtext.Path{"event.effect"}},
 	{featurePulls, anywhere, []exprtext.Path{"card.open_pull_requests", "event.before.open_pull_requests"}},
+	{featurePlanning, anywhere, exprtext.PlanningPaths},
 	{FeatureEvents, anywhere, []exprtext.Path{"event.data", "event.card"}},
 	{FeatureProblems, anywhere, []exprtext.Path{"event.problem"}},
 	{featureFromRun, anywhere, []exprtext.Path{"event.notice.from_run"}},

@@ -32,6 +32,13 @@ const featureRunDetail = "run_detail"
 // imported cards, notices, and what is written to GitHub.
 const FeatureGitHub = "github"
 
+// FeatureNotPlanned is required by the events and rows that HookColumns.NotPlanned affects. Older versions would
+// reopen an issue whose card moves there, and take a blocker there for finished.
+const FeatureNotPlanned = "not_planned"
+
+// featurePlanning is exprtext.PlanningPaths.
+const featurePlanning = "planning"
+
 // knownFeatures are the event and subscription features of this version.
 var knownFeatures = map[string]bool{
 	featureActionLists:     true,
@@ -54,9 +61,11 @@ var knownFeatures = map[string]bool{
 	featureMentions:        true,
 	featureMonthDays:       true,
 	featureNewIssue:        true,
+	FeatureNotPlanned:      true,
 	featureOrder:           true,
 	featureOutsiders:       true,
 	featurePayloads:        true,
+	featurePlanning:        true,
 	FeatureProblems:        true,
 	featurePullLinked:      true,
 	featurePulls:           true,
@@ -134,6 +143,7 @@ func (s *Subscription) features() (list []string) {
 		{name: FeatureProblems},
 		{name: featureFromRun},
 		{featurePayloads, s.PayloadField() != ""},
+		{name: featurePlanning},
 		{name: featureRichExpressions},
 		{featureActionLists, s.hasActionLists()},
 	} {

@@ -52,7 +52,7 @@ var eventKinds = []struct {
 }{
 	{tracker.Kinds(), KindInfo{Source: SourceBoard, HasCard: true, Selectable: true}},
 	{[]tracker.Kind{tracker.KindActivity}, KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, TriggerFeature: featureActivity}},
-	{[]tracker.Kind{tracker.KindProjected, tracker.KindBlockersChanged}, KindInfo{Source: SourceBoard, HasCard: true}},
+	{[]tracker.Kind{tracker.KindProjected, tracker.KindBlockersChanged, tracker.KindPlanningChanged}, KindInfo{Source: SourceBoard, HasCard: true}},
 	{[]tracker.Kind{tracker.KindImported}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true, EventFeature: FeatureGitHub}},
 	{tracker.NoticeKinds(), KindInfo{Source: SourceCustom, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub}},
 	{

@@ -56,6 +56,9 @@ func (e *Effect) TextApproval() (tracker.Approval, bool) {
 // pause does not, nor does retrying a launch or rerunning rows in bulk: nobody was asked about
 // the card.
 func (d *Decision) approves(row *Effect) bool {
+	if row.Reason == ReasonNotPlanned { // this hold precedes the check for outsiders
+		return false
+	}
 	return !d.NoApproval && (d.Action == ActionRelease && row.Reason.AsksPerson() || d.Action == ActionRerun && d.SeenAt.IsZero())
 }
 

@@ -25,6 +25,9 @@ const (
 	ReasonBlocked Reason = "blocked"
 )
 
+// ReasonNotPlanned rows are held, because a blocker of their card has ended in HookColumns.NotPlanned.
+const ReasonNotPlanned Reason = "not_planned"
+
 // KindTimerStarted events report that a card already met the conditions of a subscription with
 // `for` when that was saved. They fire that subscription alone.
 const KindTimerStarted tracker.Kind = "timer.started"
@@ -130,10 +133,11 @@ func TimerEvent(s *Subscription, card *tracker.Card) Event {
 
 // AwaitsBlockers reports whether the row may launch only when its card's blockers are finished.
 // It need not if a person has started it by hand or released it from another wait than that for its turn,
-// or if it resumes after a deferral.
+// or from ReasonNotPlanned, or if it resumes after a deferral.
 func (e *Effect) AwaitsBlockers(s *Subscription) bool {
 	released := func(h HistoryEntry) bool {
-		return h.Action == ActionRelease && h.From == StateWaiting && h.Reason != ReasonOrder
+		waited := h.From == StateWaiting && h.Reason != ReasonOrder
+		return h.Action == ActionRelease && (waited || h.Reason == ReasonNotPlanned)
 	}
 	return s != nil && s.WaitForBlockers && !e.ConsumeMarked && !e.ResumesDeferred() && !slices.ContainsFunc(e.History, released) &&
 		e.Event.Kind != KindSubscriptionRun && e.Event.Kind != tracker.KindDeleted

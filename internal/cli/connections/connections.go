@@ -26,6 +26,8 @@ type hookFlags struct {
 	Open   string `field:"columns.open" env:"-" help:"Its column for open issues." placeholder:"COLUMN"`
 	Closed string `field:"columns.closed" env:"-" help:"Its column for closed issues." placeholder:"COLUMN"`
 
+	NotPlanned *string `field:"columns.not_planned" env:"-" help:"Its terminal column for issues that are closed as not planned." placeholder:"COLUMN"`
+
 	Repository   input.Names `field:"repositories" env:"-" help:"A repository whose issues become cards, such as octo/hello, or octo/* for all of an owner's; by default every repository that sends webhooks." placeholder:"REPOSITORY"`
 	PullRequests *bool       `field:"pull_requests" negatable:"" env:"-" help:"Pull requests become cards, too."`
 	Comments     *bool       `field:"comments" negatable:"" env:"-" help:"The issues' comments appear on the cards, fire triggers and answer questions."`

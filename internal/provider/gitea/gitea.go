@@ -35,7 +35,8 @@ func (p Provider) Info() provider.Info {
 	info := provider.Info{
 		Name: string(p), Title: "Gitea", TokenEnvs: []string{"GITEA_TOKEN", "FORGEJO_TOKEN"},
 		Pulls: true, StatusIsLabel: true, SilentDue: true, Outsiders: provider.OutsiderRights{ChooseColumn: true},
-		Forge: provider.ForgeInfo{Probe: probe, Dir: "." + string(p) + "/", SubPaths: true},
+		Planning: []string{provider.Milestone},
+		Forge:    provider.ForgeInfo{Probe: probe, Dir: "." + string(p) + "/", SubPaths: true},
 	}
 	if p == Forgejo {
 		info.Title = "Forgejo"

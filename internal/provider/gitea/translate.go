@@ -34,6 +34,10 @@ type label struct {
 	Exclusive bool   `json:"exclusive"`
 }
 
+type milestone struct {
+	Title string `json:"title"`
+}
+
 // issue is an issue or a pull request.
 type issue struct {
 	ID        int64     `json:"id"`
@@ -42,6 +46,7 @@ type issue struct {
 	Body      string    `json:"body"`
 	State     string    `json:"state"`
 	DueDate   string    `json:"due_date"`
+	Milestone milestone `json:"milestone"`
 	User      user      `json:"user"`
 	Labels    []label   `json:"labels"`
 	Assignees []user    `json:"assignees"`
@@ -89,6 +94,9 @@ type entry struct {
 	OldTitle        string `json:"old_title"`
 	ReviewID        int64  `json:"review_id"`
 	NewTitle        string `json:"new_title"`
+
+	Milestone    milestone `json:"milestone"`
+	OldMilestone milestone `json:"old_milestone"`
 }
 
 // translator translates what one repository reports.
@@ -142,6 +150,7 @@ func (t translator) report(i *issue) provider.Report {
 		External: t.external(i), Title: i.Title, Body: tracker.ClipWithin(i.Body, tracker.BodyMaxBytes), Closed: i.State == stateClosed,
 		Author: t.author(i), CreatedAt: i.CreatedAt.UTC(), UpdatedAt: i.UpdatedAt.UTC(),
 		Due:         new(duedate.OfTracker(i.DueDate)),
+		Planning:    provider.Planning{provider.Milestone: i.Milestone.Title},
 		Attachments: map[string][]tracker.Attachment{"": t.attachments(i.Assets)},
 	}
 	for _, l := range i.Labels {
@@ -261,6 +270,10 @@ func (t translator) action(e *entry) provider.Action {
 	case e.Type == "removed_deadline":
 		a.Kind = provider.Rescheduled
 		a.From = duedate.OfTracker(e.Body)
+	case e.Type == "milestone":
+		a.Kind = provider.Planned
+		a.Value = provider.Named{ID: provider.Milestone, Name: e.Milestone.Title}
+		a.From = e.OldMilestone.Title
 	case e.Type == "assignees" && e.Assignee != nil:
 		a.Kind = provider.Assigned
 		a.Value = e.Assignee.named()

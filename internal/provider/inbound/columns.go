@@ -124,6 +124,9 @@ func (h *Handler) RefreshStatuses(ctx context.Context, hook *trigger.Hook) error
 		if err != nil {
 			return false, err
 		}
+		if err := h.createNotPlannedStatus(ctx, client, hook, follow); err != nil {
+			return false, err
+		}
 		before := follow.Statuses
 		err = h.listStatuses(ctx, client, hook, follow)
 		return !slices.Equal(before, follow.Statuses), err

@@ -43,6 +43,7 @@ func (Provider) Info() provider.Info {
 	return provider.Info{
 		Name: "jira", Title: "Jira", Accepted: http.StatusOK, Keys: true, OneAssignee: true, DisplayNames: true,
 		Outsiders: provider.OutsiderRights{ChooseColumn: true, ChangeOthers: true},
+		Planning:  []string{provider.Type, provider.Priority},
 	}
 }
 
@@ -84,6 +85,7 @@ type payload struct {
 			DueDate                     provider.Field[string]
 			Labels                      provider.Field[[]string]
 			Assignee, Creator, Reporter provider.Field[user]
+			IssueType, Priority         provider.Field[struct{ Name string }]
 			Created, Updated            timestamp
 			Status                      struct {
 				ID, Name       string
@@ -207,6 +209,13 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 			Body: !f.Description.Present, Labels: !f.Labels.Present, Assignees: !f.Assignee.Present, Author: !f.Creator.Present || !f.Reporter.Present,
 		},
 	}
+	i.Planning = provider.Planning{}
+	if f.IssueType.Present {
+		i.Planning[provider.Type] = f.IssueType.Value.Name
+	}
+	if f.Priority.Present {
+		i.Planning[provider.Priority] = f.Priority.Value.Name
+	}
 	if f.DueDate.Present {
 		i.Due = new(duedate.OfTracker(f.DueDate.Value))
 	}
@@ -229,6 +238,10 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 			actions = append(actions, provider.Action{Kind: provider.Edited, From: tracker.ClipWithin(fromWiki(c.FromString), tracker.BodyMaxBytes)})
 		case "duedate":
 			actions = append(actions, provider.Reschedule(c.From, c.To))
+		case "issuetype": // the item's name may be in another language than the issue's
+			actions = append(actions, provider.Plan(provider.Type, c.FromString, cmp.Or(f.IssueType.Value.Name, c.ToString)))
+		case "priority":
+			actions = append(actions, provider.Plan(provider.Priority, c.FromString, cmp.Or(f.Priority.Value.Name, c.ToString)))
 		case "labels": // a label has no spaces
 			actions = append(actions, provider.Difference(labels(strings.Fields(c.FromString)), labels(strings.Fields(c.ToString)), provider.Unlabeled, provider.Labeled)...)
 		case "assignee":

@@ -37,7 +37,7 @@ func TestParseSplitsAnUpdate(t *testing.T) {
 		{"field": "status", "from": "1", "fromString": "To Do", "to": "3", "toString": "Done"},
 		{"field": "labels", "from": null, "fromString": "a b", "toString": "b c"}, {"field": "labels", "fieldtype": "custom", "toString": "x"},
 		{"field": "assignee", "from": "b", "fromString": "Bob", "to": null}, {"field": "summary", "fromString": "Old", "toString": "New"},
-		{"field": "description", "fromString": "*Then*"}, {"field": "priority"}]}}`)
+		{"field": "description", "fromString": "*Then*"}, {"field": "environment"}]}}`)
 	alice := provider.Person{ID: "a", Login: "Alice"}
 	require.Equal(t, []provider.Action{
 		{Kind: provider.Unlabeled, Value: provider.Named{ID: "a", Name: "a"}, By: alice},

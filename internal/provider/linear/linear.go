@@ -31,6 +31,7 @@ func (Provider) Info() provider.Info {
 		Name: "linear", Title: "Linear", TokenEnvs: []string{"LINEAR_TOKEN"},
 		Server: site, Accepted: http.StatusOK, Keys: true, Trash: true, OneAssignee: true,
 		Outsiders: provider.OutsiderRights{ChooseColumn: true, ChangeOthers: true},
+		Planning:  []string{provider.Milestone, provider.Priority},
 	}
 }
 

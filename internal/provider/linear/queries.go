@@ -17,6 +17,7 @@ fragment state on WorkflowState { id name type position }`
 	snapshotFields = `
 fragment snapshot on Issue {
   id identifier number url title description dueDate createdAt updatedAt trashed
+  priority projectMilestone { name }
   team { key } state { ...state } assignee { ...user }
   creator { ...user } externalUserCreator { id name } botActor { type name }
   labels(first: 100) { nodes { id name } }
@@ -29,6 +30,7 @@ fragment history on Issue {
       createdAt updatedAt actorId actor { ...user } botActor { type name }
       fromStateId fromState { ...state } toState { ...state } addedLabelIds removedLabelIds fromAssigneeId toAssigneeId
       fromTitle toTitle fromDueDate toDueDate updatedDescription trashed
+      fromPriority toPriority fromProjectMilestone { name } toProjectMilestone { name }
     }
   }
 }`

@@ -83,6 +83,8 @@ type issue struct {
 	ID, Identifier, URL, Title, Description string
 	Number                                  float64
 	DueDate                                 provider.Field[string]
+	Priority                                provider.Field[priority]
+	ProjectMilestone                        provider.Field[milestone]
 	CreatedAt, UpdatedAt, ArchivedAt        time.Time
 	Trashed                                 bool
 	Team                                    team
@@ -94,6 +96,7 @@ type issue struct {
 	// Only webhooks have these. They may omit the objects.
 	LabelIDs                                     []string
 	AssigneeID, CreatorID, ExternalUserCreatorID string
+	ProjectMilestoneID                           string
 
 	// Only responses have these.
 	History          list[entry]
@@ -114,6 +117,9 @@ type entry struct {
 	FromTitle, ToTitle             string
 	FromDueDate, ToDueDate         string
 	UpdatedDescription, Trashed    bool
+
+	FromPriority, ToPriority                 priority
+	FromProjectMilestone, ToProjectMilestone milestone
 }
 
 type comment struct {
@@ -213,6 +219,7 @@ func (i *issue) snapshot(hook *trigger.Hook) provider.Issue {
 		External: i.external(), Title: tracker.ClipWithin(i.Title, tracker.TitleMaxBytes), Body: tracker.ClipWithin(i.Description, tracker.BodyMaxBytes),
 		Status: i.State.status(hook), Author: i.author(), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
 	}
+	out.Planning = i.planning()
 	out.Closed = out.Status.Terminal
 	if i.DueDate.Present || i.UpdatedAt.Equal(i.CreatedAt) { // a webhook may omit a field that is null
 		out.Due = new(duedate.OfTracker(i.DueDate.Value))
@@ -259,6 +266,11 @@ func (i *issue) report(hook *trigger.Hook) provider.Report {
 		}
 		if e.FromDueDate != e.ToDueDate {
 			a := provider.Reschedule(e.FromDueDate, e.ToDueDate)
+			a.By = by
+			a.At = e.UpdatedAt
+			r.Actions = append(r.Actions, a)
+		}
+		for _, a := range e.plans() {
 			a.By = by
 			a.At = e.UpdatedAt
 			r.Actions = append(r.Actions, a)

@@ -45,6 +45,8 @@ type payload struct {
 	UpdatedFrom struct {
 		Title, Description, DueDate, StateID, AssigneeID provider.Field[string]
 		LabelIDs                                         provider.Field[[]string]
+		Priority                                         provider.Field[priority]
+		ProjectMilestoneID                               provider.Field[string]
 	}
 	WebhookTimestamp float64
 }
@@ -128,7 +130,7 @@ func (p *payload) parseIssue(hook *trigger.Hook, d *provider.Delivery) error {
 	}
 	r := provider.Report{Issue: i.snapshot(hook), Actions: p.changes(hook, &i)}
 	r.Issue.Omitted.Author = i.ExternalUserCreator.Name == ""
-	if omitted := r.Issue.Omitted; omitted.Labels || omitted.Assignees {
+	if omitted := r.Issue.Omitted; omitted.Labels || omitted.Assignees || i.omitsMilestone() {
 		d.LookUp = []tracker.External{i.external()}
 		d.Sender = p.sender().Login
 		d.Issue = &r.Issue
@@ -158,6 +160,7 @@ func (p *payload) changes(hook *trigger.Hook, i *issue) (actions []provider.Acti
 	if was.DueDate.Present {
 		actions = append(actions, provider.Reschedule(was.DueDate.Value, i.DueDate.Value))
 	}
+	actions = append(actions, p.plans(i)...)
 	if was.LabelIDs.Present && (i.LabelIDs != nil || !now.Omitted.Labels) {
 		actions = append(actions, provider.Difference(byID(was.LabelIDs.Value...), withIDs(now.Labels, i.LabelIDs...), provider.Unlabeled, provider.Labeled)...)
 	}

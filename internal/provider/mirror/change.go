@@ -16,7 +16,7 @@ import (
 // Change is one action on an issue, a snapshot of the issue, or both.
 type Change struct {
 	// Issue is the snapshot. Lists that are nil are unknown, and so is its state if NoState is set.
-	// Its status is not read.
+	// Its status does not reach the mirror.
 	Issue   provider.Issue
 	NoState bool
 	// Partial says that only the action or the status is reported: Issue is no snapshot.
@@ -34,6 +34,8 @@ type Change struct {
 	OldTitle, OldBody *string
 	// OldDue is the due date that the action replaced with Value.Name.
 	OldDue string
+	// OldPlanning is the same for the planning field Value.ID.
+	OldPlanning string
 	// At is when the action happened; Issue.UpdatedAt if zero.
 	At time.Time
 	// ID identifies the action; empty if it has none. Later, if set, compares it with another id.
@@ -116,6 +118,8 @@ func (d *Change) with(a *provider.Action) *Change {
 		out.OldBody = new(a.From)
 	case provider.Rescheduled:
 		out.OldDue = a.From
+	case provider.Planned:
+		out.OldPlanning = a.From
 	case provider.Moved:
 		out.Status = &Status{ID: a.Value.ID, Was: a.From, OnProject: true}
 	default:
@@ -185,7 +189,7 @@ var kinds = map[provider.Kind]tracker.Kind{
 	provider.Labeled: tracker.KindLabeled, provider.Unlabeled: tracker.KindUnlabeled,
 	provider.Assigned: tracker.KindAssigned, provider.Unassigned: tracker.KindUnassigned,
 	provider.Closed: tracker.KindMoved, provider.Reopened: tracker.KindMoved, provider.Edited: tracker.KindEdited,
-	provider.Moved: tracker.KindMoved, provider.Rescheduled: tracker.KindEdited,
+	provider.Moved: tracker.KindMoved, provider.Rescheduled: tracker.KindEdited, provider.Planned: tracker.KindPlanningChanged,
 }
 
 // changeEvent returns the event for the difference between before and card, or nil if
@@ -199,8 +203,10 @@ func (g *merge) changeEvent() *tracker.BoardEvent {
 	}
 	actor := provider.Person{}.Actor(g.HookID)
 	var cause tracker.Cause
+	own := kinds[g.d.Action]
+	hidesOthers := own == tracker.KindPlanningChanged && kind != own // no trigger can name that kind
 	// If the issue has a status, closing it moves nothing.
-	if own := kinds[g.d.Action]; g.actionApplied && (own != tracker.KindMoved || b.ColumnID != c.ColumnID) {
+	if g.actionApplied && !hidesOthers && (own != tracker.KindMoved || b.ColumnID != c.ColumnID) {
 		kind = own
 		actor = g.d.Sender.Actor(g.HookID)
 		cause = g.Cause

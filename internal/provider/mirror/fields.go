@@ -68,8 +68,11 @@ func (g *merge) snapshotFields() map[string]string {
 	if i.Due != nil {
 		fields[fieldDue] = dueValue(*i.Due)
 	}
+	for field, name := range i.Planning {
+		fields[fieldPlanning+field] = planningValue(name)
+	}
 	if i.Closed {
-		fields[fieldState] = stateClosed
+		fields[fieldState] = g.closedState(&i)
 	} else if !g.d.NoState {
 		fields[fieldState] = ""
 	}
@@ -108,8 +111,10 @@ func (g *merge) actionFields() map[string]change {
 		own[fieldAssignee+d.Value.ID] = change{from: d.Value.Name}
 	case d.Action == provider.Rescheduled:
 		own[fieldDue] = change{dueValue(d.OldDue), dueValue(d.Value.Name)}
+	case d.Action == provider.Planned:
+		own[fieldPlanning+d.Value.ID] = change{planningValue(d.OldPlanning), planningValue(d.Value.Name)}
 	case d.Action == provider.Closed:
-		own[fieldState] = change{to: stateClosed}
+		own[fieldState] = change{to: g.closedState(&d.Issue)}
 	case d.Action == provider.Reopened:
 		own[fieldState] = change{from: stateClosed}
 	case d.Action == provider.Moved && d.Status != nil && g.follows(g.card):
@@ -130,11 +135,11 @@ func (g *merge) setField(c *tracker.Card, key, from, to string) {
 	case (key == fieldState || isStatus(key)) && c.BoardID != g.BoardID:
 		// The columns of this hook's board mean nothing to a card on another one.
 	case isStatus(key):
-		c.ColumnID = g.column(to, g.fact(fieldState).Value)
+		c.ColumnID = g.columnAfterStatus(c, to)
 	case key == fieldState:
-		if status := g.fact(g.statusKey()).Value; g.StatusIsLabel || g.statusColumn(status) == "" {
-			c.ColumnID = g.column(status, to)
-		}
+		c.ColumnID = g.columnAfterState(c, from, to)
+	case isPlanning(key):
+		*c.Planning.Field(strings.TrimPrefix(key, fieldPlanning)) = to
 	case key == fieldDue:
 		c.Due = dueOf(to)
 	case key == fieldTitle:
@@ -153,7 +158,7 @@ func (g *merge) setField(c *tracker.Card, key, from, to string) {
 	}
 }
 
-// hasValue reports whether the card has this state, due date, label or assignee.
+// hasValue reports whether the card has this state, due date, planning value, label or assignee.
 func (g *merge) hasValue(c *tracker.Card, key, value string) bool {
 	switch {
 	case key == fieldState:
@@ -162,6 +167,8 @@ func (g *merge) hasValue(c *tracker.Card, key, value string) bool {
 		return c.ColumnID == g.column(value, g.fact(fieldState).Value)
 	case key == fieldDue:
 		return c.Due == dueOf(value)
+	case isPlanning(key):
+		return *c.Planning.Field(strings.TrimPrefix(key, fieldPlanning)) == value
 	case isLabel(key):
 		return c.HasLabel(value)
 	}

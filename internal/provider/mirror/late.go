@@ -42,13 +42,16 @@ var undoneBy = map[provider.Kind]provider.Kind{
 
 // isLateEntry reports whether a history entry is about a change that an event has already reported: it is
 // not much later, and the history does not show that the change was undone in between.
-func (f *Found) isLateEntry(card *tracker.Card, key string, p *provider.Action) bool {
+func (f *Found) isLateEntry(m *Mapping, card *tracker.Card, key string, p *provider.Action) bool {
 	if card == nil || undoneBy[p.Kind] == "" {
 		return false
 	}
 	fact := card.Upstream.Facts[key]
 	known := cmp.Or(fact.At, card.Upstream.Seen).Truncate(time.Second)
 	mirrored := (fact.Value == "") == (p.Kind == provider.Reopened)
+	if p.Kind == provider.Closed { // an issue can be closed again, for another reason
+		mirrored = m.stateOf(card) == m.closedState(&f.Now.Issue)
+	}
 	if !mirrored || fact.Quiet || p.At.After(known.Add(lateMax)) {
 		return false
 	}

@@ -16,6 +16,8 @@ import (
 type Mapping struct {
 	HookID, BoardID          string
 	OpenColumn, ClosedColumn string
+	// NotPlannedColumn is empty if all closed issues are in ClosedColumn.
+	NotPlannedColumn string
 	// Project has the statuses of the project that the board follows, with their columns; nil if
 	// it follows none.
 	Project *trigger.HookFollow
@@ -35,13 +37,17 @@ type Mapping struct {
 // NewMapping returns the mapping of a hook whose issues have their own status. follow may be nil.
 func NewMapping(hook *trigger.Hook, info provider.Info, follow *trigger.HookFollow) Mapping {
 	return Mapping{
-		HookID: hook.ID, BoardID: hook.BoardID, OpenColumn: hook.Columns.Open, ClosedColumn: hook.Columns.Closed,
+		HookID: hook.ID, BoardID: hook.BoardID, OpenColumn: hook.Columns.Open, ClosedColumn: hook.Columns.Closed, NotPlannedColumn: hook.Columns.NotPlanned,
 		Project: cmp.Or(follow, &trigger.HookFollow{}), StatusIsLabel: info.StatusIsLabel, Trash: info.Trash, Outsiders: info.Outsiders,
 	}
 }
 
-// column returns the column of an issue: that of its status, if it has one, or of its state.
+// column returns the column of an issue: that of its status, if it has one, or of its state. If either says that the
+// issue is not planned, that counts: a project's workflow calls every closed issue done.
 func (m *Mapping) column(status, state string) string {
+	if state == stateNotPlanned || m.isNotPlanned(m.statusColumn(status)) {
+		return m.NotPlannedColumn
+	}
 	if c := m.statusColumn(status); c != "" && (!m.StatusIsLabel || state != stateClosed) {
 		return c
 	}
@@ -104,7 +110,7 @@ func (g *merge) adoptFormerFacts() {
 			known = true
 		}
 		if _, written := facts[fieldState]; known && !written {
-			facts[fieldState] = tracker.Fact{Value: state, At: unknown.At}
+			storeFact(&g.card.Upstream, fieldState, tracker.Fact{Value: state, At: unknown.At})
 		}
 		if known {
 			delete(facts, format1.FactUnknownState)

@@ -145,6 +145,7 @@ func (g *merge) create() *tracker.BoardEvent {
 	i, byAuthor, isNew := g.d.Issue, g.d.likeAuthor(), g.isNew()
 	g.card = &tracker.Card{
 		BoardID: g.BoardID, ColumnID: g.column("", ""), Title: i.Title, Body: i.Body, External: new(g.d.Issue.External),
+		OpenedAt: creationTime(&i),
 		Upstream: tracker.Upstream{Since: g.DeletedSince, Facts: make(map[string]tracker.Fact)},
 	}
 	if from := g.d.OldTitle; from != nil {
@@ -155,7 +156,7 @@ func (g *merge) create() *tracker.BoardEvent {
 	}
 	fields := g.snapshotFields()
 	for key := range fields {
-		if isNew && !byAuthor && isLabel(key) {
+		if isNew && !byAuthor && (isLabel(key) || isPlanning(key)) {
 			delete(fields, key) // a bot may have set them; their own deliveries say who did
 		}
 	}
@@ -170,7 +171,7 @@ func (g *merge) create() *tracker.BoardEvent {
 			f.At = time.Time{}
 		}
 		if value != "" {
-			g.card.Upstream.Facts[key] = f
+			storeFact(&g.card.Upstream, key, f)
 			g.setField(g.card, key, "", value)
 		}
 	}
@@ -199,6 +200,7 @@ func (g *merge) isNew() bool {
 
 // update applies the delivery to the card, and returns the event, if anything changed.
 func (g *merge) update() *tracker.BoardEvent {
+	g.completePlanning()
 	g.before, g.writesStatus = g.card.Clone(), g.isWritingStatus(g.card, g.now)
 	up, at := &g.card.Upstream, g.issueTime()
 	if up.Facts == nil {
@@ -254,6 +256,9 @@ func (g *merge) fact(key string) tracker.Fact {
 	if !ok && !isStatus(key) { // the times of issues say nothing of their statuses
 		f.At = g.card.Upstream.Floor
 	}
+	if key == fieldState {
+		f.Value = g.stateOf(g.card)
+	}
 	return f
 }
 
@@ -265,7 +270,7 @@ func noteFact(up *tracker.Upstream, key string, f tracker.Fact) {
 		}
 	}
 	f.Seq = max(f.Seq, up.Facts[key].Seq)
-	up.Facts[key] = f
+	storeFact(up, key, f)
 }
 
 // seen returns the time of the newest snapshot that has the field.
@@ -334,7 +339,9 @@ func (g *merge) applySnapshot(key, value string) {
 	g.setField(g.card, key, f.Value, value)
 	// A due date that the mirror learns for the first time, after an upgrade, is no change.
 	firstDue := key == fieldDue && f.Value == ""
-	if quiet || firstDue {
+	// Nor is the reason of an issue that was closed before the connection had a column for it.
+	firstReason := key == fieldState && f.Value == stateClosed && value == stateNotPlanned
+	if quiet || firstDue || firstReason {
 		g.setField(g.before, key, f.Value, value)
 	}
 }
@@ -346,6 +353,9 @@ func (g *merge) actionTime() time.Time { return cmp.Or(g.d.At, g.d.Issue.Updated
 // ignored if the mirror knows a later value, or an event has reported this one already.
 func (g *merge) applyAction(key string, c change) {
 	up, at, value, f := &g.card.Upstream, g.actionTime(), c.to, g.fact(key)
+	if isPlanning(key) && !at.After(f.ToldAt) {
+		return // it happened before the card had the field
+	}
 	sent := findSent(up, writeOf(key, c.from, value), at, false)
 	if sent != nil && !sent.Until.IsZero() || g.isRemovedSince(key, value, at) {
 		return // the mirror has it, or something later
@@ -372,7 +382,7 @@ func (g *merge) applyAction(key string, c change) {
 		if !at.Before(f.At) && laterID && g.d.ID != "" {
 			f.At, f.Delivery = at, g.d.ID
 			f.Seq = max(f.Seq, g.d.Seq)
-			up.Facts[key] = f
+			storeFact(up, key, f)
 		}
 		return
 	}
@@ -389,7 +399,7 @@ func (g *merge) applyAction(key string, c change) {
 	// reported it, or if it was removed meanwhile and that delivery was lost.
 	if same && value != "" && (f.Quiet && !isText(key) || isListed(key) || isStatus(key)) && g.hasValue(g.before, key, value) {
 		from := ""
-		if isStatus(key) || key == fieldDue {
+		if isStatus(key) || isPlanning(key) || key == fieldDue {
 			from = c.from
 		}
 		g.setField(g.before, key, value, from)

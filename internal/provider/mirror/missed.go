@@ -42,7 +42,7 @@ func Differs(m Mapping, card *tracker.Card, d *Change) bool {
 			return true
 		}
 	}
-	return false
+	return g.teachesPlanning()
 }
 
 // Bring returns the tracker.Changer that brings a card from another board to the hook's, into the column of
@@ -53,7 +53,7 @@ func Bring(m Mapping) tracker.Changer {
 			return nil, nil, nil
 		}
 		facts := card.Upstream.Facts
-		card.BoardID, card.ColumnID = m.BoardID, m.column(facts[m.statusKey()].Value, facts[fieldState].Value)
+		card.BoardID, card.ColumnID = m.BoardID, m.column(facts[m.statusKey()].Value, m.stateOf(card))
 		return card, (&merge{Mapping: m, card: card}).imported(), nil
 	}
 }
@@ -72,6 +72,7 @@ func Missed(m Mapping, card *tracker.Card, f *Found) (out []*Change) {
 		first := new(*now)
 		if i := slices.IndexFunc(actions, func(d *Change) bool { return d.Action == provider.Reopened }); !now.Issue.CreatedAt.Before(f.Since) {
 			first = now.opened(moved)
+			first.omitLaterPlans(actions)
 			if !now.Issue.Closed { // its labels should not launch anything that is for open issues
 				actions = first.takeForm(actions)
 			}
@@ -121,8 +122,7 @@ func (d *Change) opened(moved bool) *Change {
 // Conditions on card.created need those. It returns the other actions.
 func (d *Change) takeForm(actions []*Change) (later []*Change) {
 	for _, a := range actions {
-		byAuthor := a.Sender.Login != "" && a.Sender.Login == d.Issue.Author.Login
-		inForm := byAuthor && !a.At.After(d.Issue.CreatedAt.Add(Skew))
+		inForm := d.isFromForm(a)
 		switch {
 		case inForm && a.Action == provider.Labeled:
 			d.Issue.Labels = append(d.Issue.Labels, a.Value)
@@ -137,6 +137,12 @@ func (d *Change) takeForm(actions []*Change) (later []*Change) {
 		}
 	}
 	return later
+}
+
+// isFromForm reports whether the issue's author made a change together with its creation.
+func (d *Change) isFromForm(a *Change) bool {
+	byAuthor := a.Sender.Login != "" && a.Sender.Login == d.Issue.Author.Login
+	return byAuthor && !a.At.After(d.Issue.CreatedAt.Add(Skew))
 }
 
 // changedAt returns when the issue was as the delivery says, as far as that is known.
@@ -162,7 +168,7 @@ func (f *Found) actions(m *Mapping, card *tracker.Card, now *Change) []*Change {
 		if s := now.Status; p.Kind == provider.Moved && s != nil && s.ID != "" && !s.Inline && p.At.After(s.SetAt) {
 			p.At = s.SetAt // the entry can be dated late
 		}
-		if key := d.take(m, card, known, &p, now.Status); key != "" && !f.isLateEntry(card, key, &p) {
+		if key := d.take(m, card, known, &p, now.Status); key != "" && !f.isLateEntry(m, card, key, &p) {
 			latest[key] = d
 		}
 	}
@@ -238,6 +244,10 @@ func (d *Change) take(m *Mapping, card *tracker.Card, labels []provider.Named, p
 	case provider.Rescheduled:
 		if i.Due != nil && p.Value.Name == *i.Due {
 			return fieldDue
+		}
+	case provider.Planned:
+		if name, known := i.Planning[p.Value.ID]; known && name == p.Value.Name {
+			return fieldPlanning + p.Value.ID
 		}
 	case provider.Renamed:
 		if p.Value.Name == i.Title {

@@ -117,7 +117,7 @@ func writeOfAction(card *tracker.Card, a *provider.Action) (key string, w provid
 func (m *Moment) revert(s *tracker.Snapshot, card *tracker.Card, a *provider.Action, w provider.Write) {
 	columns := &m.Mapping
 	status := card.Upstream.Facts[columns.statusKey()].Value
-	closed := s.ColumnID == columns.ClosedColumn
+	closed := s.ColumnID == columns.ClosedColumn || columns.isNotPlanned(s.ColumnID)
 	stateDecides := columns.StatusIsLabel || columns.statusColumn(status) == ""
 	switch {
 	case w.Field == provider.WriteLabel:

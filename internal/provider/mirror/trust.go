@@ -42,9 +42,9 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 		e.Account = cmp.Or(sender, g.card.TextAuthor())
 	case edited, g.isAuthorsEdit():
 		e.Account = author
-	case was != nil && was.Upstream.Facts[fieldState].Value != g.card.Upstream.Facts[fieldState].Value:
+	case was != nil && g.stateOf(was) != g.stateOf(g.card):
 		e.Account = author // nothing says who closed or reopened it, and the author can do both
-	case len(e.Added) > 0 && was != nil && was.Upstream.Seen.Before(d.Issue.CreatedAt.Add(formDelay)):
+	case was != nil && (len(e.Added) > 0 || was.Planning != g.card.Planning) && was.Upstream.Seen.Before(d.Issue.CreatedAt.Add(formDelay)):
 		e.Account = author // nothing says who added them, and it may have been the issue's form
 	case e.ToColumn != "" && g.actionTime().Before(d.Issue.CreatedAt.Add(formDelay)):
 		e.Account = author // nothing says who moved the new issue, and it may have been a project's workflow
@@ -77,13 +77,13 @@ func (g *merge) account(p provider.Person) tracker.Account {
 	return a
 }
 
-// mayBeFromForm reports whether another person's delivery shows a new label or assignee that an
+// mayBeFromForm reports whether another person's delivery shows a new label, assignee or planning value that an
 // outsider's form may have set. It is left to its own delivery, because this one's event would
 // attribute it to the sender. A bot's delivery reports no such change anyway.
 func (g *merge) mayBeFromForm(key, value string) bool {
 	author, sender := g.card.Author, g.d.Sender
 	return author.Presumed == tracker.Outsider && sender.Login != "" && sender.Login != author.Login && !g.d.ByBot() && g.d.Action != provider.Changed &&
-		isListed(key) && value != "" && g.fact(key).Value == "" && g.card.Upstream.Seen.Before(g.d.Issue.CreatedAt.Add(formDelay))
+		(isListed(key) || isPlanning(key)) && value != "" && g.fact(key).Value == "" && g.card.Upstream.Seen.Before(g.d.Issue.CreatedAt.Add(formDelay))
 }
 
 // noteEdit records a possible outsider's latest edit on the card, and reports whether the delivery brought

@@ -55,7 +55,7 @@ func Unsent(m Mapping, card *tracker.Card) (out []provider.Write) {
 		w := provider.Write{Field: s.Field, Value: s.Value}
 		switch s.Field {
 		case provider.WriteState:
-			w.Value = cmp.Or(card.Upstream.Facts[fieldState].Value, stateOpen)
+			w.Value = cmp.Or(m.stateOf(card), stateOpen)
 		default:
 			f, ok := card.Upstream.Facts[m.statusKey()]
 			if !ok { // it was written to another project
@@ -128,12 +128,14 @@ func sameField(w provider.Write, s *tracker.Sent) bool {
 // unsentMove returns how to bring the issue into the card's column: by the status that stands for
 // the column, or else by its state. A closed issue loses the label of any other column.
 func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
-	status, state := card.Upstream.Facts[m.statusKey()].Value, cmp.Or(card.Upstream.Facts[fieldState].Value, stateOpen)
+	status, state := card.Upstream.Facts[m.statusKey()].Value, cmp.Or(m.stateOf(card), stateOpen)
 	closed := state == stateClosed && card.ColumnID == m.ClosedColumn
 	labelOutdated := m.StatusIsLabel && status != "" && m.statusColumn(status) != m.ClosedColumn
 	switch {
 	case card.BoardID != m.BoardID:
 		return nil
+	case m.isNotPlanned(card.ColumnID):
+		return m.unsentNotPlanned(card, status, state)
 	case closed && labelOutdated:
 		return []provider.Write{{Field: provider.WriteStatus}}
 	case card.ColumnID == m.column(status, state):
@@ -144,7 +146,7 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 		want = stateClosed
 	}
 	setState := []provider.Write{{Field: provider.WriteState, Value: want}}
-	if m.StatusIsLabel && want != state {
+	if state == stateNotPlanned || (m.StatusIsLabel && want != state) {
 		return setState
 	}
 	if m.Project != nil {
@@ -183,7 +185,10 @@ func Sending(m Mapping, w provider.Write, row string, now time.Time) tracker.Cha
 			}
 			s.Until = now
 		}
-		up.Sent = append(up.Sent, tracker.Sent{Field: w.Field, Value: w.Value, Off: w.Off, Row: row, At: now})
+		sent := sentOf(w)
+		sent.Row = row
+		sent.At = now
+		up.Sent = append(up.Sent, sent)
 		up.Sent = up.Sent[max(0, len(up.Sent)-SentMax):]
 		return card, nil, nil
 	}
@@ -216,7 +221,9 @@ func Waits(w provider.Write) tracker.Changer {
 }
 
 func isWrite(w provider.Write, s *tracker.Sent) bool {
-	return s.Field == w.Field && s.Off == w.Off && tracker.Fold(s.Value) == tracker.Fold(w.Value)
+	want := sentOf(w)
+	sameValue := s.NotPlanned == want.NotPlanned && tracker.Fold(s.Value) == tracker.Fold(want.Value)
+	return s.Field == w.Field && s.Off == w.Off && sameValue
 }
 
 // Sent returns the tracker.Changer that notes the tracker's response: the mirror has the change now.
@@ -306,8 +313,12 @@ func (m *Mapping) isWritingStatus(card *tracker.Card, now time.Time) bool {
 	})
 }
 
-// WasSent reports whether a change that was made at a time can be triggerd's own write.
+// WasSent reports whether a change that was made at a time can be triggerd's own write. A closing may have either
+// reason, because a history does not say.
 func WasSent(card *tracker.Card, w provider.Write, at time.Time) bool {
+	if w == writeOf(fieldState, "", stateClosed) && WasSent(card, writeOf(fieldState, "", stateNotPlanned), at) {
+		return true
+	}
 	return findSent(&card.Upstream, w, at, false) != nil
 }
 

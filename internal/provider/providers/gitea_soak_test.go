@@ -12,3 +12,8 @@ import (
 func TestSoakGiteaOpensIssuesOnce(t *testing.T) {
 	providertest.OpensIssuesOnce(t, giteaSubject(t, giteatest.StartGitea(t)))
 }
+
+func TestSoakGiteaPlans(t *testing.T) {
+	server := giteatest.StartGitea(t)
+	providertest.Plans(t, func() providertest.Subject { return giteaSubject(t, server) })
+}

@@ -34,7 +34,7 @@ type jiraIssue struct {
 	*jiraSite
 	id, title, status, created, updated string
 	labels                              []string
-	assignee                            jiraObject
+	assignee, issueType, priority       jiraObject
 	due                                 *string
 }
 
@@ -79,7 +79,7 @@ func (s *jiraSite) tick() (id, now string) {
 func (i *jiraIssue) issue(all bool) jiraObject {
 	category := cmp.Or(map[string]string{"Done": "done", "Rejected": "done", "In Progress": "indeterminate"}[i.status], "new")
 	fields := jiraObject{
-		"summary": i.title, "assignee": i.assignee, "project": jiraObject{"id": "1", "key": "ENG"},
+		"summary": i.title, "assignee": i.assignee, "issuetype": i.issueType, "priority": i.priority, "project": jiraObject{"id": "1", "key": "ENG"},
 		"status": jiraObject{"id": "id-" + i.status, "name": i.status, "statusCategory": jiraObject{"key": category}},
 	}
 	if all {

@@ -162,5 +162,6 @@ func (p pair) syncsLabel() bool {
 		return exprtext.ReadsAny(own, field) && exprtext.ReadsAny(p.target.When, field)
 	}
 	unchanging := paths{"card.title", "card.author", "card.number", "card.external", "card.open_pull_requests"}
+	unchanging = append(unchanging, exprtext.PlanningPaths...)
 	return slices.ContainsFunc(unchanging, bothRead) && slices.ContainsFunc(p.action.RemoveLabels, tracker.InFold(p.target.If.LabelsNone))
 }

@@ -45,6 +45,7 @@ func (r *Tenant) warnOfVariables(w *warnings, s *trigger.Subscription) {
 			w.add(uses[0].field, "reads %s, which is empty %s", v.name, v.why)
 		}
 	}
+	r.warnOfPlanning(w, s)
 	if due := exprtext.UsesOf(s.When, "card.due"); slices.ContainsFunc(due, hasUpperBound) && !slices.ContainsFunc(due, excludesEmpty) {
 		w.add("when", "also holds for cards without a due date, because an empty card.due sorts first: begin with has(card.due) &&")
 	}
@@ -120,7 +121,9 @@ func (r *Tenant) emptyForBoard(s *trigger.Subscription) (empty []emptyVariable) 
 	add := func(name exprtext.Path, why string) { empty = append(empty, emptyVariable{name, why}) }
 	hooks, _ := r.hooksOf(s.On.BoardID)
 	linked := slices.ContainsFunc(hooks, linksPulls)
-	if !linked && !slices.ContainsFunc(s.On.Kinds, hasNotice) { // warnOfHooks covers those kinds
+	// Local cards have no pull requests, so asking for none is no mistake.
+	asksForNone := len(trackers) == 0 && strings.Contains(s.When, "card.open_pull_requests == 0")
+	if !linked && !asksForNone && !slices.ContainsFunc(s.On.Kinds, hasNotice) { // warnOfHooks covers those kinds
 		add("card.open_pull_requests", "without a connection that links pull requests (link_pull_requests)")
 	}
 	if len(trackers) == 0 {

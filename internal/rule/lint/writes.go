@@ -93,10 +93,13 @@ func (r *Tenant) warnOfMove(w *warnings, field, columnID string, t BoardTracker)
 	if board == nil || board.Column(columnID) == nil || columnID == t.Columns.Closed {
 		return
 	}
+	if columnID == t.Columns.NotPlanned && !t.info.Keys { // it closes the issue, also without a status
+		return
+	}
 	column := board.Column(columnID)
 	if hasStatuses := t.info.Keys || t.Project != ""; !hasStatuses {
 		if column.Terminal {
-			w.add(field, "leaves the issue open on %s: only the column %s closes it", t.Title(), board.ColumnTitle(t.Columns.Closed))
+			w.add(field, "leaves the issue open on %s: only the column %s closes it, and the connection's columns.not_planned", t.Title(), board.ColumnTitle(t.Columns.Closed))
 		}
 		return
 	}

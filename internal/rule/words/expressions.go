@@ -16,6 +16,8 @@ var expressionWords = map[string]string{
 	`actor.kind == "human"`:                               "a person did it",
 	`actor.kind == "human" && actor.login == card.author`: "the card’s author did it",
 	`fold(card.title).contains("crash")`:                  "its title contains “crash”",
+
+	`card.open_pull_requests == 0 && !has(card.milestone)`: "it has neither an open pull request nor a milestone",
 }
 
 // Expression returns words for such a `when`; "" for any other.

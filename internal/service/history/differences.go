@@ -30,6 +30,9 @@ func differences(before, after *tracker.Snapshot) (all []difference) {
 	text("column", func(s *tracker.Snapshot) *string { return &s.ColumnID })
 	text("title", func(s *tracker.Snapshot) *string { return &s.Title })
 	text("due", func(s *tracker.Snapshot) *string { return &s.Due })
+	for _, field := range tracker.PlanningFields() {
+		text(field, func(s *tracker.Snapshot) *string { return s.Planning.Field(field) })
+	}
 	list("label/", func(s *tracker.Snapshot) *[]string { return &s.Labels })
 	list("assignee/", func(s *tracker.Snapshot) *[]string { return &s.Assignees })
 	return all

@@ -38,7 +38,7 @@ func TestSoakGiteaStaleBot(t *testing.T) {
 
 func (g *giteaStory) playStaleBot(t *testing.T) {
 	t.Helper()
-	rules := strings.NewReplacer("board: team", "board: "+story.Board, "60d", "40s", "7d", "25s").Replace(gallery.Named("stale").File)
+	rules := strings.NewReplacer("board: team", "board: "+story.Board, "60d", "40s", "7d", "25s", "dropped", "done").Replace(gallery.Named("stale").File)
 	file := filepath.Join(t.TempDir(), "stale.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(rules), 0o600))
 	g.story.Run(t, "apply", "-f", file)

@@ -24,6 +24,7 @@ type issue struct {
 	CreatedAt  time.Time   `json:"created_at"`
 	UpdatedAt  time.Time   `json:"updated_at"`
 	DueDate    *time.Time  `json:"due_date"`
+	Milestone  *milestone  `json:"milestone"`
 	Repository *repository `json:"repository"`
 	Pull       *merge      `json:"pull_request"`
 	Assets     []Asset     `json:"assets"`
@@ -68,6 +69,9 @@ type entry struct {
 	NewTitle        string    `json:"new_title"`
 	ReviewID        int64     `json:"review_id"`
 	Assets          []Asset   `json:"assets,omitempty"`
+
+	Milestone    *milestone `json:"milestone"`
+	OldMilestone *milestone `json:"old_milestone"`
 }
 
 func (r *repository) find(number int64) *issue {
@@ -127,6 +131,7 @@ func (s *standIn) issueRoutes() {
 	s.labelRoutes()
 	s.commentRoutes()
 	s.assetRoutes()
+	s.milestoneRoutes()
 }
 
 func (s *standIn) open(c *call, list string, pull *merge) any {
@@ -170,6 +175,7 @@ func (s *standIn) edit(c *call) any {
 	}
 	if slices.Contains(writers, c.by.Login) {
 		s.setDue(c)
+		s.setMilestone(c)
 	}
 	if c.in.Assignees != nil && slices.Contains(writers, c.by.Login) && !s.assign(c, *c.in.Assignees) {
 		return failure(http.StatusInternalServerError)

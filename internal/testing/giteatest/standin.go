@@ -42,6 +42,7 @@ type repository struct {
 	teams         []*Team
 	labels        []Label
 	hooks         []webhook
+	milestones    []*milestone
 	issues        []*issue // newest first
 	number        int64
 	branches      map[string]*branch
@@ -72,6 +73,7 @@ type call struct {
 		Exclusive, Active, Private bool
 		Index                      int64
 		Labels                     []int64
+		Milestone                  *int64
 		Assignees                  *[]string
 		Events                     []string
 		Config                     map[string]string

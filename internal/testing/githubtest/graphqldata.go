@@ -380,6 +380,11 @@ func (p *past) node() node {
 		o["assignee"], o["assignable"] = p.assignee, p.issue
 	case "RenamedTitleEvent":
 		o["previousTitle"], o["currentTitle"], o["subject"] = p.from, p.to, p.issue
+	case "MilestonedEvent":
+		o["milestoneTitle"] = p.to
+	case "DemilestonedEvent":
+		o["milestoneTitle"] = p.from
+	case "IssueTypeAddedEvent", "IssueTypeChangedEvent", "IssueTypeRemovedEvent":
 	case "ClosedEvent":
 		o["closable"], o["stateReason"] = p.issue, "COMPLETED"
 	case "ReopenedEvent":

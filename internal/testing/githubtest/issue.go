@@ -33,6 +33,9 @@ type Issue struct {
 	editor      *account // of the body; nil if it was never edited
 	closed      bool
 	closedBy    *account
+	reason      string // why it is closed; empty for completed
+	milestone   string
+	issueType   string
 	labels      []*label
 	assignees   []*account
 	comments    []*Comment
@@ -267,6 +270,7 @@ func (i *Issue) setClosed(by *account, closed bool) {
 		i.emit(by, "closed", nil)
 	} else {
 		i.closedAt, i.closedBy = time.Time{}, nil
+		i.reason = ""
 		i.remember(&past{kind: "ReopenedEvent", by: by})
 		i.emit(by, "reopened", nil)
 	}
@@ -416,7 +420,7 @@ func (i *Issue) object() object {
 		"state": i.state(), "state_reason": nil, "user": i.author.json(), "author_association": i.Repo.association(i.author),
 		"url": at, "repository_url": i.Repo.api(""), "html_url": i.webURL(), "labels_url": at + "/labels{/name}",
 		"comments_url": at + "/comments", "events_url": at + "/events", "timeline_url": at + "/timeline",
-		"labels": forms(i.labels), "assignee": nil, "assignees": forms(i.assignees), "milestone": nil,
+		"labels": forms(i.labels), "assignee": nil, "assignees": forms(i.assignees), "milestone": i.Repo.milestoneObject(i.milestone),
 		"locked": false, "active_lock_reason": nil, "comments": len(i.comments), "performed_via_github_app": nil,
 		"created_at": i.createdAt, "updated_at": i.updatedAt, "closed_at": orNull(i.closedAt), "reactions": reactions(at),
 	}
@@ -424,7 +428,10 @@ func (i *Issue) object() object {
 		o["assignee"] = i.assignees[0].json()
 	}
 	if i.closed && i.pull == nil {
-		o["state_reason"] = "completed"
+		o["state_reason"] = i.stateReason()
+	}
+	if i.pull == nil {
+		o["type"] = typeObject(i.issueType)
 	}
 	if i.pull != nil {
 		o["draft"] = false

@@ -195,7 +195,9 @@ func (c *call) updateIssue() Answer {
 			i.assign(by, c.gh.account(login))
 		}
 	}
-	_, _ = field[string](c, "state_reason") // always completed
+	if reason, _ := field[string](c, "state_reason"); reason != "" && c.text("state", "") == "closed" {
+		i.closeAs(by, reason)
+	}
 	i.setClosed(by, c.text("state", i.state()) == "closed")
 	return ok(i.object())
 }

@@ -187,6 +187,7 @@ func (s *Server) update(issue, input Object) *Failure {
 		maps.Copy(entry, Object{"fromDueDate": issue["dueDate"], "toDueDate": date})
 		issue["dueDate"] = date
 	}
+	plan(issue, input, entry, from)
 	if issue["updatedAt"] = now; now.Sub(issue["createdAt"].(time.Time)) > 3*time.Minute {
 		add(issue, "history", entry)
 	}
@@ -276,7 +277,7 @@ func (s *Server) draft(team Object, id, title string) *Issue {
 	i := &Issue{ID: id, s: s}
 	i.o = Object{
 		"id": i.ID, "identifier": fmt.Sprint(key, "-", number), "number": number, "url": fmt.Sprint(s.URL, "/acme/issue/", key, "-", number, "/a-title"),
-		"title": title, "createdAt": at, "updatedAt": at, "team": team, "state": find(team["states"].([]Object), "name", "Backlog"), "creator": s.users[0],
+		"title": title, "priority": 0, "createdAt": at, "updatedAt": at, "team": team, "state": find(team["states"].([]Object), "name", "Backlog"), "creator": s.users[0],
 	}
 	for _, connection := range []string{"labels", "history", "comments", "attachments", "inverseRelations"} {
 		i.o[connection] = []Object{}

@@ -29,6 +29,7 @@ func issueData(issue Object) Object {
 		"stateId": idOf(issue["state"]), "state": pick(issue["state"], "id", "name", "type"),
 		"assigneeId": idOf(issue["assignee"]), "creatorId": idOf(issue["creator"]), "externalUserCreatorId": nil,
 	})
+	maps.Copy(data, planningData(issue))
 	if issue["description"] != nil {
 		data["description"] = issue["description"]
 	}

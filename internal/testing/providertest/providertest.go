@@ -77,6 +77,9 @@ func Run(t *testing.T, newSubject func(*testing.T) Subject) {
 		"blockers, merges and deletions": (*world).relates,
 		"a person's unseen move wins":    (*world).yields,
 		"a due date follows the issue":   (*world).followsDue,
+		"planning follows the issue":     (*world).followsPlanning,
+		"an older card is completed":     (*world).completesPlanning,
+		"giving up is not finishing":     (*world).givesUp,
 		"variables have values":          (*world).suppliesVariables,
 		"events have their payloads":     (*world).carriesPayloads,
 	} {

@@ -32,6 +32,8 @@ type CardHead struct {
 	BlockedBy  []string          `json:"blocked_by,omitempty" doc:"the ids of the cards that block it, set here or on the external tracker"`
 	Links      []string          `json:"links,omitempty" doc:"short strings that name something elsewhere, such as a pull request's URL"`
 	PullStates PullStates        `json:"pull_request_states,omitempty" doc:"open, closed or merged, for each link whose pull request a hook has reported"`
+	tracker.Planning
+	OpenedAt time.Time `json:"opened_at,omitempty,omitzero" doc:"when the card's issue was created. In expressions, this is card.created_at"`
 	// Bot is the bot that a subscription wrote onto the card (promote), BotArgs its
 	// arguments.
 	Bot     string            `json:"bot,omitempty"`
@@ -57,6 +59,7 @@ func newCardHead(c *tracker.Card) CardHead {
 		Labels: append([]string{}, c.Labels...), Assignees: append([]string{}, c.Assignees...), External: c.External, BlockedBy: c.BlockerIDs(),
 		Bot: tracker.NameOf(c.BotID), BotArgs: c.BotArgs, MirrorOf: c.MirrorOf, Comments: c.CommentCount,
 		Links: c.LinkValues(), PullStates: pullStates(c), Due: c.Due, CreatedAt: c.CreatedAt, UpdatedAt: c.UpdatedAt,
+		Planning: c.Planning, OpenedAt: c.OpenedAt,
 	}
 }
 

@@ -108,7 +108,7 @@ func (w BoardWriter) checkUnused(ctx context.Context, board *tracker.Board, colu
 		case h.BoardID != board.ID:
 		case column == "":
 			return inUse(board, "the board can't be deleted, because the connection %s delivers to it: delete the connection first", h.Name())
-		case h.Columns.Open == column || h.Columns.Closed == column:
+		case h.Columns.Open == column || h.Columns.Closed == column || h.Columns.NotPlanned == column:
 			return inUse(board, "the column %s can't be removed, because the connection %s uses it: change the connection first", column, h.Name())
 		}
 	}

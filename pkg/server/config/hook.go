@@ -101,6 +101,19 @@ func checkTrackerHook(s *trigger.HookSpec) (found []tracker.FieldError) {
 	return found
 }
 
+// checkNotPlanned returns what is wrong with a hook's columns.not_planned. It leaves a missing column to checkColumns.
+func (r *References) checkNotPlanned(h *trigger.Hook) error {
+	const field = "columns.not_planned"
+	switch column := cmp.Or(r.Board(h.BoardID), &tracker.Board{}).Column(h.Columns.NotPlanned); {
+	case column == nil:
+	case column.ID == h.Columns.Open || column.ID == h.Columns.Closed:
+		return tracker.Fieldf(field, "must differ from the columns for open and closed issues")
+	case !column.Terminal:
+		return tracker.Fieldf(field, "must be a terminal column: mark it as terminal on the board first")
+	}
+	return nil
+}
+
 // hookSecret returns the secret with which a hook's requests are authenticated.
 func hookSecret(h *trigger.Hook) *Secret {
 	s := &Secret{

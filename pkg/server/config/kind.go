@@ -171,6 +171,7 @@ var (
 				h.Secret, h.NextSecret, h.RotatingSince = "", "", time.Time{}
 			}
 			found := append(checkHook(&h.HookSpec), refs.checkColumns(h)...)
+			found = append(found, faults(refs.checkNotPlanned(h))...)
 			if _, polled := providers.Of(&h.HookSpec).(provider.Tracker); polled && refs.noConnectedHooks {
 				found = append(found, tracker.FieldError{Field: "provider", Want: "needs a store that implements trigger.ConnectedHooks"})
 			}

@@ -159,6 +159,7 @@ func (r *References) columnIDs(v any) []tracker.FieldError {
 	case *trigger.Hook:
 		v.Columns.Open = id(v.BoardID, v.Columns.Open)
 		v.Columns.Closed = id(v.BoardID, v.Columns.Closed)
+		v.Columns.NotPlanned = id(v.BoardID, v.Columns.NotPlanned)
 	case *trigger.Subscription:
 		v.On.From = id(v.On.BoardID, v.On.From)
 		v.On.To = id(v.On.BoardID, v.On.To)

@@ -225,6 +225,7 @@ func ColumnRefs(v any) (refs []ColumnRef) {
 	case *trigger.Hook:
 		add("columns.open", v.BoardID, v.Columns.Open)
 		add("columns.closed", v.BoardID, v.Columns.Closed)
+		add("columns.not_planned", v.BoardID, v.Columns.NotPlanned)
 	case *trigger.Subscription:
 		add("on.from", v.On.BoardID, v.On.From)
 		add("on.to", v.On.BoardID, v.On.To)

@@ -48,6 +48,8 @@ type IssueDelivery struct {
 	Issue      *Issue      `json:"issue"`
 	Label      *Label      `json:"label"` // missing if the label was deleted from the repository
 	Assignee   *User       `json:"assignee"`
+	Milestone  planned     `json:"milestone,omitzero"`
+	Type       planned     `json:"type,omitzero"`
 	Changes    Changes     `json:"changes"`
 	Repository *Repository `json:"repository"`
 	Sender     User        `json:"sender"`
@@ -102,6 +104,10 @@ type Issue struct {
 	CreatedAt time.Time          `json:"created_at"`
 	UpdatedAt time.Time          `json:"updated_at"`
 	ClosedAt  time.Time          `json:"closed_at"`
+	// StateReason says why the issue was closed, such as completed or not_planned.
+	StateReason string                  `json:"state_reason,omitempty"`
+	Milestone   provider.Field[planned] `json:"milestone,omitzero"`
+	Type        provider.Field[planned] `json:"type,omitzero"`
 	// Association is how the author, not the sender, is related to the repository.
 	Association string `json:"author_association"`
 	// PullRequest is set if it is one.
@@ -193,7 +199,7 @@ func ParseIssue(body []byte) (*IssueDelivery, error) {
 	case d.Issue == nil && d.PullRequest != nil:
 		d.Issue, d.PullRequest = d.PullRequest, nil
 		d.Issue.PullRequest = &struct{}{}
-		if !used(d.Action) { // there are many, such as one for each push
+		if !used(d.Action) && d.Action != actionMilestoned && d.Action != actionDemilestoned { // there are many, such as one for each push
 			return nil, ErrUnused
 		}
 		fallthrough

@@ -63,7 +63,7 @@ type Mapping mirror.Mapping
 
 // NewMapping returns the mapping of a hook. follow is what is known of its project, or nil.
 func NewMapping(hook *trigger.Hook, follow *trigger.HookFollow) Mapping {
-	m := Mapping{HookID: hook.ID, BoardID: hook.BoardID, OpenColumn: hook.Columns.Open, ClosedColumn: hook.Columns.Closed}
+	m := Mapping{HookID: hook.ID, BoardID: hook.BoardID, OpenColumn: hook.Columns.Open, ClosedColumn: hook.Columns.Closed, NotPlannedColumn: hook.Columns.NotPlanned}
 	if hook.Project != "" && follow != nil && follow.ProjectID != "" && follow.Project == hook.Project {
 		m.Project = follow
 	}
@@ -78,7 +78,7 @@ func (d *IssueDelivery) Change(deliveryID string) *mirror.Change {
 	i := d.Issue
 	c := &mirror.Change{
 		Issue: provider.Issue{
-			External: *d.external(), Title: i.Title, Body: i.Body, Closed: i.State == stateClosed,
+			External: *d.external(), Title: i.Title, Body: i.Body, Closed: i.State == stateClosed, NotPlanned: i.notPlanned(), Planning: i.planning(),
 			Labels: named(i.Labels, (*Label).named), Assignees: named(i.Assignees, (*User).named),
 			Author: author(i.User, i.Association, d.Repository), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
 		},
@@ -95,6 +95,7 @@ func (d *IssueDelivery) Change(deliveryID string) *mirror.Change {
 	case d.Assignee != nil && (d.Action == actionAssigned || d.Action == actionUnassigned):
 		c.Value = d.Assignee.named()
 	}
+	d.translatePlan(c)
 	if d.Sender.Login == ghost {
 		c.Sender = provider.Person{}
 		return c // without the old texts, an edit is anonymous, and so counts as the author's

@@ -83,6 +83,11 @@ func (f *Found) Actions(m *Mapping) (actions []provider.Action) {
 			continue // without the entry, the edit counts as the author's
 		case a.Kind == provider.Assigned || a.Kind == provider.Unassigned:
 			a.Value.ID = strconv.FormatInt(p.ValueID, 10)
+		case a.Kind == provider.Planned:
+			a.Value.ID = p.Field
+			if p.Field == provider.Type && f.Issue != nil { // only the latest entry counts
+				a.Value.Name = f.Issue.Type.Value.Name
+			}
 		case a.Kind != provider.Moved:
 		case m.Project == nil || p.Project != m.Project.ProjectID:
 			continue

@@ -20,7 +20,7 @@ import (
 type hookOption struct {
 	// Name is that of the API's field. Heading, if set, begins a group of options.
 	Name, Label, Hint, Heading string
-	// Kind is the input: tick, text, password, code or column.
+	// Kind is the input: tick, text, password, code, column or optional-column.
 	Kind string
 	// Value is the input's text, or "on" if it is checked.
 	Value string
@@ -90,6 +90,7 @@ func hookOptions(h *api.Hook) []hookOption {
 		listOption("repositories", "What becomes cards", "Repositories, teams or projects, with commas between them. If empty, all that send webhooks", &h.Repositories, list),
 		textOption("column", "columns.open", "Column for open issues", "", &h.Columns.Open),
 		textOption("column", "columns.closed", "Column for closed issues", "", &h.Columns.Closed),
+		textOption("optional-column", "columns.not_planned", "Column for issues that are not planned", "A second terminal column, for abandoned work and duplicates", &h.Columns.NotPlanned),
 	}
 	if p := providers.Of(&h.HookSpec); p != nil && p.Info().StatusIsLabel {
 		options = append(options, textOption("text", "status_labels", "Status labels", "The scope of the labels that stand for the columns: status for status/Ready", &h.StatusLabels))

@@ -33,9 +33,12 @@ type templatePage struct {
 	// Errors and Warnings are those of a dry run.
 	Errors, Warnings []string
 	YAML             string
+	NotPlanned       notPlannedSetup
 
 	words *editor.Vocabulary
 	form  url.Values
+	// hooks are the board's connections.
+	hooks []api.Hook
 }
 
 // Sentence says what one of the triggers does.
@@ -66,8 +69,16 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 	d.form = c.Form
 	d.Board = board.Name
 	d.Answers = make(map[gallery.Kind]string)
+	if d.hooks, err = all[api.Hook](c, "hooks"); err != nil {
+		return nil, err
+	}
+	d.hooks = slices.DeleteFunc(d.hooks, func(h api.Hook) bool { return h.BoardID != d.Board })
 	for _, ask := range d.Asks {
-		d.Answers[ask.Kind] = d.answer(ask, board.Columns)
+		if ask.Example == droppedColumn {
+			d.Answers[ask.Kind] = d.chooseNotPlanned(ask, board)
+		} else {
+			d.Answers[ask.Kind] = d.answer(ask, board.Columns)
+		}
 	}
 	file := d.Parse()
 	if len(file.Bots) > 0 {
@@ -75,9 +86,7 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 	}
 	example := &file.Triggers[0]
 	if example.Do != nil && example.Do.Create != nil {
-		if err := d.chooseRepository(c); err != nil {
-			return nil, err
-		}
+		d.chooseRepository()
 	}
 	if example.On.Zone != "" {
 		d.Zone = cmp.Or(d.ask(editor.Control{Name: "zone", Label: "Time zone", Hint: "UTC", List: "zones"}), "UTC")
@@ -93,6 +102,7 @@ func (d *templatePage) answer(ask gallery.Ask, columns []tracker.Column) string 
 		question.Hint = "names or logins, such as ana, bo"
 		return strings.Join(gallery.Names(d.ask(question)), ", ")
 	case gallery.Column:
+		columns = d.withoutNotPlanned(columns)
 		stages := workflow.StagesOf(columns)
 		question.Value = cmp.Or(map[string]string{"ready": stages.Ready, "review": stages.Review, "done": stages.Done}[ask.Example], stages.Todo)
 		var certain []string
@@ -121,20 +131,18 @@ func (d *templatePage) chooseBot(use *editor.BotUse) {
 }
 
 // chooseRepository decides whether a new card becomes an issue, and where.
-func (d *templatePage) chooseRepository(c *call) error {
-	hooks, err := all[api.Hook](c, "hooks")
-	i := slices.IndexFunc(hooks, func(h api.Hook) bool { return h.BoardID == d.Board && h.HasToken })
+func (d *templatePage) chooseRepository() {
+	i := slices.IndexFunc(d.hooks, func(h api.Hook) bool { return h.HasToken })
 	if i < 0 {
-		return err
+		return
 	}
 	d.Issues = true
-	switch named := hooks[i].Repositories; {
+	switch named := d.hooks[i].Repositories; {
 	case len(named) == 0 || strings.Contains(strings.Join(named, ""), "*"):
 		d.Repository = d.ask(editor.Control{Name: "repository", Label: editor.FieldLabel("do.create.repository"), Hint: "such as octo/hello"})
 	case len(named) > 1:
 		d.Repository = d.ask(menuOf("repository", editor.FieldLabel("do.create.repository"), named))
 	}
-	return nil
 }
 
 func menuOf(name, label string, values []string) editor.Control {
@@ -177,7 +185,7 @@ func (d *templatePage) unfinished() string {
 // check sets Errors and Warnings.
 func (d *templatePage) check(c *call) error {
 	for i := range d.Triggers {
-		dry, err := c.dryRun(d.Triggers[i].Name, &d.Triggers[i].SubscriptionSpec, url.Values{"last": {"1"}})
+		dry, err := c.dryRun(d.Triggers[i].Name, d.NotPlanned.checkable(d.Triggers[i].SubscriptionSpec), url.Values{"last": {"1"}})
 		if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status == http.StatusUnprocessableEntity {
 			d.Errors = slices.Compact(append(d.Errors, refusal(refused)))
 			continue
@@ -223,6 +231,9 @@ func (p *Pages) templateAdd(c *call) (string, error) {
 	}
 	if d.unfinished() != "" || len(d.Errors) > 0 {
 		return "", &client.Error{Status: http.StatusUnprocessableEntity, Problem: true, Detail: cmp.Or(d.unfinished(), "nothing was added")}
+	}
+	if err := d.NotPlanned.apply(c, d.Board); err != nil {
+		return "", err
 	}
 	var names []string
 	var saved api.Subscription

@@ -70,8 +70,8 @@ func TestTemplatesFitTheBoard(t *testing.T) {
 	v.post(t, "/w/acme/new-board", "name", "plan", "columns", "Icebox, Up next, Doing, Ready for review, Shipped")
 
 	stale := v.openTemplate(t, "stale")
-	require.Empty(t, stale.questions())
-	require.True(t, stale.save())
+	require.Equal(t, []string{"column"}, stale.questions())
+	require.True(t, stale.set("column", "shipped").save())
 	require.Equal(t, "shipped", s.savedTrigger(t, "stale-close").Do.Move)
 	v.get(t, "/w/acme/triggers/new?template=stale").shows(t, "stale-close-2", "You may have added this template before")
 
@@ -136,4 +136,34 @@ func TestTheWeeklyTemplateOpensAnIssueOnAConnectedBoard(t *testing.T) {
 	created := s.savedTrigger(t, "weekly").Do.Create
 	require.True(t, created.Issue)
 	require.Equal(t, "octo/b", created.Repository)
+}
+
+func TestByDefaultTheStaleTemplateDoesNotFireTheDeployTemplate(t *testing.T) {
+	t.Parallel()
+	for _, connected := range []bool{false, true} {
+		s := setup(t)
+		v := s.as(t, trigger.RoleEditor)
+		v.post(t, "/w/acme/new-board", "name", "plan", "columns", "Backlog, Ready, In progress, Review, Done")
+		if connected {
+			require.NoError(t, s.Mem.Boards().Delete(t.Context(), "acme", "issues", 1))
+			file, err := apply.Parse("triggers.yaml", []byte(`connections: [{name: hub, provider: github, board: plan, columns: {open: backlog, closed: done}, comments: true, secret: {env: S}}]`))
+			require.NoError(t, err)
+			getenv := func(string) (string, bool) { return "a-secret-of-some-length", true }
+			_, err = apply.Apply(t.Context(), file, apply.Params{Store: s.Store, Sealer: s.Sealer, Clock: s.Store, Tenant: "acme", Getenv: getenv})
+			require.NoError(t, err)
+		}
+		stale := v.openTemplate(t, "stale")
+		stale.page.shows(t, "It also adds the terminal column")
+		require.True(t, stale.save(), textOf(stale.form))
+		require.True(t, v.openTemplate(t, "deploy").save())
+		require.Equal(t, "dropped", s.savedTrigger(t, "stale-close").Do.Move)
+		require.Equal(t, "done", s.savedTrigger(t, "deploy").On.To)
+
+		again := v.openTemplate(t, "stale")
+		require.Equal(t, "dropped", again.shown().Get("column"))
+		require.NotContains(t, again.page.Body, "It also adds")
+		if connected {
+			require.Contains(t, v.get(t, "/w/acme/connect/hub/options").Body, `<option value="dropped" selected>`)
+		}
+	}
 }

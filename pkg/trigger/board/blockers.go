@@ -19,6 +19,7 @@ const cardsPerRead = 500
 type Blockers struct {
 	cards  map[string]*tracker.Card // nil for a card that does not exist
 	boards []tracker.Board
+	hooks  []trigger.Hook
 }
 
 // ReadBlockers reads the blockers of the cards, and theirs, up to depth steps away. It reads nothing
@@ -50,6 +51,9 @@ func ReadBlockers(ctx context.Context, store tracker.CardReader, boards trigger.
 	}
 	if err == nil {
 		b.boards, err = boards.List(ctx, tenantID)
+	}
+	if err == nil {
+		b.hooks, err = readHooks(ctx, store, tenantID)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read blockers of %s: %w", tenantID, err)

@@ -148,7 +148,11 @@ func (r *Relay) relayWritten(ctx context.Context, card *tracker.Card, readAt tim
 	}
 	if !card.Deleted && !slices.ContainsFunc(card.Pending[:last], unknown) {
 		event, cards := logEvent(card.TenantID, &card.Pending[last]), []*tracker.Card{card}
-		got, err := r.insert(ctx, card.TenantID, insertion{events: []trigger.Event{event}, cards: cards, readAt: readAt})
+		events := []trigger.Event{event}
+		if err := r.requireNotPlanned(ctx, events); err != nil {
+			return err
+		}
+		got, err := r.insert(ctx, card.TenantID, insertion{events: events, cards: cards, readAt: readAt})
 		switch {
 		case err == nil && r.cleanup.add(card, event.EID):
 			return nil

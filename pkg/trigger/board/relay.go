@@ -136,6 +136,9 @@ func (r *Relay) batch(ctx context.Context, tenantID string, cards []*tracker.Car
 			pending = append(pending, logEvent(tenantID, &c.Pending[i]))
 		}
 	}
+	if err := r.requireNotPlanned(ctx, pending); err != nil {
+		return false, err
+	}
 	if len(pending) > 0 {
 		if again, err = r.events(ctx, tenantID, pending, cards, p); again || err != nil {
 			return again, err

@@ -37,6 +37,8 @@ var checks = []check{
 	{run: (*candidate).checkOnLeave},
 	// The card exists.
 	{run: (*candidate).checkCard},
+	// The planning fields that the trigger reads are known. This may ask the tracker, and store its response.
+	{run: (*candidate).completePlanning},
 	// One of the one-shot labels is still unused.
 	{run: (*candidate).checkLabels},
 	// The event matches the trigger as it is now.
@@ -242,6 +244,9 @@ func (c *candidate) checkBlockers(ctx context.Context) (*Obstacle, error) {
 		return nil, nil
 	}
 	blockers, err := board.ReadBlockers(ctx, c.v.Board.Cards, c.v.Config.Boards(), 1, c.card)
+	if err == nil && len(blockers.Open(c.card)) == 0 && blockers.NotPlanned(c.card) {
+		return suspend(trigger.StateHeld, trigger.ReasonNotPlanned), nil
+	}
 	if err != nil || len(blockers.Open(c.card)) == 0 {
 		return nil, rows.Lookup(err)
 	}
@@ -425,6 +430,9 @@ func (k *Checker) Foresee(ctx context.Context, p ForeseeParams) (*Obstacle, erro
 	}
 	if i := slices.IndexFunc(checks, func(check check) bool { return check.initialWait == row.Reason }); i >= 0 && row.State == trigger.StateWaiting {
 		if obstacle, err := checks[i].run(c, ctx); obstacle != nil || err != nil {
+			if obstacle != nil {
+				enter(obstacle.Fate)
+			}
 			return nil, err
 		}
 		enter(row.Fate(c.sub))

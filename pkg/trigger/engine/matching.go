@@ -161,6 +161,9 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	hook := hookFor(targets.Hooks, e)
 	if hook != nil && writesChange(hook, e) {
 		out.rows = append(out.rows, rows.NewWriteBack(hook.ID, e, t.Clock))
+		if e.Moved() { // the row writes the column that the card has by then
+			requireNotPlanned(&out.rows[len(out.rows)-1], *hook)
+		}
 	}
 	f := match.NewFacts(e)
 	targets.forEvent(e, func(m *activeSubscription) {
@@ -181,6 +184,9 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if err == nil && (s.When == "" || f.Whens > whens) {
 			m.health.ok(e.Seq) // not if other conditions decided before `when` was evaluated
 		}
+		if !fires && e.After.LacksPlanning() {
+			fires = m.WithBoards(targets.boards).Undecided(e) && rows.CanCompletePlanning(targets.Hooks, e.After)
+		}
 		seen := e
 		switch {
 		case err != nil && targets.cardAwaited:
@@ -194,6 +200,9 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 			}
 		}
 		row := rows.New(s, seen, t.Clock)
+		if s.WaitForBlockers {
+			requireNotPlanned(&row, targets.Hooks...)
+		}
 		if row.Job().ForBot() {
 			row.Repository = m.Repository(e, nil)
 		}

@@ -55,12 +55,16 @@ func writesChange(hook *trigger.Hook, e *trigger.Event) bool {
 		hook.Writes.PostsComment(e) || hook.Writes.PostsAssignees(e)
 }
 
-// leavesStatusLabel reports whether the event has closed an issue that may still have the label of its last column.
+// leavesStatusLabel reports whether the event has closed or reopened an issue that may still have the label of its last column.
 func leavesStatusLabel(hook *trigger.Hook, e *trigger.Event) bool {
 	if hook.StatusLabels == "" || hook.Writes.Moves == trigger.Off || e.Kind == tracker.KindImported {
 		return false
 	}
-	return e.Before != nil && e.Moved() && e.After.ColumnID == hook.Columns.Closed
+	if !e.Moved() {
+		return false
+	}
+	revived := hook.Columns.NotPlanned != "" && e.Before.ColumnID == hook.Columns.NotPlanned
+	return revived || e.After.ColumnID == hook.Columns.Closed
 }
 
 func sameLabels(b, a *tracker.Snapshot) bool {

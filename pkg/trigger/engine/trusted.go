@@ -60,7 +60,7 @@ func (c *candidate) checkTrust(ctx context.Context) (*Obstacle, error) {
 	if err := c.v.resolveTrust(ctx, c.row, c.sub); err != nil {
 		return nil, err
 	}
-	if c.sub == nil || !rows.TrustDecides(c.sub, &c.row.Event) {
+	if c.sub == nil || !rows.TrustDecides(c.sub, &c.row.Event) || c.m.Undecided(&c.row.Event) {
 		return nil, nil
 	}
 	return c.checkConditions(ctx)

@@ -40,7 +40,7 @@ var (
 // meteredField reports whether reading a field makes an expression metered. CEL can't estimate a text that
 // contains a number or a time.
 func meteredField(object *types.Type, name string) bool {
-	return !object.IsExactType(externalType) && slices.Contains([]string{"body", "line", "at", "number"}, name)
+	return !object.IsExactType(externalType) && slices.Contains([]string{"body", "line", "at", "created_at", "number"}, name)
 }
 
 // stringOptions returns CEL's string extensions and the limits of regular expressions.

@@ -71,6 +71,10 @@ var exprFields = map[string]map[string]*types.FieldType{
 		}, func(c *cardFacts) bool { return c.s.External != nil }),
 		"open_pull_requests": field(cel.IntType, func(c *cardFacts) any { return types.Int(c.s.OpenPulls) },
 			func(c *cardFacts) bool { return c.s.OpenPulls != 0 }),
+		"milestone":  planningField("milestone"),
+		"type":       planningField("type"),
+		"priority":   planningField("priority"),
+		"created_at": createdAtField(),
 	},
 	"External": {
 		"repo":   textField(func(x *tracker.External) string { return x.Repo }),
@@ -325,6 +329,8 @@ func (exprCost) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
 		most = tracker.LabelsMax
 	case "assignees":
 		most = tracker.AssigneesMax
+	case "milestone", "type", "priority":
+		most = tracker.LabelMaxBytes
 	case "@items", "author", "login":
 		most = max(tracker.LabelMaxBytes, tracker.AssigneeMaxBytes)
 	case "title":

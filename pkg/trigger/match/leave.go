@@ -28,7 +28,7 @@ func (m *Matcher) MayLeave(e *tracker.BoardEvent) bool {
 	case m.sub.On.BoardID != "" && m.sub.On.BoardID != b.BoardID:
 		return false
 	}
-	mayBreakWhen := m.sub.When != "" && (e.Kind == tracker.KindEdited || b.Due != a.Due)
+	mayBreakWhen := m.sub.When != "" && (e.Kind == tracker.KindEdited || b.Due != a.Due || b.Planning != a.Planning)
 	return e.Kind == tracker.KindDeleted || e.Moved() || mayBreakWhen ||
 		(m.hasConditions() && (!slices.Equal(b.Labels, a.Labels) || !slices.Equal(b.Assignees, a.Assignees)))
 }

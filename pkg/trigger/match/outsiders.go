@@ -55,7 +55,7 @@ func (m *Matcher) requiresColumn() bool {
 		len(m.Kinds) > 0 && !slices.ContainsFunc(m.Kinds, func(k tracker.Kind) bool { return k != tracker.KindMoved })
 }
 
-// Requires reports whether the subscription requires a label, an assignee or a column of the event's card:
+// Requires reports whether the subscription requires a setting of the event's card:
 // a condition names it, or `when` holds only with it.
 func (m *Matcher) Requires(e *trigger.Event, s tracker.Setting) bool {
 	switch {
@@ -71,6 +71,9 @@ func (m *Matcher) Requires(e *trigger.Event, s tracker.Setting) bool {
 	without.Assignees = slices.DeleteFunc(slices.Clone(without.Assignees), tracker.InFold([]string{s.Assignee}))
 	if without.ColumnID == s.Column {
 		without.ColumnID = ""
+	}
+	if value := without.Planning.Field(s.Field); value != nil {
+		*value = ""
 	}
 	holds := func(card *tracker.Snapshot) (bool, error) {
 		return m.whenHolds(m.Seen(NewFacts(e)), &cardFacts{s: card})

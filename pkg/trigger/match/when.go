@@ -51,7 +51,7 @@ type expression struct {
 	// constant is set if the expression does not use the card or the event. card is set if
 	// it uses the card, after the event or before it.
 	constant, card bool
-	// triage is set if the expression reads labels, assignees or the body, and column if it reads the card's column.
+	// triage is set if the expression reads labels, assignees, a planning field or the body, and column if it reads the card's column.
 	triage, column bool
 	// columnTexts are the strings that the expression tests that column against.
 	columnTexts []string
@@ -218,6 +218,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 			x.metered = x.metered || meteredField(a.GetType(e.AsSelect().Operand().ID()), e.AsSelect().FieldName())
 			x.card = x.card || e.AsSelect().FieldName() == "before"
 			x.triage = x.triage || slices.Contains([]string{"labels", "assignees", "added", "removed", "body"}, e.AsSelect().FieldName())
+			x.triage = x.triage || isPlanningField(e.AsSelect().FieldName())
 			x.column = x.column || slices.Contains([]string{"column", "to"}, e.AsSelect().FieldName())
 		}
 		if t := a.GetType(e.ID()); t == nil || t.Kind() != types.StructKind {

@@ -41,6 +41,8 @@ func TestPreviewAndExplainNameTheWorkersReason(t *testing.T) {
 		"card limit and invalid action":     {obstacles{atCardLimit, invalidAction}, "card_limit", ""},
 		"order and daily limit, unblocked":  {obstacles{secondInLine, atDailyLimit, blockerIn("done")}, "order", wording.WaitOrder},
 		"blocker and approval":              {obstacles{blockerIn("todo"), needsApproval}, "blocked", ""},
+		"abandoned blocker and approval":    {obstacles{abandonedBlocker, needsApproval}, "not_planned", ""},
+		"abandoned blocker and no worker":   {obstacles{abandonedBlocker, noWorker}, "not_planned", ""},
 		"finished blocker and approval":     {obstacles{blockerIn("done"), needsApproval}, "approval", ""},
 		"outsider's text and approval":      {obstacles{outsidersText, needsApproval}, "outsider", ""},
 		"outsider's text and paused bot":    {obstacles{outsidersText, botPaused("bot")}, "pending", wording.WaitBotPaused},
@@ -308,6 +310,14 @@ func secondInLine(s *scene) {
 	s.editTrigger(func(sub *trigger.Subscription) { sub.Order = trigger.OrderTrigger })
 	s.addCard("c2", slowTitle, "todo")
 	s.change("c2", s.moveTo("ready"))
+}
+
+func abandonedBlocker(s *scene) {
+	blockerIn("done")(s)
+	blocker, err := tracker.CardGet(s.t.Context(), s.store, "acme", "blocker")
+	require.NoError(s.t, err)
+	spec := trigger.HookSpec{BoardID: blocker.BoardID, Columns: trigger.HookColumns{NotPlanned: "done"}}
+	require.NoError(s.t, s.store.Hooks().Save(s.t.Context(), &trigger.Hook{TenantID: "acme", ID: "hook", Revision: 1, HookSpec: spec}))
 }
 
 func blockerIn(column string) func(*scene) {

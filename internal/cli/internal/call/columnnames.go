@@ -19,7 +19,7 @@ import (
 // columnFields has the fields with ids of columns, by the object that has them; "" is the top.
 var columnFields = map[string][]string{
 	"": {"column", "from_column", "to_column"}, "event": {"from_column", "to_column"}, "after": {"column_id"},
-	"on": {"from", "to"}, "if": {"columns"}, "columns": {"open", "closed"},
+	"on": {"from", "to"}, "if": {"columns"}, "columns": {"open", "closed", "not_planned"},
 	"do": {"move"}, "then.started": {"move"}, "then.needs_input": {"move"}, "then.succeeded": {"move"}, "then.failed": {"move"}, "then.stopped": {"move"},
 }
 

@@ -46,7 +46,7 @@ var (
 	}
 	hookResource = Resource{
 		"connection", "hooks", "connections",
-		view.HookColumns, append(output.Columns("OPEN ISSUES:columns.open", "CLOSED ISSUES:columns.closed"), output.Column{Head: "IMPORT", Show: view.ImportOf}, output.Column{Head: "PROBLEM", Path: "status.github.problem"}, output.Column{Head: "CHANGED", Path: "status.updated_at"}),
+		view.HookColumns, append(output.Columns("OPEN ISSUES:columns.open", "CLOSED ISSUES:columns.closed", "NOT PLANNED:columns.not_planned"), output.Column{Head: "IMPORT", Show: view.ImportOf}, output.Column{Head: "PROBLEM", Path: "status.github.problem"}, output.Column{Head: "CHANGED", Path: "status.updated_at"}),
 		func([]byte) bool { return true },
 	}
 	SubscriptionResource = Resource{

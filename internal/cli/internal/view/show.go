@@ -24,6 +24,9 @@ func ShowCard(w io.Writer, card output.Item, wide bool) error {
 		{"labels", card.Str("labels")},
 		{"assigned", card.Str("assignees")},
 		{"due", card.Str("due")},
+		{"milestone", card.Str("milestone")},
+		{"type", card.Str("type")},
+		{"priority", card.Str("priority")},
 		{"blocked by", blockersOf(output.ItemAs[api.CardDetail](card))},
 		{"links", linksOf(output.ItemAs[api.CardDetail](card))},
 		{"bot", card.Str("bot")},
@@ -31,6 +34,9 @@ func ShowCard(w io.Writer, card output.Item, wide bool) error {
 		{"result", card.Str("run_url")},
 	}
 	rows = append(rows, cardFacts(output.ItemAs[api.CardDetail](card))...)
+	if at := card.Time("opened_at"); !at.IsZero() {
+		rows = append(rows, [2]string{"opened", wording.Ago(at)})
+	}
 	rows = append(rows, [2]string{"changed", wording.Ago(card.Time("updated_at"))})
 	if wide {
 		rows = append(rows, [2]string{"id", card.Str("id")})

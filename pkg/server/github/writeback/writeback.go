@@ -146,6 +146,8 @@ func (a issues) Write(ctx context.Context, issue *tracker.External, w provider.W
 	var at time.Time
 	var labels []githubapi.Label
 	switch {
+	case w.Field == github.WriteState && w.Value != "open" && a.Hook.Columns.NotPlanned != "":
+		at, err = a.closeWithReason(ctx, w.Value)
 	case w.Field == github.WriteState:
 		at, err = a.setClosed(ctx, w.Value == "closed")
 	case w.Field == github.WriteStatus:

@@ -61,6 +61,10 @@ func (b *Builder) cardVariables() (out []variable) {
 	}
 	offer("Column", "card.column", inText, inList, inWhen)
 	offer("Due date", "card.due", inText, inWhen)
+	offer("Milestone", "card.milestone", inText, inList, inWhen)
+	offer("Type", "card.type", inText, inList, inWhen)
+	offer("Priority", "card.priority", inText, inList, inWhen)
+	offer("Time of creation", "card.created_at", inWhen)
 	offer("Labels", "card.labels", inList, inWhen)
 	offer("Labels", `card.labels.join(", ")`, inText)
 	offer("Assignees", "card.assignees", inList, inWhen)

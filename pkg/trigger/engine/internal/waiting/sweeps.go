@@ -83,7 +83,7 @@ func (w *Waits) sweep(ctx context.Context, sub *trigger.Subscription) error {
 // sweepPage appends the events of the next page, and returns how far the sweep has come.
 func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.Sweep) (trigger.Backfill, error) {
 	read := loop.WallTime()
-	selected, next, err := selectPage(ctx, w.Store, m, sweep)
+	selected, next, err := selectPage(ctx, w.Store, m, sweep, undecidedFunc(ctx, w.Store, m))
 	if err != nil {
 		return next, err
 	}
@@ -101,8 +101,9 @@ func (w *Waits) sweepPage(ctx context.Context, m *match.Matcher, sweep *trigger.
 	return next, nil
 }
 
-// selectPage returns the matching cards of a sweep's next page, in the order of their board.
-func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep) (selected []Selected, next trigger.Backfill, err error) {
+// selectPage returns the matching cards of a sweep's next page, in the order of their board. If undecided is set, it
+// adds the cards for whose events that is true.
+func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep, undecided func(*trigger.Event) bool) (selected []Selected, next trigger.Backfill, err error) {
 	sub := m.Subscription()
 	cards, next, err := nextCards(ctx, store, m, sweep.Progress)
 	if err != nil {
@@ -114,7 +115,7 @@ func selectPage(ctx context.Context, store trigger.Store, m *match.Matcher, swee
 	q := trigger.EffectQuery{TenantID: sub.TenantID, States: rows.Unfinished}
 	for _, card := range cards {
 		e := m.SweepEvent(sweep, card)
-		if selects, err := m.Selects(&e, card); selects || err != nil {
+		if selects, err := m.Selects(&e, card); selects || err != nil || (undecided != nil && undecided(&e)) {
 			selected = append(selected, Selected{Card: card, Event: e, Err: err})
 			q.CardIDs = append(q.CardIDs, card.ID)
 		}
@@ -141,7 +142,7 @@ func SelectAll(ctx context.Context, store trigger.Store, m *match.Matcher, sweep
 	seen := make(map[string]bool) // a card that moves meanwhile is on two pages
 	for at := *sweep; !at.Progress.Done; {
 		var selected []Selected
-		if selected, at.Progress, err = selectPage(ctx, store, m, &at); err != nil {
+		if selected, at.Progress, err = selectPage(ctx, store, m, &at, nil); err != nil {
 			return err
 		}
 		for i := range selected {

@@ -86,13 +86,14 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 		return next, err
 	}
 	var events []trigger.Event
+	undecided := undecidedFunc(ctx, w.Store, m)
 	for _, card := range cards {
 		if had(card) {
 			continue
 		}
 		e := trigger.TimerEvent(sub, card)
 		// If the evaluation fails, the tail reports that.
-		if fires, err := m.Match(&e); fires || err != nil {
+		if fires, err := m.Match(&e); fires || err != nil || undecided(&e) {
 			events = append(events, e)
 		}
 	}

@@ -167,7 +167,7 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 			return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(tailWait)}, err
 		}
 		// After an error the row is released: the worker evaluates the conditions again, and reports it.
-		if holds, _, err := w.Matchers.Of(sub).WithBoards(view.boards).StillHolds(row, card); !holds && err == nil {
+		if holds, _, err := w.Matchers.Of(sub).WithBoards(view.boards).StillHolds(row, card); !holds && err == nil && !w.awaitsPlanning(sub, card) {
 			return ended(trigger.OutcomeNoLongerMatches), nil
 		}
 	}
@@ -182,6 +182,8 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 	}
 	if row.AwaitsBlockers(sub) && len(view.blockers.Open(card)) > 0 {
 		fate = trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonBlocked}
+	} else if row.AwaitsBlockers(sub) && view.blockers.NotPlanned(card) {
+		fate = trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonNotPlanned}
 	}
 	v := trigger.WaitResult{Fate: fate}
 	if sub != nil && sub.BotID != row.BotID && row.Unsent() && row.Generation == 0 {

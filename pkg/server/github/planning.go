@@ -1,0 +1,65 @@
+package github
+
+import (
+	"cmp"
+
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
+)
+
+// These are the actions that change a planning field.
+const (
+	actionMilestoned   = "milestoned"
+	actionDemilestoned = "demilestoned"
+	actionTyped        = "typed"
+	actionUntyped      = "untyped"
+)
+
+// planned is a milestone, which has a title, or an issue type, which has a name.
+type planned struct {
+	Title string `json:"title,omitempty"`
+	Name  string `json:"name,omitempty"`
+}
+
+// planning returns the planning fields that the snapshot reports. Only organizations' issues have a type.
+func (i *Issue) planning() provider.Planning {
+	planning := provider.Planning{}
+	if i.Milestone.Present {
+		planning[provider.Milestone] = i.Milestone.Value.Title
+	}
+	if i.Type.Present {
+		planning[provider.Type] = i.Type.Value.Name
+	}
+	return planning
+}
+
+// notPlanned reports whether the issue was closed without being completed.
+func (i *Issue) notPlanned() bool {
+	return i.StateReason == provider.StateNotPlanned || i.StateReason == "duplicate"
+}
+
+// translatePlan completes the delivery's translation, if its action changes a planning field.
+func (d *IssueDelivery) translatePlan(c *mirror.Change) {
+	var field, named string
+	switch d.Action {
+	case actionMilestoned, actionDemilestoned:
+		field = provider.Milestone
+		named = d.Milestone.Title
+	case actionTyped, actionUntyped:
+		field = provider.Type
+		named = d.Type.Name
+	default:
+		return
+	}
+	current := c.Issue.Planning[field]
+	c.Action = provider.Planned
+	c.Value.ID = field
+	if d.Action == actionMilestoned || d.Action == actionTyped {
+		c.Value.Name = cmp.Or(named, current)
+		return
+	}
+	c.OldPlanning = named
+	if current != named { // a replacement also sends the removal of the old value
+		c.Value.Name = current
+	}
+}
