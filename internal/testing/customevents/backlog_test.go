@@ -24,7 +24,8 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// guarded has a trigger for each source, and one for what that trigger does.
+// guarded has a trigger for each source, and one for what that trigger does. The second limit has room for a
+// storm that arrives in two minutes of the clock, and so passes the first limit twice.
 const guarded = `
 tenants:
   - id: home
@@ -34,7 +35,7 @@ tenants:
       - {name: github, provider: github, board: work, comments: true, columns: {open: todo, closed: done}, secret: {env: SECRET}}
       - {name: ci, provider: webhook, auth: hmac, secret: {env: SECRET}, event: {kind: ci.failed}}
     subscriptions:
-      - {name: first, on: {kinds: [ci.failed]}, max_per_minute: 3, do: {create: {board: work, column: todo, title: Failed}}}
+      - {name: first, on: {kinds: [ci.failed]}, max_per_minute: 1, do: {create: {board: work, column: todo, title: Failed}}}
       - {name: second, on: {board: work, kinds: [card.created]}, max_per_minute: 3, do: {move: done}}
 `
 
