@@ -179,6 +179,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/wording
             - github.com/triggerd/triggerd/internal/rule
+            - github.com/triggerd/triggerd/internal/service/planned
             - github.com/triggerd/triggerd/internal/base
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text/duedate

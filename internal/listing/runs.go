@@ -54,6 +54,8 @@ const (
 	// pageRows is the size of one request, and spareReads how many more are made for the rows that are left out.
 	pageRows   = 50
 	spareReads = 20
+	// emptyReads is how many are made while there is no row to show, as behind the timers of all cards.
+	emptyReads = 200
 	// titleCards is how many cards with a title are read one by one. A more common one is searched in the rows.
 	titleCards = 20
 )
@@ -62,6 +64,8 @@ const (
 type RunFilter struct {
 	Tenant, Bot string
 	State       RunState
+	// Trigger selects a trigger's launches and actions.
+	Trigger string
 	// Card is a card's name, or a part of its title.
 	Card string
 	// Since is a duration, such as 24h.
@@ -144,10 +148,11 @@ func (r *runReader) cards(ctx context.Context) ([]string, error) {
 
 // read adds a card's rows in a state, or in any if that is "".
 func (r *runReader) read(ctx context.Context, card string, state trigger.State) error {
-	query := url.Values{"bot": {r.Bot}, "card": {card}, "newer_than": {r.Since}, "state": {string(state)}}
+	query := url.Values{"bot": {r.Bot}, "subscription": {r.Trigger}, "card": {card}, "newer_than": {r.Since}, "state": {string(state)}}
 	enough := cmp.Or(r.Limit, len(r.Rows)+runsShown)
 	r.Next = r.After
-	for reads := r.Limit/pageRows + spareReads; reads > 0 && len(r.Rows) < enough; reads-- {
+	reads := r.Limit/pageRows + spareReads
+	for read := 0; len(r.Rows) < enough && (read < reads || (len(r.Rows) == 0 && read < emptyReads)); read++ {
 		size := pageRows
 		if r.Limit > 0 {
 			size = min(size, r.Limit-len(r.Rows))
@@ -180,6 +185,8 @@ func (r *runReader) shows(e *api.Effect) bool {
 		return asks == (r.State.Status == wording.NeedsInput)
 	case r.State.stored == trigger.StateWaiting, r.All:
 		return true
+	case r.Trigger != "" && e.Job() == trigger.JobDo:
+		return !wording.Background(e.Job(), e.State, e.Reason)
 	}
 	return IsWork(e)
 }

@@ -52,8 +52,30 @@ func (c *effectsLsCmd) leavesOut(e *api.Effect) bool {
 	return !c.All && isBackground(e) && (!asked || e.Job().ForHook())
 }
 
-// tableReadsMax limits the requests that fill a table if background work is left out.
-const tableReadsMax = 20
+const (
+	// leftOutMax is how much background work a table looks past, such as the timers of all cards.
+	leftOutMax = 50_000
+	// skipPage is how much of it one request skips.
+	skipPage = 100
+)
+
+// skipBackground moves a cursor past the pages that have only what the table omits, and counts those launches.
+func (c *effectsLsCmd) skipBackground(ctx context.Context, a *call.APIClient, query url.Values, after string) (next string, skipped int, _ error) {
+	for next = after; next != "" && skipped < leftOutMax; {
+		query.Set("after", next)
+		page, err := a.Pages(ctx, c.Path("effects"), query, skipPage)
+		if err != nil {
+			return "", 0, err
+		}
+		launches, err := decodeLaunches(page.Items)
+		if err != nil || len(launches) == 0 || slices.ContainsFunc(launches, func(e api.Effect) bool { return !c.leavesOut(&e) }) {
+			return next, skipped, err
+		}
+		skipped += len(launches)
+		next = page.After()
+	}
+	return next, skipped, nil
+}
 
 // table prints the runs in progress, however old they are, and then the other launches.
 func (c *effectsLsCmd) table(ctx context.Context, a *call.APIClient, query url.Values) error {
@@ -86,10 +108,18 @@ func (c *effectsLsCmd) table(ctx context.Context, a *call.APIClient, query url.V
 		}
 	}
 	next, ended := c.After, false
-	for reads := 0; !ended && len(ids) < c.Limit && reads < tableReadsMax; reads++ {
+	for reads := 0; !ended && len(ids) < c.Limit && reads <= 2*skipPage && leftOut < leftOutMax; reads++ {
+		listed := len(ids)
 		var err error
 		if next, err = read(c.body().State, next); err != nil {
 			return err
+		}
+		if len(ids) == listed {
+			var skipped int
+			if next, skipped, err = c.skipBackground(ctx, a, query, next); err != nil {
+				return err
+			}
+			leftOut += skipped
 		}
 		ended = next == ""
 	}

@@ -88,11 +88,15 @@ func (c *subsDryRunCmd) Run(ctx context.Context, std output.Streams) error {
 			a.Note("warning: %s", w)
 		}
 		if dry.Matching != nil {
+			dry.Matching.Forecast = dry.Forecast
 			if err := printMatching(a.Out, dry.Matching); err != nil {
 				return err
 			}
 			_, err := fmt.Fprintf(a.Out, "Nothing was written.\n%s\n", strings.Join(dry.Notes, "\n"))
 			return err
+		}
+		for _, line := range dry.Forecast {
+			a.Note("%s", line)
 		}
 		return printDryRun(a.Out, &dry, c.Output == "wide")
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/text/consent"
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -69,6 +70,8 @@ func printMatching(w io.Writer, found *ops.Matching) error {
 			fires = "ignored"
 		case card.Failure != "":
 			fires = "fails: " + card.Failure
+		case card.Unchanged:
+			fires = "yes, without a change"
 		}
 		t.Rows = append(t.Rows, []string{card.Name, wording.Time(card.DueAt), fires, card.Title})
 	}
@@ -84,6 +87,10 @@ func printMatching(w io.Writer, found *ops.Matching) error {
 	if found.Errors > 0 {
 		sum += ". Its conditions can't be evaluated for " + wording.Plural(found.Errors, "card")
 	}
-	_, err := fmt.Fprintf(w, "%s.\n", sum)
+	sum += "."
+	for _, line := range found.Forecast {
+		sum += "\n    " + redact.OneLine(line)
+	}
+	_, err := fmt.Fprintln(w, sum)
 	return err
 }

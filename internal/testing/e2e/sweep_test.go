@@ -19,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 const sweepingTenant = `  - id: large
@@ -172,4 +173,24 @@ func sweepThroughKills(t *testing.T, cards int) (overtaken bool) {
 	}
 	require.Equal(t, map[string]int{"[pinned] in todo with 0 comments": cards / 10, "[] in doing with 1 comments": cards * 9 / 10}, got)
 	return overtaken
+}
+
+// BenchmarkForecast measures the forecast of a schedule over cards on MongoDB.
+func BenchmarkForecast(b *testing.B) {
+	for _, cards := range []int{2_000, 20_000} {
+		b.Run(strconv.Itoa(cards), func(b *testing.B) {
+			store := testdb.Store(b)
+			fillBoard(b, store, "work", cards)
+			draft := &trigger.Subscription{TenantID: "large", ID: "nag", SubscriptionSpec: trigger.SubscriptionSpec{
+				On: trigger.EventFilter{BoardID: "work", Schedule: "@daily"},
+				If: trigger.Conditions{LabelsNone: []string{"pinned"}}, Do: &trigger.CardAction{AddLabels: []string{"stale"}},
+			}}
+			b.ReportAllocs()
+			for b.Loop() {
+				dry, err := ops.NewExplainer(store).DryRun(b.Context(), "large", draft, ops.DryRunParams{})
+				require.NoError(b, err)
+				require.Contains(b, dry.Forecast[0], "adds stale to "+strconv.Itoa(cards*9/10))
+			}
+		})
+	}
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -63,10 +64,21 @@ func (a *API) registerExplain(api huma.API) {
 			return nil, a.fail(err)
 		}
 		draft := &trigger.Subscription{TenantID: in.Tenant, ID: in.Body.Name}
+		if in.Body.Timed() { // an edit keeps the stored trigger's timers
+			stored, err := a.Store.Subscriptions().List(ctx, in.Tenant)
+			if err != nil {
+				return nil, a.fail(err)
+			}
+			draft = cmp.Or(config.ByName(stored)[in.Body.Name], draft)
+		}
 		if found := append(config.Set(refs, &config.Subscriptions, draft, &in.Body.SubscriptionSpec), match.Faults(draft)...); len(found) > 0 {
 			return nil, a.refuse(faults(found))
 		}
-		return a.dryRun(ctx, refs, draft, &in.DryRunInput)
+		dry, err := a.dryRun(ctx, refs, draft, &in.DryRunInput)
+		for i := 0; err == nil && i < len(dry.Body.Verdicts); i++ {
+			dry.Body.Verdicts[i].SubscriptionID = in.Body.Name // a draft has no id
+		}
+		return dry, err
 	}, named("dry-run-draft", "Show which stored events a draft of a trigger would match. Changes nothing."), readsOnly, few.apply,
 		func(o *huma.Operation) { o.MaxBodyBytes = resourceMaxBytes })
 
@@ -117,10 +129,18 @@ func (a *API) registerExplain(api huma.API) {
 
 	huma.Get(api, "/v1/tenants/{tenant}/subscriptions/{name}/log", func(ctx context.Context, in *struct {
 		ResourceInput
-		After string `query:"after" maxLength:"200" doc:"the field next of the previous page"`
-		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
+		After  string `query:"after" maxLength:"200" doc:"the field next of the previous page"`
+		Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
+		Recent bool   `query:"recent" doc:"one page of the launches and actions that changed last, without those that never began, such as waiting timers"`
 	},
 	) (*one[Page[ops.LogEntry]], error) {
+		if in.Recent {
+			got, err := a.explainer.RecentLog(ctx, in.Tenant, in.Name, in.Limit)
+			if err != nil {
+				return nil, a.fail(err)
+			}
+			return &one[Page[ops.LogEntry]]{Page[ops.LogEntry]{Items: got.Entries}}, nil
+		}
 		list := "log/" + in.Tenant + "/" + in.Name
 		before, err := readSeqCursor(list, in.After)
 		if err != nil {

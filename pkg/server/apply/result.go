@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -41,6 +42,8 @@ type Change struct {
 	// Warnings has the conditions of a subscription that can't hold, the columns that a board keeps for its tracker,
 	// and the spending limits that a bot loses.
 	Warnings []match.Warning `json:"warnings,omitempty"`
+	// Forecast says in a few lines what a new or changed subscription will do. The API sets it.
+	Forecast []string `json:"forecast,omitempty"`
 	// Socket is set for a hook that connects to Slack, and so needs no path.
 	Socket bool `json:"socket,omitempty"`
 	// Before and After are what was and is stored, a *trigger.Bot for a bot
@@ -118,6 +121,9 @@ func (r Result) String() string {
 	for _, c := range r.Changes {
 		count[c.Action]++
 		b.WriteString(c.String() + "\n")
+		for _, line := range c.Forecast {
+			b.WriteString("    " + redact.OneLine(line) + "\n")
+		}
 		for _, w := range c.Warnings {
 			b.WriteString("  warning: " + w.String() + "\n")
 		}

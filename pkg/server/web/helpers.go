@@ -19,7 +19,7 @@ import (
 // funcs are the functions of the templates.
 var funcs = template.FuncMap{
 	"stamp": stamp, "recipes": recipes, "coded": coded, "message": func(text string) template.HTML { return flowing(message(text)) },
-	"usagesum": wording.UsageSum,
+	"usagesum": wording.UsageSum, "capital": wording.Capital,
 	"question": func(e api.Effect) string { return e.Row().Question() }, "deferred": func(e api.Effect) bool { return e.Row().Deferred() },
 	"awaitsbase": func(e api.Effect) bool { return e.Row().AwaitsBase() },
 	"unchanged":  unchanged, "readfirst": readFirst,

@@ -14,23 +14,28 @@ import (
 // runList is the data of the page Runs.
 type runList struct {
 	listing.Runs
-	Filter filter
-	Tabs   []listing.RunState
-	Sinces []option
-	Bots   []api.Bot
+	Filter   filter
+	Tabs     []listing.RunState
+	Sinces   []option
+	Bots     []api.Bot
+	Triggers []api.Subscription
 	// Problem says what is wrong with the filter.
 	Problem string
 }
 
 func (p *Pages) runs(c *call) (*page, error) {
-	f := c.filter("state", "bot", "card", "since", "all")
+	f := c.filter("state", "bot", "trigger", "card", "since", "all")
 	data := &runList{Filter: f, Tabs: listing.RunStates, Sinces: sinces}
 	var err error
 	if data.Bots, err = c.bots(); err != nil {
 		return nil, err
 	}
+	if data.Triggers, err = all[api.Subscription](c, "subscriptions"); err != nil {
+		return nil, err
+	}
 	data.Runs, err = listing.ReadRuns(c.Context(), c.api, &listing.RunFilter{
-		Tenant: c.Tenant, Bot: f["bot"], State: listing.RunStateNamed(f["state"]), Card: f["card"], Since: f["since"], All: f["all"] != "",
+		Tenant: c.Tenant, Bot: f["bot"], Trigger: f["trigger"],
+		State: listing.RunStateNamed(f["state"]), Card: f["card"], Since: f["since"], All: f["all"] != "",
 		After: c.URL.Query().Get("after"),
 	})
 	noCard := isStatus(err, http.StatusNotFound) && f["card"] != ""

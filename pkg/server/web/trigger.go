@@ -36,6 +36,7 @@ type triggerPage struct {
 	Labels []string
 	Would  would
 	Offer  runOffer
+	Log    []triggerDeed
 	// Template is what a new trigger started from. Without one, Templates may offer them.
 	Template  *gallery.Template
 	Templates *templateMenu
@@ -101,6 +102,9 @@ func (p *Pages) trigger(c *call) (*page, error) {
 	}
 	if form.Get("live") == "" { // the script has them already
 		d.Labels, err = c.labels()
+		if err == nil && d.Name != "" {
+			d.Log, err = c.triggerLog(d.Name)
+		}
 	}
 	return pg, err
 }

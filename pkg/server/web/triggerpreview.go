@@ -28,6 +28,7 @@ type would struct {
 	Timed bool
 	// Warnings has the conditions that can't hold.
 	Warnings []string
+	Forecast []string
 	// Since is set if the answer is not about the whole seven days.
 	Since       time.Time
 	Fires, Near []wouldCard
@@ -86,6 +87,9 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	}
 	w.Warnings = editor.WarningWords(dry.Warnings)
 	w.Sample = dry.Sample
+	if w.Forecast = dry.Forecast; s.BotID != d.Spec.BotID { // it would name a bot that nobody has chosen
+		w.Forecast = nil
+	}
 	if s.Alerts() {
 		w.Hint = "It fires once for each problem, such as a failing bot. Your first such trigger also announces the problems that are open now."
 		return w, nil
@@ -156,6 +160,9 @@ func (w *would) listMatching(c *call, matching *ops.Matching) {
 		card := wouldCard{Title: m.Title, Link: c.to("cards", cmp.Or(m.Name, m.ID)), Why: m.Error}
 		if m.DueAt.After(matching.At) {
 			card.At = m.DueAt
+		}
+		if m.Unchanged {
+			card.Why = "It would stay as it is"
 		}
 		if m.Failure != "" {
 			card.Why = wouldFail + m.Failure

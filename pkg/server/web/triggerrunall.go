@@ -8,12 +8,18 @@ import (
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // coversExistingCards reports whether a trigger fires without a new change of a card.
 func coversExistingCards(s *trigger.SubscriptionSpec) bool {
 	return s.Type().Timed() || s.Type().Scheduled()
+}
+
+// offersRun reports whether cards can already be as a trigger's event leaves them, without firing the trigger.
+func offersRun(s *trigger.SubscriptionSpec) bool {
+	return !coversExistingCards(s) && match.Stored(&trigger.Subscription{SubscriptionSpec: *s}).ImpliesState()
 }
 
 // matching returns the cards that a run for all cards would cover now.
@@ -36,7 +42,7 @@ type runOffer struct {
 
 // offerQuery returns the query with which the page after a save makes that offer, if there is one to make.
 func (c *call) offerQuery(s *api.Subscription) string {
-	if coversExistingCards(&s.SubscriptionSpec) || c.countMatching(s.Name) == 0 {
+	if !offersRun(&s.SubscriptionSpec) || c.countMatching(s.Name) == 0 {
 		return ""
 	}
 	return "?saved=" + s.Name

@@ -24,6 +24,11 @@ func SelectCards(ctx context.Context, store trigger.Store, m *match.Matcher, swe
 	return waiting.SelectAll(ctx, store, m, sweep, visit)
 }
 
+// HadTimer returns the test for cards that get no new timer after an edit of the subscription.
+func HadTimer(sub *trigger.Subscription, boards map[string]*tracker.Board) func(*tracker.Card) bool {
+	return waiting.HadTimer(sub, boards)
+}
+
 // DigestEvent returns the event of a sweep's digest, and the number of its cards. Append it only if there are some.
 func DigestEvent(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep) (trigger.Event, int, error) {
 	return waiting.DigestEvent(ctx, store, m, sweep)
@@ -76,35 +81,52 @@ func isDigest(row *trigger.Effect) bool {
 	return row.Event.Kind == trigger.KindScheduleDue && row.Event.Payload != ""
 }
 
-// checkDigest ends a digest whose cards have all been deleted, unless its bot may have received it.
+// checkDigest ends a digest whose cards have all been deleted or no longer match, unless its bot may have received it.
 func (c *candidate) checkDigest(ctx context.Context) (*Obstacle, error) {
 	if c.foreseen || !isDigest(c.row) || !yetToBegin(c.row) {
 		return nil, nil
 	}
-	if _, total, err := c.v.digestCards(ctx, c.row, c.sub); err != nil || total > 0 {
+	switch list, err := c.v.digestCards(ctx, c.row, c.sub); {
+	case err != nil || list.total > 0:
 		return nil, err
+	case list.left > 0:
+		return endAs(trigger.OutcomeNoLongerMatches), nil
 	}
 	return endAs(trigger.OutcomeCardGone), nil
 }
 
-// digestCards returns the listed cards of a digest and its total, both without the listed cards that were deleted.
-func (v *Evaluator) digestCards(ctx context.Context, row *trigger.Effect, s *trigger.Subscription) (cards []*tracker.Card, total int, err error) {
+// digestList is a digest's listed cards and its total, without the listed cards that were deleted or have left.
+type digestList struct {
+	cards []*tracker.Card
+	// left counts the listed cards that were finished, or no longer meet `if`.
+	total, left int
+}
+
+// digestCards returns the cards of a digest as they are now.
+func (v *Evaluator) digestCards(ctx context.Context, row *trigger.Effect, s *trigger.Subscription) (list digestList, _ error) {
 	var found waiting.Digest
 	if err := json.Unmarshal([]byte(row.Event.Payload), &found); err != nil {
-		return nil, 0, rows.Permanent("read the cards of the digest: %v", err)
+		return list, rows.Permanent("read the cards of the digest: %v", err)
 	}
 	if found.Error != "" {
-		return nil, 0, rows.Permanent("evaluate trigger %s: %s", s.Name(), found.Error)
+		return list, rows.Permanent("evaluate trigger %s: %s", s.Name(), found.Error)
 	}
-	cards, err = board.ReadCards(ctx, v.Board.Cards, row.TenantID, found.CardIDs)
+	cards, err := board.ReadCards(ctx, v.Board.Cards, row.TenantID, found.CardIDs)
 	if err != nil {
-		return nil, 0, rows.Lookup(err)
+		return list, rows.Lookup(err)
 	}
 	slices.SortFunc(cards, func(a, b *tracker.Card) int {
 		return slices.Index(found.CardIDs, a.ID) - slices.Index(found.CardIDs, b.ID)
 	})
-	deleted := len(found.CardIDs) - len(cards)
-	return cards, found.Total - deleted, nil
+	boards, err := v.boards(ctx, row.TenantID)
+	if err != nil {
+		return list, rows.Lookup(err)
+	}
+	m := v.matcher(s).WithBoards(boards)
+	list.cards = slices.DeleteFunc(cards, func(card *tracker.Card) bool { return !m.MayHold(card) })
+	list.left = len(cards) - len(list.cards)
+	list.total = found.Total - (len(found.CardIDs) - len(list.cards))
+	return list, nil
 }
 
 // digest returns the cards of a digest's launch as they are now; nil for any other launch.
@@ -112,12 +134,12 @@ func (v *Evaluator) digest(ctx context.Context, row *trigger.Effect, s *trigger.
 	if !isDigest(row) {
 		return nil, nil
 	}
-	cards, total, err := v.digestCards(ctx, row, s)
+	list, err := v.digestCards(ctx, row, s)
 	if err != nil {
 		return nil, err
 	}
-	digest := &trigger.LaunchDigest{Cards: []trigger.DigestCard{}, Total: total}
-	for _, card := range cards {
+	digest := &trigger.LaunchDigest{Cards: []trigger.DigestCard{}, Total: list.total}
+	for _, card := range list.cards {
 		title, err := v.digestTitle(ctx, row, s, b, card)
 		if err != nil {
 			return nil, rows.Lookup(fmt.Errorf("check the title of %s: %w", card.Name(), err))

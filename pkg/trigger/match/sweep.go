@@ -35,7 +35,7 @@ func (m *Matcher) MayHold(card *tracker.Card) bool {
 
 // Selects reports whether a sweep's event fires the subscription for the card as it is now.
 func (m *Matcher) Selects(e *trigger.Event, card *tracker.Card) (bool, error) {
-	if !m.MayHold(card) || trigger.IdleAt(card, m.sub.Idle).After(e.At) {
+	if !m.MayHold(card) || !m.inImpliedState(card) || trigger.IdleAt(card, m.sub.Idle).After(e.At) {
 		return false, nil
 	}
 	holds, _, err := m.StillHolds(&trigger.Effect{Event: *e}, card)

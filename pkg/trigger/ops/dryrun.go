@@ -1,6 +1,7 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -52,6 +53,8 @@ type DryRun struct {
 	Notes []string `json:"notes"`
 	// Matching is about the cards as they are now, and not about past events.
 	Matching *Matching `json:"matching,omitempty" doc:"for idle, and for a schedule with a board: the cards that it would fire for, and when"`
+	// Forecast is what apply and the editor show.
+	Forecast []string `json:"forecast,omitempty" doc:"what the trigger would do, in a few lines"`
 	// Warnings has the conditions that can't hold. The API sets it.
 	Warnings []match.Warning `json:"warnings,omitempty"`
 	// Sample is set by the API, on request.
@@ -119,7 +122,6 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		return nil, wrap(err)
 	}
 	sim = sim.on(sim.boards)
-	until := time.Now().Add(x.Time)
 	head, err := readHead(ctx, x.store, tenantID)
 	if err != nil {
 		return nil, wrap(err)
@@ -130,10 +132,21 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	out := &DryRun{Verdicts: []DryRunVerdict{}, Notes: []string{
 		"The dry run ignores whether the trigger is disabled or paused.",
 	}}
-	if draft.Sweeps() {
-		if out.Matching, err = matchingCards(ctx, x.store, sim.m, nextSweep(&draft, x.store.Now()), p.CardID); err != nil {
-			return nil, wrap(err)
+	if out.Forecast, err = x.canFire(ctx, &draft, sim.boards); err != nil {
+		return nil, wrap(err)
+	}
+	leadWith := func(line string) {
+		if line != "" && head.Seq > 0 && p.CardID == "" { // a new tenant has nothing to count
+			out.Forecast = slices.Insert(out.Forecast, 0, line)
 		}
+	}
+	line, err := x.matchCards(ctx, newDeedCount(x.store, sim.m, sim.boards), p.CardID, out)
+	if err != nil {
+		return nil, wrap(err)
+	}
+	leadWith(line)
+	until := time.Now().Add(x.Time)
+	if draft.Sweeps() {
 		out.Fired = out.Matching.Total
 		out.Notes = append(out.Notes, "These cards would match at its next scheduled time, if none of them changes.")
 		if draft.Type() == ruletype.Digest {
@@ -142,10 +155,7 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		return out, nil
 	}
 	if draft.IdleTimed() {
-		if out.Matching, err = idleCards(ctx, x.store, sim.m, p.CardID); err != nil {
-			return nil, wrap(err)
-		}
-		out.Notes = append(out.Notes, "A launch follows only after "+draft.Idle+" without activity. Cards that already match count from when the trigger is saved.")
+		out.Notes = append(out.Notes, "A launch follows only after "+draft.Idle+" without activity. Cards that already match, and have no timer yet, count from when the trigger is saved.")
 	}
 	if draft.Type().Scheduled() {
 		out.Notes = append(out.Notes, "It runs on its cron schedule, and for no other event.")
@@ -163,6 +173,9 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	if err := simulate(ctx, tenantID, sim, p, until, out); err != nil {
 		return nil, wrap(err)
 	}
+	if p.Since > 0 && !draft.Timed() && !draft.Type().Scheduled() {
+		leadWith(pastLine(out, p.Since, x.store.Now()))
+	}
 	if err := x.foreseeURLs(ctx, sim.m, bot, out.Verdicts); err != nil {
 		return nil, wrap(err)
 	}
@@ -170,6 +183,29 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 		return nil, wrap(err)
 	}
 	return out, nil
+}
+
+// matchCards sets out.Matching for a sweep or for idle. It returns the forecast's line about the cards as they are
+// now; "" for a trigger that only events fire.
+func (x *Explainer) matchCards(ctx context.Context, t *deedCount, cardID string, out *DryRun) (line string, err error) {
+	switch s := t.m.Subscription(); {
+	case s.Sweeps():
+		now := x.store.Now()
+		if out.Matching, err = matchingCards(ctx, x.store, t, nextSweep(s, now), cardID); err != nil {
+			return "", err
+		}
+		return x.sweepLine(ctx, "next sweep ("+sweepTime(cmp.Or(s.On.Next(now, 1)...), now)+")", out.Matching, t)
+	case s.Timed():
+		found, err := timerCards(ctx, x.store, t, cardID)
+		if err != nil {
+			return "", err
+		}
+		if s.IdleTimed() {
+			out.Matching = found
+		}
+		return x.timerLine(ctx, found, t)
+	}
+	return "", nil
 }
 
 // dryRunEvents returns up to dryRunPage events before a seq, newest first, and the seq

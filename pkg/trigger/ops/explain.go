@@ -342,6 +342,8 @@ type LogEntry struct {
 	Kind     tracker.Kind    `json:"event_kind"`
 	CardID   string          `json:"card_id"`
 	Card     string          `json:"card,omitempty"`
+	Title    string          `json:"title,omitempty" doc:"the card's title at the event"`
+	Changed  string          `json:"changed,omitempty" doc:"in a trigger's log: what its action has changed, while the event is kept"`
 	Answer   Answer          `json:"answer"`
 	Sentence string          `json:"sentence"`
 	Short    string          `json:"short,omitempty" doc:"the answer in a few words"`
@@ -433,14 +435,14 @@ func (x *Explainer) SubscriptionLog(ctx context.Context, tenantID, subscriptionI
 		}
 		page.Entries = append(page.Entries, logEntry(&rows[i], sub, pauses))
 	}
-	return page, nil
+	return page, x.addChanges(ctx, tenantID, page.Entries)
 }
 
 // logEntry describes a row. sub may have changed since it created the row.
 func logEntry(row *trigger.Effect, sub *trigger.Subscription, pauses []trigger.Pause) LogEntry {
 	e := LogEntry{
 		ID: row.ID, EventSeq: row.EventSeq, Kind: row.Event.Kind, CardID: row.CardID, Card: row.Event.Card, State: row.State, Outcome: row.Outcome, Reason: row.Reason,
-		RunID: row.RunID, Attempts: row.Attempts, CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt,
+		Title: row.Title(), RunID: row.RunID, Attempts: row.Attempts, CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt,
 		LastError: wording.LastError(row.Errors).Text(), Decided: LatestDecision(row),
 	}
 	text := wording.Explain(row, sub)

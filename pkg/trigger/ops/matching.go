@@ -1,11 +1,13 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/planned"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -17,22 +19,24 @@ const matchingMax = 50
 
 // Matching has the cards that meet a subscription's conditions.
 type Matching struct {
-	At     time.Time      `json:"at" doc:"the time for which the cards, as they are now, were checked"`
-	Total  int            `json:"total" doc:"how many cards the trigger would fire for"`
-	Busy   int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
-	Errors int            `json:"errors,omitempty" doc:"for how many more cards the conditions can't be evaluated"`
-	Cards  []MatchingCard `json:"cards" doc:"the first 50"`
+	At       time.Time      `json:"at" doc:"the time for which the cards, as they are now, were checked"`
+	Total    int            `json:"total" doc:"how many cards the trigger would fire for"`
+	Busy     int            `json:"busy,omitempty" doc:"how many more are skipped, because an earlier launch of the trigger is held or in progress"`
+	Errors   int            `json:"errors,omitempty" doc:"for how many more cards the conditions can't be evaluated"`
+	Cards    []MatchingCard `json:"cards" doc:"the first 50"`
+	Forecast []string       `json:"forecast,omitempty" doc:"for a run for all cards: what it would do, in a few lines"`
 }
 
 // MatchingCard is a card that meets a subscription's conditions.
 type MatchingCard struct {
-	ID       string            `json:"id"`
-	Name     string            `json:"name"`
-	Title    string            `json:"title"`
-	DueAt    time.Time         `json:"due_at" doc:"when the trigger would fire for it, unless something happens"`
-	Outsider trigger.Outsiders `json:"outsider,omitempty" enum:"hold,ignore" doc:"set if the launch would be held or ignored, by the trust that the tracker has reported"`
-	Error    string            `json:"error,omitempty" doc:"set if the conditions can't be evaluated for the card"`
-	Failure  string            `json:"failure,omitempty" doc:"set if the launch would fail, because the bot's URL can't be filled in"`
+	ID        string            `json:"id"`
+	Name      string            `json:"name"`
+	Title     string            `json:"title"`
+	DueAt     time.Time         `json:"due_at" doc:"when the trigger would fire for it, unless something happens"`
+	Outsider  trigger.Outsiders `json:"outsider,omitempty" enum:"hold,ignore" doc:"set if the launch would be held or ignored, by the trust that the tracker has reported"`
+	Error     string            `json:"error,omitempty" doc:"set if the conditions can't be evaluated for the card"`
+	Failure   string            `json:"failure,omitempty" doc:"set if the launch would fail, because the bot's URL can't be filled in"`
+	Unchanged bool              `json:"unchanged,omitempty" doc:"the action would leave the card as it is. A sweep lists such cards last"`
 }
 
 // Matching returns the cards to which RunAll would apply a subscription now, or the same *trigger.RefusedError.
@@ -45,45 +49,67 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 	if err != nil {
 		return nil, err
 	}
-	return matchingCards(ctx, x.store, m, &trigger.Sweep{At: x.store.Now()}, "")
-}
-
-// matchingCards returns the cards that a sweep would fire for. cardID, if set, selects one.
-func matchingCards(ctx context.Context, store trigger.Store, m *match.Matcher, sweep *trigger.Sweep, cardID string) (*Matching, error) {
-	out := &Matching{At: sweep.At}
-	var first []dueCard
-	err := engine.SelectCards(ctx, store, m, sweep, func(s *engine.Selected) {
-		switch {
-		case cardID != "" && cardID != s.Card.ID:
-		case s.Busy(m.Subscription()):
-			out.Busy++
-		default:
-			if out.count(s); len(first) < matchingMax {
-				first = append(first, dueCard{*s, sweep.At})
-			}
-		}
-	})
+	boards, err := readBoards(ctx, x.store, tenantID)
 	if err != nil {
 		return nil, err
 	}
-	return out, out.list(ctx, store, m, first)
+	t := newDeedCount(x.store, m, boards)
+	found, err := matchingCards(ctx, x.store, t, &trigger.Sweep{At: x.store.Now()}, "")
+	if err != nil {
+		return nil, err
+	}
+	line, err := x.sweepLine(ctx, "now", found, t)
+	if err != nil {
+		return nil, err
+	}
+	fires, err := x.canFire(ctx, sub, boards)
+	found.Forecast = slices.Concat([]string{line}, fires, skippedWait(sub))
+	return found, err
 }
 
-// idleCards returns the cards that have a timer of a subscription with idle, or would get one if it were saved and
-// enabled now. Those that are due first come first.
-func idleCards(ctx context.Context, store trigger.Store, m *match.Matcher, cardID string) (*Matching, error) {
+// matchingCards returns the cards that a sweep would fire for, and adds them to t. cardID, if set, selects one.
+func matchingCards(ctx context.Context, store trigger.Store, t *deedCount, sweep *trigger.Sweep, cardID string) (*Matching, error) {
+	out := &Matching{At: sweep.At}
+	byUnchanged := make(map[bool][]dueCard)
+	err := engine.SelectCards(ctx, store, t.m, sweep, func(s *engine.Selected) {
+		switch {
+		case cardID != "" && cardID != s.Card.ID:
+		case s.Busy(t.m.Subscription()):
+			out.Busy++
+		default:
+			out.count(s)
+			card := dueCard{Selected: *s, at: sweep.At}
+			if card.unchanged = t.add(ctx, &card); len(byUnchanged[card.unchanged]) < matchingMax {
+				byUnchanged[card.unchanged] = append(byUnchanged[card.unchanged], card)
+			}
+		}
+	})
+	if err = cmp.Or(err, t.err); err != nil {
+		return nil, err
+	}
+	first := slices.Concat(byUnchanged[false], byUnchanged[true])
+	return out, out.list(ctx, store, t.m, first[:min(len(first), matchingMax)])
+}
+
+// timerCards returns the cards that have a timer of the subscription, or would get one if it were saved and
+// enabled now, and adds them to t. Those that are due first come first.
+func timerCards(ctx context.Context, store trigger.Store, t *deedCount, cardID string) (*Matching, error) {
 	now := store.Now()
-	saved := *m.Subscription()
+	saved := *t.m.Subscription()
 	saved.Disabled = false
 	saved.Edited(now)
 	delay, _ := saved.Delay() // the caller has validated it
+	hadTimer := engine.HadTimer(&saved, t.boards)
+	if !saved.IdleTimed() {
+		store = withoutTerminals(store, t.boards)
+	}
 	out := &Matching{At: now}
 	var first []dueCard
 	// By this time, every card is idle.
-	err := engine.SelectCards(ctx, store, m, &trigger.Sweep{At: now.Add(delay + time.Hour)}, func(s *engine.Selected) {
-		card := dueCard{*s, saved.Timer.Since.Add(delay)}
+	err := engine.SelectCards(ctx, store, t.m, &trigger.Sweep{At: now.Add(delay + time.Hour)}, func(s *engine.Selected) {
+		card := dueCard{Selected: *s, at: saved.Timer.Since.Add(delay)}
 		card.Event = trigger.TimerEvent(&saved, s.Card)
-		i := slices.IndexFunc(s.Rows, func(row trigger.Effect) bool { return saved.Timer.Owns(&row) && row.State == trigger.StateWaiting })
+		i := slices.IndexFunc(s.Rows, func(row trigger.Effect) bool { return saved.Timer.Owns(&row) && row.Unsent() && !row.State.Parked() })
 		switch {
 		case cardID != "" && cardID != s.Card.ID:
 			return
@@ -94,27 +120,38 @@ func idleCards(ctx context.Context, store trigger.Store, m *match.Matcher, cardI
 			}
 			card.Event = s.Rows[i].Event
 			card.Event.After = s.Card.Snapshot()
-		case saved.Schedule.Backfill.Done: // its timer has fired
+		case saved.Schedule.Backfill.Done, hadTimer(s.Card): // its timer has fired
 			return
 		}
 		if idleAt := trigger.IdleAt(s.Card, saved.Idle); idleAt.After(card.at) {
 			card.at = idleAt
 		}
 		out.count(s)
+		card.unchanged = t.add(ctx, &card)
 		first = append(first, card)
 		slices.SortStableFunc(first, func(a, b dueCard) int { return a.at.Compare(b.at) })
 		first = first[:min(len(first), matchingMax)]
 	})
-	if err != nil {
+	if err = cmp.Or(err, t.err); err != nil {
 		return nil, err
 	}
-	return out, out.list(ctx, store, m, first)
+	return out, out.list(ctx, store, t.m, first)
+}
+
+// withoutTerminals returns a store in which no card is finished. Unlike a sweep, `for` includes finished cards.
+func withoutTerminals(store trigger.Store, boards map[string]*tracker.Board) trigger.Store {
+	open := &planned.Store{Store: store}
+	for _, board := range boards {
+		open.NewBoards = append(open.NewBoards, tracker.Board{TenantID: board.TenantID, ID: board.ID})
+	}
+	return open
 }
 
 // dueCard is a matching card, and when the subscription would fire for it.
 type dueCard struct {
 	engine.Selected
-	at time.Time
+	at        time.Time
+	unchanged bool
 }
 
 func (out *Matching) count(s *engine.Selected) {
@@ -135,7 +172,7 @@ func (out *Matching) list(ctx context.Context, store trigger.Store, m *match.Mat
 	out.Cards = make([]MatchingCard, len(cards))
 	for i := range cards {
 		c := &cards[i]
-		out.Cards[i] = MatchingCard{ID: c.Card.ID, Name: c.Card.Name(), Title: c.Card.Title, DueAt: c.at}
+		out.Cards[i] = MatchingCard{ID: c.Card.ID, Name: c.Card.Name(), Title: c.Card.Title, DueAt: c.at, Unchanged: c.unchanged}
 		if c.Err != nil {
 			out.Cards[i].Error = c.Err.Error()
 		} else if err := urlFault(m, bot, &trigger.Effect{Event: c.Event}, c.Card); err != nil {

@@ -169,7 +169,7 @@ func whyEffect(i output.Item) string {
 	case text.Status == wording.NeedsInput:
 		return strings.ToLower(text.Status.Word) + wording.Colon(text.Text)
 	}
-	return cmp.Or(text.Text, strings.ToLower(text.Status.Word))
+	return cmp.Or(i.Str("changed"), text.Text, strings.ToLower(text.Status.Word))
 }
 
 // RunColumns are the columns of a list of runs.

@@ -27,9 +27,9 @@ func (w *Waits) retime(row *trigger.Effect, sub *trigger.Subscription, card *tra
 	}
 }
 
-// hadTimer returns the test for cards that met the subscription's previous conditions at the edit. Their timers
+// HadTimer returns the test for cards that met the subscription's previous conditions at the edit. Their timers
 // are waiting, or have fired.
-func hadTimer(sub *trigger.Subscription, boards map[string]*tracker.Board) func(*tracker.Card) bool {
+func HadTimer(sub *trigger.Subscription, boards map[string]*tracker.Board) func(*tracker.Card) bool {
 	if sub.Timer.Previous == nil {
 		return func(*tracker.Card) bool { return false }
 	}

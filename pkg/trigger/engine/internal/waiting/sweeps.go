@@ -141,6 +141,9 @@ func SelectAll(ctx context.Context, store trigger.Store, m *match.Matcher, sweep
 	m = m.WithBoards(boards)
 	seen := make(map[string]bool) // a card that moves meanwhile is on two pages
 	for at := *sweep; !at.Progress.Done; {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		var selected []Selected
 		if selected, at.Progress, err = selectPage(ctx, store, m, &at, nil); err != nil {
 			return err

@@ -371,6 +371,15 @@ func TestT11_ADigestAtItsLaunch(t *testing.T) {
 			require.Equal(t, []trigger.DigestCard{{Name: "b1-2", Title: "two"}}, body.Cards)
 			require.Equal(t, 1, body.Total)
 		},
+		"it neither lists nor counts a card that was finished meanwhile": func(t *testing.T, w *waitWorld) {
+			listed(w, "")
+			w.move("1", "done")
+			sent, _ := w.attempt()
+			var body trigger.LaunchBody
+			require.NoError(t, json.Unmarshal([]byte(sent.Rendered), &body))
+			require.Equal(t, []trigger.DigestCard{{Name: "b1-2", Title: "two"}}, body.Cards)
+			require.Equal(t, 1, body.Total)
+		},
 		"it is not sent if all its cards were deleted": func(_ *testing.T, w *waitWorld) {
 			listed(w, "")
 			w.remove("1")

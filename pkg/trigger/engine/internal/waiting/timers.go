@@ -80,7 +80,7 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 	if sub.IdleTimed() {
 		m = m.WithBoards(boards)
 	}
-	had := hadTimer(sub, boards)
+	had := HadTimer(sub, boards)
 	cards, next, err := nextCards(ctx, w.Store, m, sub.Schedule.Backfill)
 	if err != nil {
 		return next, err

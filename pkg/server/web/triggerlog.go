@@ -1,0 +1,40 @@
+package web
+
+import (
+	"cmp"
+	"net/url"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// triggerDeed is a line of a trigger's log.
+type triggerDeed struct {
+	state
+	Title, Card, What string
+	// Link leads to the card, or else to the launch.
+	Link string
+	At   time.Time
+}
+
+// triggerLog returns what a trigger did last.
+func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
+	var log api.Page[ops.LogEntry]
+	_, err := c.api.Get(c.Context(), c.path("subscriptions", name, "log"), url.Values{"recent": {"true"}, "limit": {"20"}}, &log)
+	for i := range log.Items {
+		e := &log.Items[i]
+		deed := triggerDeed{
+			state: stateOf(&api.Effect{Kind: trigger.KindLaunch, State: e.State, Outcome: e.Outcome, Reason: e.Reason}),
+			Title: cmp.Or(e.Title, e.Card, "No card"), Card: e.Card, What: wording.Capital(cmp.Or(e.Changed, e.Short)),
+			Link: c.to("runs", trigger.ShortID(e.ID)), At: e.UpdatedAt,
+		}
+		if e.Changed != "" {
+			deed.Link = c.to("cards", e.CardID)
+		}
+		deeds = append(deeds, deed)
+	}
+	return deeds, err
+}

@@ -1,0 +1,46 @@
+package waiting_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/enginetest"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+func (w *waitWorld) forecast(draft *trigger.Subscription) []string {
+	out, err := ops.NewExplainer(w.Store).DryRun(w.t.Context(), enginetest.Tenant, draft, ops.DryRunParams{})
+	require.NoError(w.t, err)
+	return out.Forecast
+}
+
+func TestForecast(t *testing.T) {
+	t.Parallel()
+	playAll(t, map[string]func(*testing.T, *waitWorld){
+		"a shorter wait counts from the timers that exist": func(t *testing.T, w *waitWorld) {
+			w.save(func(s *trigger.Subscription) { s.For = "10h" })
+			w.after(time.Minute)
+			w.create("a", "b1", "ready")
+			w.create("b", "b1", "ready")
+			w.create("closed", "b1", "done")
+			w.after(0)
+			w.after(3 * time.Hour)
+			draft := w.Subscription(t, "s")
+			require.Contains(t, w.forecast(draft)[0], "timers: 2 cards wait, the first are due Sat 2000-01-01 10:01 UTC")
+			draft.For = "2h"
+			require.Contains(t, w.forecast(draft)[0], "timers: 2 cards wait, the first are due now")
+		},
+		"a run for all cards needs the state that the event implies": func(_ *testing.T, w *waitWorld) {
+			w.create("assigned", "b1", "ready")
+			w.create("nobody's", "b1", "ready")
+			w.do("assigned", tracker.Edit{Assign: []string{"ana"}})
+			w.after(0)
+			w.save(func(s *trigger.Subscription) { s.On = trigger.EventFilter{Kinds: []tracker.Kind{tracker.KindAssigned}} })
+			w.ranFor("r1", 1)
+		},
+	})
+}

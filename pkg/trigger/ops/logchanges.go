@@ -1,0 +1,101 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// RecentLog returns the subscription's launches and actions that changed last, without those that never began, such
+// as waiting timers. It looks at the rows of the newest 10,000 events.
+func (x *Explainer) RecentLog(ctx context.Context, tenantID, subscriptionID string, limit int) (*LogPage, error) {
+	wrap := func(err error) error { return fmt.Errorf("log of trigger %s/%s: %w", tenantID, subscriptionID, err) }
+	sub, err := x.store.Subscriptions().Get(ctx, tenantID, subscriptionID)
+	if err != nil {
+		return nil, wrap(err)
+	}
+	latestFirst := func(a, b trigger.Effect) int {
+		return cmp.Or(b.UpdatedAt.Compare(a.UpdatedAt), cmp.Compare(b.ID, a.ID))
+	}
+	var rows []trigger.Effect
+	q := trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{SubscriptionID: sub.ID}, Limit: activityRows}
+	_, err = visitNewest(ctx, x.store, q.Select(trigger.ViewStatus), activityReads, func(row *trigger.Effect) bool {
+		if at, _ := slices.BinarySearchFunc(rows, *row, latestFirst); at < limit && didSomething(row) {
+			rows = slices.Insert(rows[:min(len(rows), limit-1)], at, *row)
+		}
+		return true
+	})
+	if err == nil && len(rows) > 0 {
+		whole := trigger.EffectQuery{TenantID: tenantID}
+		for i := range rows {
+			whole.IDs = append(whole.IDs, rows[i].ID)
+		}
+		rows, err = x.store.EffectList(ctx, whole)
+	}
+	if err != nil {
+		return nil, wrap(err)
+	}
+	slices.SortFunc(rows, latestFirst)
+	page := &LogPage{Entries: []LogEntry{}}
+	for i := range rows {
+		page.Entries = append(page.Entries, logEntry(&rows[i], sub, nil))
+	}
+	return page, x.addChanges(ctx, tenantID, page.Entries)
+}
+
+func didSomething(row *trigger.Effect) bool {
+	happened := row.Outcome.Launched() || row.Outcome.Applied() || row.State == trigger.StateRunning || row.State.Parked()
+	return happened && row.Job() != trigger.JobThen
+}
+
+// addChanges says what the applied actions have changed, as far as their cards' newest events show that.
+func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []LogEntry) (err error) {
+	var boards map[string]*tracker.Board
+	for i := range entries {
+		entry := &entries[i]
+		if !entry.Outcome.Applied() || entry.CardID == "" {
+			continue
+		}
+		if boards == nil {
+			if boards, err = readBoards(ctx, x.store, tenantID); err != nil {
+				return err
+			}
+		}
+		events, err := x.store.EventListByCard(ctx, tenantID, entry.CardID, math.MaxInt64, timelineEvents)
+		if err != nil {
+			return err
+		}
+		var parts []string
+		for j := range slices.Backward(events) {
+			if e := &events[j]; e.Action != nil && e.Action.Effect == entry.ID {
+				parts = append(parts, changeWords(&e.BoardEvent, boards[e.BoardID])...)
+			}
+		}
+		entry.Changed = strings.Join(parts, " and ")
+	}
+	return nil
+}
+
+// changeWords returns each change of an action's event, in the words of the timeline.
+func changeWords(e *tracker.BoardEvent, board *tracker.Board) (parts []string) {
+	for _, c := range append([]tracker.BoardEvent{*e}, e.Also()...) {
+		fill := strings.NewReplacer("{from}", board.ColumnTitle(c.FromColumn), "{to}", board.ColumnTitle(c.ToColumn),
+			"{added}", strings.Join(c.Added, ", "), "{removed}", strings.Join(c.Removed, ", "))
+		switch {
+		case c.Kind != tracker.KindEdited:
+			parts = append(parts, fill.Replace(wording.ChangeOf(c.Kind, c.FromColumn).Actor))
+		case c.After.Due == "":
+			parts = append(parts, "removed the due date")
+		default:
+			parts = append(parts, "set the due date to "+c.After.Due)
+		}
+	}
+	return parts
+}

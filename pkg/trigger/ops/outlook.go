@@ -1,0 +1,143 @@
+package ops
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/rule/chain"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// This file words the forecast that apply, the editor and a run for all cards show.
+
+// week is the period in which a weekday names one day.
+const week = 7 * 24 * time.Hour
+
+// sweepLine says what a sweep would do: "next sweep (Tue 09:00): 100 of 112 open cards; moves 100 to Done".
+func (x *Explainer) sweepLine(ctx context.Context, lead string, found *Matching, t *deedCount) (string, error) {
+	scope, err := x.scopeOf(ctx, t)
+	if err != nil {
+		return "", err
+	}
+	return x.withDeeds(ctx, fmt.Sprintf("%s: %d of %s", lead, found.Total, scope), t)
+}
+
+// timerLine says how many cards wait, when the first are due, and what happens to them.
+func (x *Explainer) timerLine(ctx context.Context, found *Matching, t *deedCount) (string, error) {
+	if found.Total == 0 {
+		return "timers: no card waits", nil
+	}
+	lead := fmt.Sprintf("timers: %d cards wait, the first are due ", found.Total)
+	if found.Total == 1 {
+		lead = "timers: 1 card waits, and is due "
+	}
+	if first := found.Cards[0].DueAt; first.After(found.At) {
+		lead += first.UTC().Format("Mon 2006-01-02 15:04 MST")
+	} else {
+		lead += "now"
+	}
+	return x.withDeeds(ctx, lead, t)
+}
+
+// pastLine says for how many cards the past events of a period would have fired the trigger.
+func pastLine(dry *DryRun, period time.Duration, now time.Time) string {
+	lead := "last " + wording.Span(period)
+	if dry.From.After(now.Add(-period)) {
+		lead = "since " + dry.From.UTC().Format("Mon 2006-01-02 15:04 MST")
+	}
+	return lead + ": would have fired for " + wording.Plural(dry.Fired, "card")
+}
+
+// sweepTime words the time of a sweep, in the trigger's zone.
+func sweepTime(at, now time.Time) string {
+	if at.Sub(now) < week-24*time.Hour {
+		return at.Format("Mon 15:04")
+	}
+	return at.Format("Mon 2006-01-02 15:04")
+}
+
+func (x *Explainer) withDeeds(ctx context.Context, lead string, t *deedCount) (string, error) {
+	parts := []string{lead, t.String()}
+	if t.m.Subscription().Approve && t.acting > 0 {
+		parts = append(parts, "each after an approval")
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; "), ctx.Err()
+}
+
+// scopeOf words how many cards a sweep looks at: "112 open cards".
+func (x *Explainer) scopeOf(ctx context.Context, t *deedCount) (string, error) {
+	s := t.m.Subscription()
+	m := t.m.WithBoards(t.boards)
+	total := 0
+	atLeast := ""
+	noun := "open card"
+	for _, board := range t.boards {
+		for _, column := range board.Columns {
+			if cmp.Or(s.On.BoardID, board.ID) != board.ID || m.Finished(&tracker.Snapshot{BoardID: board.ID, ColumnID: column.ID}) {
+				continue
+			}
+			n, err := x.store.CardCount(ctx, s.TenantID, board.ID, column.ID)
+			if err != nil {
+				return "", err
+			}
+			total += n
+			if n >= tracker.CardCountMax {
+				atLeast = "at least "
+			}
+			if column.Terminal {
+				noun = "card"
+			}
+		}
+	}
+	return atLeast + wording.Plural(max(total, t.acting), noun), nil
+}
+
+// canFireMax is how many triggers a forecast names.
+const canFireMax = 20
+
+// canFire returns the line with the other triggers that the trigger's actions can fire; nil if there are none.
+func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, boards map[string]*tracker.Board) ([]string, error) {
+	if s.Do == nil && s.Then.IsZero() {
+		return nil, nil
+	}
+	stored, err := x.store.Subscriptions().List(ctx, s.TenantID)
+	if err != nil {
+		return nil, err
+	}
+	var others []*trigger.Subscription
+	for i := range stored {
+		if stored[i].Name() != s.Name() {
+			others = append(others, &stored[i])
+		}
+	}
+	var finder chain.Finder
+	var names []string
+	for _, action := range s.Actions() {
+		for _, fired := range finder.FiredBy(boards, chain.Action{CardAction: action, Of: s}, others) {
+			names = append(names, fired.Name())
+		}
+	}
+	slices.Sort(names)
+	if names = slices.Compact(names); len(names) == 0 {
+		return nil, nil
+	}
+	if more := len(names) - canFireMax; more > 0 {
+		names = append(names[:canFireMax], "and "+strconv.Itoa(more)+" more")
+	}
+	return []string{"can fire: " + strings.Join(names, ", ")}, nil
+}
+
+// skippedWait returns the line for a wait that a run for all cards skips; nil if there is none.
+func skippedWait(s *trigger.Subscription) []string {
+	if !s.Timed() {
+		return nil
+	}
+	return []string{"skips the wait: it also fires for cards that have met its conditions for less than " + cmp.Or(s.For, s.Idle)}
+}
