@@ -32,8 +32,10 @@ type CardHead struct {
 	BlockedBy  []string          `json:"blocked_by,omitempty" doc:"the ids of the cards that block it, set here or on the external tracker"`
 	Links      []string          `json:"links,omitempty" doc:"short strings that name something elsewhere, such as a pull request's URL"`
 	PullStates PullStates        `json:"pull_request_states,omitempty" doc:"open, closed or merged, for each link whose pull request a hook has reported"`
-	tracker.Planning
-	OpenedAt time.Time `json:"opened_at,omitempty,omitzero" doc:"when the card's issue was created. In expressions, this is card.created_at"`
+	Milestone  string            `json:"milestone,omitempty" doc:"the issue's milestone; read-only"`
+	Type       string            `json:"type,omitempty" doc:"the issue's type; read-only"`
+	Priority   string            `json:"priority,omitempty" doc:"the issue's priority; read-only"`
+	OpenedAt   time.Time         `json:"opened_at,omitempty,omitzero" doc:"when the card's issue was created. In expressions, this is card.created_at"`
 	// Bot is the bot that a subscription wrote onto the card (promote), BotArgs its
 	// arguments.
 	Bot     string            `json:"bot,omitempty"`
@@ -59,7 +61,7 @@ func newCardHead(c *tracker.Card) CardHead {
 		Labels: append([]string{}, c.Labels...), Assignees: append([]string{}, c.Assignees...), External: c.External, BlockedBy: c.BlockerIDs(),
 		Bot: tracker.NameOf(c.BotID), BotArgs: c.BotArgs, MirrorOf: c.MirrorOf, Comments: c.CommentCount,
 		Links: c.LinkValues(), PullStates: pullStates(c), Due: c.Due, CreatedAt: c.CreatedAt, UpdatedAt: c.UpdatedAt,
-		Planning: c.Planning, OpenedAt: c.OpenedAt,
+		Milestone: c.Planning.Milestone, Type: c.Planning.Type, Priority: c.Planning.Priority, OpenedAt: c.OpenedAt,
 	}
 }
 
