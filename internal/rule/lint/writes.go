@@ -99,7 +99,7 @@ func (r *Tenant) warnOfMove(w *warnings, field, columnID string, t BoardTracker)
 	column := board.Column(columnID)
 	if hasStatuses := t.info.Keys || t.Project != ""; !hasStatuses {
 		if column.Terminal {
-			w.add(field, "leaves the issue open on %s: only the column %s closes it, and the connection's columns.not_planned", t.Title(), board.ColumnTitle(t.Columns.Closed))
+			w.add(field, "leaves the issue open on %s: only the column %s closes it, and the connection's column for issues that are not planned", t.Title(), board.ColumnTitle(t.Columns.Closed))
 		}
 		return
 	}
