@@ -75,9 +75,20 @@ func newsOf(launch *trigger.Effect, post wording.Post, posted bool, now time.Tim
 func onlyNotifies(bot *trigger.Bot) bool { return bot != nil && bot.Kind == trigger.BotSlack }
 
 // onlyAccepted reports whether a launch was a notification: an HTTP bot has accepted it, and there is no run to follow.
-func onlyAccepted(launch *trigger.Effect, bot *trigger.Bot) bool {
-	return bot != nil && bot.KindOf() == trigger.BotHTTP && !bot.KnowsRuns() &&
-		launch.Outcome == trigger.OutcomeLaunched && launch.LatestRun().URL == ""
+// The response of a tracker's API has a URL too, but not that of a run.
+func onlyAccepted(launch *trigger.Effect, bot *trigger.Bot, hook *trigger.Hook) bool {
+	if bot == nil || bot.KindOf() != trigger.BotHTTP || bot.KnowsRuns() || launch.Outcome != trigger.OutcomeLaunched {
+		return false
+	}
+	runURL := launch.LatestRun().URL
+	return runURL == "" || isTrackerAPI(hook, runURL) || isTrackerAPI(hook, bot.URL)
+}
+
+// isTrackerAPI reports whether a URL, which may have placeholders in its path, belongs to the API of a hook's tracker.
+func isTrackerAPI(hook *trigger.Hook, url string) bool {
+	url = strings.ToLower(url)
+	server := strings.ToLower(hook.ServerURL())
+	return strings.HasPrefix(url, server+"/api/") || strings.HasPrefix(url, strings.Replace(server, "://", "://api.", 1)+"/")
 }
 
 // addQuestion adds a launch's open question to its post, with the way to answer it. It reports whether there is one.

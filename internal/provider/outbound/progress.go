@@ -50,7 +50,7 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 	if n.Says != "" {
 		r := &report{a, launch, n, launchText(launch, n.Post, a.cause(), a.Base), now}
 		var parts []Part
-		if a.Hook.Writes.Comments != trigger.Off && (!posted.Comment.Began.IsZero() || !onlyAccepted(launch, bot)) {
+		if a.Hook.Writes.Comments != trigger.Off && (!posted.Comment.Began.IsZero() || !onlyAccepted(launch, bot, a.Hook)) {
 			parts = r.comments(asks)
 		}
 		if checks {

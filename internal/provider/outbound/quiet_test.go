@@ -28,6 +28,19 @@ func TestAnAcceptedNotificationPostsNothing(t *testing.T) {
 	require.Len(t, w.own(issue), 3, "the held launch, the reply, and the launch with a link")
 }
 
+func TestACallOfTheTrackersAPIPostsNothing(t *testing.T) {
+	w := newWorld(t, true)
+	w.post("bots", `{"name":"hosted","url":%q}`, w.repo.URL+"/api/v1"+w.repo.Path("issues/1"))
+	w.trigger("milestone", onLabel+`,"bot":"hosted"`)
+	issue := w.labelled()
+	launch := w.launch(trigger.StateDone)
+	require.NotEmpty(t, launch.LatestRun().URL)
+	w.await(func() bool {
+		return len(w.rows(func(row *trigger.Effect) bool { return row.ID == launch.ProgressID() && row.State.Over() })) == 1
+	})
+	require.Empty(t, w.own(issue))
+}
+
 func TestCommandsWorkWithoutComments(t *testing.T) {
 	w := newWorld(t, true)
 	hook, err := w.Mem.Hooks().Get(t.Context(), tenantID, "gitea")
