@@ -22,8 +22,14 @@ type issueText struct {
 	Body   string
 }
 
-// OpenIssue opens an issue, and returns its number. GitHub creates labels that the repository does not have.
-func (c *Client) OpenIssue(ctx context.Context, repo string, issue NewIssue) (number int64, err error) {
+// OpenedIssue is a new issue, with the labels and assignees that GitHub has kept.
+type OpenedIssue struct {
+	Number            int64
+	Labels, Assignees []string
+}
+
+// OpenIssue opens an issue. GitHub creates labels that the repository does not have.
+func (c *Client) OpenIssue(ctx context.Context, repo string, issue NewIssue) (OpenedIssue, error) {
 	logins := issue.Assignees
 	issue.Assignees = nil
 	for _, login := range logins {
@@ -32,8 +38,23 @@ func (c *Client) OpenIssue(ctx context.Context, repo string, issue NewIssue) (nu
 		}
 		issue.Assignees = append(issue.Assignees, login)
 	}
-	opened, _, err := do[issueText](ctx, c, listMaxBytes, http.MethodPost, "repos/"+repo+"/issues", issue)
-	return opened.Number, err
+	opened, _, err := do[struct {
+		Number    int64
+		Labels    [100]*Label
+		Assignees [100]*Account
+	}](ctx, c, listMaxBytes, http.MethodPost, "repos/"+repo+"/issues", issue)
+	out := OpenedIssue{Number: opened.Number}
+	for _, l := range opened.Labels {
+		if l != nil {
+			out.Labels = append(out.Labels, l.Name)
+		}
+	}
+	for _, a := range opened.Assignees {
+		if a != nil {
+			out.Assignees = append(out.Assignees, a.Login)
+		}
+	}
+	return out, err
 }
 
 // FindIssue returns the lowest number of the issues with a text in their body that were changed at a time of this

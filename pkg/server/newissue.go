@@ -53,11 +53,12 @@ type gitHubOpener struct{ client *githubapi.Client }
 
 func (g gitHubOpener) OpenIssue(ctx context.Context, draft *trigger.NewIssue) (*tracker.External, error) {
 	issue := githubapi.NewIssue{Title: draft.Title, Body: provider.MarkedBody(draft), Labels: draft.Labels, Assignees: draft.Assignees}
-	number, err := g.client.OpenIssue(ctx, draft.Repository, issue)
+	opened, err := g.client.OpenIssue(ctx, draft.Repository, issue)
 	if err != nil {
 		return nil, err
 	}
-	return &tracker.External{Provider: github.Name, Repo: draft.Repository, Number: number}, nil
+	external := &tracker.External{Provider: github.Name, Repo: draft.Repository, Number: opened.Number}
+	return external, provider.CheckOpened(draft, opened.Number, opened.Labels, opened.Assignees)
 }
 
 func (g gitHubOpener) FindIssue(ctx context.Context, draft *trigger.NewIssue) (*tracker.External, error) {

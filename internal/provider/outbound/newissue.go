@@ -24,6 +24,8 @@ type Opening struct {
 	Follow func(context.Context, *trigger.NewIssue) (cardID string, err error)
 
 	draft trigger.NewIssue
+	// incomplete says what the tracker has dropped from the issue that this attempt has opened.
+	incomplete error
 }
 
 // Run opens the issue once (A1, exactly once), and brings its card. The row notes each request before it is sent,
@@ -40,10 +42,10 @@ func (o *Opening) Run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if o.draft.CardID, err = o.Follow(ctx, &o.draft); err != nil {
-		return err
+	if o.draft.CardID, err = o.Follow(ctx, &o.draft); err == nil {
+		err = o.save(ctx)
 	}
-	return o.save(ctx)
+	return cmp.Or(o.incomplete, err)
 }
 
 // find looks for the issue. It returns an error as long as a missing one may still appear.
@@ -75,6 +77,10 @@ func (o *Opening) open(ctx context.Context) (err error) {
 		return err
 	}
 	o.draft.Opened, err = o.Opener.OpenIssue(ctx, &o.draft)
+	if o.draft.Opened != nil {
+		o.incomplete = err
+		return o.save(ctx)
+	}
 	if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && failure.Definite {
 		o.draft = earlier
 		if failure.Permanent { // a retry takes the corrected trigger
@@ -82,10 +88,7 @@ func (o *Opening) open(ctx context.Context) (err error) {
 		}
 		return errors.Join(err, o.save(ctx))
 	}
-	if err != nil {
-		return err
-	}
-	return o.save(ctx)
+	return err
 }
 
 func (o *Opening) save(ctx context.Context) error {

@@ -165,6 +165,10 @@ func (c *call) createIssue() Answer {
 	body, _ := field[string](c, "body")
 	labels, _ := field[[]any](c, "labels")
 	assignees, _ := field[[]any](c, "assignees")
+	if !c.repo().is(c.by.account, "write") { // GitHub drops them silently
+		labels = nil
+		assignees = nil
+	}
 	for _, login := range names(assignees, "login") {
 		if c.repo().roles[c.gh.account(login)] == "none" {
 			a := problem(http.StatusUnprocessableEntity, "Validation Failed")
