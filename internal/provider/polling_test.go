@@ -46,6 +46,8 @@ type polled struct {
 	requests, lists atomic.Int64
 	// slow and broken are parts of the paths whose requests take 25 seconds, or fail.
 	slow, broken atomic.Pointer[string]
+	// override, if set, sends the other requests.
+	override atomic.Pointer[func(*http.Request) (*http.Response, error)]
 }
 
 // withPulls runs a test at the default intervals, on pull requests that were just opened.
@@ -104,6 +106,9 @@ func (p *polled) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err := retry.Sleep(r.Context(), 25*time.Second); err != nil {
 			return nil, err
 		}
+	}
+	if override := p.override.Load(); override != nil {
+		return (*override)(r)
 	}
 	return p.Server.RoundTrip(r)
 }

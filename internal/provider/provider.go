@@ -6,7 +6,7 @@
 //
 //   - Provider describes the service in Info, and authenticates its webhooks.
 //   - Translator turns a webhook into Reports.
-//   - Tracker has a Client for the server: a Reader, a Writer, and optionally a PullReader. It sends its requests through Conn.
+//   - Tracker has a Client for the server: a Reader, an Inventory, a Writer, and optionally a PullReader. It sends its requests through Conn.
 //   - Forge has a Publisher for the runner and for `triggerd init`, which detect it by its ForgeInfo.
 //
 // The runner imports this package and each provider's, so none of them may import the engine.
@@ -183,6 +183,7 @@ type Client interface {
 	// Connect checks the token, the repositories and the webhooks.
 	Connect(ctx context.Context, setup Setup) []Step
 	Reader
+	Inventory
 	Writer
 }
 

@@ -99,3 +99,11 @@ func CodeOf(err error) string {
 	}
 	return ""
 }
+
+// Archived returns the Step for a repository that is archived. Its issues can still be read.
+func Archived(hook *trigger.Hook, repo string) Step {
+	return Step{
+		Name: "permissions", State: Waits, Text: "Warning: " + repo + " is archived, so no change is written to its issues",
+		Do: "Unarchive the repository, or remove it from the connection", Link: hook.ServerURL() + "/" + repo + "/settings",
+	}
+}

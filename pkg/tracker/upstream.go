@@ -53,6 +53,8 @@ type Fact struct {
 	Seq int64 `json:"seq,omitempty"`
 	// Quiet says that the card has the value, but no event has reported it.
 	Quiet bool `json:"quiet,omitempty"`
+	// FormerName is the name that a label or an assignee had before it was last renamed.
+	FormerName string `json:"former_name,omitempty"`
 	// Told is the latest status that an event has reported, and ToldAt the time of that change. They stay when
 	// the item leaves the project, because an item that is restored has its old status.
 	// For a planning field that the card has learned late, changes up to ToldAt are no news.

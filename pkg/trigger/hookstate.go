@@ -18,8 +18,9 @@ type HookState struct {
 	Revision int64     `json:"revision"`
 	At       time.Time `json:"at"` // of the latest write
 
-	Follow *HookFollow `json:"follow,omitempty"`
-	Quota  *HookQuota  `json:"quota,omitempty"`
+	Follow     *HookFollow     `json:"follow,omitempty"`
+	Quota      *HookQuota      `json:"quota,omitempty"`
+	Comparison *HookComparison `json:"comparison,omitempty"`
 	// Deliveries are the latest webhooks of all replicas, newest first.
 	Deliveries []HookDelivery `json:"deliveries,omitempty"`
 }
@@ -161,6 +162,21 @@ type HookStatus struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
 	Column string `json:"column"`
+}
+
+// HookComparisonID returns the id of the state that has the Comparison of a hook.
+func HookComparisonID(hookID string) string { return hookID + "/comparison" }
+
+// HookComparison is the result of the latest comparison of a hook's cards with all open issues.
+type HookComparison struct {
+	// At is when the comparison ended, and Revision is the hook's revision at that time.
+	At       time.Time `json:"at"`
+	Revision int64     `json:"revision"`
+	// Hidden has the ids of cards whose issues the tracker neither shows nor confirms to be gone.
+	Hidden []string `json:"hidden,omitempty"`
+	// Labels has the labels of the hook's repositories, and Vanished those that they no longer have. Both are folded.
+	Labels   []string `json:"labels,omitempty"`
+	Vanished []string `json:"vanished,omitempty"`
 }
 
 // HookQuotaID returns the id of the state that has the HookQuota of a hook's token. Each installation of

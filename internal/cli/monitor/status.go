@@ -205,7 +205,7 @@ func advise(t *ops.Trouble) (commands []string) {
 		return []string{"connections check " + t.Hook}
 	case ops.TroublePayload:
 		return []string{"connections deliveries " + t.Hook}
-	case ops.TroubleSubscriptionFails:
+	case ops.TroubleSubscriptionFails, ops.TroubleLabel:
 		return []string{"triggers show " + t.Subscription}
 	case ops.TroubleSubscriptionPaused:
 		return []string{"triggers resume " + t.Subscription}

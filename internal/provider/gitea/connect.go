@@ -73,6 +73,9 @@ func (c *client) checkAccess(ctx context.Context, repo string) provider.Step {
 // checkWrites tries to create a label without a name, because a token can't read its own scopes. The server
 // checks the permission before it rejects that.
 func (c *client) checkWrites(ctx context.Context, repo string) provider.Step {
+	if hasStatus(c.checkNotArchived(ctx, repo), http.StatusLocked) {
+		return provider.Archived(c.Hook, repo)
+	}
 	_, err := c.createLabel(ctx, repo, "", false)
 	if err != nil && !hasStatus(err, http.StatusUnprocessableEntity) {
 		return provider.Rejected(c.Hook, "permissions", err, "The token may not change the issues of "+repo, "It needs the scope write:issue, and its account needs write access", "")

@@ -31,7 +31,7 @@ func (c *client) OpenIssue(ctx context.Context, draft *trigger.NewIssue) (*track
 	if _, err := c.shortening().call(ctx, http.MethodPost, "/repos/"+draft.Repository+"/issues", fields, &i); err != nil {
 		return nil, err
 	}
-	return c.opened(draft, &i), nil
+	return c.opened(draft, &i), provider.CheckOpened(draft, i.Number, namesOf(i.Labels), loginsOf(i.Assignees))
 }
 
 // draftedLabels returns the ids of a new issue's labels, with that of its status.

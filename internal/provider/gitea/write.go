@@ -15,6 +15,9 @@ import (
 
 // Write implements provider.Writer.
 func (c *client) Write(ctx context.Context, x *tracker.External, w provider.Write) (provider.Written, error) {
+	if err := c.checkNotArchived(ctx, x.Repo); err != nil {
+		return provider.Written{}, err
+	}
 	switch {
 	case w.Field == provider.WriteState:
 		resp, err := c.shortening().call(ctx, http.MethodPatch, issuePath(x), map[string]string{"state": w.Value}, nil)

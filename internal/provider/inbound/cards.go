@@ -22,7 +22,7 @@ type Cards struct {
 }
 
 // ErrGone says that an issue gets no card, because it has left its repository.
-var ErrGone = errors.New("the issue was deleted or transferred")
+var ErrGone = provider.ErrIssueGone
 
 // Apply changes the card of an issue. The result has no card if the issue has none. Its event may still be
 // on the card.

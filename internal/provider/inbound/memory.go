@@ -20,6 +20,8 @@ type Memory struct {
 	// These say when each periodic part of a poll last ran.
 	listedAt, stampedAt, rereadAt, blockersAt time.Time
 	probedAt                                  [len(probeRates)]time.Time
+
+	comparison Progress
 }
 
 // Len returns the number of pull requests.

@@ -102,7 +102,10 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 	if err := h.readBlockers(ctx, t); err != nil {
 		return err
 	}
-	return cmp.Or(h.readOpenPulls(ctx, t), failed)
+	if err := h.readOpenPulls(ctx, t); err != nil {
+		return err
+	}
+	return cmp.Or(h.compare(ctx, t), failed)
 }
 
 // begin prepares the turn. An edit of the hook empties its memory, because another token may see more.
@@ -276,7 +279,8 @@ func (h *Handler) readBlockers(ctx context.Context, t *Turn) error {
 	if _, ok := t.client.(provider.BlockerReporter); ok && t.began.Sub(t.Memory.blockersAt) < reportedBlockersEvery {
 		return nil
 	}
-	cards, next, err := h.unfinished(ctx, t.Hook, t.Follow.BlockersAfter)
+	followed := func(x *tracker.External) bool { return t.Hook.Hosts(x) && t.Hook.Follows(x.Repo) }
+	cards, next, err := h.unfinished(ctx, t.Hook, t.Follow.BlockersAfter, blockersPage, followed)
 	if err != nil {
 		return err
 	}
@@ -321,9 +325,11 @@ func (h *Handler) compareBlockers(ctx context.Context, t *Turn, cards []tracker.
 	return err
 }
 
-// unfinished returns about a page of the hook's cards that are in no terminal column, and where the next begins.
-func (h *Handler) unfinished(ctx context.Context, hook *trigger.Hook, after *tracker.CardKey) (cards []tracker.Card, next *tracker.CardKey, err error) {
-	b, err := h.Store.Boards().Get(ctx, hook.TenantID, hook.BoardID)
+// unfinished returns about limit cards of wanted issues that are in no terminal column, and where the next page begins.
+func (c *Cards) unfinished(
+	ctx context.Context, hook *trigger.Hook, after *tracker.CardKey, limit int, wanted func(*tracker.External) bool,
+) (cards []tracker.Card, next *tracker.CardKey, err error) {
+	b, err := c.Store.Boards().Get(ctx, hook.TenantID, hook.BoardID)
 	if errors.Is(err, tracker.ErrNotFound) {
 		err = ErrNoBoard
 	}
@@ -334,12 +340,12 @@ func (h *Handler) unfinished(ctx context.Context, hook *trigger.Hook, after *tra
 		if column.Terminal || column.ID == hook.Columns.Closed || after != nil && after.ColumnID != column.ID {
 			continue
 		}
-		if len(cards) >= blockersPage {
+		if len(cards) >= limit {
 			return cards, &tracker.CardKey{BoardID: b.ID, ColumnID: column.ID}, nil
 		}
-		page, err := h.Store.CardList(ctx, tracker.CardListParams{TenantID: hook.TenantID, BoardID: b.ID, ColumnID: column.ID, After: after, Limit: blockersPage})
-		cards = append(cards, slices.DeleteFunc(page.Cards, func(c tracker.Card) bool {
-			return c.External == nil || !hook.Hosts(c.External) || !hook.Follows(c.External.Repo)
+		page, err := c.Store.CardList(ctx, tracker.CardListParams{TenantID: hook.TenantID, BoardID: b.ID, ColumnID: column.ID, After: after, Limit: limit})
+		cards = append(cards, slices.DeleteFunc(page.Cards, func(card tracker.Card) bool {
+			return card.External == nil || !wanted(card.External)
 		})...)
 		if after = nil; err != nil || page.Next != nil {
 			return cards, page.Next, err

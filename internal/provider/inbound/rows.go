@@ -159,7 +159,7 @@ const (
 )
 
 // ReplayFailed retries the rows of a hook that have failed because its connection did: look-ups, and
-// writes whose token was rejected. Call it after a poll has shown that the connection works.
+// writes whose token was rejected or whose repository was renamed. Call it after a poll has shown that the connection works.
 func ReplayFailed(ctx context.Context, store trigger.Store, hook *trigger.Hook) error {
 	rows, err := connectionFailures(ctx, store, hook)
 	if err != nil {
@@ -195,7 +195,8 @@ func connectionFailures(ctx context.Context, store trigger.Store, hook *trigger.
 	var ids []string
 	for i := range failed {
 		row := &failed[i]
-		rejected := wording.LastError(row.Errors).Status == http.StatusUnauthorized
+		status := wording.LastError(row.Errors).Status
+		rejected := status == http.StatusUnauthorized || status/100 == 3
 		if row.Job().ForHook() && row.HookID == hook.ID && (row.Job() == trigger.JobLookUp || rejected) {
 			ids = append(ids, row.ID)
 		}

@@ -14,14 +14,15 @@ fragment user on User { id name url app }`
 	stateFields = `
 fragment state on WorkflowState { id name type position }`
 
-	snapshotFields = `
-fragment snapshot on Issue {
+	issueFields = `
+fragment issue on Issue {
   id identifier number url title description dueDate createdAt updatedAt trashed
   priority projectMilestone { name }
   team { key } state { ...state } assignee { ...user }
   creator { ...user } externalUserCreator { id name } botActor { type name }
-  labels(first: 100) { nodes { id name } }
 }`
+	snapshotFields = `
+fragment snapshot on Issue { ...issue labels(first: 100) { nodes { id name } } }` + issueFields
 
 	historyFields = `
 fragment history on Issue {
@@ -64,6 +65,19 @@ const (
 	queryOpen = `query Open($team: String!, $closed: [String!]!, $first: Int!, $after: String) {
   issues(first: $first, after: $after, orderBy: createdAt, filter: {team: {key: {eq: $team}}, state: {type: {nin: $closed}}}) {
     nodes { id identifier number } pageInfo { hasNextPage endCursor }
+  }
+}`
+
+	// queryInventory asks for few labels, because they would cost most of its points.
+	queryInventory = `query Inventory($team: String!, $closed: [String!]!, $after: String) {
+  issues(first: 100, after: $after, orderBy: createdAt, includeArchived: true, filter: {team: {key: {eq: $team}}, state: {type: {nin: $closed}}}) {
+    nodes { ...issue labels(first: 10) { nodes { id name } pageInfo { hasNextPage } } } pageInfo { hasNextPage endCursor }
+  }
+}` + issueFields + userFields + stateFields
+
+	queryLabels = `query Labels($team: String!, $after: String) {
+  issueLabels(first: 250, after: $after, filter: {or: [{team: {key: {eq: $team}}}, {team: {null: true}}]}) {
+    nodes { name } pageInfo { hasNextPage endCursor }
   }
 }`
 

@@ -223,5 +223,5 @@ func (g *merge) changeEvent() *tracker.BoardEvent {
 
 // imported returns the event for a change of the card that no action on the tracker has just caused.
 func (g *merge) imported() *tracker.BoardEvent {
-	return &tracker.BoardEvent{Kind: tracker.KindImported, Actor: tracker.Actor{Kind: tracker.ActorSystem, ID: "import", Via: "hook:" + g.HookID}, ToColumn: g.card.ColumnID}
+	return &tracker.BoardEvent{Kind: tracker.KindImported, Actor: Importer(g.HookID), ToColumn: g.card.ColumnID}
 }

@@ -85,6 +85,8 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 		case event == nil && was.ColumnID != card.ColumnID: // projections need an event
 			event = g.imported()
 			event.FromColumn = was.ColumnID
+		case event == nil && len(g.renamed) > 0: // timers need an event
+			event = m.repaired(was, card)
 		case event != nil:
 			event.OccurredAt = g.occurredAt(was)
 			event.Entry = d.entry()
@@ -133,6 +135,8 @@ type merge struct {
 	card, before  *tracker.Card
 	actionApplied bool // the action changed the card
 	writesStatus  bool // the card's status was on its way to the tracker before
+	// renamed has the keys of the labels and assignees that have a new name.
+	renamed []string
 }
 
 // create makes the card of an issue that has none, and returns its event. It builds the
@@ -208,6 +212,7 @@ func (g *merge) update() *tracker.BoardEvent {
 	}
 	g.adoptFormerFacts()
 	fields, own := g.fields()
+	g.beginRenames(fields, own)
 	complete := !g.d.Partial
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
 		switch c, ok := own[key]; {
@@ -219,6 +224,7 @@ func (g *merge) update() *tracker.BoardEvent {
 			g.applySnapshot(key, fields[key])
 		}
 	}
+	g.finishRenames()
 	if !g.d.Partial && !at.Before(up.Seen) {
 		g.card.SetAttachments(g.attachments(at))
 	}
@@ -305,19 +311,6 @@ func (g *merge) issueTime() time.Time {
 func (g *merge) applySnapshot(key, value string) {
 	up, at, f := &g.card.Upstream, g.snapshotTime(key), g.fact(key)
 	if f.Value == value || at.Before(g.seen(key)) {
-		return
-	}
-	if f.Value != "" && value != "" && isListed(key) { // renamed
-		for _, c := range []*tracker.Card{g.card, g.before} {
-			if isLabel(key) {
-				c.RenameLabel(f.Value, value)
-			} else if g.hasValue(c, key, f.Value) {
-				g.setField(c, key, f.Value, "")
-				g.setField(c, key, "", value)
-			}
-		}
-		f.Value = value
-		up.Facts[key] = f
 		return
 	}
 	if !at.After(f.At) && !g.d.Asked.After(f.At.Add(Skew)) {

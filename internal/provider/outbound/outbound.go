@@ -79,12 +79,18 @@ func (a *Attempt) Write(ctx context.Context, launch *trigger.Effect, open func(*
 	if outcome != "" || err != nil {
 		return outcome, 0, err
 	}
-	if !a.Hook.HasToken() || !a.Hook.Serves(a.Issue) {
+	if !a.Hook.HasToken() {
 		return trigger.OutcomeHookChanged, 0, nil
 	}
 	client, err := open(a.Hook)
 	if err != nil {
 		return "", 0, err
+	}
+	if err := a.followRename(ctx, client); err != nil {
+		return "", 0, err
+	}
+	if !a.Hook.Serves(a.Issue) {
+		return trigger.OutcomeHookChanged, 0, nil
 	}
 	a.Writer = client
 	a.Now = a.Store.Now
@@ -96,21 +102,13 @@ func (a *Attempt) Write(ctx context.Context, launch *trigger.Effect, open func(*
 		return mirror.NewMapping(a.Hook, providers.Of(&a.Hook.HookSpec).Info(), state.Follow), state.Follow != nil, nil
 	}
 	outcome, again, err := a.CarryOut(ctx, launch)
-	if a.isDeleted(ctx, client, err) {
-		return trigger.OutcomeCardGone, 0, nil
+	if err != nil {
+		outcome, err = a.RemoveIfGone(ctx, err, func(card *tracker.Card) error {
+			_, err := client.Locate(ctx, card)
+			return err
+		})
 	}
 	return outcome, again, err
-}
-
-// isDeleted reports whether a write has failed because the issue no longer exists. Gitea responds to some
-// such writes with the status 500.
-func (a *Attempt) isDeleted(ctx context.Context, client provider.Reader, err error) bool {
-	failure, ok := errors.AsType[*trigger.LaunchError](err)
-	if !ok || failure.Status != http.StatusNotFound && failure.Status != http.StatusInternalServerError {
-		return false
-	}
-	report, err := client.Read(ctx, a.Issue, a.Now())
-	return report == nil && err == nil
 }
 
 // IsPermanent reports whether the tracker has rejected a request for good.
@@ -246,11 +244,13 @@ func (a *Attempt) concerns(card *tracker.Card, w provider.Write) bool {
 	if !listed {
 		return a.moved()
 	}
-	b := a.Row.Event.Before
-	if !label {
-		return tracker.ContainsFold(b.Assignees, w.Value) != tracker.ContainsFold(a.Row.Event.After.Assignees, w.Value)
-	}
-	return b == nil || b.HasLabel(w.Value) != a.Row.Event.After.HasLabel(w.Value)
+	before, after := a.Row.Event.Before, a.Row.Event.After
+	return slices.ContainsFunc(mirror.NamesOf(card, w), func(name string) bool {
+		if !label {
+			return tracker.ContainsFold(before.Assignees, name) != tracker.ContainsFold(after.Assignees, name)
+		}
+		return before == nil || before.HasLabel(name) != after.HasLabel(name)
+	})
 }
 
 // next returns the next change to write, without those that are left out; nil if there is none.

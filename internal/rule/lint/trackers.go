@@ -90,7 +90,6 @@ func (r *Tenant) warnOfUnseenKinds(w *warnings, s *trigger.Subscription, t Board
 	for i, kind := range s.On.Kinds {
 		field := fmt.Sprintf("on.kinds[%d]", i)
 		notice := t.IsGitHub() && slices.Contains(tracker.NoticeKinds(), kind)
-		needsWebhook := notice || (kind == tracker.KindDeleted && !t.info.Trash)
 		switch {
 		case (kind == tracker.KindCommented || kind == tracker.KindActivity) && !t.Comments && s.Type() != ruletype.Command:
 			w.add(field, "%s", t.unseenComments())
@@ -98,7 +97,10 @@ func (r *Tenant) warnOfUnseenKinds(w *warnings, s *trigger.Subscription, t Board
 			w.add(field, "%s fires only for changes in triggerd: the order of issues on %s is not followed", kind, t.Title())
 		case notice && !t.PullRequests && !t.LinkPullRequests:
 			w.add(field, "%s needs a pull request's card: set link_pull_requests: true on the connection %s", kind, t.Name())
-		case needsWebhook && r.onlyPolls(t.Hook):
+		case kind == tracker.KindDeleted && !t.info.Trash && r.onlyPolls(t.Hook):
+			w.add(field, "%s fires up to an hour late, and only for open issues: %s reports it only by webhook, and the connection %s has received none so far",
+				kind, t.Title(), t.Name())
+		case notice && r.onlyPolls(t.Hook):
 			w.add(field, "%s reports %s only by webhook, and the connection %s has received none so far. To check its webhook, run: triggerd connections check %[3]s",
 				t.Title(), kind, t.Name())
 		}

@@ -27,7 +27,7 @@ func (w *warnings) add(field, format string, args ...any) {
 
 // Warnings returns the first warningsMax warnings of a valid subscription.
 func (r *Tenant) Warnings(s *trigger.Subscription) []match.Warning {
-	var w warnings
+	w := warnings(r.VanishedLabels(s))
 	unwanted := tracker.InFold(s.If.LabelsNone)
 	if i := slices.IndexFunc(s.If.LabelsAll, unwanted); i >= 0 {
 		w.add("if.labels_none", "never holds: if.labels_all requires the label %q", s.If.LabelsAll[i])

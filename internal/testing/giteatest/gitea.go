@@ -37,6 +37,8 @@ type Server struct {
 	client *http.Client
 	token  func(tb testing.TB, login string, scopes []string) string
 	all    map[string]string // by login, tokens with all scopes
+	// siteAdmin creates an administrator of a real Gitea, and returns the login.
+	siteAdmin func() string
 
 	intercept *atomic.Pointer[Interceptor] // nil for Gitea
 	handler   http.Handler                 // nil for Gitea

@@ -103,6 +103,9 @@ func (s *standIn) issueRoutes() {
 	s.route("POST", "pulls", "repository", nil, func(c *call) any { return s.open(c, "pulls", &merge{}) })
 	s.route("GET", "issues", "issue", nil, func(c *call) any {
 		return page(c, slices.DeleteFunc(slices.Clone(c.repo.issues), func(i *issue) bool {
+			if i.Pull == nil && !c.repo.HasIssues {
+				return true
+			}
 			return !c.isSince(i.UpdatedAt) || c.FormValue("state") != "all" && i.State == stateClosed || c.FormValue("type") == "issues" && i.Pull != nil
 		}))
 	})
@@ -110,6 +113,9 @@ func (s *standIn) issueRoutes() {
 	s.route("PATCH", "issues/{index}", "issue", nil, s.edit)
 	s.route("DELETE", "issues/{index}", "issue", admins, func(c *call) any {
 		c.repo.issues = slices.DeleteFunc(c.repo.issues, func(i *issue) bool { return i == c.issue })
+		for _, i := range c.repo.issues {
+			i.blockers = slices.DeleteFunc(i.blockers, func(b *issue) bool { return b == c.issue })
+		}
 		c.send("issues", "deleted", nil)
 		return nil
 	})

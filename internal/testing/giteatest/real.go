@@ -12,6 +12,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -125,6 +126,10 @@ func StartGiteaBelow(tb testing.TB, subPath string) *Server {
 		var token struct{ SHA1 string }
 		require.NoError(tb, json.Unmarshal(text, &token))
 		return token.SHA1
+	})
+	s.siteAdmin = sync.OnceValue(func() string {
+		require.NoError(tb, command("admin", "user", "create", "--admin", "--username", "site", "--password", password, "--email", "site@example.com", "--must-change-password=false").Run())
+		return "site"
 	})
 	s.Without = func(meanwhile func()) {
 		require.NoError(tb, server.Process.Kill())

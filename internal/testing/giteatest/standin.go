@@ -33,10 +33,12 @@ type account struct {
 func accountOf(login string) account { return account{slices.Index(accounts, login) + 1, login} }
 
 type repository struct {
-	FullName  string `json:"full_name"`
-	URL       string `json:"html_url"`
-	HasIssues bool   `json:"has_issues"`
-	Private   bool   `json:"private"`
+	FullName  string    `json:"full_name"`
+	URL       string    `json:"html_url"`
+	HasIssues bool      `json:"has_issues"`
+	Private   bool      `json:"private"`
+	Archived  bool      `json:"archived"`
+	CreatedAt time.Time `json:"created_at"`
 
 	collaborators map[string]string // their permissions
 	teams         []*Team
@@ -69,6 +71,7 @@ type call struct {
 	now    time.Time
 	in     struct {
 		pullInput
+		settingsInput
 		Name, Title, Body, State   *string
 		Exclusive, Active, Private bool
 		Index                      int64
@@ -124,6 +127,7 @@ func (s *standIn) server(tb testing.TB, url string) *Server {
 	s.issueRoutes()
 	s.pullRoutes()
 	s.teamRoutes()
+	s.silentRoutes()
 	out := newServer(tb, s.url, func(_ testing.TB, login string, scopes []string) string {
 		return login + "~" + strings.Join(scopes, ",")
 	})
@@ -194,8 +198,10 @@ func (s *standIn) authorized(c *call, category string, who []string, handle func
 		return failure(http.StatusMovedPermanently)
 	case c.repo != nil && c.issue == nil && (strings.HasSuffix(c.Pattern, "{index}/comments") || strings.HasSuffix(c.Pattern, "{index}/timeline")):
 		return failure(http.StatusInternalServerError)
-	case c.PathValue("repo") != "" && c.repo == nil, c.PathValue("index") != "" && c.issue == nil:
+	case c.PathValue("repo") != "" && c.repo == nil, c.PathValue("index") != "" && c.issue == nil, c.needsDisabledIssues():
 		return failure(http.StatusNotFound)
+	case c.postsToArchive():
+		return failure(http.StatusLocked)
 	case who != nil && !slices.Contains(who, c.by.Login):
 		return failure(http.StatusForbidden)
 	}
@@ -227,7 +233,7 @@ var (
 func (s *standIn) repositoryRoutes() {
 	s.route("POST", "/orgs/{org}/repos", "organization", admins, func(c *call) any {
 		name := Org + "/" + *c.in.Name
-		s.repos[name] = &repository{FullName: name, URL: s.url + "/" + name, HasIssues: true, collaborators: make(map[string]string)}
+		s.repos[name] = &repository{FullName: name, URL: s.url + "/" + name, HasIssues: true, CreatedAt: c.now, collaborators: make(map[string]string)}
 		return nil
 	})
 	s.route("GET", "/orgs/{org}/labels", "organization", nil, func(c *call) any { return page(c, []Label{}) })
@@ -241,6 +247,8 @@ func (s *standIn) repositoryRoutes() {
 	s.route("PATCH", "", "repository", admins, func(c *call) any {
 		if c.in.Name == nil {
 			c.repo.Private = c.in.Private
+			c.repo.Archived = *cmp.Or(c.in.Archived, &c.repo.Archived)
+			c.repo.HasIssues = *cmp.Or(c.in.HasIssues, &c.repo.HasIssues)
 			return nil
 		}
 		was := c.repo.URL

@@ -73,7 +73,7 @@ var fieldNeeds = byName(map[string][]string{
 	permMetadata: slices.Concat(
 		within("Query.", "node nodes viewer repository repositoryOwner rateLimit"),
 		within("RateLimit.", "cost remaining"),
-		within("Repository.", "id databaseId name nameWithOwner isPrivate"),
+		within("Repository.", "id databaseId name nameWithOwner isPrivate hasIssuesEnabled"),
 		within("Actor.", "login"),
 		within("User.", "databaseId login"),
 		within("Bot.", "databaseId"),
@@ -92,7 +92,7 @@ var fieldNeeds = byName(map[string][]string{
 		within("PullRequestReviewComment.", remarkFields+" createdAt pullRequestReview"),
 	),
 	permIssuesOrPulls: slices.Concat(
-		within("Repository.", "issueOrPullRequest"),
+		within("Repository.", "issueOrPullRequest labels"),
 		within("IssueComment.", remarkFields+" createdAt"),
 		within("Label.", "name"),
 		within("LabeledEvent.", "createdAt actor label"),

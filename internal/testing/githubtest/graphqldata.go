@@ -297,6 +297,7 @@ func (c *call) repoNode(v *Repo) node {
 		"issues":           list(false), "pullRequests": list(true),
 		"issue":              one(func(i *Issue) bool { return i.pull == nil }),
 		"pullRequest":        one(func(i *Issue) bool { return i.pull != nil }),
+		"labels":             func(a args) any { a.get("orderBy"); return connection(c, a, v.labels) },
 		"issueOrPullRequest": one(func(*Issue) bool { return true }),
 	}}
 }

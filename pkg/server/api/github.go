@@ -442,12 +442,12 @@ func (a *API) hookSet(ctx context.Context, tenant string, have *trigger.Hook, ho
 	return out.Body, nil
 }
 
-// followAgain lets a hook that can't follow GitHub try again now: a new revision is looked at immediately.
+// followAgain has a hook polled, and its cards compared with all open issues: a new revision starts both at once.
 func (a *API) followAgain(ctx context.Context, tenant, name string) error {
 	k := hookResource(a)
 	_, err := k.edit(ctx, &ResourceInput{TenantInput{tenant}, name}, &MatchInput{}, false, func(_ *config.References, next *trigger.Hook) (bool, error) {
 		state, err := trigger.HookStateOf(ctx, a.Store, tenant, trigger.HookFollowID(next.ID))
-		if err != nil || state.Follow == nil || state.Follow.Problem == "" {
+		if err != nil || state.Follow == nil || state.Follow.Revision != next.Revision {
 			return false, err
 		}
 		k.kind.Edited(next, a.Store.Now())

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -68,8 +70,37 @@ func (a *API) misconfigured(ctx context.Context, tenantID string) (out []ops.Tro
 	if err != nil {
 		return nil, err
 	}
+	labels, err := a.vanishedLabels(ctx, l.hooks, l.subscriptions)
+	if err != nil {
+		return nil, err
+	}
 	secrets, err := trigger.ListSealedSecrets(ctx, a.Store, tenantID)
-	return slices.Concat(out, hooks, a.sealed(tenantID, secrets)), err
+	return slices.Concat(out, hooks, labels, a.sealed(tenantID, secrets)), err
+}
+
+// vanishedLabels returns a trouble for each subscription that names labels which a tracker no longer has.
+func (a *API) vanishedLabels(ctx context.Context, hooks []trigger.Hook, subs []trigger.Subscription) (out []ops.Trouble, failed error) {
+	byName := config.ByName(hooks)
+	states := make(map[string]*trigger.HookState)
+	tenant := lint.Tenant{
+		Hooks: func() (map[string]*trigger.Hook, bool) { return byName, true },
+		HookState: func(id string) (*trigger.HookState, error) {
+			if states[id] == nil && failed == nil {
+				states[id], failed = trigger.HookStateOf(ctx, a.Store, hooks[0].TenantID, id)
+			}
+			return states[id], failed
+		},
+	}
+	for i := range subs {
+		var causes []string
+		for _, w := range tenant.VanishedLabels(&subs[i]) {
+			causes = append(causes, w.Message)
+		}
+		if causes != nil {
+			out = append(out, ops.Trouble{Kind: ops.TroubleLabel, Tenant: subs[i].TenantID, Subscription: subs[i].Name(), Cause: strings.Join(causes, "; ")})
+		}
+	}
+	return out, failed
 }
 
 // sealed returns the reasons why secrets can't be opened, with their number.

@@ -170,6 +170,9 @@ func (t *told) entry(e *api.TimelineEntry) logEntry {
 	}
 	if e.Kind == tracker.KindImported {
 		out.Who, out.Did = robot(t.source()), phrase{"Imported from " + t.source()}.html()
+		if e.FromColumn != "" || e.ToColumn == "" { // the card existed before
+			out.Did = phrase{"Updated to match " + t.source()}.html()
+		}
 	}
 	if e.Comment != nil {
 		out.Came = slices.Clone(t.questions[e.Comment.ID])

@@ -32,6 +32,8 @@ func (t *Trouble) Title() string {
 		return of("secret") + " of bots and connections can't be decrypted"
 	case TroubleReference:
 		return t.owner() + " refers to something deleted"
+	case TroubleLabel:
+		return t.owner() + " names a label that has vanished"
 	case TroubleLog:
 		if t.Count == 0 {
 			return "the tenant can't be read"

@@ -210,6 +210,10 @@ func (k *check) repositories(ctx context.Context) {
 				k.Add("repositories", provider.Failed, name+" has no issues: they are turned off", "Turn them on in its settings", k.Hook.ServerURL()+"/"+name+"/settings")
 				return
 			}
+			if r.Archived {
+				s := provider.Archived(k.Hook, name)
+				k.Add(s.Name, s.State, s.Text, s.Do, s.Link)
+			}
 			count++
 			k.probe(ctx, c, []githubapi.Repository{r})
 		}

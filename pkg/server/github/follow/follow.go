@@ -96,6 +96,9 @@ func (f *Poller) Poll(ctx context.Context, given *poll.Turn) error {
 	} else if !t.quiet {
 		t.completeAt = t.Began
 	}
+	if err == nil {
+		err = t.compareAll(ctx)
+	}
 	if f.Backoff != nil {
 		t.Rest = f.Backoff(t.Hook)
 	}

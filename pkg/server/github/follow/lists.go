@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -37,7 +38,8 @@ type lists struct {
 	itemList
 	watchedPulls
 	quietness
-	sweep sweep
+	sweep      sweep
+	comparison inbound.Progress
 }
 
 // itemList has the items of the hook's project.

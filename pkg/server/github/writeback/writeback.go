@@ -17,6 +17,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/outbound"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
+	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -80,6 +81,12 @@ func (w *Writer) Write(ctx context.Context, row, launch *trigger.Effect) (trigge
 		if renamed, failed := a.rename(ctx); renamed || failed != nil && !outbound.IsPermanent(failed) {
 			return "", 0, cmp.Or(failed, error(&trigger.LaunchError{Message: "the repository was renamed", Definite: true, Busy: true, RetryAfter: time.Second}))
 		}
+	}
+	if err != nil {
+		outcome, err = a.RemoveIfGone(ctx, err, func(card *tracker.Card) error {
+			_, err := lookup.Issue(ctx, a.client, github.FormerCards{Cards: a.Store, Hook: hook}, card)
+			return err
+		})
 	}
 	return outcome, again, err
 }

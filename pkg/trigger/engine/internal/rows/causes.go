@@ -164,7 +164,7 @@ func AccountOf(row *trigger.Effect, card *tracker.Card) tracker.Account {
 // timer found the card in place or was restarted. Otherwise a comment would get that outsider past the hold of an
 // idle timer (W15, outsiders).
 func OutsiderBehindTimer(row *trigger.Effect, card *tracker.Card, required func(tracker.Setting) bool) (tracker.Account, bool) {
-	foundInPlace := row.Event.Kind == trigger.KindTimerStarted || row.Retimed()
+	foundInPlace := row.Event.Kind == trigger.KindTimerStarted || row.Event.Kind == tracker.KindImported || row.Retimed()
 	if card == nil || !foundInPlace || row.Approval() != nil {
 		return tracker.Account{}, false
 	}

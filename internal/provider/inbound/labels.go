@@ -1,0 +1,82 @@
+package inbound
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	// censusRepositoriesMax is up to how many repositories a hook's labels are listed.
+	censusRepositoriesMax = 100
+	// censusLabelsMax is how many labels are remembered.
+	censusLabelsMax = 5000
+)
+
+// labelCensus finds the labels that a hook's repositories once had, and that none of them has now.
+type labelCensus struct {
+	// present has the labels that the tracker has shown in this pass, and mirrored those that it reported earlier.
+	present, mirrored labelSet
+	// unread counts the repositories whose labels have not been listed.
+	unread int
+}
+
+// labelSet has up to censusLabelsMax folded names.
+type labelSet map[string]bool
+
+func (s labelSet) add(names ...string) {
+	for _, name := range names {
+		if len(s) < censusLabelsMax && len(name) <= tracker.LabelMaxBytes {
+			s[tracker.Fold(mirror.Clean(name))] = true
+		}
+	}
+}
+
+// begin returns the tasks that list the labels.
+func (l *labelCensus) begin(repos []string) (tasks []*task) {
+	*l = labelCensus{present: labelSet{}, mirrored: labelSet{}, unread: len(repos)}
+	if len(repos) > censusRepositoriesMax {
+		return nil
+	}
+	for _, repo := range repos {
+		tasks = append(tasks, &task{name: "the labels of " + repo, step: func(ctx context.Context, c *Comparison) (bool, error) {
+			names, err := c.Source.Labels(ctx, repo)
+			if err != nil {
+				return false, err
+			}
+			l.present.add(names...)
+			l.unread--
+			return true, nil
+		}})
+	}
+	return tasks
+}
+
+// count adds the labels of an issue, and those of its card before the repair.
+func (l *labelCensus) count(card *tracker.Card, issue *provider.Issue) {
+	l.mirrored.add(mirror.LabelNames(card)...)
+	for _, label := range issue.Labels {
+		l.present.add(label.Name)
+	}
+}
+
+// result returns the next Labels and Vanished. No label vanishes unless all lists are complete.
+func (l *labelCensus) result(last *trigger.HookComparison) (labels, vanished []string) {
+	known := maps.Clone(l.mirrored)
+	known.add(last.Labels...)
+	present := maps.Clone(l.present)
+	absent := labelSet{}
+	if l.unread == 0 && len(l.present) < censusLabelsMax {
+		absent = known
+	} else {
+		present.add(slices.Collect(maps.Keys(known))...)
+	}
+	absent.add(last.Vanished...)
+	maps.DeleteFunc(absent, func(name string, _ bool) bool { return l.present[name] })
+	return slices.Sorted(maps.Keys(present)), slices.Sorted(maps.Keys(absent))
+}

@@ -1,0 +1,91 @@
+package inbound
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// compare continues the comparison of a provider.Tracker's cards with all open issues.
+func (h *Handler) compare(ctx context.Context, t *Turn) error {
+	c := Comparison{
+		Cards: h.Cards, Hook: t.Hook, Mapping: mirror.NewMapping(t.Hook, providers.Of(&t.Hook.HookSpec).Info(), t.Follow),
+		Source: trackerSource{t, h.Store}, Progress: &t.Memory.comparison, Began: t.began, Interval: t.Interval, Note: t.Note,
+		ImportBegan: t.Follow.Import.BeganAt,
+	}
+	again, err := c.Run(ctx)
+	t.Again = cmp.Or(again, t.Again)
+	return err
+}
+
+// trackerSource is the Source of a provider.Tracker.
+type trackerSource struct {
+	*Turn
+	clock trigger.Clock
+}
+
+func (s trackerSource) Repositories() []string { return s.Hook.Repositories }
+
+func (s trackerSource) RepositoryOf(card *tracker.Card) string {
+	return s.cursorOf(card.External.Repo).Repository
+}
+
+// cursorOf returns the cursor of a repository; the zero value if the hook does not follow it.
+func (s trackerSource) cursorOf(repo string) trigger.HookCursor {
+	for _, c := range s.Follow.Cursors {
+		if strings.EqualFold(c.Repository, repo) {
+			return c
+		}
+	}
+	return trigger.HookCursor{}
+}
+
+func (s trackerSource) OpenIssues(ctx context.Context, repo, page string) (snapshots []Snapshot, next string, _ error) {
+	asked := s.clock.Now()
+	reports, next, err := s.client.OpenIssues(ctx, repo, page)
+	for i := range reports {
+		snapshots = append(snapshots, s.snapshot(&reports[i], asked))
+	}
+	return snapshots, next, err
+}
+
+func (s trackerSource) Locate(ctx context.Context, card *tracker.Card) (Snapshot, error) {
+	asked := s.clock.Now()
+	report, err := s.client.Locate(ctx, card)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	if !s.Hook.Follows(report.Issue.Repo) { // it has moved to another team, and no poll lists it
+		return Snapshot{}, provider.ErrIssueHidden
+	}
+	return s.snapshot(report, asked), nil
+}
+
+func (s trackerSource) Labels(ctx context.Context, repo string) ([]string, error) {
+	return s.client.Labels(ctx, repo)
+}
+
+func (s trackerSource) snapshot(r *provider.Report, asked time.Time) Snapshot {
+	out := Snapshot{CardID: provider.CardID(s.Hook, r.Issue.ID)}
+	r.Issue.Provider = s.Hook.Provider
+	change, err := mirror.NewSnapshot(r.Issue)
+	if err != nil || !s.Hook.IsOn(r.Issue.URL) {
+		return out
+	}
+	change.Asked = asked
+	if r.NoStatus {
+		change.Status = nil
+	}
+	out.Change = change
+	if !isUnread(s.Follow, &r.Issue.External) {
+		out.PolledUntil = s.client.PolledUntil(s.cursorOf(r.Issue.Repo).Cursor)
+	}
+	return out
+}

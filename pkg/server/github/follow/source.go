@@ -1,0 +1,137 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// compareAll continues the comparison of the cards with all open issues.
+func (t *turn) compareAll(ctx context.Context) error {
+	if len(t.repos) == 0 {
+		return nil
+	}
+	s := source{turn: t, byName: make(map[string]*repository, len(t.repos))}
+	for i := range t.repos {
+		s.byName[t.repos[i].FullName] = &t.repos[i]
+	}
+	c := inbound.Comparison{
+		Cards: *t.shared(), Hook: t.Hook, Mapping: mirror.Mapping(github.NewMapping(t.Hook, t.HookFollow)),
+		Source: s, Progress: &t.comparison, Began: t.Began, Interval: t.Interval(), Note: t.Note,
+		ImportBegan: t.Import.BeganAt,
+	}
+	again, err := c.Run(ctx)
+	t.Again = cmp.Or(again, t.Again)
+	if err == nil || errors.Is(err, inbound.ErrNoBoard) || errors.As(err, new(*trigger.LaunchError)) {
+		return err
+	}
+	return &poll.StoreError{Err: err}
+}
+
+// source is GitHub's inbound.Source.
+type source struct {
+	*turn
+	byName map[string]*repository
+}
+
+// Repositories includes those that GitHub does not show now, so that their labels don't count as vanished.
+func (s source) Repositories() []string {
+	names := slices.Sorted(maps.Keys(s.byName))
+	for _, named := range s.Named {
+		if s.repository(named.ID) == nil {
+			names = append(names, named.Name)
+		}
+	}
+	return names
+}
+
+func (s source) RepositoryOf(card *tracker.Card) string {
+	if s.byName[card.External.Repo] != nil {
+		return card.External.Repo
+	}
+	for name, r := range s.byName { // it may have been renamed
+		found := github.Found{Repository: r.Repository, Issue: &github.Issue{Number: card.External.Number}}
+		if found.CardID(card.TenantID) == card.ID {
+			return name
+		}
+	}
+	return ""
+}
+
+func (s source) OpenIssues(ctx context.Context, repo, page string) (_ []inbound.Snapshot, next string, _ error) {
+	r := s.byName[repo]
+	if r == nil { // it was renamed or removed during the pass
+		return nil, "", inbound.ErrNotFollowed
+	}
+	c, err := s.client(ctx, repo)
+	if err != nil {
+		return nil, "", err
+	}
+	asked := s.Store.Now()
+	issues, next, err := githubapi.Issues[github.Issue](ctx, c, repo, githubapi.IssueQuery{State: "open", Next: page})
+	if err != nil {
+		return nil, "", err
+	}
+	found := make([]*github.Found, len(issues))
+	for i := range issues {
+		found[i] = &github.Found{Repository: r.Repository, Issue: &issues[i]}
+	}
+	if _, err := s.cardIDs(ctx, found...); err != nil {
+		return nil, "", err
+	}
+	snapshots := make([]inbound.Snapshot, len(found))
+	for i, f := range found {
+		snapshots[i] = s.snapshot(f, asked)
+	}
+	return snapshots, next, nil
+}
+
+func (s source) Locate(ctx context.Context, card *tracker.Card) (inbound.Snapshot, error) {
+	c, err := s.client(ctx, card.External.Repo)
+	if err != nil {
+		return inbound.Snapshot{}, err
+	}
+	asked := s.Store.Now()
+	found, err := lookup.Issue(ctx, c, github.FormerCards{Cards: s.Store, Hook: s.Hook}, card)
+	if err != nil {
+		return inbound.Snapshot{}, err
+	}
+	return s.snapshot(found, asked), nil
+}
+
+func (s source) Labels(ctx context.Context, repo string) ([]string, error) {
+	c, err := s.client(ctx, repo)
+	if err != nil {
+		return nil, err
+	}
+	return c.Labels(ctx, repo)
+}
+
+// snapshot translates an issue. Its status on the project is left to compareItems.
+func (s source) snapshot(f *github.Found, asked time.Time) inbound.Snapshot {
+	r := &f.Repository
+	out := inbound.Snapshot{CardID: f.CardID(s.Hook.TenantID)}
+	f.Issue.Body = tracker.ClipWithin(f.Issue.Body, tracker.BodyMaxBytes)
+	delivery := github.IssueDelivery{Issue: f.Issue, Repository: &github.Repository{ID: r.ID, FullName: r.FullName, HTMLURL: r.HTMLURL}}
+	change, err := mirror.NewSnapshot(delivery.Change("").Issue)
+	if err != nil {
+		return out
+	}
+	change.Status = nil
+	change.Asked = asked
+	out.Change = change
+	out.PolledUntil = s.since(r.ID, f.Number(), s.place(r.ID).Since).Add(-overlap)
+	return out
+}
