@@ -135,7 +135,8 @@ func keepsCards(t *testing.T, b backlog) {
 	w.setToken(b.narrow())
 	w.compare()
 	require.NotNil(t, w.card("one"))
-	w.edit("one", tracker.Edit{AddLabels: []string{"stale"}})
+	require.NotNil(t, w.card("deleted"))
+	w.edit("deleted", tracker.Edit{AddLabels: []string{"stale"}})
 	w.await(func() bool {
 		rows, err := w.Mem.EffectList(t.Context(), trigger.EffectQuery{TenantID: tenantID, Limit: 1})
 		return err == nil && len(rows) > 0 && !rows[0].State.Live()
