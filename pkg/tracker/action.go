@@ -13,6 +13,9 @@ type ActionRef struct {
 	// "succeeded". Both are empty for a `do`.
 	Launch string `json:"launch,omitempty"`
 	Then   string `json:"then,omitempty"`
+	// Undoes and Since are the trigger's name and the period of an undo (BoardEvent.IsUndo). Effect then identifies the undo.
+	Undoes string    `json:"undoes,omitempty" doc:"the trigger whose changes an undo reverted. launch is then undo"`
+	Since  time.Time `json:"since,omitempty,omitzero" doc:"the beginning of the undo's period"`
 }
 
 // ActionMarksMax limits Card.ActionMarks.

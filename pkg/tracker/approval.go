@@ -86,6 +86,8 @@ func (c *Card) TrackApprovals(e *BoardEvent) {
 // an event can approve the card's text.
 func (e *BoardEvent) Decides() bool {
 	switch {
+	case e.IsUndo():
+		return false
 	case e.ProjectedSeq != 0:
 		return e.MirrorsDecision
 	case e.Actor.ID == "": // it may have been the tracker's own automation

@@ -199,6 +199,10 @@ type BoardEvent struct {
 	Cause Cause `json:"cause,omitempty,omitzero"`
 	// Action is set if a trigger's action made the change.
 	Action *ActionRef `json:"action,omitempty"`
+	// WrittenFor is the id of the event whose write-back made the tracker remove another label, if that is the change.
+	WrittenFor string `json:"-" bson:"written_for,omitempty"`
+	// FormerSetters is Card.Setters before a change that an undo may revert. Versions up to 0.6.0 don't set it.
+	FormerSetters *[]Setter `json:"-" bson:"former_setters,omitempty"`
 	// Bulk identifies the call that made this change, if it changed several cards. The
 	// storm guard counts all changes of one call as one, and likewise what triggers do in response.
 	Bulk string `json:"bulk,omitempty"`

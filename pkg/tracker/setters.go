@@ -13,6 +13,7 @@ type Setter struct {
 // TrackSetters updates Setters. Each write of a card must call it, with the finished event or nil. A card that no
 // possible outsider has written or changed records nothing.
 func (c *Card) TrackSetters(e *BoardEvent) {
+	c.noteFormerSetters(e)
 	concernsOutsider := len(c.Setters) > 0 || !c.Author.IsZero() || (e != nil && !e.Account.IsZero())
 	if !concernsOutsider {
 		return
@@ -21,6 +22,9 @@ func (c *Card) TrackSetters(e *BoardEvent) {
 	c.Setters = slices.DeleteFunc(slices.Clone(c.Setters), func(s Setter) bool { return !slices.Contains(current, s.Setting) })
 	if e == nil || e.Before == nil || e.Kind == KindImported {
 		return // the card's author counts
+	}
+	if e.IsUndo() && e.ProjectedSeq == 0 {
+		return // the undo has restored the setters
 	}
 	account := e.Account
 	if !account.IsZero() && (e.Action != nil || e.ByRun != "") {

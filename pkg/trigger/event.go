@@ -3,6 +3,7 @@ package trigger
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,6 +62,15 @@ type Event struct {
 
 // ID returns the event's id, "<tenant>/<seq, 12 digits>".
 func (e *Event) ID() string { return EventID(e.TenantID, e.Seq) }
+
+// RequireUndo leaves the event of an undo to replicas that know undo, and so needs no cause that ends all chains
+// (tracker.BoardEvent.MarkUndo). Other events stay as they are.
+func (e *Event) RequireUndo() {
+	if e.IsUndo() && !slices.Contains(e.Requires, featureUndo) {
+		e.Requires = append(slices.Clip(e.Requires), featureUndo)
+		e.Cause.Depth = 0
+	}
+}
 
 // EventID returns the id of the event at a seq of a tenant's log.
 func EventID(tenantID string, seq int64) string { return fmt.Sprintf("%s/%012d", tenantID, seq) }

@@ -39,6 +39,9 @@ const FeatureNotPlanned = "not_planned"
 // featurePlanning is exprtext.PlanningPaths.
 const featurePlanning = "planning"
 
+// featureUndo is required by the events of an undo. Older versions would fire triggers for them.
+const featureUndo = "undo"
+
 // knownFeatures are the event and subscription features of this version.
 var knownFeatures = map[string]bool{
 	featureActionLists:     true,
@@ -77,6 +80,7 @@ var knownFeatures = map[string]bool{
 	featureSweeps:          true,
 	FeatureTrackers:        true,
 	featureTrusted:         true,
+	featureUndo:            true,
 	featureVars:            true,
 	featureWaits:           true,
 	featureWhen:            true,

@@ -16,5 +16,5 @@ func (e *Event) ReportsRun() bool {
 
 // FollowsRun reports whether a run has caused the event: it reports the run, or a change by the run or its `then`.
 func (e *Event) FollowsRun() bool {
-	return e.ReportsRun() || e.ByRun != "" || (e.Action != nil && e.Action.Launch != "")
+	return e.ReportsRun() || e.ByRun != "" || (e.Action != nil && e.Action.Launch != "" && !e.IsUndo())
 }

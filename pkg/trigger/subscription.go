@@ -172,6 +172,8 @@ type Guard struct {
 	// DiscardTo is a seq. Whatever the subscription owes for events up to it is
 	// discarded, also matches that the tail has yet to find (Effect.Fate).
 	DiscardTo int64 `json:"discard_to,omitempty"`
+	// DiscardSweep is the id of a sweep that an undo has ended. The scheduler may have been appending more of its events.
+	DiscardSweep string `json:"discard_sweep,omitempty"`
 	// DiscardedAt is when DiscardTo was set.
 	DiscardedAt time.Time `json:"discarded_at,omitempty,omitzero"`
 	// StormFrom is the minute in which too many timers started, if that has paused the subscription. A discard
@@ -231,7 +233,9 @@ func (s *Subscription) discards(e *Effect) bool {
 		return false
 	}
 	n := len(e.History)
-	return s.Guard.DiscardTo > 0 && e.EventSeq <= s.Guard.DiscardTo && (n == 0 || !e.History[n-1].At.After(s.Guard.DiscardedAt))
+	inSweep := s.Guard.DiscardSweep != "" && e.Event.Bulk == s.Guard.DiscardSweep
+	covered := inSweep || (s.Guard.DiscardTo > 0 && e.EventSeq <= s.Guard.DiscardTo)
+	return covered && (n == 0 || !e.History[n-1].At.After(s.Guard.DiscardedAt))
 }
 
 // inStorm reports whether a timer's event belongs to a discarded storm. A backfill or an import is no storm.

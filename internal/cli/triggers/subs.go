@@ -29,6 +29,7 @@ type TriggersCmd struct {
 	Pause   subsPauseCmd                                                                               `cmd:"" help:"Hold the launches of a trigger."`
 	Resume  subsResumeCmd                                                                              `cmd:"" help:"Resume a trigger, and release or discard its held launches."`
 	Run     subsRunCmd                                                                                 `cmd:"" help:"Launch the bot of a trigger now, regardless of its conditions. Or apply it to all matching cards."`
+	Undo    subsUndoCmd                                                                                `cmd:"" help:"Pause a trigger, and revert what its actions have changed on cards."`
 
 	Explain explain.Cmd   `cmd:"" help:"Explain why a card did or did not fire."`
 	DryRun  subsDryRunCmd `cmd:"" help:"Test a trigger, or a draft, on past events. Launches nothing."`

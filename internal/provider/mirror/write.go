@@ -263,6 +263,7 @@ func (m *Mapping) dropReplaced(card *tracker.Card, by tracker.Sent, replaced []p
 	}
 	event := tracker.EventOfChange(tracker.KindUnlabeled, before, card)
 	event.Actor = provider.Person{Login: card.External.Provider, Bot: true}.Actor(m.HookID)
+	event.WrittenFor, _, _ = strings.Cut(by.Row, ">") // see trigger.HookEffectID
 	return event
 }
 

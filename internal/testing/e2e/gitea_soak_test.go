@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/manual"
 	"github.com/triggerd/triggerd/internal/testing/story"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -53,6 +54,7 @@ type giteaStory struct {
 	story.OnGitea
 	story *story.Story
 	repo  *giteatest.Repo
+	store *boardmongo.Store
 	// connected is the output of the command that connects.
 	connected string
 	old       *story.Card
@@ -71,7 +73,8 @@ func startOnGitea(t *testing.T, gitea *giteatest.Server, public bool, token stri
 	labeled := time.Now()
 	g.old = &story.Card{Name: old.Name()}
 
-	store := []string{"--mongo-uri", testdb.URI(t), "--database", testdb.Store(t).Database().Name()}
+	g.store = testdb.Store(t)
+	store := []string{"--mongo-uri", testdb.URI(t), "--database", g.store.Database().Name()}
 	admin, errOut, code := chaos.Run(t, g.env, append([]string{"tokens", "create", "mona", "--role", "admin"}, store...)...)
 	require.Zero(t, code, errOut)
 	admin = strings.TrimSpace(admin)

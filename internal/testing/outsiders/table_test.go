@@ -167,6 +167,7 @@ func (d deed) check(w *world, provider string) {
 		}
 	}
 
+	checkUndo(w)
 	d.checkSweeps(w)
 
 	if p, ok := w.issue.(pulls); ok {

@@ -179,6 +179,7 @@ func (a *API) register(api huma.API) {
 	a.registerExplain(api)
 	a.registerTimeline(api)
 	a.registerRun(api)
+	a.registerUndo(api)
 	a.registerAnswer(api)
 	a.registerStats(api)
 	a.registerAudit(api)

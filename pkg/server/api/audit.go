@@ -31,7 +31,8 @@ const (
 func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
 		op := ctx.Operation()
-		if mayRead(op, ctx.Method()) || op.Metadata["not_audited"] == true {
+		continues := op.Metadata["audited_once"] == true && ctx.Query("continue") != "" // the handler checks the first call's entry
+		if continues || mayRead(op, ctx.Method()) || op.Metadata["not_audited"] == true {
 			next(ctx)
 			return
 		}
@@ -43,7 +44,7 @@ func (a *API) audited(api huma.API) func(huma.Context, func(huma.Context)) {
 			return
 		}
 		var changes []change
-		next(huma.WithValue(ctx, changesKey{}, &changes))
+		next(huma.WithValue(huma.WithValue(ctx, changesKey{}, &changes), entryKey{}, &e))
 		end := auditEnd(ctx.Status(), changes)
 		end.EndedAt, end.Truncated = a.Store.Now(), end.Truncated || e.Truncated
 		e.AuditEnd, e.Revision = end, e.Revision+1
@@ -173,6 +174,9 @@ type change struct {
 }
 
 type changesKey struct{}
+
+// entryKey is the context's key of the call's audit entry.
+type entryKey struct{}
 
 // noteChange records a change of the call for the audit log. before is nil if the object
 // was created, after if it was deleted.

@@ -212,6 +212,8 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 		return join(each(list, func(l string) label { return label{text: l} }), "and")
 	}
 	switch {
+	case e.Action != nil && e.Action.Undoes != "":
+		return undid(e, column)
 	case e.Action != nil, len(e.Also) > 0:
 		return acted(e, column)
 	case e.Ran != "" && e.Kind != trigger.KindTimerStarted:

@@ -25,6 +25,7 @@ func (p *Pages) triggerRoutes() {
 	p.preview("/w/{tenant}/triggers/new/preview", p.trigger)
 	p.preview("/w/{tenant}/triggers/{name}/preview", p.trigger)
 	p.form("/w/{tenant}/triggers/{name}/run-all", p.runAllAsk, p.runAll)
+	p.form("/w/{tenant}/triggers/{name}/undo", p.undoStep, p.undoPost)
 	p.form("/w/{tenant}/templates/{name}", p.template, p.templateAdd)
 	p.preview("/w/{tenant}/templates/{name}/preview", p.template)
 	p.act("/w/{tenant}/triggers/{name}/{change}", p.triggerChange)

@@ -175,5 +175,6 @@ func logEvent(tenantID string, e *tracker.BoardEvent) trigger.Event {
 	}
 	event := trigger.Event{TenantID: tenantID, Source: trigger.SourceBoard, BoardEvent: *e, Requires: requires}
 	event.MovePayload()
+	event.RequireUndo()
 	return event
 }

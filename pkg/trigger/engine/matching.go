@@ -293,6 +293,7 @@ func NormalizeBoardEvents(ctx context.Context, cards tracker.CardReader, tenantI
 	need := make(map[string]bool)
 	for i := range events {
 		e := &events[i]
+		e.RequireUndo() // release 0.6.0 may have relayed it
 		if needsCard(e) && !need[e.CardID] {
 			need[e.CardID] = true
 			ids = append(ids, e.CardID)

@@ -163,7 +163,9 @@ func (m *mirrorWrite) create(ctx context.Context) (*tracker.Card, *tracker.Board
 	}
 	m.newTextCheck(m.row, m.matcher(nil), m.source).passOn(card)
 	event := m.event(tracker.KindCreated, "", column, seq)
-	event.Cause = cause.Then(m.projection.ID, m.row.CardID)
+	if !event.IsUndo() {
+		event.Cause = cause.Then(m.projection.ID, m.row.CardID)
+	}
 	return card, event, nil
 }
 
@@ -174,6 +176,10 @@ func (m *mirrorWrite) event(kind tracker.Kind, from, to string, seq int64) *trac
 		MirrorsDecision: to == m.column && m.row.Event.Decides() && !rows.EditedSinceDecision(m.row, m.source),
 	}
 	rows.InheritOccurrence(e, m.row)
+	if origin := &m.row.Event; origin.IsUndo() {
+		e.MarkUndo(*origin.Action)
+		e.Account = m.source.SetterOf(func(s tracker.Setting) bool { return s.Column != "" })
+	}
 	return e
 }
 

@@ -23,7 +23,7 @@ func (f *faults) checkLeave(s *trigger.Subscription) {
 func (m *Matcher) MayLeave(e *tracker.BoardEvent) bool {
 	b, a := e.Before, e.After
 	switch {
-	case b == nil || a == nil, e.Action != nil && e.Action.Launch != "":
+	case b == nil || a == nil, e.Action != nil && e.Action.Launch != "" && !e.IsUndo():
 		return false
 	case m.sub.On.BoardID != "" && m.sub.On.BoardID != b.BoardID:
 		return false
@@ -46,6 +46,8 @@ func (m *Matcher) Departure(row *trigger.Effect, e *tracker.BoardEvent, board *t
 	// Moving a card forward by hand does not end work that has begun.
 	begun := row.Continues() || !row.LatestRun().StartedAt.IsZero()
 	switch {
+	case e.IsUndo() && (begun || !row.Unsent() || row.ResumesDeferred()): // (A5, undo)
+		return nil
 	case row.ResumesDeferred() && !takenBack: // only a stop ends a deferred launch
 		return nil
 	case e.Kind == tracker.KindDeleted:
@@ -57,7 +59,7 @@ func (m *Matcher) Departure(row *trigger.Effect, e *tracker.BoardEvent, board *t
 		return nil
 	}
 	// An open question whose process has exited is only a launch that waits for the answer.
-	left.Stops = takenBack && (m.sub.LeavePolicy() == trigger.LeaveStop || row.LatestRun().Exited)
+	left.Stops = takenBack && !e.IsUndo() && (m.sub.LeavePolicy() == trigger.LeaveStop || row.LatestRun().Exited)
 	return left
 }
 

@@ -98,7 +98,11 @@ func actorOf(i output.Item) string {
 	if i.Str("actor.kind") == string(tracker.ActorSystem) && slices.Contains([]string{"effects", "links"}, i.Str("actor.id")) { // its own parts
 		return "triggerd"
 	}
-	return cmp.Or(i.Str("actor.name"), tracker.NameOf(i.Str("actor.id")))
+	name := cmp.Or(i.Str("actor.name"), tracker.NameOf(i.Str("actor.id")))
+	if undone := i.Str("action.undoes"); undone != "" {
+		return name + " (undo of " + undone + ")"
+	}
+	return name
 }
 
 // commentAuthor returns the name of a comment's author, and marks an outsider.

@@ -154,18 +154,23 @@ func MirrorID(cardID, boardID string) string {
 // AccountOf returns who caused the row. If the card was found to meet the conditions of a timer,
 // nobody knows who made it so: it may have been the card's author.
 func AccountOf(row *trigger.Effect, card *tracker.Card) tracker.Account {
-	if k := row.Event.Kind; card != nil && (k == trigger.KindTimerStarted || k == tracker.KindImported) {
+	if card != nil && foundInPlace(&row.Event) {
 		return card.Author
 	}
 	return row.Event.Account
+}
+
+// foundInPlace reports whether the event of a timer does not say who made its card meet the conditions.
+func foundInPlace(e *trigger.Event) bool {
+	return e.Kind == trigger.KindTimerStarted || e.Kind == tracker.KindImported || e.IsUndo()
 }
 
 // OutsiderBehindTimer returns the presumed outsider who set the latest of the card's required settings, if the row's
 // timer found the card in place or was restarted. Otherwise a comment would get that outsider past the hold of an
 // idle timer (W15, outsiders).
 func OutsiderBehindTimer(row *trigger.Effect, card *tracker.Card, required func(tracker.Setting) bool) (tracker.Account, bool) {
-	foundInPlace := row.Event.Kind == trigger.KindTimerStarted || row.Event.Kind == tracker.KindImported || row.Retimed()
-	if card == nil || !foundInPlace || row.Approval() != nil {
+	causeUnknown := foundInPlace(&row.Event) || row.Retimed()
+	if card == nil || !causeUnknown || row.Approval() != nil {
 		return tracker.Account{}, false
 	}
 	for _, s := range slices.Backward(card.Setters) {

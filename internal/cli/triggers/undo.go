@@ -1,0 +1,127 @@
+package triggers
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/triggerd/triggerd/internal/cli/internal/call"
+	"github.com/triggerd/triggerd/internal/cli/internal/input"
+	"github.com/triggerd/triggerd/internal/cli/internal/output"
+	"github.com/triggerd/triggerd/internal/cli/internal/resource"
+	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/consent"
+	"github.com/triggerd/triggerd/internal/undo"
+	"github.com/triggerd/triggerd/internal/wording"
+)
+
+// undoShown is how many restored values the question lists.
+const undoShown = 50
+
+type subsUndoCmd struct {
+	resource.NamedFlags
+	Since  string `env:"-" required:"" help:"Undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z." placeholder:"TIME"`
+	Yes    bool   `env:"-" help:"Don't ask before undoing."`
+	DryRun bool   `env:"-" help:"List all changes that it would undo, and change nothing."`
+	call.OutputFlag
+	call.APIFlags
+}
+
+// Run undoes a trigger's changes.
+func (c *subsUndoCmd) Run(ctx context.Context, std output.Streams) error {
+	return resource.WithResource[resource.SubscriptionKind](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
+		plan, err := undoSteps(ctx, a, client.Request{Path: path + "/undo/dry-run", Reads: true}, c.Since, func(s *undo.Summary) {
+			a.Note("reading the log: %d%%, %s to restore", s.Percent, wording.Plural(s.Cards, "card"))
+		})
+		switch {
+		case err != nil:
+			return err
+		case c.DryRun:
+			return c.report(a, plan, len(plan.Restored), plan.Plan(c.Name))
+		case !c.Yes:
+			if err := c.confirm(std, a, plan); err != nil {
+				return err
+			}
+		}
+		a.Note("If this is interrupted, `%s --tenant %s` completes it.", plan.Command(c.Name), c.Tenant)
+		done, err := undoSteps(ctx, a, client.Request{Path: path + "/undo"}, plan.Absolute(), func(s *undo.Summary) {
+			if s.Percent == 0 && s.Cards == 0 {
+				a.Note("stopping the trigger: %s discarded", wording.Plural(s.Discarded, "action"))
+			} else {
+				a.Note("restored %d of %s", s.Cards, wording.Plural(max(s.Cards, plan.Cards), "card"))
+			}
+		})
+		if err != nil {
+			return err
+		}
+		return c.report(a, done, 0, done.Result(c.Name))
+	})
+}
+
+func (c *subsUndoCmd) confirm(std output.Streams, a *call.APIClient, plan *undo.Summary) error {
+	if err := c.report(a, plan, undoShown, plan.Plan(c.Name)); err != nil {
+		return err
+	}
+	if !c.ForPeople() || consent.Of(input.Prompt(std, "Undo "+c.Name+"? [y/N]")) == consent.None {
+		return fmt.Errorf("trigger %s was not undone: confirm with --since %s --yes", c.Name, plan.Absolute())
+	}
+	return nil
+}
+
+// undoSteps repeats a request until no step is left, and sums up the responses. It calls progress between the steps.
+func undoSteps(ctx context.Context, a *call.APIClient, r client.Request, since string, progress func(*undo.Summary)) (*undo.Summary, error) {
+	r.Method = http.MethodPost
+	r.Body = map[string]string{"since": since}
+	var sum undo.Summary
+	for {
+		var step undo.Summary
+		if _, err := a.Do(ctx, r, &step); err != nil {
+			return nil, err
+		}
+		sum.Add(&step)
+		if sum.Next == "" {
+			return &sum, nil
+		}
+		progress(&sum)
+		r.Query = url.Values{"continue": {sum.Next}}
+	}
+}
+
+// report prints some of the restored values, all that are left, and the sentences.
+func (c *subsUndoCmd) report(a *call.APIClient, s *undo.Summary, shown int, sentences []string) error {
+	if !c.ForPeople() {
+		return c.Print(a.Out, s)
+	}
+	restored := output.Table{Rows: [][]string{{"CARD", "UNDO"}}}
+	for _, v := range s.Restored[:min(shown, len(s.Restored))] {
+		restored.Rows = append(restored.Rows, []string{v.Card, v.Reversal()})
+	}
+	if more := len(s.Restored) - shown; shown > 0 && more > 0 {
+		restored.Rows = append(restored.Rows, []string{"…", fmt.Sprintf("and %d more, which --dry-run lists", more)})
+	}
+	left := output.Table{Rows: [][]string{{"CARD", "SKIPPED", "WHY"}}}
+	for _, v := range s.Left {
+		left.Rows = append(left.Rows, []string{v.Card, v.Reversal(), v.Why})
+	}
+	for _, table := range []output.Table{restored, left} {
+		if len(table.Rows) == 1 {
+			continue
+		}
+		if err := table.Print(a.Out); err != nil {
+			return err
+		}
+	}
+	for _, r := range s.Reactions {
+		sentences = append(sentences, r.Sentence())
+		if r.Command != "" {
+			sentences = append(sentences, fmt.Sprintf("  To undo it: %s --tenant %s", r.Command, c.Tenant))
+		}
+	}
+	for _, sentence := range sentences {
+		if err := a.Say("%s", sentence); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,26 @@
+package pages_test
+
+import (
+	"testing"
+)
+
+func TestUndoARule(t *testing.T) {
+	t.Parallel()
+	s := startSupport(t)
+	s.create(t, "subscriptions", `{"name": "sweep", "on": {"board": "support", "to": "new"}, "do": {"move": "solved", "add_labels": ["stale"], "comment": "Closing."}}`)
+	s.create(t, "subscriptions", `{"name": "keep", "if": {"labels_all": ["stale", "vip"]}, "do": {"remove_labels": ["stale"], "comment": "Kept."}}`)
+	s.card(t, "Refund", "billing")
+	s.card(t, "Checkout is down", "vip")
+	p := s.open(t, "/w/home/cards/support-1")
+	p.See(".log", "Closing.")
+	p.Go(s.URL + "/w/home/cards/support-2")
+	p.See(".log", "Kept.")
+	p.Go(s.URL + "/w/home/triggers/sweep")
+	p.Click("a", "Undo…")
+	p.See("td", "keep has changed it since")
+	p.CheckAccessible()
+	p.Click("button", "Pause and undo")
+	p.See("p", "Restored 2 cards")
+	p.Click("a", "Undo keep…")
+	p.See("td", "restore the label stale")
+}

@@ -1,0 +1,145 @@
+package undo
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/text/duedate"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
+)
+
+// revertCards reverts each card with one write. That is computed again after a conflict, so a concurrent change wins too.
+func (u *Undo) revertCards(ctx context.Context, cardIDs []string, out *Summary) error {
+	if len(cardIDs) == 0 {
+		return nil
+	}
+	boards, err := u.Store.Boards().List(ctx, u.TenantID)
+	if err != nil {
+		return err
+	}
+	results := make(map[string]Summary)
+	err = u.changeEach(ctx, cardIDs, func(id string) tracker.Changer {
+		return func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			delete(results, id)
+			if card == nil {
+				return nil, nil, nil
+			}
+			events, err := u.history(ctx, card)
+			if err != nil || slices.ContainsFunc(events, u.isHandled) {
+				return nil, nil, err
+			}
+			next, result := u.reverted(card, newLedger(events), boardOf(boards, card))
+			results[id] = result
+			if result.Cards == 0 {
+				return nil, nil, nil
+			}
+			event := tracker.EventOfChange(tracker.KindOfChange(card, next), card, next)
+			event.Actor = u.By
+			event.MarkUndo(tracker.ActionRef{Effect: "undo:" + u.ID, Undoes: u.Trigger, Since: u.Since})
+			return next, event, nil
+		}
+	})
+	for _, id := range cardIDs {
+		out.addCards(new(results[id]))
+	}
+	return err
+}
+
+// isHandled reports whether the event is a change by the trigger on an earlier page, which has reverted the whole card.
+func (u *Undo) isHandled(e trigger.Event) bool {
+	return u.From < e.Seq && e.Seq <= u.Seq && byDo(&e, u.Trigger, u.Since)
+}
+
+// changeEach applies a change to each card. A dry run only computes the changes.
+func (u *Undo) changeEach(ctx context.Context, cardIDs []string, of func(cardID string) tracker.Changer) error {
+	if u.DryRun {
+		cards, err := board.ReadCards(ctx, u.Store, u.TenantID, cardIDs)
+		for _, card := range cards {
+			if _, _, err := of(card.ID)(card, u.Store.Now()); err != nil {
+				return err
+			}
+		}
+		return err
+	}
+	changed, err := u.Dead.Board.ChangeEach(ctx, u.TenantID, cardIDs, of)
+	for i := range changed {
+		err = cmp.Or(err, changed[i].Err)
+	}
+	return err
+}
+
+func boardOf(boards []tracker.Board, card *tracker.Card) *tracker.Board {
+	if i := slices.IndexFunc(boards, func(b tracker.Board) bool { return b.ID == card.BoardID }); i >= 0 {
+		return &boards[i]
+	}
+	return &tracker.Board{}
+}
+
+// reverted returns a card without the trigger's changes, and lists the values that it has restored or left.
+func (u *Undo) reverted(card *tracker.Card, l ledger, on *tracker.Board) (_ *tracker.Card, result Summary) {
+	current := valuesOf(card.Snapshot())
+	for _, k := range l.keys() {
+		rest, own := splitLatest(l[k], u.Trigger, u.Since)
+		if len(own) == 0 {
+			if i := slices.IndexFunc(rest, func(c change) bool { return byDo(c.origin, u.Trigger, u.Since) }); i >= 0 {
+				result.leave(cardValue(card, on, k, rest[i]), nameOf(rest[len(rest)-1].origin.Actor)+" has changed it since")
+			}
+			continue
+		}
+		whole := own[0]
+		whole.is = own[len(own)-1].is
+		if k.same(whole.was, whole.is) {
+			continue
+		}
+		value := cardValue(card, on, k, whole)
+		next := card.Clone()
+		switch _, err := k.reversal(whole).Apply(next); {
+		case !k.same(current[k], whole.is):
+			result.leave(value, "it has changed since")
+		case k.field == fieldColumn && on.Column(whole.was) == nil:
+			result.leave(value, "the column no longer exists")
+		case err != nil:
+			result.leave(value, "the card can't take it: "+err.Error())
+		default:
+			restoreSetter(next, k, whole)
+			card = next
+			result.Cards = 1
+			result.Restored = append(result.Restored, value)
+		}
+	}
+	return card, result
+}
+
+// reversal returns the edit that reverts a change of the value.
+func (k key) reversal(c change) tracker.Edit {
+	switch {
+	case k.field == fieldColumn:
+		return tracker.Edit{Column: c.was}
+	case k.field == fieldDue:
+		return tracker.Edit{Due: new(cmp.Or(c.was, duedate.None))}
+	case k.field == fieldLabel && c.was == "":
+		return tracker.Edit{RemoveLabels: []string{c.is}}
+	case k.field == fieldLabel:
+		return tracker.Edit{AddLabels: []string{c.was}}
+	case c.was == "":
+		return tracker.Edit{Unassign: []string{c.is}}
+	}
+	return tracker.Edit{Assign: []string{c.was}}
+}
+
+func cardValue(card *tracker.Card, on *tracker.Board, k key, c change) CardValue {
+	v := CardValue{Card: card.Name(), Field: k.field, Before: c.was, After: c.is}
+	if k.field == fieldColumn {
+		v.Before = on.ColumnTitle(c.was)
+		v.After = on.ColumnTitle(c.is)
+	}
+	return v
+}
+
+func nameOf(actor tracker.Actor) string {
+	return cmp.Or(actor.Name, tracker.NameOf(actor.ID), "somebody")
+}

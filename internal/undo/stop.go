@@ -1,0 +1,146 @@
+package undo
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/retry"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	// note explains the pause and the discards.
+	note = "undo"
+	// claimedEvery is how often awaitClaimed reads the rows.
+	claimedEvery = 100 * time.Millisecond
+	// inFlightMax limits a read of claimed rows, or of cards with pending events.
+	inFlightMax = 10_000
+)
+
+// pause stops the trigger. From that write on, the engine discards the trigger's due rows wherever it meets them.
+func (u *Undo) pause(ctx context.Context, out *Summary) error {
+	for range retry.Attempts(ctx) {
+		sub, err := u.subscription(ctx)
+		if err != nil {
+			return err
+		}
+		u.Known = sub != nil
+		out.Paused = sub != nil && sub.Do != nil
+		if u.DryRun || !out.Paused {
+			u.Phase = awaitingClaimed
+			return nil
+		}
+		switch err := u.saveStopped(ctx, sub); {
+		case err == nil:
+			u.Phase++
+			return nil
+		case !errors.Is(err, tracker.ErrConflict):
+			return err
+		}
+	}
+	return &trigger.RefusedError{Op: "undo", ID: u.Trigger, Why: "too many concurrent edits; retry"}
+}
+
+func (u *Undo) saveStopped(ctx context.Context, sub *trigger.Subscription) error {
+	if err := u.relayPending(ctx); err != nil {
+		return err
+	}
+	head, err := u.Store.HeadLift(ctx, u.TenantID)
+	if err != nil {
+		return err
+	}
+	if !sub.Paused {
+		sub.Paused = true
+		sub.PausedBy = u.By.ID
+		sub.PausedWhy = note
+	}
+	sub.Guard.DiscardTo = head.To
+	sub.Guard.DiscardedAt = u.Store.Now()
+	if sweep := &sub.Schedule.Sweep; sweep.ID != "" {
+		sweep.Progress.Done = true
+		sub.Guard.DiscardSweep = sweep.ID
+	}
+	sub.Edited(u.Store.Now())
+	return u.Store.Subscriptions().Save(ctx, sub)
+}
+
+// discard discards the due actions in the next page of the trigger's rows in a state.
+func (u *Undo) discard(ctx context.Context, state trigger.State, out *Summary) error {
+	sub, err := u.subscription(ctx)
+	if err != nil {
+		return err
+	}
+	var rows []trigger.Effect
+	if sub != nil {
+		filter := trigger.EffectFilter{State: state, SubscriptionID: sub.ID}
+		q := trigger.EffectQuery{TenantID: u.TenantID, EffectFilter: filter, AfterID: u.AfterRow, Limit: pageSize}
+		if rows, err = u.Store.EffectList(ctx, q.Select(trigger.ViewTile)); err != nil {
+			return err
+		}
+	}
+	for i := range rows {
+		row := &rows[i]
+		if row.Job() != trigger.JobDo || row.Fate(sub).State != trigger.StateDiscarded {
+			continue
+		}
+		decision := trigger.Decision{TenantID: u.TenantID, EffectID: row.ID, Action: trigger.ActionDiscard, By: u.By.ID, Note: note}
+		// After a conflict, the engine has the row, and discards it.
+		if _, err := u.Dead.Decide(ctx, decision); err != nil && !errors.Is(err, tracker.ErrConflict) {
+			return err
+		}
+		out.Discarded++
+	}
+	if len(rows) == pageSize {
+		u.AfterRow = rows[pageSize-1].ID
+		return nil
+	}
+	u.AfterRow = ""
+	u.Phase++
+	return nil
+}
+
+// awaitClaimed waits for the actions that workers are applying, because they may not have seen the pause.
+func (u *Undo) awaitClaimed(ctx context.Context) error {
+	q := trigger.EffectQuery{TenantID: u.TenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateClaimed}, Limit: inFlightMax}
+	rows, err := u.Store.EffectList(ctx, q.Select(trigger.ViewStatus))
+	if err != nil {
+		return err
+	}
+	inFlight := func(row trigger.Effect) bool {
+		leased := row.NotBefore.After(u.Store.Now())
+		return leased && row.Job() == trigger.JobDo && tracker.NameOf(row.SubscriptionID) == u.Trigger
+	}
+	if !slices.ContainsFunc(rows, inFlight) {
+		u.Phase++
+		return nil
+	}
+	select {
+	case <-time.After(claimedEvery):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// relayPending logs the tenant's events that a crash has left on their cards.
+func (u *Undo) relayPending(ctx context.Context) error {
+	cards, err := u.Store.CardsPending(ctx, u.Store.Now().Add(clockMargin), inFlightMax)
+	if err != nil {
+		return err
+	}
+	var ids []string
+	for _, card := range cards {
+		if card.TenantID == u.TenantID {
+			ids = append(ids, card.CardID)
+		}
+	}
+	for some := range slices.Chunk(ids, pageSize) {
+		if _, err := u.Dead.Board.Relay.CardMany(ctx, u.TenantID, some); err != nil {
+			return err
+		}
+	}
+	return nil
+}

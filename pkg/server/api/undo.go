@@ -1,0 +1,126 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/triggerd/triggerd/internal/undo"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+const (
+	// undoStep is how long one call works, and undoWait its timeout.
+	undoStep = 2 * time.Second
+	undoWait = 45 * time.Second
+	// undoContinues is how long an undo can be continued under its audit entry.
+	undoContinues = 24 * time.Hour
+)
+
+type undoBody struct {
+	Since string `json:"since" minLength:"1" maxLength:"63" doc:"undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"`
+}
+
+type undoInput struct {
+	ResourceInput
+	Continue string `query:"continue" maxLength:"1000" doc:"the next of the previous response. The period stays that of the first call"`
+	Body     undoBody
+}
+
+func (a *API) registerUndo(api huma.API) {
+	const path = "/v1/tenants/{tenant}/subscriptions/{name}/undo"
+	step := func(dryRun bool) func(context.Context, *undoInput) (*one[undo.Summary], error) {
+		return func(ctx context.Context, in *undoInput) (*one[undo.Summary], error) {
+			out, err := a.undo(ctx, in, dryRun)
+			if err != nil {
+				return nil, a.fail(err)
+			}
+			return &one[undo.Summary]{*out}, nil
+		}
+	}
+	huma.Post(api, path, step(false),
+		named("undo-subscription", "Pause the trigger, and revert what its do has changed. The trigger may be deleted. A call works for a few seconds: continue with next."),
+		smallBody, newCallLimit(4, false).apply, func(o *huma.Operation) { mark(o, "audited_once", true) })
+	huma.Post(api, path+"/dry-run", step(true),
+		named("dry-run-undo", "Show what an undo of the trigger would do. Changes nothing."), readsOnly, smallBody, newCallLimit(4, false).apply)
+}
+
+func (a *API) undo(ctx context.Context, in *undoInput, dryRun bool) (*undo.Summary, error) {
+	u := &undo.Undo{Store: a.Store, Dead: a.Dead, TenantID: in.Tenant, Trigger: in.Name, By: actor(ctx), DryRun: dryRun}
+	prepare := a.beginUndo
+	if in.Continue != "" {
+		prepare = a.continueUndo
+	}
+	if err := prepare(ctx, u, in); err != nil {
+		return nil, err
+	}
+	// A caller who disconnects must not interrupt a relay.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoWait)
+	defer cancel()
+	out, err := u.Step(ctx, undoStep)
+	if err == nil && !u.Finished() {
+		out.Next = newCursor("undo", asJSON(u.Place))
+	}
+	return out, err
+}
+
+// beginUndo fixes the period, and records it in the call's audit entry before anything changes.
+func (a *API) beginUndo(ctx context.Context, u *undo.Undo, in *undoInput) error {
+	now := a.Store.Now()
+	since, _, err := parsePeriod("body.since", in.Body.Since, now)
+	if err != nil {
+		return err
+	}
+	if since.Unix() < 0 || since.After(now) {
+		return tracker.Fieldf("body.since", "must be a time between 1970 and now, such as 2h")
+	}
+	u.Since = since.UTC().Truncate(time.Millisecond)
+	entry, audited := ctx.Value(entryKey{}).(*trigger.AuditEntry)
+	if !audited {
+		return nil
+	}
+	u.ID = entry.ID
+	change := undoChange(u)
+	noteChange(ctx, change.Kind, change.ID, nil, json.RawMessage(change.After))
+	next := *entry
+	next.Changes = []trigger.Change{change}
+	next.Revision++
+	if err := a.Store.Audit().Save(ctx, &next); err != nil {
+		return err
+	}
+	*entry = next
+	return nil
+}
+
+// continueUndo reads the cursor. The call has no audit entry of its own, so that of the first call has to cover it.
+func (a *API) continueUndo(ctx context.Context, u *undo.Undo, in *undoInput) error {
+	invalid := tracker.Fieldf("query.continue", "must be the next of your previous call for this undo: start again without it")
+	place, err := readCursor("undo", in.Continue)
+	if err != nil || json.Unmarshal([]byte(place), &u.Place) != nil || !u.Valid() {
+		return invalid
+	}
+	if u.DryRun {
+		return nil
+	}
+	entry, err := a.Store.Audit().Get(ctx, u.TenantID, u.ID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return invalid
+	}
+	if err != nil {
+		return err
+	}
+	recent := a.Store.Now().Sub(entry.At) < undoContinues
+	if !recent || entry.TokenID != caller(ctx).ID || !slices.Contains(entry.Changes, undoChange(u)) {
+		return invalid
+	}
+	return nil
+}
+
+func undoChange(u *undo.Undo) trigger.Change {
+	return trigger.Change{Kind: "subscription", ID: u.Trigger, After: asJSON(map[string]time.Time{"undo_since": u.Since})}
+}

@@ -1,0 +1,46 @@
+package web
+
+import (
+	"html"
+	"net/http"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestUndoOnTheTriggersPage(t *testing.T) {
+	t.Parallel()
+	const at, card = "/w/acme/triggers/bill/undo", "/w/acme/cards/issues-1"
+	s := setup(t)
+	s.run(t)
+	v, viewer := s.as(t, trigger.RoleEditor), s.as(t, trigger.RoleViewer)
+	require.True(t, v.edit(t, "new").set("name", "bill", "event", "created", "bot", noBot+"assign", "do.assign", "maria").save())
+	s.cardIn(t, s.token(t, trigger.RoleEditor), "Invoice", "todo")
+	v.until(t, at, "Undo would restore 1 card.")
+	require.Contains(t, v.get(t, "/w/acme/triggers/bill").Body, at)
+	require.Equal(t, http.StatusForbidden, viewer.get(t, at).Status)
+	require.Equal(t, http.StatusForbidden, viewer.post(t, at, "confirmed", "1").Status)
+	require.Contains(t, v.get(t, at+"?since=soon").Body, "must be an age")
+	v.get(t, at+"?confirmed=1").shows(t, "remove the assignee maria", "Pause and undo")
+	v.get(t, at).shows(t, "Undo would restore 1 card.")
+
+	// An action in flight makes the undo take several requests.
+	row := trigger.Effect{
+		ID: trigger.EffectID(trigger.EventID("acme", 99), "bill"), TenantID: "acme", Kind: trigger.KindAction, Lane: trigger.LaneActions,
+		SubscriptionID: "bill", State: trigger.StateClaimed, ClaimID: "claim", NotBefore: s.Mem.Now().Add(time.Hour),
+	}
+	_, err := s.Mem.EffectMaterialize(t.Context(), "acme", []trigger.Effect{row})
+	require.NoError(t, err)
+	got := v.post(t, at, "confirmed", "1")
+	got.shows(t, "Restored 0 cards so far")
+	require.NoError(t, s.Mem.EffectUpdate(t.Context(), row.Fence(), trigger.SetField("state", trigger.StateDone, trigger.StateClaimed)))
+	for carried := regexp.MustCompile(`name="carried" value="([^"]*)"`); carried.MatchString(got.Body); {
+		got = v.post(t, at, "confirmed", "1", "carried", html.UnescapeString(carried.FindStringSubmatch(got.Body)[1]))
+	}
+	got.shows(t, "Restored 1 card.", "The trigger bill is paused.")
+	v.get(t, card).shows(t, "undid bill", "unassigned")
+}
