@@ -20,6 +20,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/alerts"
 	"github.com/triggerd/triggerd/internal/base/admit"
+	"github.com/triggerd/triggerd/internal/base/listener"
 	"github.com/triggerd/triggerd/internal/base/startstop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
@@ -298,7 +299,7 @@ func (s *Server) Start(ctx context.Context) error {
 	if err := s.readiness.checkKey(ctx); err != nil {
 		return fmt.Errorf("the seal key: %w", err)
 	}
-	ln, err := (&net.ListenConfig{}).Listen(ctx, "tcp", s.p.Listen)
+	ln, err := listener.Open(ctx, s.p.Listen)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%w: choose another address with --listen or TRIGGERD_LISTEN, such as 127.0.0.1:8081", err)
 	}

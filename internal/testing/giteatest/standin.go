@@ -93,6 +93,8 @@ type standIn struct {
 	url string
 	mux *http.ServeMux
 	now func() time.Time
+	// sender sends the webhooks.
+	sender *http.Client
 
 	mu    sync.Mutex
 	repos map[string]*repository
@@ -116,7 +118,7 @@ func StandIn(tb testing.TB, now func() time.Time) *Server {
 }
 
 func newStandIn(now func() time.Time) *standIn {
-	return &standIn{mux: http.NewServeMux(), now: now, repos: make(map[string]*repository)}
+	return &standIn{mux: http.NewServeMux(), now: now, sender: http.DefaultClient, repos: make(map[string]*repository)}
 }
 
 // server adds the routes, and returns the stand-in as a server at a URL.
@@ -168,7 +170,7 @@ func (s *standIn) route(method, path, category string, who []string, handle func
 		text, _ := json.Marshal(out)
 		s.mu.Unlock()
 		for _, req := range c.webhooks {
-			if resp, err := http.DefaultClient.Do(req); err == nil { // Gitea does not retry
+			if resp, err := s.sender.Do(req); err == nil { // Gitea does not retry
 				_ = resp.Body.Close()
 			}
 		}

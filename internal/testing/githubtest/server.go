@@ -309,7 +309,7 @@ func (c *call) link(name string, parameters ...string) {
 	if c.header["Link"] != "" {
 		c.header["Link"] += ", "
 	}
-	c.header["Link"] += fmt.Sprintf(`<%s%s?%s>; rel="%s"`, c.gh.server.URL, c.http.URL.Path, q.Encode(), name)
+	c.header["Link"] += fmt.Sprintf(`<%s%s?%s>; rel="%s"`, c.gh.URL, c.http.URL.Path, q.Encode(), name)
 }
 
 // paged returns the page of a list that the request asks for, and tells where the others are.

@@ -54,7 +54,7 @@ type GitHub struct {
 	URL string
 
 	t      testing.TB
-	server *httptest.Server
+	server *httptest.Server // nil in process
 	logs   *httptest.Server // nil until a log is requested
 	client *http.Client
 	divert atomic.Pointer[func(http.ResponseWriter, *http.Request) bool]
@@ -88,6 +88,14 @@ type GitHub struct {
 // New starts a GitHub that has only the account Me. It ends with the test.
 func New(t testing.TB) *GitHub {
 	t.Helper()
+	gh := newGitHub(t)
+	gh.server = httptest.NewServer(http.HandlerFunc(gh.serve))
+	gh.URL = gh.server.URL
+	return gh
+}
+
+func newGitHub(t testing.TB) *GitHub {
+	t.Helper()
 	npm.Require(t)
 	gh := &GitHub{
 		t: t, clock: time.Now, id: 1000, client: &http.Client{
@@ -101,11 +109,11 @@ func New(t testing.TB) *GitHub {
 	gh.start()
 	gh.tokens[Token] = gh.newIdentity(Me, "admin:org_hook", "admin:repo_hook", "project", "repo")
 	gh.tokens[FineToken] = gh.newIdentity(Me)
-	gh.server = httptest.NewServer(http.HandlerFunc(gh.serve))
-	gh.URL = gh.server.URL
 	t.Cleanup(func() {
 		gh.stopSending()
-		gh.server.Close()
+		if gh.server != nil {
+			gh.server.Close()
+		}
 		if gh.logs != nil {
 			gh.logs.Close()
 		}
@@ -128,10 +136,10 @@ func (gh *GitHub) Clock(now func() time.Time) {
 func (gh *GitHub) now() time.Time { return gh.clock().UTC().Truncate(time.Second) }
 
 // web returns the address of a page.
-func (gh *GitHub) web(path string) string { return gh.server.URL + "/" + path }
+func (gh *GitHub) web(path string) string { return gh.URL + "/" + path }
 
 // api returns an address in the REST API.
-func (gh *GitHub) api(path string) string { return gh.server.URL + restPath + "/" + path }
+func (gh *GitHub) api(path string) string { return gh.URL + restPath + "/" + path }
 
 // newID returns the id of something new.
 func (gh *GitHub) newID() int64 {

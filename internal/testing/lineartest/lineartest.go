@@ -47,6 +47,11 @@ func New(t *testing.T) *Server {
 	server := httptest.NewServer(http.HandlerFunc(s.serve))
 	t.Cleanup(server.Close)
 	s.URL = server.URL
+	return s.populate()
+}
+
+// populate adds the teams, the members and the labels.
+func (s *Server) populate() *Server {
 	for _, key := range []string{"ENG", "OPS"} {
 		var states []Object
 		for i, state := range [][2]string{{"Done", "completed"}, {"Review", "started"}, {"Backlog", "backlog"}, {"Ready", "unstarted"}} {
@@ -55,7 +60,7 @@ func New(t *testing.T) *Server {
 		s.teams = append(s.teams, Object{"id": "team-" + key, "key": key, "name": "Team " + key, "states": states})
 	}
 	for _, name := range []string{"alice", "bob"} {
-		s.users = append(s.users, Object{"id": "user-" + name, "name": "Ms " + name, "displayName": name, "email": name + "@example.com", "url": s.URL + "/acme/profiles/" + name})
+		s.AddMember(name)
 	}
 	s.labels = []Object{{"id": "label-agent", "name": "agent", "isGroup": false}, {"id": "label-seen", "name": "seen", "isGroup": false, "team": s.teams[0]}}
 	group := Object{"id": "label-stage", "name": "stage", "isGroup": true}
@@ -351,16 +356,19 @@ func (i *Issue) Relate(kind string, from *Issue) {
 
 // Attach adds or updates the attachment of a pull request.
 func (i *Issue) Attach(url, linkKind, status string) {
-	i.locked(func() {
-		a := find(i.o["attachments"].([]Object), "url", url)
-		if a == nil {
-			a = Object{"id": uuid.NewString(), "url": url, "title": "Fix it", "issue": i.o, "issueId": i.ID, "createdAt": i.s.now(), "sourceType": "github"}
-			add(i.o, "attachments", a)
-			i.s.attachments = append(i.s.attachments, a)
-		}
-		maps.Copy(a, Object{"updatedAt": i.s.now(), "metadata": Object{"status": status, "linkKind": linkKind, "userLogin": "octo", "mergedAt": nil}})
-		i.s.notify("Attachment", "update", pick(a, "id", "url", "title", "issueId", "createdAt", "updatedAt", "sourceType", "metadata"), nil)
-	})
+	i.locked(func() { i.attach(url, linkKind, status, nil) })
+}
+
+func (i *Issue) attach(url, linkKind, status string, creator Object) {
+	a := find(i.o["attachments"].([]Object), "url", url)
+	if a == nil {
+		a = Object{"id": uuid.NewString(), "url": url, "title": "Fix it", "issue": i.o, "issueId": i.ID, "createdAt": i.s.now(), "sourceType": "github"}
+		maps.Copy(a, Object{"creator": creator, "creatorId": idOf(creator)})
+		add(i.o, "attachments", a)
+		i.s.attachments = append(i.s.attachments, a)
+	}
+	maps.Copy(a, Object{"updatedAt": i.s.now(), "metadata": Object{"status": status, "linkKind": linkKind, "userLogin": "octo", "mergedAt": nil}})
+	i.s.notify("Attachment", "update", pick(a, "id", "url", "title", "issueId", "createdAt", "updatedAt", "sourceType", "metadata", "creatorId"), nil)
 }
 
 // Fields returns what the issue has.

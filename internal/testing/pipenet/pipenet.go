@@ -41,14 +41,26 @@ func relay(to, from net.Conn) {
 
 func listen(tb testing.TB, server *http.Server, serve func(net.Listener) error) *listener {
 	tb.Helper()
-	open, stop := context.WithCancel(context.WithoutCancel(tb.Context()))
-	l := &listener{conns: make(chan net.Conn), closed: open.Done(), stop: stop}
+	l := newListener(tb)
 	go func() { _ = serve(l) }() // fails only when it is closed
 	tb.Cleanup(func() {
-		stop()
+		l.stop()
 		_ = server.Close()
 	})
 	return l
+}
+
+// Listen returns a listener for a server that closes it, and a transport that reaches it at any address.
+func Listen(tb testing.TB) (net.Listener, *http.Transport) {
+	tb.Helper()
+	l := newListener(tb)
+	return l, &http.Transport{DialContext: l.dial}
+}
+
+func newListener(tb testing.TB) *listener {
+	tb.Helper()
+	open, stop := context.WithCancel(context.WithoutCancel(tb.Context()))
+	return &listener{conns: make(chan net.Conn), closed: open.Done(), stop: stop}
 }
 
 type listener struct {
