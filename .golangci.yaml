@@ -153,6 +153,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/internal/rule/ruletype
             - github.com/triggerd/triggerd/internal/service/history
+            - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/internal/service/slackbody
             - github.com/triggerd/triggerd/pkg/trigger/engine/internal
             - github.com/triggerd/triggerd/pkg/tracker
@@ -184,6 +185,7 @@ linters:
             - github.com/triggerd/triggerd/internal/loop
             - github.com/triggerd/triggerd/internal/text/duedate
             - github.com/triggerd/triggerd/internal/text/lazyregexp
+            - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/engine

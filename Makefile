@@ -37,7 +37,7 @@ demo: build ## Watch sample GitHub deliveries fire two triggers (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
 # These suites play whole stories, and their tests are slow or need more than Go and git.
-NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/pages|e2e/publish|githubtest|models/.*|outsiders|providertest|rules|slacktest)$$
+NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/pages|e2e/publish|githubtest|manycards|models/.*|outsiders|providertest|rules|slacktest)$$
 
 # Tests also wait, so `make quick` runs this many more packages at once than there are cores.
 EXTRA_PACKAGES := 2

@@ -63,6 +63,29 @@ func TestStatusOfAnEventThatAwaitsItsCard(t *testing.T) {
 	require.Contains(t, o.run(t, "status", "--tenant", "acme").out, "1 event waiting (1 h ago): an earlier action has yet to create their card\n")
 }
 
+func TestStatusShowsProgress(t *testing.T) {
+	t.Parallel()
+	o := newOps(t)
+	require.NoError(t, o.store.Replicas().Save(t.Context(), &trigger.Replica{Name: "one", Revision: 1, At: o.store.Now().Add(time.Hour)}))
+	at := o.store.Now().Add(-time.Hour)
+	sweep := make([]trigger.Effect, 1020)
+	for n := range sweep {
+		sweep[n] = trigger.Effect{
+			ID: trigger.EffectID(trigger.EventID("acme", int64(n)), greetID), TenantID: "acme", SubscriptionID: greetID, BotID: fixerID,
+			Lane: trigger.LaneBot(fixerID), State: trigger.StatePending, NotBefore: at, Bulk: true,
+		}
+		if n < 20 {
+			sweep[n].State = trigger.StateDone
+			sweep[n].DoneAt = at.Add(time.Duration(n) * time.Minute)
+		}
+	}
+	_, err := o.store.EffectMaterialize(t.Context(), "acme", sweep)
+	require.NoError(t, err)
+	require.Equal(t, "greet: 20 of 1,020 cards, about 17 hours left\nNo problems in tenant acme.\n", o.ok(t, "status", "--tenant", "acme"))
+	require.Contains(t, o.ok(t, "pause", "--fleet"), "writes to trackers continue")
+	require.Contains(t, o.run(t, "status").out, "acme: greet: 20 of 1,020 cards\n")
+}
+
 func TestStatusSaysWhenAPauseEnds(t *testing.T) {
 	t.Parallel()
 	o := newOps(t)

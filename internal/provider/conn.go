@@ -8,9 +8,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/rest"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -20,6 +23,10 @@ const (
 	responseMaxBytes = 16 << 20
 	// limitedMax bounds the time that a tracker can ask to wait.
 	limitedMax = time.Hour
+	// LimitedPause is the wait after a rate limit that names none.
+	LimitedPause = 30 * time.Second
+	// scarceShare is the share of Linear's limits that bulk work leaves. It is small, because they refill continuously.
+	scarceShare = 40
 )
 
 // Conn is a hook's access to its tracker.
@@ -30,6 +37,8 @@ type Conn struct {
 	Transport http.RoundTripper
 	// Store is nil if the hook is not stored yet.
 	Store trigger.Tables
+	// Pacer is nil for the few requests of a person who connects or checks the hook.
+	Pacer *pace.Pacer
 }
 
 // Follow returns what polls have stored about the hook's tracker.
@@ -46,11 +55,18 @@ func (c Conn) Follow(ctx context.Context) (*trigger.HookFollow, error) {
 
 // Open returns the client of a hook that has a token.
 func Open(t Tracker, hook *trigger.Hook, store trigger.Tables, sealer trigger.Sealer, transport http.RoundTripper) (Client, error) {
+	return Conn{Hook: hook, Transport: transport, Store: store}.Open(t, sealer)
+}
+
+// Open returns a client with the hook's token.
+func (c Conn) Open(t Tracker, sealer trigger.Sealer) (Client, error) {
+	hook := c.Hook
 	token, err := sealer.Open(hook.Owner(), hook.Credential)
 	if err != nil {
 		return nil, &trigger.LaunchError{Message: fmt.Sprintf("open the token of connection %s: %s", hook.Name(), err), Definite: true}
 	}
-	return t.Client(Conn{Hook: hook, Token: string(token), Transport: transport, Store: store}), nil
+	c.Token = string(token)
+	return t.Client(c), nil
 }
 
 // Response is a response of a tracker.
@@ -66,6 +82,9 @@ type Response struct {
 // the error of a status.
 func (c Conn) Do(req *http.Request, into any) (out Response, _ error) {
 	where := c.Hook.Title() + " at " + req.URL.Host
+	if err := c.Pacer.Wait(req.Context(), pace.Read); err != nil {
+		return out, err
+	}
 	resp, err := c.Transport.RoundTrip(req)
 	if err != nil {
 		failure := trigger.LaunchError{Message: "the request failed", Cause: err}
@@ -82,9 +101,12 @@ func (c Conn) Do(req *http.Request, into any) (out Response, _ error) {
 	}
 	out.Body, err = io.ReadAll(io.LimitReader(resp.Body, responseMaxBytes))
 	code := resp.StatusCode
+	if code/100 == 2 {
+		c.Pacer.Accepted(req.Context(), isScarce(resp.Header))
+	}
 	switch {
 	case code/100 != 2:
-		return out, c.statusError(where, code, out)
+		return out, c.statusError(req.Context(), where, code, out)
 	case len(out.Body) == responseMaxBytes:
 		return out, &trigger.LaunchError{Message: fmt.Sprintf("%s returned more than the limit of %d MiB", where, responseMaxBytes>>20), Status: code}
 	case err != nil, into != nil && json.Unmarshal(out.Body, into) != nil:
@@ -94,14 +116,14 @@ func (c Conn) Do(req *http.Request, into any) (out Response, _ error) {
 }
 
 // statusError returns the error for a response with an error's status.
-func (c Conn) statusError(where string, status int, response Response) error {
+func (c Conn) statusError(ctx context.Context, where string, status int, response Response) error {
 	var said struct {
 		Message string `json:"message"`
 	}
 	_ = json.Unmarshal(response.Body, &said) // the reason is optional
 	verdict := rest.Classify(status, response.Header, said.Message)
 	if verdict.Kind == rest.Limit {
-		return c.RateLimited(verdict.Wait)
+		return c.RateLimited(ctx, response.Header)
 	}
 	return &trigger.LaunchError{
 		Message:   fmt.Sprintf("%s returned %d %s", where, status, http.StatusText(status)),
@@ -110,14 +132,23 @@ func (c Conn) statusError(where string, status int, response Response) error {
 	}
 }
 
-// RateLimited returns the error for a request that was rejected by a rate limit. wait is 0 if unknown.
-func (c Conn) RateLimited(wait time.Duration) error {
-	if wait <= 0 {
-		wait = rest.LimitWait
-	}
+// isScarce reports whether Linear's headers say that little of a limit is left.
+func isScarce(header http.Header) bool {
+	return slices.ContainsFunc([]string{"X-RateLimit-Requests-", "X-RateLimit-Complexity-"}, func(prefix string) bool {
+		limit, _ := strconv.Atoi(header.Get(prefix + "Limit")) // nothing is scarce without one
+		left, err := strconv.Atoi(header.Get(prefix + "Remaining"))
+		return err == nil && left < limit/scarceShare
+	})
+}
+
+// RateLimited lets the connection wait after a response of a rate limit, and returns the error for the request.
+func (c Conn) RateLimited(ctx context.Context, header http.Header) error {
+	named := min(rest.Wait(header), limitedMax)
+	wait := cmp.Or(named, LimitedPause)
+	c.Pacer.Limited(ctx, wait, named == 0)
 	return &trigger.LaunchError{
 		Message:  c.Hook.Title() + " is rate limiting this token",
-		Definite: true, Busy: true, RetryAfter: min(wait, limitedMax), Status: http.StatusTooManyRequests,
+		Definite: true, Busy: true, RetryAfter: wait, Status: http.StatusTooManyRequests,
 	}
 }
 

@@ -20,6 +20,8 @@ type effectDocs struct {
 	// live has the pending and claimed rows by queue and due time, slotted those of them with a slot, and
 	// followUps the pending follow-ups.
 	live, slotted, followUps *index[trigger.Effect]
+	// ordinary has the pending rows that are no bulk work, like live.
+	ordinary *index[trigger.Effect]
 	// byRepository has the pending rows of bots by lane, repository and due time.
 	byRepository *index[trigger.Effect]
 	// over has the rows that the janitor may delete, parked those that wait for an operator, and held
@@ -34,7 +36,7 @@ type effectDocs struct {
 // effectFields are the fields that indexes and filters use.
 var effectFields = []string{
 	"id", "tenant_id", "kind", "lane", "state", "not_before", "subscription_id", "bot_id", "card_id", "slot", "reason", "made_good_by", "updated_at", "announce_at", "order_key",
-	"repository", "follow_up", "created_at", "outcome", "done_at", "run.started_at", "run.usage",
+	"repository", "follow_up", "bulk", "created_at", "outcome", "done_at", "run.started_at", "run.usage",
 }
 
 func newEffectDocs(s *store) effectDocs {
@@ -70,6 +72,7 @@ func newEffectDocs(s *store) effectDocs {
 			}
 			return []string{term(e.TenantID, e.Lane, e.Repository, instant(e.NotBefore))}
 		}),
+		ordinary: d.index(func(e *row) []string { return live(e, !e.Bulk && e.State == trigger.StatePending) }),
 		followUps: d.index(func(e *row) []string {
 			return live(e, e.FollowUp && e.State == trigger.StatePending)
 		}),

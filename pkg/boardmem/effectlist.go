@@ -79,6 +79,8 @@ func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[key] {
 		found = slices.DeleteFunc(found, func(k key) bool { return k.tenant != q.TenantID })
 	case q.EventID != "":
 		return d.byKey.keys(beginning(q.EventID+"|", q.TenantID), q.Newest)
+	case q.LanePrefix != "":
+		found = d.inLanes(q)
 	case q.HeldForPause:
 		return scan(d.held, q.SubscriptionID)
 	case q.State != "":
@@ -95,4 +97,16 @@ func (d *effectDocs) candidates(q *trigger.EffectQuery) iter.Seq[key] {
 		slices.Reverse(found)
 	}
 	return slices.Values(slices.Compact(found))
+}
+
+// inLanes returns the live rows for a query by LanePrefix. It skips the queues of another state.
+func (d *effectDocs) inLanes(q *trigger.EffectQuery) (found []key) {
+	rest := beginning(q.LanePrefix, q.TenantID)
+	for row := d.live.first(rest); row != nil; row = d.live.first(rest) {
+		if q.State == "" || q.State == row.State {
+			found = append(found, take(d.live.keys(queueSpan(row), false), q.Limit-len(found))...)
+		}
+		rest.from = queueSpan(row).to
+	}
+	return found
 }

@@ -44,6 +44,20 @@ func (s *store) due(p trigger.ClaimParams, state trigger.State) []*trigger.Effec
 			return first
 		}
 	}
+	if p.NoBulk {
+		return selected(p, s.effects.ordinary, ofLane)
+	}
+	oldest := s.oldestDue(p, state, ofLane)
+	if p.BulkLast && slices.ContainsFunc(oldest, func(row *trigger.Effect) bool { return row.Bulk }) {
+		if ordinary := selected(p, s.effects.ordinary, ofLane); len(ordinary) > 0 {
+			return ordinary
+		}
+	}
+	return oldest
+}
+
+// oldestDue is due without priorities.
+func (s *store) oldestDue(p trigger.ClaimParams, state trigger.State, ofLane span) []*trigger.Effect {
 	repositories := p.Routing.Candidates()
 	if len(repositories) == 0 || state != trigger.StatePending {
 		return selected(p, s.effects.live, ofLane)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -47,7 +48,7 @@ func (s *store) effectTotals(now time.Time, pauses []trigger.Pause, most int) (o
 		switch {
 		case first.State == trigger.StateClaimed:
 			dueState, laterState = trigger.FleetExpired, trigger.FleetInFlight
-		case paused(first.TenantID, first.Lane):
+		case paused(first.TenantID, first.Lane), bulkwork.IsLane(first.Lane):
 			dueState = trigger.FleetPaused
 		default:
 			out.OldestReadySeconds = max(out.OldestReadySeconds, now.Sub(first.NotBefore).Seconds())

@@ -69,6 +69,12 @@ func effectsFind(q trigger.EffectQuery) (bson.D, *options.FindOptionsBuilder) {
 	if q.HeldForPause {
 		return append(filter, heldForPause...), opts.SetHint(indexHeld)
 	}
+	if q.LanePrefix != "" {
+		if q.State == "" {
+			filter = append(filter, bson.E{Key: "state", Value: in([]trigger.State{trigger.StatePending, trigger.StateClaimed})})
+		}
+		return append(filter, bson.E{Key: "lane", Value: withPrefix(q.LanePrefix)}), opts.SetHint(indexLive)
+	}
 	if q.SlotsOf != "" {
 		prefix := trigger.SlotPrefix(q.TenantID, q.SlotsOf)
 		slots := bson.D{{Key: "$exists", Value: true}, {Key: "$gte", Value: prefix}, {Key: "$lt", Value: prefixEnd(prefix)}}

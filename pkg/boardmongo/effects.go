@@ -128,7 +128,7 @@ func damagedRow(raw bson.Raw, err error) (row trigger.Effect) {
 // candidates returns some due rows as they are stored, in any order. The claim checks them
 // again. With repositories, it reads only their pending rows.
 func (s *Store) candidates(ctx context.Context, filter bson.D, limit int, repositories []string) ([]bson.Raw, error) {
-	opts := options.Find().SetLimit(int64(limit)).SetProjection(asc("attempts", "claim_id", "delivery_started_at", "errors", "lost"))
+	opts := options.Find().SetLimit(int64(limit)).SetProjection(asc("attempts", "claim_id", "delivery_started_at", "errors", "lost", "bulk"))
 	if len(repositories) > 0 {
 		filter = append(slices.Clip(filter), ofRepositories(repositories))
 		opts.SetHint(indexRepository).SetSort(asc("not_before"))
@@ -173,6 +173,9 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 	}
 	if p.Tried {
 		filter = append(filter, tried)
+	}
+	if p.NoBulk {
+		filter = append(filter, notBulk)
 	}
 	if len(p.NotCards) > 0 {
 		filter = append(filter, bson.E{Key: "card_id", Value: bson.D{{Key: "$nin", Value: slices.Collect(maps.Keys(p.NotCards))}}})

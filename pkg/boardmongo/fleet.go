@@ -8,6 +8,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -136,16 +137,15 @@ func (s *Store) emptyIndexes(ctx context.Context) (map[string]bool, error) {
 	return empty, nil
 }
 
-// countDue counts the due rows that the filter matches, apart from those that are paused. If there are
-// pauses, the server groups the rows by lane: it would compare each row with each pause in a filter.
+// countDue counts the due rows that the filter matches, apart from those that are paused or in a bulk lane.
+// The server groups the rows by lane: it would compare each row with each pause in a filter.
 func (s *Store) countDue(ctx context.Context, out *trigger.FleetNumbers, now time.Time, filter bson.D, pauses []trigger.Pause, most int) error {
-	limit, by := most, any(nil)
+	limit := most
 	if len(pauses) > 0 {
 		limit *= 10 // paused rows may come first
-		by = bson.D{{Key: "tenant_id", Value: "$tenant_id"}, {Key: "lane", Value: "$lane"}}
 	}
 	lanes, err := s.tallies(ctx, collEffects, indexLive, filter, limit, bson.D{
-		{Key: "_id", Value: by},
+		{Key: "_id", Value: bson.D{{Key: "tenant_id", Value: "$tenant_id"}, {Key: "lane", Value: "$lane"}}},
 		{Key: "least", Value: bson.D{{Key: "$min", Value: "$not_before"}}},
 	})
 	if err != nil {
@@ -158,7 +158,7 @@ func (s *Store) countDue(ctx context.Context, out *trigger.FleetNumbers, now tim
 		id, _ := l.ID.DocumentOK()
 		tenantID, _ := id.Lookup("tenant_id").StringValueOK()
 		lane, _ := id.Lookup("lane").StringValueOK()
-		if paused(tenantID, lane) {
+		if paused(tenantID, lane) || bulkwork.IsLane(lane) {
 			out.Effects[trigger.FleetPaused] += l.N
 			continue
 		}
@@ -168,7 +168,7 @@ func (s *Store) countDue(ctx context.Context, out *trigger.FleetNumbers, now tim
 	for _, what := range []string{trigger.FleetReady, trigger.FleetPaused} {
 		n := min(out.Effects[what], int64(most))
 		out.Effects[what] = n
-		if limit > most && read == int64(limit) {
+		if read == int64(limit) && (limit > most || out.Effects[trigger.FleetPaused] > 0) {
 			n = int64(most) // there may be more of both
 		}
 		out.Cap(what, n, most)

@@ -23,6 +23,12 @@ const indexFollowUp = "pending_follow_up"
 
 var isFollowUp = bson.E{Key: "follow_up", Value: true}
 
+// indexBulk has the pending rows, apart by whether they are bulk work. That is its first key, so that only a claim that
+// has to pass bulk rows uses it.
+const indexBulk = "pending_bulk"
+
+var notBulk = bson.E{Key: "bulk", Value: nil}
+
 // nextPending returns the candidates of a claim. For a slot, that is the oldest follow-up, if there is one.
 func (s *Store) nextPending(ctx context.Context, filter bson.D, p trigger.ClaimParams) ([]bson.Raw, error) {
 	if p.Slot != "" {
@@ -32,7 +38,22 @@ func (s *Store) nextPending(ctx context.Context, filter bson.D, p trigger.ClaimP
 			return found, err
 		}
 	}
-	return s.candidates(ctx, filter, p.Limit, p.Routing.Candidates())
+	if p.NoBulk {
+		return s.ordinaryCandidates(ctx, filter, p.Limit)
+	}
+	oldest, err := s.candidates(ctx, filter, p.Limit, p.Routing.Candidates())
+	isBulk := func(row bson.Raw) bool { return !row.Lookup("bulk").IsZero() }
+	if p.BulkLast && slices.ContainsFunc(oldest, isBulk) {
+		if ordinary, err := s.ordinaryCandidates(ctx, append(slices.Clip(filter), notBulk), p.Limit); err != nil || len(ordinary) > 0 {
+			return ordinary, err
+		}
+	}
+	return oldest, err
+}
+
+// ordinaryCandidates returns the oldest rows for a filter that has notBulk.
+func (s *Store) ordinaryCandidates(ctx context.Context, filter bson.D, limit int) ([]bson.Raw, error) {
+	return findEach(ctx, s, collEffects, filter, rawOf, options.Find().SetHint(indexBulk).SetLimit(int64(limit)).SetProjection(asc("attempts")))
 }
 
 // EffectsInLine implements trigger.QueueIndex.

@@ -155,6 +155,7 @@ func indexes() []index {
 		},
 		{coll: collEffects, name: indexRepository, keys: asc("repository", "tenant_id", "lane", "not_before"), partial: bson.D{{Key: "state", Value: trigger.StatePending}}},
 		{coll: collEffects, name: indexFollowUp, keys: asc("tenant_id", "lane", "not_before"), partial: bson.D{isFollowUp, {Key: "state", Value: trigger.StatePending}}},
+		{coll: collEffects, name: indexBulk, keys: asc("bulk", "tenant_id", "lane", "not_before"), partial: bson.D{{Key: "state", Value: trigger.StatePending}}},
 		{coll: collEffects, name: indexSlot, keys: asc("slot"), unique: true, partial: bson.D{{Key: "slot", Value: exists}}},
 		{coll: collEffects, name: indexRuns, keys: asc("tenant_id", "_id", "bot_id"), partial: bson.D{{Key: "run", Value: exists}}},
 		{coll: collEffects, name: indexUsage, keys: asc("tenant_id", "bot_id", "updated_at"), partial: bson.D{{Key: "run.usage", Value: exists}}},

@@ -55,6 +55,8 @@ type Card struct {
 	ActiveAt time.Time `json:"active_at,omitempty,omitzero"`
 	// ActiveRev is the Rev up to which ActiveAt was kept. Read both through LastActive.
 	ActiveRev int64 `json:"active_rev,omitempty"`
+	// BulkAt is when bulk work last changed a card that follows an issue. Only then can a bulk write be pending.
+	BulkAt time.Time `json:"bulk_at,omitempty,omitzero"`
 	// Due is the card's due date, such as 2027-03-31. It has no time and no zone.
 	Due string `json:"due,omitempty"`
 	// Planning follows the card's issue, and OpenedAt is when that was created. See LacksPlanning.

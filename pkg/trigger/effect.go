@@ -250,6 +250,8 @@ type Effect struct {
 	OrderKey string `json:"order_key,omitempty"`
 	// FollowUp is set on a launch that continues its card's work. A claim for a slot takes those first.
 	FollowUp bool `json:"follow_up,omitempty"`
+	// Bulk is set on a row of bulk work, such as a sweep. Other rows come first (W31, people go first).
+	Bulk bool `json:"bulk,omitempty"`
 	// Behind is the id of the first row in the line of a row that awaits its turn. Like Blockers, it is not stored.
 	Behind string `json:"-"`
 	// Person is the tracker.PersonKey of who caused the row or last ran it again; "" if no person did.

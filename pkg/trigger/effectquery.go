@@ -44,6 +44,7 @@ func (f *EffectFilter) Accepts(row *Effect) bool {
 //	EventID                       without a Limit
 //	SlotsOf                       without a Limit, in any order
 //	SubscriptionID, HeldForPause  in any order
+//	LanePrefix, and perhaps State in any order
 //
 // Rows come by id, and so oldest event first, or the other way round if Newest is set.
 type EffectQuery struct {
@@ -60,6 +61,8 @@ type EffectQuery struct {
 	// HeldForPause selects rows of known kinds that wait for the end of a pause
 	// (PauseReasons).
 	HeldForPause bool
+	// LanePrefix selects the live rows of the lanes whose names begin with it. A store may return others too.
+	LanePrefix string
 	// Newest reverses the order: newest event first.
 	Newest bool
 	// AfterID selects the rows that follow an id in this order. It may be a row's or an
@@ -93,6 +96,7 @@ func (q EffectQuery) Projection() []string {
 // whether it needs a limit.
 var indexed = map[string]bool{
 	"": true, "State": true, "SubscriptionID": true, "CardIDs": true, "SubscriptionID HeldForPause": true,
+	"LanePrefix": true, "State LanePrefix": true,
 	"IDs": false, "EventID": false, "SlotsOf": false,
 }
 

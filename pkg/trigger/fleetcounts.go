@@ -10,7 +10,7 @@ import (
 const (
 	// FleetReady rows are pending and due.
 	FleetReady = "ready"
-	// FleetPaused rows are pending and due, but their launches are paused.
+	// FleetPaused rows are pending and due, but their launches are paused, or they are paced as bulk work.
 	FleetPaused = "paused"
 	// FleetRetrying rows are pending and not due yet: they failed before, wait for another row
 	// that comes first for a one-shot label, or will tell about a launch that goes on.

@@ -188,12 +188,14 @@ func HookQuotaID(hookID, owner string) string {
 	return hookID + "/quota/" + strings.ToLower(owner)
 }
 
-// HookQuota is what GitHub allows a hook's token (ADR 21). Its times are of the database's clock.
+// HookQuota is what a tracker allows a hook's token (ADR 21). Its times are of the database's clock.
 type HookQuota struct {
-	// NotBefore is when GitHub takes requests again; zero if it does now. Pause is how long it was to be
+	// NotBefore is when the tracker takes requests again; zero if it does now. Pause is how long it was to be
 	// left alone.
 	NotBefore time.Time     `json:"not_before,omitempty,omitzero"`
 	Pause     time.Duration `json:"pause,omitempty"`
+	// ProbeAt is set from a rate limit until a request is accepted again. It is when the next one may be tried.
+	ProbeAt time.Time `json:"probe_at,omitempty,omitzero"`
 	// WriteAt is when the next request that changes something may be sent.
 	WriteAt time.Time `json:"write_at,omitempty,omitzero"`
 	// CreateAt grows with each request that creates something by the time that one takes on average.

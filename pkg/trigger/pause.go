@@ -5,10 +5,12 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 )
 
 // Pause stops launches of a bot, of a tenant (BotID empty), or of all tenants (both
-// empty). Their rows wait.
+// empty). Their rows wait. The latter two also stop bulk actions, and actions that open issues.
 type Pause struct {
 	TenantID string    `json:"tenant_id,omitempty"`
 	BotID    string    `json:"bot_id,omitempty"`
@@ -41,13 +43,21 @@ func CoveredBy(pauses []Pause) func(tenantID, lane string) bool {
 	}
 	return func(tenantID, lane string) bool {
 		botID, ok := BotOf(lane)
-		return ok && (covered[[2]string{}] || covered[[2]string{tenantID}] || covered[[2]string{tenantID, botID}])
+		if !ok {
+			botID = ""
+		}
+		return pausable(lane) && (covered[[2]string{}] || covered[[2]string{tenantID}] || covered[[2]string{tenantID, botID}])
 	}
 }
 
-// Covers reports whether the pause, unless it has ended, stops the lane. Only launches are paused, not
-// projections or replayed events.
+// Covers reports whether the pause, unless it has ended, stops the lane.
 func (p *Pause) Covers(tenantID, lane string) bool {
-	return strings.HasPrefix(lane, LaneBot("")) &&
+	return pausable(lane) &&
 		(p.TenantID == "" || p.TenantID == tenantID && (p.BotID == "" || lane == LaneBot(p.BotID)))
+}
+
+// pausable reports whether any pause stops a lane. Other actions, writes to trackers, projections and replayed events
+// continue.
+func pausable(lane string) bool {
+	return strings.HasPrefix(lane, laneBot) || bulkwork.HeldByPause(lane)
 }

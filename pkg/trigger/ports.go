@@ -162,10 +162,15 @@ type ClaimParams struct {
 	NotCards map[string]bool
 	// Routing, if set, selects among the other rows. Only a QueueIndex gets one.
 	Routing *Routing
+	// BulkLast claims rows of bulk work only if no other row is due, and NoBulk claims none. A store may ignore both.
+	BulkLast, NoBulk bool
 }
 
 // Selects reports whether the claim is for a row with such a slot, or without one, and card.
 func (p *ClaimParams) Selects(row *Effect) bool {
+	if p.NoBulk && row.Bulk {
+		return false
+	}
 	usesRetryFor := !row.FailingSince.IsZero() || row.DeferralsCount()
 	if p.Tried && !row.Begun() && !usesRetryFor {
 		return false

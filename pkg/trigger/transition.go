@@ -2,10 +2,13 @@ package trigger
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 )
 
 // Step is one change of a row by the engine: a condition, and the fields to set. A
@@ -61,6 +64,16 @@ func (s *Step) To() State {
 
 // TakeSlot makes the step give the row a slot of its bot (W13, limits).
 func (s *Step) TakeSlot(slot string) { s.Set["slot"] = slot }
+
+// InLane returns a step that also moves the row to a lane.
+func (s Step) InLane(lane string) Step {
+	s.Set = maps.Clone(s.Set)
+	s.Set["lane"] = lane
+	if bulkwork.IsLane(lane) {
+		s.Set["bulk"] = true
+	}
+	return s
+}
 
 // SetField returns the step that sets one field, by JSON name, of a row in one of the
 // states. It checks neither the name nor the type, so prefer a typed constructor.

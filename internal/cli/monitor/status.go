@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -79,6 +80,15 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 }
 
 func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.HealthReport, where string) error {
+	for _, p := range report.Progress {
+		name := cmp.Or(p.Subscription, "connection "+p.Hook)
+		if p.Tenant != c.Tenant {
+			name = p.Tenant + ": " + name
+		}
+		if err := a.Say("%s: %s", name, p.String()); err != nil {
+			return err
+		}
+	}
 	others, err := c.sayInboxes(ctx, a, report.Troubles)
 	if err != nil {
 		return err

@@ -96,7 +96,10 @@ func (c *PauseCmd) Run(ctx context.Context, std output.Streams) error {
 		if _, err := a.Do(ctx, client.Request{Method: http.MethodPut, Path: c.path(), Body: api.NoteBody{Note: c.Note}}, &p); err != nil {
 			return c.explain(err)
 		}
-		return a.Say("%s is paused, since %s, by %s", c.name(), wording.Ago(p.At), p.By)
+		if err := a.Say("%s is paused, since %s, by %s", c.name(), wording.Ago(p.At), p.By); err != nil || c.Bot != "" {
+			return err
+		}
+		return a.Say("Launches, bulk actions and new issues wait. Runs in progress, other actions, polls and writes to trackers continue.")
 	})
 }
 

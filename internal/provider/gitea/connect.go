@@ -35,6 +35,7 @@ func (c *client) Connect(ctx context.Context, setup provider.Setup) (steps []pro
 		steps = append(steps, c.checkWrites(ctx, repo))
 		steps = append(steps, c.checkTeams(ctx, repo)...)
 		steps = append(steps, c.checkPulls(ctx, repo)...)
+		steps = append(steps, c.checkDuplicates(ctx, repo)...)
 		if setup.Address != "" {
 			steps = append(steps, c.checkWebhook(ctx, repo, setup))
 		}

@@ -81,30 +81,22 @@ func (c *client) setStatus(ctx context.Context, x *tracker.External, s *statuses
 
 // plainLabel returns the label with a name that stands for no status, and creates it if it is missing.
 func (c *client) plainLabel(ctx context.Context, repo string, s *statuses, name string) (label, error) {
-	labels, err := c.labels(ctx, repo)
-	if err != nil {
-		return label{}, err
-	}
-	if at := slices.IndexFunc(labels, func(l label) bool { return tracker.Fold(l.Name) == tracker.Fold(name) && !s.isStatus(l) }); at >= 0 {
-		return labels[at], nil
-	}
-	if scope, _ := s.split(name); scope != "" {
-		return label{}, rejected("labels in the scope %s stand for columns: move the card instead", c.Hook.StatusLabels)
-	}
-	return c.createLabel(ctx, repo, name, false)
+	meant := func(l label) bool { return tracker.Fold(l.Name) == tracker.Fold(name) && !s.isStatus(l) }
+	return c.ensureLabel(ctx, repo, meant, func(ctx context.Context, _ []label) (label, error) {
+		if scope, _ := s.split(name); scope != "" {
+			return label{}, rejected("labels in the scope %s stand for columns: move the card instead", c.Hook.StatusLabels)
+		}
+		return c.createLabel(ctx, repo, name, false)
+	})
 }
 
 // statusLabel returns the label of a status, and creates it if it is missing.
 func (c *client) statusLabel(ctx context.Context, repo string, s *statuses, id string) (label, error) {
-	labels, err := c.labels(ctx, repo)
-	if err != nil {
-		return label{}, err
-	}
-	if at := slices.IndexFunc(labels, func(l label) bool { return s.of(l).ID == id }); at >= 0 {
-		return labels[at], nil
-	}
-	name := cmp.Or(s.find(id), &trigger.HookStatus{Name: id}).Name
-	return c.createLabel(ctx, repo, s.newLabel(labels, name), true)
+	meant := func(l label) bool { return s.of(l).ID == id }
+	return c.ensureLabel(ctx, repo, meant, func(ctx context.Context, existing []label) (label, error) {
+		name := cmp.Or(s.find(id), &trigger.HookStatus{Name: id}).Name
+		return c.createLabel(ctx, repo, s.newLabel(existing, name), true)
+	})
 }
 
 // addLabel also returns all labels that the issue has then.

@@ -16,9 +16,11 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/triggerd/triggerd/internal/base/admit"
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -71,9 +73,14 @@ type Handler struct {
 	// No place is held while a body is read, so slow senders can't keep signed deliveries out.
 	lookups, signed admit.Gate
 
+	pacers cache.Map[trigger.Key, *pace.Pacer] // by hook and revision
+
 	arriving sync.Mutex
 	arrived  time.Time // the latest result of arrival
 }
+
+// pacersMax is for how many hooks a replica remembers the rate limits.
+const pacersMax = 10_000
 
 // New returns a handler for Route.
 func New(p Params) *Handler {

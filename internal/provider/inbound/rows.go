@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -138,7 +139,8 @@ func (h *Handler) Client(hook *trigger.Hook) (provider.Client, error) {
 	if !ok || h.Transport == nil {
 		return nil, &trigger.LaunchError{Message: "this replica can't call " + hook.Title(), Definite: true}
 	}
-	return provider.Open(t, hook, h.Store, h.Sealer, h.Transport)
+	pacer := h.pacers.GetOrCreate(trigger.KeyOf(hook), pacersMax, func() *pace.Pacer { return pace.New(h.Store, hook, "", h.Logger) })
+	return provider.Conn{Hook: hook, Transport: h.Transport, Store: h.Store, Pacer: pacer}.Open(t, h.Sealer)
 }
 
 func digest(parts ...[]byte) string {

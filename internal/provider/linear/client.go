@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/internal/base/rest"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -88,7 +87,7 @@ func (c *client) call(ctx context.Context, document string, v vars) (out result,
 	switch {
 	case len(outcome.Errors) > 0:
 		secret, _ := v["secret"].(string) // an error can quote a variable
-		return out, c.classify(&outcome.Errors[0], resp.Header, secret)
+		return out, c.classify(ctx, &outcome.Errors[0], resp.Header, secret)
 	case err != nil:
 		return out, err
 	case len(outcome.Data) == 0:
@@ -104,13 +103,13 @@ func (c *client) call(ctx context.Context, document string, v vars) (out result,
 }
 
 // classify converts an error. Its HTTP status says little: a rate limit has 400, and invalid input 200.
-func (c *client) classify(e *graphQLError, header http.Header, secret string) error {
+func (c *client) classify(ctx context.Context, e *graphQLError, header http.Header, secret string) error {
 	x := &e.Extensions
 	failure := &trigger.LaunchError{Message: "Linear failed to process the request"}
 	switch {
 	case x.Code == "RATELIMITED" || x.Type == "ratelimited":
 		// The limit refills continuously, so waiting for its reset would be too long.
-		return c.RateLimited(rest.Wait(header))
+		return c.RateLimited(ctx, header)
 	case x.Code == "AUTHENTICATION_ERROR" || x.Type == "authentication error":
 		failure = rejected(http.StatusUnauthorized, "Linear does not accept the token")
 	case x.Code == "FORBIDDEN" || x.Type == "forbidden":

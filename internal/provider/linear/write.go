@@ -79,15 +79,7 @@ func (c *client) changeLabel(ctx context.Context, i *issue, w provider.Write) (_
 	case w.Off || ids != nil:
 		return nil, out, nil
 	}
-	var added label
-	v := vars{"name": w.Value, "team": i.Team.ID}
-	r, err := c.call(ctx, queryLabel, v)
-	if len(r.IssueLabels.Nodes) > 0 {
-		added = r.IssueLabels.Nodes[0]
-	} else if err == nil {
-		r, err = c.call(ctx, createLabel, v)
-		added = r.IssueLabelCreate.IssueLabel
-	}
+	added, err := c.ensureLabel(ctx, i.Team.ID, w.Value)
 	out.Added = added.Named
 	change := vars{"add": []string{added.ID}}
 	for _, l := range i.Labels.Nodes {
@@ -98,6 +90,26 @@ func (c *client) changeLabel(ctx context.Context, i *issue, w provider.Write) (_
 		}
 	}
 	return change, out, err
+}
+
+// ensureLabel returns a team's label, and creates it if it is missing.
+func (c *client) ensureLabel(ctx context.Context, teamID, name string) (label, error) {
+	v := vars{"name": name, "team": teamID}
+	r, err := c.call(ctx, queryLabel, v)
+	if err == nil && len(r.IssueLabels.Nodes) == 0 {
+		created, refused := c.call(ctx, createLabel, v)
+		if !hasStatus(refused, http.StatusBadRequest) {
+			return created.IssueLabelCreate.IssueLabel, refused
+		}
+		// Linear rejects a duplicate, so another write may have been faster.
+		if r, err = c.call(ctx, queryLabel, v); err == nil && len(r.IssueLabels.Nodes) == 0 {
+			err = refused
+		}
+	}
+	if err != nil {
+		return label{}, err
+	}
+	return r.IssueLabels.Nodes[0], nil
 }
 
 // changeAssignee replaces the assignee, because an issue has only one.

@@ -122,6 +122,9 @@ func (a *Attempt) CarryOut(ctx context.Context, launch *trigger.Effect) (trigger
 	if launch != nil {
 		return a.postProgress(ctx, launch)
 	}
+	if err := a.awaitBulkWrites(ctx); err != nil {
+		return "", 0, err
+	}
 	if reply := a.Row.Posted.Reply; reply != "" {
 		outcome, err := a.postOnce(ctx, &a.Row.Posted.Comment, reply)
 		return outcome, 0, err

@@ -301,7 +301,7 @@ func (t *Turn) explain(err error) time.Duration {
 			return min(t.Again, t.Timing.Every)
 		}
 	case ok && failure.Busy:
-		if failure.RetryAfter >= time.Minute {
+		if failure.RetryAfter >= provider.LimitedPause {
 			t.Problems = slices.Insert(t.Problems, 0, t.Hook.Title()+"'s rate limit is reached: the sync continues automatically")
 		}
 		return max(failure.RetryAfter, time.Second)

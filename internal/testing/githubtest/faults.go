@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ const (
 	restMinute     = 900  // points: 1 for reading, 5 for writing
 	graphQLMinute  = 2000 // points: 1 for a query, 5 for a mutation
 	contentMinute  = 80   // new issues, comments, labels and so on
+	contentHour    = 500
 	patience       = 300 * time.Millisecond
 	secondaryAbout = "https://docs.github.com/rest/using-the-rest-api/rate-limits-for-the-rest-api#about-secondary-rate-limits"
 )
@@ -41,6 +43,8 @@ type quota struct {
 	hour map[string]*hour // by resource: core, graphql
 	// recent are the requests of the last minute.
 	recent []spent
+	// created has the times of the last hour's new content.
+	created []time.Time
 	// The client was told at a time, by the real clock, to wait until another, by GitHub's clock.
 	// It is for one resource, or for all if that is "".
 	toldAt, until time.Time
@@ -246,6 +250,13 @@ func (q *quota) secondary(now time.Time, add spent, slow time.Time) (until time.
 	}
 	if points > limit || contents >= contentMinute {
 		return q.recent[0].at.Add(time.Minute)
+	}
+	if add.content {
+		q.created = slices.DeleteFunc(q.created, func(at time.Time) bool { return now.Sub(at) >= time.Hour })
+		if len(q.created) >= contentHour {
+			return q.created[0].Add(time.Hour)
+		}
+		q.created = append(q.created, now)
 	}
 	q.recent = append(q.recent, add)
 	return time.Time{}

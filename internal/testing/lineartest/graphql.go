@@ -41,7 +41,11 @@ type request struct {
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	data, failure := s.execute(r)
+	var data Object
+	failure := s.limit.take(w.Header())
+	if failure == nil {
+		data, failure = s.execute(r)
+	}
 	body := Object{"data": data}
 	if failure != nil {
 		w.WriteHeader(failure.Status)

@@ -37,6 +37,7 @@ type Server struct {
 	mu                                                  sync.Mutex
 	clock                                               time.Time
 	teams, users, labels, issues, comments, attachments []Object
+	limit                                               limit
 	outbox                                              []Object
 }
 
@@ -126,6 +127,9 @@ func (s *Server) resolve(mutation bool, name string, args Object) (any, *Failure
 		done["issue"] = issue
 		return done, failure
 	case "issueLabelCreate":
+		if s.hasLabel(input["teamId"], input["name"]) {
+			return nil, invalid("duplicate label name")
+		}
 		label := Object{"id": uuid.NewString(), "name": input["name"], "isGroup": false, "team": find(s.teams, "id", input["teamId"])}
 		s.labels = append(s.labels, label)
 		done["issueLabel"] = label

@@ -23,6 +23,8 @@ func (a *API) registerHealth(api huma.API) {
 	huma.Get(api, "/v1/tenants/{tenant}/status", func(ctx context.Context, in *struct{ TenantInput }) (*one[ops.HealthReport], error) {
 		return a.health(ctx, in.Tenant)
 	}, named("get-status", "List what needs attention in the tenant: what has failed, is waiting or is paused, by cause."), few.apply)
+	huma.Get(api, "/v1/tenants/{tenant}/subscriptions/{name}/progress", a.progress,
+		named("get-subscription-progress", "Get how far the trigger's bulk work is, such as a sweep, and how long the rest will take."), newCallLimit(4, false).apply)
 }
 
 // Health returns the health check behind the status operations.
@@ -43,6 +45,21 @@ func (a *API) health(ctx context.Context, tenantID string) (*one[ops.HealthRepor
 		}
 	}
 	return &one[ops.HealthReport]{*report}, nil
+}
+
+func (a *API) progress(ctx context.Context, in *ResourceInput) (*one[ops.Progress], error) {
+	sub, err := a.Store.Subscriptions().Get(ctx, in.Tenant, in.Name)
+	if err != nil {
+		return nil, a.fail(err)
+	}
+	all, err := ops.ReadProgress(ctx, a.Store, in.Tenant)
+	if err != nil {
+		return nil, a.fail(err)
+	}
+	if i := slices.IndexFunc(all, func(p ops.Progress) bool { return p.Subscription == sub.Name() }); i >= 0 {
+		return &one[ops.Progress]{all[i]}, nil
+	}
+	return &one[ops.Progress]{ops.Progress{Tenant: in.Tenant, Subscription: sub.Name()}}, nil
 }
 
 // misconfigured returns what is wrong with a tenant's configuration: references to something

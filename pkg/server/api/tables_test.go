@@ -51,8 +51,9 @@ func calls() map[string]string {
 		"get-card-timeline": "/v1/tenants/acme/cards/" + servertest.IssueCard() + "/timeline",
 		"log-subscription":  "/v1/tenants/acme/subscriptions/greet/log",
 
-		"get-subscription-cards":  "/v1/tenants/acme/subscriptions/greet/cards",
-		"list-subscription-stats": "/v1/tenants/acme/stats/subscriptions",
+		"get-subscription-cards":    "/v1/tenants/acme/subscriptions/greet/cards",
+		"get-subscription-progress": "/v1/tenants/acme/subscriptions/greet/progress",
+		"list-subscription-stats":   "/v1/tenants/acme/stats/subscriptions",
 	})
 	for op, c := range boardReads() {
 		out[op] = c[0]
@@ -253,7 +254,9 @@ func badParameters() []badParameter {
 		{"list-subscription-stats", "after", "/v1/tenants/acme/stats/subscriptions?after=" + in, "query.after"},
 		{"list-subscription-stats", "limit", "/v1/tenants/acme/stats/subscriptions?limit=" + in, "query.limit"},
 		{"get-subscription-cards", "tenant", "/v1/tenants/" + at + "/subscriptions/x/cards", "path.tenant"},
+		{"get-subscription-progress", "tenant", "/v1/tenants/" + at + "/subscriptions/x/progress", "path.tenant"},
 		{"get-subscription-cards", "name", "/v1/tenants/acme/subscriptions/" + at + "/cards", "path.name"},
+		{"get-subscription-progress", "name", "/v1/tenants/acme/subscriptions/" + at + "/progress", "path.name"},
 		{"log-subscription", "tenant", "/v1/tenants/" + at + "/subscriptions/x/log", "path.tenant"},
 		{"log-subscription", "name", "/v1/tenants/acme/subscriptions/" + at + "/log", "path.name"},
 		{"log-subscription", "after", "/v1/tenants/acme/subscriptions/x/log?after=" + in, "query.after"},

@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // triggerPage is the data of the builder's page.
@@ -40,6 +41,8 @@ type triggerPage struct {
 	// Template is what a new trigger started from. Without one, Templates may offer them.
 	Template  *gallery.Template
 	Templates *templateMenu
+	// Progress is that of its bulk work.
+	Progress ops.Progress
 	// form is what the visitor sent.
 	form url.Values
 }
@@ -104,6 +107,10 @@ func (p *Pages) trigger(c *call) (*page, error) {
 		d.Labels, err = c.labels()
 		if err == nil && d.Name != "" {
 			d.Log, err = c.triggerLog(d.Name)
+		}
+		if d.Name != "" {
+			// The page is also where people stop a sweep, so it has to open without this.
+			_, _ = c.api.Get(c.Context(), c.path("subscriptions", d.Name, "progress"), nil, &d.Progress)
 		}
 	}
 	return pg, err

@@ -17,6 +17,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/loop"
@@ -234,6 +235,9 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 	}
 	next.TrackLabels(now)
 	next.TrackActivity(live, event)
+	if event != nil && next.External != nil && bulkwork.Is(event.Bulk) {
+		next.BulkAt = now
+	}
 	if live != nil && (next.Title != live.Title || next.Body != live.Body || next.GainedAttachment(live)) {
 		next.EditedAt = now
 		if event != nil && event.Actor.Via == "" { // a tracker's event may be about another person's change

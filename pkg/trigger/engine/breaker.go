@@ -40,7 +40,7 @@ func (w *EffectWorker) recordResponse(run *workerRun, lane rows.Lane, ev Evaluat
 		if pauses := run.pauses.Load(); pauses != nil && pauses.Automatic(lane) != nil {
 			w.inflight.Go(func() { rows.EndAutomaticPause(run.attempts, w.Pauses, lane.TenantID, botID) })
 		}
-	case le == nil || le.Permanent, le.Busy && !isBot: // a tracker's rate limit says of each row when to retry it
+	case le == nil || le.Permanent, le.Busy && !isBot: // after a tracker's rate limit, the pacer holds the connection
 	default:
 		failure := admission.Failure{Busy: le.Busy, RetryAfter: le.RetryAfter}
 		reached := le.Status != 0 && isBot

@@ -147,7 +147,10 @@ func (w *EffectWorker) serveLane(run *workerRun, lane trigger.Lane, share int, p
 		return false, nil // the next free slot wakes the loop
 	}
 	w.servedIn[key] = w.rounds
-	return w.claimLane(run, lane, min(share, room))
+	if more, err = w.claimLane(run, lane, min(share, room)); errors.Is(err, errNoSlot) {
+		return false, nil // the next free slot wakes the loop
+	}
+	return more, err
 }
 
 // claimLane claims and executes up to share rows of a lane. One of them may be a row whose
@@ -166,6 +169,10 @@ func (w *EffectWorker) claimLane(run *workerRun, lane trigger.Lane, share int) (
 	key := rows.Lane{TenantID: lane.TenantID, Name: lane.Lane}
 	bot := w.bots.of(ctx, w.Evaluator, key)
 	switch {
+	case isPaced(lane.Lane) && share > 0:
+		if share, full, err = w.admitBulk(ctx, key, share); err != nil {
+			return false, err
+		}
 	case bot == nil:
 	case bot.Kind == trigger.BotPull: // it fetches its launches
 		w.pulls.Send(key)
@@ -178,28 +185,10 @@ func (w *EffectWorker) claimLane(run *workerRun, lane trigger.Lane, share int) (
 		if !known {
 			return false, nil
 		}
-		limited := bot != nil && bot.MaxRunning() > 0
-		reserved := w.pool.Reserve(key, share, !limited)
-		if reserved.Slots == 0 {
-			return false, nil // preclaimed rows took the slots; the next free one wakes the loop
-		}
-		p.Limit = reserved.Size()
-		claimedAt := time.Now()
-		// Finish the claim even if the worker is stopped meanwhile: otherwise its rows
-		// could not be handed back (W10, clean stop).
-		var claimed []trigger.Effect
-		if limited {
-			claimed, full, err = w.claimSlots(context.WithoutCancel(ctx), p, bot)
-		} else {
-			claimed, err = w.Outbox.EffectClaim(context.WithoutCancel(ctx), p)
-		}
-		w.stats.claimed.Add(int64(len(claimed)))
-		w.measureClaim(len(claimed), claimedAt)
-		more = len(claimed) == p.Limit
-		w.pool.RecordBacklog(key, more)
-		w.executeClaim(run, reserved, claimed, claimedAt, nil)
+		p.Limit = share
+		p.NoBulk = pacesMessages(bot)
+		more, full, err = w.claimAndExecute(run, p, bot, !isPaced(lane.Lane))
 		if err != nil {
-			w.releaseClaim(run, key, p.ClaimID, claimed)
 			return false, err
 		}
 	}
@@ -221,6 +210,11 @@ func (w *EffectWorker) claimLane(run *workerRun, lane trigger.Lane, share int) (
 		return false, err
 	}
 	now := w.Clock.Now()
+	if onlyBulkLeft := ok && !due.After(now) && full.IsZero(); onlyBulkLeft && pacesMessages(bot) {
+		if full, err = w.claimMessage(run, lane, bot); err != nil {
+			return false, err
+		}
+	}
 	switch {
 	case !ok:
 		due = time.Time{}
@@ -237,6 +231,43 @@ func (w *EffectWorker) claimLane(run *workerRun, lane trigger.Lane, share int) (
 	}
 	_, err = w.Lanes.LaneReschedule(ctx, lane, due)
 	return false, err
+}
+
+// errNoSlot says that preclaimed rows have taken the slots that a lane was to get.
+var errNoSlot = errors.New("no slot is free")
+
+// claimAndExecute claims and executes up to p.Limit rows, and with queue also those that fit into the queue. It reports
+// whether the lane may have more due rows. If the bot, which may be nil, can take no more, it returns when to look again.
+func (w *EffectWorker) claimAndExecute(run *workerRun, p trigger.ClaimParams, bot *trigger.Bot, queue bool) (more bool, full time.Time, err error) {
+	key := rows.Lane{TenantID: p.TenantID, Name: p.Lane}
+	limited := bot != nil && bot.MaxRunning() > 0
+	reserved := w.pool.Reserve(key, p.Limit, queue && !limited)
+	if reserved.Slots == 0 {
+		return false, full, errNoSlot
+	}
+	p.Limit = reserved.Size()
+	claimedAt := time.Now()
+	// Finish the claim even if the worker is stopped meanwhile: otherwise its rows
+	// could not be handed back (W10, clean stop).
+	ctx := context.WithoutCancel(run.loop)
+	var claimed []trigger.Effect
+	if limited {
+		claimed, full, err = w.claimSlots(ctx, p, bot)
+	} else {
+		claimed, err = w.claimRows(ctx, p)
+	}
+	w.stats.claimed.Add(int64(len(claimed)))
+	w.measureClaim(len(claimed), claimedAt)
+	if isPaced(p.Lane) {
+		claimed = w.keepAdmitted(run, key, claimed, claimedAt)
+	}
+	more = len(claimed) == p.Limit
+	w.pool.RecordBacklog(key, more)
+	w.executeClaim(run, reserved, claimed, claimedAt, nil)
+	if err != nil {
+		w.releaseClaim(run, key, p.ClaimID, claimed)
+	}
+	return more, full, err
 }
 
 // claimParams returns the parameters of a claim of one row that begins now. It returns
@@ -381,7 +412,7 @@ func (w *EffectWorker) claimSlots(ctx context.Context, p trigger.ClaimParams, bo
 		if len(claimed) == limit {
 			return claimed, time.Time{}, nil
 		}
-		got, err := w.Outbox.EffectClaim(ctx, p)
+		got, err := w.claimRows(ctx, p)
 		if errors.Is(err, trigger.ErrSlotTaken) {
 			continue
 		}

@@ -179,6 +179,8 @@ func (v *Evaluator) evaluate(ctx context.Context, row *trigger.Effect) Evaluatio
 		return v.project(ctx, row)
 	case job == trigger.JobEvent:
 		return v.rematch(ctx, row)
+	case row.Lane == trigger.LaneActions && rows.IsBulk(&row.Event):
+		return v.moveToBulkLane(ctx, row)
 	case job == trigger.JobThen:
 		return v.evaluateThen(ctx, row)
 	}

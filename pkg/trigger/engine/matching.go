@@ -206,6 +206,9 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 		if row.Job().ForBot() {
 			row.Repository = m.Repository(e, nil)
 		}
+		if row.Bulk && row.Job().IsAction() {
+			row.Lane = rows.BulkActionLane(&row, hook)
+		}
 		if link := m.CreatedLink(e); link != "" && row.OrderKey == "" && t.finder.HasLines() {
 			row.OrderKey = trigger.LinkOrderKey(link)
 		}

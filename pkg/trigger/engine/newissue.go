@@ -6,18 +6,17 @@ import (
 	"crypto/sha256"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/text/disarm"
 	"github.com/triggerd/triggerd/internal/text/redact"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// openIssue applies an action with create.issue. The row drafts the issue, moves to the lane of its hook, so that
+// openIssue applies an action with create.issue. The row drafts the issue, moves to a lane of its hook, so that
 // a tracker holds up no other action, and lets Outward open the issue and bring its card.
 func (v *Evaluator) openIssue(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction) Evaluation {
 	planned, err := v.planCreate(ctx, row, sub, action)
@@ -31,10 +30,8 @@ func (v *Evaluator) openIssue(ctx context.Context, row *trigger.Effect, sub *tri
 	if err != nil {
 		return failedPlan(err)
 	}
-	if lane := trigger.LaneHook(draft.HookID); row.Lane != lane {
-		row.Lane = lane
-		err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.HookLaneStep(draft.HookID))
-		return Evaluation{Wait: time.Millisecond, Err: rows.Lookup(err)}
+	if lane := bulkwork.IssuesLane(draft.HookID); row.Lane != lane {
+		return v.moveToLane(ctx, row, lane)
 	}
 	row.Posted.Issue = draft
 	if ev := v.writeOutward(ctx, row); ev.Outcome != trigger.OutcomeWritten {

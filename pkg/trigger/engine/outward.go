@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -89,6 +91,9 @@ func (v *Evaluator) writeOutward(ctx context.Context, row *trigger.Effect) Evalu
 		if err != nil {
 			return Evaluation{Err: rows.Lookup(err)}
 		}
+	}
+	if bulkwork.IsLane(row.Lane) {
+		ctx = pace.WithBulk(ctx)
 	}
 	outcome, again, err := v.Outward.Write(ctx, row, launch)
 	if le := (*trigger.LaunchError)(nil); err != nil && !errors.As(err, &le) {

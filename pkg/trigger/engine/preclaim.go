@@ -50,7 +50,10 @@ func (w *EffectWorker) preclaim(ctx context.Context, rows []trigger.Effect, k *k
 		if bot == nil {
 			bot = w.bots.of(ctx, w.Evaluator, l.lane)
 		}
-		return bot != nil && bot.MaxRunning() > 0
+		if pacesMessages(bot) {
+			l.rows = slices.DeleteFunc(l.rows, func(row *trigger.Effect) bool { return row.Bulk })
+		}
+		return isPaced(l.lane.Name) || (bot != nil && bot.MaxRunning() > 0)
 	})
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

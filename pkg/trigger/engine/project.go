@@ -267,7 +267,7 @@ func projectionRow(p *trigger.Projection, e *trigger.Event, clock trigger.Clock)
 	now := clock.Now()
 	row := trigger.Effect{
 		ID: trigger.ProjectionEffectID(e.ID(), p.ID), TenantID: e.TenantID, Kind: trigger.KindProjection, Lane: trigger.LaneProjection(p.ID),
-		State: trigger.StatePending, NotBefore: now, ProjectionID: p.ID, Replay: trigger.ReplaySafe,
+		State: trigger.StatePending, NotBefore: now, ProjectionID: p.ID, Replay: trigger.ReplaySafe, Bulk: rows.IsBulk(e),
 		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
 		CreatedAt: now, UpdatedAt: now,
 	}

@@ -73,6 +73,7 @@ type EffectWorker struct {
 
 	restPoller restPoller // nil unless the store is one
 
+	passed    cache.Map[rows.Lane, int]       // how many claims in a row have taken no bulk row
 	rerouteAt cache.Map[rows.Lane, time.Time] // when a lane's rows are next checked for their repositories
 
 	rounds   int               // rounds so far
@@ -334,10 +335,10 @@ func (w *EffectWorker) measureEnd(row *trigger.Effect, s *trigger.Settle, heard 
 	}
 }
 
-// untouched reports whether no operator has acted on the row, and it was never waiting. Otherwise
+// untouched reports whether no operator has acted on the row, and it was never waiting or paced. Otherwise
 // its age includes the time that it waited, and says nothing about performance.
 func untouched(e *trigger.Effect) bool {
-	return e.Generation == 0 && len(e.History) == 0 && e.DueAt.IsZero()
+	return e.Generation == 0 && len(e.History) == 0 && e.DueAt.IsZero() && !e.Bulk
 }
 
 // waker wakes the rows that wait for one that the worker has changed.

@@ -106,7 +106,8 @@ type Trouble struct {
 
 // HealthReport says what is not all right.
 type HealthReport struct {
-	Troubles []Trouble `json:"troubles" doc:"the worst first; empty if there are no problems"`
+	Troubles []Trouble  `json:"troubles" doc:"the worst first; empty if there are no problems"`
+	Progress []Progress `json:"progress,omitempty" doc:"bulk work that is under way, which is no problem"`
 	// MoreTenants says that more tenants than were looked at may have troubles.
 	MoreTenants bool `json:"more_tenants,omitempty"`
 }
@@ -132,6 +133,13 @@ func (c *Health) Check(ctx context.Context, tenantID string) (*HealthReport, err
 		return nil, err
 	}
 	sortTroubles(h.out.Troubles)
+	for _, id := range h.withBulk {
+		progress, err := ReadProgress(ctx, c.Store, id)
+		if err != nil {
+			return nil, fmt.Errorf("read the progress of bulk work: %w", err)
+		}
+		h.out.Progress = append(h.out.Progress, progress...)
+	}
 	return h.out, nil
 }
 
@@ -168,6 +176,8 @@ type health struct {
 	pauses  []trigger.Pause
 	out     *HealthReport
 	fleet   trigger.FleetHealth
+	// withBulk lists the tenants that have pending bulk rows.
+	withBulk []string
 	// evidence is set for Incidents.
 	evidence *evidence
 	// besideInbox leaves out the rows that Causes and ReadInbox list.

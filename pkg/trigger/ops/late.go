@@ -36,6 +36,9 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		return nil, err
 	}
 	h.evidence.addPending(rows)
+	if slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.Bulk }) {
+		h.withBulk = append(h.withBulk, tenantID)
+	}
 	paused := trigger.CoveredBy(h.pauses)
 	rows = slices.DeleteFunc(rows, func(row trigger.Effect) bool { return paused(tenantID, row.Lane) }) // the pause is a Trouble
 	waits, err := h.limits(ctx, tenantID, rows)
@@ -55,7 +58,15 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		if waits[i].Code == wording.WaitDeferred && row.AwaitsBase() { // see redBases
 			continue
 		}
+		if onlyPaced(row, waits[i]) {
+			continue
+		}
 		t := lateTrouble(tenantID, row, waits[i], failing[row.Lane])
+		if t.Kind == TroubleWaiting && isLateWrite(row, h.now) {
+			t.Severity = SeverityWarning
+			t.Since = &row.CreatedAt
+			t.Cause = cmp.Or(t.Cause, "the tracker's rate limit postpones them")
+		}
 		if h.now.Sub(*t.Since) <= healthPatience && !reportedAtOnce(waits[i].Code) || !h.running && t.Kind == TroubleWaiting {
 			continue
 		}
@@ -87,6 +98,21 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 		}
 	}
 	return h.addOrdered(ctx, tenantID, out, ofLine)
+}
+
+// onlyPaced reports whether a pending row is bulk work that waits for nothing else. That is Progress, and no trouble.
+func onlyPaced(row *trigger.Effect, wait wording.Wait) bool {
+	return row.Bulk && row.FailingSince.IsZero() && (wait.Code == "" || wait.Code == wording.WaitBulk)
+}
+
+// writePatience is how long a rate limit may postpone an ordinary write before that is a trouble.
+const writePatience = 2 * time.Minute
+
+// isLateWrite reports whether a write-back is late although workers attend to it, because they keep postponing it.
+func isLateWrite(row *trigger.Effect, now time.Time) bool {
+	postponed := row.NotBefore.After(row.UpdatedAt) && row.UpdatedAt.Sub(row.ClaimedAt) < writePatience
+	attended := now.Sub(row.NotBefore) <= healthPatience
+	return row.Job() == trigger.JobWriteBack && postponed && attended && now.Sub(row.CreatedAt) > writePatience
 }
 
 // withRetries adds to the pending rows those that are being retried at this moment. The row of a bot that hangs is
@@ -121,7 +147,8 @@ func (h *health) addOrdered(ctx context.Context, tenantID string, out []Trouble,
 		n, found := ofLine[row.OrderKey]
 		if !found {
 			since := cmp.Or(row.DueAt, row.CreatedAt)
-			if !h.running || paused(tenantID, row.Lane) || h.now.Sub(since) <= healthPatience {
+			expected := !h.running || row.Bulk || paused(tenantID, row.Lane)
+			if expected || h.now.Sub(since) <= healthPatience {
 				continue
 			}
 			t := Trouble{

@@ -146,6 +146,8 @@ func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 		return wording.NewWait(wording.WaitLabel, "trigger", q.first.Subscription, "label", q.first.Label)
 	case c.perDay > 0 && row.Lane != trigger.LanePromotions && !row.ResumesDeferred() && row.CountedOn != c.now.Format(time.DateOnly) && c.usedToday+q.ofTenant >= c.perDay:
 		return wording.NewWait(wording.WaitDailyLimit, "limit", strconv.Itoa(c.perDay))
+	case row.Bulk && row.FailingSince.IsZero():
+		return wording.NewWait(wording.WaitBulk)
 	}
 	return wording.Wait{}
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -79,7 +80,8 @@ func (a *Access) Backoff(hook *trigger.Hook) (wait time.Duration) {
 	defer a.mu.Unlock()
 	if s := a.hooks[hook.TenantID+"/"+hook.ID]; s != nil {
 		for _, l := range s.limits {
-			wait = max(wait, time.UnixMilli(l.backoffUntil.Load()).Sub(a.store.Now()))
+			should, _ := l.backgroundWaits()
+			wait = max(wait, should)
 		}
 	}
 	return wait
@@ -154,7 +156,7 @@ func (a *Access) limits(hook *trigger.Hook, s *signIn, owner string) *limits {
 	defer a.mu.Unlock()
 	l := s.limits[owner]
 	if l == nil {
-		l = newLimits(a.store, hook.TenantID, trigger.HookQuotaID(hook.ID, owner), a.log.With().Str("tenant", hook.TenantID).Str("hook", hook.Name()).Logger())
+		l = &limits{clock: a.store, shared: pace.New(a.store, hook, owner, a.log)}
 		s.limits[owner] = l
 	}
 	return l

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -32,6 +33,7 @@ func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger
 		row.Lane = trigger.LaneActions
 	}
 	SetFate(&row, s)
+	row.Bulk = IsBulk(&row.Event)
 	row.Event.Cause = s.CauseFor(e)
 	if ChainEnds(row.Event.Cause, s.ID, e.CardID) {
 		row.State = trigger.StateDone
@@ -96,8 +98,8 @@ func NewWriteBack(hookID string, e *trigger.Event, clock trigger.Clock) trigger.
 		event.Requires = append(event.Requires, trigger.FeatureWriteComments)
 	}
 	return trigger.Effect{
-		ID: trigger.HookEffectID(e.ID(), hookID, ""), TenantID: e.TenantID, Kind: trigger.KindProjection, Lane: trigger.LaneHook(hookID),
-		State: trigger.StatePending, NotBefore: now, HookID: hookID, Replay: trigger.ReplaySafe,
+		ID: trigger.HookEffectID(e.ID(), hookID, ""), TenantID: e.TenantID, Kind: trigger.KindProjection, Lane: hookLane(bulkwork.Writes, hookID, e),
+		State: trigger.StatePending, NotBefore: now, HookID: hookID, Replay: trigger.ReplaySafe, Bulk: IsBulk(e),
 		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: event,
 		CreatedAt: now, UpdatedAt: now,
 	}
@@ -108,6 +110,7 @@ func NewProgress(launch *trigger.Effect, clock trigger.Clock) trigger.Effect {
 	row := NewWriteBack(launch.HookID, &launch.Event, clock)
 	row.ID = launch.ProgressID()
 	row.LaunchID = launch.ID
+	row.Lane = hookLane(bulkwork.Progress, launch.HookID, &launch.Event)
 	row.NotBefore = row.CreatedAt.Add(progressDelay)
 	return row
 }

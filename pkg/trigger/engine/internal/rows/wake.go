@@ -180,7 +180,12 @@ func WakeProgress(ctx context.Context, outbox trigger.EffectOutbox, lanes trigge
 		if !at.After(row.UpdatedAt) {
 			at = row.UpdatedAt.Add(time.Millisecond)
 		}
-		n, err := outbox.EffectUpdateMany(ctx, []trigger.Effect{*row}, trigger.PostStep(now, at))
+		step := trigger.PostStep(now, at)
+		if row.Bulk && launch.Question() != "" { // a question is for a person, and its run waits
+			row.Lane = trigger.LaneHook(row.HookID)
+			step = step.InLane(row.Lane)
+		}
+		n, err := outbox.EffectUpdateMany(ctx, []trigger.Effect{*row}, step)
 		if n > 0 || err != nil { // perhaps only the response is lost
 			return true, errors.Join(err, MarkLanes(ctx, lanes, trigger.LaneMark{TenantID: row.TenantID, Lane: row.Lane, Due: now}))
 		}

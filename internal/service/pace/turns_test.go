@@ -1,4 +1,4 @@
-package access
+package pace
 
 import (
 	"errors"
@@ -9,7 +9,6 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -29,20 +28,20 @@ func TestAllGetTheirTurn(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
-		use   githubapi.Use
+		use   Use
 		rows  int
 		pause time.Duration // GitHub takes no requests at first
 		need  time.Duration
 	}{
-		"comments":            {githubapi.Create, 1000, 0, 1000 * createGap},
-		"moves":               {githubapi.Change, 5000, 0, 5000 * writeGap},
-		"moves after a pause": {githubapi.Change, 5000, 50 * time.Minute, 5000 * writeGap},
+		"comments":            {Create, 1000, 0, 1000 * createGap},
+		"moves":               {Change, 5000, 0, 5000 * writeGap},
+		"moves after a pause": {Change, 5000, 50 * time.Minute, 5000 * writeGap},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			began := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
 			store := &clocked{boardmem.New(), began}
-			l := newLimits(store, "acme", "h/quota", zerolog.Nop())
+			l := New(store, &trigger.Hook{TenantID: "acme", ID: "h"}, "", zerolog.Nop())
 			l.quota.NotBefore = began.Add(c.pause)
 			due := map[time.Duration]int{0: c.rows} // how many come after that time
 			for len(due) > 0 && store.now.Sub(began) < c.pause+2*c.need {
@@ -58,8 +57,7 @@ func TestAllGetTheirTurn(t *testing.T) {
 				}
 				store.now = began.Add(at)
 				for range n {
-					var turn time.Time
-					_, err := l.next(t.Context(), c.use, false, &turn)
+					_, err := l.next(t.Context(), &request{use: c.use})
 					if busy := (*trigger.LaunchError)(nil); errors.As(err, &busy) {
 						due[(at+busy.RetryAfter).Truncate(time.Second)+time.Second]++
 					}

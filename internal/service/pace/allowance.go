@@ -1,0 +1,124 @@
+// Package pace keeps all replicas together within the rate limits of trackers and Slack, and leaves people a share of
+// them during bulk work (W31, people go first).
+package pace
+
+import (
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Use is what a request does, as GitHub's limits distinguish it. For other trackers, each request is a Read.
+type Use int
+
+// The uses of a request.
+const (
+	Read   Use = iota
+	Change     // of something that exists
+	Create     // of content, such as a comment
+)
+
+const (
+	// writeGap is between two requests that change something, as GitHub asks.
+	writeGap = time.Second
+	// GitHub takes 500 requests an hour that create something, and counts what the person does, too. So
+	// createBurst may come at once, and then one each createGap.
+	createBurst = 60
+	createGap   = time.Hour / 400
+)
+
+// requests counts requests by their use.
+type requests [Create + 1]int
+
+// allowance is what a tracker allows a token. The zero value has no limit.
+type allowance struct {
+	// cost is how long bulk work pauses for each of its requests.
+	cost [Create + 1]time.Duration
+	// The other fields are the usual requests for a change, for estimates.
+	addLabel, removeLabel, assign, unassign, move, comment requests
+}
+
+var (
+	// Bulk work gets 3,600 of GitHub's 5,000 requests an hour, and 300 of its 500 creations.
+	gitHub = allowance{
+		cost:     [...]time.Duration{Read: time.Second, Change: writeGap * 3 / 2, Create: createGap * 4 / 3},
+		addLabel: requests{Create: 1}, removeLabel: requests{Change: 1}, assign: requests{Create: 1}, unassign: requests{Change: 1},
+		move: requests{Read: 2, Change: 1}, comment: requests{Create: 1},
+	}
+	// It gets 1,600 of Linear's 2,500 requests an hour, because polls need up to 800 meanwhile.
+	linear = allowance{
+		cost:     [Create + 1]time.Duration{Read: time.Hour / 1600},
+		addLabel: requests{3}, removeLabel: requests{2}, assign: requests{3}, unassign: requests{2}, move: requests{3}, comment: requests{1},
+	}
+)
+
+func allowanceOf(hook *trigger.Hook) allowance {
+	switch {
+	case hook.IsGitHub():
+		return gitHub
+	case hook.Provider == "linear":
+		return linear
+	}
+	return allowance{}
+}
+
+// Metered reports whether a connection's tracker has a known rate limit.
+func Metered(hook *trigger.Hook) bool { return allowanceOf(hook) != allowance{} }
+
+// Work is the bulk work of one trigger.
+type Work struct {
+	// Hook is the connection that writes Action's changes to a tracker; nil on a local board.
+	Hook   *trigger.Hook
+	Action *trigger.CardAction
+	// Bot is set instead for launches.
+	Bot   *trigger.Bot
+	Cards int
+	// Begun is set if the work has had its quick start.
+	Begun bool
+}
+
+// Estimate returns how long the work takes at the pace of its tracker or of Slack; 0 if nothing paces it.
+func Estimate(w Work) time.Duration {
+	cards := time.Duration(w.Cards)
+	if w.Bot != nil && w.Bot.Kind == trigger.BotSlack {
+		return cards * rowGap
+	}
+	if w.Hook == nil || w.Action == nil || !w.Hook.HasToken() {
+		return 0
+	}
+	pause, quickest := actionCost(w.Hook, w.Action)
+	switch {
+	case pause == 0:
+		return 0
+	case w.Begun:
+		return cards * max(pause, quickest)
+	}
+	return max(cards*pause-bulkCredit, cards*quickest)
+}
+
+// actionCost returns how long bulk work pauses for one card, and how long the card takes while there is credit.
+func actionCost(hook *trigger.Hook, action *trigger.CardAction) (pause, quickest time.Duration) {
+	a := allowanceOf(hook)
+	quickest = rowGap
+	add := func(changes int, each requests) {
+		for use, n := range each {
+			pause += time.Duration(changes*n) * a.cost[use]
+		}
+		quickest += time.Duration(changes*(each[Change]+each[Create])) * writeGap
+	}
+	if hook.Writes.Labels != trigger.Off {
+		add(len(action.AddLabels), a.addLabel)
+		add(len(action.RemoveLabels), a.removeLabel)
+	}
+	if hook.Writes.Assignees != trigger.Off {
+		add(len(action.Assign), a.assign)
+		add(len(action.Unassign), a.unassign)
+	}
+	if hook.Writes.Moves != trigger.Off && action.Move != "" {
+		add(1, a.move)
+	}
+	if hook.Writes.Comments != trigger.Off && action.Comment != "" {
+		add(1, a.comment)
+	}
+	return pause, quickest
+}

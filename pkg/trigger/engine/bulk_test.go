@@ -1,0 +1,79 @@
+package engine
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+)
+
+func TestW31_BulkRowsComeLastButAreNotStarved(t *testing.T) {
+	t.Parallel()
+	store := boardmem.New()
+	for n := range int64(22) {
+		_, err := store.EffectMaterialize(t.Context(), "acme", []trigger.Effect{{
+			ID: trigger.EventID("acme", n), TenantID: "acme", Lane: "bot:b", State: trigger.StatePending, NotBefore: store.Now(), Bulk: n < 3,
+		}})
+		require.NoError(t, err)
+	}
+	w := &EffectWorker{Outbox: store}
+	var places []int
+	for place := range 22 {
+		claimed, err := w.claimRows(t.Context(), trigger.ClaimParams{TenantID: "acme", Lane: "bot:b", Now: store.Now(), Limit: 1})
+		require.NoError(t, err)
+		if claimed[0].Bulk {
+			places = append(places, place)
+		}
+	}
+	require.Equal(t, []int{9, 19, 21}, places)
+}
+
+func TestW31_WhatIsBulkWork(t *testing.T) {
+	t.Parallel()
+	clock := boardmem.New()
+	sub := &trigger.Subscription{TenantID: "acme", ID: "stale", SubscriptionSpec: trigger.SubscriptionSpec{Idle: "1d"}}
+	card := &tracker.Card{ID: "c"}
+	scheduled, manual := sub.ScheduledSweep(clock.Now()), sub.ManualSweep("1", tracker.Actor{}, clock.Now())
+	change := func(kind tracker.Kind, bulk string) trigger.Event {
+		return trigger.Event{BoardEvent: tracker.BoardEvent{CardID: card.ID, Kind: kind, Bulk: bulk}}
+	}
+	for name, c := range map[string]struct {
+		event trigger.Event
+		bulk  bool
+	}{
+		"a sweep":                       {scheduled.Event(sub, card), true},
+		"a run for all cards":           {manual.Event(sub, card), true},
+		"a backfill":                    {trigger.TimerEvent(sub, card), true},
+		"an import":                     {change(tracker.KindImported, ""), true},
+		"an undo":                       {change(tracker.KindMoved, "undo:1"), true},
+		"a digest":                      {scheduled.Event(sub, nil), false},
+		"a timer after activity":        {trigger.RestartEvent(sub, new(change(tracker.KindMoved, ""))), false},
+		"a person's move of some cards": {change(tracker.KindMoved, uuid.NewString()), false},
+	} {
+		require.Equal(t, c.bulk, rows.New(sub, &c.event, clock).Bulk, name)
+	}
+}
+
+// Version 0.6.0 has stored its timers among the ordinary actions.
+func TestW31_AnEarlierTimerJoinsTheBulkLane(t *testing.T) {
+	t.Parallel()
+	store := boardmem.New()
+	row := trigger.Effect{
+		ID: "acme:1", TenantID: "acme", Kind: trigger.KindAction, Lane: trigger.LaneActions, State: trigger.StateClaimed, ClaimID: "1",
+		SubscriptionID: "stale", Event: trigger.TimerEvent(&trigger.Subscription{}, &tracker.Card{ID: "c"}),
+	}
+	_, err := store.EffectMaterialize(t.Context(), "acme", []trigger.Effect{row})
+	require.NoError(t, err)
+	v := &Evaluator{Board: &Board{Clock: store}, Outbox: store, Config: store}
+	require.Equal(t, Evaluation{Wait: time.Millisecond}, v.Evaluate(t.Context(), &row))
+	stored, err := store.EffectGet(t.Context(), "acme", row.ID)
+	require.NoError(t, err)
+	require.True(t, stored.Bulk)
+	require.Equal(t, "bulk:actions::stale", stored.Lane)
+}
