@@ -46,6 +46,7 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 			return tracker.Changed{}, err
 		}
 	}
+	var revealed *tracker.BoardEvent
 	change := func() (tracker.Changed, error) {
 		changed, err := c.Board.Change(ctx, tenantID, cardID, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 			if card == nil && !d.Gone() && !m.OnlyExisting {
@@ -59,6 +60,10 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 				}
 				return c.mergeNew(ctx, tenantID, cardID, m, d, now)
 			}
+			var moved *tracker.Card
+			if moved, revealed = mirror.RevealedMove(m, d, card, now); moved != nil {
+				return moved, revealed, nil
+			}
 			return mirror.Merge(m, d)(card, now)
 		})
 		if !changed.Written && changed.Card != nil && changed.Card.Deleted {
@@ -67,12 +72,13 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 		return changed, err
 	}
 	changed, err := change()
-	if err == nil && changed.Event != nil && changed.Event.Kind == tracker.KindCreated && !d.ByAuthor() {
-		// The first change created the card. The second makes the event of the
+	onlyCreated := changed.Event != nil && changed.Event.Kind == tracker.KindCreated && !d.ByAuthor()
+	if err == nil && (onlyCreated || revealed != nil) {
+		// The first change created or moved the card. The second makes the event of the
 		// delivery's own action.
-		created := changed.Event
+		first := changed.Event
 		changed, err = change()
-		changed.Event = cmp.Or(changed.Event, created)
+		changed.Event = cmp.Or(changed.Event, first)
 	}
 	if card := changed.Card; changed.Written && card.AuthorEdit.Rev == card.Rev && card.TextAuthor().Presumed == tracker.Outsider {
 		// After an error, the launches are held at their next attempt instead.

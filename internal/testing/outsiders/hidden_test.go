@@ -46,7 +46,7 @@ func TestW15_AnOutsidersPullRequestStartsNoAgent(t *testing.T) {
 	}
 }
 
-// The maintainer's webhook overtakes the outsider's, and so its event contains the outsider's changes.
+// The maintainer's webhook overtakes the outsider's, and so reveals the outsider's changes.
 func TestW15_ARevealedChangeIsNotTheSenders(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, newGitHub)
@@ -58,7 +58,11 @@ func TestW15_ARevealedChangeIsNotTheSenders(t *testing.T) {
 	})
 	w.Label(mona, "spam")
 	require.Equal(t, "Another body", w.card().Body)
-	require.Empty(t, w.rows("changed"))
+	require.Len(t, w.rows("changed"), 1, "the move has an event of its own, and the edit fires nothing")
+	move := w.latest("changed").Event
+	require.Equal(t, tracker.KindMoved, move.Kind)
+	require.Empty(t, move.Actor.ID)
+	require.Equal(t, unapproved, w.result("changed"))
 }
 
 func TestAReplacedLabelFiresBothKindsOnce(t *testing.T) {
