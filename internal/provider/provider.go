@@ -279,7 +279,7 @@ type Written struct {
 	At time.Time
 	// Added is the label or assignee that was added, as snapshots have it.
 	Added Named
-	// Replaced are the labels that had to make room for Added, because the issue can have only one of them.
+	// Replaced are the labels or assignees that had to make room for Added, because the issue can have only one of them.
 	Replaced []Named
 }
 

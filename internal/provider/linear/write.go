@@ -30,6 +30,9 @@ func (c *client) Write(ctx context.Context, x *tracker.External, w provider.Writ
 		change, out, err = c.changeLabel(ctx, i, w)
 	case provider.WriteAssignee:
 		change, out.Added, err = c.changeAssignee(ctx, i, w)
+		if change != nil && !w.Off && i.Assignee.ID != "" {
+			out.Replaced = []provider.Named{i.Assignee.named()}
+		}
 	default:
 		change, err = c.changeState(i, w)
 	}

@@ -247,21 +247,26 @@ func Sent(m Mapping, w provider.Write, result provider.Written) tracker.Changer 
 	}
 }
 
-// dropReplaced takes the labels that a write has replaced off the card, and returns the event, if it had any.
+// dropReplaced takes the labels or assignees that a write has replaced off the card, and returns the event, if it had any.
 // They count as own writes, because the tracker reports their removal in the name of the token's owner.
 func (m *Mapping) dropReplaced(card *tracker.Card, by tracker.Sent, replaced []provider.Named) *tracker.BoardEvent {
 	before, up := card.Clone(), &card.Upstream
+	remove := card.RemoveLabels
+	if by.Field == provider.WriteAssignee {
+		remove = card.RemoveAssignees
+	}
 	for _, l := range replaced {
-		up.Sent = append(up.Sent, tracker.Sent{Field: provider.WriteLabel, Value: l.Name, Off: true, Row: by.Row, At: by.At, Until: by.Until})
-		if key := fieldLabel + l.ID; !up.Facts[key].At.After(by.At) {
+		up.Sent = append(up.Sent, tracker.Sent{Field: by.Field, Value: l.Name, Off: true, Row: by.Row, At: by.At, Until: by.Until})
+		if key := by.Field + "/" + l.ID; !up.Facts[key].At.After(by.At) {
 			noteFact(up, key, tracker.Fact{At: by.At, Delivery: tracker.OwnWrite})
-			card.RemoveLabels([]string{l.Name})
+			remove([]string{l.Name})
 		}
 	}
-	if len(card.Labels) == len(before.Labels) {
+	kind := tracker.KindOfChange(before, card)
+	if kind == "" {
 		return nil
 	}
-	event := tracker.EventOfChange(tracker.KindUnlabeled, before, card)
+	event := tracker.EventOfChange(kind, before, card)
 	event.Actor = provider.Person{Login: card.External.Provider, Bot: true}.Actor(m.HookID)
 	event.WrittenFor, _, _ = strings.Cut(by.Row, ">") // see trigger.HookEffectID
 	return event

@@ -71,3 +71,24 @@ func TestLinearsEchoOfAReplacedLabelChangesNothing(t *testing.T) {
 	require.Equal(t, []tracker.Kind{tracker.KindLabeled, tracker.KindUnlabeled, tracker.KindEdited}, w.Kinds(t)[len(events)-3:])
 	require.Equal(t, tracker.ActorBot, events[len(events)-2].Actor.Kind)
 }
+
+func TestAnAssigneeThatLinearReplacesIsNoActivity(t *testing.T) {
+	t.Parallel()
+	s, w := newLinearWorld(t)
+	deliver := func() {
+		s.Flush(Secret, func(header http.Header, body []byte) { w.send(Webhook{header, body}) })
+		w.fired()
+	}
+	s.Open("ENG", "one").Assign("alice")
+	deliver()
+	w.subscribe("hand-over", trigger.SubscriptionSpec{If: trigger.Conditions{LabelsAll: []string{"seen"}}, Do: &trigger.CardAction{Assign: []string{"bob"}}})
+	w.edit("one", tracker.Edit{AddLabels: []string{"seen"}})
+	w.fired()
+	deliver()
+	w.pollOnce()
+	w.edit("one", tracker.Edit{Title: new("one, relayed")})
+	events := w.Events(t)
+	require.Equal(t, []string{"bob"}, events[len(events)-1].After.Assignees)
+	require.Equal(t, []tracker.Kind{tracker.KindAssigned, tracker.KindUnassigned, tracker.KindEdited}, w.Kinds(t)[len(events)-3:])
+	require.False(t, events[len(events)-2].IsActivity())
+}
