@@ -67,7 +67,7 @@ func (g *merge) columnAfterState(c *tracker.Card, from, to string) string {
 	switch {
 	case !g.StatusIsLabel && !hasReason && g.statusColumn(status) != "":
 		return c.ColumnID
-	case wasNotPlanned && from == to:
+	case wasNotPlanned && from == to && to != "":
 		return c.ColumnID // Gitea without status labels can't show the column
 	case wasNotPlanned && to == "" && (column == g.ClosedColumn || g.isNotPlanned(column)):
 		return g.OpenColumn // the status is left over from the closing

@@ -54,14 +54,14 @@ func (m *Moment) precedes(change tracker.Entry) bool {
 	return change.At.After(m.At)
 }
 
-// MayBeOvertaken reports whether the card may have a change that was made after the comment.
+// MayBeOvertaken reports whether the card or the history may have a change that was made after the comment.
 func (m *Moment) MayBeOvertaken(card *tracker.Card) bool {
 	for _, f := range card.Upstream.Facts {
 		if !f.At.Before(m.At) {
 			return true
 		}
 	}
-	return !card.Upstream.Seen.Before(m.At)
+	return !card.Upstream.Seen.Before(m.At) || slices.ContainsFunc(m.History, func(a provider.Action) bool { return !a.At.Before(m.At) })
 }
 
 // Rewind returns the card without the changes that were made on the tracker after the comment, and their revisions.
