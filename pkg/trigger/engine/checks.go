@@ -37,6 +37,8 @@ var checks = []check{
 	{run: (*candidate).checkOnLeave},
 	// The card exists.
 	{run: (*candidate).checkCard},
+	// For a state trigger's action: a poll that may have fallen inside an edit was followed by another.
+	{run: (*candidate).checkNextPoll},
 	// The planning fields that the trigger reads are known. This may ask the tracker, and store its response.
 	{run: (*candidate).completePlanning},
 	// One of the one-shot labels is still unused.

@@ -44,6 +44,22 @@ func (c *candidate) checkPieces(context.Context) (*Obstacle, error) {
 	return nil, nil
 }
 
+// checkNextPoll continues that wait if a poll has read the issue so soon after a change that the edit may have continued.
+func (c *candidate) checkNextPoll(ctx context.Context) (*Obstacle, error) {
+	event, tail := &c.row.Event, c.v.Tail
+	if c.foreseen || c.card == nil || !needsState(c.row, c.sub) {
+		return nil, nil
+	}
+	if event.At.Sub(c.card.Upstream.Seen) > piecesApart || tail == nil || tail.waits == nil {
+		return nil, nil
+	}
+	untilPoll, err := tail.waits.UntilNextPoll(ctx, event)
+	if untilPoll == 0 {
+		return nil, rows.Lookup(err)
+	}
+	return postpone(untilPoll), nil
+}
+
 // stateEnded reports whether the row's action needs a state that its card has left. Call it within the row's first write.
 func (v *Evaluator) stateEnded(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) (bool, error) {
 	if !needsState(row, sub) || card == nil || card.Rev <= row.CardRev {
