@@ -20,7 +20,8 @@ func newLocalWorld(t *testing.T) *world {
 	return newSite(t, boardmem.New(), local).newWorld(t, "home", local)
 }
 
-// The first attempt at each of the other thirteen rules gets an error or a warning that names the field.
+// The first attempt at each of the other thirteen rules gets an error or a warning that names the field. Rule 40
+// works only where the tracker has priorities.
 func TestUnsupportedRulesAreNotSilentlyWrong(t *testing.T) {
 	t.Parallel()
 	w := newLocalWorld(t)

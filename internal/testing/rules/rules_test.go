@@ -14,11 +14,13 @@ import (
 
 // rule is a board rule, and a story that shows it at work.
 type rule struct {
-	// number is the rule's place in a survey of sixty. docs/reference/limits.md says what the missing ones need.
+	// number is the rule's place in a survey of sixty, or above that for a later addition.
+	// docs/reference/limits.md says what the missing ones need.
 	number int
 	says   string
 	about  subject
-	// file is the rule's triggers.yaml. A line that ends with warnedMark is added only after a warning suggests it.
+	// file is the rule's triggers.yaml. A line that ends with warnedMark is added only after a warning suggests it,
+	// and one with replacedMark is removed then.
 	file string
 	play func(*world)
 }
@@ -27,9 +29,10 @@ type rule struct {
 type subject int
 
 const (
-	cards      subject = iota // on a local board
-	issues                    // also on GitHub
-	onlyIssues                // only on GitHub
+	cards        subject = iota // on a local board
+	issues                      // also on GitHub
+	onlyIssues                  // only on GitHub
+	linearIssues                // only on Linear
 )
 
 // source is where a board's changes come from.
@@ -39,9 +42,12 @@ const (
 	local    source = "local"
 	webhooks source = "webhooks"
 	polling  source = "polling"
+	// linear is polled.
+	linear source = "linear"
 )
 
 // Each rule runs on both stores. A rule about issues runs by webhooks on one, and by polling on the other.
+// A rule for Linear runs only on the store that polls.
 func TestRules(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -62,9 +68,12 @@ func playAll(t *testing.T, store trigger.Store, github source) {
 	t.Helper()
 	s := newSite(t, store, github)
 	sources := map[subject][]source{cards: {local}, issues: {github, local}, onlyIssues: {github}}
+	if github == polling {
+		sources[linearIssues] = []source{linear}
+	}
 	slots := make(chan struct{}, rulesAtOnce)
 	var all sync.WaitGroup
-	for _, r := range slices.Concat(waitingRules, issueRules, scheduledRules, cardRules) {
+	for _, r := range slices.Concat(projectRules, waitingRules, issueRules, scheduledRules, cardRules) {
 		for _, from := range sources[r.about] {
 			slots <- struct{}{}
 			all.Go(func() {

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/lineartest"
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -79,9 +80,10 @@ type world struct {
 	*site
 	t      *testing.T
 	tenant string
-	tokens map[string]string // by person
-	repo   *githubtest.Repo  // nil for a local board
-	file   string            // as it was saved
+	tokens map[string]string  // by person
+	repo   *githubtest.Repo   // nil unless the board follows GitHub
+	linear *lineartest.Server // nil unless it follows Linear
+	file   string             // as it was saved
 	// service is the address of the rule's bots, and requests are what they have received.
 	service  string
 	requests chan string
@@ -104,7 +106,13 @@ func (s *site) newWorld(t *testing.T, tenant string, from source) *world {
 	w.service = service.URL
 	w.applyAt("/v1/apply", "tenants: [{id: "+tenant+"}]")
 	w.apply(boards)
-	if from != local {
+	switch from {
+	case local:
+	case linear:
+		w.linear = lineartest.New(t)
+		w.apply(fmt.Sprintf(linearConnection, w.linear.URL))
+		w.awaitImport()
+	default:
 		w.connect(w.newGitHub(), from)
 	}
 	return w
@@ -112,7 +120,7 @@ func (s *site) newWorld(t *testing.T, tenant string, from source) *world {
 
 const connection = `
 connections:
-  - name: github
+  - name: tracker
     provider: github
     server: %s
     repositories: [octo/hello]
@@ -122,6 +130,19 @@ connections:
     link_pull_requests: true
     secret: {env: SECRET}
     token: {env: GITHUB_TOKEN}`
+
+const linearConnection = `
+connections:
+  - name: tracker
+    provider: linear
+    server: %s
+    repositories: [ENG]
+    board: work
+    columns: {open: todo, closed: done}
+    secret: {env: SECRET}
+    token: {env: LINEAR_TOKEN}`
+
+func (w *world) isLocal() bool { return w.repo == nil && w.linear == nil }
 
 // newGitHub gives the world a public repository.
 func (w *world) newGitHub() *githubtest.GitHub {
@@ -137,11 +158,15 @@ func (w *world) newGitHub() *githubtest.GitHub {
 // connect lets the board work follow the repository, and waits for the import.
 func (w *world) connect(gh *githubtest.GitHub, from source) {
 	w.apply(fmt.Sprintf(connection, gh.URL))
-	hook, err := w.store.Hooks().Get(w.t.Context(), w.tenant, "github")
-	require.NoError(w.t, err)
 	if from == webhooks {
-		gh.Hook("octo", w.client.URL+w.path("hooks/github"), secret)
+		gh.Hook("octo", w.client.URL+w.path("hooks/tracker"), secret)
 	}
+	w.awaitImport()
+}
+
+func (w *world) awaitImport() {
+	hook, err := w.store.Hooks().Get(w.t.Context(), w.tenant, "tracker")
+	require.NoError(w.t, err)
 	wait.Until(w.t, "the import", func() bool {
 		state, err := trigger.HookStateOf(w.t.Context(), w.store, w.tenant, trigger.HookFollowID(hook.ID))
 		require.NoError(w.t, err)
@@ -151,8 +176,8 @@ func (w *world) connect(gh *githubtest.GitHub, from source) {
 
 // disconnect ends the polls, because another rule's stand-in may get the same port.
 func (w *world) disconnect() {
-	if w.repo != nil {
-		got := w.client.Send(w.t, w.admin, http.MethodDelete, w.path("hooks/github"), "*", "")
+	if !w.isLocal() {
+		got := w.client.Send(w.t, w.admin, http.MethodDelete, w.path("hooks/tracker"), "*", "")
 		assert.Less(w.t, got.Status, 300, got.Body)
 	}
 }
@@ -192,7 +217,7 @@ func (w *world) applyAt(path, file string) (warnings []match.Warning) {
 	w.t.Helper()
 	w.applying.Lock()
 	defer w.applying.Unlock()
-	secrets := []api.ApplySecret{{Env: "SECRET", Text: secret}, {Env: "GITHUB_TOKEN", Text: githubtest.Token}}
+	secrets := []api.ApplySecret{{Env: "SECRET", Text: secret}, {Env: "GITHUB_TOKEN", Text: githubtest.Token}, {Env: "LINEAR_TOKEN", Text: lineartest.Token}}
 	var result apply.Result
 	w.send(w.admin, http.MethodPost, path, api.ApplyBody{File: file, Secrets: secrets}, &result)
 	for _, change := range result.Changes {
@@ -201,7 +226,10 @@ func (w *world) applyAt(path, file string) (warnings []match.Warning) {
 	return warnings
 }
 
-const warnedMark = " # after a warning"
+const (
+	warnedMark   = " # after a warning"
+	replacedMark = " # until a warning"
+)
 
 // save applies a rule as its author would: first without the marked lines, and then with those that the warnings
 // suggest. A local board has no outsiders, and gets no warning about them.
@@ -216,9 +244,12 @@ func (w *world) save(file string) {
 	for line := range strings.SplitSeq(file, "\n") {
 		setting, marked := strings.CutSuffix(strings.TrimSpace(line), warnedMark)
 		switch {
+		case strings.HasSuffix(line, replacedMark):
+			first = append(first, line)
+			continue
 		case !marked:
 			first = append(first, line)
-		case w.repo == nil && strings.HasPrefix(setting, "outsiders:"):
+		case w.isLocal() && strings.HasPrefix(setting, "outsiders:"):
 			continue
 		default:
 			advice = append(advice, setting)
