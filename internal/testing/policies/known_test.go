@@ -1,0 +1,97 @@
+package policies
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/internal/testing/npm"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+)
+
+const (
+	atOnce = 100 * time.Millisecond
+	later  = 45 * time.Second
+	// whenWarned and whenClosed are after the stale template has done so.
+	whenWarned = warnAfter + 40*time.Second
+	whenClosed = warnAfter + 2*closeAfter
+)
+
+// knownStories are generated stories that have ended wrong, in their shortest form.
+var knownStories = map[*policy][]story{
+	waitingForAuthor: {
+		// The comment counted as later than the close, and reopened the issue.
+		{{by: writer, does: opens}, {after: later, by: writer, does: comments}, {after: atOnce, by: mona, does: "+closed, comment"}},
+		{{by: outsider, does: opens}, {after: later, by: outsider, does: "comment, +closed", mishap: reversed}},
+		// The edit restarted the timer.
+		{{by: writer, does: opens}, {after: atOnce, by: mona, does: asks}, {after: 2 * later, by: mona, does: editsRule}},
+	},
+	families: {
+		// An issue with a type was asked for one.
+		{{by: writer, does: "open, +bug"}, {after: atOnce, by: writer, does: "comment, +closed"}},
+		{{by: writer, does: "open, +bug"}, {after: later, by: mona, does: "-bug, +feature", mishap: split}},
+	},
+	templates: {
+		// The question withdrew the warning that followed it.
+		{{by: outsider, does: opens}, {after: later, by: mona, does: "ask, +stale", mishap: reversed}},
+		// A reopened issue never became stale.
+		{{by: outsider, does: opens}, {after: whenClosed, by: outsider, does: "comment, -closed"}},
+		// Issues that people had taken up were closed.
+		{{by: writer, does: opens}, {after: whenWarned, by: mona, does: "+urgent"}},
+		{{by: writer, does: opens}, {after: atOnce, by: writer, does: "+pull"}},
+		// The card stayed dropped, although the write-back had yielded to the reopening.
+		{{by: writer, does: opens}, {after: warnAfter + closeAfter - 2*time.Second, by: mona, does: "+closed, -closed", late: latest, mishap: reversed}},
+		// A close did not deploy if another change's webhook revealed it.
+		{{by: writer, does: opens}, {after: later, by: mona, does: "+closed", late: latest}, {after: time.Second, by: mona, does: "+confirmed"}},
+	},
+}
+
+func TestKnownStories(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	for _, p := range policies {
+		for _, s := range slices.CompactFunc(settings(), func(a, b scene) bool { return a.tracker == b.tracker && a.feed == b.feed }) {
+			s.policy = p
+			s.stories = knownStories[p]
+			t.Run(s.name(), func(t *testing.T) { expectNoFaults(t, s) })
+		}
+	}
+}
+
+func expectNoFaults(t *testing.T, s scene) {
+	t.Helper()
+	_, faults := playVirtual(t, s)
+	for _, f := range faults {
+		t.Error(f)
+	}
+}
+
+// staggered returns copies of a story whose second steps are spread over an interval, so that a poll meets each phase.
+func staggered(interval, apart time.Duration, steps story) (copies []story) {
+	for delay := time.Duration(0); delay <= interval; delay += apart {
+		s := slices.Clone(steps)
+		s[1].after += delay
+		copies = append(copies, s)
+	}
+	return copies
+}
+
+func TestA4_APollFallsBetweenThePiecesOfAnEdit(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	swap := story{{by: writer, does: "open, +bug"}, {after: later, by: mona, does: "-bug, +feature"}}
+	expectNoFaults(t, scene{policy: families, tracker: gitea, feed: polls, stories: staggered(poll.UnmeteredDefault, 150*time.Millisecond, swap)})
+}
+
+func TestT12_OnlyTheHistoryHasTheStateOfAComment(t *testing.T) {
+	t.Parallel()
+	npm.Require(t)
+	brieflyClosed := story{
+		{by: outsider, does: opens},
+		{after: later, by: mona, does: "+closed"},
+		{after: 2 * time.Second, by: outsider, does: comments},
+		{after: 4 * time.Second, by: mona, does: "-closed"},
+	}
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: polls, stories: staggered(poll.FastDefault, 2*time.Second, brieflyClosed)})
+}

@@ -1,0 +1,109 @@
+package policies
+
+import (
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/provider/poll"
+)
+
+// This file says what triggerd can't know, or not at once. The oracle accepts either result only in these cases, and
+// where a person and an action cross.
+
+const (
+	// piecesWait is how long a state trigger's action must wait for the rest of an edit.
+	piecesWait = 3 * time.Second
+	writeMax   = time.Minute
+	// catchUp is how long it may take to find a change whose webhook was of no use.
+	catchUp = 7 * time.Minute
+)
+
+// bounds are the delays that a scene allows.
+type bounds struct {
+	tracker trackerKind
+	feed    feed
+	// lag is how long triggerd may take to learn of a change, and work how long it may then take to act.
+	lag, work time.Duration
+	// write is how long an action may take to reach the tracker. GitHub's pacing can raise it, up to writeMax.
+	write time.Duration
+}
+
+func virtualBounds(sc scene) bounds {
+	const slack = 3 * time.Second
+	b := bounds{tracker: sc.tracker, feed: sc.feed, work: 10 * time.Second, write: transit}
+	switch {
+	case sc.tracker == local:
+		b.lag = transit
+	case sc.feed == webhooks:
+		b.lag = latest + slack
+	case sc.feed == latePolls:
+		b.lag = lateInterval + 3*slack
+	case sc.tracker == gitea:
+		b.lag = poll.UnmeteredDefault + slack
+	default:
+		b.lag = poll.FastDefault + 2*slack // a poll of GitHub leaves the newest changes to the next
+	}
+	if sc.feed != webhooks {
+		b.work += b.lag // a state trigger's action may wait for another poll
+	}
+	return b
+}
+
+// unordered reports whether triggerd may be unable to tell that a change came before another request.
+func (h *history) unordered(change, next *moment) bool {
+	if change.at >= next.at || change.at < next.at-h.lag {
+		return false
+	}
+	// GitHub's times are seconds, and in a tie a comment counts as first.
+	tied := h.tracker == github && change.at.Truncate(time.Second) == next.at.Truncate(time.Second)
+	return tied || h.overtaken(change) || h.unlisted(change)
+}
+
+// overtaken reports whether the webhook of a later request came first, or an action's echo may have. On Gitea,
+// triggerd reads the timeline instead.
+func (h *history) overtaken(change *moment) bool {
+	return h.tracker != gitea && slices.ContainsFunc(h.between(change.at+1, change.delivered), func(m moment) bool {
+		return m.delivered <= change.delivered
+	})
+}
+
+// unlisted reports whether a change is in an issue's first three minutes, which Linear's history lacks.
+func (h *history) unlisted(change *moment) bool {
+	return h.tracker == linear && change.at-h.moments[0].at <= 3*time.Minute
+}
+
+// traceless reports whether triggerd may never learn when a change was made.
+func (h *history) traceless(change *moment) bool {
+	undone := func(fact string) bool {
+		return slices.ContainsFunc(changesOf(fact, h.between(change.at+1, change.at+h.lag)), func(m moment) bool { return !m.action })
+	}
+	beforeCard := change.at <= h.learned[0].at
+	switch {
+	case beforeCard && h.overtaken(&h.moments[0]): // a later webhook has created the card
+		return true
+	case h.unlisted(change) && slices.Contains(change.changed(), closed):
+		return beforeCard || (h.overtaken(change) && undone(closed))
+	}
+	// Linear's history has only the id of a label that came and went.
+	return h.tracker == linear && slices.ContainsFunc(labels, func(label string) bool {
+		return change.after[label] && !change.before[label] && undone(label)
+	})
+}
+
+// deliveredAfter reports whether the webhook of the request at a time missed a deadline.
+func (h *history) deliveredAfter(at, deadline time.Duration) bool {
+	return slices.ContainsFunc(h.between(at, at), func(m moment) bool { return m.delivered > deadline })
+}
+
+// needsCatchUp reports whether triggerd may have left one of GitHub's webhooks to the catch-up: a comment on a closed
+// issue without a card, or a change in the same second as triggerd's own write of that fact.
+func (h *history) needsCatchUp() bool {
+	if h.tracker != github || h.feed != webhooks {
+		return false
+	}
+	return slices.ContainsFunc(h.moments, func(m moment) bool {
+		cardless := m.text != "" && m.before[closed] && m.delivered <= h.moments[0].delivered
+		crossed := slices.ContainsFunc(m.changed(), func(fact string) bool { return slices.Contains(h.beingWritten(m.at), fact) })
+		return !m.action && (cardless || crossed)
+	})
+}
