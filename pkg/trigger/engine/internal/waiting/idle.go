@@ -8,11 +8,11 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// readIdle reads the boards, and the rows of the cards, if some of the due rows are idle timers.
+// readIdle reads the boards, and the rows of the cards, if some of the due rows may be replaced.
 func (w *Waits) readIdle(ctx context.Context, due []trigger.Effect, view *waitView) (err error) {
 	q := trigger.EffectQuery{TenantID: due[0].TenantID}
 	for i := range due {
-		if due[i].Idle != "" {
+		if mayBeReplaced(&due[i]) {
 			q.CardIDs = append(q.CardIDs, due[i].CardID)
 		}
 	}
@@ -28,7 +28,11 @@ func (w *Waits) readIdle(ctx context.Context, due []trigger.Effect, view *waitVi
 	return err
 }
 
-// replaced reports whether another row of the same idle timer fires, or has fired, in place of a due one. A card
+// mayBeReplaced reports whether a timer's card can have a second row. After an edit, the tail of version 0.6.0 adds
+// one beside the row that the card keeps.
+func mayBeReplaced(row *trigger.Effect) bool { return row.Idle != "" || row.Retimed() }
+
+// replaced reports whether another row of the same timer fires, or has fired, in place of a due one. A card
 // gets a second row if it has activity while the first is pending or held, or if a stalled tail repeats an old batch.
 func replaced(row *trigger.Effect, ofCard []trigger.Effect) bool {
 	idleAt := row.Event.At.Add(trigger.Duration(row.Idle, 0))

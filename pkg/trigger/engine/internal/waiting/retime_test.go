@@ -3,6 +3,7 @@ package waiting_test
 import (
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -10,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
 // revise edits the trigger as the API and apply do.
@@ -101,6 +103,37 @@ func TestW17_AnEditKeepsTimers(t *testing.T) {
 			w.after(waitDay)
 			w.are("a pending")
 		},
+		"a card to which 0.6.0 has given a second row fires once": func(t *testing.T, w *waitWorld) {
+			w.save(forDays(3))
+			w.after(0)
+			w.create("a", "b1", "ready")
+			w.after(waitDay)
+			w.revise(forDays(4))
+			card, err := w.Board.CardGet(t.Context(), enginetest.Tenant, "a")
+			require.NoError(t, err)
+			sub := w.Subscription(t, "s")
+			backfilled := trigger.TimerEvent(sub, card)
+			backfilled.Seq = 2
+			_, err = w.Store.EffectMaterialize(t.Context(), enginetest.Tenant, []trigger.Effect{rows.New(sub, &backfilled, w.Store)})
+			require.NoError(t, err)
+			w.after(0)
+			w.after(4 * waitDay)
+			w.are("a no_longer_matches", "a pending")
+		},
+		"a finished card keeps the timer of for": func(_ *testing.T, w *waitWorld) {
+			w.save(forDays(3))
+			w.save(func(s *trigger.Subscription) {
+				s.On.To = ""
+				s.If.LabelsNone = []string{"x"}
+			})
+			w.after(time.Second)
+			w.create("a", "b1", "done")
+			w.after(waitDay)
+			w.revise(forDays(4))
+			w.after(0)
+			w.after(3 * waitDay)
+			w.are("a pending")
+		},
 		"enabling starts again, however soon": func(_ *testing.T, w *waitWorld) {
 			w.idleCard()
 			w.after(2 * waitDay)
@@ -118,6 +151,38 @@ func TestW17_AnEditKeepsTimers(t *testing.T) {
 			w.work()
 			w.are("a no_longer_matches", "a launched")
 		},
+	})
+}
+
+// The announcer of 0.6.0 ends each waiting row that lacks the id of the current timer.
+func TestW17_AKeptTimerNeedsNoAnnouncer(t *testing.T) {
+	t.Parallel()
+	editAnd := func(step func(*testing.T, *waitWorld)) func(*testing.T, *waitWorld) {
+		return func(t *testing.T, w *waitWorld) {
+			w.idleCard()
+			start := w.Store.Now()
+			w.after(waitDay)
+			w.revise(idleFor("10d"))
+			step(t, w)
+			kept := w.Rows(t, enginetest.Tenant)[0]
+			require.Equal(t, w.Subscription(t, "s").Timer.ID, kept.Timer)
+			require.Equal(t, start.Add(10*waitDay), kept.DueAt)
+			require.Equal(t, 1, w.Count(t, trigger.StateWaiting))
+		}
+	}
+	playAll(t, map[string]func(*testing.T, *waitWorld){
+		"the scheduler skips the card": editAnd(func(t *testing.T, w *waitWorld) {
+			require.NoError(t, w.Scheduler.Start(t.Context()))
+			synctest.Wait()
+			w.Scheduler.Stop()
+		}),
+		"the tail ends the row of an old scheduler": editAnd(func(t *testing.T, w *waitWorld) {
+			card, err := w.Board.CardGet(t.Context(), enginetest.Tenant, "a")
+			require.NoError(t, err)
+			_, _, err = w.Board.Relay.AppendNew(t.Context(), trigger.TimerEvent(w.Subscription(t, "s"), card), time.Now())
+			require.NoError(t, err)
+			w.Drain(t, enginetest.Tenant)
+		}),
 	})
 }
 

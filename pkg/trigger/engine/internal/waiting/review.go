@@ -31,6 +31,9 @@ type rowChange struct {
 // Review applies a batch of a tenant's events to the waiting rows of their cards. subs are the tenant's
 // subscriptions that have timers or wait_for_blockers. Without any, it reads nothing.
 func (w *Waits) Review(ctx context.Context, tenantID string, events []trigger.Event, subs []*match.Matcher) error {
+	if err := w.takeOverBackfilled(ctx, events, subs); err != nil {
+		return err
+	}
 	unblocked, err := w.blockerChanges(ctx, tenantID, events, subs)
 	if err != nil {
 		return err

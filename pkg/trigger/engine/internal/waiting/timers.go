@@ -30,6 +30,10 @@ func (w *Waits) refresh(ctx context.Context, sub *trigger.Subscription) error {
 	if done, err := w.startTimers(ctx, sub); !done {
 		return err
 	}
+	waiting := trigger.EffectFilter{State: trigger.StateWaiting, SubscriptionID: sub.ID}
+	if err := w.takeOver(ctx, sub, trigger.EffectQuery{TenantID: sub.TenantID, EffectFilter: waiting}); err != nil {
+		return err
+	}
 	if err := Recheck(ctx, w.Store, trigger.SubscriptionKey{TenantID: sub.TenantID, SubscriptionID: sub.ID}, sub); err != nil {
 		return err
 	}

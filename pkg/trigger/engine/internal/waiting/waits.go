@@ -91,7 +91,7 @@ type waitView struct {
 	head *trigger.Head
 	// lines has the first rows of the rows' lines, by order key.
 	lines map[string][]trigger.Effect
-	// boards and rows are read for idle timers. rows has all rows of their cards, and is read after head.
+	// boards and rows are read for idle and retimed timers. rows has all rows of their cards, and is read after head.
 	boards map[string]*tracker.Board
 	rows   map[string][]trigger.Effect
 	// latePolls is read before the cards.
@@ -171,7 +171,7 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 			return ended(trigger.OutcomeNoLongerMatches), nil
 		}
 	}
-	if row.Idle != "" && replaced(row, view.rows[row.CardID]) {
+	if mayBeReplaced(row) && replaced(row, view.rows[row.CardID]) {
 		return ended(trigger.OutcomeNoLongerMatches), nil
 	}
 	if at := trigger.IdleAt(card, row.Idle); at.After(view.now) {
