@@ -75,9 +75,7 @@ func (u *Undo) discard(ctx context.Context, state trigger.State, out *Summary) e
 	}
 	var rows []trigger.Effect
 	if sub != nil {
-		filter := trigger.EffectFilter{State: state, SubscriptionID: sub.ID}
-		q := trigger.EffectQuery{TenantID: u.TenantID, EffectFilter: filter, AfterID: u.AfterRow, Limit: pageSize}
-		if rows, err = u.Store.EffectList(ctx, q.Select(trigger.ViewTile)); err != nil {
+		if rows, err = u.nextRows(ctx, sub, state); err != nil {
 			return err
 		}
 	}
@@ -93,13 +91,25 @@ func (u *Undo) discard(ctx context.Context, state trigger.State, out *Summary) e
 		}
 		out.Discarded++
 	}
+	u.passRows(rows)
+	return nil
+}
+
+// nextRows returns the next page of the trigger's rows in a state.
+func (u *Undo) nextRows(ctx context.Context, sub *trigger.Subscription, state trigger.State) ([]trigger.Effect, error) {
+	filter := trigger.EffectFilter{State: state, SubscriptionID: sub.ID}
+	q := trigger.EffectQuery{TenantID: u.TenantID, EffectFilter: filter, AfterID: u.AfterRow, Limit: pageSize}
+	return u.Store.EffectList(ctx, q.Select(trigger.ViewTile))
+}
+
+// passRows continues after such a page, or with the next phase.
+func (u *Undo) passRows(rows []trigger.Effect) {
 	if len(rows) == pageSize {
 		u.AfterRow = rows[pageSize-1].ID
-		return nil
+		return
 	}
 	u.AfterRow = ""
 	u.Phase++
-	return nil
 }
 
 // awaitClaimed waits for the actions that workers are applying, because they may not have seen the pause.

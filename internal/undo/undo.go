@@ -33,7 +33,7 @@ type Place struct {
 	ID    string    `json:"id"`
 	Since time.Time `json:"since"`
 	Phase phase     `json:"phase"`
-	// AfterRow is the last row that a discarding phase has read.
+	// AfterRow is the last row that the phase has read.
 	AfterRow string `json:"row"`
 	// The period's events have seqs above From and up to To. Those up to Seq are handled.
 	From int64 `json:"from"`
@@ -52,6 +52,7 @@ const (
 	discardingPending
 	awaitingClaimed
 	discardingHeld
+	restartingTimers
 	locating
 	reverting
 	finished
@@ -102,6 +103,8 @@ func (u *Undo) advance(ctx context.Context, out *Summary) error {
 		return u.awaitClaimed(ctx)
 	case discardingHeld:
 		return u.discard(ctx, trigger.StateHeld, out)
+	case restartingTimers:
+		return u.restartTimers(ctx)
 	case locating:
 		return u.locate(ctx, out)
 	default:

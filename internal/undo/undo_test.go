@@ -221,6 +221,31 @@ func TestTimersThatAreNotDueStay(t *testing.T) {
 	})
 }
 
+func TestA5_ADiscardedTimerStartsAgain(t *testing.T) {
+	onBothStores(t, func(t *testing.T, w *world) {
+		w.CreateCard(t, tenant, "c2")
+		w.rule("sweep", trigger.SubscriptionSpec{If: having("old"), For: "1d", Do: &closeStale})
+		w.Edit(t, "sweep", func(s *trigger.Subscription) { s.Timer.Since = w.since })
+		w.edit("c1", tracker.Edit{AddLabels: []string{"old"}})
+		w.edit("c2", tracker.Edit{AddLabels: []string{"old"}})
+		w.Drain(t, tenant)
+		timers := w.Rows(t, tenant)
+		_, err := w.Store.EffectUpdateMany(t.Context(), timers, trigger.SetField("due_at", w.since, trigger.StateWaiting))
+		require.NoError(t, err)
+		_, err = w.Dead.Decide(t.Context(), trigger.Decision{TenantID: tenant, EffectID: timers[1].ID, Action: trigger.ActionDiscard, By: "mona"})
+		require.NoError(t, err)
+
+		for range 2 {
+			w.undo("sweep")
+			w.Drain(t, tenant)
+			require.Equal(t, []string{"sweep discarded", "sweep discarded", "sweep waiting"}, w.rows(0))
+		}
+		restarted := w.Rows(t, tenant)[2]
+		require.Equal(t, "c1", restarted.CardID, "a person has discarded the other one")
+		require.False(t, restarted.DueAt.Before(timers[0].DueAt), "the wait counts from the undo")
+	})
+}
+
 func TestA5_CrashAtEveryStep(t *testing.T) {
 	onBothStores(t, func(t *testing.T, w *world) {
 		w.CreateCard(t, tenant, "c2", "bug")

@@ -92,10 +92,12 @@ func timerChanges(events []trigger.Event, subs []*match.Matcher, now time.Time) 
 			switch {
 			case e.Kind == trigger.KindTimerStarted && e.Fires == id:
 				change.history = true
+				byUndo := e.At.After(m.Subscription().Timer.Since) // it starts a discarded timer again
 				change.applies = func(row *trigger.Effect, ofCard []trigger.Effect) bool {
 					return row.EventSeq == e.Seq && slices.ContainsFunc(ofCard, func(o trigger.Effect) bool {
 						kept := m.Subscription().Timer.Owns(&o) && !o.State.Over() && o.Unsent()
-						return o.SubscriptionID == id && (o.Timer == row.Timer || kept) && o.EventSeq < e.Seq
+						started := o.Timer == row.Timer && !byUndo
+						return o.SubscriptionID == id && (started || kept) && o.EventSeq < e.Seq
 					})
 				}
 			case m.Breaks(e), e.Swept() && e.Fires == id: // a run for all cards fires in place of the timer
