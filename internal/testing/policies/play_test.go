@@ -45,6 +45,9 @@ func (s *stage) play() (histories []*history, faults []fault) {
 		}
 		faults = append(faults, judge(s.policy, h)...)
 	}
+	if s.courier != nil { // in virtual time
+		faults = append(faults, s.undoPolicy(players, histories)...)
+	}
 	return histories, faults
 }
 
