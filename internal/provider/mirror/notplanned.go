@@ -64,13 +64,17 @@ func (g *merge) columnAfterState(c *tracker.Card, from, to string) string {
 	column := g.column(status, to)
 	hasReason := from == stateNotPlanned || to == stateNotPlanned
 	wasNotPlanned := g.isNotPlanned(c.ColumnID)
+	labelTells := g.StatusIsLabel && g.follows(c) && !g.LacksStatusFor(c)
+	closedAgain := from == to && to != ""
 	switch {
 	case !g.StatusIsLabel && !hasReason && g.statusColumn(status) != "":
 		return c.ColumnID
-	case wasNotPlanned && from == to && to != "":
+	case wasNotPlanned && closedAgain && !labelTells:
 		return c.ColumnID // Gitea without status labels can't show the column
 	case wasNotPlanned && to == "" && (column == g.ClosedColumn || g.isNotPlanned(column)):
 		return g.OpenColumn // the status is left over from the closing
+	case g.StatusIsLabel && to == "" && g.isNotPlanned(column):
+		return g.OpenColumn // likewise, if the card has left the column here, and that is not written back yet
 	case g.StatusIsLabel && to != "" && g.isNotPlanned(g.statusColumn(g.d.Issue.Status.ID)):
 		return g.NotPlannedColumn // the label's own change is still to come, and the card must not pass the closed column
 	}
@@ -79,10 +83,18 @@ func (g *merge) columnAfterState(c *tracker.Card, from, to string) string {
 
 // columnAfterStatus returns the column of a card whose issue has changed its status.
 func (g *merge) columnAfterStatus(c *tracker.Card, status string) string {
-	if g.StatusIsLabel && g.isNotPlanned(c.ColumnID) && !g.d.Issue.Closed {
+	column := g.column(status, g.fact(fieldState).Value)
+	relabeled := g.d.Action == provider.Moved && g.d.Status != nil
+	afterClosing := relabeled && g.d.Seq > g.fact(fieldState).Seq // Missed applies a closing before earlier changes
+	wasNotPlanned := g.isNotPlanned(c.ColumnID) || (relabeled && g.isNotPlanned(g.statusColumn(g.d.Status.Was)))
+	switch {
+	case !g.StatusIsLabel || !wasNotPlanned:
+	case !g.d.Issue.Closed:
 		return g.column(status, "") // the reopening may be still to come, and the card must not pass the closed column
+	case afterClosing && column == g.ClosedColumn && g.statusColumn(status) != column:
+		return c.ColumnID // people change the label before they reopen an issue, which completes nothing
 	}
-	return g.column(status, g.fact(fieldState).Value)
+	return column
 }
 
 // unsentNotPlanned is unsentMove for a card in the NotPlannedColumn. The write that tells the reason comes first,
