@@ -218,7 +218,11 @@ func advise(t *ops.Trouble) (commands []string) {
 	case ops.TroubleSubscriptionFails, ops.TroubleLabel:
 		return []string{"triggers show " + t.Subscription}
 	case ops.TroubleSubscriptionPaused:
-		return []string{"triggers resume " + t.Subscription}
+		resume := "triggers resume " + t.Subscription
+		if t.Count == 0 {
+			return []string{resume}
+		}
+		return []string{"triggers log " + t.Subscription, resume, resume + " --discard"}
 	case ops.TroubleHeld:
 		return []string{show, "launches release --all --state held " + group}
 	case ops.TroubleBlockerCycle:

@@ -36,3 +36,12 @@ func TestFlagFor(t *testing.T) {
 	require.Equal(t, "--column NAME", flagFor("if.columns[1]"))
 	require.Equal(t, "--to-column NAME", flagFor("to_column"))
 }
+
+// A plain resume would continue the sweep that a person has just stopped.
+func TestStatusOffersToDiscardWhatAPauseHolds(t *testing.T) {
+	t.Parallel()
+	paused := &ops.Trouble{Kind: ops.TroubleSubscriptionPaused, Subscription: "sweep"}
+	require.Equal(t, []string{"triggers resume sweep"}, advise(paused))
+	paused.Count = 65
+	require.Equal(t, []string{"triggers log sweep", "triggers resume sweep", "triggers resume sweep --discard"}, advise(paused))
+}
