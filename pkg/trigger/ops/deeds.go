@@ -44,15 +44,15 @@ type deedCount struct {
 	boards  map[string]*tracker.Board
 	checker *engine.Checker
 	counts  map[deed]int
-	// acting is how many cards would get a change or a launch, and issues how many of them mirror an issue, by board.
+	// acting is how many cards would get a change or a launch, and issues has their issues, by board.
 	acting int
-	issues map[string]int
+	issues map[string][]*tracker.External
 	// err is the first error of add.
 	err error
 }
 
 func newDeedCount(store trigger.Store, m *match.Matcher, boards map[string]*tracker.Board) *deedCount {
-	return &deedCount{m: m, boards: boards, checker: engine.NewChecker(store), counts: make(map[deed]int), issues: make(map[string]int)}
+	return &deedCount{m: m, boards: boards, checker: engine.NewChecker(store), counts: make(map[deed]int), issues: make(map[string][]*tracker.External)}
 }
 
 // add counts a card, and reports whether the trigger's action would leave it as it is.
@@ -84,7 +84,7 @@ func (t *deedCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	if deeds[0].rank != rankNothing {
 		t.acting++
 		if c.Card.External != nil {
-			t.issues[c.Card.BoardID]++
+			t.issues[c.Card.BoardID] = append(t.issues[c.Card.BoardID], c.Card.External)
 		}
 	}
 	return deeds[0] == leavesAlone

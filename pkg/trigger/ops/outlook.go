@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/rule/chain"
+	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -68,7 +70,34 @@ func (x *Explainer) withDeeds(ctx context.Context, lead string, t *deedCount) (s
 	if t.m.Subscription().Approve && t.acting > 0 {
 		parts = append(parts, "each after an approval")
 	}
-	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; "), ctx.Err()
+	takes, err := x.pacedTime(ctx, t)
+	if takes >= time.Minute {
+		parts = append(parts, wording.Roughly(takes))
+	}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; "), err
+}
+
+// pacedTime returns how long the counted work takes at the pace of its trackers or of Slack; 0 if nothing paces it.
+func (x *Explainer) pacedTime(ctx context.Context, t *deedCount) (longest time.Duration, _ error) {
+	s := t.m.Subscription()
+	if s.Type() == ruletype.Digest {
+		return 0, nil
+	}
+	if s.Do == nil {
+		bot, err := x.store.Bots().Get(ctx, s.TenantID, s.BotID)
+		return pace.Estimate(pace.Work{Bot: bot, Cards: t.acting}), ignoreNotFound(err)
+	}
+	hooks, err := x.store.Hooks().List(ctx, s.TenantID)
+	for i := range hooks {
+		work := pace.Work{Hook: &hooks[i], Action: s.Do}
+		for _, issue := range t.issues[work.Hook.BoardID] {
+			if work.Hook.Serves(issue) {
+				work.Cards++
+			}
+		}
+		longest = max(longest, pace.Estimate(work))
+	}
+	return longest, err
 }
 
 // scopeOf words how many cards a sweep looks at: "112 open cards".
