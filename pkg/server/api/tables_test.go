@@ -261,6 +261,7 @@ func badParameters() []badParameter {
 		{"log-subscription", "name", "/v1/tenants/acme/subscriptions/" + at + "/log", "path.name"},
 		{"log-subscription", "after", "/v1/tenants/acme/subscriptions/x/log?after=" + in, "query.after"},
 		{"log-subscription", "limit", "/v1/tenants/acme/subscriptions/x/log?limit=" + in, "query.limit"},
+		{"log-subscription", "recent", "/v1/tenants/acme/subscriptions/x/log?recent=" + in, "query.recent"},
 		{"get-card-timeline", "tenant", "/v1/tenants/" + at + "/cards/x/timeline", "path.tenant"},
 		{"get-card-timeline", "card", "/v1/tenants/acme/cards/" + at + "/timeline", "path.card"},
 		{"get-card-timeline", "after", "/v1/tenants/acme/cards/x/timeline?after=" + in, "query.after"},
