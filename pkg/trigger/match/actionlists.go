@@ -39,7 +39,7 @@ func compileActionText(field, text string, count *int) (template, *exprError) {
 		item = item.Parameters()[0]
 	}
 	if !x.yields(item) && !x.out.IsExactType(cel.ListType(cel.DynType)) {
-		return nil, (&exprError{1, 1, fmt.Sprintf("must yield a string, a number, true or false, or a list of these, not %s", x.out)}).after(indent + "${")
+		return nil, (&exprError{line: 1, column: 1, message: fmt.Sprintf("must yield a string, a number, true or false, or a list of these, not %s", x.out)}).after(indent + "${")
 	}
 	return template{{}, {x: x}, {}}, nil
 }

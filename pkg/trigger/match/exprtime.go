@@ -13,7 +13,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/cron"
 	"github.com/triggerd/triggerd/internal/text/duration"
-	"github.com/triggerd/triggerd/internal/text/exprtext"
 )
 
 // timeFunctions are the functions of CEL's standard library for times. None reads a clock.
@@ -41,19 +40,17 @@ func formatDate(args ...ref.Val) ref.Val {
 	return types.String(strftime.Format(stringOf(args[1]), at.In(zone)))
 }
 
-// dueIsText says how to compare a due date with a time.
-var dueIsText = "card.due is a text such as 2027-03-31: compare it with " + exprtext.Today("")
+// dueIsText is the error of an expression that takes a due date for a time.
+const dueIsText = "card.due is a text such as 2027-03-31"
 
-// withZone gives the hints of the errors a subscription's zone, which the compiler does not know.
-func (f *faults) withZone(zone string) {
-	for i := range *f {
-		(*f)[i].Want = strings.ReplaceAll((*f)[i].Want, exprtext.Today(""), exprtext.Today(zone))
-	}
+// isDueAsTime reports whether a call converts a due date to a time.
+func isDueAsTime(function string, arg ast.Expr) bool {
+	return function == "timestamp" && slices.Contains([]string{"card.due", "event.before.due"}, pathOf(arg))
 }
 
 // timeArgumentFault says what is wrong with argument i of a function for times; "" if nothing is.
 func timeArgumentFault(function string, i int, arg ast.Expr) string {
-	if function == "timestamp" && slices.Contains([]string{"card.due", "event.before.due"}, pathOf(arg)) {
+	if isDueAsTime(function, arg) {
 		return dueIsText
 	}
 	literal, ok := arg.AsLiteral().(types.String)

@@ -61,7 +61,7 @@ func Stored(s *trigger.Subscription) *Matcher {
 	}
 	m.onActivity = slices.Contains(m.Kinds, tracker.KindActivity)
 	if s.When != "" {
-		m.when, m.broken = compileWhen(s.When, m.onEvent)
+		m.when, m.broken = compileWhen(s.When, s.On.Zone, m.onEvent)
 	}
 	m.needsCard = !m.onEvent || !noConditions(&s.If) || s.Mode == trigger.ModePromote || s.EditsCard() || m.when != nil && m.when.card
 	return m

@@ -86,7 +86,7 @@ func compileText(env func() (*cel.Env, error), value string, count *int, mayMent
 		text.WriteString(value[pos:at])
 		end := exprtext.End(value, at+2)
 		if end < 0 {
-			return nil, (&exprError{1, 1, "${ has no closing }; write $${ for a literal ${"}).after(value[:at])
+			return nil, (&exprError{line: 1, column: 1, message: "${ has no closing }; write $${ for a literal ${"}).after(value[:at])
 		}
 		x, err := compileCounted(env, value[at+2:end], count)
 		if err != nil {
@@ -102,7 +102,7 @@ func compileText(env func() (*cel.Env, error), value string, count *int, mayMent
 			if x.out.Kind() == types.ListKind {
 				message += `: add .join(", ")`
 			}
-			return nil, (&exprError{1, 1, message}).after(value[:at+2])
+			return nil, (&exprError{line: 1, column: 1, message: message}).after(value[:at+2])
 		}
 		t = append(t, templatePart{text: before}, templatePart{x: x, mentions: mentions})
 		text.Reset()
@@ -117,7 +117,7 @@ func compileCounted(env func() (*cel.Env, error), source string, count *int) (*e
 		return nil, &exprError{message: fmt.Sprintf("at most %d expressions in all strings", templateExprsMax)}
 	}
 	if strings.HasPrefix(strings.TrimSpace(source), "json(") {
-		return nil, &exprError{1, 1, "${json(…)} must be a whole value in a bot's JSON body"}
+		return nil, &exprError{line: 1, column: 1, message: "${json(…)} must be a whole value in a bot's JSON body"}
 	}
 	return compileExpression(env, source, argMaxBytes)
 }

@@ -76,7 +76,6 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 	f.checkArgs("args", s.Args)
 	f.checkArgs("vars", s.Vars)
 	f.checkExpressions(s)
-	f.withZone(s.On.Zone)
 	return f
 }
 
@@ -188,7 +187,7 @@ func (f *faults) checkArgs(field string, args map[string]string) {
 
 func (f *faults) checkExpressions(s *trigger.Subscription) {
 	if s.When != "" {
-		when, err := compileWhen(s.When, FiresOnEvent(s))
+		when, err := compileWhen(s.When, s.On.Zone, FiresOnEvent(s))
 		f.checkBody(s, when)
 		if fault, ok := errors.AsType[*tracker.FieldError](err); ok {
 			*f = append(*f, *fault)

@@ -76,18 +76,27 @@ type expression struct {
 type exprError struct {
 	line, column int
 	message      string
+	// needsToday is set if the remedy is to compare with today's date.
+	needsToday bool
 }
 
-func (e *exprError) Error() string {
-	if e.line == 0 {
-		return e.message
+func (e *exprError) Error() string { return e.inZone("") }
+
+// inZone words the error for a subscription in a time zone.
+func (e *exprError) inZone(zone string) string {
+	text := e.message
+	if e.needsToday {
+		text += ": compare it with " + exprtext.Today(zone)
 	}
-	return fmt.Sprintf("line %d, column %d: %s", e.line, e.column, e.message)
+	if e.line == 0 {
+		return text
+	}
+	return fmt.Sprintf("line %d, column %d: %s", e.line, e.column, text)
 }
 
 // compileWhen compiles a subscription's `when`; the error is a
 // *tracker.FieldError.
-func compileWhen(source string, onEvent bool) (*expression, error) {
+func compileWhen(source, zone string, onEvent bool) (*expression, error) {
 	env := whenOfCard
 	if onEvent {
 		env = whenOfEvent
@@ -95,7 +104,7 @@ func compileWhen(source string, onEvent bool) (*expression, error) {
 	x, err := compileExpression(env, source, whenMaxBytes)
 	switch {
 	case err != nil:
-		return nil, tracker.Fieldf("when", "%s", err.Error())
+		return nil, tracker.Fieldf("when", "%s", err.inZone(zone))
 	case !x.out.IsExactType(cel.BoolType) && (!x.data || !x.out.IsExactType(cel.DynType)):
 		return nil, tracker.Fieldf("when", "must be true or false: it yields %s", x.out)
 	case x.constant:
@@ -126,7 +135,7 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 		return nil, &exprError{message: fmt.Sprintf("at most %d bytes", maxBytes)}
 	}
 	if strings.TrimSpace(source) == "" {
-		return nil, &exprError{1, 1, "is empty"}
+		return nil, &exprError{line: 1, column: 1, message: "is empty"}
 	}
 	e, err := env()
 	if err != nil {
@@ -178,7 +187,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 	refuse := func(e ast.Expr, message string) {
 		if fault == nil {
 			at := a.SourceInfo().GetStartLocation(e.ID())
-			fault = &exprError{at.Line(), at.Column() + 1, message}
+			fault = &exprError{line: at.Line(), column: at.Column() + 1, message: message}
 		}
 	}
 	for _, e := range ast.MatchDescendants(ast.NavigateAST(a), ast.AllMatcher()) {
@@ -205,8 +214,9 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 			x.metered = true
 			for i, arg := range call.Args() {
 				x.computedKey = x.computedKey || arg.Kind() != ast.LiteralKind
-				if message := timeArgumentFault(call.FunctionName(), i, arg); message != "" {
+				if message := timeArgumentFault(call.FunctionName(), i, arg); message != "" && fault == nil {
 					refuse(arg, message)
+					fault.needsToday = isDueAsTime(call.FunctionName(), arg)
 				}
 			}
 		case ast.SelectKind:
@@ -243,7 +253,7 @@ func firstIssue(issues *cel.Issues, source string) *exprError {
 		}
 		return a.Location.Column() - b.Location.Column()
 	})
-	x := &exprError{first.Location.Line(), first.Location.Column() + 1, tracker.Clip(first.Message, WhenErrorMax)}
+	x := &exprError{line: first.Location.Line(), column: first.Location.Column() + 1, message: tracker.Clip(first.Message, WhenErrorMax)}
 	if x.line < 1 {
 		x.line = 0 // the error concerns the whole text, as too deep nesting does
 	}
@@ -259,20 +269,20 @@ func firstIssue(issues *cel.Issues, source string) *exprError {
 		}
 	}
 	if exprtext.ReadsAny(source, "card.due") {
-		x.message += dueAdvice(first.Message)
+		x.addDueAdvice(first.Message)
 	}
 	return x
 }
 
-// dueAdvice returns the remedy for CEL's error in an expression that compares a due date with the time.
-func dueAdvice(issue string) string {
+// addDueAdvice adds the remedy for CEL's error in an expression that compares a due date with the time.
+func (e *exprError) addDueAdvice(issue string) {
 	switch {
 	case strings.Contains(issue, "(string, timestamp)"), strings.Contains(issue, "(timestamp, string)"):
-		return ". " + dueIsText
+		e.message += ". " + dueIsText
+		e.needsToday = true
 	case strings.HasPrefix(issue, "undeclared reference to 'event'"), strings.HasPrefix(issue, "undeclared reference to 'now'"):
-		return ". To check due dates every day, use on.schedule with on.board"
+		e.message += ". To check due dates every day, use on.schedule with on.board"
 	}
-	return ""
 }
 
 // holds evaluates a condition on the card before or after the event.
