@@ -222,6 +222,7 @@ var updates = map[string]trigger.Step{
 	"ExtendRunStep":          trigger.ExtendRunStep(at),
 	"FreeSlotStep":           trigger.FreeSlotStep(at),
 	"HookLaneStep":           trigger.HookLaneStep("hook"),
+	"Step.InLane":            trigger.HookLaneStep("hook").InLane("other"),
 	"MadeGoodStep":           trigger.MadeGoodStep("later"),
 	"PlanStep":               trigger.PlanStep(&trigger.LaunchPlan{}),
 	"PostedStep":             trigger.PostedStep(trigger.Posted{Head: "abc"}),

@@ -224,7 +224,7 @@ func TestT6_ChangesThatAwaitTheirTurnCauseNoReads(t *testing.T) {
 func TestAnOvertakenWriterContinues(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p, replicas := startReplicas(t, 2, engine.Timing{})
+		p, replicas := startReplicas(t, 2, engine.Timing{Poll: time.Minute}) // a poll would take the batch first
 		head, err := p.store.HeadGet(t.Context(), "acme")
 		require.NoError(t, err)
 		touchAll(t, engine.NewBoard(p.store.Store, zerolog.Nop()), 1, 0)
