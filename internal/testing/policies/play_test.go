@@ -45,7 +45,9 @@ func (s *stage) play() (histories []*history, faults []fault) {
 		}
 		faults = append(faults, judge(s.policy, h)...)
 	}
-	if s.courier != nil { // in virtual time
+	if s.epilogue != nil {
+		s.epilogue(s, players)
+	} else if s.courier != nil { // in virtual time
 		faults = append(faults, s.undoPolicy(players, histories)...)
 	}
 	return histories, faults

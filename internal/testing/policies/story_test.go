@@ -26,6 +26,8 @@ type scene struct {
 	// echo is how late the webhooks of triggerd's own writes are.
 	echo    time.Duration
 	stories []story
+	// epilogue, if set, follows the stories instead of the undo of the policy.
+	epilogue func(*stage, []*player)
 }
 
 // feed is how triggerd learns of a tracker's changes.
