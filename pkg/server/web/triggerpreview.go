@@ -29,6 +29,8 @@ type would struct {
 	// Warnings has the conditions that can't hold.
 	Warnings []string
 	Forecast []string
+	// CanFire is set instead of Forecast if the heading says the rest of it.
+	CanFire []string
 	// Since is set if the answer is not about the whole seven days.
 	Since       time.Time
 	Fires, Near []wouldCard
@@ -87,8 +89,11 @@ func (c *call) would(d *triggerPage) (w would, err error) {
 	}
 	w.Warnings = editor.WarningWords(dry.Warnings)
 	w.Sample = dry.Sample
-	if w.Forecast = dry.Forecast; s.BotID != d.Spec.BotID { // it would name a bot that nobody has chosen
-		w.Forecast = nil
+	switch {
+	case !s.Sweeps() && !s.Timed():
+		w.CanFire = dry.CanFire
+	case s.BotID == d.Spec.BotID: // otherwise it would name a bot that nobody has chosen
+		w.Forecast = dry.Forecast
 	}
 	if s.Alerts() {
 		w.Hint = "It fires once for each problem, such as a failing bot. Your first such trigger also announces the problems that are open now."
@@ -193,6 +198,9 @@ func (c *call) times(d *triggerPage, w *would) error {
 			why = "The previous run was still in progress"
 		}
 		w.Last = append(w.Last, lastTime{state: state{"waits", "Skipped"}, At: skipped.To, Why: why})
+	}
+	if d.Stored.Type() == ruletype.Sweep { // it has a row for each card, and not for each time
+		return nil
 	}
 	var log api.Page[ops.LogEntry]
 	_, err := c.api.Get(c.Context(), c.path("subscriptions", d.Name, "log"), url.Values{"limit": {"5"}}, &log)

@@ -61,6 +61,8 @@ func (c *call) runOffer() runOffer {
 type runAllPage struct {
 	would
 	Name, Does string
+	// Idle is how long a card must have been inactive.
+	Idle string
 	// Refusal says why the trigger can't run so.
 	Refusal string
 }
@@ -77,7 +79,7 @@ func (p *Pages) runAllAsk(c *call) (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &runAllPage{Name: s.Name, Does: words.Rule(&s.SubscriptionSpec).Effect().String()}
+	d := &runAllPage{Name: s.Name, Idle: s.Idle, Does: words.Rule(&s.SubscriptionSpec).Effect().String()}
 	cards, err := c.matching(s.Name)
 	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Status < http.StatusInternalServerError {
 		d.Refusal = refusal(refused)

@@ -55,6 +55,7 @@ type DryRun struct {
 	Matching *Matching `json:"matching,omitempty" doc:"for idle, and for a schedule with a board: the cards that it would fire for, and when"`
 	// Forecast is what apply and the editor show.
 	Forecast []string `json:"forecast,omitempty" doc:"what the trigger would do, in a few lines"`
+	CanFire  []string `json:"can_fire,omitempty" doc:"the other triggers that its actions can fire"`
 	// Warnings has the conditions that can't hold. The API sets it.
 	Warnings []match.Warning `json:"warnings,omitempty"`
 	// Sample is set by the API, on request.
@@ -132,9 +133,10 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	out := &DryRun{Verdicts: []DryRunVerdict{}, Notes: []string{
 		"The dry run ignores whether the trigger is disabled or paused.",
 	}}
-	if out.Forecast, err = x.canFire(ctx, &draft, sim.boards); err != nil {
+	if out.CanFire, err = x.canFire(ctx, &draft, sim.boards); err != nil {
 		return nil, wrap(err)
 	}
+	out.Forecast = canFireLine(out.CanFire)
 	leadWith := func(line string) {
 		if line != "" && head.Seq > 0 && p.CardID == "" { // a new tenant has nothing to count
 			out.Forecast = slices.Insert(out.Forecast, 0, line)

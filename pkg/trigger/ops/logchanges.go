@@ -78,6 +78,9 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 				parts = append(parts, changeWords(&e.BoardEvent, boards[e.BoardID])...)
 			}
 		}
+		if last := len(parts) - 1; last > 1 {
+			parts = []string{strings.Join(parts[:last], ", "), parts[last]}
+		}
 		entry.Changed = strings.Join(parts, " and ")
 	}
 	return nil

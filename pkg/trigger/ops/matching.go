@@ -63,7 +63,7 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 		return nil, err
 	}
 	fires, err := x.canFire(ctx, sub, boards)
-	found.Forecast = slices.Concat([]string{line}, fires, skippedWait(sub))
+	found.Forecast = slices.Concat([]string{line}, canFireLine(fires), skippedWait(sub))
 	return found, err
 }
 

@@ -131,7 +131,7 @@ func (x *Explainer) scopeOf(ctx context.Context, t *deedCount) (string, error) {
 // canFireMax is how many triggers a forecast names.
 const canFireMax = 20
 
-// canFire returns the line with the other triggers that the trigger's actions can fire; nil if there are none.
+// canFire returns the names of the other triggers that the trigger's actions can fire.
 func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, boards map[string]*tracker.Board) ([]string, error) {
 	if s.Do == nil && s.Then.IsZero() {
 		return nil, nil
@@ -154,13 +154,18 @@ func (x *Explainer) canFire(ctx context.Context, s *trigger.Subscription, boards
 		}
 	}
 	slices.Sort(names)
-	if names = slices.Compact(names); len(names) == 0 {
-		return nil, nil
+	return slices.Compact(names), nil
+}
+
+// canFireLine returns the line with those names; nil if there are none.
+func canFireLine(names []string) []string {
+	if len(names) == 0 {
+		return nil
 	}
 	if more := len(names) - canFireMax; more > 0 {
-		names = append(names[:canFireMax], "and "+strconv.Itoa(more)+" more")
+		names = append(slices.Clone(names[:canFireMax]), "and "+strconv.Itoa(more)+" more")
 	}
-	return []string{"can fire: " + strings.Join(names, ", ")}, nil
+	return []string{"can fire: " + strings.Join(names, ", ")}
 }
 
 // skippedWait returns the line for a wait that a run for all cards skips; nil if there is none.

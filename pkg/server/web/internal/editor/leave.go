@@ -10,7 +10,12 @@ var leaveWords = map[trigger.OnLeave]string{
 }
 
 // LeaveWords says what the trigger does if its card is taken back.
-func (b *Builder) LeaveWords() string { return leaveWords[b.Spec.LeavePolicy()] }
+func (b *Builder) LeaveWords() string {
+	if s := &b.Spec; s.OnLeave == "" && s.Do != nil && s.Type().OnEdge() { // A4, while the state holds
+		return "Act only if the card still matches"
+	}
+	return leaveWords[b.Spec.LeavePolicy()]
+}
 
 // LeaveMenu returns the choices for on_leave.
 func (b *Builder) LeaveMenu() []Option {
