@@ -117,6 +117,9 @@ func (c *subsUndoCmd) report(a *call.APIClient, s *undo.Summary, shown int, sent
 		if r.Command != "" {
 			sentences = append(sentences, fmt.Sprintf("  To undo it: %s --tenant %s", r.Command, c.Tenant))
 		}
+		if r.Launches > 0 {
+			sentences = append(sentences, fmt.Sprintf("  Its queued launches can still start. To hold them: triggerd triggers pause %s --tenant %s", r.Trigger, c.Tenant))
+		}
 	}
 	for _, sentence := range sentences {
 		if err := a.Say("%s", sentence); err != nil {

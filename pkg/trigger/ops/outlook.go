@@ -173,5 +173,9 @@ func skippedWait(s *trigger.Subscription) []string {
 	if !s.Timed() {
 		return nil
 	}
-	return []string{"skips the wait: it also fires for cards that have met its conditions for less than " + cmp.Or(s.For, s.Idle)}
+	line := "skips the wait: it also fires for cards that have met its conditions for less than " + cmp.Or(s.For, s.Idle)
+	if s.Idle != "" {
+		line += ", unless they had activity in that time"
+	}
+	return []string{line}
 }
