@@ -97,7 +97,7 @@ type moment struct {
 	seq int64
 	// cause is that of an action.
 	cause cause
-	// midEdit is set if another piece of the same edit follows.
+	// midEdit is set if the next piece of the same edit changes a fact.
 	midEdit bool
 }
 

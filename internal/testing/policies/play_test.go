@@ -115,7 +115,8 @@ func (p *player) do(s step) {
 		})
 	}
 	for i := first; i < len(p.requests)-1; i++ {
-		p.requests[i].midEdit = p.tracker != local // there, each request is a whole edit
+		continues := len(p.requests[i+1].changed()) > 0
+		p.requests[i].midEdit = continues && p.tracker != local // there, each request is a whole edit
 	}
 }
 
