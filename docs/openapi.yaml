@@ -55,7 +55,14 @@ components:
           type: string
         launch:
           type: string
+        since:
+          description: the beginning of the undo's period
+          format: date-time
+          type: string
         then:
+          type: string
+        undoes:
+          description: the trigger whose changes an undo reverted. launch is then undo
           type: string
       required:
         - effect
@@ -417,13 +424,23 @@ components:
           items:
             type: string
           type: array
+        milestone:
+          description: the issue's milestone; read-only
+          type: string
         mirror_of:
           $ref: "#/components/schemas/Mirror"
         name:
           description: octo/hello#12 for the card of an issue; otherwise the board and a number, such as work-7
           type: string
+        opened_at:
+          description: when the card's issue was created. In expressions, this is card.created_at
+          format: date-time
+          type: string
         position:
           description: a column is sorted by position, compared as strings, then by id
+          type: string
+        priority:
+          description: the issue's priority; read-only
           type: string
         pull_request_states:
           additionalProperties:
@@ -440,6 +457,9 @@ components:
           description: the latest link that a run of the card has reported, such as a pull request
           type: string
         title:
+          type: string
+        type:
+          description: the issue's type; read-only
           type: string
         updated_at:
           format: date-time
@@ -1263,6 +1283,7 @@ components:
             - rounds
             - outsider
             - outsider_edit
+            - not_planned
           type: string
         state:
           enum:
@@ -1432,13 +1453,23 @@ components:
           items:
             type: string
           type: array
+        milestone:
+          description: the issue's milestone; read-only
+          type: string
         mirror_of:
           $ref: "#/components/schemas/Mirror"
         name:
           description: octo/hello#12 for the card of an issue; otherwise the board and a number, such as work-7
           type: string
+        opened_at:
+          description: when the card's issue was created. In expressions, this is card.created_at
+          format: date-time
+          type: string
         position:
           description: a column is sorted by position, compared as strings, then by id
+          type: string
+        priority:
+          description: the issue's priority; read-only
           type: string
         pull_request_states:
           additionalProperties:
@@ -1449,6 +1480,9 @@ components:
           format: int64
           type: integer
         title:
+          type: string
+        type:
+          description: the issue's type; read-only
           type: string
         updated_at:
           format: date-time
@@ -1663,13 +1697,23 @@ components:
           items:
             type: string
           type: array
+        milestone:
+          description: the issue's milestone; read-only
+          type: string
         mirror_of:
           $ref: "#/components/schemas/Mirror"
         name:
           description: octo/hello#12 for the card of an issue; otherwise the board and a number, such as work-7
           type: string
+        opened_at:
+          description: when the card's issue was created. In expressions, this is card.created_at
+          format: date-time
+          type: string
         position:
           description: a column is sorted by position, compared as strings, then by id
+          type: string
+        priority:
+          description: the issue's priority; read-only
           type: string
         pull_request_states:
           additionalProperties:
@@ -1683,6 +1727,9 @@ components:
           description: the latest link that a run among the effects has reported, such as a pull request
           type: string
         title:
+          type: string
+        type:
+          description: the issue's type; read-only
           type: string
         updated_at:
           format: date-time
@@ -1765,6 +1812,31 @@ components:
         - id
         - result
       type: object
+    CardValue:
+      additionalProperties: false
+      properties:
+        after:
+          description: the value after the trigger's change, if there was one
+          type: string
+        before:
+          description: the value before the trigger's change, if there was one
+          type: string
+        card:
+          type: string
+        field:
+          enum:
+            - column
+            - label
+            - assignee
+            - due
+          type: string
+        why:
+          description: why the value is left
+          type: string
+      required:
+        - card
+        - field
+      type: object
     Cause:
       additionalProperties: false
       properties:
@@ -1843,6 +1915,10 @@ components:
         action:
           type: string
         details:
+          items:
+            type: string
+          type: array
+        forecast:
           items:
             type: string
           type: array
@@ -2298,6 +2374,11 @@ components:
     DryRun:
       additionalProperties: false
       properties:
+        can_fire:
+          description: the other triggers that its actions can fire
+          items:
+            type: string
+          type: array
         cards:
           description: "with since: how many cards changed"
           format: int64
@@ -2305,6 +2386,11 @@ components:
         fired:
           format: int64
           type: integer
+        forecast:
+          description: what the trigger would do, in a few lines
+          items:
+            type: string
+          type: array
         from:
           description: "with since: the events after this time were considered"
           format: date-time
@@ -3420,6 +3506,9 @@ components:
           description: "deprecated: it is never set"
           readOnly: true
           type: integer
+        discard_sweep:
+          maxLength: 1000
+          type: string
         discard_to:
           format: int64
           type: integer
@@ -3435,12 +3524,25 @@ components:
           description: "deprecated: it is never set"
           readOnly: true
           type: integer
+        storm_from:
+          format: date-time
+          maxLength: 1000
+          type: string
+        storm_to:
+          format: date-time
+          maxLength: 1000
+          type: string
       type: object
     HealthReport:
       additionalProperties: false
       properties:
         more_tenants:
           type: boolean
+        progress:
+          description: bulk work that is under way, which is no problem
+          items:
+            $ref: "#/components/schemas/Progress"
+          type: array
         troubles:
           description: the worst first; empty if there are no problems
           items:
@@ -3659,6 +3761,10 @@ components:
       properties:
         closed:
           description: the column for closed issues
+          maxLength: 1000
+          type: string
+        not_planned:
+          description: a second terminal column, for issues that are closed as not planned or as duplicates
           maxLength: 1000
           type: string
         open:
@@ -4441,13 +4547,23 @@ components:
           items:
             type: string
           type: array
+        milestone:
+          description: the issue's milestone; read-only
+          type: string
         mirror_of:
           $ref: "#/components/schemas/Mirror"
         name:
           description: octo/hello#12 for the card of an issue; otherwise the board and a number, such as work-7
           type: string
+        opened_at:
+          description: when the card's issue was created. In expressions, this is card.created_at
+          format: date-time
+          type: string
         position:
           description: a column is sorted by position, compared as strings, then by id
+          type: string
+        priority:
+          description: the issue's priority; read-only
           type: string
         pull_request_states:
           additionalProperties:
@@ -4458,6 +4574,9 @@ components:
           format: int64
           type: integer
         title:
+          type: string
+        type:
+          description: the issue's type; read-only
           type: string
         updated_at:
           format: date-time
@@ -4487,6 +4606,9 @@ components:
           type: string
         card_id:
           type: string
+        changed:
+          description: "in a trigger's log: what its action has changed, while the event is kept"
+          type: string
         created_at:
           format: date-time
           type: string
@@ -4513,6 +4635,9 @@ components:
           description: the answer in a few words
           type: string
         state:
+          type: string
+        title:
+          description: the card's title at the event
           type: string
         updated_at:
           format: date-time
@@ -4615,6 +4740,11 @@ components:
           description: for how many more cards the conditions can't be evaluated
           format: int64
           type: integer
+        forecast:
+          description: "for a run for all cards: what it would do, in a few lines"
+          items:
+            type: string
+          type: array
         total:
           description: how many cards the trigger would fire for
           format: int64
@@ -4649,6 +4779,9 @@ components:
           type: string
         title:
           type: string
+        unchanged:
+          description: the action would leave the card as it is. A sweep lists such cards last
+          type: boolean
       required:
         - id
         - name
@@ -4799,6 +4932,10 @@ components:
           type: string
         column:
           description: the column, by name or id; by default the first
+          maxLength: 4096
+          type: string
+        due:
+          description: "the new card's due date: a time from the event such as 7d, or a date"
           maxLength: 4096
           type: string
         issue:
@@ -5509,6 +5646,33 @@ components:
         - summary
         - count
       type: object
+    Progress:
+      additionalProperties: false
+      properties:
+        done:
+          description: how many cards are done; 0 with hook
+          format: int64
+          type: integer
+        hook:
+          description: set instead of subscription if only writes to this connection's tracker are left
+          type: string
+        seconds_left:
+          description: an estimate; absent if there is none yet, or during a pause
+          format: int64
+          type: integer
+        subscription:
+          type: string
+        tenant:
+          type: string
+        total:
+          description: how many cards there are; 0 if there is no bulk work
+          format: int64
+          type: integer
+      required:
+        - tenant
+        - done
+        - total
+      type: object
     Projection:
       additionalProperties: false
       properties:
@@ -5726,7 +5890,14 @@ components:
           type: string
         launch:
           type: string
+        since:
+          description: the beginning of the undo's period
+          format: date-time
+          type: string
         then:
+          type: string
+        undoes:
+          description: the trigger whose changes an undo reverted. launch is then undo
           type: string
       required:
         - effect
@@ -6262,6 +6433,23 @@ components:
       required:
         - by
         - approved
+      type: object
+    Reaction:
+      additionalProperties: false
+      properties:
+        actions:
+          format: int64
+          type: integer
+        command:
+          description: the command that undoes its actions
+          type: string
+        launches:
+          format: int64
+          type: integer
+        trigger:
+          type: string
+      required:
+        - trigger
       type: object
     Replica:
       additionalProperties: false
@@ -7500,6 +7688,74 @@ components:
         - revision
         - updated_at
       type: object
+    Summary:
+      additionalProperties: false
+      properties:
+        cards:
+          description: the number of restored cards
+          format: int64
+          type: integer
+        cards_left:
+          description: the number of cards with a value that is left
+          format: int64
+          type: integer
+        comments:
+          description: the trigger's comments, which stay
+          format: int64
+          type: integer
+        created:
+          description: the cards that the trigger created, which stay
+          format: int64
+          type: integer
+        discarded:
+          description: unsent actions, without those that a worker discarded first. A dry run counts none
+          format: int64
+          type: integer
+        launches:
+          description: the launches that its changes caused, which stay
+          format: int64
+          type: integer
+        left:
+          items:
+            $ref: "#/components/schemas/CardValue"
+          type: array
+        log_begins:
+          description: set if the events before this time have expired
+          format: date-time
+          type: string
+        next:
+          description: repeat the call with this in the parameter continue, until it is absent. Each response counts and lists only its own step
+          type: string
+        paused:
+          description: the undo pauses the trigger
+          type: boolean
+        percent:
+          description: how much of the period is handled
+          format: int64
+          type: integer
+        reactions:
+          description: the other triggers that its changes fired
+          items:
+            $ref: "#/components/schemas/Reaction"
+          type: array
+        restored:
+          items:
+            $ref: "#/components/schemas/CardValue"
+          type: array
+        since:
+          description: the beginning of the period. Use it to repeat the undo
+          format: date-time
+          type: string
+      required:
+        - since
+        - percent
+        - discarded
+        - cards
+        - cards_left
+        - comments
+        - created
+        - launches
+      type: object
     Taker:
       additionalProperties: false
       properties:
@@ -8076,6 +8332,7 @@ components:
             - payload_omitted
             - outbox_rejected
             - reference_broken
+            - label_vanished
             - subscription_failing
             - subscription_paused
             - blocker_cycle
@@ -8127,6 +8384,17 @@ components:
       required:
         - kind
         - count
+      type: object
+    UndoBody:
+      additionalProperties: false
+      properties:
+        since:
+          description: "undo the changes from this time on: an age such as 2h, a date, or a time such as 2027-03-31T09:00:00Z. The default zone is UTC"
+          maxLength: 63
+          minLength: 1
+          type: string
+      required:
+        - since
       type: object
     UsageSum:
       additionalProperties: false
@@ -11359,6 +11627,7 @@ paths:
               - rounds
               - outsider
               - outsider_edit
+              - not_planned
             type: string
         - description: only effects that have not changed for this long, such as 90m or 24h
           explode: false
@@ -14123,6 +14392,13 @@ paths:
             maximum: 100
             minimum: 1
             type: integer
+        - description: one page of the launches and actions that changed last, without those that never began, such as waiting timers
+          explode: false
+          in: query
+          name: recent
+          schema:
+            description: one page of the launches and actions that changed last, without those that never began, such as waiting timers
+            type: boolean
       responses:
         "200":
           content:
@@ -14185,6 +14461,44 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/tenants/{tenant}/subscriptions/{name}/progress:
+    get:
+      operationId: get-subscription-progress
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Progress"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Get how far the trigger's bulk work is, such as a sweep, and how long the rest will take.
+      tags:
+        - subscriptions
+      x-roles:
+        - admin
+        - editor
+        - viewer
   /v1/tenants/{tenant}/subscriptions/{name}/resume:
     post:
       operationId: resume-subscription
@@ -14277,6 +14591,109 @@ paths:
       x-roles:
         - admin
         - editor
+  /v1/tenants/{tenant}/subscriptions/{name}/undo:
+    post:
+      operationId: undo-subscription
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: the next of the previous response. The period stays that of the first call
+          explode: false
+          in: query
+          name: continue
+          schema:
+            description: the next of the previous response. The period stays that of the first call
+            maxLength: 1000
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/UndoBody"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Summary"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: "Pause the trigger, and revert what its do has changed. The trigger may be deleted. A call works for a few seconds: continue with next."
+      tags:
+        - subscriptions
+      x-roles:
+        - admin
+        - editor
+  /v1/tenants/{tenant}/subscriptions/{name}/undo/dry-run:
+    post:
+      operationId: dry-run-undo
+      parameters:
+        - in: path
+          name: tenant
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - in: path
+          name: name
+          required: true
+          schema:
+            maxLength: 63
+            pattern: ^[a-z0-9][a-z0-9-]*$
+            type: string
+        - description: the next of the previous response. The period stays that of the first call
+          explode: false
+          in: query
+          name: continue
+          schema:
+            description: the next of the previous response. The period stays that of the first call
+            maxLength: 1000
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/UndoBody"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Summary"
+          description: OK
+        default:
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An error (RFC 9457), with the invalid fields. docs/reference/api.md lists the status codes.
+      summary: Show what an undo of the trigger would do. Changes nothing.
+      tags:
+        - subscriptions
+      x-roles:
+        - admin
+        - editor
+        - viewer
   /v1/tokens:
     get:
       operationId: list-tokens
