@@ -48,7 +48,7 @@ func (c *effectsLsCmd) Run(ctx context.Context, std output.Streams) error {
 
 // leavesOut reports whether the table omits a launch. A filter asks for the timers and actions that it selects.
 func (c *effectsLsCmd) leavesOut(e *api.Effect) bool {
-	asked := c.Subscription != "" || c.Reason != "any" || c.State != "any" && c.State != string(trigger.StateDone)
+	asked := c.Subscription != "" || c.Reason != "any" || (c.State != "any" && c.State != string(trigger.StateDone))
 	return !c.All && isBackground(e) && (!asked || e.Job().ForHook())
 }
 

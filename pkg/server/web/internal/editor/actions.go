@@ -69,7 +69,7 @@ func (b *Builder) actionSlots() (slots []actionSlot) {
 		}
 	}
 	for _, m := range trigger.Moments() {
-		if at := s.Then.At(m); *at != nil || s.Launches() && !b.isChannel(s.BotID) && (reports || !m.NeedsReports()) {
+		if at := s.Then.At(m); *at != nil || (s.Launches() && !b.isChannel(s.BotID) && (reports || !m.NeedsReports())) {
 			slots = append(slots, actionSlot{"then." + string(m), wording.Capital(wording.Moments[m]), at})
 		}
 	}
