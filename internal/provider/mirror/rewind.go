@@ -71,7 +71,8 @@ func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.S
 	now.LabelRevs = nil
 	earlier, revs := changes.Rewind(now, func(e *trigger.Event) bool {
 		// A change that only a snapshot shows has that snapshot's time, which the comment itself may have set.
-		revealedByComment := e.Actor.ID == "" && e.Entry.At.Equal(m.At)
+		// A snapshot with an order is from the webhook of another change.
+		revealedByComment := e.Actor.ID == "" && e.Entry.Seq == 0 && e.Entry.At.Equal(m.At)
 		return e.Kind != tracker.KindImported && !revealedByComment && m.precedes(e.Entry)
 	})
 	// A poll makes no event of a change that was undone before the poll, so only the history has it.

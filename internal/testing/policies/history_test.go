@@ -136,9 +136,9 @@ type history struct {
 
 // span is a time during which the issue did not change.
 type span struct {
-	from, to time.Duration
-	issue    facts
-	midEdit  bool
+	from, to          time.Duration
+	issue             facts
+	midEdit, byAction bool
 }
 
 // spans returns the issue after each moment. An action counts from when it changed the card.
@@ -149,6 +149,7 @@ func (h *history) spans() (spans []span) {
 			spans[i-1].to = m.at
 		}
 		now.from = m.at
+		now.byAction = m.action
 		if m.action {
 			now.issue = now.issue.taking(m.after, h.written(&m))
 		} else {
@@ -187,7 +188,7 @@ func (h *history) beingWritten(at time.Duration) (names []string) {
 type period struct {
 	from, to time.Duration
 	holds    bool
-	// midEdit is set if the whole period is inside one edit.
+	// midEdit is set if a piece of an edit began the period, and it ended within that edit.
 	midEdit bool
 }
 
@@ -197,7 +198,7 @@ func (h *history) periods(c condition) (periods []period) {
 			periods[n].to = s.to
 			periods[n].midEdit = periods[n].midEdit && s.midEdit
 		} else {
-			periods = append(periods, period{s.from, s.to, c(s.issue), s.midEdit})
+			periods = append(periods, period{s.from, s.to, c(s.issue), s.midEdit && !s.byAction})
 		}
 	}
 	return periods

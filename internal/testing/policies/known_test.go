@@ -95,3 +95,11 @@ func TestT12_OnlyTheHistoryHasTheStateOfAComment(t *testing.T) {
 	}
 	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: polls, stories: staggered(poll.FastDefault, 2*time.Second, brieflyClosed)})
 }
+
+func TestT12_AnotherWebhookRevealsTheCloseAfterAComment(t *testing.T) {
+	t.Parallel()
+	npm.Require(t)
+	solved := story{{by: writer, does: opens}, {after: later, by: writer, does: "comment, +closed", late: latest}, {after: atOnce, by: mona, does: "+confirmed"}}
+	// In some copies, all three requests have the same second.
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: github, feed: webhooks, stories: staggered(time.Second, 400*time.Millisecond, solved)})
+}
