@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -102,6 +103,8 @@ func (u *Undo) reverted(card *tracker.Card, l ledger, on *tracker.Board) (_ *tra
 			result.leave(value, "it has changed since")
 		case k.field == fieldColumn && on.Column(whole.was) == nil:
 			result.leave(value, "the column no longer exists")
+		case k.field == fieldAssignee && whole.was != "" && u.isReassigned(card, l):
+			result.leave(value, "the issue has got another assignee since")
 		case err != nil:
 			result.leave(value, "the card can't take it: "+err.Error())
 		default:
@@ -112,6 +115,23 @@ func (u *Undo) reverted(card *tracker.Card, l ledger, on *tracker.Board) (_ *tra
 		}
 	}
 	return card, result
+}
+
+// isReassigned reports whether the card's issue can have only one assignee, and somebody else has set one.
+func (u *Undo) isReassigned(card *tracker.Card, l ledger) bool {
+	if card.External == nil {
+		return false
+	}
+	p := providers.Of(&trigger.HookSpec{Provider: card.External.Provider})
+	if p == nil || !p.Info().OneAssignee {
+		return false
+	}
+	for k := range valuesOf(card.Snapshot()) {
+		if _, own := splitLatest(l[k], u.Trigger, u.Since); k.field == fieldAssignee && len(own) == 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // reversal returns the edit that reverts a change of the value.

@@ -93,6 +93,26 @@ func TestA5_PeopleWin(t *testing.T) {
 	})
 }
 
+func TestA5_APersonsOnlyAssigneeStays(t *testing.T) {
+	onBothStores(t, func(t *testing.T, w *world) {
+		_, err := w.Board.Change(t.Context(), tenant, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			card.External = &tracker.External{Provider: "linear", Repo: "ENG", Number: 1}
+			card.Assignees = []string{"ana"}
+			return card, nil, nil
+		})
+		require.NoError(t, err)
+		w.action("sweep", trigger.CardAction{Unassign: []string{"ana"}})
+		w.apply("sweep", "c1")
+		w.edit("c1", tracker.Edit{Assign: []string{"bo"}})
+		require.Len(t, w.undo("sweep").Left, 1)
+		require.Equal(t, []string{"bo"}, w.card("c1").Assignees)
+
+		w.edit("c1", tracker.Edit{Unassign: []string{"bo"}})
+		w.undo("sweep")
+		require.Equal(t, []string{"ana"}, w.card("c1").Assignees)
+	})
+}
+
 func TestA5_UndoneChangesDoNotCount(t *testing.T) {
 	onBothStores(t, func(t *testing.T, w *world) {
 		w.action("sweep", closeStale)

@@ -34,7 +34,7 @@ func (s *stage) undoPolicy(players []*player, histories []*history) (faults []fa
 		first := slices.IndexFunc(events, func(e trigger.Event) bool { return e.After != nil && strings.HasPrefix(e.After.Title, p.title) })
 		cardID := events[first].CardID
 		h := histories[i]
-		want := withoutActions(events, cardID).taking(h.card, []string{pull})
+		want := s.withoutActions(events, cardID).taking(h.card, []string{pull})
 		card := s.cardFacts(cardID)
 		issue := p.read()
 		agreed := maps.Equal(h.card, h.issue)
@@ -59,7 +59,7 @@ func (s *stage) undo(name string) int {
 }
 
 // withoutActions replays the changes of a card that no `do` has made.
-func withoutActions(events []trigger.Event, cardID string) facts {
+func (s *stage) withoutActions(events []trigger.Event, cardID string) facts {
 	result := facts{}
 	for i := range events {
 		e := &events[i]
@@ -73,6 +73,10 @@ func withoutActions(events []trigger.Event, cardID string) facts {
 		changed = slices.DeleteFunc(changed, func(fact string) bool { return before[fact] == after[fact] })
 		if e.Moved() {
 			changed = append(changed, closed, dropped, review)
+		}
+		assigns := slices.ContainsFunc(changed, func(fact string) bool { return fact[0] == '@' && after[fact] })
+		if assigns && s.tracker == linear { // an issue has one assignee
+			changed = append(changed, "@mona", "@writer")
 		}
 		result = result.taking(after, changed)
 	}
