@@ -23,7 +23,7 @@ const (
 	responseMaxBytes = 16 << 20
 	// limitedMax bounds the time that a tracker can ask to wait.
 	limitedMax = time.Hour
-	// LimitedPause is the wait after a rate limit that names none.
+	// LimitedPause is the shortest wait after a rate limit that names none.
 	LimitedPause = 30 * time.Second
 	// scarceShare is the share of Linear's limits that bulk work leaves. It is small, because they refill continuously.
 	scarceShare = 40
@@ -123,7 +123,7 @@ func (c Conn) statusError(ctx context.Context, where string, status int, respons
 	_ = json.Unmarshal(response.Body, &said) // the reason is optional
 	verdict := rest.Classify(status, response.Header, said.Message)
 	if verdict.Kind == rest.Limit {
-		return c.RateLimited(ctx, response.Header)
+		return c.RateLimited(ctx, response.Header, time.Minute)
 	}
 	return &trigger.LaunchError{
 		Message:   fmt.Sprintf("%s returned %d %s", where, status, http.StatusText(status)),
@@ -142,9 +142,10 @@ func isScarce(header http.Header) bool {
 }
 
 // RateLimited lets the connection wait after a response of a rate limit, and returns the error for the request.
-func (c Conn) RateLimited(ctx context.Context, header http.Header) error {
+// unnamed is the wait if the response names none.
+func (c Conn) RateLimited(ctx context.Context, header http.Header, unnamed time.Duration) error {
 	named := min(rest.Wait(header), limitedMax)
-	wait := cmp.Or(named, LimitedPause)
+	wait := cmp.Or(named, unnamed)
 	c.Pacer.Limited(ctx, wait, named == 0)
 	return &trigger.LaunchError{
 		Message:  c.Hook.Title() + " is rate limiting this token",

@@ -109,7 +109,7 @@ func (c *client) classify(ctx context.Context, e *graphQLError, header http.Head
 	switch {
 	case x.Code == "RATELIMITED" || x.Type == "ratelimited":
 		// The limit refills continuously, so waiting for its reset would be too long.
-		return c.RateLimited(ctx, header)
+		return c.RateLimited(ctx, header, provider.LimitedPause)
 	case x.Code == "AUTHENTICATION_ERROR" || x.Type == "authentication error":
 		failure = rejected(http.StatusUnauthorized, "Linear does not accept the token")
 	case x.Code == "FORBIDDEN" || x.Type == "forbidden":
