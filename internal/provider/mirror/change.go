@@ -205,8 +205,9 @@ func (g *merge) changeEvent() *tracker.BoardEvent {
 	var cause tracker.Cause
 	own := kinds[g.d.Action]
 	hidesOthers := own == tracker.KindPlanningChanged && kind != own // no trigger can name that kind
+	onlyRevealsPlan := kind == tracker.KindPlanningChanged && kind != own
 	// If the issue has a status, closing it moves nothing.
-	if g.actionApplied && !hidesOthers && (own != tracker.KindMoved || b.ColumnID != c.ColumnID) {
+	if g.actionApplied && !hidesOthers && !onlyRevealsPlan && (own != tracker.KindMoved || b.ColumnID != c.ColumnID) {
 		kind = own
 		actor = g.d.Sender.Actor(g.HookID)
 		cause = g.Cause
