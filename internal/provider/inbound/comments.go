@@ -19,8 +19,9 @@ type Comment struct {
 	board.TrackerComment
 	// Edited is set if the comment was edited before it was read. It then counts only as activity.
 	Edited bool
-	// Seq, History and Mapping are as in mirror.Moment.
+	// Seq, Sender, History and Mapping are as in mirror.Moment.
 	Seq     int64
+	Sender  string
 	History []provider.Action
 	Mapping mirror.Mapping
 }
@@ -65,7 +66,7 @@ func (comment Comment) AddTo(ctx context.Context, c *Cards, card *tracker.Card) 
 
 // rewind gives a comment's event the card as it was when the comment was written (T12, comments in order).
 func (c *Cards) rewind(ctx context.Context, card *tracker.Card, event *tracker.BoardEvent, comment *Comment) error {
-	moment := mirror.Moment{Entry: tracker.Entry{At: comment.At, Seq: comment.Seq}, History: comment.History, Mapping: comment.Mapping}
+	moment := mirror.Moment{Entry: tracker.Entry{At: comment.At, Seq: comment.Seq}, Sender: comment.Sender, History: comment.History, Mapping: comment.Mapping}
 	if event.Kind == "" || !moment.MayBeOvertaken(card) {
 		return nil
 	}

@@ -22,10 +22,7 @@ func (d *Change) entry() tracker.Entry {
 	if d.Partial && d.Status != nil && !d.Status.SetAt.IsZero() {
 		entry.At = d.Status.SetAt
 	}
-	// "Close with comment" sends its two webhooks in any order.
-	if d.Action != provider.Closed && d.Action != provider.Reopened {
-		entry.Seq = cmp.Or(entry.Seq, DeliveryOrder(d.ID))
-	}
+	entry.Seq = cmp.Or(entry.Seq, DeliveryOrder(d.ID))
 	return entry
 }
 
@@ -41,6 +38,8 @@ func DeliveryOrder(deliveryID string) int64 {
 // Moment is when a comment was written.
 type Moment struct {
 	tracker.Entry
+	// Sender is the id of the comment's author, if Seq is only a DeliveryOrder.
+	Sender string
 	// History is that of the card's issue, oldest first, if the tracker was asked. Mapping gives its columns.
 	History []provider.Action
 	Mapping Mapping
@@ -73,7 +72,9 @@ func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.S
 		// A change that only a snapshot shows has that snapshot's time, which the comment itself may have set.
 		// A snapshot with an order is from the webhook of another change.
 		revealedByComment := e.Actor.ID == "" && e.Entry.Seq == 0 && e.Entry.At.Equal(m.At)
-		return e.Kind != tracker.KindImported && !revealedByComment && m.precedes(e.Entry)
+		// "Close with comment" sends its two webhooks in any order.
+		movedWithComment := m.Sender != "" && e.Actor.ID == m.Sender && e.Moved() && e.Entry.At.Equal(m.At)
+		return e.Kind != tracker.KindImported && !revealedByComment && (movedWithComment || m.precedes(e.Entry))
 	})
 	// A poll makes no event of a change that was undone before the poll, so only the history has it.
 	later := slices.DeleteFunc(slices.Clone(m.History), func(a provider.Action) bool { return !m.precedes(tracker.Entry{At: a.At, Seq: a.Seq}) })

@@ -36,7 +36,8 @@ func (h *Handler) comment(ctx context.Context, d *delivery) (*inbound.Answer, er
 		}
 		otherText := card.Title != mirror.Clean(issue.Issue.Title) || card.Body != issue.Issue.Body
 		changed, err := inbound.Comment{
-			TrackerComment: board.TrackerComment{Comment: *comment, Trust: h.Trust, BeforeEdit: otherText}, Seq: mirror.DeliveryOrder(d.ID),
+			TrackerComment: board.TrackerComment{Comment: *comment, Trust: h.Trust, BeforeEdit: otherText},
+			Seq:            mirror.DeliveryOrder(d.ID), Sender: comment.Actor.ID,
 		}.AddTo(ctx, &h.Handler.Cards, card)
 		answer = accepted(card, changed.Event)
 		if !changed.Written {
