@@ -39,8 +39,14 @@ func warnOfPlaceholders(w *warnings, s *trigger.Subscription) {
 	}
 }
 
+// isLocal reports whether a board is named, and has no tracker.
+func (r *Tenant) isLocal(boardID string) bool {
+	trackers, known := r.TrackersOf(boardID)
+	return boardID != "" && known && len(trackers) == 0
+}
+
 // warnOfTexts warns of expressions that fail for short texts, and of mentions that notify nobody.
-func warnOfTexts(w *warnings, s *trigger.Subscription) {
+func (r *Tenant) warnOfTexts(w *warnings, s *trigger.Subscription) {
 	for field, source := range s.Expressions() {
 		tokens := exprtext.Scan(source)
 		reads := tokens.Reads()
@@ -53,7 +59,7 @@ func warnOfTexts(w *warnings, s *trigger.Subscription) {
 			}
 		}
 		insertsAt := slices.ContainsFunc(tokens, func(t exprtext.Token) bool { return t.Kind == exprtext.String && strings.HasSuffix(t.Value(), "@") })
-		if insertsAt && reads.Any("card.assignees") && strings.HasSuffix(field, ".comment") {
+		if insertsAt && reads.Any("card.assignees") && strings.HasSuffix(field, ".comment") && !r.isLocal(s.On.BoardID) {
 			w.add(field, "an @ inside ${…} mentions nobody on a tracker. To mention each assignee, write @${card.assignees}")
 		}
 	}

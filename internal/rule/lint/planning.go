@@ -20,7 +20,7 @@ func (r *Tenant) warnOfPlanning(w *warnings, s *trigger.Subscription) {
 		case !known, slices.ContainsFunc(trackers, func(t BoardTracker) bool { return slices.Contains(t.info.Planning, field) }):
 		case len(trackers) > 0:
 			w.add(use.field, "reads %s, which is empty for all cards: issues on %s have no %s. Use a label instead", use.Path, trackers[0].Title(), field)
-		case s.On.BoardID != "": // a trigger for all boards may precede their connections
+		default:
 			w.add(use.field, "reads %s, which is empty for local cards, and %s has no tracker. Use a label instead", use.Path, scopeOf(s))
 		}
 	}

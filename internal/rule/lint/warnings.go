@@ -63,7 +63,7 @@ func (r *Tenant) Warnings(s *trigger.Subscription) []match.Warning {
 	warnOfAddedLabels(&w, s)
 	warnOfTimes(&w, s)
 	warnOfRecurringLinks(&w, s)
-	warnOfTexts(&w, s)
+	r.warnOfTexts(&w, s)
 	warnOfPlaceholders(&w, s)
 	warnOfRemovals(&w, s)
 	warnOfFurtherAssignees(&w, s)
