@@ -121,8 +121,7 @@ func (u *Undo) countReactions(ctx context.Context, eventIDs []string, out *Summa
 	if len(eventIDs) == 0 {
 		return nil
 	}
-	q := trigger.EffectQuery{TenantID: u.TenantID, AfterID: eventIDs[0], Limit: pageSize}.Select(trigger.ViewStatus)
-	q.Fields = append(q.Fields, "event_seq")
+	q := trigger.EffectQuery{TenantID: u.TenantID, AfterID: eventIDs[0], Limit: pageSize}.Select(trigger.ViewSummary)
 	for {
 		rows, err := u.Store.EffectList(ctx, q)
 		if err != nil {
