@@ -43,7 +43,8 @@ func TestW12_NoCardTextChangesTheShapeOfAURL(t *testing.T) {
 		bot := match.StoredBot(&spec)
 		for range 10 {
 			card := &tracker.Card{Title: text.Draw(t, "title"), Body: text.Draw(t, "body")}
-			meant := strings.NewReplacer("${card.title}", card.Title, "${ true ? card.body : '/?}' }", card.Body, "${secret}", "0123456789abcdef|", "%2e", ".")
+			body := strings.ReplaceAll(card.Body, "\r\n", "\n") // as expressions see it
+			meant := strings.NewReplacer("${card.title}", card.Title, "${ true ? card.body : '/?}' }", body, "${secret}", "0123456789abcdef|", "%2e", ".")
 			vanishes := func(s string) bool {
 				return strings.Contains(s, "card.") && slices.Contains([]string{"", ".", ".."}, meant.Replace(s))
 			}

@@ -45,7 +45,8 @@ func TestSavingWarnsOfRulesThatMeanSomethingElse(t *testing.T) {
 		{`on: {schedule: "@weekly"}, do: {create: {board: work, title: Bins, due: soon}}`, "do.create.due: "},
 		{whenCreated + `do: {comment: "${card.title.substring(0, 50)}"}`, "size(card.title) > 50 ? card.title.substring(0,50) : card.title"},
 		{whenCreated + `do: {comment: "${size(card.title) > 50 ? card.title.substring(0,50) : card.title}"}`, ""},
-		{whenCreated + `do: {comment: '@${card.assignees.join(" @")}'}`, "write @${card.assignees}"},
+		{`on: {kinds: [card.created]}, do: {comment: '@${card.assignees.join(" @")}'}`, "write @${card.assignees}"},
+		{whenCreated + `do: {comment: '@${card.assignees.join(" @")}'}`, ""}, // the board is local
 		{whenCreated + `do: {comment: '@${card.assignees}'}`, ""},
 	} {
 		got := strings.Join(objections(refs, specOfYAML(t, c.spec)), "\n")
