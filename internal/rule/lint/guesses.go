@@ -48,6 +48,9 @@ func (r *Tenant) isLocal(boardID string) bool {
 // warnOfTexts warns of expressions that fail for short texts, and of mentions that notify nobody.
 func (r *Tenant) warnOfTexts(w *warnings, s *trigger.Subscription) {
 	for field, source := range s.Expressions() {
+		if !strings.Contains(source, "substring") && !strings.Contains(source, "assignees") {
+			continue // a scan of each expression would slow every apply
+		}
 		tokens := exprtext.Scan(source)
 		reads := tokens.Reads()
 		for _, use := range reads.Uses {
