@@ -105,7 +105,7 @@ func TestParseErrors(t *testing.T) {
 		{"provider", "provider: github", "provider: gitlab", []fault{{16, hook + ".provider", "must be one of: github"}}},
 		{"hook without columns", "        columns: {open: open, closed: done}\n", "", []fault{{15, hook + ".columns", "is required"}}},
 		{"hook columns", "{open: open, closed: done}", "{open: open, close: done}", []fault{
-			{18, hook + ".columns.close", "unknown field (allowed: closed, open)"}, {18, hook + ".columns.closed", "is required"},
+			{18, hook + ".columns.close", "unknown field (allowed: closed, not_planned, open)"}, {18, hook + ".columns.closed", "is required"},
 		}},
 		{"bot missing", "        bot: implementer\n        consume", "        consume", []fault{{21, sub + ".bot", "is required"}}},
 		{"actor", "bot:implementer]", "{name: x}, !5 , [a]]", []fault{

@@ -201,6 +201,8 @@ func TestImportedCard(t *testing.T) {
 	t.Parallel()
 	e := &api.TimelineEntry{}
 	e.Kind = tracker.KindImported
+	require.EqualValues(t, "Updated to match GitHub", (&told{cardPage: &cardPage{words: &editor.Vocabulary{}}}).entry(e).Did)
+	e.ToColumn = "todo"
 	require.EqualValues(t, "Imported from GitHub", (&told{cardPage: &cardPage{words: &editor.Vocabulary{}}}).entry(e).Did)
 }
 
