@@ -3,6 +3,7 @@ package undo
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -65,7 +66,7 @@ func TestA5_PeopleWin(t *testing.T) {
 		w.edit("c1", tracker.Edit{Column: "ready", RemoveLabels: []string{"stale"}})
 		w.edit("c1", tracker.Edit{Column: "done", AddLabels: []string{"stale", "mine"}})
 		for i := range 25 { // more than the first read of a history
-			w.edit("c1", tracker.Edit{Title: new(fmt.Sprint(i))})
+			w.edit("c1", tracker.Edit{Title: new(strconv.Itoa(i))})
 		}
 		w.edit("c2", tracker.Edit{Column: "review"})
 		w.apply("sweep", "c2")
@@ -361,7 +362,7 @@ func TestA5_ARestoredValueKeepsItsSetter(t *testing.T) {
 		eve := tracker.Account{Login: "eve", Presumed: tracker.Outsider}
 		for i, account := range []tracker.Account{eve, {}, eve, {}} {
 			w.Change(t, tenant, "c2", func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-				card, event, err := enginetest.EditBy(enginetest.Mona, tracker.Edit{AddLabels: []string{fmt.Sprint(i)}})(card, now)
+				card, event, err := enginetest.EditBy(enginetest.Mona, tracker.Edit{AddLabels: []string{strconv.Itoa(i)}})(card, now)
 				event.Account = account
 				return card, event, err
 			})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
@@ -87,10 +88,10 @@ func printMatching(w io.Writer, found *ops.Matching) error {
 	if found.Errors > 0 {
 		sum += ". Its conditions can't be evaluated for " + wording.Plural(found.Errors, "card")
 	}
-	sum += "."
+	lines := []string{sum + "."}
 	for _, line := range found.Forecast {
-		sum += "\n    " + redact.OneLine(line)
+		lines = append(lines, redact.OneLine(line))
 	}
-	_, err := fmt.Fprintln(w, sum)
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n    "))
 	return err
 }

@@ -81,7 +81,7 @@ type Work struct {
 func Estimate(w Work) time.Duration {
 	cards := time.Duration(w.Cards)
 	if w.Bot != nil && w.Bot.Kind == trigger.BotSlack {
-		return cards * rowGap
+		return cards * rowGap //nolint:durationcheck // cards is a count
 	}
 	if w.Hook == nil || w.Action == nil || !w.Hook.HasToken() {
 		return 0
@@ -91,9 +91,9 @@ func Estimate(w Work) time.Duration {
 	case pause == 0:
 		return 0
 	case w.Begun:
-		return cards * max(pause, quickest)
+		return cards * max(pause, quickest) //nolint:durationcheck // cards is a count
 	}
-	return max(cards*pause-bulkCredit, cards*quickest)
+	return max(cards*pause-bulkCredit, cards*quickest) //nolint:durationcheck // cards is a count
 }
 
 // actionCost returns how long bulk work pauses for one card, and how long the card takes while there is credit.

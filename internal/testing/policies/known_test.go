@@ -47,7 +47,7 @@ var knownStories = map[*policy][]story{
 	},
 }
 
-func TestKnownStories(t *testing.T) {
+func TestKnownStories(t *testing.T) { //nolint:tparallel // in virtual time, a scene never waits
 	tier.Slow(t)
 	t.Parallel()
 	for _, p := range policies {

@@ -28,7 +28,7 @@ var mistakes = rapid.Custom(func(t *rapid.T) string {
 })
 
 // After the stories, a wrong sweep is foreseen, runs beside the policy, and is undone.
-func TestGeneratedMistakes(t *testing.T) {
+func TestGeneratedMistakes(t *testing.T) { //nolint:tparallel // the scenes add to common counts
 	tier.Slow(t)
 	t.Parallel()
 	first := int(random.Seed(t))

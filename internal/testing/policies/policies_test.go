@@ -38,7 +38,7 @@ func sceneOf(seed int) scene {
 	}).Example(seed)
 }
 
-func TestGeneratedStories(t *testing.T) {
+func TestGeneratedStories(t *testing.T) { //nolint:tparallel // the scenes add to common counts
 	tier.Slow(t)
 	t.Parallel()
 	first, scenes := int(random.Seed(t)), random.Longer(len(settings()))

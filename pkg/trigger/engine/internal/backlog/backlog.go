@@ -38,7 +38,7 @@ func Room(ctx context.Context, store trigger.Store, tenantID string, lane bulkwo
 			return 0, 0, err
 		}
 		if err != nil || sub.Disabled || sub.Paused { // its rows are held or ended, and write nothing
-			return math.MaxInt, 0, nil
+			return math.MaxInt, 0, nil //nolint:nilerr // the trigger is deleted
 		}
 	}
 	actions, err := liveRows(ctx, store, tenantID, bulkwork.Lane{Kind: bulkwork.Actions, HookID: lane.HookID}, trigger.StateClaimed)
