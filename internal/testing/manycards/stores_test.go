@@ -16,8 +16,14 @@ import (
 func onBothStores(t *testing.T, test func(*testing.T, trigger.Store)) {
 	t.Helper()
 	t.Parallel()
-	t.Run("embedded", func(t *testing.T) { test(t, boardmem.New()) })
-	t.Run("MongoDB", func(t *testing.T) { test(t, testdb.Store(t)) })
+	t.Run("embedded", func(t *testing.T) {
+		t.Parallel()
+		test(t, boardmem.New())
+	})
+	t.Run("MongoDB", func(t *testing.T) {
+		t.Parallel()
+		test(t, testdb.Store(t))
+	})
 }
 
 // insert stores a row that is due after those with lower numbers.
