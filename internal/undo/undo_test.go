@@ -97,7 +97,7 @@ func TestA5_PeopleWin(t *testing.T) {
 func TestA5_APersonsOnlyAssigneeStays(t *testing.T) {
 	onBothStores(t, func(t *testing.T, w *world) {
 		_, err := w.Board.Change(t.Context(), tenant, "c1", func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-			card.External = &tracker.External{Provider: "linear", Repo: "ENG", Number: 1}
+			card.External = &tracker.External{Provider: "linear", Repo: "ENG", Number: 1, Key: "ENG-1"}
 			card.Assignees = []string{"ana"}
 			return card, nil, nil
 		})
