@@ -53,6 +53,16 @@ func (m *Moment) precedes(change tracker.Entry) bool {
 	return change.At.After(m.At)
 }
 
+// isSameClick reports whether a change may be the other half of "Close with comment" or "Reopen with comment", whose
+// webhooks are sent in any order.
+func (m *Moment) isSameClick(e *trigger.Event) bool {
+	isClosed := func(s *tracker.Snapshot) bool {
+		return s.ColumnID == m.Mapping.ClosedColumn || m.Mapping.isNotPlanned(s.ColumnID)
+	}
+	bySender := m.Sender != "" && e.Actor.ID == m.Sender
+	return bySender && e.Entry.At.Equal(m.At) && isClosed(e.Before) != isClosed(e.After)
+}
+
 // MayBeOvertaken reports whether the card or the history may have a change that was made after the comment.
 func (m *Moment) MayBeOvertaken(card *tracker.Card) bool {
 	for _, f := range card.Upstream.Facts {
@@ -72,9 +82,7 @@ func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.S
 		// A change that only a snapshot shows has that snapshot's time, which the comment itself may have set.
 		// A snapshot with an order is from the webhook of another change.
 		revealedByComment := e.Actor.ID == "" && e.Entry.Seq == 0 && e.Entry.At.Equal(m.At)
-		// "Close with comment" sends its two webhooks in any order.
-		movedWithComment := m.Sender != "" && e.Actor.ID == m.Sender && e.Moved() && e.Entry.At.Equal(m.At)
-		return e.Kind != tracker.KindImported && !revealedByComment && (movedWithComment || m.precedes(e.Entry))
+		return e.Kind != tracker.KindImported && !revealedByComment && (m.isSameClick(e) || m.precedes(e.Entry))
 	})
 	// A poll makes no event of a change that was undone before the poll, so only the history has it.
 	later := slices.DeleteFunc(slices.Clone(m.History), func(a provider.Action) bool { return !m.precedes(tracker.Entry{At: a.At, Seq: a.Seq}) })

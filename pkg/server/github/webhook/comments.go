@@ -37,7 +37,9 @@ func (h *Handler) comment(ctx context.Context, d *delivery) (*inbound.Answer, er
 		otherText := card.Title != mirror.Clean(issue.Issue.Title) || card.Body != issue.Issue.Body
 		changed, err := inbound.Comment{
 			TrackerComment: board.TrackerComment{Comment: *comment, Trust: h.Trust, BeforeEdit: otherText},
-			Seq:            mirror.DeliveryOrder(d.ID), Sender: comment.Actor.ID,
+			Seq:            mirror.DeliveryOrder(d.ID),
+			Sender:         comment.Actor.ID,
+			Mapping:        mirror.Mapping{ClosedColumn: d.Hook.Columns.Closed, NotPlannedColumn: d.Hook.Columns.NotPlanned},
 		}.AddTo(ctx, &h.Handler.Cards, card)
 		answer = accepted(card, changed.Event)
 		if !changed.Written {
