@@ -342,10 +342,7 @@ func (p *Page) Type(text string) {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, patience)
 	defer cancel()
-	// All keys have one time, because a menu starts a new search after a pause of a second.
-	now := input.TimeSinceEpoch(float64(time.Now().UnixMilli()) / 1000)
-	atOnce := func(key *input.DispatchKeyEventParams) { key.Timestamp = now }
-	require.NoError(p.t, chromedp.Do(ctx, chromedp.KeyEvent(text, atOnce)))
+	require.NoError(p.t, chromedp.Do(ctx, chromedp.KeyEvent(text)))
 }
 
 var keys = map[string]string{
