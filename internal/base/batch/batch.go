@@ -28,6 +28,10 @@ const (
 // overtakeAfter is how long a command delays the next one. Commands that overlap share fewer calls.
 var overtakeAfter = Limit{Commands: 3, Min: MaxWait, Max: 2 * time.Second}
 
+// overtakeGrowth lengthens that delay for each command in a row that has overtaken another. A database that becomes
+// slow all at once would otherwise get a new command every MaxWait, until the first one tells how slow it is.
+const overtakeGrowth = 4
+
 // Call is one call of Do. A Send function reads In and sets Out and Err.
 type Call[In, Out any] struct {
 	In  In
@@ -70,6 +74,8 @@ type flight[In, Out any] struct {
 	send    Send[In, Out]
 	waiting []*Call[In, Out]
 	timer   *time.Timer // ends the wait; nil while no call waits
+	// overtakes counts the commands in a row, up to this one, that began before the previous one had ended.
+	overtakes int
 }
 
 // Do sends in, and returns its result. All calls with one key must pass equivalent send functions.
@@ -115,12 +121,12 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 		if delay == 0 {
 			return q, f
 		}
-		f.timer = time.AfterFunc(delay, func() { g.next(q, f) })
+		f.timer = time.AfterFunc(delay, func() { g.next(q, f, 0) })
 	}
 	c.done = make(chan struct{})
 	f.waiting = append(f.waiting, c)
 	if f.timer == nil {
-		f.timer = time.AfterFunc(g.waitLimit()-time.Since(f.began), func() { g.next(q, f) })
+		f.timer = time.AfterFunc(g.waitLimit(f)-time.Since(f.began), func() { g.next(q, f, f.overtakes+1) })
 	}
 	return q, nil
 }
@@ -129,10 +135,10 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 // served join them with their next calls, which would otherwise wait for two commands.
 func (g *Group[In, Out]) finish(q queue, f *flight[In, Out]) {
 	if delay := g.delay(); delay > 0 {
-		time.AfterFunc(delay, func() { g.next(q, f) })
+		time.AfterFunc(delay, func() { g.next(q, f, 0) })
 		return
 	}
-	g.next(q, f)
+	g.next(q, f, 0)
 }
 
 func (g *Group[In, Out]) delay() time.Duration {
@@ -142,8 +148,8 @@ func (g *Group[In, Out]) delay() time.Duration {
 	return g.Delay()
 }
 
-// next sends the calls that wait for f, unless that has happened already.
-func (g *Group[In, Out]) next(q queue, f *flight[In, Out]) {
+// next sends the calls that wait for f, unless that has happened already. overtakes is 0 if the command of f has ended.
+func (g *Group[In, Out]) next(q queue, f *flight[In, Out], overtakes int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.flights[q] != f {
@@ -156,7 +162,7 @@ func (g *Group[In, Out]) next(q queue, f *flight[In, Out]) {
 	waiting := slices.DeleteFunc(f.waiting, func(c *Call[In, Out]) bool { return c.ctx.Err() != nil })
 	limit := g.stallLimit()
 	for calls := range slices.Chunk(waiting, MaxCalls) {
-		next := &flight[In, Out]{began: time.Now(), send: f.send}
+		next := &flight[In, Out]{began: time.Now(), send: f.send, overtakes: overtakes}
 		g.flights[q] = next
 		go func() {
 			g.sendWaiting(calls, limit, next.send)
@@ -202,8 +208,13 @@ func (g *Group[In, Out]) measure(ctx context.Context, calls []*Call[In, Out], se
 	return nil
 }
 
-func (g *Group[In, Out]) waitLimit() time.Duration {
-	return max(overtakeAfter.at(g.Load.Recent()), g.delay())
+// waitLimit returns how long the command of f delays the next one.
+func (g *Group[In, Out]) waitLimit(f *flight[In, Out]) time.Duration {
+	limit := overtakeAfter.at(g.Load.Recent())
+	for range f.overtakes {
+		limit = min(overtakeGrowth*limit, overtakeAfter.Max)
+	}
+	return max(limit, g.delay())
 }
 
 func (g *Group[In, Out]) stallLimit() time.Duration {

@@ -1,9 +1,12 @@
 package batch_test
 
 import (
+	"context"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/base/batch"
@@ -67,5 +70,25 @@ func TestCommandsOfASlowDatabaseDoNotOverlap(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		require.Equal(t, []string{"a", "b c d"}, d.commands()[10:])
+	})
+}
+
+// A head keeps the proofs of only a few allocations, so a tenant's relay must not have many in flight.
+func TestT3_ASuddenStallGetsFewCommands(t *testing.T) {
+	run(t, func(t *testing.T, d *database) {
+		d.stalledUntil = time.Now().Add(3 * time.Second)
+		uncanceled := func(ctx context.Context, calls []*batch.Call[string, string]) error {
+			return d.send(context.WithoutCancel(ctx), calls)
+		}
+		var calls sync.WaitGroup
+		for range 50 {
+			calls.Go(func() {
+				_, err := d.group.Do(t.Context(), "acme", "acme", "event", uncanceled)
+				assert.NoError(t, err)
+			})
+			time.Sleep(49 * ms)
+		}
+		assert.Len(t, d.commands(), 4, "at once, and after 50, 250 and 1,050 ms")
+		calls.Wait()
 	})
 }
