@@ -23,9 +23,6 @@ const (
 	claimMin = 8
 	// reclaimEvery is how often a lane is searched for expired leases.
 	reclaimEvery = time.Second
-	// queueWait is how long the rows of one claim wait for slots. Then their bot has become slow, and they
-	// are handed back.
-	queueWait = 2 * time.Second
 	// fullWait is how long a lane whose bot has no free slot is skipped at most. Usually the end of a run
 	// wakes it earlier.
 	fullWait = time.Minute
@@ -33,6 +30,10 @@ const (
 	// own, and the other lanes wait meanwhile.
 	slotsPerRound = 4
 )
+
+// queueWait is how long the rows of one claim wait for slots. Then their bot has become slow, and they
+// are handed back.
+var queueWait = batch.Limit{Commands: 40, Min: 2 * time.Second, Max: 20 * time.Second}
 
 // viewMaxAge is how long the rows of one claim share the configuration and cards that were read for them (W6,
 // conditions). Four writes and some reads lie between a card's write and its launch, and each may wait for another.
@@ -363,7 +364,7 @@ func (w *EffectWorker) executeClaim(run *workerRun, reserved admission.Reservati
 	// The leases of waiting rows run already. Leave each attempt at least half of its time
 	// (W3, deadline before lease).
 	half := cmp.Or(w.AttemptDeadline, AttemptDeadlineDefault) / 2
-	until := time.Now().Add(min(queueWait, half-time.Since(claimedAt)))
+	until := time.Now().Add(min(queueWait.On(w.Outbox), half-time.Since(claimedAt)))
 	w.inflight.Go(func() {
 		v, readAt := w.evaluator(rows, w.wake.Nudge), time.Now()
 		maxAge := viewMaxAge.On(w.Outbox)

@@ -157,6 +157,7 @@ func (w *EffectWorker) run(ctx context.Context) {
 	size := cmp.Or(w.Slots, SlotsDefault)
 	base, limit := w.retries()
 	w.pool = admission.NewPool(size, base/3, limit/10)
+	w.pool.Store, _ = w.Outbox.(batch.Timed)
 	w.settler = rows.NewSettler(w.Outbox, w.Lanes, cmp.Or(w.StoreTimeout, trigger.StoreTimeoutDefault), w.Logger)
 	w.settles = make(chan struct{}, max(2*batch.MaxCalls, size))
 	w.servedIn, w.searchAfter = make(map[rows.Lane]int), make(map[rows.Lane]time.Time)

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -35,6 +36,9 @@ const (
 // Pool has the slots of one worker. It is safe for concurrent use. Methods whose names end in Locked
 // need mu to be held.
 type Pool struct {
+	// Store, if it is set before the first call, tells how slow the database is.
+	Store batch.Timed
+
 	mu    sync.Mutex
 	size  int
 	busy  int

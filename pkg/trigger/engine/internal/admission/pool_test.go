@@ -104,7 +104,7 @@ func TestW5_SingleRowsShareTheQueueOfTheirLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, lane := NewPool(8, time.Second, time.Minute), rows.Lane{TenantID: "acme", Name: "bot"}
 		for range paceKnown {
-			s.RecordDuration(lane, queueFor/5)
+			s.RecordDuration(lane, queueFor.Min/5)
 		}
 		require.Equal(t, 3, s.Reserve(lane, 8, false).Slots)
 		for range 100 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/batch"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
@@ -14,18 +15,23 @@ const (
 	paceKnown = 8
 	// pacesMax bounds how many lanes' paces are remembered.
 	pacesMax = 10_000
-	// fastMax is the mean duration of attempts up to which a lane is fast. Only rows of
-	// fast lanes are queued.
-	fastMax = 50 * time.Millisecond
 	// A lane may queue as many rows as it finishes within queueFor, and at most
 	// laneQueueMax. All lanes together may queue queueMax.
-	queueFor     = 200 * time.Millisecond
 	laneQueueMax = 256
 	queueMax     = 512
 	// preclaimWait is how long rows that are about to be inserted wait for room. While launches
 	// flow, because a quick one has ended within preclaimWait, they wait up to flowWait.
 	preclaimWait = 200 * time.Millisecond
 	flowWait     = time.Second
+)
+
+// These limits grow while the database is slow. An attempt then waits for its reads, and a claim for its writes.
+// With fixed limits, no lane would be fast, and each claim would get only a few rows when claims cost the most.
+var (
+	// fastMax is the mean duration of attempts up to which a lane is fast. Only rows of
+	// fast lanes are queued.
+	fastMax  = batch.Limit{Commands: 4, Min: 50 * time.Millisecond, Max: 2 * time.Second}
+	queueFor = batch.Limit{Commands: 16, Min: 200 * time.Millisecond, Max: 8 * time.Second}
 )
 
 // pace is how long a lane's attempts take, and whether the lane keeps up.
@@ -43,7 +49,7 @@ func (p *Pool) RecordDuration(lane rows.Lane, took time.Duration) {
 }
 
 func (p *Pool) recordDurationLocked(lane rows.Lane, took time.Duration) {
-	if took <= fastMax {
+	if took <= fastMax.On(p.Store) {
 		p.quickAt = time.Now()
 	}
 	pace := p.paceLocked(lane)
@@ -64,7 +70,7 @@ func (p *Pool) paceLocked(lane rows.Lane) *pace {
 }
 
 // isFast reports whether the lane's attempts are known to be short.
-func (p *Pool) isFast(lane rows.Lane) bool { return p.takesAtMost(lane, fastMax) }
+func (p *Pool) isFast(lane rows.Lane) bool { return p.takesAtMost(lane, fastMax.On(p.Store)) }
 
 // flows reports whether launches flow. Otherwise the slots may be taken by bots that hang.
 func (p *Pool) flows() bool { return time.Since(p.quickAt) < preclaimWait }
@@ -113,7 +119,7 @@ func (p *Pool) enqueueLocked(lane rows.Lane, want int) (n int, full bool) {
 		return 0, false
 	}
 	laneSlots := max(1, min(p.size*3/8, p.size/max(1, len(p.lanes))))
-	finished := int(queueFor/max(p.paceLocked(lane).mean, time.Microsecond)) * laneSlots
+	finished := int(queueFor.On(p.Store)/max(p.paceLocked(lane).mean, time.Microsecond)) * laneSlots
 	share := min(want, finished-len(p.claims[lane]), laneQueueMax) // a waiting claim has at least one row in the queue
 	n = max(0, min(share, queueMax-p.queued))
 	p.queued += n
