@@ -176,11 +176,25 @@ func (o *oracle) checkTimerFires(name string, t timer) {
 		quietSince := p.from
 		for _, m := range append(o.between(p.from, p.to), moment{at: p.to}) {
 			if p.holds && !m.action {
-				o.expect(m.at-quietSince <= t.wait+o.lag+o.work, name+" missed a quiet issue", "from %s to %s", quietSince, m.at)
+				inTime := m.at-quietSince <= t.wait+o.lag+o.work
+				o.expect(inTime || o.lostCrossing(t.holds, m.at), name+" missed a quiet issue", "from %s to %s", quietSince, m.at)
 				quietSince = m.at
 			}
 		}
 	}
+}
+
+// lostCrossing reports whether the issue really did not meet a condition just before a time, because the write of
+// an action had arrived after a person's change of the same fact. The spans assume that the person wins.
+func (o *oracle) lostCrossing(holds condition, at time.Duration) bool {
+	actual := o.issue
+	if next := o.between(at, o.end); len(next) > 0 {
+		actual = next[0].before
+	}
+	return !holds(actual) && slices.ContainsFunc(o.between(0, at-1), func(m moment) bool {
+		crossed := slices.DeleteFunc(m.changed(), func(fact string) bool { return !slices.Contains(o.beingWritten(m.at), fact) })
+		return !m.action && holds(actual.taking(m.after, crossed))
+	})
 }
 
 // checkWarningsStay expects that only a later request withdraws a warning that a person has given.
