@@ -200,7 +200,7 @@ func (s *Store) EffectClaim(ctx context.Context, p trigger.ClaimParams) ([]trigg
 	defer cancel()
 	_, err = s.db.Collection(collEffects).UpdateMany(uctx,
 		append(bson.D{{Key: "_id", Value: in(ids)}}, filter...),
-		update(p.Claim()))
+		update(p.Claim()), options.UpdateMany().SetHint(indexID))
 	if mongo.IsDuplicateKeyError(err) {
 		return nil, trigger.ErrSlotTaken
 	}
