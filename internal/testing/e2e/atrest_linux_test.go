@@ -55,7 +55,7 @@ func measureIdle(b *testing.B, binaries []string) {
 		for _, waiting := range []int{0, 50, 5000} {
 			s := startProfiled(b, binary, 0)
 			s.name += fmt.Sprintf(", %d launches waiting", waiting)
-			s.queue(waiting)
+			s.queue("acme", waiting)
 			servers = append(servers, s)
 		}
 	}
@@ -129,6 +129,17 @@ type profiledServer struct {
 
 func startProfiled(b *testing.B, binary string, otherTriggers int) *profiledServer {
 	b.Helper()
+	return startProfiledWith(b, binary, func(botURL string) []byte {
+		config := fmt.Appendf(nil, atRestConfig, botURL)
+		for i := range otherTriggers {
+			config = fmt.Appendf(config, "      - {name: other-%d, bot: bot, on: {board: work, kinds: [card.moved]}, if: {labels_all: [label-%[1]d]}}\n", i)
+		}
+		return config
+	})
+}
+
+func startProfiledWith(b *testing.B, binary string, config func(botURL string) []byte) *profiledServer {
+	b.Helper()
 	s := &profiledServer{grownServer: grownServer{b: b, dir: b.TempDir(), binary: binary}, name: filepath.Base(binary), store: testdb.Store(b)}
 	s.env = []string{"TRIGGERD_MONGO_URI=" + testdb.URI(b), "TRIGGERD_DATABASE=" + s.store.Database().Name(), "TRIGGERD_SEAL_KEY=" + seal.NewKey()}
 	create := exec.CommandContext(b.Context(), binary, "tokens", "create", "bench", "--role", "admin")
@@ -139,26 +150,22 @@ func startProfiled(b *testing.B, binary string, otherTriggers int) *profiledServ
 	bot := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { s.launched.Add(1) }))
 	b.Cleanup(bot.Close)
 	b.Cleanup(s.stop)
-	config := fmt.Appendf(nil, atRestConfig, bot.URL)
-	for i := range otherTriggers {
-		config = fmt.Appendf(config, "      - {name: other-%d, bot: bot, on: {board: work, kinds: [card.moved]}, if: {labels_all: [label-%[1]d]}}\n", i)
-	}
-	require.NoError(b, os.WriteFile(filepath.Join(s.dir, "triggers.yaml"), config, 0o600))
+	require.NoError(b, os.WriteFile(filepath.Join(s.dir, "triggers.yaml"), config(bot.URL), 0o600))
 	s.start("--apply", "triggers.yaml")
 	return s
 }
 
 // queue lets launches wait for the pull bot. They are copies of a real one.
-func (s *profiledServer) queue(launches int) {
+func (s *profiledServer) queue(tenant string, launches int) {
 	if launches == 0 {
 		return
 	}
 	ctx := s.b.Context()
-	s.create("queued")
+	_, err := s.send("/v1/tenants/"+tenant+"/cards", `{"board":"work","column":"queued","title":"A card"}`)
+	require.NoError(s.b, err)
 	var pending []trigger.Effect
 	wait.Until(s.b, "the first launch", func() bool {
-		var err error
-		pending, err = s.store.EffectList(ctx, trigger.EffectQuery{TenantID: "acme", EffectFilter: trigger.EffectFilter{State: trigger.StatePending}, Limit: 1})
+		pending, err = s.store.EffectList(ctx, trigger.EffectQuery{TenantID: tenant, EffectFilter: trigger.EffectFilter{State: trigger.StatePending}, Limit: 1})
 		require.NoError(s.b, err)
 		return len(pending) > 0
 	})
@@ -167,7 +174,7 @@ func (s *profiledServer) queue(launches int) {
 		copies[i].ID += strconv.Itoa(i)
 	}
 	for some := range slices.Chunk(copies, 500) {
-		_, err := s.store.EffectMaterialize(ctx, "acme", some)
+		_, err := s.store.EffectMaterialize(ctx, tenant, some)
 		require.NoError(s.b, err)
 	}
 }
