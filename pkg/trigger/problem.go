@@ -106,7 +106,7 @@ type Suspects struct {
 	//   - a problem in their ProblemLedger
 	Troubled []string
 	// Changed has the tenants whose configuration may have become wrong, by any of these:
-	//   - a recent audit entry
+	//   - a recent audit entry; "" stands for one without a tenant, which may have changed any
 	//   - a done row with a run that was written recently, whose usage a budget may fail to count
 	//   - a hook whose latest poll had a problem, or whose next poll is overdue
 	//   - a recently written hook state with a vanished label, a rejected delivery or an omitted payload
