@@ -143,7 +143,7 @@ groups:
           summary: The storm guard has paused a trigger, and its launches are held.
           action: >-
             `triggerd status` names the trigger. Find what fired it so often, discard the launches that are not wanted, and run
-            `triggerd triggers resume`. See docs/triggers.md.
+            `triggerd triggers resume`. See docs/launch-control.md.
 
       - alert: TriggerdConfigurationBroken
         expr: >-
