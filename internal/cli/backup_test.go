@@ -202,7 +202,7 @@ func followBackupAndUpgradePages(t *testing.T, p boardmongo.Params) {
 	run(review)
 	require.Contains(t, run("triggerd launches ls --tenant acme --state discarded"), "1/ship")
 
-	migration := manual.Read(t, "docs/reference/older-versions.md").Section(t, "Migrate from 0.1.0")
+	migration := manual.Read(t, "docs/ops/migrate.md").Section(t, "Migrate the database")
 	for _, steps := range []string{manual.Read(t, "docs/ops/upgrade.md").Text, migration} {
 		commands := regexp.MustCompile("(?m)(?:^ *|`)(triggerd [a-z][^`\n]*)").FindAllStringSubmatch(steps, -1)
 		require.NotEmpty(t, commands)

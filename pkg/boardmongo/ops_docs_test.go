@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -267,7 +268,9 @@ func TestSealKeyQueriesOfTheDocs(t *testing.T) {
 		hook.Token = sealed[1]
 		require.NoError(t, store.Hooks().Save(ctx, hook))
 	}
-	queries := documentedQueries(t, "../../docs/reference/operations.md")
+	queries := slices.DeleteFunc(documentedQueries(t, "../../docs/ops/security.md"), func(d documented) bool {
+		return d.heading != "Rotate the key"
+	})
 	require.Len(t, queries, 1)
 	found := make(map[string][]string)
 	for line := range strings.Lines(queries[0].text) {
