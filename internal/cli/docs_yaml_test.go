@@ -113,7 +113,7 @@ func TestDocsYAML(t *testing.T) {
 			store := exampleStore{boardmem.New(), clitest.NewSealer(t)}
 			applyExample(t, store, readersTenant)
 			applyExample(t, store, readersConnection)
-			if page.Path == "docs/trackers.md" || page.Path == "docs/reference/payloads.md" {
+			if page.Path == "docs/trackers.md" {
 				applyExample(t, store, readersPayloads)
 			}
 			if page.Path == "docs/automations.md" { // it asks for its board and its connection first

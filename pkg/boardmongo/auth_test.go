@@ -100,7 +100,7 @@ func checkOlderInstallation(t *testing.T, db *mongo.Database, uri string) {
 // documentedRole returns the command that creates the role for the event outbox.
 func documentedRole(t *testing.T) bson.D {
 	t.Helper()
-	for _, block := range manual.Read(t, "docs/reference/event-outbox.md").Blocks {
+	for _, block := range manual.Read(t, "docs/event-outbox.md").Blocks {
 		if call, ok := strings.CutPrefix(block.Text, "db.createRole"); ok {
 			command := (&shell{rest: call}).call()[0].(bson.D)
 			require.Equal(t, "role", command[0].Key)

@@ -20,7 +20,7 @@ import (
 
 func outboxBlock(t *testing.T, title string) string {
 	t.Helper()
-	for _, block := range manual.Read(t, "docs/reference/event-outbox.md").Blocks {
+	for _, block := range manual.Read(t, "docs/event-outbox.md").Blocks {
 		if block.Title == title {
 			return block.Text
 		}

@@ -216,7 +216,7 @@ func TestGiteaTriggerOnAMilestone(t *testing.T) {
 	t.Parallel()
 	captured, err := os.ReadFile("testdata/gitea-issue-opened.json")
 	require.NoError(t, err)
-	r, bodies := startWithBot(t, boardmem.New(), giteaHook("http://127.0.0.1:3000", "octo/hello")+example(t, "docs/reference/payloads.md", "release.yaml"))
+	r, bodies := startWithBot(t, boardmem.New(), giteaHook("http://127.0.0.1:3000", "octo/hello")+example(t, "docs/trackers.md", "release.yaml"))
 	r.signed("gitea", string(captured), "X-Gitea-Event", "issues")
 	require.Contains(t, receive(t, bodies), `"data":`+string(captured)+",")
 }

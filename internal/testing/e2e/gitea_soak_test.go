@@ -24,11 +24,11 @@ import (
 )
 
 // TestSoakGiteaStory plays the story of docs/local-board.md on a real Gitea, with the token scopes that
-// docs/trackers.md names. The replica is killed after each answer, and whenever a card has reached Review.
+// docs/gitea.md names. The replica is killed after each answer, and whenever a card has reached Review.
 func TestSoakGiteaStory(t *testing.T) {
 	t.Parallel()
 	gitea := giteatest.StartGitea(t)
-	page := manual.Read(t, "docs/trackers.md").Text
+	page := manual.Read(t, "docs/gitea.md").Text
 	require.Contains(t, page, "`write:issue`, `write:repository` and `read:organization`")
 	require.Contains(t, page, "`read:repository` is enough")
 

@@ -25,7 +25,7 @@ const (
 	Org      = "octo"
 )
 
-// Scopes are the scopes of a token that docs/trackers.md names.
+// Scopes are the scopes of a token that docs/gitea.md names.
 var Scopes = []string{"write:issue", "write:repository", "read:organization"}
 
 // Server is Gitea or the stand-in.

@@ -16,7 +16,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-const apiExamples = "docs/reference/api-examples.md"
+const apiExamples = "docs/reference/api.md"
 
 var boardLine = regexp.MustCompile(`^curl -H "\$AUTH"(?: -H 'If-Match: ETAG')?(?: -X ([A-Z]+))? "\$API(/[^"]*)"(?: -H "\$JSON" -d '([^']*)')?$`)
 
