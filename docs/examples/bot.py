@@ -1,5 +1,5 @@
 """A bot in Python's standard library: it verifies each launch's signature,
-deduplicates by Webhook-Id, and responds with a run id. See docs/bots.md."""
+deduplicates by Webhook-Id, and responds with a run id. See docs/http-bots.md."""
 
 import base64
 import hashlib
