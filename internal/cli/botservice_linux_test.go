@@ -73,7 +73,7 @@ func TestServiceSavesOnlyTheRunnersVariables(t *testing.T) {
 	for name := range strings.FieldsSeq("DB_URL APP_A CLAUDE_CODE_OAUTH_TOKEN JAVA_HOME HTTPS_PROXY DATABASE_URL " + unused) {
 		sh.env = append(sh.env, name+"=its-value")
 	}
-	example := manual.Example(t, "docs/reference/init.md", "bots service")
+	example := manual.Example(t, "docs/agents.md", "bots service")
 	require.NotContains(t, sh.call(t, exit.Done, example+"; cat ~/.config/systemd/user/*"), "its-value")
 	saved := sh.call(t, exit.Done, "cd ~/.config/triggerd/runners; stat -c %a *; cut -d= -f1 * | xargs")
 	require.Equal(t, "600\nAPP_A CLAUDE_CODE_OAUTH_TOKEN DATABASE_URL DB_URL HOME HTTPS_PROXY JAVA_HOME PATH TRIGGERD_SERVER TRIGGERD_TOKEN\n", saved)

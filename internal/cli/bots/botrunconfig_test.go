@@ -87,7 +87,7 @@ func TestRunnerFile_FlagsOverrideIt(t *testing.T) {
 }
 
 func TestRunnerFile_OfTheManual(t *testing.T) {
-	clitest.EnterClone(t, manual.Example(t, "docs/reference/init.md", "allow:"))
+	clitest.EnterClone(t, manual.Example(t, "docs/agents.md", "allow:"))
 	c := parsedRunner(t, "")
 	require.Equal(t, "agent", c.Bot)
 	require.Equal(t, "claude", c.Agent)

@@ -115,7 +115,7 @@ func TestTheManualsSecondAgentPlansAndReviews(t *testing.T) {
 
 func TestTheManualsFourthRoundIsHeld(t *testing.T) {
 	w := newWorld(t, true)
-	example := manual.Example(t, "docs/reference/pull-requests.md", "rounds:")
+	example := manual.Example(t, "docs/reviews.md", "rounds:")
 	body, err := json.Marshal(api.ApplyBody{File: strings.ReplaceAll(example, "agent", "remote")})
 	require.NoError(t, err)
 	w.post("apply", "%s", body)

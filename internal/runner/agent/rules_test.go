@@ -70,9 +70,9 @@ func TestGrants_AllowedCommands(t *testing.T) {
 	}
 }
 
-func TestGrants_AsTheReferenceSays(t *testing.T) {
+func TestGrants_AsTheManualSays(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/reference/agents.md")
+	page, err := os.ReadFile("../../../docs/sandbox.md")
 	require.NoError(t, err)
 	rows := regexp.MustCompile("(?m)^\\| `(.+)` \\| (yes|no) \\|$").FindAllStringSubmatch(string(page), -1)
 	require.NotEmpty(t, rows)
@@ -82,7 +82,7 @@ func TestGrants_AsTheReferenceSays(t *testing.T) {
 	guide, err := os.ReadFile("../../../docs/agents.md")
 	require.NoError(t, err)
 	for name, p := range programs {
-		require.Contains(t, string(page), fmt.Sprintf("| `%s` | `%s` |", name, p.command))
+		require.Contains(t, string(guide), fmt.Sprintf("| `%s` | `%s` |", name, p.command))
 		require.Contains(t, string(guide), fmt.Sprintf("| `%s` | `%s` |", name, strings.TrimPrefix(p.install, "npm install --global ")))
 	}
 }

@@ -120,6 +120,6 @@ func fromInitToTheMerge(t *testing.T, repo *giteatest.Repo, clone string, initFl
 	await("done", tracker.PullMerged)
 	wait.Until(t, "the issue to be closed", func() bool { return issue.State(t).Closed })
 	require.Len(t, agent.Prompts(), 2)
-	follow := strings.NewReplacer("triggerd ", "", "'", "").Replace(manual.Example(t, "docs/reference/agents.md", "runs logs"))
+	follow := strings.NewReplacer("triggerd ", "", "'", "").Replace(manual.Example(t, "docs/agents.md", "runs logs"))
 	require.Regexp(t, `(?s)Fixed\..*Pushed`, run(strings.Fields(follow)...))
 }

@@ -161,10 +161,10 @@ func (m *machine) shell(t *testing.T, script string) string {
 	return string(out)
 }
 
-// startRunner starts the page's runner with this machine's agent.
+// startRunner starts the manual's runner with this machine's agent.
 func (m *machine) startRunner(t *testing.T) {
 	t.Helper()
-	m.start(t, strings.Replace(codeBlock(t, page, "--agent claude --pull-request --allow 'make test'"), "--agent claude", "--agent "+m.program.name, 1))
+	m.start(t, strings.Replace(codeBlock(t, "docs/sandbox.md", "--agent claude --pull-request --allow 'make test'"), "--agent claude", "--agent "+m.program.name, 1))
 }
 
 // start runs a runner until the test ends, and waits until it fetches.

@@ -189,7 +189,7 @@ func TestFinder(t *testing.T) {
 
 func TestTheExamplesOfTheGuide(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/agents.md")
+	page, err := os.ReadFile("../../../docs/sandbox.md")
 	require.NoError(t, err)
 	rows := regexp.MustCompile("`(\\w+=\\S+)` \\| (Yes|No)").FindAllStringSubmatch(string(page), -1)
 	require.NotEmpty(t, rows)

@@ -20,10 +20,10 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/manual"
 )
 
-// example returns a code block of a reference page, with the site's bot in place of the reader's.
+// example returns a code block of a guide, with the site's bot in place of the reader's.
 func (s *site) example(page, containing string) string {
 	s.Helper()
-	text := manual.Example(s.T, "docs/reference/"+page, containing)
+	text := manual.Example(s.T, "docs/"+page, containing)
 	return strings.NewReplacer("bot: agent", "bot: coder", "--bot agent", "--bot coder").Replace(text)
 }
 
@@ -78,11 +78,11 @@ func TestTheManualsCheck(t *testing.T) {
 	}})
 	s.install(a.Bin, "npm", `echo "$* with" * >> "$SITE/calls"`)
 	s.install(a.Bin, "npx", `echo "$1 $2: $(git log --format=%s "$3..")" >> "$SITE/calls"`)
-	s.writeRunnerFile(clone, s.example("publishing.md", "clean-check:"))
+	s.writeRunnerFile(clone, s.example("pull-requests.md", "clean-check:"))
 	s.startRunner(s.pasted(clone, "triggerd bots run --pull-request", pathWith(a.Bin)))
 	branch := s.round(succeeded, "").Work.Branch
 	require.Equal(t, "ci with README.md\nci with README.md a\ntest with README.md a\ncommitlint --from: Fix the login\n", s.read("calls"))
-	line := regexp.MustCompile(`[0-9a-f]{40}`).ReplaceAllString(s.example("publishing.md", "passed on"), s.repo.Git(t, "rev-parse", branch))
+	line := regexp.MustCompile(`[0-9a-f]{40}`).ReplaceAllString(s.example("pull-requests.md", "passed on"), s.repo.Git(t, "rev-parse", branch))
 	require.Regexp(t, regexp.QuoteMeta(line)+` \[See the run\]\S+$`, s.repo.Pulls()[0].Body)
 }
 

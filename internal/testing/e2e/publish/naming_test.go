@@ -98,7 +98,7 @@ func TestW21_OnlyRewriteReplacesPushedCommits(t *testing.T) {
 	clone := s.repo.Clone(t)
 	r := s.runner(clone, "--pull-request")
 	branch := s.round(succeeded, "echo x > a").Work.Branch
-	squash := describes(manual.Example(t, "docs/reference/publishing.md", `"squash"`))
+	squash := describes(manual.Example(t, "docs/pull-requests.md", `"squash"`))
 	require.Contains(t, s.round(trigger.RunNeedsInput, commit+" --amend").Text, "start the runner with `--rewrite`")
 	s.answer("echo x > b" + squash)
 	require.Contains(t, s.require(succeeded, s.ended(1)).Text, "Warning: Only the changed files were published")

@@ -31,7 +31,7 @@ func TestW21_StoppedWorkIsPublishedOnlyIfAsked(t *testing.T) {
 	require.NotContains(t, s.read("prompt"), "tidy")
 	ref := regexp.MustCompile(`refs/triggerd/aside/[\w/-]+`).FindString(run.FullText())
 	require.Equal(t, "x", forgetest.Shell(t, clone, `git show "$1:draft"`, ref))
-	require.Contains(t, forgetest.Shell(t, clone, manual.Example(t, "docs/reference/worktrees.md", "for-each-ref")), ref)
+	require.Contains(t, forgetest.Shell(t, clone, manual.Example(t, "docs/worktrees.md", "for-each-ref")), ref)
 
 	s.conflict.Store(nil)
 	s.start("ship", "echo x > c; "+pause)

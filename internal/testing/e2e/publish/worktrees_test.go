@@ -112,7 +112,7 @@ func TestWorktree_Plain(t *testing.T) {
 	require.NotContains(t, forgetest.Shell(t, clone, "cat .git/config"), run.Work.Branch)
 
 	forgetest.Shell(t, clone, `git config user.name mona; git config user.email mona@example.com; git config "url.$1.insteadOf" "$2"`, s.repo.Dir, s.repo.URL)
-	s.round(succeeded, manual.Example(t, "docs/reference/worktrees.md", "git pull")+"\ntest -e fresh; test -e a")
+	s.round(succeeded, manual.Example(t, "docs/worktrees.md", "git pull")+"\ntest -e fresh; test -e a")
 }
 
 // The script plants a program wherever git would start one. Each would create the file "ran".
