@@ -161,7 +161,7 @@ func (s *Subscription) Edited(now time.Time) {
 	s.Requires = s.features()
 }
 
-// The storm guard pauses a subscription that matches too often (docs/triggers.md).
+// The storm guard pauses a subscription that matches too often (docs/launch-control.md).
 const (
 	MaxPerMinuteDefault = 100
 	MaxPerMinuteMax     = 10_000

@@ -11,7 +11,7 @@ import (
 )
 
 // hiddenRest stands for what follows the host of a bot's URL where the URL is
-// shown: people put tokens there (docs/bots.md).
+// shown: people put tokens there (docs/http-bots.md).
 const hiddenRest = "/***"
 
 // pathShownBytes is the longest path that is shown if the URL may be the bot's only credential.

@@ -19,7 +19,7 @@ import (
 )
 
 // stormMinutes is how many of the latest minutes the storm guard remembers
-// (docs/triggers.md).
+// (docs/launch-control.md).
 const stormMinutes = 5
 
 // perMinute returns how many matches of a subscription the storm guard allows in a
