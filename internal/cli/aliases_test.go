@@ -102,6 +102,14 @@ func TestHelp_HasOneNameForEachThing(t *testing.T) {
 	require.Regexp(t, `(?s)\nEveryday:\n.*\n  cards .*\n  runs .*\n  serve .*\n  fsck `, command(t, "--help").out)
 }
 
+func TestHelp_LeadsWithRules(t *testing.T) {
+	t.Parallel()
+	inOrder := []string{
+		`\nRules `, `apply \S+ --dry-run +forecast `, `triggers undo `, `coding agent`, `/manual`, `\nEveryday:\n  apply `,
+	}
+	require.Regexp(t, "(?s)"+strings.Join(inOrder, ".*"), command(t, "--help").out)
+}
+
 func TestHelp_ExamplesParse(t *testing.T) {
 	t.Parallel()
 	parser, err := newParser(new(cli), nil)

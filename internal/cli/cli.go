@@ -36,13 +36,13 @@ import (
 
 // cli has the commands, the everyday ones first. Their aliases are in aliases.go.
 type cli struct {
-	Init     bots.InitCmd         `cmd:"" group:"everyday" help:"Set up the repository of this clone: connect it, add the workflow, and write the runner's settings."`
+	Apply    triggers.ApplyCmd    `cmd:"" group:"everyday" help:"Update the configuration to match a triggers.yaml, and forecast what its triggers will do."`
+	Triggers triggers.TriggersCmd `cmd:"" group:"everyday" help:"Manage, pause and undo triggers. Explain why a card did or did not fire one."`
 	Status   monitor.StatusCmd    `cmd:"" group:"everyday" help:"Show what needs attention, and what to do."`
 	Cards    cards.CardsCmd       `cmd:"" group:"everyday" help:"Create, move, label, assign and comment on cards."`
+	Init     bots.InitCmd         `cmd:"" group:"everyday" help:"Set up the repository of this clone: connect it, add the workflow, and write the runner's settings."`
 	Runs     runs.RunsCmd         `cmd:"" group:"everyday" help:"List, watch, answer and stop runs."`
 	Launches runs.LaunchesCmd     `cmd:"" group:"everyday" help:"List launches. Retry, discard or release them."`
-	Triggers triggers.TriggersCmd `cmd:"" group:"everyday" help:"Manage triggers, and explain why a card did or did not fire one."`
-	Apply    triggers.ApplyCmd    `cmd:"" group:"everyday" help:"Update the configuration to match a triggers.yaml."`
 	Browse   cards.BrowseCmd      `cmd:"" group:"everyday" help:"Open the web UI."`
 
 	Serve       serve.ServeCmd             `cmd:"" group:"start" help:"Run a server."`
@@ -92,17 +92,24 @@ var groups = []kong.Group{
 	{Key: "where", Title: "Server or database:"},
 }
 
-const description = `Move a card, and your agent starts.
+const description = `Rules for your issues and boards: label, assign, close, notify, or launch a bot.
 
-    triggerd demo                                     see it work
-    triggerd serve                                    run a server; it prints a token
-    triggerd login https://triggerd.example.com       or use a server elsewhere
-    triggerd init                                     in a clone: set up its repository
-    triggerd bots run                                 and start its agent
-    triggerd triggers ls                              what launches which bot
-    triggerd launches ls                              what was launched
-    triggerd runs watch work-7                        follow the run of a card
-    triggerd status                                   what needs attention
+    triggerd serve --sign-in-link                 run a server, with a web UI
+    triggerd login https://triggerd.example.com   or use a server elsewhere
+    triggerd github connect octo/hello            turn issues into cards
+    triggerd apply triggers.yaml --dry-run        forecast what the rules will do
+    triggerd apply triggers.yaml                  turn the rules on
+    triggerd status                               progress, and what needs attention
+    triggerd triggers pause stale                 stop a rule
+    triggerd triggers undo stale --since 2h       undo its changes
+
+A rule can also start a coding agent:
+
+    triggerd init                                 in a clone: set up its repository
+    triggerd bots run                             and start its agent
+    triggerd runs watch work-7                    follow the run of a card
+
+The server shows the manual at /manual, such as http://127.0.0.1:8080/manual.
 
 Commands find your login, or the server on this machine. To choose, name a server
 (TRIGGERD_SERVER and TRIGGERD_TOKEN), a database (TRIGGERD_MONGO_URI), or the

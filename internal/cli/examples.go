@@ -56,6 +56,7 @@ triggers run ship --card work-7
 triggers run ship --all
 triggers pause ship --note 'it floods'
 triggers resume ship
+triggers undo stale --since 2h
 triggers ls
 triggers show ship
 triggers edit ship --approve
