@@ -9,17 +9,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
 
 	"github.com/triggerd/triggerd/internal/testing/inputs"
+	"github.com/triggerd/triggerd/internal/text/pagetext"
 )
 
 // Page is a parsed Markdown file.
@@ -33,7 +30,7 @@ type Page struct {
 	// Links are the destinations of links and images.
 	Links []string
 	// Anchors are the fragments that GitHub gives the headings, and explicit ids.
-	Anchors map[string]bool
+	Anchors pagetext.Anchors
 }
 
 // Block is a fenced code block.
@@ -46,11 +43,7 @@ type Block struct {
 	Tutorial bool
 }
 
-var (
-	blockTitle     = regexp.MustCompile(`title="([^"]+)"`)
-	explicitAnchor = regexp.MustCompile(`<a (?:id|name)="([^"]+)"`)
-	notInAnchor    = regexp.MustCompile(`[^\p{L}\p{N} _-]`)
-)
+var explicitAnchor = regexp.MustCompile(`<a (?:id|name)="([^"]+)"`)
 
 // Root returns the repository's root directory.
 func Root(t *testing.T) string {
@@ -86,26 +79,25 @@ func Read(t *testing.T, name string) Page {
 	t.Helper()
 	source, err := fs.ReadFile(os.DirFS(Root(t)), name)
 	require.NoError(t, err)
-	page := Page{Path: name, Text: string(source), Anchors: make(map[string]bool)}
+	page := Page{Path: name, Text: string(source), Anchors: make(pagetext.Anchors)}
 	for _, match := range explicitAnchor.FindAllStringSubmatch(page.Text, -1) {
 		page.Anchors[match[1]] = true
 	}
 	tutorial := false
-	document := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
-	require.NoError(t, ast.Walk(document, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
+	require.NoError(t, ast.Walk(pagetext.Parse(source), func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
 			return ast.WalkContinue, nil
 		}
 		switch node := node.(type) {
 		case *ast.Heading:
-			page.addAnchor(plainText(node, source))
+			page.Anchors.Add(pagetext.Plain(node, source))
 			return ast.WalkSkipChildren, nil
 		case *ast.Link:
 			page.Links = append(page.Links, string(node.Destination))
 		case *ast.Image:
 			page.Links = append(page.Links, string(node.Destination))
 		case *ast.CodeSpan:
-			page.Spans = append(page.Spans, plainText(node, source))
+			page.Spans = append(page.Spans, pagetext.Plain(node, source))
 		case *ast.HTMLBlock:
 			switch strings.TrimSpace(string(node.Lines().Value(source))) {
 			case "<!-- tutorial -->":
@@ -115,11 +107,7 @@ func Read(t *testing.T, name string) Page {
 			}
 		case *ast.FencedCodeBlock:
 			block := Block{Language: string(node.Language(source)), Text: string(node.Lines().Value(source)), Tutorial: tutorial}
-			if node.Info != nil {
-				if match := blockTitle.FindSubmatch(node.Info.Value(source)); match != nil {
-					block.Title = string(match[1])
-				}
-			}
+			block.Title = pagetext.BlockTitle(node, source)
 			page.Blocks = append(page.Blocks, block)
 		}
 		return ast.WalkContinue, nil
@@ -142,24 +130,4 @@ func (p Page) Section(t *testing.T, heading string) string {
 	require.True(t, ok, "%s has no section %q", p.Path, heading)
 	section, _, _ = strings.Cut(section, "\n## ")
 	return section
-}
-
-func (p *Page) addAnchor(heading string) {
-	slug := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
-	anchor := slug
-	for n := 1; p.Anchors[anchor]; n++ {
-		anchor = slug + "-" + strconv.Itoa(n)
-	}
-	p.Anchors[anchor] = true
-}
-
-func plainText(node ast.Node, source []byte) string {
-	if node, ok := node.(*ast.Text); ok {
-		return string(node.Value(source))
-	}
-	var out strings.Builder
-	for child := node.FirstChild(); child != nil; child = child.NextSibling() {
-		out.WriteString(plainText(child, source))
-	}
-	return out.String()
 }

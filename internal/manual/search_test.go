@@ -1,0 +1,115 @@
+package manual
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// addresses returns the addresses of a search's results.
+func addresses(t *testing.T, m *Manual, query string) (found []string) {
+	t.Helper()
+	results, err := m.Search(query)
+	require.NoError(t, err)
+	for _, r := range results {
+		found = append(found, r.Address)
+	}
+	return found
+}
+
+func TestTheAnsweringPageIsAmongTheFirstThree(t *testing.T) {
+	t.Parallel()
+	m := New(docs, "dev")
+	for query, answer := range map[string]string{
+		"How do I undo what a trigger changed?":                  "docs/many-cards.md",
+		"How can I see what a rule will do before I turn it on?": "docs/many-cards.md",
+		"How do I close stale issues?":                           "docs/automations.md",
+		"How do I connect a GitHub repository?":                  "docs/github.md",
+		"Why didn't my trigger fire?":                            "docs/troubleshooting.md",
+		"How do I stop a trigger that is changing many cards?":   "docs/many-cards.md",
+		"How do I run a trigger every Monday morning?":           "docs/time.md",
+		"How do I send a message to Slack?":                      "docs/recipes.md",
+		"How does my bot verify the signature of a launch?":      "docs/http-bots.md",
+		"How do I back up the database?":                         "docs/ops/backup.md",
+
+		"What is a tenant?": "docs/concepts.md",
+		"labels_all":        "docs/triggers.md",
+		"--dry-run":         "docs/triggers.md",
+		"triggers.yaml:7: must not have more than 200 nested levels": "docs/reference/input.md",
+	} {
+		found := addresses(t, m, query)
+		var pages []string
+		for _, result := range found[:min(len(found), 3)] {
+			page, _, _ := strings.Cut(result, "#")
+			pages = append(pages, page)
+		}
+		assert.Contains(t, pages, Address(answer), query)
+	}
+}
+
+func TestRanking(t *testing.T) {
+	t.Parallel()
+	// In each case, the first result is the last by name.
+	for name, c := range map[string]struct {
+		files        map[string]string
+		query, first string
+	}{
+		"a heading before text": {map[string]string{"a.md": "# A\n## Other\nRetries", "b.md": "# B\n## Retries\nOther"}, "retry", "/manual/b#retries"},
+		"a guide before an ADR": {map[string]string{"adr/a.md": "# Leases", "b.md": "# Leases"}, "lease", "/manual/b"},
+		"an identifier":         {map[string]string{"a.md": "labels, all labels", "b.md": "`if.labels_all`"}, "labels_all", "/manual/b"},
+		"a phrase":              {map[string]string{"a.md": "guard the storm", "b.md": "the storm guard"}, "storm guard", "/manual/b"},
+		"a contraction":         {map[string]string{"a.md": "It did fire, or not", "b.md": "It did not fire, or"}, "didn’t fire", "/manual/b"},
+		"a synonym":             {map[string]string{"a.md": "A board", "b.md": "A tenant"}, "workspaces", "/manual/b"},
+		"only a stop word":      {map[string]string{"a.md": "`if`", "b.md": "`when`"}, "when", "/manual/b"},
+		"no stop words":         {map[string]string{"a.md": "# How do I", "b.md": "Sizing"}, "How do I size it?", "/manual/b"},
+	} {
+		found := addresses(t, manualOf("dev", c.files), c.query)
+		require.NotEmpty(t, found, name)
+		assert.Equal(t, c.first, found[0], name)
+	}
+}
+
+func TestTheFirstResultsAreOfDifferentPages(t *testing.T) {
+	t.Parallel()
+	m := manualOf("dev", map[string]string{"a.md": "# A\n## One\nlease\n## Two\nlease", "b.md": "# B\n## Three\nlease"})
+	require.Equal(t, []string{"/manual/a#one", "/manual/b#three", "/manual/a#two"}, addresses(t, m, "lease"))
+}
+
+func TestAnExcerptShowsTheMatchingWords(t *testing.T) {
+	t.Parallel()
+	filler := strings.Repeat("word ", 100)
+	m := manualOf("dev", map[string]string{"a.md": "# Page\n## Part\nFirst.\n\n" + filler + "the café's `<b>` *retries* end. " + filler})
+	results, err := m.Search("retry in the café")
+	require.NoError(t, err)
+	require.Len(t, results, 1)
+	require.Equal(t, []string{"Page", "Part"}, []string{results[0].Page, results[0].Heading})
+	var shown strings.Builder
+	for _, fragment := range results[0].Excerpt {
+		if fragment.Matches {
+			fragment.Text = "[" + fragment.Text + "]"
+		}
+		shown.WriteString(fragment.Text)
+	}
+	require.Regexp(t, `^… (word ){7}the \[café's\] <b> \[retries\] end\. (word ){28}…$`, shown.String())
+}
+
+func TestAQueryIsBounded(t *testing.T) {
+	t.Parallel()
+	m := manualOf("dev", map[string]string{"a.md": "lease"})
+	require.Len(t, addresses(t, m, "x lease"), 1)
+	require.Empty(t, addresses(t, m, strings.Repeat("é", QueryMaxLength)+" lease"))
+	require.Empty(t, addresses(t, m, strings.Repeat("x ", queryMaxWords)+"lease"))
+}
+
+func FuzzSearch(f *testing.F) {
+	for _, seed := range []string{"", "  ", "'", "n't 't", "--", "\xff\x00", "İ’t _a-", "can't lease"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		results, err := manualOf("dev", map[string]string{"a.md": "# A\n```\n" + text + "\n```"}).Search(text)
+		require.NoError(t, err)
+		require.LessOrEqual(t, len(results), resultsMax)
+	})
+}
