@@ -31,7 +31,8 @@ type templatePage struct {
 	// Taken has the template's names that the tenant already uses.
 	Taken []string
 	// Errors and Warnings are those of a dry run.
-	Errors, Warnings []string
+	Errors   []string
+	Warnings []editor.Advice
 	// StartedBy says which of the tenant's triggers can fire the new ones.
 	StartedBy  string
 	YAML       string

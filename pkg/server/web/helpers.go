@@ -9,10 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/manual"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -30,6 +32,7 @@ var funcs = template.FuncMap{
 	"count": wording.Plural, "action": func(a trigger.Action) string { return wording.Actions[a].Label }, "field": field, "join": strings.Join,
 	"short": trigger.ShortID, "cardnumber": cardNumber, "who": who, "latest": latest, "tookof": tookOf, "leftout": leftOut, "verdict": verdict,
 	"waits": waitWords, "timer": func(e api.Effect) bool { return isTimer(&e) }, "actor": func(e api.Effect) string { return runOf(&e) },
+	"manual": manual.Address, "fieldsection": editor.FieldSection, "troublesection": troubleSection,
 }
 
 // dict makes a map of keys and values, for templates that take several.

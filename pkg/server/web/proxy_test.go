@@ -98,7 +98,7 @@ func TestCrawlBehindProxy(t *testing.T) {
 			visited := make(map[string]bool)
 			for ; len(queue) > 0; queue = queue[1:] {
 				path, _, _ := strings.Cut(queue[0], "?")
-				if visited[path] || strings.HasPrefix(path, "/w/other") {
+				if visited[path] || strings.HasPrefix(path, "/w/other") || strings.HasPrefix(path, "/manual") { // see TestManual_Crawl
 					continue
 				}
 				visited[path] = true

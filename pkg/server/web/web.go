@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"io/fs"
 	"net/http"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/manual"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
@@ -30,6 +32,10 @@ type Params struct {
 	EndToken func(ctx context.Context, token string) error
 	// OpenID, if set, lets people sign in with an identity provider.
 	OpenID *OpenID
+	// Manual has the files of docs/. Without them, /manual redirects to the repository.
+	Manual fs.FS
+	// Version is the program's. If it is a release, the manual links to that tag of the repository.
+	Version string
 }
 
 // Pages serves the pages. Safe for concurrent use.
@@ -40,7 +46,8 @@ type Pages struct {
 	refused zerolog.Logger
 	handler http.Handler
 	link    signInLink
-	openID  *openID // nil without Params.OpenID
+	openID  *openID        // nil without Params.OpenID
+	manual  *manual.Manual // nil without Params.Manual
 	live    liveCache
 	public  urlpath.Public
 	// links adds the public prefix to the addresses in HTML.
@@ -50,7 +57,7 @@ type Pages struct {
 }
 
 // Prefixes are the paths below which Pages serves, as patterns of http.ServeMux.
-var Prefixes = []string{"/{$}", "/sign-in", "/sign-in/", "/sign-out", "/theme", "/start", "/workspaces", "/w/", "/assets/"}
+var Prefixes = []string{"/{$}", "/sign-in", "/sign-in/", "/sign-out", "/theme", "/start", "/workspaces", "/w/", "/assets/", manual.Root, manual.Root + "/"}
 
 // New returns the pages.
 func New(p Params) *Pages {
@@ -74,6 +81,7 @@ func New(p Params) *Pages {
 	s.nameRoutes()
 	s.triggerRoutes()
 	s.cardRoutes()
+	s.manualRoutes()
 	s.mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		s.respond(s.newCall(w, r), errorPage(http.StatusNotFound, api.NotFound))
 	})

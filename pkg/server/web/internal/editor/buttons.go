@@ -23,16 +23,18 @@ const (
 type Advice struct {
 	Text   string
 	Button *Option
+	// Section is the manual's section for a warning.
+	Section string
 }
 
 // Suggestions returns the notes below the sentence, with the changes that they offer.
 func (b *Builder) Suggestions() (out []Advice) {
 	if slices.ContainsFunc(b.phrases(), func(p phrase) bool { return b.needsSweep(p.row()) }) {
 		const text = "Time passes without a change of the card, so this condition needs a schedule. The trigger then acts each day on every card that matches."
-		out = append(out, Advice{text, &Option{pressSweep, "Check the cards every day"}})
+		out = append(out, Advice{Text: text, Button: &Option{pressSweep, "Check the cards every day"}})
 	}
 	if b.listsRequiredLabels() {
-		out = append(out, Advice{"The card needs all of these labels.", &Option{pressAnyLabel, "One of them is enough"}})
+		out = append(out, Advice{Text: "The card needs all of these labels.", Button: &Option{pressAnyLabel, "One of them is enough"}})
 	}
 	if b.Draft.acts() && b.hasStep(stepTurns) {
 		out = append(out, Advice{Text: "The card’s number decides whose turn it is. If the trigger fires for only some cards, one person can get several in a row."})
@@ -97,7 +99,7 @@ func (b *Builder) Advise(warnings []match.Warning) (out []Advice) {
 	}
 	repairs := b.repairs()
 	for _, w := range warnings {
-		advice := Advice{Text: warningSentence(w)}
+		advice := warningAdvice(w)
 		if i := slices.IndexFunc(repairs, func(r lint.Repair) bool { return r.Warning == w }); i >= 0 {
 			advice.Button = &Option{pressRepair + w.String(), repairs[i].Label}
 		}

@@ -100,15 +100,15 @@ func (b *Builder) SentenceErrors() (out []string) {
 }
 
 // WarningWords returns warnings as sentences.
-func WarningWords(warnings []match.Warning) (out []string) {
+func WarningWords(warnings []match.Warning) (out []Advice) {
 	for _, w := range warnings {
-		if text := warningSentence(w); !slices.Contains(out, text) {
-			out = append(out, text)
+		if advice := warningAdvice(w); !slices.Contains(out, advice) {
+			out = append(out, advice)
 		}
 	}
 	return out
 }
 
-func warningSentence(w match.Warning) string {
-	return "“" + FieldLabel(w.Field) + "”: " + FormWords(w.Field, w.Message)
+func warningAdvice(w match.Warning) Advice {
+	return Advice{Text: "“" + FieldLabel(w.Field) + "”: " + FormWords(w.Field, w.Message), Section: warningSection(w.Field)}
 }

@@ -53,9 +53,14 @@ var (
 	actionPath = lazyregexp.MustCompile(`^then\.\w+`)
 )
 
+// plainField returns a field's path without indexes, and with "do" for any action.
+func plainField(path string) string {
+	return actionPath.ReplaceAllString(pathNoise.ReplaceAllString(path, ""), "do")
+}
+
 // FieldLabel returns what forms call a field of the API.
 func FieldLabel(path string) string {
-	path = actionPath.ReplaceAllString(pathNoise.ReplaceAllString(path, ""), "do")
+	path = plainField(path)
 	root, _, _ := strings.Cut(path, ".")
 	return cmp.Or(fieldLabels[path], fieldLabels[root], wording.Capital(strings.ReplaceAll(root, "_", " ")))
 }

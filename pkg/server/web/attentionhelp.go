@@ -1,0 +1,91 @@
+package web
+
+import (
+	"cmp"
+
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
+)
+
+// troubleSections has the manual's section for each kind of problem.
+var troubleSections = map[ops.TroubleKind]string{
+	ops.TroubleNoReplica:          "docs/ops/deploy.md#health-checks-and-shutdown",
+	ops.TroubleSecret:             "docs/ops/security.md#the-seal-key",
+	ops.TroubleLog:                "docs/troubleshooting.md#events-are-not-matched",
+	ops.TroubleUnlogged:           "docs/troubleshooting.md#events-are-not-matched",
+	ops.TroubleFailed:             "docs/troubleshooting.md#failed-launches",
+	ops.TroubleReconcile:          "docs/troubleshooting.md#unconfirmed-launches",
+	ops.TroubleNeedsInput:         "docs/bots.md#questions-and-answers",
+	ops.TroubleHook:               "docs/github.md#check-a-connection",
+	ops.TroubleWebhook:            "docs/reference/custom-events.md#rejected-requests",
+	ops.TroubleOutbox:             "docs/reference/event-outbox.md#rejected-documents",
+	ops.TroublePayload:            "docs/reference/payloads.md#limits",
+	ops.TroubleReference:          "docs/reference/operations.md#problems",
+	ops.TroubleLabel:              "docs/reference/operations.md#problems",
+	ops.TroubleSubscriptionFails:  "docs/reference/expressions.md#evaluation-errors",
+	ops.TroubleSubscriptionPaused: "docs/triggers.md#storm-guard",
+	ops.TroubleBlockerCycle:       "docs/triggers.md#wait-for-blockers",
+	ops.TroubleBudget:             "docs/reference/costs.md#daily-budget",
+	ops.TroubleRedBase:            "docs/reference/publishing.md#a-red-base",
+	ops.TroubleStranded:           "docs/troubleshooting.md#stranded-work",
+	ops.TroubleHeld:               "docs/troubleshooting.md#held-launches",
+	ops.TroubleRetrying:           "docs/bots.md#retries",
+	ops.TroubleWaiting:            "docs/troubleshooting.md#a-bot-did-not-start",
+	ops.TroublePaused:             "docs/troubleshooting.md#pause-launches",
+}
+
+// reasonSections has the reasons of failed and held launches that have their own section.
+var reasonSections = map[trigger.Reason]string{
+	trigger.ReasonPoison:       "docs/troubleshooting.md#poison-events",
+	trigger.ReasonStorm:        "docs/triggers.md#storm-guard",
+	trigger.ReasonPaused:       "docs/triggers.md#pause-disable-or-delete",
+	trigger.ReasonCardLimit:    "docs/triggers.md#limits",
+	trigger.ReasonRounds:       "docs/triggers.md#rounds",
+	trigger.ReasonOutsider:     "docs/reference/outsiders.md#approvals",
+	trigger.ReasonOutsiderEdit: "docs/reference/outsiders.md#approvals",
+}
+
+// stateTroubles has the problem of the launches that wait for a person in each state.
+var stateTroubles = map[trigger.State]ops.TroubleKind{
+	trigger.StateFailed:    ops.TroubleFailed,
+	trigger.StateReconcile: ops.TroubleReconcile,
+	trigger.StateHeld:      ops.TroubleHeld,
+	trigger.StateRunning:   ops.TroubleNeedsInput,
+}
+
+// itemSections has the kinds of the inbox's items that their launch's state does not explain.
+var itemSections = map[ops.InboxKind]string{
+	ops.InboxReview:   "docs/reference/web-ui.md#needs-attention",
+	ops.InboxStranded: "docs/troubleshooting.md#stranded-work",
+	ops.InboxAbsent:   "docs/reference/bot-protocol.md#unattended-runners",
+	ops.InboxDeferred: "docs/bots.md#usage-limits",
+}
+
+// troubleSection returns the manual's section for a problem.
+func troubleSection(t ops.Trouble) string {
+	if t.Socket {
+		return "docs/reference/custom-events.md#socket-mode"
+	}
+	return cmp.Or(reasonSections[t.Reason], troubleSections[t.Kind])
+}
+
+// launchSection returns the manual's section for launches that wait for a person.
+func launchSection(state trigger.State, reason trigger.Reason) string {
+	return troubleSection(ops.Trouble{Kind: stateTroubles[state], Reason: reason})
+}
+
+// Section returns the manual's section for the cause.
+func (c waitCause) Section() string { return launchSection(c.State, c.Reason) }
+
+// Section returns the manual's section for the item.
+func (i inboxItem) Section() string {
+	return cmp.Or(itemSections[i.Kind], launchSection(i.State, i.Reason))
+}
+
+// Section returns the manual's section for the launches.
+func (l lateLaunches) Section() string {
+	if l.Deferred != nil {
+		return itemSections[ops.InboxDeferred]
+	}
+	return troubleSection(l.Trouble)
+}
