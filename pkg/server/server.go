@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log"
 	"net"
 	"net/http"
@@ -60,8 +61,10 @@ type Params struct {
 	OpenID *web.OpenID
 	// Name identifies the replica. It is stored on the rows that the replica claims.
 	Name string
-	// Version of the program, for people.
+	// Version of the program, for people. If it is a release, links to the repository use its tag.
 	Version string
+	// Manual has the files of docs/, which the replica shows at /manual. Without them, /manual redirects to the repository.
+	Manual fs.FS
 
 	Timing Timing
 	// Tracer, if set, makes spans for API calls, deliveries and launches.
@@ -226,7 +229,7 @@ func New(p Params) (*Server, error) {
 	checker, connector := s.wireTrackers(trust)
 	s.api = api.New(api.Params{
 		Store: p.Store, Sealer: p.Sealer, Logger: p.Logger, Board: s.engine.Board, Dead: dead, Runs: s.engine.Runs, Fetcher: s.engine.Worker, Streams: s.engine.Streams, Tracer: p.Tracer,
-		Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL,
+		Connections: checker, GitHub: connector, PublicURL: s.base, PagesURL: s.pagesURL, Version: p.Version,
 	})
 	s.engine.Fleet.Health = s.api.Health().Totals
 	s.alerts = alerts.New(alerts.Params{
@@ -270,7 +273,7 @@ func (s *Server) handler() http.Handler {
 			return api.SessionStart(r.Context(), s.p.Store, p, r.RemoteAddr)
 		},
 		EndToken: func(ctx context.Context, token string) error { return api.SessionEnd(ctx, s.p.Store, token) },
-		OpenID:   s.p.OpenID, PublicURL: s.base,
+		OpenID:   s.p.OpenID, PublicURL: s.base, Manual: s.p.Manual, Version: s.p.Version,
 	})
 	for _, prefix := range web.Prefixes {
 		s.handle(handlerWeb, prefix, s.pages.ServeHTTP)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/cli/internal/build"
 	"github.com/triggerd/triggerd/internal/cli/internal/call"
 	"github.com/triggerd/triggerd/internal/cli/internal/exit"
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
@@ -22,6 +23,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/runner/git"
 	"github.com/triggerd/triggerd/internal/service/client"
+	"github.com/triggerd/triggerd/internal/text/projecturl"
 	"github.com/triggerd/triggerd/internal/workflow"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -162,7 +164,8 @@ func (c *InitCmd) writeWorkflow(ctx context.Context, plan *workflow.Plan) ([]str
 			plan = released
 		}
 	}
-	written, err := createFile(c.File, plan.File, 0o666) // it belongs in the repository, and has no secret
+	schemaLine := projecturl.SchemaLine(projecturl.SchemaURL(build.Version, c.Server))
+	written, err := createFile(c.File, schemaLine+plan.File, 0o666) // it belongs in the repository, and has no secret
 	if err != nil {
 		return nil, tracker.Fieldf("--file", "can't be written: %s", err.Error())
 	}
@@ -245,7 +248,8 @@ func workflowText(path string) string {
 		return ""
 	}
 	text, _ := os.ReadFile(path)
-	return strings.ReplaceAll(string(text), "\r\n", "\n")
+	// The schema's address depends on who wrote the file, and with which version.
+	return projecturl.WithoutSchemaLine(strings.ReplaceAll(string(text), "\r\n", "\n"))
 }
 
 // fileHas reports whether a file has a text, with any line breaks.

@@ -136,7 +136,7 @@ func (c *ServeCmd) Run(ctx context.Context, std output.Streams, parsed *kong.Con
 		return err
 	}
 	replica, err := server.New(server.Params{
-		Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: name, Version: build.Version, Timing: timing,
+		Store: store, Sealer: sealer, Launcher: launcher, Logger: logger, Name: name, Version: build.Version, Manual: build.Manual, Timing: timing,
 		Listen: c.Listen, PublicURL: c.PublicURL, Trackers: launcher.HTTP(), TLSCert: c.TLSCert, TLSKey: c.TLSKey, OpenID: provider, Tracer: tracer.Provider(),
 	})
 	if err != nil {

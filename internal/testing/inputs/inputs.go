@@ -37,8 +37,8 @@ func Files(tb testing.TB, paths ...string) {
 	}
 }
 
-// GoSources makes the test's result depend on all Go code. Call it before you run the go command.
+// GoSources makes the test's result depend on all Go code, and on the manual that the program embeds. Call it before you run the go command.
 func GoSources(tb testing.TB) {
 	tb.Helper()
-	Files(tb, "go.mod", "go.sum", "cmd", "internal", "pkg")
+	Files(tb, "go.mod", "go.sum", "cmd", "docs", "internal", "pkg")
 }

@@ -54,6 +54,8 @@ type Params struct {
 	PublicURL string
 	// PagesURL returns the address of the web UI, for the URLs of local cards. The default returns PublicURL.
 	PagesURL func() string
+	// Version is the program's. If it is a release, an export names the schema at that tag, and otherwise this server's.
+	Version string
 }
 
 // API serves /v1 from a store. It starts no goroutines, so a command can use it
@@ -145,6 +147,7 @@ func (a *API) routes() {
 	addLimits(a.openapi)
 	describe(a.openapi)
 	a.serveDocs()
+	a.serveSchema()
 	a.serveDeprecated()
 }
 

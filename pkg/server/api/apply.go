@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/triggerd/triggerd/internal/text/projecturl"
 	"github.com/triggerd/triggerd/pkg/server/apply"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -50,12 +52,22 @@ func (a *API) registerApply(api huma.API) {
 		return a.apply(ctx, in.Tenant, &in.Body)
 	}, named("apply-tenant", "Apply a triggers.yaml that has top-level lists, or describes only this tenant."), bounded)
 	huma.Get(api, "/v1/tenants/{tenant}/export", func(ctx context.Context, in *struct{ TenantInput }) (*one[apply.Exported], error) {
-		out, err := apply.Export(ctx, in.Tenant, a.Store)
+		out, err := apply.ExportWithSchema(ctx, in.Tenant, a.Store, projecturl.SchemaURL(a.Version, a.PagesURL()))
 		if err != nil {
 			return nil, a.fail(err)
 		}
 		return &one[apply.Exported]{*out}, nil
 	}, named("export-tenant", "Export the tenant as a triggers.yaml, without secrets. Applying it again changes nothing."), newCallLimit(2, false).apply)
+}
+
+// serveSchema serves the schema of triggers.yaml. It needs no token, because editors have none.
+func (a *API) serveSchema() {
+	schema := sync.OnceValue(apply.JSONSchema)
+	a.mux.HandleFunc("GET "+projecturl.SchemaPath, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		_, _ = w.Write(schema())
+	})
 }
 
 func (a *API) apply(ctx context.Context, tenant string, body *ApplyBody) (*one[apply.Result], error) {

@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/triggerd/triggerd/internal/text/projecturl"
 	"github.com/triggerd/triggerd/internal/text/yamltext"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -39,6 +40,11 @@ type LeftOut struct {
 // Export describes a tenant by a file, without its secrets. It returns tracker.ErrNotFound,
 // a *trigger.RefusedError if the tenant is too large for a file, or the store's error.
 func Export(ctx context.Context, tenantID string, store Store) (*Exported, error) {
+	return ExportWithSchema(ctx, tenantID, store, schemaURL)
+}
+
+// ExportWithSchema is Export with the address of the schema that the file names for editors.
+func ExportWithSchema(ctx context.Context, tenantID string, store Store, schema string) (*Exported, error) {
 	tenant, err := store.Tenants().Get(ctx, "", tenantID)
 	if err != nil {
 		return nil, fmt.Errorf("export %s: %w", tenantID, err)
@@ -89,7 +95,7 @@ func Export(ctx context.Context, tenantID string, store Store) (*Exported, error
 		}),
 	)
 	if err == nil {
-		err = out.write(&t, hidden)
+		err = out.write(&t, hidden, schema)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("export %s: %w", tenantID, err)
@@ -120,9 +126,10 @@ func export[T any](ctx context.Context, store Store, refs *config.References, ou
 }
 
 // write writes the file.
-func (x *Exported) write(t *Tenant, hidden bool) error {
+func (x *Exported) write(t *Tenant, hidden bool, schema string) error {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "# yaml-language-server: $schema=%s\n# The tenant %s of triggerd.", schemaURL, t.ID)
+	b.WriteString(projecturl.SchemaLine(schema))
+	fmt.Fprintf(&b, "# The tenant %s of triggerd.", t.ID)
 	if len(x.Secrets) > 0 {
 		b.WriteString(" When this file is applied, secrets are read only for bots and hooks that don't\n# exist yet; stored ones are kept.")
 	}

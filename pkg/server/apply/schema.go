@@ -9,7 +9,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/config"
 )
 
-// schemaURL is where editors find the schema.
+// schemaURL identifies the schema, and is where editors find that of the newest source.
 const schemaURL = "https://raw.githubusercontent.com/triggerd/triggerd/main/docs/triggers.schema.json"
 
 // JSONSchema describes the format for editors (JSON Schema 2020-12). It knows

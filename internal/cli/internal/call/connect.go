@@ -192,7 +192,7 @@ func (c *APIFlags) OpenDataFile(std output.Streams) (trigger.Store, trigger.Seal
 // InProcess is the API of a store, as an admin of that name calls it.
 func InProcess(store trigger.Store, sealer trigger.Sealer, by string, deprecatedFields bool, std output.Streams) (*APIClient, error) {
 	handler := api.New(api.Params{
-		Store: store, Sealer: sealer, Logger: storage.Warnings(std), As: &trigger.Token{Name: by, Role: trigger.RoleAdmin},
+		Store: store, Sealer: sealer, Logger: storage.Warnings(std), As: &trigger.Token{Name: by, Role: trigger.RoleAdmin}, Version: build.Version,
 	})
 	c, err := client.New(client.Params{Handler: handler, DeprecatedFields: deprecatedFields})
 	if err != nil {

@@ -44,6 +44,7 @@ func TestSoakBrowserBehindProxy(t *testing.T) {
 			t.Run("without script", TestWithoutScript)
 			t.Run("GitHub App", TestConnectGitHub)
 			t.Run("GitHub token", TestConnectGitHubWithoutScript)
+			t.Run("manual", TestManualWithoutScript)
 			t.Run("session ends", testSessionEnds)
 		})
 	}

@@ -1,0 +1,74 @@
+package pages_test
+
+import (
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/internal/testing/browser"
+	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/inputs"
+	"github.com/triggerd/triggerd/internal/testing/tier"
+)
+
+// A visitor without a sign-in or a script searches the manual, and opens a result and a picture.
+func TestManualWithoutScript(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	p := browser.OpenWithoutScript(t, s.URL+"/manual")
+	p.Click("nav.chapters a", "Concepts")
+	p.See("h1", "Concepts")
+	p.Fill("Search the manual", "How do I back up the database?")
+	p.Press("Enter")
+	p.Click(".results a", "Backup and restore")
+	p.See("h1", "Backup and restore")
+	p.Go(s.URL + "/manual/troubleshooting") // a picture that fails to load fails the test
+	p.See("article img", "")
+}
+
+// The binary has every file of docs/, wherever it runs. Its schema is the one that an export names.
+func TestTheBinaryHasItsManual(t *testing.T) {
+	tier.Slow(t)
+	docs := os.DirFS(filepath.Join(inputs.Root, "docs"))
+	t.Chdir(t.TempDir())
+	s := start(t)
+	get := func(address string) string {
+		response, err := http.Get(address)
+		require.NoError(t, err)
+		defer func() { _ = response.Body.Close() }()
+		body, err := io.ReadAll(response.Body)
+		require.NoError(t, err)
+		require.Equal(t, http.StatusOK, response.StatusCode, address)
+		return string(body)
+	}
+	read := func(name string) string {
+		content, err := fs.ReadFile(docs, name)
+		require.NoError(t, err)
+		return string(content)
+	}
+	require.NoError(t, fs.WalkDir(docs, ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil, name == "embed.go", name != "." && entry.Name()[0] == '.':
+		case entry.IsDir(), path.Ext(name) == ".md":
+			require.Contains(t, get(s.URL+path.Join("/manual", name)), "<article", name)
+		default:
+			require.Equal(t, read(name), get(s.URL+"/manual/"+name), name)
+		}
+		return err
+	}))
+
+	schema := s.URL + "/triggers.schema.json"
+	require.Equal(t, read("triggers.schema.json"), get(schema))
+	env := []string{"TRIGGERD_SERVER=" + s.URL, "TRIGGERD_TOKEN=" + s.token(t)}
+	_, stderr, code := chaos.Run(t, env, "tenants", "create", "acme")
+	require.Zero(t, code, stderr)
+	exported, _, _ := chaos.Run(t, env, "export")
+	// A build of a release's commit has that release's version.
+	require.Regexp(t, `^# yaml-language-server: \$schema=(`+schema+`|https://\S+/v[\w.-]+/docs/triggers.schema.json)\n`, exported)
+}
