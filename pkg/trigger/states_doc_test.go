@@ -36,7 +36,7 @@ type transition struct {
 }
 
 // newRow stands for the state of a row that does not exist yet.
-const newRow trigger.State = "[*]"
+const newRow trigger.State = "(a new row)"
 
 // at is the time of all steps.
 var at = time.Unix(1, 0)
@@ -248,17 +248,36 @@ func onlyFrom(state trigger.State, step trigger.Step) trigger.Step {
 	return step
 }
 
+// diagram draws an arrow from each state to each state that can follow it, with the names of the steps.
 func diagram(transitions []transition) string {
-	var out strings.Builder
-	out.WriteString("```mermaid\nstateDiagram-v2\n")
+	type arrow struct{ from, to trigger.State }
+	names := make(map[arrow][]string)
 	for _, tr := range transitions {
 		for _, step := range tr.steps {
 			for _, from := range step.From {
-				fmt.Fprintf(&out, "    %s --> %s: %s\n", from, step.Apply(trigger.Effect{State: from}).State, tr.name)
+				a := arrow{from, step.Apply(trigger.Effect{State: from}).State}
+				names[a] = slices.Compact(append(names[a], tr.name))
 			}
 		}
 	}
-	return out.String() + "```\n"
+	var trees []string
+	for _, from := range append([]trigger.State{newRow}, trigger.States()...) {
+		var lines []string
+		for _, to := range trigger.States() {
+			if steps := names[arrow{from, to}]; len(steps) > 0 {
+				lines = append(lines, fmt.Sprintf("─▶ %-11s%s\n", to, strings.Join(steps, ", ")))
+			}
+		}
+		if len(lines) == 0 {
+			continue
+		}
+		tree := string(from) + "\n"
+		for _, line := range lines[:len(lines)-1] {
+			tree += "  ├" + line
+		}
+		trees = append(trees, tree+"  └"+lines[len(lines)-1])
+	}
+	return "```text\n" + strings.Join(trees, "\n") + "```\n"
 }
 
 func automaticTable(transitions []transition) string {
