@@ -80,6 +80,9 @@ func (b *indexBuilder) addPage(name string, source []byte) {
 	current := section{page: page}
 	var parent passage
 	add := func(text string, code bool) {
+		if text == "" { // a paragraph with only an anchor
+			return
+		}
 		p := b.newPassage(text)
 		p.code = code
 		current.passages = append(current.passages, p)

@@ -21,7 +21,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleOutbox:             "docs/reference/event-outbox.md#rejected-documents",
 	ops.TroublePayload:            "docs/reference/payloads.md#limits",
 	ops.TroubleReference:          "docs/reference/operations.md#problems",
-	ops.TroubleLabel:              "docs/reference/operations.md#problems",
+	ops.TroubleLabel:              "docs/trackers.md#renamed-labels-and-deleted-issues",
 	ops.TroubleSubscriptionFails:  "docs/reference/expressions.md#evaluation-errors",
 	ops.TroubleSubscriptionPaused: "docs/triggers.md#storm-guard",
 	ops.TroubleBlockerCycle:       "docs/triggers.md#wait-for-blockers",
