@@ -47,7 +47,7 @@ func (p *Pages) serveManualPage(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	if file, found := p.manual.File(name); found {
 		w.Header().Set("Content-Type", file.ContentType)
-		_, _ = w.Write(file.Content) //nolint:gosec // a file of the program
+		_, _ = w.Write(file.Content)
 		return
 	}
 	c := p.newCall(w, r)
