@@ -83,7 +83,12 @@ linters:
         program:
           files: ["**/cmd/triggerd/*.go"]
           list-mode: strict
-          allow: [$gostd, github.com/triggerd/triggerd/internal/cli$]
+          allow: [$gostd, github.com/triggerd/triggerd/internal/cli$, github.com/triggerd/triggerd/docs$]
+        embedded-manual:
+          files: ["!**/cmd/triggerd/*.go"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/triggerd/triggerd/docs$, desc: editing a page must rebuild only the program}
         product:
           files: ["!**/internal/{testing,tools}/**", "!**/storetest/**", "!$test"]
           list-mode: lax

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"github.com/triggerd/triggerd/docs"
 	"github.com/triggerd/triggerd/internal/cli"
 )
 
@@ -17,5 +18,5 @@ func main() {
 	if info, ok := debug.ReadBuildInfo(); ok && version == "dev" && strings.HasPrefix(info.Main.Version, "v") {
 		version = info.Main.Version
 	}
-	os.Exit(cli.Main(version))
+	os.Exit(cli.Main(version, docs.Files))
 }

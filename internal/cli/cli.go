@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -116,8 +117,9 @@ Commands find your login, or the server on this machine. To choose, name a serve
 data file of a stopped server (TRIGGERD_DATA).`
 
 // Main runs the command that the process's arguments name, and returns the exit code.
-func Main(programVersion string) int {
+func Main(programVersion string, manual fs.FS) int {
 	build.Version = programVersion
+	build.Manual = manual
 	return run(os.Args[1:], output.Streams{Out: os.Stdout, Err: os.Stderr})
 }
 

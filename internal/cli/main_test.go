@@ -26,7 +26,7 @@ const program = "triggerd"
 func TestMain(m *testing.M) {
 	completionWait = wait
 	if filepath.Base(os.Args[0]) == program {
-		os.Exit(Main(build.Version))
+		os.Exit(Main(build.Version, nil))
 	}
 	clitest.Main(m)
 }

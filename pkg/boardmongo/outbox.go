@@ -188,7 +188,7 @@ type OutboxEvent struct {
 }
 
 // InsertEvent inserts an event into the collection event_outbox of triggerd's database db, within the transaction
-// of ctx. Once that has committed, a replica turns it into a custom event (docs/reference/event-outbox.md).
+// of ctx. Once that has committed, a replica turns it into a custom event (docs/event-outbox.md).
 //
 // It returns a *tracker.FieldError for an invalid event. It reads nothing, so it does not check that the tenant
 // and the card exist.

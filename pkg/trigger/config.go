@@ -213,7 +213,7 @@ type Hook struct {
 	UpdatedAt  time.Time `json:"updated_at"`
 }
 
-// HookSpec is what people set of a hook (docs/reference/webhooks.md).
+// HookSpec is what people set of a hook (docs/github-webhooks.md).
 type HookSpec struct {
 	Provider string      `json:"provider" minLength:"1" doc:"where the webhooks come from, such as github; webhook turns any system's requests into custom events"`
 	BoardID  string      `json:"board" required:"false" ref:"board" doc:"the board that receives the cards. Required, except with provider webhook"`

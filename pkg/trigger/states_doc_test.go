@@ -142,7 +142,7 @@ func automatic(t *testing.T) []transition {
 		steps:       []trigger.Step{deferred.DeferralLimitStep(&bot, at.Add(bot.RetriesFor()))},
 	}, {
 		name:        "round skipped",
-		meaning:     "A later event has made a [round](pull-requests.md#rounds) needless",
+		meaning:     "A later event has made a [round](../reviews.md#let-an-agent-fix-its-own-pull-request) needless",
 		constructor: "SkipRoundStep",
 		steps:       []trigger.Step{trigger.SkipRoundStep(trigger.OutcomeOutdated, at)},
 	}, {

@@ -59,7 +59,7 @@ type SubscriptionSpec struct {
 	When  string `json:"when,omitempty" maxLength:"4096" format:"multiline" doc:"a condition, written in CEL"`
 	BotID string `json:"bot" required:"false" ref:"bot" doc:"the bot to launch, or to record on the card. Required without do; responses always have it"`
 	Mode  Mode   `json:"mode,omitempty" zero:"direct" enum:"direct,promote" doc:"direct: launch the bot; promote: record the bot on the card"`
-	// Do and Then are the subscription's actions (docs/triggers.md#actions).
+	// Do and Then are the subscription's actions (docs/actions.md).
 	Do   *CardAction `json:"do,omitempty" doc:"an action to apply instead of launching a bot"`
 	Then Then        `json:"then,omitempty,omitzero" doc:"actions to apply when the bot's run starts, asks or ends"`
 	// ToColumn is where a promoted card moves.

@@ -16,7 +16,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-// Hook is a hook (docs/reference/webhooks.md).
+// Hook is a hook (docs/github-webhooks.md).
 type Hook struct {
 	config.Named
 	trigger.HookSpec

@@ -13,7 +13,7 @@ import (
 )
 
 // recently reports whether one of the fields was changed on GitHub within the last seconds. What
-// toggles faster is beyond any merging (docs/reference/webhooks.md).
+// toggles faster is beyond any merging (docs/github-webhooks.md).
 func (s *story) recently(keys ...string) bool {
 	return slices.ContainsFunc(keys, func(k string) bool { return s.now.Sub(s.changed[k]) < 6*time.Second })
 }

@@ -16,20 +16,20 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleFailed:             "docs/troubleshooting.md#failed-launches",
 	ops.TroubleReconcile:          "docs/troubleshooting.md#unconfirmed-launches",
 	ops.TroubleNeedsInput:         "docs/bots.md#questions-and-answers",
-	ops.TroubleHook:               "docs/github.md#check-a-connection",
-	ops.TroubleWebhook:            "docs/reference/custom-events.md#rejected-requests",
-	ops.TroubleOutbox:             "docs/reference/event-outbox.md#rejected-documents",
-	ops.TroublePayload:            "docs/reference/payloads.md#limits",
-	ops.TroubleReference:          "docs/reference/operations.md#problems",
+	ops.TroubleHook:               "docs/github.md#check-and-repair-a-connection",
+	ops.TroubleWebhook:            "docs/events.md#rejected-requests",
+	ops.TroubleOutbox:             "docs/event-outbox.md#rejected-documents",
+	ops.TroublePayload:            "docs/trackers.md#omitted-payloads",
+	ops.TroubleReference:          "docs/ops/monitoring.md#problems",
 	ops.TroubleLabel:              "docs/trackers.md#renamed-labels-and-deleted-issues",
 	ops.TroubleSubscriptionFails:  "docs/reference/expressions.md#evaluation-errors",
-	ops.TroubleSubscriptionPaused: "docs/triggers.md#storm-guard",
-	ops.TroubleBlockerCycle:       "docs/triggers.md#wait-for-blockers",
-	ops.TroubleBudget:             "docs/reference/costs.md#daily-budget",
-	ops.TroubleRedBase:            "docs/reference/publishing.md#a-red-base",
+	ops.TroubleSubscriptionPaused: "docs/launch-control.md#storm-guard",
+	ops.TroubleBlockerCycle:       "docs/launch-control.md#wait-for-blockers",
+	ops.TroubleBudget:             "docs/agents.md#limit-spending-with-a-daily-budget",
+	ops.TroubleRedBase:            "docs/pull-requests.md#when-the-base-branch-fails-the-tests",
 	ops.TroubleStranded:           "docs/troubleshooting.md#stranded-work",
 	ops.TroubleHeld:               "docs/troubleshooting.md#held-launches",
-	ops.TroubleRetrying:           "docs/bots.md#retries",
+	ops.TroubleRetrying:           "docs/http-bots.md#responses-and-retries",
 	ops.TroubleWaiting:            "docs/troubleshooting.md#a-bot-did-not-start",
 	ops.TroublePaused:             "docs/troubleshooting.md#pause-launches",
 }
@@ -37,12 +37,12 @@ var troubleSections = map[ops.TroubleKind]string{
 // reasonSections has the reasons of failed and held launches that have their own section.
 var reasonSections = map[trigger.Reason]string{
 	trigger.ReasonPoison:       "docs/troubleshooting.md#poison-events",
-	trigger.ReasonStorm:        "docs/triggers.md#storm-guard",
+	trigger.ReasonStorm:        "docs/launch-control.md#storm-guard",
 	trigger.ReasonPaused:       "docs/triggers.md#pause-disable-or-delete",
-	trigger.ReasonCardLimit:    "docs/triggers.md#limits",
-	trigger.ReasonRounds:       "docs/triggers.md#rounds",
-	trigger.ReasonOutsider:     "docs/reference/outsiders.md#approvals",
-	trigger.ReasonOutsiderEdit: "docs/reference/outsiders.md#approvals",
+	trigger.ReasonCardLimit:    "docs/launch-control.md#limits",
+	trigger.ReasonRounds:       "docs/launch-control.md#rounds",
+	trigger.ReasonOutsider:     "docs/outsiders.md#approve-an-outsiders-text",
+	trigger.ReasonOutsiderEdit: "docs/outsiders.md#approve-an-outsiders-text",
 }
 
 // stateTroubles has the problem of the launches that wait for a person in each state.
@@ -55,16 +55,16 @@ var stateTroubles = map[trigger.State]ops.TroubleKind{
 
 // itemSections has the kinds of the inbox's items that their launch's state does not explain.
 var itemSections = map[ops.InboxKind]string{
-	ops.InboxReview:   "docs/reference/web-ui.md#needs-attention",
+	ops.InboxReview:   "docs/boards.md#needs-attention",
 	ops.InboxStranded: "docs/troubleshooting.md#stranded-work",
 	ops.InboxAbsent:   "docs/reference/bot-protocol.md#unattended-runners",
-	ops.InboxDeferred: "docs/bots.md#usage-limits",
+	ops.InboxDeferred: "docs/reference/bot-protocol.md#deferrals",
 }
 
 // troubleSection returns the manual's section for a problem.
 func troubleSection(t ops.Trouble) string {
 	if t.Socket {
-		return "docs/reference/custom-events.md#socket-mode"
+		return "docs/events.md#socket-mode"
 	}
 	return cmp.Or(reasonSections[t.Reason], troubleSections[t.Kind])
 }

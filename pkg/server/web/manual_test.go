@@ -211,7 +211,7 @@ func TestManual_IsLinkedFromProblems(t *testing.T) {
 	require.Subset(t, manualLinks(t, s.as(t, trigger.RoleViewer).get(t, "/w/acme/attention").Body), []string{
 		manual.Address("docs/troubleshooting.md#failed-launches"),
 		manual.Address("docs/troubleshooting.md#unconfirmed-launches"),
-		manual.Address("docs/triggers.md#rounds"),
+		manual.Address("docs/launch-control.md#rounds"),
 	})
 }
 
