@@ -20,12 +20,20 @@ func (g *merge) echoOf(key string, c change, at time.Time, snapshot bool) *track
 		differs = (f.Value == "") != (c.to == "")
 	}
 	revertedByOthers := differs && f.Delivery != tracker.OwnWrite
+	w := writeOf(key, c.from, c.to)
 	if revertedByOthers && (snapshot || g.d.certainlyFollows(f, at)) {
 		up.Sent = slices.DeleteFunc(slices.Clone(up.Sent), func(s tracker.Sent) bool {
-			return !s.Until.IsZero() && !f.At.Before(s.Until.Truncate(time.Second))
+			endedBefore := !s.Until.IsZero() && !f.At.Before(s.Until.Truncate(time.Second))
+			return endedBefore || (isAnsweredRemoval(&s) && isWrite(w, &s))
 		})
 	}
-	return findSent(&up, writeOf(key, c.from, c.to), at, snapshot)
+	return findSent(&up, w, at, snapshot)
+}
+
+// isAnsweredRemoval reports whether the mirror has lacked a label or assignee since the write's response. If it has
+// the value again, a report has put it on the card too, however early that report was dated.
+func isAnsweredRemoval(s *tracker.Sent) bool {
+	return s.Off && !s.Until.IsZero() && s.Until.Equal(s.At)
 }
 
 // certainlyFollows reports whether the tracker's order, or else its times, put the action after a fact.

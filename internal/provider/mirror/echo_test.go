@@ -62,3 +62,40 @@ func TestARevertedWriteExplainsNoLaterChange(t *testing.T) {
 		})
 	}
 }
+
+// While triggerd removes a label, a person removes it and adds it again. triggerd's request arrives last, but the
+// person's addition is reported after its response.
+func TestACardFollowsARemovalThatOvertookAPerson(t *testing.T) {
+	t.Parallel()
+	const added, removed = time.Minute, time.Minute + time.Second
+	m := Mapping{BoardID: "work", OpenColumn: "todo", ClosedColumn: "done"}
+	snapshot := func(t *testing.T, at time.Duration, labels ...provider.Named) *Change {
+		t.Helper()
+		d := labeledIssue(t, maintainer, "text", at)
+		d.Issue.Labels = append([]provider.Named{}, labels...)
+		return d
+	}
+	entry := func(t *testing.T, seq int64, at time.Duration, kind provider.Kind) *Change {
+		t.Helper()
+		return snapshot(t, at).with(&provider.Action{Kind: kind, Value: agentLabel, By: maintainer, At: openedAt.Add(at), Seq: seq})
+	}
+	for name, report := range map[string]*Change{"its entry": entry(t, 4, removed, provider.Unlabeled), "a snapshot": snapshot(t, removed+time.Second)} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			card, _ := mergeAll(t, m, nil, []*Change{snapshot(t, 0, agentLabel)})
+			card.Labels = nil
+			removal := provider.Write{Field: provider.WriteLabel, Value: agentLabel.Name, Off: true}
+			_, _, err := Sending(m, removal, "row", openedAt.Add(added))(card, openedAt)
+			require.NoError(t, err)
+			card, _ = mergeAll(t, m, card, []*Change{entry(t, 2, added, provider.Unlabeled)})
+			_, _, err = Sent(m, removal, provider.Written{At: openedAt.Add(removed)})(card, openedAt)
+			require.NoError(t, err)
+			card, _ = mergeAll(t, m, card, []*Change{entry(t, 3, added, provider.Labeled)})
+			require.Equal(t, []string{agentLabel.Name}, card.Labels)
+
+			card, _ = mergeAll(t, m, card, []*Change{report})
+			require.Empty(t, card.Labels)
+			require.Empty(t, Unsent(m, card))
+		})
+	}
+}
