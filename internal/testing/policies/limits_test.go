@@ -90,19 +90,27 @@ func (h *history) traceless(change *moment) bool {
 	})
 }
 
+// closedAgainUnseen reports whether a person has reopened a dropped issue so shortly before a time that no poll may
+// have seen it open. On Gitea, the issue then keeps the label that marks it as dropped, and looks unchanged.
+func (h *history) closedAgainUnseen(at time.Duration) bool {
+	reopens := func(m moment) bool { return !m.action && m.before[dropped] && !m.after[closed] }
+	return h.tracker == gitea && h.feed != webhooks && slices.ContainsFunc(h.between(at-h.lag, at), reopens)
+}
+
 // deliveredAfter reports whether the webhook of the request at a time missed a deadline.
 func (h *history) deliveredAfter(at, deadline time.Duration) bool {
 	return slices.ContainsFunc(h.between(at, at), func(m moment) bool { return m.delivered > deadline })
 }
 
-// needsCatchUp reports whether triggerd may have left one of GitHub's webhooks to the catch-up: a comment on a closed
-// issue without a card, or a change in the same second as triggerd's own write of that fact.
+// needsCatchUp reports whether triggerd may have left one of GitHub's webhooks to the catch-up: a pull request or a comment
+// on a closed issue, if the issue had no card yet, or a change in the same second as triggerd's own write of that fact.
 func (h *history) needsCatchUp() bool {
 	if h.tracker != github || h.feed != webhooks {
 		return false
 	}
 	return slices.ContainsFunc(h.moments, func(m moment) bool {
-		cardless := m.text != "" && m.before[closed] && m.delivered <= h.moments[0].delivered
+		createsNoCard := (m.text != "" && m.before[closed]) || slices.Contains(m.changed(), pull)
+		cardless := createsNoCard && m.delivered <= h.moments[0].delivered
 		crossed := slices.ContainsFunc(m.changed(), func(fact string) bool { return slices.Contains(h.beingWritten(m.at), fact) })
 		return !m.action && (cardless || crossed)
 	})

@@ -98,7 +98,8 @@ func (o *oracle) checkEdges(name string, holds condition) {
 			continue
 		}
 		fired := slices.ContainsFunc(firings, func(f firing) bool { return f.at >= lastFalse && f.at <= p.from+reach })
-		o.expect(fired || !lasted, name+" missed a change", "at %s", p.from)
+		unseen := len(changesOf(closed, o.between(p.from, p.from))) > 0 && o.closedAgainUnseen(p.from)
+		o.expect(fired || !lasted || unseen, name+" missed a change", "at %s", p.from)
 	}
 	unexplained := firings
 	for _, p := range o.occasions(holds) {

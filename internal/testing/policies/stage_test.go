@@ -67,6 +67,7 @@ func playVirtual(t *testing.T, sc scene) (histories []*history, faults []fault) 
 	synctest.Test(t, func(t *testing.T) {
 		s := newStage(t, sc)
 		socket, transport := pipenet.Listen(t)
+		transport.IdleConnTimeout = time.Minute // or a request may meet the server's closing of its connection
 		s.Client.Transport = transport
 		s.URL = virtualURL
 		s.working = make(chan struct{}, len(sc.stories))
