@@ -102,16 +102,43 @@ func (h *history) deliveredAfter(at, deadline time.Duration) bool {
 	return slices.ContainsFunc(h.between(at, at), func(m moment) bool { return m.delivered > deadline })
 }
 
-// needsCatchUp reports whether triggerd may have left one of GitHub's webhooks to the catch-up: a pull request or a comment
-// on a closed issue, if the issue had no card yet, or a change in the same second as triggerd's own write of that fact.
+// needsCatchUp reports whether triggerd may have left one of GitHub's webhooks to the catch-up: a comment on a closed
+// issue without a card, or a change in the same second as triggerd's own write of that fact.
 func (h *history) needsCatchUp() bool {
 	if h.tracker != github || h.feed != webhooks {
 		return false
 	}
 	return slices.ContainsFunc(h.moments, func(m moment) bool {
-		createsNoCard := (m.text != "" && m.before[closed]) || slices.Contains(m.changed(), pull)
-		cardless := createsNoCard && m.delivered <= h.moments[0].delivered
+		cardless := m.text != "" && m.before[closed] && m.delivered <= h.moments[0].delivered
 		crossed := slices.ContainsFunc(m.changed(), func(fact string) bool { return slices.Contains(h.beingWritten(m.at), fact) })
 		return !m.action && (cardless || crossed)
 	})
+}
+
+func addsPull(m moment) bool { return m.after[pull] && !m.before[pull] }
+
+// linksLate reports whether the webhook of a pull request reached triggerd before the issue had a card.
+func (h *history) linksLate() bool {
+	request := slices.IndexFunc(h.moments, addsPull)
+	return h.tracker == github && h.feed == webhooks && request >= 0 && h.moments[request].delivered <= h.learned[0].at
+}
+
+// postponeLink dates such a pull request by when the catch-up linked it. If that took too long, it changes nothing.
+func (h *history) postponeLink() {
+	request, learned := slices.IndexFunc(h.moments, addsPull), slices.IndexFunc(h.learned, addsPull)
+	if learned < 0 || h.learned[learned].at > h.moments[request].at+catchUp {
+		return
+	}
+	link := h.learned[learned]
+	link.by = h.moments[request].by
+	link.delivered = link.at
+	h.moments = slices.Delete(h.moments, request, request+1)
+	for i := range h.moments {
+		if m := &h.moments[i]; m.at < link.at {
+			m.before = m.before.taking(nil, []string{pull})
+			m.after = m.after.taking(nil, []string{pull})
+		}
+	}
+	h.moments = append(h.moments, link)
+	slices.SortStableFunc(h.moments, byTime)
 }
