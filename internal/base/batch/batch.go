@@ -28,8 +28,9 @@ const (
 // overtakeAfter is how long a command delays the next one. Commands that overlap share fewer calls.
 var overtakeAfter = Limit{Commands: 3, Min: MaxWait, Max: 2 * time.Second}
 
-// overtakeGrowth lengthens that delay for each command in a row that has overtaken another. A database that becomes
-// slow all at once would otherwise get a new command every MaxWait, until the first one tells how slow it is.
+// overtakeGrowth lengthens that delay for each command in a row that has overtaken another, as long as all calls are
+// of one tenant. A database that becomes slow all at once would otherwise get a new command every MaxWait, until the
+// first one tells how slow it is.
 const overtakeGrowth = 4
 
 // Call is one call of Do. A Send function reads In and sets Out and Err.
@@ -76,6 +77,14 @@ type flight[In, Out any] struct {
 	timer   *time.Timer // ends the wait; nil while no call waits
 	// overtakes counts the commands in a row, up to this one, that began before the previous one had ended.
 	overtakes int
+	tenant    string // of the latest call
+}
+
+func (f *flight[In, Out]) stopTimer() {
+	if f.timer != nil {
+		f.timer.Stop()
+		f.timer = nil
+	}
 }
 
 // Do sends in, and returns its result. All calls with one key must pass equivalent send functions.
@@ -115,7 +124,7 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 	}
 	f := g.flights[q]
 	if f == nil {
-		f = &flight[In, Out]{began: time.Now(), send: send}
+		f = &flight[In, Out]{began: time.Now(), send: send, tenant: tenant}
 		g.flights[q] = f
 		delay := g.delay()
 		if delay == 0 {
@@ -125,8 +134,14 @@ func (g *Group[In, Out]) join(key, tenant string, c *Call[In, Out], send Send[In
 	}
 	c.done = make(chan struct{})
 	f.waiting = append(f.waiting, c)
+	if tenant != f.tenant && f.overtakes > 0 { // one tenant's hanging commands must not delay another (T6)
+		f.overtakes = 0
+		f.stopTimer()
+	}
+	f.tenant = tenant
 	if f.timer == nil {
-		f.timer = time.AfterFunc(g.waitLimit(f)-time.Since(f.began), func() { g.next(q, f, f.overtakes+1) })
+		overtakes := f.overtakes + 1
+		f.timer = time.AfterFunc(g.waitLimit(f)-time.Since(f.began), func() { g.next(q, f, overtakes) })
 	}
 	return q, nil
 }
@@ -156,13 +171,11 @@ func (g *Group[In, Out]) next(q queue, f *flight[In, Out], overtakes int) {
 		return
 	}
 	delete(g.flights, q)
-	if f.timer != nil {
-		f.timer.Stop()
-	}
+	f.stopTimer()
 	waiting := slices.DeleteFunc(f.waiting, func(c *Call[In, Out]) bool { return c.ctx.Err() != nil })
 	limit := g.stallLimit()
 	for calls := range slices.Chunk(waiting, MaxCalls) {
-		next := &flight[In, Out]{began: time.Now(), send: f.send, overtakes: overtakes}
+		next := &flight[In, Out]{began: time.Now(), send: f.send, overtakes: overtakes, tenant: f.tenant}
 		g.flights[q] = next
 		go func() {
 			g.sendWaiting(calls, limit, next.send)

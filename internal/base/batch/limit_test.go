@@ -92,3 +92,14 @@ func TestT3_ASuddenStallGetsFewCommands(t *testing.T) {
 		calls.Wait()
 	})
 }
+
+func TestT6_SeveralHangingCommandsDelayNoOtherTenant(t *testing.T) {
+	run(t, func(t *testing.T, d *database) {
+		for _, pause := range []time.Duration{60 * ms, 210 * ms, 810 * ms, 10 * ms} {
+			d.start(t.Context(), "hang")
+			time.Sleep(pause)
+		}
+		require.Len(t, d.commands(), 4)
+		require.LessOrEqual(t, (<-d.start(t.Context(), "other")).took, batch.MaxWait+d.takes)
+	})
+}
