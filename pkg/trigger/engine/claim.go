@@ -31,7 +31,7 @@ const (
 	slotsPerRound = 4
 )
 
-// queueWait is how long the rows of one claim wait for slots. Then their bot has become slow, and they
+// queueWait is how long the rows of one claim wait for slots. Then their attempts have become slow, and they
 // are handed back.
 var queueWait = batch.Limit{Commands: 40, Min: 2 * time.Second, Max: 20 * time.Second}
 

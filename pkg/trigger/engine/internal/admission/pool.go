@@ -219,6 +219,7 @@ func (p *Pool) addPlacesLocked(lane rows.Lane, n int) {
 func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) {
 	places := 1 + bodyBytes/placeBytes
 	lent, over := false, false
+	began := time.Now()
 	p.mu.Lock()
 	p.addPlacesLocked(lane, places-1)
 	p.mu.Unlock()
@@ -228,6 +229,7 @@ func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) 
 			p.busy--
 			p.waiting += places
 			p.recordDurationLocked(lane, slotWaitMax)
+			p.paceLocked(lane).recordRequest(slotWaitMax)
 			p.freed.Broadcast()
 		}
 		p.mu.Unlock()
@@ -238,6 +240,7 @@ func (p *Pool) Lend(lane rows.Lane, bodyBytes int, onWait func()) (done func()) 
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.addPlacesLocked(lane, 1-places)
+		p.paceLocked(lane).recordRequest(time.Since(began))
 		if over = true; lent {
 			p.busy++
 			p.waiting -= places

@@ -15,6 +15,9 @@ const (
 	paceKnown = 8
 	// pacesMax bounds how many lanes' paces are remembered.
 	pacesMax = 10_000
+	// fastMax is the mean duration of attempts up to which a lane is fast. Only rows of
+	// fast lanes are queued.
+	fastMax = 50 * time.Millisecond
 	// A lane may queue as many rows as it finishes within queueFor, and at most
 	// laneQueueMax. All lanes together may queue queueMax.
 	laneQueueMax = 256
@@ -28,17 +31,24 @@ const (
 // These limits grow while the database is slow. An attempt then waits for its reads, and a claim for its writes.
 // With fixed limits, no lane would be fast, and each claim would get only a few rows when claims cost the most.
 var (
-	// fastMax is the mean duration of attempts up to which a lane is fast. Only rows of
-	// fast lanes are queued.
-	fastMax  = batch.Limit{Commands: 4, Min: 50 * time.Millisecond, Max: 2 * time.Second}
-	queueFor = batch.Limit{Commands: 16, Min: 200 * time.Millisecond, Max: 8 * time.Second}
+	// fastAttempt takes the place of fastMax for a lane whose requests are within fastMax.
+	fastAttempt = batch.Limit{Commands: 4, Min: fastMax, Max: 2 * time.Second}
+	queueFor    = batch.Limit{Commands: 16, Min: 200 * time.Millisecond, Max: 8 * time.Second}
 )
 
 // pace is how long a lane's attempts take, and whether the lane keeps up.
 type pace struct {
 	samples int // attempts that were measured, up to paceKnown
 	mean    time.Duration
-	backlog bool // the lane has more due rows than there was room for
+	// requests and requestMean are the same for the attempts' requests to the bot or the tracker.
+	requests    int
+	requestMean time.Duration
+	backlog     bool // the lane has more due rows than there was room for
+}
+
+func (p *pace) recordRequest(took time.Duration) {
+	p.requests = min(p.requests+1, paceKnown)
+	p.requestMean += (took - p.requestMean) / time.Duration(p.requests)
 }
 
 // RecordDuration records how long an attempt in the lane took.
@@ -49,7 +59,7 @@ func (p *Pool) RecordDuration(lane rows.Lane, took time.Duration) {
 }
 
 func (p *Pool) recordDurationLocked(lane rows.Lane, took time.Duration) {
-	if took <= fastMax.On(p.Store) {
+	if took <= fastMax {
 		p.quickAt = time.Now()
 	}
 	pace := p.paceLocked(lane)
@@ -69,8 +79,13 @@ func (p *Pool) paceLocked(lane rows.Lane) *pace {
 	return p.paces.GetOrCreate(lane, pacesMax, func() *pace { return &pace{} })
 }
 
-// isFast reports whether the lane's attempts are known to be short.
-func (p *Pool) isFast(lane rows.Lane) bool { return p.takesAtMost(lane, fastMax.On(p.Store)) }
+// isFast reports whether the lane's attempts are known to be short, apart from waiting for a slow database.
+func (p *Pool) isFast(lane rows.Lane) bool {
+	if pace, _ := p.paces.Get(lane); pace != nil && pace.requestMean <= fastMax {
+		return p.takesAtMost(lane, fastAttempt.On(p.Store))
+	}
+	return p.takesAtMost(lane, fastMax)
+}
 
 // flows reports whether launches flow. Otherwise the slots may be taken by bots that hang.
 func (p *Pool) flows() bool { return time.Since(p.quickAt) < preclaimWait }
