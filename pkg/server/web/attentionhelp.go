@@ -16,7 +16,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleFailed:             "docs/troubleshooting.md#failed-launches",
 	ops.TroubleReconcile:          "docs/troubleshooting.md#unconfirmed-launches",
 	ops.TroubleNeedsInput:         "docs/bots.md#questions-and-answers",
-	ops.TroubleHook:               "docs/github.md#check-and-repair-a-connection",
+	ops.TroubleHook:               "docs/trackers.md#connect-a-tracker",
 	ops.TroubleWebhook:            "docs/events.md#rejected-requests",
 	ops.TroubleOutbox:             "docs/event-outbox.md#rejected-documents",
 	ops.TroublePayload:            "docs/trackers.md#omitted-payloads",
@@ -57,8 +57,8 @@ var stateTroubles = map[trigger.State]ops.TroubleKind{
 var itemSections = map[ops.InboxKind]string{
 	ops.InboxReview:   "docs/boards.md#needs-attention",
 	ops.InboxStranded: "docs/troubleshooting.md#stranded-work",
-	ops.InboxAbsent:   "docs/reference/bot-protocol.md#unattended-runners",
-	ops.InboxDeferred: "docs/reference/bot-protocol.md#deferrals",
+	ops.InboxAbsent:   "docs/agents.md#restart-or-lose-a-runner",
+	ops.InboxDeferred: "docs/agents.md#usage-limits-and-outages",
 }
 
 // troubleSection returns the manual's section for a problem.

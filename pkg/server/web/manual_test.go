@@ -194,6 +194,8 @@ func TestManual_IsLinkedFromTheEditorAndItsWarnings(t *testing.T) {
 	}
 	require.Equal(t, []string{manual.Address("docs/triggers.md#actors")}, manualLinks(t, between("Warning about", "</p>")))
 	require.Contains(t, manualLinks(t, between("In CEL", "</details>")), manual.Address("docs/triggers.md#cel-expressions"))
+	require.Contains(t, manualLinks(t, between(`class="topics`, "</p>")), manual.Address("docs/many-cards.md#forecast"))
+	require.Contains(t, manualLinks(t, between("Require approval for each launch", "</details>")), manual.Address("docs/launch-control.md#limits"))
 	parts := strings.Split(between(`id="actions"`, `class="yaml"`), `<details id="row-`)[1:]
 	require.Greater(t, len(parts), 5)
 	for _, part := range parts {
@@ -213,6 +215,14 @@ func TestManual_IsLinkedFromProblems(t *testing.T) {
 		manual.Address("docs/troubleshooting.md#unconfirmed-launches"),
 		manual.Address("docs/launch-control.md#rounds"),
 	})
+}
+
+// Any tracker's connection can fail, and a person who starts a runner doesn't implement its protocol.
+func TestManual_ProblemsLeadToTheirReadersGuide(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, "docs/trackers.md#connect-a-tracker", troubleSection(ops.Trouble{Kind: ops.TroubleHook}))
+	require.Equal(t, "docs/agents.md#restart-or-lose-a-runner", newInboxItem(&ops.InboxItem{Kind: ops.InboxAbsent}).Section())
+	require.Equal(t, "docs/agents.md#usage-limits-and-outages", newInboxItem(&ops.InboxItem{Kind: ops.InboxDeferred}).Section())
 }
 
 // enumOf returns the values that the API allows for a field.

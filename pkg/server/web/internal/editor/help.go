@@ -38,7 +38,7 @@ var fieldSections = map[string]string{
 	"on_leave":  "docs/launch-control.md#take-a-card-back",
 	"order":     "docs/launch-control.md#order",
 
-	"approve":        "docs/troubleshooting.md#held-launches",
+	"approve":        "docs/launch-control.md#limits",
 	"rounds":         "docs/launch-control.md#rounds",
 	"max_per_card":   "docs/launch-control.md#limits",
 	"max_per_minute": "docs/launch-control.md#storm-guard",
