@@ -32,6 +32,19 @@ func TestManualWithoutScript(t *testing.T) {
 	p.See("article img", "")
 }
 
+// A page far down in the navigation is in view there, and a long command doesn't push a table's text off a phone.
+func TestManualKeepsThingsInView(t *testing.T) {
+	t.Parallel()
+	s := start(t)
+	p := browser.Open(t, s.URL+"/manual/ops/deploy")
+	p.See("nav.chapters [aria-current]", "Deployment")
+	p.Eval(`const entry = document.querySelector("nav.chapters [aria-current]");
+		if (entry.getBoundingClientRect().bottom > innerHeight) throw new Error("the navigation hides the current page")`)
+	p.Look(browser.Phone)
+	p.Eval(`const table = document.querySelector("#requirements + table");
+		if (table.scrollWidth > table.clientWidth) throw new Error("the table is wider than the phone")`)
+}
+
 // The binary has every file of docs/, wherever it runs. Its schema is the one that an export names.
 func TestTheBinaryHasItsManual(t *testing.T) {
 	tier.Slow(t)
