@@ -41,7 +41,7 @@ func (*githubConnectCmd) CreatesTenant() {}
 
 // Help implements kong.HelpProvider.
 func (githubConnectCmd) Help() string {
-	return `The token for github.com is read from GITHUB_TOKEN, and the one for a GitHub Enterprise Server from GH_ENTERPRISE_TOKEN. If it is not set, you are prompted for it. With a token the server needs no public address: it then polls GitHub. Without a token, triggerd only receives webhooks, and you add the webhook on GitHub yourself. docs/github.md lists the permissions that a token needs.
+	return `The token for github.com is read from GITHUB_TOKEN, and the one for a GitHub Enterprise Server from GH_ENTERPRISE_TOKEN. If it is not set, you are prompted for it. With a token the server needs no public address: it then polls GitHub. Without a token, triggerd only receives webhooks, and you add the webhook on GitHub yourself. The server's manual, at /manual/github, lists the permissions that a token needs.
 
 The command is safe to repeat: it changes only what needs fixing.`
 }

@@ -38,7 +38,7 @@ func (*ConnectCmd) CreatesTenant() {}
 
 // Help implements kong.HelpProvider.
 func (ConnectCmd) Help() string {
-	return `The token is read from a variable that is named after the tracker, such as GITEA_TOKEN. If it is not set, you are prompted for it. With a token the server needs no public address: it then polls. Without one, triggerd only receives webhooks. docs/trackers.md lists the scopes that a token needs. For GitHub, use triggerd github connect.
+	return `The token is read from a variable that is named after the tracker, such as GITEA_TOKEN. If it is not set, you are prompted for it. With a token the server needs no public address: it then polls. Without one, triggerd only receives webhooks. The server's manual, at /manual/trackers, leads to the scopes that a token needs. For GitHub, use triggerd github connect.
 
 The command is safe to repeat. With only --board, it fixes that board's connection.`
 }
