@@ -36,13 +36,17 @@ func BenchmarkAlertsAtRest(b *testing.B) {
 // startTenants starts a server whose tenants each have a further trigger, which may be "".
 func startTenants(b *testing.B, tenants int, furtherTrigger string) *profiledServer {
 	b.Helper()
-	return startProfiledWith(b, chaos.Binary, func(botURL string) []byte {
-		config := []byte("tenants:\n")
-		for i := range tenants {
-			config = fmt.Appendf(config, alertCostTenant, i, botURL)
-			config = append(config, furtherTrigger...)
+	return startProfiledWith(b, chaos.Binary, func(botURL string) (files [][]byte) {
+		const tenantsPerFile = 100
+		for first := 0; first < tenants; first += tenantsPerFile {
+			file := []byte("tenants:\n")
+			for i := first; i < min(tenants, first+tenantsPerFile); i++ {
+				file = fmt.Appendf(file, alertCostTenant, i, botURL)
+				file = append(file, furtherTrigger...)
+			}
+			files = append(files, file)
 		}
-		return config
+		return files
 	})
 }
 

@@ -129,16 +129,17 @@ type profiledServer struct {
 
 func startProfiled(b *testing.B, binary string, otherTriggers int) *profiledServer {
 	b.Helper()
-	return startProfiledWith(b, binary, func(botURL string) []byte {
+	return startProfiledWith(b, binary, func(botURL string) [][]byte {
 		config := fmt.Appendf(nil, atRestConfig, botURL)
 		for i := range otherTriggers {
 			config = fmt.Appendf(config, "      - {name: other-%d, bot: bot, on: {board: work, kinds: [card.moved]}, if: {labels_all: [label-%[1]d]}}\n", i)
 		}
-		return config
+		return [][]byte{config}
 	})
 }
 
-func startProfiledWith(b *testing.B, binary string, config func(botURL string) []byte) *profiledServer {
+// startProfiledWith applies some files, and then starts the server.
+func startProfiledWith(b *testing.B, binary string, files func(botURL string) [][]byte) *profiledServer {
 	b.Helper()
 	s := &profiledServer{grownServer: grownServer{b: b, dir: b.TempDir(), binary: binary}, name: filepath.Base(binary), store: testdb.Store(b)}
 	s.env = []string{"TRIGGERD_MONGO_URI=" + testdb.URI(b), "TRIGGERD_DATABASE=" + s.store.Database().Name(), "TRIGGERD_SEAL_KEY=" + seal.NewKey()}
@@ -149,9 +150,16 @@ func startProfiledWith(b *testing.B, binary string, config func(botURL string) [
 	s.token = strings.TrimSpace(string(token))
 	bot := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { s.launched.Add(1) }))
 	b.Cleanup(bot.Close)
+	for _, file := range files(bot.URL) {
+		path := filepath.Join(s.dir, "triggers.yaml")
+		require.NoError(b, os.WriteFile(path, file, 0o600))
+		apply := exec.CommandContext(b.Context(), binary, "apply", path)
+		apply.Env = slices.Concat(s.env, []string{"SECRET=" + strings.Repeat("s", 32)})
+		out, err := apply.CombinedOutput()
+		require.NoError(b, err, string(out))
+	}
 	b.Cleanup(s.stop)
-	require.NoError(b, os.WriteFile(filepath.Join(s.dir, "triggers.yaml"), config(bot.URL), 0o600))
-	s.start("--apply", "triggers.yaml")
+	s.start()
 	return s
 }
 
