@@ -24,16 +24,30 @@ func (g *merge) echoOf(key string, c change, at time.Time, snapshot bool) *track
 	if revertedByOthers && (snapshot || g.d.certainlyFollows(f, at)) {
 		up.Sent = slices.DeleteFunc(slices.Clone(up.Sent), func(s tracker.Sent) bool {
 			endedBefore := !s.Until.IsZero() && !f.At.Before(s.Until.Truncate(time.Second))
-			return endedBefore || (isAnsweredRemoval(&s) && isWrite(w, &s))
+			// The mirror lacked the value after the response. So a later report has put it on the card, whatever its date.
+			removedBefore := s.Off && isAnswered(&s) && isWrite(w, &s)
+			return endedBefore || removedBefore
 		})
 	}
 	return findSent(&up, w, at, snapshot)
 }
 
-// isAnsweredRemoval reports whether the mirror has lacked a label or assignee since the write's response. If it has
-// the value again, a report has put it on the card too, however early that report was dated.
-func isAnsweredRemoval(s *tracker.Sent) bool {
-	return s.Off && !s.Until.IsZero() && s.Until.Equal(s.At)
+// isAnswered reports whether Sent has noted the write's response. A repetition ends the period later.
+func isAnswered(s *tracker.Sent) bool { return !s.Until.IsZero() && s.Until.Equal(s.At) }
+
+// reversedAt returns when triggerd's latest write of a field has given it another value than w, or zero. If the issue
+// has the value of w after that, someone else has set it.
+func reversedAt(up *tracker.Upstream, w provider.Write) time.Time {
+	for _, s := range slices.Backward(up.Sent) {
+		switch {
+		case s.Waits || !sameField(w, &s):
+		case isAnswered(&s) && !isWrite(w, &s):
+			return s.Until
+		default:
+			return time.Time{}
+		}
+	}
+	return time.Time{}
 }
 
 // certainlyFollows reports whether the tracker's order, or else its times, put the action after a fact.

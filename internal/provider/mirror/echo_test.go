@@ -99,3 +99,31 @@ func TestACardFollowsARemovalThatOvertookAPerson(t *testing.T) {
 		})
 	}
 }
+
+// triggerd adds a label and removes it again. Two seconds later, a person adds the label.
+func TestAReversedWriteExplainsNoLaterSnapshot(t *testing.T) {
+	t.Parallel()
+	const written, added = time.Minute, time.Minute + 2*time.Second
+	m := Mapping{BoardID: "work", OpenColumn: "todo", ClosedColumn: "done"}
+	unlabeled := labeledIssue(t, maintainer, "text", 0)
+	unlabeled.Issue.Labels = []provider.Named{}
+	card, _ := mergeAll(t, m, nil, []*Change{unlabeled})
+	at := openedAt.Add(written)
+	for _, labels := range [][]string{{agentLabel.Name}, nil} {
+		card.Labels = labels
+		w := Unsent(m, card)[0]
+		for _, step := range []tracker.Changer{Sending(m, w, "row", at), Sent(m, w, provider.Written{At: at, Added: agentLabel})} {
+			_, _, err := step(card, at)
+			require.NoError(t, err)
+		}
+	}
+
+	card, _ = mergeAll(t, m, card, []*Change{labeledIssue(t, maintainer, "text", added)})
+	require.Empty(t, card.Labels, "a webhook's snapshot may be from between the writes")
+	require.Empty(t, Unsent(m, card))
+
+	polled := labeledIssue(t, maintainer, "text", added)
+	polled.Asked = openedAt.Add(added + time.Second)
+	card, _ = mergeAll(t, m, card, []*Change{polled})
+	require.Equal(t, []string{agentLabel.Name}, card.Labels)
+}

@@ -213,13 +213,18 @@ func (g *merge) update() *tracker.BoardEvent {
 	g.adoptFormerFacts()
 	fields, own := g.fields()
 	g.beginRenames(fields, own)
-	complete := !g.d.Partial
-	for _, key := range slices.Sorted(maps.Keys(fields)) {
+	keys := slices.Sorted(maps.Keys(fields))
+	withholds := slices.ContainsFunc(keys, func(key string) bool {
+		_, isOwn := own[key]
+		return !isOwn && g.mayBeFromForm(key, fields[key])
+	})
+	complete := !g.d.Partial && !withholds
+	for _, key := range keys {
 		switch c, ok := own[key]; {
 		case ok:
 			g.applyAction(key, c)
 		case g.mayBeFromForm(key, fields[key]):
-			complete = false
+		case withholds && isLabel(key) && fields[key] == "": // the card would lose a label without gaining its replacement
 		default:
 			g.applySnapshot(key, fields[key])
 		}
@@ -317,8 +322,13 @@ func (g *merge) applySnapshot(key, value string) {
 		return
 	}
 	if g.echoOf(key, change{f.Value, value}, at, true) != nil {
-		noteFact(up, key, tracker.Fact{Value: value, At: at})
-		return
+		switch reversed := reversedAt(up, writeOf(key, f.Value, value)); {
+		case reversed.IsZero():
+			noteFact(up, key, tracker.Fact{Value: value, At: at})
+			return
+		case !g.d.Asked.After(reversed.Add(Skew)):
+			return // it may be from between the two writes, so a later snapshot decides
+		}
 	}
 	if isStatus(key) && g.writesStatus && (!g.d.Status.Inline || g.d.ByBot()) {
 		return // The tracker's own workflow may have set it

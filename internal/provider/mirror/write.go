@@ -195,8 +195,7 @@ func Sending(m Mapping, w provider.Write, row string, now time.Time) tracker.Cha
 // holdsUp reports whether a row's write has to wait for an earlier request without a response, which the tracker may
 // still carry out. Such a request would reverse another value, and look like a person's change.
 func holdsUp(earlier *tracker.Sent, w provider.Write, row string, now time.Time) bool {
-	answered := earlier.Until.Equal(earlier.At) // see Sent. A repetition ends the period later
-	if answered || !sameField(w, earlier) || !now.Before(earlier.At.Add(RequestMax)) {
+	if isAnswered(earlier) || !sameField(w, earlier) || !now.Before(earlier.At.Add(RequestMax)) {
 		return false
 	}
 	byOtherRow := earlier.Until.IsZero() && earlier.Row != row

@@ -29,6 +29,11 @@ var knownStories = map[*policy][]story{
 	},
 	families: {
 		// An issue with a type was asked for one.
+		{
+			{by: outsider, does: opens},
+			{after: 28900 * time.Millisecond, by: mona, does: "+bug, +@writer"},
+			{after: 2200 * time.Millisecond, by: writer, does: "+feature, -bug", late: latest},
+		},
 		{{by: writer, does: "open, +bug"}, {after: atOnce, by: writer, does: "comment, +closed"}},
 		{{by: writer, does: "open, +bug"}, {after: later, by: mona, does: "-bug, +feature", mishap: split}},
 	},

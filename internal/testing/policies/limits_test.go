@@ -97,6 +97,11 @@ func (h *history) closedAgainUnseen(at time.Duration) bool {
 	return h.tracker == gitea && h.feed != webhooks && slices.ContainsFunc(h.between(at-h.lag, at), reopens)
 }
 
+// editedBeforeCard reports whether a title was changed before triggerd saw the issue. Its card begins with the new title.
+func (h *history) editedBeforeCard(m *moment) bool {
+	return m.verb == retitles && m.at <= h.learned[0].at
+}
+
 // deliveredAfter reports whether the webhook of the request at a time missed a deadline.
 func (h *history) deliveredAfter(at, deadline time.Duration) bool {
 	return slices.ContainsFunc(h.between(at, at), func(m moment) bool { return m.delivered > deadline })

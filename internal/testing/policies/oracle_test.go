@@ -138,7 +138,7 @@ func (o *oracle) checkStateActions(name string, holds condition) {
 func (o *oracle) activity(from, to time.Duration) []moment {
 	return slices.DeleteFunc(o.between(from, to), func(m moment) bool {
 		lasting := func(fact string) bool { return len(changesOf(fact, o.between(m.at-o.lag, m.at+o.lag))) == 1 }
-		return m.action || (m.verb == "" && !slices.ContainsFunc(m.changed(), lasting))
+		return m.action || o.editedBeforeCard(&m) || (m.verb == "" && !slices.ContainsFunc(m.changed(), lasting))
 	})
 }
 
