@@ -271,11 +271,9 @@ func diagram(transitions []transition) string {
 		if len(lines) == 0 {
 			continue
 		}
-		tree := string(from) + "\n"
-		for _, line := range lines[:len(lines)-1] {
-			tree += "  ├" + line
-		}
-		trees = append(trees, tree+"  └"+lines[len(lines)-1])
+		last := len(lines) - 1
+		branches := append([]string{string(from) + "\n"}, lines[:last]...)
+		trees = append(trees, strings.Join(branches, "  ├")+"  └"+lines[last])
 	}
 	return "```text\n" + strings.Join(trees, "\n") + "```\n"
 }
