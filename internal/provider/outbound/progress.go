@@ -87,7 +87,12 @@ func (a *Attempt) pilesUp(ctx context.Context, launch *trigger.Effect) (bool, er
 		return false, nil
 	}
 	obstacle, err := ops.RoundObstacle(ctx, a.Store, launch)
-	return obstacle != nil && (obstacle.Behind != nil || obstacle.State.Over()), err
+	if obstacle == nil {
+		return false, err
+	}
+	// Behind is unknown while the tail is still inserting the rows of earlier events.
+	waitsForEarlier := obstacle.State == trigger.StatePending && obstacle.Rival == nil
+	return waitsForEarlier || obstacle.State.Over(), err
 }
 
 // Save stores what the row has written.
