@@ -4,6 +4,7 @@ package publish_test
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -127,8 +128,10 @@ func TestPublish_ARecreatedWorktreeKnowsWhatWasPushed(t *testing.T) {
 	s := newSite(t, forgetest.Gitea)
 	clone := s.repo.Clone(t)
 	forgetest.Shell(t, clone, "git remote set-branches origin main")
-	s.runner(clone, "--pull-request")
+	r := s.runner(clone, "--pull-request")
 	work := s.round(succeeded, "echo x > a; echo y > secret").Work
+	// The runner deletes its saved result after the server has recorded the run's end.
+	s.await("the runner's clean-up", func() bool { return strings.Contains(r.printed(), s.card+": done") })
 	forgetest.Shell(t, clone, `rm -r "$1" "$1.state"`, work.Dir)
 	s.repo.Push(t, work.Branch, "git reset -q @~; rm secret")
 	s.round(succeeded, "echo x > b")
