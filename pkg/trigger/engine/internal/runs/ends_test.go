@@ -310,3 +310,29 @@ func TestW13_ApprovalAfterAPause(t *testing.T) {
 		require.Equal(t, []string{"effect.held"}, r.Kinds(t))
 	})
 }
+
+// A pull bot's row leaves its claim through a report, so no worker's settle wakes the rows that it has outranked.
+func TestW7_AReportWakesTheOutrankedRow(t *testing.T) {
+	enginetest.Virtual(t, enginetest.AcceptsAll, func(t *testing.T, r *enginetest.Replica) {
+		r.ReportingBot(t, "bot", enginetest.Pulls)
+		for id, rank := range map[string]int{"loser": 2, "winner": 1} {
+			r.Subscribe(t, enginetest.Tenant, id, "bot", "ship", func(s *trigger.Subscription) {
+				s.Consume = []string{"ship"}
+				s.Rank = rank
+			})
+		}
+		r.StartAll(t)
+		r.CreateCard(t, enginetest.Tenant, "c1", "ship")
+		enginetest.Pass(time.Second)
+		require.Len(t, r.Fetch(t, "one", "f1"), 1)
+		rows := r.Rows(t, enginetest.Tenant)
+		require.Greater(t, time.Until(rows[0].NotBefore), time.Minute, "the loser waits for the winner")
+
+		for _, state := range []trigger.RunState{trigger.RunGoing, trigger.RunSucceeded} {
+			_, err := r.Runs.Report(t.Context(), enginetest.Tenant, rows[1].ID, 0, &trigger.Report{State: state, Claim: "fetch-f1"})
+			require.NoError(t, err)
+		}
+		require.Empty(t, r.Fetch(t, "one", "f2"))
+		require.Equal(t, trigger.StateDone, r.Rows(t, enginetest.Tenant)[0].State)
+	})
+}

@@ -328,7 +328,7 @@ func (r *Runs) afterChange(ctx context.Context, was, is *trigger.Effect) {
 	if r.worker != nil {
 		wake.Retry = r.worker.Retry
 	}
-	if was.State == trigger.StatePending {
+	if was.State.Live() {
 		wake.Outranked(ctx, is)
 	}
 	if was.State != is.State {
