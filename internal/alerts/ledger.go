@@ -168,7 +168,8 @@ func (u *update) open(in *ops.Incident) {
 	next.FailedAt = u.failedAt(&next, in)
 	next.Problem = in.ProblemReport
 	next.Problem.URL = u.page
-	if in.CauseID != "" {
+	// Failures with other texts may still join the incident, and a link to one cause would hide them.
+	if in.CauseID != "" && in.Kind != string(ops.TroubleFailed) {
 		next.Problem.URL += "?only=" + in.CauseID
 	}
 	if p := u.find(in.ID); p != nil && isCleared(*p) { // it flaps, so a similar absence must not clear it again

@@ -43,6 +43,17 @@ func TestW30_FailuresThatQuoteTitlesAreOneIncident(t *testing.T) {
 	})
 }
 
+// Later failures join the incident without a message, so the link must not select only the first one's text.
+func TestW30_TheLinkOfAFailureShowsLaterFailures(t *testing.T) {
+	watched(t, func(t *testing.T, w *world) {
+		w.work(1, quotingTitle(0))
+		w.expect(time.Minute, "^opened failed 1")
+		ledger, err := w.store.Receipts().Get(t.Context(), tenant, ledgerID)
+		require.NoError(t, err)
+		require.Regexp(t, "/attention$", ledger.Problems.Problems[0].Problem.URL)
+	})
+}
+
 func TestW30_FailedRunsWithDifferentTextsAreOneIncident(t *testing.T) {
 	watched(t, func(t *testing.T, w *world) {
 		w.editBot(func(s *trigger.BotSpec) { s.Reports = true })
