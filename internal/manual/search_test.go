@@ -34,6 +34,7 @@ func TestTheAnsweringPageIsAmongTheFirstThree(t *testing.T) {
 		"How does my bot verify the signature of a launch?":      "docs/http-bots.md",
 		"How do I back up the database?":                         "docs/ops/backup.md",
 
+		"timezone":          "docs/time.md",
 		"What is a tenant?": "docs/concepts.md",
 		"labels_all":        "docs/triggers.md",
 		"--dry-run":         "docs/triggers.md",

@@ -104,6 +104,7 @@ var synonyms = []string{
 	"hold, held",
 	"network, internet",
 	"outsider, stranger",
+	"time zone, timezone",
 }
 
 // stemmedSynonyms has the stems of each entry in each row of synonyms.

@@ -16,7 +16,7 @@ var troubleSections = map[ops.TroubleKind]string{
 	ops.TroubleFailed:             "docs/troubleshooting.md#failed-launches",
 	ops.TroubleReconcile:          "docs/troubleshooting.md#unconfirmed-launches",
 	ops.TroubleNeedsInput:         "docs/bots.md#questions-and-answers",
-	ops.TroubleHook:               "docs/trackers.md#connect-a-tracker",
+	ops.TroubleHook:               "docs/trackers.md#when-the-tracker-fails",
 	ops.TroubleWebhook:            "docs/events.md#rejected-requests",
 	ops.TroubleOutbox:             "docs/event-outbox.md#rejected-documents",
 	ops.TroublePayload:            "docs/trackers.md#omitted-payloads",

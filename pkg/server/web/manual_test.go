@@ -196,6 +196,7 @@ func TestManual_IsLinkedFromTheEditorAndItsWarnings(t *testing.T) {
 	require.Contains(t, manualLinks(t, between("In CEL", "</details>")), manual.Address("docs/triggers.md#cel-expressions"))
 	require.Contains(t, manualLinks(t, between(`class="topics`, "</p>")), manual.Address("docs/many-cards.md#forecast"))
 	require.Contains(t, manualLinks(t, between("Require approval for each launch", "</details>")), manual.Address("docs/launch-control.md#limits"))
+	require.Equal(t, []string{manual.Address("docs/launch-control.md#wait-for-blockers")}, manualLinks(t, between("blockers are finished</label>", "</details>")))
 	parts := strings.Split(between(`id="actions"`, `class="yaml"`), `<details id="row-`)[1:]
 	require.Greater(t, len(parts), 5)
 	for _, part := range parts {
@@ -220,7 +221,7 @@ func TestManual_IsLinkedFromProblems(t *testing.T) {
 // Any tracker's connection can fail, and a person who starts a runner doesn't implement its protocol.
 func TestManual_ProblemsLeadToTheirReadersGuide(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, "docs/trackers.md#connect-a-tracker", troubleSection(ops.Trouble{Kind: ops.TroubleHook}))
+	require.Equal(t, "docs/trackers.md#when-the-tracker-fails", troubleSection(ops.Trouble{Kind: ops.TroubleHook}))
 	require.Equal(t, "docs/agents.md#restart-or-lose-a-runner", newInboxItem(&ops.InboxItem{Kind: ops.InboxAbsent}).Section())
 	require.Equal(t, "docs/agents.md#usage-limits-and-outages", newInboxItem(&ops.InboxItem{Kind: ops.InboxDeferred}).Section())
 }

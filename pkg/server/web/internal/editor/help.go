@@ -27,7 +27,7 @@ var fieldSections = map[string]string{
 	"do.due":          "docs/actions.md#set-a-due-date",
 	"do.create.due":   "docs/actions.md#set-a-due-date",
 	"do.create.links": "docs/actions.md#create-recurring-cards",
-	"then":            "docs/actions.md",
+	"then":            "docs/actions.md#update-the-card-as-a-bot-works",
 
 	"bot":       "docs/bots.md",
 	"args":      "docs/reference/expressions.md#expressions-in-args",
