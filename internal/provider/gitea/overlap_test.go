@@ -14,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/gitea"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -97,6 +99,47 @@ func TestALabelSetWhileAListIsReadFiresOnce(t *testing.T) {
 				got = append(got, fmt.Sprint(events[i].Kind, " by ", events[i].Actor.ID))
 			}
 			require.Equal(t, []string{fmt.Sprint(want, " by ", mona)}, got)
+		})
+	}
+}
+
+// beforeTimelines is a transport that calls the next of its steps each time before a timeline is read.
+type beforeTimelines struct{ steps []func() }
+
+func (b *beforeTimelines) RoundTrip(r *http.Request) (*http.Response, error) {
+	begins := strings.HasSuffix(r.URL.Path, "/timeline") && !r.URL.Query().Has("page")
+	if begins && len(b.steps) > 0 {
+		b.steps[0]()
+		b.steps = b.steps[1:]
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+// People label and comment while the issue is being read, and again while it is read for the second time.
+func TestT12_AReportHasTheChangesBeforeItsComments(t *testing.T) {
+	t.Parallel()
+	for name, apart := range map[string]time.Duration{"in one second": 0, "in later seconds": time.Second} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			began := time.Now()
+			var ahead atomic.Int64
+			f := newFixture(t, giteatest.StandIn(t, func() time.Time { return began.Add(time.Duration(ahead.Load())) }))
+			issue := f.Open(t, writer, "A crash")
+			transport := &beforeTimelines{}
+			for _, label := range []string{"confirmed", "waiting"} {
+				f.Label(t, label)
+				transport.steps = append(transport.steps, func() {
+					ahead.Add(int64(apart))
+					issue.Label(t, mona, label)
+					issue.Comment(t, writer, "After "+label)
+				})
+			}
+
+			client := gitea.Gitea.Client(provider.Conn{Hook: f.hook, Token: f.token, Transport: transport})
+			report, err := client.Read(t.Context(), f.external(issue), time.Time{})
+			require.NoError(t, err)
+			require.Len(t, report.Issue.Labels, 2)
+			require.Len(t, report.Comments, 2)
 		})
 	}
 }

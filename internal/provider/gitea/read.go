@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 	"time"
 
@@ -19,6 +20,8 @@ const (
 	issuesPerPage = 20
 	// overlap covers changes that are committed later than their time says.
 	overlap = 10 * time.Second
+	// rereadsMax is how often one report reads an issue again that keeps changing.
+	rereadsMax = 4
 )
 
 // cursor is a position in a list of issues. Lists have the newest issue first, and can't be sorted by
@@ -125,15 +128,33 @@ func (c *client) Read(ctx context.Context, x *tracker.External, since time.Time)
 // issue's labels and assignees after its time, and a change with an earlier time would be reported twice.
 func (c *client) complete(ctx context.Context, repo string, i *issue, since time.Time) (*provider.Report, error) {
 	r, err := c.readReport(ctx, repo, i, since)
-	afterSnapshot := func(a provider.Action) bool { return a.At.After(i.UpdatedAt) }
-	if r == nil || !slices.ContainsFunc(r.Actions, afterSnapshot) {
-		return r, err
+	for range rereadsMax {
+		if r == nil || !mayLackChange(r) {
+			break
+		}
+		var current issue
+		if err := c.shortening().get(ctx, issuePath(&r.Issue.External), &current); err != nil {
+			return nil, err
+		}
+		if reflect.DeepEqual(&current, i) {
+			break
+		}
+		i = &current
+		r, err = c.readReport(ctx, repo, i, since)
 	}
-	var current issue
-	if err := c.shortening().get(ctx, issuePath(&r.Issue.External), &current); err != nil {
-		return nil, err
-	}
-	return c.readReport(ctx, repo, &current, since)
+	return r, err
+}
+
+// mayLackChange reports whether the timeline, which is read second, may have a change that the snapshot lacks. Times
+// are whole seconds. A change in the snapshot's own second can wait for the next poll, unless a comment follows the
+// change (T12, comments in order).
+func mayLackChange(r *provider.Report) bool {
+	return slices.ContainsFunc(r.Actions, func(a provider.Action) bool {
+		if a.At.Equal(r.Issue.UpdatedAt) {
+			return slices.ContainsFunc(r.Comments, func(c provider.Comment) bool { return c.Seq > a.Seq })
+		}
+		return a.At.After(r.Issue.UpdatedAt)
+	})
 }
 
 // readReport reads what a snapshot lacks, and returns the report. That comes with an error if people's access
