@@ -50,7 +50,7 @@ func (c *candidate) checkNextPoll(ctx context.Context) (*Obstacle, error) {
 	if c.foreseen || c.card == nil || !needsState(c.row, c.sub) {
 		return nil, nil
 	}
-	if event.At.Sub(c.card.Upstream.Seen) > piecesApart || tail == nil || tail.waits == nil {
+	if !mayBeMidEdit(event, c.card.Upstream.Seen) || tail == nil || tail.waits == nil {
 		return nil, nil
 	}
 	untilPoll, err := tail.waits.UntilNextPoll(ctx, event)
@@ -58,6 +58,16 @@ func (c *candidate) checkNextPoll(ctx context.Context) (*Obstacle, error) {
 		return nil, rows.Lookup(err)
 	}
 	return postpone(untilPoll), nil
+}
+
+// mayBeMidEdit reports whether the issue had just changed when the event was stored. seen is the time of the card's
+// latest snapshot. That snapshot may have followed the event, as the echo of another action does.
+func mayBeMidEdit(event *trigger.Event, seen time.Time) bool {
+	changedAt := seen
+	if seen.Sub(event.At) > piecesApart && !event.Entry.At.IsZero() {
+		changedAt = event.Entry.At
+	}
+	return event.At.Sub(changedAt) <= piecesApart
 }
 
 // stateEnded reports whether the row's action needs a state that its card has left. Call it within the row's first write.
