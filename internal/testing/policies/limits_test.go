@@ -72,6 +72,11 @@ func (h *history) unlisted(change *moment) bool {
 	return h.tracker == linear && change.at-h.moments[0].at <= 3*time.Minute
 }
 
+// beganCard reports whether the card began with a change, because a later webhook overtook the creation.
+func (h *history) beganCard(change *moment) bool {
+	return change.at <= h.learned[0].at && h.overtaken(&h.moments[0])
+}
+
 // traceless reports whether triggerd may never learn when a change was made.
 func (h *history) traceless(change *moment) bool {
 	undone := func(fact string) bool {
@@ -79,7 +84,7 @@ func (h *history) traceless(change *moment) bool {
 	}
 	beforeCard := change.at <= h.learned[0].at
 	switch {
-	case beforeCard && h.overtaken(&h.moments[0]): // a later webhook has created the card
+	case h.beganCard(change):
 		return true
 	case h.unlisted(change) && slices.Contains(change.changed(), closed):
 		return beforeCard || (h.overtaken(change) && undone(closed))

@@ -156,11 +156,11 @@ func (o *oracle) checkTimerActions(name string, t timer) {
 			continue
 		}
 		start, known := m.at-t.wait+time.Second, m.at-o.lag // trackers round times to seconds
-		heldAtStart := slices.ContainsFunc(o.periods(t.holds), func(p period) bool { return p.holds && p.from <= start && p.to >= start-o.lag })
+		heldAtStart := slices.ContainsFunc(o.occasions(t.holds), func(p period) bool { return p.from <= start && p.to >= start-o.lag })
 		o.expect(heldAtStart && t.holds(m.before), name+" acted on an issue that did not match", "at %s", m.at)
 		o.expect(len(o.activity(start, known)) == 0, name+" acted without a full quiet wait", "at %s", m.at)
 		if warnings := changesOf(t.warning, o.between(0, start)); len(warnings) > 0 {
-			warning := warnings[len(warnings)-1]
+			warning := o.lastWarning(t.warning, warnings)
 			since := warning.at - warnAfter + time.Second
 			if !warning.action {
 				since = warning.at + editTime
@@ -169,6 +169,20 @@ func (o *oracle) checkTimerActions(name string, t timer) {
 			o.expect(len(ignored) == 0, name+" acted despite activity since the warning", "at %s", m.at)
 		}
 	}
+}
+
+// lastWarning returns the change that put a label on the issue. An action that only repeats a person's warning, of
+// which triggerd did not know yet, changes nothing there.
+func (o *oracle) lastWarning(label string, changes []moment) moment {
+	last := changes[len(changes)-1]
+	if !last.action || len(changes) == 1 {
+		return last
+	}
+	previous := changes[len(changes)-2]
+	if !previous.action && previous.after[label] && previous.at >= last.at-o.lag {
+		return previous
+	}
+	return last
 }
 
 // checkTimerFires expects that no issue matches and stays quiet for longer than the wait.
@@ -211,7 +225,9 @@ func (o *oracle) checkWarningsStay() {
 			return !m.action && (m.before["stale"] || links)
 		})
 		raced := i > 1 && changes[i-2].at >= warning.at-o.lag // the card may have had an earlier warning
-		o.expect(caused || raced, "stale-clear removed a warning without activity", "at %s", removal.at)
+		// If the card began with the warning, an earlier comment sees the warning too.
+		misordered := removal.cause.text != "" && o.beganCard(&warning)
+		o.expect(caused || raced || misordered, "stale-clear removed a warning without activity", "at %s", removal.at)
 	}
 }
 
