@@ -57,7 +57,9 @@ func TestW17_AnEditKeepsTimers(t *testing.T) {
 			start := w.Store.Now()
 			w.after(waitDay)
 			w.revise(idleFor("10d"))
-			require.Equal(t, start.Add(10*waitDay), w.dryRun().Cards[0].DueAt)
+			cards := w.dryRun().Cards
+			require.Len(t, cards, 1)
+			require.Equal(t, start.Add(10*waitDay), cards[0].DueAt)
 			w.after(4 * waitDay)
 			w.are("a not_due")
 			w.revise(idleFor("4d"))
