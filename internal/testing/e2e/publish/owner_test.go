@@ -131,7 +131,7 @@ func TestPublish_ARecreatedWorktreeKnowsWhatWasPushed(t *testing.T) {
 	r := s.runner(clone, "--pull-request")
 	work := s.round(succeeded, "echo x > a; echo y > secret").Work
 	// The runner deletes its saved result after the server has recorded the run's end.
-	s.await("the runner's clean-up", func() bool { return strings.Contains(r.printed(), s.card+": done") })
+	s.await("the runner's clean-up", func() bool { return strings.Contains(r.printed(), "work-1: done") })
 	forgetest.Shell(t, clone, `rm -r "$1" "$1.state"`, work.Dir)
 	s.repo.Push(t, work.Branch, "git reset -q @~; rm secret")
 	s.round(succeeded, "echo x > b")
