@@ -130,7 +130,7 @@ func (c *call) ask(data *waiting, list []ops.EffectCause) (*ask, error) {
 	return a, nil
 }
 
-// attentionAct does what the panel says, or goes on with it.
+// attentionAct executes the panel's decision, or continues a bulk decision.
 func (p *Pages) attentionAct(c *call) (string, error) {
 	q, form := c.URL.Query(), c.PostForm
 	back := c.to("attention") + c.waitFilter().With("", "")
