@@ -175,8 +175,14 @@ func listOf[T any](ctx context.Context, c *Client, path string, query url.Values
 func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp int64) (all []CommitCheck, _ error) {
 	c = c.conditional()
 	of := "repos/" + repo + "/commits/" + url.PathEscape(commit)
-	runs, runsErr := listOf[result](ctx, c, "repos/"+repo+"/actions/runs", url.Values{"head_sha": {commit}, "exclude_pull_requests": {"true"}})
+	listRuns := func() ([]*result, error) {
+		return listOf[result](ctx, c, "repos/"+repo+"/actions/runs", url.Values{"head_sha": {commit}, "exclude_pull_requests": {"true"}})
+	}
+	runs, runsErr := listRuns()
 	checks, checksErr := listOf[result](ctx, c, of+"/check-runs", url.Values{})
+	if runsErr == nil && hasJobWithoutRun(checks, runs) { // a workflow has started between the two requests
+		runs, runsErr = listRuns()
+	}
 	statuses, statusesErr := listOf[commitStatus](ctx, c, of+"/status", url.Values{})
 	errs := slices.DeleteFunc([]error{runsErr, checksErr, statusesErr}, Denied)
 	if len(errs) == 0 {
@@ -203,7 +209,7 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 	}
 	for _, r := range checks {
 		check := CommitCheck{Check: r.check(), checkRun: r}
-		if r.App.Slug == "github-actions" {
+		if r.isJob() {
 			check.Job = r.ID
 		} else if check.Running() {
 			check.Waits = checktext.WaitsForPerson(r.Name, r.Output.Title)
@@ -224,6 +230,15 @@ func (c *Client) CommitChecks(ctx context.Context, repo, commit string, ownApp i
 		all = append(all, CommitCheck{Check: tracker.Check{Name: s.Context, State: state, Waits: waits, URL: s.URL, Summary: s.Description, FinishedAt: s.UpdatedAt}})
 	}
 	return all, nil
+}
+
+// isJob reports whether a check run belongs to GitHub Actions.
+func (r *result) isJob() bool { return r.App.Slug == "github-actions" }
+
+func hasJobWithoutRun(checks, runs []*result) bool {
+	return slices.ContainsFunc(checks, func(check *result) bool {
+		return check.isJob() && !slices.ContainsFunc(runs, func(run *result) bool { return run.SuiteID == check.Suite.ID })
+	})
 }
 
 // logTime matches the time before each line of a log.

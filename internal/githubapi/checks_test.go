@@ -2,6 +2,7 @@ package githubapi_test
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -65,4 +66,23 @@ func TestRunsThatAnybodyCanStartAreNoChecks(t *testing.T) {
 	require.Equal(t, []string{"fork"}, after("review", "pull_request_review_comment", false))
 	require.Equal(t, []string{"own"}, after("own", "pull_request_target", false))
 	require.Equal(t, []string{"own"}, after("copy", "pull_request_target", true))
+}
+
+// Without its workflow, the job would be reported as failed at once, and again with the workflow's name.
+func TestAJobHasItsWorkflowIfThatStartsBetweenTwoRequests(t *testing.T) {
+	t.Parallel()
+	gh := githubtest.New(t)
+	repo := gh.Repo("octo/hello").Quiet()
+	pull := repo.OpenPull("mona", githubtest.IssueSpec{})
+	gh.Divert(func(_ http.ResponseWriter, r *http.Request) bool {
+		if strings.HasSuffix(r.URL.Path, "/check-runs") {
+			repo.SetRun(pull.RunWorkflow("ci.yml", githubtest.Job{Name: "test", Conclusion: "failure"}), "completed", "failure")
+		}
+		return false
+	})
+	c := githubapi.New(&oneHost{url: gh.URL}, gh.URL, githubtest.Token)
+	checks, err := c.CommitChecks(t.Context(), "octo/hello", pull.Head(), 0)
+	require.NoError(t, err)
+	require.Len(t, checks, 1)
+	require.Equal(t, "ci.yml", checks[0].Workflow)
 }

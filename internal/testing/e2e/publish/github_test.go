@@ -265,6 +265,8 @@ func (m *team) reviewWhileChecksFail() {
 	pull := m.pull.Load()
 	m.agent.stop()
 	run := pull.RunWorkflow("ci.yml", githubtest.Job{Name: "test", Conclusion: "failure", Log: "want 2, got 3\n##[error]exit code 1"})
+	// A reading that began before the workflow could find the status alone, and so cause a second event.
+	m.awaitOnCard("/pull-requests", "ci.yml")
 	pull.Status("lint", "failure")
 	m.hub.SetRun(run, "completed", "failure")
 	m.await("the failed checks", func() bool { return len(m.launches()) == 2 })
