@@ -41,6 +41,9 @@ func newHTTP(t *testing.T, params HTTPParams) *HTTP {
 		params.Networks = Loopback
 	}
 	h := NewHTTP(params)
+	if h.timeout > connectTimeout { // on a stalled machine, loading the system's certificates can take longer
+		h.transport.TLSHandshakeTimeout = h.timeout
+	}
 	t.Cleanup(h.Close)
 	return h
 }
