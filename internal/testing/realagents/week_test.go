@@ -145,10 +145,17 @@ func (w *week) kill(t *testing.T) {
 		w.start(t, w.runnerCommand)
 		return
 	}
+	if slices.ContainsFunc(w.Claimed(t), isNearItsLastLease) {
+		return
+	}
 	w.replicaKills++
 	w.replica.Kill()
 	w.serve(t)
 }
+
+// isNearItsLastLease reports whether further kills could fail a row, which five lost leases do. On a busy machine, an attempt
+// can take longer than the time between two kills.
+func isNearItsLastLease(row api.Effect) bool { return row.Attempts >= 3 }
 
 func isWorking(launch api.Effect) bool {
 	return launch.Run != nil && launch.Run.State == trigger.RunGoing

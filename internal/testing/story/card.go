@@ -145,6 +145,13 @@ func (s *Story) effects(t *testing.T, c *Card) []api.Effect {
 	return page.Items
 }
 
+// Claimed returns the tenant's effects that are in an attempt, or whose worker has died in one.
+func (s *Story) Claimed(t *testing.T) []api.Effect {
+	t.Helper()
+	filter := url.Values{"state": {string(trigger.StateClaimed)}, "limit": {"100"}}
+	return query[api.Page[api.Effect]](t, s, client.Path("tenants", Tenant, "effects"), filter).Items
+}
+
 // AwaitIdle waits until all of the card's launches, actions and writes to GitHub are done.
 func (s *Story) AwaitIdle(t *testing.T, c *Card) {
 	t.Helper()
