@@ -217,10 +217,9 @@ func (c *client) Blockers(ctx context.Context, issues []*tracker.External) (all 
 	return all, nil
 }
 
-// blockers returns the ids of the issues that an issue depends on. Pull requests have no cards.
+// blockers returns the ids of the issues that an issue depends on.
 func (c *client) blockers(ctx context.Context, x *tracker.External) ([]string, error) {
-	var issues []issue
-	err := c.shortening().get(ctx, fmt.Sprintf("%s/dependencies?limit=%d&page=1", issuePath(x), tracker.BlockersMax), &issues)
+	issues, err := c.dependencies(ctx, x)
 	if hasStatus(err, http.StatusNotFound) { // dependencies are turned off, or the issue is gone
 		return nil, nil
 	}
@@ -228,10 +227,28 @@ func (c *client) blockers(ctx context.Context, x *tracker.External) ([]string, e
 		return nil, err
 	}
 	ids := []string{}
-	for _, i := range issues {
-		if i.Pull == nil && i.ID > 0 {
-			ids = append(ids, decimal(i.ID))
-		}
+	for i := range issues {
+		ids = append(ids, decimal(issues[i].ID))
 	}
 	return ids, nil
+}
+
+// OpenBlockers implements provider.BlockerLister.
+func (c *client) OpenBlockers(ctx context.Context, x *tracker.External) (open []tracker.External, _ error) {
+	issues, err := c.dependencies(ctx, x)
+	if err != nil {
+		return nil, err
+	}
+	for n := range issues {
+		if i := &issues[n]; i.State == "open" {
+			open = append(open, translator{hook: c.Hook, repo: i.Repository.FullName}.external(i))
+		}
+	}
+	return open, nil
+}
+
+// dependencies returns the issues that an issue depends on. It leaves out pull requests, which have no cards.
+func (c *client) dependencies(ctx context.Context, x *tracker.External) (issues []issue, err error) {
+	err = c.shortening().get(ctx, fmt.Sprintf("%s/dependencies?limit=%d&page=1", issuePath(x), tracker.BlockersMax), &issues)
+	return slices.DeleteFunc(issues, func(i issue) bool { return i.Pull != nil || i.ID <= 0 }), err
 }

@@ -441,8 +441,8 @@ func (h *Handler) CatchUp(ctx context.Context, hook *trigger.Hook, issue *tracke
 	return h.read(ctx, hook, issue, true)
 }
 
-// read is CatchUp. Unless partly is set, it fails if an optional part does.
-func (h *Handler) read(ctx context.Context, hook *trigger.Hook, issue *tracker.External, partly bool) error {
+// read is CatchUp. Unless partly is set, it fails if an optional part does. blocked is applier.blocked.
+func (h *Handler) read(ctx context.Context, hook *trigger.Hook, issue *tracker.External, partly bool, blocked ...string) error {
 	client, err := h.Client(hook)
 	if err != nil {
 		return err
@@ -461,5 +461,6 @@ func (h *Handler) read(ctx context.Context, hook *trigger.Hook, issue *tracker.E
 	}
 	a := h.newApplier(hook, follow, report)
 	a.client = client
+	a.blocked = blocked
 	return a.apply(ctx, a.found(asked))
 }

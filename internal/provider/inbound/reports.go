@@ -28,6 +28,8 @@ type applier struct {
 	// client is set if the tracker may be called, and polled if a poll has found the report.
 	client provider.Reader
 	polled bool
+	// blocked has the ids of the issues whose reports wait for this one, because its issue blocks them.
+	blocked []string
 
 	// cardID is the card that the report concerns, kind that of its last event, and events their number.
 	cardID string
@@ -142,6 +144,9 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 		return err
 	}
 	// Blockers come before any event is relayed, so that a launch waits for them.
+	if err := a.addBlockerCards(ctx, card); err != nil {
+		return err
+	}
 	if card != nil {
 		a.cardID = cardID
 		if err := a.setBlockers(ctx, a.hook, card, r.Blockers); err != nil {

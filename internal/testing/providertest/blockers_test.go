@@ -1,0 +1,48 @@
+package providertest
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// An issue without a card does not block, so a launch would start before the next poll.
+func TestABlockerWhoseWebhookWasLostGetsItsCardFirst(t *testing.T) {
+	t.Parallel()
+	w := newGiteaWorld(t, false)
+	first := w.repo.Open(t, writer, "first")
+	second := w.repo.Open(t, writer, "second")
+	blocked := w.repo.Open(t, writer, "blocked")
+	second.BlockBy(t, writer, first)
+	blocked.BlockBy(t, writer, second)
+	first.BlockBy(t, writer, blocked) // Gitea rejects only cycles of two
+	w.addWebhook()
+
+	blocked.Label(t, writer, "agent")
+
+	require.Equal(t, map[string]int{"blocked: labeled": 1}, w.fired())
+	card := w.card("blocked")
+	require.Len(t, card.BlockerIDs(), 1)
+	blocker, err := tracker.CardGet(t.Context(), w.Mem, card.TenantID, card.BlockerIDs()[0])
+	require.NoError(t, err)
+	require.Equal(t, "second", blocker.Title)
+	require.False(t, blocker.CreatedAt.After(card.CreatedAt))
+	require.Equal(t, []string{w.card("first").ID}, blocker.BlockerIDs())
+}
+
+func TestAnUnreadableBlockerHoldsUpNoWebhook(t *testing.T) {
+	t.Parallel()
+	w := newGiteaWorld(t, false)
+	blocker := w.repo.Open(t, writer, "blocker")
+	blocked := w.repo.Open(t, writer, "blocked")
+	blocked.BlockBy(t, writer, blocker)
+	w.addWebhook()
+	w.fail("/issues/1", http.StatusInternalServerError)
+
+	blocked.Label(t, writer, "agent")
+
+	require.Equal(t, map[string]int{"blocked: labeled": 1}, w.fired())
+}
