@@ -97,6 +97,19 @@ func TestStatusSaysWhenAPauseEnds(t *testing.T) {
 	require.WithinDuration(t, until, *troubles[len(troubles)-1].Until, time.Second)
 }
 
+// Without its tenant, a pasted command would be rejected, or would retry another tenant's launches.
+func TestStatusNamesATenantThatIsNotTheDefault(t *testing.T) {
+	o := newOps(t)
+	o.rows(t, 1, 3, trigger.StateFailed)
+	o.ok(t, "tenants", "create", "other")
+	for ofShell, flag := range map[string]string{"": " --tenant acme", "other": " --tenant acme", "acme": ""} {
+		t.Setenv("TRIGGERD_TENANT", ofShell)
+		out := o.run(t, "status", "--tenant", "acme").out
+		require.Contains(t, out, "triggerd launches show 3/greet"+flag+"\n", ofShell)
+		require.Regexp(t, "--cause [0-9a-f]{16}"+flag+"\n", out, ofShell)
+	}
+}
+
 // What was deleted is named, with the edit that puts it right.
 func TestStatusOfReferences(t *testing.T) {
 	t.Parallel()

@@ -27,6 +27,18 @@ type StatusCmd struct {
 	Person string `env:"-" help:"Only this person's questions, holds and pull requests." placeholder:"LOGIN"`
 	call.OutputFlag
 	call.APIFlags
+
+	// notImplied is set if a command without --tenant would not concern Tenant.
+	notImplied bool
+}
+
+// tenantFlag returns what a printed command needs to concern a tenant.
+func (c *StatusCmd) tenantFlag(tenant string) string {
+	implied := tenant == c.Tenant && !c.notImplied
+	if tenant == "" || implied {
+		return ""
+	}
+	return " --tenant " + tenant
 }
 
 // OptionalTenant returns the flag that narrows the command to one tenant.
@@ -80,6 +92,7 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 }
 
 func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.HealthReport, where string) error {
+	c.notImplied = c.Tenant != "" && !c.ImpliesTenant(ctx, a, c.Tenant)
 	for _, p := range report.Progress {
 		name := cmp.Or(p.Title, p.Subscription, "connection "+p.Hook)
 		if p.Tenant != c.Tenant {
@@ -153,8 +166,8 @@ func (c *StatusCmd) trouble(w io.Writer, t *ops.Trouble, groups ...string) error
 	}
 	for i, command := range commands {
 		args := strings.Split(command, " ")
-		if t.Tenant != "" && t.Tenant != c.Tenant && args[0] != "tenants" && !slices.Contains(args, "--tenant") {
-			command += " --tenant " + t.Tenant
+		if args[0] != "tenants" && !slices.Contains(args, "--tenant") {
+			command += c.tenantFlag(t.Tenant)
 		}
 		commands[i] = "triggerd " + command
 	}

@@ -84,10 +84,9 @@ func (c *StatusCmd) sayItems(a *call.APIClient, tenant string, kind ops.InboxKin
 		if !item.At.IsZero() {
 			what += " (" + wording.Ago(item.At) + ")"
 		}
-		flag := ""
+		flag := c.tenantFlag(tenant)
 		if tenant != c.Tenant {
 			what = tenant + ": " + what
-			flag = " --tenant " + tenant
 		}
 		if err := output.PrintTrouble(a.Out, false, what, append([]string{output.Plain(item.Says())}, nextSteps(item, flag)...)...); err != nil {
 			return err

@@ -165,15 +165,30 @@ func (c *APIFlags) DefaultTenant(ctx context.Context) (string, error) {
 	if c.Fallback.Tenant != "" {
 		return c.Fallback.Tenant, nil
 	}
-	var me api.Me
-	err := c.With(ctx, output.Streams{Out: io.Discard, Err: io.Discard}, func(a *APIClient) error {
-		_, err := a.Get(ctx, client.Path("me"), nil, &me)
-		if err == nil && me.Tenant == "" {
-			me.Tenant, err = a.OnlyTenant(ctx)
-		}
+	var tenant string
+	err := c.With(ctx, output.Streams{Out: io.Discard, Err: io.Discard}, func(a *APIClient) (err error) {
+		tenant, err = a.ownOrOnlyTenant(ctx)
 		return err
 	})
-	return me.Tenant, err
+	return tenant, err
+}
+
+// ImpliesTenant reports whether the user's next command would concern a tenant without --tenant; false if that is unknown.
+func (c *APIFlags) ImpliesTenant(ctx context.Context, a *APIClient, tenant string) bool {
+	if configured := cmp.Or(os.Getenv("TRIGGERD_TENANT"), c.Fallback.Tenant); configured != "" {
+		return configured == tenant
+	}
+	implied, err := a.ownOrOnlyTenant(ctx)
+	return err == nil && implied == tenant
+}
+
+// ownOrOnlyTenant returns the token's tenant, or else the only tenant.
+func (a *APIClient) ownOrOnlyTenant(ctx context.Context) (string, error) {
+	var me api.Me
+	if _, err := a.Get(ctx, client.Path("me"), nil, &me); err != nil || me.Tenant != "" {
+		return me.Tenant, err
+	}
+	return a.OnlyTenant(ctx)
 }
 
 // tenantsNamed is how many tenants an error lists.
