@@ -7,7 +7,19 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
+
+// blockerCardIDs returns the ids of the issues' cards; none if the hook does not mirror blockers.
+func blockerCardIDs(hook *trigger.Hook, issueIDs []string) (ids []string) {
+	if !hook.Blockers {
+		return nil
+	}
+	for _, id := range issueIDs {
+		ids = append(ids, provider.CardID(hook, id))
+	}
+	return ids
+}
 
 // addBlockerCards gives the report's new blockers their cards, because an issue without a card does not block. A
 // blocker's own webhook may be late or lost, and a poll may list the blocker second. card is nil if there is none yet.

@@ -157,7 +157,7 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 	before := cmp.Or(card, &tracker.Card{}).AuthorEdit
 	if card, err = a.change(ctx, cardID, card, changes(now, card, deleted)); err == nil && isNew && card != nil {
 		a.created = true
-		err = a.setBlockers(ctx, a.hook, card, r.Blockers)
+		err = a.setBlockers(ctx, a.hook, card, r.Blockers) // a concurrent report may have created the card
 	}
 	if a.kind != "" {
 		_, _ = a.Board.Relay.Card(ctx, tenantID, cardID) // after an error, the sweeper relays the events
@@ -177,6 +177,7 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 // change applies the changes in order, and returns the card; nil if there is none.
 func (a *applier) change(ctx context.Context, cardID string, card *tracker.Card, changes []*mirror.Change) (*tracker.Card, error) {
 	for _, d := range changes {
+		d.FirstBlockers = blockerCardIDs(a.hook, a.report.Blockers)
 		changed, err := a.Apply(ctx, a.hook.TenantID, cardID, a.m, d)
 		switch {
 		case errors.Is(err, mirror.ErrNewStatus): // a later report has the status as its issue's
@@ -208,10 +209,7 @@ func (c *Cards) setBlockers(ctx context.Context, hook *trigger.Hook, card *track
 	if !hook.Blockers || issueIDs == nil {
 		return nil
 	}
-	ids := make([]string, len(issueIDs))
-	for i, id := range issueIDs {
-		ids[i] = provider.CardID(hook, id)
-	}
+	ids := blockerCardIDs(hook, issueIDs)
 	set := func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		if card == nil {
 			return nil, nil, nil

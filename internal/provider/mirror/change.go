@@ -25,6 +25,8 @@ type Change struct {
 	Status *Status
 	// Asked is when the tracker was asked for the issue; zero if a webhook brought it.
 	Asked time.Time
+	// FirstBlockers has the ids of the cards that block the issue. Only a new card gets them, with its first event.
+	FirstBlockers []string
 
 	Action provider.Kind
 	Sender provider.Person

@@ -189,3 +189,13 @@ func SetBlockers(card *tracker.Card, ids []string, by tracker.Actor) (*tracker.B
 	}
 	return event, err
 }
+
+// setFirstBlockers blocks a new card in the write that creates it. A second write could be lost to a crash, and the
+// first event's launch would not wait.
+func (g *merge) setFirstBlockers() error {
+	if len(g.d.FirstBlockers) == 0 {
+		return nil
+	}
+	_, err := SetBlockers(g.card, g.d.FirstBlockers, tracker.Actor{})
+	return err
+}

@@ -66,7 +66,7 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 			g.attribute(nil, event)
 			event.OccurredAt = g.occurredAt(nil)
 			event.Entry = d.entry()
-			return g.card, event, nil
+			return g.card, event, g.setFirstBlockers()
 		case d.Gone() && card.BoardID != m.BoardID:
 			return nil, nil, nil // only a hook of the card's own board deletes it
 		case d.Gone():

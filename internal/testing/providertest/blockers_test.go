@@ -1,11 +1,14 @@
 package providertest
 
 import (
+	"context"
 	"net/http"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -45,4 +48,39 @@ func TestAnUnreadableBlockerHoldsUpNoWebhook(t *testing.T) {
 	blocked.Label(t, writer, "agent")
 
 	require.Equal(t, map[string]int{"blocked: labeled": 1}, w.fired())
+}
+
+// firstWrites is a store that records new cards as they are first written.
+type firstWrites struct {
+	*boardmem.Store
+	mu    sync.Mutex
+	cards []*tracker.Card
+}
+
+func (s *firstWrites) CardsWrite(ctx context.Context, writes ...tracker.CardWrite) []error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, write := range writes {
+		if write.PrevRev == 0 {
+			s.cards = append(s.cards, write.Next.Clone())
+		}
+	}
+	return s.Store.CardsWrite(ctx, writes...)
+}
+
+// A crash may follow any write, and the sweeper then relays the card's first event.
+func TestAPollCreatesACardWithItsBlockers(t *testing.T) {
+	t.Parallel()
+	w := newGiteaWorld(t, false)
+	blocked := w.repo.Open(t, writer, "blocked")
+	blocked.BlockBy(t, writer, w.repo.Open(t, writer, "blocker"))
+	written := &firstWrites{Store: w.Mem}
+	w.store = written
+
+	require.Empty(t, w.pollOnce())
+
+	w.replica.Stop()
+	require.Len(t, written.cards, 2)
+	require.Equal(t, "blocker", written.cards[0].Title)
+	require.Equal(t, []string{written.cards[0].ID}, written.cards[1].BlockerIDs())
 }

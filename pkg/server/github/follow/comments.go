@@ -71,9 +71,9 @@ func (t *turn) applyAll(ctx context.Context, r *repository, g gap, details *gith
 	cardID := g.CardID(t.Hook.TenantID)
 	err := t.setBlockers(ctx, cardID, details.Blockers, at)
 	if err == nil {
-		err = t.apply(ctx, r, g)
+		err = t.apply(ctx, r, g, details.Blockers)
 	}
-	if err == nil && g.card == nil {
+	if err == nil && g.card == nil { // a webhook may have created the card meanwhile
 		err = t.setBlockers(ctx, cardID, details.Blockers, at)
 	}
 	if err != nil {

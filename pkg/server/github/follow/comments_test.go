@@ -124,6 +124,32 @@ func TestNoCommentIsLostOrRepeatedByACrash(t *testing.T) {
 	}
 }
 
+// The sweeper relays the first event of a card that a crash has left, and the event's launch has to wait.
+func TestACrashLeavesNoNewCardWithoutItsBlockers(t *testing.T) {
+	t.Parallel()
+	for steps, done := int64(1), false; !done; steps++ {
+		w := newWorld(t, newMem())
+		repo := w.Repo("octo/hello")
+		blocker := repo.Fill(1, func(int) githubtest.IssueSpec { return githubtest.IssueSpec{} })[0]
+		w.connect(talking)
+		w.replica("r0", forever).rounds()
+		w.pass(time.Second)
+		issue := repo.Open("mona", githubtest.IssueSpec{})
+		issue.BlockBy("mona", blocker)
+		w.pass(10 * time.Minute)
+
+		dying := w.replica("r1", steps)
+		_ = dying.scheduler.Round(dying.ctx)
+		done = dying.left.Load() > 0
+
+		page, err := w.store.CardList(t.Context(), tracker.CardListParams{TenantID: tenant, BoardID: w.cardOf(blocker).BoardID, Limit: 10})
+		require.NoError(t, err)
+		if created := len(page.Cards) == 2; created || done {
+			require.Equal(t, []string{w.cardOf(blocker).ID}, w.cardOf(issue).BlockerIDs(), "killed after %d steps", steps)
+		}
+	}
+}
+
 func TestPollingFindsBlockers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, newMem())

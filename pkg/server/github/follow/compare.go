@@ -453,13 +453,14 @@ func (t *turn) tellWithoutStatus(ctx context.Context, r *repository, g gap, fail
 }
 
 // apply changes a card as the missing webhooks would have.
-func (t *turn) apply(ctx context.Context, r *repository, g gap) error {
+func (t *turn) apply(ctx context.Context, r *repository, g gap, blockers []githubapi.IssueRef) error {
 	var field *tracker.FieldError
 	missed, err := github.Missed(t.mapping(r, g.Found), g.card, g.Found)
 	if errors.As(err, &field) {
 		t.Note(nameOf(g.Found), field)
 	}
 	for _, d := range missed {
+		d.SetFirstBlockers(t.Hook.TenantID, blockers)
 		event, err := t.Apply(ctx, t.Hook, "", d)
 		switch {
 		case errors.As(err, &field):
