@@ -14,12 +14,18 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/random"
 )
 
+// revertsALostWrite is the seed of a story in which a person reverts a write whose response was lost.
+const revertsALostWrite = 5042108269519765256
+
 // TestBothSidesAgreeInTheEnd lets people and a bot change an issue on GitHub and its card here, while
 // webhooks are doubled, delayed and reordered, and answers of GitHub get lost. In the end both are the same.
 func TestBothSidesAgreeInTheEnd(t *testing.T) {
 	first := random.Seed(t)
+	seeds := []uint64{revertsALostWrite}
 	for n := range random.Longer(uint64(30)) {
-		seed := first + n
+		seeds = append(seeds, first+n)
+	}
+	for _, seed := range seeds {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			s := &story{t: t, Rand: rand.New(rand.NewPCG(seed, 0))}
 			if seed%2 == 0 {
@@ -60,6 +66,7 @@ func (s *story) tell(steps int) {
 	for rounds := 0; rounds == 0 || s.write(); rounds++ {
 		require.Less(s.t, rounds, 20, "it does not come to rest")
 		at = at.Add(time.Minute)
+		s.store.pass(time.Minute) // a write that waits for a lost response sends no request, and so does not see GitHub's clock
 		for s.late = append(s.late, s.gh.Held()...); len(s.late) > 0; {
 			s.arrive()
 		}
