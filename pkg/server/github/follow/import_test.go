@@ -145,12 +145,15 @@ func TestTenThousandIssues(t *testing.T) {
 		})
 		w.connect(repositories("octo/large"))
 		began := time.Now()
-		dies := w.replica("r1", int64(n/50))
+		dies, successor := w.replica("r1", int64(n/50)), w.replica("r2", forever)
+		// The world's clock stands still, so one turn imports everything. A turn's limit is in real time.
+		dies.scheduler.Timing.Limit = time.Hour
+		successor.scheduler.Timing.Limit = time.Hour
 		_ = dies.scheduler.Round(dies.ctx)
 		done := w.follow().Import.Done
 		require.Positive(t, done)
 		w.pass(5 * time.Minute)
-		w.replica("r2", forever).rounds()
+		successor.rounds()
 		took := time.Since(began)
 		im := w.follow().Import
 		require.False(t, im.EndedAt.IsZero())
