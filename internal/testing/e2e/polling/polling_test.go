@@ -62,7 +62,7 @@ func TestBenchPolling(t *testing.T) {
 	if binary == "" {
 		t.Skip("run `make bench PARTS=polling`")
 	}
-	released := chaos.BuildRelease(t, "ca4acbf0") // 0.4.0, with which docs/reference/benchmarks.md compares
+	released := chaos.BuildRelease(t, "ca4acbf0") // 0.4.0
 	gitea := giteatest.StartGitea(t)
 	follow := func(r *repository) scenario {
 		return scenario{r, [2]*system{newSystem(t, released, r), newSystem(t, binary, r)}}
