@@ -85,7 +85,7 @@ func SetBlockers(hookID string, blockers []githubapi.IssueRef, asked time.Time) 
 		recent := func(id string) bool { return card.Upstream.Facts[fieldBlocker+id].At.After(asked.Add(-skew)) }
 		ids := slices.DeleteFunc(trackerBlockers(card), func(id string) bool { return !recent(id) })
 		for _, b := range blockers {
-			if id := blockerCardID(card.TenantID, card.External.URL, b); !recent(id) {
+			if id := cmp.Or(b.FormerCardID, cardID(card.TenantID, card.External.URL, b.RepositoryID, b.Number)); !recent(id) {
 				ids = append(ids, id)
 			}
 		}
@@ -110,20 +110,4 @@ func trackerBlockers(card *tracker.Card) (ids []string) {
 		}
 	}
 	return ids
-}
-
-// SetFirstBlockers names the blockers that a card gets if a delivery from Missed creates it.
-func (d *IssueDelivery) SetFirstBlockers(tenantID string, blockers []githubapi.IssueRef) {
-	if d.missed == nil {
-		return
-	}
-	d.missed.FirstBlockers = make([]string, len(blockers))
-	for i, b := range blockers {
-		d.missed.FirstBlockers[i] = blockerCardID(tenantID, d.Repository.HTMLURL, b)
-	}
-}
-
-// blockerCardID returns the id of a blocker's card. Only the host of serverURL counts.
-func blockerCardID(tenantID, serverURL string, b githubapi.IssueRef) string {
-	return cmp.Or(b.FormerCardID, cardID(tenantID, serverURL, b.RepositoryID, b.Number))
 }

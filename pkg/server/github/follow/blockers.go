@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -91,6 +92,18 @@ func (t *turn) comparePage(ctx context.Context, r *repository) (next string, err
 		}
 	}
 	return next, nil
+}
+
+// blockerCardIDs returns the ids of the cards that block an issue. They are on the issue's server.
+func (t *turn) blockerCardIDs(issue *github.Found, blockers []githubapi.IssueRef) (ids []string) {
+	for _, b := range blockers {
+		blocker := github.Found{
+			Repository: githubapi.Repository{ID: b.RepositoryID, HTMLURL: issue.Repository.HTMLURL},
+			Issue:      &github.Issue{Number: b.Number},
+		}
+		ids = append(ids, cmp.Or(b.FormerCardID, blocker.CardID(t.Hook.TenantID)))
+	}
+	return ids
 }
 
 // setBlockers gives a card, if it exists, the blockers that GitHub listed at a time.

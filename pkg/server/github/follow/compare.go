@@ -460,7 +460,7 @@ func (t *turn) apply(ctx context.Context, r *repository, g gap, blockers []githu
 		t.Note(nameOf(g.Found), field)
 	}
 	for _, d := range missed {
-		d.SetFirstBlockers(t.Hook.TenantID, blockers)
+		d.Change("").FirstBlockers = t.blockerCardIDs(g.Found, blockers) // a missed delivery keeps its change
 		event, err := t.Apply(ctx, t.Hook, "", d)
 		switch {
 		case errors.As(err, &field):
