@@ -62,7 +62,12 @@ func TestTriageTutorial(t *testing.T) {
 		r.enter("triggers log crashes")
 
 		r.enter("triggers run unsorted")
-		time.Sleep(55 * time.Second) // between two paced writes
+		began := time.Now()
+		for !strings.Contains(command(t, "status").out, " 35 of ") { // the next paced write is then seconds away
+			require.Less(t, time.Since(began), time.Minute+15*time.Second)
+			time.Sleep(time.Second)
+		}
+		require.Greater(t, time.Since(began), time.Minute-15*time.Second)
 		r.enter("status")
 		beforePause := needingTriage(backlog)
 		require.True(t, slices.ContainsFunc(beforePause, isAssigned), "the reader sees the mistake")
@@ -78,6 +83,7 @@ func TestTriageTutorial(t *testing.T) {
 		require.Equal(t, len(changed), strings.Count(plan, "remove the label needs-triage"))
 
 		r.enter("triggers undo unsorted --since 1h --yes")
+		time.Sleep(5 * time.Second) // the tail has yet to queue the writes
 		require.Contains(t, command(t, "status").out, "left to write")
 		time.Sleep(10 * time.Minute)
 		require.NotContains(t, command(t, "status").out, "left to write")
