@@ -141,8 +141,19 @@ func (d *Change) takeForm(actions []*Change) (later []*Change) {
 
 // isFromForm reports whether the issue's author made a change together with its creation.
 func (d *Change) isFromForm(a *Change) bool {
-	byAuthor := a.Sender.Login != "" && a.Sender.Login == d.Issue.Author.Login
-	return byAuthor && !a.At.After(d.Issue.CreatedAt.Add(Skew))
+	return opening{author: d.Issue.Author.Login, at: d.Issue.CreatedAt}.includes(a.Sender, a.At)
+}
+
+// opening is the creation of an issue.
+type opening struct {
+	author string
+	at     time.Time
+}
+
+// includes reports whether a person's change counts as part of the creation.
+func (o opening) includes(by provider.Person, at time.Time) bool {
+	byAuthor := by.Login != "" && by.Login == o.author
+	return byAuthor && !at.After(o.at.Add(Skew))
 }
 
 // changedAt returns when the issue was as the delivery says, as far as that is known.

@@ -85,7 +85,9 @@ func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.S
 		return e.Kind != tracker.KindImported && !revealedByComment && (m.isSameClick(e) || m.precedes(e.Entry))
 	})
 	// A poll makes no event of a change that was undone before the poll, so only the history has it.
-	later := slices.DeleteFunc(slices.Clone(m.History), func(a provider.Action) bool { return !m.precedes(tracker.Entry{At: a.At, Seq: a.Seq}) })
+	later := slices.DeleteFunc(slices.Clone(m.History), func(a provider.Action) bool {
+		return wasOpenedWith(card, &a) || !m.precedes(tracker.Entry{At: a.At, Seq: a.Seq})
+	})
 	own := make(map[string]bool)
 	for _, a := range later {
 		if key, w := writeOfAction(card, &a); WasSent(card, w, a.At) {
@@ -101,6 +103,13 @@ func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.S
 		return nil, revs
 	}
 	return earlier, revs
+}
+
+// wasOpenedWith reports whether an entry without an order is about a label or an assignee of the form.
+// No comment precedes the form, even if the entry is dated later.
+func wasOpenedWith(card *tracker.Card, a *provider.Action) bool {
+	adds := a.Kind == provider.Labeled || a.Kind == provider.Assigned
+	return adds && a.Seq == 0 && opening{author: card.OpenedBy, at: card.OpenedAt}.includes(a.By, a.At)
 }
 
 // writeOfAction returns a key for the value of the card that an entry has changed, and the write with that effect.

@@ -74,6 +74,29 @@ func TestPollingFindsEachCommentOnce(t *testing.T) {
 	require.Empty(t, w.follow().Problem)
 }
 
+func TestT12_ACommentFollowsTheFormOfItsIssue(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, newMem())
+	repo := w.Repo("octo/hello")
+	w.connect(talking)
+	r := w.poller()
+	r.run(20 * time.Second)
+
+	issue := repo.Open("mona", githubtest.IssueSpec{Labels: []string{"bug"}, Assignees: []string{"lisa"}})
+	issue.Comment("mona", "/fix")
+	issue.Label("lisa", "later")
+	r.run(20 * time.Second)
+
+	_, last := w.events(0)
+	events, err := w.store.EventList(t.Context(), tenant, last-1, last)
+	require.NoError(t, err)
+	commented := events[0]
+	require.Equal(t, tracker.KindCommented, commented.Kind)
+	require.NotNil(t, commented.Earlier)
+	require.Equal(t, []string{"bug"}, commented.Earlier.Labels)
+	require.Equal(t, []string{"lisa"}, commented.Earlier.Assignees)
+}
+
 func TestCommentsCountFromWhenTheHookReadsThem(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, newMem())
