@@ -84,3 +84,21 @@ func TestAPollCreatesACardWithItsBlockers(t *testing.T) {
 	require.Equal(t, "blocker", written.cards[0].Title)
 	require.Equal(t, []string{written.cards[0].ID}, written.cards[1].BlockerIDs())
 }
+
+func TestAPollOfLinearCreatesACardWithItsBlockers(t *testing.T) {
+	t.Parallel()
+	s, w := newLinearWorld(t)
+	s.Age = 0
+	blocker := s.Open("ENG", "blocker")
+	require.Empty(t, w.pollOnce())
+	w.replica.Stop()
+	s.Open("ENG", "blocked").Relate("blocks", blocker)
+	written := &firstWrites{Store: w.Mem}
+	w.store = written
+
+	require.Empty(t, w.pollOnce())
+
+	w.replica.Stop()
+	require.Len(t, written.cards, 1)
+	require.Equal(t, []string{w.card("blocker").ID}, written.cards[0].BlockerIDs())
+}
