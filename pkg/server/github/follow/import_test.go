@@ -149,6 +149,7 @@ func TestTenThousandIssues(t *testing.T) {
 		// The world's clock stands still, so one turn imports everything. A turn's limit is in real time.
 		dies.scheduler.Timing.Limit = time.Hour
 		successor.scheduler.Timing.Limit = time.Hour
+		dies.scheduler.Timing.Lease = time.Hour // a lease is extended in real time, which would use up steps
 		_ = dies.scheduler.Round(dies.ctx)
 		done := w.follow().Import.Done
 		require.Positive(t, done)
