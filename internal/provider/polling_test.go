@@ -175,6 +175,31 @@ func TestIssuesDontWaitForSlowPullRequests(t *testing.T) {
 	}
 }
 
+// A busy poll reads only the newest issues ahead, and an issue without a card does not block.
+func TestABusyPollGivesABlockerItsCardFirst(t *testing.T) {
+	t.Parallel()
+	const moreThanAPage = 30
+	withPulls(t, 1, func(t *testing.T, p *polled) {
+		p.slow.Store(new("/pulls"))
+		p.pulls[0].Review(t, giteatest.Owner, giteatest.Approved, "Good")
+		p.after(onePoll)
+		blocker := p.Open(t, giteatest.Writer, "Blocker")
+		for range moreThanAPage {
+			p.Open(t, giteatest.Writer, "Other")
+		}
+		blocked := p.Open(t, giteatest.Writer, "Blocked")
+		blocked.BlockBy(t, giteatest.Writer, blocker)
+
+		require.Less(t, len(p.after(onePoll)), moreThanAPage, "the poll is still busy")
+
+		card, err := tracker.CardGet(t.Context(), p.store, "acme", provider.CardID(p.hook, strconv.FormatInt(blocked.ID, 10)))
+		require.NoError(t, err)
+		require.Len(t, card.BlockerIDs(), 1)
+		_, err = tracker.CardGet(t.Context(), p.store, "acme", card.BlockerIDs()[0])
+		require.NoError(t, err, "the blocker's card")
+	})
+}
+
 func TestFeedbackArrivesInTime(t *testing.T) {
 	t.Parallel()
 	withPulls(t, 10, func(t *testing.T, p *polled) {

@@ -118,8 +118,7 @@ func (h *Handler) applyDelivered(ctx context.Context, d *Request, reports []prov
 	answer := &Answer{Status: "ignored", Reason: whyNoCard(d.Hook, &reports[0])}
 	follow, err := h.followOf(ctx, d.Hook, reports)
 	for i := 0; err == nil && i < len(reports); i++ {
-		a := h.newApplier(d.Hook, follow, &reports[i])
-		a.client = client
+		a := h.newApplier(d.Hook, follow, client, &reports[i])
 		if err = a.apply(ctx, a.delivered(d.ID)); a.cardID != "" {
 			answer = &Answer{Status: trigger.DeliveryAccepted, CardID: a.cardID, Event: string(a.kind)}
 		}

@@ -230,8 +230,7 @@ func issuesFirst(reports []provider.Report) []provider.Report {
 }
 
 func (h *Handler) polledApplier(t *Turn, r *provider.Report) *applier {
-	a := h.newApplier(t.Hook, t.Follow, r)
-	a.client = t.client
+	a := h.newApplier(t.Hook, t.Follow, t.client, r)
 	a.polled = true
 	return a
 }
@@ -459,8 +458,7 @@ func (h *Handler) read(ctx context.Context, hook *trigger.Hook, issue *tracker.E
 	if follow, err = h.followOf(ctx, hook, []provider.Report{*report}); err != nil {
 		return err
 	}
-	a := h.newApplier(hook, follow, report)
-	a.client = client
+	a := h.newApplier(hook, follow, client, report)
 	a.blocked = blocked
 	return a.apply(ctx, a.found(asked))
 }

@@ -42,10 +42,11 @@ func (h *Handler) recheck(ctx context.Context, hook *trigger.Hook, url string) e
 	if err != nil {
 		return err
 	}
-	a := h.newApplier(hook, follow, pullReport(url))
-	if a.client, err = h.Client(hook); err != nil {
+	client, err := h.Client(hook)
+	if err != nil {
 		return err
 	}
+	a := h.newApplier(hook, follow, client, pullReport(url))
 	return RereadOnOverlap(func() error {
 		asked := h.Store.Now()
 		read, err := a.readPull(ctx)

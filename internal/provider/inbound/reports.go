@@ -43,8 +43,8 @@ type applier struct {
 	read *tracker.PullRequest
 }
 
-func (h *Handler) newApplier(hook *trigger.Hook, follow *trigger.HookFollow, r *provider.Report) *applier {
-	a := &applier{Handler: h, hook: hook, follow: follow, report: r, m: mirror.NewMapping(hook, providers.Of(&hook.HookSpec).Info(), follow)}
+func (h *Handler) newApplier(hook *trigger.Hook, follow *trigger.HookFollow, client provider.Reader, r *provider.Report) *applier {
+	a := &applier{Handler: h, hook: hook, follow: follow, client: client, report: r, m: mirror.NewMapping(hook, providers.Of(&hook.HookSpec).Info(), follow)}
 	a.m.OnlyExisting = !hook.Follows(r.Issue.Repo)
 	r.Issue.Provider = hook.Provider
 	markBot := func(p *provider.Person) { p.Bot = p.Bot || tracker.ContainsFold(hook.BotAccounts, p.Login) }
