@@ -23,5 +23,7 @@ func TestEnableNamesWhatStaysHeld(t *testing.T) {
 	r := o.run(t, "subs", "enable", "greet", "--tenant", "acme")
 	require.Zero(t, r.code, r.err)
 	require.Contains(t, r.err, "triggerd launches release --all --state held --trigger greet")
+	o.ok(t, "tenants", "create", "other")
+	require.Contains(t, o.run(t, "subs", "enable", "greet", "--tenant", "acme").err, "--trigger greet --tenant acme`")
 	require.Contains(t, o.ok(t, "effects", "cancel", "--all", "--state", "pending", "--tenant", "acme"), "No launch of acme")
 }

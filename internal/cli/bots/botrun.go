@@ -243,7 +243,7 @@ func (c *botRunCmd) make(ctx context.Context, a *call.APIClient) error {
 		c.raiseSilentAfter(ctx, a)
 	}
 	if err == nil && ((c.MaxDuration != "" && trigger.Duration(c.MaxDuration, 0) != trigger.Duration(bot.MaxDuration, 0)) || (c.RetryRuns != 0 && c.RetryRuns != bot.RetryRuns)) {
-		return fmt.Errorf("the bot %s already exists with another --max-duration or --retry-runs: change them with `triggerd bots edit %s`", c.Bot, c.Bot)
+		return fmt.Errorf("the bot %s already exists with another --max-duration or --retry-runs: change them with `triggerd bots edit %s%s`", c.Bot, c.Bot, a.TenantHint(ctx, c.Tenant))
 	}
 	if !call.IsStatus(err, http.StatusNotFound) {
 		return err
@@ -263,7 +263,7 @@ func (c *botRunCmd) make(ctx context.Context, a *call.APIClient) error {
 	if err != nil {
 		return call.NoTenant(c.Tenant, err)
 	}
-	a.Note("Created the bot %s. To launch it, add a trigger: triggerd triggers create NAME --bot %s …", c.Bot, c.Bot)
+	a.Note("Created the bot %s. To launch it, add a trigger: triggerd triggers create NAME --bot %s%s …", c.Bot, c.Bot, a.TenantHint(ctx, c.Tenant))
 	return nil
 }
 
@@ -275,7 +275,8 @@ func (c *botRunCmd) raiseSilentAfter(ctx context.Context, a *call.APIClient) {
 		return was
 	})
 	if err != nil { // a bot's own token may not edit it
-		a.Note("A run of %s ends if the server is unreachable for %s. To survive longer outages: triggerd bots edit %s --silent-after %s", c.Bot, formerSilentAfter, c.Bot, silentAfter)
+		a.Note("A run of %s ends if the server is unreachable for %s. To survive longer outages: triggerd bots edit %s --silent-after %s%s",
+			c.Bot, formerSilentAfter, c.Bot, silentAfter, a.TenantHint(ctx, c.Tenant))
 		return
 	}
 	a.Note("silent_after of %s was raised from %s to %s, so that its runs survive an outage of the server.", c.Bot, formerSilentAfter, silentAfter)

@@ -38,7 +38,7 @@ func (c *InitCmd) connect(ctx context.Context, a *call.APIClient, r *repository)
 			return "", err
 		}
 		if r.hook.HasToken && !connecting.HasFailed(checked.Steps) {
-			return c.Board, a.SayAll(keptConnection(r.hook))
+			return c.Board, a.SayAll(keptConnection(r.hook, a.TenantHint(ctx, c.Tenant)))
 		}
 	}
 	hooks, err := workflow.Hooks(ctx, a.Client, c.Tenant)
@@ -89,7 +89,7 @@ func (c *InitCmd) post(ctx context.Context, a *call.APIClient, r *repository, fo
 }
 
 // keptConnection says that a connection stays as it is, and what of the workflow it can't do.
-func keptConnection(h *api.Hook) []string {
+func keptConnection(h *api.Hook, tenantHint string) []string {
 	lines := []string{"Kept the connection " + h.Name + ", which creates cards on the board " + h.BoardID + "."}
 	var flags []string
 	for _, field := range []struct {
@@ -101,7 +101,7 @@ func keptConnection(h *api.Hook) []string {
 		}
 	}
 	if len(flags) > 0 {
-		lines = append(lines, "For the whole workflow, run `triggerd connections edit "+h.Name+" "+strings.Join(flags, " ")+"`.")
+		lines = append(lines, "For the whole workflow, run `triggerd connections edit "+h.Name+" "+strings.Join(flags, " ")+tenantHint+"`.")
 	}
 	return lines
 }

@@ -92,7 +92,7 @@ func (c *StatusCmd) Run(ctx context.Context, std output.Streams) error {
 }
 
 func (c *StatusCmd) say(ctx context.Context, a *call.APIClient, report *ops.HealthReport, where string) error {
-	c.notImplied = c.Tenant != "" && !c.ImpliesTenant(ctx, a, c.Tenant)
+	c.notImplied = c.Tenant != "" && !a.ImpliesTenant(ctx, c.Tenant)
 	for _, p := range report.Progress {
 		name := cmp.Or(p.Title, p.Subscription, "connection "+p.Hook)
 		if p.Tenant != c.Tenant {

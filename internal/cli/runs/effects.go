@@ -134,10 +134,10 @@ func (c *launchArg) UsualTenant() *string {
 }
 
 // effectError tells what to do about an error.
-func effectError(id string, err error) error {
+func (t *effectTenant) effectError(ctx context.Context, a *call.APIClient, id string, err error) error {
 	err = call.Missing(err, "there is no launch %s: `triggerd launches ls` lists them", id)
 	if call.IsStatus(err, http.StatusConflict) {
-		return fmt.Errorf("%s: %w; `triggerd launches show '%s'` shows it", id, err, id)
+		return fmt.Errorf("%s: %w; `triggerd launches show '%s'%s` shows it", id, err, id, t.tenantHint(ctx, a, id))
 	}
 	return err
 }
@@ -170,7 +170,7 @@ func (c *effectsShowCmd) Run(ctx context.Context, std output.Streams) error {
 		if err != nil {
 			return err
 		}
-		return view.ShowEffect(a.Out, row)
+		return view.ShowEffect(a.Out, row, c.tenantHint(ctx, a, c.ID))
 	})
 }
 

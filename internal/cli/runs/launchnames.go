@@ -93,14 +93,15 @@ func (t *effectTenant) launchOf(ctx context.Context, a *call.APIClient, text, ve
 		found = prefer(found, func(e *api.Effect) bool { return !e.State.Over() || e.Attempts > 0 })
 		found = prefer(found, atWork)
 	}
+	card := func() string { return output.ShellWord(text) + a.TenantHint(ctx, t.Tenant) }
 	switch {
 	case len(found) == 0 && (verb == "" || len(all) == 0):
-		return "", &call.MissingError{What: fmt.Sprintf("%s has no launch: `triggerd triggers explain %s` says why", text, output.ShellWord(text))}
+		return "", &call.MissingError{What: fmt.Sprintf("%s has no launch: `triggerd triggers explain %s` says why", text, card())}
 	case len(found) == 0:
-		return "", &call.MissingError{What: fmt.Sprintf("%s has no %s: `triggerd cards launches %s` lists its launches", text, launchChoices[verb].what, output.ShellWord(text))}
+		return "", &call.MissingError{What: fmt.Sprintf("%s has no %s: `triggerd cards launches %s` lists its launches", text, launchChoices[verb].what, card())}
 	case len(found) == 1:
 	case verb == "" && !atWork(&found[0]):
-		a.Note("This is the latest of %d launches: `triggerd cards launches %s` lists them.", len(found), output.ShellWord(text))
+		a.Note("This is the latest of %d launches: `triggerd cards launches %s` lists them.", len(found), card())
 	default:
 		var list strings.Builder
 		for i := range found {
@@ -139,7 +140,16 @@ func (t *effectTenant) onLaunch(ctx context.Context, a *call.APIClient, text, ve
 	if err != nil {
 		return err
 	}
-	return effectError(id, do(a, id, path))
+	return t.effectError(ctx, a, id, do(a, id, path))
+}
+
+// tenantHint is call.APIClient.TenantHint for a launch, whose id may name its tenant.
+func (t *effectTenant) tenantHint(ctx context.Context, a *call.APIClient, id string) string {
+	if needsTenant(id) {
+		return a.TenantHint(ctx, t.Tenant)
+	}
+	tenant, _, _ := strings.Cut(id, "/")
+	return a.TenantHint(ctx, tenant)
 }
 
 // effectPath returns the path of a launch, or of a call on it. For a card's name it only checks the tenant.

@@ -38,7 +38,7 @@ func (c *runsLogsCmd) Run(ctx context.Context, std output.Streams) error {
 			return err
 		}
 		if e.Output == "" {
-			a.Note("%s has no output: `triggerd runs show %[1]s` shows its reports.", id)
+			a.Note("%s has no output: `triggerd runs show %[1]s%s` shows its reports.", id, c.tenantHint(ctx, a, id))
 		}
 		_, err := io.WriteString(a.Out, output.PlainLines(e.Output))
 		return err
@@ -74,6 +74,7 @@ func (c *runsWatchCmd) follow(ctx context.Context, w watcher) error {
 	}
 	return c.withLaunch(ctx, &c.APIFlags, w.Streams, c.ID, "", func(a *call.APIClient, id, path string) error {
 		w.id = id
+		w.tenantHint = c.tenantHint(ctx, a, id)
 		for heard := time.Now(); ; {
 			var text json.RawMessage
 			_, err := a.Get(ctx, path, nil, &text)
@@ -128,6 +129,8 @@ func (c *runsWatchCmd) show(w *watcher, text json.RawMessage) (ended bool, err e
 type watcher struct {
 	output.Streams
 	id, output, status string
+	// tenantHint ends each printed command.
+	tenantHint string
 	// followsLog leaves an agent's questions to its log.
 	followsLog bool
 }
@@ -179,9 +182,9 @@ func (w *watcher) printStatus(e *api.EffectDetail) error {
 	w.Note("%s %s", w.id, status)
 	switch run := e.Row().LatestRun(); {
 	case question != "" && w.followsLog && runlog.OfAgent(runlog.Parse(e.Output)):
-		w.Note("To read the question and answer it: triggerd runs show %s", w.id)
+		w.Note("To read the question and answer it: triggerd runs show %s%s", w.id, w.tenantHint)
 	case question != "" && !run.AnswerAtURL:
-		return output.PrintBlock(w.Err, "Question", question+"\n\nAnswer: triggerd runs answer "+w.id+" 'TEXT'")
+		return output.PrintBlock(w.Err, "Question", question+"\n\nAnswer: triggerd runs answer "+w.id+" 'TEXT'"+w.tenantHint)
 	case question != "":
 		return output.PrintBlock(w.Err, "Question", question+"\n\nAnswer at "+run.URL)
 	case run.Ended() && run.URL != "":

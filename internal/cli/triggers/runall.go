@@ -30,7 +30,7 @@ func (c *subsRunCmd) runAll(ctx context.Context, std output.Streams, a *call.API
 			}
 		}
 		if found.Total == 0 {
-			return c.printRan(a, api.RunStarted{Cards: &found.Total})
+			return c.printRan(ctx, a, api.RunStarted{Cards: &found.Total})
 		}
 		cards := wording.Plural(found.Total, "card")
 		if !c.ForPeople() || consent.Of(input.Prompt(std, fmt.Sprintf("Run %s for %s? [y/N]", c.Name, cards))) == consent.None {
@@ -41,20 +41,20 @@ func (c *subsRunCmd) runAll(ctx context.Context, std output.Streams, a *call.API
 	if err := a.Create(ctx, path+"/run", api.RunBody{All: true}, &run); err != nil {
 		return err
 	}
-	return c.printRan(a, run)
+	return c.printRan(ctx, a, run)
 }
 
 // printRan says what a manual run has started.
-func (c *subsRunCmd) printRan(a *call.APIClient, run api.RunStarted) error {
+func (c *subsRunCmd) printRan(ctx context.Context, a *call.APIClient, run api.RunStarted) error {
 	switch {
 	case !c.ForPeople():
 		return c.Print(a.Out, run)
 	case run.Cards == nil:
-		return a.Say("trigger %s fired: `triggerd launches show %s` shows the result", c.Name, trigger.ShortID(run.Effect))
+		return a.Say("trigger %s fired: `triggerd launches show %s%s` shows the result", c.Name, trigger.ShortID(run.Effect), a.TenantHint(ctx, c.Tenant))
 	case *run.Cards == 0:
 		return a.Say("trigger %s has no card to fire for", c.Name)
 	}
-	return a.Say("trigger %[1]s fires for %[2]s: `triggerd triggers log %[1]s` shows the results", c.Name, wording.Plural(*run.Cards, "card"))
+	return a.Say("trigger %[1]s fires for %[2]s: `triggerd triggers log %[1]s%[3]s` shows the results", c.Name, wording.Plural(*run.Cards, "card"), a.TenantHint(ctx, c.Tenant))
 }
 
 // printMatching prints the cards that a trigger would fire for, and when.

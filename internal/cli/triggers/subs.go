@@ -135,7 +135,7 @@ func (c *subsRunCmd) Run(ctx context.Context, std output.Streams) error {
 		if err := a.Create(ctx, path+"/run", api.RunBody{Card: api.CardText(c.Card)}, &run); err != nil {
 			return err
 		}
-		return c.printRan(a, run)
+		return c.printRan(ctx, a, run)
 	})
 }
 

@@ -61,6 +61,8 @@ type APIClient struct {
 	close []func()
 	// Remote: a server answers, which knows callers by their tokens.
 	Remote bool
+	// loginTenant is the tenant of the fallback login, if any.
+	loginTenant string
 }
 
 // Close closes the client, and the store if the API runs in this process.
@@ -114,6 +116,7 @@ func (c *APIFlags) Open(ctx context.Context, std output.Streams, schema bool) (*
 	if err != nil {
 		return nil, err
 	}
+	a.loginTenant = c.Fallback.Tenant
 	if err := c.createFirstTenant(ctx, a); err != nil {
 		a.Close()
 		return nil, err

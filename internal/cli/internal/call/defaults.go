@@ -173,9 +173,17 @@ func (c *APIFlags) DefaultTenant(ctx context.Context) (string, error) {
 	return tenant, err
 }
 
+// TenantHint returns what a printed command needs at its end to concern a tenant: " --tenant ID", or "" for the default.
+func (a *APIClient) TenantHint(ctx context.Context, tenant string) string {
+	if a.ImpliesTenant(ctx, tenant) {
+		return ""
+	}
+	return " --tenant " + tenant
+}
+
 // ImpliesTenant reports whether the user's next command would concern a tenant without --tenant; false if that is unknown.
-func (c *APIFlags) ImpliesTenant(ctx context.Context, a *APIClient, tenant string) bool {
-	if configured := cmp.Or(os.Getenv("TRIGGERD_TENANT"), c.Fallback.Tenant); configured != "" {
+func (a *APIClient) ImpliesTenant(ctx context.Context, tenant string) bool {
+	if configured := cmp.Or(os.Getenv("TRIGGERD_TENANT"), a.loginTenant); configured != "" {
 		return configured == tenant
 	}
 	implied, err := a.ownOrOnlyTenant(ctx)

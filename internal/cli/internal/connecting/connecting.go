@@ -102,7 +102,7 @@ func (c Progress) follow(ctx context.Context, a *call.APIClient, hook string, st
 			if noWebhook && ctx.Err() == nil {
 				return look()
 			}
-			a.Note("This continues in the background: `triggerd connections check %s` shows the progress.", hook)
+			a.Note("This continues in the background: `triggerd connections check %s%s` shows the progress.", hook, a.TenantHint(ctx, c.Tenant))
 			return nil
 		case <-every.C:
 		}

@@ -79,9 +79,9 @@ func (c *Cmd) Print(ctx context.Context, a *call.APIClient) error {
 		card, label := output.ShellWord(c.Card), output.ShellWord(strings.ReplaceAll(all[i].Relabel, ",", `\,`))
 		_, err := fmt.Fprintf(a.Out, `
 To start %s:
-    triggerd cards label %s --remove %s
-    triggerd cards label %[2]s --add %[3]s
-`, all[i].Subscription, card, label)
+    triggerd cards label %s --remove %s%s
+    triggerd cards label %[2]s --add %[3]s%[4]s
+`, all[i].Subscription, card, label, a.TenantHint(ctx, c.Tenant))
 		if err != nil {
 			return err
 		}

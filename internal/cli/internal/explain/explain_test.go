@@ -20,7 +20,11 @@ import (
 func TestExplainSaysHowToStartTheBot(t *testing.T) {
 	t.Parallel()
 	std := output.Streams{Out: &strings.Builder{}, Err: io.Discard}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == client.Path("me") {
+			_, _ = io.WriteString(w, `{"tenant":"acme"}`)
+			return
+		}
 		_, _ = io.WriteString(w, `{"items":[{"subscription":"ship","answer":"already_true","sentence":"It was there.","relabel":"it's, a bug"}]}`)
 	}))
 	t.Cleanup(server.Close)
@@ -34,6 +38,10 @@ To start ship:
     triggerd cards label octo/hello#12 --remove 'it'\''s\, a bug'
     triggerd cards label octo/hello#12 --add 'it'\''s\, a bug'
 `, fmt.Sprint(std.Out))
+
+	explain.Tenant = "other"
+	require.NoError(t, explain.Print(t.Context(), &call.APIClient{Client: c, Streams: std}))
+	require.Equal(t, 2, strings.Count(fmt.Sprint(std.Out), "a bug' --tenant other\n"), "it is not the default")
 }
 
 // What an explanation rests on is shown with it.

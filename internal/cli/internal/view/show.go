@@ -87,8 +87,8 @@ func linksOf(card *api.CardDetail) string {
 	return strings.Join(texts, ", ")
 }
 
-// ShowEffect prints an effect for people, and the commands that can follow.
-func ShowEffect(w io.Writer, row output.Item) error {
+// ShowEffect prints an effect for people, and the commands that can follow. Each command ends with tenantHint.
+func ShowEffect(w io.Writer, row output.Item, tenantHint string) error {
 	e := EffectOf(row)
 	id, state := trigger.ShortID(e.ID), e.State
 	older := trigger.Effect{ID: e.ID, Generation: e.Generation} // an older server returns no key
@@ -154,7 +154,7 @@ func ShowEffect(w io.Writer, row output.Item) error {
 		return err
 	}
 	if e.Output != "" {
-		if _, err := fmt.Fprintf(w, "\nOutput:\n%s\n", redact.Terminal(strings.TrimRight(briefLog(e.Output, id), "\n"))); err != nil {
+		if _, err := fmt.Fprintf(w, "\nOutput:\n%s\n", redact.Terminal(strings.TrimRight(briefLog(e.Output, id+tenantHint), "\n"))); err != nil {
 			return err
 		}
 	}
@@ -193,6 +193,9 @@ func ShowEffect(w io.Writer, row output.Item) error {
 	}
 	if next == nil {
 		return nil
+	}
+	for i := range next {
+		next[i][1] += tenantHint
 	}
 	if _, err := fmt.Fprintln(w); err != nil {
 		return err

@@ -17,7 +17,7 @@ func TestShowOfAnOutsidersHoldLeadsToTheCard(t *testing.T) {
 	t.Parallel()
 	shown := func(reason trigger.Reason) string {
 		var out strings.Builder
-		require.NoError(t, ShowEffect(&out, output.Item{"id": "acme/000000000007|greet~m2x7ab", "state": "held", "reason": string(reason), "card": "octo/hello#12"}))
+		require.NoError(t, ShowEffect(&out, output.Item{"id": "acme/000000000007|greet~m2x7ab", "state": "held", "reason": string(reason), "card": "octo/hello#12"}, ""))
 		return out.String()
 	}
 	for _, reason := range []trigger.Reason{trigger.ReasonOutsider, trigger.ReasonOutsiderEdit} {
