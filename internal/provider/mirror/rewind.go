@@ -88,12 +88,7 @@ func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.S
 	later := slices.DeleteFunc(slices.Clone(m.History), func(a provider.Action) bool {
 		return wasOpenedWith(card, &a) || !m.precedes(tracker.Entry{At: a.At, Seq: a.Seq})
 	})
-	own := make(map[string]bool)
-	for _, a := range later {
-		if key, w := writeOfAction(card, &a); WasSent(card, w, a.At) {
-			own[key] = true
-		}
-	}
+	own := m.writtenLater(card)
 	for _, a := range slices.Backward(later) {
 		if key, w := writeOfAction(card, &a); !own[key] {
 			m.revert(earlier, card, &a, w)
@@ -103,6 +98,25 @@ func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.S
 		return nil, revs
 	}
 	return earlier, revs
+}
+
+// writtenLater returns the keys of the values that triggerd wrote after the comment. A write explains only one entry of
+// the history, so a person who repeats the change at once does not count as triggerd.
+func (m *Moment) writtenLater(card *tracker.Card) map[string]bool {
+	keys := make(map[string]bool)
+	unexplained := &tracker.Upstream{Sent: slices.Clone(card.Upstream.Sent)}
+	for _, a := range m.History {
+		key, w := writeOfAction(card, &a)
+		sent := sentAs(unexplained, w, a.At)
+		if sent == nil {
+			continue
+		}
+		*sent = tracker.Sent{}
+		if m.precedes(tracker.Entry{At: a.At, Seq: a.Seq}) {
+			keys[key] = true
+		}
+	}
+	return keys
 }
 
 // wasOpenedWith reports whether an entry without an order is about a label or an assignee of the form.

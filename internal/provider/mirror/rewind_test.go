@@ -35,3 +35,22 @@ func TestRewind_KeepsOnlyWhatTheIssueWasOpenedWith(t *testing.T) {
 		assert.Equal(t, c.rewound, earlier != nil, name)
 	}
 }
+
+func TestRewind_AnOwnWriteExplainsOneEntry(t *testing.T) {
+	t.Parallel()
+	second := time.Unix(1_800_000_000, 0)
+	sent := tracker.Sent{Field: provider.WriteLabel, Value: "stale", At: second, Until: second}
+	card := &tracker.Card{Labels: []string{"stale"}, Upstream: tracker.Upstream{Sent: []tracker.Sent{sent}}}
+	stale := provider.Named{Name: "stale"}
+	entries := []provider.Action{
+		{Kind: provider.Labeled, Value: stale, At: second, Seq: 2},
+		{Kind: provider.Unlabeled, Value: stale, At: second, Seq: 3},
+		{Kind: provider.Labeled, Value: stale, At: second, Seq: 5},
+	}
+	for commentSeq, rewound := range map[int64]bool{1: false, 4: true} {
+		moment := Moment{Entry: tracker.Entry{At: second, Seq: commentSeq}, History: entries}
+		earlier, _ := moment.Rewind(card, nil)
+		assert.Equal(t, rewound, earlier != nil, "a comment at %d", commentSeq)
+	}
+	assert.Equal(t, []tracker.Sent{sent}, card.Upstream.Sent, "the card stays as it is")
+}

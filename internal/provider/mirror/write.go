@@ -330,10 +330,16 @@ func (m *Mapping) isWritingStatus(card *tracker.Card, now time.Time) bool {
 // WasSent reports whether a change that was made at a time can be triggerd's own write. A closing may have either
 // reason, because a history does not say.
 func WasSent(card *tracker.Card, w provider.Write, at time.Time) bool {
-	if w == writeOf(fieldState, "", stateClosed) && WasSent(card, writeOf(fieldState, "", stateNotPlanned), at) {
-		return true
+	return sentAs(&card.Upstream, w, at) != nil
+}
+
+// sentAs returns the write that WasSent finds, or nil.
+func sentAs(up *tracker.Upstream, w provider.Write, at time.Time) *tracker.Sent {
+	sent := findSent(up, w, at, false)
+	if sent == nil && w == writeOf(fieldState, "", stateClosed) {
+		return findSent(up, writeOf(fieldState, "", stateNotPlanned), at, false)
 	}
-	return findSent(&card.Upstream, w, at, false) != nil
+	return sent
 }
 
 // findSent returns triggerd's own write that a change can be, or nil. at is when the change was made,
