@@ -114,6 +114,10 @@ const (
   }
 }` + relationFields
 
+	queryOpenAmong = `query OpenAmong($ids: [ID!]!, $first: Int!, $closed: [String!]!) {
+  issues(first: $first, filter: {id: {in: $ids}, state: {type: {nin: $closed}}}) { nodes { id identifier number } }
+}`
+
 	queryPull = `query Pull($url: String!) {
   attachmentsForURL(url: $url, first: 50, includeArchived: true) {
     nodes { url title metadata updatedAt archivedAt creator { id } issue { id } }

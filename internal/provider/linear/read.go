@@ -237,6 +237,23 @@ func (c *client) Blockers(ctx context.Context, issues []*tracker.External) ([][]
 	return all, nil
 }
 
+// OpenBlockers implements provider.BlockerLister.
+func (c *client) OpenBlockers(ctx context.Context, x *tracker.External) (open []tracker.External, _ error) {
+	lists, err := c.Blockers(ctx, []*tracker.External{x})
+	if err != nil || len(lists[0]) == 0 {
+		return nil, err
+	}
+	ids := lists[0]
+	r, err := c.call(ctx, queryOpenAmong, vars{"ids": ids, "first": len(ids), "closed": closedTypes})
+	if err != nil {
+		return nil, err
+	}
+	for n := range r.Issues.Nodes {
+		open = append(open, r.Issues.Nodes[n].external())
+	}
+	return open, nil
+}
+
 // blockers returns the ids of the issues that block an issue, and reads the rest of its relations for that.
 func (c *client) blockers(ctx context.Context, i *issue) ([]string, error) {
 	if i.InverseRelations.PageInfo.HasNextPage {

@@ -3,6 +3,7 @@ package providertest
 import (
 	"context"
 	"net/http"
+	"slices"
 	"sync"
 	"testing"
 
@@ -85,13 +86,17 @@ func TestAPollCreatesACardWithItsBlockers(t *testing.T) {
 	require.Equal(t, []string{written.cards[0].ID}, written.cards[1].BlockerIDs())
 }
 
-func TestAPollOfLinearCreatesACardWithItsBlockers(t *testing.T) {
+// Linear lists the newest issues first.
+func TestABlockerOnALaterPageOfLinearGetsItsCardFirst(t *testing.T) {
 	t.Parallel()
+	const moreThanAPage = 20
 	s, w := newLinearWorld(t)
+	w.replica.Stop()
 	s.Age = 0
 	blocker := s.Open("ENG", "blocker")
-	require.Empty(t, w.pollOnce())
-	w.replica.Stop()
+	for range moreThanAPage {
+		s.Open("ENG", "other")
+	}
 	s.Open("ENG", "blocked").Relate("blocks", blocker)
 	written := &firstWrites{Store: w.Mem}
 	w.store = written
@@ -99,6 +104,8 @@ func TestAPollOfLinearCreatesACardWithItsBlockers(t *testing.T) {
 	require.Empty(t, w.pollOnce())
 
 	w.replica.Stop()
-	require.Len(t, written.cards, 1)
-	require.Equal(t, []string{w.card("blocker").ID}, written.cards[0].BlockerIDs())
+	related := slices.DeleteFunc(written.cards, func(c *tracker.Card) bool { return c.Title == "other" })
+	require.Len(t, related, 2)
+	require.Equal(t, "blocker", related[0].Title)
+	require.Equal(t, []string{related[0].ID}, related[1].BlockerIDs())
 }
