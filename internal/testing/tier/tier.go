@@ -1,7 +1,13 @@
-// Package tier keeps tests out of `make quick`, which runs with -short. Without that flag, nothing is skipped.
+// Package tier assigns a test to `make quick`, which runs with -short, to `make test`, or to `make soak`.
 package tier
 
-import "testing"
+import (
+	"os"
+	"testing"
+)
+
+// EnvVariants is the environment variable whose value "all" also runs the tests that call [Soak].
+const EnvVariants = "TRIGGERD_TEST_VARIANTS"
 
 // Needs marks a test that needs more than Go and git, such as "MongoDB".
 func Needs(tb testing.TB, what string) {
@@ -16,5 +22,16 @@ func Slow(tb testing.TB) {
 	tb.Helper()
 	if testing.Short() {
 		tb.Skip("slow: run `make test`")
+	}
+}
+
+// AllVariants reports whether the further variants of tests run too.
+func AllVariants() bool { return os.Getenv(EnvVariants) == "all" }
+
+// Soak marks a further variant: it repeats a test of `make test` with another store, tracker, forge or input.
+func Soak(tb testing.TB) {
+	tb.Helper()
+	if !AllVariants() {
+		tb.Skip("a further variant: run `make test VARIANTS=all`")
 	}
 }
