@@ -43,7 +43,7 @@ var lostField = regexp.MustCompile(`: (removed|the parameter .* is gone|.* is re
 
 func TestCompat_FirstReleaseHTTPAPI(t *testing.T) {
 	t.Parallel()
-	current, err := api.New(api.Params{}).OpenAPIYAML()
+	current, err := currentAPI()
 	require.NoError(t, err)
 	d := newDiff(t, release010.gunzip(t, "openapi.yaml.gz"), current)
 	require.Greater(t, len(d.old.Paths), 50, "the baseline was not understood")
@@ -53,7 +53,7 @@ func TestCompat_FirstReleaseHTTPAPI(t *testing.T) {
 
 func TestCompat_FirstReleaseTriggersYAML(t *testing.T) {
 	t.Parallel()
-	d := newDiff(t, release010.gunzip(t, "triggers.schema.json.gz"), apply.JSONSchema())
+	d := newDiff(t, release010.gunzip(t, "triggers.schema.json.gz"), parseDocument(t, apply.JSONSchema()))
 	require.Contains(t, d.old.Root.Properties, "tenants", "the baseline was not understood")
 	d.schema("triggers.yaml", request, &d.old.Root, &d.new.Root)
 	require.Empty(t, slices.DeleteFunc(d.breaks, func(b string) bool { return !lostField.MatchString(b) }))

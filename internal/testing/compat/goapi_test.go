@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -63,26 +62,22 @@ func goBreaks(t *testing.T, r release) []string {
 	return strings.FieldsFunc(reports[r], func(r rune) bool { return r == '\n' })
 }
 
-// apidiffReports builds apidiff and loads this version's API once, and compares each release with that.
+// apidiffReports compares all releases with this version's API, in one process.
 var apidiffReports = sync.OnceValues(func() (map[release]string, error) {
-	dir, err := os.MkdirTemp("", "apidiff")
+	releases := append([]release{release010}, supportedReleases...)
+	args := []string{"run", "-modfile", "apidiff/go.mod", "apidiff/main.go", modulePrefix + "pkg/..."}
+	for _, r := range releases {
+		args = append(args, r.baseline("go-api.zip"))
+	}
+	out, err := stdoutOf("go", args...)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	apidiff := filepath.Join(dir, "apidiff")
-	current := filepath.Join(dir, "go-api.zip")
-	// `go tool` ignores the build flags in GOFLAGS, so it would compile the standard library again.
-	if _, err := stdoutOf("go", "build", "-modfile", "apidiff/go.mod", "-o", apidiff, "golang.org/x/exp/cmd/apidiff"); err != nil {
-		return nil, err
-	}
-	if _, err := stdoutOf(apidiff, "-m", "-w", current, "github.com/triggerd/triggerd/pkg"); err != nil {
-		return nil, err
-	}
 	reports := make(map[release]string)
-	for _, r := range append([]release{release010}, supportedReleases...) {
-		if reports[r], err = stdoutOf(apidiff, "-m", "-incompatible", r.baseline("go-api.zip"), current); err != nil {
-			return nil, err
+	for _, r := range releases {
+		if report, rest, found := strings.Cut(out, "\f"); found {
+			reports[r] = report
+			out = rest
 		}
 	}
 	return reports, nil

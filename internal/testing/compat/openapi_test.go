@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -19,9 +20,18 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
 
+// currentAPI returns this version's OpenAPI document.
+var currentAPI = sync.OnceValues(func() (doc document, err error) {
+	text, err := api.New(api.Params{}).OpenAPIYAML()
+	if err == nil {
+		err = yaml.Unmarshal(text, &doc)
+	}
+	return doc, err
+})
+
 func TestCompat_HTTPAPI(t *testing.T) {
 	t.Parallel()
-	current, err := api.New(api.Params{}).OpenAPIYAML()
+	current, err := currentAPI()
 	require.NoError(t, err)
 	// Requests and responses share a trigger's schema, and a trigger with `do` is saved without a bot.
 	// Responses still have the field.
@@ -48,8 +58,9 @@ var optionalBoard = regexp.MustCompile(`/hooks 200\.items\[\]: the guarantee of 
 
 func TestCompat_TriggersYAML(t *testing.T) {
 	t.Parallel()
-	current, err := os.ReadFile("../../../docs/triggers.schema.json") // TestSchemaDoc keeps it current
+	text, err := os.ReadFile("../../../docs/triggers.schema.json") // TestSchemaDoc keeps it current
 	require.NoError(t, err)
+	current := parseDocument(t, text)
 	eachRelease(t, func(t *testing.T, r release) {
 		d := newDiff(t, r.gunzip(t, "triggers.schema.json.gz"), current)
 		require.Contains(t, d.old.Root.Properties, "tenants", "the baseline was not understood")
@@ -149,12 +160,15 @@ type comparison struct {
 	old, new *schema
 }
 
-func newDiff(t *testing.T, old, current []byte) *diff {
+func newDiff(t *testing.T, old []byte, current document) *diff {
 	t.Helper()
-	d := &diff{t: t, seen: make(map[comparison]bool)}
-	require.NoError(t, yaml.Unmarshal(old, &d.old))
-	require.NoError(t, yaml.Unmarshal(current, &d.new))
-	return d
+	return &diff{t: t, old: parseDocument(t, old), new: current, seen: make(map[comparison]bool)}
+}
+
+func parseDocument(t *testing.T, text []byte) (doc document) {
+	t.Helper()
+	require.NoError(t, yaml.Unmarshal(text, &doc))
+	return doc
 }
 
 func (d *diff) add(at, format string, args ...any) {
