@@ -6,15 +6,13 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
-	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -33,7 +31,7 @@ func TestSoakBesideThePreviousRelease(t *testing.T) {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
 					store := testdb.Store(t)
-					b := &backlog{t: t, storeFlags: mongoFlags(t, store)}
+					b := &backlog{&installation{t: t, mongo: store}}
 					lastCardID := b.begin(previous, "1m")
 					b.sweepUpTo(previous, store, lastCardID)
 					old := b.replica
@@ -42,7 +40,7 @@ func TestSoakBesideThePreviousRelease(t *testing.T) {
 					if oldStops {
 						old.Stop(t)
 					}
-					admitEvents(t, store, bson.M{})
+					b.admit("board_events", bson.M{})
 					b.finish(left)
 				})
 			}
@@ -53,14 +51,7 @@ func TestSoakBesideThePreviousRelease(t *testing.T) {
 // begin starts a replica, and has it create the cards, open the alerts and start the timers. The two short timers wait for delay.
 func (b *backlog) begin(binary, delay string) (lastCardID string) {
 	t := b.t
-	b.SealKey = seal.NewKey()
-	text, err := os.ReadFile("testdata/backlog.yaml")
-	require.NoError(t, err)
-	file := filepath.Join(t.TempDir(), "triggers.yaml")
-	require.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(string(text), "30m", delay)), 0o600))
-	b.run(binary, "apply", "-f", file)
-	b.Token = regexp.MustCompile(`trg_[\w-]+`).FindString(b.run(binary, "tokens", "create", "mona", "--role", "admin"))
-	b.serve(binary, "old")
+	b.install(binary, "backlog.yaml", "30m", delay)
 	var last struct{ ID string }
 	for i := range backlogCards {
 		b.call(http.MethodPost, "cards", fmt.Sprintf(`{"board":"work","column":"todo","title":"Card %d"}`, i+1), &last)
@@ -76,15 +67,49 @@ func (b *backlog) begin(binary, delay string) (lastCardID string) {
 
 // sweepUpTo starts the sweep, which can't get past a card because the database rejects that card's events.
 func (b *backlog) sweepUpTo(binary string, store *boardmongo.Store, cardID string) {
-	admitEvents(b.t, store, bson.M{"card_id": bson.M{"$ne": cardID}})
+	b.admit("board_events", bson.M{"card_id": bson.M{"$ne": cardID}})
 	before := len(b.results())
 	b.run(binary, "triggers", "run", "sweep", "--all", "--yes")
 	wait.Until(b.t, "the sweep's first page", func() bool { return isHalfSwept(b.t, store) && len(b.results()) > before })
 }
 
-// admitEvents has the database reject new events that don't match a filter.
-func admitEvents(t *testing.T, store *boardmongo.Store, filter bson.M) {
-	t.Helper()
-	command := bson.D{{Key: "collMod", Value: "board_events"}, {Key: "validator", Value: filter}}
-	require.NoError(t, store.Database().RunCommand(t.Context(), command).Err())
+// TestRecordBacklog writes the baselines of TestCompat_StoredBacklog for a new release.
+func TestRecordBacklog(t *testing.T) {
+	record(t, "backlog", readUnfinished, func(in *installation, previous string) {
+		b := &backlog{in}
+		lastCardID := b.begin(previous, "30m")
+		if b.mongo != nil {
+			b.sweepUpTo(previous, b.mongo, lastCardID)
+			b.replica.Kill()
+			return
+		}
+		b.killDuringSweep(previous)
+	})
+}
+
+// killDuringSweep starts the sweep on an embedded store, again and again, until a kill falls between its two pages.
+func (b *backlog) killDuringSweep(binary string) {
+	t := b.t
+	b.replica.Stop(t)
+	unswept, err := os.ReadFile(b.file)
+	require.NoError(t, err)
+	wait.Until(t, "a kill between the pages", func() bool {
+		require.NoError(t, os.WriteFile(b.file, unswept, 0o600))
+		b.serve(binary, "old")
+		b.call(http.MethodPost, "subscriptions/sweep/run", `{"all":true}`, nil)
+		deadline := time.Now().Add(wait.Deadline)
+		for !b.hasSweptCard() { // any pause is longer than a page takes
+			require.True(t, time.Now().Before(deadline), "the sweep begins")
+		}
+		b.replica.Kill()
+		return inspect(b.installation, isHalfSwept)
+	})
+}
+
+// hasSweptCard reports whether the log no longer ends with the creation of the timers' card.
+func (b *backlog) hasSweptCard() bool {
+	var page struct{ Items []struct{ Card string } }
+	b.call(http.MethodGet, "events?order=desc&limit=1", "", &page)
+	card := page.Items[0].Card
+	return card != "" && !strings.HasPrefix(card, "timed-")
 }

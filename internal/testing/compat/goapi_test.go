@@ -27,10 +27,11 @@ const (
 	release040 release = "ca4acbf0"
 	release050 release = "a9df64bb"
 	release060 release = "86d41fb7"
+	release070 release = "1b0bd069"
 )
 
 // supportedReleases must keep working without exceptions. The oldest is first.
-var supportedReleases = []release{release020, release030, release040, release050, release060}
+var supportedReleases = []release{release020, release030, release040, release050, release060, release070}
 
 // since reports whether a supported release is the given one, or a later one.
 func (r release) since(first release) bool {

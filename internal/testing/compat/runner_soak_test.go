@@ -3,8 +3,6 @@
 package compat_test
 
 import (
-	"bytes"
-	"compress/gzip"
 	"encoding/json"
 	"io/fs"
 	"net/http"
@@ -152,11 +150,9 @@ func TestRecordRunner(t *testing.T) {
 		s.Files = append(s.Files, m.read(name))
 		return err
 	}))
-	var packed bytes.Buffer
-	writer := gzip.NewWriter(&packed)
-	require.NoError(t, json.NewEncoder(writer).Encode(s))
-	require.NoError(t, writer.Close())
-	require.NoError(t, os.WriteFile(baseline, packed.Bytes(), 0o644))
+	text, err := json.Marshal(s)
+	require.NoError(t, err)
+	writeGzip(t, baseline, text)
 }
 
 func (m *machine) read(name string) snapshotFile {
