@@ -2,6 +2,7 @@ package compat_test
 
 import (
 	"encoding/json"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/acptest"
@@ -35,6 +37,8 @@ type machine struct {
 	env           []string
 	runnerProcess *os.Process
 	runnerExited  chan struct{}
+	// api is for polling, which costs much more with a command.
+	api *installation
 }
 
 // newMachine returns a machine with an empty root.
@@ -66,6 +70,8 @@ func (m *machine) start(v versions, agent *acptest.Agent) (stop func()) {
 		_, _, code := chaos.RunBinary(t, v.runner, m.env, "boards", "ls")
 		return code == 0
 	})
+	token := tokenText.FindString(m.run("tokens", "create", uuid.NewString(), "--role", "admin"))
+	m.api = &installation{t: t, replica: server, Token: token}
 	stopRunner := m.startRunner()
 	return func() {
 		stopRunner()
@@ -138,21 +144,30 @@ type cardLaunch struct {
 	Run                 struct{ State, URL string }
 }
 
-// awaitRun waits until the trigger's launch for a card has ended or has a question, and checks its run's state.
-func (m *machine) awaitRun(card, trigger, state string) (found cardLaunch) {
-	m.t.Helper()
-	var out string
-	m.await(card+" "+state, func() bool {
-		out = m.run("cards", "launches", card, "-o", "json")
-		var page struct{ Items []cardLaunch }
-		require.NoError(m.t, json.Unmarshal([]byte(out), &page))
-		for _, launch := range page.Items {
-			if launch.Subscription == trigger {
-				found = launch
-			}
+type cardLaunches struct{ Items []cardLaunch }
+
+func (l cardLaunches) of(trigger string) (found cardLaunch) {
+	for _, launch := range l.Items {
+		if launch.Subscription == trigger {
+			found = launch
 		}
+	}
+	return found
+}
+
+// awaitRun waits until the trigger's launch for a card has ended or has a question, and checks its run's state.
+func (m *machine) awaitRun(card, trigger, state string) cardLaunch {
+	m.t.Helper()
+	m.await(card+" "+state, func() bool {
+		var page cardLaunches
+		m.api.call(http.MethodGet, "cards/"+card+"/effects", "", &page)
+		found := page.of(trigger)
 		return found.State == "done" || found.State == "failed" || found.Run.State == "needs_input"
 	})
+	out := m.run("cards", "launches", card, "-o", "json")
+	var printed cardLaunches
+	require.NoError(m.t, json.Unmarshal([]byte(out), &printed))
+	found := printed.of(trigger)
 	require.Equal(m.t, state, found.Run.State, out)
 	return found
 }
