@@ -46,7 +46,9 @@ func Extend(schemas huma.Registry, operations []*huma.Operation) map[string]*Ope
 		out[op.OperationID] = o
 	}
 	for name, fields := range deprecated {
-		addProperties(schemas, schemas.Map()[name], fields)
+		if schema := schemas.Map()[name]; schema != nil { // the registry has only the schemas of these operations
+			addProperties(schemas, schema, fields)
+		}
 	}
 	return out
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -37,9 +35,9 @@ func newReplica(r *trigger.Replica, now time.Time) Replica {
 	return out
 }
 
-func (a *API) registerActivity(api huma.API) {
+func (a *API) registerActivity(api *routeTable) {
 	few := newCallLimit(4, false)
-	huma.Get(api, "/v1/tenants/{tenant}/overview", func(ctx context.Context, in *struct{ TenantInput }) (*one[ops.Overview], error) {
+	onGet(api, "/v1/tenants/{tenant}/overview", func(ctx context.Context, in *struct{ TenantInput }) (*one[ops.Overview], error) {
 		out, err := ops.ReadOverview(ctx, a.Store, in.Tenant)
 		if err != nil {
 			return nil, a.fail(err)
@@ -47,7 +45,7 @@ func (a *API) registerActivity(api huma.API) {
 		return &one[ops.Overview]{*out}, nil
 	}, named("get-overview", "Count the tenant's launches by current state, and by the hour in which they started over the last 24 hours."), few.apply)
 
-	huma.Get(api, "/v1/tenants/{tenant}/stats/bots", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/stats/bots", func(ctx context.Context, in *struct {
 		TenantInput
 		Since string `query:"since" default:"30d" maxLength:"63" doc:"the length of the period, which ends now"`
 	},
@@ -63,7 +61,7 @@ func (a *API) registerActivity(api huma.API) {
 		return &one[ops.WorkStats]{*out}, nil
 	}, named("get-bot-stats", "Show what each bot did in a period, and what that cost."), few.apply)
 
-	huma.Get(api, "/v1/tenants/{tenant}/bot-health", func(ctx context.Context, in *struct{ TenantInput }) (*one[BotsHealth], error) {
+	onGet(api, "/v1/tenants/{tenant}/bot-health", func(ctx context.Context, in *struct{ TenantInput }) (*one[BotsHealth], error) {
 		bots, err := a.Store.Bots().List(ctx, in.Tenant)
 		if err != nil {
 			return nil, a.fail(err)
@@ -75,7 +73,7 @@ func (a *API) registerActivity(api huma.API) {
 		return &one[BotsHealth]{BotsHealth{out}}, nil
 	}, named("get-bots-health", "Show for each bot whether it accepts launches, and its current activity."), few.apply)
 
-	huma.Get(api, "/v1/tenants/{tenant}/bots/{name}/health", func(ctx context.Context, in *struct{ ResourceInput }) (*one[ops.BotHealth], error) {
+	onGet(api, "/v1/tenants/{tenant}/bots/{name}/health", func(ctx context.Context, in *struct{ ResourceInput }) (*one[ops.BotHealth], error) {
 		bot, err := a.Store.Bots().Get(ctx, in.Tenant, in.Name)
 		if err != nil {
 			return nil, a.fail(err)
@@ -87,7 +85,7 @@ func (a *API) registerActivity(api huma.API) {
 		return &one[ops.BotHealth]{out[0]}, nil
 	}, named("get-bot-health", "Show whether the bot accepts launches, and its current activity."), few.apply, botReads(botInPath))
 
-	huma.Get(api, "/v1/replicas", func(ctx context.Context, in *struct{ PageInput }) (*one[Page[Replica]], error) {
+	onGet(api, "/v1/replicas", func(ctx context.Context, in *struct{ PageInput }) (*one[Page[Replica]], error) {
 		now := a.Store.Now()
 		return pageOf(ctx, a, "replicas", a.Store.Replicas(), "", in.After, in.Limit, func(r *trigger.Replica) Replica { return newReplica(r, now) })
 	}, named("list-replicas", "List the replicas that sent a heartbeat within the last day. For admins."), forAdmins)

@@ -24,8 +24,8 @@ type Answered struct {
 	Effect Effect `json:"effect" doc:"the launch; it is pending if the answer starts a new run"`
 }
 
-func (a *API) registerAnswer(api huma.API) {
-	huma.Post(api, "/v1/tenants/{tenant}/effects/{effect}/answer", func(ctx context.Context, in *struct {
+func (a *API) registerAnswer(api *routeTable) {
+	onPost(api, "/v1/tenants/{tenant}/effects/{effect}/answer", func(ctx context.Context, in *struct {
 		EffectInput
 		Body AnswerBody
 	},

@@ -19,9 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/internal/service/httpcall"
-	"github.com/triggerd/triggerd/internal/service/legacy"
 	"github.com/triggerd/triggerd/internal/text/urlpath"
-	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
 	"github.com/triggerd/triggerd/pkg/server/github/connect"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -73,9 +71,6 @@ type API struct {
 	// These log at most one line a second, since callers could
 	// otherwise fill the log.
 	badTokens, refused, overloaded zerolog.Logger
-	openapi                        *huma.OpenAPI
-	// legacy has the translators for clients of 0.1.0, by operation id.
-	legacy map[string]*legacy.Operation
 }
 
 // New returns an API. It creates p.Board, p.Dead and p.Runs if they are nil.
@@ -130,22 +125,7 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (a *API) Handle(pattern string, h http.HandlerFunc) { a.mux.HandleFunc(pattern, h) }
 
 func (a *API) routes() {
-	conf := huma.DefaultConfig("triggerd", "1")
-	conf.Components.Schemas = config.NewSchemas("#/components/schemas/")
-	// huma's default reference page loads scripts from another server.
-	conf.DocsPath, conf.OpenAPIPath, conf.SchemasPath = "", "", ""
-	conf.CreateHooks = nil // they add a $schema link to every response
-	conf.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"token": {Type: "http", Scheme: "bearer"}}
-	conf.Security = []map[string][]string{{"token": {}}}
-	conf.Transformers = append(conf.Transformers, a.addDeprecated)
-	format := huma.Format{Marshal: marshalResponse, Unmarshal: huma.DefaultJSONFormat.Unmarshal}
-	conf.Formats = map[string]huma.Format{"application/json": format, "json": format}
-	api := humago.New(a.mux, conf)
-	api.UseMiddleware(a.authenticate(api), a.traced, limitCalls(api, true), a.validate(api), limitCalls(api, false), a.acceptDeprecated(api), a.idempotent(api), a.audited(api), a.cardNames(api))
-	a.register(api)
-	a.openapi = api.OpenAPI()
-	addLimits(a.openapi)
-	describe(a.openapi)
+	a.serveOperations()
 	a.serveDocs()
 	a.serveSchema()
 	a.serveDeprecated()
@@ -160,7 +140,7 @@ type TenantInput struct {
 // one is a response that has only a body.
 type one[T any] struct{ Body T }
 
-func (a *API) register(api huma.API) {
+func (a *API) register(api *routeTable) {
 	a.registerEffects(api)
 	a.registerBulk(api)
 	a.registerInbox(api)

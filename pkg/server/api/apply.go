@@ -34,24 +34,24 @@ type ApplySecret struct {
 	Text string `json:"text" maxLength:"4096" format:"multiline" doc:"the secret, without trailing line breaks; no response contains it"`
 }
 
-func (a *API) registerApply(api huma.API) {
+func (a *API) registerApply(api *routeTable) {
 	single := newCallLimit(1, true)
 	bounded := func(o *huma.Operation) { o.MaxBodyBytes = applyBodyMaxBytes; single.apply(o) }
-	huma.Post(api, "/v1/apply", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/apply", func(ctx context.Context, in *struct {
 		FirstTenant string `query:"first_tenant" maxLength:"63" doc:"the tenant that top-level lists create if there is none yet; home by default"`
 		Body        ApplyBody
 	},
 	) (*one[apply.Result], error) {
 		return a.applyTo(ctx, apply.Params{FirstTenant: in.FirstTenant}, &in.Body)
 	}, named("apply-fleet", "Apply a triggers.yaml to all tenants that it describes, or its top-level lists to the only tenant. For admins."), bounded, forAdmins)
-	huma.Post(api, "/v1/tenants/{tenant}/apply", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/apply", func(ctx context.Context, in *struct {
 		TenantInput
 		Body ApplyBody
 	},
 	) (*one[apply.Result], error) {
 		return a.apply(ctx, in.Tenant, &in.Body)
 	}, named("apply-tenant", "Apply a triggers.yaml that has top-level lists, or describes only this tenant."), bounded)
-	huma.Get(api, "/v1/tenants/{tenant}/export", func(ctx context.Context, in *struct{ TenantInput }) (*one[apply.Exported], error) {
+	onGet(api, "/v1/tenants/{tenant}/export", func(ctx context.Context, in *struct{ TenantInput }) (*one[apply.Exported], error) {
 		out, err := apply.ExportWithSchema(ctx, in.Tenant, a.Store, projecturl.SchemaURL(a.Version, a.PagesURL()))
 		if err != nil {
 			return nil, a.fail(err)

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -31,8 +29,8 @@ type assigneesInput struct {
 // assigneeCards is how many cards are searched for people.
 const assigneeCards = 200
 
-func (a *API) registerAssignees(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/assignees", a.assigneeList, named("list-assignees",
+func (a *API) registerAssignees(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/assignees", a.assigneeList, named("list-assignees",
 		"List people to suggest as assignees, by name: those who were invited or have signed in, and the assignees and issue authors of the first 200 cards."))
 }
 

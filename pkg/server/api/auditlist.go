@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -41,12 +39,12 @@ func (in *AuditInput) listsSteps() bool {
 	return in.Person+in.Object+in.Since+in.Until == ""
 }
 
-func (a *API) registerAudit(api huma.API) {
+func (a *API) registerAudit(api *routeTable) {
 	const paging = " With a filter, even an empty page may have a next one. For admins."
-	huma.Get(api, "/v1/audit", func(ctx context.Context, in *struct{ AuditInput }) (*one[Page[AuditEntry]], error) {
+	onGet(api, "/v1/audit", func(ctx context.Context, in *struct{ AuditInput }) (*one[Page[AuditEntry]], error) {
 		return a.auditList(ctx, "", &in.AuditInput)
 	}, named("list-fleet-audit", "List the audit log of the installation, newest first: tokens, pauses of all tenants, and tenants that were created, renamed or deleted."+paging), forAdmins)
-	huma.Get(api, "/v1/tenants/{tenant}/audit", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/audit", func(ctx context.Context, in *struct {
 		TenantInput
 		AuditInput
 	},

@@ -17,9 +17,9 @@ const (
 	backupWrite = 5 * time.Minute
 )
 
-func (a *API) registerBackup(api huma.API) {
+func (a *API) registerBackup(api *routeTable) {
 	// A POST, so that the audit log records it.
-	huma.Post(api, "/v1/backup", func(ctx context.Context, _ *struct{}) (*huma.StreamResponse, error) {
+	onPost(api, "/v1/backup", func(ctx context.Context, _ *struct{}) (*huma.StreamResponse, error) {
 		source, ok := a.Store.(archive.Source)
 		if !ok {
 			return nil, huma.Error409Conflict("this store does not support backups")

@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -45,8 +43,8 @@ type BoardCard struct {
 	Lacks  *ops.Lacking `json:"lacks,omitempty" doc:"instead of a run: the column's trigger that would fire if the card had the right labels"`
 }
 
-func (a *API) registerBoardView(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/boards/{name}/view", func(ctx context.Context, in *struct {
+func (a *API) registerBoardView(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/boards/{name}/view", func(ctx context.Context, in *struct {
 		ResourceInput
 		Cards  []string `query:"cards" maxItems:"100" doc:"show only the cards with these ids; launches are then counted only with sums"`
 		Sums   bool     `query:"sums" doc:"with cards: count the board's launches too"`
@@ -69,8 +67,8 @@ type ChangeResult struct {
 	Effects []Effect `json:"effects"`
 }
 
-func (a *API) registerChanges(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/changes/{rev}", func(ctx context.Context, in *struct {
+func (a *API) registerChanges(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/cards/{card}/changes/{rev}", func(ctx context.Context, in *struct {
 		CardInput
 		Rev int64 `path:"rev" minimum:"1" doc:"the card's revision after the change, from the response to that change"`
 	},

@@ -49,8 +49,8 @@ func (t *BotTest) Text() string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s %s. %s", t.Status, http.StatusText(t.Status), after, t.Answer))
 }
 
-func (a *API) registerBotTest(api huma.API) {
-	huma.Post(api, "/v1/tenants/{tenant}/bots/{name}/test", func(ctx context.Context, in *struct {
+func (a *API) registerBotTest(api *routeTable) {
+	onPost(api, "/v1/tenants/{tenant}/bots/{name}/test", func(ctx context.Context, in *struct {
 		ResourceInput
 		Body *Bot
 	},

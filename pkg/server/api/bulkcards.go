@@ -50,9 +50,9 @@ type CardResult struct {
 	Detail string `json:"detail,omitempty" doc:"why the change was rejected"`
 }
 
-func (a *API) registerBulkCards(api huma.API) {
+func (a *API) registerBulkCards(api *routeTable) {
 	few := newCallLimit(4, false)
-	huma.Post(api, "/v1/tenants/{tenant}/bulk/cards/move", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/bulk/cards/move", func(ctx context.Context, in *struct {
 		TenantInput
 		Body BulkMoveBody
 	},
@@ -84,7 +84,7 @@ func (a *API) registerBulkCards(api huma.API) {
 		})
 	}, named("bulk-move-cards", "Move up to 500 cards of a board to one of its columns. Each card succeeds or fails on its own."), bulkCards, few.apply)
 
-	huma.Post(api, "/v1/tenants/{tenant}/bulk/cards/label", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/bulk/cards/label", func(ctx context.Context, in *struct {
 		TenantInput
 		Body BulkLabelBody
 	},

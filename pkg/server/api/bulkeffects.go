@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -85,9 +83,9 @@ type BulkInput struct {
 	Bulk string `path:"bulk" maxLength:"64" pattern:"^[A-Za-z0-9-]+$"`
 }
 
-func (a *API) registerBulk(api huma.API) {
+func (a *API) registerBulk(api *routeTable) {
 	few := newCallLimit(4, false)
-	huma.Post(api, "/v1/tenants/{tenant}/effects/bulk", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/effects/bulk", func(ctx context.Context, in *struct {
 		TenantInput
 		Body BulkBody
 	},
@@ -113,7 +111,7 @@ func (a *API) registerBulk(api huma.API) {
 		return a.bulkMade(b, bulkError(err))
 	}, named("prepare-bulk", "Prepare a bulk decision: list the effects that match a filter. The effects don't change."), smallBody, creates, few.apply)
 
-	huma.Post(api, "/v1/tenants/{tenant}/effects/bulk/dry-run", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/effects/bulk/dry-run", func(ctx context.Context, in *struct {
 		TenantInput
 		Body BulkBody
 	},
@@ -126,11 +124,11 @@ func (a *API) registerBulk(api huma.API) {
 		return a.bulk(b, bulkError(err))
 	}, named("dry-run-bulk", "Show what prepare-bulk would list, and which effects it would exclude. Stores nothing."), smallBody, readsOnly, few.apply)
 
-	huma.Get(api, "/v1/tenants/{tenant}/effects/bulk/{bulk}", func(ctx context.Context, in *struct{ BulkInput }) (*one[Bulk], error) {
+	onGet(api, "/v1/tenants/{tenant}/effects/bulk/{bulk}", func(ctx context.Context, in *struct{ BulkInput }) (*one[Bulk], error) {
 		return a.bulk(a.Dead.BulkGet(ctx, in.Tenant, in.Bulk))
 	}, named("get-bulk", "Get a bulk decision and its progress."))
 
-	huma.Post(api, "/v1/tenants/{tenant}/effects/bulk/{bulk}/run", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/effects/bulk/{bulk}/run", func(ctx context.Context, in *struct {
 		BulkInput
 		Body struct {
 			Digest  string `json:"digest" maxLength:"64" doc:"the digest of the bulk decision"`
@@ -147,7 +145,7 @@ func (a *API) registerBulk(api huma.API) {
 		})
 	}, named("run-bulk", "Apply a bulk decision for up to 10 seconds. Repeat the call until the decision is finished or stopped."), smallBody)
 
-	huma.Post(api, "/v1/tenants/{tenant}/effects/bulk/{bulk}/stop", func(ctx context.Context, in *struct{ BulkInput }) (*one[Bulk], error) {
+	onPost(api, "/v1/tenants/{tenant}/effects/bulk/{bulk}/stop", func(ctx context.Context, in *struct{ BulkInput }) (*one[Bulk], error) {
 		return a.bulkChanged(ctx, in.BulkInput, func() (*trigger.Bulk, error) { return a.Dead.BulkStop(ctx, in.Tenant, in.Bulk) })
 	}, named("stop-bulk", "Stop a bulk decision permanently. Effects that it has changed stay changed."), smallBody)
 }

@@ -190,8 +190,8 @@ func (b *NamesBody) check() error {
 	return nil
 }
 
-func (a *API) registerCardChanges(api huma.API) {
-	huma.Patch(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct {
+func (a *API) registerCardChanges(api *routeTable) {
+	onPatch(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct {
 		CardInput
 		MatchInput
 		Body CardEditBody
@@ -204,7 +204,7 @@ func (a *API) registerCardChanges(api huma.API) {
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, a.linking(in.Tenant, a.blocking(in.Tenant, change, in.Body.BlockedBy)))
 	}, named("edit-card", "Change a card's title, body, due date, blockers or links."), cardBody)
 
-	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/move", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/cards/{card}/move", func(ctx context.Context, in *struct {
 		CardInput
 		MatchInput
 		Body MoveBody
@@ -230,7 +230,7 @@ func (a *API) registerCardChanges(api huma.API) {
 		})
 	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody)
 
-	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/reorder", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/cards/{card}/reorder", func(ctx context.Context, in *struct {
 		CardInput
 		MatchInput
 		Body PlaceBody
@@ -248,7 +248,7 @@ func (a *API) registerCardChanges(api huma.API) {
 		})
 	}, named("reorder-card", "Move a card to another position in its column."), smallBody)
 
-	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/labels", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/cards/{card}/labels", func(ctx context.Context, in *struct {
 		CardInput
 		MatchInput
 		Body NamesBody
@@ -265,7 +265,7 @@ func (a *API) registerCardChanges(api huma.API) {
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, a.labeling(&in.Body))
 	}, named("label-card", "Add labels to a card and remove others, in one change."), labelsBody)
 
-	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/assignees", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/cards/{card}/assignees", func(ctx context.Context, in *struct {
 		CardInput
 		MatchInput
 		Body NamesBody
@@ -277,7 +277,7 @@ func (a *API) registerCardChanges(api huma.API) {
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, editing(tracker.Edit{Assign: texts[string](in.Body.Add), Unassign: texts[string](in.Body.Remove)}))
 	}, named("assign-card", "Add assignees to a card and remove others, in one change."), labelsBody)
 
-	huma.Delete(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct {
+	onDelete(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct {
 		CardInput
 		MatchInput
 	},

@@ -159,8 +159,8 @@ func hasAssignee(card *tracker.Card, person string) bool {
 	return tracker.ContainsFold(card.Assignees, tracker.ParsePerson(person)) || tracker.ContainsFold(card.Assignees, person)
 }
 
-func (a *API) registerCards(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/cards", func(ctx context.Context, in *struct {
+func (a *API) registerCards(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/cards", func(ctx context.Context, in *struct {
 		TenantInput
 		CardFilterInput
 		Assignee string `query:"assignee" maxLength:"255" doc:"only cards with this assignee; case is ignored"`
@@ -213,7 +213,7 @@ func (a *API) registerCards(api huma.API) {
 		return &one[Page[ListedCard]]{page}, nil
 	}, named("list-cards", "List cards by board, column and position. With a filter, a page can be short or empty before the last one."), botReads(botInQuery))
 
-	huma.Post(api, "/v1/tenants/{tenant}/cards", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/cards", func(ctx context.Context, in *struct {
 		TenantInput
 		Body CardBody
 	},
@@ -221,7 +221,7 @@ func (a *API) registerCards(api huma.API) {
 		return a.cardCreate(ctx, in.Tenant, &in.Body)
 	}, named("create-card", "Create a card at the bottom of its column."), creates, cardBody)
 
-	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct{ CardInput }) (*tagged[CardDetail], error) {
+	onGet(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct{ CardInput }) (*tagged[CardDetail], error) {
 		card, err := a.Board.CardGet(ctx, in.Tenant, in.Card)
 		if err == nil && callingRun(ctx) == nil {
 			err = checkBot(ctx, card.BotID)

@@ -3,14 +3,12 @@ package api
 import (
 	"context"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-func (a *API) registerCauses(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/effects/causes", func(ctx context.Context, in *struct {
+func (a *API) registerCauses(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/effects/causes", func(ctx context.Context, in *struct {
 		TenantInput
 		Cause     string `query:"cause" maxLength:"16" pattern:"^[0-9a-f]*$" doc:"only this cause"`
 		Bot       string `query:"bot" maxLength:"120" pattern:"^[a-z0-9~-]*$" doc:"only effects of this bot"`
@@ -42,7 +40,7 @@ func (a *API) registerCauses(api huma.API) {
 		return &one[ops.CauseList]{*list}, nil
 	}, named("get-causes", "List the effects that need attention, grouped by cause: failed, held, unconfirmed, and runs that need input."), newCallLimit(8, false).apply)
 
-	huma.Get(api, "/v1/tenants/{tenant}/effects/causes/count", func(ctx context.Context, in *struct{ TenantInput }) (*one[ops.CauseCount], error) {
+	onGet(api, "/v1/tenants/{tenant}/effects/causes/count", func(ctx context.Context, in *struct{ TenantInput }) (*one[ops.CauseCount], error) {
 		count, err := ops.CountCauses(ctx, a.Store, in.Tenant)
 		if err != nil {
 			return nil, a.fail(err)

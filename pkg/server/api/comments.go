@@ -47,8 +47,8 @@ type madeComment struct {
 	Body     Comment
 }
 
-func (a *API) registerComments(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/comments", func(ctx context.Context, in *struct {
+func (a *API) registerComments(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/cards/{card}/comments", func(ctx context.Context, in *struct {
 		CardInput
 		After string `query:"after" maxLength:"200" doc:"the field next of the previous page"`
 		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
@@ -79,7 +79,7 @@ func (a *API) registerComments(api huma.API) {
 		return &one[Page[Comment]]{page}, nil
 	}, named("list-comments", "List the card's comments, oldest first."))
 
-	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/comments/{comment}", func(ctx context.Context, in *struct{ CommentInput }) (*one[Comment], error) {
+	onGet(api, "/v1/tenants/{tenant}/cards/{card}/comments/{comment}", func(ctx context.Context, in *struct{ CommentInput }) (*one[Comment], error) {
 		all, err := a.comments(ctx, &in.CardInput)
 		if err != nil {
 			return nil, a.fail(err)
@@ -91,7 +91,7 @@ func (a *API) registerComments(api huma.API) {
 		return &one[Comment]{newComment(all[at])}, nil
 	}, named("get-comment", "Get a comment."))
 
-	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/comments", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/cards/{card}/comments", func(ctx context.Context, in *struct {
 		CardInput
 		MatchInput
 		Body CommentBody

@@ -26,15 +26,30 @@ func operations(doc *huma.OpenAPI) (all []*huma.Operation) {
 // published returns the document for clients. It is a new one, because the schemas that validate
 // requests must not change.
 func published() *huma.OpenAPI {
-	doc := New(Params{}).openapi
+	doc := New(Params{}).document()
 	legacy.Describe(doc.Components.Schemas, operations(doc))
 	describeBotProtocol(doc)
 	return doc
 }
 
-// serveDeprecated adds the deprecated fields and routes. Call it after all operations are registered.
+const translatorKey = "translator"
+
+// addDeprecatedFields extends the schemas, and gives each operation its translator. Call it after the operations are registered.
+func addDeprecatedFields(doc *huma.OpenAPI) {
+	all := operations(doc)
+	translators := legacy.Extend(doc.Components.Schemas, all)
+	for _, op := range all {
+		mark(op, translatorKey, translators[op.OperationID])
+	}
+}
+
+func translatorOf(op *huma.Operation) *legacy.Operation {
+	translator, _ := op.Metadata[translatorKey].(*legacy.Operation)
+	return translator
+}
+
+// serveDeprecated adds the deprecated routes.
 func (a *API) serveDeprecated() {
-	a.legacy = legacy.Extend(a.openapi.Components.Schemas, operations(a.openapi))
 	doc := sync.OnceValue(published)
 	a.mux.HandleFunc("GET /openapi.json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -59,7 +74,7 @@ func (a *API) acceptDeprecated(api huma.API) func(huma.Context, func(huma.Contex
 }
 
 func (a *API) translate(ctx huma.Context) (huma.Context, error) {
-	op := a.legacy[ctx.Operation().OperationID]
+	op := translatorOf(ctx.Operation())
 	for _, p := range ctx.Operation().Parameters {
 		text := ctx.Param(p.Name)
 		if p.In == "query" {
@@ -95,7 +110,7 @@ func (a *API) addDeprecated(ctx huma.Context, _ string, body any) (any, error) {
 	if ctx.Header(client.DeprecatedFieldsHeader) == client.OmitDeprecatedFields {
 		return body, nil
 	}
-	return a.legacy[ctx.Operation().OperationID].Response(body)
+	return translatorOf(ctx.Operation()).Response(body)
 }
 
 // nameAsSent makes errors name the deprecated fields that the caller has used.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
@@ -25,13 +23,13 @@ func (b *NoteBody) note() string {
 }
 
 // registerEffectActions registers what an operator can do to one effect.
-func (a *API) registerEffectActions(api huma.API) {
+func (a *API) registerEffectActions(api *routeTable) {
 	for action, summary := range map[trigger.Action]string{
 		trigger.ActionReplay:  "Retry a failed effect. The idempotency key is kept, unless the bot's run failed or was lost. A launch that waits for a red base becomes due.",
 		trigger.ActionRerun:   "Launch a done or failed effect again, with a new idempotency key and a new body.",
 		trigger.ActionDiscard: "Discard an effect that is pending, held, waiting, failed or unconfirmed (reconcile), or stop tracking a running one.",
 	} {
-		huma.Post(api, "/v1/tenants/{tenant}/effects/{effect}/"+string(action), func(ctx context.Context, in *struct {
+		onPost(api, "/v1/tenants/{tenant}/effects/{effect}/"+string(action), func(ctx context.Context, in *struct {
 			EffectInput
 			Body *NoteBody
 		},
@@ -40,7 +38,7 @@ func (a *API) registerEffectActions(api huma.API) {
 		}, named(string(action)+"-effect", summary), smallBody)
 	}
 
-	huma.Post(api, "/v1/tenants/{tenant}/effects/{effect}/release", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/effects/{effect}/release", func(ctx context.Context, in *struct {
 		EffectInput
 		CardRev int64 `query:"card_rev" minimum:"0" doc:"the revision of the card whose text you have read; an outsider's later edit holds the effect again"`
 		Body    *NoteBody
@@ -49,7 +47,7 @@ func (a *API) registerEffectActions(api huma.API) {
 		return a.decide(ctx, &in.EffectInput, trigger.Decision{Action: trigger.ActionRelease, Note: in.Body.note(), CardRev: in.CardRev})
 	}, named("release-effect", "Launch a held effect, even if its trigger is paused, disabled or deleted."), smallBody)
 
-	huma.Post(api, "/v1/tenants/{tenant}/effects/{effect}/stop", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/effects/{effect}/stop", func(ctx context.Context, in *struct {
 		EffectInput
 		Body *NoteBody
 	},
@@ -66,7 +64,7 @@ func (a *API) registerEffectActions(api huma.API) {
 		return &one[Stopped]{Stopped{newEffect(row), told}}, nil
 	}, named("stop-effect", "Ask the bot to stop a run: immediately if it has a stop_url, and in the response to each report."), smallBody)
 
-	huma.Post(api, "/v1/tenants/{tenant}/effects/{effect}/resolve", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/effects/{effect}/resolve", func(ctx context.Context, in *struct {
 		EffectInput
 		Body ResolveBody
 	},

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/internal/text/format1"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -306,8 +304,8 @@ func readEffectCursor(list, tenantID, cursor string) (string, error) {
 	return id, err
 }
 
-func (a *API) registerEffects(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/effects", func(ctx context.Context, in *struct {
+func (a *API) registerEffects(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/effects", func(ctx context.Context, in *struct {
 		TenantInput
 		FilterInput
 		Card  string `query:"card" maxLength:"255" doc:"only effects of this card: an issue (octo/hello#12, or its URL), a board and the card's number (work-7), or the card's id"`
@@ -333,7 +331,7 @@ func (a *API) registerEffects(api huma.API) {
 		return &one[Page[Effect]]{*page}, nil
 	}, named("list-effects", "List the tenant's effects, newest event first."), botReads(botInQuery))
 
-	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/effects", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/cards/{card}/effects", func(ctx context.Context, in *struct {
 		CardInput
 		After string `query:"after" maxLength:"1000" doc:"the field next of the previous page"`
 		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
@@ -367,7 +365,7 @@ func (a *API) registerEffects(api huma.API) {
 		return &one[Page[Effect]]{page}, nil
 	}, named("list-card-effects", "List the card's effects, newest event first."))
 
-	huma.Get(api, "/v1/tenants/{tenant}/effects/{effect}", func(ctx context.Context, in *struct{ EffectInput }) (*one[EffectDetail], error) {
+	onGet(api, "/v1/tenants/{tenant}/effects/{effect}", func(ctx context.Context, in *struct{ EffectInput }) (*one[EffectDetail], error) {
 		id, err := a.effectID(ctx, &in.EffectInput)
 		if err != nil {
 			return nil, a.fail(err)

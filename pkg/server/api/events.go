@@ -38,15 +38,15 @@ func (a *API) sendEvent(ctx context.Context, in *sendEventInput) (*sendEventOutp
 	return &sendEventOutput{http.StatusAccepted, *sent}, nil
 }
 
-func (a *API) registerEvents(api huma.API) {
-	huma.Post(api, "/v1/tenants/{tenant}/events", a.sendEvent,
+func (a *API) registerEvents(api *routeTable) {
+	onPost(api, "/v1/tenants/{tenant}/events", a.sendEvent,
 		named("send-event", "Send a custom event. A repeat gets the status 200 and fires nothing; the same id with other content gets 409."),
 		func(o *huma.Operation) {
 			o.DefaultStatus = http.StatusAccepted
 			o.MaxBodyBytes = 4 * trigger.EventDataMaxBytes // room for indentation
 		})
 
-	huma.Get(api, "/v1/tenants/{tenant}/events", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/events", func(ctx context.Context, in *struct {
 		TenantInput
 		Order string `query:"order" enum:"asc,desc" default:"asc" doc:"desc starts with the newest"`
 		After int64  `query:"after" minimum:"0" maximum:"999999999999" default:"0" doc:"only events after this number (seq); with order=desc only those before it"`
@@ -64,7 +64,7 @@ func (a *API) registerEvents(api huma.API) {
 		return &one[EventPage]{EventPage{listedEvents(events...), next}}, nil
 	}, named("list-events", "List the events in the tenant's log, oldest first by default."))
 
-	huma.Get(api, "/v1/tenants/{tenant}/events/{seq}", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/events/{seq}", func(ctx context.Context, in *struct {
 		TenantInput
 		Seq int64 `path:"seq" minimum:"1" maximum:"999999999999"`
 	},
@@ -79,7 +79,7 @@ func (a *API) registerEvents(api huma.API) {
 		return &one[trigger.Event]{events[0]}, nil
 	}, named("get-event", "Get an event in the tenant's log."))
 
-	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/events", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/cards/{card}/events", func(ctx context.Context, in *struct {
 		CardInput
 		After string `query:"after" maxLength:"500" doc:"the field next of the previous page"`
 		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`

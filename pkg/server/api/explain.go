@@ -51,9 +51,9 @@ func (a *API) dryRun(ctx context.Context, refs *config.References, s *trigger.Su
 	return &one[ops.DryRun]{*dry}, nil
 }
 
-func (a *API) registerExplain(api huma.API) {
+func (a *API) registerExplain(api *routeTable) {
 	few := newCallLimit(2, false)
-	huma.Post(api, "/v1/tenants/{tenant}/subscriptions/dry-run", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/subscriptions/dry-run", func(ctx context.Context, in *struct {
 		TenantInput
 		DryRunInput
 		Body Subscription
@@ -82,7 +82,7 @@ func (a *API) registerExplain(api huma.API) {
 	}, named("dry-run-draft", "Show which stored events a draft of a trigger would match. Changes nothing."), readsOnly, few.apply,
 		func(o *huma.Operation) { o.MaxBodyBytes = resourceMaxBytes })
 
-	huma.Post(api, "/v1/tenants/{tenant}/subscriptions/{name}/dry-run", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/subscriptions/{name}/dry-run", func(ctx context.Context, in *struct {
 		ResourceInput
 		DryRunInput
 		Body *NoBody
@@ -99,7 +99,7 @@ func (a *API) registerExplain(api huma.API) {
 		return a.dryRun(ctx, refs, sub, &in.DryRunInput)
 	}, named("dry-run-subscription", "Show which stored events the trigger matches as it is now. Changes nothing."), readsOnly, smallBody, few.apply)
 
-	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/explain", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/cards/{card}/explain", func(ctx context.Context, in *struct {
 		CardInput
 		Subscription string `query:"subscription" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"explain only this trigger"`
 		After        string `query:"after" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"only triggers with names after this: the field next of the previous page"`
@@ -127,7 +127,7 @@ func (a *API) registerExplain(api huma.API) {
 		return &one[Page[ops.Explanation]]{page}, nil
 	}, named("explain-card", "Explain why the card did or did not fire a trigger, or each of the tenant's, up to 100 on a page, nearest first."), few.apply)
 
-	huma.Get(api, "/v1/tenants/{tenant}/subscriptions/{name}/log", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/subscriptions/{name}/log", func(ctx context.Context, in *struct {
 		ResourceInput
 		After    string `query:"after" maxLength:"200" doc:"the field next of the previous page"`
 		Limit    int    `query:"limit" minimum:"1" maximum:"100" default:"50"`

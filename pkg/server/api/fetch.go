@@ -87,9 +87,9 @@ type Instance struct {
 	Repositories []string `json:"repositories,omitempty" doc:"the repositories whose launches it fetches; absent if it fetches all"`
 }
 
-func (a *API) registerFetch(api huma.API) {
+func (a *API) registerFetch(api *routeTable) {
 	path := "/v1/tenants/{tenant}/bots/{name}"
-	huma.Post(api, path+"/fetch", func(ctx context.Context, in *struct {
+	onPost(api, path+"/fetch", func(ctx context.Context, in *struct {
 		ResourceInput
 		Body FetchBody
 	},
@@ -138,7 +138,7 @@ func (a *API) registerFetch(api huma.API) {
 	}, named("fetch-launches", "Fetch launches for a bot of the kind pull, with long polling. Each is leased to the instance for two minutes; its first report starts the run."),
 		botReads(botInPath), func(o *huma.Operation) { o.MaxBodyBytes = fetchMaxBytes }, longLived, newCallLimit(fetchesMax, false).apply, func(o *huma.Operation) { mark(o, "not_audited", true) }) // the effects tell who has what
 
-	huma.Get(api, path+"/instances", func(ctx context.Context, in *struct{ ResourceInput }) (*one[Page[Instance]], error) {
+	onGet(api, path+"/instances", func(ctx context.Context, in *struct{ ResourceInput }) (*one[Page[Instance]], error) {
 		bot, err := a.Store.Bots().Get(ctx, in.Tenant, in.Name)
 		if err != nil {
 			return nil, a.fail(err)

@@ -62,10 +62,10 @@ type AppBody struct {
 	Follow []string `json:"follow" minItems:"1" maxItems:"1000" doc:"as in connect-github"`
 }
 
-func (a *API) registerGitHub(api huma.API) {
+func (a *API) registerGitHub(api *routeTable) {
 	limit := newCallLimit(4, false).apply
 	looks := newCallLimit(20, false).apply // they wait for each other, and for GitHub
-	huma.Post(api, "/v1/tenants/{tenant}/github", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/github", func(ctx context.Context, in *struct {
 		TenantInput
 		Body ConnectBody
 	},
@@ -73,7 +73,7 @@ func (a *API) registerGitHub(api huma.API) {
 		return a.connectGitHub(ctx, in.Tenant, &in.Body)
 	}, named("connect-github", "Connect GitHub: create the board, the hook and the webhooks on GitHub if they are missing, fix existing ones, and check each step. Safe to repeat."), limit,
 		func(o *huma.Operation) { o.MaxBodyBytes = resourceMaxBytes })
-	huma.Post(api, "/v1/tenants/{tenant}/connect", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/connect", func(ctx context.Context, in *struct {
 		TenantInput
 		Body TrackerBody
 	},
@@ -81,7 +81,7 @@ func (a *API) registerGitHub(api huma.API) {
 		return a.connectTracker(ctx, in.Tenant, &in.Body)
 	}, named("connect-tracker", "Connect another tracker than GitHub: create the board, the hook and the webhooks if they are missing, and check each step. Safe to repeat."), limit,
 		func(o *huma.Operation) { o.MaxBodyBytes = resourceMaxBytes })
-	huma.Get(api, "/v1/tenants/{tenant}/hooks/{name}/check", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/hooks/{name}/check", func(ctx context.Context, in *struct {
 		ResourceInput
 		Lately bool `query:"lately" doc:"send no requests to the tracker: report only what has arrived, and the progress of the import"`
 	},
@@ -102,7 +102,7 @@ func (a *API) registerGitHub(api huma.API) {
 		}
 		return &one[Checked]{Checked{connect.Steps(steps)}}, nil
 	}, named("check-hook", "Check the hook's connection to its tracker step by step, and suggest fixes."), looks)
-	huma.Post(api, "/v1/tenants/{tenant}/hooks/{name}/app", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/hooks/{name}/app", func(ctx context.Context, in *struct {
 		ResourceInput
 		Body AppBody
 	},

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/internal/rule/lint"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -15,15 +13,15 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-func (a *API) registerHealth(api huma.API) {
+func (a *API) registerHealth(api *routeTable) {
 	few := newCallLimit(2, false)
-	huma.Get(api, "/v1/status", func(ctx context.Context, _ *struct{}) (*one[ops.HealthReport], error) {
+	onGet(api, "/v1/status", func(ctx context.Context, _ *struct{}) (*one[ops.HealthReport], error) {
 		return a.health(ctx, "")
 	}, named("get-fleet-status", "List what needs attention in all tenants. For admins."), forAdmins, few.apply)
-	huma.Get(api, "/v1/tenants/{tenant}/status", func(ctx context.Context, in *struct{ TenantInput }) (*one[ops.HealthReport], error) {
+	onGet(api, "/v1/tenants/{tenant}/status", func(ctx context.Context, in *struct{ TenantInput }) (*one[ops.HealthReport], error) {
 		return a.health(ctx, in.Tenant)
 	}, named("get-status", "List what needs attention in the tenant: what has failed, is waiting or is paused, by cause."), few.apply)
-	huma.Get(api, "/v1/tenants/{tenant}/subscriptions/{name}/progress", a.progress,
+	onGet(api, "/v1/tenants/{tenant}/subscriptions/{name}/progress", a.progress,
 		named("get-subscription-progress", "Get how far the trigger's bulk work is, such as a sweep, and how long the rest will take."), newCallLimit(4, false).apply)
 }
 

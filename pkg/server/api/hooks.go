@@ -7,8 +7,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -119,8 +117,8 @@ func hookResource(a *API) *resource[trigger.Hook, Hook] {
 	}
 }
 
-func (a *API) registerDeliveries(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/hooks/{name}/deliveries", func(ctx context.Context, in *struct{ ResourceInput }) (*one[Page[trigger.HookDelivery]], error) {
+func (a *API) registerDeliveries(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/hooks/{name}/deliveries", func(ctx context.Context, in *struct{ ResourceInput }) (*one[Page[trigger.HookDelivery]], error) {
 		hook, err := a.Store.Hooks().Get(ctx, in.Tenant, in.Name)
 		if err != nil {
 			return nil, a.fail(err)

@@ -3,13 +3,11 @@ package api
 import (
 	"context"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-func (a *API) registerInbox(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/inbox", func(ctx context.Context, in *struct {
+func (a *API) registerInbox(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/inbox", func(ctx context.Context, in *struct {
 		TenantInput
 		Texts     bool `query:"texts" doc:"add whole questions, the texts that releases approve, and assignees to the first 300 items"`
 		ItemsOnly bool `query:"items_only" doc:"leave out problems, which cost about as much as get-status"`
@@ -25,7 +23,7 @@ func (a *API) registerInbox(api huma.API) {
 		return &one[ops.Inbox]{*inbox}, nil
 	}, named("get-inbox", "List what waits for a person: questions, holds, pull requests to review, failures, and other problems."))
 
-	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/pull-requests", func(ctx context.Context, in *struct{ CardInput }) (*one[Page[ops.PullStatus]], error) {
+	onGet(api, "/v1/tenants/{tenant}/cards/{card}/pull-requests", func(ctx context.Context, in *struct{ CardInput }) (*one[Page[ops.PullStatus]], error) {
 		card, err := a.Board.CardGet(ctx, in.Tenant, in.Card)
 		if err != nil {
 			return nil, a.fail(err)

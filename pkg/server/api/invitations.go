@@ -35,12 +35,12 @@ func forInvited(o *huma.Operation) {
 	mark(o, "invited", true)
 }
 
-func (a *API) registerInvitations(api huma.API) {
-	huma.Get(api, "/v1/invitation", func(ctx context.Context, _ *struct{}) (*one[Token], error) {
+func (a *API) registerInvitations(api *routeTable) {
+	onGet(api, "/v1/invitation", func(ctx context.Context, _ *struct{}) (*one[Token], error) {
 		return &one[Token]{NewToken(caller(ctx), a.Store.Now())}, nil
 	}, named("get-invitation", "Get the invitation whose code is sent in place of a token. It stays valid."), forInvited)
 
-	huma.Post(api, "/v1/invitation/accept", func(ctx context.Context, _ *struct{ Body *NoBody }) (*one[MadeToken], error) {
+	onPost(api, "/v1/invitation/accept", func(ctx context.Context, _ *struct{ Body *NoBody }) (*one[MadeToken], error) {
 		return a.invitationAccept(ctx)
 	}, named("accept-invitation", "Accept the invitation whose code is sent in place of a token. This works once, and only this response shows the new token."), smallBody, forInvited)
 }

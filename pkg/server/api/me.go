@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -21,8 +19,8 @@ type Me struct {
 	Session      bool            `json:"session,omitempty" doc:"the token was created when a browser signed in"`
 }
 
-func (a *API) registerMe(api huma.API) {
-	huma.Get(api, "/v1/me", func(ctx context.Context, _ *struct{}) (*one[Me], error) {
+func (a *API) registerMe(api *routeTable) {
+	onGet(api, "/v1/me", func(ctx context.Context, _ *struct{}) (*one[Me], error) {
 		t := caller(ctx)
 		return &one[Me]{Me{Name: t.Name, Role: t.Role, Tenant: t.TenantID, Bot: tracker.NameOf(t.BotID), TokenID: t.ID, OtherTenants: t.OtherTenants, Session: t.Session}}, nil
 	}, named("get-me", "Get the name, role and tenant of the caller's token."), forEveryone)

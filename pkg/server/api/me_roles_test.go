@@ -10,5 +10,5 @@ import (
 
 func TestOpenAPISaysThatBotsMayCallGetMe(t *testing.T) {
 	t.Parallel()
-	require.Contains(t, rolesOf(setup(t).api.openapi.Paths["/v1/me"].Get), trigger.RoleBot)
+	require.Contains(t, rolesOf(wholeDocument().Paths["/v1/me"].Get), trigger.RoleBot)
 }

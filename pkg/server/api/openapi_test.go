@@ -31,7 +31,7 @@ func TestOpenAPIIsServed(t *testing.T) {
 	var doc map[string]any
 	require.NoError(t, yaml.Unmarshal([]byte(served.Body), &doc))
 	require.Equal(t, "3.1.0", doc["openapi"])
-	for path, item := range b.api.openapi.Paths {
+	for path, item := range wholeDocument().Paths {
 		for _, op := range operationsOf(item) {
 			require.NotEmpty(t, op.Summary, path)
 			require.NotEmpty(t, op.Tags, path)
@@ -46,7 +46,7 @@ func TestAnswersAreOfTheDocument(t *testing.T) {
 	t.Parallel()
 	b := filled(t)
 	admin := b.token(t, "")
-	schemas := b.api.openapi.Components.Schemas
+	schemas := wholeDocument().Components.Schemas
 	checked := 0
 	for id, w := range b.walk(t) {
 		got := b.write(t, admin, w.call)

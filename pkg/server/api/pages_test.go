@@ -187,7 +187,7 @@ func TestPagesOfEachList(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	names := setup(t).lists(t)
-	for _, item := range setup(t).api.openapi.Paths {
+	for _, item := range wholeDocument().Paths {
 		for _, op := range operationsOf(item) {
 			for _, p := range op.Parameters {
 				if p.Name == "after" && op.OperationID != "stream-events" {
@@ -261,7 +261,7 @@ func TestEachCreateIsMadeOnce(t *testing.T) {
 	admin, second := b.token(t, ""), b.token(t, "")
 	calls := b.writes(t)
 	creates := 0
-	for _, item := range b.api.openapi.Paths {
+	for _, item := range wholeDocument().Paths {
 		for _, op := range operationsOf(item) {
 			made := op.Responses["201"] != nil
 			require.Equal(t, made, op.Metadata["creates"] == true, op.OperationID)

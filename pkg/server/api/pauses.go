@@ -5,8 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -54,24 +52,24 @@ func newSubscriptionPause(s *trigger.Subscription) SubscriptionPause {
 	return SubscriptionPause{Name: s.Name(), Paused: s.Paused, By: s.PausedBy, Note: s.PausedWhy}
 }
 
-func (a *API) registerPauses(api huma.API) {
-	huma.Put(api, "/v1/pause", func(ctx context.Context, in *struct{ Body *NoteBody }) (*one[Pause], error) {
+func (a *API) registerPauses(api *routeTable) {
+	onPut(api, "/v1/pause", func(ctx context.Context, in *struct{ Body *NoteBody }) (*one[Pause], error) {
 		return a.pause(ctx, "", "", in.Body)
 	}, named("pause-fleet", "Pause the launches of all tenants. For admins."), smallBody, forAdmins)
-	huma.Delete(api, "/v1/pause", func(ctx context.Context, _ *struct{}) (*none, error) {
+	onDelete(api, "/v1/pause", func(ctx context.Context, _ *struct{}) (*none, error) {
 		return a.resume(ctx, "", "")
 	}, named("resume-fleet", "Resume the launches of all tenants. Pauses of individual tenants and bots remain. For admins."), forAdmins)
-	huma.Put(api, "/v1/tenants/{tenant}/pause", func(ctx context.Context, in *struct {
+	onPut(api, "/v1/tenants/{tenant}/pause", func(ctx context.Context, in *struct {
 		TenantInput
 		Body *NoteBody
 	},
 	) (*one[Pause], error) {
 		return a.pause(ctx, in.Tenant, "", in.Body)
 	}, named("pause-tenant", "Pause the tenant's launches."), smallBody)
-	huma.Delete(api, "/v1/tenants/{tenant}/pause", func(ctx context.Context, in *struct{ TenantInput }) (*none, error) {
+	onDelete(api, "/v1/tenants/{tenant}/pause", func(ctx context.Context, in *struct{ TenantInput }) (*none, error) {
 		return a.resume(ctx, in.Tenant, "")
 	}, named("resume-tenant", "Resume the tenant's launches."))
-	huma.Put(api, "/v1/tenants/{tenant}/bots/{name}/pause", func(ctx context.Context, in *struct {
+	onPut(api, "/v1/tenants/{tenant}/bots/{name}/pause", func(ctx context.Context, in *struct {
 		ResourceInput
 		Body *NoteBody
 	},
@@ -82,7 +80,7 @@ func (a *API) registerPauses(api huma.API) {
 		}
 		return a.pause(ctx, in.Tenant, bot.ID, in.Body)
 	}, named("pause-bot", "Pause the bot's launches."), smallBody)
-	huma.Delete(api, "/v1/tenants/{tenant}/bots/{name}/pause", func(ctx context.Context, in *struct{ ResourceInput }) (*none, error) {
+	onDelete(api, "/v1/tenants/{tenant}/bots/{name}/pause", func(ctx context.Context, in *struct{ ResourceInput }) (*none, error) {
 		bot, err := a.Store.Bots().Get(ctx, in.Tenant, in.Name)
 		if err != nil {
 			return nil, a.fail(err)
@@ -90,7 +88,7 @@ func (a *API) registerPauses(api huma.API) {
 		return a.resume(ctx, in.Tenant, bot.ID)
 	}, named("resume-bot", "Resume the bot's launches."))
 
-	huma.Get(api, "/v1/pauses", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/pauses", func(ctx context.Context, in *struct {
 		After string `query:"after" maxLength:"300" doc:"the field next of the previous page"`
 		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
 	},
@@ -98,7 +96,7 @@ func (a *API) registerPauses(api huma.API) {
 		return pageOf(ctx, a, "pauses", a.Store.Pauses(), "", in.After, in.Limit, newPause)
 	}, named("list-all-pauses", "List the pauses of launches: of all tenants, individual tenants and bots. For admins."), forAdmins)
 
-	huma.Get(api, "/v1/tenants/{tenant}/pauses", func(ctx context.Context, in *struct{ TenantInput }) (*one[PausesPage], error) {
+	onGet(api, "/v1/tenants/{tenant}/pauses", func(ctx context.Context, in *struct{ TenantInput }) (*one[PausesPage], error) {
 		all, err := trigger.ReadPauses(ctx, a.Store.Pauses(), a.Store.Now())
 		if err != nil {
 			return nil, a.fail(err)
@@ -129,7 +127,7 @@ func (a *API) registerPauses(api huma.API) {
 		return &one[PausesPage]{page}, nil
 	}, named("list-pauses", "List what is paused: all tenants, this tenant, its bots and its triggers."))
 
-	huma.Post(api, "/v1/tenants/{tenant}/subscriptions/{name}/pause", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/subscriptions/{name}/pause", func(ctx context.Context, in *struct {
 		ResourceInput
 		Body *NoteBody
 	},
@@ -146,7 +144,7 @@ func (a *API) registerPauses(api huma.API) {
 		noteChange(ctx, "subscription", sub.ID, newSubscriptionPause(before), out)
 		return &one[SubscriptionPause]{out}, nil
 	}, named("pause-subscription", "Pause the trigger. Its launches are held until it is resumed."), smallBody)
-	huma.Post(api, "/v1/tenants/{tenant}/subscriptions/{name}/resume", func(ctx context.Context, in *struct {
+	onPost(api, "/v1/tenants/{tenant}/subscriptions/{name}/resume", func(ctx context.Context, in *struct {
 		ResourceInput
 		Body *ResumeBody
 	},

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -30,10 +28,10 @@ type peopleInput struct {
 	Limit  int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
 }
 
-func (a *API) registerPeople(api huma.API) {
-	huma.Get(api, "/v1/people", a.peopleList,
+func (a *API) registerPeople(api *routeTable) {
+	onGet(api, "/v1/people", a.peopleList,
 		named("list-people", "List who has access, by name, each with their active tokens, sessions and invitations. For admins."), forAdmins)
-	huma.Post(api, "/v1/people/revoke", a.personRevoke,
+	onPost(api, "/v1/people/revoke", a.personRevoke,
 		named("revoke-person", "Revoke all tokens, sessions and invitations of a name, and return them. For admins."), smallBody, forAdmins)
 }
 

@@ -46,8 +46,8 @@ type Practice struct {
 	Card  string `json:"card" doc:"the name of the card to move to the column ready"`
 }
 
-func (a *API) registerPractice(api huma.API) {
-	huma.Post(api, "/v1/tenants/{tenant}/practice", func(ctx context.Context, in *struct {
+func (a *API) registerPractice(api *routeTable) {
+	onPost(api, "/v1/tenants/{tenant}/practice", func(ctx context.Context, in *struct {
 		TenantInput
 		Body *NoBody
 	},

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
@@ -17,8 +15,8 @@ type PreviewBody struct {
 	NamesBody
 }
 
-func (a *API) registerPreview(api huma.API) {
-	huma.Post(api, "/v1/tenants/{tenant}/cards/{card}/preview", func(ctx context.Context, in *struct {
+func (a *API) registerPreview(api *routeTable) {
+	onPost(api, "/v1/tenants/{tenant}/cards/{card}/preview", func(ctx context.Context, in *struct {
 		CardInput
 		Body PreviewBody
 	},

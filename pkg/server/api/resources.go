@@ -93,7 +93,7 @@ type newResource[V any] struct {
 	Body V
 }
 
-func (k *resource[T, V]) register(api huma.API) {
+func (k *resource[T, V]) register(api *routeTable) {
 	all := "/v1/tenants/{tenant}/" + k.kind.Path
 	path := all + "/{name}"
 	bots := func(where string) func(*huma.Operation) {
@@ -114,9 +114,9 @@ func (k *resource[T, V]) register(api huma.API) {
 		o.MaxBodyBytes = resourceMaxBytes
 		compiles(o)
 	}
-	huma.Get(api, all, k.list, named("list-"+k.kind.Path, "List the tenant's "+noun(k.kind.Path)+", by name."), bots(botInObject))
-	huma.Post(api, all, k.post, named("create-"+k.kind.Name, k.create), creates, size)
-	huma.Get(api, path, func(ctx context.Context, in *ResourceInput) (*tagged[V], error) {
+	onGet(api, all, k.list, named("list-"+k.kind.Path, "List the tenant's "+noun(k.kind.Path)+", by name."), bots(botInObject))
+	onPost(api, all, k.post, named("create-"+k.kind.Name, k.create), creates, size)
+	onGet(api, path, func(ctx context.Context, in *ResourceInput) (*tagged[V], error) {
 		var have *T
 		out, err := k.edit(ctx, in, &MatchInput{}, false, func(_ *config.References, v *T) (bool, error) {
 			have = v
@@ -130,7 +130,7 @@ func (k *resource[T, V]) register(api huma.API) {
 		}
 		return out, nil
 	}, named("get-"+k.kind.Name, "Get a "+noun(k.kind.Name)+"."), bots(botInPath))
-	huma.Put(api, path, func(ctx context.Context, in *struct {
+	onPut(api, path, func(ctx context.Context, in *struct {
 		ResourceEdit
 		Body V
 	},
@@ -151,7 +151,7 @@ func (k *resource[T, V]) register(api huma.API) {
 			return true, k.keep(k.kind.Secret(next), *secret)
 		})
 	}, named("replace-"+k.kind.Name, k.replace), size)
-	huma.Delete(api, path, k.drop, named("delete-"+k.kind.Name, k.delete), func(o *huma.Operation) { o.DefaultStatus = http.StatusOK })
+	onDelete(api, path, k.drop, named("delete-"+k.kind.Name, k.delete), func(o *huma.Operation) { o.DefaultStatus = http.StatusOK })
 	if k.kind.Secret != nil {
 		k.registerSecret(api, path)
 	}
@@ -407,8 +407,8 @@ func (k *resource[T, V]) drop(ctx context.Context, in *ResourceEdit) (*one[Delet
 func deletedKey(id string) string { return "deleted/" + id }
 
 // registerSwitch registers the operations that enable and disable a resource.
-func (k *resource[T, V]) registerSwitch(api huma.API, path string, compiles func(*huma.Operation)) {
-	huma.Post(api, path+"/enable", func(ctx context.Context, in *struct {
+func (k *resource[T, V]) registerSwitch(api *routeTable, path string, compiles func(*huma.Operation)) {
+	onPost(api, path+"/enable", func(ctx context.Context, in *struct {
 		ResourceEdit
 		Body *NoBody
 	},
@@ -427,7 +427,7 @@ func (k *resource[T, V]) registerSwitch(api huma.API, path string, compiles func
 			return true, err
 		})
 	}, named("enable-"+k.kind.Name, "Enable the "+noun(k.kind.Name)+" for events from now on."), smallBody, compiles)
-	huma.Post(api, path+"/disable", func(ctx context.Context, in *struct {
+	onPost(api, path+"/disable", func(ctx context.Context, in *struct {
 		ResourceEdit
 		Body *NoBody
 	},

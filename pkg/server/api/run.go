@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
 	"github.com/google/uuid"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -23,8 +22,8 @@ type RunStarted struct {
 	Cards  *int   `json:"cards,omitempty" doc:"after a run for all cards: how many match. Their launches are created in the background"`
 }
 
-func (a *API) registerRun(api huma.API) {
-	huma.Post(api, "/v1/tenants/{tenant}/subscriptions/{name}/run", func(ctx context.Context, in *struct {
+func (a *API) registerRun(api *routeTable) {
+	onPost(api, "/v1/tenants/{tenant}/subscriptions/{name}/run", func(ctx context.Context, in *struct {
 		ResourceInput
 		Body *RunBody
 	},
@@ -50,7 +49,7 @@ func (a *API) registerRun(api huma.API) {
 		return &one[RunStarted]{out}, nil
 	}, named("run-subscription", "Launch the trigger's bot now, regardless of its conditions, even if it is paused or disabled. Or apply the trigger to all matching cards."), creates, smallBody)
 
-	huma.Get(api, "/v1/tenants/{tenant}/subscriptions/{name}/cards", func(ctx context.Context, in *ResourceInput) (*one[ops.Matching], error) {
+	onGet(api, "/v1/tenants/{tenant}/subscriptions/{name}/cards", func(ctx context.Context, in *ResourceInput) (*one[ops.Matching], error) {
 		found, err := a.explainer.Matching(ctx, in.Tenant, in.Name)
 		if err != nil {
 			return nil, a.fail(err)

@@ -3,8 +3,6 @@ package api
 import (
 	"context"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/server/config"
 )
 
@@ -14,8 +12,8 @@ type SecretBody struct {
 }
 
 // registerSecret registers the operations that rotate a secret.
-func (k *resource[T, V]) registerSecret(api huma.API, path string) {
-	huma.Post(api, path+"/secret", func(ctx context.Context, in *struct {
+func (k *resource[T, V]) registerSecret(api *routeTable, path string) {
+	onPost(api, path+"/secret", func(ctx context.Context, in *struct {
 		ResourceEdit
 		Body *SecretBody
 	},
@@ -25,10 +23,10 @@ func (k *resource[T, V]) registerSecret(api huma.API, path string) {
 		}
 		return k.rotate(ctx, &in.ResourceEdit, in.Body.Secret)
 	}, named("rotate-"+k.kind.Name+"-secret", "Start rotating the "+noun(k.kind.Name)+"'s secret. Both secrets are valid until the rotation ends."), smallBody)
-	huma.Delete(api, path+"/secret/previous", func(ctx context.Context, in *ResourceEdit) (*none, error) {
+	onDelete(api, path+"/secret/previous", func(ctx context.Context, in *ResourceEdit) (*none, error) {
 		return nil, k.endRotation(ctx, in, true)
 	}, named("finish-"+k.kind.Name+"-rotation", "Finish the rotation. Only the new secret is valid."))
-	huma.Delete(api, path+"/secret/next", func(ctx context.Context, in *ResourceEdit) (*none, error) {
+	onDelete(api, path+"/secret/next", func(ctx context.Context, in *ResourceEdit) (*none, error) {
 		return nil, k.endRotation(ctx, in, false)
 	}, named("cancel-"+k.kind.Name+"-rotation", "Cancel the rotation. Only the old secret is valid."))
 }

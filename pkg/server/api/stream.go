@@ -32,9 +32,9 @@ const (
 // streamStart asks a reader whose stream has ended to come back after a second.
 const streamStart = "retry: 1000\n\n"
 
-func (a *API) registerStream(api huma.API) {
+func (a *API) registerStream(api *routeTable) {
 	each := newCallLimit(streamsOfToken, false)
-	huma.Get(api, "/v1/tenants/{tenant}/events/stream", func(ctx context.Context, in *struct {
+	onGet(api, "/v1/tenants/{tenant}/events/stream", func(ctx context.Context, in *struct {
 		TenantInput
 		After string `query:"after" maxLength:"12" pattern:"^[0-9]*$" doc:"begin after this event (seq); without it, with the next one"`
 		Last  string `header:"Last-Event-ID" maxLength:"12" pattern:"^[0-9]*$" doc:"the same; a browser sends it when it reconnects"`

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -63,8 +61,8 @@ func newSubscription(refs *config.References, s *trigger.Subscription) Subscript
 
 // registerStats registers the stats of subscriptions. Their path does not begin with that of
 // subscriptions, because one can have the name stats.
-func (a *API) registerStats(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/stats/subscriptions", func(ctx context.Context, in *ListInput) (*one[Page[ops.SubscriptionStats]], error) {
+func (a *API) registerStats(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/stats/subscriptions", func(ctx context.Context, in *ListInput) (*one[Page[ops.SubscriptionStats]], error) {
 		subs, err := pageOf(ctx, a, config.Subscriptions.Path, a.Store.Subscriptions(), in.Tenant, in.After, in.Limit, func(s *trigger.Subscription) trigger.Subscription { return *s })
 		if err != nil {
 			return nil, err

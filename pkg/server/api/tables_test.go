@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
@@ -89,10 +88,8 @@ func filled(t *testing.T) *bundle {
 // operations returns the operations of the API by id.
 func (b *bundle) operations(t *testing.T) (reads, writes map[string]*huma.Operation) {
 	t.Helper()
-	api := humago.New(http.NewServeMux(), huma.DefaultConfig("", ""))
-	b.api.register(api)
 	reads, writes = make(map[string]*huma.Operation), make(map[string]*huma.Operation)
-	for path, item := range api.OpenAPI().Paths {
+	for path, item := range wholeDocument().Paths {
 		if takesNoToken(path) {
 			continue
 		}

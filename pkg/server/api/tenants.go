@@ -64,8 +64,8 @@ type TenantBody struct {
 	PerDay int    `json:"launches_per_day,omitempty" minimum:"1" maximum:"1000000" doc:"the maximum number of launches per day (UTC); by default there is no limit"`
 }
 
-func (a *API) registerTenants(api huma.API) {
-	huma.Get(api, "/v1/tenants", func(ctx context.Context, in *struct {
+func (a *API) registerTenants(api *routeTable) {
+	onGet(api, "/v1/tenants", func(ctx context.Context, in *struct {
 		After string `query:"after" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"only tenants with ids after this"`
 		Limit int    `query:"limit" minimum:"1" maximum:"100" default:"50"`
 	},
@@ -73,7 +73,7 @@ func (a *API) registerTenants(api huma.API) {
 		return a.tenantPage(ctx, in.After, in.Limit)
 	}, named("list-tenants", "List the tenants and the state of their logs. For admins."), forAdmins)
 
-	huma.Get(api, "/v1/tenants/{tenant}", func(ctx context.Context, in *struct{ TenantInput }) (*tagged[ops.TenantStatus], error) {
+	onGet(api, "/v1/tenants/{tenant}", func(ctx context.Context, in *struct{ TenantInput }) (*tagged[ops.TenantStatus], error) {
 		tenant, err := a.Store.Tenants().Get(ctx, "", in.Tenant)
 		if err != nil {
 			return nil, a.fail(err)
@@ -98,7 +98,7 @@ func (a *API) registerTenants(api huma.API) {
 		return &tagged[ops.TenantStatus]{etag(tenant.Revision), status}, nil
 	}, named("get-tenant", "Get a tenant and the state of its log."), whileDeleting)
 
-	huma.Post(api, "/v1/tenants", func(ctx context.Context, in *struct{ Body NewTenantBody }) (*made[TenantView], error) {
+	onPost(api, "/v1/tenants", func(ctx context.Context, in *struct{ Body NewTenantBody }) (*made[TenantView], error) {
 		_, again := newID(ctx)
 		t := &trigger.Tenant{ID: in.Body.ID, Name: in.Body.Name, Revision: 1, UpdatedAt: a.Store.Now()}
 		err := a.Store.Tenants().Save(ctx, t)
@@ -117,7 +117,7 @@ func (a *API) registerTenants(api huma.API) {
 		return &made[TenantView]{Status: http.StatusCreated, ETag: etag(t.Revision), Location: "/v1/tenants/" + t.ID, Body: newTenant(t)}, nil
 	}, named("create-tenant", "Create a tenant. For admins."), smallBody, creates, forAdmins, inFleetAudit)
 
-	huma.Put(api, "/v1/tenants/{tenant}", func(ctx context.Context, in *struct {
+	onPut(api, "/v1/tenants/{tenant}", func(ctx context.Context, in *struct {
 		TenantInput
 		MatchInput
 		Body TenantBody
@@ -132,7 +132,7 @@ func (a *API) registerTenants(api huma.API) {
 		return &tagged[TenantView]{ETag: etag(t.Revision), Body: newTenant(t)}, nil
 	}, named("replace-tenant", "Replace the tenant's fields. For admins."), smallBody, forAdmins, inFleetAudit)
 
-	huma.Delete(api, "/v1/tenants/{tenant}", func(ctx context.Context, in *struct {
+	onDelete(api, "/v1/tenants/{tenant}", func(ctx context.Context, in *struct {
 		TenantInput
 		MatchInput
 		Discard bool `query:"discard" doc:"true: delete the tenant even if it has unfinished effects"`

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -21,8 +19,8 @@ type TimelineEffect struct {
 	Answer ops.Answer `json:"answer" doc:"docs/reference/explain.md describes each"`
 }
 
-func (a *API) registerTimeline(api huma.API) {
-	huma.Get(api, "/v1/tenants/{tenant}/cards/{card}/timeline", func(ctx context.Context, in *struct {
+func (a *API) registerTimeline(api *routeTable) {
+	onGet(api, "/v1/tenants/{tenant}/cards/{card}/timeline", func(ctx context.Context, in *struct {
 		CardInput
 		After string `query:"after" maxLength:"500" doc:"the field next of the previous page"`
 		Limit int    `query:"limit" minimum:"1" maximum:"50" default:"20"`

@@ -84,12 +84,12 @@ type TokenInput struct {
 	Token string `path:"token" maxLength:"64" pattern:"^[A-Za-z0-9-]+$" patternDescription:"the token's id, not its secret value" doc:"the token's id"`
 }
 
-func (a *API) registerTokens(api huma.API) {
-	huma.Get(api, "/v1/tokens", func(ctx context.Context, in *struct{ PageInput }) (*one[Page[Token]], error) {
+func (a *API) registerTokens(api *routeTable) {
+	onGet(api, "/v1/tokens", func(ctx context.Context, in *struct{ PageInput }) (*one[Page[Token]], error) {
 		return pageOf(ctx, a, "tokens", a.Store.Tokens(), "", in.After, in.Limit, func(t *trigger.Token) Token { return NewToken(t, a.Store.Now()) })
 	}, named("list-tokens", "List the tokens, without their secret values. For admins."), forAdmins)
 
-	huma.Get(api, "/v1/tokens/{token}", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
+	onGet(api, "/v1/tokens/{token}", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
 		token, err := a.Store.Tokens().Get(ctx, "", in.Token)
 		if err != nil {
 			return nil, a.fail(err)
@@ -97,11 +97,11 @@ func (a *API) registerTokens(api huma.API) {
 		return &one[Token]{NewToken(token, a.Store.Now())}, nil
 	}, named("get-token", "Get a token, without its secret value. For admins."), forAdmins)
 
-	huma.Post(api, "/v1/tokens", func(ctx context.Context, in *struct{ Body NewTokenBody }) (*made[MadeToken], error) {
+	onPost(api, "/v1/tokens", func(ctx context.Context, in *struct{ Body NewTokenBody }) (*made[MadeToken], error) {
 		return a.tokenCreate(ctx, &in.Body)
 	}, named("create-token", "Create a token or an invitation. Only this response shows it. For admins."), smallBody, creates, forAdmins)
 
-	huma.Post(api, "/v1/tokens/{token}/revoke", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
+	onPost(api, "/v1/tokens/{token}/revoke", func(ctx context.Context, in *TokenInput) (*one[Token], error) {
 		return a.tokenRevoke(ctx, in.Token)
 	}, named("revoke-token", "Revoke a token or an invitation. Every replica rejects it from now on. For admins."), forAdmins)
 }

@@ -32,7 +32,7 @@ type undoInput struct {
 	Body     undoBody
 }
 
-func (a *API) registerUndo(api huma.API) {
+func (a *API) registerUndo(api *routeTable) {
 	const path = "/v1/tenants/{tenant}/subscriptions/{name}/undo"
 	step := func(dryRun bool) func(context.Context, *undoInput) (*one[undo.Summary], error) {
 		return func(ctx context.Context, in *undoInput) (*one[undo.Summary], error) {
@@ -43,10 +43,10 @@ func (a *API) registerUndo(api huma.API) {
 			return &one[undo.Summary]{*out}, nil
 		}
 	}
-	huma.Post(api, path, step(false),
+	onPost(api, path, step(false),
 		named("undo-subscription", "Pause the trigger, and revert what its do has changed. The trigger may be deleted. A call works for a few seconds: continue with next."),
 		smallBody, newCallLimit(4, false).apply, func(o *huma.Operation) { mark(o, "audited_once", true) })
-	huma.Post(api, path+"/dry-run", step(true),
+	onPost(api, path+"/dry-run", step(true),
 		named("dry-run-undo", "Show what an undo of the trigger would do. Changes nothing."), readsOnly, smallBody, newCallLimit(4, false).apply)
 }
 

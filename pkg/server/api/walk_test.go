@@ -73,7 +73,7 @@ func (b *bundle) walk(t *testing.T) map[string]walked {
 	t.Helper()
 	good := b.goodCalls(t)
 	out := make(map[string]walked)
-	for path, item := range b.api.openapi.Paths {
+	for path, item := range wholeDocument().Paths {
 		if takesNoToken(path) {
 			continue
 		}
@@ -322,7 +322,7 @@ func TestWalkBodies(t *testing.T) {
 		}
 		require.Positive(t, w.op.MaxBodyBytes, id)
 		for _, media := range w.op.RequestBody.Content {
-			found := leaves(b.api.openapi.Components.Schemas, media.Schema, nil)
+			found := leaves(wholeDocument().Components.Schemas, media.Schema, nil)
 			for _, l := range found {
 				fields++
 				require.True(t, l.schema.MaxLength != nil || len(l.schema.Enum) > 0, "%s %s", id, l.field())
@@ -338,7 +338,7 @@ func TestWalkBodies(t *testing.T) {
 					if w.body != "" {
 						require.NoError(t, json.Unmarshal([]byte(w.body), &body), id)
 					}
-					if top := resolve(b.api.openapi.Components.Schemas, media.Schema).Properties[l.path[0]]; top.Deprecated && top.ReadOnly {
+					if top := resolve(wholeDocument().Components.Schemas, media.Schema).Properties[l.path[0]]; top.Deprecated && top.ReadOnly {
 						body = put(body, []string{"revision"}, 1) // deprecated read-only fields are accepted only beside it
 					}
 					sent, err := json.Marshal(put(body, l.path, value))
