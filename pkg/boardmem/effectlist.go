@@ -5,29 +5,45 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"strings"
 
+	"github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
+
+// projection has the fields that a query decodes, and those that it returns. Both are nil for whole rows.
+type projection struct{ read, returned fieldSet }
+
+// projections has the results of projectionOf, which cost more than most queries do. They are never changed.
+var projections cache.Map[string, projection]
+
+const projectionsMax = 32
+
+func projectionOf(q *trigger.EffectQuery) projection {
+	if len(q.Fields) == 0 {
+		return projection{}
+	}
+	return projections.GetOrCreate(strings.Join(q.Fields, "\x00"), projectionsMax, func() projection {
+		fields := q.Projection()
+		return projection{read: newFieldSet(slices.Concat(effectFields, fields)...), returned: newFieldSet(fields...)}
+	})
+}
 
 // EffectList implements trigger.EffectOutbox.
 func (s *store) EffectList(_ context.Context, q trigger.EffectQuery) (out []trigger.Effect, err error) {
 	if err := q.Check(); err != nil {
 		return nil, err
 	}
-	var read, returned fieldSet
-	if fields := q.Projection(); fields != nil {
-		read = newFieldSet(slices.Concat(effectFields, fields)...)
-		returned = newFieldSet(fields...)
-	}
+	fields := projectionOf(&q)
 	defer s.lock()()
 	for k := range s.effects.candidates(&q) {
-		row := s.effects.readFields(k, read)
+		row := s.effects.readFields(k, fields.read)
 		if !q.Accepts(row) {
 			continue
 		}
-		if out = append(out, listed(row, returned)); len(out) == q.Limit {
+		if out = append(out, listed(row, fields.returned)); len(out) == q.Limit {
 			break
 		}
 	}
