@@ -15,7 +15,6 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
-	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
 
@@ -87,62 +86,6 @@ func drop(uri string, names ...string) error {
 	return nil
 }
 
-// used has the databases that tests of this process have emptied. To create all
-// collections and indexes takes the server longer than most tests do.
-var used struct {
-	sync.Mutex
-	empty   []string
-	holders int
-}
-
-// Store opens a store on a database that no other test uses meanwhile. It is
-// empty, and has its schema.
-func Store(tb testing.TB) *boardmongo.Store {
-	tb.Helper()
-	tier.Needs(tb, "MongoDB")
-	used.Lock()
-	used.holders++
-	var name string
-	if last := len(used.empty) - 1; last >= 0 {
-		name, used.empty = used.empty[last], used.empty[:last]
-	}
-	used.Unlock()
-	isNew := name == ""
-	if isNew {
-		name = newName()
-	}
-	uri := URI(tb)
-	var store *boardmongo.Store
-	tb.Cleanup(func() {
-		err := errors.New("not opened")
-		if store != nil {
-			err = empty(store)
-			closeStore(tb, store)
-		}
-		used.Lock()
-		used.holders--
-		unused := []string{name}
-		if err == nil {
-			used.empty = append(used.empty, name)
-			unused = nil
-		}
-		if used.holders == 0 { // perhaps the last test
-			unused, used.empty = append(unused, used.empty...), nil
-		}
-		used.Unlock()
-		if err := drop(uri, unused...); err != nil {
-			tb.Errorf("%v", err)
-		}
-	})
-	store = connect(tb, name)
-	if isNew {
-		if err := store.SchemaApply(tb.Context()); err != nil {
-			tb.Fatalf("open test database: %v", err)
-		}
-	}
-	return store
-}
-
 func connect(tb testing.TB, name string) *boardmongo.Store {
 	tb.Helper()
 	ctx, cancel := context.WithTimeout(tb.Context(), wait.Deadline)
@@ -161,18 +104,6 @@ func closeStore(tb testing.TB, store *boardmongo.Store) {
 	if err := store.Close(ctx); err != nil {
 		tb.Errorf("close test database: %v", err)
 	}
-}
-
-// empty removes all documents but the format marker.
-func empty(store *boardmongo.Store) error {
-	ctx, cancel := context.WithTimeout(context.Background(), wait.Deadline)
-	defer cancel()
-	names, err := store.Database().ListCollectionNames(ctx, bson.D{{Key: "name", Value: bson.D{{Key: "$ne", Value: "schema"}}}})
-	for _, coll := range names {
-		_, derr := store.Database().Collection(coll).DeleteMany(ctx, bson.D{})
-		err = errors.Join(err, derr)
-	}
-	return err
 }
 
 // Root returns the root directory of the repository.

@@ -53,7 +53,7 @@ func run(command []string) error {
 			return err
 		}
 		defer func() { _ = closeServer() }()
-		if err := os.Setenv(testdb.EnvURI, uri); err != nil {
+		if err := errors.Join(os.Setenv(testdb.EnvURI, uri), os.Setenv(testdb.EnvDisposable, "1")); err != nil {
 			return err
 		}
 	}
