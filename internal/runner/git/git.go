@@ -53,7 +53,7 @@ func (t Tree) Remembering() Tree {
 }
 
 // constantQuery matches the commands that only read objects, and name each by its id.
-var constantQuery = lazyregexp.MustCompile(`^(rev-parse|merge-base|diff-tree)( -[\w=-]+)*( [0-9a-f]{40,64}(\^\{commit\})?)+( --)?$`)
+var constantQuery = lazyregexp.MustCompile(`^(rev-parse|merge-base|diff-tree|log)( -[\w=%-]+)*( [0-9a-f]{40,64}(\^\{commit\})?( --not)?)+( --)?$`)
 
 // With returns the tree with one more setting.
 func (t Tree) With(key, value string) Tree {

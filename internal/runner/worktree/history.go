@@ -78,7 +78,7 @@ func (w *Worktree) Includes(ctx context.Context, h History, commit string) bool 
 
 // Log returns the commits of head that some others lack, oldest first.
 func (w *Worktree) Log(ctx context.Context, head string, others ...string) (commits []Commit, err error) {
-	args := []string{"log", "-z", "--no-show-signature", "--topo-order", "--reverse", "--format=%H %P%n%B", head, "--not"}
+	args := []string{"log", "-z", "--no-show-signature", "--topo-order", "--reverse", "--format=%H%x20%P%n%B", head, "--not"}
 	out, err := w.Run(ctx, slices.Concat(args, others, []string{"--"})...)
 	for _, entry := range git.Paths(out) {
 		header, message, _ := strings.Cut(entry, "\n")

@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"net/http/cgi" //nolint:gosec // it runs git for a test
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -66,10 +65,8 @@ type Interceptor func(w http.ResponseWriter, r *http.Request, next http.Handler)
 func Start(tb testing.TB, kind Kind) *Forge {
 	tb.Helper()
 	f := &Forge{Kind: kind, root: tb.TempDir(), repos: make(map[string]*Repo)}
-	program, err := exec.LookPath("git")
-	require.NoError(tb, err)
 	prefix := map[Kind]string{Gitea: "/code"}[kind]
-	backend := &cgi.Handler{Path: program, Args: []string{"http-backend"}, Env: []string{"GIT_PROJECT_ROOT=" + f.root, "GIT_HTTP_EXPORT_ALL=1", "REMOTE_USER=" + Login}}
+	backend := newGitBackend(tb, f.root)
 	mux := http.NewServeMux()
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		_, token, _ := r.BasicAuth()
@@ -234,6 +231,9 @@ func (r *Repo) Squash(tb testing.TB, number int) {
 
 // commit returns the commit of a branch; "" if there is none.
 func (r *Repo) commit(branch string) string {
+	if loose, err := os.ReadFile(filepath.Join(r.Dir, "refs", "heads", branch)); err == nil { // saves a process
+		return strings.TrimSpace(string(loose))
+	}
 	out, _ := exec.Command("git", "-C", r.Dir, "rev-parse", "--verify", "--quiet", "refs/heads/"+branch).Output() //nolint:gosec,noctx // a test's own repository
 	return strings.TrimSpace(string(out))
 }
@@ -245,6 +245,7 @@ func Shell(tb testing.TB, dir, script string, args ...string) string {
 	cmd.Dir = dir
 	cmd.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "GIT_CONFIG_NOSYSTEM=1",
+		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=maintenance.auto", "GIT_CONFIG_VALUE_0=false",
 		"GIT_AUTHOR_NAME=mona", "GIT_AUTHOR_EMAIL=mona@example.com", "GIT_COMMITTER_NAME=mona", "GIT_COMMITTER_EMAIL=mona@example.com",
 	}
 	var stderr strings.Builder
