@@ -1,4 +1,4 @@
-package maintenance_test
+package scenarios_test
 
 import (
 	"context"

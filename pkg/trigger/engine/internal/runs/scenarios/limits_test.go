@@ -1,4 +1,4 @@
-package runs_test
+package scenarios_test
 
 import (
 	"testing"

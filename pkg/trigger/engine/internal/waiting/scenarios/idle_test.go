@@ -1,4 +1,4 @@
-package waiting_test
+package scenarios_test
 
 import (
 	"strconv"
