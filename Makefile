@@ -37,7 +37,7 @@ demo: build ## Watch sample GitHub deliveries fire two triggers (embedded store)
 	TRIGGERD_MONGO_URI= bin/triggerd demo
 
 # These suites play whole stories, and their tests are slow or need more than Go and git.
-NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/pages|e2e/publish|githubtest|manycards|models/.*|outsiders|providertest|rules|slacktest)$$
+NEVER_QUICK := /internal/testing/(customevents|cuts|e2e|e2e/.*|githubtest|manycards|models/.*|outsiders|providertest|rules|slacktest)$$
 
 # Tests also wait, so `make quick` runs this many more packages at once than there are cores.
 EXTRA_PACKAGES := 2
@@ -53,6 +53,7 @@ quick: ## The fast tests that need only Go and git
 STEP :=
 PACKAGES :=
 TESTS :=
+VARIANTS :=
 JITTER ?=
 CACHE := $(filter off,$(CACHE))
 
@@ -60,8 +61,8 @@ RUNTESTS := $(FAST) go build -buildvcs=false -o bin/test/runtests ./internal/too
 
 .PHONY: test
 test: export RAPID_SEED ?= 1
-test: ## All suites, the random ones with fixed seeds; installs what they need (STEP, PACKAGES, TESTS, JITTER=seed, CACHE=off)
-	@$(RUNTESTS) -step '$(STEP)' -packages '$(PACKAGES)' -tests '$(TESTS)' -jitter '$(JITTER)' -cache '$(CACHE)'
+test: ## All suites, the random ones with fixed seeds; installs what they need (STEP, PACKAGES, TESTS, VARIANTS=all, JITTER=seed, CACHE=off)
+	@$(RUNTESTS) -step '$(STEP)' -packages '$(PACKAGES)' -tests '$(TESTS)' -variants '$(VARIANTS)' -jitter '$(JITTER)' -cache '$(CACHE)'
 
 .PHONY: soak
 soak: tools bin/testdb ## The long tests (PARTS="cuts chaos" runs some; PARTS=list names all)

@@ -29,7 +29,7 @@ var Binary string
 // noWait has the race detector end a process without waiting for a second.
 const noWait = "GORACE=atexit_sleep_ms=0"
 
-// envPrebuilt names a build of the current sources. `make test` sets it, so that all packages share one build.
+// envPrebuilt names a build of the current sources, without the manual. `make test` sets it, so that all packages share one build.
 const envPrebuilt = "TRIGGERD_TEST_BINARY"
 
 // Build builds triggerd unless `make test` has, with the race detector if the tests have it. Call it in TestMain.
@@ -55,6 +55,14 @@ func Build() (remove func()) {
 		panic(fmt.Sprintf("build triggerd: %v\n%s", err, out))
 	}
 	return func() { _ = os.RemoveAll(dir) }
+}
+
+// BuildWithManual is Build for the tests that need the embedded manual.
+func BuildWithManual() (remove func()) {
+	if err := os.Unsetenv(envPrebuilt); err != nil {
+		panic(err)
+	}
+	return Build()
 }
 
 // DependOnBinary keeps Go's test cache from repeating the test's result after Binary has changed.

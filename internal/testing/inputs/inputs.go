@@ -37,8 +37,14 @@ func Files(tb testing.TB, paths ...string) {
 	}
 }
 
-// GoSources makes the test's result depend on all Go code, and on the manual that the program embeds. Call it before you run the go command.
+// EnvSources is the variable in which `make test` passes a hash of the sources, without tests and the manual's pages.
+const EnvSources = "TRIGGERD_TEST_SOURCES"
+
+// GoSources makes the test's result depend on all Go code that is no test. Call it before you run the go command.
 func GoSources(tb testing.TB) {
 	tb.Helper()
+	if os.Getenv(EnvSources) != "" { // the cache records the value
+		return
+	}
 	Files(tb, "go.mod", "go.sum", "cmd", "docs", "internal", "pkg")
 }

@@ -182,6 +182,9 @@ func (w *world) settle() {
 	ctx := w.t.Context()
 	idle := func() bool {
 		before, _ := w.Mem.HeadGet(ctx, tenantID) // there is none before the first event
+		if before != nil && before.Cursor != before.Seq {
+			return false
+		}
 		rows, err := w.Mem.EffectList(ctx, trigger.EffectQuery{TenantID: tenantID, Limit: 1000, Fields: []string{"state"}})
 		live := slices.ContainsFunc(rows, func(row trigger.Effect) bool { return row.State.Live() })
 		after, _ := w.Mem.HeadGet(ctx, tenantID)

@@ -35,3 +35,22 @@ func Soak(tb testing.TB) {
 		tb.Skip("a further variant: run `make test VARIANTS=all`")
 	}
 }
+
+// SoakUnless is [Soak] for each variant of a test but those that `make test` runs.
+func SoakUnless(tb testing.TB, inMakeTest bool) {
+	tb.Helper()
+	if !inMakeTest {
+		Soak(tb)
+	}
+}
+
+// Count returns how many inputs a test tries: few in `make test`, and all with the further variants.
+func Count(few, all int) int {
+	if AllVariants() {
+		return all
+	}
+	return few
+}
+
+// First returns the first few inputs in `make test`, and all with the further variants.
+func First[T any](few int, inputs []T) []T { return inputs[:Count(few, len(inputs))] }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"strings"
 	"syscall"
 )
 
@@ -21,6 +22,7 @@ var (
 )
 
 func main() {
+	meterIfAsked()
 	var o options
 	prepareOnly := flag.Bool("prepare", false, "install what the tests need, and run none")
 	flag.StringVar(&o.step, "step", "", "run only this step")
@@ -28,6 +30,7 @@ func main() {
 	flag.StringVar(&o.tests, "tests", "", "run only the tests with these names")
 	flag.StringVar(&o.jitter, "jitter", "", "delay the servers' background work at random, with this seed")
 	flag.StringVar(&o.cache, "cache", "", "off ignores Go's test cache")
+	flag.StringVar(&o.variants, "variants", "", "all also runs the further variants of tests")
 	flag.Parse()
 	o.cores = runtime.GOMAXPROCS(0)
 
@@ -53,10 +56,12 @@ func run(ctx context.Context, o options, prepareOnly bool) error {
 	if err := prepare(ctx); err != nil || prepareOnly {
 		return err
 	}
-	o.toolsID = toolsID(ctx)
+	if err := o.complete(ctx); err != nil {
+		return err
+	}
 
 	results := runSteps(ctx, o, o.selected(), os.Stdout)
-	fmt.Print(summary(o, results))
+	fmt.Print(costTable(results), summary(o, results))
 	if ctx.Err() == nil && !hasSandbox(ctx) {
 		fmt.Println("This machine can't have a sandbox, so only the refusal of --sandbox was tested.")
 	}
@@ -64,4 +69,17 @@ func run(ctx context.Context, o options, prepareOnly bool) error {
 		return errReported
 	}
 	return nil
+}
+
+// complete adds what the steps need to know about the machine and the sources.
+func (o *options) complete(ctx context.Context) (err error) {
+	o.toolsID = toolsID(ctx)
+	if o.sourcesID, err = sourcesID(os.DirFS(".")); err != nil {
+		return err
+	}
+	if strings.Contains(os.Getenv("GOFLAGS"), "-exec=") { // go test takes one wrapper, and the tool stall has its own
+		return nil
+	}
+	o.meter, err = os.Executable()
+	return err
 }

@@ -11,9 +11,11 @@ import (
 
 // result is the outcome of a step.
 type result struct {
-	step step
-	err  error
-	took time.Duration
+	step  step
+	err   error
+	took  time.Duration
+	cpu   time.Duration // of all its processes
+	costs []cost
 
 	finished, tested, cached int // packages; tested ones have passed at least one test
 	failures                 []failure
@@ -127,6 +129,7 @@ func (o options) commandLine() string {
 		}
 	}
 	add("STEP", o.step)
+	add("VARIANTS", o.variants)
 	add("JITTER", o.jitter)
 	add("PACKAGES", o.packages)
 	add("TESTS", o.tests)

@@ -43,6 +43,7 @@ func runSteps(ctx context.Context, o options, selected []step, out io.Writer) (r
 		}
 		fmt.Fprintf(out, "\n== step %d of %d, %s: %s\n", i+1, len(selected), s.name, s.about)
 		began := time.Now()
+		cpuBefore := childrenCPU()
 		res := result{step: s}
 		res.err = r.runStep(ctx, &res)
 		if ctx.Err() != nil {
@@ -51,6 +52,7 @@ func runSteps(ctx context.Context, o options, selected []step, out io.Writer) (r
 			fmt.Fprintf(out, "== %s failed: %v\n", s.name, res.err)
 		}
 		res.took = time.Since(began)
+		res.cpu = childrenCPU() - cpuBefore
 		results = append(results, res)
 	}
 	return results
@@ -62,7 +64,7 @@ func (r *runner) runStep(ctx context.Context, res *result) error {
 	if err != nil {
 		return err
 	}
-	env := slices.Clone(s.env)
+	env := slices.Concat(r.testEnv(), s.env)
 	if s.binary {
 		// If the build fails, the packages that need it fail too, and the others still run.
 		if path, err := r.binary(); err == nil {
@@ -76,7 +78,7 @@ func (r *runner) runStep(ctx context.Context, res *result) error {
 	}
 	cmd := r.newCommand(ctx, s.dir, r.command(s, packages)...)
 	cmd.Env = append(cmd.Env, env...)
-	if err := r.follow(cmd, packages, res); err != nil {
+	if err := r.followMetered(cmd, packages, res); err != nil {
 		return err
 	}
 	for name := range strings.FieldsSeq(r.tests) {
@@ -130,7 +132,7 @@ func (r *runner) build(ctx context.Context, path, pkg string) error {
 // buildBinary builds triggerd for all packages that run it.
 func (r *runner) buildBinary(ctx context.Context) (string, error) {
 	built := binaryPath + ".new"
-	if err := r.build(ctx, built, "./cmd/triggerd"); err != nil {
+	if err := r.build(ctx, built, "./internal/testing/chaos/nomanual"); err != nil {
 		return "", err
 	}
 	if err := replaceIfChanged(binaryPath, built); err != nil {

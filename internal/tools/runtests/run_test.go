@@ -142,6 +142,11 @@ func TestOptions(t *testing.T) {
 	require.ErrorContains(t, options{step: "web"}.check(), `STEP: there is no step "web"; the steps are suites, browser, wholepath, race`)
 	require.ErrorContains(t, options{jitter: "yes"}.check(), "JITTER: ")
 	require.ErrorContains(t, options{cache: "0"}.check(), "CACHE: ")
+	require.ErrorContains(t, options{variants: "yes"}.check(), "VARIANTS: ")
+
+	require.NotContains(t, options{}.testEnv(), envVariants+"=all")
+	require.Contains(t, options{variants: "all"}.testEnv(), envVariants+"=all")
+	require.Contains(t, options{tests: "TestOne"}.testEnv(), envVariants+"=all")
 }
 
 func TestProgress(t *testing.T) {

@@ -8,14 +8,19 @@ import (
 	"strings"
 )
 
-const module = "github.com/triggerd/triggerd"
+const (
+	module      = "github.com/triggerd/triggerd"
+	envVariants = "TRIGGERD_TEST_VARIANTS"
+)
 
 // options are the variables of `make test`, and what it has found out about the machine.
 type options struct {
-	step, packages, tests, jitter, cache string
+	step, packages, tests, jitter, cache, variants string
 
-	cores   int
-	toolsID string // changes with the programs that tests run
+	cores     int
+	toolsID   string // changes with the programs that tests run
+	sourcesID string // changes with the code that tests build
+	meter     string // the path of this program, if it measures the test binaries
 }
 
 // step is one run of `go test`.
@@ -47,14 +52,14 @@ func steps(cores int) []step {
 		name:     "suites",
 		about:    "all packages, with MongoDB",
 		packages: []string{"./..."},
-		except:   regexp.MustCompile(`/internal/testing/(e2e/pages$|models/)`),
+		except:   regexp.MustCompile(`/internal/testing/(e2e/pages|models/)`),
 		flags:    []string{"-p", packagesAtOnce, "-parallel", testsAtOnce},
 		database: true,
 		binary:   true,
 	}, {
 		name:     "browser", // by itself, because a browser keeps the processors busy
 		about:    "the web UI in Chromium",
-		packages: []string{"./internal/testing/e2e/pages"},
+		packages: []string{"./internal/testing/e2e/pages/..."},
 		flags:    []string{"-parallel", browsersAtOnce},
 		binary:   true,
 	}, {
@@ -90,6 +95,9 @@ func (o options) check() error {
 	}
 	if o.cache != "" && o.cache != "off" {
 		return fmt.Errorf("CACHE: %q has no meaning; give off, or leave it out", o.cache)
+	}
+	if o.variants != "" && o.variants != "all" {
+		return fmt.Errorf("VARIANTS: %q has no meaning; give all, or leave it out", o.variants)
 	}
 	return nil
 }
@@ -144,10 +152,22 @@ func (o options) command(s step, packages []string) []string {
 		// The pattern skips no test. It is part of the cache's key, which otherwise knows no program outside the repository.
 		args = append(args, "-skip", "tools-"+o.toolsID)
 	}
+	if o.meter != "" {
+		args = append(args, "-exec", `"`+o.meter+`" `+meterCommand)
+	}
 	if s.run != "" {
 		args = append(args, "-run", s.run)
 	}
 	return slices.Concat(args, s.flags, packages)
+}
+
+// testEnv returns the variables for the tests of all steps.
+func (o options) testEnv() []string {
+	env := []string{envSources + "=" + o.sourcesID}
+	if o.variants == "all" || o.tests != "" { // a person who names a test wants it to run
+		env = append(env, envVariants+"=all")
+	}
+	return env
 }
 
 // goFlags returns GOFLAGS for all that a run builds, given those of the Makefile.

@@ -22,7 +22,6 @@ func TestPagesAreAccessible(t *testing.T) {
 		to("cards", card), to("cards", card, "edit"), to("cards", card, "move"), to("triggers"), to("triggers", "new"), to("triggers", "implement"), to("triggers", "digest"),
 		to("bots"), to("bots", "implementer"), to("bots", "implementer", "edit"), to("bots", "new"),
 		to("attention"), to("runs"), to("runs", s.failed(t)), to("nothing-here"),
-		"/manual", "/manual/concepts", "/manual/troubleshooting", "/manual/search?q=undo",
 	} {
 		t.Run(strings.Trim(path, "/"), func(t *testing.T) {
 			t.Parallel()

@@ -22,6 +22,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/e2e/pages/manual"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/sample/workspace"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -44,7 +45,10 @@ func TestSoakBrowserBehindProxy(t *testing.T) {
 			t.Run("without script", TestWithoutScript)
 			t.Run("GitHub App", TestConnectGitHub)
 			t.Run("GitHub token", TestConnectGitHubWithoutScript)
-			t.Run("manual", TestManualWithoutScript)
+			t.Run("manual", func(t *testing.T) {
+				t.Parallel()
+				manual.SearchWithoutScript(t, start(t).URL)
+			})
 			t.Run("session ends", testSessionEnds)
 		})
 	}

@@ -1,4 +1,4 @@
-package pages_test
+package manual
 
 import (
 	"io"
@@ -13,23 +13,51 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/browser"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
+	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/inputs"
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
-// A visitor without a sign-in or a script searches the manual, and opens a result and a picture.
-func TestManualWithoutScript(t *testing.T) {
+func TestMain(m *testing.M) {
+	remove := chaos.BuildWithManual()
+	defer remove()
+	defer browser.Close()
+	m.Run()
+}
+
+type site struct {
+	*chaos.Replica
+	URL string
+}
+
+func start(t *testing.T) site {
+	t.Helper()
+	inputs.Files(t, "docs")
+	address := freeport.Address(t)
+	s := site{URL: "http://" + address}
+	s.Replica = chaos.Serve(t, nil, "manual", "--in-memory", "--sign-in-link", "--listen", address, "--public-url", s.URL)
+	return s
+}
+
+func (s site) token(t *testing.T) string {
+	t.Helper()
+	return s.Printed(t, `(trg_\S+)`)
+}
+
+func TestManualIsAccessible(t *testing.T) {
 	t.Parallel()
 	s := start(t)
-	p := browser.OpenWithoutScript(t, s.URL+"/manual")
-	p.Click("nav.chapters a", "Concepts")
-	p.See("h1", "Concepts")
-	p.Fill("Search the manual", "How do I back up the database?")
-	p.Press("Enter")
-	p.Click(".results a", "Backup and restore")
-	p.See("h1", "Backup and restore")
-	p.Go(s.URL + "/manual/troubleshooting") // a picture that fails to load fails the test
-	p.See("article img", "")
+	p := browser.Open(t, s.URL+"/manual")
+	p.CheckAccessible()
+	for _, page := range []string{"concepts", "troubleshooting", "search?q=undo"} {
+		p.Go(s.URL + "/manual/" + page)
+		p.CheckAccessible()
+	}
+}
+
+func TestManualWithoutScript(t *testing.T) {
+	t.Parallel()
+	SearchWithoutScript(t, start(t).URL)
 }
 
 // A page far down in the navigation is in view there, and a long command doesn't push a table's text off a phone.

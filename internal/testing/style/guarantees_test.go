@@ -1,4 +1,4 @@
-package enginetest
+package style_test
 
 import (
 	"io/fs"
