@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/base/cache"
+	bounded "github.com/triggerd/triggerd/internal/base/cache"
 	"github.com/triggerd/triggerd/internal/base/clone"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -17,7 +17,7 @@ import (
 type projection struct{ read, returned fieldSet }
 
 // projections has the results of projectionOf, which cost more than most queries do. They are never changed.
-var projections cache.Map[string, projection]
+var projections bounded.Map[string, projection]
 
 const projectionsMax = 32
 
