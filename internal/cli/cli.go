@@ -216,18 +216,7 @@ func runCommand(ctx context.Context, kctx *kong.Context, std output.Streams) (er
 // newParser returns the parser for a call. It knows the called command alone, because kong
 // works for 30 ms on the flags of all. With other arguments it knows every command.
 func newParser(c *cli, args []string, options ...kong.Option) (*kong.Kong, error) {
-	var called bool
-	var others []string
-	for _, f := range reflect.VisibleFields(reflect.TypeFor[cli]()) {
-		if name := strings.ToLower(f.Name); len(args) > 0 && (args[0] == name || slices.Contains(commandAliases[name], args[0])) {
-			called = true
-		} else {
-			others = append(others, f.Name)
-		}
-	}
-	if called {
-		options = append(options, kong.IgnoreFields(`^cli\.(`+strings.Join(others, "|")+`)$`))
-	}
+	options = append(options, kong.IgnoreFields(uncalledCommands(reflect.TypeFor[cli](), args)...))
 	return kong.New(c, append(options,
 		kong.Name("triggerd"), kong.Description(description), kong.DefaultEnvars("TRIGGERD"), kong.ExplicitGroups(groups),
 		bots.ForgeVars(),
