@@ -3,6 +3,8 @@ package boardmongo_test
 import (
 	"context"
 	"net/url"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -17,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/enginetest"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -30,9 +33,23 @@ func TestStore(t *testing.T) {
 	storetest.Run(t, open)
 }
 
+// dearScenarios repeat many times the commands that other scenarios send too. `make test` runs them on the embedded store.
+var dearScenarios = []string{
+	"TestBulk_GoesOnAfterACrashAnywhere",
+	"TestE6_AFullCardMakesRoomForTrustedComments",
+	"TestProjection_CrashAtEveryStep",
+	"TestReaper_CrashAtEveryStep",
+	"TestStorm_CrashAtEveryWrite",
+	"TestW27_FortyDays",
+}
+
 func TestEngine(t *testing.T) {
 	t.Parallel()
-	enginetest.Run(t, open)
+	enginetest.Run(t, func(t *testing.T) trigger.Store {
+		t.Helper()
+		tier.SoakUnless(t, !slices.Contains(dearScenarios, path.Base(t.Name())))
+		return open(t)
+	})
 }
 
 func open(t *testing.T) trigger.Store {

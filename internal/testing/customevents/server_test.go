@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/seal"
@@ -40,6 +42,8 @@ type replica struct {
 	stop       func()
 }
 
+var testsAGuarantee = regexp.MustCompile(`^Test[A-Z]\d+_`)
+
 func onBothStores(t *testing.T, test func(t *testing.T, store trigger.Store)) {
 	t.Helper()
 	t.Run("embedded", func(t *testing.T) {
@@ -50,6 +54,7 @@ func onBothStores(t *testing.T, test func(t *testing.T, store trigger.Store)) {
 		test(t, store)
 	})
 	t.Run("MongoDB", func(t *testing.T) {
+		tier.SoakUnless(t, testsAGuarantee.MatchString(t.Name()))
 		t.Parallel()
 		test(t, testdb.Store(t))
 	})

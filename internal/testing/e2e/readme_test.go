@@ -39,6 +39,7 @@ func TestReadmeOnMongoDB(t *testing.T) {
 		{"zsh", "--no-rcs", "--interactive", "--no-monitor", "--no-zle", "--no-prompt-sp", "--no-bg-nice", "-euo", "pipefail"},
 	} {
 		t.Run(shell[0], func(t *testing.T) {
+			tier.SoakUnless(t, shell[0] == "bash")
 			t.Parallel()
 			followReadme(t, newTerminal(t, shell))
 		})

@@ -155,7 +155,7 @@ func TestSimulation_ASeedRepeatsItsHistory(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	first := random.Seed(t)
-	for seed := first; seed < first+random.Longer(uint64(4)); seed++ {
+	for seed := first; seed < first+random.Longer(uint64(tier.Count(1, 4))); seed++ {
 		one, err := simulate(t, drawHistory(seed))
 		require.NoError(t, err)
 		two, err := simulate(t, drawHistory(seed))

@@ -148,7 +148,7 @@ func TestStorm_NothingIsLost(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	first := random.Seed(t)
-	for seed := first; seed < first+random.Longer(uint64(300)); seed++ {
+	for seed := first; seed < first+random.Longer(uint64(tier.Count(60, 300))); seed++ {
 		h := newHistory(t, seed)
 		h.store.on = true
 		for range 60 {

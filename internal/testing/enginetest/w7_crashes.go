@@ -35,6 +35,7 @@ func (b *Bundle) crashes(t *testing.T, preclaimed bool) {
 				continue
 			}
 			t.Run(mode+"/"+meanwhile, func(t *testing.T) {
+				tier.SoakUnless(t, !b.isDatabase() || j == 0)
 				t.Parallel()
 				c := &crashing{Bundle: b.another(t), mode: mode, meanwhile: meanwhile, preclaimed: preclaimed}
 				c.run(t, meanwhiles[meanwhile])

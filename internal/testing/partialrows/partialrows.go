@@ -15,7 +15,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// worlds is how many sets of random rows are compared.
+// worlds is how many sets of random rows are compared. `make test` compares a third of them.
 const worlds = 120
 
 // World is a store with a tenant's configuration, cards and random rows. Time stands still.
@@ -61,7 +61,7 @@ func Compare(t *testing.T, use func(t *testing.T, w *World, see func(result any,
 			use(t, fill(t, store, seed), see)
 			return results
 		}
-		for seed := range uint64(worlds) {
+		for seed := range uint64(tier.Count(worlds/3, worlds)) {
 			whole, partial := run(seed, &Store{Store: boardmem.New(), whole: true}), run(seed, &Store{Store: boardmem.New()})
 			for i := range whole {
 				require.Equal(t, whole[i], partial[i], "a field outside the view is read: seed %d, result %d", seed, i)

@@ -56,6 +56,7 @@ func TestRules(t *testing.T) {
 		playAll(t, boardmem.New(), polling)
 	})
 	t.Run("mongodb", func(t *testing.T) {
+		tier.Soak(t)
 		t.Parallel()
 		playAll(t, testdb.Store(t), webhooks)
 	})

@@ -279,6 +279,7 @@ func TestEditor_SavesWhatItShows(t *testing.T) {
 	t.Parallel()
 	for boards := 1; boards <= 2; boards++ {
 		t.Run(fmt.Sprint(boards, " boards"), func(t *testing.T) {
+			tier.SoakUnless(t, boards == 2)
 			t.Parallel()
 			s, v := editorSite(t, boards)
 			token := s.token(t, trigger.RoleEditor)

@@ -11,10 +11,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // TestABusyRepositoryGetsOnlyTheRoundsThatPeopleWant uses a public repository, where private members look like strangers.
 func TestABusyRepositoryGetsOnlyTheRoundsThatPeopleWant(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	m := newTeam(t)
 	m.hub.MakePublic()

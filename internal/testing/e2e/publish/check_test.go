@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 const check = `echo x > coverage; echo x >> README.md; git log --format=%s "$LAUNCH_BASE..HEAD" > "$SITE/checked"; cat a; grep -q right a`
@@ -154,6 +155,7 @@ func TestW22_AGrantedEditIsNotAskedAgain(t *testing.T) {
 }
 
 func TestW22_AVendoredWorkflowNeedsNoPermission(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.repo.Push(t, "main", "mkdir -p vendor/log; echo x > vendor/log/.travis.yml")

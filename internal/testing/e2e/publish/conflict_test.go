@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -58,18 +59,18 @@ func TestW23_NoConflictMarkerIsCommitted(t *testing.T) {
 	branch := s.round(succeeded, "echo ours > one").Work.Branch
 	s.automatic(s.repo.Pulls()[0])
 	const left = "conflict markers are left in one"
-	for n, c := range []struct{ script, why string }{
-		{"echo both > one", ""},
-		{"echo both > one; " + commit, ""},
+	for n, c := range tier.First(2, []struct{ script, why string }{
 		{commit + "; echo both > one; " + commit, ""},
 		{"true", left},
+		{"echo both > one", ""},
+		{"echo both > one; " + commit, ""},
 		{"git reset -q", left},
 		{commit + "; git switch -qc other", left},
 		{"grep -v '^[<>]' one > two; mv two one", left},
 		{"echo '* -diff' > .gitattributes; " + commit, left},
 		{"git merge --abort", "the merge of main was aborted"},
 		{"git merge --abort; GIT_SEQUENCE_EDITOR='echo break >' git rebase -qi @", "a rebase is unfinished"},
-	} {
+	}) {
 		s.repo.Push(t, "main", fmt.Sprintf("echo theirs %d > one; echo '<<<<<<< example' >> guide", n))
 		script := c.script
 		if c.why != "" {

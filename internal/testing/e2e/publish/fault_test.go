@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -72,6 +73,7 @@ func TestW26_NoCardFailsForAnAccount(t *testing.T) {
 }
 
 func TestW26_APersonIsToldTheRemedyForARejectedPush(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.GitHub)
 	clone := s.repo.Clone(t)

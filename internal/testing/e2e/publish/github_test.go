@@ -102,6 +102,7 @@ func TestFromInitToMergeOnGitHub(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			tier.SoakUnless(t, name == "an App and webhooks")
 			t.Parallel()
 			m := newTeam(t)
 			connect(m)

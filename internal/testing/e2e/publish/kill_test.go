@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -83,6 +84,7 @@ func TestPublish_RunnerKilledAtEachStep(t *testing.T) {
 }
 
 func TestPublish_RunnerKilledAtEachStepWithACleanCheck(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.write("setup", "")
@@ -184,6 +186,7 @@ func TestPublish_ServerKilled(t *testing.T) {
 
 // The steps of a later round that rewrites the branch and its pull request.
 func TestPublish_RunnerKilledAtEachStepOfARewrite(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	git, err := exec.LookPath("git")

@@ -9,9 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func TestRepository_GitLFSWithALocalRemote(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.repo.Push(t, "main", "echo '*.psd filter=lfs -text' > .gitattributes")
@@ -31,6 +33,7 @@ func TestRepository_GitLFSWithALocalRemote(t *testing.T) {
 }
 
 func TestSandbox_AMergeOfTheBaseBringsFilesOfGitLFS(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.repo.Push(t, "main", "echo '*.psd filter=lfs -text' > .gitattributes")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // agentGit begins a git command of a script that may create commits.
@@ -30,7 +31,7 @@ func TestW21_WhatTheAgentMergesIsNotItsChange(t *testing.T) {
 	clone := s.repo.Clone(t)
 	forgetest.Shell(t, clone, `git remote set-url origin "$1"`, s.repo.Dir)
 	s.agent(clone, "--forge-url", s.forge.URL, "--repository", s.repo.Name, "--check", "test ! -e wrong")
-	for _, takeIn := range takesInBase {
+	for _, takeIn := range tier.First(1, takesInBase) {
 		s.newCard("Fix the login")
 		s.write("repair", "set -e; "+pause+"; "+takeIn+"; rm wrong")
 		for _, round := range []string{"first", "later"} {
@@ -163,6 +164,7 @@ func TestPublish_ARetryKnowsWhatTheAgentHasHeard(t *testing.T) {
 }
 
 func TestW22_AScriptsLargeChangeIsPublishedWithAWarning(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.repo.Push(t, "main", "mkdir docs vendor; echo x > docs/index.html; echo x > vendor/modules.txt")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
 	"github.com/triggerd/triggerd/internal/testing/manual"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -72,6 +73,7 @@ func TestW21_WhatAPersonRemovedStaysRemoved(t *testing.T) {
 }
 
 func TestW21_AConflictWithARewriteFailsAScript(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.runner(s.repo.Clone(t), "--pull-request")
@@ -124,6 +126,7 @@ func TestPublish_FilesOfTheSetupHaveNoOwner(t *testing.T) {
 }
 
 func TestPublish_ARecreatedWorktreeKnowsWhatWasPushed(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	clone := s.repo.Clone(t)
@@ -139,6 +142,7 @@ func TestPublish_ARecreatedWorktreeKnowsWhatWasPushed(t *testing.T) {
 }
 
 func TestW21_WhatLeavesTheBaseDuringTheCheckDoesNotReturn(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.repo.Push(t, "main", "echo x > leaked")

@@ -17,6 +17,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
 	"github.com/triggerd/triggerd/internal/testing/random"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -69,8 +70,9 @@ type history struct {
 	kept []string
 }
 
-// TestW21_RandomHistories plays a few sequences, and the soak part `publishing` hundreds.
+// TestW21_RandomHistories plays random sequences of the rounds that other tests play one by one.
 func TestW21_RandomHistories(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	first := random.Seed(t)
 	for i := range random.Longer(uint64(4)) {

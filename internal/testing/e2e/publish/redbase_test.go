@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -76,6 +77,7 @@ func TestW26_CardsWaitForARedBase(t *testing.T) {
 }
 
 func TestW26_WaitingWorkOutlastsRetriesCommandsAndRestarts(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	clone := s.repo.Clone(t)
@@ -108,6 +110,7 @@ func TestW26_WaitingWorkOutlastsRetriesCommandsAndRestarts(t *testing.T) {
 }
 
 func TestW26_ABaseThatBreaksTheSetupOrIsRepairedMeanwhile(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.repo.Push(t, "main", "touch bad.lock")
@@ -195,6 +198,7 @@ func TestW22_TheSetupBypassesNoPermission(t *testing.T) {
 }
 
 func TestW26_ARestartChecksARedBaseAgain(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.repo.Push(t, "main", "echo .env >> .gitignore")
@@ -241,6 +245,7 @@ func TestCheck_CorrectedSettingsAreNoFlakyCheck(t *testing.T) {
 }
 
 func TestW26_ABaseThatHasPassedCanTurnRed(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	base := s.repo.Git(t, "rev-parse", "main")
@@ -264,6 +269,7 @@ func TestW26_ABaseThatHasPassedCanTurnRed(t *testing.T) {
 }
 
 func TestW26_AScriptWaitsForABaseThatHasTurnedRed(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	for _, command := range []string{"set-up", "check"} {
 		t.Run(command, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func TestRepository_GitLFS(t *testing.T) {
@@ -123,6 +124,7 @@ func TestRepository_AnIssueSaysThatItGotNoPullRequest(t *testing.T) {
 }
 
 func TestRepository_ASubmoduleOfTheSetupRevertsNothing(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	library := s.forge.Repo(t, "octo/library")
@@ -138,6 +140,7 @@ func TestRepository_ASubmoduleOfTheSetupRevertsNothing(t *testing.T) {
 }
 
 func TestRepository_WhatScriptsDo(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.rejectBadFiles()

@@ -18,6 +18,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
 	"github.com/triggerd/triggerd/internal/testing/sandboxtest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -182,6 +183,7 @@ func TestSandbox_AScriptReportsReachesAPortAndIsStopped(t *testing.T) {
 }
 
 func TestSandbox_AProtectedChangeStillNeedsAPermission(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	clone := s.repo.Clone(t)

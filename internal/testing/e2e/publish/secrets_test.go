@@ -11,9 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func TestW22_AKeyIsASecretAndAWordIsNone(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	newKey := func() string {
 		return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: []byte(rand.Text() + rand.Text() + rand.Text())}))

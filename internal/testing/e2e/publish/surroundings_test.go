@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -51,6 +52,7 @@ func TestW26_NoCardFailsForTheForge(t *testing.T) {
 	t.Parallel()
 	for text, status := range map[string]int{"git-upload-pack": http.StatusBadGateway, "git-receive-pack": http.StatusForbidden, "/pulls": http.StatusTooManyRequests} {
 		t.Run(http.StatusText(status), func(t *testing.T) {
+			tier.SoakUnless(t, status == http.StatusBadGateway)
 			t.Parallel()
 			s := newSite(t, forgetest.GitHub)
 			s.runner(s.repo.Clone(t), "--pull-request")
@@ -66,6 +68,7 @@ func TestW26_NoCardFailsForTheForge(t *testing.T) {
 }
 
 func TestW26_ARestartedRunnerWaitsForTheForge(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	clone := s.repo.Clone(t)

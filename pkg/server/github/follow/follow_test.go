@@ -21,6 +21,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -56,6 +57,7 @@ func inWorlds(t *testing.T, test func(t *testing.T, w *world)) {
 		"mongo": func(t *testing.T) trigger.Store { return testdb.Store(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
+			tier.SoakUnless(t, name == "mem")
 			t.Parallel()
 			test(t, newWorld(t, open(t)))
 		})
