@@ -54,6 +54,9 @@ var knownStories = map[*policy][]story{
 	},
 }
 
+// knownFeeds are the settings in which knownStories fail without their fixes. The others are further variants.
+var knownFeeds = map[trackerKind][]feed{github: {webhooks}, gitea: {polls}}
+
 func TestKnownStories(t *testing.T) { //nolint:tparallel // in virtual time, a scene never waits
 	tier.Slow(t)
 	t.Parallel()
@@ -61,7 +64,12 @@ func TestKnownStories(t *testing.T) { //nolint:tparallel // in virtual time, a s
 		for _, s := range slices.CompactFunc(settings(), func(a, b scene) bool { return a.tracker == b.tracker && a.feed == b.feed }) {
 			s.policy = p
 			s.stories = knownStories[p]
-			t.Run(s.name(), func(t *testing.T) { expectNoFaults(t, s) })
+			t.Run(s.name(), func(t *testing.T) {
+				if !slices.Contains(knownFeeds[s.tracker], s.feed) {
+					tier.Soak(t)
+				}
+				expectNoFaults(t, s)
+			})
 		}
 	}
 }
