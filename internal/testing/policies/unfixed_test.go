@@ -1,0 +1,64 @@
+package policies
+
+import (
+	"os"
+	"testing"
+	"time"
+)
+
+// unfixedScenes end wrong because of the order of their webhooks. Each is the short form of the scene with its seed.
+var unfixedScenes = map[string]scene{
+	// A late comment on a closed issue misses its trigger.
+	"770129": {policy: waitingForAuthor, tracker: linear, stories: []story{{
+		{by: outsider, does: opens},
+		{after: 80 * time.Second, by: mona, does: "+closed"},
+		{after: 150 * time.Second, by: outsider, does: "comment, -closed", late: latest},
+		{after: atOnce, by: mona, does: "+closed"},
+	}}},
+	// The close is applied before the label, whose trigger then reopens the issue.
+	"770181": {policy: templates, tracker: linear, stories: []story{{
+		{after: 6 * time.Second, by: writer, does: opens},
+		{after: 1100 * time.Millisecond, by: mona, does: "+approved", late: latest},
+		{after: 6 * time.Second, by: writer, does: "comment, +closed", late: latest},
+	}}},
+	// A label is added again in the second of triggerd's removal, so the next comment misses its trigger.
+	"1343928609723402552": {policy: templates, tracker: github, stories: staggered(40*time.Second, 10300*time.Millisecond, story{
+		{by: outsider, does: opens},
+		{after: 20 * time.Second, by: mona, does: "+needs info"},
+		{after: later, by: outsider, does: comments},
+		{after: atOnce, by: mona, does: "ask, +needs info", late: latest},
+		{after: later, by: outsider, does: comments},
+	})},
+	// A reopening overtakes a comment and its close, so the comment sees a closed card.
+	"1343928609723402596": {policy: waitingForAuthor, tracker: linear, stories: []story{{
+		{by: outsider, does: opens},
+		{after: 40 * time.Second, by: mona, does: "+closed"},
+		{after: 2900 * time.Millisecond, by: outsider, does: comments},
+		{after: 4 * time.Minute, by: outsider, does: "comment, +closed", late: 2 * time.Second},
+		{after: atOnce, by: mona, does: "-closed, comment", mishap: split},
+	}}},
+	// A pull request overtakes its issue's creation, and the issue is closed as stale before a poll links the two.
+	"7053822797361254703": {policy: templates, tracker: linear, stories: []story{
+		// After the first webhook, polls are minutes apart. The comment makes the scene last until the next one.
+		{{after: 6 * time.Second, by: writer, does: opens}, {after: whenClosed, by: writer, does: comments}},
+		{{after: later, by: outsider, does: opens, mishap: reversed}, {after: 1100 * time.Millisecond, by: writer, does: "+pull"}, {after: later, by: outsider, does: comments}},
+	}},
+	// An assignment of an outsider's new issue is late, so the issue is asked for an owner.
+	"7053822797361254830": {policy: families, tracker: github, stories: []story{{
+		{after: 2900 * time.Millisecond, by: outsider, does: opens},
+		{after: 40 * time.Second, by: mona, does: "+@mona", late: latest},
+		{after: 3100 * time.Millisecond, by: mona, does: "+bug"},
+	}}},
+}
+
+// TestUnfixedStories reproduces faults of the product, and so fails. Once a scene passes, move it to knownStories.
+func TestUnfixedStories(t *testing.T) { //nolint:tparallel // in virtual time, a scene never waits
+	t.Parallel()
+	if os.Getenv("TRIGGERD_TEST_UNFIXED") == "" {
+		t.Skip("reproduces unfixed faults: set TRIGGERD_TEST_UNFIXED=1")
+	}
+	for seed, s := range unfixedScenes {
+		s.feed = webhooks
+		t.Run(seed, func(t *testing.T) { expectNoFaults(t, s) })
+	}
+}
