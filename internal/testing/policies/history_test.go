@@ -97,6 +97,10 @@ type moment struct {
 	seq int64
 	// cause is that of an action.
 	cause cause
+	// row is the id of an action's row.
+	row string
+	// fromColumn and toColumn are the card's, unless the moment is a request.
+	fromColumn, toColumn string
 	// midEdit is set if the next piece of the same edit changes a fact.
 	midEdit bool
 }
@@ -105,8 +109,9 @@ func (m *moment) changed() []string { return m.before.differences(m.after) }
 
 // firing is a trigger's row that has acted or launched, or is held.
 type firing struct {
-	trigger string
-	at      time.Duration
+	trigger, row      string
+	at                time.Duration
+	held, moveSkipped bool
 	cause
 }
 
@@ -121,8 +126,11 @@ type cause struct {
 // history is what has happened to one issue.
 type history struct {
 	bounds
-	moments []moment // by time
-	firings []firing
+	// number is the issue's.
+	number   int
+	moments  []moment // by time
+	firings  []firing
+	launches []launch
 	// learned is what triggerd made of people's requests. The first is the card's creation.
 	learned []moment
 	// broken describes the rows that have failed or were cut.
@@ -131,6 +139,7 @@ type history struct {
 	// The rest is from the end of the scene.
 	end                         time.Duration
 	issue, card                 facts
+	issueReady, cardReady       bool
 	issueComments, cardComments []string
 }
 
@@ -221,6 +230,16 @@ func (h *history) occasions(c condition) []period {
 // between returns the moments from one time to another, inclusive.
 func (h *history) between(from, to time.Duration) []moment {
 	return slices.DeleteFunc(slices.Clone(h.moments), func(m moment) bool { return m.at < from || m.at > to })
+}
+
+// requests is between without the actions.
+func (h *history) requests(from, to time.Duration) []moment {
+	return slices.DeleteFunc(h.between(from, to), func(m moment) bool { return m.action })
+}
+
+// nextReading returns the first request from a time on, or else the scene's end. Its before was read from the tracker.
+func (h *history) nextReading(from time.Duration) moment {
+	return append(h.requests(from, h.end), moment{at: h.end, before: h.issue})[0]
 }
 
 func (h *history) firingsOf(trigger string) []firing {

@@ -14,6 +14,8 @@ const (
 	// piecesWait is how long a state trigger's action must wait for the rest of an edit.
 	piecesWait = 3 * time.Second
 	writeMax   = time.Minute
+	// unlistedFor is the age of an issue from which Linear keeps its history.
+	unlistedFor = 3 * time.Minute
 	// catchUp is how long it may take to find a change whose webhook was of no use.
 	catchUp = 7 * time.Minute
 )
@@ -56,7 +58,26 @@ func (h *history) unordered(change, next *moment) bool {
 	}
 	// GitHub's times are seconds, and in a tie a comment counts as first.
 	tied := h.tracker == github && change.at.Truncate(time.Second) == next.at.Truncate(time.Second)
-	return tied || h.overtaken(change) || h.unlisted(change)
+	return tied || h.overtaken(change) || (h.unlisted(change) && h.feed != webhooks)
+}
+
+// reportedBy returns the time by which a request's webhook has arrived, or a poll has read the issue.
+func (h *history) reportedBy(request *moment) time.Duration {
+	if request.delivered > 0 {
+		return request.delivered
+	}
+	return request.at + h.lag
+}
+
+// cancelsOut reports whether a change and another of the same fact may look like no change, because the later one was
+// made before the earlier one was reported or written.
+func (h *history) cancelsOut(change *moment, fact string) bool {
+	return slices.ContainsFunc(changesOf(fact, h.between(0, h.reportedBy(change))), func(other moment) bool {
+		if other.action {
+			return other.at >= change.at-h.write
+		}
+		return other.at != change.at && h.reportedBy(&other) >= change.at
+	})
 }
 
 // overtaken reports whether the webhook of a later request came first, or an action's echo may have. On Gitea,
@@ -69,7 +90,7 @@ func (h *history) overtaken(change *moment) bool {
 
 // unlisted reports whether a change is in an issue's first three minutes, which Linear's history lacks.
 func (h *history) unlisted(change *moment) bool {
-	return h.tracker == linear && change.at-h.moments[0].at <= 3*time.Minute
+	return h.tracker == linear && change.at-h.moments[0].at <= unlistedFor
 }
 
 // beganCard reports whether the card began with a change, because a later webhook overtook the issue's creation.

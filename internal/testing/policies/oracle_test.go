@@ -31,6 +31,7 @@ func judge(p *policy, h *history) []fault {
 	}
 	for name, holds := range p.changes {
 		o.checkEdges(name, holds)
+		o.checkBriefEdges(name, holds)
 	}
 	for name, holds := range p.states {
 		o.checkEdges(name, holds)
@@ -43,6 +44,11 @@ func judge(p *policy, h *history) []fault {
 	for name, holds := range p.ends {
 		o.expect(holds(h.issue), "the issue must end with "+name, "it has %s", h.issue)
 	}
+	if slices.Contains(p.files, activityFile) {
+		o.checkActivity("active")
+		o.checkPauses("paused")
+	}
+	o.checkDeeds(p.deeds)
 	o.checkWarningsStay()
 	o.checkAgreement()
 	o.checkLastChanges()
@@ -79,7 +85,7 @@ func (o *oracle) checkReplies(name string, fires func(*moment, facts) bool) {
 
 // checkGreeting expects one firing, unless a person ended the condition before triggerd had to know the issue.
 func (o *oracle) checkGreeting(name string, holds condition) {
-	open := slices.ContainsFunc(o.between(0, o.moments[0].at+o.lag), func(m moment) bool { return !m.action && !holds(m.after) })
+	open := slices.ContainsFunc(o.between(0, o.reportedBy(&o.moments[0])), func(m moment) bool { return !m.action && !holds(m.after) })
 	times := len(o.firingsOf(name))
 	o.expect(times == 1 || (open && times == 0), name+" must fire once for a new issue", "it fired %d times", times)
 }
@@ -109,6 +115,24 @@ func (o *oracle) checkEdges(name string, holds condition) {
 	}
 	if len(unexplained) > 0 {
 		o.expect(false, name+" fired without a change of its own", "at %s", unexplained[0].at)
+	}
+}
+
+// checkBriefEdges expects an event trigger to fire each time that a person makes its condition true, however briefly,
+// if the change still holds when it is reported.
+func (o *oracle) checkBriefEdges(name string, holds condition) {
+	firings := o.firingsOf(name)
+	for _, m := range o.requests(0, o.end) {
+		begins := !holds(m.before) && holds(m.after)
+		unseen := slices.ContainsFunc(m.changed(), func(fact string) bool { return o.cancelsOut(&m, fact) })
+		if !begins || unseen {
+			continue
+		}
+		i := slices.IndexFunc(firings, func(f firing) bool { return f.storedAt >= m.at && f.storedAt <= m.at+o.lag })
+		o.expect(i >= 0, name+" missed a reported change", "at %s", m.at)
+		if i >= 0 {
+			firings = slices.Delete(firings, i, i+1)
+		}
 	}
 }
 
@@ -233,6 +257,7 @@ func (o *oracle) checkWarningsStay() {
 
 func (o *oracle) checkAgreement() {
 	o.expect(maps.Equal(o.card, o.issue), "the card and the issue differ", "%s and %s", o.card, o.issue)
+	o.expect(o.cardReady == o.issueReady || o.tracker == github, "the card and the issue differ", "in the column ready")
 	o.expect(len(o.broken) == 0, "a row did not end well", "%s", o.broken)
 	onIssue, onCard := strings.Join(o.issueComments, "\n"), strings.Join(o.cardComments, "\n")
 	for _, text := range o.cardComments {

@@ -145,7 +145,7 @@ func (p *player) request(by string, one piece, delay time.Duration) {
 		return
 	}
 	m.at = time.Since(p.began)
-	if p.feed == webhooks {
+	if p.feed == webhooks && p.courier != nil {
 		m.delivered = m.at + delay
 	}
 	m.after = m.before.with(one)
@@ -170,7 +170,7 @@ func (p *player) request(by string, one piece, delay time.Duration) {
 
 // collect returns the requests, with what triggerd has done.
 func (p *player) collect(events []trigger.Event, rows []trigger.Effect) *history {
-	h := &history{bounds: p.bounds, moments: slices.Clone(p.requests)}
+	h := &history{bounds: p.bounds, number: p.issue.number(), moments: slices.Clone(p.requests), launches: p.bots.launchesFor(p.title)}
 	first := slices.IndexFunc(events, func(e trigger.Event) bool { return e.After != nil && strings.HasPrefix(e.After.Title, p.title) })
 	require.GreaterOrEqual(p.t, first, 0, "%q has no card: %s", p.title, p.Logs)
 	cardID := events[first].CardID
@@ -180,7 +180,9 @@ func (p *player) collect(events []trigger.Event, rows []trigger.Effect) *history
 		if row.CardID != cardID || row.Job() == trigger.JobProgress { // a status comment waits for its held launch
 			continue
 		}
-		f := firing{trigger: tracker.NameOf(row.SubscriptionID), at: p.timeOf(row.UpdatedAt)}
+		f := firing{trigger: tracker.NameOf(row.SubscriptionID), row: row.ID, at: p.timeOf(row.UpdatedAt)}
+		f.held = row.State == trigger.StateHeld
+		f.moveSkipped = row.Outcome == trigger.OutcomeMoveSkipped
 		f.cause = cause{row.EventSeq, p.timeOf(row.Event.At), commentOf(&row.Event)}
 		byRow[row.ID] = f
 		if row.Job() == trigger.JobWriteBack && p.tracker == github {
@@ -203,6 +205,8 @@ func (p *player) collect(events []trigger.Event, rows []trigger.Effect) *history
 	h.end = time.Since(p.began)
 	h.issue = p.read()
 	h.issueComments = p.issue.comments()
+	h.issueReady = p.issue.isReady()
+	h.cardReady = p.storedCard(cardID).ColumnID == "ready"
 	h.card = p.cardFacts(cardID)
 	h.cardComments = p.cardComments(cardID)
 	return h
@@ -213,8 +217,11 @@ func (s *stage) timeOf(stored time.Time) time.Duration { return stored.Sub(s.beg
 
 func (p *player) collectEvent(h *history, e *trigger.Event, byRow map[string]firing) {
 	m := moment{seq: e.Seq, at: p.timeOf(e.At), before: snapshotFacts(e.Before), after: snapshotFacts(e.After)}
+	m.fromColumn = snapshotColumn(e.Before)
+	m.toColumn = snapshotColumn(e.After)
 	if e.Action != nil {
 		m.action = true
+		m.row = e.Action.Effect
 		m.by = byRow[e.Action.Effect].trigger
 		m.cause = byRow[e.Action.Effect].cause
 		h.moments = append(h.moments, m)
@@ -250,11 +257,20 @@ func snapshotFacts(s *tracker.Snapshot) facts {
 	return factsOf(s.ColumnID, s.Labels, s.Assignees).taking(facts{pull: s.OpenPulls > 0}, []string{pull})
 }
 
-func (s *stage) cardFacts(id string) facts {
+func snapshotColumn(s *tracker.Snapshot) string {
+	if s == nil {
+		return ""
+	}
+	return s.ColumnID
+}
+
+func (s *stage) storedCard(id string) *tracker.Card {
 	card, err := tracker.CardGet(s.t.Context(), s.Mem, tenant, id)
 	require.NoError(s.t, err)
-	return snapshotFacts(card.Snapshot())
+	return card
 }
+
+func (s *stage) cardFacts(id string) facts { return snapshotFacts(s.storedCard(id).Snapshot()) }
 
 func (s *stage) cardComments(id string) (texts []string) {
 	stored, err := s.Mem.CardComments(s.t.Context(), tenant, id)

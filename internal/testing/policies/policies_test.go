@@ -2,7 +2,6 @@ package policies
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"testing"
 
@@ -13,7 +12,14 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
-const storiesPerScene = 6
+const (
+	storiesPerScene = 6
+	// manyScenes is how many scenes of any seed must fire each trigger with their generated stories alone.
+	manyScenes = 100
+)
+
+// olderStories are the half of a scene's stories that happen to older issues on Linear.
+var olderStories = []int{0, 1, 3}
 
 // settings are the combinations of a tracker and a feed. Webhooks have more ways to go wrong, so they come twice.
 func settings() []scene {
@@ -34,6 +40,11 @@ func sceneOf(seed int) scene {
 	return rapid.Custom(func(t *rapid.T) scene {
 		s.echo = oneOf(t, lateness...)
 		s.stories = rapid.SliceOfN(stories(s.policy, 2), storiesPerScene, storiesPerScene).Draw(t, "stories")
+		if s.tracker == linear {
+			for _, i := range olderStories {
+				s.stories[i] = s.stories[i].onOlderIssue()
+			}
+		}
 		return s
 	}).Example(seed)
 }
@@ -42,17 +53,20 @@ func TestGeneratedStories(t *testing.T) { //nolint:tparallel // the scenes add t
 	tier.Slow(t)
 	t.Parallel()
 	first, scenes := int(random.Seed(t)), random.Longer(len(settings()))
-	played, fired, reported := 0, map[string]int{}, map[string]bool{}
+	played := 0
+	covered := coverage{}
+	reported := map[string]bool{}
 	for n := range scenes {
 		s := sceneOf(first + n)
+		s.stories = append(s.stories, s.policy.rare...)
 		t.Run(fmt.Sprintf("%d %s", first+n, s.name()), func(t *testing.T) {
 			histories, faults := playVirtual(t, s)
 			played++
-			for _, h := range histories {
-				for _, f := range h.firings {
-					fired[f.trigger]++
-				}
+			covered.addChanges(histories)
+			if scenes >= manyScenes {
+				histories = histories[:storiesPerScene]
 			}
+			covered.addFirings(histories)
 			for _, f := range faults {
 				if reported[f.kind] {
 					t.Errorf("%s: %s", f.kind, f.detail)
@@ -63,22 +77,14 @@ func TestGeneratedStories(t *testing.T) { //nolint:tparallel // the scenes add t
 			}
 		})
 	}
-	t.Logf("%d stories; firings: %v", played*storiesPerScene, fired)
-	assert.NotEmpty(t, fired)
-	if played >= 100 { // fewer scenes may miss a rare trigger
+	t.Logf("%d stories; firings and changes: %v", played*storiesPerScene, covered)
+	assert.NotEmpty(t, covered)
+	usualScenes := first == 1 && played == scenes
+	if usualScenes || played >= manyScenes { // a few other scenes may miss a rare trigger
 		for _, p := range policies {
-			assert.Subset(t, slices.Collect(maps.Keys(fired)), p.modelled(), "some triggers never fired")
+			assert.Empty(t, covered.missing(p), "the stories don't cover the policy %q", p.name)
 		}
 	}
-}
-
-// modelled returns the triggers that the model knows.
-func (p *policy) modelled() []string {
-	names := slices.AppendSeq(slices.Collect(maps.Keys(p.replies)), maps.Keys(p.timers))
-	for _, triggers := range []map[string]condition{p.greetings, p.changes, p.states} {
-		names = slices.AppendSeq(names, maps.Keys(triggers))
-	}
-	return names
 }
 
 // shortReport describes a short scene with the same kind of fault.

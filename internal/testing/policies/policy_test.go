@@ -18,6 +18,8 @@ type policy struct {
 	name  string
 	files []string
 	edits []step
+	// rare has stories for the changes and activities that few generated stories have.
+	rare []story
 
 	// replies has the triggers for comments, and greetings those for new issues.
 	replies   map[string]func(comment *moment, issue facts) bool
@@ -25,6 +27,8 @@ type policy struct {
 	// changes has the event triggers that fire when a condition becomes true, and states the state triggers.
 	changes, states map[string]condition
 	timers          map[string]timer
+	// deeds has what each trigger does.
+	deeds map[string]deed
 	// ends must hold when all has settled.
 	ends map[string]condition
 }
@@ -81,6 +85,7 @@ var templates = &policy{
 		{by: mona, does: "+pinned | -pinned"},
 		{by: mona, does: "+review"},
 	},
+	rare: []story{{{after: 3 * later, by: writer, does: opens}, {after: later, by: mona, does: "-@writer, +review"}}},
 	replies: map[string]func(*moment, facts) bool{
 		"needs-info": func(c *moment, f facts) bool { return c.byAuthor && f["needs info"] },
 	},
@@ -91,13 +96,25 @@ var templates = &policy{
 		"stale":       {wait: warnAfter, holds: is("no stale", "no pinned", "no pull", "no closed")},
 		"stale-close": {wait: closeAfter, holds: is("stale", "no pinned", "no pull", "no closed"), warning: "stale"},
 	},
+	deeds: map[string]deed{
+		"urgent":      {bot: "slack", message: "Urgent: Crash"},
+		"approved":    {move: "ready"},
+		"crashes":     {add: []string{"bug"}},
+		"take-turns":  {rota: []string{"@mona", "@writer"}},
+		"review":      {add: []string{"@writer"}, comment: " have tests and docs?"},
+		"needs-info":  {remove: []string{"needs info"}},
+		"stale":       {add: []string{"stale"}, comment: "Inactive for 60 days. Reply within a week to keep it open."},
+		"stale-clear": {remove: []string{"stale"}},
+		"stale-close": {move: "dropped"},
+		"deploy":      {bot: "deploy"},
+	},
 }
 
 var untyped = is("no bug", "no feature")
 
 var families = &policy{
 	name: "label families",
-	files: []string{`
+	files: []string{activityFile, `
 triggers:
   - name: needs-type
     on: {board: team}
@@ -145,6 +162,7 @@ triggers:
 		{by: mona, does: "-high, +low | -low, +high | +low"},
 		{by: writer, does: "-@writer | +@writer"},
 	},
+	rare:    []story{eachActivity()},
 	changes: map[string]condition{"roadmap": is("feature")},
 	states: map[string]condition{
 		"needs-type":  untyped,
@@ -153,6 +171,17 @@ triggers:
 		"low":         is("low"),
 		"needs-owner": func(f facts) bool { return f["bug"] && unassigned(f) },
 		"owned":       func(f facts) bool { return f["needs-owner"] && !unassigned(f) },
+	},
+	deeds: map[string]deed{
+		"needs-type":  {add: []string{"needs-type"}, comment: "Please add a type."},
+		"typed":       {remove: []string{"needs-type"}},
+		"high":        {remove: []string{"low"}},
+		"low":         {remove: []string{"high"}},
+		"needs-owner": {add: []string{"needs-owner"}, comment: "Who takes this bug?"},
+		"owned":       {remove: []string{"needs-owner"}},
+		"roadmap":     {comment: "See the roadmap."},
+		"active":      {bot: "log"},
+		"paused":      {bot: "log"},
 	},
 	ends: map[string]condition{
 		"a type or its reminder": func(f facts) bool { return f["needs-type"] == untyped(f) },
@@ -193,12 +222,20 @@ triggers:
     if: {labels_all: [waiting], labels_none: [pinned]}
     idle: 60d
     outsiders: allow
-    do: {move: done, comment: Closed without an answer.}`},
+    do: {move: done, unassign: [mona, writer], comment: Closed without an answer.}`},
 	edits: []step{
 		{by: mona, does: asks},
 		{by: theAuthor, does: comments},
 		{by: mona, does: "comment, +waiting | -waiting"},
 	},
+	rare: []story{{
+		{after: time.Minute, by: writer, does: opens},
+		{after: atOnce, by: mona, does: "+@mona, +@writer, +attention, ask"},
+		{after: later, by: writer, does: comments},
+		{after: later, by: mona, does: "+closed"},
+		{after: 2 * later, by: writer, does: comments},
+		{after: later, by: mona, does: asks},
+	}},
 	replies: map[string]func(*moment, facts) bool{
 		"asked":    func(c *moment, f facts) bool { return !c.byAuthor && c.verb == asks && !f[closed] },
 		"answered": func(c *moment, f facts) bool { return c.byAuthor && f["waiting"] },
@@ -206,6 +243,13 @@ triggers:
 	},
 	states: map[string]condition{"finished": is(closed, "no dropped", "attention")},
 	timers: map[string]timer{"no-answer": {wait: warnAfter, holds: is("waiting", "no closed")}},
+	deeds: map[string]deed{
+		"asked":     {add: []string{"waiting"}, remove: []string{"attention"}},
+		"answered":  {add: []string{"attention"}, remove: []string{"waiting"}},
+		"reopen":    {move: "todo"},
+		"finished":  {remove: []string{"attention"}},
+		"no-answer": {move: "done", remove: []string{"@mona", "@writer"}, comment: "Closed without an answer."},
+	},
 }
 
 var policies = []*policy{templates, families, waitingForAuthor}

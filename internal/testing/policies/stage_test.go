@@ -42,6 +42,7 @@ type stage struct {
 	t      *testing.T
 	site   *site
 	bounds bounds
+	bots   bots
 	// courier is nil if the tracker sends its webhooks itself.
 	courier *courier
 	// gap is the time between the pieces of an edit.
@@ -118,9 +119,8 @@ func (s *stage) start(ctx context.Context) {
 		timing.GitHubPoll = poll.FastDefault
 		timing.UnmeteredPoll = poll.UnmeteredDefault
 	}
-	accept := func(context.Context, trigger.LaunchRequest) (trigger.Launched, error) { return trigger.Launched{}, nil }
 	replica, err := server.New(server.Params{
-		Store: s.Mem, Sealer: s.Sealer, Launcher: servertest.LaunchFunc(accept), Trackers: s.site.transport,
+		Store: s.Mem, Sealer: s.Sealer, Launcher: servertest.LaunchFunc(s.bots.accept), Trackers: s.site.transport,
 		Logger: zerolog.New(s.Logs).Level(zerolog.WarnLevel), Listen: "127.0.0.1:0", PublicURL: s.URL, Name: "replica", Timing: timing,
 	})
 	require.NoError(s.t, err)

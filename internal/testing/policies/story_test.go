@@ -113,6 +113,14 @@ func stories(p *policy, quietMax int) *rapid.Generator[story] {
 	})
 }
 
+// onOlderIssue postpones all steps but the opening until Linear keeps the issue's history. A comment at half time
+// keeps the issue from becoming stale.
+func (s story) onOlderIssue() story {
+	older := slices.Insert(slices.Clone(s), 1, step{after: unlistedFor/2 + 20*time.Second, by: mona, does: comments})
+	older[2].after = max(older[2].after, unlistedFor/2)
+	return older
+}
+
 // theAuthor stands for the person who has opened the issue.
 const theAuthor = "author"
 

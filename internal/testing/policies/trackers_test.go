@@ -43,6 +43,9 @@ type issue interface {
 	// read returns all facts but pull.
 	read() facts
 	comments() []string
+	number() int
+	// isReady reports whether the issue is in the column ready. That is no fact, because GitHub can't show it.
+	isReady() bool
 }
 
 func (p piece) isComment() bool { return p.verb == comments || p.verb == asks }
@@ -91,6 +94,10 @@ func (c *localCard) change(by string, p piece, text string) {
 func (c *localCard) read() facts { return c.cardFacts(c.id) }
 
 func (c *localCard) comments() []string { return c.cardComments(c.id) }
+
+func (c *localCard) number() int { return int(c.storedCard(c.id).Number) }
+
+func (c *localCard) isReady() bool { return c.storedCard(c.id).ColumnID == "ready" }
 
 type giteaIssue struct {
 	*giteatest.Issue
@@ -145,6 +152,13 @@ func (i *giteaIssue) read() facts {
 }
 
 func (i *giteaIssue) comments() []string { return i.Comments(i.t) }
+
+func (i *giteaIssue) number() int { return int(i.Number) }
+
+func (i *giteaIssue) isReady() bool {
+	state := i.State(i.t)
+	return !state.Closed && slices.Contains(state.Labels, "status/Ready")
+}
 
 func columnOf(isClosed, notPlanned bool) string {
 	switch {
@@ -216,6 +230,10 @@ func (i *gitHubIssue) comments() (texts []string) {
 	return texts
 }
 
+func (i *gitHubIssue) number() int { return i.Number }
+
+func (i *gitHubIssue) isReady() bool { return false }
+
 // linearServer passes the webhooks that the stand-in records to take.
 type linearServer struct {
 	*lineartest.Server
@@ -232,6 +250,8 @@ func (s *linearServer) RoundTrip(r *http.Request) (*http.Response, error) {
 type linearIssue struct {
 	*lineartest.Issue
 	server *linearServer
+	// ordinal counts the team's issues from 1.
+	ordinal int
 }
 
 // linearSite has three members, because the stand-in has no external users.
@@ -245,6 +265,7 @@ func linearSite(t *testing.T, c *courier) *site {
 	for _, name := range labels {
 		s.AddLabel(name)
 	}
+	opened := 0
 	return &site{
 		transport:  s,
 		connection: fmt.Sprintf("provider: linear, server: %q, repositories: [ENG]", s.URL),
@@ -252,7 +273,8 @@ func linearSite(t *testing.T, c *courier) *site {
 		addWebhook: func(string) { s.take = c.take },
 		open: func(by, title string) issue {
 			defer s.flush()
-			return &linearIssue{s.OpenAs(by, "ENG", title), s}
+			opened++
+			return &linearIssue{s.OpenAs(by, "ENG", title), s, opened}
 		},
 		lacks: piecesOf(retitles),
 	}
@@ -288,6 +310,13 @@ func (i *linearIssue) read() facts {
 		}
 	}
 	return factsOf("ready", names, listOf(assignee))
+}
+
+func (i *linearIssue) number() int { return i.ordinal }
+
+func (i *linearIssue) isReady() bool {
+	status, _, _, _ := i.Fields()
+	return status == "Ready"
 }
 
 func (i *linearIssue) comments() []string {
