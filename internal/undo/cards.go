@@ -111,7 +111,7 @@ func (u *Undo) reverted(card *tracker.Card, l ledger, on *tracker.Board) (_ *tra
 			result.leave(value, "it has changed since")
 		case k.field == fieldColumn && on.Column(whole.was) == nil:
 			result.leave(value, "the column no longer exists")
-		case k.field == fieldAssignee && whole.was != "" && u.isReassigned(card, l):
+		case k.field == fieldAssignee && whole.was != "" && u.isReassigned(card, l, whole):
 			result.leave(value, "the issue has got another assignee since")
 		case err != nil:
 			result.leave(value, "the card can't take it: "+err.Error())
@@ -125,8 +125,9 @@ func (u *Undo) reverted(card *tracker.Card, l ledger, on *tracker.Board) (_ *tra
 	return card, result
 }
 
-// isReassigned reports whether the card's issue can have only one assignee, and somebody else has set one.
-func (u *Undo) isReassigned(card *tracker.Card, l ledger) bool {
+// isReassigned reports whether the card's issue can have only one assignee, and somebody else has set one since a
+// removal. That includes an assignee whom the trigger has removed too, and whom the undo restores.
+func (u *Undo) isReassigned(card *tracker.Card, l ledger, removal change) bool {
 	if card.External == nil {
 		return false
 	}
@@ -136,6 +137,13 @@ func (u *Undo) isReassigned(card *tracker.Card, l ledger) bool {
 	}
 	for k := range valuesOf(card.Snapshot()) {
 		if _, own := splitLatest(l[k], u.Trigger, u.Since); k.field == fieldAssignee && len(own) == 0 {
+			return true
+		}
+	}
+	for k, changes := range l {
+		_, own := splitLatest(changes, u.Trigger, u.Since)
+		restored := k.field == fieldAssignee && len(own) > 0 && own[0].was != ""
+		if restored && own[0].event.At.After(removal.event.At) {
 			return true
 		}
 	}

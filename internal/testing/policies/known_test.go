@@ -128,3 +128,17 @@ func TestChangesInTheSecondOfAnOwnWrite(t *testing.T) {
 	stories := slices.Concat(staggered(time.Second, 300*time.Millisecond, closedByTimer), staggered(time.Second, 300*time.Millisecond, reopened))
 	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: gitea, feed: webhooks, stories: stories})
 }
+
+// A timer unassigns one person, and later their successor. An issue on Linear can get only one of them back.
+func TestA5_RestoresOnlyTheLatestOfSingleAssignees(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	handOver := func(first, second string) story {
+		return story{
+			{by: outsider, does: opens},
+			{after: later, by: mona, does: "+waiting, +@" + first},
+			{after: whenClosed, by: mona, does: "-closed, +@" + second},
+		}
+	}
+	expectNoFaults(t, scene{policy: waitingForAuthor, tracker: linear, feed: polls, stories: []story{handOver(mona, writer), handOver(writer, mona)}})
+}
