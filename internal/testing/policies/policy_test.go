@@ -162,7 +162,10 @@ triggers:
 		{by: mona, does: "-high, +low | -low, +high | +low"},
 		{by: writer, does: "-@writer | +@writer"},
 	},
-	rare:    []story{eachActivity()},
+	rare: []story{
+		eachActivity(),
+		{{after: time.Minute, by: writer, does: "open, +bug, +low"}, {after: later, by: mona, does: "+high"}, {after: later, by: mona, does: "+low"}},
+	},
 	changes: map[string]condition{"roadmap": is("feature")},
 	states: map[string]condition{
 		"needs-type":  untyped,
