@@ -34,21 +34,24 @@ var pool struct {
 	holders int
 }
 
-// sharedPool has the spare databases that processes have left on a disposable server.
-var sharedPool = sync.OnceValues(func() (*mongo.Collection, error) {
-	client, err := mongo.Connect(options.Client().ApplyURI(os.Getenv(EnvURI)).SetTimeout(wait.Deadline))
+// withSharedPool calls use with the spare databases that processes have left on a disposable server.
+func withSharedPool(uri string, use func(ctx context.Context, spares *mongo.Collection) error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Deadline)
+	defer cancel()
+	client, err := mongo.Connect(options.Client().ApplyURI(uri))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return client.Database("testdb").Collection("spares"), nil
-})
+	defer func() { _ = client.Disconnect(ctx) }()
+	return use(ctx, client.Database("testdb").Collection("spares"))
+}
 
 // Store opens a store on a database that no other test uses meanwhile. It is
 // empty, and has its schema.
 func Store(tb testing.TB) *boardmongo.Store {
 	tb.Helper()
 	uri := URI(tb)
-	db, err := take(tb.Context())
+	db, err := take(uri)
 	var store *boardmongo.Store
 	tb.Cleanup(func() {
 		reusable := false
@@ -77,7 +80,7 @@ func Store(tb testing.TB) *boardmongo.Store {
 }
 
 // take returns a spare database, or else a new name without a schema. Call release also after an error.
-func take(ctx context.Context) (spare, error) {
+func take(uri string) (spare, error) {
 	if db, found := takeOwn(); found {
 		return db, nil
 	}
@@ -85,11 +88,9 @@ func take(ctx context.Context) (spare, error) {
 	if os.Getenv(EnvDisposable) == "" {
 		return db, nil
 	}
-	shared, err := sharedPool()
-	if err != nil {
-		return db, err
-	}
-	err = shared.FindOneAndDelete(ctx, bson.D{}).Decode(&db)
+	err := withSharedPool(uri, func(ctx context.Context, spares *mongo.Collection) error {
+		return spares.FindOneAndDelete(ctx, bson.D{}).Decode(&db)
+	})
 	if errors.Is(err, mongo.ErrNoDocuments) {
 		return db, nil
 	}
@@ -126,7 +127,7 @@ func release(uri string, db spare, reusable bool) error {
 	pool.Unlock()
 
 	if os.Getenv(EnvDisposable) != "" && len(left) > 0 {
-		return errors.Join(share(left), drop(uri, unused...))
+		return errors.Join(share(uri, left), drop(uri, unused...))
 	}
 	for _, db := range left {
 		unused = append(unused, db.Name)
@@ -134,13 +135,11 @@ func release(uri string, db spare, reusable bool) error {
 	return drop(uri, unused...)
 }
 
-func share(spares []spare) error {
-	shared, err := sharedPool()
-	if err != nil {
+func share(uri string, left []spare) error {
+	return withSharedPool(uri, func(ctx context.Context, spares *mongo.Collection) error {
+		_, err := spares.InsertMany(ctx, left)
 		return err
-	}
-	_, err = shared.InsertMany(context.Background(), spares)
-	return err
+	})
 }
 
 // reset removes all documents but the schema's markers. It fails if the test has changed the schema.
