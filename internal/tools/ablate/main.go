@@ -1,5 +1,5 @@
 // Command ablate takes the guards of internal/tools/ablate/guards.md out of the code, one at a time, and runs the
-// tests that are named for each of them. At least one has to fail. Arguments choose the guarantees.
+// tests that are named for each of them. At least one has to fail. Arguments choose the guarantees, or the packages of the tests.
 package main
 
 import (
@@ -17,6 +17,9 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 func main() {
@@ -29,18 +32,18 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, guarantees []string) error {
+func run(ctx context.Context, names []string) error {
 	guards, err := readTable(".")
 	if err != nil {
 		return err
 	}
-	for _, name := range guarantees {
-		if !slices.ContainsFunc(guards, func(g *guard) bool { return g.guarantee == name }) {
+	for _, name := range names {
+		if !slices.ContainsFunc(guards, func(g *guard) bool { return g.isNamed(name) }) {
 			return fmt.Errorf("%s has no guard of %q", tablePath, name)
 		}
 	}
-	if len(guarantees) > 0 {
-		guards = slices.DeleteFunc(guards, func(g *guard) bool { return !slices.Contains(guarantees, g.guarantee) })
+	if len(names) > 0 {
+		guards = slices.DeleteFunc(guards, func(g *guard) bool { return !slices.ContainsFunc(names, g.isNamed) })
 	}
 	temp, err := os.MkdirTemp("", "ablate")
 	if err != nil {
@@ -83,6 +86,11 @@ func run(ctx context.Context, guarantees []string) error {
 	}
 	fmt.Printf("%d guards: without each of them a test fails.\n", len(guards))
 	return nil
+}
+
+// isNamed reports whether the name is the guard's guarantee, or the package of its tests.
+func (g *guard) isNamed(name string) bool {
+	return name == g.guarantee || filepath.Clean(name) == g.dir
 }
 
 // program has the tests of a package, and can run them without one of its guards.
@@ -172,6 +180,9 @@ func (p *program) run(ctx context.Context, tests []string, env ...string) (strin
 	}
 	test := exec.CommandContext(ctx, p.path, "-test.v", "-test.timeout=20m", "-test.run", strings.Join(names, "|")) //nolint:gosec // from the table
 	env = append(env, "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+p.overlay)                                       // some tests build triggerd
+
+	// `make test` has to notice a missing guard. A guard can be an index, so no database comes from an earlier process.
+	env = append(env, tier.EnvVariants+"=", testdb.EnvDisposable+"=")
 	test.Dir, test.Env = p.dir, append(os.Environ(), env...)
 	out, err := test.CombinedOutput()
 	return string(out), err
