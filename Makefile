@@ -65,7 +65,7 @@ test: ## All suites, the random ones with fixed seeds; installs what they need (
 	@$(RUNTESTS) -step '$(STEP)' -packages '$(PACKAGES)' -tests '$(TESTS)' -variants '$(VARIANTS)' -jitter '$(JITTER)' -cache '$(CACHE)'
 
 .PHONY: soak
-soak: tools bin/testdb ## The long tests (PARTS="cuts chaos" runs some; PARTS=list names all)
+soak: tools bin/testdb ## The nightly long tests (PARTS="cuts chaos" runs some, PARTS=weekly the others; PARTS=list names all)
 	@scripts/soak $(PARTS)
 
 .PHONY: tools

@@ -5,7 +5,7 @@ on:
   workflow_dispatch:
     inputs:
       parts:
-        description: The parts to run; all by default
+        description: The parts to run; the nightly ones by default
 permissions:
   contents: read
 jobs:
