@@ -33,22 +33,6 @@ type cost struct {
 	step string
 }
 
-// meterIfAsked acts as the meter, and ends the process, if its arguments say so.
-func meterIfAsked() {
-	if len(os.Args) < 3 || os.Args[1] != meterCommand {
-		return
-	}
-	err := meter(os.Args[2], os.Args[3:])
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() {
-		os.Exit(exit.ExitCode())
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	os.Exit(0)
-}
-
 // meter runs a test binary, and records its cost.
 func meter(binary string, args []string) error {
 	// go test caches a result only if it finds this log of the test's inputs, which it does not request with -exec.

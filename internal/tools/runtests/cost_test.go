@@ -10,7 +10,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	meterIfAsked()
+	wrapIfAsked()
 	m.Run()
 }
 
@@ -36,7 +36,7 @@ func TestMeter_RecordsCostsAndKeepsTheCacheSound(t *testing.T) {
 		old := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC) // go test caches no result that has read a new file
 		require.NoError(t, os.WriteFile("p/input", []byte(input), 0o600))
 		require.NoError(t, os.Chtimes("p/input", old, old))
-		return runSteps(t.Context(), options{meter: self}, []step{{name: "only", packages: []string{"./p"}}}, t.Output())[0]
+		return runSteps(t.Context(), options{self: self}, []step{{name: "only", packages: []string{"./p"}}}, t.Output())[0]
 	}
 
 	first := runWith("right")

@@ -9,6 +9,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/signal"
 	"runtime"
 	"strings"
@@ -22,7 +23,7 @@ var (
 )
 
 func main() {
-	meterIfAsked()
+	wrapIfAsked()
 	var o options
 	prepareOnly := flag.Bool("prepare", false, "install what the tests need, and run none")
 	flag.StringVar(&o.step, "step", "", "run only this step")
@@ -46,6 +47,30 @@ func main() {
 		}
 		os.Exit(1)
 	}
+}
+
+// wrapIfAsked runs a test binary or a tool for go test, and ends the process, if the arguments say so.
+func wrapIfAsked() {
+	if len(os.Args) < 3 {
+		return
+	}
+	var err error
+	switch os.Args[1] {
+	case meterCommand:
+		err = meter(os.Args[2], os.Args[3:])
+	case toolCommand:
+		err = runTool(os.Args[2:])
+	default:
+		return
+	}
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() {
+		os.Exit(exit.ExitCode())
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
 }
 
 func run(ctx context.Context, o options, prepareOnly bool) error {
@@ -80,6 +105,6 @@ func (o *options) complete(ctx context.Context) (err error) {
 	if strings.Contains(os.Getenv("GOFLAGS"), "-exec=") { // go test takes one wrapper, and the tool stall has its own
 		return nil
 	}
-	o.meter, err = os.Executable()
+	o.self, err = os.Executable()
 	return err
 }

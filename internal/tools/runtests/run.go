@@ -64,7 +64,11 @@ func (r *runner) runStep(ctx context.Context, res *result) error {
 	if err != nil {
 		return err
 	}
-	env := slices.Concat(r.testEnv(), s.env)
+	linked, err := filepath.Abs(filepath.Join(linkedDir, s.name))
+	if err != nil {
+		return err
+	}
+	env := slices.Concat(r.testEnv(), s.env, []string{envLinked + "=" + linked})
 	if s.binary {
 		// If the build fails, the packages that need it fail too, and the others still run.
 		if path, err := r.binary(); err == nil {

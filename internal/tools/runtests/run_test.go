@@ -134,9 +134,9 @@ func TestOptions(t *testing.T) {
 		return strings.Join(o.command(s, s.packages), " ")
 	}
 	require.Len(t, options{cores: 2}.selected(), 4)
-	require.Equal(t, "bin/test/testdb -port 27118 go test -vet=off -timeout 60m -skip tools-a1 -p 3 -parallel 4 ./...", command(options{cores: 2, toolsID: "a1"}))
-	require.Contains(t, command(options{cores: 8}), " -p 9 -parallel 16 ")
-	require.Contains(t, command(options{cores: 2, packages: "./a", tests: "TestOne/sub TestThree"}), " -count=1 -run ^TestOne$/^sub$|^TestThree$ -p 3 -parallel 4 -v ./a")
+	require.Equal(t, "bin/test/testdb -port 27118 go test -vet=off -timeout 60m -skip tools-a1 -p 4 -parallel 4 ./...", command(options{cores: 2, toolsID: "a1"}))
+	require.Contains(t, command(options{cores: 8}), " -p 10 -parallel 16 ")
+	require.Contains(t, command(options{cores: 2, packages: "./a", tests: "TestOne/sub TestThree"}), " -count=1 -run ^TestOne$/^sub$|^TestThree$ -p 4 -parallel 4 -v ./a")
 	require.Contains(t, command(options{cores: 2, step: "race", packages: "./a"}), " -race ")
 
 	require.ErrorContains(t, options{step: "web"}.check(), `STEP: there is no step "web"; the steps are suites, browser, wholepath, race`)

@@ -20,7 +20,7 @@ type options struct {
 	cores     int
 	toolsID   string // changes with the programs that tests run
 	sourcesID string // changes with the code that tests build
-	meter     string // the path of this program, if it measures the test binaries
+	self      string // the path of this program, if it wraps the test binaries and the linker
 }
 
 // step is one run of `go test`.
@@ -45,7 +45,7 @@ const (
 // steps returns the steps of a whole run. Most tests wait much of the time, so more of them run at once than
 // there are cores. The upper bounds protect the one database, and the memory that browsers need.
 func steps(cores int) []step {
-	packagesAtOnce := strconv.Itoa(min(cores+1, 12))
+	packagesAtOnce := strconv.Itoa(min(cores+2, 12))
 	testsAtOnce := strconv.Itoa(min(2*cores, 16))
 	browsersAtOnce := strconv.Itoa(min(cores+1, 8))
 	return []step{{
@@ -152,8 +152,8 @@ func (o options) command(s step, packages []string) []string {
 		// The pattern skips no test. It is part of the cache's key, which otherwise knows no program outside the repository.
 		args = append(args, "-skip", "tools-"+o.toolsID)
 	}
-	if o.meter != "" {
-		args = append(args, "-exec", `"`+o.meter+`" `+meterCommand)
+	if o.self != "" {
+		args = append(args, "-exec", `"`+o.self+`" `+meterCommand, "-toolexec", `"`+o.self+`" `+toolCommand)
 	}
 	if s.run != "" {
 		args = append(args, "-run", s.run)
