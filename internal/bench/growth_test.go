@@ -21,6 +21,7 @@ import (
 	"github.com/triggerd/triggerd/internal/bench"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/launch"
@@ -126,6 +127,7 @@ func TestGrowth(t *testing.T) {
 		require.Contains(t, report.String(), "history, rows")
 	})
 	t.Run("replicas", func(t *testing.T) {
+		tier.Soak(t)
 		t.Parallel()
 		p := growthParams(t)
 		p.Tenants, p.Pending = []int{2, 50}, 2000

@@ -16,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/internal/base/retry"
 	"github.com/triggerd/triggerd/internal/testing/random"
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -52,6 +53,7 @@ func TestTheDatabaseDiesUnderLoad(t *testing.T) {
 		dieUnderLoad(t, testdb.Crashing(t), 0, down)
 	})
 	t.Run("TestE1_E2_E3_T2_ConnectionsCut", func(t *testing.T) {
+		tier.Soak(t)
 		t.Parallel()
 		dieUnderLoad(t, testdb.Cut(t), 10, down/2)
 	})

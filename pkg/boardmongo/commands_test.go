@@ -92,10 +92,10 @@ func (c *commands) String() string {
 	return strings.Join(out, ", ")
 }
 
-// openStore opens a store on a new database. c records its commands.
+// openStore opens a store on an empty database. c records its commands.
 func openStore(t *testing.T, c *commands) *boardmongo.Store {
 	t.Helper()
-	return openStoreAt(t, testdb.URI(t), testdb.Name(t), c)
+	return openStoreAt(t, testdb.URI(t), testdb.Store(t).Database().Name(), c)
 }
 
 func openStoreAt(t *testing.T, uri, database string, c *commands) *boardmongo.Store {

@@ -12,6 +12,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -115,7 +116,7 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 	counts := make([][]*commands, len(tenants))
 	var made []loop
 	for i, n := range tenants {
-		database := testdb.Name(t)
+		database := testdb.Store(t).Database().Name()
 		seedIdle(t, openStoreAt(t, testdb.URI(t), database, newCommands()), n)
 		for _, l := range loops {
 			c := newCommands() // a store each, so that each loop's are counted apart
@@ -273,6 +274,7 @@ func TestT6_TwoReplicasCostLessThanOneAndAHalf(t *testing.T) {
 		batch int
 	}{"fresh": {0, 12}, "overdue": {time.Hour, 6}} {
 		t.Run(name, func(t *testing.T) {
+			tier.SoakUnless(t, name == "overdue")
 			t.Parallel()
 			one := drainByReplicas(t, 1, backlog.age, backlog.batch)
 			two := drainByReplicas(t, 2, backlog.age, backlog.batch)
@@ -288,7 +290,7 @@ type drainCost struct{ batches, commands int }
 func drainByReplicas(t *testing.T, replicas int, age time.Duration, batch int) (sent drainCost) {
 	t.Helper()
 	const perTenant, every = 12, 3
-	database := testdb.Name(t)
+	database := testdb.Store(t).Database().Name()
 	admin := openStoreAt(t, testdb.URI(t), database, newCommands())
 	tenants := make([]string, 120) // more than one round of a tail takes
 	for i := range tenants {

@@ -125,7 +125,7 @@ func seedRows(t *testing.T, store *boardmongo.Store, bot string, from, n int) {
 // the rows before are done, so that one claim takes all 8. It returns the cost of that lane.
 func drainLane(t *testing.T, hanging int) *laneCost {
 	t.Helper()
-	database := testdb.Name(t)
+	database := testdb.Store(t).Database().Name()
 	store := openStoreAt(t, testdb.URI(t), database, newCommands())
 	seedLane(t, store, "hangs", hanging)
 	seedLane(t, store, "healthy", 0)

@@ -3,7 +3,7 @@ package boardmongo_test
 import (
 	"context"
 	"net/url"
-	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -33,21 +33,21 @@ func TestStore(t *testing.T) {
 	storetest.Run(t, open)
 }
 
-// dearScenarios repeat many times the commands that other scenarios send too. `make test` runs them on the embedded store.
-var dearScenarios = []string{
-	"TestBulk_GoesOnAfterACrashAnywhere",
-	"TestE6_AFullCardMakesRoomForTrustedComments",
-	"TestProjection_CrashAtEveryStep",
-	"TestReaper_CrashAtEveryStep",
-	"TestStorm_CrashAtEveryWrite",
-	"TestW27_FortyDays",
+// needsMongoDB reports whether `make test` runs a scenario on MongoDB, and not only on the embedded store. It runs
+// those of the guarantees, apart from two that only repeat the same commands many times.
+func needsMongoDB(testName string) bool {
+	scenario := strings.Split(testName, "/")[1]
+	repetitive := []string{"TestE6_AFullCardMakesRoomForTrustedComments", "TestW27_FortyDays"}
+	return ofAGuarantee.MatchString(scenario) && !slices.Contains(repetitive, scenario)
 }
+
+var ofAGuarantee = regexp.MustCompile(`^Test[AETRW]\d+_`)
 
 func TestEngine(t *testing.T) {
 	t.Parallel()
 	enginetest.Run(t, func(t *testing.T) trigger.Store {
 		t.Helper()
-		tier.SoakUnless(t, !slices.Contains(dearScenarios, path.Base(t.Name())))
+		tier.SoakUnless(t, needsMongoDB(t.Name()))
 		return open(t)
 	})
 }

@@ -31,10 +31,9 @@ const waiter = "acme"
 func newWaitingTenant(tb testing.TB, cards int) *waitingTenant {
 	tb.Helper()
 	ctx, sent := tb.Context(), newCommands()
-	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: testdb.URI(tb), Database: testdb.Name(tb), Monitor: sent.monitor()})
+	store, err := boardmongo.Connect(ctx, boardmongo.Params{URI: testdb.URI(tb), Database: testdb.Store(tb).Database().Name(), Monitor: sent.monitor()})
 	require.NoError(tb, err)
 	tb.Cleanup(func() { require.NoError(tb, store.Close(context.WithoutCancel(ctx))) })
-	require.NoError(tb, store.SchemaApply(ctx))
 	w := &waitingTenant{engine.New(engine.Params{Store: store, Logger: zerolog.Nop(), Name: "r1"}), tb, store, sent}
 	require.NoError(tb, store.Boards().Save(ctx, &tracker.Board{TenantID: waiter, ID: "b", Revision: 1, BoardSpec: tracker.BoardSpec{
 		Columns: []tracker.Column{{ID: "todo"}, {ID: "plain"}, {ID: "timed"}, {ID: "blocked"}, {ID: "done", Terminal: true}},

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/npm"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 var axe = sync.OnceValues(func() (string, error) {
@@ -40,11 +41,26 @@ func (f finding) String() string {
 	return fmt.Sprintf("%s: %s\n  %s\n  %s", f.Rule, f.Element, f.HTML, strings.ReplaceAll(f.Todo, "\n", "\n  "))
 }
 
-// CheckAccessible fails the test if axe-core finds a fault on the page in light or dark
-// colours or on a phone: WCAG 2.2 AA and best practice.
+// CheckAccessible fails the test if axe-core finds a fault on the page: WCAG 2.2 AA and best practice.
+// Dark colours and a phone are further variants.
 func (p *Page) CheckAccessible() {
 	p.t.Helper()
-	for _, look := range []Look{Dark, Phone, Light} {
+	if tier.AllVariants() {
+		p.CheckAccessibleInEachLook()
+	} else {
+		p.checkAccessible(Light)
+	}
+}
+
+// CheckAccessibleInEachLook is CheckAccessible in light and dark colours and on a phone, also in `make test`.
+func (p *Page) CheckAccessibleInEachLook() {
+	p.t.Helper()
+	p.checkAccessible(Dark, Phone, Light)
+}
+
+func (p *Page) checkAccessible(looks ...Look) {
+	p.t.Helper()
+	for _, look := range looks {
 		p.Look(look)
 		rules := allRules
 		if look.Dark {

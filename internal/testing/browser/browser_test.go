@@ -90,7 +90,7 @@ func TestFormByKeyboard(t *testing.T) {
 	p.Focused("button", "Send")
 	p.Press("Enter")
 	p.See("p", "Ada likes green")
-	p.CheckAccessible()
+	p.CheckAccessibleInEachLook()
 }
 
 func TestDragAndDrop(t *testing.T) {

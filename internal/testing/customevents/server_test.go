@@ -42,7 +42,8 @@ type replica struct {
 	stop       func()
 }
 
-var testsAGuarantee = regexp.MustCompile(`^Test[A-Z]\d+_`)
+// dependsOnTheStore matches the tests of unique keys, of the size of documents, and of two replicas.
+var dependsOnTheStore = regexp.MustCompile(`^Test(E3_|E7_|E8_TwoAlertmanagers)`)
 
 func onBothStores(t *testing.T, test func(t *testing.T, store trigger.Store)) {
 	t.Helper()
@@ -54,7 +55,7 @@ func onBothStores(t *testing.T, test func(t *testing.T, store trigger.Store)) {
 		test(t, store)
 	})
 	t.Run("MongoDB", func(t *testing.T) {
-		tier.SoakUnless(t, testsAGuarantee.MatchString(t.Name()))
+		tier.SoakUnless(t, dependsOnTheStore.MatchString(t.Name()))
 		t.Parallel()
 		test(t, testdb.Store(t))
 	})

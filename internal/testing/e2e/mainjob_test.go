@@ -137,6 +137,7 @@ func TestTheMainJob(t *testing.T) {
 		"App":                nil,
 	} {
 		t.Run(name, func(t *testing.T) {
+			tier.SoakUnless(t, name == "fine-grained token")
 			t.Parallel()
 			l := newLaptop(t)
 			repo := l.gh.Repo("octo/hello").MakePrivate()

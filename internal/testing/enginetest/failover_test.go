@@ -184,6 +184,7 @@ func TestW4_AFailoverDelaysNoLaunchByALease(t *testing.T) {
 	} {
 		for _, lasts := range []time.Duration{12 * time.Second, 150 * time.Second} {
 			t.Run(c.name+"/"+lasts.String(), func(t *testing.T) {
+				tier.SoakUnless(t, lasts < time.Minute || c.name == "a claim")
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
 					store := &electing{Store: boardmem.New()}

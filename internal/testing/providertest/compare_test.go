@@ -162,7 +162,7 @@ func TestAHiddenIssueIsReportedUntilItsCardIsDeleted(t *testing.T) {
 
 func TestUnchangedIssuesCostARequestForEachPage(t *testing.T) {
 	eachBacklog(t, func(t *testing.T, b backlog) {
-		const issues = 2000
+		issues := tier.Count(1100, 2000)
 		for n := range issues {
 			b.open(fmt.Sprint("issue ", n))
 		}
@@ -178,7 +178,7 @@ func TestUnchangedIssuesCostARequestForEachPage(t *testing.T) {
 		revisions := w.revisions()
 		require.Len(t, revisions, issues)
 
-		failFrom.Store(issues)
+		failFrom.Store(int64(issues))
 		require.Empty(t, w.compare())
 		t.Logf("%d requests with the poll, of which %d are pages", requests.Load(), pages.Load())
 		require.EqualValues(t, issues/b.pageSize, pages.Load())

@@ -1,7 +1,7 @@
 package pages_test
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/triggerd/triggerd/internal/testing/browser"
@@ -14,6 +14,9 @@ func TestPagesAreAccessible(t *testing.T) {
 	s := filled(t)
 	browser.Open(t, s.URL+"/sign-in").CheckAccessible()
 	card := "acme/greeter#35"
+	inEachLook := []string{to("overview"), to("boards", workspace.Board), to("cards", card), to("triggers", "new")}
+	p := s.open(t, "/workspaces") // a tab for each page would start a process for each
+	p.Allow("404 (Not Found) " + s.URL + to("nothing-here"))
 	for _, path := range []string{
 		"/workspaces", to("start"), to("connect"), to("connect", "github"), to("overview"), to("settings"),
 		to("new-webhook"), to("connect", "github", "options"), to("connect", "github", "disconnect"), to("boards", workspace.Board, "delete"),
@@ -23,11 +26,12 @@ func TestPagesAreAccessible(t *testing.T) {
 		to("bots"), to("bots", "implementer"), to("bots", "implementer", "edit"), to("bots", "new"),
 		to("attention"), to("runs"), to("runs", s.failed(t)), to("nothing-here"),
 	} {
-		t.Run(strings.Trim(path, "/"), func(t *testing.T) {
-			t.Parallel()
-			p := s.open(t, path)
-			p.Allow("404 (Not Found) " + s.URL + to("nothing-here"))
+		t.Log(path)
+		p.Go(s.URL + path)
+		if slices.Contains(inEachLook, path) {
+			p.CheckAccessibleInEachLook()
+		} else {
 			p.CheckAccessible()
-		})
+		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/testing/browser"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/server/api"
 )
@@ -335,8 +336,10 @@ func TestEverydayRulesNeedNoCode(t *testing.T) { //nolint:tparallel // the serve
 	var lead api.MadeToken
 	require.NoError(t, s.api(t).Create(t.Context(), client.Path("tokens"), api.NewTokenBody{Name: "maria", Role: "editor", Tenant: "home"}, &lead))
 	s.Token = lead.Text
+	oneOfEachType := []string{"waiting", "either", "archive", "recurring", "soon"}
 	for name, build := range everydayRules {
 		t.Run(name, func(t *testing.T) {
+			tier.SoakUnless(t, slices.Contains(oneOfEachType, name))
 			d := &desk{support: s, Page: s.open(t, "/w/home/triggers/new?board="+name), t: t, board: name}
 			d.Zone(readersZone.String())
 			d.Go(s.URL + "/w/home/triggers/new?board=" + name)

@@ -131,6 +131,7 @@ func TestW22_AProtectedChangeNeedsOnePermission(t *testing.T) {
 }
 
 func TestW22_AGrantedEditIsNotAskedAgain(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.GitHub)
 	a := acptest.Does(t, acptest.Step{Write: workflow, Text: "on: push\n"}, acptest.Step{Shell: `sh "$SITE/script" >&2`})
@@ -168,6 +169,7 @@ func TestW22_AVendoredWorkflowNeedsNoPermission(t *testing.T) {
 }
 
 func TestCheck_ATurnWithoutAChangeKeepsTheDescription(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.agent(s.repo.Clone(t), "--check", `sh "$SITE/check"`)

@@ -29,6 +29,7 @@ func (s *site) awaitStatus(text string) {
 }
 
 func TestW26_NoCardFailsForAnAccount(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.write("broken", "")

@@ -112,6 +112,7 @@ func TestW23_AnUntouchedConflictIsAQuestion(t *testing.T) {
 }
 
 func TestPublish_FilesOfTheSetupHaveNoOwner(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.runner(s.repo.Clone(t), "--pull-request", "--setup", "touch one.lock two.lock")

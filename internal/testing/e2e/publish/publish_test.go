@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -20,6 +21,7 @@ func forEachForge(t *testing.T, test func(t *testing.T, s *site)) {
 	t.Helper()
 	for _, kind := range []forgetest.Kind{forgetest.Gitea, forgetest.GitHub} {
 		t.Run(string(kind), func(t *testing.T) {
+			tier.SoakUnless(t, kind == forgetest.Gitea)
 			t.Parallel()
 			test(t, newSite(t, kind))
 		})
@@ -113,6 +115,7 @@ func TestPublish_OnlyFinishedWork(t *testing.T) {
 }
 
 func TestPublish_RetryOnlyPublishes(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.GitHub)
 	s.runner(s.repo.Clone(t), "--pull-request")
@@ -145,6 +148,7 @@ func TestPublish_RetryOnlyPublishes(t *testing.T) {
 }
 
 func TestPublish_ConflictLosesNothing(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.runner(s.repo.Clone(t), "--pull-request")

@@ -156,6 +156,7 @@ func TestRedBase_AnOlderServerAsksAPerson(t *testing.T) {
 }
 
 func TestW21_UnpushedWorkFollowsTheBase(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.breakBase("x")
@@ -232,6 +233,7 @@ func TestW26_ARestartChecksARedBaseAgain(t *testing.T) {
 }
 
 func TestCheck_CorrectedSettingsAreNoFlakyCheck(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	clone := s.repo.Clone(t)

@@ -48,6 +48,7 @@ func TestRepository_GitLFS(t *testing.T) {
 }
 
 func TestRepository_Submodules(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	library := s.forge.Repo(t, "octo/library")
@@ -97,6 +98,7 @@ func TestRepository_Submodules(t *testing.T) {
 }
 
 func TestRepository_AsPeopleHaveIt(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	clone := s.repo.Clone(t)
@@ -124,7 +126,6 @@ func TestRepository_AnIssueSaysThatItGotNoPullRequest(t *testing.T) {
 }
 
 func TestRepository_ASubmoduleOfTheSetupRevertsNothing(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	library := s.forge.Repo(t, "octo/library")

@@ -112,6 +112,7 @@ func TestW25_ItNeverRunsUnconfined(t *testing.T) {
 }
 
 func TestSandbox_GitWorksAsOutside(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	library := s.forge.Repo(t, "octo/library")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -136,7 +137,7 @@ func TestReplicasDoNotImportTheSame(t *testing.T) {
 // is killed meanwhile.
 func TestTenThousandIssues(t *testing.T) {
 	inWorlds(t, func(t *testing.T, w *world) {
-		n := 10_000
+		n := tier.Count(1000, 10_000)
 		if _, inMemory := w.store.(*boardmem.Store); !inMemory {
 			n /= 10 // it takes half a minute otherwise
 		}

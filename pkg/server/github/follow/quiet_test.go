@@ -17,7 +17,7 @@ import (
 func TestFiveRepositoriesShareAToken(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	for _, connections := range []int{1, 5} {
+	for _, connections := range tier.First(1, []int{5, 1}) {
 		w := newWorld(t, newMem())
 		names := make([][]string, connections)
 		for n := range 5 {
