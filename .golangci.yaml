@@ -76,7 +76,7 @@ linters:
           deny:
             - {pkg: github.com/triggerd/triggerd/internal/cli, desc: groups of commands share only internal/cli/internal}
         below-cli:
-          files: ["!**/internal/cli/**", "!**/cmd/triggerd/*.go"]
+          files: ["!**/internal/cli/**", "!**/cmd/triggerd/*.go", "!**/chaos/nomanual/*.go"]
           list-mode: lax
           deny:
             - {pkg: github.com/triggerd/triggerd/internal/cli, desc: the command line is the top layer of the product}
@@ -331,6 +331,8 @@ linters:
     rules:
       - path: _test\.go|storetest/|internal/testing/enginetest/|internal/testing/servertest/|internal/testing/testdb/|internal/testing/chaos/|internal/testing/story/|internal/testing/clitest/
         linters: [gosec, noctx, unparam]
+      - path: internal/tools/runtests/links\.go
+        text: G302|G703 # it copies programs, at paths that the go command and runtests choose
       - path: deprecated\.go|internal/service/legacy/legacystore/
         linters: [revive]
         text: exported # their comments name the replacement

@@ -58,6 +58,7 @@ func TestTheDatabaseDiesUnderLoad(t *testing.T) {
 		dieUnderLoad(t, testdb.Cut(t), 10, down/2)
 	})
 	t.Run("TestE1_E2_E3_T2_ConnectionsStall", func(t *testing.T) {
+		tier.Soak(t)
 		t.Parallel()
 		dieUnderLoad(t, testdb.Stalled(t), 0, down/2)
 	})

@@ -50,7 +50,7 @@ func tailOn(t *testing.T, s *boardmongo.Store) *engine.Tail {
 	return &engine.Tail{Cards: s, Log: s, Heads: s, Config: s, Outbox: s, Lanes: s, Clock: s, Epochs: s, Logger: testLog(t)}
 }
 
-// An idle replica sends the same commands for 10,000 tenants as for 10. The test runs the loops
+// An idle replica sends the same commands for thousands of tenants as for 10. The test runs the loops
 // for both at their default pace and counts the commands of each round. TestIndexesAreUsed
 // checks that no command reads more if there are more tenants.
 func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
@@ -112,7 +112,7 @@ func TestT6_IdleCommandsDoNotGrowWithTenants(t *testing.T) {
 			func(s *boardmongo.Store) loop { return engineOn(t, s).Members },
 		},
 	}
-	tenants := []int{10, 10_000}
+	tenants := []int{10, tier.Count(2000, 10_000)}
 	counts := make([][]*commands, len(tenants))
 	var made []loop
 	for i, n := range tenants {

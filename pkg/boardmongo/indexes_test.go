@@ -15,6 +15,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/bench/explain"
+	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -27,7 +28,7 @@ import (
 func TestIndexesAreUsed(t *testing.T) {
 	t.Parallel()
 	mon := newCommands()
-	store := openStore(t, mon)
+	store := openStoreAt(t, testdb.URI(t), testdb.Name(t), mon) // plans depend on which collections exist
 	ctx := t.Context()
 	now := store.Now()
 	seedForIndexes(t, store, now)

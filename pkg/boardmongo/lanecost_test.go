@@ -13,6 +13,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/event"
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -168,6 +169,7 @@ func drainLane(t *testing.T, hanging int) *laneCost {
 // Claims of a healthy lane cost the same whether or not another lane has 10,000 rows for a bot
 // that never answers.
 func TestW9_AHangingLaneCostsItsNeighbourNothing(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	alone, beside := drainLane(t, 0), drainLane(t, 10_000)
 	for name, c := range map[string]*laneCost{"alone": alone, "beside 10,000 rows that hang": beside} {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.mongodb.org/mongo-driver/v2/bson"
 
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -121,6 +122,7 @@ func rowsOf(store *boardmongo.Store, state trigger.State, from, n int) (docs []a
 // nothing, however many there are; and a page of rows that go costs no more when
 // many are due.
 func TestR4_TheJanitorReadsNoRowsThatCantGo(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	mon := newCommands()
 	store := openStore(t, mon)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/testdb"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -102,6 +103,7 @@ func TestRepeatedHealthChecksReadOnlyAChangedBacklog(t *testing.T) {
 }
 
 func TestRepeatedHealthChecksKeepTheBacklogsOfManyTenants(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	sent := newCommands()
 	store := openStore(t, sent)

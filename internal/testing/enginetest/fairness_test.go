@@ -34,6 +34,7 @@ func TestW9_HangingBotsDoNotHoldUpOthers(t *testing.T) {
 		{"as many as the docs name", 8, 10, "healthy", 3 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			tier.SoakUnless(t, c.tenants != 2)
 			var mu sync.Mutex
 			changed, waits := make(map[string]time.Time), []time.Duration(nil)
 			Virtual(t, func(ctx context.Context, r trigger.LaunchRequest) (trigger.Launched, error) {
@@ -134,6 +135,7 @@ func TestW9_LargeLaunchesOfOneTenantLeaveRoom(t *testing.T) {
 // for another bot, which answers within 300 ms, are launched all the same as fast as
 // it takes them (W9).
 func TestW9_ABurstBesideHangingBots(t *testing.T) {
+	tier.Soak(t)
 	tier.Slow(t)
 	t.Parallel()
 	for _, c := range []struct {

@@ -15,7 +15,7 @@ import (
 )
 
 var gitPrograms = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("git", "--exec-path").Output() //nolint:noctx // it outlives any one test
+	return exec.Command("git", "--exec-path").Output()
 })
 
 // gitBackend serves repositories with git's own HTTP backend.
@@ -61,5 +61,5 @@ func (b *gitBackend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	maps.Copy(w.Header(), response.Header())
 	w.WriteHeader(response.Code)
-	_, _ = w.Write(response.Body.Bytes())
+	_, _ = w.Write(response.Body.Bytes()) //nolint:gosec // git's response, for git
 }

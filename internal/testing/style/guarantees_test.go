@@ -5,17 +5,20 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// The tests that docs/dev/guarantee-tests.md and internal/tools/ablate/guards.md name exist.
+// The tests that docs/dev/guarantee-tests.md and internal/tools/ablate/guards.md name exist. `make test` runs
+// a test of each guarantee and of each guard.
 func TestGuaranteesHaveTheirTests(t *testing.T) {
 	t.Parallel()
 	have := make(map[string]bool)
-	tests := regexp.MustCompile(`(?m)^func (?:\(.*?\) )?(Test\w+)\(`)
+	inMakeTest := make(map[string]bool)
+	tests := regexp.MustCompile(`(?m)^func (?:\(.*?\) )?(Test\w+)\(.*\n(\ttier\.Soak\()?`)
 	require.NoError(t, filepath.WalkDir("../../..", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") {
 			return err
@@ -23,16 +26,26 @@ func TestGuaranteesHaveTheirTests(t *testing.T) {
 		text, err := os.ReadFile(path)
 		for _, m := range tests.FindAllStringSubmatch(string(text), -1) {
 			have[m[1]] = true
+			if m[2] == "" && !strings.HasPrefix(m[1], "TestSoak") {
+				inMakeTest[m[1]] = true
+			}
 		}
 		return err
 	}))
 	for _, name := range []string{"docs/dev/guarantee-tests.md", "internal/tools/ablate/guards.md"} {
 		text, err := os.ReadFile("../../../" + name)
 		require.NoError(t, err)
-		named := regexp.MustCompile("`(?:[a-z0-9/]+:\\s+)?(?:Test\\w+/)?(Test\\w+)`").FindAllStringSubmatch(string(text), -1)
+		testName := regexp.MustCompile("`(?:[a-z0-9/]+:\\s+)?(?:Test\\w+/)?(Test\\w+)`")
+		named := testName.FindAllStringSubmatch(string(text), -1)
 		require.Greater(t, len(named), 40)
 		for _, m := range named {
 			require.True(t, have[m[1]], "%s is named in %s", m[1], name)
+		}
+		for line := range strings.Lines(string(text)) {
+			if listed := testName.FindAllStringSubmatch(line, -1); listed != nil {
+				runs := slices.ContainsFunc(listed, func(m []string) bool { return inMakeTest[m[1]] })
+				require.True(t, runs, "%s: `make test` runs none of %s", name, line)
+			}
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // Command ablate takes the guards of internal/tools/ablate/guards.md out of the code, one at a time, and runs the
-// tests that are named for each of them. At least one has to fail. Arguments choose the guarantees, or the packages of the tests.
+// tests that are named for each of them. At least one has to fail. Arguments choose guarantees, tests or packages.
 package main
 
 import (
@@ -88,9 +88,9 @@ func run(ctx context.Context, names []string) error {
 	return nil
 }
 
-// isNamed reports whether the name is the guard's guarantee, or the package of its tests.
+// isNamed reports whether the name is the guard's guarantee, one of its tests, or their package.
 func (g *guard) isNamed(name string) bool {
-	return name == g.guarantee || filepath.Clean(name) == g.dir
+	return name == g.guarantee || slices.Contains(g.tests, name) || filepath.Clean(name) == g.dir
 }
 
 // program has the tests of a package, and can run them without one of its guards.

@@ -46,7 +46,7 @@ var (
 
 // workMB is the free disk space that a run needs beside what it installs: for Go's build cache, the
 // tests' binaries, and the npm packages while they are unpacked.
-const workMB = 3000
+const workMB = 6000
 
 // machine is what prepare has found.
 type machine struct {

@@ -49,7 +49,7 @@ The tests need ps, zsh. On Debian, run
 
 The tests need mongod and Node.js 20 or later in the PATH, or else micromamba, mamba or conda to install what is missing. See https://mamba.readthedocs.io for micromamba.
 
-The tests need about 3000 MB of free disk space, and there are 100 MB.
+The tests need about 6000 MB of free disk space, and there are 100 MB.
 
 Nothing was installed, and no test ran.
 `, newPlan(m).announcement())

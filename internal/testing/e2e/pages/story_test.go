@@ -8,6 +8,7 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/chaos"
 	"github.com/triggerd/triggerd/internal/testing/freeport"
 	"github.com/triggerd/triggerd/internal/testing/story"
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // startStory starts a server as `make start` does, and follows Getting started up to the first card. The reader's
@@ -39,6 +40,7 @@ func TestStoryInTheBrowser(t *testing.T) {
 }
 
 func TestStoryOnGitHub(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := startStory(t, func(server *site) { server.practice(t) })
 	person := s.ConnectProject(t)
