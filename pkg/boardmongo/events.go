@@ -126,6 +126,9 @@ func (s *Store) extentOf(ctx context.Context, tenantID string) (out extent, err 
 		if end.field == "_id" {
 			filter = s.byID(end.coll, tenantID, bson.D{{Key: "$gte", Value: prefix + "0"}, {Key: "$lt", Value: prefixEnd(prefix + "9")}})
 		}
+		if end.coll == collProjections { // its only index is that of the keys
+			filter = append(filter, idsAfter(tenantID, "")...)
+		}
 		all = append(all, branch(i, end.coll, mongo.Pipeline{
 			{{Key: "$match", Value: filter}},
 			{{Key: "$sort", Value: bson.D{{Key: end.field, Value: end.order}}}},

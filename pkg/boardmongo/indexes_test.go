@@ -15,7 +15,6 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 
 	"github.com/triggerd/triggerd/internal/bench/explain"
-	"github.com/triggerd/triggerd/internal/testing/testdb"
 	"github.com/triggerd/triggerd/pkg/boardmongo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -28,7 +27,7 @@ import (
 func TestIndexesAreUsed(t *testing.T) {
 	t.Parallel()
 	mon := newCommands()
-	store := openStoreAt(t, testdb.URI(t), testdb.Name(t), mon) // plans depend on which collections exist
+	store := openStore(t, mon)
 	ctx := t.Context()
 	now := store.Now()
 	seedForIndexes(t, store, now)
@@ -434,7 +433,8 @@ func TestIndexesAreUsed(t *testing.T) {
 	requireSuspectsUseIndexes(t, store, mon)
 
 	// The lift of a head reads the lowest and highest seq of a tenant's events and rows (T4,
-	// heads).
+	// heads). A collection that does not exist would have no plan.
+	require.NoError(t, store.Projections().Save(ctx, &trigger.Projection{TenantID: tenant, ID: "plan", Revision: 1, ActiveFromSeq: 5}))
 	mon.reset()
 	_, err = store.HeadLift(ctx, tenant)
 	require.NoError(t, err)
