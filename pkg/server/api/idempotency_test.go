@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -125,7 +126,12 @@ func TestIdempotencyKeyAtOnce(t *testing.T) {
 	answers := make([]answer, n)
 	var wg sync.WaitGroup
 	for i := range n {
-		wg.Go(func() { answers[i] = b.keyed(t, editor, bulkPath, bulkBody("held"), "key-1") })
+		wg.Go(func() {
+			wait.Until(t, "a place among the tenant's four concurrent calls", func() bool {
+				answers[i] = b.keyed(t, editor, bulkPath, bulkBody("held"), "key-1")
+				return answers[i].Status != http.StatusTooManyRequests
+			})
+		})
 	}
 	wg.Wait()
 	for _, a := range answers {
