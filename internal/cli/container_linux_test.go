@@ -51,7 +51,6 @@ func TestContainerLicenses(t *testing.T) {
 // The command that builds the container's binary builds one that runs where
 // nothing else is: static, with the time zones.
 func TestContainerBinary(t *testing.T) {
-	tier.Soak(t)
 	tier.Slow(t)
 	t.Parallel()
 	text := deployFile(t, "Containerfile")

@@ -45,7 +45,7 @@ func TestManual_Crawl(t *testing.T) {
 	const repository = "https://github.com/triggerd/triggerd/blob/main/"
 	for name, mode := range proxyModes {
 		t.Run(name, func(t *testing.T) {
-			tier.SoakUnless(t, mode.strips)
+			tier.SoakUnless(t, name != "sub-path kept")
 			t.Parallel()
 			v := proxied(t, mode, nil).visit(t)
 			// found has the paths and the paths with an id that exist, and linked a page that links to each.

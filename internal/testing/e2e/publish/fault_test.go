@@ -74,7 +74,6 @@ func TestW26_NoCardFailsForAnAccount(t *testing.T) {
 }
 
 func TestW26_APersonIsToldTheRemedyForARejectedPush(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.GitHub)
 	clone := s.repo.Clone(t)

@@ -80,7 +80,12 @@ func TestPublish_RunnerKilledAtEachStep(t *testing.T) {
 		forgetest.Gitea:  {"before update-index", "after commit", "before push", "before creation", "after creation"},
 		forgetest.GitHub: {"before commit", "before fetch", "after push", "after creation", "before report"},
 	}
-	forEachForge(t, func(t *testing.T, s *site) { killAtEachStep(t, s, steps[s.forge.Kind]) })
+	for kind, own := range steps {
+		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
+			killAtEachStep(t, newSite(t, kind), own)
+		})
+	}
 }
 
 func TestPublish_RunnerKilledAtEachStepWithACleanCheck(t *testing.T) {

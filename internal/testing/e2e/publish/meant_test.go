@@ -164,7 +164,6 @@ func TestPublish_ARetryKnowsWhatTheAgentHasHeard(t *testing.T) {
 }
 
 func TestW22_AScriptsLargeChangeIsPublishedWithAWarning(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.repo.Push(t, "main", "mkdir docs vendor; echo x > docs/index.html; echo x > vendor/modules.txt")

@@ -115,7 +115,6 @@ func TestPublish_OnlyFinishedWork(t *testing.T) {
 }
 
 func TestPublish_RetryOnlyPublishes(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.GitHub)
 	s.runner(s.repo.Clone(t), "--pull-request")
@@ -148,7 +147,6 @@ func TestPublish_RetryOnlyPublishes(t *testing.T) {
 }
 
 func TestPublish_ConflictLosesNothing(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.runner(s.repo.Clone(t), "--pull-request")

@@ -48,7 +48,6 @@ func TestRepository_GitLFS(t *testing.T) {
 }
 
 func TestRepository_Submodules(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	library := s.forge.Repo(t, "octo/library")
@@ -126,6 +125,7 @@ func TestRepository_AnIssueSaysThatItGotNoPullRequest(t *testing.T) {
 }
 
 func TestRepository_ASubmoduleOfTheSetupRevertsNothing(t *testing.T) {
+	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	library := s.forge.Repo(t, "octo/library")
@@ -141,7 +141,6 @@ func TestRepository_ASubmoduleOfTheSetupRevertsNothing(t *testing.T) {
 }
 
 func TestRepository_WhatScriptsDo(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	s.rejectBadFiles()

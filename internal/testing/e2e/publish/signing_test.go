@@ -8,12 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
-	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 func TestW26_AnUnusableSigningKeyFailsNoCard(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	for name, work := range map[string]string{
 		"the runner's commit": "echo x > a",

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
-	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
 // inShell returns the output of a script in `bots shell`, with the settings of the clone's file.
@@ -47,7 +46,6 @@ func TestW25_ToolsGetTheirSettingsButNoLogins(t *testing.T) {
 }
 
 func TestSandbox_GitHasNewTagsAndTheUsersIgnoreRules(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Gitea)
 	clone := s.repo.Clone(t)

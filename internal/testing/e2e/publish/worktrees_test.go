@@ -14,7 +14,6 @@ import (
 	"github.com/triggerd/triggerd/internal/testing/acptest"
 	"github.com/triggerd/triggerd/internal/testing/forgetest"
 	"github.com/triggerd/triggerd/internal/testing/manual"
-	"github.com/triggerd/triggerd/internal/testing/tier"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -158,7 +157,6 @@ func TestPublish_RunsNoProgramOfTheAgent(t *testing.T) {
 }
 
 func TestWorktree_AgentsWithoutPullRequest(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := newSite(t, forgetest.Other)
 	clone := s.repo.Clone(t)
