@@ -21,7 +21,7 @@ jobs:
           mkdir -p bin
           awk -v version="${GITHUB_REF_NAME#v}" '/^## / { on = $2 == version; next } on' CHANGELOG.md >bin/notes.md
           test -s bin/notes.md
-      - run: CACHE=off .ci/run
+      - run: CACHE=off TRIGGERD_TEST_VARIANTS=all .ci/run
       - run: make release VERSION="$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
         with:

@@ -116,7 +116,7 @@ func costTable(results []result) string {
 
 	var text strings.Builder
 	line := func(cpu time.Duration, what string) { fmt.Fprintf(&text, "%7.1f s  %s\n", cpu.Seconds(), what) }
-	text.WriteString("\n== CPU time of the dearest packages, with their child processes\n")
+	text.WriteString("\n== the packages with the most CPU time, including their child processes\n")
 	for _, c := range costs[:shown] {
 		line(c.CPU, c.Dir+" ("+c.step+")")
 	}

@@ -61,7 +61,7 @@ func TestCostTable(t *testing.T) {
 	}
 	race := result{cpu: 10 * time.Second, costs: []cost{{Dir: "./p1", CPU: 9500 * time.Millisecond, step: "race"}}}
 	require.Equal(t, `
-== CPU time of the dearest packages, with their child processes
+== the packages with the most CPU time, including their child processes
    11.0 s  ./p11 (suites)
    10.0 s  ./p10 (suites)
     9.5 s  ./p1 (race)

@@ -97,6 +97,7 @@ func TestRunSteps_UsesTheCacheOnlyWithTheSameTools(t *testing.T) {
 	require.False(t, isCached(options{toolsID: id}))
 	require.True(t, isCached(options{toolsID: id}))
 	require.False(t, isCached(options{toolsID: id + "0"}))
+	require.False(t, isCached(options{toolsID: id, variants: "all"}))
 	require.False(t, isCached(options{toolsID: id, cache: "off"}))
 }
 

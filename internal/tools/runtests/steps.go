@@ -149,8 +149,9 @@ func (o options) command(s step, packages []string) []string {
 	if o.cache == "off" || o.tests != "" { // a person who names a test wants it to run
 		args = append(args, "-count=1")
 	} else {
-		// The pattern skips no test. It is part of the cache's key, which otherwise knows no program outside the repository.
-		args = append(args, "-skip", "tools-"+o.toolsID)
+		// The pattern skips no test. It is part of the cache's key, which otherwise knows no program outside the repository,
+		// and no variable that is read before the first test.
+		args = append(args, "-skip", "tools-"+o.toolsID+o.variants)
 	}
 	if o.self != "" {
 		args = append(args, "-exec", `"`+o.self+`" `+meterCommand, "-toolexec", `"`+o.self+`" `+toolCommand)
