@@ -125,6 +125,7 @@ func TestAConnectedBoardSuggestsLogins(t *testing.T) {
 	p.At("/w/home/boards/practice")
 	p.Go(s.URL + "/w/home/connect")
 	p.Click("a", "Gitea")
+	p.See("h1", "Connections / Gitea") // the previous page has a field of the same name
 	p.Fill("What should become cards?", repo.Page())
 	p.Fill("Token", repo.Token(t, giteatest.Owner, giteatest.Scopes...))
 	p.Click("button", "Continue")
