@@ -106,6 +106,9 @@ func TestCommandsOfOneChange(t *testing.T) {
 				awaitQuiet(t, store, card.ID)
 				// The tenant's daily limit is read at most once in two seconds, whatever the load.
 				got := slices.DeleteFunc(log.take(), func(name string) bool { return name == "find tenants" })
+				if slices.Contains(got, "bulkWrite ") { // two writes met by chance, and the command hides which they were
+					continue
+				}
 				if fewest == nil || len(got) <= len(fewest) {
 					fewest = got
 				}
