@@ -156,6 +156,7 @@ linters:
           list-mode: strict
           allow:
             - $gostd
+            - github.com/triggerd/triggerd/internal/rule/actionfield
             - github.com/triggerd/triggerd/internal/rule/ruletype
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/pace
@@ -289,6 +290,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/internal/cron
             - github.com/triggerd/triggerd/internal/rule$
+            - github.com/triggerd/triggerd/internal/rule/actionfield
             - github.com/triggerd/triggerd/internal/rule/phrasebook
             - github.com/triggerd/triggerd/internal/rule/ruletype
             - github.com/triggerd/triggerd/internal/text

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/providers"
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -109,9 +110,9 @@ func (u *Undo) reverted(card *tracker.Card, l ledger, on *tracker.Board) (_ *tra
 		switch _, err := k.reversal(whole).Apply(next); {
 		case !k.same(current[k], whole.is):
 			result.leave(value, "it has changed since")
-		case k.field == fieldColumn && on.Column(whole.was) == nil:
+		case k.Field == history.Column && on.Column(whole.was) == nil:
 			result.leave(value, "the column no longer exists")
-		case k.field == fieldAssignee && whole.was != "" && u.isReassigned(card, l, whole):
+		case k.Field == history.Assignee && whole.was != "" && u.isReassigned(card, l, whole):
 			result.leave(value, "the issue has got another assignee since")
 		case err != nil:
 			result.leave(value, "the card can't take it: "+err.Error())
@@ -136,13 +137,13 @@ func (u *Undo) isReassigned(card *tracker.Card, l ledger, removal change) bool {
 		return false
 	}
 	for k := range valuesOf(card.Snapshot()) {
-		if _, own := splitLatest(l[k], u.Trigger, u.Since); k.field == fieldAssignee && len(own) == 0 {
+		if _, own := splitLatest(l[k], u.Trigger, u.Since); k.Field == history.Assignee && len(own) == 0 {
 			return true
 		}
 	}
 	for k, changes := range l {
 		_, own := splitLatest(changes, u.Trigger, u.Since)
-		restored := k.field == fieldAssignee && len(own) > 0 && own[0].was != ""
+		restored := k.Field == history.Assignee && len(own) > 0 && own[0].was != ""
 		if restored && own[0].event.At.After(removal.event.At) {
 			return true
 		}
@@ -152,24 +153,22 @@ func (u *Undo) isReassigned(card *tracker.Card, l ledger, removal change) bool {
 
 // reversal returns the edit that reverts a change of the value.
 func (k key) reversal(c change) tracker.Edit {
-	switch {
-	case k.field == fieldColumn:
-		return tracker.Edit{Column: c.was}
-	case k.field == fieldDue:
-		return tracker.Edit{Due: new(cmp.Or(c.was, duedate.None))}
-	case k.field == fieldLabel && c.was == "":
-		return tracker.Edit{RemoveLabels: []string{c.is}}
-	case k.field == fieldLabel:
-		return tracker.Edit{AddLabels: []string{c.was}}
-	case c.was == "":
-		return tracker.Edit{Unassign: []string{c.is}}
+	var action trigger.CardAction
+	for _, f := range actionfield.Of(&action) {
+		switch {
+		case !f.Makes(history.Key(k), c.was):
+		case f.List != nil:
+			*f.List = []string{cmp.Or(c.was, c.is)}
+		default:
+			*f.Text = cmp.Or(c.was, duedate.None)
+		}
 	}
-	return tracker.Edit{Assign: []string{c.was}}
+	return actionfield.EditOf(&action)
 }
 
 func cardValue(card *tracker.Card, on *tracker.Board, k key, c change) CardValue {
-	v := CardValue{Card: card.Name(), Field: k.field, Before: c.was, After: c.is}
-	if k.field == fieldColumn {
+	v := CardValue{Card: card.Name(), Field: k.Field, Before: c.was, After: c.is}
+	if k.Field == history.Column {
 		v.Before = on.ColumnTitle(c.was)
 		v.After = on.ColumnTitle(c.is)
 	}

@@ -6,35 +6,33 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// The fields that an undo restores.
-const (
-	fieldColumn   = "column"
-	fieldLabel    = "label"
-	fieldAssignee = "assignee"
-	fieldDue      = "due"
-)
+type key history.Key
 
-// key names one value of a card. Each label and each assignee is a value of its own, and has a folded name.
-type key struct{ field, name string }
+// rank is the place of the value among the fields of an action; -1 if no action changes the value.
+func (k key) rank() int {
+	return slices.IndexFunc(actionfield.Of(&trigger.CardAction{}), func(f actionfield.Field) bool { return f.Sets == k.Field })
+}
 
 // valuesOf returns the values that a card has.
 func valuesOf(card *tracker.Snapshot) map[key]string {
-	values := map[key]string{{field: fieldColumn}: card.ColumnID, {field: fieldDue}: card.Due}
-	for _, label := range card.Labels {
-		values[key{fieldLabel, tracker.Fold(label)}] = label
-	}
-	for _, who := range card.Assignees {
-		values[key{fieldAssignee, tracker.Fold(tracker.ParsePerson(who))}] = who
+	values := make(map[key]string)
+	for _, d := range history.Differences(&tracker.Snapshot{}, card) {
+		if d.Field == history.Assignee { // earlier versions stored names such as "@mona"
+			d.Name = tracker.Fold(tracker.ParsePerson(d.Is))
+		}
+		values[key(d.Key)] = d.Is
 	}
 	return values
 }
 
 // same compares two states of the value. The spelling of a label or an assignee does not count.
-func (k key) same(a, b string) bool { return a == b || (k.name != "" && a != "" && b != "") }
+func (k key) same(a, b string) bool { return a == b || (k.Name != "" && a != "" && b != "") }
 
 // change is one change of one value.
 type change struct {
@@ -58,7 +56,7 @@ func newLedger(events []trigger.Event) ledger {
 		either := maps.Clone(before)
 		maps.Copy(either, after)
 		for k := range either {
-			changed := !k.same(before[k], after[k]) || (k.field == fieldColumn && e.Moved())
+			changed := !k.same(before[k], after[k]) || (k.Field == history.Column && e.Moved())
 			if changed && !cancelled[k] {
 				l[k] = append(l[k], change{before[k], after[k], e, origin})
 			}
@@ -94,10 +92,7 @@ func (l ledger) cancel(e *trigger.Event, before, after map[key]string) map[key]b
 }
 
 func (l ledger) keys() []key {
-	order := []string{fieldColumn, fieldLabel, fieldAssignee, fieldDue}
-	return slices.SortedFunc(maps.Keys(l), func(a, b key) int {
-		return cmp.Or(slices.Index(order, a.field)-slices.Index(order, b.field), cmp.Compare(a.name, b.name))
-	})
+	return slices.SortedFunc(maps.Keys(l), func(a, b key) int { return cmp.Or(a.rank()-b.rank(), cmp.Compare(a.Name, b.Name)) })
 }
 
 // splitLatest splits off a trigger's changes that nobody else's change follows.

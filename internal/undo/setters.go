@@ -3,6 +3,7 @@ package undo
 import (
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -14,14 +15,14 @@ var unknownSetter = tracker.Account{Login: "unknown", Presumed: tracker.Outsider
 func restoreSetter(card *tracker.Card, k key, c change) {
 	var setting tracker.Setting
 	switch {
-	case k.field == fieldDue, c.was == "":
+	case k.Field == history.Due, c.was == "":
 		return
-	case k.field == fieldColumn:
+	case k.Field == history.Column:
 		setting.Column = c.was
-	case k.field == fieldLabel:
-		setting.Label = k.name
+	case k.Field == history.Label:
+		setting.Label = k.Name
 	default:
-		setting.Assignee = k.name
+		setting.Assignee = k.Name
 	}
 	if c.event.FormerSetters == nil {
 		if card.External != nil {

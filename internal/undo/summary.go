@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/wording"
 )
 
@@ -157,11 +158,11 @@ func (r Reaction) Sentence() string {
 // Reversal says how the value is restored: "remove the label stale".
 func (v CardValue) Reversal() string {
 	noun := v.Field
-	if v.Field == fieldDue {
+	if v.Field == history.Due {
 		noun = "due date"
 	}
 	switch {
-	case v.Field == fieldColumn:
+	case v.Field == history.Column:
 		return "move from " + v.After + " back to " + v.Before
 	case v.Before == "":
 		return "remove the " + noun + " " + v.After

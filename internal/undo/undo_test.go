@@ -401,7 +401,7 @@ func TestA5_ARestoredValueKeepsItsSetter(t *testing.T) {
 		}
 
 		card := w.card("c2")
-		restoreSetter(card, key{fieldLabel, "old"}, change{was: "old", event: &trigger.Event{}})
+		restoreSetter(card, key{"label", "old"}, change{was: "old", event: &trigger.Event{}})
 		require.Equal(t, tracker.Outsider, card.SetterOf(func(s tracker.Setting) bool { return s.Label == "old" }).Presumed, "0.6.0 recorded no setter")
 	})
 }

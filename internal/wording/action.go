@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -31,26 +33,23 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 			steps = append(steps, verb+" "+strings.Join(values, ", "))
 		}
 	}
-	labels := func(verb string, list []string) {
-		if len(list) > 1 {
-			add(verb+" the labels", list...)
-		} else {
-			add(verb+" the label", list...)
-		}
-	}
 	quote := func(text string) string {
 		return "“" + tracker.Clip(strings.Join(strings.Fields(text), " "), quotedMax) + "”"
 	}
-	add("move the card to", board.ColumnTitle(a.Move))
-	labels("add", a.AddLabels)
-	labels("remove", a.RemoveLabels)
-	add("assign", a.Assign...)
-	add("unassign", a.Unassign...)
-	if a.Due != "" {
-		steps = append(steps, setsDue(a.Due))
-	}
-	if a.Comment != "" {
-		add("comment", quote(a.Comment))
+	for _, f := range actionfield.Of(a) {
+		switch values := f.Values(); {
+		case len(values) == 0:
+		case f.Text == &a.Move:
+			add(f.Does, board.ColumnTitle(a.Move))
+		case f.Text == &a.Due:
+			steps = append(steps, setsDue(a.Due))
+		case f.Text == &a.Comment:
+			add(f.Does, quote(a.Comment))
+		case f.Sets == history.Label && len(values) > 1:
+			add(f.Does+"s", values...)
+		default:
+			add(f.Does, values...)
+		}
 	}
 	if c := a.Create; c != nil {
 		switch {

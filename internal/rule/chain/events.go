@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/triggerd/triggerd/internal/rule"
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -27,7 +27,7 @@ func (p pair) edit(card *tracker.Card) *trigger.Event {
 	a := p.action
 	card.RemoveLabels(a.Of.Consume)
 	if started := a.Of.Then.Started; started != nil && started != a.CardAction {
-		if _, err := rule.EditOf(started).Apply(card); err != nil {
+		if _, err := actionfield.EditOf(started).Apply(card); err != nil {
 			return nil
 		}
 	}
@@ -35,7 +35,7 @@ func (p pair) edit(card *tracker.Card) *trigger.Event {
 		card.RemoveLabels(a.AddLabels) // the run may have removed them
 	}
 	before := snapshot(card)
-	edit := rule.EditOf(a.CardAction)
+	edit := actionfield.EditOf(a.CardAction)
 	if isComputed(a.RemoveLabels) { // the result may be whatever the target excludes
 		edit.RemoveLabels = slices.Concat(a.RemoveLabels, p.target.If.LabelsNone)
 	}
@@ -91,9 +91,9 @@ func (a Action) leavesNothingFor(next Action) bool {
 		card.ColumnID = columns[0]
 	}
 	card.RemoveLabels(a.Of.Consume)
-	if _, err := rule.EditOf(a.CardAction).Apply(card); err != nil {
+	if _, err := actionfield.EditOf(a.CardAction).Apply(card); err != nil {
 		return false
 	}
-	change, err := rule.EditOf(next.CardAction).Apply(card)
+	change, err := actionfield.EditOf(next.CardAction).Apply(card)
 	return change == nil && err == nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -14,29 +15,25 @@ import (
 // cardChange is a field of a subscription that changes the card.
 type cardChange struct {
 	field string
-	// option is the field of a connection's writes that takes the change to the issue, and setting its value.
-	option, setting string
+	// option is the field of a connection's writes that takes the change to the issue.
+	option string
 }
 
 func cardChanges(s *trigger.Subscription, t BoardTracker) (changes []cardChange) {
-	writes := t.Writes
-	add := func(field string, used bool, option, setting string) {
+	add := func(field string, used bool, option string) {
 		if used {
-			changes = append(changes, cardChange{field, option, setting})
+			changes = append(changes, cardChange{field, option})
 		}
 	}
 	for path, a := range s.Actions() {
-		add(path+".move", a.Move != "", "moves", writes.Moves)
-		add(path+".add_labels", len(a.AddLabels) > 0, "labels", writes.Labels)
-		add(path+".remove_labels", len(a.RemoveLabels) > 0, "labels", writes.Labels)
-		add(path+".assign", len(a.Assign) > 0, "assignees", writes.Assignees)
-		add(path+".unassign", len(a.Unassign) > 0, "assignees", writes.Assignees)
-		add(path+".comment", a.Comment != "", "comments", writes.Comments)
+		for _, f := range actionfield.Of(a) {
+			add(path+"."+f.Name, len(f.Values()) > 0 && f.Writes != "", f.Writes)
+		}
 	}
-	add("to_column", s.ToColumn != "", "moves", writes.Moves)
+	add("to_column", s.ToColumn != "", "moves")
 	// A connection without a token is set up to start bots by labels, and each label still fires once.
 	onlyListens := t.hasAPI && !t.HasToken()
-	add("consume", len(s.Consume) > 0 && !onlyListens, "labels", writes.Labels)
+	add("consume", len(s.Consume) > 0 && !onlyListens, "labels")
 	return changes
 }
 
@@ -63,7 +60,7 @@ func warnOfUnwritten(w *warnings, s *trigger.Subscription, t BoardTracker) {
 	fields := make(map[string][]string)
 	for _, c := range cardChanges(s, t) {
 		why := t.withoutAPI()
-		if why == "" && c.setting == trigger.Off {
+		if why == "" && actionfield.IsOff(t.Writes, c.option) {
 			why = fmt.Sprintf("the connection %s has writes.%s: off", t.Name(), c.option)
 		}
 		if why != "" && fields[why] == nil {

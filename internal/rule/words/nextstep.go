@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/rule"
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -150,7 +151,7 @@ func (is *Issue) consequences(first *trigger.Event, card *tracker.Card) (finishe
 			callsService = callsService || (s.Launches() && !is.launchesAgent(s))
 			edit := tracker.Edit{Column: s.ToColumn}
 			if s.Do != nil {
-				edit = rule.EditOf(s.Do)
+				edit = actionfield.EditOf(s.Do)
 				if s.Do.Comment != "" {
 					edit.Comment = &tracker.Comment{Body: s.Do.Comment}
 				}

@@ -6,35 +6,51 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// difference is the change of one value. Each label and each assignee is a value of its own.
-type difference struct {
-	key    string
-	revert func(*tracker.Snapshot)
+// The fields of a card that actions change.
+const (
+	Column   = "column"
+	Label    = "label"
+	Assignee = "assignee"
+	Due      = "due"
+)
+
+// Key names one value of a card. Each label and each assignee is a value of its own, and has a folded name.
+type Key struct{ Field, Name string }
+
+// Difference is the change of one value. A label or an assignee that the card lacks is "".
+type Difference struct {
+	Key
+	Was, Is string
+	revert  func(*tracker.Snapshot)
 }
 
-func differences(before, after *tracker.Snapshot) (all []difference) {
-	text := func(key string, of func(*tracker.Snapshot) *string) {
+// Differences compares two states of a card.
+func Differences(before, after *tracker.Snapshot) (all []Difference) {
+	text := func(field string, of func(*tracker.Snapshot) *string) {
 		if was := *of(before); was != *of(after) {
-			all = append(all, difference{key, func(s *tracker.Snapshot) { *of(s) = was }})
+			all = append(all, Difference{Key{Field: field}, was, *of(after), func(s *tracker.Snapshot) { *of(s) = was }})
 		}
 	}
-	list := func(prefix string, of func(*tracker.Snapshot) *[]string) {
+	list := func(field string, of func(*tracker.Snapshot) *[]string) {
 		had := tracker.InFold(*of(before))
 		has := tracker.InFold(*of(after))
 		for _, name := range slices.Concat(*of(before), *of(after)) {
-			if had(name) != has(name) {
-				all = append(all, difference{prefix + tracker.Fold(name), func(s *tracker.Snapshot) { *of(s) = With(*of(s), name, had(name)) }})
+			revert := func(s *tracker.Snapshot) { *of(s) = With(*of(s), name, had(name)) }
+			if !has(name) {
+				all = append(all, Difference{Key{field, tracker.Fold(name)}, name, "", revert})
+			} else if !had(name) {
+				all = append(all, Difference{Key{field, tracker.Fold(name)}, "", name, revert})
 			}
 		}
 	}
-	text("column", func(s *tracker.Snapshot) *string { return &s.ColumnID })
+	text(Column, func(s *tracker.Snapshot) *string { return &s.ColumnID })
 	text("title", func(s *tracker.Snapshot) *string { return &s.Title })
-	text("due", func(s *tracker.Snapshot) *string { return &s.Due })
+	text(Due, func(s *tracker.Snapshot) *string { return &s.Due })
 	for _, field := range tracker.PlanningFields() {
 		text(field, func(s *tracker.Snapshot) *string { return s.Planning.Field(field) })
 	}
-	list("label/", func(s *tracker.Snapshot) *[]string { return &s.Labels })
-	list("assignee/", func(s *tracker.Snapshot) *[]string { return &s.Assignees })
+	list(Label, func(s *tracker.Snapshot) *[]string { return &s.Labels })
+	list(Assignee, func(s *tracker.Snapshot) *[]string { return &s.Assignees })
 	return all
 }
 

@@ -56,17 +56,17 @@ func (c Changes) Split(rev int64) (upTo, after Changes) {
 func (c Changes) Rewind(card *tracker.Snapshot, selected func(*trigger.Event) bool) (earlier *tracker.Snapshot, revs []int64) {
 	earlier = new(*card)
 	earlier.LabelRevs = nil
-	kept := make(map[string]bool)
+	kept := make(map[Key]bool)
 	for i := range slices.Backward(c) {
 		e := &c[i]
-		changed := differences(e.Before, e.After)
+		changed := Differences(e.Before, e.After)
 		reverts := len(changed) > 0 && selected(e)
 		if reverts {
 			revs = append(revs, e.CardRev)
 		}
 		for _, d := range changed {
-			kept[d.key] = kept[d.key] || !reverts
-			if !kept[d.key] {
+			kept[d.Key] = kept[d.Key] || !reverts
+			if !kept[d.Key] {
 				d.revert(earlier)
 			}
 		}

@@ -5,6 +5,7 @@ package pace
 import (
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -34,21 +35,22 @@ type requests [Create + 1]int
 type allowance struct {
 	// cost is how long bulk work pauses for each of its requests.
 	cost [Create + 1]time.Duration
-	// The other fields are the usual requests for a change, for estimates.
-	addLabel, removeLabel, assign, unassign, move, comment requests
+	// usual has the requests for one value of an action, by the name of its field. It is for estimates.
+	usual map[string]requests
 }
 
 var (
 	// Bulk work gets 3,600 of GitHub's 5,000 requests an hour, and 300 of its 500 creations.
 	gitHub = allowance{
-		cost:     [...]time.Duration{Read: time.Second, Change: writeGap * 3 / 2, Create: createGap * 4 / 3},
-		addLabel: requests{Create: 1}, removeLabel: requests{Change: 1}, assign: requests{Create: 1}, unassign: requests{Change: 1},
-		move: requests{Read: 2, Change: 1}, comment: requests{Create: 1},
+		cost: [...]time.Duration{Read: time.Second, Change: writeGap * 3 / 2, Create: createGap * 4 / 3},
+		usual: map[string]requests{
+			"add_labels": {Create: 1}, "remove_labels": {Change: 1}, "assign": {Create: 1}, "unassign": {Change: 1}, "move": {Read: 2, Change: 1}, "comment": {Create: 1},
+		},
 	}
 	// It gets 1,600 of Linear's 2,500 requests an hour, because polls need up to 800 meanwhile.
 	linear = allowance{
-		cost:     [Create + 1]time.Duration{Read: time.Hour / 1600},
-		addLabel: requests{3}, removeLabel: requests{2}, assign: requests{3}, unassign: requests{2}, move: requests{3}, comment: requests{1},
+		cost:  [Create + 1]time.Duration{Read: time.Hour / 1600},
+		usual: map[string]requests{"add_labels": {3}, "remove_labels": {2}, "assign": {3}, "unassign": {2}, "move": {3}, "comment": {1}},
 	}
 )
 
@@ -63,7 +65,7 @@ func allowanceOf(hook *trigger.Hook) allowance {
 }
 
 // Metered reports whether a connection's tracker has a known rate limit.
-func Metered(hook *trigger.Hook) bool { return allowanceOf(hook) != allowance{} }
+func Metered(hook *trigger.Hook) bool { return allowanceOf(hook).usual != nil }
 
 // Work is the bulk work of one trigger.
 type Work struct {
@@ -100,25 +102,16 @@ func Estimate(w Work) time.Duration {
 func actionCost(hook *trigger.Hook, action *trigger.CardAction) (pause, quickest time.Duration) {
 	a := allowanceOf(hook)
 	quickest = rowGap
-	add := func(changes int, each requests) {
+	for _, f := range actionfield.Of(action) {
+		if actionfield.IsOff(hook.Writes, f.Writes) {
+			continue
+		}
+		changes := len(f.Values())
+		each := a.usual[f.Name]
 		for use, n := range each {
 			pause += time.Duration(changes*n) * a.cost[use]
 		}
 		quickest += time.Duration(changes*(each[Change]+each[Create])) * writeGap
-	}
-	if hook.Writes.Labels != trigger.Off {
-		add(len(action.AddLabels), a.addLabel)
-		add(len(action.RemoveLabels), a.removeLabel)
-	}
-	if hook.Writes.Assignees != trigger.Off {
-		add(len(action.Assign), a.assign)
-		add(len(action.Unassign), a.unassign)
-	}
-	if hook.Writes.Moves != trigger.Off && action.Move != "" {
-		add(1, a.move)
-	}
-	if hook.Writes.Comments != trigger.Off && action.Comment != "" {
-		add(1, a.comment)
 	}
 	return pause, quickest
 }

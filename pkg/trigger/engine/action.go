@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -104,10 +105,7 @@ func (v *Evaluator) planEdit(ctx context.Context, row *trigger.Effect, sub *trig
 	if action, err = v.render(row, sub, action, card); err != nil {
 		return w, err
 	}
-	edit := tracker.Edit{AddLabels: action.AddLabels, RemoveLabels: action.RemoveLabels, Assign: action.Assign, Unassign: action.Unassign}
-	if action.Due != "" {
-		edit.Due = &action.Due
-	}
+	edit := actionfield.EditOf(action)
 	if tables, ok := v.root().Config.(trigger.Tables); ok {
 		if edit, err = LabelsAsMove(ctx, tables, card, edit); err != nil {
 			return w, err

@@ -3,12 +3,13 @@ package engine
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 // One poll can find a question and its reply. Workers execute rows concurrently, so the action that adds a label could
@@ -106,22 +107,22 @@ func oppose(a, b *trigger.CardAction) bool {
 	if a == nil || b == nil {
 		return false
 	}
-	labels := mayShare(a.AddLabels, b.RemoveLabels) || mayShare(b.AddLabels, a.RemoveLabels)
-	assignees := mayShare(a.Assign, b.Unassign) || mayShare(b.Assign, a.Unassign)
-	return labels || assignees || mayDiffer(a.Move, b.Move) || mayDiffer(a.Due, b.Due)
+	others := actionfield.Of(b)
+	return slices.ContainsFunc(actionfield.Of(a), func(f actionfield.Field) bool {
+		return f.Sets != "" && slices.ContainsFunc(others, func(g actionfield.Field) bool { return f.Sets == g.Sets && mayDiffer(f, g) })
+	})
 }
 
-// mayShare reports whether two lists of an action can have a name in common.
-func mayShare(a, b []string) bool {
+// mayDiffer reports whether two fields can give one value of a card different states.
+func mayDiffer(f, g actionfield.Field) bool {
+	a := f.Values()
+	b := g.Values()
 	if len(a) == 0 || len(b) == 0 {
 		return false
 	}
-	return slices.ContainsFunc(a, isComputed) || slices.ContainsFunc(b, isComputed) || slices.ContainsFunc(a, tracker.InFold(b))
+	computed := slices.ContainsFunc(a, match.HasExpression) || slices.ContainsFunc(b, match.HasExpression)
+	if f.List == nil {
+		return computed || a[0] != b[0]
+	}
+	return f.Removes != g.Removes && (computed || slices.ContainsFunc(a, tracker.InFold(b)))
 }
-
-// mayDiffer reports whether two actions can set a field to different values.
-func mayDiffer(a, b string) bool {
-	return a != "" && b != "" && (a != b || isComputed(a))
-}
-
-func isComputed(text string) bool { return strings.Contains(text, "${") }

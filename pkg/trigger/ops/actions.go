@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/wording"
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -61,35 +60,14 @@ func (f *forecast) foreseeActions(r *fired) {
 	card.Labels = after.Labels
 	card.Assignees = after.Assignees
 	card.Due = after.Due
-	r.row.Event.CurrentBoard = board
-	action, err := r.Action(r.sub.Do, &r.row.Event, card, nil)
-	if err == nil {
-		err = r.sub.ResolveDue(action, r.row, card)
-	}
-	if err == nil && action.Move != "" && board != nil {
-		_, err = board.FindColumn("move", action.Move)
-	}
+	action, changes, err := tryDo(r.Matcher, r.row, card, board, nil)
 	if err != nil {
 		action = r.sub.Do
 		r.fail(err)
-	}
-	if err == nil && changesNothing(action, card) {
+	} else if len(changes) == 0 {
 		action = &trigger.CardAction{}
 	}
 	r.Does = wording.Does(action, board)
-}
-
-// changesNothing reports whether an evaluated action would leave the card as it is.
-func changesNothing(a *trigger.CardAction, card *tracker.Card) bool {
-	if a.Create != nil || a.Comment != "" {
-		return false
-	}
-	edit := tracker.Edit{Column: a.Move, AddLabels: a.AddLabels, RemoveLabels: a.RemoveLabels, Assign: a.Assign, Unassign: a.Unassign}
-	if a.Due != "" {
-		edit.Due = &a.Due
-	}
-	event, err := edit.Apply(card.Clone())
-	return event == nil && err == nil
 }
 
 // ForeseenAction is what an action of `then` would do.

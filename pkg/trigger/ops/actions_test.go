@@ -7,6 +7,7 @@ import (
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
 func TestAPreviewKnowsWhetherADueDateChanges(t *testing.T) {
@@ -21,6 +22,9 @@ func TestAPreviewKnowsWhetherADueDateChanges(t *testing.T) {
 		{"2027-03-31", "2027-03-31", true},
 		{"2027-03-31", "none", false},
 	} {
-		require.Equal(t, c.unchanged, changesNothing(&trigger.CardAction{Due: c.action}, &tracker.Card{Due: c.card}), c)
+		m := match.Stored(&trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{Do: &trigger.CardAction{Due: c.action}}})
+		_, changes, err := tryDo(m, &trigger.Effect{}, &tracker.Card{Due: c.card}, nil, nil)
+		require.NoError(t, err)
+		require.Equal(t, c.unchanged, len(changes) == 0, c)
 	}
 }

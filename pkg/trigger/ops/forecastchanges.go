@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/triggerd/triggerd/internal/rule"
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -26,7 +27,7 @@ type cardChange struct {
 type changeRank int
 
 const (
-	rankMove changeRank = iota
+	rankMove changeRank = iota + 1
 	rankLabel
 	rankPeople
 	rankOther
@@ -79,8 +80,10 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	case s.Do == nil:
 		changes = []cardChange{{rankOther, "launches " + tracker.NameOf(s.BotID) + " for", ""}}
 	default:
-		if changes, err = t.ofAction(c); err != nil {
+		if _, changes, err = tryDo(t.m, &trigger.Effect{Event: c.Event, DueAt: c.at}, c.Card, t.boards[c.Card.BoardID], s.Consume); err != nil {
 			changes = []cardChange{{rankNothing, "fails for", ""}}
+		} else if len(changes) == 0 {
+			changes = []cardChange{leavesAlone}
 		}
 	}
 	for _, d := range changes {
@@ -95,51 +98,53 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	return changes[0] == leavesAlone
 }
 
-// ofAction applies the trigger's `do` to a copy of the card, and returns at least one change.
-func (t *changeCount) ofAction(c *dueCard) (changes []cardChange, _ error) {
-	s := t.m.Subscription()
-	c.Event.CurrentBoard = t.boards[c.Card.BoardID]
-	action, err := t.m.Action(s.Do, &c.Event, c.Card, nil)
+// tryDo applies the trigger's `do` to a copy of the card without the consumed labels. It returns the evaluated action
+// and its changes. board may be nil.
+func tryDo(m *match.Matcher, row *trigger.Effect, card *tracker.Card, board *tracker.Board, consumed []string) (_ *trigger.CardAction, changes []cardChange, _ error) {
+	row.Event.CurrentBoard = board
+	action, err := m.Action(m.Subscription().Do, &row.Event, card, nil)
 	if err == nil {
-		err = s.ResolveDue(action, &trigger.Effect{DueAt: c.at}, c.Card)
+		err = m.Subscription().ResolveDue(action, row, card)
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	edit := rule.EditOf(action)
-	edit.Due = new(cmp.Or(action.Due, c.Card.Due))
-	board := t.boards[c.Card.BoardID]
+	edit := actionfield.EditOf(action)
 	if action.Move != "" && board != nil {
 		column, err := board.FindColumn("move", action.Move)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		edit.Column = column.ID
 	}
-	after := c.Card.Clone()
-	after.RemoveLabels(s.Consume)
-	if _, err := edit.Apply(after); err != nil {
-		return nil, err
-	}
-	add := func(happens bool, d cardChange) {
-		if happens {
-			changes = append(changes, d)
+	after := card.Clone()
+	after.RemoveLabels(consumed)
+	_, err = edit.Apply(after)
+	differences := history.Differences(card.Snapshot(), after.Snapshot())
+	for _, f := range actionfield.Of(action) {
+		if f.Sets == "" && len(f.Values()) > 0 {
+			changes = append(changes, changeBy(f, "", board))
+		}
+		for _, d := range differences {
+			if f.Makes(d.Key, d.Is) {
+				changes = append(changes, changeBy(f, cmp.Or(d.Is, d.Was), board))
+			}
 		}
 	}
-	add(after.ColumnID != c.Card.ColumnID, cardChange{rankMove, "moves", " to " + board.ColumnTitle(after.ColumnID)})
-	for _, label := range slices.Concat(c.Card.Labels, after.Labels) {
-		add(!c.Card.HasLabel(label), cardChange{rankLabel, "adds " + label + " to", ""})
-		add(!after.HasLabel(label), cardChange{rankLabel, "removes " + label + " from", ""})
+	if action.Create != nil {
+		changes = append(changes, cardChange{rankOther, "creates a card for", ""})
 	}
-	for _, person := range slices.Concat(c.Card.Assignees, after.Assignees) {
-		add(!c.Card.HasAssignee(person), cardChange{rankPeople, "assigns", " to " + person})
-		add(!after.HasAssignee(person), cardChange{rankPeople, "unassigns " + person + " from", ""})
+	return action, changes, err
+}
+
+// changeBy words the change that a field of an action makes with a value.
+func changeBy(f actionfield.Field, value string, board *tracker.Board) cardChange {
+	if f.Sets == history.Column {
+		value = board.ColumnTitle(value)
 	}
-	add(after.Due != c.Card.Due, cardChange{rankOther, "changes the due date of", ""})
-	add(action.Comment != "", cardChange{rankOther, "comments on", ""})
-	add(action.Create != nil, cardChange{rankOther, "creates a card for", ""})
-	add(len(changes) == 0, leavesAlone)
-	return changes, nil
+	ranks := map[string]changeRank{history.Column: rankMove, history.Label: rankLabel, history.Assignee: rankPeople}
+	verb, rest, _ := strings.Cut(f.Forecast, " #")
+	return cardChange{cmp.Or(ranks[f.Sets], rankOther), strings.Replace(verb, "$", value, 1), strings.Replace(rest, "$", value, 1)}
 }
 
 // String lists the changes: "moves 100 to Done, comments on 100".

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -100,14 +102,14 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		f.Wrong = b.Error(f.Name)
 		return f
 	}
-	edits = []actionField{
-		field("move", "", actionField{text: &a.Move, Control: Control{Options: b.columnMenu("don’t move it")}}),
-		field("add_labels", "", actionField{list: &a.AddLabels, Control: Control{List: "labels"}}),
-		field("remove_labels", "", actionField{list: &a.RemoveLabels, Control: Control{List: "labels"}}),
-		field("assign", "", actionField{list: &a.Assign, Control: Control{List: "people"}}),
-		field("unassign", "", actionField{list: &a.Unassign, Control: Control{List: "people"}}),
-		field("due", "such as 3d", actionField{text: &a.Due}),
-		field("comment", "such as: Ready for review.", actionField{text: &a.Comment, Control: Control{Multiline: true}}),
+	hints := map[string]string{"due": "such as 3d", "comment": "such as: Ready for review."}
+	lists := map[string]string{history.Label: "labels", history.Assignee: "people"}
+	for _, f := range actionfield.Of(a) {
+		input := actionField{text: f.Text, list: f.List, Control: Control{List: lists[f.Sets], Multiline: f.Text == &a.Comment}}
+		if f.Sets == history.Column {
+			input.Options = b.columnMenu("don’t move it")
+		}
+		edits = append(edits, field(f.Name, hints[f.Name], input))
 	}
 	c := a.Create
 	creates = []actionField{
