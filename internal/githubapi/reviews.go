@@ -30,6 +30,11 @@ type PullStamp struct {
 	}
 }
 
+// Mergeability is empty for UNKNOWN, which GitHub reports until it has tried the merge.
+func (s *PullStamp) Mergeability() tracker.Mergeability {
+	return map[string]tracker.Mergeability{"MERGEABLE": tracker.MergeClean, "CONFLICTING": tracker.MergeConflict}[s.Mergeable]
+}
+
 const submitted = `states: [APPROVED, CHANGES_REQUESTED, COMMENTED]`
 
 const stampFragment = `

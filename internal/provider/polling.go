@@ -36,8 +36,8 @@ type IssueLister interface {
 	ChangedIssues(ctx context.Context, q Query) ([]Report, error)
 }
 
-// PullProber is an optional interface of a PullReader whose Changed lists pull requests after a push or a review.
-// It finds their other changes with few requests. Without it, polls read all open pull requests in rotation.
+// PullProber is the part of a PullReader that finds changes with few requests. Changed has to list a pull request
+// after a push or a review.
 type PullProber interface {
 	// PullStamps returns the stamps of pull requests, by number. It omits those that the token can't see.
 	PullStamps(ctx context.Context, repo string, numbers []int64) (map[int64]PullStamp, error)
@@ -50,9 +50,15 @@ type PullStamp struct {
 	Head      string
 	Merge     tracker.Mergeability
 	UpdatedAt time.Time
+	// A forge may add its ID of the pull request, its state, and Details whose change suggests new checks.
+	ID, Details string
+	Closed      bool
 }
 
-// Equal reports whether two stamps describe the same state.
-func (s PullStamp) Equal(o PullStamp) bool {
-	return s.Head == o.Head && s.Merge == o.Merge && s.UpdatedAt.Equal(o.UpdatedAt)
+// ChangedFrom reports whether a stamp shows a change since an earlier one. An unknown mergeability shows none.
+func (s PullStamp) ChangedFrom(old PullStamp) bool {
+	if s.Merge != "" && s.Merge != old.Merge {
+		return true
+	}
+	return s.Head != old.Head || s.Details != old.Details || !s.UpdatedAt.Equal(old.UpdatedAt)
 }

@@ -10,6 +10,7 @@ import (
 
 // PullReader is an optional interface of a Client whose tracker hosts pull requests.
 type PullReader interface {
+	PullProber
 	// ReadPull returns a pull request with its Feedback; nil if the token can't see it. A part that the token
 	// may not read is unknown. So is one that has failed, whose error is returned with the pull request. known
 	// is the stored feedback, whose logs need not be read again.

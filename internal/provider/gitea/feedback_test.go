@@ -400,7 +400,7 @@ func TestAPartThatFailsStopsNoOther(t *testing.T) {
 	}
 	f.respond(map[string]http.HandlerFunc{"/pulls/2": withStatus(http.StatusInternalServerError), "/status": withStatus(http.StatusForbidden)})
 	require.Equal(t, []string{"approved by mona"}, f.poll(t))
-	require.Contains(t, f.notes, first.Name())
+	require.Contains(t, f.notes, "the reviews and checks of "+first.Name())
 	steps := f.client().Connect(t.Context(), provider.Setup{})
 	require.Equal(t, "repositories ok, permissions ok, permissions waits", states(steps))
 	require.Contains(t, steps[2].Do, "read access to Code")

@@ -9,238 +9,224 @@ import (
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // Open pull requests change without notice: no webhook reports a moved base, and no list of changes a finished
-// check. So polls probe their checks and stamps, and read those that differ from the Memory.
+// check. So polls probe their stamps and checks, and read those that differ from the PullMemory.
 
-const (
-	// How many open pull requests one poll reads, with and without webhooks.
-	pullsPerPoll     = 50
-	pullsPerFastPoll = 10
-	// pullsForMax is how long it may take for that if the interval is longer.
-	pullsForMax = 30 * time.Second
-	// listEvery is how often the store is asked for new links, and a failed reading is repeated.
-	listEvery = 12 * time.Second
-	// stampsEvery is how often the stamps are compared.
-	stampsEvery = time.Minute
-	// rereadEvery is how often one pull request is read regardless, for what no probe shows: a resolved
-	// conversation, or a reviewer who has got access.
-	rereadEvery = 10 * time.Minute
-	// periodsInterval is the interval of polls that these periods are meant for. A shorter one shortens them too.
-	periodsInterval = 4 * time.Second
-)
-
-// period adapts one of the periods to the interval. A catch-up, and a poll at the user's own interval, probe everything.
-func (t *Turn) period(usual time.Duration) time.Duration {
-	if !t.Fast && usual < rereadEvery {
-		return 0
-	}
-	share := float64(t.Interval) / float64(periodsInterval)
-	return time.Duration(float64(usual) * min(1, share))
+// Forge reads pull requests for a Watcher.
+type Forge interface {
+	// Batch names the group of repositories whose stamps one call can read. It is empty if a repository isn't watched.
+	Batch(repo string) string
+	// Stamps returns a stamp for each pull request of a batch. The zero stamp causes a reading.
+	Stamps(ctx context.Context, pulls []*WatchedPull) ([]provider.PullStamp, error)
+	// Checks is as in provider.PullProber.
+	Checks(ctx context.Context, commit provider.Commit) ([]tracker.Check, error)
+	// Read reads a pull request and applies it. If only a part has failed, it may return both results.
+	Read(ctx context.Context, pull *WatchedPull) (*PullReading, error)
 }
 
-// hasTime reports whether the next poll is not due yet.
-func (t *Turn) hasTime(now time.Time) bool {
-	return t.Interval == 0 || now.Sub(t.began) < min(t.Interval, pullsForMax)
+// PullPace says how many requests a forge can afford.
+type PullPace struct {
+	// Budget is for how long after its start a poll continues with further pull requests.
+	Budget time.Duration
+	// ListEvery is how often the store is asked for new links, and Keep how long an unlisted pull request is remembered.
+	ListEvery, Keep time.Duration
+	// StampsEvery is how often stamps are compared. StampsMax and ReadsMax are limits for one poll.
+	StampsEvery         time.Duration
+	StampsMax, ReadsMax int
+	// Some changes show in no probe. If set, RereadEvery is how often the oldest reading is repeated for those,
+	// and MaxAge is the age from which any reading is repeated instead of a probe.
+	RereadEvery, MaxAge time.Duration
+	Probes              []ProbeRate
 }
 
-// readOpenPulls reads those of the hook's open, linked pull requests that have changed, until the next poll is due.
-func (h *Handler) readOpenPulls(ctx context.Context, t *Turn) error {
-	if _, ok := t.client.(provider.PullReader); !ok {
-		return nil
+// ProbeRate limits the requests for the checks of some pull requests, so that their number does not multiply the cost.
+type ProbeRate struct {
+	For []Activity
+	// Gap is the time between two probes of any of them, and Max the limit for one poll.
+	Gap time.Duration
+	Max int
+	// Rest is the least time between two probes of a single one. RestOf, if set, replaces it.
+	Rest   time.Duration
+	RestOf func(_ Activity, unchanged time.Duration) time.Duration
+}
+
+// Watcher is one turn's part in watching a hook's open, linked pull requests.
+type Watcher struct {
+	*PullMemory
+	Store  trigger.Store
+	Hook   *trigger.Hook
+	Follow *trigger.HookFollow
+	Forge  Forge
+	Pace   PullPace
+	// Began is when the turn began. Interval, Pause and Note are as in Turn.
+	Began    time.Time
+	Interval time.Duration
+	Pause    func(context.Context) error
+	Note     func(what string, err error)
+}
+
+// Run reads the pull requests that have changed, and notes those that can't be read.
+func (w *Watcher) Run(ctx context.Context) error {
+	for _, step := range []func(context.Context) error{w.list, w.probeStamps, w.probeChecks, w.readStale} {
+		if err := step(ctx); err != nil {
+			return err
+		}
 	}
-	open, err := h.listOpenPulls(ctx, t)
-	if err != nil || len(open) == 0 {
-		return err
-	}
-	if err := h.probePulls(ctx, t, open); err != nil {
-		return err
-	}
-	if err := h.readStalePulls(ctx, t, open); err != nil {
-		return err
-	}
-	for _, w := range open {
-		if w.failure != nil {
-			t.Note(nameOf(&pullReport(w.url).Issue.External), w.failure)
-		} else if w.stale && w.notBefore.After(t.began) {
-			t.Again = tracker.MergeDoubtFor
+	for _, p := range w.Open {
+		if p.Failure != nil {
+			w.Note("the reviews and checks of "+nameOf(&pullReport(p.url).Issue.External), p.Failure)
 		}
 	}
 	return nil
 }
 
-// listOpenPulls returns the pull requests to watch, by URL, and forgets the others.
-func (h *Handler) listOpenPulls(ctx context.Context, t *Turn) ([]*watchedPull, error) {
-	m := t.Memory
-	if t.began.Sub(m.listedAt) >= t.period(listEvery) {
-		urls, err := engine.Links{Store: h.Store, Hook: t.Hook}.OpenPulls(ctx)
-		if err != nil {
-			return nil, err
-		}
-		pulls := make(map[string]*watchedPull, len(urls))
-		for _, url := range urls {
-			if t.Hook.Follows(pullReport(url).Issue.Repo) {
-				pulls[url] = m.watch(url)
-			}
-		}
-		m.pulls = pulls
-		m.listedAt = t.began
-	}
-	return slices.SortedFunc(maps.Values(m.pulls), func(a, b *watchedPull) int { return cmp.Compare(a.url, b.url) }), nil
+func (w *Watcher) hasTime() bool { return w.Store.Now().Sub(w.Began) < w.Pace.Budget }
+
+func (w *Watcher) where(wanted func(*WatchedPull) bool) []*WatchedPull {
+	return slices.DeleteFunc(slices.Clone(w.Open), func(p *WatchedPull) bool { return !wanted(p) })
 }
 
-// probePulls finds the pull requests that have to be read.
-func (h *Handler) probePulls(ctx context.Context, t *Turn, open []*watchedPull) error {
-	known := slices.DeleteFunc(slices.Clone(open), func(w *watchedPull) bool {
-		return w.readAt.IsZero() || w.failure != nil || !w.readAt.Before(t.began)
-	})
-	prober, ok := t.client.(provider.PullProber)
-	if !ok || len(known) == 0 {
-		for _, w := range known {
-			w.stale = true
-		}
+// list updates Open, and forgets the pull requests that have ended.
+func (w *Watcher) list(ctx context.Context) error {
+	if w.Pace.ListEvery > 0 && w.Began.Sub(w.listedAt) < w.Pace.ListEvery {
 		return nil
 	}
-	m := t.Memory
-	oldest := slices.MinFunc(known, func(a, b *watchedPull) int { return a.readAt.Compare(b.readAt) })
-	if min(t.began.Sub(m.rereadAt), t.began.Sub(oldest.readAt)) >= t.period(rereadEvery) {
-		m.rereadAt = t.began
+	urls, err := engine.Links{Store: w.Store, Hook: w.Hook}.OpenPulls(ctx)
+	if err != nil {
+		return err
+	}
+	w.listedAt = w.Began
+	w.Open = nil
+	for _, url := range urls {
+		if repo, _ := provider.ParsePull(url); w.Forge.Batch(repo) != "" {
+			w.Open = append(w.Open, w.Watch(url, w.Began))
+		}
+	}
+	maps.DeleteFunc(w.pulls, func(_ string, p *WatchedPull) bool { return w.Began.Sub(p.listedAt) > w.Pace.Keep })
+	return nil
+}
+
+// probeStamps marks the next pull requests as stale if their stamps have changed, and the oldest reading if that is due.
+func (w *Watcher) probeStamps(ctx context.Context) error {
+	known := w.where(func(p *WatchedPull) bool { return !p.stale && p.Failure == nil && p.ReadAt.Before(w.Began) })
+	if len(known) == 0 {
+		return nil
+	}
+	oldest := slices.MinFunc(known, func(a, b *WatchedPull) int { return a.ReadAt.Compare(b.ReadAt) })
+	if every := w.Pace.RereadEvery; every > 0 && min(w.Began.Sub(w.rereadAt), w.Began.Sub(oldest.ReadAt)) >= every {
+		w.rereadAt = w.Began
 		oldest.stale = true
 	}
-	for _, level := range []activity{active, recent, idle} {
-		if err := h.probeChecks(ctx, t, prober, level, known); err != nil {
-			return err
-		}
-	}
-	if t.began.Sub(m.stampedAt) < t.period(stampsEvery) {
+	if w.Began.Sub(w.stampedAt) < w.Pace.StampsEvery {
 		return nil
 	}
-	m.stampedAt = t.began
-	return probeStamps(ctx, prober, known)
-}
-
-// probeChecks compares the checks of the next pull requests with an activity, and reads one at once if they differ.
-func (h *Handler) probeChecks(ctx context.Context, t *Turn, prober provider.PullProber, level activity, known []*watchedPull) error {
-	rate := probeRates[level]
-	due := slices.DeleteFunc(slices.Clone(known), func(w *watchedPull) bool {
-		rests := t.began.Sub(w.probedAt) <= t.period(rate.rest)
-		return rests || w.stamp.Head == "" || w.activity(t.began) != level
-	})
-	slices.SortStableFunc(due, func(a, b *watchedPull) int { return a.probedAt.Compare(b.probedAt) })
-	gap := max(t.period(rate.gap), time.Millisecond)
-	elapsed := min(t.began.Sub(t.Memory.probedAt[level]), max(t.Interval, gap))
-	for _, w := range due[:min(len(due), max(0, int(elapsed/gap)), pullsPerPoll)] {
-		t.Memory.probedAt[level] = t.began
-		w.probedAt = t.began
+	w.stampedAt = w.Began
+	if len(known) > w.Pace.StampsMax {
+		known = known[indexAfter(known, w.stampsAfter):]
+	}
+	batches := make(map[string][]*WatchedPull)
+	for _, p := range known[:min(len(known), w.Pace.StampsMax)] {
+		name := w.Forge.Batch(p.Repo)
+		batches[name] = append(batches[name], p)
+		w.stampsAfter = p.url
+	}
+	for _, pulls := range batches {
 		part, cancel := provider.Share(ctx)
-		checks, err := prober.Checks(part, provider.Commit{Repo: pullReport(w.url).Issue.Repo, ID: w.stamp.Head})
+		stamps, err := w.Forge.Stamps(part, pulls)
 		cancel()
 		if endsPoll(ctx, err) {
 			return err
 		}
-		if err != nil || digestOf(checks) != w.checks { // the reading records a lasting error
-			if err := h.readWatched(ctx, t, w); err != nil {
+		if err != nil {
+			w.Note("open pull requests", err)
+		}
+		for i, stamp := range stamps {
+			pulls[i].stale = pulls[i].stale || stamp.ChangedFrom(pulls[i].Stamp)
+		}
+	}
+	return nil
+}
+
+// indexAfter returns where a rotation continues after a URL.
+func indexAfter(pulls []*WatchedPull, url string) int {
+	return max(0, slices.IndexFunc(pulls, func(p *WatchedPull) bool { return p.url > url }))
+}
+
+// probeChecks probes the most overdue pull requests of each rate.
+func (w *Watcher) probeChecks(ctx context.Context) error {
+	if w.probedAt == nil {
+		w.probedAt = make([]time.Time, len(w.Pace.Probes))
+	}
+	for i, rate := range w.Pace.Probes {
+		due := w.where(func(p *WatchedPull) bool { return p.overdue(rate, w.Began) >= 1 })
+		slices.SortStableFunc(due, func(a, b *WatchedPull) int { return cmp.Compare(b.overdue(rate, w.Began), a.overdue(rate, w.Began)) })
+		limit := rate.Max
+		if rate.Gap > 0 {
+			elapsed := min(w.Began.Sub(w.probedAt[i]), max(w.Interval, rate.Gap))
+			limit = min(limit, max(0, int(elapsed/rate.Gap)))
+		}
+		for _, p := range due[:min(len(due), limit)] {
+			w.probedAt[i] = w.Began
+			if err := w.probe(ctx, p); err != nil {
 				return err
 			}
-		}
-		if !t.hasTime(h.Store.Now()) {
-			break
-		}
-	}
-	return nil
-}
-
-// probeStamps marks the pull requests whose stamps have changed or can't be read.
-func probeStamps(ctx context.Context, prober provider.PullProber, known []*watchedPull) error {
-	byRepo := make(map[string]map[int64]*watchedPull)
-	for _, w := range known {
-		issue := pullReport(w.url).Issue
-		if byRepo[issue.Repo] == nil {
-			byRepo[issue.Repo] = make(map[int64]*watchedPull)
-		}
-		byRepo[issue.Repo][issue.Number] = w
-	}
-	for repo, pulls := range byRepo {
-		part, cancel := provider.Share(ctx)
-		stamps, err := prober.PullStamps(part, repo, slices.Sorted(maps.Keys(pulls)))
-		cancel()
-		if endsPoll(ctx, err) {
-			return err
-		}
-		for number, w := range pulls {
-			if err != nil || !w.stamp.Equal(stamps[number]) {
-				w.stale = true
+			if !w.hasTime() {
+				break
 			}
 		}
 	}
 	return nil
 }
 
-// readStalePulls reads the next stale pull requests, and at least one.
-func (h *Handler) readStalePulls(ctx context.Context, t *Turn, open []*watchedPull) error {
-	due := slices.DeleteFunc(slices.Clone(open), func(w *watchedPull) bool {
-		return !w.stale || w.notBefore.After(t.began) || w.url <= t.Follow.PullsAfter
-	})
-	limit := pullsPerPoll
-	if t.Fast {
-		limit = pullsPerFastPoll
+// probe reads a pull request if its checks have changed, or if its latest reading is incomplete or old.
+func (w *Watcher) probe(ctx context.Context, p *WatchedPull) error {
+	p.probedAt = w.Began
+	expired := w.Pace.MaxAge > 0 && w.Began.Sub(p.ReadAt) >= w.Pace.MaxAge
+	if p.Failure != nil || expired {
+		return w.Read(ctx, p)
 	}
-	for i, w := range due {
+	part, cancel := provider.Share(ctx)
+	defer cancel()
+	checks, err := w.Forge.Checks(part, provider.Commit{Repo: p.Repo, ID: p.Stamp.Head})
+	unchanged := err == nil && digestOf(checks) == p.checks
+	if unchanged || endsPoll(ctx, err) {
+		return err
+	}
+	return w.Read(ctx, p) // which records a lasting error
+}
+
+// readStale reads the next stale pull requests, and at least one.
+func (w *Watcher) readStale(ctx context.Context) error {
+	due := w.where(func(p *WatchedPull) bool { return p.isDue(w.Began) })
+	for i, p := range due[indexAfter(due, w.Follow.PullsAfter):] {
 		if i > 0 {
-			if i == limit || !t.hasTime(h.Store.Now()) {
+			if i == w.Pace.ReadsMax || !w.hasTime() {
 				return nil
 			}
-			if err := t.Pause(ctx); err != nil {
+			if err := w.Pause(ctx); err != nil {
 				return err
 			}
 		}
-		t.Follow.PullsAfter = w.url // also before an error, so that none holds up the others
-		if err := h.readWatched(ctx, t, w); err != nil {
+		w.Follow.PullsAfter = p.url // also before an error, so that none holds up the others
+		if err := w.Read(ctx, p); err != nil {
 			return err
 		}
 	}
-	t.Follow.PullsAfter = ""
+	w.Follow.PullsAfter = ""
 	return nil
 }
 
-// readWatched reads and applies a pull request. It returns only errors that end the poll.
-func (h *Handler) readWatched(ctx context.Context, t *Turn, w *watchedPull) error {
-	w.stale = true
-	a := h.polledApplier(t, pullReport(w.url))
-	err := t.apply(ctx, a, h.Store.Now())
+// Read reads and applies a pull request. It returns only errors that end the poll, and keeps others as its Failure.
+func (w *Watcher) Read(ctx context.Context, p *WatchedPull) error {
+	p.stale = true
+	read, err := w.Forge.Read(ctx, p)
 	if endsPoll(ctx, err) {
 		return err
 	}
-	if err != nil {
-		w.failure = err
-		w.notBefore = t.began.Add(t.period(listEvery))
-		return nil //nolint:nilerr // each poll notes it, until a reading succeeds
-	}
-	return h.remember(ctx, t, w, a.read, false)
-}
-
-// remember records that a pull request was applied. read is nil if the token can't see it.
-func (h *Handler) remember(ctx context.Context, t *Turn, w *watchedPull, read *tracker.PullRequest, listed bool) error {
-	stored, err := engine.Links{Store: h.Store}.Feedback(ctx, t.Hook.TenantID, w.url)
-	if err != nil {
-		return err
-	}
-	w.stale = false
-	w.failure = nil
-	w.notBefore = time.Time{}
-	w.readAt = t.began
-	w.probedAt = t.began
-	if read == nil {
-		w.stamp = provider.PullStamp{}
-		return nil
-	}
-	w.update(read, t.began, listed)
-	doubted := stored != nil && stored.Feedback.Merge == tracker.MergeDoubtful
-	if doubted && w.stamp.Merge == tracker.MergeDoubtful { // a second reading decides
-		w.stale = true
-		w.notBefore = stored.Feedback.DoubtedAt.Add(tracker.MergeDoubtFor)
-	}
+	p.record(read, err, w.Began)
 	return nil
 }

@@ -113,8 +113,8 @@ func (t *Turn) begin(now time.Time) {
 	t.began = now
 	t.applying = new(sync.Mutex)
 	t.Memory = cmp.Or(t.Memory, new(Memory))
-	if t.Memory.pulls == nil || t.Memory.revision != t.Hook.Revision {
-		*t.Memory = Memory{revision: t.Hook.Revision, pulls: make(map[string]*watchedPull)}
+	if t.Memory.revision != t.Hook.Revision {
+		*t.Memory = Memory{revision: t.Hook.Revision}
 	}
 }
 
@@ -245,7 +245,13 @@ func (h *Handler) applyPolled(ctx context.Context, t *Turn, r *provider.Report, 
 		return err
 	}
 	t.Memory.listedAt = time.Time{} // it may be closed, or an outsider's
-	return h.remember(ctx, t, t.Memory.watch(a.read.URL), a.read, !importing)
+	pull := t.Memory.Watch(a.read.URL, t.began)
+	if !importing && pull.Stamp.Head == "" {
+		pull.activeAt = t.began
+	}
+	read, err := a.reading(ctx)
+	pull.record(read, err, t.began)
+	return err
 }
 
 // apply applies a report that was asked for at a time, and counts its events.

@@ -193,6 +193,11 @@ func (t *Turn) pollTracker(ctx context.Context) error {
 	t.Again = turn.Again
 	t.scheduler.imported.Add(turn.Imported)
 	t.scheduler.missed.Add(turn.Changes)
+	return Classify(err)
+}
+
+// Classify returns an error of package inbound, as a StoreError if the store has caused it.
+func Classify(err error) error {
 	if err == nil || errors.Is(err, ErrLater) || errors.Is(err, inbound.ErrNoBoard) || errors.As(err, new(*trigger.LaunchError)) {
 		return err
 	}

@@ -13,15 +13,12 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// mergeabilities lacks UNKNOWN, which GitHub reports until it has tried the merge.
-var mergeabilities = map[string]tracker.Mergeability{"MERGEABLE": tracker.MergeClean, "CONFLICTING": tracker.MergeConflict}
-
 // ReadReport translates a pull request and its reviews, as the API has returned them.
 func ReadReport(hook *trigger.Hook, p *githubapi.PullDetails, reviews []githubapi.Review) *tracker.PullRequest {
 	issue := &Issue{Number: p.Number, Title: p.Title, Body: p.Body, UpdatedAt: p.UpdatedAt, User: userOf(p.By), Association: p.Association}
 	f := &tracker.PullFeedback{Head: p.HeadRefOid, Branch: p.Branch, Base: p.Base, BaseCommit: p.BaseCommit, OpenedAt: p.CreatedAt}
 	if p.State == "OPEN" {
-		f.Merge = mergeabilities[p.Mergeable]
+		f.Merge = p.Mergeability()
 	} else {
 		issue.State = stateClosed
 		f.ClosedAt = p.ClosedAt

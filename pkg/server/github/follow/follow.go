@@ -85,7 +85,7 @@ func (f *Poller) Poll(ctx context.Context, given *poll.Turn) error {
 	if t.Fast {
 		t.settle = fastSettle
 	}
-	t.FastMin = time.Duration(t.idlePoints()) * pointGap // by the previous turn's lists, for nextIsDue
+	t.FastMin = time.Duration(t.idlePoints()) * pointGap // by the previous turn's lists, for the watcher's budget
 	err := t.work(ctx)
 	t.FastMin = time.Duration(t.idlePoints()) * pointGap
 	if skipped := t.skipped(); skipped != "" {

@@ -3,7 +3,6 @@ package follow
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // compareAll continues the comparison of the cards with all open issues.
@@ -34,10 +32,7 @@ func (t *turn) compareAll(ctx context.Context) error {
 	}
 	again, err := c.Run(ctx)
 	t.Again = cmp.Or(again, t.Again)
-	if err == nil || errors.Is(err, inbound.ErrNoBoard) || errors.As(err, new(*trigger.LaunchError)) {
-		return err
-	}
-	return &poll.StoreError{Err: err}
+	return poll.Classify(err)
 }
 
 // source is GitHub's inbound.Source.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
@@ -140,7 +141,7 @@ func (r *Reader) checks(ctx context.Context, c *githubapi.Client, repo string, f
 	if err != nil {
 		return nil, err
 	}
-	f.Checks = neutral(checks)
+	f.Checks = Neutral(checks)
 	f.ChecksKnown = true
 	for i := range listed {
 		f.PushedBy = cmp.Or(f.PushedBy, listed[i].PushedBy)
@@ -161,7 +162,19 @@ func (r *Reader) checks(ctx context.Context, c *githubapi.Client, repo string, f
 	return listed, nil
 }
 
-func neutral(checks []githubapi.CommitCheck) (out []tracker.Check) {
+// Stamp translates a stamp, which is nil if GitHub does not show the pull request.
+func Stamp(s *githubapi.PullStamp) provider.PullStamp {
+	if s == nil {
+		return provider.PullStamp{}
+	}
+	return provider.PullStamp{
+		ID: s.ID, Head: s.HeadRefOid, Merge: s.Mergeability(), UpdatedAt: s.UpdatedAt, Closed: s.State != "OPEN",
+		Details: fmt.Sprintln(s.State, s.UpdatedAt.Unix(), s.StatusCheckRollup, s.Reviews, s.ReviewThreads),
+	}
+}
+
+// Neutral returns checks without the fields that only GitHub has.
+func Neutral(checks []githubapi.CommitCheck) (out []tracker.Check) {
 	for i := range checks {
 		out = append(out, checks[i].Check)
 	}
@@ -176,7 +189,7 @@ func namedLike(head, base []githubapi.CommitCheck) []tracker.Check {
 			names[head[i].WorkflowID] = head[i].Workflow
 		}
 	}
-	out := neutral(base)
+	out := Neutral(base)
 	for i := range base {
 		out[i].Workflow = cmp.Or(names[base[i].WorkflowID], base[i].Workflow)
 		if base[i].Run != 0 {
