@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
@@ -126,6 +127,9 @@ type detailsResponse struct {
 // Details returns the details of up to RecentMax issues, in the order of their node ids; the zero value
 // for one that is gone. It sends one request, and more for issues with many new comments.
 func (c *Client) Details(ctx context.Context, nodeIDs []string, q DetailsQuery) ([]Details, error) {
+	if !q.Comments && !q.Blockers {
+		return make([]Details, len(nodeIDs)), nil
+	}
 	text := detailsQuery
 	if !q.Blockers {
 		text = withoutBlockers(text)
@@ -202,4 +206,39 @@ func (c *Client) Blockers(ctx context.Context, repositoryNodeID, after string) (
 		next = info.EndCursor
 	}
 	return page, next, nil
+}
+
+// Blocker is an issue that blocks another.
+type Blocker struct {
+	Number     int64
+	State      string
+	Repository struct {
+		DatabaseID    int64
+		NameWithOwner string
+	}
+}
+
+const blockersOfQuery = `query($owner: String!, $name: String!, $number: Int!) {
+  repository(owner: $owner, name: $name) { issue: issueOrPullRequest(number: $number) {
+    ... on Issue { blockedBy(first: 50) { nodes { number state repository { databaseId nameWithOwner } } } }
+  } }
+}`
+
+// BlockersOf returns those blockers of an issue that the token can see; nil if the server has no dependencies.
+func (c *Client) BlockersOf(ctx context.Context, repo string, number int64) ([]*Blocker, error) {
+	owner, name, _ := strings.Cut(repo, "/")
+	got, err := query[struct {
+		Repository struct {
+			Issue struct {
+				BlockedBy *struct{ Nodes [50]*Blocker }
+			}
+		}
+	}](ctx, c, blockersOfQuery, map[string]any{"owner": owner, "name": name, "number": number})
+	if hasStatus(err, http.StatusUnprocessableEntity) {
+		return nil, nil
+	}
+	if err != nil || got.Repository.Issue.BlockedBy == nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(got.Repository.Issue.BlockedBy.Nodes[:], func(b *Blocker) bool { return b == nil || !fits(b.Repository.NameWithOwner) }), nil
 }

@@ -24,12 +24,6 @@ func PollInterval(p Provider, hook *trigger.Hook, usual, unmetered time.Duration
 // lost a blocker. Blockers is then rarely called.
 type BlockerReporter interface{ ReportsBlockers() }
 
-// BlockerLister is an optional interface of a Client that knows where an issue's blockers are.
-type BlockerLister interface {
-	// OpenBlockers returns the open issues among Report.Blockers.
-	OpenBlockers(ctx context.Context, issue *tracker.External) ([]tracker.External, error)
-}
-
 // IssueLister is an optional interface of a Client whose Changed lists issues and pull requests together.
 type IssueLister interface {
 	// ChangedIssues returns the first page of the list that a cursor is in, without pull requests.

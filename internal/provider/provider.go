@@ -151,7 +151,7 @@ type Delivery struct {
 	Ignored string
 	// Response, if set, is sent as the JSON body of the response, with the status 200.
 	Response []byte
-	// Reports are applied before the response. One whose comments need Client.Trust becomes a row.
+	// Reports are applied before the response. One that needs Client.Trust, or whose order is in doubt, becomes a row.
 	Reports []Report
 	// LookUp lists issues for Client.Read, which a row calls. It needs hook.HasToken.
 	LookUp []tracker.External
@@ -190,16 +190,23 @@ type Client interface {
 	Writer
 }
 
-// Reader reads issues, for polls and look-ups.
-type Reader interface {
-	// Statuses returns the statuses that are the board's columns, in order; nil if there are none.
-	Statuses(ctx context.Context) ([]Status, error)
-	// Changed returns the next page of what has changed in one of the hook's repositories.
-	Changed(ctx context.Context, q Query) (Page, error)
+// IssueReader reads single issues, for look-ups.
+type IssueReader interface {
 	// Read returns an issue or pull request, with its history and comments from since on. The report is
 	// nil if there is no such issue. It is returned with an error if it lacks an optional part, such as
 	// the blockers.
 	Read(ctx context.Context, issue *tracker.External, since time.Time) (*Report, error)
+	// BlockersOf returns the blockers of an issue; nil if they are unknown.
+	BlockersOf(ctx context.Context, issue *tracker.External) ([]Blocker, error)
+}
+
+// Reader reads issues, for polls and look-ups.
+type Reader interface {
+	IssueReader
+	// Statuses returns the statuses that are the board's columns, in order; nil if there are none.
+	Statuses(ctx context.Context) ([]Status, error)
+	// Changed returns the next page of what has changed in one of the hook's repositories.
+	Changed(ctx context.Context, q Query) (Page, error)
 	// Blockers returns Report.Blockers for each issue. It is polled, because a new blocker neither sends a
 	// webhook nor counts as a change.
 	Blockers(ctx context.Context, issues []*tracker.External) ([][]string, error)

@@ -20,27 +20,83 @@ import (
 // repeated and reordered.
 type Report struct {
 	Issue Issue
+	// Card is nil if the card's id is CardID, and each issue of the hook's repositories gets a card.
+	Card *CardScope `json:"-"`
+	// News is nil if all that has happened since the repository was connected is news.
+	News *Period `json:"-"`
+	// Single is set for a webhook of a tracker that sends one for each change. Its actions and its snapshot then
+	// make one event together.
+	Single bool `json:"-"`
 	// Partial is set if Issue has only its External, and is no snapshot.
 	Partial bool
 	// NoStatus is set if the issue's status is unknown. Issue.Status is then zero, and the card keeps its status.
 	NoStatus bool
+	// Project is the issue's status on the hook's project, if that is known. It needs NoStatus.
+	Project *DatedStatus `json:"-"`
 	// Actions are the changes that a webhook reports, or the issue's history, oldest first. They may be
 	// incomplete: a difference that only the snapshot shows is an unknown person's change.
 	Actions []Action
 	// Comments may include triggerd's own, which are recognized by their Marker.
 	Comments []Comment
-	// Blockers has the External.ID of each issue that blocks this one; nil if they are unknown.
+	// Blockers has the id of the card of each issue that blocks this one; nil if they are unknown.
 	Blockers []string
 	// LookUp lists pull requests that only this issue leads to. A poll reads them after Client.Read.
 	LookUp []tracker.External
 	// Pull is set for a pull request, which gets no card. It is linked to the cards in Pull.Closes (see
 	// CardID), and those get its Comments. If its State is empty, only the comments are applied.
 	Pull *tracker.PullRequest
+	// ClosedIssues has the issue for each entry of Pull.Closes that is no URL.
+	ClosedIssues map[string]tracker.External `json:"-"`
+}
+
+// CardScope names the card of a report.
+type CardScope struct {
+	ID string
+	// OnlyExisting says that the issue gets no card if it has none.
+	OnlyExisting bool
+}
+
+// Period says which part of an issue's history is news.
+type Period struct {
+	// Since, Until and InferMove are as in mirror.Found.
+	Since, Until time.Time
+	InferMove    bool
+	// CommentsSince is the time before which comments fire nothing.
+	CommentsSince time.Time
+}
+
+// DatedStatus is the status of an issue at a time.
+type DatedStatus struct {
+	ID, Was   string // empty for none
+	OnProject bool
+	// At is the time of a snapshot, and SetAt when the status was set, if that is known.
+	At, SetAt time.Time
+	// Inline is set if the status is a field of the issue. A snapshot then reports its change as a move.
+	Inline bool
+}
+
+// Blocker is an issue that blocks another.
+type Blocker struct {
+	CardID string
+	// Open is the issue, or nil if it is closed.
+	Open *tracker.External
+}
+
+// CardIDsOf returns blockers as Report.Blockers has them.
+func CardIDsOf(blockers []Blocker) []string {
+	if blockers == nil {
+		return nil
+	}
+	ids := make([]string, len(blockers))
+	for i, b := range blockers {
+		ids[i] = b.CardID
+	}
+	return ids
 }
 
 // Issue is a snapshot.
 type Issue struct {
-	// External needs an ID. Its Repo is compared with the hook's repositories. Provider is set for you.
+	// External needs an ID, unless Report.Card is set. Its Repo is compared with the hook's repositories. Provider is set for you.
 	tracker.External
 	Title, Body string
 	Closed      bool
@@ -56,6 +112,10 @@ type Issue struct {
 	Author               Person
 	CreatedAt, UpdatedAt time.Time
 	Omitted              Omitted
+	// Transferred is set if the issue has just come from another repository.
+	Transferred bool `json:"-"`
+	// Stranger is set if the author may be no member of the repository, even if the author is trusted.
+	Stranger bool `json:"-"`
 	// Attachments has the files of each comment by the id that it has on the card, and the issue's own by "".
 	// Those of a missing key are unknown. Leave out outsiders' comments.
 	Attachments map[string][]tracker.Attachment
@@ -63,7 +123,7 @@ type Issue struct {
 
 // Omitted names what a snapshot does not say in full. That is unknown, so the card keeps what it has.
 type Omitted struct {
-	Body bool
+	Body, State bool
 	// Labels and Assignees are set if the issue may have more than the snapshot lists.
 	Labels, Assignees bool
 	// Author is set if Issue.Author is only a best guess, for a card that does not know its author.
@@ -131,6 +191,10 @@ const (
 	Deleted     Kind = "deleted" // the report may be Partial
 	// Changed attributes all that is new in a webhook's snapshot to By.
 	Changed Kind = "changed"
+	// Only a Single report has these. Its snapshot then serves only to create a missing card.
+	Commented Kind = "commented"
+	Blocked   Kind = "blocked"   // Value.ID is the id of the blocker's card
+	Unblocked Kind = "unblocked" // likewise
 )
 
 // Action is one change of one field.
@@ -161,6 +225,17 @@ type Comment struct {
 	Seq int64
 	// Edited comments count only as activity. Don't report the webhook of an edit.
 	Edited bool
+}
+
+// OnCard returns the comment as a card stores it. The issue's URL replaces an unusable one.
+func (c Comment) OnCard(hookID string, issue *tracker.External) tracker.Comment {
+	c.By.Login = cmp.Or(tracker.Clip(c.By.Login, tracker.AssigneeMaxBytes), "unknown")
+	if c.URL == "" || !tracker.IsWebURL(c.URL) || len(c.URL) > tracker.TextMaxBytes {
+		c.URL = issue.URL
+	}
+	return tracker.Comment{
+		ID: issue.Provider + "-" + c.ID, At: c.At, Body: c.Body, URL: c.URL, Actor: c.By.Actor(hookID), Account: c.By.Account(hookID, issue.Repo),
+	}
 }
 
 // ownComment matches a name in bold first, and the marker last. A reply that quotes or pastes such a

@@ -14,7 +14,7 @@ import (
 // Of returns the texts of a row, without More.
 func Of(row *trigger.Effect) Entry {
 	e := lookUp(row)
-	e.Text = fill(e.Text, rowArgs(row))
+	e.Text = fill(e.Text, rowArgs(row)) + ignoredBlockers(row)
 	e.More = ""
 	return e
 }
@@ -33,7 +33,17 @@ func Explain(row *trigger.Effect, sub *trigger.Subscription) Entry {
 		}
 	}
 	args := append(rowArgs(row), "paused_by", Who(sub.PausedBy), "paused_why", sub.PausedWhy, "per_card", strconv.Itoa(sub.PerCard()), "rounds", Plural(sub.Rounds, "round"))
-	return e.filled(args)
+	e = e.filled(args)
+	e.Text += ignoredBlockers(row)
+	return e
+}
+
+// ignoredBlockers returns the end of the text of a row that has ignored blockers, or "".
+func ignoredBlockers(row *trigger.Effect) string {
+	if len(row.IgnoredBlockers) == 0 {
+		return ""
+	}
+	return " (ignored blockers without a card: " + strings.Join(row.IgnoredBlockers, ", ") + ")"
 }
 
 // Outcome returns the texts of a done row of which only the outcome is known.

@@ -3,8 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
-	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
@@ -17,24 +15,15 @@ import (
 
 // ReadPlanning asks the tracker for the fields that a card lacks, for the engine. It stores them, and returns the card.
 func (o *outward) ReadPlanning(ctx context.Context, card *tracker.Card) (*tracker.Card, error) {
-	hooks, err := o.p.Store.Hooks().List(ctx, card.TenantID)
-	hooks = slices.DeleteFunc(hooks, func(h trigger.Hook) bool { return h.BoardID != card.BoardID || !h.Hosts(card.External) })
-	// If no hook lists the repository, it may have been renamed.
-	if own := slices.DeleteFunc(slices.Clone(hooks), func(h trigger.Hook) bool { return !h.Serves(card.External) }); len(own) > 0 {
-		hooks = own
-	}
-	at := slices.IndexFunc(hooks, func(h trigger.Hook) bool { return h.HasToken() })
-	switch {
-	case err != nil || at < 0:
+	hook, err := o.readerOf(ctx, card)
+	if hook == nil {
 		return card, err
-	case o.access == nil:
-		return nil, errors.New("this replica is not configured to call trackers")
 	}
 	read := o.readIssue
-	if hooks[at].IsGitHub() {
+	if hook.IsGitHub() {
 		read = o.readGitHubIssue
 	}
-	issue, err := read(ctx, &hooks[at], card.External)
+	issue, err := read(ctx, hook, card.External)
 	if err != nil {
 		return nil, err
 	}

@@ -246,6 +246,8 @@ type Effect struct {
 	Idle string `json:"idle,omitempty"`
 	// Blockers names the cards that a blocked row waits for. It is not stored: see ops.NameBlockers.
 	Blockers []string `json:"-"`
+	// IgnoredBlockers names the tracker's blockers that the latest attempt did not wait for, because they had no card.
+	IgnoredBlockers []string `json:"ignored_blockers,omitempty"`
 	// OrderKey is Subscription.OrderKey when the row was written, or a LinkOrderKey.
 	OrderKey string `json:"order_key,omitempty"`
 	// FollowUp is set on a launch that continues its card's work. A claim for a slot takes those first.

@@ -98,6 +98,11 @@ func CardWriteStep(plan *LaunchPlan, skipped *SkippedMove) Step {
 // ConsumeStep records that a claimed row has consumed its one-shot label.
 func ConsumeStep() Step { return SetField("consume_marked", true, StateClaimed) }
 
+// IgnoreBlockersStep stores a claimed row's IgnoredBlockers.
+func IgnoreBlockersStep(names []string) Step {
+	return SetField("ignored_blockers", names, StateClaimed)
+}
+
 // RenderStep stores a claimed row's request body (W12, same key, same bytes).
 func RenderStep(body string) Step { return SetField("rendered", body, StateClaimed) }
 

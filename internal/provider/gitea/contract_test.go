@@ -220,7 +220,7 @@ func testHistory(t *testing.T, f *fixture) {
 	require.Equal(t, tracker.Outsider, r.Issue.Author.Presumed)
 	require.Len(t, r.Comments, 2)
 	require.Equal(t, []any{"/fix it", tracker.Outsider, tracker.Trusted}, []any{r.Comments[0].Body, r.Comments[0].By.Presumed, r.Comments[1].By.Presumed})
-	require.Equal(t, []string{strconv.FormatInt(blocker.ID, 10)}, r.Blockers)
+	require.Equal(t, []string{provider.CardID(f.hook, strconv.FormatInt(blocker.ID, 10))}, r.Blockers)
 	blockers, err := f.client().Blockers(t.Context(), []*tracker.External{f.external(blocker), f.external(i)})
 	require.NoError(t, err)
 	require.Equal(t, [][]string{{}, r.Blockers}, blockers)

@@ -15,7 +15,6 @@ import (
 var (
 	_ provider.Unmetered       = Gitea
 	_ provider.BlockerReporter = (*client)(nil)
-	_ provider.BlockerLister   = (*client)(nil)
 	_ provider.PullProber      = (*client)(nil)
 )
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -18,8 +19,6 @@ import (
 const (
 	// issuesPerPage is small because each issue takes up to three more requests.
 	issuesPerPage = 20
-	// overlap covers changes that are committed later than their time says.
-	overlap = 10 * time.Second
 	// rereadsMax is how often one report reads an issue again that keeps changing.
 	rereadsMax = 4
 )
@@ -73,7 +72,7 @@ func (c *client) changed(ctx context.Context, q provider.Query, at cursor, pulls
 		at.Size = len(issues)
 	}
 	// Timelines are read from before the poll's own window, for an entry whose issue was updated late.
-	since := duration.Later(q.Since, at.Since.Add(-overlap))
+	since := duration.Later(q.Since, at.Since.Add(-window.GiteaOverlap))
 	for _, i := range slices.Backward(issues) {
 		part, cancel := provider.Share(ctx)
 		r, err := c.complete(part, q.Repository, &i, since)
@@ -106,9 +105,9 @@ func (at cursor) next(q provider.Query, resp provider.Response, count int) (_ cu
 		at.Pages++
 		return at, true
 	case at.Since.IsZero():
-		return cursor{Since: q.Since.Add(-overlap)}, true
+		return cursor{Since: q.Since.Add(-window.GiteaOverlap)}, true
 	}
-	return cursor{Since: duration.Later(at.Since, at.Began.Add(-overlap))}, false
+	return cursor{Since: duration.Later(at.Since, at.Began.Add(-window.GiteaOverlap))}, false
 }
 
 // Read implements provider.Client.
@@ -217,8 +216,14 @@ func (c *client) Blockers(ctx context.Context, issues []*tracker.External) (all 
 	return all, nil
 }
 
-// blockers returns the ids of the issues that an issue depends on.
+// blockers returns Report.Blockers for an issue.
 func (c *client) blockers(ctx context.Context, x *tracker.External) ([]string, error) {
+	blockers, err := c.BlockersOf(ctx, x)
+	return provider.CardIDsOf(blockers), err
+}
+
+// BlockersOf implements provider.Client.
+func (c *client) BlockersOf(ctx context.Context, x *tracker.External) ([]provider.Blocker, error) {
 	issues, err := c.dependencies(ctx, x)
 	if hasStatus(err, http.StatusNotFound) { // dependencies are turned off, or the issue is gone
 		return nil, nil
@@ -226,25 +231,15 @@ func (c *client) blockers(ctx context.Context, x *tracker.External) ([]string, e
 	if err != nil {
 		return nil, err
 	}
-	ids := []string{}
-	for i := range issues {
-		ids = append(ids, decimal(issues[i].ID))
-	}
-	return ids, nil
-}
-
-// OpenBlockers implements provider.BlockerLister.
-func (c *client) OpenBlockers(ctx context.Context, x *tracker.External) (open []tracker.External, _ error) {
-	issues, err := c.dependencies(ctx, x)
-	if err != nil {
-		return nil, err
-	}
+	blockers := make([]provider.Blocker, len(issues))
 	for n := range issues {
-		if i := &issues[n]; i.State == "open" {
-			open = append(open, translator{hook: c.Hook, repo: i.Repository.FullName}.external(i))
+		i := &issues[n]
+		blockers[n].CardID = provider.CardID(c.Hook, decimal(i.ID))
+		if i.State == "open" {
+			blockers[n].Open = new(translator{hook: c.Hook, repo: i.Repository.FullName}.external(i))
 		}
 	}
-	return open, nil
+	return blockers, nil
 }
 
 // dependencies returns the issues that an issue depends on. It leaves out pull requests, which have no cards.

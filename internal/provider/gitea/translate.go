@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duedate"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -19,8 +20,6 @@ const (
 	stateClosed = "closed"
 	// actionsUser is the id of the account that workflows use.
 	actionsUser = -2
-	// settling is how long the server may still update a comment or a merged pull request by itself.
-	settling = 5 * time.Second
 )
 
 type user struct {
@@ -198,7 +197,7 @@ func (t translator) pull(i *issue) *tracker.PullRequest {
 		pr.MergedBy = t.person(i.Pull.MergedBy).Actor(t.hook.ID)
 		// Authors can edit a merged pull request, and no history shows that. It must not direct the merge
 		// at another card.
-		pr.ClosesUnknown = i.UpdatedAt.After(i.Pull.MergedAt.Add(settling))
+		pr.ClosesUnknown = i.UpdatedAt.After(i.Pull.MergedAt.Add(window.GiteaUpdate))
 	case i.State == stateClosed:
 		pr.State = tracker.PullClosed
 	}
@@ -211,7 +210,7 @@ func (t translator) pull(i *issue) *tracker.PullRequest {
 func (t translator) comment(e *entry) provider.Comment {
 	return provider.Comment{
 		ID: decimal(e.ID), Body: e.Body, URL: e.URL, By: t.person(e.User), At: e.CreatedAt.UTC(), Seq: e.ID,
-		Edited: e.UpdatedAt.After(e.CreatedAt.Add(settling)),
+		Edited: e.UpdatedAt.After(e.CreatedAt.Add(window.GiteaUpdate)),
 	}
 }
 

@@ -63,7 +63,7 @@ func (h *Handler) readPageAhead(ctx context.Context, t *Turn, cursor *trigger.Ho
 		if lacksHistory || !hasColumn {
 			continue
 		}
-		if err := t.apply(ctx, h.newApplier(t.Hook, follow, client, &reports[i]), asked); endsPoll(ctx, err) {
+		if err := t.apply(ctx, h.feed(t.Hook, follow, client).applier(&reports[i]), asked); endsPoll(ctx, err) {
 			return err
 		}
 	}

@@ -1,84 +1,88 @@
 package inbound
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"slices"
+	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// blockerCardIDs returns the ids of the issues' cards; none if the hook does not mirror blockers.
-func blockerCardIDs(hook *trigger.Hook, issueIDs []string) (ids []string) {
-	if !hook.Blockers {
-		return nil
-	}
-	for _, id := range issueIDs {
-		ids = append(ids, provider.CardID(hook, id))
-	}
-	return ids
+func changesBlocker(r *provider.Report) bool {
+	return r.Single && (r.Actions[0].Kind == provider.Blocked || r.Actions[0].Kind == provider.Unblocked)
 }
 
-// addBlockerCards gives the report's new blockers their cards, because an issue without a card does not block. A
-// blocker's own webhook may be late or lost, and a poll may list the blocker second. card is nil if there is none yet.
-// A blocker that can't be read is left to the polls.
-func (a *applier) addBlockerCards(ctx context.Context, card *tracker.Card) error {
-	lister, ok := a.client.(provider.BlockerLister)
-	imported := a.report.Issue.UpdatedAt.Before(a.since)
-	if !ok || imported {
+// applyBlockers applies what the report says about the blockers of a card, which may be nil.
+func (a *applier) applyBlockers(ctx context.Context, card *tracker.Card) error {
+	if card == nil {
 		return nil
 	}
-	missing, err := a.newBlockersWithoutCards(ctx, card)
-	if err != nil || len(missing) == 0 {
-		return err
+	if !changesBlocker(a.report) {
+		return a.SetBlockers(ctx, a.Hook, card, a.report.Blockers, a.asked)
 	}
-	if len(a.blocked) > 0 { // a whole chain has one share of the time
-		return a.readMissing(ctx, lister, missing)
-	}
-	part, cancel := provider.Share(ctx)
-	defer cancel()
-	err = a.readMissing(part, lister, missing)
-	if part.Err() != nil {
-		return ctx.Err()
-	}
+	changed, err := a.Board.Edit(ctx, card.TenantID, card.ID, mirror.ChangeBlocker(a.Hook.ID, a.deliveryID, a.report.Actions[0]))
+	a.count(changed.Event)
 	return err
 }
 
-// readMissing reads and applies those of the missing blockers that are open and followed.
-func (a *applier) readMissing(ctx context.Context, lister provider.BlockerLister, missing []string) error {
-	open, err := lister.OpenBlockers(ctx, &a.report.Issue.External)
-	if endsPoll(ctx, err) {
-		return err
+// SetBlockers gives a card the blockers that the tracker listed when it was asked, unless they are unknown.
+func (c *Cards) SetBlockers(ctx context.Context, hook *trigger.Hook, card *tracker.Card, cardIDs []string, asked time.Time) error {
+	if !hook.Blockers || cardIDs == nil {
+		return nil
 	}
-	blocked := append(slices.Clone(a.blocked), a.report.Issue.ID)
-	for i := range open {
-		issue := &open[i]
-		if !slices.Contains(missing, issue.ID) || !a.hook.Follows(issue.Repo) {
-			continue
-		}
-		if err := a.Handler.read(ctx, a.hook, issue, true, blocked...); endsPoll(ctx, err) {
-			return err
-		}
+	set := mirror.ListBlockers(hook.ID, cardIDs, cmp.Or(asked, c.Store.Now()))
+	if next, _, _ := set(card.Clone(), time.Time{}); next == nil {
+		return nil
 	}
-	return nil
+	_, err := c.Board.Edit(ctx, card.TenantID, card.ID, set)
+	return err
 }
 
-// newBlockersWithoutCards returns ids of issues. It leaves out those that close a cycle.
-func (a *applier) newBlockersWithoutCards(ctx context.Context, card *tracker.Card) (missing []string, _ error) {
-	for _, id := range a.report.Blockers {
-		cardID := provider.CardID(a.hook, id)
-		known := card != nil && slices.Contains(card.BlockerIDs(), cardID)
-		if known || slices.Contains(a.blocked, id) {
-			continue
-		}
-		_, err := tracker.CardGet(ctx, a.Store, a.hook.TenantID, cardID)
-		if errors.Is(err, tracker.ErrNotFound) {
-			missing = append(missing, id)
-		} else if err != nil {
-			return nil, err
+// ReadBlockers asks the tracker for a card's blockers, and stores them. An issue without a card does not block, so it
+// also reads the open blockers that have none yet. It returns the names of those that still have none, also with an error.
+func (h *Handler) ReadBlockers(ctx context.Context, hook *trigger.Hook, card *tracker.Card) (cardless []string, _ error) {
+	f, err := h.readingFeed(hook)
+	if err != nil {
+		return nil, err
+	}
+	asked := h.Store.Now()
+	blockers, err := f.Reader.BlockersOf(ctx, card.External)
+	if err == nil {
+		err = h.SetBlockers(ctx, hook, card, provider.CardIDsOf(blockers), asked)
+	}
+	if err != nil {
+		return nil, err
+	}
+	blockers = slices.DeleteFunc(blockers, func(b provider.Blocker) bool { return b.Open == nil })
+	missing, unread := h.withoutCards(ctx, card.TenantID, provider.CardIDsOf(blockers))
+	for _, b := range blockers {
+		if slices.Contains(missing, b.CardID) {
+			unread = cmp.Or(h.readBlocker(ctx, hook, b.Open), unread)
 		}
 	}
-	return missing, nil
+	missing, err = h.withoutCards(context.WithoutCancel(ctx), card.TenantID, missing)
+	for _, b := range blockers {
+		if slices.Contains(missing, b.CardID) {
+			cardless = append(cardless, nameOf(b.Open))
+		}
+	}
+	return cardless, cmp.Or(err, unread)
+}
+
+// readBlocker applies a blocker through each hook on the same server that may give it a card.
+func (h *Handler) readBlocker(ctx context.Context, blocked *trigger.Hook, issue *tracker.External) error {
+	hooks, err := h.Store.Hooks().List(ctx, blocked.TenantID)
+	for i := 0; err == nil && i < len(hooks); i++ {
+		hook := &hooks[i]
+		sameServer := hook.Title() == blocked.Title() && hook.ServerURL() == blocked.ServerURL()
+		mayFollow := hook.Follows(issue.Repo) || (hook.Project != "" && hook.Owns(issue.Repo))
+		if sameServer && mayFollow && hook.HasToken() {
+			err = h.CatchUp(ctx, hook, issue)
+		}
+	}
+	return err
 }

@@ -3,12 +3,14 @@ package inbound
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -24,6 +26,53 @@ type Comment struct {
 	Sender  string
 	History []provider.Action
 	Mapping mirror.Mapping
+}
+
+// addComments adds the comments that a card lacks.
+func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments []provider.Comment) error {
+	if !a.Hook.ReadsComments() || len(comments) == 0 {
+		return nil
+	}
+	stored, err := a.Store.CardComments(ctx, card.TenantID, card.ID)
+	for i := 0; err == nil && i < len(comments); i++ {
+		comment := a.comment(&comments[i])
+		if !a.takes(comments[i]) || card.HasComment(stored, &comment.Comment) {
+			continue
+		}
+		if a.Defers && !comment.Account.IsZero() {
+			return ErrLookUp
+		}
+		var changed tracker.Changed
+		changed, err = comment.AddTo(ctx, &a.Cards, card)
+		a.Commented = a.Commented || changed.Written
+		a.count(changed.Event)
+	}
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+// takes reports whether a comment belongs on a card.
+func (a *applier) takes(c provider.Comment) bool {
+	return a.Hook.ReadsComments() && a.Hook.TakesComment(c.Body) && !provider.IsOwnComment(c.Body)
+}
+
+// comment returns one of the report's comments, with its place in the issue's history.
+func (a *applier) comment(c *provider.Comment) Comment {
+	out := Comment{Edited: c.Edited, Seq: c.Seq, History: a.history, Mapping: a.m}
+	out.Comment = c.OnCard(a.Hook.ID, &a.report.Issue.External)
+	out.URL = cmp.Or(out.URL, a.Hook.ServerURL())
+	out.Quiet = a.news != nil && c.At.Before(duration.Later(a.news.CommentsSince, a.Follow.CommentsSince))
+	out.BeforeEdit = a.otherText
+	if !out.Quiet || !out.ByOutsider() { // an import does not look up the whole public
+		out.Trust = a.Trust
+	}
+	if a.report.Single {
+		out.Seq = mirror.DeliveryOrder(a.deliveryID)
+		out.Sender = out.Actor.ID
+	}
+	return out
 }
 
 // AddComment adds a comment from a tracker to a card, unless the card has it, and relays its event.

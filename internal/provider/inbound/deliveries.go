@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"slices"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/redact"
@@ -63,23 +62,20 @@ func (h *Handler) translate(ctx context.Context, t provider.Translator, d *Reque
 
 // deliver applies the reports that need no look-up, and stores the rest as a row.
 func (h *Handler) deliver(ctx context.Context, d *Request, parsed *provider.Delivery) (*Answer, error) {
-	var now []provider.Report
-	var later deferred
-	var ordered string // the id of a card
 	ctx = tracker.EditWebhook(ctx, func(w *tracker.Webhook) {
 		w.Sender = tracker.Clip(parsed.Sender, tracker.AssigneeMaxBytes)
 		if parsed.Issue != nil {
 			w.Text = textOf(parsed.Issue)
 		}
 	})
-	for _, r := range parsed.Reports {
-		d.Repository = r.Issue.Repo
-		if d.Hook.HasToken() && d.Hook.ReadsComments() && slices.ContainsFunc(r.Comments, needsTrust) || needsBlockers(d.Hook, &r) {
-			ordered = provider.CardID(d.Hook, r.Issue.ID)
-			later.Reports = append(later.Reports, r)
-		} else {
-			now = append(now, r)
-		}
+	answer, postponed, err := h.applyDelivered(ctx, d, parsed.Reports)
+	if err != nil {
+		return nil, err
+	}
+	later := deferred{Reports: postponed}
+	var ordered string // the id of a card
+	for i := range postponed {
+		ordered = provider.CardID(d.Hook, postponed[i].Issue.ID)
 	}
 	for _, issue := range parsed.LookUp {
 		if d.Repository = issue.Repo; d.Hook.HasToken() && d.Hook.Follows(issue.Repo) {
@@ -91,9 +87,8 @@ func (h *Handler) deliver(ctx context.Context, d *Request, parsed *provider.Deli
 			later.Commits = append(later.Commits, commit)
 		}
 	}
-	answer, err := h.applyDelivered(ctx, d, now, nil)
-	if err != nil || later.Reports == nil && later.LookUp == nil && later.Commits == nil {
-		return answer, err
+	if later.Reports == nil && later.LookUp == nil && later.Commits == nil {
+		return answer, nil
 	}
 	row := *d
 	if row.Body, err = json.Marshal(later); err != nil {
@@ -105,31 +100,38 @@ func (h *Handler) deliver(ctx context.Context, d *Request, parsed *provider.Deli
 	return h.Defer(ctx, &row, ordered)
 }
 
-func needsTrust(c provider.Comment) bool {
-	return c.By.Presumed != "" && !provider.IsOwnComment(c.Body)
-}
-
-// applyDelivered applies a webhook's reports, and describes the last card that they concern. client is nil
-// unless the tracker may be called.
-func (h *Handler) applyDelivered(ctx context.Context, d *Request, reports []provider.Report, client provider.Reader) (*Answer, error) {
+// applyDelivered applies a webhook's reports, and describes the last card that they concern. It returns those that
+// need a row.
+func (h *Handler) applyDelivered(ctx context.Context, d *Request, reports []provider.Report) (_ *Answer, postponed []provider.Report, err error) {
+	answer := &Answer{Status: "ignored", Reason: notFollowed}
 	if len(reports) == 0 {
-		return Ignored(notFollowed)
+		return answer, nil, nil
 	}
-	answer := &Answer{Status: "ignored", Reason: whyNoCard(d.Hook, &reports[0])}
-	follow, err := h.followOf(ctx, d.Hook, reports)
+	answer.Reason = whyNoCard(d.Hook, &reports[0])
+	feed := h.feed(d.Hook, nil, nil)
+	if d.Hook.HasToken() {
+		feed, _ = h.readingFeed(d.Hook) // the reports can be applied without a reader
+		feed.Defers = !d.MayCall
+	}
+	feed.Follow, err = h.followOf(ctx, d.Hook, reports)
 	for i := 0; err == nil && i < len(reports); i++ {
-		a := h.newApplier(d.Hook, follow, client, &reports[i])
-		if err = a.apply(ctx, a.delivered(d.ID)); a.cardID != "" {
-			answer = &Answer{Status: trigger.DeliveryAccepted, CardID: a.cardID, Event: string(a.kind)}
+		d.Repository = reports[i].Issue.Repo
+		var result Result
+		result, err = feed.Delivered(ctx, d.ID, &reports[i])
+		if errors.Is(err, ErrLookUp) {
+			return answer, reports[i:], nil
+		}
+		if result.CardID != "" {
+			answer = &Answer{Status: trigger.DeliveryAccepted, CardID: result.CardID, Event: string(result.Kind)}
 		}
 	}
 	if field, ok := errors.AsType[*tracker.FieldError](err); ok {
-		return nil, Unfit(field)
+		return nil, nil, Unfit(field)
 	}
 	if err != nil {
-		return nil, d.NotStored(err)
+		return nil, nil, d.NotStored(err)
 	}
-	return answer, nil
+	return answer, nil, nil
 }
 
 const notFollowed = "it concerns no card, and the connection creates none for it: check the connection's repositories and server"
@@ -162,14 +164,7 @@ func (h *Handler) resume(ctx context.Context, d *Request) error {
 	if d.Event == EventFeedback && len(later.LookUp) == 1 {
 		return h.recheck(ctx, d.Hook, later.LookUp[0].URL)
 	}
-	if err := h.addBlockers(ctx, d.Hook, later.Reports); err != nil {
-		return d.NotStored(err)
-	}
-	var client provider.Reader
-	if d.Hook.HasToken() {
-		client, _ = h.Client(d.Hook) // the reports can be applied without it
-	}
-	if _, err := h.applyDelivered(ctx, d, later.Reports, client); err != nil || !d.Hook.HasToken() {
+	if _, _, err := h.applyDelivered(ctx, d, later.Reports); err != nil || !d.Hook.HasToken() {
 		return err
 	}
 	ctx = InLookUp(ctx)
@@ -184,34 +179,6 @@ func (h *Handler) resume(ctx context.Context, d *Request) error {
 				return Unfit(field)
 			}
 			return d.NotStored(err)
-		}
-	}
-	return nil
-}
-
-// needsBlockers reports whether a webhook's report has to wait for a look-up of its issue's blockers. A new
-// blocker sends no webhook, so the launch for a move right after it would not wait. This includes reports
-// without actions, whose snapshots would reveal the move of one that still waits.
-func needsBlockers(hook *trigger.Hook, r *provider.Report) bool {
-	return hook.Blockers && hook.HasToken() && hook.Follows(r.Issue.Repo) && r.Blockers == nil && !r.Partial && !r.Issue.Closed && deletion(r) == nil
-}
-
-// addBlockers looks up the blockers of the reports that need them. After a denial they remain unknown.
-func (h *Handler) addBlockers(ctx context.Context, hook *trigger.Hook, reports []provider.Report) error {
-	for i := range reports {
-		r := &reports[i]
-		if !needsBlockers(hook, r) {
-			continue
-		}
-		client, err := h.Client(hook)
-		if err != nil {
-			return err
-		}
-		blockers, err := client.Blockers(ctx, []*tracker.External{&r.Issue.External})
-		if err == nil {
-			r.Blockers = blockers[0]
-		} else if denied, ok := errors.AsType[*trigger.LaunchError](err); !ok || !denied.Permanent {
-			return err
 		}
 	}
 	return nil

@@ -95,7 +95,7 @@ func (a *applier) reading(ctx context.Context) (*PullReading, error) {
 	}
 	f := a.read.Feedback
 	read := &PullReading{Stamp: provider.PullStamp{Head: f.Head, Merge: f.Merge, UpdatedAt: a.read.UpdatedAt}, Checks: f.Checks}
-	stored, err := a.links().Feedback(ctx, a.hook.TenantID, a.read.URL)
+	stored, err := a.links().Feedback(ctx, a.Hook.TenantID, a.read.URL)
 	if stored != nil && stored.Feedback.Merge == tracker.MergeDoubtful && f.Merge == tracker.MergeDoubtful {
 		read.AgainAt = stored.Feedback.DoubtedAt.Add(tracker.MergeDoubtFor)
 	}

@@ -58,8 +58,10 @@ type Params struct {
 	// Wake wakes the worker whose trigger.Outward calls Handler.Resume. Without it, look-ups are made
 	// before the response.
 	Wake func()
-	// Receive applies the deliveries of providers that are no provider.Translator.
+	// Receive translates the deliveries of providers that are no provider.Translator, and passes them to a Feed.
 	Receive func(context.Context, *Request) (*Answer, error)
+	// OwnReader reads the issues of those providers.
+	OwnReader func(*trigger.Hook) provider.IssueReader
 	// Tracer, if set, makes a span for each signed delivery.
 	Tracer trace.TracerProvider
 }

@@ -230,9 +230,7 @@ func issuesFirst(reports []provider.Report) []provider.Report {
 }
 
 func (h *Handler) polledApplier(t *Turn, r *provider.Report) *applier {
-	a := h.newApplier(t.Hook, t.Follow, t.client, r)
-	a.polled = true
-	return a
+	return h.feed(t.Hook, t.Follow, t.client).applier(r)
 }
 
 func (h *Handler) applyPolled(ctx context.Context, t *Turn, r *provider.Report, asked time.Time, importing bool) error {
@@ -260,11 +258,12 @@ func (t *Turn) apply(ctx context.Context, a *applier, asked time.Time) error {
 		t.applying.Lock()
 		defer t.applying.Unlock()
 	}
+	a.polled = true
 	err := a.apply(ctx, a.found(asked))
 	if a.imported {
 		t.Imported++
 	}
-	t.countChanges(a.events, asked)
+	t.countChanges(a.Events, asked)
 	return err
 }
 
@@ -325,7 +324,7 @@ func (h *Handler) compareBlockers(ctx context.Context, t *Turn, cards []tracker.
 	defer cancel()
 	blockers, err := t.client.Blockers(part, issues)
 	for i := 0; err == nil && i < min(len(cards), len(blockers)); i++ {
-		err = h.setBlockers(ctx, t.Hook, &cards[i], blockers[i])
+		err = h.SetBlockers(ctx, t.Hook, &cards[i], blockers[i], t.began)
 	}
 	return err
 }
@@ -438,33 +437,4 @@ func (h *Handler) retryUnread(ctx context.Context, t *Turn) error {
 		t.Note(nameOf(&issue)+" is skipped, and will be retried", cmp.Or(t.failures[issue.ID], errUnread))
 	}
 	return nil
-}
-
-// CatchUp reads an issue with its history, and applies what its card lacks. If an optional part fails, it
-// applies the rest.
-func (h *Handler) CatchUp(ctx context.Context, hook *trigger.Hook, issue *tracker.External) error {
-	return h.read(ctx, hook, issue, true)
-}
-
-// read is CatchUp. Unless partly is set, it fails if an optional part does. blocked is applier.blocked.
-func (h *Handler) read(ctx context.Context, hook *trigger.Hook, issue *tracker.External, partly bool, blocked ...string) error {
-	client, err := h.Client(hook)
-	if err != nil {
-		return err
-	}
-	follow, err := h.followOf(ctx, hook, nil)
-	if err != nil {
-		return err
-	}
-	asked := h.Store.Now()
-	report, err := client.Read(ctx, issue, connectedAt(hook, follow, issue.Repo).Truncate(time.Second))
-	if report == nil || err != nil && !partly {
-		return err
-	}
-	if follow, err = h.followOf(ctx, hook, []provider.Report{*report}); err != nil {
-		return err
-	}
-	a := h.newApplier(hook, follow, client, report)
-	a.blocked = blocked
-	return a.apply(ctx, a.found(asked))
 }

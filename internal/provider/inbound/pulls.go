@@ -15,13 +15,13 @@ import (
 )
 
 func (a *applier) links() engine.Links {
-	return engine.Links{Store: a.Store, Board: a.Board, Hook: a.hook}
+	return engine.Links{Store: a.Store, Board: a.Board, Hook: a.Hook}
 }
 
 // applyPull applies a pull request and people's comments on it to the cards that it is linked to. Its feedback
 // comes first, so that a command finds the reviews before it. If that can't be read, the rest is still applied.
 func (a *applier) applyPull(ctx context.Context) error {
-	if !a.hook.LinkPullRequests || a.m.OnlyExisting {
+	if !a.Hook.LinkPullRequests || a.m.OnlyExisting {
 		return nil
 	}
 	var unread error
@@ -41,13 +41,13 @@ func (a *applier) applyPull(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	comments := slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot || provider.IsReviewBot(a.hook, c.By.Login) })
-	cards, err := a.links().Cards(ctx, a.hook.TenantID, a.report.Pull.URL)
+	comments := slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot || provider.IsReviewBot(a.Hook, c.By.Login) })
+	cards, err := a.links().Cards(ctx, a.Hook.TenantID, a.report.Pull.URL)
 	for i := 0; err == nil && i < len(cards); i++ {
-		a.cardID = cards[i].ID
+		a.CardID = cards[i].ID
 		err = a.addComments(ctx, cards[i], comments)
 	}
-	if a.since.IsZero() { // a webhook's comment must not hold up later ones, and polls read the feedback again
+	if a.news == nil { // a webhook's comment must not hold up later ones, and polls read the feedback again
 		return err
 	}
 	return cmp.Or(err, unread)
@@ -56,11 +56,11 @@ func (a *applier) applyPull(ctx context.Context) error {
 // readPull reads the report's pull request with its feedback; nil if it can't. A poll leaves out those that no
 // card links, because it reads them once one does.
 func (a *applier) readPull(ctx context.Context) (*tracker.PullRequest, error) {
-	reader, ok := a.client.(provider.PullReader)
-	if !ok {
+	reader, ok := a.Reader.(provider.PullReader)
+	if !ok || a.Defers {
 		return nil, nil //nolint:nilnil // as documented
 	}
-	r, tenantID := a.report, a.hook.TenantID
+	r, tenantID := a.report, a.Hook.TenantID
 	if a.polled && len(r.Pull.Closes) == 0 {
 		if cards, err := a.links().Cards(ctx, tenantID, r.Pull.URL); len(cards) == 0 {
 			return nil, err
@@ -77,18 +77,18 @@ func (a *applier) readPull(ctx context.Context) (*tracker.PullRequest, error) {
 
 func (a *applier) trackPull(ctx context.Context, pull tracker.PullRequest, asked time.Time) (err error) {
 	pull.Title = tracker.ClipWithin(redact.OneLine(pull.Title), tracker.LabelMaxBytes)
-	pull.Old = pull.Predates(a.since)
-	if tracker.ContainsFold(a.hook.BotAccounts, pull.Author.Login) {
+	pull.Old = a.news != nil && pull.Predates(a.news.Since)
+	if tracker.ContainsFold(a.Hook.BotAccounts, pull.Author.Login) {
 		pull.Author = tracker.Account{}
 	}
-	if tracker.ContainsFold(a.hook.BotAccounts, pull.MergedBy.ID) {
+	if tracker.ContainsFold(a.Hook.BotAccounts, pull.MergedBy.ID) {
 		pull.MergedBy.Kind = tracker.ActorBot
 	}
 	var changes []tracker.Changed
 	if pull.Feedback == nil {
-		changes, err = a.links().TrackPull(ctx, a.hook.TenantID, &pull)
+		changes, err = a.links().TrackPull(ctx, a.Hook.TenantID, &pull)
 	} else {
-		from := PullSource{Hook: a.hook, Follow: a.follow, Trust: a.Trust, Asked: asked, Connected: connectedAt(a.hook, a.follow, a.report.Issue.Repo)}
+		from := PullSource{Hook: a.Hook, Follow: a.Follow, Trust: a.Trust, Asked: asked, Connected: connectedAt(a.Hook, a.Follow, a.report.Issue.Repo)}
 		from.Recheck, _ = json.Marshal(deferred{LookUp: []tracker.External{pullReport(pull.URL).Issue.External}}) // it has only plain values
 		changes, err = a.TrackFeedback(ctx, from, &pull)
 	}

@@ -46,7 +46,7 @@ func (h *Handler) recheck(ctx context.Context, hook *trigger.Hook, url string) e
 	if err != nil {
 		return err
 	}
-	a := h.newApplier(hook, follow, client, pullReport(url))
+	a := h.feed(hook, follow, client).applier(pullReport(url))
 	return RereadOnOverlap(func() error {
 		asked := h.Store.Now()
 		read, err := a.readPull(ctx)

@@ -4,37 +4,83 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/providers"
-	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
-	"github.com/triggerd/triggerd/pkg/trigger/board"
 )
 
-// applier applies one report. It may be repeated.
+// Feed applies the reports of one hook. It is the only path from any tracker to a card. Each call may be repeated.
+type Feed struct {
+	Cards
+	Hook *trigger.Hook
+	// Follow may be nil.
+	Follow *trigger.HookFollow
+	// Trust, if set, looks up the access of people.
+	Trust trigger.TrustChecker
+	// Reader is set if the tracker can be asked.
+	Reader provider.IssueReader
+	// Defers is set while a webhook awaits its response. What needs a request then fails with ErrLookUp.
+	Defers bool
+	// Merge, if set, replaces Cards.Apply. Embedding programs can pass one to GitHub's poller.
+	Merge func(context.Context, *mirror.Change) (tracker.Changed, error)
+}
+
+// ErrLookUp says that a webhook needs a request to the tracker. Pass the webhook to Handler.Defer.
+var ErrLookUp = errors.New("the delivery needs a look-up")
+
+// Result is what a report has changed.
+type Result struct {
+	// CardID is empty if the report concerns no card. Refusal may then say why.
+	CardID  string
+	Refusal error
+	// Kind is that of the last event, and Seq its number in the log, if that is known.
+	Kind tracker.Kind
+	Seq  int64
+	// Events counts the events, apart from imports.
+	Events int64
+	// Commented is set if a comment was added.
+	Commented bool
+}
+
+// Delivered applies the report of a webhook.
+func (f Feed) Delivered(ctx context.Context, deliveryID string, r *provider.Report) (Result, error) {
+	a := f.applier(r)
+	a.deliveryID = deliveryID
+	err := a.apply(ctx, a.delivered)
+	return a.Result, err
+}
+
+// Found applies a report that a poll has asked for at a time.
+func (f Feed) Found(ctx context.Context, r *provider.Report, asked time.Time) (Result, error) {
+	a := f.applier(r)
+	a.polled = true
+	err := a.apply(ctx, a.found(asked))
+	return a.Result, err
+}
+
+// applier applies one report.
 type applier struct {
-	*Handler
-	hook   *trigger.Hook
-	follow *trigger.HookFollow
+	Feed
+	Result
 	report *provider.Report
 	m      mirror.Mapping
-	// since is when the news of a report that was asked for begins; zero for a webhook.
-	since time.Time
-	// client is set if the tracker may be called, and polled if a poll has found the report.
-	client provider.Reader
+	// deliveryID is that of the report's webhook.
+	deliveryID string
+	// news and asked are set for a report that was asked for, and polled if no webhook has led to that.
+	news   *provider.Period
+	asked  time.Time
 	polled bool
-	// blocked has the ids of the issues whose reports wait for this one, because its issue blocks them.
-	blocked []string
+	// wanted is set if the issue gets a card even if nothing has happened to it.
+	wanted bool
+	// history is that of the issue, if the tracker was asked.
+	history []provider.Action
 
-	// cardID is the card that the report concerns, kind that of its last event, and events their number.
-	cardID string
-	kind   tracker.Kind
-	events int64
+	// lastEID identifies the last event.
+	lastEID string
 	// created is set if the card is new, and imported if an event says that it was imported.
 	created, imported bool
 	// otherText is set if the card may have another text than the authors of the report's comments saw.
@@ -43,10 +89,18 @@ type applier struct {
 	read *tracker.PullRequest
 }
 
-func (h *Handler) newApplier(hook *trigger.Hook, follow *trigger.HookFollow, client provider.Reader, r *provider.Report) *applier {
-	a := &applier{Handler: h, hook: hook, follow: follow, client: client, report: r, m: mirror.NewMapping(hook, providers.Of(&hook.HookSpec).Info(), follow)}
-	a.m.OnlyExisting = !hook.Follows(r.Issue.Repo)
-	r.Issue.Provider = hook.Provider
+// feed returns the Feed of a hook. follow and reader may be nil.
+func (h *Handler) feed(hook *trigger.Hook, follow *trigger.HookFollow, reader provider.IssueReader) Feed {
+	return Feed{Cards: h.Cards, Hook: hook, Follow: follow, Trust: h.Trust, Reader: reader}
+}
+
+func (f Feed) applier(r *provider.Report) *applier {
+	hook := f.Hook
+	info := providers.Of(&hook.HookSpec).Info()
+	f.Follow = cmp.Or(f.Follow, &trigger.HookFollow{})
+	a := &applier{Feed: f, report: r, m: mirror.NewMapping(hook, info, f.Follow)}
+	a.m.OnlyExisting = a.scope().OnlyExisting
+	r.Issue.Provider = info.Name
 	markBot := func(p *provider.Person) { p.Bot = p.Bot || tracker.ContainsFold(hook.BotAccounts, p.Login) }
 	markBot(&r.Issue.Author)
 	for i := range r.Actions {
@@ -58,132 +112,102 @@ func (h *Handler) newApplier(hook *trigger.Hook, follow *trigger.HookFollow, cli
 	return a
 }
 
-// connectedAt returns when a hook began to follow a repository.
-func connectedAt(hook *trigger.Hook, follow *trigger.HookFollow, repository string) time.Time {
-	for _, c := range follow.Cursors {
-		if entry := (trigger.HookSpec{Repositories: []string{c.Repository}}); entry.Follows(repository) {
-			return c.Since
-		}
+func (a *applier) scope() provider.CardScope {
+	if a.report.Card != nil {
+		return *a.report.Card
 	}
-	return hook.UpdatedAt
-}
-
-// plan returns the changes for an issue's card. card is nil if there is none, and deleted is then since when.
-type plan func(now *mirror.Change, card *tracker.Card, deleted time.Time) []*mirror.Change
-
-// deletion returns the change for an issue that was deleted; nil if it was not.
-func deletion(r *provider.Report) []*mirror.Change {
-	if i := slices.IndexFunc(r.Actions, func(x provider.Action) bool { return x.Kind == provider.Deleted }); i >= 0 {
-		return []*mirror.Change{{Action: provider.Deleted, Sender: r.Actions[i].By}}
-	}
-	return nil
-}
-
-// delivered returns the plan for a webhook.
-func (a *applier) delivered(deliveryID string) plan {
-	return func(now *mirror.Change, card *tracker.Card, deleted time.Time) []*mirror.Change {
-		actions := a.report.Actions
-		if gone := deletion(a.report); gone != nil {
-			return gone
-		}
-		// Anybody can comment, so that brings back no closed issue and no deleted card.
-		if a.report.Partial || card == nil && len(actions) == 0 && (now.Issue.Closed || !deleted.IsZero()) {
-			return nil
-		}
-		return mirror.Delivered(deliveryID, now, actions, card != nil)
-	}
-}
-
-// found returns the plan for a report that was asked for at a time.
-func (a *applier) found(asked time.Time) plan {
 	issue := &a.report.Issue
-	if a.since = connectedAt(a.hook, a.follow, issue.Repo); issue.UpdatedAt.Nanosecond() == 0 {
-		a.since = a.since.Truncate(time.Second) // the tracker's times have no fractions
+	return provider.CardScope{ID: provider.CardID(a.Hook, issue.ID), OnlyExisting: !a.Hook.Follows(issue.Repo)}
+}
+
+// card returns the report's card. If there is none, it returns nil, and DeletedSince.
+func (a *applier) card(ctx context.Context) (card *tracker.Card, deleted time.Time, err error) {
+	card, err = tracker.CardGet(ctx, a.Store, a.Hook.TenantID, a.scope().ID)
+	if errors.Is(err, tracker.ErrNotFound) || (err == nil && card.Deleted) {
+		card = nil
+		deleted, err = DeletedSince(ctx, a.Store, a.Hook.TenantID, a.scope().ID)
 	}
-	return func(now *mirror.Change, card *tracker.Card, deleted time.Time) []*mirror.Change {
-		if gone := deletion(a.report); gone != nil {
-			return gone
-		}
-		since := duration.Later(a.since, deleted)
-		if a.report.Partial || card == nil && issue.UpdatedAt.Before(since) && (issue.Closed || !deleted.IsZero()) {
-			return nil
-		}
-		now.Asked = asked
-		history := slices.DeleteFunc(slices.Clone(a.report.Actions), func(x provider.Action) bool { return x.At.Before(since) })
-		m := a.m
-		m.DeletedSince = deleted
-		return mirror.Missed(m, card, &mirror.Found{Now: now, Since: since, History: history})
-	}
+	return card, deleted, err
 }
 
 func (a *applier) apply(ctx context.Context, changes plan) error {
-	r, tenantID := a.report, a.hook.TenantID
+	r := a.report
 	switch {
-	case r.Issue.URL != "" && !a.hook.IsOn(r.Issue.URL): // a server tells nothing about others
+	case r.Issue.URL != "" && !a.Hook.IsOn(r.Issue.URL): // a server tells nothing about others
 		return nil
 	case r.Pull != nil:
 		return a.applyPull(ctx)
-	case r.Issue.ID == "":
+	case r.Issue.ID == "" && r.Card == nil:
 		return tracker.Fieldf("id", "is missing")
 	}
-	now, err := mirror.NewSnapshot(r.Issue)
-	if err != nil && !r.Partial {
-		return err
-	}
-	if r.NoStatus {
-		now.Status = nil
-	}
-	cardID := provider.CardID(a.hook, r.Issue.ID)
-	var deleted time.Time
-	card, err := tracker.CardGet(ctx, a.Store, tenantID, cardID)
-	if errors.Is(err, tracker.ErrNotFound) || err == nil && card.Deleted {
-		card = nil
-		deleted, err = DeletedSince(ctx, a.Store, tenantID, cardID)
-	}
+	now, err := mirror.SnapshotOf(r)
 	if err != nil {
 		return err
 	}
-	// Blockers come before any event is relayed, so that a launch waits for them.
-	if err := a.addBlockerCards(ctx, card); err != nil {
+	card, deleted, err := a.card(ctx)
+	if err != nil {
 		return err
 	}
+	before := cmp.Or(card, &tracker.Card{}).AuthorEdit
 	if card != nil {
-		a.cardID = cardID
-		if err := a.setBlockers(ctx, a.hook, card, r.Blockers); err != nil {
+		a.CardID = card.ID
+	}
+	if a.news == nil && a.Reader != nil {
+		if card, err = a.resolveDoubt(ctx, now, card, deleted); err != nil {
 			return err
 		}
 	}
-	isNew := card == nil
-	before := cmp.Or(card, &tracker.Card{}).AuthorEdit
-	if card, err = a.change(ctx, cardID, card, changes(now, card, deleted)); err == nil && isNew && card != nil {
-		a.created = true
-		err = a.setBlockers(ctx, a.hook, card, r.Blockers) // a concurrent report may have created the card
-	}
-	if a.kind != "" {
-		_, _ = a.Board.Relay.Card(ctx, tenantID, cardID) // after an error, the sweeper relays the events
-	}
-	if err != nil || card == nil {
+	if card, err = a.change(ctx, card, changes(now, card, deleted)); err != nil || card == nil {
 		return err
 	}
-	a.cardID = cardID
-	if !a.since.IsZero() {
-		a.otherText = card.AuthorEdit != before
-	} else if !r.Partial { // a webhook has the text of its moment
-		a.otherText = card.AuthorEdit != before || card.Title != now.Issue.Title || card.Body != now.Issue.Body
+	a.CardID = card.ID
+	a.otherText = card.AuthorEdit != before
+	if a.news == nil && !r.Partial { // a webhook has the text of its moment
+		a.otherText = a.otherText || card.Title != now.Issue.Title || card.Body != now.Issue.Body
 	}
 	return a.addComments(ctx, card, r.Comments)
 }
 
-// change applies the changes in order, and returns the card; nil if there is none.
-func (a *applier) change(ctx context.Context, cardID string, card *tracker.Card, changes []*mirror.Change) (*tracker.Card, error) {
+// change applies the blockers and the changes, relays their events, and returns the card; nil if there is none.
+// Blockers come before any event is relayed, so that a launch waits for them.
+func (a *applier) change(ctx context.Context, card *tracker.Card, changes []*mirror.Change) (*tracker.Card, error) {
+	if err := a.applyBlockers(ctx, card); err != nil {
+		return nil, err
+	}
+	isNew := card == nil
+	card, err := a.merge(ctx, card, changes)
+	if err == nil && isNew && card != nil {
+		a.created = true
+		err = a.applyBlockers(ctx, card) // a concurrent report may have created the card
+	}
+	if a.Kind != "" || (a.report.Single && len(changes) > 0) { // an earlier attempt may have left its event
+		seqs, _ := a.Board.Relay.Card(ctx, a.Hook.TenantID, a.scope().ID) // after an error, the sweeper relays the events
+		a.Seq = seqs[a.lastEID]
+	}
+	return card, err
+}
+
+// merge applies the changes in order, and returns the card; nil if there is none.
+func (a *applier) merge(ctx context.Context, card *tracker.Card, changes []*mirror.Change) (*tracker.Card, error) {
+	write := a.Merge
+	if write == nil {
+		write = func(ctx context.Context, d *mirror.Change) (tracker.Changed, error) {
+			return a.Apply(ctx, a.Hook.TenantID, a.scope().ID, a.m, d)
+		}
+	}
 	for _, d := range changes {
-		d.FirstBlockers = blockerCardIDs(a.hook, a.report.Blockers)
-		changed, err := a.Apply(ctx, a.hook.TenantID, cardID, a.m, d)
+		d.Polled = a.polled
+		if a.Hook.Blockers {
+			d.FirstBlockers = a.report.Blockers
+		}
+		changed, err := write(ctx, d)
 		switch {
 		case errors.Is(err, mirror.ErrNewStatus): // a later report has the status as its issue's
+			a.Refusal = err
 			continue
 		case errors.Is(err, ErrGone), errors.Is(err, mirror.ErrDeleted), errors.Is(err, mirror.ErrNoCard):
-			return nil, nil //nolint:nilnil // as documented
+			a.Refusal = err
+			return nil, nil //nolint:nilnil,nilerr // as documented
 		case err != nil:
 			return nil, err
 		}
@@ -197,66 +221,11 @@ func (a *applier) count(e *tracker.BoardEvent) {
 	if e == nil || e.Kind == "" {
 		return
 	}
-	if a.kind = e.Kind; e.Kind == tracker.KindImported {
+	a.Kind = e.Kind
+	a.lastEID = e.EID
+	if e.Kind == tracker.KindImported {
 		a.imported = true
 	} else {
-		a.events++
+		a.Events++
 	}
-}
-
-// setBlockers gives a card the blockers that the tracker lists, unless they are unknown.
-func (c *Cards) setBlockers(ctx context.Context, hook *trigger.Hook, card *tracker.Card, issueIDs []string) error {
-	if !hook.Blockers || issueIDs == nil {
-		return nil
-	}
-	ids := blockerCardIDs(hook, issueIDs)
-	set := func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		if card == nil {
-			return nil, nil, nil
-		}
-		event, err := mirror.SetBlockers(card, ids, tracker.Actor{Kind: tracker.ActorSystem, ID: "import", Via: "hook:" + hook.ID})
-		if event == nil {
-			return nil, nil, err
-		}
-		return card, event, nil
-	}
-	if next, _, _ := set(card.Clone(), time.Time{}); next == nil {
-		return nil
-	}
-	_, err := c.Board.Edit(ctx, card.TenantID, card.ID, set)
-	return err
-}
-
-// addComments adds the comments that a card lacks.
-func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments []provider.Comment) error {
-	if !a.hook.ReadsComments() || len(comments) == 0 {
-		return nil
-	}
-	stored, err := a.Store.CardComments(ctx, card.TenantID, card.ID)
-	for i := 0; err == nil && i < len(comments); i++ {
-		c := &comments[i]
-		c.By.Login = cmp.Or(tracker.Clip(c.By.Login, tracker.AssigneeMaxBytes), "unknown")
-		if c.URL == "" || !tracker.IsWebURL(c.URL) || len(c.URL) > tracker.TextMaxBytes {
-			c.URL = cmp.Or(a.report.Issue.URL, a.hook.ServerURL())
-		}
-		comment := board.TrackerComment{Comment: tracker.Comment{
-			ID: a.hook.Provider + "-" + c.ID, At: c.At, Body: c.Body, URL: c.URL,
-			Actor: c.By.Actor(a.hook.ID), Account: c.By.Account(a.hook.ID, a.report.Issue.Repo),
-		}}
-		if !a.hook.TakesComment(c.Body) || provider.IsOwnComment(c.Body) || card.HasComment(stored, &comment.Comment) {
-			continue
-		}
-		comment.Quiet = !a.since.IsZero() && c.At.Before(duration.Later(a.since, a.follow.CommentsSince))
-		comment.BeforeEdit = a.otherText
-		if !comment.Quiet || !comment.ByOutsider() { // an import does not look up the whole public
-			comment.Trust = a.Trust
-		}
-		var changed tracker.Changed
-		changed, err = Comment{TrackerComment: comment, Edited: c.Edited, Seq: c.Seq, History: a.report.Actions, Mapping: a.m}.AddTo(ctx, &a.Cards, card)
-		a.count(changed.Event)
-	}
-	if errors.Is(err, tracker.ErrNotFound) {
-		return nil
-	}
-	return err
 }

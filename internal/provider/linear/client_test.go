@@ -105,7 +105,7 @@ func TestBlockers(t *testing.T) {
 	}
 	got, err := c.Blockers(t.Context(), []*tracker.External{{ID: blocked.ID}, {ID: blocker.ID}, {ID: noIssue}})
 	require.NoError(t, err)
-	require.Equal(t, [][]string{{blocker.ID}, {}, nil}, got)
+	require.Equal(t, [][]string{{provider.CardID(c.Hook, blocker.ID)}, {}, nil}, got)
 }
 
 func TestTeamsShareColumnsAndWritesUseTheIssuesTeam(t *testing.T) {

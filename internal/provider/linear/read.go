@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -18,8 +20,6 @@ const (
 	// relationsUsual is how many relations of each issue are read at first, and pageMax the largest page.
 	relationsUsual = 10
 	pageMax        = 250
-	// overlap covers changes that become visible later than their time says.
-	overlap = 30 * time.Second
 )
 
 // cursor is a position in a list of issues. All pages of one poll have the same filter.
@@ -61,9 +61,9 @@ func (c *client) Changed(ctx context.Context, q provider.Query) (out provider.Pa
 	case r.Issues.PageInfo.HasNextPage:
 		at.After = r.Issues.PageInfo.EndCursor
 	case at.Since.IsZero():
-		at = cursor{Since: q.Since.Add(-overlap)}
+		at = cursor{Since: q.Since.Add(-window.LinearOverlap)}
 	default:
-		at = cursor{Since: duration.Later(at.Since, at.Began.Add(-overlap))}
+		at = cursor{Since: duration.Later(at.Since, at.Began.Add(-window.LinearOverlap))}
 	}
 	text, err := json.Marshal(at)
 	out.Cursor = string(text)
@@ -198,20 +198,23 @@ func (c *client) report(ctx context.Context, i *issue, since time.Time) (_ *prov
 func (c *client) pull(ctx context.Context, link string) (*provider.Report, error) {
 	r, err := c.callPart(ctx, queryPull, vars{"url": link})
 	var latest *tracker.PullRequest
-	var closes []string
+	closed := make(map[string]tracker.External)
 	slices.SortFunc(r.AttachmentsForURL.Nodes, func(a, b attachment) int { return a.UpdatedAt.Compare(b.UpdatedAt) })
 	for _, a := range r.AttachmentsForURL.Nodes {
 		if pr := a.pull(c.Hook); pr != nil {
 			latest = pr
-			closes = append(closes, pr.Closes...)
+			for _, cardID := range pr.Closes {
+				closed[cardID] = tracker.External{ID: a.Issue.ID, Repo: pullOf(c.Hook, link).Repo}
+			}
 		}
 	}
 	if latest == nil {
 		return nil, err
 	}
-	slices.Sort(closes)
-	latest.Closes = closes
-	return new(pullReport(c.Hook, latest)), nil
+	latest.Closes = slices.Sorted(maps.Keys(closed))
+	report := pullReport(c.Hook, latest)
+	report.ClosedIssues = closed
+	return &report, nil
 }
 
 // Blockers implements provider.Client.
@@ -237,24 +240,30 @@ func (c *client) Blockers(ctx context.Context, issues []*tracker.External) ([][]
 	return all, nil
 }
 
-// OpenBlockers implements provider.BlockerLister.
-func (c *client) OpenBlockers(ctx context.Context, x *tracker.External) (open []tracker.External, _ error) {
-	lists, err := c.Blockers(ctx, []*tracker.External{x})
-	if err != nil || len(lists[0]) == 0 {
+// BlockersOf implements provider.Client.
+func (c *client) BlockersOf(ctx context.Context, x *tracker.External) ([]provider.Blocker, error) {
+	r, err := c.call(ctx, queryRelations, vars{"ids": []string{x.ID}, "first": 1, "each": pageMax})
+	if err != nil || len(r.Issues.Nodes) == 0 {
 		return nil, err
 	}
-	ids := lists[0]
-	r, err := c.call(ctx, queryOpenAmong, vars{"ids": ids, "first": len(ids), "closed": closedTypes})
-	if err != nil {
+	ids := r.Issues.Nodes[0].blockerIDs()
+	blockers := make([]provider.Blocker, len(ids))
+	if len(ids) == 0 {
+		return blockers, nil
+	}
+	if r, err = c.call(ctx, queryOpenAmong, vars{"ids": ids, "first": len(ids), "closed": closedTypes}); err != nil {
 		return nil, err
 	}
-	for n := range r.Issues.Nodes {
-		open = append(open, r.Issues.Nodes[n].external())
+	for n, id := range ids {
+		blockers[n].CardID = provider.CardID(c.Hook, id)
+		if at := slices.IndexFunc(r.Issues.Nodes, func(i issue) bool { return i.ID == id }); at >= 0 {
+			blockers[n].Open = new(r.Issues.Nodes[at].external())
+		}
 	}
-	return open, nil
+	return blockers, nil
 }
 
-// blockers returns the ids of the issues that block an issue, and reads the rest of its relations for that.
+// blockers returns Report.Blockers for an issue, and reads the rest of its relations for that.
 func (c *client) blockers(ctx context.Context, i *issue) ([]string, error) {
 	if i.InverseRelations.PageInfo.HasNextPage {
 		r, err := c.callPart(ctx, queryRelations, vars{"ids": []string{i.ID}, "first": 1, "each": pageMax})
@@ -263,11 +272,18 @@ func (c *client) blockers(ctx context.Context, i *issue) ([]string, error) {
 		}
 		i = &r.Issues.Nodes[0]
 	}
-	ids := []string{}
+	cardIDs := []string{}
+	for _, id := range i.blockerIDs() {
+		cardIDs = append(cardIDs, provider.CardID(c.Hook, id))
+	}
+	return cardIDs, nil
+}
+
+func (i *issue) blockerIDs() (ids []string) {
 	for _, r := range i.InverseRelations.Nodes {
 		if r.Type == "blocks" && len(ids) < tracker.BlockersMax {
 			ids = append(ids, r.Issue.ID)
 		}
 	}
-	return ids, nil
+	return ids
 }

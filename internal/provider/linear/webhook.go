@@ -71,7 +71,7 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, now time.T
 	case typeIssue:
 		err = p.parseIssue(hook, d)
 	case typeComment:
-		err = p.parseComment(hook, d)
+		err = p.parseComment(d)
 	case typeAttachment:
 		err = p.parseAttachment(hook, d)
 	default:
@@ -186,7 +186,7 @@ func withIDs(named []provider.Named, ids ...string) []provider.Named {
 	}))
 }
 
-func (p *payload) parseComment(hook *trigger.Hook, d *provider.Delivery) error {
+func (p *payload) parseComment(d *provider.Delivery) error {
 	var data struct {
 		comment
 		IssueID string
@@ -211,10 +211,6 @@ func (p *payload) parseComment(hook *trigger.Hook, d *provider.Delivery) error {
 			c.By = p.sender()
 		}
 		d.Reports = []provider.Report{{Issue: provider.Issue{External: data.Issue.external()}, Partial: true, Comments: []provider.Comment{c}}}
-		if hook.ReadsComments() && hook.HasToken() { // the issue may have no card yet, and the webhook has no snapshot
-			d.LookUp = []tracker.External{data.Issue.external()}
-			d.Sender = c.By.Login
-		}
 	}
 	return nil
 }

@@ -15,16 +15,16 @@ import (
 
 // Change is one action on an issue, a snapshot of the issue, or both.
 type Change struct {
-	// Issue is the snapshot. Lists that are nil are unknown, and so is its state if NoState is set.
-	// Its status does not reach the mirror.
-	Issue   provider.Issue
-	NoState bool
+	// Issue is the snapshot. Lists that are nil are unknown. Its status does not reach the mirror.
+	Issue provider.Issue
 	// Partial says that only the action or the status is reported: Issue is no snapshot.
 	Partial bool
 	// Status is nil if it is not reported.
 	Status *Status
 	// Asked is when the tracker was asked for the issue; zero if a webhook brought it.
 	Asked time.Time
+	// Polled is as in tracker.Entry.
+	Polled bool
 	// FirstBlockers has the ids of the cards that block the issue. Only a new card gets them, with its first event.
 	FirstBlockers []string
 
@@ -40,16 +40,10 @@ type Change struct {
 	OldPlanning string
 	// At is when the action happened; Issue.UpdatedAt if zero.
 	At time.Time
-	// ID identifies the action; empty if it has none. Later, if set, compares it with another id.
-	ID    string
-	Later func(other string) bool
+	// ID identifies the action; empty if it has none.
+	ID string
 	// Seq is as in provider.Action.
 	Seq int64
-
-	// Transferred is set if the issue has come from another repository.
-	Transferred bool
-	// Stranger is set if the author may not be a member of the repository.
-	Stranger bool
 
 	edits edits // what the issue's history says about its text
 	// contains has the kinds of the actions that a creation includes. They still fire, because a history does not
@@ -64,14 +58,7 @@ type Change struct {
 }
 
 // Status is the status of an issue.
-type Status struct {
-	ID, Was   string // empty for none
-	OnProject bool
-	// At is the time of a snapshot, and SetAt when the status was set, if that is known.
-	At, SetAt time.Time
-	// Inline is set if the status is a field of the issue. A snapshot then reports its change as a move.
-	Inline bool
-}
+type Status = provider.DatedStatus
 
 // ByBot reports whether a bot made the change. A bot that uses a person's token looks like that person.
 func (d *Change) ByBot() bool { return d.Sender.Bot }
@@ -79,7 +66,8 @@ func (d *Change) ByBot() bool { return d.Sender.Bot }
 // ByAuthor reports whether everything that a new issue has can count as set by its author. This is so if
 // the author sent the delivery, or if both are people and the author is no stranger.
 func (d *Change) ByAuthor() bool {
-	return d.Sender.ID == d.Issue.Author.ID || d.likeAuthor() && !d.Stranger
+	stranger := d.Issue.Stranger || d.Issue.Author.Presumed == tracker.Outsider
+	return d.Sender.ID == d.Issue.Author.ID || (d.likeAuthor() && !stranger)
 }
 
 // likeAuthor reports whether the author sent the delivery, or both are people.
@@ -90,25 +78,10 @@ func (d *Change) likeAuthor() bool {
 // Gone reports whether the issue has left the repository.
 func (d *Change) Gone() bool { return d.Action == provider.Deleted }
 
-// follows reports whether the action is later than a fact with the same time. Without an order of ids it
-// is, because it arrived later. An own write counts as the latest change of its second, unless the history
-// says otherwise: if it was not, polling corrects the card, which it can't do the other way round.
-func (d *Change) follows(f tracker.Fact) bool {
-	switch {
-	case d.Seq != 0 && (f.Seq != 0 || f.Delivery != tracker.OwnWrite):
-		return d.Seq > f.Seq
-	case f.Delivery == tracker.OwnWrite:
-		return !d.ownWriteAt.IsZero() && !d.ownWriteAt.Before(f.At.Truncate(time.Second))
-	case d.Later != nil:
-		return d.Later(f.Delivery)
-	}
-	return d.ID != f.Delivery
-}
-
 // with returns one action on the issue, without a snapshot.
 func (d *Change) with(a *provider.Action) *Change {
 	out := &Change{
-		Issue: d.Issue, Partial: true, Stranger: d.Stranger, edits: d.edits,
+		Issue: d.Issue, Partial: true, edits: d.edits,
 		Action: a.Kind, Sender: a.By, Value: a.Value, At: cmp.Or(a.At, d.Issue.UpdatedAt), Seq: a.Seq,
 	}
 	if a.Seq != 0 {
@@ -138,10 +111,20 @@ func NewSnapshot(i provider.Issue) (*Change, error) {
 	card := tracker.Card{Title: i.Title, Body: i.Body, External: &i.External}
 	i.Labels, card.Labels = cleanAll(i.Labels)
 	i.Assignees, card.Assignees = cleanAll(i.Assignees)
-	return &Change{
-		Issue: i, Stranger: i.Author.Presumed == tracker.Outsider,
-		Status: &Status{ID: i.Status.ID, OnProject: true, At: i.UpdatedAt, Inline: true},
-	}, card.Validate()
+	return &Change{Issue: i, Status: &Status{ID: i.Status.ID, OnProject: true, At: i.UpdatedAt, Inline: true}}, card.Validate()
+}
+
+// SnapshotOf is NewSnapshot for any report.
+func SnapshotOf(r *provider.Report) (*Change, error) {
+	d, err := NewSnapshot(r.Issue)
+	d.Partial = r.Partial
+	if r.NoStatus {
+		d.Status = r.Project
+	}
+	if r.Partial {
+		return d, nil
+	}
+	return d, err
 }
 
 func cleanAll(list []provider.Named) (cleaned []provider.Named, names []string) {
@@ -186,6 +169,16 @@ func Delivered(id string, snapshot *Change, actions []provider.Action, hasCard b
 	status := last // by itself, because an event that is about something else would hide the move
 	status.Partial = true
 	return append(out, &status, &last)
+}
+
+// Single returns the one change of a webhook with provider.Report.Single. Only an edit can have two actions.
+func Single(id string, snapshot *Change, actions []provider.Action) *Change {
+	d := snapshot.with(&actions[0])
+	d.OldBody = snapshot.with(&actions[len(actions)-1]).OldBody
+	d.ID = id
+	d.Partial = snapshot.Partial
+	d.Status = snapshot.Status
+	return d
 }
 
 // kinds are the actions that change what a card shows, with their events.

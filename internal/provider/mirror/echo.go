@@ -15,13 +15,9 @@ import (
 // is no echo of a write that this change has reverted.
 func (g *merge) echoOf(key string, c change, at time.Time, snapshot bool) *tracker.Sent {
 	up, f := g.card.Upstream, g.fact(key)
-	differs := f.Value != c.to
-	if isListed(key) { // another name is the same label or assignee
-		differs = (f.Value == "") != (c.to == "")
-	}
-	revertedByOthers := differs && f.Delivery != tracker.OwnWrite
+	revertedByOthers := differs(key, f.Value, c.to) && f.Delivery != tracker.OwnWrite
 	w := writeOf(key, c.from, c.to)
-	if revertedByOthers && (snapshot || g.d.certainlyFollows(f, at)) {
+	if revertedByOthers && (snapshot || compare(g.d.position(at), factPosition(f)) == after) {
 		up.Sent = slices.DeleteFunc(slices.Clone(up.Sent), func(s tracker.Sent) bool {
 			endedBefore := !s.Until.IsZero() && !f.At.Before(s.Until.Truncate(time.Second))
 			// The mirror lacked the value after the response. So a later report has put it on the card, whatever its date.
@@ -48,18 +44,6 @@ func reversedAt(up *tracker.Upstream, w provider.Write) time.Time {
 		}
 	}
 	return time.Time{}
-}
-
-// certainlyFollows reports whether the tracker's order, or else its times, put the action after a fact.
-func (d *Change) certainlyFollows(f tracker.Fact, at time.Time) bool {
-	order, factOrder := DeliveryOrder(d.ID), DeliveryOrder(f.Delivery)
-	switch {
-	case d.Seq != 0 && f.Seq != 0:
-		return d.Seq > f.Seq
-	case order != 0 && factOrder != 0:
-		return order > factOrder
-	}
-	return at.After(f.At)
 }
 
 // ownEntries notes, by field, the time of triggerd's latest write in the part of a history that was read so far.

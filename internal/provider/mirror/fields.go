@@ -26,6 +26,14 @@ func isListed(key string) bool { return isLabel(key) || strings.HasPrefix(key, f
 func isStatus(key string) bool { return strings.HasPrefix(key, fieldStatus) }
 func isText(key string) bool   { return key == fieldTitle || key == fieldBody }
 
+// differs reports whether two values of a field differ. Another name is the same label or assignee.
+func differs(key, a, b string) bool {
+	if isListed(key) {
+		return (a == "") != (b == "")
+	}
+	return a != b
+}
+
 const (
 	stateOpen   = "open"
 	stateClosed = "closed"
@@ -73,7 +81,7 @@ func (g *merge) snapshotFields() map[string]string {
 	}
 	if i.Closed {
 		fields[fieldState] = g.closedState(&i)
-	} else if !g.d.NoState {
+	} else if !i.Omitted.State {
 		fields[fieldState] = ""
 	}
 	for _, l := range i.Labels {
@@ -178,24 +186,4 @@ func (g *merge) hasValue(c *tracker.Card, key, value string) bool {
 func digest(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:8])
-}
-
-// SetBlockers replaces the card's blockers from its tracker. Beyond the card's limit, the latest ones count.
-func SetBlockers(card *tracker.Card, ids []string, by tracker.Actor) (*tracker.BoardEvent, error) {
-	ids = ids[max(0, len(ids)-tracker.BlockersMax):]
-	event, err := tracker.Edit{TrackerBlockedBy: &ids}.Apply(card)
-	if event != nil {
-		event.Actor = by
-	}
-	return event, err
-}
-
-// setFirstBlockers blocks a new card in the write that creates it. A second write could be lost to a crash, and the
-// first event's launch would not wait.
-func (g *merge) setFirstBlockers() error {
-	if len(g.d.FirstBlockers) == 0 {
-		return nil
-	}
-	_, err := SetBlockers(g.card, g.d.FirstBlockers, tracker.Actor{})
-	return err
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -12,15 +13,12 @@ import (
 // A tracker dates some webhooks and history entries later than their change, and omits some entries. So
 // neither two different times prove two changes, nor does a missing entry prove that there was none.
 
-// lateMax is how much later than its change a report can be dated. Half a minute has been observed.
-const lateMax = time.Minute
-
 // isLateWebhook reports whether an action that the mirror already has is the webhook of that same change.
 // That webhook is still to come if the value came with the new issue, or if triggerd wrote it.
 func (g *merge) isLateWebhook(key string, f tracker.Fact, at time.Time) bool {
-	opened := f.Delivery == "" && !f.At.After(g.d.Issue.CreatedAt.Add(Skew))
+	opened := f.Delivery == "" && !f.At.After(g.d.Issue.CreatedAt.Add(window.Skew))
 	awaited := opened || f.Delivery == tracker.OwnWrite
-	return g.d.ID != "" && awaited && (isListed(key) || key == fieldState) && !at.After(f.At.Add(lateMax))
+	return g.d.ID != "" && awaited && (isListed(key) || key == fieldState) && !at.After(f.At.Add(window.Late))
 }
 
 // isRemovedSince reports whether a `labeled` webhook is about a label that triggerd has just removed, and
@@ -31,7 +29,7 @@ func (g *merge) isRemovedSince(key, value string, at time.Time) bool {
 	}
 	removal := provider.Write{Field: provider.WriteLabel, Value: value, Off: true}
 	return slices.ContainsFunc(g.card.Upstream.Sent, func(s tracker.Sent) bool {
-		return !s.Waits && isWrite(removal, &s) && !at.After(s.At.Add(lateMax))
+		return !s.Waits && isWrite(removal, &s) && !at.After(s.At.Add(window.Late))
 	})
 }
 
@@ -52,7 +50,7 @@ func (f *Found) isLateEntry(m *Mapping, card *tracker.Card, key string, p *provi
 	if p.Kind == provider.Closed { // an issue can be closed again, for another reason
 		mirrored = m.stateOf(card) == m.closedState(&f.Now.Issue)
 	}
-	if !mirrored || fact.Quiet || p.At.After(known.Add(lateMax)) {
+	if !mirrored || fact.Quiet || p.At.After(known.Add(window.Late)) {
 		return false
 	}
 	return !slices.ContainsFunc(f.History, func(q provider.Action) bool {

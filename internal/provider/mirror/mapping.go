@@ -34,12 +34,17 @@ type Mapping struct {
 	Cause tracker.Cause
 }
 
-// NewMapping returns the mapping of a hook whose issues have their own status. follow may be nil.
+// NewMapping returns the mapping of a hook. follow may be nil.
 func NewMapping(hook *trigger.Hook, info provider.Info, follow *trigger.HookFollow) Mapping {
-	return Mapping{
+	m := Mapping{
 		HookID: hook.ID, BoardID: hook.BoardID, OpenColumn: hook.Columns.Open, ClosedColumn: hook.Columns.Closed, NotPlannedColumn: hook.Columns.NotPlanned,
 		Project: cmp.Or(follow, &trigger.HookFollow{}), StatusIsLabel: info.StatusIsLabel, Trash: info.Trash, Outsiders: info.Outsiders,
 	}
+	knowsProject := hook.Project != "" && m.Project.Project == hook.Project && m.Project.ProjectID != ""
+	if info.Forge.Projects && !knowsProject { // only a project has statuses there
+		m.Project = nil
+	}
+	return m
 }
 
 // column returns the column of an issue: that of its status, if it has one, or of its state. If either says that the

@@ -10,16 +10,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
-)
-
-const (
-	// NewFor is how long after its creation an issue counts as new, if it has no card yet.
-	NewFor = 10 * time.Minute
-	// Skew is how much the tracker's times for one change usually differ: that of the delivery, that in the
-	// issue's history, and that in the answer to a request. late.go handles larger differences.
-	Skew = 2 * time.Second
 )
 
 var (
@@ -104,7 +97,7 @@ func (g *merge) occurredAt(was *tracker.Card) time.Time {
 	}
 	// A time that the card has known for a while is that of an earlier change. Deleting a label, for
 	// example, changes many issues at once and updates none.
-	if was != nil && at.Unix() == was.Upstream.Seen.Unix() && g.now.Sub(was.UpdatedAt) > time.Minute {
+	if was != nil && at.Unix() == was.Upstream.Seen.Unix() && g.now.Sub(was.UpdatedAt) > window.Late {
 		return time.Time{}
 	}
 	return at
@@ -199,7 +192,7 @@ func (g *merge) create() *tracker.BoardEvent {
 // isNew reports whether the creation of an issue without a card is news.
 func (g *merge) isNew() bool {
 	d, i := g.d, g.d.Issue
-	return g.DeletedSince.IsZero() && !d.Transferred && (d.Action == provider.Opened || d.Asked.IsZero() && i.UpdatedAt.Sub(i.CreatedAt) <= NewFor)
+	return g.DeletedSince.IsZero() && !i.Transferred && (d.Action == provider.Opened || d.Asked.IsZero() && i.UpdatedAt.Sub(i.CreatedAt) <= window.NewFor)
 }
 
 // update applies the delivery to the card, and returns the event, if anything changed.
@@ -304,10 +297,19 @@ func (g *merge) snapshotTime(key string) time.Time {
 // the snapshot has all changes of that second, and a webhook that tells of one of them is older.
 func (g *merge) issueTime() time.Time {
 	at := g.d.Issue.UpdatedAt
-	if g.d.Asked.After(at.Add(Skew)) {
-		at = at.Truncate(time.Second).Add(time.Second - time.Millisecond)
+	if g.d.Asked.After(at.Add(window.Skew)) {
+		at = endOfSecond(at)
 	}
 	return at
+}
+
+func endOfSecond(t time.Time) time.Time {
+	return t.Truncate(time.Second).Add(time.Second - time.Millisecond)
+}
+
+// IsSettled reports whether the card's latest snapshot was requested after the issue's latest edit had ended.
+func IsSettled(card *tracker.Card) bool {
+	return card.Upstream.Seen.Equal(endOfSecond(card.Upstream.Seen))
 }
 
 // applySnapshot applies a field that the delivery's action is not about. Snapshots have
@@ -318,7 +320,7 @@ func (g *merge) applySnapshot(key, value string) {
 	if f.Value == value || at.Before(g.seen(key)) {
 		return
 	}
-	if !at.After(f.At) && !g.d.Asked.After(f.At.Add(Skew)) {
+	if !at.After(f.At) && !g.d.Asked.After(f.At.Add(window.Skew)) {
 		return
 	}
 	if g.echoOf(key, change{f.Value, value}, at, true) != nil {
@@ -326,7 +328,7 @@ func (g *merge) applySnapshot(key, value string) {
 		case reversed.IsZero():
 			noteFact(up, key, tracker.Fact{Value: value, At: at})
 			return
-		case !g.d.Asked.After(reversed.Add(Skew)):
+		case !g.d.Asked.After(reversed.Add(window.Skew)):
 			return // it may be from between the two writes, so a later snapshot decides
 		}
 	}
@@ -374,7 +376,7 @@ func (g *merge) applyAction(key string, c change) {
 		replay := same && (g.d.Seq == 0 || f.Delivery == tracker.OwnWrite)
 		covered = at.Before(f.At) || at.Equal(f.At) && (replay || !laterID)
 	} else {
-		covered = !at.After(f.At.Add(Skew))
+		covered = !at.After(f.At.Add(window.Skew))
 	}
 	covered = covered || same && g.isLateWebhook(key, f, at)
 	if !same && (at.Before(g.seen(key)) || at.Before(f.At) || covered && exact) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -153,7 +154,7 @@ type opening struct {
 // includes reports whether a person's change counts as part of the creation.
 func (o opening) includes(by provider.Person, at time.Time) bool {
 	byAuthor := by.Login != "" && by.Login == o.author
-	return byAuthor && !at.After(o.at.Add(Skew))
+	return byAuthor && !at.After(o.at.Add(window.Skew))
 }
 
 // changedAt returns when the issue was as the delivery says, as far as that is known.
@@ -167,7 +168,7 @@ func (d *Change) changedAt() time.Time {
 // actions returns for each field the latest action that led to what the issue has now, oldest first.
 func (f *Found) actions(m *Mapping, card *tracker.Card, now *Change) []*Change {
 	latest, known := make(map[string]*Change), labelsOf(card, &now.Issue)
-	since := f.Since.Truncate(time.Second).Add(-Skew) // what a webhook has told is not told again
+	since := f.Since.Truncate(time.Second).Add(-window.Skew) // what a webhook has told is not told again
 	own := make(ownEntries)
 	for _, p := range f.history(m, card) {
 		if p.At.Before(since) || now.Partial && p.Kind != provider.Moved || card != nil && p.At.Before(card.Upstream.Since) {
@@ -226,7 +227,7 @@ func (m *Mapping) toldStatus(card *tracker.Card, p *provider.Action) bool {
 		return false
 	}
 	f := card.Upstream.Facts[m.statusKey()]
-	return f.Told == p.Value.ID && !p.At.After(f.ToldAt.Add(Skew))
+	return f.Told == p.Value.ID && !p.At.After(f.ToldAt.Add(window.Skew))
 }
 
 // take completes the delivery with what the history says, and returns the key of the field that was

@@ -5,8 +5,6 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/google/uuid"
-
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -18,21 +16,12 @@ import (
 
 // entry returns the place of the change in its issue's history.
 func (d *Change) entry() tracker.Entry {
-	entry := tracker.Entry{At: cmp.Or(d.movedAt, d.changedAt()), Seq: d.Seq}
+	entry := tracker.Entry{At: cmp.Or(d.movedAt, d.changedAt()), Seq: d.Seq, Polled: d.Polled}
 	if d.Partial && d.Status != nil && !d.Status.SetAt.IsZero() {
 		entry.At = d.Status.SetAt
 	}
 	entry.Seq = cmp.Or(entry.Seq, DeliveryOrder(d.ID))
 	return entry
-}
-
-// DeliveryOrder returns the tracker.Entry.Seq of a webhook. That is 0 unless its id contains a time, as GitHub's do.
-func DeliveryOrder(deliveryID string) int64 {
-	id, err := uuid.Parse(deliveryID)
-	if err != nil || id.Version() != 1 {
-		return 0
-	}
-	return int64(id.Time())
 }
 
 // Moment is when a comment was written.
@@ -47,10 +36,11 @@ type Moment struct {
 
 // precedes reports whether the comment came before a change. In a tie without an order, it did.
 func (m *Moment) precedes(change tracker.Entry) bool {
-	if change.At.Equal(m.At) {
-		return change.Seq == 0 || change.Seq > m.Seq
+	if !change.At.Equal(m.At) {
+		change.Seq = 0 // a comment's time is exact, however late its webhook was sent
 	}
-	return change.At.After(m.At)
+	order := compare(entryPosition(m.Entry), entryPosition(change))
+	return order == before || order == unknown
 }
 
 // isSameClick reports whether a change may be the other half of "Close with comment" or "Reopen with comment", whose
@@ -78,14 +68,18 @@ func (m *Moment) MayBeOvertaken(card *tracker.Card) bool {
 func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.Snapshot, []int64) {
 	now := card.Snapshot()
 	now.LabelRevs = nil
-	earlier, revs := changes.Rewind(now, func(e *trigger.Event) bool {
+	isLater := func(e *trigger.Event) bool {
 		// A change that only a snapshot shows has that snapshot's time, which the comment itself may have set.
 		// A snapshot with an order is from the webhook of another change.
 		revealedByComment := e.Actor.ID == "" && e.Entry.Seq == 0 && e.Entry.At.Equal(m.At)
 		return e.Kind != tracker.KindImported && !revealedByComment && (m.isSameClick(e) || m.precedes(e.Entry))
-	})
+	}
+	earlier, revs := changes.Rewind(now, isLater)
 	// A poll makes no event of a change that was undone before the poll, so only the history has it.
 	later := slices.DeleteFunc(slices.Clone(m.History), func(a provider.Action) bool {
+		if e := m.deliveredAs(&a, changes); e != nil {
+			return !isLater(e)
+		}
 		return wasOpenedWith(card, &a) || !m.precedes(tracker.Entry{At: a.At, Seq: a.Seq})
 	})
 	own := m.writtenLater(card)
@@ -98,6 +92,20 @@ func (m *Moment) Rewind(card *tracker.Card, changes history.Changes) (*tracker.S
 		return nil, revs
 	}
 	return earlier, revs
+}
+
+// deliveredAs returns the event of an entry with the time of a comment's webhook, or nil. Within a second, webhooks
+// have an order that the history lacks.
+func (m *Moment) deliveredAs(a *provider.Action, changes history.Changes) *trigger.Event {
+	if m.Sender == "" || !a.At.Equal(m.At) {
+		return nil
+	}
+	for i := range changes {
+		if e := &changes[i]; e.Entry.At.Equal(a.At) && e.Actor.ID == a.By.Login && e.Kind == kinds[a.Kind] {
+			return e
+		}
+	}
+	return nil
 }
 
 // writtenLater returns the keys of the values that triggerd wrote after the comment. A write explains only one entry of

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -23,8 +24,8 @@ func TestRewind_KeepsOnlyWhatTheIssueWasOpenedWith(t *testing.T) {
 	}{
 		"a label of the form":          {kind: provider.Labeled, value: "bug", by: "eve"},
 		"an assignee of the form":      {kind: provider.Assigned, value: "ann", by: "eve"},
-		"an entry that is dated late":  {kind: provider.Labeled, value: "bug", by: "eve", after: Skew},
-		"a later label":                {kind: provider.Labeled, value: "bug", by: "eve", after: Skew + time.Second, rewound: true},
+		"an entry that is dated late":  {kind: provider.Labeled, value: "bug", by: "eve", after: window.Skew},
+		"a later label":                {kind: provider.Labeled, value: "bug", by: "eve", after: window.Skew + time.Second, rewound: true},
 		"another person's label":       {kind: provider.Labeled, value: "bug", by: "mona", rewound: true},
 		"a removal":                    {kind: provider.Unlabeled, value: "triage", by: "eve", rewound: true},
 		"a label whose order is known": {kind: provider.Labeled, value: "bug", by: "eve", seq: 2, rewound: true},

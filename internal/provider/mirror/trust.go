@@ -5,13 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
-
-// formDelay is how long after an issue's creation the tracker may set the labels and assignees of its form.
-const formDelay = time.Minute
 
 // attribute records what possible outsiders did, on the card and on the event (W15, outsiders). was is the
 // card before the delivery; it and e may be nil.
@@ -44,9 +42,9 @@ func (g *merge) attribute(was *tracker.Card, e *tracker.BoardEvent) {
 		e.Account = author
 	case was != nil && g.stateOf(was) != g.stateOf(g.card):
 		e.Account = author // nothing says who closed or reopened it, and the author can do both
-	case was != nil && (len(e.Added) > 0 || was.Planning != g.card.Planning) && was.Upstream.Seen.Before(d.Issue.CreatedAt.Add(formDelay)):
+	case was != nil && (len(e.Added) > 0 || was.Planning != g.card.Planning) && was.Upstream.Seen.Before(d.Issue.CreatedAt.Add(window.Form)):
 		e.Account = author // nothing says who added them, and it may have been the issue's form
-	case e.ToColumn != "" && g.actionTime().Before(d.Issue.CreatedAt.Add(formDelay)):
+	case e.ToColumn != "" && g.actionTime().Before(d.Issue.CreatedAt.Add(window.Form)):
 		e.Account = author // nothing says who moved the new issue, and it may have been a project's workflow
 	}
 	if e != nil && e.Account.IsZero() && !g.card.TextAuthor().IsZero() {
@@ -60,7 +58,7 @@ func (g *merge) mayBeAuthors(kind tracker.Kind, was *tracker.Card) bool {
 	if kind != tracker.KindLabeled && kind != tracker.KindAssigned {
 		return kind == tracker.KindEdited || kind == tracker.KindMoved
 	}
-	formPending := was == nil || was.Upstream.Seen.Before(g.d.Issue.CreatedAt.Add(formDelay))
+	formPending := was == nil || was.Upstream.Seen.Before(g.d.Issue.CreatedAt.Add(window.Form))
 	return formPending && g.card.Author.Presumed == tracker.Outsider
 }
 
@@ -83,7 +81,7 @@ func (g *merge) account(p provider.Person) tracker.Account {
 func (g *merge) mayBeFromForm(key, value string) bool {
 	author, sender := g.card.Author, g.d.Sender
 	return author.Presumed == tracker.Outsider && sender.Login != "" && sender.Login != author.Login && !g.d.ByBot() && g.d.Action != provider.Changed &&
-		(isListed(key) || isPlanning(key)) && value != "" && g.fact(key).Value == "" && g.card.Upstream.Seen.Before(g.d.Issue.CreatedAt.Add(formDelay))
+		(isListed(key) || isPlanning(key)) && value != "" && g.fact(key).Value == "" && g.card.Upstream.Seen.Before(g.d.Issue.CreatedAt.Add(window.Form))
 }
 
 // noteEdit records a possible outsider's latest edit on the card, and reports whether the delivery brought
@@ -117,7 +115,7 @@ func (g *merge) noteEdit(was *tracker.Card, sender tracker.Account) bool {
 		edit.By = sender
 	}
 	// Without new text, a report that is close in time is another report of the same edit.
-	if brought || at.After(edit.At.Add(Skew)) {
+	if brought || at.After(edit.At.Add(window.Skew)) {
 		edit.At = duration.Later(edit.At, at)
 	}
 	return brought

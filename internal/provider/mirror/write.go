@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -23,10 +24,6 @@ var (
 const (
 	// SentMax is how many writes a card remembers.
 	SentMax = 20
-	// RequestMax is how long a request can take. Later, the tracker no longer carries it out.
-	RequestMax = time.Minute
-	// turnMax is more than a write waits for its next attempt.
-	turnMax = 2 * time.Hour
 )
 
 // Unsent returns what the tracker lacks of the card: its column and its labels. If the answer to a write
@@ -195,7 +192,7 @@ func Sending(m Mapping, w provider.Write, row string, now time.Time) tracker.Cha
 // holdsUp reports whether a row's write has to wait for an earlier request without a response, which the tracker may
 // still carry out. Such a request would reverse another value, and look like a person's change.
 func holdsUp(earlier *tracker.Sent, w provider.Write, row string, now time.Time) bool {
-	if isAnswered(earlier) || !sameField(w, earlier) || !now.Before(earlier.At.Add(RequestMax)) {
+	if isAnswered(earlier) || !sameField(w, earlier) || !now.Before(earlier.At.Add(window.Request)) {
 		return false
 	}
 	byOtherRow := earlier.Until.IsZero() && earlier.Row != row
@@ -321,9 +318,9 @@ func writeOf(key, from, to string) provider.Write {
 func (m *Mapping) isWritingStatus(card *tracker.Card, now time.Time) bool {
 	return slices.ContainsFunc(card.Upstream.Sent, func(s tracker.Sent) bool {
 		if s.Waits {
-			return s.Field == provider.WriteStatus && now.Before(s.At.Add(turnMax)) && len(m.unsentMove(card)) > 0
+			return s.Field == provider.WriteStatus && now.Before(s.At.Add(window.WriteWait)) && len(m.unsentMove(card)) > 0
 		}
-		return s.Field == provider.WriteStatus && s.Until.IsZero() && now.Before(s.At.Add(RequestMax))
+		return s.Field == provider.WriteStatus && s.Until.IsZero() && now.Before(s.At.Add(window.Request))
 	})
 }
 
@@ -347,11 +344,11 @@ func sentAs(up *tracker.Upstream, w provider.Write, at time.Time) *tracker.Sent 
 func findSent(up *tracker.Upstream, w provider.Write, at time.Time, snapshot bool) *tracker.Sent {
 	for i := range up.Sent {
 		s := &up.Sent[i]
-		until := cmp.Or(s.Until, s.At.Add(RequestMax))
+		until := cmp.Or(s.Until, s.At.Add(window.Request))
 		if s.Until.IsZero() && snapshot {
 			until = at
 		}
-		if !s.Waits && isWrite(w, s) && !at.Before(s.At.Add(-Skew)) && !at.After(until.Add(Skew)) {
+		if !s.Waits && isWrite(w, s) && !at.Before(s.At.Add(-window.Skew)) && !at.After(until.Add(window.Skew)) {
 			return s
 		}
 	}
@@ -379,7 +376,7 @@ func UnseenState(card *tracker.Card, history []provider.Action) *provider.Action
 		w.Value = stateClosed
 	}
 	differs := w.Value != cmp.Or(fact.Value, stateOpen)
-	undone := len(history) > 1 && last.At.After(fact.At.Add(Skew))
+	undone := len(history) > 1 && last.At.After(fact.At.Add(window.Skew))
 	if last.By.Bot || WasSent(card, w, last.At) || !differs && !undone {
 		return nil
 	}

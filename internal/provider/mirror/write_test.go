@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -33,9 +34,9 @@ func TestA5_AWriteThatTimedOutIsNotOvertaken(t *testing.T) {
 			}
 			card.Labels = nil
 			for _, row := range []string{"sweep", "undo"} {
-				require.ErrorIs(t, apply(Sending(Mapping{}, remove, row, began.Add(RequestMax-time.Second))), ErrWriting, row)
+				require.ErrorIs(t, apply(Sending(Mapping{}, remove, row, began.Add(window.Request-time.Second))), ErrWriting, row)
 			}
-			at := began.Add(RequestMax)
+			at := began.Add(window.Request)
 			require.NoError(t, apply(Sending(Mapping{}, remove, "undo", at)))
 			require.NoError(t, apply(Sent(Mapping{}, remove, provider.Written{At: at})))
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
@@ -56,7 +57,7 @@ type Timing struct {
 func TimingFor(every time.Duration) Timing {
 	short := min(every, provider.PollEveryDefault)
 	lease := min(max(short*3/5, 3*time.Second), leaseMax)
-	return Timing{Every: every, Settle: short / 5, TurnMax: turnShare, Limit: turnLimit, Lease: lease, StepIn: min(short/10, stepInMax), Retry: short / 5}
+	return Timing{Every: every, Settle: min(every/5, window.Webhook), TurnMax: turnShare, Limit: turnLimit, Lease: lease, StepIn: min(short/10, stepInMax), Retry: short / 5}
 }
 
 // Poller polls a hook for one turn. It returns the errors of the store as a *StoreError.

@@ -81,7 +81,7 @@ var fieldNeeds = byName(map[string][]string{
 	),
 	permIssues: slices.Concat(
 		within("Repository.", "issues"),
-		within("Issue.", issueFields+" blockedBy"),
+		within("Issue.", issueFields+" blockedBy state"),
 	),
 	permPullRequests: slices.Concat(
 		within("Repository.", "pullRequests pullRequest"),

@@ -45,7 +45,7 @@ var knownStories = map[*policy][]story{
 		// Issues that people had taken up were closed.
 		{{by: writer, does: opens}, {after: whenWarned, by: mona, does: "+urgent"}},
 		{{by: writer, does: opens}, {after: atOnce, by: writer, does: "+pull"}},
-		// The pull request's webhook came first, so only the catch-up could link it.
+		// The pull request's webhook came first, and linked nothing.
 		{{by: outsider, does: opens, late: latest}, {after: time.Second, by: writer, does: "+pull"}},
 		// The card stayed dropped, although the write-back had yielded to the reopening.
 		{{by: writer, does: opens}, {after: warnAfter + closeAfter - 2*time.Second, by: mona, does: "+closed, -closed", late: latest, mishap: reversed}},

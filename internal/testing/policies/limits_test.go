@@ -16,8 +16,6 @@ const (
 	writeMax   = time.Minute
 	// unlistedFor is the age of an issue from which Linear keeps its history.
 	unlistedFor = 3 * time.Minute
-	// catchUp is how long it may take to find a change whose webhook was of no use.
-	catchUp = 7 * time.Minute
 )
 
 // bounds are the delays that a scene allows.
@@ -58,7 +56,7 @@ func (h *history) unordered(change, next *moment) bool {
 	}
 	// GitHub's times are seconds, and in a tie a comment counts as first.
 	tied := h.tracker == github && change.at.Truncate(time.Second) == next.at.Truncate(time.Second)
-	return tied || h.overtaken(change) || (h.unlisted(change) && h.feed != webhooks)
+	return tied || (h.unlisted(change) && (h.feed != webhooks || h.overtaken(change)))
 }
 
 // reportedBy returns the time by which a request's webhook has arrived, or a poll has read the issue.
@@ -131,45 +129,4 @@ func (h *history) editedBeforeCard(m *moment) bool {
 // deliveredAfter reports whether the webhook of the request at a time missed a deadline.
 func (h *history) deliveredAfter(at, deadline time.Duration) bool {
 	return slices.ContainsFunc(h.between(at, at), func(m moment) bool { return m.delivered > deadline })
-}
-
-// needsCatchUp reports whether triggerd may have left one of GitHub's webhooks to the catch-up: a comment on a closed
-// issue without a card, or a change in the same second as triggerd's own write of that fact.
-func (h *history) needsCatchUp() bool {
-	if h.tracker != github || h.feed != webhooks {
-		return false
-	}
-	return slices.ContainsFunc(h.moments, func(m moment) bool {
-		cardless := m.text != "" && m.before[closed] && m.delivered <= h.moments[0].delivered
-		crossed := slices.ContainsFunc(m.changed(), func(fact string) bool { return slices.Contains(h.beingWritten(m.at), fact) })
-		return !m.action && (cardless || crossed)
-	})
-}
-
-func addsPull(m moment) bool { return m.after[pull] && !m.before[pull] }
-
-// linksLate reports whether the webhook of a pull request reached triggerd before the issue had a card.
-func (h *history) linksLate() bool {
-	request := slices.IndexFunc(h.moments, addsPull)
-	return h.tracker == github && h.feed == webhooks && request >= 0 && h.moments[request].delivered <= h.learned[0].at
-}
-
-// postponeLink dates such a pull request by when the catch-up linked it. If that took too long, it changes nothing.
-func (h *history) postponeLink() {
-	request, learned := slices.IndexFunc(h.moments, addsPull), slices.IndexFunc(h.learned, addsPull)
-	if learned < 0 || h.learned[learned].at > h.moments[request].at+catchUp {
-		return
-	}
-	link := h.learned[learned]
-	link.by = h.moments[request].by
-	link.delivered = link.at
-	h.moments = slices.Delete(h.moments, request, request+1)
-	for i := range h.moments {
-		if m := &h.moments[i]; m.at < link.at {
-			m.before = m.before.taking(nil, []string{pull})
-			m.after = m.after.taking(nil, []string{pull})
-		}
-	}
-	h.moments = append(h.moments, link)
-	slices.SortStableFunc(h.moments, byTime)
 }

@@ -35,17 +35,7 @@ func (s *stage) play() (histories []*history, faults []fault) {
 	}
 	playing.Wait()
 	histories = s.settle(players)
-	if slices.ContainsFunc(histories, (*history).needsCatchUp) || slices.ContainsFunc(histories, (*history).linksLate) {
-		time.Sleep(catchUp)
-		histories = s.settle(players)
-	}
 	for _, h := range histories {
-		if h.needsCatchUp() {
-			h.lag = catchUp
-		}
-		if h.linksLate() {
-			h.postponeLink()
-		}
 		faults = append(faults, judge(s.policy, h)...)
 	}
 	if s.epilogue != nil {

@@ -37,9 +37,9 @@ func (w *world) relates() {
 
 	related.BlockBy(blocker)
 	issue.Move(Ready)
-	moves := deliver(tracker.KindMoved)
-	require.Len(w.t, moves, 1)
-	require.Len(w.t, moves[0].After.BlockedBy, 1, "the blocker is known before the move fires")
+	require.Len(w.t, deliver(tracker.KindMoved), 1)
+	w.poll(map[string]int{"blocked: moved": 1})
+	require.Len(w.t, w.card("blocked").BlockedBy, 1)
 
 	related.Merge("https://github.com/octo/hello/pull/1")
 	require.Len(w.t, deliver(tracker.KindMerged), 1)

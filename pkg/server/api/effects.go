@@ -17,51 +17,52 @@ import (
 
 // Effect is an effect (a row of the outbox) as the API shows it.
 type Effect struct {
-	ID           string                 `json:"id"`
-	Key          string                 `json:"key" doc:"the idempotency key; every call that takes the id accepts it too"`
-	Kind         trigger.EffectKind     `json:"kind"`
-	State        trigger.State          `json:"state"`
-	Outcome      trigger.Outcome        `json:"outcome,omitempty"`
-	Reason       trigger.Reason         `json:"reason,omitempty"`
-	EventSeq     int64                  `json:"event_seq"`
-	EventKind    tracker.Kind           `json:"event_kind"`
-	CardID       string                 `json:"card_id"`
-	Card         string                 `json:"card,omitempty" doc:"the name that the card had at the event, such as octo/hello#12 or work-7"`
-	Title        string                 `json:"title,omitempty" doc:"the title that the card had at the event"`
-	Subscription string                 `json:"subscription,omitempty"`
-	Projection   string                 `json:"projection,omitempty"`
-	Hook         string                 `json:"hook,omitempty" doc:"the hook whose effect writes to GitHub"`
-	Launch       string                 `json:"launch,omitempty" doc:"the launch that the effect reports on GitHub, or whose then it applies"`
-	Then         trigger.Moment         `json:"then,omitempty" doc:"of an action of then: its key, such as succeeded"`
-	Skipped      *trigger.SkippedMove   `json:"skipped,omitempty" doc:"why an action did not move the card"`
-	Left         *trigger.Departure     `json:"left,omitempty" doc:"the change of the card for which the launch was cancelled or stopped"`
-	MadeGoodBy   string                 `json:"made_good_by,omitempty" doc:"failed: the launch whose later run has succeeded, so that this one needs no attention"`
-	Retries      int                    `json:"retries,omitempty" doc:"how often retry_runs has started the run again"`
-	Bot          string                 `json:"bot,omitempty"`
-	Replay       trigger.ReplayClass    `json:"replay,omitempty" doc:"whether a launch may be sent to the bot twice"`
-	Consume      []string               `json:"consume,omitempty"`
-	Consumed     bool                   `json:"consumed,omitempty"`
-	Attempts     int                    `json:"attempts"`
-	Generation   int                    `json:"generation"`
-	RunID        string                 `json:"run_id,omitempty"`
-	Run          *trigger.Run           `json:"run,omitempty" doc:"what the bot reported about its run"`
-	Worker       string                 `json:"worker,omitempty"`
-	RunnerAbsent bool                   `json:"runner_absent,omitempty" doc:"running: its unattended runner has stopped reporting"`
-	OverBudget   bool                   `json:"over_budget,omitempty" doc:"pending: it waits for its bot's daily budget"`
-	NotBefore    *time.Time             `json:"not_before,omitempty" doc:"pending: the time of the next attempt; waiting: when it is due; claimed: when the lease expires; running: when the run counts as lost without another report"`
-	Blockers     []string               `json:"blockers,omitempty" doc:"waiting: the names of the unfinished cards that block its card"`
-	Behind       string                 `json:"behind,omitempty" doc:"waiting: the id of the earlier launch that must be sent first"`
-	OrderKey     string                 `json:"order_key,omitempty" doc:"launches with the same key are sent in order"`
-	Person       string                 `json:"person,omitempty" doc:"the person who caused it, and whose worker fetches it"`
-	Repository   string                 `json:"repository,omitempty" doc:"the repository whose worker fetches it"`
-	StartedAt    *time.Time             `json:"delivery_started_at,omitempty" doc:"when a launch of an unsafe bot was sent; set while it is unknown whether the bot received it"`
-	Errors       []trigger.AttemptError `json:"errors,omitempty"`
-	Decided      *ops.Decided           `json:"decided,omitempty" doc:"the latest decision of an operator"`
-	CreatedAt    time.Time              `json:"created_at"`
-	UpdatedAt    time.Time              `json:"updated_at"`
-	AcceptedAt   *time.Time             `json:"accepted_at,omitempty" doc:"when the bot accepted the launch"`
-	DoneAt       *time.Time             `json:"done_at,omitempty"`
-	Idle         string                 `json:"idle,omitempty" doc:"the trigger's idle, if activity on the card postpones the launch"`
+	ID              string                 `json:"id"`
+	Key             string                 `json:"key" doc:"the idempotency key; every call that takes the id accepts it too"`
+	Kind            trigger.EffectKind     `json:"kind"`
+	State           trigger.State          `json:"state"`
+	Outcome         trigger.Outcome        `json:"outcome,omitempty"`
+	Reason          trigger.Reason         `json:"reason,omitempty"`
+	EventSeq        int64                  `json:"event_seq"`
+	EventKind       tracker.Kind           `json:"event_kind"`
+	CardID          string                 `json:"card_id"`
+	Card            string                 `json:"card,omitempty" doc:"the name that the card had at the event, such as octo/hello#12 or work-7"`
+	Title           string                 `json:"title,omitempty" doc:"the title that the card had at the event"`
+	Subscription    string                 `json:"subscription,omitempty"`
+	Projection      string                 `json:"projection,omitempty"`
+	Hook            string                 `json:"hook,omitempty" doc:"the hook whose effect writes to GitHub"`
+	Launch          string                 `json:"launch,omitempty" doc:"the launch that the effect reports on GitHub, or whose then it applies"`
+	Then            trigger.Moment         `json:"then,omitempty" doc:"of an action of then: its key, such as succeeded"`
+	Skipped         *trigger.SkippedMove   `json:"skipped,omitempty" doc:"why an action did not move the card"`
+	Left            *trigger.Departure     `json:"left,omitempty" doc:"the change of the card for which the launch was cancelled or stopped"`
+	MadeGoodBy      string                 `json:"made_good_by,omitempty" doc:"failed: the launch whose later run has succeeded, so that this one needs no attention"`
+	Retries         int                    `json:"retries,omitempty" doc:"how often retry_runs has started the run again"`
+	Bot             string                 `json:"bot,omitempty"`
+	Replay          trigger.ReplayClass    `json:"replay,omitempty" doc:"whether a launch may be sent to the bot twice"`
+	Consume         []string               `json:"consume,omitempty"`
+	Consumed        bool                   `json:"consumed,omitempty"`
+	Attempts        int                    `json:"attempts"`
+	Generation      int                    `json:"generation"`
+	RunID           string                 `json:"run_id,omitempty"`
+	Run             *trigger.Run           `json:"run,omitempty" doc:"what the bot reported about its run"`
+	Worker          string                 `json:"worker,omitempty"`
+	RunnerAbsent    bool                   `json:"runner_absent,omitempty" doc:"running: its unattended runner has stopped reporting"`
+	OverBudget      bool                   `json:"over_budget,omitempty" doc:"pending: it waits for its bot's daily budget"`
+	NotBefore       *time.Time             `json:"not_before,omitempty" doc:"pending: the time of the next attempt; waiting: when it is due; claimed: when the lease expires; running: when the run counts as lost without another report"`
+	IgnoredBlockers []string               `json:"ignored_blockers,omitempty" doc:"the tracker's blockers that the launch did not wait for, because they had no card"`
+	Blockers        []string               `json:"blockers,omitempty" doc:"waiting: the names of the unfinished cards that block its card"`
+	Behind          string                 `json:"behind,omitempty" doc:"waiting: the id of the earlier launch that must be sent first"`
+	OrderKey        string                 `json:"order_key,omitempty" doc:"launches with the same key are sent in order"`
+	Person          string                 `json:"person,omitempty" doc:"the person who caused it, and whose worker fetches it"`
+	Repository      string                 `json:"repository,omitempty" doc:"the repository whose worker fetches it"`
+	StartedAt       *time.Time             `json:"delivery_started_at,omitempty" doc:"when a launch of an unsafe bot was sent; set while it is unknown whether the bot received it"`
+	Errors          []trigger.AttemptError `json:"errors,omitempty"`
+	Decided         *ops.Decided           `json:"decided,omitempty" doc:"the latest decision of an operator"`
+	CreatedAt       time.Time              `json:"created_at"`
+	UpdatedAt       time.Time              `json:"updated_at"`
+	AcceptedAt      *time.Time             `json:"accepted_at,omitempty" doc:"when the bot accepted the launch"`
+	DoneAt          *time.Time             `json:"done_at,omitempty"`
+	Idle            string                 `json:"idle,omitempty" doc:"the trigger's idle, if activity on the card postpones the launch"`
 
 	ExceedsBudget bool `json:"exceeds_budget,omitempty" doc:"in the response to a retry or a rerun: it starts although its bot has reached its daily budget"`
 }
@@ -72,7 +73,7 @@ func newEffect(row *trigger.Effect) Effect {
 		ID: row.ID, Key: row.IdempotencyKey(), Kind: cmp.Or(row.Kind, trigger.KindLaunch), State: row.State, Outcome: row.Outcome, Reason: row.Reason, EventSeq: row.EventSeq, EventKind: row.Event.Kind,
 		CardID: row.CardID, Card: row.Event.Card, Title: row.Title(), Subscription: tracker.NameOf(row.SubscriptionID), Projection: tracker.NameOf(row.ProjectionID), Bot: tracker.NameOf(row.BotID), Replay: row.Replay, Consume: row.Consume, Consumed: row.ConsumeMarked,
 		Attempts: row.Attempts, Generation: row.Generation, RunID: row.RunID, Run: row.Run, Worker: row.Worker, Errors: row.Errors, Decided: ops.LatestDecision(row),
-		CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt, Blockers: row.Blockers, Left: row.Left, Retries: row.Retries,
+		CreatedAt: row.CreatedAt, UpdatedAt: row.UpdatedAt, Blockers: row.Blockers, IgnoredBlockers: row.IgnoredBlockers, Left: row.Left, Retries: row.Retries,
 		Behind: row.Behind, OrderKey: row.OrderKey, Person: row.Person, Idle: row.Idle,
 	}
 	if strings.Contains(row.Repository, "/") {
@@ -119,6 +120,7 @@ func (e *Effect) Job() trigger.Job {
 func (e *Effect) Row() *trigger.Effect {
 	row := &trigger.Effect{Kind: e.Kind, State: e.State, Outcome: e.Outcome, Reason: e.Reason, Attempts: e.Attempts, RunID: e.RunID, Run: e.Run, Errors: e.Errors, Skipped: e.Skipped}
 	row.Blockers = e.Blockers
+	row.IgnoredBlockers = e.IgnoredBlockers
 	row.Behind = e.Behind
 	row.Idle = e.Idle
 	row.Left = e.Left

@@ -1,6 +1,8 @@
 package github
 
 import (
+	"cmp"
+	"strconv"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
@@ -53,6 +55,73 @@ func Polls(hook *trigger.Hook, deliveries *trigger.HookState, since time.Time) b
 // IssueDelivery.ByAuthor).
 func Merge(m Mapping, deliveryID string, d *IssueDelivery) tracker.Changer {
 	return mirror.Merge(mirror.Mapping(m), d.Change(deliveryID))
+}
+
+// NewMapping returns the mapping of a hook. follow is what is known of its project, or nil.
+func NewMapping(hook *trigger.Hook, follow *trigger.HookFollow) Mapping {
+	return Mapping(mirror.NewMapping(hook, github.Provider{}.Info(), follow))
+}
+
+// Change returns the delivery as Merge applies it.
+func (d *IssueDelivery) Change(deliveryID string) *mirror.Change {
+	if d.missed != nil {
+		return d.missed
+	}
+	r := d.Report("", deliveryID)
+	snapshot, _ := mirror.SnapshotOf(r) // ParseIssue has checked the issue
+	return mirror.Single(deliveryID, snapshot, r.Actions)
+}
+
+// Missed returns what deliveries would have reported, had they all arrived. Apply it in this order,
+// with Merge and an empty delivery id. card is nil if there is none. Only what still holds is reported,
+// once for each field.
+//
+// It returns a *tracker.FieldError if no card can have what the issue has.
+func Missed(m Mapping, card *tracker.Card, f *Found) (out []*IssueDelivery, err error) {
+	found, err := f.mirrored(m)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range mirror.Missed(mirror.Mapping(m), card, found) {
+		out = append(out, f.Delivery(c))
+	}
+	return out, nil
+}
+
+// Delivery returns a missed change of the issue as a delivery.
+func (f *Found) Delivery(c *mirror.Change) *IssueDelivery {
+	d := f.snapshot()
+	d.Action = string(c.Action)
+	d.Sender = userOf(githubapi.Account{Login: c.Sender.Login, Bot: c.Sender.Bot})
+	d.Sender.ID, _ = strconv.ParseInt(c.Sender.ID, 10, 64)
+	d.missed = c
+	return d
+}
+
+// Comment translates a comment on the issue. It returns false for one that triggerd has posted.
+func (f *Found) Comment(hookID string, c *githubapi.IssueComment) (tracker.Comment, bool) {
+	r := repositoryOf(&f.Repository)
+	return newComment(r, c).OnCard(hookID, &tracker.External{Provider: Provider, Repo: r.FullName, URL: r.HTMLURL}), !provider.IsOwnComment(c.Body)
+}
+
+// Change returns the tracker.Changer that applies the delivery to the blocked issue's card, unless that
+// has had a later one.
+func (d *DependencyDelivery) Change(hookID, deliveryID string) tracker.Changer {
+	return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		r := d.Blocked.Report(cmp.Or(card, &tracker.Card{}).TenantID, deliveryID)
+		return mirror.ChangeBlocker(hookID, deliveryID, r.Actions[0])(card, now)
+	}
+}
+
+// SetBlockers returns the tracker.Changer that gives a card the blockers that GitHub listed when it was
+// asked. What webhooks have reported since then stays. Nil blockers are unknown, and change nothing.
+func SetBlockers(hookID string, blockers []githubapi.IssueRef, asked time.Time) tracker.Changer {
+	return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		if card == nil || card.External == nil {
+			return nil, nil, nil
+		}
+		return mirror.ListBlockers(hookID, BlockerCardIDs(card.TenantID, card.External.URL, blockers), asked)(card, now)
+	}
 }
 
 var (

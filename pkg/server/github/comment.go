@@ -11,24 +11,10 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// newComment translates a comment. It returns false for one that triggerd has posted.
-func newComment(hookID string, r *Repository, c *githubapi.IssueComment) (tracker.Comment, bool) {
-	author := userOf(c.By)
-	author.Login = cmp.Or(tracker.Clip(author.Login, tracker.AssigneeMaxBytes), ghost)
-	url := c.URL
-	if !tracker.IsWebURL(url) || len(url) > tracker.TextMaxBytes {
-		url = r.HTMLURL
-	}
-	return tracker.Comment{
-		ID: Provider + "-" + c.ID, At: c.At, Body: c.Body, URL: url,
-		Actor:   author.person().Actor(hookID),
-		Account: account(hookID, author, cmp.Or(c.Association, "NONE"), r),
-	}, !provider.IsOwnComment(c.Body)
-}
-
-// Comment translates a comment on the issue. It returns false for one that triggerd has posted.
-func (f *Found) Comment(hookID string, c *githubapi.IssueComment) (tracker.Comment, bool) {
-	return newComment(hookID, repositoryOf(&f.Repository), c)
+// newComment translates a comment.
+func newComment(r *Repository, c *githubapi.IssueComment) provider.Comment {
+	by := author(userOf(c.By), cmp.Or(c.Association, "NONE"), r)
+	return provider.Comment{ID: c.ID, At: c.At, Body: c.Body, URL: c.URL, By: by, Edited: c.Edited}
 }
 
 // ParseComment decodes the body of an `issue_comment` delivery into the comment and a snapshot of its
@@ -62,12 +48,13 @@ func ParseComment(hookID string, body []byte) (*tracker.Comment, *IssueDelivery,
 	if err != nil {
 		return nil, nil, err
 	}
-	comment, ok := newComment(hookID, b.Repository, &githubapi.IssueComment{
+	comment := newComment(b.Repository, &githubapi.IssueComment{
 		ID: strconv.FormatInt(c.ID, 10), Body: c.Body, URL: c.URL, Association: c.Association, At: c.CreatedAt,
 		By: githubapi.Account{Login: c.User.Login, Bot: c.User.isBot()},
 	})
-	if !ok {
+	if provider.IsOwnComment(c.Body) {
 		return nil, nil, fmt.Errorf("%w: triggerd posted this comment", ErrUnused)
 	}
-	return &comment, issue, nil
+	issue.comment = &comment
+	return new(comment.OnCard(hookID, issue.external())), issue, nil
 }

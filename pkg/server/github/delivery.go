@@ -68,8 +68,9 @@ type IssueDelivery struct {
 	partial bool
 	// status is the issue's status on the hook's project; nil if it is not reported.
 	status *mirror.Status
-	// asked is when GitHub was asked for the issue; zero if a webhook brought it.
-	asked time.Time
+	// comment or dependency is set if the delivery is about that, and not about the issue itself.
+	comment    *provider.Comment
+	dependency *DependencyDelivery
 	// missed is the translation of a delivery that Missed has made.
 	missed *mirror.Change
 	// formerID is the id of the issue's card, if that was migrated (FormerCards).
@@ -322,31 +323,10 @@ func cardID(tenantID, repositoryURL string, repositoryID, number int64) string {
 // snapshot can be later than its action, and so can its id, so it is the earlier of the
 // two. updated is zero if the delivery has no such time.
 func actionTime(deliveryID string, updated time.Time) time.Time {
-	if t, ok := deliveryTime(deliveryID); ok && (t.Before(updated) || updated.IsZero()) {
+	if t := mirror.DeliveryTime(deliveryID); !t.IsZero() && (t.Before(updated) || updated.IsZero()) {
 		return t.Truncate(time.Second)
 	}
 	return updated
-}
-
-// isLater reports whether delivery a is later than delivery b. If their ids have no
-// times, a counts as later, because it arrived later.
-func isLater(a, b string) bool {
-	s, ok := deliveryTime(a)
-	t, also := deliveryTime(b)
-	if ok && also {
-		return cmp.Or(s.Compare(t), cmp.Compare(a, b)) > 0
-	}
-	return a != b
-}
-
-// deliveryTime returns the time in a delivery's id. GitHub uses UUIDs of version 1,
-// which have one.
-func deliveryTime(deliveryID string) (time.Time, bool) {
-	id, err := uuid.Parse(deliveryID)
-	if err != nil || id.Version() != 1 {
-		return time.Time{}, false
-	}
-	return time.Unix(id.Time().UnixTime()).UTC(), true
 }
 
 // ParsePing returns where a ping comes from, the repository or the organization, and which events

@@ -63,7 +63,7 @@ func (p *Pull) review(hookID string, r *githubapi.Review) tracker.Review {
 }
 
 func (p *Pull) remark(hookID string, c *githubapi.IssueComment) tracker.Remark {
-	comment, _ := newComment(hookID, p.Repository, c)
+	comment := newComment(p.Repository, c).OnCard(hookID, &tracker.External{Repo: p.Repository.FullName})
 	return tracker.Remark{ID: c.ID, Actor: comment.Actor, Account: comment.Account, Text: c.Body, URL: c.URL, At: c.At, Edited: c.Edited}
 }
 

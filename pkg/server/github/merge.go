@@ -6,16 +6,13 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// skew is how much GitHub's times for one change usually differ.
-const skew = mirror.Skew
 
 const (
 	stateOpen   = "open"
@@ -61,59 +58,70 @@ var (
 // Mapping says where a hook puts cards, and who or what caused a delivery.
 type Mapping mirror.Mapping
 
-// NewMapping returns the mapping of a hook. follow is what is known of its project, or nil.
-func NewMapping(hook *trigger.Hook, follow *trigger.HookFollow) Mapping {
-	m := Mapping{HookID: hook.ID, BoardID: hook.BoardID, OpenColumn: hook.Columns.Open, ClosedColumn: hook.Columns.Closed, NotPlannedColumn: hook.Columns.NotPlanned}
-	if hook.Project != "" && follow != nil && follow.ProjectID != "" && follow.Project == hook.Project {
-		m.Project = follow
-	}
-	return m
-}
-
-// Change translates the delivery into the form that all trackers share.
-func (d *IssueDelivery) Change(deliveryID string) *mirror.Change {
-	if d.missed != nil {
-		return d.missed
-	}
+// Report translates the delivery into the form that all trackers share.
+func (d *IssueDelivery) Report(tenantID, deliveryID string) *provider.Report {
 	i := d.Issue
-	c := &mirror.Change{
+	r := &provider.Report{
 		Issue: provider.Issue{
 			External: *d.external(), Title: i.Title, Body: i.Body, Closed: i.State == stateClosed, NotPlanned: i.notPlanned(), Planning: i.planning(),
 			Labels: named(i.Labels, (*Label).named), Assignees: named(i.Assignees, (*User).named),
 			Author: author(i.User, i.Association, d.Repository), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
+			Omitted:     provider.Omitted{State: i.State == "", Labels: i.Labels == nil, Assignees: i.Assignees == nil},
+			Transferred: d.Changes.OldIssue != nil, Stranger: !associated(i.Association),
 		},
-		NoState: i.State == "", Partial: d.partial, Status: d.status, Asked: d.asked,
-		Action: provider.Kind(d.Action), Sender: d.Sender.person(), At: actionTime(deliveryID, i.UpdatedAt),
-		ID: deliveryID, Later: func(other string) bool { return isLater(deliveryID, other) },
-		Transferred: d.Changes.OldIssue != nil, Stranger: !associated(i.Association),
+		Card: &provider.CardScope{ID: d.CardID(tenantID)}, Single: true, Partial: d.partial, NoStatus: true, Project: d.status,
 	}
-	switch {
-	case d.Gone():
-		c.Action = provider.Deleted
-	case d.Label != nil && (d.Action == actionLabeled || d.Action == actionUnlabeled):
-		c.Value = d.Label.named()
-	case d.Assignee != nil && (d.Action == actionAssigned || d.Action == actionUnassigned):
-		c.Value = d.Assignee.named()
+	if d.comment != nil {
+		r.Comments = []provider.Comment{*d.comment}
 	}
-	d.translatePlan(c)
-	if d.Sender.Login == ghost {
-		c.Sender = provider.Person{}
-		return c // without the old texts, an edit is anonymous, and so counts as the author's
+	for _, a := range d.actions(tenantID, r.Issue.Planning) {
+		if d.Sender.Login != ghost {
+			a.By = d.Sender.person()
+		}
+		a.At = actionTime(deliveryID, i.UpdatedAt)
+		r.Actions = append(r.Actions, a)
 	}
-	if old := d.Changes.Title; old != nil {
-		c.OldTitle = &old.From
-	}
-	if old := d.Changes.Body; old != nil {
-		c.OldBody = &old.From
-	}
-	return c
+	return r
 }
 
-// named translates a list. One that is nil stays so.
-func named[T any](list []T, translate func(*T) provider.Named) []provider.Named {
-	if list == nil {
-		return nil
+// actions returns what the sender did, without who and when.
+func (d *IssueDelivery) actions(tenantID string, planning provider.Planning) []provider.Action {
+	a := provider.Action{Kind: provider.Kind(d.Action)}
+	switch {
+	case d.comment != nil:
+		a.Kind = provider.Commented
+	case d.dependency != nil:
+		a = d.dependency.action(tenantID)
+	case d.Gone():
+		a.Kind = provider.Deleted
+	case d.Label != nil && (d.Action == actionLabeled || d.Action == actionUnlabeled):
+		a.Value = d.Label.named()
+	case d.Assignee != nil && (d.Action == actionAssigned || d.Action == actionUnassigned):
+		a.Value = d.Assignee.named()
+	case d.Action == actionEdited:
+		return d.edits()
+	default:
+		d.translatePlan(&a, planning)
 	}
+	return []provider.Action{a}
+}
+
+// edits returns the actions of an `edited` delivery.
+func (d *IssueDelivery) edits() (edits []provider.Action) {
+	if old := d.Changes.Title; old != nil {
+		edits = append(edits, provider.Action{Kind: provider.Renamed, From: old.From})
+	}
+	if old := d.Changes.Body; old != nil {
+		edits = append(edits, provider.Action{Kind: provider.Edited, From: old.From})
+	}
+	if edits == nil || d.Sender.Login == ghost {
+		return []provider.Action{{}} // without the old texts, an edit is anonymous, and so counts as the author's
+	}
+	return edits
+}
+
+// named translates a list.
+func named[T any](list []T, translate func(*T) provider.Named) []provider.Named {
 	out := make([]provider.Named, len(list))
 	for i := range list {
 		out[i] = translate(&list[i])
@@ -189,15 +197,12 @@ func Written(w Write, at time.Time, labels []githubapi.Label) provider.Written {
 	return out
 }
 
-// sameTime is how much earlier than a move here the first known status on a project may be set to win.
-const sameTime = time.Minute
-
 // MovedThere reports whether the issue has a status on GitHub of which the card has not been told. If the
 // card has never had a status on the project, an older one does not count: it may predate the connection.
 func MovedThere(m Mapping, card *tracker.Card, item *githubapi.Item) bool {
 	at := cmp.Or(item.StatusAt, item.UpdatedAt)
 	known, _ := mirror.StatusFact(mirror.Mapping(m), card)
-	if item.StatusID == known.Value || known.At.IsZero() && at.Before(card.ColumnBy.At.Add(-sameTime)) {
+	if item.StatusID == known.Value || known.At.IsZero() && at.Before(card.ColumnBy.At.Add(-window.Late)) {
 		return false
 	}
 	return !mirror.WasSent(card, provider.Write{Field: WriteStatus, Value: item.StatusID}, at) // triggerd may have moved it, and the answer was lost

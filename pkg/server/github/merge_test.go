@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -100,7 +101,7 @@ func TestW7_TakingASpentLabelOffTheIssueCancelsNothing(t *testing.T) {
 			s.deliver(s.onTheWay[0])
 		},
 		"a snapshot, much later": func(s *story) {
-			s.now = s.now.Add(2 * mirror.RequestMax)
+			s.now = s.now.Add(2 * window.Request)
 			s.onGitHub(people["mona"], actionLabeled, "docs")
 			s.deliver(s.onTheWay[1])
 		},
@@ -216,7 +217,7 @@ func TestWhileAStatusIsWrittenNoBotMovesTheCard(t *testing.T) {
 		s.deliver(moved(by, "edited", "s1", "s3", 6))
 		require.Equal(t, column, s.card.ColumnID, by)
 		require.Equal(t, "s3", s.card.Upstream.Facts["status/"+s.m.Project.ProjectID].Value)
-		s.now = s.now.Add(mirror.RequestMax)
+		s.now = s.now.Add(window.Request)
 		s.deliver(moved(by, "edited", "s3", "s1", 70))
 		require.Equal(t, "open", s.card.ColumnID, "the write has failed, and is not waited for any longer")
 	}
@@ -262,7 +263,7 @@ func TestALostAnswerIsMadeUpFor(t *testing.T) {
 	require.Equal(t, []Write{w}, Unsent(s.m, s.card))
 	require.ErrorIs(t, s.apply("write", Sending(s.m, w, "other", s.now)), ErrWriting, "the first request may still arrive")
 	require.ErrorIs(t, s.apply("write", Sending(s.m, w, "row", s.now)), ErrWriting, "also after its row has stopped waiting for it")
-	s.now = s.now.Add(mirror.RequestMax)
+	s.now = s.now.Add(window.Request)
 	require.NoError(t, s.apply("write", Sending(s.m, w, "other", s.now)))
 	s.deliver(moved("mona", "edited", "s3", "s2", 7)) // the first request's echo
 	require.Equal(t, "doing", s.card.ColumnID)

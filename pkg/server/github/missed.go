@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
@@ -50,26 +51,44 @@ func (f *Found) CardID(tenantID string) string {
 	return cardID(tenantID, f.Repository.HTMLURL, f.Repository.ID, f.Number())
 }
 
-// report returns a delivery with what GitHub says now, and its translation with the history. It fails if no
-// card can have that.
-func (f *Found) report(m *Mapping) (*IssueDelivery, *mirror.Found, error) {
-	d := &IssueDelivery{Issue: f.Issue, Repository: repositoryOf(&f.Repository), asked: f.At, formerID: f.formerID}
-	if f.Issue == nil {
-		d.Issue, d.partial = &Issue{Number: f.Item.Number, UpdatedAt: f.Item.UpdatedAt}, true
+// snapshot returns a delivery with what GitHub says now.
+func (f *Found) snapshot() *IssueDelivery {
+	d := &IssueDelivery{Repository: repositoryOf(&f.Repository), formerID: f.formerID, partial: f.Issue == nil}
+	if d.partial {
+		d.Issue = &Issue{Number: f.Item.Number, UpdatedAt: f.Item.UpdatedAt}
 	} else {
 		d.Issue = new(*f.Issue)
 		d.Issue.Body = tracker.ClipWithin(d.Issue.Body, tracker.BodyMaxBytes)
-		if err := d.fits(); err != nil {
-			return nil, nil, err
-		}
 	}
-	d.clean()
+	return d
+}
+
+// Report translates the issue, its history and its details into the form that all trackers share.
+func (f *Found) Report(tenantID string, m Mapping, details githubapi.Details) *provider.Report {
+	d := f.snapshot()
+	r := d.Report(tenantID, "")
+	r.Single = false
+	r.Card.OnlyExisting = m.OnlyExisting
+	r.Actions = f.Actions(&m)
+	r.News = &provider.Period{Since: f.Since, Until: f.Until, InferMove: f.InferMove, CommentsSince: f.Since}
+	r.Blockers = BlockerCardIDs(tenantID, f.Repository.HTMLURL, details.Blockers)
+	for i := range details.Comments {
+		r.Comments = append(r.Comments, newComment(d.Repository, &details.Comments[i]))
+	}
 	if m.Project != nil {
-		if d.status = statusOf(f.Item); f.Item == nil && !f.ItemAt.IsZero() {
-			d.status.At = f.ItemAt.Add(-skew)
+		if r.Project = statusOf(f.Item); f.Item == nil && !f.ItemAt.IsZero() {
+			r.Project.At = f.ItemAt.Add(-window.Skew)
 		}
 	}
-	return d, &mirror.Found{Now: d.Change(""), Since: f.Since, Until: f.Until, InferMove: f.InferMove, History: f.Actions(m)}, nil
+	return r
+}
+
+// mirrored returns the issue for package mirror. It fails if no card can have what the issue has.
+func (f *Found) mirrored(m Mapping) (*mirror.Found, error) {
+	r := f.Report("", m, githubapi.Details{})
+	now, err := mirror.SnapshotOf(r)
+	now.Asked = f.At
+	return &mirror.Found{Now: now, Since: f.Since, Until: f.Until, InferMove: f.InferMove, History: r.Actions}, err
 }
 
 // Actions translates the history into the form that all trackers share.
@@ -114,7 +133,7 @@ func statusID(m *Mapping, name string) string {
 // Import returns the tracker.Changer that creates the card of an issue, which fires nothing. If the
 // issue has a card, it changes nothing.
 func Import(m Mapping, f *Found) tracker.Changer {
-	_, found, err := f.report(&m)
+	found, err := f.mirrored(m)
 	return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
 		if card != nil || err != nil {
 			return nil, nil, err
@@ -142,7 +161,7 @@ func Behind(m Mapping, card *tracker.Card, f *Found) bool {
 	case !i.UpdatedAt.Before(f.Since):
 		return true // a label may have been taken off and set again
 	}
-	_, found, err := f.report(&m)
+	found, err := f.mirrored(m)
 	return err != nil || mirror.Differs(mirror.Mapping(m), card, found.Now) // after an error, Missed says why
 }
 
@@ -152,35 +171,14 @@ func (f *Found) otherStatus(m Mapping, card *tracker.Card) bool {
 	at := f.Item.StatusAt
 	// The card can have the status though no event has told of it: a webhook that came late has shown it.
 	untold := knows.Quiet && at.After(f.Since)
-	return followed && (untold || statusOf(f.Item).ID != knows.Value || at.After(knows.At.Add(skew)))
+	return followed && (untold || statusOf(f.Item).ID != knows.Value || at.After(knows.At.Add(window.Skew)))
 }
 
 // SinceNew returns from when on to ask for the history of an issue, if one of its deliveries could not
 // make its card (ErrNoCard): what happened to a new issue counts, and of an old one only the delivery.
 func SinceNew(i *Issue, now time.Time) time.Time {
-	if now.Sub(i.CreatedAt) <= mirror.NewFor {
+	if now.Sub(i.CreatedAt) <= window.NewFor {
 		return i.CreatedAt
 	}
 	return now
-}
-
-// Missed returns what deliveries would have reported, had they all arrived. Apply it in this order,
-// with Merge and an empty delivery id. card is nil if there is none. Only what still holds is reported,
-// once for each field.
-//
-// It returns a *tracker.FieldError if no card can have what the issue has.
-func Missed(m Mapping, card *tracker.Card, f *Found) (out []*IssueDelivery, err error) {
-	now, found, err := f.report(&m)
-	if err != nil {
-		return nil, err
-	}
-	for _, c := range mirror.Missed(mirror.Mapping(m), card, found) {
-		d := *now
-		d.Action = string(c.Action)
-		d.Sender = userOf(githubapi.Account{Login: c.Sender.Login, Bot: c.Sender.Bot})
-		d.Sender.ID, _ = strconv.ParseInt(c.Sender.ID, 10, 64)
-		d.missed = c
-		out = append(out, &d)
-	}
-	return out, nil
 }

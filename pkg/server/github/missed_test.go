@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -121,7 +122,7 @@ func TestWhatADeliveryHasToldIsNotToldAgain(t *testing.T) {
 			s.later("mona", actionLabeled, "bug")
 			s.later("mona", actionStatus, "s2")
 			for i, d := range s.onTheWay {
-				at, _ := deliveryTime(d.id)
+				at := mirror.DeliveryTime(d.id)
 				s.past[i].At = at.Truncate(time.Second).Add(differ)
 			}
 			if lookFirst {
@@ -251,7 +252,7 @@ func TestBehindComparesTheStatusAlone(t *testing.T) {
 	item := s.item
 	f := &Found{Item: &item, At: now, Since: now}
 	require.False(t, Behind(s.m, s.card, f))
-	item.StatusAt = item.StatusAt.Add(skew)
+	item.StatusAt = item.StatusAt.Add(window.Skew)
 	require.False(t, Behind(s.m, s.card, f), "GitHub's times for a change differ")
 	item.StatusID = "s2"
 	require.True(t, Behind(s.m, s.card, f))
@@ -326,7 +327,7 @@ func TestMissedAnIssueThatIsOffTheProject(t *testing.T) {
 
 func TestSinceNew(t *testing.T) {
 	t.Parallel()
-	created := now.Add(-mirror.NewFor)
+	created := now.Add(-window.NewFor)
 	require.Equal(t, created, SinceNew(&Issue{CreatedAt: created}, now))
 	require.Equal(t, now, SinceNew(&Issue{CreatedAt: created.Add(-time.Second)}, now), "of an old issue, only the delivery counts")
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/triggerd/triggerd/internal/provider"
-	"github.com/triggerd/triggerd/internal/provider/mirror"
 )
 
 // These are the actions that change a planning field.
@@ -39,7 +38,7 @@ func (i *Issue) notPlanned() bool {
 }
 
 // translatePlan completes the delivery's translation, if its action changes a planning field.
-func (d *IssueDelivery) translatePlan(c *mirror.Change) {
+func (d *IssueDelivery) translatePlan(a *provider.Action, planning provider.Planning) {
 	var field, named string
 	switch d.Action {
 	case actionMilestoned, actionDemilestoned:
@@ -51,15 +50,15 @@ func (d *IssueDelivery) translatePlan(c *mirror.Change) {
 	default:
 		return
 	}
-	current := c.Issue.Planning[field]
-	c.Action = provider.Planned
-	c.Value.ID = field
+	current := planning[field]
+	a.Kind = provider.Planned
+	a.Value.ID = field
 	if d.Action == actionMilestoned || d.Action == actionTyped {
-		c.Value.Name = cmp.Or(named, current)
+		a.Value.Name = cmp.Or(named, current)
 		return
 	}
-	c.OldPlanning = named
+	a.From = named
 	if current != named { // a replacement also sends the removal of the old value
-		c.Value.Name = current
+		a.Value.Name = current
 	}
 }

@@ -18,7 +18,7 @@ import (
 // checks lists what must hold before a launch, a promotion or a `do`. The first check that fails decides.
 // The worker stores its obstacle, a preview predicts it, and explain reports it.
 //
-// Checks only read. Two limits need a write, and are therefore not listed: the claim that precedes the
+// Checks only read, apart from storing what a tracker responds. Two limits need a write, and are therefore not listed: the claim that precedes the
 // checks enforces pauses and max_running, and the count that follows them launches_per_day.
 var checks = []check{
 	// With actor.trusted: `when` holds for the access that the tracker confirms.
@@ -37,8 +37,8 @@ var checks = []check{
 	{run: (*candidate).checkOnLeave},
 	// The card exists.
 	{run: (*candidate).checkCard},
-	// For a state trigger's action: a poll that may have fallen inside an edit was followed by another.
-	{run: (*candidate).checkNextPoll},
+	// For a state trigger's action: an issue that a poll may have read inside an edit was read again.
+	{run: (*candidate).completeEdit},
 	// The planning fields that the trigger reads are known. This may ask the tracker, and store its response.
 	{run: (*candidate).completePlanning},
 	// One of the one-shot labels is still unused.
@@ -74,6 +74,8 @@ var checks = []check{
 	{run: (*candidate).checkRank, unstored: true},
 	// The bot has not reached its daily budget, or the launch has begun.
 	{run: (*candidate).checkBudget},
+	// The tracker lists no unfinished blocker either. This comes last, so that no other wait repeats the request.
+	{run: (*candidate).confirmBlockers},
 }
 
 type check struct {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -14,10 +15,6 @@ import (
 
 // One poll can find a question and its reply. Workers execute rows concurrently, so the action that adds a label could
 // follow the action that removes it. This file orders such actions by their events (A2, in order).
-
-// opposedWaitMax is how far in the future an earlier action may be due, and still delay a later one. That covers its
-// wait for the next poll.
-const opposedWaitMax = 90 * time.Second
 
 // opposedStep is about how long an action takes. An action waits that long for each one ahead of it, so that a card's
 // actions become due one after the other. With equal waits, only the first would proceed each time.
@@ -54,7 +51,7 @@ func (c *candidate) checkOpposed(ctx context.Context) (*Obstacle, error) {
 	if opposing == nil {
 		return nil, nil
 	}
-	return postpone(min(waitFor(opposing, now)+min(queued, turnWaitMax), opposedWaitMax)), nil
+	return postpone(min(waitFor(opposing, now)+min(queued, turnWaitMax), window.Opposed)), nil
 }
 
 // waitFor returns how long to wait for a live row: until it is due, or else a share of the time for which it has been
@@ -77,7 +74,7 @@ func isOrdinaryDo(row *trigger.Effect) bool {
 
 // isAboutToAct reports whether a row is being executed or soon will be, and has not failed.
 func isAboutToAct(row *trigger.Effect, now time.Time) bool {
-	dueSoon := row.State == trigger.StatePending && row.NotBefore.Sub(now) <= opposedWaitMax
+	dueSoon := row.State == trigger.StatePending && row.NotBefore.Sub(now) <= window.Opposed
 	return row.FailingSince.IsZero() && (dueSoon || row.State == trigger.StateClaimed)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -15,12 +16,6 @@ import (
 
 // A tracker reports one edit in pieces, such as the removal of one label and the addition of another. The states
 // between the pieces were never meant (A4, while the state holds).
-const (
-	// piecesWait is how long a state trigger's action waits for the rest of an edit.
-	piecesWait = 3 * time.Second
-	// piecesApart is how far the tracker's times for the pieces of one edit can differ.
-	piecesApart = 2 * time.Second
-)
 
 // needsState reports whether the row's action applies only while the conditions of its subscription hold. sub may
 // be nil. Timers and sweeps have checks of their own.
@@ -38,36 +33,20 @@ func (c *candidate) checkPieces(context.Context) (*Obstacle, error) {
 	if c.foreseen || c.row.Event.Actor.Via == "" || !needsState(c.row, c.sub) {
 		return nil, nil
 	}
-	if wait := c.row.Event.At.Add(piecesWait).Sub(c.v.Board.Clock.Now()); wait > 0 {
+	if wait := c.row.Event.At.Add(window.Pieces).Sub(c.v.Board.Clock.Now()); wait > 0 {
 		return postpone(wait), nil
 	}
 	return nil, nil
-}
-
-// checkNextPoll continues that wait if a poll has read the issue so soon after a change that the edit may have continued.
-func (c *candidate) checkNextPoll(ctx context.Context) (*Obstacle, error) {
-	event, tail := &c.row.Event, c.v.Tail
-	if c.foreseen || c.card == nil || !needsState(c.row, c.sub) {
-		return nil, nil
-	}
-	if !mayBeMidEdit(event, c.card.Upstream.Seen) || tail == nil || tail.waits == nil {
-		return nil, nil
-	}
-	untilPoll, err := tail.waits.UntilNextPoll(ctx, event)
-	if untilPoll == 0 {
-		return nil, rows.Lookup(err)
-	}
-	return postpone(untilPoll), nil
 }
 
 // mayBeMidEdit reports whether the issue had just changed when the event was stored. seen is the time of the card's
 // latest snapshot. That snapshot may have followed the event, as the echo of another action does.
 func mayBeMidEdit(event *trigger.Event, seen time.Time) bool {
 	changedAt := seen
-	if seen.Sub(event.At) > piecesApart && !event.Entry.At.IsZero() {
+	if seen.Sub(event.At) > window.Skew && !event.Entry.At.IsZero() {
 		changedAt = event.Entry.At
 	}
-	return event.At.Sub(changedAt) <= piecesApart
+	return event.At.Sub(changedAt) <= window.Skew
 }
 
 // stateEnded reports whether the row's action needs a state that its card has left. Call it within the row's first write.
@@ -150,7 +129,7 @@ func (c *candidate) checkActivity(ctx context.Context) (*Obstacle, error) {
 	event.Before, _ = previous.Rewind(event.Before, func(e *trigger.Event) bool {
 		samePerson := e.Actor == event.Actor || e.Actor.ID == "" || event.Actor.ID == ""
 		madeLater := e.Entry.At.After(event.Entry.At)
-		return madeLater || (samePerson && event.Entry.At.Sub(e.Entry.At) <= piecesApart)
+		return madeLater || (samePerson && event.Entry.At.Sub(e.Entry.At) <= window.Skew)
 	})
 	if fires, err := c.m.Match(&event); !fires && err == nil {
 		return endAs(trigger.OutcomeNoLongerMatches), nil

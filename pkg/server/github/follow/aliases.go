@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -10,10 +11,12 @@ import (
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/board"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
@@ -101,4 +104,19 @@ func (f *Follower) Changes() int64 { return f.scheduler.Missed() }
 // and stores and returns what it found.
 func (f *Follower) Columns(ctx context.Context, hook *trigger.Hook) (*trigger.HookFollow, error) {
 	return f.poller().Columns(ctx, hook)
+}
+
+// releasedMerge returns inbound.Feed.Merge for an issue, if an embedding program has set Poller.Apply.
+func (t *turn) releasedMerge(f *github.Found) func(context.Context, *mirror.Change) (tracker.Changed, error) {
+	if t.Apply == nil {
+		return nil
+	}
+	return func(ctx context.Context, c *mirror.Change) (tracker.Changed, error) {
+		event, err := t.Apply(ctx, t.Hook, "", f.Delivery(c))
+		if err != nil {
+			return tracker.Changed{}, err
+		}
+		cards, err := board.ReadCards(ctx, t.Store, t.Hook.TenantID, []string{f.CardID(t.Hook.TenantID)})
+		return tracker.Changed{Card: cmp.Or(cards...), Event: event}, err
+	}
 }

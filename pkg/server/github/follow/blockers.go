@@ -1,15 +1,11 @@
 package follow
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
-	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
 // sweepPages is how many pages of blockers a catch-up reads. A poll reads one.
@@ -84,41 +80,11 @@ func (t *turn) comparePage(ctx context.Context, r *repository) (next string, err
 		if err := t.findFormerBlockers(ctx, blockers); err != nil {
 			return "", err
 		}
-		if changed, _, _ := github.SetBlockers(t.Hook.ID, blockers, at)(card, at); changed == nil {
-			continue
-		}
-		if err := t.setBlockers(ctx, card.ID, blockers, at); err != nil {
-			return "", err
+		if err := t.shared().SetBlockers(ctx, t.Hook, card, github.BlockerCardIDs(card.TenantID, r.HTMLURL, blockers), at); err != nil {
+			return "", &poll.StoreError{Err: err}
 		}
 	}
 	return next, nil
-}
-
-// blockerCardIDs returns the ids of the cards that block an issue. They are on the issue's server.
-func (t *turn) blockerCardIDs(issue *github.Found, blockers []githubapi.IssueRef) (ids []string) {
-	for _, b := range blockers {
-		blocker := github.Found{
-			Repository: githubapi.Repository{ID: b.RepositoryID, HTMLURL: issue.Repository.HTMLURL},
-			Issue:      &github.Issue{Number: b.Number},
-		}
-		ids = append(ids, cmp.Or(b.FormerCardID, blocker.CardID(t.Hook.TenantID)))
-	}
-	return ids
-}
-
-// setBlockers gives a card, if it exists, the blockers that GitHub listed at a time.
-func (t *turn) setBlockers(ctx context.Context, cardID string, blockers []githubapi.IssueRef, at time.Time) error {
-	if blockers == nil {
-		return nil
-	}
-	if err := t.findFormerBlockers(ctx, blockers); err != nil {
-		return err
-	}
-	_, err := t.Board.Edit(ctx, t.Hook.TenantID, cardID, github.SetBlockers(t.Hook.ID, blockers, at))
-	if err == nil || errors.As(err, new(*tracker.FieldError)) { // GitHub allows no list that a card rejects
-		return nil
-	}
-	return &poll.StoreError{Err: err}
 }
 
 // findFormerBlockers notes the migrated cards of blockers in repositories that the hook follows.

@@ -9,17 +9,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
-	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
-
-// overlap is how much earlier than the last comparison ended the next one begins, because GitHub's clock
-// and the database's differ.
-const overlap = time.Minute
 
 // second returns the time as GitHub tells it. Otherwise a change in the second of a comparison would
 // look older than that.
@@ -34,13 +30,9 @@ func (t *turn) settled(at time.Time) time.Time {
 	return second(at.Add(-t.settle))
 }
 
-// oldest is how old a change may be that still starts bots. The log keeps events for as long, so it is
-// known which cards were deleted since.
-const oldest = 7 * 24 * time.Hour
-
 // recent returns the time from which on changes count, if they count since a time.
 func (t *turn) recent(since time.Time) time.Time {
-	if week := second(t.Began.Add(-oldest)); since.Before(week) {
+	if week := second(t.Began.Add(-window.Oldest)); since.Before(week) {
 		return week
 	}
 	return since
@@ -48,7 +40,7 @@ func (t *turn) recent(since time.Time) time.Time {
 
 // from returns the place of a repository in which changes count since a time.
 func from(repository int64, since time.Time) trigger.HookPlace {
-	return trigger.HookPlace{Repository: repository, At: since.Add(-overlap), Since: since}
+	return trigger.HookPlace{Repository: repository, At: since.Add(-window.GitHubOverlap), Since: since}
 }
 
 // place returns how far a repository is compared.
@@ -164,7 +156,7 @@ func (t *turn) changed(ctx context.Context, to time.Time) (changed []*repository
 // updated returns those of some repositories that have changed issues. One about which GitHub fails to tell is
 // among them, and does not hide the others.
 func (t *turn) updated(ctx context.Context, c *githubapi.Client, repos []githubapi.Repository) ([]githubapi.Repository, error) {
-	all, err := c.Changed(ctx, repos, t.Hook.PullRequests || t.Hook.LinkPullRequests, t.SeenAt.Add(-overlap))
+	all, err := c.Changed(ctx, repos, t.Hook.PullRequests || t.Hook.LinkPullRequests, t.SeenAt.Add(-window.GitHubOverlap))
 	if len(repos) == 1 || !unanswered(ctx, err) {
 		return all, err
 	}
@@ -291,29 +283,15 @@ func (t *turn) cardsOf(ctx context.Context, found []*github.Found) (map[string]*
 	return cards, t.bring(ctx, found, cards)
 }
 
-// gap is an issue whose card may lack something. card is nil if there is none.
-type gap struct {
-	*github.Found
-	card *tracker.Card
-	// id is that of the issue in GraphQL.
-	id string
-	// cardless says that the issue has no card for a reason: somebody has deleted it here, or the issue was
-	// closed before. It gets one when something has happened since.
-	cardless bool
-}
-
-func foundOf(gaps []gap) []*github.Found {
-	found := make([]*github.Found, len(gaps))
-	for i, g := range gaps {
-		found[i] = g.Found
-	}
-	return found
-}
-
-func idsOf(gaps []gap) []string {
-	ids := make([]string, len(gaps))
-	for i, g := range gaps {
-		ids[i] = g.id
+// idsOf returns the ids of some issues in GraphQL.
+func idsOf(found []*github.Found) []string {
+	ids := make([]string, len(found))
+	for i, f := range found {
+		if f.Issue != nil {
+			ids[i] = f.Issue.NodeID
+		} else {
+			ids[i] = f.Item.ContentID
+		}
 	}
 	return ids
 }
@@ -326,30 +304,8 @@ func live(card *tracker.Card) *tracker.Card {
 	return card
 }
 
-// gapOf returns the gap of an issue. card is what cardsOf returned.
-func (t *turn) gapOf(ctx context.Context, f *github.Found, card *tracker.Card) (gap, error) {
-	g := gap{Found: f, card: live(card), id: f.Issue.NodeID}
-	if g.card != nil {
-		return g, nil
-	}
-	since, err := inbound.DeletedSince(ctx, t.Store, t.Hook.TenantID, f.CardID(t.Hook.TenantID))
-	if err != nil {
-		return g, &poll.StoreError{Err: err}
-	}
-	g.cardless = !since.IsZero() || f.Item == nil && f.Issue.State == stateClosed
-	if since.After(f.Since) {
-		f.Since = since
-	}
-	return g, nil
-}
-
-// staysCardless reports whether nothing has happened that gives the issue a card.
-func (g *gap) staysCardless() bool {
-	return g.cardless && !slices.ContainsFunc(g.History, func(p githubapi.Past) bool { return !p.At.Before(g.Since) })
-}
-
 // behind returns the issues whose cards may lack something.
-func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []gap, err error) {
+func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []*github.Found, err error) {
 	cards, err := t.cardsOf(ctx, found)
 	if err != nil {
 		return nil, err
@@ -359,11 +315,7 @@ func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []gap, e
 		// A poll leaves GitHub's list little time to show a comment, so issues in the overlap are read again.
 		again := t.Fast && t.Hook.ReadsComments() || t.skips(r.ID, f.Number())
 		if again && live(card) != nil || github.Behind(t.mapping(r, f), live(card), f) {
-			g, err := t.gapOf(ctx, f, card)
-			if err != nil {
-				return nil, err
-			}
-			gaps = append(gaps, g)
+			gaps = append(gaps, f)
 		}
 	}
 	return gaps, nil
@@ -371,7 +323,7 @@ func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []gap, e
 
 // catchUp changes the cards of some issues of a repository as the missing webhooks would have. If GitHub
 // fails to tell about one of them, only that one is skipped.
-func (t *turn) catchUp(ctx context.Context, r *repository, gaps []gap) error {
+func (t *turn) catchUp(ctx context.Context, r *repository, gaps []*github.Found) error {
 	for size := len(gaps); len(gaps) > 0; {
 		hurried := t.hurried()
 		if hurried {
@@ -383,7 +335,7 @@ func (t *turn) catchUp(ctx context.Context, r *repository, gaps []gap) error {
 			size = 1
 			continue
 		}
-		if err := t.skip(ctx, "history", err, foundOf(gaps[:size])...); err != nil {
+		if err := t.skip(ctx, "history", err, gaps[:size]...); err != nil {
 			return err
 		}
 		gaps = gaps[size:]
@@ -392,7 +344,7 @@ func (t *turn) catchUp(ctx context.Context, r *repository, gaps []gap) error {
 }
 
 // tell asks what has happened to some issues of a repository, and changes their cards.
-func (t *turn) tell(ctx context.Context, r *repository, gaps []gap) error {
+func (t *turn) tell(ctx context.Context, r *repository, gaps []*github.Found) error {
 	c, err := t.client(ctx, r.FullName)
 	if err != nil {
 		return err
@@ -402,23 +354,22 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []gap) error {
 		since = earlier(since, g.Since)
 	}
 	projectID := ""
-	if slices.ContainsFunc(gaps, func(g gap) bool { return g.Item != nil || !g.ItemAt.IsZero() }) {
+	if slices.ContainsFunc(gaps, func(g *github.Found) bool { return g.Item != nil || !g.ItemAt.IsZero() }) {
 		projectID = t.ProjectID // the list lacks an item if others were moved while its pages were read
 	}
 	at := t.Store.Now()
-	recent, err := c.Recent(ctx, idsOf(gaps), projectID, since.Add(-overlap)) // Missed leaves out what is too old
+	recent, err := c.Recent(ctx, idsOf(gaps), projectID, since.Add(-window.GitHubOverlap)) // Missed leaves out what is too old
 	if err != nil && projectID != "" && len(gaps) == 1 && gaps[0].Issue != nil {
 		return t.tellWithoutStatus(ctx, r, gaps[0], err)
 	}
 	if err != nil {
 		return err
 	}
-	since = t.recent(earlier(since, t.place(r.ID).Since).Add(-overlap))
+	since = t.recent(earlier(since, t.place(r.ID).Since).Add(-window.GitHubOverlap))
 	details, err := t.detailsOf(ctx, c, gaps, since)
 	if err != nil {
 		return err
 	}
-	var cards []string
 	for i, g := range gaps {
 		if recent[i] == nil {
 			continue // it was deleted or transferred
@@ -427,55 +378,22 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []gap) error {
 		if item := recent[i].Item; item != nil { // a GitHub App may not see the project from here
 			g.Item, g.At = item, at
 		}
-		if g.staysCardless() {
-			continue
-		}
-		err := t.applyAll(ctx, r, g, &details[i], since, at)
-		if err := t.skip(ctx, "the access of a comment's author", err, g.Found); err != nil {
+		err := t.apply(ctx, g, details[i], since, cmp.Or(g.Until, t.SeenAt), nil)
+		if err := t.skip(ctx, "the access of a comment's author", err, g); err != nil {
 			return err
 		}
-		cards = append(cards, g.CardID(t.Hook.TenantID))
-	}
-	if _, err := t.Board.Relay.CardMany(ctx, t.Hook.TenantID, cards); err != nil {
-		return &poll.StoreError{Err: err} // the changes are saved, and a sweeper relays their events
 	}
 	return nil
 }
 
 // tellWithoutStatus is tell for an issue whose request has failed, perhaps because it was also about the project.
-func (t *turn) tellWithoutStatus(ctx context.Context, r *repository, g gap, failure error) error {
-	if err := t.skip(ctx, "status", failure, g.Found); err != nil {
+func (t *turn) tellWithoutStatus(ctx context.Context, r *repository, g *github.Found, failure error) error {
+	if err := t.skip(ctx, "status", failure, g); err != nil {
 		return err
 	}
 	g.Item = nil
 	g.ItemAt = time.Time{}
-	return t.tell(ctx, r, []gap{g})
-}
-
-// apply changes a card as the missing webhooks would have.
-func (t *turn) apply(ctx context.Context, r *repository, g gap, blockers []githubapi.IssueRef) error {
-	var field *tracker.FieldError
-	missed, err := github.Missed(t.mapping(r, g.Found), g.card, g.Found)
-	if errors.As(err, &field) {
-		t.Note(nameOf(g.Found), field)
-	}
-	for _, d := range missed {
-		d.Change("").FirstBlockers = t.blockerCardIDs(g.Found, blockers) // a missed delivery keeps its change
-		event, err := t.Apply(ctx, t.Hook, "", d)
-		switch {
-		case errors.As(err, &field):
-			t.Note(nameOf(g.Found), field)
-			return nil
-		case errors.Is(err, inbound.ErrGone):
-			return nil
-		case err != nil:
-			return &poll.StoreError{Err: err}
-		}
-		if event != nil && event.Kind != tracker.KindImported {
-			t.CountMissed()
-		}
-	}
-	return nil
+	return t.tell(ctx, r, []*github.Found{g})
 }
 
 func nameOf(f *github.Found) string { return fmt.Sprint(f.Repository.FullName, "#", f.Number()) }

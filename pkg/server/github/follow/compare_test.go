@@ -43,7 +43,7 @@ func (w *world) deliver(deliveries ...*githubtest.Delivery) {
 	r := w.replica("webhooks", forever)
 	for _, sent := range deliveries {
 		if d, err := github.ParseIssue(sent.Body); err == nil {
-			if _, err = r.Apply(w.t.Context(), hook, sent.ID, d); !errors.Is(err, github.ErrNoCard) { // then it is as if it was lost
+			if _, err = r.cards().Apply(w.t.Context(), hook, sent.ID, d); !errors.Is(err, github.ErrNoCard) { // then it is as if it was lost
 				require.NoError(w.t, err)
 			}
 		}

@@ -5,12 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/pkg/server/github"
 )
-
-// listLag is how long after its addition an item may still be missing from the project's list.
-const listLag = 5 * time.Minute
 
 // compareItems looks for items of the project whose status the card does not have, and for issues that
 // were put on the project and have no card.
@@ -56,8 +54,8 @@ func (t *turn) compareItems(ctx context.Context) error {
 	if settled.After(t.ItemsSeenAt) { // the second list has what the first one may lack
 		t.ItemsImported = true
 	}
-	if t.settle < overlap { // too short a wait for the list, so the same moves are compared again
-		settled = second(t.fullAt.Add(-listLag))
+	if t.settle < window.GitHubOverlap { // too short a wait for the list, so the same moves are compared again
+		settled = second(t.fullAt.Add(-window.ProjectList))
 	}
 	if settled.After(t.ItemsSeenAt) {
 		t.ItemsSeenAt = settled
@@ -78,13 +76,13 @@ func (t *turn) compareSome(ctx context.Context, r *repository, items []*githubap
 	if err != nil {
 		return asked, err
 	}
-	var gaps []gap
+	var gaps []*github.Found
 	for _, f := range found {
 		card := cards[f.CardID(t.Hook.TenantID)]
 		if live(card) != nil {
 			t.countElsewhere(card)
 			if github.Behind(t.mapping(r, f), card, f) {
-				gaps = append(gaps, gap{Found: f, card: card, id: f.Item.ContentID})
+				gaps = append(gaps, f)
 			}
 			continue
 		}
@@ -107,11 +105,7 @@ func (t *turn) compareSome(ctx context.Context, r *repository, items []*githubap
 			continue
 		}
 		f.Issue = &issue
-		g, err := t.gapOf(ctx, f, card)
-		if err != nil {
-			return asked, err
-		}
-		gaps = append(gaps, g)
+		gaps = append(gaps, f)
 	}
 	if len(gaps) == 0 {
 		return asked, nil

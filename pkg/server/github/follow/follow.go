@@ -15,6 +15,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
@@ -28,9 +29,6 @@ const (
 	// keptMax is how many repositories and items of projects a replica keeps in memory for the hooks of a
 	// tenant. A GitHub Enterprise Server can be anybody's.
 	keptMax = 100_000
-	// fastSettle replaces poll.Timing.Settle in fast polls. No webhook is awaited, only the history entry that
-	// says who made a change.
-	fastSettle = 4 * time.Second
 	// pointGap is the least time between fast polls for each point that an idle poll costs. That makes 900 of
 	// the 5,000 points an hour. The periodic full reads cost less than 100.
 	pointGap = 4 * time.Second
@@ -45,7 +43,7 @@ type Poller struct {
 	// Client returns the client for a hook and an owner of repositories. It leaves a part of what
 	// GitHub allows to others.
 	Client func(ctx context.Context, hook *trigger.Hook, owner string) (*githubapi.Client, error)
-	// Apply changes a card as a webhook does, and returns the last event. The error is
+	// Apply, if set, changes a card in place of package inbound, and returns the last event. The error is
 	// webhook.ErrGone if the issue was deleted.
 	Apply func(ctx context.Context, hook *trigger.Hook, deliveryID string, d *github.IssueDelivery) (*tracker.BoardEvent, error)
 	// Gone reports whether a card belonged to an issue that was deleted or transferred.
@@ -83,7 +81,7 @@ type turn struct {
 func (f *Poller) Poll(ctx context.Context, given *poll.Turn) error {
 	t := &turn{Poller: f, Turn: given, HookFollow: given.Follow, lists: poll.MemoryOf[lists](given), settle: given.Timing.Settle, failed: make(map[int64]bool)}
 	if t.Fast {
-		t.settle = fastSettle
+		t.settle = window.History
 	}
 	t.FastMin = time.Duration(t.idlePoints()) * pointGap // by the previous turn's lists, for the watcher's budget
 	err := t.work(ctx)
@@ -145,7 +143,7 @@ func (t *turn) pollItems(ctx context.Context) (keep bool) {
 	if err != nil {
 		return false
 	}
-	changed, err := c.ProjectChanged(ctx, t.ProjectID, t.cursors, t.settled(t.itemsAt).Add(-overlap))
+	changed, err := c.ProjectChanged(ctx, t.ProjectID, t.cursors, t.settled(t.itemsAt).Add(-window.GitHubOverlap))
 	if changed || err != nil {
 		return false
 	}

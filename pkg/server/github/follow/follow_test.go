@@ -138,12 +138,14 @@ func (w *world) replica(name string, steps int64) *process {
 		Client: func(context.Context, *trigger.Hook, string) (*githubapi.Client, error) {
 			return githubapi.New(p, w.URL, githubtest.FineToken), nil
 		},
-		Apply: (&webhook.Cards{Store: p, Board: board}).Apply, Gone: (&webhook.Cards{Store: p, Board: board}).Gone,
+		Gone: (&webhook.Cards{Store: p, Board: board}).Gone,
 	}
 	p.scheduler = poll.New(poll.Params{Store: p, Name: name, Own: map[string]poll.Poller{github.Provider: p.Poll}})
 	p.scheduler.Interval = 0
 	return p
 }
+
+func (p *process) cards() *webhook.Cards { return &webhook.Cards{Store: p, Board: p.Board} }
 
 const forever = 1 << 40
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
@@ -38,7 +39,7 @@ func (t *turn) watcher(repos ...repository) *inbound.Watcher {
 	}
 	all := []inbound.Activity{inbound.Active, inbound.Recent, inbound.Idle, inbound.Failing}
 	pace := inbound.PullPace{
-		Budget: t.Timing.Limit / 2, Keep: 2 * overlap, StampsMax: githubapi.PullsMax, ReadsMax: githubapi.PullsMax, MaxAge: 6 * time.Hour,
+		Budget: t.Timing.Limit / 2, Keep: 2 * window.GitHubOverlap, StampsMax: githubapi.PullsMax, ReadsMax: githubapi.PullsMax, MaxAge: 6 * time.Hour,
 		Probes: []inbound.ProbeRate{
 			{For: all, Max: 20, Gap: min(15*time.Second, t.Interval()), RestOf: checksRest},
 			{For: []inbound.Activity{inbound.Active}, Max: 3},
@@ -169,7 +170,7 @@ func (f forge) Read(ctx context.Context, p *inbound.WatchedPull) (*inbound.PullR
 		return nil, err
 	}
 	reader := feedback.Reader{Cards: *f.shared(), Hook: f.Hook, Follow: f.HookFollow, Trust: f.Trust}
-	read, err := reader.Read(ctx, c, r.FullName, p.Number, f.since(r.ID, p.Number, f.place(r.ID).Since).Add(-overlap))
+	read, err := reader.Read(ctx, c, r.FullName, p.Number, f.since(r.ID, p.Number, f.place(r.ID).Since).Add(-window.GitHubOverlap))
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -56,7 +57,7 @@ func TestPollingAProjectIsCheapAndQuick(t *testing.T) {
 	require.Empty(t, w.changes(&last))
 
 	// The worst moment for a change is just too late to count as settled in the next poll.
-	r.run(w.follow().NextAt.Sub(w.now()) - fastSettle + time.Second)
+	r.run(w.follow().NextAt.Sub(w.now()) - window.History + time.Second)
 	p.Move("mona", issues[499], "Ready")
 	issues[0].Label("lisa", "agent")
 	r.run(20 * time.Second)

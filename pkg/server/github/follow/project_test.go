@@ -264,7 +264,7 @@ func (w *world) deliverItem(r *process, sent *githubtest.Delivery) {
 	require.NoError(w.t, err)
 	item, err := client.ProjectItem(w.t.Context(), change.ItemID)
 	require.NoError(w.t, err)
-	_, err = r.Apply(w.t.Context(), hook, sent.ID, change.For(item, hook.ServerURL()))
+	_, err = r.cards().Apply(w.t.Context(), hook, sent.ID, change.For(item, hook.ServerURL()))
 	if !errors.Is(err, github.ErrNoCard) { // then it is as if it was lost
 		require.NoError(w.t, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -75,7 +76,7 @@ func (t *turn) linkPull(ctx context.Context, r *repository, f *github.Found, p *
 	}
 	pr := github.PolledPull(&r.Repository, f.Issue, p).Report(t.Hook)
 	beforeConnection := pr.State == tracker.PullOpen && pr.Predates(t.PullsSince.Truncate(time.Second))
-	pr.Old = beforeConnection || pr.Predates(f.Since.Add(-overlap))
+	pr.Old = beforeConnection || pr.Predates(f.Since.Add(-window.GitHubOverlap))
 	if _, err := (engine.Links{Store: t.Store, Board: t.Board, Hook: t.Hook}).TrackPull(ctx, t.Hook.TenantID, pr); err != nil {
 		return &poll.StoreError{Err: err}
 	}

@@ -3,6 +3,8 @@ package follow
 import (
 	"context"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/base/window"
 )
 
 // GraphQL has no conditional requests. So while nothing changes, most fast polls replace their queries with one
@@ -30,7 +32,7 @@ func (t *turn) noteComparison(changed bool) {
 	if changed {
 		t.unchangedSince = time.Time{}
 	} else if t.unchangedSince.IsZero() {
-		t.unchangedSince = t.SeenAt.Add(-overlap)
+		t.unchangedSince = t.SeenAt.Add(-window.GitHubOverlap)
 	}
 }
 

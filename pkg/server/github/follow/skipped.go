@@ -12,6 +12,7 @@ import (
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -110,12 +111,7 @@ func (t *turn) skippedCount() (n int) {
 
 // since returns from when on the changes of an issue count, if those of others count from a time.
 func (t *turn) since(repository, number int64, others time.Time) time.Time {
-	for _, i := range t.Skipped {
-		if i.Repository == repository && (i.Number == number || i.Number == anyIssue) {
-			others = earlier(others, i.Since)
-		}
-	}
-	return t.recent(others)
+	return lookup.NewsSince(t.HookFollow, repository, number, others, t.Began)
 }
 
 // hurried reports whether failures, each of which can take long, threaten the turn's time limit.
@@ -233,9 +229,9 @@ var errHurried = &trigger.LaunchError{Message: "earlier requests took too long"}
 
 // detailsOf reads the details of some issues. For a single issue, it skips the part that GitHub fails to
 // list, and returns the other.
-func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []gap, since time.Time) ([]githubapi.Details, error) {
+func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []*github.Found, since time.Time) ([]githubapi.Details, error) {
 	if t.hurried() && (t.Hook.ReadsComments() || t.Hook.Blockers) {
-		return make([]githubapi.Details, len(gaps)), t.skip(ctx, "comments and blockers", errHurried, foundOf(gaps)...)
+		return make([]githubapi.Details, len(gaps)), t.skip(ctx, "comments and blockers", errHurried, gaps...)
 	}
 	ids := idsOf(gaps)
 	details, err := t.details(ctx, c, ids, since)
@@ -243,12 +239,9 @@ func (t *turn) detailsOf(ctx context.Context, c *githubapi.Client, gaps []gap, s
 		return details, err
 	}
 	read := func(part string, q githubapi.DetailsQuery) (githubapi.Details, error) {
-		if !q.Comments && !q.Blockers {
-			return githubapi.Details{}, nil
-		}
 		details, err := c.Details(ctx, ids, q)
 		if err != nil {
-			return githubapi.Details{}, t.skip(ctx, part, err, gaps[0].Found)
+			return githubapi.Details{}, t.skip(ctx, part, err, gaps[0])
 		}
 		return details[0], nil
 	}

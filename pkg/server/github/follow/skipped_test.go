@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -237,7 +238,7 @@ func TestSlowFailuresDoNotUseUpTheTurn(t *testing.T) {
 	for _, issue := range issues {
 		issue.Label("mona", "agent")
 	}
-	w.pass(2 * overlap)
+	w.pass(2 * window.GitHubOverlap)
 	began := w.now()
 	w.Intercept(func(q githubtest.Request) *githubtest.Answer {
 		if !strings.Contains(fmt.Sprint(q.Body), askComments) {
@@ -300,7 +301,7 @@ func TestOversizedResponses(t *testing.T) {
 	issues[0].Comment("eve", strings.Repeat("x", 9<<20))
 	issues[0].Label("mona", "big")
 	issues[1].Label("mona", "agent")
-	w.pass(2 * overlap)
+	w.pass(2 * window.GitHubOverlap)
 	r.rounds()
 	require.Equal(t, []string{"card.labeled by mona +big", "card.labeled by mona +agent"}, w.changes(&last))
 	require.Contains(t, w.follow().Problem, "octo/hello#1 (comments: ")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
@@ -127,6 +128,6 @@ func (s source) snapshot(f *github.Found, asked time.Time) inbound.Snapshot {
 	change.Status = nil
 	change.Asked = asked
 	out.Change = change
-	out.PolledUntil = s.since(r.ID, f.Number(), s.place(r.ID).Since).Add(-overlap)
+	out.PolledUntil = s.since(r.ID, f.Number(), s.place(r.ID).Since).Add(-window.GitHubOverlap)
 	return out
 }

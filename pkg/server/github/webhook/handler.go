@@ -1,4 +1,4 @@
-// Package webhook applies the webhooks of GitHub. A delivery changes a card, is recorded on the
+// Package webhook translates the webhooks of GitHub for package inbound. A delivery changes a card, is recorded on the
 // timelines of cards, or is ignored.
 //
 // This package is public only for compatibility; see docs/embedding.md.
@@ -11,11 +11,13 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/pkg/server/github"
@@ -57,6 +59,7 @@ type Handler struct {
 func Attach(shared *inbound.Handler, p Params) *Handler {
 	h := &Handler{Params: p, Handler: shared}
 	shared.Receive = h.receive
+	shared.OwnReader = func(hook *trigger.Hook) provider.IssueReader { return h.reader(hook, time.Time{}) }
 	return h
 }
 
@@ -84,6 +87,7 @@ var events = map[string]handleFunc{
 	"pull_request_review_thread": withFeedback((*Handler).unlinked),
 	"status":                     withFeedback((*Handler).unlinked),
 	eventFeedback:                (*Handler).readFeedback,
+	eventClosedIssues:            (*Handler).pull,
 	"installation":               (*Handler).installation,
 	"installation_repositories":  (*Handler).installation,
 }

@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
+	"time"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/server/github/access"
+	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -21,29 +24,22 @@ func (h *Handler) issue(ctx context.Context, d *delivery) (*inbound.Answer, erro
 	if err != nil {
 		return unusable(err)
 	}
-	m, noCard, err := h.scope(ctx, d.Hook, change)
-	if err != nil {
-		return nil, d.NotStored(err)
-	}
-	return h.change(ctx, d, m, change, noCard)
+	return h.deliverListed(ctx, d, change)
 }
 
-// scope returns the mapping for an issue, and why it gets no card if it has none.
-func (h *Handler) scope(ctx context.Context, hook *trigger.Hook, change *github.IssueDelivery) (m github.Mapping, noCard string, err error) {
-	if m, err = h.mapping(ctx, hook); err != nil {
-		return m, "", err
-	}
+// deliverListed is deliver for an issue that gets a card if the hook lists its repository.
+func (h *Handler) deliverListed(ctx context.Context, d *delivery, issue *github.IssueDelivery) (*inbound.Answer, error) {
+	hook := d.Hook
 	var follow *trigger.HookFollow
-	if hook.AppID != 0 || hook.Token != "" && !hook.Follows(change.Repository.FullName) {
+	mayBeRenamed := hook.Token != "" && !hook.Follows(issue.Repository.FullName)
+	if hook.Project != "" || hook.AppID != 0 || mayBeRenamed {
 		state, err := trigger.HookStateOf(ctx, h.Store, hook.TenantID, trigger.HookFollowID(hook.ID))
 		if err != nil {
-			return m, "", err
+			return nil, d.NotStored(err)
 		}
 		follow = state.Follow
 	}
-	noCard = cmp.Or(whyNoCard(hook, follow, change), takenOver(hook, follow, change.Repository))
-	m.OnlyExisting = noCard != ""
-	return m, noCard, nil
+	return h.deliver(ctx, d, follow, issue, cmp.Or(whyNoCard(hook, follow, issue), takenOver(hook, follow, issue.Repository)))
 }
 
 const noPullRequests = "the connection does not create cards for pull requests: set pull_requests to enable that"
@@ -68,15 +64,10 @@ func whyNoCard(hook *trigger.Hook, follow *trigger.HookFollow, d *github.IssueDe
 // takenOver says that another repository has taken over a name on the hook's list; "" if it is the same. Its
 // owner may have installed the GitHub App, too.
 func takenOver(hook *trigger.Hook, follow *trigger.HookFollow, r *github.Repository) string {
-	if hook.AppID == 0 || follow == nil { // others don't know the webhook's secret
+	if hook.AppID == 0 || follow == nil || !lookup.IsTakenOver(follow, r.ID, r.FullName) { // only an App shares the webhook's secret
 		return ""
 	}
-	for _, named := range follow.Named {
-		if named.ID != r.ID && strings.EqualFold(named.Name, r.FullName) {
-			return r.FullName + " is a different repository than before: if that is intended, remove it from the connection's list, and add it again"
-		}
-	}
-	return ""
+	return r.FullName + " is a different repository than before: if that is intended, remove it from the connection's list, and add it again"
 }
 
 // unusable answers a delivery that can't be used as it is.
@@ -91,48 +82,82 @@ func unusable(err error) (*inbound.Answer, error) {
 	return nil, err
 }
 
-// change applies a delivery to its card. One write stores the change, with its event. If something
-// fails before that, the delivery has changed nothing, and is accepted when GitHub sends it again.
-// noCard says why the issue gets no card if it has none.
-func (h *Handler) change(ctx context.Context, d *delivery, m github.Mapping, change *github.IssueDelivery, noCard string) (*inbound.Answer, error) {
-	if err := h.former(d.Hook).OfDelivery(ctx, change); err != nil {
+// feed returns the feed for a delivery. follow may be nil, and so may the time of its snapshot be zero.
+func (h *Handler) feed(d *delivery, follow *trigger.HookFollow, at time.Time) inbound.Feed {
+	feed := inbound.Feed{Cards: h.Handler.Cards, Hook: d.Hook, Follow: follow, Trust: h.Trust, Defers: h.callsLater(d)}
+	if now := h.Store.Now(); at.IsZero() || at.After(now) {
+		at = now
+	}
+	if d.Hook.Project != "" || (h.GitHub != nil && d.Hook.HasToken()) {
+		feed.Reader = h.reader(d.Hook, at)
+	}
+	return feed
+}
+
+func (h *Handler) reader(hook *trigger.Hook, delivered time.Time) lookup.Reader {
+	return lookup.Reader{Store: h.Store, Hook: hook, Client: h.client, Delivered: delivered}
+}
+
+// deliver hands an issue's delivery to its feed, once. If something fails, the delivery is accepted when GitHub sends
+// it again. noCard says why the issue gets no card if it has none.
+func (h *Handler) deliver(ctx context.Context, d *delivery, follow *trigger.HookFollow, issue *github.IssueDelivery, noCard string) (*inbound.Answer, error) {
+	if err := h.former(d.Hook).OfDelivery(ctx, issue); err != nil {
 		return nil, d.NotStored(err)
 	}
-	tenantID, cardID := d.Hook.TenantID, change.CardID(d.Hook.TenantID)
-	answer := &inbound.Answer{Status: "duplicate", CardID: cardID}
-	seen, err := h.Received(ctx, tenantID, d.Hook.ID+"/"+d.ID)
+	tenantID, receiptID := d.Hook.TenantID, d.Hook.ID+"/"+d.ID
+	report := issue.Report(tenantID, d.ID)
+	report.Card.OnlyExisting = noCard != ""
+	feed := h.feed(d, follow, issue.Issue.UpdatedAt)
+	if !inbound.ChangesIssue(report) { // the card itself recognizes the repetition of a comment or a dependency
+		return h.respond(ctx, d, feed, report, cmp.Or(noCard, "the issue has no card"))
+	}
+	seen, err := h.Received(ctx, tenantID, receiptID)
 	if err != nil {
 		return nil, d.NotStored(err)
 	}
-	var event *tracker.BoardEvent
-	if !seen {
-		changed, err := h.merge(ctx, d, m, change)
-		switch {
-		case errors.Is(err, errLookUp):
-			return h.Defer(ctx, d.Request, "")
-		case errors.Is(err, inbound.ErrGone), errors.Is(err, github.ErrNoCard), errors.Is(err, github.ErrNewStatus), errors.Is(err, github.ErrDeleted):
-			return inbound.Ignored(err.Error())
-		case errors.As(err, new(*tracker.FieldError)), errors.As(err, new(*inbound.Rejection)):
-			return unusable(err)
-		case err != nil:
-			return nil, d.NotStored(err)
-		case changed.Card == nil && noCard != "":
-			return inbound.Ignored(noCard)
-		}
-		answer.Status, event = trigger.DeliveryAccepted, changed.Event
-		// If this fails, a duplicate is not recognized. It is applied again, which
-		// changes nothing.
-		if err := h.Remember(ctx, tenantID, d.Hook.ID+"/"+d.ID, ""); err != nil {
-			d.Log.Warn().Err(err).Str("card", cardID).Msg("hook: the delivery's id could not be stored")
-		}
+	if seen {
+		_, _ = h.Board.Relay.Card(ctx, tenantID, report.Card.ID) // the first attempt may have left its event to the sweeper
+		return &inbound.Answer{Status: "duplicate", CardID: report.Card.ID}, nil
 	}
-	// Also for a duplicate, because the first attempt may have left its event pending.
-	seqs, err := h.Board.Relay.Card(ctx, tenantID, cardID)
-	if err != nil {
-		d.Log.Warn().Err(err).Str("card", cardID).Msg("hook: the event could not be relayed; a sweeper will relay it")
+	answer, err := h.respond(ctx, d, feed, report, noCard)
+	if err != nil || answer.Status != trigger.DeliveryAccepted || answer.Effect != "" {
+		return answer, err
 	}
-	if event != nil {
-		answer.Event, answer.Seq = string(event.Kind), seqs[event.EID]
+	// If this fails, a duplicate is not recognized. It is applied again, which changes nothing.
+	if err := h.Remember(ctx, tenantID, receiptID, ""); err != nil {
+		d.Log.Warn().Err(err).Str("card", answer.CardID).Msg("hook: the delivery's id could not be stored")
+	}
+	return answer, nil
+}
+
+// respond applies a report, or leaves the delivery to a row.
+func (h *Handler) respond(ctx context.Context, d *delivery, feed inbound.Feed, report *provider.Report, noCard string) (*inbound.Answer, error) {
+	result, err := feed.Delivered(ctx, d.ID, report)
+	if errors.Is(result.Refusal, mirror.ErrNewStatus) && h.Columns != nil {
+		if feed.Follow, err = h.Columns(ctx, d.Hook); err != nil {
+			return nil, unanswered(err)
+		}
+		result, err = feed.Delivered(ctx, d.ID, report)
+	}
+	switch {
+	case errors.Is(err, inbound.ErrLookUp):
+		return h.Defer(ctx, d.Request, result.CardID)
+	case errors.As(err, new(*tracker.FieldError)):
+		return unusable(err)
+	case errors.As(err, new(*trigger.LaunchError)), errors.Is(err, access.ErrNone):
+		return nil, unanswered(err)
+	case err != nil:
+		return nil, d.NotStored(err)
+	case result.Refusal != nil:
+		return inbound.Ignored(result.Refusal.Error())
+	case result.CardID == "" && noCard != "":
+		return inbound.Ignored(noCard)
+	}
+	answer := &inbound.Answer{Status: trigger.DeliveryAccepted, CardID: cmp.Or(result.CardID, report.Card.ID), Event: string(result.Kind)}
+	if inbound.ChangesIssue(report) {
+		answer.Seq = result.Seq
+	} else if len(report.Comments) > 0 && !result.Commented {
+		answer.Status = "duplicate"
 	}
 	return answer, nil
 }
@@ -160,25 +185,4 @@ func (c *Cards) mapping(ctx context.Context, hook *trigger.Hook) (github.Mapping
 // former returns the look-up of the hook's migrated cards.
 func (c *Cards) former(hook *trigger.Hook) github.FormerCards {
 	return github.FormerCards{Cards: c.Store, Hook: hook}
-}
-
-// Apply changes the card of an issue, and returns the last event. It makes the card if there is none,
-// whatever the hook's list of repositories says. The event may still be on the card.
-func (c *Cards) Apply(ctx context.Context, hook *trigger.Hook, deliveryID string, d *github.IssueDelivery) (*tracker.BoardEvent, error) {
-	m, err := c.mapping(ctx, hook)
-	if err != nil {
-		return nil, err
-	}
-	changed, err := c.apply(ctx, hook.TenantID, m, deliveryID, d)
-	return changed.Event, err
-}
-
-// apply is Apply with a mapping. The result has no card if the issue has none.
-func (c *Cards) apply(ctx context.Context, tenantID string, m github.Mapping, deliveryID string, d *github.IssueDelivery) (tracker.Changed, error) {
-	return c.shared().Apply(ctx, tenantID, d.CardID(tenantID), mirror.Mapping(m), d.Change(deliveryID))
-}
-
-// Gone reports whether a card belonged to an issue that was deleted or transferred.
-func (c *Cards) Gone(ctx context.Context, tenantID, cardID string) (bool, error) {
-	return c.shared().Gone(ctx, tenantID, cardID)
 }

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -21,33 +22,17 @@ func (h *Handler) FollowOpened(ctx context.Context, hook *trigger.Hook, draft *t
 	if err := h.addToProject(ctx, hook, m, draft.Opened); err != nil {
 		return "", err
 	}
-	found, err := h.find(ctx, hook, m, &github.IssueDelivery{
-		Repository: &github.Repository{FullName: draft.Repository}, Issue: &github.Issue{Number: draft.Opened.Number, UpdatedAt: draft.Began},
-	})
-	if errors.Is(err, inbound.ErrGone) {
-		return "", &trigger.LaunchError{Message: "the issue was opened, but GitHub does not show it yet"}
+	asked := h.Store.Now()
+	report, err := h.reader(hook, draft.Began).Read(ctx, &tracker.External{Repo: draft.Repository, Number: draft.Opened.Number}, draft.Began)
+	if report == nil {
+		return "", cmp.Or(err, error(&trigger.LaunchError{Message: "the issue was opened, but GitHub does not show it yet"}))
 	}
-	if err != nil {
-		return "", err
-	}
-	cardID = found.CardID(hook.TenantID)
-	if _, err := tracker.CardGet(ctx, h.Store, hook.TenantID, cardID); !errors.Is(err, tracker.ErrNotFound) {
-		return cardID, err
-	}
-	if found.Since.After(found.Issue.CreatedAt) { // a person has deleted the card since an earlier attempt
-		return cardID, nil
-	}
-	missed, err := github.Missed(m, nil, found)
-	if err != nil {
+	report.Card.OnlyExisting = false // its item may not be listed yet
+	_, err = inbound.Feed{Cards: h.Handler.Cards, Hook: hook, Follow: m.Project, Trust: h.Trust}.Found(ctx, report, asked)
+	if errors.As(err, new(*tracker.FieldError)) {
 		return "", &trigger.LaunchError{Message: "the issue was opened, but does not fit on a card: " + err.Error(), Permanent: true}
 	}
-	for _, change := range missed {
-		if _, err := h.apply(ctx, hook.TenantID, m, "", change); err != nil {
-			return "", err
-		}
-	}
-	_, _ = h.Board.Relay.Card(ctx, hook.TenantID, cardID) // after an error, the sweeper relays the events
-	return cardID, nil
+	return report.Card.ID, err
 }
 
 // addToProject adds an issue to the hook's project if polls would not follow it otherwise. It may be repeated.

@@ -49,7 +49,7 @@ func (h *Handler) notice(ctx context.Context, d *delivery) (*inbound.Answer, err
 		}
 		// A linked card adds no request to GitHub: there, author_association decides a review's result.
 		if card.link == nil {
-			if err := h.checkReviewer(ctx, d, n, card.Card); errors.Is(err, errLookUp) {
+			if err := h.checkReviewer(ctx, d, n, card.Card); errors.Is(err, inbound.ErrLookUp) {
 				return h.Defer(ctx, d.Request, "")
 			} else if err != nil {
 				return nil, err
@@ -83,7 +83,7 @@ func (h *Handler) checkReviewer(ctx context.Context, d *delivery, n *github.Noti
 		return nil
 	}
 	if h.callsLater(d) {
-		return errLookUp
+		return inbound.ErrLookUp
 	}
 	trust, err := h.Trust.Trust(ctx, d.Hook.TenantID, reviewer)
 	switch {

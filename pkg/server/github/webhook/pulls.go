@@ -2,8 +2,10 @@ package webhook
 
 import (
 	"context"
+	"errors"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -27,7 +29,7 @@ func (h *Handler) pull(ctx context.Context, d *delivery) (*inbound.Answer, error
 	links, err := h.links(ctx, d)
 	var changes []tracker.Changed
 	if links && pull != nil {
-		changes, err = engine.Links{Store: h.Store, Board: h.Board, Hook: d.Hook}.TrackPull(ctx, d.Hook.TenantID, pull.Report(d.Hook))
+		changes, err = h.link(ctx, d, pull.Report(d.Hook))
 	}
 	if err != nil {
 		return nil, d.NotStored(err)
@@ -37,6 +39,24 @@ func (h *Handler) pull(ctx context.Context, d *delivery) (*inbound.Answer, error
 		return answer, err
 	}
 	return accepted(changes[0].Card, changes[0].Event), nil
+}
+
+// eventClosedIssues is the event of a row that repeats a `pull_request` delivery, because an issue that the pull
+// request closes had no card.
+const eventClosedIssues = "pull_request_issues"
+
+// link applies a pull request to the cards that it is linked to.
+func (h *Handler) link(ctx context.Context, d *delivery, pull *tracker.PullRequest) ([]tracker.Changed, error) {
+	err := h.feed(d, nil, pull.UpdatedAt).AddClosedIssues(ctx, &provider.Report{Pull: pull})
+	if errors.Is(err, inbound.ErrLookUp) {
+		row := *d.Request
+		row.Event = eventClosedIssues
+		_, err = h.Defer(ctx, &row, "")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return engine.Links{Store: h.Store, Board: h.Board, Hook: d.Hook}.TrackPull(ctx, d.Hook.TenantID, pull)
 }
 
 // links reports whether the hook links the pull requests of the delivery's repository.

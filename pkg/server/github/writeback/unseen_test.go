@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -57,7 +57,7 @@ func TestOurOwnClosingIsNoPersons(t *testing.T) {
 	require.Error(t, err)
 	require.True(t, issue.Closed())
 	w.move(t, issue, "todo")
-	w.store.pass(mirror.RequestMax)
+	w.store.pass(window.Request)
 	w.writeAll(t)
 	require.False(t, issue.Closed())
 }

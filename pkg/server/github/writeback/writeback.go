@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
@@ -193,9 +194,6 @@ func (a *attempt) unseenState(ctx context.Context, client *githubapi.Client) (*p
 	return mirror.UnseenState(a.Card, history), err
 }
 
-// workflowWait is how long GitHub's own workflow may take to give an issue its first status on the project.
-const workflowWait = 5 * time.Second
-
 // setStatus changes the issue's status on the project. An issue that is not there is added first, and gets
 // the status with the next attempt: GitHub's own workflow would replace it.
 func (a *attempt) setStatus(ctx context.Context, m github.Mapping, card *tracker.Card, status string) (time.Time, error) {
@@ -214,8 +212,8 @@ func (a *attempt) setStatus(ctx context.Context, m github.Mapping, card *tracker
 		return time.Time{}, err
 	case item == nil:
 		return time.Time{}, outbound.ErrMoved
-	case item.StatusID == "" && status != "" && a.Now().Sub(item.CreatedAt) < workflowWait:
-		return time.Time{}, &trigger.LaunchError{Message: "the issue has just been added to the project", Busy: true, RetryAfter: workflowWait}
+	case item.StatusID == "" && status != "" && a.Now().Sub(item.CreatedAt) < window.Workflow:
+		return time.Time{}, &trigger.LaunchError{Message: "the issue has just been added to the project", Busy: true, RetryAfter: window.Workflow}
 	case item.Archived:
 		return time.Time{}, &trigger.LaunchError{Message: "the issue is in the project's archive: restore it there first", Permanent: true, Definite: true}
 	case item.StatusID == status: // perhaps for long, but the card may know of a later change
@@ -237,7 +235,7 @@ func (a *attempt) setStatus(ctx context.Context, m github.Mapping, card *tracker
 // came with the item counts as set by GitHub's workflow for new items, and any other as set by a person.
 func (a *attempt) movedBy(ctx context.Context, client *githubapi.Client, project *trigger.HookFollow, item *githubapi.Item) (by githubapi.Account, err error) {
 	past, err := client.History(ctx, item.Repository, item.Number, project.ProjectID, cmp.Or(item.StatusAt, item.UpdatedAt))
-	by.Bot = item.StatusID != "" && item.StatusAt.Sub(item.CreatedAt) <= workflowWait
+	by.Bot = item.StatusID != "" && item.StatusAt.Sub(item.CreatedAt) <= window.Workflow
 	for _, p := range past {
 		if p.Project == project.ProjectID {
 			by = p.By

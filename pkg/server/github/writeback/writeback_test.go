@@ -13,7 +13,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
-	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/testing/enginetest/intercept"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/internal/testing/wait"
@@ -367,7 +367,7 @@ func TestAMoveAfterALostAnswer(t *testing.T) {
 	w.loseMove(t, issue)
 	require.Equal(t, "Ready", p.Status(issue))
 	w.move(t, issue, "done")
-	w.store.pass(mirror.RequestMax)
+	w.store.pass(window.Request)
 	w.writeAll(t)
 	require.Equal(t, "Done", p.Status(issue), "it was triggerd itself that moved it to Ready")
 	require.Equal(t, "done", w.card(t, issue).ColumnID)
@@ -389,7 +389,7 @@ func TestAStatusThatIsGoneStaysGone(t *testing.T) {
 			w.loseMove(t, issue)
 			leave(p, issue)
 			had := p.Has(issue)
-			w.store.pass(mirror.RequestMax)
+			w.store.pass(window.Request)
 			w.writeAll(t)
 			require.Equal(t, had, p.Has(issue))
 			require.Empty(t, p.Status(issue))

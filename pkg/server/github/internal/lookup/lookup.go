@@ -1,4 +1,4 @@
-// Package lookup finds out whether the issue of a card still exists on GitHub.
+// Package lookup reads single issues from GitHub.
 package lookup
 
 import (

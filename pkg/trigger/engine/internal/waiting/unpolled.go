@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -13,9 +14,6 @@ import (
 
 // After an outage of triggerd or of a tracker, an issue may have a reply that its card lacks. So a due idle
 // timer waits for a poll that is due, running or failing.
-
-// pollWaitMax is the longest time from such a poll to the timer's next check.
-const pollWaitMax = 30 * time.Second
 
 // latePoll is a connection whose poll is due, running or failing.
 type latePoll struct {
@@ -63,7 +61,7 @@ func (w *Waits) sweepAwaitsPoll(ctx context.Context, sub *trigger.Subscription) 
 	at := sub.Schedule.Sweep.At
 	late, err := w.latePollsOf(ctx, sub.TenantID, []string{sub.On.BoardID}, now)
 	waits = slices.ContainsFunc(late, func(p latePoll) bool { return p.follow.AskedAt.Before(at) || p.readNothingSince(at) })
-	return now.Add(min(now.Sub(at)/10, pollWaitMax)), waits, err
+	return now.Add(min(now.Sub(at)/10, window.PollWait)), waits, err
 }
 
 // latePollsOf returns the late polls of some boards. The id "" stands for all.
@@ -97,7 +95,7 @@ func (v *waitView) awaitsPoll(row *trigger.Effect, card *tracker.Card) (until ti
 	idleAt := duration.Later(row.DueAt, trigger.IdleAt(card, row.Idle))
 	for _, p := range v.latePolls {
 		if p.hook.BoardID == card.BoardID && p.hook.Serves(card.External) && p.readAt(card.External.Repo).Before(idleAt) {
-			pause := min(max(v.now.Sub(idleAt)/10, time.Second), pollWaitMax)
+			pause := min(max(v.now.Sub(idleAt)/10, time.Second), window.PollWait)
 			return duration.Later(v.now, p.follow.NextAt).Add(pause), true
 		}
 	}

@@ -1,13 +1,15 @@
 package policies
 
 import (
-	"os"
 	"testing"
 	"time"
+
+	"github.com/triggerd/triggerd/internal/testing/tier"
 )
 
-// unfixedScenes end wrong because of the order of their webhooks. Each is the short form of the scene with its seed.
-var unfixedScenes = map[string]scene{
+// misorderedScenes end wrong, as their comments say, unless a webhook in doubt becomes a look-up.
+// Each is the short form of the scene with its seed.
+var misorderedScenes = map[string]scene{
 	// A late comment on a closed issue misses its trigger.
 	"770129": {policy: waitingForAuthor, tracker: linear, stories: []story{{
 		{by: outsider, does: opens},
@@ -51,13 +53,10 @@ var unfixedScenes = map[string]scene{
 	}}},
 }
 
-// TestUnfixedStories reproduces faults of the product, and so fails. Once a scene passes, move it to knownStories.
-func TestUnfixedStories(t *testing.T) { //nolint:tparallel // in virtual time, a scene never waits
+func TestT12_WebhooksOutOfOrder(t *testing.T) { //nolint:tparallel // in virtual time, a scene never waits
+	tier.Slow(t)
 	t.Parallel()
-	if os.Getenv("TRIGGERD_TEST_UNFIXED") == "" {
-		t.Skip("reproduces unfixed faults: set TRIGGERD_TEST_UNFIXED=1")
-	}
-	for seed, s := range unfixedScenes {
+	for seed, s := range misorderedScenes {
 		s.feed = webhooks
 		t.Run(seed, func(t *testing.T) { expectNoFaults(t, s) })
 	}

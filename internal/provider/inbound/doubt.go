@@ -1,0 +1,133 @@
+package inbound
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// A webhook that arrives in order is applied without a request. For any other, the issue's history is applied first,
+// and then the webhook, which is often no news by then. Don't add a special case for an order: add a doubt.
+
+// doubt is the reason to read an issue before its webhook is applied.
+type doubt int
+
+const (
+	noDoubt doubt = iota
+	// doubtCard: the webhook calls for a card, but does not tell enough to create one.
+	doubtCard
+	// doubtChange: it is unknown what the webhook's change makes of the card.
+	doubtChange
+	// doubtNeighbours: other changes may have overtaken the webhook, or it may have overtaken them.
+	doubtNeighbours
+)
+
+// doubtOf says what a webhook leaves open. card and deleted are as in a plan.
+func (a *applier) doubtOf(now *mirror.Change, card *tracker.Card, deleted time.Time) doubt {
+	r := a.report
+	changes, commented := a.delivered(now, card, deleted), slices.ContainsFunc(r.Comments, a.takes)
+	switch {
+	case deletion(r) != nil, a.m.OnlyExisting && (card == nil || r.Card == nil):
+		return noDoubt
+	case card == nil:
+		return a.doubtWithoutCard(changes, commented, deleted)
+	case slices.ContainsFunc(changes, func(d *mirror.Change) bool { return mirror.Unordered(a.m, card, d) }):
+		return doubtChange
+	case a.mayHaveNeighbours(now, card, commented):
+		return doubtNeighbours
+	}
+	return noDoubt
+}
+
+func (a *applier) doubtWithoutCard(changes []*mirror.Change, commented bool, deleted time.Time) doubt {
+	if len(changes) > 0 {
+		m := a.m
+		m.DeletedSince = deleted
+		if _, _, err := mirror.Merge(m, changes[0])(nil, a.Store.Now()); errors.Is(err, mirror.ErrNoCard) {
+			return doubtCard
+		}
+		return noDoubt
+	}
+	issue := &a.report.Issue
+	mayBeNew := a.report.Partial || (deleted.IsZero() && issue.UpdatedAt.Sub(issue.CreatedAt) <= window.NewFor)
+	if commented && mayBeNew {
+		return doubtChange
+	}
+	return noDoubt
+}
+
+func (a *applier) mayHaveNeighbours(now *mirror.Change, card *tracker.Card, commented bool) bool {
+	r := a.report
+	if !r.Single { // such a comment has no snapshot, and the removal of a blocker has no webhook
+		return (commented && r.Partial) || (a.Hook.Blockers && len(mirror.TrackerBlockers(card)) > 0)
+	}
+	if a.Hook.Payload || changesBlocker(r) { // the other changes would lose the payloads of their own webhooks
+		return false
+	}
+	overtaken := commented && card.Upstream.Seen.Truncate(time.Second).After(r.Comments[0].At)
+	return overtaken || mirror.Overtakes(a.m, card, mirror.Single(a.deliveryID, now, r.Actions))
+}
+
+// origin returns who caused the report's webhook, and when.
+func (a *applier) origin() (provider.Person, time.Time) {
+	switch r := a.report; {
+	case len(r.Comments) > 0:
+		return r.Comments[0].By, r.Comments[0].At
+	case len(r.Actions) > 0:
+		return r.Actions[0].By, cmp.Or(r.Actions[0].At, r.Issue.UpdatedAt)
+	}
+	return provider.Person{}, a.report.Issue.UpdatedAt
+}
+
+// resolveDoubt applies the issue's history if the webhook is in doubt, and returns the card as it is then. If the
+// tracker fails, a card gets the webhook as it would without a token, and a poll finds the rest.
+func (a *applier) resolveDoubt(ctx context.Context, now *mirror.Change, card *tracker.Card, deleted time.Time) (*tracker.Card, error) {
+	why := a.doubtOf(now, card, deleted)
+	if why == noDoubt {
+		return card, nil
+	}
+	if a.Defers {
+		return nil, ErrLookUp
+	}
+	part, cancel := provider.Share(ctx)
+	defer cancel()
+	issue, err := a.lookUp(part, &a.report.Issue.External)
+	switch {
+	case issue == nil && card == nil:
+		return nil, err
+	case issue == nil:
+		return card, nil
+	}
+	sender, at := a.origin()
+	read := issue.report
+	read.Comments = slices.DeleteFunc(read.Comments, func(c provider.Comment) bool { return !c.At.Before(at) })
+	if card != nil { // an entry can be late, and only the webhook names its sender then
+		read.Actions = mirror.WithActions(read.Actions, a.report.Actions, at)
+	}
+	changes := issue.found(issue.asked)
+	issue.m.OnlyExisting = issue.m.OnlyExisting && why != doubtCard
+	issue.wanted = why == doubtCard
+	if why == doubtNeighbours {
+		issue.news.Until = at.Add(-time.Millisecond)
+	}
+	lookUp := tracker.EditWebhook(InLookUp(ctx), func(w *tracker.Webhook) {
+		w.Sender = tracker.Clip(sender.Login, tracker.AssigneeMaxBytes)
+		if !now.Partial {
+			w.Text = cmp.Or(w.Text, textOf(&now.Issue))
+		}
+	})
+	if err := issue.apply(lookUp, changes); err != nil {
+		return nil, err
+	}
+	a.Kind = issue.Kind
+	a.history = read.Actions
+	card, _, err = a.card(ctx)
+	return card, err
+}

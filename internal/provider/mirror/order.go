@@ -1,0 +1,147 @@
+package mirror
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// position is what is known of a change's place in its issue's history.
+type position struct {
+	// at is by the tracker's clock, which may count whole seconds.
+	at time.Time
+	// entry is its id in a history whose ids increase, and delivery the DeliveryOrder of its webhook. Each may be 0.
+	entry, delivery int64
+}
+
+// order is the result of compare.
+type order int
+
+const (
+	before order = iota - 1
+	sameEntry
+	after
+	unknown
+)
+
+// compare says whether a came before or after b. It is the only comparison of two changes. What unknown means is
+// up to the caller.
+func compare(a, b position) order {
+	switch {
+	case a.entry != 0 && b.entry != 0:
+		return order(cmp.Compare(a.entry, b.entry))
+	case min(a.delivery, b.delivery) != 0 && a.delivery != b.delivery:
+		return order(cmp.Compare(a.delivery, b.delivery))
+	case !a.at.Equal(b.at):
+		return order(a.at.Compare(b.at))
+	}
+	return unknown
+}
+
+func (d *Change) position(at time.Time) position {
+	return position{at: at, entry: d.Seq, delivery: DeliveryOrder(d.ID)}
+}
+
+func factPosition(f tracker.Fact) position {
+	return position{at: f.At, entry: f.Seq, delivery: DeliveryOrder(f.Delivery)}
+}
+
+// deliveryOrderMin is the DeliveryOrder of 1970. No history has such an id.
+const deliveryOrderMin = 122_192_928_000_000_000
+
+// entryPosition reads a stored entry, which has either kind of id in one field.
+func entryPosition(e tracker.Entry) position {
+	if e.Seq >= deliveryOrderMin {
+		return position{at: e.At, delivery: e.Seq}
+	}
+	return position{at: e.At, entry: e.Seq}
+}
+
+// follows reports whether the action is later than a fact with the same time. In an unknown order it
+// is, because it arrived later. An own write counts as the latest change of its second, unless the history
+// says otherwise: if it was not, a look-up corrects the card, which it can't do the other way round.
+func (d *Change) follows(f tracker.Fact) bool {
+	switch known := compare(d.position(f.At), factPosition(f)); {
+	case known != unknown:
+		return known == after
+	case f.Delivery == tracker.OwnWrite:
+		return !d.ownWriteAt.IsZero() && !d.ownWriteAt.Before(f.At.Truncate(time.Second))
+	}
+	return d.ID != f.Delivery
+}
+
+// DeliveryOrder returns the tracker.Entry.Seq of a webhook. That is 0 unless its id contains a time, as GitHub's do.
+func DeliveryOrder(deliveryID string) int64 {
+	id, err := uuid.Parse(deliveryID)
+	if err != nil || id.Version() != 1 {
+		return 0
+	}
+	return int64(id.Time())
+}
+
+// DeliveryTime returns the time in a webhook's id, or zero.
+func DeliveryTime(deliveryID string) time.Time {
+	if clock := DeliveryOrder(deliveryID); clock != 0 {
+		return time.Unix(uuid.Time(clock).UnixTime()).UTC()
+	}
+	return time.Time{}
+}
+
+// Unordered reports whether a webhook's action contradicts the card's mirror, and only the issue's history can tell
+// which is later: they have the same time, or the action looks like the echo of a write that was reverted since.
+func Unordered(m Mapping, card *tracker.Card, d *Change) bool {
+	g := &merge{Mapping: m, d: d, card: card}
+	at := d.changedAt()
+	for key, c := range g.actionFields() {
+		f := g.fact(key)
+		if !isInHistory(key) || !differs(key, f.Value, c.to) {
+			continue
+		}
+		order, echo := compare(d.position(at), factPosition(f)), g.echoOf(key, c, at, false)
+		return order == unknown || (order == after && echo != nil && !echo.Until.IsZero())
+	}
+	return false
+}
+
+// Overtakes reports whether a webhook's snapshot shows a change that the card would still lack afterwards, because
+// that is left to its own webhook.
+func Overtakes(m Mapping, card *tracker.Card, d *Change) bool {
+	g := &merge{Mapping: m, d: d, card: card}
+	at := d.Issue.UpdatedAt
+	fields, own := g.fields()
+	for key, value := range fields {
+		f := g.fact(key)
+		if _, isOwn := own[key]; isOwn || !isInHistory(key) || !differs(key, f.Value, value) {
+			continue
+		}
+		isNews := at.After(f.At) && !at.Before(g.seen(key)) && g.echoOf(key, change{f.Value, value}, at, true) == nil
+		if isNews && (d.Action == provider.Commented || g.mayBeFromForm(key, value)) {
+			return true
+		}
+	}
+	return false
+}
+
+// isInHistory reports whether every tracker's history lists the changes of a field.
+func isInHistory(key string) bool { return isListed(key) || key == fieldState }
+
+// WithActions returns a history with those actions of a webhook from a time that it does not list yet. It adds no
+// edit, which would name the last editor.
+func WithActions(history, actions []provider.Action, at time.Time) []provider.Action {
+	for _, a := range actions {
+		a.At = at
+		listed := slices.ContainsFunc(history, func(p provider.Action) bool {
+			return p.Kind == a.Kind && isSame(p.Value, a.Value) && !p.At.Before(at.Add(-window.Skew))
+		})
+		if kind := kinds[a.Kind]; !listed && kind != "" && kind != tracker.KindEdited {
+			history = append(history, a)
+		}
+	}
+	return history
+}

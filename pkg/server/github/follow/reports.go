@@ -1,0 +1,50 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/poll"
+	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// apply hands an issue to package inbound. Comments before since fire nothing, and those after until are left to
+// their webhooks. narrow, if set, edits the report. The error is nil if the turn continues.
+func (t *turn) apply(ctx context.Context, f *github.Found, details githubapi.Details, since, until time.Time, narrow func(*provider.Report)) error {
+	if err := t.findFormerBlockers(ctx, details.Blockers); err != nil {
+		return err
+	}
+	report := f.Report(t.Hook.TenantID, t.mapping(t.repository(f.Repository.ID), f), details)
+	report.News.CommentsSince = since
+	report.Comments = slices.DeleteFunc(report.Comments, func(c provider.Comment) bool { return c.At.After(until) })
+	if narrow != nil {
+		narrow(report)
+	}
+	feed := inbound.Feed{Cards: *t.shared(), Hook: t.Hook, Follow: t.HookFollow, Trust: t.Trust, Merge: t.releasedMerge(f)}
+	result, err := feed.Found(ctx, report, f.At)
+	for range result.Events {
+		t.CountMissed()
+	}
+	if field, ok := errors.AsType[*tracker.FieldError](err); ok {
+		t.Note(nameOf(f), field)
+		return nil
+	}
+	if err == nil || errors.As(err, new(*trigger.LaunchError)) { // of the look-up of an author
+		return err
+	}
+	return &poll.StoreError{Err: err}
+}
+
+// onlyDetails reduces a report to its comments and blockers.
+func onlyDetails(r *provider.Report) {
+	r.Partial = true
+	r.Project = nil
+	r.Actions = nil
+}
