@@ -6,49 +6,145 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/servertest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// An issue without a card does not block, so a launch would start before the next poll.
-func TestABlockerWhoseWebhookWasLostGetsItsCardFirst(t *testing.T) {
-	t.Parallel()
-	w := newGiteaWorld(t, false)
-	first := w.repo.Open(t, writer, "first")
-	second := w.repo.Open(t, writer, "second")
-	blocked := w.repo.Open(t, writer, "blocked")
-	second.BlockBy(t, writer, first)
-	blocked.BlockBy(t, writer, second)
-	first.BlockBy(t, writer, blocked) // Gitea rejects only cycles of two
-	w.addWebhook()
-
-	blocked.Label(t, writer, "agent")
-
-	require.Equal(t, map[string]int{"blocked: labeled": 1}, w.fired())
-	card := w.card("blocked")
-	require.Len(t, card.BlockerIDs(), 1)
-	blocker, err := tracker.CardGet(t.Context(), w.Mem, card.TenantID, card.BlockerIDs()[0])
-	require.NoError(t, err)
-	require.Equal(t, "second", blocker.Title)
-	require.False(t, blocker.CreatedAt.After(card.CreatedAt))
-	require.Equal(t, []string{w.card("first").ID}, blocker.BlockerIDs())
+// waiters are triggers for the label "seen" that wait for blockers, by the outcome that they have in the end.
+var waiters = map[trigger.Outcome]trigger.SubscriptionSpec{
+	trigger.OutcomeLaunched: {If: trigger.Conditions{LabelsAll: []string{"seen"}}, WaitForBlockers: true, BotID: servertest.BotID},
+	trigger.OutcomeApplied:  {If: trigger.Conditions{LabelsAll: []string{"seen"}}, WaitForBlockers: true, Do: &trigger.CardAction{Comment: "Started"}},
 }
 
-func TestAnUnreadableBlockerHoldsUpNoWebhook(t *testing.T) {
+// requireBlocked requires that the trigger "waits" fires soon, and that its row waits for a blocker.
+func (w *virtualWorld) requireBlocked() {
+	w.t.Helper()
+	time.Sleep(soon)
+	row := w.onlyRow("waits")
+	require.Equal(w.t, trigger.StateWaiting, row.State, "the blocker is open, and the outcome is %q", row.Outcome)
+	require.Equal(w.t, trigger.ReasonBlocked, row.Reason)
+}
+
+// requireRelease closes a blocker, and requires that the row of the trigger "waits" soon has an outcome.
+func (w *virtualWorld) requireRelease(blocker *standInIssue, want trigger.Outcome) {
+	w.t.Helper()
+	blocker.finish()
+	time.Sleep(soon)
+	require.Equal(w.t, want, w.onlyRow("waits").Outcome, "the blocker is closed")
+}
+
+func TestABlockedIssueWaitsWhicheverWebhookIsLate(t *testing.T) {
 	t.Parallel()
-	w := newGiteaWorld(t, false)
-	blocker := w.repo.Open(t, writer, "blocker")
-	blocked := w.repo.Open(t, writer, "blocked")
-	blocked.BlockBy(t, writer, blocker)
-	w.addWebhook()
-	w.fail("/issues/1", http.StatusInternalServerError)
+	for name, c := range map[string]struct {
+		feed                 feed
+		creation, dependency fate
+	}{
+		"none":            {byWebhooks, punctual, punctual},
+		"late creation":   {byWebhooks, late, punctual},
+		"late dependency": {byWebhooks, punctual, late},
+		"lost creation":   {byWebhooks, lost, punctual},
+		"lost dependency": {byWebhooks, punctual, lost},
+		"both lost":       {byWebhooks, lost, lost},
+		"polling":         {feed: byPolls},
+	} {
+		for outcome, spec := range waiters {
+			t.Run(name+", "+string(outcome), func(t *testing.T) {
+				t.Parallel()
+				onEachTracker(t, c.feed, func(_ *testing.T, w *virtualWorld) {
+					blocked := w.openOld("blocked")
+					w.subscribe("waits", spec)
+					w.connect()
 
-	blocked.Label(t, writer, "agent")
+					var blocker *standInIssue
+					w.courier.with(c.creation, func() { blocker = w.open("blocker") })
+					w.courier.with(c.dependency, func() { blocked.blockBy(blocker) })
+					time.Sleep(time.Second)
+					blocked.label("seen")
 
-	require.Equal(t, map[string]int{"blocked: labeled": 1}, w.fired())
+					w.requireBlocked()
+					w.requireRelease(blocker, outcome)
+				})
+			})
+		}
+	}
+}
+
+func TestALaunchWaitsInACycleOfIssuesWithoutCards(t *testing.T) {
+	t.Parallel()
+	onEachTracker(t, byWebhooks, func(_ *testing.T, w *virtualWorld) {
+		w.subscribe("waits", waiters[trigger.OutcomeLaunched])
+		w.connect()
+		var blocked *standInIssue
+		w.courier.with(lost, func() {
+			first := w.open("first")
+			second := w.open("second")
+			blocked = w.open("blocked")
+			second.blockBy(first)
+			blocked.blockBy(second)
+			first.blockBy(blocked) // Gitea rejects only cycles of two
+		})
+
+		blocked.label("seen")
+
+		w.requireBlocked()
+	})
+}
+
+// Trackers list issues in different orders, and Linear's page has fewer than 20.
+func TestALaunchWaitsForBlockersThatAPollListsLater(t *testing.T) {
+	t.Parallel()
+	onEachTracker(t, byPolls, func(_ *testing.T, w *virtualWorld) {
+		direct := w.transport
+		w.transport = roundTripper(func(r *http.Request) (*http.Response, error) {
+			time.Sleep(50 * time.Millisecond) // so a launch can overtake the poll
+			return direct.RoundTrip(r)
+		})
+		w.subscribe("waits", waiters[trigger.OutcomeLaunched])
+		w.connect()
+		blocker := w.open("blocker")
+		for range 20 {
+			w.open("other")
+		}
+		blocked := w.open("blocked")
+
+		blocked.blockBy(blocker)
+		blocked.label("seen")
+
+		w.requireBlocked()
+		w.requireRelease(blocker, trigger.OutcomeLaunched)
+	})
+}
+
+func TestUnreadableBlockersHoldUpNoTriggerThatIgnoresThem(t *testing.T) {
+	t.Parallel()
+	for title, part := range map[string]issuePart{"blocker": historyPart, "blocked": blockersPart} {
+		t.Run(string(part), func(t *testing.T) {
+			t.Parallel()
+			onEachFeed(t, func(t *testing.T, w *virtualWorld) {
+				issues := map[string]*standInIssue{"blocked": w.openOld("blocked")}
+				w.connect()
+				w.courier.with(lost, func() {
+					issues["blocker"] = w.open("blocker")
+					issues["blocked"].blockBy(issues["blocker"])
+				})
+				issues[title].fail(part)
+
+				issues["blocked"].label("agent")
+				time.Sleep(soon)
+
+				require.Equal(t, trigger.OutcomeLaunched, w.onlyRow("labeled").Outcome)
+				if w.feed == byPolls {
+					require.Contains(t, w.follow().Problem, issues[title].name)
+				}
+			})
+		})
+	}
 }
 
 // firstWrites is a store that records new cards as they are first written.
@@ -72,40 +168,17 @@ func (s *firstWrites) CardsWrite(ctx context.Context, writes ...tracker.CardWrit
 // A crash may follow any write, and the sweeper then relays the card's first event.
 func TestAPollCreatesACardWithItsBlockers(t *testing.T) {
 	t.Parallel()
-	w := newGiteaWorld(t, false)
-	blocked := w.repo.Open(t, writer, "blocked")
-	blocked.BlockBy(t, writer, w.repo.Open(t, writer, "blocker"))
-	written := &firstWrites{Store: w.Mem}
-	w.store = written
+	onEachTracker(t, byPolls, func(t *testing.T, w *virtualWorld) {
+		written := &firstWrites{Store: w.Mem}
+		w.store = written
+		w.connect()
 
-	require.Empty(t, w.pollOnce())
+		w.open("blocked").blockBy(w.open("blocker"))
+		time.Sleep(soon)
 
-	w.replica.Stop()
-	require.Len(t, written.cards, 2)
-	require.Equal(t, "blocker", written.cards[0].Title)
-	require.Equal(t, []string{written.cards[0].ID}, written.cards[1].BlockerIDs())
-}
-
-// Linear lists the newest issues first.
-func TestABlockerOnALaterPageOfLinearGetsItsCardFirst(t *testing.T) {
-	t.Parallel()
-	const moreThanAPage = 20
-	s, w := newLinearWorld(t)
-	w.replica.Stop()
-	s.Age = 0
-	blocker := s.Open("ENG", "blocker")
-	for range moreThanAPage {
-		s.Open("ENG", "other")
-	}
-	s.Open("ENG", "blocked").Relate("blocks", blocker)
-	written := &firstWrites{Store: w.Mem}
-	w.store = written
-
-	require.Empty(t, w.pollOnce())
-
-	w.replica.Stop()
-	related := slices.DeleteFunc(written.cards, func(c *tracker.Card) bool { return c.Title == "other" })
-	require.Len(t, related, 2)
-	require.Equal(t, "blocker", related[0].Title)
-	require.Equal(t, []string{related[0].ID}, related[1].BlockerIDs())
+		w.replica.Stop()
+		blocked := slices.DeleteFunc(written.cards, func(c *tracker.Card) bool { return c.Title != "blocked" })
+		require.Len(t, blocked, 1)
+		require.Equal(t, []string{w.card("blocker").ID}, blocked[0].BlockerIDs())
+	})
 }

@@ -92,7 +92,6 @@ func TestOneIssueFailsNoPoll(t *testing.T) {
 	t.Parallel()
 	const timeline = "/issues/1/timeline"
 	for name, fault := range map[string]func(giteaWorld){
-		"an error": func(w giteaWorld) { w.fail(timeline, http.StatusInternalServerError) },
 		"a denial": func(w giteaWorld) { w.fail(timeline, http.StatusForbidden) },
 		"too large": func(w giteaWorld) {
 			w.repo.Intercept(func(rw http.ResponseWriter, r *http.Request) bool {
@@ -173,15 +172,6 @@ func TestAnOptionalPartFailsNoPoll(t *testing.T) {
 			require.Equal(t, map[string]int{"one: moved": 1}, w.fired())
 		})
 	}
-}
-
-func TestALookUpDoesWithoutFailingBlockers(t *testing.T) {
-	t.Parallel()
-	w := newGiteaWorld(t, false)
-	w.addWebhook()
-	w.fail("/dependencies", http.StatusInternalServerError)
-	w.repo.Open(t, writer, "one").Label(t, writer, "agent")
-	require.Equal(t, map[string]int{"one: labeled": 1}, w.fired())
 }
 
 func TestOneIssueHidesNoOtherBlockers(t *testing.T) {

@@ -1,6 +1,7 @@
 // Package providertest is the conformance suite for trackers. It runs a replica against a stand-in, and
 // checks that lost, repeated and reordered webhooks fire each trigger once, for issues and for pull requests (Run).
-// Publishing checks what the runner needs of a forge.
+// Publishing checks what the runner needs of a forge. The package's own tests play blockers, faults, comments and
+// order on Gitea, GitHub and Linear, in virtual time (onEachTracker).
 package providertest
 
 import (

@@ -49,20 +49,31 @@ func newWorld(t *testing.T, s Subject, posts bool) *world {
 	transport := launch.NewHTTP(launch.HTTPParams{Networks: launch.Loopback})
 	t.Cleanup(transport.Close)
 	w := &world{Subject: s, Bundle: servertest.New(t), t: t, api: &Gate{Next: transport}}
+	w.configure(posts)
+	w.start(time.Hour)
+	if s.Token != "" {
+		w.await(func() bool { return !w.polledAt().IsZero() })
+	}
+	return w
+}
+
+// configure saves the board, the triggers and the hook.
+func (w *world) configure(posts bool) {
+	t := w.t
 	columns := tracker.ColumnsFor([]string{Backlog, Ready, Review, "Done"})
 	require.NoError(t, w.Mem.Boards().Save(t.Context(), &tracker.Board{TenantID: tenantID, ID: boardID, Revision: 1, BoardSpec: tracker.BoardSpec{Columns: columns}}))
 	w.subscribe("labeled", trigger.SubscriptionSpec{BotID: servertest.BotID, If: trigger.Conditions{LabelsAll: []string{"agent"}}})
 	w.subscribe("moved", trigger.SubscriptionSpec{BotID: servertest.BotID, On: trigger.EventFilter{BoardID: boardID, To: "ready"}})
 	w.subscribe("commented", trigger.SubscriptionSpec{BotID: servertest.BotID, On: trigger.EventFilter{Command: "fix"}})
 
-	hook := &trigger.Hook{TenantID: tenantID, ID: hookID, HookSpec: s.Spec, Revision: 1, UpdatedAt: w.Mem.Now()}
+	hook := &trigger.Hook{TenantID: tenantID, ID: hookID, HookSpec: w.Spec, Revision: 1, UpdatedAt: w.Mem.Now()}
 	hook.BoardID = boardID
 	hook.Columns = trigger.HookColumns{Open: "backlog", Closed: "done"}
 	hook.Comments = true
 	if !posts {
 		hook.Writes.Comments = trigger.Off
 	}
-	for field, secret := range map[*trigger.Sealed]string{&hook.Secret: Secret, hook.TokenField(): s.Token} {
+	for field, secret := range map[*trigger.Sealed]string{&hook.Secret: Secret, hook.TokenField(): w.Token} {
 		if secret != "" {
 			sealed, err := w.Sealer.Seal(hook.Owner(), []byte(secret))
 			require.NoError(t, err)
@@ -71,11 +82,6 @@ func newWorld(t *testing.T, s Subject, posts bool) *world {
 		}
 	}
 	require.NoError(t, w.Mem.Hooks().Save(t.Context(), hook))
-	w.start(time.Hour)
-	if s.Token != "" {
-		w.await(func() bool { return !w.polledAt().IsZero() })
-	}
-	return w
 }
 
 func (w *world) start(pollEvery time.Duration) {
