@@ -132,6 +132,7 @@ linters:
             - github.com/triggerd/triggerd/pkg/trigger$
             - github.com/triggerd/triggerd/internal/text
             - github.com/triggerd/triggerd/internal/cron
+            - github.com/triggerd/triggerd/internal/base/retired
             - cel.dev/cel-go
             - github.com/ncruces/go-strftime
           deny:

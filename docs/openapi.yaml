@@ -8406,12 +8406,15 @@ components:
         next_step:
           description: "stranded, outbox_rejected, red_base: what to do"
           type: string
+        partial:
+          description: "hook_failing: only a repository or single issues are affected"
+          type: boolean
         projection:
           type: string
         reason:
           type: string
         repository:
-          description: "waiting: the repository for which no worker is running. red_base: the one whose base branch fails its check"
+          description: "waiting: the repository for which no worker is running. red_base: the one whose base branch fails its check. hook_failing: the one that is affected"
           type: string
         severity:
           description: "critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"

@@ -74,7 +74,7 @@ func TestAFailingListIsReportedAndResumed(t *testing.T) {
 		require.Empty(p.t, p.after(5*time.Minute))
 		require.Contains(p.t, p.state().Follow.Problem, "the open issues of "+p.Name)
 		p.override.Store(nil)
-		require.Equal(p.t, []tracker.Kind{tracker.KindDeleted}, p.after(time.Minute+onePoll))
+		require.Equal(p.t, []tracker.Kind{tracker.KindDeleted}, p.after(2*(time.Minute+onePoll)), "after the retry and the second proof")
 		require.Empty(p.t, p.state().Follow.Problem)
 	})
 }

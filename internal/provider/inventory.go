@@ -17,6 +17,8 @@ type Inventory interface {
 	Locate(ctx context.Context, card *tracker.Card) (*Report, error)
 	// Labels returns the names of the labels that a repository's issues can have.
 	Labels(ctx context.Context, repo string) ([]string, error)
+	// Archived reports whether a repository is read-only. For one that was deleted, the error has the status 404.
+	Archived(ctx context.Context, repo string) (bool, error)
 	// PolledUntil returns the tracker's time from which on Changed lists updated issues for a Query.Cursor.
 	PolledUntil(cursor string) time.Time
 }

@@ -23,7 +23,8 @@ type suspectIndexes struct {
 func newSuspectIndexes(t *tables) suspectIndexes {
 	return suspectIndexes{
 		subscriptions: t.subscriptions.index(func(s *trigger.Subscription) []string {
-			return termIf(s.Failing != "" || (s.Paused && s.PausedBy == trigger.StormGuard))
+			byGuard := s.PausedBy == trigger.StormGuard || s.PausedBy == trigger.PausedByTriggerd
+			return termIf(s.Failing != "" || (s.Paused && byGuard))
 		}),
 		ledgers: t.receipts.index(func(r *trigger.Receipt) []string { return termIf(r.Problems != nil && len(r.Problems.Problems) > 0) }),
 		polls: t.hookStates.index(func(s *trigger.HookState) []string {

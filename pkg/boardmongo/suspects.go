@@ -61,10 +61,11 @@ type suspectBranch struct {
 func suspectBranches(q trigger.SuspectQuery) []suspectBranch {
 	recent := bson.D{{Key: "$gte", Value: q.Since}}
 	recentAudit := bson.D{{Key: "$gte", Value: trigger.KeyOf(&trigger.AuditEntry{At: q.Since}).ExpireAt}}
+	guards := in([]string{trigger.StormGuard, trigger.PausedByTriggerd})
 	with := func(filter bson.D, more ...bson.E) bson.D { return slices.Concat(filter, more) }
 	return []suspectBranch{
 		{collSubscriptions, bson.D{{Key: "failing", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$gt", Value: ""}}}}, true},
-		{collSubscriptions, bson.D{{Key: "paused", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$eq", Value: true}}}, {Key: "paused_by", Value: trigger.StormGuard}}, true},
+		{collSubscriptions, bson.D{{Key: "paused", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$eq", Value: true}}}, {Key: "paused_by", Value: guards}}, true},
 		{collReceipts, with(ledgersWithProblems, anyTenant), true},
 		{collAudit, bson.D{{Key: "expire_at", Value: recentAudit}}, false},
 		{collEffects, with(doneRuns, bson.E{Key: "updated_at", Value: recent}), false},

@@ -102,6 +102,16 @@ type HookFollow struct {
 	AskedAt time.Time `json:"asked_at,omitempty,omitzero"`
 	// Problem says in words why the hook can't follow GitHub, or a part of it.
 	Problem string `json:"problem,omitempty"`
+	// Notes are the problems of single issues and repositories. They outlast an outage. OnlyNotes is set if Problem has
+	// nothing else.
+	Notes     []HookNote `json:"notes,omitempty"`
+	OnlyNotes bool       `json:"only_notes,omitempty"`
+}
+
+// HookNote is a problem of a repository. If Repository is empty, it has those of all smaller parts, such as issues.
+type HookNote struct {
+	Repository string `json:"repository,omitempty"`
+	Text       string `json:"text"`
 }
 
 // Lists reports whether a hook lists a repository, perhaps by an earlier name with the same owner. id and
@@ -177,6 +187,8 @@ type HookComparison struct {
 	// Labels has the labels of the hook's repositories, and Vanished those that they no longer have. Both are folded.
 	Labels   []string `json:"labels,omitempty"`
 	Vanished []string `json:"vanished,omitempty"`
+	// Retired has the repositories with unfinished cards that are archived or deleted.
+	Retired []HookNote `json:"retired,omitempty"`
 }
 
 // HookQuotaID returns the id of the state that has the HookQuota of a hook's token. Each installation of

@@ -23,6 +23,7 @@ type Pause struct {
 }
 
 // PausedByTriggerd is the By of pauses of bots that fail or are busy. Their At is when that began.
+// It is also the PausedBy of a trigger whose protecting label has vanished.
 const PausedByTriggerd = "triggerd"
 
 // Ended reports whether the pause ended by itself.

@@ -7,11 +7,17 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
+// Archived implements provider.Inventory.
+func (c *client) Archived(ctx context.Context, repo string) (bool, error) {
+	var r struct{ Archived bool }
+	err := c.get(ctx, "/repos/"+repo, &r)
+	return r.Archived, err
+}
+
 // checkNotArchived fails with the status 423 if a repository is archived. The server itself rejects only comments and
 // new issues there, so a rule would close issues without its warning.
 func (c *client) checkNotArchived(ctx context.Context, repo string) error {
-	var r struct{ Archived bool }
-	if err := c.get(ctx, "/repos/"+repo, &r); err != nil || !r.Archived {
+	if archived, err := c.Archived(ctx, repo); !archived {
 		return unlessDenied(err)
 	}
 	return &trigger.LaunchError{

@@ -19,6 +19,8 @@ import (
 type Cards struct {
 	Store trigger.Store
 	Board *engine.Board
+	// Labels, if set, distinguishes a deleted label from one that was removed from an issue.
+	Labels LabelLister
 }
 
 // ErrGone says that an issue gets no card, because it has left its repository.
@@ -64,7 +66,7 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 			if moved, revealed = mirror.RevealedMove(m, d, card, now); moved != nil {
 				return moved, revealed, nil
 			}
-			return mirror.Merge(m, d)(card, now)
+			return c.guardLabels(ctx, m.HookID, mirror.Merge(m, d))(card, now)
 		})
 		if !changed.Written && changed.Card != nil && changed.Card.Deleted {
 			changed.Card = nil

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -39,6 +38,8 @@ type Snapshot struct {
 	Change *mirror.Change
 	// PolledUntil is as in mirror.Repair. It is zero for an issue that polls have skipped.
 	PolledUntil time.Time
+	// Import creates the card with its comments and blockers, which fires nothing. Only Locate sets it.
+	Import func(context.Context) error
 }
 
 // Source reads a hook's tracker for a Comparison. The methods that send requests are those of provider.Inventory.
@@ -49,6 +50,7 @@ type Source interface {
 	OpenIssues(ctx context.Context, repo, page string) (_ []Snapshot, next string, _ error)
 	Locate(ctx context.Context, card *tracker.Card) (Snapshot, error)
 	Labels(ctx context.Context, repo string) ([]string, error)
+	Archived(ctx context.Context, repo string) (bool, error)
 }
 
 // ErrNotFollowed is the error of Source.OpenIssues for a name that has left Repositories. The next pass has the new one.
@@ -81,15 +83,19 @@ type pass struct {
 	id       string // the Bulk of its events
 	revision int64  // of the hook
 	tasks    []*task
-	// stored is set once the result is stored. Only tasks that have failed are left then.
+	// stored is set once the result is stored. Only tasks that have failed or seek a second proof are left then.
 	stored bool
 	hidden []string
 	labels labelCensus
+	// retired has a note for each repository that is archived or deleted.
+	retired map[string]string
+	// missing has the ids of the cards of those that count as deleted.
+	missing map[string][]string
 }
 
 // task is a part of a pass that fails independently of the others.
 type task struct {
-	name string
+	name, repo string
 	// step sends a few requests. After an error, it is called again.
 	step     func(context.Context, *Comparison) (done bool, _ error)
 	failures int
@@ -118,8 +124,24 @@ func (c *Comparison) Run(ctx context.Context) (again time.Duration, err error) {
 }
 
 func (c *Comparison) isDue() bool {
-	last := c.Progress.state.Comparison
-	return last.Revision != c.Hook.Revision || c.Began.Sub(last.At) >= compareEvery
+	return isComparisonDue(c.Progress.state.Comparison, c.Hook, c.Began)
+}
+
+func isComparisonDue(last *trigger.HookComparison, hook *trigger.Hook, now time.Time) bool {
+	return last.Revision != hook.Revision || now.Sub(last.At) >= compareEvery
+}
+
+// Sooner returns the shorter of two waits for the next turn, of which 0 means none.
+func Sooner(a, b time.Duration) time.Duration { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+// untilProof returns the wait until a task seeks its second proof; 0 if none does.
+func (p *pass) untilProof(now time.Time) (wait time.Duration) {
+	for _, t := range p.tasks {
+		if t.failures == 0 {
+			wait = Sooner(wait, max(t.retryAt.Sub(now), time.Second))
+		}
+	}
+	return wait
 }
 
 // load reads the stored result. If another replica has stored that, it ends this replica's pass.
@@ -141,10 +163,11 @@ func (c *Comparison) load(ctx context.Context) error {
 	return nil
 }
 
-// plan returns a new pass. It lists only the repositories that have unfinished cards.
+// plan returns a new pass. It lists only the repositories that have unfinished cards, or have lost one.
 func (c *Comparison) plan(ctx context.Context) (*pass, error) {
 	p := &pass{id: bulkwork.Repair + uuid.NewString(), revision: c.Hook.Revision}
 	cardIDs := make(map[string][]string) // by repository
+	allIDs := make(map[string][]string)  // also those of repositories that are no longer listed
 	var after *tracker.CardKey
 	for {
 		cards, next, err := c.unfinished(ctx, c.Hook, after, tracker.CardScanMax, c.Hook.Hosts)
@@ -152,20 +175,42 @@ func (c *Comparison) plan(ctx context.Context) (*pass, error) {
 			return nil, err
 		}
 		for i := range cards {
-			if repo := c.Source.RepositoryOf(&cards[i]); repo != "" && !c.isJustImported(&cards[i]) {
-				cardIDs[repo] = append(cardIDs[repo], cards[i].ID)
+			if c.isJustImported(&cards[i]) {
+				continue
+			}
+			repo := c.Source.RepositoryOf(&cards[i])
+			name := cmp.Or(repo, cards[i].External.Repo)
+			allIDs[name] = append(allIDs[name], cards[i].ID)
+			if repo != "" {
+				key := strings.ToLower(repo)
+				cardIDs[key] = append(cardIDs[key], cards[i].ID)
 			}
 		}
 		if after = next; next == nil {
 			break
 		}
 	}
-	for _, repo := range slices.Sorted(maps.Keys(cardIDs)) {
-		r := &repair{pass: p, repo: repo, missing: cardIDs[repo]}
-		p.tasks = append(p.tasks, &task{name: "the open issues of " + repo, step: r.step})
+	if err := c.planRetirements(ctx, p, allIDs); err != nil {
+		return nil, err
+	}
+	for _, repo := range c.Source.Repositories() {
+		if err := c.planRepair(ctx, p, repo, cardIDs[strings.ToLower(repo)]); err != nil {
+			return nil, err
+		}
 	}
 	p.tasks = append(p.tasks, p.labels.begin(c.Source.Repositories())...)
 	return p, nil
+}
+
+func (c *Comparison) planRepair(ctx context.Context, p *pass, repo string, cardIDs []string) error {
+	if len(cardIDs) == 0 {
+		if lost, err := c.Received(ctx, c.Hook.TenantID, removedID(c.Hook, repo)); !lost {
+			return err
+		}
+	}
+	r := &repair{pass: p, repo: repo, missing: cardIDs}
+	p.tasks = append(p.tasks, &task{name: "the open issues of " + repo, repo: repo, step: r.step})
+	return nil
 }
 
 // isJustImported reports whether the hook's first comparison would only repeat the import of a card.
@@ -180,9 +225,9 @@ func (c *Comparison) advance(ctx context.Context, p *pass) (again time.Duration,
 		at := slices.IndexFunc(p.tasks, func(t *task) bool { return !t.retryAt.After(c.Began) })
 		switch {
 		case at < 0 && steps == 0 && p.stored:
-			return 0, nil
+			return p.untilProof(c.Store.Now()), nil
 		case at < 0:
-			return 0, c.save(ctx, p)
+			return p.untilProof(c.Store.Now()), c.save(ctx, p)
 		case steps > 0 && c.Store.Now().After(until):
 			return compareAgain, nil
 		}
@@ -190,6 +235,9 @@ func (c *Comparison) advance(ctx context.Context, p *pass) (again time.Duration,
 		part, cancel := provider.Share(ctx)
 		done, err := t.step(part, c)
 		cancel()
+		if err == nil && t.failures > 0 {
+			p.recheck(t.repo)
+		}
 		switch {
 		case provider.EndsPoll(ctx, err):
 			return 0, err
@@ -216,6 +264,10 @@ func (c *Comparison) save(ctx context.Context, p *pass) error {
 		state.Comparison.At = last.At
 	}
 	state.Comparison.Labels, state.Comparison.Vanished = p.labels.result(last)
+	state.Comparison.Retired = p.retiredNotes()
+	if err := c.pauseForUnused(ctx, p, state.Comparison.Vanished); err != nil {
+		return err
+	}
 	if err := c.Store.HookStates().Save(ctx, &state); err != nil {
 		c.Progress.readAt = time.Time{}
 		return err
@@ -231,11 +283,14 @@ func (c *Comparison) save(ctx context.Context, p *pass) error {
 // hiddenNamed is how many hidden issues a problem names.
 const hiddenNamed = 5
 
-// report notes the tasks that have failed repeatedly, and the hidden issues that still have cards.
+// report notes retired repositories, the tasks that have failed repeatedly, and the hidden issues that still have cards.
 func (c *Comparison) report(ctx context.Context) error {
+	for _, note := range c.Progress.state.Comparison.Retired {
+		c.Note(note.Repository, &RepositoryError{errors.New(note.Text)})
+	}
 	if p := c.Progress.pass; p != nil {
 		for _, t := range p.tasks {
-			if t.failures > 1 {
+			if t.failures > 1 && p.retired[t.repo] == "" {
 				c.Note(t.name, t.err)
 			}
 		}

@@ -86,10 +86,14 @@ const pacersMax = 10_000
 
 // New returns a handler for Route.
 func New(p Params) *Handler {
-	return &Handler{
+	h := &Handler{
 		Params: p, latest: newLatest(p.Store, p.Logger), bodies: semaphore.NewWeighted(bodiesMax),
 		unsigned: &zerolog.BurstSampler{Burst: unsignedLogged, Period: time.Minute},
 	}
+	if p.Labels == nil && p.Transport != nil {
+		h.Labels = trackerLabels{h}
+	}
+	return h
 }
 
 // Answer is the answer to a delivery.

@@ -22,7 +22,7 @@ const (
 type labelCensus struct {
 	// present has the labels that the tracker has shown in this pass, and mirrored those that it reported earlier.
 	present, mirrored labelSet
-	// unread counts the repositories whose labels have not been listed.
+	// unread counts the repositories whose labels have not been listed. Without any, it stays 1.
 	unread int
 }
 
@@ -39,12 +39,12 @@ func (s labelSet) add(names ...string) {
 
 // begin returns the tasks that list the labels.
 func (l *labelCensus) begin(repos []string) (tasks []*task) {
-	*l = labelCensus{present: labelSet{}, mirrored: labelSet{}, unread: len(repos)}
+	*l = labelCensus{present: labelSet{}, mirrored: labelSet{}, unread: max(1, len(repos))}
 	if len(repos) > censusRepositoriesMax {
 		return nil
 	}
 	for _, repo := range repos {
-		tasks = append(tasks, &task{name: "the labels of " + repo, step: func(ctx context.Context, c *Comparison) (bool, error) {
+		tasks = append(tasks, &task{name: "the labels of " + repo, repo: repo, step: func(ctx context.Context, c *Comparison) (bool, error) {
 			names, err := c.Source.Labels(ctx, repo)
 			if err != nil {
 				return false, err

@@ -42,6 +42,8 @@ type Turn struct {
 	Pause func(context.Context) error
 	// Note records a problem that does not end the turn.
 	Note func(what string, err error)
+	// Outage is set by a turn that could read no repository.
+	Outage bool
 	// Imported counts new cards, and Changes events, for the metrics.
 	Imported, Changes int64
 
@@ -71,6 +73,7 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 			return err
 		}
 	}
+	refused := 0
 	var failed error // is retried soon, but holds up no other repository
 	for i := range follow.Cursors {
 		cursor := &follow.Cursors[i]
@@ -83,10 +86,14 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 		err := h.readChanges(ctx, t, cursor)
 		if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && !failure.Permanent && !endsPoll(ctx, err) {
 			failed = err
-		} else if err := t.tolerate(ctx, cursor.Repository, err); err != nil {
+		} else if endsPoll(ctx, err) {
 			return err
+		} else if err != nil {
+			t.Note(cursor.Repository, &RepositoryError{err})
+			refused++
 		}
 	}
+	t.Outage = refused == len(follow.Cursors)
 	if err := h.retryUnread(ctx, t); err != nil {
 		return err
 	}

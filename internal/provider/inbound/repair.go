@@ -10,7 +10,6 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 const (
@@ -31,6 +30,8 @@ type repair struct {
 	// missing has the ids of the unfinished cards whose issues have not been seen yet.
 	missing []string
 	hidden  int
+	// cardless has the listed issues that have no card.
+	cardless []Snapshot
 }
 
 func (r *repair) step(ctx context.Context, c *Comparison) (done bool, err error) {
@@ -47,6 +48,7 @@ func (r *repair) step(ctx context.Context, c *Comparison) (done bool, err error)
 
 func (r *repair) readPage(ctx context.Context, c *Comparison) error {
 	var next string
+	r.cardless = nil
 	seen := make(map[string]bool)
 	err := r.apply(ctx, c, func() (page []Snapshot, err error) {
 		page, next, err = c.Source.OpenIssues(ctx, r.repo, r.page)
@@ -60,6 +62,9 @@ func (r *repair) readPage(ctx context.Context, c *Comparison) error {
 	if err != nil {
 		return err
 	}
+	if err := r.planRestores(ctx, c); err != nil {
+		return err
+	}
 	r.missing = slices.DeleteFunc(r.missing, func(id string) bool { return seen[id] })
 	r.page = next
 	r.pages++
@@ -67,11 +72,28 @@ func (r *repair) readPage(ctx context.Context, c *Comparison) error {
 	return nil
 }
 
+// planRestores adds a task for each issue of the page whose card triggerd has removed.
+func (r *repair) planRestores(ctx context.Context, c *Comparison) error {
+	for _, s := range r.cardless {
+		gone, err := c.Gone(ctx, c.Hook.TenantID, s.CardID)
+		if err != nil {
+			return err
+		}
+		if gone {
+			card := &tracker.Card{TenantID: c.Hook.TenantID, ID: s.CardID, External: &s.Change.Issue.External}
+			step := func(ctx context.Context, c *Comparison) (bool, error) { return true, c.restore(ctx, card) }
+			r.pass.tasks = append(r.pass.tasks, &task{name: card.Name(), repo: r.repo, step: step})
+		}
+	}
+	return nil
+}
+
 // lookUpNext asks for the next missing issue. Its absence from the list proves nothing.
 func (r *repair) lookUpNext(ctx context.Context, c *Comparison) error {
 	id := r.missing[0]
 	cards, err := c.liveCards(ctx, []string{id})
-	if card := cards[id]; card != nil && mirror.IsOpen(card) {
+	card := cards[id]
+	if card != nil && mirror.IsOpen(card) {
 		err = r.apply(ctx, c, func() ([]Snapshot, error) {
 			snapshot, err := c.Source.Locate(ctx, card)
 			return []Snapshot{snapshot}, err
@@ -84,10 +106,22 @@ func (r *repair) lookUpNext(ctx context.Context, c *Comparison) error {
 		return nil
 	}
 	if errors.Is(err, provider.ErrIssueGone) {
-		err = c.Remove(ctx, c.Hook, id, r.pass.id)
+		err = r.remove(ctx, c, card)
+	} else if err == nil {
+		err = c.forget(ctx, c.Hook.TenantID, missingPrefix+id)
 	}
 	if err != nil {
 		r.missing = append(r.missing, id)
+	}
+	return err
+}
+
+// remove removes a card, or adds the task that seeks the second proof.
+func (r *repair) remove(ctx context.Context, c *Comparison, card *tracker.Card) error {
+	wait, err := RemoveIfProven(ctx, &c.Cards, c.Hook, card, r.pass.id)
+	if err == nil && wait > 0 {
+		again := &repair{pass: r.pass, repo: r.repo, listed: true, missing: []string{card.ID}}
+		r.pass.tasks = append(r.pass.tasks, &task{name: card.Name(), repo: r.repo, step: again.step, retryAt: c.Store.Now().Add(wait)})
 	}
 	return err
 }
@@ -119,7 +153,8 @@ func (r *repair) apply(ctx context.Context, c *Comparison, read func() ([]Snapsh
 	return nil
 }
 
-// differing returns the snapshots that would change their cards, by card id, and counts the labels of all.
+// differing returns the snapshots that would change their cards, by card id, counts the labels of all, and
+// collects those without a card.
 func (r *repair) differing(ctx context.Context, c *Comparison, snapshots []Snapshot) (map[string]Snapshot, error) {
 	ids := make([]string, len(snapshots))
 	for i, s := range snapshots {
@@ -132,7 +167,11 @@ func (r *repair) differing(ctx context.Context, c *Comparison, snapshots []Snaps
 	differing := make(map[string]Snapshot)
 	for _, s := range snapshots {
 		card := cards[s.CardID]
-		if card == nil || s.Change == nil {
+		if s.Change == nil {
+			continue
+		}
+		if card == nil {
+			r.cardless = append(r.cardless, s)
 			continue
 		}
 		r.pass.labels.count(card, &s.Change.Issue)
@@ -145,26 +184,11 @@ func (r *repair) differing(ctx context.Context, c *Comparison, snapshots []Snaps
 
 func (r *repair) write(ctx context.Context, c *Comparison, s Snapshot) error {
 	_, err := c.Board.Change(ctx, c.Hook.TenantID, s.CardID, func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		next, event, err := mirror.Repair(c.Mapping, s.Change, s.PolledUntil)(card, now)
+		next, event, err := c.guardLabels(ctx, c.Hook.ID, mirror.Repair(c.Mapping, s.Change, s.PolledUntil))(card, now)
 		if event != nil {
 			event.Bulk = r.pass.id
 		}
 		return next, event, err
-	})
-	return err
-}
-
-// Remove deletes a card after provider.ErrIssueGone, as the issue's webhook would have. bulk may be empty.
-func (c *Cards) Remove(ctx context.Context, hook *trigger.Hook, cardID, bulk string) error {
-	if err := c.Remember(ctx, hook.TenantID, gonePrefix+cardID, ""); err != nil {
-		return err
-	}
-	_, err := c.Board.Edit(ctx, hook.TenantID, cardID, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		if card == nil || card.BoardID != hook.BoardID {
-			return nil, nil, nil
-		}
-		card.Deleted = true
-		return card, &tracker.BoardEvent{Kind: tracker.KindDeleted, Actor: mirror.Importer(hook.ID), FromColumn: card.ColumnID, Bulk: bulk}, nil
 	})
 	return err
 }

@@ -17,18 +17,18 @@ import (
 func (h *Handler) compare(ctx context.Context, t *Turn) error {
 	c := Comparison{
 		Cards: h.Cards, Hook: t.Hook, Mapping: mirror.NewMapping(t.Hook, providers.Of(&t.Hook.HookSpec).Info(), t.Follow),
-		Source: trackerSource{t, h.Store}, Progress: &t.Memory.comparison, Began: t.began, Interval: t.Interval, Note: t.Note,
+		Source: trackerSource{t, h}, Progress: &t.Memory.comparison, Began: t.began, Interval: t.Interval, Note: t.Note,
 		ImportBegan: t.Follow.Import.BeganAt,
 	}
 	again, err := c.Run(ctx)
-	t.Again = cmp.Or(again, t.Again)
+	t.Again = Sooner(again, t.Again)
 	return err
 }
 
 // trackerSource is the Source of a provider.Tracker.
 type trackerSource struct {
 	*Turn
-	clock trigger.Clock
+	handler *Handler
 }
 
 func (s trackerSource) Repositories() []string { return s.Hook.Repositories }
@@ -48,7 +48,7 @@ func (s trackerSource) cursorOf(repo string) trigger.HookCursor {
 }
 
 func (s trackerSource) OpenIssues(ctx context.Context, repo, page string) (snapshots []Snapshot, next string, _ error) {
-	asked := s.clock.Now()
+	asked := s.handler.Store.Now()
 	reports, next, err := s.client.OpenIssues(ctx, repo, page)
 	for i := range reports {
 		snapshots = append(snapshots, s.snapshot(&reports[i], asked))
@@ -57,7 +57,7 @@ func (s trackerSource) OpenIssues(ctx context.Context, repo, page string) (snaps
 }
 
 func (s trackerSource) Locate(ctx context.Context, card *tracker.Card) (Snapshot, error) {
-	asked := s.clock.Now()
+	asked := s.handler.Store.Now()
 	report, err := s.client.Locate(ctx, card)
 	if err != nil {
 		return Snapshot{}, err
@@ -65,7 +65,33 @@ func (s trackerSource) Locate(ctx context.Context, card *tracker.Card) (Snapshot
 	if !s.Hook.Follows(report.Issue.Repo) { // it has moved to another team, and no poll lists it
 		return Snapshot{}, provider.ErrIssueHidden
 	}
-	return s.snapshot(report, asked), nil
+	found := s.snapshot(report, asked)
+	found.Import = func(ctx context.Context) error { return s.importIssue(ctx, &report.Issue.External) }
+	return found, nil
+}
+
+// importIssue gives an issue a card. Nothing that has happened until now is news.
+func (s trackerSource) importIssue(ctx context.Context, issue *tracker.External) error {
+	asked := s.handler.Store.Now()
+	report, err := s.client.Read(ctx, issue, connectedAt(s.Hook, s.Follow, issue.Repo).Truncate(time.Second))
+	if report == nil || err != nil {
+		return cmp.Or(err, error(&trigger.LaunchError{Message: "the issue is listed, but can't be read"}))
+	}
+	s.applying.Lock()
+	defer s.applying.Unlock()
+	a := s.handler.polledApplier(s.Turn, report)
+	a.news = &provider.Period{Since: asked, CommentsSince: asked}
+	return a.apply(ctx, func(now *mirror.Change, card *tracker.Card, _ time.Time) []*mirror.Change {
+		if card != nil {
+			return nil
+		}
+		now.Asked = asked
+		return []*mirror.Change{now}
+	})
+}
+
+func (s trackerSource) Archived(ctx context.Context, repo string) (bool, error) {
+	return s.client.Archived(ctx, repo)
 }
 
 func (s trackerSource) Labels(ctx context.Context, repo string) ([]string, error) {

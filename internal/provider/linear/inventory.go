@@ -69,3 +69,9 @@ func (*client) PolledUntil(text string) time.Time {
 	_ = json.Unmarshal([]byte(text), &at) // without a cursor, nothing was polled
 	return at.Since
 }
+
+// Archived implements provider.Inventory. Linear lists no archived team, so that counts as deleted.
+func (c *client) Archived(ctx context.Context, team string) (bool, error) {
+	_, err := c.team(ctx, team)
+	return false, err
+}

@@ -36,8 +36,12 @@ func (a *Attempt) RemoveIfGone(ctx context.Context, failed error, locate func(*t
 		return "", failed
 	}
 	cards := inbound.Cards{Store: a.Store, Board: a.Board}
-	if err := cards.Remove(ctx, a.Hook, card.ID, a.Row.Event.Bulk); err != nil {
+	wait, err := inbound.RemoveIfProven(ctx, &cards, a.Hook, card, a.Row.Event.Bulk)
+	if err != nil {
 		return "", err
+	}
+	if wait > 0 {
+		return "", &trigger.LaunchError{Message: "the issue seems to be deleted, which the next attempt verifies", RetryAfter: wait, Definite: failure.Definite}
 	}
 	return trigger.OutcomeCardGone, nil
 }

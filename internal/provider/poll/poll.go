@@ -112,6 +112,8 @@ type entry struct {
 	polled bool // by this replica
 	fast   bool // in its latest turn here
 	memory Memory
+	// repositories has the repository of each note about one, by its text. A Poller may repeat the texts of earlier turns.
+	repositories map[string]string
 }
 
 // New returns a Scheduler that is ready to Start.

@@ -51,6 +51,8 @@ type Turn struct {
 	Rest time.Duration
 	// Problems are shown in the hook's status after the turn.
 	Problems []string
+	// Outage is set if they concern the whole hook, although the turn has continued.
+	Outage bool
 
 	scheduler *Scheduler
 	entry     *entry
@@ -111,6 +113,7 @@ func (s *Scheduler) begin(ctx context.Context, ref trigger.HookRef, e *entry) (*
 	}
 	if follow.Revision != hook.Revision { // the edit may have solved it, and this turn may take a while
 		follow.Problem = ""
+		follow.Notes = nil
 	}
 	if follow.By == "" { // otherwise the previous turn has not ended, and is still due
 		follow.NextAt = now // if this replica dies, another one continues when the lease expires
@@ -191,6 +194,7 @@ func (t *Turn) pollTracker(ctx context.Context) error {
 	}
 	err := t.scheduler.Trackers(ctx, turn)
 	t.Again = turn.Again
+	t.Outage = t.Outage || turn.Outage
 	t.scheduler.imported.Add(turn.Imported)
 	t.scheduler.missed.Add(turn.Changes)
 	return Classify(err)
@@ -275,15 +279,24 @@ func (t *Turn) end(ctx context.Context, err error) time.Time {
 	}
 	follow.NextAt = now.Add(t.Rest)
 	if !stopped && !errors.Is(err, ErrLater) {
+		partial := len(t.Problems)
+		if err == nil {
+			t.entry.forgetRepositories(t.Problems)
+		}
+		if err == nil && !t.Outage {
+			follow.Notes = t.notes()
+		}
 		wait := t.explain(err)
 		if t.Rest > max(wait, time.Minute) {
 			t.Problems = append(t.Problems, t.Hook.Title()+"'s rate limit is low, so polling is slower until it resets")
 		}
-		problem := tracker.Clip(strings.Join(t.Problems, "; "), problemMaxBytes)
+		outageFirst := slices.Concat(t.Problems[partial:], t.Problems[:partial]) // long notes must not displace it
+		problem := tracker.Clip(strings.Join(outageFirst, "; "), problemMaxBytes)
 		if problem != "" && problem != follow.Problem {
 			s.Logger.Warn().Str("tenant", t.Hook.TenantID).Str("hook", t.Hook.ID).Str("why", problem).Msg("hook: can't sync with the tracker")
 		}
 		follow.Problem = problem
+		follow.OnlyNotes = !t.Outage && partial > 0 && len(t.Problems) == partial
 		follow.NextAt = now.Add(max(wait, t.Rest))
 	}
 	follow.By = ""
@@ -307,7 +320,7 @@ func (t *Turn) explain(err error) time.Duration {
 		}
 	case ok && failure.Busy:
 		if failure.RetryAfter >= provider.LimitedPause {
-			t.Problems = slices.Insert(t.Problems, 0, t.Hook.Title()+"'s rate limit is reached: the sync continues automatically")
+			t.Problems = append(t.Problems, t.Hook.Title()+"'s rate limit is reached: the sync continues automatically")
 		}
 		return max(failure.RetryAfter, time.Second)
 	case ok && failure.Permanent:
@@ -331,9 +344,12 @@ func (t *Turn) explain(err error) time.Duration {
 // advisor is the cause of an error whose message says what to do better than its status would.
 type advisor interface{ Advises() }
 
-// Note adds a problem that concerns only a part of what the hook follows, such as a repository.
+// Note adds a problem that concerns only a part of what the hook follows, such as a repository. If what is empty,
+// the problem concerns all.
 func (t *Turn) Note(what string, err error) {
-	if len(t.Problems) >= notesMax {
+	if what == "" {
+		t.Outage = true
+	} else if len(t.Problems) >= notesMax {
 		return
 	}
 	text := Message(err)
@@ -354,6 +370,9 @@ func (t *Turn) Note(what string, err error) {
 	}
 	if what != "" {
 		text = what + ": " + text
+	}
+	if errors.As(err, new(*inbound.RepositoryError)) {
+		t.entry.noteRepository(what, text)
 	}
 	t.Problems = append(t.Problems, text)
 }

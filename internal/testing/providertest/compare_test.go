@@ -89,6 +89,8 @@ func removesGoneIssues(t *testing.T, b backlog) {
 	w.subscribe("waits", trigger.SubscriptionSpec{BotID: servertest.BotID, When: `card.title == "ready"`, WaitForBlockers: true})
 	w.edit("blocked", tracker.Edit{Title: new("ready")})
 	require.Equal(t, trigger.ReasonBlocked, w.awaitRow("waits", trigger.StateWaiting).Reason)
+	w.missedBefore("blocker")
+	w.missedBefore("transferred")
 	blocker.remove()
 	transferred.remove()
 	if b.Spec.Provider == "linear" { // its polls find the trash too
@@ -116,6 +118,7 @@ func writeRemovesCard(t *testing.T, b backlog) {
 	}
 	w := b.connect(t)
 	for title, edit := range edits {
+		w.missedBefore(title)
 		issues[title].remove()
 		w.edit(title, edit)
 		w.fired()
@@ -130,6 +133,8 @@ func keepsCards(t *testing.T, b backlog) {
 	b.open("one", "keep")
 	deleted := b.open("deleted")
 	w := b.connect(t)
+	w.missedBefore("one")
+	w.missedBefore("deleted")
 	deleted.remove()
 	w.setToken("a-revoked-token")
 	w.pollOnce()

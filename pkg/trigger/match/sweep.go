@@ -9,6 +9,7 @@ import (
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -35,6 +36,9 @@ func (m *Matcher) MayHold(card *tracker.Card) bool {
 
 // Selects reports whether a sweep's event fires the subscription for the card as it is now.
 func (m *Matcher) Selects(e *trigger.Event, card *tracker.Card) (bool, error) {
+	if retired.Is(card) {
+		return false, nil
+	}
 	if !m.MayHold(card) || !m.inImpliedState(card) || trigger.IdleAt(card, m.sub.Idle).After(e.At) {
 		return false, nil
 	}
@@ -55,6 +59,9 @@ func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
 	if on.To != "" {
 		in := m.boards[card.BoardID].ColumnTitle(card.ColumnID)
 		v.add("on.to", on.To == card.ColumnID, "in the column "+quote(m.boards[on.BoardID].ColumnTitle(on.To)), "in the column "+quote(in), "it is in "+in)
+	}
+	if retired.Is(card) {
+		v.add("repository", false, "an active repository", "an archived or deleted one", "its repository is archived or deleted")
 	}
 	f := NewFacts(e)
 	m.describeFinished(&v, e.After)

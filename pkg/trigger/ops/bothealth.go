@@ -203,9 +203,7 @@ func HookTroubles(ctx context.Context, store trigger.Store, hooks []trigger.Hook
 	for i := range hooks {
 		h := &hooks[i]
 		if s := states[trigger.HookFollowID(h.ID)]; s != nil && h.HasToken() {
-			if problem := SyncProblem(h, s.Follow, store.Now()); problem != "" {
-				out = append(out, Trouble{Kind: TroubleHook, Tenant: h.TenantID, Hook: h.Name(), Cause: problem, Socket: h.IsSocket()})
-			}
+			out = append(out, syncTroubles(h, *s.Follow, store.Now())...)
 		}
 		if s := states[trigger.HookDeliveriesID(h.ID)]; s != nil {
 			if d := s.Rejected(h, store.Now()); d != nil {

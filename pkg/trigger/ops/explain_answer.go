@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -46,6 +47,9 @@ func (q *question) answer(ctx context.Context) error {
 	q.sim = q.sim.on(q.h.boards)
 	if q.sub.Paused {
 		q.note("The trigger was paused by %s. Its launches are held until it is resumed.", wording.Who(q.sub.PausedBy))
+	}
+	if q.sub.Timed() && q.h.card != nil && retired.Is(q.h.card) {
+		q.note("The card's repository is archived or deleted, so its timers don't fire.")
 	}
 	if answered, err := q.byWait(ctx); answered || err != nil {
 		return err

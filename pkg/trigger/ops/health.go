@@ -79,6 +79,7 @@ type Trouble struct {
 	Action            bool   `json:"action,omitempty" doc:"the effects are actions of the subscription"`
 	Webhooks          bool   `json:"webhooks,omitempty" doc:"the effects apply webhooks of the hook after a look-up"`
 	Socket            bool   `json:"socket,omitempty" doc:"hook_failing: the hook connects to Slack in Socket Mode"`
+	Partial           bool   `json:"partial,omitempty" doc:"hook_failing: only a repository or single issues are affected"`
 	// BotKind is set if the bot has rejected launches with 403, whose remedy depends on it.
 	BotKind trigger.BotKind `json:"bot_kind,omitempty"`
 	// Reason is that of failed and held effects.
@@ -97,7 +98,7 @@ type Trouble struct {
 	Effect  string     `json:"effect,omitempty" doc:"the latest of the effects"`
 	Card    string     `json:"card,omitempty" doc:"the name of its card"`
 	// Repository is set if the launches wait for a worker in it, or for its base branch.
-	Repository string `json:"repository,omitempty" doc:"waiting: the repository for which no worker is running. red_base: the one whose base branch fails its check"`
+	Repository string `json:"repository,omitempty" doc:"waiting: the repository for which no worker is running. red_base: the one whose base branch fails its check. hook_failing: the one that is affected"`
 	// Instance, Dir and Next are set for stranded work.
 	Instance string `json:"instance,omitempty" doc:"stranded: the worker that has the worktree"`
 	Dir      string `json:"dir,omitempty" doc:"stranded: the worktree's directory"`
@@ -376,7 +377,7 @@ func (h *health) tenant(ctx context.Context, id string) error {
 			}
 		}
 		t.Cause = "by " + wording.Who(s.PausedBy) + wording.Colon(s.PausedWhy)
-		if s.PausedBy == trigger.StormGuard {
+		if s.PausedBy == trigger.StormGuard || s.PausedBy == trigger.PausedByTriggerd {
 			t.Severity = SeverityWarning
 		}
 		h.out.Troubles = append(h.out.Troubles, t)

@@ -109,6 +109,9 @@ func incidentID(t *Trouble, wait wording.WaitCode) string {
 	case TroubleNoReplica, TroubleLog, TroubleUnlogged: // an alert could only arrive after their end
 		return ""
 	case TroubleRetrying, TroubleHook:
+		if t.Partial {
+			return t.hash(string(t.Kind), t.Repository)
+		}
 		return t.outageID()
 	case TroubleFailed, TroubleReconcile:
 		if t.Hook != "" && t.Status == statusUnauthorized {

@@ -28,3 +28,24 @@ func SyncProblem(hook *trigger.Hook, follow *trigger.HookFollow, now time.Time) 
 	}
 	return late + ": check that a server is running, and that " + hook.Title() + " responds quickly"
 }
+
+// syncTroubles returns a hook's outage, if it has one, and a trouble for each of its notes.
+func syncTroubles(hook *trigger.Hook, follow trigger.HookFollow, now time.Time) (out []Trouble) {
+	if follow.OnlyNotes {
+		follow.Problem = ""
+	}
+	t := Trouble{Kind: TroubleHook, Tenant: hook.TenantID, Hook: hook.Name(), Cause: SyncProblem(hook, &follow, now), Socket: hook.IsSocket()}
+	if t.Cause != "" {
+		out = append(out, t)
+	}
+	if follow.Revision != hook.Revision {
+		return out
+	}
+	for _, note := range follow.Notes {
+		t.Partial = true
+		t.Repository = note.Repository
+		t.Cause = note.Text
+		out = append(out, t)
+	}
+	return out
+}

@@ -65,6 +65,9 @@ func (t *Trouble) Title() string {
 	case TroubleStranded:
 		return "work is stranded on " + t.Instance + " in " + t.Dir
 	case TroubleHook:
+		if t.Partial {
+			return "the connection " + t.Hook + " can't sync some issues"
+		}
 		if t.Socket {
 			return "the connection " + t.Hook + " can't receive events from Slack"
 		}

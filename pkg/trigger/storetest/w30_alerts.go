@@ -73,6 +73,7 @@ func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
 	for _, s := range []trigger.Subscription{
 		{TenantID: "failing", Failing: "no such key"},
 		{TenantID: "storm", Paused: true, PausedBy: trigger.StormGuard},
+		{TenantID: "unprotected", Paused: true, PausedBy: trigger.PausedByTriggerd},
 		{TenantID: "paused", Paused: true, PausedBy: "mona"},
 	} {
 		s.ID = "s"
@@ -106,7 +107,7 @@ func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
 	}
 	got, err := index.TenantsSuspect(ctx, trigger.SuspectQuery{Since: now.Add(-time.Minute), OverdueBefore: now.Add(-time.Minute)})
 	require.NoError(t, err)
-	require.ElementsMatch(t, []string{"pending", "claimed", "running", "unconfirmed", "failed", "blocked", "failing", "storm", "announced"}, got.Troubled)
+	require.ElementsMatch(t, []string{"pending", "claimed", "running", "unconfirmed", "failed", "blocked", "failing", "storm", "unprotected", "announced"}, got.Troubled)
 	require.ElementsMatch(t, []string{"new-run", "new-call", noTenant, "failed-poll", "overdue", "refused", "omitted", "vanished"}, got.Changed)
 }
 

@@ -11,11 +11,14 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-func (f *Poller) shared() *inbound.Cards { return &inbound.Cards{Store: f.Store, Board: f.Board} }
+func (f *Poller) shared() *inbound.Cards {
+	return &inbound.Cards{Store: f.Store, Board: f.Board, Labels: lookup.Labels(f.Client)}
+}
 
 // details reads the comments and blockers of up to githubapi.RecentMax issues, as far as the hook uses them.
 func (t *turn) details(ctx context.Context, c *githubapi.Client, nodeIDs []string, since time.Time) ([]githubapi.Details, error) {

@@ -110,6 +110,7 @@ func (t *turn) work(ctx context.Context) error {
 		}
 	}
 	if len(t.Problems) > 0 && len(t.failed) >= len(t.repos) {
+		t.Outage = true
 		return nil // nothing has shown that the token works
 	}
 	if err := inbound.ReplayFailed(ctx, t.Store, t.Hook); err != nil {

@@ -198,7 +198,7 @@ func (t *turn) ask(ctx context.Context, name string) ([]githubapi.Repository, er
 		}
 	}
 	if is.err != nil {
-		t.Note(name, is.err)
+		t.Note(name, &inbound.RepositoryError{Err: is.err})
 	}
 	return is.repos, nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
@@ -41,7 +42,7 @@ func (t *turn) leave(ctx context.Context, r *repository, err error) bool {
 		}
 		t.silent++
 	}
-	t.Note(r.FullName, err)
+	t.Note(r.FullName, &inbound.RepositoryError{Err: err})
 	t.keepPlace(r.ID)
 	return true
 }

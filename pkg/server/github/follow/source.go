@@ -1,7 +1,6 @@
 package follow
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -19,7 +18,7 @@ import (
 
 // compareAll continues the comparison of the cards with all open issues.
 func (t *turn) compareAll(ctx context.Context) error {
-	if len(t.repos) == 0 {
+	if len(t.repos) == 0 && (len(t.Hook.Repositories) == 0 || t.Import.BeganAt.IsZero()) {
 		return nil
 	}
 	s := source{turn: t, byName: make(map[string]*repository, len(t.repos))}
@@ -32,7 +31,7 @@ func (t *turn) compareAll(ctx context.Context) error {
 		ImportBegan: t.Import.BeganAt,
 	}
 	again, err := c.Run(ctx)
-	t.Again = cmp.Or(again, t.Again)
+	t.Again = inbound.Sooner(again, t.Again)
 	return poll.Classify(err)
 }
 
@@ -104,15 +103,38 @@ func (s source) Locate(ctx context.Context, card *tracker.Card) (inbound.Snapsho
 	if err != nil {
 		return inbound.Snapshot{}, err
 	}
-	return s.snapshot(found, asked), nil
+	out := s.snapshot(found, asked)
+	out.Import = func(ctx context.Context) error { return s.importIssue(ctx, found, asked) }
+	return out, nil
+}
+
+// importIssue gives an issue a card, if the hook still follows it.
+func (s source) importIssue(ctx context.Context, f *github.Found, asked time.Time) error {
+	r := s.repository(f.Repository.ID)
+	f.Item = s.items[f.Repository.ID][f.Number()]
+	if r == nil || (!r.listed && f.Item == nil) {
+		return nil
+	}
+	f.Repository = r.Repository
+	f.At = asked
+	f.Since = asked
+	return s.create(ctx, []*github.Found{f})
+}
+
+func (s source) Archived(ctx context.Context, repo string) (bool, error) {
+	if r := s.byName[repo]; r != nil && r.listed && !s.failed[r.ID] {
+		return r.Archived, nil
+	}
+	c, err := s.client(ctx, repo)
+	if err != nil {
+		return false, err
+	}
+	r, err := c.Repository(ctx, repo)
+	return r.Archived, err
 }
 
 func (s source) Labels(ctx context.Context, repo string) ([]string, error) {
-	c, err := s.client(ctx, repo)
-	if err != nil {
-		return nil, err
-	}
-	return c.Labels(ctx, repo)
+	return lookup.Labels(s.Client).RepositoryLabels(ctx, s.Hook, repo)
 }
 
 // snapshot translates an issue. Its status on the project is left to compareItems.

@@ -37,6 +37,8 @@ func TestReplicasShareTheHourlyComparison(t *testing.T) {
 			return nil
 		})
 		turns(12)
+		require.Contains(t, w.cards(), "hello#2 open: keep", "until the second proof")
+		turns(2)
 		require.Equal(t, []string{"hello#3 open: keep", "world#1 open: pinned"}, w.cards())
 		require.Contains(t, w.follow().Problem, "octo/hello#3: the card is kept")
 	})

@@ -20,7 +20,7 @@ const Route = inbound.Route
 // deliveries.
 func New(p Params) *Handler {
 	return Attach(inbound.New(inbound.Params{
-		Cards: inbound.Cards(p.Cards), Sealer: p.Sealer, Logger: p.Logger, Tracer: p.Tracer, Trust: p.Trust, Transport: p.Transport, Wake: p.Wake,
+		Cards: *p.shared(), Sealer: p.Sealer, Logger: p.Logger, Tracer: p.Tracer, Trust: p.Trust, Transport: p.Transport, Wake: p.Wake,
 	}), p)
 }
 

@@ -60,6 +60,7 @@ func Attach(shared *inbound.Handler, p Params) *Handler {
 	h := &Handler{Params: p, Handler: shared}
 	shared.Receive = h.receive
 	shared.OwnReader = func(hook *trigger.Hook) provider.IssueReader { return h.reader(hook, time.Time{}) }
+	shared.Labels = labelLister{handler: h, others: shared.Labels}
 	return h
 }
 

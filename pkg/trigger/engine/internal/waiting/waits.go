@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -176,6 +177,9 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 	}
 	if at := trigger.IdleAt(card, row.Idle); at.After(view.now) {
 		return trigger.WaitResult{Fate: notDue, CheckAt: at, Postponed: true}, nil
+	}
+	if row.Timer != "" && retired.Is(card) { // the timer is kept, because the repository may return
+		return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(time.Hour)}, nil
 	}
 	if at, waits := view.awaitsPoll(row, card); waits {
 		return trigger.WaitResult{Fate: notDue, CheckAt: at}, nil

@@ -1,0 +1,32 @@
+// Package retired marks the cards of repositories that are archived or deleted. Sweeps and timers skip those cards.
+package retired
+
+import (
+	"time"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// fact is the key of the mark in a card's mirror, where older replicas preserve it.
+const fact = "repository/retired"
+
+// Is reports whether a card has the mark.
+func Is(card *tracker.Card) bool { return card.Upstream.Facts[fact].Value != "" }
+
+// Mark returns the change that sets or clears the mark. It has no event.
+func Mark(on bool) tracker.Changer {
+	return func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		if card == nil || Is(card) == on {
+			return nil, nil, nil
+		}
+		if !on {
+			delete(card.Upstream.Facts, fact)
+			return card, nil, nil
+		}
+		if card.Upstream.Facts == nil {
+			card.Upstream.Facts = make(map[string]tracker.Fact)
+		}
+		card.Upstream.Facts[fact] = tracker.Fact{Value: "true", At: now}
+		return card, nil, nil
+	}
+}
