@@ -62,6 +62,11 @@ func (c *Cards) Apply(ctx context.Context, tenantID, cardID string, m mirror.Map
 				}
 				return c.mergeNew(ctx, tenantID, cardID, m, d, now)
 			}
+			if card != nil && d.Veto != nil {
+				if err := d.Veto(card); err != nil {
+					return nil, nil, err
+				}
+			}
 			var moved *tracker.Card
 			if moved, revealed = mirror.RevealedMove(m, d, card, now); moved != nil {
 				return moved, revealed, nil

@@ -75,6 +75,29 @@ func (a *applier) mayHaveNeighbours(now *mirror.Change, card *tracker.Card, comm
 	return overtaken || mirror.Overtakes(a.m, card, mirror.Single(a.deliveryID, now, r.Actions))
 }
 
+var errDoubt = errors.New("the webhook is in doubt")
+
+// applyUnlessInDoubt applies a webhook that is one change, or returns errDoubt. It tests for doubt within the card's
+// write, which saves a read for the usual webhook.
+func (a *applier) applyUnlessInDoubt(ctx context.Context, now *mirror.Change) error {
+	d := mirror.Single(a.deliveryID, now, a.report.Actions)
+	d.Veto = func(card *tracker.Card) error {
+		if a.Reader != nil && a.doubtOf(now, card, time.Time{}) != noDoubt {
+			return errDoubt
+		}
+		return nil
+	}
+	card, err := a.change(ctx, nil, []*mirror.Change{d})
+	if card != nil {
+		a.CardID = card.ID
+	}
+	if errors.Is(a.Refusal, mirror.ErrNoCard) {
+		a.Refusal = nil
+		return errDoubt
+	}
+	return err
+}
+
 // origin returns who caused the report's webhook, and when.
 func (a *applier) origin() (provider.Person, time.Time) {
 	switch r := a.report; {

@@ -144,6 +144,11 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 	if err != nil {
 		return err
 	}
+	if r.Single && ChangesIssue(r) {
+		if err := a.applyUnlessInDoubt(ctx, now); !errors.Is(err, errDoubt) {
+			return err
+		}
+	}
 	card, deleted, err := a.card(ctx)
 	if err != nil {
 		return err
@@ -180,7 +185,8 @@ func (a *applier) change(ctx context.Context, card *tracker.Card, changes []*mir
 		a.created = true
 		err = a.applyBlockers(ctx, card) // a concurrent report may have created the card
 	}
-	if a.Kind != "" || (a.report.Single && len(changes) > 0) { // an earlier attempt may have left its event
+	mayRepeat := err == nil && a.report.Single && len(changes) > 0 // an earlier attempt may have left its event
+	if a.Kind != "" || mayRepeat {
 		seqs, _ := a.Board.Relay.Card(ctx, a.Hook.TenantID, a.scope().ID) // after an error, the sweeper relays the events
 		a.Seq = seqs[a.lastEID]
 	}
