@@ -98,6 +98,9 @@ func (f Feed) applier(r *provider.Report) *applier {
 	hook := f.Hook
 	info := providers.Of(&hook.HookSpec).Info()
 	f.Follow = cmp.Or(f.Follow, &trigger.HookFollow{})
+	if f.Defers {
+		f.Labels = deferredLabels{}
+	}
 	a := &applier{Feed: f, report: r, m: mirror.NewMapping(hook, info, f.Follow)}
 	a.m.OnlyExisting = a.scope().OnlyExisting
 	r.Issue.Provider = info.Name

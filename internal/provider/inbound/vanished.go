@@ -35,6 +35,13 @@ func (h trackerLabels) RepositoryLabels(ctx context.Context, hook *trigger.Hook,
 	return client.Labels(ctx, repo)
 }
 
+// deferredLabels is the LabelLister of a Feed that defers its requests.
+type deferredLabels struct{}
+
+func (deferredLabels) RepositoryLabels(context.Context, *trigger.Hook, string) ([]string, error) {
+	return nil, ErrLookUp
+}
+
 // lostLabel is a label that cards of a board lose. newName is empty unless it was renamed.
 type lostLabel struct{ boardID, name, newName string }
 
