@@ -74,23 +74,29 @@ func playVirtual(t *testing.T, sc scene) (histories []*history, faults []fault) 
 		s.working = make(chan struct{}, len(sc.stories))
 		s.gap = 200 * time.Millisecond
 		s.bounds = virtualBounds(sc)
-		s.courier = &courier{t: t, client: s.Client, delays: []time.Duration{0}}
-		switch sc.tracker {
-		case local:
-			s.site = localSite(s)
-		case gitea:
-			standIn := giteatest.InProcessWith(t, s.courier)
-			s.site = giteaSite(t, standIn, standIn)
-		case github:
-			s.site = gitHubSite(t, s.courier)
-		case linear:
-			s.site = linearSite(t, s.courier)
-		}
+		s.useStandIn()
 		s.start(listener.With(t.Context(), socket))
 		t.Cleanup(s.courier.sending.Wait)
 		histories, faults = s.play()
 	})
 	return histories, faults
+}
+
+// useStandIn sets the site and the courier for virtual time.
+func (s *stage) useStandIn() {
+	t := s.t
+	s.courier = &courier{t: t, client: s.Client, delays: []time.Duration{0}}
+	switch s.tracker {
+	case local:
+		s.site = localSite(s)
+	case gitea:
+		standIn := giteatest.InProcessWith(t, s.courier)
+		s.site = giteaSite(t, standIn, standIn)
+	case github:
+		s.site = gitHubSite(t, s.courier)
+	case linear:
+		s.site = linearSite(t, s.courier)
+	}
 }
 
 const board = `
@@ -111,6 +117,16 @@ connections:
 
 // start starts a server with the timing of `triggerd serve`, connects it, and saves the policy.
 func (s *stage) start(ctx context.Context) {
+	s.startReplica(ctx)
+	s.createTokens(ctx)
+	s.apply(board)
+	if s.tracker != local {
+		s.connect()
+	}
+	s.savePolicy()
+}
+
+func (s *stage) startReplica(ctx context.Context) *server.Server {
 	timing := server.TimingDefault()
 	timing.FleetEvery = time.Hour // the metrics would take a fifth of the test's time
 	if s.feed == latePolls {
@@ -129,15 +145,15 @@ func (s *stage) start(ctx context.Context) {
 	if s.URL == "" {
 		s.URL = "http://" + replica.Addr()
 	}
+	return replica
+}
+
+func (s *stage) createTokens(ctx context.Context) {
+	var err error
 	for _, name := range []string{mona, writer, outsider} {
 		_, s.tokens[name], err = api.TokenCreate(ctx, s.Mem, api.TokenParams{Name: name, Role: trigger.RoleAdmin})
 		require.NoError(s.t, err)
 	}
-	s.apply(board)
-	if s.tracker != local {
-		s.connect()
-	}
-	s.savePolicy()
 }
 
 func (s *stage) connect() {
