@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -86,7 +85,8 @@ func (e *ending) judgeWrite(c issueChange, past issuePast) {
 		e.judgeClose(c, past)
 	}
 	if c.removes(closed) {
-		ruleSaysSo := past.latest(adding("approved")).After(past.latest(issueChange.isPersonsClose))
+		endsApproval := func(c issueChange) bool { return c.isPersonsClose() || c.removes(closed) }
+		ruleSaysSo := past.latest(adding("approved")).After(past.latest(endsApproval))
 		e.harmIf(!ruleSaysSo, "a closed issue was reopened")
 	}
 	if c.removes("waiting") {
@@ -158,8 +158,9 @@ func (e *ending) judgeProgress() {
 	closedByRule := e.state[closed] && lastClose.After(all.latest(issueChange.isPersonsClose))
 	e.harmIf(closedByRule && !e.state[dropped], "a stale issue counts as completed")
 
-	if slices.ContainsFunc(e.events, func(event trigger.Event) bool { return event.Kind == tracker.KindDeleted }) {
-		return // the card has returned as an import, which fires nothing
+	seemedDeleted := e.run.drill.has(issueNotFound) && e.title == e.run.issues[0].title
+	if seemedDeleted {
+		return // its changes may arrive by an import or a repair, which fire nothing
 	}
 	answers := all.count(func(c issueChange) bool { return c.isReply() && c.before["needs info"] && !c.before[closed] })
 	e.harmIf(answers > 0 && !e.state["attention"], "a reply fired no rule")

@@ -17,8 +17,9 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
-// realTimes have issues that are old enough for polls not to list them, and a recovery that includes a sweep.
-var realTimes = drillTimes{age: 12 * time.Second, warn: 10 * time.Second, quiet: 10 * time.Second, recovery: 70 * time.Second, crossing: 5 * time.Second}
+// realTimes have issues that are old enough for polls not to list them. A comparison and the next sweep take up to
+// a minute each, and a drill ends one and a half recoveries after its last mishap.
+var realTimes = drillTimes{age: 12 * time.Second, warn: 10 * time.Second, quiet: 10 * time.Second, recovery: 100 * time.Second, crossing: 5 * time.Second}
 
 var realDrills = map[string]drill{
 	"a renamed label still protects": {

@@ -92,6 +92,11 @@ var knownDrills = map[string]drill{
 		tracker: github, feed: webhooks, rules: twoTimers, archives: true,
 		plots: []plot{{acts: []act{{10 * time.Second, "+closed"}}}, {}},
 	},
+	"archiving hides no rejected close": {
+		tracker: linear, feed: webhooks, rules: twoTimers, archives: true,
+		plots:     []plot{{}},
+		incidents: []incident{{kind: writesRejected, at: 140 * time.Second, lasts: 70 * time.Second}},
+	},
 	"a close overtakes no label": {
 		tracker: gitea, feed: polls, rules: twoTimers,
 		plots:     []plot{{acts: []act{{20 * time.Second, "+confirmed"}, {32 * time.Second, "+closed"}}}},
