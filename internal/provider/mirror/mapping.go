@@ -18,6 +18,8 @@ type Mapping struct {
 	OpenColumn, ClosedColumn string
 	// NotPlannedColumn is empty if all closed issues are in ClosedColumn.
 	NotPlannedColumn string
+	// Terminals has the ids of the board's terminal columns. Only write-back sets it, for a closed issue.
+	Terminals []string
 	// Project has the statuses of the project that the board follows, with their columns; nil if
 	// it follows none.
 	Project *trigger.HookFollow

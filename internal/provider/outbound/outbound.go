@@ -181,6 +181,9 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 	left, written := make(map[provider.Write]bool), make(map[provider.Write]int)
 	for range writesMax {
 		card, err := a.card(ctx)
+		if err == nil {
+			err = a.readTerminals(ctx, &m, card)
+		}
 		if err != nil {
 			return "", err
 		}
@@ -324,6 +327,9 @@ func (a *Attempt) write(ctx context.Context, w provider.Write) (provider.Written
 			return provider.Written{}, err
 		}
 		card, err := a.card(ctx)
+		if err == nil {
+			err = a.readTerminals(ctx, &m, card)
+		}
 		if err != nil || !slices.Contains(mirror.Unsent(m, card), w) {
 			return provider.Written{}, cmp.Or(err, ErrMoved)
 		}

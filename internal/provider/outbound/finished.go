@@ -1,0 +1,29 @@
+package outbound
+
+import (
+	"context"
+
+	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// readTerminals gives a mapping the board's terminal columns, if writing the card's column could reopen its issue.
+// card may be nil.
+func (a *Attempt) readTerminals(ctx context.Context, m *mirror.Mapping, card *tracker.Card) error {
+	if card == nil || mirror.IsOpen(card) || m.Terminals != nil {
+		return nil
+	}
+	if card.BoardID != m.BoardID || card.ColumnID == m.ClosedColumn || card.ColumnID == m.NotPlannedColumn {
+		return nil
+	}
+	board, err := a.Store.Boards().Get(ctx, card.TenantID, card.BoardID)
+	if err != nil {
+		return err
+	}
+	for _, column := range board.Columns {
+		if column.Terminal {
+			m.Terminals = append(m.Terminals, column.ID)
+		}
+	}
+	return nil
+}
