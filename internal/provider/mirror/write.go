@@ -123,11 +123,13 @@ func sameField(w provider.Write, s *tracker.Sent) bool {
 }
 
 // unsentMove returns how to bring the issue into the card's column: by the status that stands for
-// the column, or else by its state. A closed issue loses the label of any other column.
+// the column, or else by its state. A closed issue loses the label of any other column. It stays closed, and
+// keeps its reason, while its card is in a terminal column.
 func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 	status, state := card.Upstream.Facts[m.statusKey()].Value, cmp.Or(m.stateOf(card), stateOpen)
 	closed := state == stateClosed && card.ColumnID == m.ClosedColumn
 	labelOutdated := m.StatusIsLabel && status != "" && m.statusColumn(status) != m.ClosedColumn
+	archived := state != stateOpen && card.ColumnID != m.ClosedColumn && slices.Contains(m.Terminals, card.ColumnID)
 	switch {
 	case card.BoardID != m.BoardID:
 		return nil
@@ -137,6 +139,10 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 		return []provider.Write{{Field: provider.WriteStatus}}
 	case card.ColumnID == m.column(status, state):
 		return nil
+	case archived && (m.StatusIsLabel || m.statusColumn(status) == card.ColumnID): // a status label tells the reason
+		return nil
+	case archived:
+		return m.statusFor(card.ColumnID)
 	}
 	want := stateOpen
 	if card.ColumnID == m.ClosedColumn {
@@ -146,12 +152,8 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 	if state == stateNotPlanned || (m.StatusIsLabel && want != state) {
 		return setState
 	}
-	if m.Project != nil {
-		for _, s := range m.Project.Statuses {
-			if s.Column == card.ColumnID {
-				return []provider.Write{{Field: provider.WriteStatus, Value: s.ID}}
-			}
-		}
+	if setStatus := m.statusFor(card.ColumnID); setStatus != nil {
+		return setStatus
 	}
 	switch {
 	case m.StatusIsLabel && card.ColumnID == m.OpenColumn:
@@ -160,6 +162,18 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 		return nil
 	}
 	return setState
+}
+
+// statusFor returns the write of the status that stands for a column; nil if there is none.
+func (m *Mapping) statusFor(columnID string) []provider.Write {
+	if m.Project != nil {
+		for _, s := range m.Project.Statuses {
+			if s.Column == columnID {
+				return []provider.Write{{Field: provider.WriteStatus, Value: s.ID}}
+			}
+		}
+	}
+	return nil
 }
 
 // Sending returns the tracker.Changer that notes a write on the card, before the request. It fails
