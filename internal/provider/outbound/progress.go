@@ -50,7 +50,7 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 	if n.Says != "" {
 		r := &report{a, launch, n, launchText(launch, n.Post, a.cause(), a.Base), now}
 		var parts []Part
-		if a.Hook.Writes.Comments != trigger.Off && (!posted.Comment.Began.IsZero() || !onlyAccepted(launch, bot, a.Hook)) {
+		if a.Hook.Writes.Comments != trigger.Off && (a.mayHaveComment(launch) || !onlyAccepted(launch, bot, a.Hook)) {
 			parts = r.comments(asks)
 		}
 		if checks {
@@ -78,6 +78,17 @@ func (a *Attempt) postProgress(ctx context.Context, launch *trigger.Effect) (tri
 		return trigger.OutcomeWritten, 0, nil
 	}
 	return trigger.OutcomeUpToDate, 0, nil
+}
+
+// mayHaveComment reports whether the issue may have a comment about the launch. A row that is younger than its launch
+// presumes one by an expired row. But a timer gets its first row only when it is due.
+func (a *Attempt) mayHaveComment(launch *trigger.Effect) bool {
+	post := &a.Row.Posted.Comment
+	isFirstRow := launch.Timer != "" && len(launch.History) == 0
+	if isFirstRow && post.Began.Equal(launch.CreatedAt) {
+		return idOf(post) != ""
+	}
+	return !post.Began.IsZero()
 }
 
 // pilesUp reports whether a launch of a trigger with rounds is needless, or waits behind another one of its bot,

@@ -41,6 +41,17 @@ func TestACallOfTheTrackersAPIPostsNothing(t *testing.T) {
 	require.Empty(t, w.own(issue))
 }
 
+func TestATimedNotificationPostsNothing(t *testing.T) {
+	w := newWorld(t, true)
+	w.post("bots", `{"name":"deploy","url":"http://bot.invalid/"}`)
+	w.trigger("late", `"on":{"board":"work"},"if":{"labels_all":["agent"]},"for":"1s","bot":"deploy"`)
+	issue := w.labelled()
+	w.await(func() bool {
+		return len(w.rows(func(row *trigger.Effect) bool { return row.Job() == trigger.JobProgress && row.State.Over() })) == 1
+	})
+	require.Empty(t, w.own(issue))
+}
+
 func TestCommandsWorkWithoutComments(t *testing.T) {
 	w := newWorld(t, true)
 	hook, err := w.Mem.Hooks().Get(t.Context(), tenantID, "gitea")
