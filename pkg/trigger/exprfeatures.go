@@ -32,6 +32,7 @@ var pathFeatures = []struct {
 	{featurePlanning, anywhere, exprtext.PlanningPaths},
 	{FeatureEvents, anywhere, []exprtext.Path{"event.data", "event.card"}},
 	{FeatureProblems, anywhere, []exprtext.Path{"event.problem"}},
+	{featureFinished, inWhen, []exprtext.Path{"card.finished"}},
 	{featureFromRun, anywhere, []exprtext.Path{"event.notice.from_run"}},
 	{featureRichExpressions, inWhen, []exprtext.Path{"card.body"}},
 	{featureRichExpressions, anywhere, []exprtext.Path{

@@ -42,6 +42,9 @@ const featurePlanning = "planning"
 // featureDigestTotal is total in the args of a digest.
 const featureDigestTotal = "digest_total"
 
+// featureFinished is card.finished.
+const featureFinished = "finished"
+
 // featureUndo is required by the events of an undo. Older versions would fire triggers for them.
 const featureUndo = "undo"
 
@@ -60,6 +63,7 @@ var knownFeatures = map[string]bool{
 	featureEffects:         true,
 	FeatureEvents:          true,
 	featureExpressions:     true,
+	featureFinished:        true,
 	featureFromRun:         true,
 	FeatureGitHub:          true,
 	featureIdle:            true,
@@ -157,6 +161,7 @@ func (s *Subscription) features() (list []string) {
 		{featureActionLists, s.hasActionLists()},
 		{name: featureColumnName},
 		{name: featureDigestTotal},
+		{name: featureFinished},
 	} {
 		if f.byField || slices.Contains(ofExpressions, f.name) {
 			list = append(list, f.name)

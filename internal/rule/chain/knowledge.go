@@ -58,6 +58,9 @@ func (p pair) knownOfEdit() knowledge {
 		k.exact = slices.Concat(k.exact, paths{"card.board"})
 	}
 	a := p.action
+	if a.Move != "" && !match.HasExpression(a.Move) {
+		k.varied = append(k.varied, "card.finished")
+	}
 	k.computed(a.AddLabels, "card.labels", "event.added")
 	k.computed(a.RemoveLabels, "event.removed")
 	k.computed(a.Assign, "card.assignees", "event.added")

@@ -114,6 +114,16 @@ func (v *Evaluator) matcher(s *trigger.Subscription) *match.Matcher {
 	return v.root().matchers.Of(s)
 }
 
+// conditions is matcher for evaluating `when`, which may need the tenant's boards.
+func (v *Evaluator) conditions(ctx context.Context, s *trigger.Subscription) (*match.Matcher, error) {
+	m := v.matcher(s)
+	if !m.ReadsFinished() {
+		return m, nil
+	}
+	boards, err := v.boards(ctx, s.TenantID)
+	return m.WithBoards(boards), rows.Lookup(err)
+}
+
 // bot returns the compiled expressions of a bot.
 func (v *Evaluator) bot(b *trigger.Bot) *match.Bot {
 	return v.root().bots.Of(trigger.KeyOf(b), b.UpdatedAt, func() *match.Bot { return match.StoredBot(&b.BotSpec) })
@@ -199,7 +209,11 @@ func (v *Evaluator) checkAndPerform(ctx context.Context, row *trigger.Effect) Ev
 	case row.Event.TenantID != row.TenantID:
 		return permanent("the effect and its event belong to different tenants")
 	}
-	c := &candidate{v: v, row: row, sub: sub, m: v.matcher(sub)}
+	m, err := v.conditions(ctx, sub)
+	if err != nil {
+		return Evaluation{Err: err}
+	}
+	c := &candidate{v: v, row: row, sub: sub, m: m}
 	obstacle, checkErr := c.firstObstacle(ctx)
 	if c.acceptedText != nil && !decidesNothing(row, c.bot) {
 		if c.card, err = c.acceptedText.record(ctx, c.card); err != nil {

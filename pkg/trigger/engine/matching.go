@@ -88,7 +88,7 @@ func (t *Tail) matchBatch(ctx context.Context, head *trigger.Head, events []trig
 type matchTargets struct {
 	trigger.MatchConfig
 	subs *compiledSet
-	// boards are read only if a subscription has idle timers.
+	// boards are read only if a subscription needs them.
 	boards map[string]*tracker.Board
 	// disabled are subscriptions that people run although they are disabled, by id.
 	disabled map[string]*activeSubscription
@@ -117,7 +117,7 @@ func (t *Tail) loadTargets(ctx context.Context, tenantID string, events []trigge
 	if err == nil {
 		targets.subs, err = t.cache.load(ctx, t.Config, tenantID, targets.Refs)
 	}
-	if err == nil && len(targets.subs.idle) > 0 && t.waits != nil {
+	if err == nil && targets.subs.needsBoards && t.waits != nil {
 		targets.boards, err = rows.ReadBoards(ctx, t.waits.Store.Boards(), tenantID)
 	}
 	switch {
@@ -193,9 +193,9 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 			return
 		case err != nil:
 		case fires: // the kind, added and removed are those of the change that the subscription names
-			seen = m.Seen(f).Event()
+			seen = m.WithBoards(targets.boards).Seen(f).Event()
 		default:
-			if seen = rows.FiresWithOtherTrust(m.Matcher, e); seen == nil {
+			if seen = rows.FiresWithOtherTrust(m.WithBoards(targets.boards), e); seen == nil {
 				return
 			}
 		}

@@ -28,6 +28,8 @@ type compiledSet struct {
 	anyKind []*activeSubscription // subscriptions that name no kind, or card.activity
 	// createsLinks is set if a subscription creates cards with links.
 	createsLinks bool
+	// needsBoards is set if a subscription has idle timers, or reads card.finished.
+	needsBoards bool
 	// idle has those with idle timers, by id.
 	idle []*activeSubscription
 	// reviewed has the subscriptions whose existing rows an event can change, by id.
@@ -69,6 +71,7 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 			c.unknown = err
 		}
 		c.createsLinks = c.createsLinks || m.CreatesLinks()
+		c.needsBoards = c.needsBoards || s.IdleTimed() || m.ReadsFinished()
 		if s.IdleTimed() {
 			c.idle = append(c.idle, m)
 		}

@@ -54,7 +54,8 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"column_name": textField(func(c *cardFacts) string { return c.event.CurrentBoard.ColumnTitle(c.s.ColumnID) }),
 	},
 	conditionCard: { // and the fields of Card
-		"body": {Type: cel.StringType, GetFrom: conditionBody, IsSet: hasConditionBody},
+		"body":     {Type: cel.StringType, GetFrom: conditionBody, IsSet: hasConditionBody},
+		"finished": field(cel.BoolType, func(c *cardFacts) any { return types.Bool(c.finished) }, func(c *cardFacts) bool { return c.finished }),
 	},
 	"Card": {
 		"title":     textField(func(c *cardFacts) string { return c.s.Title }),

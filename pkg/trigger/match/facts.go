@@ -50,9 +50,10 @@ type Facts struct {
 // cardFacts is the card before or after the event. s is never nil.
 type cardFacts struct {
 	s *tracker.Snapshot
-	// event and seesCR are those of the current evaluation.
-	event  *trigger.Event
-	seesCR bool
+	// event, seesCR and finished are those of the current evaluation.
+	event    *trigger.Event
+	seesCR   bool
+	finished bool
 	// now is the card at the launch, for args and a bot's request body.
 	now                      *tracker.Card
 	labels, assignees        lazyTexts

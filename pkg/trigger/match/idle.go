@@ -8,7 +8,7 @@ import (
 )
 
 // WithBoards returns a matcher that knows which columns are terminal. boards is indexed by id. Without them, no
-// card counts as finished. Only idle and sweeps ask for that.
+// card counts as finished. Only idle, sweeps and card.finished ask for that.
 func (m *Matcher) WithBoards(boards map[string]*tracker.Board) *Matcher {
 	if boards == nil {
 		return m
@@ -18,14 +18,22 @@ func (m *Matcher) WithBoards(boards map[string]*tracker.Board) *Matcher {
 	return &with
 }
 
-// Finished reports whether the card is in a terminal column that the subscription does not name.
+// Finished reports whether the card is in a terminal column that the subscription does not name. Reading
+// card.finished names them all.
 func (m *Matcher) Finished(s *tracker.Snapshot) bool {
+	return m.isTerminal(s) && !m.namesColumn(s.ColumnID) && !m.ReadsFinished()
+}
+
+// ReadsFinished reports whether `when` reads card.finished, and so needs WithBoards.
+func (m *Matcher) ReadsFinished() bool { return m.when != nil && m.when.finished }
+
+func (m *Matcher) isTerminal(s *tracker.Snapshot) bool {
 	board := m.boards[s.BoardID]
 	if board == nil {
 		return false
 	}
 	column := board.Column(s.ColumnID)
-	return column != nil && column.Terminal && !m.namesColumn(column.ID)
+	return column != nil && column.Terminal
 }
 
 func (m *Matcher) namesColumn(id string) bool {

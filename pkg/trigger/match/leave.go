@@ -41,6 +41,9 @@ func (m *Matcher) Departure(row *trigger.Effect, e *tracker.BoardEvent, board *t
 	if !m.MayLeave(e) || row.Event.Kind == tracker.KindDeleted || !row.Precedes(e) || ownChange(row, e) {
 		return nil
 	}
+	if m.ReadsFinished() && m.boards == nil && board != nil {
+		m = m.WithBoards(map[string]*tracker.Board{board.ID: board})
+	}
 	left := &trigger.Departure{How: trigger.LeftByChange, By: e.Actor, At: e.At}
 	takenBack := e.Kind == tracker.KindDeleted || e.Moved() && m.takesBack(e, board)
 	// Moving a card forward by hand does not end work that has begun.

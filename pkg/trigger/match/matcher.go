@@ -304,6 +304,7 @@ func (m *Matcher) whenHolds(f *Facts, card *cardFacts) (bool, error) {
 		return false, m.broken
 	}
 	f.Whens++
+	card.finished = m.when.finished && m.isTerminal(card.s)
 	held, err := m.when.holds(f, card)
 	if errors.As(err, new(noDataError)) {
 		return false, nil

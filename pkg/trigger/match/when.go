@@ -57,6 +57,8 @@ type expression struct {
 	columnTexts []string
 	// body is set if the expression reads card.body.
 	body bool
+	// finished is set if the expression reads card.finished.
+	finished bool
 	// message is set if the expression reads the variable message.
 	message bool
 	// seesCR is set if the expression mentions a carriage return, and so gets line ends as they were written.
@@ -234,6 +236,10 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 			x.triage = x.triage || slices.Contains([]string{"labels", "assignees", "added", "removed", "body"}, e.AsSelect().FieldName())
 			x.triage = x.triage || isPlanningField(e.AsSelect().FieldName())
 			x.column = x.column || slices.Contains([]string{"column", "to"}, e.AsSelect().FieldName())
+			if e.AsSelect().FieldName() == "finished" {
+				x.finished = true
+				x.column = x.column || !isNegated(e) // nobody has to choose a column for a card to be open
+			}
 		}
 		if t := a.GetType(e.ID()); t == nil || t.Kind() != types.StructKind {
 			continue
@@ -243,6 +249,11 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 		}
 	}
 	return fault
+}
+
+func isNegated(e ast.NavigableExpr) bool {
+	parent, ok := e.Parent()
+	return ok && parent.AsCall().FunctionName() == operators.LogicalNot
 }
 
 // firstIssue returns the first error of the compiler.
@@ -269,6 +280,9 @@ func firstIssue(issues *cel.Issues, source string) *exprError {
 	}
 	if strings.HasPrefix(first.Message, "undeclared reference to 'message'") {
 		x.message = "message can be used only in a bot's body"
+	}
+	if strings.HasPrefix(first.Message, "undefined field 'finished'") {
+		x.message = "finished can be used only in when, as card.finished"
 	}
 	if strings.HasPrefix(first.Message, "undeclared reference to 'total'") {
 		x.message = "total can be used only in a bot's body, and in the args of a trigger with digest"

@@ -232,7 +232,7 @@ func (x *Explainer) boardTriggers(ctx context.Context, board *tracker.Board) (ou
 		if s.Type().Scheduled() || !m.AboutCards() {
 			continue
 		}
-		t := BoardTrigger{Subscription: s, matcher: m.Matcher, Everywhere: s.On.To == "" && len(s.If.Columns) == 0, OnHold: s.Paused}
+		t := BoardTrigger{Subscription: s, matcher: m.WithBoards(map[string]*tracker.Board{board.ID: board}), Everywhere: s.On.To == "" && len(s.If.Columns) == 0, OnHold: s.Paused}
 		for i := range pauses {
 			t.OnHold = t.OnHold || s.Mode != trigger.ModePromote && pauses[i].Covers(s.TenantID, trigger.LaneBot(s.BotID))
 		}

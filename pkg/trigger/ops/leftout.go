@@ -142,7 +142,7 @@ func (c *launchCheck) matcher(ctx context.Context, id string) (*match.Matcher, e
 	}
 	var m *match.Matcher
 	if err == nil {
-		m = c.dl.matchers.Of(sub)
+		m = c.dl.matchers.Of(sub).WithBoards(c.boards)
 	}
 	c.matchers[id] = m
 	return m, nil

@@ -150,7 +150,11 @@ func (s *Sample) addWhen(m *match.Matcher, e *trigger.Event) {
 	if alone.Type().ToIsState() {
 		alone.On.To = ""
 	}
-	holds, err := match.Stored(&alone).HoldsFor(e, cmp.Or(e.After, &tracker.Snapshot{}))
+	when := match.Stored(&alone)
+	if board := e.CurrentBoard; board != nil && when.ReadsFinished() {
+		when = when.WithBoards(map[string]*tracker.Board{board.ID: board})
+	}
+	holds, err := when.HoldsFor(e, cmp.Or(e.After, &tracker.Snapshot{}))
 	s.add("when", strconv.FormatBool(holds), err)
 }
 

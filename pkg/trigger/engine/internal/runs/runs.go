@@ -215,6 +215,13 @@ func (r *Runs) orRetry(ctx context.Context, row *trigger.Effect, step trigger.St
 	}
 	if r.matchers != nil { // otherwise the next attempt checks it
 		m := r.matchers.Of(sub)
+		if m.ReadsFinished() {
+			boards, err := rows.ReadBoards(ctx, r.links.Store.Boards(), row.TenantID)
+			if err != nil {
+				return step, err
+			}
+			m = m.WithBoards(boards)
+		}
 		// An edit of the subscription would end the retry unsent, and nobody would hear of the failure.
 		fires, failed := rows.EventMatches(m, row)
 		fires = fires || rows.FiresWithOtherTrust(m, &row.Event) != nil

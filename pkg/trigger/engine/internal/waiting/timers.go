@@ -81,7 +81,7 @@ func (w *Waits) backfill(ctx context.Context, sub *trigger.Subscription) (trigge
 		return trigger.Backfill{}, err
 	}
 	m := w.Matchers.Of(sub)
-	if sub.IdleTimed() {
+	if sub.IdleTimed() || m.ReadsFinished() {
 		m = m.WithBoards(boards)
 	}
 	had := HadTimer(sub, boards)
