@@ -111,7 +111,7 @@ func timerCards(ctx context.Context, store trigger.Store, t *changeCount, cardID
 	saved.Edited(now)
 	delay, _ := saved.Delay() // the caller has validated it
 	hadTimer := engine.HadTimer(&saved, t.boards)
-	if !saved.IdleTimed() {
+	if !saved.IdleTimed() && !t.m.ReadsFinished() {
 		store = withoutTerminals(store, t.boards)
 	}
 	out := &Matching{At: now}

@@ -363,7 +363,7 @@ func (t *timeline) missing(e *trigger.Event) (out []Missing) {
 			return out
 		}
 		sim := simulator{m: t.matchers.Of(s)}
-		if c := sim.missing(e); c != nil {
+		if c := sim.missing(e); c != nil && !sim.m.ReadsFinished() { // the timeline has no boards to evaluate that with
 			out = append(out, Missing{s.Name(), tracker.NameOf(s.BotID), *c})
 		}
 	}

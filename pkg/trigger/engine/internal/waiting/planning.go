@@ -24,6 +24,6 @@ func undecidedFunc(ctx context.Context, store trigger.Store, m *match.Matcher) f
 }
 
 // awaitsPlanning reports whether a timer's conditions depend on fields that its card lacks. The worker asks for them.
-func (w *Waits) awaitsPlanning(sub *trigger.Subscription, card *tracker.Card) bool {
-	return card.LacksPlanning() && w.Matchers.Of(sub).Undecided(new(trigger.TimerEvent(sub, card)))
+func (w *Waits) awaitsPlanning(sub *trigger.Subscription, card *tracker.Card, view *waitView) bool {
+	return card.LacksPlanning() && w.Matchers.Of(sub).WithBoards(view.boards).Undecided(new(trigger.TimerEvent(sub, card)))
 }

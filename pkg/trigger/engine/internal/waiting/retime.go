@@ -17,7 +17,7 @@ func awaitsRetiming(row *trigger.Effect, sub *trigger.Subscription) bool {
 
 // retime gives such a row to the subscription's current timer, or ends the row if its card no longer matches.
 func (w *Waits) retime(row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card, view *waitView) trigger.WaitResult {
-	if holds, _, err := w.Matchers.Of(sub).WithBoards(view.boards).StillHolds(row, card); !holds && err == nil && !w.awaitsPlanning(sub, card) {
+	if holds, _, err := w.Matchers.Of(sub).WithBoards(view.boards).StillHolds(row, card); !holds && err == nil && !w.awaitsPlanning(sub, card, view) {
 		return ended(trigger.OutcomeNoLongerMatches)
 	}
 	delay, _ := sub.Delay() // it was validated when it was saved

@@ -149,6 +149,13 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		}
 		view.subs[row.SubscriptionID] = sub
 	}
+	if view.boards == nil && sub != nil && w.Matchers.Of(sub).ReadsFinished() {
+		boards, err := rows.ReadBoards(ctx, w.Store.Boards(), row.TenantID)
+		if err != nil {
+			return trigger.WaitResult{}, err
+		}
+		view.boards = boards
+	}
 	fate := row.WaitFate(sub)
 	card := view.cards[row.CardID]
 	notDue := trigger.Fate{State: trigger.StateWaiting, Reason: trigger.ReasonNotDue}
@@ -168,7 +175,7 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 			return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(tailWait)}, err
 		}
 		// After an error the row is released: the worker evaluates the conditions again, and reports it.
-		if holds, _, err := w.Matchers.Of(sub).WithBoards(view.boards).StillHolds(row, card); !holds && err == nil && !w.awaitsPlanning(sub, card) {
+		if holds, _, err := w.Matchers.Of(sub).WithBoards(view.boards).StillHolds(row, card); !holds && err == nil && !w.awaitsPlanning(sub, card, view) {
 			return ended(trigger.OutcomeNoLongerMatches), nil
 		}
 	}
