@@ -66,7 +66,14 @@ func sweepTime(at, now time.Time) string {
 }
 
 func (x *Explainer) withChanges(ctx context.Context, lead string, t *changeCount) (string, error) {
-	parts := []string{lead, t.String()}
+	states, err := x.stateChanges(ctx, t)
+	if err != nil {
+		return "", err
+	}
+	parts := append([]string{lead, t.String()}, states...)
+	if t.finished > 0 {
+		parts = append(parts, "this includes "+wording.Plural(t.finished, "finished card"))
+	}
 	if t.m.Subscription().Approve && t.acting > 0 {
 		parts = append(parts, "each after an approval")
 	}

@@ -48,6 +48,9 @@ type changeCount struct {
 	// acting is how many cards would get a change or a launch, and issues has their issues, by board.
 	acting int
 	issues map[string][]*tracker.External
+	// finished is how many of the acting cards are in a terminal column that the trigger does not name.
+	finished int
+	moves    []issueMove
 	// undecided is how many of the cards match only if the tracker confirms that (engine.Selected.Undecided).
 	undecided int
 	// err is the first error of add.
@@ -80,10 +83,13 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	case s.Do == nil:
 		changes = []cardChange{{rankOther, "launches " + tracker.NameOf(s.BotID) + " for", ""}}
 	default:
-		if _, changes, err = tryDo(t.m, &trigger.Effect{Event: c.Event, DueAt: c.at}, c.Card, t.boards[c.Card.BoardID], s.Consume); err != nil {
+		var action *trigger.CardAction
+		if action, changes, err = tryDo(t.m, &trigger.Effect{Event: c.Event, DueAt: c.at}, c.Card, t.boards[c.Card.BoardID], s.Consume); err != nil {
 			changes = []cardChange{{rankNothing, "fails for", ""}}
 		} else if len(changes) == 0 {
 			changes = []cardChange{leavesAlone}
+		} else {
+			t.noteMove(c.Card, action)
 		}
 	}
 	for _, d := range changes {
@@ -91,6 +97,9 @@ func (t *changeCount) add(ctx context.Context, c *dueCard) (unchanged bool) {
 	}
 	if changes[0].rank != rankNothing {
 		t.acting++
+		if t.m.WithBoards(t.boards).Finished(c.Card.Snapshot()) {
+			t.finished++
+		}
 		if c.Card.External != nil {
 			t.issues[c.Card.BoardID] = append(t.issues[c.Card.BoardID], c.Card.External)
 		}
