@@ -37,6 +37,10 @@ type TextEdit struct {
 	At time.Time `json:"at,omitempty,omitzero"`
 	// By is the latest editor other than Card.Author, on a tracker that lets outsiders edit others' issues.
 	By Account `json:"by,omitempty,omitzero"`
+	// Presumed is set if At began as the time of an update that the issue's history does not explain. KnownAt is then
+	// the time of the latest edit that the tracker has reported, if any.
+	Presumed bool      `json:"-" bson:"presumed,omitempty"`
+	KnownAt  time.Time `json:"-" bson:"known_at,omitempty"`
 }
 
 // Follows reports whether the edit was made after the event. The tracker's times decide, because

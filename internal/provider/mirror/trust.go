@@ -92,13 +92,19 @@ func (g *merge) noteEdit(was *tracker.Card, sender tracker.Account) bool {
 		return false
 	}
 	at := d.edits.authorAt
-	if was == nil {
-		at = duration.Later(at, d.edits.unexplainedAt)
-	}
 	byAction := d.Action == provider.Edited && (d.OldTitle != nil || d.OldBody != nil)
 	byAuthor := byAction && (!sender.IsZero() || d.Sender.Login == g.card.Author.Login)
 	if byAuthor {
 		at = duration.Later(at, g.actionTime())
+	}
+	if was == nil {
+		edit.Presumed = d.edits.unexplainedAt.After(at)
+	}
+	if edit.Presumed {
+		edit.KnownAt = duration.Later(edit.KnownAt, at)
+	}
+	if was == nil {
+		at = duration.Later(at, d.edits.unexplainedAt)
 	}
 	title := was != nil && was.Title != g.card.Title
 	body := was != nil && was.Body != g.card.Body

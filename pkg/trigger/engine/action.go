@@ -105,6 +105,9 @@ func (v *Evaluator) planEdit(ctx context.Context, row *trigger.Effect, sub *trig
 	if action, err = v.render(row, sub, action, card); err != nil {
 		return w, err
 	}
+	if action, err = v.withoutDecided(ctx, row, sub, action, card); err != nil {
+		return w, err
+	}
 	edit := actionfield.EditOf(action)
 	if tables, ok := v.root().Config.(trigger.Tables); ok {
 		if edit, err = LabelsAsMove(ctx, tables, card, edit); err != nil {
@@ -150,7 +153,13 @@ func (v *Evaluator) planMove(ctx context.Context, row *trigger.Effect, sub *trig
 	if err != nil || column.ID == card.ColumnID {
 		return "", nil, err
 	}
-	if m := sub.OverridingMove(row, card, board); m != nil {
+	m := sub.OverridingMove(row, card, board)
+	if m == nil && !column.Terminal {
+		if m, err = v.laterClose(ctx, row, sub, card, board); err != nil {
+			return "", nil, err
+		}
+	}
+	if m != nil {
 		skipped := &trigger.SkippedMove{To: column.Title(), Reason: trigger.SkipFinished, By: m.Actor, Column: board.ColumnTitle(m.Column)}
 		if m.ByPerson {
 			skipped.Reason = trigger.SkipPersonMoved

@@ -45,6 +45,8 @@ var checks = []check{
 	{run: (*candidate).checkLabels},
 	// The event matches the trigger as it is now.
 	{run: (*candidate).checkConditions},
+	// For a launch: the issue was not closed since, or the trigger holds for the finished card too.
+	{run: (*candidate).checkClosed},
 	// With card.activity: the conditions held before the whole edit.
 	{run: (*candidate).checkActivity},
 	// With a timer: no edit of the trigger has changed when the row is due.
@@ -222,6 +224,7 @@ func (c *candidate) checkConditions(ctx context.Context) (*Obstacle, error) {
 	}
 	matches, err := rows.EventMatches(c.m, row)
 	old := row.Timer != "" || c.v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter || c.eventLacksDue()
+	old = old || c.wasBlocked()
 	if err == nil && matches && c.card != nil && !byPerson(row) && row.Retries == 0 && old {
 		matches, err = c.stillHolds(ctx)
 	}
@@ -234,6 +237,15 @@ func (c *candidate) checkConditions(ctx context.Context) (*Obstacle, error) {
 		return suspend(trigger.StateHeld, trigger.ReasonChanged), nil
 	}
 	return endAs(trigger.OutcomeNoLongerMatches), nil
+}
+
+// wasBlocked reports whether the row may have waited for its card's blockers.
+func (c *candidate) wasBlocked() bool {
+	if c.foreseen || c.card == nil || !c.row.AwaitsBlockers(c.sub) {
+		return false
+	}
+	then := c.row.Event.After
+	return len(c.card.BlockedBy) > 0 || (then != nil && len(then.BlockedBy) > 0)
 }
 
 func (c *candidate) stillHolds(ctx context.Context) (bool, error) {

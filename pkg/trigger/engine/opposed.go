@@ -40,6 +40,10 @@ func (c *candidate) checkOpposed(ctx context.Context) (*Obstacle, error) {
 		if opposing != nil {
 			continue
 		}
+		if other.SubscriptionID == c.sub.ID && guardsCreation(c.sub) {
+			opposing = new(*other)
+			continue
+		}
 		sub, err := rows.Subscription(ctx, c.v.Config.Subscriptions(), other)
 		if err != nil {
 			return nil, err
@@ -84,7 +88,7 @@ func (v *Evaluator) mayBeOpposed(sub *trigger.Subscription) bool {
 	if sub == nil || !sub.Do.EditsCard() {
 		return false
 	}
-	if v.Tail == nil {
+	if v.Tail == nil || guardsCreation(sub) {
 		return true
 	}
 	set, _ := v.Tail.cache.tenants.Get(sub.TenantID)

@@ -88,7 +88,7 @@ func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.
 		if reason, err := text.hold(ctx, bot.Kind); reason != "" || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: reason}, err
 		}
-	case rows.EditedSinceDecision(row, text.text) && (policy != trigger.OutsidersAllow || !rows.AllowsEdits(row, text.m.Subscription(), bot.Kind, text.text)):
+	case editConcernsAction(row, text.m.Subscription().Do, text.text) && (policy != trigger.OutsidersAllow || !rows.AllowsEdits(row, text.m.Subscription(), bot.Kind, text.text)):
 		if outsider, err := v.isOutsider(ctx, row.TenantID, text.text.TextAuthor()); outsider || err != nil {
 			return trigger.Fate{State: trigger.StateHeld, Reason: trigger.ReasonOutsiderEdit}, err
 		}

@@ -20,7 +20,12 @@ import (
 // needsState reports whether the row's action applies only while the conditions of its subscription hold. sub may
 // be nil. Timers and sweeps have checks of their own.
 func needsState(row *trigger.Effect, sub *trigger.Subscription) bool {
-	if sub == nil || sub.Do == nil || sub.Type() != ruletype.State || sub.OnLeave == trigger.LeaveKeep {
+	return sub != nil && sub.Type() == ruletype.State && isTestedAgain(row, sub)
+}
+
+// isTestedAgain reports whether the row is a `do` that none of A4's exemptions covers.
+func isTestedAgain(row *trigger.Effect, sub *trigger.Subscription) bool {
+	if sub.Do == nil || sub.OnLeave == trigger.LeaveKeep {
 		return false
 	}
 	requested := row.LaunchAnyway || byPerson(row) || row.Event.Swept()
@@ -49,8 +54,12 @@ func mayBeMidEdit(event *trigger.Event, seen time.Time) bool {
 	return event.At.Sub(changedAt) <= window.Skew
 }
 
-// stateEnded reports whether the row's action needs a state that its card has left. Call it within the row's first write.
+// stateEnded reports whether the row's action needs a state or a guard that its card has left. Call it within the
+// row's first write.
 func (v *Evaluator) stateEnded(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, card *tracker.Card) (bool, error) {
+	if card != nil && mayHaveGuard(sub) && isTestedAgain(row, sub) {
+		return v.guardEnded(ctx, row, sub, card)
+	}
 	if !needsState(row, sub) || card == nil || card.Rev <= row.CardRev {
 		return false, nil
 	}
@@ -59,7 +68,10 @@ func (v *Evaluator) stateEnded(ctx context.Context, row *trigger.Effect, sub *tr
 		return false, rows.Lookup(err)
 	}
 	_, since := all.Split(row.CardRev)
-	m := v.matcher(sub)
+	m, err := v.conditions(ctx, sub)
+	if err != nil {
+		return false, err
+	}
 	mayBePiece := row.Event.Actor.Via != "" && len(row.Consume) == 0
 	if mayBePiece && endedAndResumed(m, since) {
 		return true, nil
@@ -80,16 +92,20 @@ func (v *Evaluator) stateEnded(ctx context.Context, row *trigger.Effect, sub *tr
 // event has a row and a wait of its own. A failed evaluation counts as false.
 func endedAndResumed(m *match.Matcher, changes history.Changes) bool {
 	ended := false
+	held := true
 	for i := range changes {
 		e := &changes[i]
+		was, _ := m.HoldsFor(e, e.Before)
+		is, _ := m.HoldsFor(e, e.After)
+		unreportedEnd := held && !was // a poll reports only the last of several changes
+		held = is
 		if e.Actor.Kind != tracker.ActorHuman {
 			continue
 		}
+		ended = ended || unreportedEnd
 		if fires, _ := m.Match(e); fires && ended {
 			return true
 		}
-		was, _ := m.HoldsFor(e, e.Before)
-		is, _ := m.HoldsFor(e, e.After)
 		ended = ended || (was && !is)
 	}
 	return false

@@ -79,6 +79,14 @@ func TestA4_AnActionNeedsItsState(t *testing.T) {
 			w.change(maintainer, provider.Unlabeled, "feature")()
 			w.ends("state no_longer_matches", "state applied")
 		},
+		"a state that returns after an unreported end acts once": func(_ *testing.T, w *policyWorld) {
+			w.rule("state", trigger.SubscriptionSpec{If: having("go"), Do: &trigger.CardAction{Comment: "Hello"}})
+			w.change(maintainer, provider.Labeled, "go")()
+			time.Sleep(time.Second)
+			w.change(maintainer, provider.Unlabeled, "go")
+			w.change(maintainer, provider.Labeled, "go")()
+			w.ends("state no_longer_matches", "state applied")
+		},
 		"a release and a rerun are exempt": func(t *testing.T, w *policyWorld) {
 			asks := needsType()
 			asks.Approve = true
