@@ -98,7 +98,7 @@ var outcomes = map[trigger.Outcome]Entry{
 	trigger.OutcomeMatched:   {Done, "fired", "the event was processed", "", ""},
 
 	trigger.OutcomeApplied:         {Done, "fired", "the action was applied", "", ""},
-	trigger.OutcomeUnchanged:       {Done, "fired", "the action changed nothing", "The card was already as the action would leave it, or the action's values were empty.", ""},
+	trigger.OutcomeUnchanged:       {Done, "fired", "the action changed nothing", "The card was already as the action would leave it, the action's values were empty, or a person had changed those values since.", ""},
 	trigger.OutcomeMoveSkipped:     {Done, "fired", "{skipped}", "The rest of the action was applied.", ""},
 	trigger.OutcomeSuperseded:      {Skipped, "not_launched", "a later action came first", "", ""},
 	trigger.OutcomeCardExists:      {Skipped, "not_launched", "an unfinished card already has the event's link", "", ""},
