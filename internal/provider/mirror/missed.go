@@ -74,9 +74,7 @@ func Missed(m Mapping, card *tracker.Card, f *Found) (out []*Change) {
 		if i := slices.IndexFunc(actions, func(d *Change) bool { return d.Action == provider.Reopened }); !now.Issue.CreatedAt.Before(f.Since) {
 			first = now.opened(moved)
 			first.omitLaterPlans(actions)
-			if !now.Issue.Closed { // its labels should not launch anything that is for open issues
-				actions = first.takeForm(actions)
-			}
+			actions = first.takeForm(actions)
 		} else if i >= 0 {
 			first = actions[i]
 			actions = slices.Delete(actions, i, i+1)
@@ -187,15 +185,8 @@ func (f *Found) actions(m *Mapping, card *tracker.Card, now *Change) []*Change {
 		}
 	}
 	out := slices.Collect(maps.Values(latest))
-	// An issue that is closed by now should not launch anything that is for open ones.
-	first := func(d *Change) int {
-		if d.Action == provider.Closed {
-			return 0
-		}
-		return 1
-	}
 	slices.SortFunc(out, func(a, b *Change) int {
-		return cmp.Or(cmp.Compare(first(a), first(b)), a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Action, b.Action), strings.Compare(a.Value.Name, b.Value.Name))
+		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Action, b.Action), strings.Compare(a.Value.Name, b.Value.Name))
 	})
 	return out
 }

@@ -85,7 +85,7 @@ func (g *merge) columnAfterState(c *tracker.Card, from, to string) string {
 func (g *merge) columnAfterStatus(c *tracker.Card, status string) string {
 	column := g.column(status, g.fact(fieldState).Value)
 	relabeled := g.d.Action == provider.Moved && g.d.Status != nil
-	afterClosing := relabeled && g.d.Seq > g.fact(fieldState).Seq // Missed applies a closing before earlier changes
+	afterClosing := relabeled && g.d.Seq > g.fact(fieldState).Seq // a closing's webhook can overtake earlier changes
 	wasNotPlanned := g.isNotPlanned(c.ColumnID) || (relabeled && g.isNotPlanned(g.statusColumn(g.d.Status.Was)))
 	switch {
 	case !g.StatusIsLabel || !wasNotPlanned:

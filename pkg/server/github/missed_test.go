@@ -103,14 +103,14 @@ func TestMissedTellsWhatStillHolds(t *testing.T) {
 	require.Equal(t, []string{"mona card.moved open → doing"}, s.tells())
 	require.Zero(t, s.forColumn, "it has not entered Ready")
 
-	// An issue that is closed by now launches nothing that is for open ones.
+	// A close keeps its place. The engine skips the launches that are for open issues.
 	s = newStory(t, mapping, 1)
 	s.look()
 	s.tells()
 	s.later("mona", actionLabeled, "bug")
 	s.later("hubot", actionClosed, "")
 	s.look()
-	require.Equal(t, []string{"hubot card.moved open → done", "mona card.labeled +bug"}, s.tells())
+	require.Equal(t, []string{"mona card.labeled +bug", "hubot card.moved open → done"}, s.tells())
 }
 
 // GitHub's history and its webhook have different times for a change.
