@@ -31,7 +31,7 @@ const (
 	Column Kind = "column"
 	Text   Kind = "text"
 	Person Kind = "person"
-	// People take turns.
+	// People share the cards.
 	People Kind = "people"
 	Label  Kind = "label"
 	// Words are the values of the phrase in `when`.

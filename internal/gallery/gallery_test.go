@@ -55,7 +55,7 @@ func TestFillLeavesNoExample(t *testing.T) {
 		}
 	}
 	filled := func(name string, i int) trigger.SubscriptionSpec { return Named(name).Fill(values)[i].SubscriptionSpec }
-	require.Equal(t, []string{`${["eve", "o\"neil", "li"][card.number % 3]}`}, filled("take-turns", 0).Do.Assign)
+	require.Equal(t, []string{`${["eve", "o\"neil", "li"][card.number * 618 % 1000 * 3 / 1000]}`}, filled("take-turns", 0).Do.Assign)
 	require.Contains(t, filled("weekly", 0).Do.Create.Title, "Pay $${5}, week ${")
 	require.Equal(t, `fold(card.title).contains(fold("Invoice")) || fold(card.title).contains("\"x\"")`, filled("crashes", 0).When)
 	require.Equal(t, []string{"A", "$${b}"}, filled("crashes", 0).Do.AddLabels)

@@ -28,6 +28,7 @@
       - name: approved
         on: {board: team}
         if: {labels_all: [approved]}
+        when: "!card.finished"
         outsiders: hold
         do: {move: ready}
 - name: crashes
@@ -44,17 +45,17 @@
         outsiders: allow
         do: {add_labels: [bug]}
 - name: take-turns
-  title: Take turns
-  about: Assign new cards to several people in turn.
+  title: Spread among
+  about: Assign each new card to one of several people.
   asks:
-    - {kind: people, label: Who takes turns, example: "ana, bo"}
+    - {kind: people, label: People, example: "ana, bo"}
   file: |
     triggers:
       - name: take-turns
         on: {board: team, kinds: [card.created]}
         when: "!has(card.assignees)"
         outsiders: allow
-        do: {assign: ["${['ana', 'bo'][card.number % 2]}"]}
+        do: {assign: ["${['ana', 'bo'][card.number * 618 % 1000 * 2 / 1000]}"]}
 - name: review
   title: Ask for a review
   about: Assign a reviewer, and post a checklist.

@@ -42,7 +42,7 @@ func TestAutomations(t *testing.T) {
 		"Mirror cards":                (*automation).mirrors,
 		"Move on a label":             (*automation).movesOnLabel,
 		"Label by a word":             (*automation).addsLabel,
-		"Take turns":                  (*automation).takesTurns,
+		"Spread among":                (*automation).takesTurns,
 		"Ask for a review":            (*automation).asksForReview,
 		"Clear “needs info”":          (*automation).clearsNeedsInfo,
 		"Close stale cards":           (*automation).closesStale,

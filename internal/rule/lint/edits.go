@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/phrasebook"
 	"github.com/triggerd/triggerd/internal/text/exprsource"
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/internal/wording"
@@ -71,10 +72,16 @@ func warnOfDivisor(w *warnings, field, source string, e exprsource.Expr, open in
 	}
 	closing := e.Closing(open)
 	end := e.Closing(closing + 1)
-	if closing < 0 || end < 0 || !e.Is(closing+1, "[") || !e.Is(end-2, "%") {
+	if closing < 0 || end < 0 || !e.Is(closing+1, "[") {
 		return
 	}
-	divisor, err := strconv.Atoi(e.Tokens[end-1].Text)
+	count := end - 1
+	if n, _ := strconv.Atoi(e.Tokens[end-3].Text); e.Tokens[closing+2:end].String() == phrasebook.SpreadIndex(n) {
+		count = end - 3
+	} else if !e.Is(end-2, "%") {
+		return
+	}
+	divisor, err := strconv.Atoi(e.Tokens[count].Text)
 	onlyRemainder := !e.Slice(closing+2, end).Has("+", "-", "?")
 	length := 0
 	for _, entry := range e.Slice(open+1, closing).Split(",") {
@@ -87,8 +94,8 @@ func warnOfDivisor(w *warnings, field, source string, e exprsource.Expr, open in
 	if divisor < length {
 		result = "its last entry is never chosen"
 	}
-	w.add(field, "the list has %s, but %% %d chooses among %[2]d, so %s: write %% %d", wording.Plural(length, "entry"), divisor, result, length)
-	w.offer(fmt.Sprintf("Choose among all %d", length), setExpression(source, e.Replace(end-1, strconv.Itoa(length))))
+	w.add(field, "the list has %s, but %s %d chooses among %[3]d, so %s: write %[2]s %[5]d", wording.Plural(length, "entry"), e.Tokens[count-1].Text, divisor, result, length)
+	w.offer(fmt.Sprintf("Choose among all %d", length), setExpression(source, e.Replace(count, strconv.Itoa(length))))
 }
 
 // setExpression returns the change that replaces one of a trigger's expressions.

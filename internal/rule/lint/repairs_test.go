@@ -18,20 +18,21 @@ func TestSavingWarnsOfAdaptedExpressions(t *testing.T) {
 	when := func(source string) string { return whenCreated + "bot: agent, when: '" + source + "'" }
 	assign := func(source string) string { return whenCreated + "do: {assign: ['${" + source + "}']}" }
 	for spec, want := range map[string]string{
-		when(`fold(card.title).contains("Invoice")`):                  `when: fold returns lower case, so "Invoice" never matches: write "invoice"`,
-		when(`card.labels.exists(l, fold(l).startsWith("Größe "))`):   `write "grösse "`,
-		when(`"Bug" != fold(card.title)`):                             `write "bug"`,
-		when(`fold(card.title) in ["a", "B"]`):                        `write "b"`,
-		when(`fold(card.title).contains(fold("Invoice"))`):            "",
-		when(`fold(card.title).contains(" a ") && card.title != "A"`): "",
-		when(`fold(card.title) == "A".lowerAscii()`):                  "",
-		when(`card.title + fold(card.title) == "Aa"`):                 "",
-		when(`fold(card.title).matches("(?i)A")`):                     "",
-		assign(`["a", "b", "c"][card.number % 2]`):                    "do.assign[0]: the list has 3 entries, but % 2 chooses among 2, so its last entry is never chosen: write % 3",
-		assign(`["a", "b",][(card.number + 1) % 3]`):                  "fails for some cards: write % 2",
-		assign(`["a", "b, c"][card.number % 2]`):                      "",
-		assign(`["a", "b", "c"][1 + card.number % 2]`):                "",
-		assign(`[["a", "b"]][0][card.number % 2]`):                    "",
+		when(`fold(card.title).contains("Invoice")`):                   `when: fold returns lower case, so "Invoice" never matches: write "invoice"`,
+		when(`card.labels.exists(l, fold(l).startsWith("Größe "))`):    `write "grösse "`,
+		when(`"Bug" != fold(card.title)`):                              `write "bug"`,
+		when(`fold(card.title) in ["a", "B"]`):                         `write "b"`,
+		when(`fold(card.title).contains(fold("Invoice"))`):             "",
+		when(`fold(card.title).contains(" a ") && card.title != "A"`):  "",
+		when(`fold(card.title) == "A".lowerAscii()`):                   "",
+		when(`card.title + fold(card.title) == "Aa"`):                  "",
+		when(`fold(card.title).matches("(?i)A")`):                      "",
+		assign(`["a", "b", "c"][card.number % 2]`):                     "do.assign[0]: the list has 3 entries, but % 2 chooses among 2, so its last entry is never chosen: write % 3",
+		assign(`["a", "b",][(card.number + 1) % 3]`):                   "fails for some cards: write % 2",
+		assign(`["a", "b", "c"][card.number * 618 % 1000 * 2 / 1000]`): "never chosen: write * 3",
+		assign(`["a", "b, c"][card.number % 2]`):                       "",
+		assign(`["a", "b", "c"][1 + card.number % 2]`):                 "",
+		assign(`[["a", "b"]][0][card.number % 2]`):                     "",
 	} {
 		got := strings.Join(objections(refs, specOfYAML(t, spec)), "\n")
 		assert.Contains(t, got, want, spec)

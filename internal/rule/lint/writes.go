@@ -45,12 +45,12 @@ func (r *Tenant) warnOfWrites(w *warnings, s *trigger.Subscription, t BoardTrack
 			w.add(path+".due", "is skipped for issues on %s, whose due date is read-only in triggerd", t.Title())
 		}
 		if t.HasToken() {
-			r.warnOfMove(w, path+".move", a.Move, t)
+			r.warnOfMove(w, s, path+".move", a.Move, t)
 			warnOfAssignees(w, path+".assign", a.Assign, t)
 		}
 	}
 	if t.HasToken() {
-		r.warnOfMove(w, "to_column", s.ToColumn, t)
+		r.warnOfMove(w, s, "to_column", s.ToColumn, t)
 	}
 }
 
@@ -85,7 +85,7 @@ func warnOfUnwritten(w *warnings, s *trigger.Subscription, t BoardTracker) {
 func lastName(field string) string { return field[strings.LastIndex(field, ".")+1:] }
 
 // warnOfMove warns of a move to a column that the tracker can't show.
-func (r *Tenant) warnOfMove(w *warnings, field, columnID string, t BoardTracker) {
+func (r *Tenant) warnOfMove(w *warnings, s *trigger.Subscription, field, columnID string, t BoardTracker) {
 	board := r.board(t.BoardID)
 	if board == nil || board.Column(columnID) == nil || columnID == t.Columns.Closed {
 		return
@@ -95,7 +95,7 @@ func (r *Tenant) warnOfMove(w *warnings, field, columnID string, t BoardTracker)
 	}
 	column := board.Column(columnID)
 	if hasStatuses := t.info.Keys || t.Project != ""; !hasStatuses {
-		if column.Terminal {
+		if column.Terminal && !onlyFinished(s, board) {
 			w.add(field, "leaves the issue open on %s: only the column %s closes it, and the connection's column for issues that are not planned", t.Title(), board.ColumnTitle(t.Columns.Closed))
 		}
 		return

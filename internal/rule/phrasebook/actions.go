@@ -10,16 +10,26 @@ import (
 
 // This file has the expressions in an action's texts that have words.
 
-// Turns returns the assignee that stands for one of the people, by the card's number. There must be at least one.
+// spreadIndex picks one of several entries by a multiplicative hash of the card's number. The factor is the golden
+// ratio's, which also spreads numbers with gaps, such as those of issues that alternate with pull requests.
+const spreadIndex = "card.number * 618 %% 1000 * %d / 1000"
+
+// Turns returns the assignee that stands for one of the people, by that hash. There must be at least one.
 func Turns(people []string) string {
 	var names []string
 	for _, name := range people {
 		names = append(names, exprsource.Quote(name))
 	}
-	return fmt.Sprintf("${[%s][card.number %% %d]}", strings.Join(names, ", "), len(names))
+	return fmt.Sprintf("${[%s]["+spreadIndex+"]}", strings.Join(names, ", "), len(names))
 }
 
-// ReadTurns is the reverse of Turns. It returns nil for any other text.
+// SpreadIndex returns the index that Turns writes for a number of people, without spaces.
+func SpreadIndex(people int) string {
+	return strings.ReplaceAll(fmt.Sprintf(spreadIndex, people), " ", "")
+}
+
+// ReadTurns is the reverse of Turns, and also reads the plain remainder that earlier versions wrote. It returns nil
+// for any other text.
 func ReadTurns(text string) (people []string) {
 	source, _ := exprtext.Whole(text)
 	e := exprsource.Of(source)
@@ -30,7 +40,9 @@ func ReadTurns(text string) (people []string) {
 			people = append(people, name)
 		}
 	}
-	if e.HasComment || e.Tokens.String() != fmt.Sprintf("[%s][card.number%%%d]", strings.Join(literals, ","), len(literals)) {
+	index, listed := strings.CutPrefix(e.Tokens.String(), "["+strings.Join(literals, ",")+"]")
+	known := index == "["+SpreadIndex(len(literals))+"]" || index == fmt.Sprintf("[card.number%%%d]", len(literals))
+	if e.HasComment || !listed || !known {
 		return nil
 	}
 	return people

@@ -25,6 +25,7 @@ const (
 	DueIn        ID = "due-in"
 	AnyDue       ID = "any-due"
 	Older        ID = "older"
+	Finished     ID = "finished"
 	OpenPull     ID = "open-pull"
 	FromRun      ID = "from-run"
 	Milestone    ID = "milestone"
@@ -160,6 +161,10 @@ var table = []Phrase{
 	{
 		ID: Older, Topic: "dates", Takes: Days, Listed: true, needs: clock, source: `card.created_at < event.at - duration(HOURS)`,
 		Clause: Words{"it is older than {}", "it is not older than {}"}, Attribute: Words{"older than {}", "not older than {}"},
+	},
+	{
+		ID: Finished, Topic: "state", ListedNot: true, needs: card, source: `card.finished`,
+		Clause: Words{"it is finished", "it is open"}, Attribute: Words{"that is finished", "that is open"},
 	},
 	{
 		ID: OpenPull, Topic: "pulls", ListedNot: true, needs: card, source: `card.open_pull_requests > 0`, negation: `card.open_pull_requests == 0`,

@@ -64,7 +64,7 @@ func (r *Rule) Does(a *trigger.CardAction) string {
 	a = a.Clone()
 	for i, assignee := range a.Assign {
 		if people := phrasebook.ReadTurns(assignee); people != nil {
-			a.Assign[i] = join(each(people, plain), "and").String() + " in turn"
+			a.Assign[i] = join(each(people, plain), "or").String()
 		}
 	}
 	for _, text := range a.Texts() {

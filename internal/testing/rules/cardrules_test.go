@@ -91,7 +91,7 @@ triggers:
 triggers:
   - name: complete
     on: {board: work, kinds: [card.edited]}
-    when: card.body.contains("- [x]") && !card.body.contains("- [ ]")
+    when: card.body.contains("- [x]") && !card.body.contains("- [ ]") && !card.finished
     outsiders: allow # after a warning
     do: {move: review}`, func(w *world) {
 		c := w.open("Release")
@@ -112,6 +112,7 @@ triggers:
   - name: button
     on: {board: work}
     if: {labels_all: [mine]}
+    when: "!card.finished" # after a warning
     consume: [mine]
     do: {assign: ["${actor.login}"], move: doing}`, func(w *world) {
 		w.open("Crash").label(ann, "mine").is("doing @ann").label(bo, "mine").is("doing @ann @bo")

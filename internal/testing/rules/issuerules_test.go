@@ -32,6 +32,7 @@ triggers:
   - name: in-review
     on: {board: work, kinds: [pull_request.linked]}
     outsiders: allow # after a warning
+    when: "!card.finished" # after a warning
     do: {move: review}
   - name: by-state
     on: {board: work}
@@ -72,7 +73,7 @@ triggers:
 triggers:
   - name: answered
     on: {board: work, kinds: [card.commented]}
-    if: {labels_all: [needs-info]}
+    if: {columns: [done], labels_all: [needs-info]}
     when: actor.kind == "human" && actor.login == card.author
     outsiders: allow # after a warning
     do: {remove_labels: [needs-info], move: todo}`, func(w *world) {

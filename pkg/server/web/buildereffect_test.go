@@ -29,7 +29,7 @@ var ordinaryTriggers = []struct{ spec, sentence string }{
 	},
 	{
 		`"on":{"kinds":["card.created"]},"do":{"due":"3d","assign":["${['ana', 'bo'][card.number % 2]}"]}`,
-		"When a card is created, assign ana and bo in turn and set the due date 3d ahead",
+		"When a card is created, assign ana or bo and set the due date 3d ahead",
 	},
 	{`"on":{"kinds":["pull_request.linked"],"zone":"Asia/Tokyo"},"do":{"due":"none","create":{"board":"plan","title":"T","assignees":["${card.assignees}"]}}`, "remove the due date, create the card"},
 	{`"on":{"kinds":["card.labeled"]},"if":{"labels_all":["old"]},"consume":["old"],"bot":"channel","max_per_card":5`, "When old is added to a card, notify channel on Slack and consume"},

@@ -171,7 +171,7 @@ func TestAMissedPhraseIsSaidInItsWords(t *testing.T) {
 func TestEditor_SaysHowTurnsAreChosen(t *testing.T) {
 	t.Parallel()
 	_, v := editorSite(t, 1)
-	const note = "The card’s number decides whose turn it is."
+	const note = "The card’s number decides who gets it."
 	e := v.edit(t, "new").set("bot", noBot+"turns")
 	e.page.shows(t, note)
 	require.NotContains(t, e.set("bot", "implementer").page.Body, note)

@@ -182,12 +182,12 @@ var everydayRules = map[string]func(d *desk){
 		d.fill("Label", "bug, incident")
 		d.Click("button", "One of them is enough")
 		d.See("[name='if.labels_any']", "")
-		d.fill("What it does", "assign in turn", "Who takes turns", "ana, bo, cy")
-		d.save("bug or incident is added to a card on either, assign ana, bo and cy in turn")
+		d.fill("What it does", "spread among", "Spread among", "ana, bo, cy")
+		d.save("bug or incident is added to a card on either, assign ana, bo or cy")
 		for _, label := range []string{"idea", "bug", "incident", "bug"} {
 			d.add("todo", label, fmt.Sprintf(`"labels": [%q]`, label))
 		}
-		turn := func(i int) string { return []string{"ana", "bo", "cy"}[numberOf(d.added[i])%3] }
+		turn := func(i int) string { return []string{"ana", "bo", "cy"}[numberOf(d.added[i])*618%1000*3/1000] }
 		d.ends("todo +idea", "todo +bug @"+turn(1), "todo +incident @"+turn(2), "todo +bug @"+turn(3))
 	},
 	"archive": func(d *desk) {
@@ -273,7 +273,7 @@ var everydayRules = map[string]func(d *desk){
 		d.Gone("[name='if.labels_all']", "")
 		d.and("the removed label is")
 		d.fill("Value of condition 1", "blocked", "What it does", "move it", "Move to", "Doing")
-		d.save("the removed label is blocked, move the card to Doing")
+		d.save("the removed label is blocked and it is open, move the card to Doing")
 		for i, label := range []string{"bug", "blocked"} {
 			d.add("todo", "Card", fmt.Sprintf(`"labels": [%q]`, label))
 			d.change(i+1, "labels", fmt.Sprintf(`{"remove": [%q]}`, label))

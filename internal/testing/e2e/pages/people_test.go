@@ -139,6 +139,6 @@ func TestAConnectedBoardSuggestsLogins(t *testing.T) {
 	p.Go(s.URL + "/w/home/settings")
 	p.See("main"+suggests, "Use their login on Gitea")
 	p.Go(s.URL + "/w/home/templates/take-turns")
-	p.Fill("Who takes turns", "ana, ")
-	p.See(`main:has(#people option[value="ana, `+giteatest.Owner+`"])`, "Take turns")
+	p.Fill("People", "ana, ")
+	p.See(`main:has(#people option[value="ana, `+giteatest.Owner+`"])`, "Spread among")
 }

@@ -37,7 +37,7 @@ func (b *Builder) Suggestions() (out []Advice) {
 		out = append(out, Advice{Text: "The card needs all of these labels.", Button: &Option{pressAnyLabel, "One of them is enough"}})
 	}
 	if b.Draft.acts() && b.hasStep(stepTurns) {
-		out = append(out, Advice{Text: "The card’s number decides whose turn it is. If the trigger fires for only some cards, one person can get several in a row."})
+		out = append(out, Advice{Text: "The card’s number decides who gets it. Shares even out over time, but one person can get several cards in a row."})
 	}
 	return out
 }
@@ -79,6 +79,7 @@ func (b *Builder) repair(warning string) {
 	b.Draft = DraftFrom(repairs[i].Apply(&b.Spec))
 	b.Draft.Outsiders = old.Outsiders // the spec may have the suggestion
 	b.Draft.CopyOf = old.CopyOf
+	b.Draft.OpenSuggested = old.OpenSuggested
 }
 
 func (b *Builder) repairs() []lint.Repair {

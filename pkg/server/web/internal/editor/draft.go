@@ -62,6 +62,8 @@ type Draft struct {
 	Zoned bool `json:"zoned"`
 	// Reshaped says that another event or board was chosen, so columns may be of another board.
 	Reshaped bool `json:"reshaped"`
+	// OpenSuggested says that the editor has added the line "it is open", which the visitor may have removed since.
+	OpenSuggested bool `json:"open_suggested"`
 	// CopyOf is the trigger that a new one duplicates.
 	CopyOf string `json:"copy_of"`
 }

@@ -32,7 +32,7 @@ var actionSteps = []actionStep{
 	{"add_labels", "label it", "", "which labels?"},
 	{"remove_labels", "remove the label", "", "which?"},
 	{"assign", "assign", "", "whom?"},
-	{stepTurns, "assign in turn", "", "ana, bo, …"},
+	{stepTurns, "spread among", "", "ana, bo, …"},
 	{"unassign", "unassign", "", "whom?"},
 	{"due", "set its due date", "to", "3d, a date, or none"},
 	{"comment", "comment", "", "such as: Please have a look"},

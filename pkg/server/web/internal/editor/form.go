@@ -102,6 +102,7 @@ func (b *Builder) Read(form url.Values) (wrong []client.Field) {
 	b.Draft.bound()
 	b.apply()
 	if len(form) == 0 {
+		b.suggestOpen()
 		return nil
 	}
 	edited := edits(b.Values(), form)
@@ -123,6 +124,7 @@ func (b *Builder) Read(form url.Values) (wrong []client.Field) {
 		b.Draft.setPeopleOnly(form.Has(peopleOnly))
 	}
 	b.apply()
+	b.suggestOpen()
 	return append(wrong, b.faults()...)
 }
 

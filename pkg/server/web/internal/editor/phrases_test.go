@@ -77,7 +77,7 @@ func (c chosen) meaning(e *trigger.Event, zone *time.Location) bool {
 		"title": some(strings.Contains, card.Title), "body": some(strings.Contains, *e.Body), "comment": some(strings.Contains, e.Comment.Text),
 		"added-label": some(equal, e.Added...), "removed-label": some(equal, e.Removed...), "assigned": some(equal, e.Added...), "unassigned": some(equal, e.Removed...),
 		"label": some(equal, card.Labels...), "label-prefix": some(strings.HasPrefix, card.Labels...), "any-label": len(card.Labels) > 0,
-		"any-assignee": len(card.Assignees) > 0, "open-pull": card.OpenPulls > 0, "from-run": *e.Notice.FromRun,
+		"finished": card.ColumnID == "done", "any-assignee": len(card.Assignees) > 0, "open-pull": card.OpenPulls > 0, "from-run": *e.Notice.FromRun,
 		"any-due": dated, "overdue": dated && daysLeft < 0, "due-within": dated && daysLeft >= 0 && daysLeft <= c.days, "due-in": dated && daysLeft == c.days,
 		"older":     e.At.Sub(card.CreatedAt) > time.Duration(c.days)*24*time.Hour,
 		"milestone": some(equal, card.Planning.Milestone), "type": some(equal, card.Planning.Type), "priority": some(equal, card.Planning.Priority),
@@ -111,6 +111,7 @@ func someEvent(t *rapid.T, values []string) *trigger.Event {
 	}
 	e.After = &tracker.Snapshot{
 		Title: text.Draw(t, "title"), Labels: list.Draw(t, "labels"), Assignees: list.Draw(t, "assignees"), Author: "mona", BoardID: "plan",
+		ColumnID:  rapid.SampledFrom([]string{"", "done"}).Draw(t, "column"),
 		OpenPulls: rapid.IntRange(0, 2).Draw(t, "pulls"), CreatedAt: e.At.Add(-hours(96)),
 		Planning: tracker.Planning{Milestone: text.Draw(t, "milestone"), Type: text.Draw(t, "type"), Priority: text.Draw(t, "priority")},
 		Due:      rapid.SampledFrom([]string{"", "2027-03-26", "2027-03-27", "2027-03-28", "2027-03-29", "2027-03-30", "2027-03-31"}).Draw(t, "due"),
@@ -156,7 +157,7 @@ func TestPhrases_ReadBackAndMeanWhatTheySay(t *testing.T) {
 		if offered := b.Suggestions(); len(offered) > 0 {
 			b.send(t, "press", offered[0].Button.Value)
 		}
-		require.Empty(t, b.send(t, "when", rapid.SampledFrom([]string{"", "card.number == 0", `card.number > 0 || card.column == ""`}).Draw(t, "true code")))
+		require.Empty(t, b.send(t, "when", rapid.SampledFrom([]string{"", "card.number == 0", `card.number > 0 || card.board == "plan"`}).Draw(t, "true code")))
 		sub := &trigger.Subscription{ID: "rule", SubscriptionSpec: b.Spec}
 		require.Empty(t, match.Faults(sub), sub.When)
 		require.Equal(t, b.Values(), opened(b.Vocabulary, b.Spec).Values(), sub.When)
@@ -170,6 +171,9 @@ func TestPhrases_ReadBackAndMeanWhatTheySay(t *testing.T) {
 			require.Contains(t, sentence, value)
 		}
 		m := match.Stored(sub)
+		if m.ReadsFinished() { // otherwise idle would skip the finished cards
+			m = m.WithBoards(map[string]*tracker.Board{"plan": {BoardSpec: tracker.BoardSpec{Columns: []tracker.Column{{ID: "done", Terminal: true}}}}})
+		}
 		for range 20 {
 			e := someEvent(t, values)
 			holds, err := m.HoldsFor(e, e.After)
@@ -245,7 +249,7 @@ func TestTurnsAreAListOfPeople(t *testing.T) {
 	b := opened(testWords(), trigger.SubscriptionSpec{On: onEvents{To: "ready"}, Do: &trigger.CardAction{Assign: []string{"${['ana', 'bo'][card.number % 2]}", "lead"}}})
 	require.Equal(t, []string{"ana, bo", "lead"}, []string{b.Values().Get("do.turns"), b.Values().Get("do.assign")})
 	b.send(t, "do.turns", `ana, bo, @cy,"]}${x}`)
-	require.Equal(t, []string{`${["ana", "bo", "cy", "\"]}${x}"][card.number % 4]}`, "lead"}, b.Spec.Do.Assign)
+	require.Equal(t, []string{`${["ana", "bo", "cy", "\"]}${x}"][card.number * 618 % 1000 * 4 / 1000]}`, "lead"}, b.Spec.Do.Assign)
 	require.Empty(t, match.Faults(&trigger.Subscription{ID: "rule", SubscriptionSpec: b.Spec}))
 	b.send(t, "do.turns", "")
 	require.Equal(t, []string{"lead"}, b.Spec.Do.Assign)

@@ -49,5 +49,5 @@ func (b *Builder) applyTurns() {
 }
 
 func (b *Builder) turnsControl() Control {
-	return Control{Name: "do." + stepTurns, Label: "Who takes turns", Value: b.Draft.Turns.Typed, List: "people"}
+	return Control{Name: "do." + stepTurns, Label: "Spread among", Value: b.Draft.Turns.Typed, List: "people"}
 }
