@@ -30,7 +30,7 @@ func (d deed) on(before facts, number int) facts {
 		after[fact] = true
 	}
 	if len(d.rota) > 0 {
-		after[d.rota[number%len(d.rota)]] = true
+		after[d.rota[number*618%1000*len(d.rota)/1000]] = true
 	}
 	if d.move == "" {
 		return after
@@ -67,7 +67,7 @@ func (o *oracle) checkDeed(f firing, d deed) {
 		return
 	}
 	action := actions[0]
-	want := d.on(action.before, o.number)
+	want := o.expected(f, d, action.before, action.after)
 	column := cmp.Or(d.move, action.fromColumn)
 	o.expect(maps.Equal(action.after, want), f.trigger+" made a wrong change", "at %s: want %s, got %s", action.at, want, action.after)
 	o.expect(action.toColumn == column, f.trigger+" left the card in a wrong column", "at %s: want %s, got %s", action.at, column, action.toColumn)
@@ -87,7 +87,7 @@ func (o *oracle) hadNothingToDo(f firing, d deed) bool {
 	return slices.ContainsFunc(slices.Concat(o.moments, o.learned), func(e moment) bool {
 		meanwhile := e.seq >= f.seq && e.at <= f.at
 		inColumn := d.move == "" || d.move == e.toColumn
-		return meanwhile && inColumn && maps.Equal(d.on(e.after, o.number), e.after)
+		return meanwhile && inColumn && maps.Equal(o.expected(f, d, e.after, e.after), e.after)
 	})
 }
 

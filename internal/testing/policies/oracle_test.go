@@ -24,7 +24,7 @@ type oracle struct {
 func judge(p *policy, h *history) []fault {
 	o := &oracle{history: h}
 	for name, fires := range p.replies {
-		o.checkReplies(name, fires)
+		o.checkReplies(name, p.deeds[name], fires)
 	}
 	for name, holds := range p.greetings {
 		o.checkGreeting(name, holds)
@@ -63,7 +63,7 @@ func (o *oracle) expect(ok bool, kind, format string, args ...any) {
 
 // checkReplies expects a trigger to fire once for each comment that matched when it was written. The result is
 // open if it depends on an action while the comment was on its way, or on an order that the tracker does not tell.
-func (o *oracle) checkReplies(name string, fires func(*moment, facts) bool) {
+func (o *oracle) checkReplies(name string, d deed, fires func(*moment, facts) bool) {
 	for _, c := range o.moments {
 		if c.text == "" {
 			continue
@@ -79,6 +79,7 @@ func (o *oracle) checkReplies(name string, fires func(*moment, facts) bool) {
 		times := len(slices.DeleteFunc(o.firingsOf(name), func(f firing) bool { return f.text != c.text }))
 		o.expect(times <= 1, name+" fired twice", "for %q", c.text)
 		o.expect(open || want || times == 0, name+" fired for a comment that did not match", "%q on %s", c.text, c.before)
+		open = open || o.guardEnded(&c, d, fires)
 		o.expect(open || !want || times > 0, name+" missed a comment", "%q on %s", c.text, c.before)
 	}
 }

@@ -91,7 +91,7 @@ var templates = &policy{
 	},
 	greetings: map[string]condition{"crashes": is(), "take-turns": unassigned},
 	changes:   map[string]condition{"urgent": is("urgent"), "review": is(review), "deploy": is(closed, "no dropped")},
-	states:    map[string]condition{"approved": is("approved")},
+	states:    map[string]condition{"approved": is("approved", "no closed")},
 	timers: map[string]timer{
 		"stale":       {wait: warnAfter, holds: is("no stale", "no pinned", "no pull", "no closed")},
 		"stale-close": {wait: closeAfter, holds: is("stale", "no pinned", "no pull", "no closed"), warning: "stale"},

@@ -1,0 +1,35 @@
+package policies
+
+import (
+	"slices"
+	"time"
+)
+
+// This file says which parts of a deed an action may leave out, because the issue has changed since its cause.
+
+// decidedSince reports whether a member may have changed a fact between a firing's cause and its end.
+func (o *oracle) decidedSince(f firing, fact string) bool {
+	from := f.storedAt - o.lag
+	comment := slices.IndexFunc(o.moments, func(m moment) bool { return f.text != "" && m.text == f.text })
+	return slices.ContainsFunc(changesOf(fact, o.between(from-time.Second, f.at)), func(m moment) bool {
+		earlier := comment >= 0 && m.at < o.moments[comment].at && !o.unordered(&m, &o.moments[comment])
+		return !m.action && m.by != outsider && !earlier
+	})
+}
+
+// expected returns the facts after a firing's deed. A fact that a member has decided since may also be as in got.
+func (o *oracle) expected(f firing, d deed, before, got facts) facts {
+	skippable := slices.DeleteFunc(slices.Concat(d.add, d.remove, d.rota), func(fact string) bool {
+		return got[fact] != before[fact] || !o.decidedSince(f, fact)
+	})
+	return d.on(before, o.number).taking(got, skippable)
+}
+
+// guardEnded reports whether a part of a deed was done after a comment and before its action could be, and that part
+// makes the trigger's condition false.
+func (o *oracle) guardEnded(comment *moment, d deed, fires func(*moment, facts) bool) bool {
+	return slices.ContainsFunc(o.between(comment.at, comment.arrived+time.Second), func(m moment) bool {
+		guarded := comment.before.taking(m.after, slices.Concat(d.add, d.remove))
+		return m.cause.text != comment.text && !fires(comment, guarded)
+	})
+}
