@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/order"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
@@ -17,7 +18,7 @@ func (g *merge) echoOf(key string, c change, at time.Time, snapshot bool) *track
 	up, f := g.card.Upstream, g.fact(key)
 	revertedByOthers := differs(key, f.Value, c.to) && f.Delivery != tracker.OwnWrite
 	w := writeOf(key, c.from, c.to)
-	if revertedByOthers && (snapshot || compare(g.d.position(at), factPosition(f)) == after) {
+	if revertedByOthers && (snapshot || g.d.against(f, at) == order.After) {
 		up.Sent = slices.DeleteFunc(slices.Clone(up.Sent), func(s tracker.Sent) bool {
 			endedBefore := !s.Until.IsZero() && !f.At.Before(s.Until.Truncate(time.Second))
 			// The mirror lacked the value after the response. So a later report has put it on the card, whatever its date.

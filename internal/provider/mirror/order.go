@@ -1,75 +1,32 @@
 package mirror
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
 	"github.com/google/uuid"
 
+	"github.com/triggerd/triggerd/internal/base/order"
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// position is what is known of a change's place in its issue's history.
-type position struct {
-	// at is by the tracker's clock, which may count whole seconds.
-	at time.Time
-	// entry is its id in a history whose ids increase, and delivery the DeliveryOrder of its webhook. Each may be 0.
-	entry, delivery int64
-}
-
-// order is the result of compare.
-type order int
-
-const (
-	before order = iota - 1
-	sameEntry
-	after
-	unknown
-)
-
-// compare says whether a came before or after b. It is the only comparison of two changes. What unknown means is
-// up to the caller.
-func compare(a, b position) order {
-	switch {
-	case a.entry != 0 && b.entry != 0:
-		return order(cmp.Compare(a.entry, b.entry))
-	case min(a.delivery, b.delivery) != 0 && a.delivery != b.delivery:
-		return order(cmp.Compare(a.delivery, b.delivery))
-	case !a.at.Equal(b.at):
-		return order(a.at.Compare(b.at))
-	}
-	return unknown
-}
-
-func (d *Change) position(at time.Time) position {
-	return position{at: at, entry: d.Seq, delivery: DeliveryOrder(d.ID)}
-}
-
-func factPosition(f tracker.Fact) position {
-	return position{at: f.At, entry: f.Seq, delivery: DeliveryOrder(f.Delivery)}
-}
-
-// deliveryOrderMin is the DeliveryOrder of 1970. No history has such an id.
-const deliveryOrderMin = 122_192_928_000_000_000
-
-// entryPosition reads a stored entry, which has either kind of id in one field.
-func entryPosition(e tracker.Entry) position {
-	if e.Seq >= deliveryOrderMin {
-		return position{at: e.At, delivery: e.Seq}
-	}
-	return position{at: e.At, entry: e.Seq}
+// against compares the action, which was made at a time, with the last known change of a field.
+func (d *Change) against(f tracker.Fact, at time.Time) order.Result {
+	return order.Compare(
+		order.Position{At: at, Entry: d.Seq, Delivery: DeliveryOrder(d.ID)},
+		order.Position{At: f.At, Entry: f.Seq, Delivery: DeliveryOrder(f.Delivery)},
+	)
 }
 
 // follows reports whether the action is later than a fact with the same time. In an unknown order it
 // is, because it arrived later. An own write counts as the latest change of its second, unless the history
 // says otherwise: if it was not, a look-up corrects the card, which it can't do the other way round.
 func (d *Change) follows(f tracker.Fact) bool {
-	switch known := compare(d.position(f.At), factPosition(f)); {
-	case known != unknown:
-		return known == after
+	switch known := d.against(f, f.At); {
+	case known != order.Unknown:
+		return known == order.After
 	case f.Delivery == tracker.OwnWrite:
 		return !d.ownWriteAt.IsZero() && !d.ownWriteAt.Before(f.At.Truncate(time.Second))
 	}
@@ -103,8 +60,10 @@ func Unordered(m Mapping, card *tracker.Card, d *Change) bool {
 		if !isInHistory(key) || !differs(key, f.Value, c.to) {
 			continue
 		}
-		order, echo := compare(d.position(at), factPosition(f)), g.echoOf(key, c, at, false)
-		return order == unknown || (order == after && echo != nil && !echo.Until.IsZero())
+		known := d.against(f, at)
+		echo := g.echoOf(key, c, at, false)
+		mayBeEcho := echo != nil && !echo.Until.IsZero()
+		return known == order.Unknown || (known == order.After && mayBeEcho)
 	}
 	return false
 }

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/order"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -36,11 +37,8 @@ type Moment struct {
 
 // precedes reports whether the comment came before a change. In a tie without an order, it did.
 func (m *Moment) precedes(change tracker.Entry) bool {
-	if !change.At.Equal(m.At) {
-		change.Seq = 0 // a comment's time is exact, however late its webhook was sent
-	}
-	order := compare(entryPosition(m.Entry), entryPosition(change))
-	return order == before || order == unknown
+	known := order.OfEntries(m.Entry, change)
+	return known == order.Before || known == order.Unknown
 }
 
 // isSameClick reports whether a change may be the other half of "Close with comment" or "Reopen with comment", whose

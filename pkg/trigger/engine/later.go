@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/order"
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/history"
@@ -35,16 +36,15 @@ func happenedAt(e *trigger.Event) time.Time { return cmp.Or(e.Entry.At, e.Occurr
 // madeAfter is arrivedAfter in the tracker's order, as far as that is known.
 func madeAfter(row *trigger.Effect, change *trigger.Event) bool {
 	event := &row.Event
+	known := order.OfEntries(change.Entry, tracker.Entry{At: happenedAt(event), Seq: event.Entry.Seq})
 	switch {
 	case !countsFromEvent(row), change.Entry.At.IsZero(), change.CardRev == row.CardRev:
 	case slices.Contains(event.OvertakenBy, change.CardRev):
 		return true
-	case !change.Entry.At.Equal(happenedAt(event)):
-		return change.Entry.At.After(happenedAt(event))
-	case event.Actor.ID == "": // the other change's report has revealed the event
+	case event.Actor.ID == "" && change.Entry.At.Equal(happenedAt(event)): // the other change's report has revealed the event
 		return true
-	case event.Entry.Seq != 0 && change.Entry.Seq != 0:
-		return change.Entry.Seq > event.Entry.Seq
+	case known != order.Unknown:
+		return known == order.After
 	}
 	return arrivedAfter(row, change)
 }
