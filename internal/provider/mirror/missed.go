@@ -1,8 +1,6 @@
 package mirror
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -89,6 +87,9 @@ func Missed(m Mapping, card *tracker.Card, f *Found) (out []*Change) {
 		// By itself, because an event that is about something else would hide the move.
 		only := new(*now)
 		only.Partial, now.Status = true, nil
+		if now.Issue.Closed && only.Status.Inline && !m.StatusIsLabel { // without entries, the close was probably last
+			actions = append(actions, now)
+		}
 		actions = append(actions, only)
 	}
 	for _, d := range append(actions, now) {
@@ -168,6 +169,7 @@ func (f *Found) actions(m *Mapping, card *tracker.Card, now *Change) []*Change {
 	latest, known := make(map[string]*Change), labelsOf(card, &now.Issue)
 	since := f.Since.Truncate(time.Second).Add(-window.Skew) // what a webhook has told is not told again
 	own := make(ownEntries)
+	var out []*Change
 	for _, p := range f.history(m, card) {
 		if p.At.Before(since) || now.Partial && p.Kind != provider.Moved || card != nil && p.At.Before(card.Upstream.Since) {
 			continue
@@ -181,13 +183,11 @@ func (f *Found) actions(m *Mapping, card *tracker.Card, now *Change) []*Change {
 			p.At = s.SetAt // the entry can be dated late
 		}
 		if key := d.take(m, card, known, &p, now.Status); key != "" && !f.isLateEntry(m, card, key, &p) {
+			out = append(slices.DeleteFunc(out, func(earlier *Change) bool { return earlier == latest[key] }), d)
 			latest[key] = d
 		}
 	}
-	out := slices.Collect(maps.Values(latest))
-	slices.SortFunc(out, func(a, b *Change) int {
-		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Action, b.Action), strings.Compare(a.Value.Name, b.Value.Name))
-	})
+	slices.SortStableFunc(out, func(a, b *Change) int { return a.At.Compare(b.At) }) // within a second, the history has the order
 	return out
 }
 

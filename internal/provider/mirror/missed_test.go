@@ -50,3 +50,32 @@ func TestLateWebhooksDoNotRepeatAMove(t *testing.T) {
 	apply(Delivered("moved", snapshot("r", 20*time.Second), []provider.Action{{Kind: provider.Moved, Value: provider.Named{ID: "r"}, From: "b"}}, true))
 	require.Equal(t, []string{"ready"}, entered)
 }
+
+func TestAPollReportsALabelBeforeTheCloseThatFollowsIt(t *testing.T) {
+	t.Parallel()
+	at := openedAt.Add(time.Minute)
+	statuses := &trigger.HookFollow{Statuses: []trigger.HookStatus{{ID: "t", Column: "todo"}, {ID: "d", Column: "done"}}}
+	for name, c := range map[string]struct {
+		project *trigger.HookFollow
+		history []provider.Action
+	}{
+		"in one second":   {history: []provider.Action{{Kind: provider.Labeled, Value: agentLabel, At: at}, {Kind: provider.Closed, At: at}}},
+		"without entries": {project: statuses},
+	} {
+		m := Mapping{BoardID: "work", OpenColumn: "todo", ClosedColumn: "done", Project: c.project}
+		opened := labeledIssue(t, maintainer, "text", 0)
+		opened.Issue.Labels = nil
+		opened.Status.ID = "t"
+		card, _ := mergeAll(t, m, nil, []*Change{opened})
+		now := labeledIssue(t, maintainer, "text", time.Minute)
+		now.Issue.Closed = true
+		now.Status.ID = "d"
+		now.Asked = openedAt.Add(time.Hour)
+
+		_, events := mergeAll(t, m, card, Missed(m, card, &Found{Now: now, Since: openedAt, History: c.history}))
+
+		require.Len(t, events, 2, name)
+		require.Equal(t, tracker.KindLabeled, events[0].Kind, name)
+		require.Equal(t, "done", events[1].ToColumn, name)
+	}
+}
