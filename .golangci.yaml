@@ -161,6 +161,7 @@ linters:
             - github.com/triggerd/triggerd/internal/rule/ruletype
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/pace
+            - github.com/triggerd/triggerd/internal/service/writestate
             - github.com/triggerd/triggerd/internal/service/message
             - github.com/triggerd/triggerd/pkg/trigger/engine/internal
             - github.com/triggerd/triggerd/pkg/tracker
@@ -194,6 +195,7 @@ linters:
             - github.com/triggerd/triggerd/internal/text/duedate
             - github.com/triggerd/triggerd/internal/text/lazyregexp
             - github.com/triggerd/triggerd/internal/service/pace
+            - github.com/triggerd/triggerd/internal/service/writestate
             - github.com/triggerd/triggerd/pkg/trigger/board
             - github.com/triggerd/triggerd/pkg/trigger/match
             - github.com/triggerd/triggerd/pkg/trigger/engine

@@ -138,6 +138,8 @@ type Status struct {
 	Named
 	// Terminal is set if issues with this status are finished.
 	Terminal bool
+	// Abandoned is set if they were given up, and not completed.
+	Abandoned bool
 }
 
 // Person is an account on a tracker. Without a Login, it is an unknown person.

@@ -172,6 +172,8 @@ type HookStatus struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
 	Column string `json:"column"`
+	// Abandoned is set if the tracker says that issues with this status were given up, such as duplicates.
+	Abandoned bool `json:"abandoned,omitempty"`
 }
 
 // HookComparisonID returns the id of the state that has the Comparison of a hook.
@@ -212,6 +214,10 @@ type HookQuota struct {
 	WriteAt time.Time `json:"write_at,omitempty,omitzero"`
 	// CreateAt grows with each request that creates something by the time that one takes on average.
 	CreateAt time.Time `json:"create_at,omitempty,omitzero"`
+	// SharedAs, if set, is the id of the state whose quota counts instead: that of the token's account.
+	// SharedRevision is the revision of the hook for which that was determined.
+	SharedAs       string `json:"shared_as,omitempty"`
+	SharedRevision int64  `json:"shared_revision,omitempty"`
 }
 
 // HookDeliveriesID returns the id of the state that has a hook's latest deliveries.
