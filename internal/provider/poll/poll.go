@@ -19,6 +19,7 @@ import (
 	"github.com/triggerd/triggerd/internal/loop"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -83,6 +84,8 @@ type Params struct {
 	Trackers func(context.Context, *inbound.Turn) error
 	// Own has the pollers of the providers that bring their own, by name.
 	Own map[string]Poller
+	// Identify, if set, lets the connections of one account share their pace.
+	Identify pace.Identify
 	// Socket, if set, is given each hook that connects to Slack instead of being polled, repeatedly.
 	Socket func(context.Context, *trigger.Hook)
 }
@@ -114,6 +117,9 @@ type entry struct {
 	memory Memory
 	// repositories has the repository of each note about one, by its text. A Poller may repeat the texts of earlier turns.
 	repositories map[string]string
+	// accountsDue is when sharePace runs again, unless the hook no longer has accountsRevision.
+	accountsDue      time.Time
+	accountsRevision int64
 }
 
 // New returns a Scheduler that is ready to Start.

@@ -32,8 +32,10 @@ func WithBulk(ctx context.Context) context.Context { return context.WithValue(ct
 
 func isBulk(ctx context.Context) bool { return ctx.Value(bulkKey{}) != nil }
 
+func bulkQuotaID(owner string) string { return owner + "/bulk" }
+
 func bulkQuota(store Store, tenantID, owner string) *shared {
-	return &shared{store: store, tenantID: tenantID, id: owner + "/bulk"}
+	return &shared{store: store, tenantID: tenantID, id: bulkQuotaID(owner)}
 }
 
 // AdmitWrites returns how many bulk rows of a connection may begin now, up to most. If none may, it returns when to

@@ -24,10 +24,32 @@ type shared struct {
 	revision     int64
 	quota        trigger.HookQuota
 	readAt       time.Time
+	// accountID is the state to which that of id referred at referredAt, if any. With ownOnly, no reference is followed.
+	accountID  string
+	referredAt time.Time
+	ownOnly    bool
 }
 
+// read reads the quota, or that of the account to which it refers. An account's first quota continues the connection's.
 func (s *shared) read(ctx context.Context) error {
-	state, err := s.store.HookStates().Get(ctx, s.tenantID, s.id)
+	if s.accountID != "" && time.Since(s.referredAt) < referenceAge {
+		return s.readState(ctx, s.accountID)
+	}
+	if err := s.readState(ctx, s.id); err != nil || s.ownOnly {
+		return err
+	}
+	if s.accountID = s.quota.SharedAs; s.accountID == "" {
+		return nil
+	}
+	s.referredAt = time.Now()
+	s.quota.SharedAs = ""
+	s.quota.SharedRevision = 0
+	s.readAt = time.Time{} // after an error, the revision is not the account's
+	return s.readState(ctx, s.accountID)
+}
+
+func (s *shared) readState(ctx context.Context, id string) error {
+	state, err := s.store.HookStates().Get(ctx, s.tenantID, id)
 	switch {
 	case errors.Is(err, tracker.ErrNotFound):
 		s.revision = 0
@@ -55,7 +77,7 @@ func (s *shared) change(ctx context.Context, f func(q *trigger.HookQuota, now ti
 		if !f(&quota, now) {
 			return nil
 		}
-		err := s.store.HookStates().Save(ctx, &trigger.HookState{TenantID: s.tenantID, ID: s.id, Revision: s.revision + 1, At: now, Quota: &quota})
+		err := s.store.HookStates().Save(ctx, &trigger.HookState{TenantID: s.tenantID, ID: cmp.Or(s.accountID, s.id), Revision: s.revision + 1, At: now, Quota: &quota})
 		if err == nil {
 			s.revision++
 			s.quota = quota

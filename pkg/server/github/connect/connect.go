@@ -15,6 +15,7 @@ import (
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/connection"
+	"github.com/triggerd/triggerd/internal/service/pace"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/github/access"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -138,12 +139,12 @@ func (k *check) rateLimit(ctx context.Context) error {
 		owners = k.Hook.Owners()
 	}
 	for _, owner := range owners[:min(len(owners), connection.CheckedMax)] {
-		state, err := trigger.HookStateOf(ctx, k.Store, k.Hook.TenantID, trigger.HookQuotaID(k.Hook.ID, owner))
+		limited, err := pace.LimitedUntil(ctx, k.Store, k.Hook, owner)
 		if err != nil {
 			return err
 		}
-		if state.Quota != nil && state.Quota.NotBefore.After(until) {
-			until = state.Quota.NotBefore
+		if limited.After(until) {
+			until = limited
 		}
 	}
 	if now := k.Store.Now(); until.After(now) {
