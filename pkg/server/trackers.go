@@ -46,7 +46,7 @@ func (s *Server) wireTrackers(trust trigger.TrustChecker) (*connection.Checker, 
 	})
 	s.polls = poll.New(poll.Params{
 		Store: p.Store, Logger: p.Logger, Name: p.Name, Prefers: s.engine.Members.Prefers, Every: p.Timing.GitHubEvery, Fast: p.Timing.GitHubPoll,
-		Unmetered: p.Timing.UnmeteredPoll,
+		Unmetered: p.Timing.UnmeteredPoll, Identify: s.identify,
 		NoAddress: func(hook *trigger.Hook) bool { return !connection.Reaches(hook.Server, p.PublicURL, p.PublicURL != "") },
 		Trackers:  s.webhooks.Poll, Own: map[string]poll.Poller{github.Name: poller.Poll}, Socket: s.sockets.Keep,
 	})

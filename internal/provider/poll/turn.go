@@ -177,6 +177,7 @@ func (t *Turn) poll(ctx context.Context) error {
 	defer keeper.Wait()
 	defer cancel()
 	keeper.Go(func() { t.keepLease(ctx) })
+	t.sharePace(ctx)
 	if own := t.scheduler.Own[providers.NameOf(&t.Hook.HookSpec)]; own != nil {
 		return own(ctx, t)
 	}

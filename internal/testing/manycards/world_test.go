@@ -80,11 +80,14 @@ var metered = map[string]newSite{"GitHub": gitHub, "Linear": linear}
 
 func gitHub(t *testing.T, issues int) *site {
 	t.Helper()
-	gh := githubtest.InProcess(t, nil)
-	repo := gh.Repo("octo/hello")
+	return gitHubRepository(githubtest.InProcess(t, nil), "octo/hello", issues)
+}
+
+func gitHubRepository(gh *githubtest.GitHub, name string, issues int) *site {
+	repo := gh.Repo(name)
 	repo.Grant("bob", "write")
 	s := &site{
-		transport: gh, token: githubtest.Token, connection: fmt.Sprintf("provider: github, server: %q, repositories: [octo/hello]", gh.URL),
+		transport: gh, token: githubtest.Token, connection: fmt.Sprintf("provider: github, server: %q, repositories: [%s]", gh.URL, name),
 		hourly: 500, perCard: 2, requests: func() (int, int) { return gh.Count("") - gh.Refused(), gh.Refused() },
 	}
 	for _, i := range repo.Fill(issues, func(int) githubtest.IssueSpec { return githubtest.IssueSpec{Title: "Old"} }) {
