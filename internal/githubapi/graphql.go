@@ -20,6 +20,9 @@ func withoutProjects(text string) string { return aboutProjects.ReplaceAllString
 // since 3.20, and others that it may lack.
 var statusEvents = lazyregexp.MustCompile(`(?m)^.*# (status event|recent schema).*\n`)
 
+// fieldEvents matches the lines about issue fields, which a server may lack, or deny to a token.
+var fieldEvents = lazyregexp.MustCompile(`(?m)^.*# issue fields\n`)
+
 // readsOnly marks the context of a GraphQL query that changes nothing.
 type readsOnly struct{}
 
@@ -27,6 +30,11 @@ type readsOnly struct{}
 // and no error.
 func query[T any](ctx context.Context, c *Client, text string, variables map[string]any) (T, error) {
 	data, _, err := ask[T](ctx, c, text, variables)
+	rejected := hasStatus(err, http.StatusUnprocessableEntity) || (hasStatus(err, http.StatusForbidden) && Denied(err))
+	if rejected && fieldEvents.MatchString(text) {
+		text = fieldEvents.ReplaceAllString(text, "")
+		data, _, err = ask[T](ctx, c, text, variables)
+	}
 	if hasStatus(err, http.StatusUnprocessableEntity) && statusEvents.MatchString(text) {
 		data, _, err = ask[T](ctx, c, statusEvents.ReplaceAllString(text, ""), variables)
 	}

@@ -1,6 +1,7 @@
 package githubapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -115,6 +116,9 @@ fragment past on Node {
   ... on IssueTypeAddedEvent { createdAt actor { ...who } } # recent schema
   ... on IssueTypeChangedEvent { createdAt actor { ...who } } # recent schema
   ... on IssueTypeRemovedEvent { createdAt actor { ...who } } # recent schema
+  ... on IssueFieldAddedEvent { createdAt actor { ...who } value issueField { ... on IssueFieldSingleSelect { name } } } # issue fields
+  ... on IssueFieldChangedEvent { createdAt actor { ...who } newValue previousValue issueField { ... on IssueFieldSingleSelect { name } } } # issue fields
+  ... on IssueFieldRemovedEvent { createdAt actor { ...who } issueField { ... on IssueFieldSingleSelect { name } } } # issue fields
   ... on ProjectV2ItemStatusChangedEvent { createdAt actor { ...who } status previousStatus project { id } } # status event # project
 }` + actorFragment
 
@@ -122,6 +126,7 @@ const historyTypes = `
   LABELED_EVENT, UNLABELED_EVENT, CLOSED_EVENT, REOPENED_EVENT, ASSIGNED_EVENT, UNASSIGNED_EVENT, RENAMED_TITLE_EVENT
   MILESTONED_EVENT, DEMILESTONED_EVENT
   ISSUE_TYPE_ADDED_EVENT, ISSUE_TYPE_CHANGED_EVENT, ISSUE_TYPE_REMOVED_EVENT # recent schema
+  ISSUE_FIELD_ADDED_EVENT, ISSUE_FIELD_CHANGED_EVENT, ISSUE_FIELD_REMOVED_EVENT # issue fields
   PROJECT_V2_ITEM_STATUS_CHANGED_EVENT # status event # project
 `
 
@@ -135,7 +140,13 @@ type pastEvent struct {
 	MilestoneTitle              string
 	Status, PreviousStatus      string
 	Project                     *struct{ ID string }
+
+	IssueField                     struct{ Name string }
+	Value, NewValue, PreviousValue string
 }
+
+// IsPriority reports whether the issue field with a name is the priority.
+func IsPriority(field string) bool { return strings.EqualFold(field, "Priority") }
 
 // past returns nil if the event does not say what changed: its label is deleted.
 func (e *pastEvent) past() *Past {
@@ -156,6 +167,11 @@ func (e *pastEvent) past() *Past {
 		return p.planned("milestone", e.MilestoneTitle, "")
 	case "IssueTypeAddedEvent", "IssueTypeChangedEvent", "IssueTypeRemovedEvent":
 		return p.planned("type", "", "")
+	case "IssueFieldAddedEvent", "IssueFieldChangedEvent", "IssueFieldRemovedEvent":
+		if !IsPriority(e.IssueField.Name) {
+			return nil
+		}
+		return p.planned("priority", e.PreviousValue, cmp.Or(e.Value, e.NewValue))
 	case "RenamedTitleEvent":
 		p.Action, p.Value, p.Was = "renamed", e.CurrentTitle, e.PreviousTitle
 		return p
@@ -172,7 +188,7 @@ func (e *pastEvent) past() *Past {
 	return p
 }
 
-// planned returns the entry as the change of a milestone or a type.
+// planned returns the entry as the change of a milestone, a type or a priority.
 func (p *Past) planned(field, was, value string) *Past {
 	return &Past{Action: "planned", Field: field, Was: was, Value: value, By: p.By, At: p.At}
 }

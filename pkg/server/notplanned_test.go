@@ -97,15 +97,18 @@ func TestSavingChecksNotPlannedAndPlanning(t *testing.T) {
 boards:
   - {name: team, columns: [{id: todo}, {id: doing}, {id: done, terminal: true}, {id: dropped, name: Given up, terminal: true}]}
   - {name: local, columns: [{id: todo}]}
+  - {name: forge, columns: [{id: todo}, {id: done, terminal: true}]}
 connections:
   - {name: hub, provider: github, board: team, columns: {open: todo, closed: done, not_planned: %s}, secret: {env: S}, token: {env: S}}
+  - {name: tea, provider: gitea, server: "https://gitea.example", repositories: [a/b], board: forge, columns: {open: todo, closed: done}, secret: {env: S}, token: {env: S}}
 triggers:
   - {name: rule, on: {board: %s}, when: '%s', outsiders: allow, do: {add_labels: [seen]}}
 `
 	for _, c := range []struct{ column, board, when, want string }{
 		{"Given up", "team", `card.type == "Bug" && !has(card.priority)`, ""},
 		{"dropped", "local", `!has(card.milestone)`, ""},
-		{"dropped", "team", `has(card.priority) && card.priority == "High"`, "issues on GitHub have no priority"},
+		{"dropped", "team", `has(card.priority) && card.priority == "High"`, ""},
+		{"dropped", "forge", `has(card.priority) && card.priority == "High"`, "issues on Gitea have no priority"},
 		{"dropped", "local", `card.milestone == "v1"`, "empty for local cards"},
 		{"done", "team", `has(card.type)`, "columns.not_planned: must differ"},
 		{"doing", "team", `has(card.type)`, "columns.not_planned: must be a terminal column"},

@@ -52,7 +52,7 @@ type Provider struct{}
 func (Provider) Info() provider.Info {
 	return provider.Info{
 		Name: Name, Title: "GitHub", TokenEnvs: slices.Concat(TokenEnvs, EnterpriseTokenEnvs), Pulls: true,
-		Planning: []string{provider.Milestone, provider.Type},
+		Planning: []string{provider.Milestone, provider.Type, provider.Priority},
 		Forge: provider.ForgeInfo{
 			Hosted: isHosted, Probe: probe, DefaultHost: address.Host(address.DotCom), HostEnv: HostEnv,
 			Dir: ".github/", Projects: true, OwnRoute: true,

@@ -340,6 +340,7 @@ func (g *merge) applySnapshot(key, value string) {
 	// event reports it until the change's own delivery arrives. Statuses have a history that
 	// says who moved the card on a project; the rest, such as a status that was deleted, is nobody's move.
 	quiet := g.d.ByBot() && g.d.Action != provider.Changed || isStatus(key) && !g.d.Status.Inline
+	quiet = quiet || g.isFirstPriority(key)
 	noteFact(up, key, tracker.Fact{Value: value, At: at, Quiet: quiet})
 	g.setField(g.card, key, f.Value, value)
 	// A due date that the mirror learns for the first time, after an upgrade, is no change.

@@ -85,3 +85,10 @@ func (d *Change) omitLaterPlans(actions []*Change) {
 		}
 	}
 }
+
+// isFirstPriority reports whether key is the priority of an issue on GitHub, and the card has never had one. Version
+// 0.7.0 did not read that field, so a snapshot's value may be old. The issue's history reports a new one.
+func (g *merge) isFirstPriority(key string) bool {
+	_, known := g.card.Upstream.Facts[key]
+	return !known && key == fieldPlanning+provider.Priority && tracker.IsGitHub(g.d.Issue.Provider)
+}

@@ -11,9 +11,12 @@ import (
 var _ = []providertest.Abandonable{gitHubIssue{}, giteaIssue{}}
 
 func (i gitHubIssue) Plan(field, value string) {
-	if field == provider.Type {
+	switch field {
+	case provider.Type:
 		i.issue.SetType("mona", value)
-	} else {
+	case provider.Priority:
+		i.issue.SetPriority("mona", value)
+	default:
 		i.issue.SetMilestone("mona", value)
 	}
 }

@@ -386,6 +386,11 @@ func (p *past) node() node {
 	case "DemilestonedEvent":
 		o["milestoneTitle"] = p.from
 	case "IssueTypeAddedEvent", "IssueTypeChangedEvent", "IssueTypeRemovedEvent":
+	case "IssueFieldAddedEvent", "IssueFieldChangedEvent", "IssueFieldRemovedEvent":
+		o["issueField"] = node{"IssueFieldSingleSelect", object{"name": "Priority"}}
+		o["value"] = p.to
+		o["newValue"] = p.to
+		o["previousValue"] = p.from
 	case "ClosedEvent":
 		o["closable"], o["stateReason"] = p.issue, "COMPLETED"
 	case "ReopenedEvent":

@@ -36,6 +36,7 @@ type Issue struct {
 	reason      string // why it is closed; empty for completed
 	milestone   string
 	issueType   string
+	priority    string
 	labels      []*label
 	assignees   []*account
 	comments    []*Comment
@@ -432,6 +433,7 @@ func (i *Issue) object() object {
 	}
 	if i.pull == nil {
 		o["type"] = typeObject(i.issueType)
+		o["issue_field_values"] = fieldValues(i.priority)
 	}
 	if i.pull != nil {
 		o["draft"] = false

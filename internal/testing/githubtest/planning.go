@@ -49,6 +49,35 @@ func (i *Issue) SetType(by, name string) {
 	})
 }
 
+// SetPriority sets the issue field Priority. "" removes its value. GitHub's description has no webhook for that.
+func (i *Issue) SetPriority(by, name string) {
+	i.locked(by, func(by *account) {
+		was := i.priority
+		kind := "IssueFieldChangedEvent"
+		switch {
+		case was == name:
+			return
+		case was == "":
+			kind = "IssueFieldAddedEvent"
+		case name == "":
+			kind = "IssueFieldRemovedEvent"
+		}
+		i.priority = name
+		i.touch()
+		i.remember(&past{kind: kind, by: by, from: was, to: name})
+	})
+}
+
+func fieldValues(priority string) []object {
+	if priority == "" {
+		return []object{}
+	}
+	return []object{{
+		"issue_field_id": 1, "issue_field_name": "Priority", "node_id": "IFSS_1", "data_type": "single_select", "value": idOfName(priority),
+		"single_select_option": object{"id": idOfName(priority), "name": priority, "color": "red"},
+	}}
+}
+
 // idOfName returns the id of a milestone or a type. The stand-in knows them only by their names.
 func idOfName(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) >> 8 }
 

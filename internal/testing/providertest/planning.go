@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -91,11 +92,18 @@ func (w *world) followsPlanning() {
 	want := make(map[string]int)
 	made := 0
 	for _, field := range providers.Of(&w.Spec).Info().Planning {
+		onlyPolled := w.Spec.IsGitHub() && field == provider.Priority
+		if onlyPolled && w.Token == "" {
+			continue
+		}
 		w.subscribe(field, trigger.SubscriptionSpec{When: fmt.Sprintf(`card.%s == "Low"`, field), Do: note})
 		want["planned: "+field] = 1
 		for i, value := range []string{"High", "Low", ""} {
 			issue.Plan(field, value)
-			webhooks := w.nextWebhooks()
+			var webhooks []Webhook
+			if !onlyPolled {
+				webhooks = w.nextWebhooks()
+			}
 			sent = append(sent, webhooks...)
 			if i != 1 || w.Token == "" {
 				w.send(webhooks...)

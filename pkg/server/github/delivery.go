@@ -109,6 +109,7 @@ type Issue struct {
 	StateReason string                  `json:"state_reason,omitempty"`
 	Milestone   provider.Field[planned] `json:"milestone,omitzero"`
 	Type        provider.Field[planned] `json:"type,omitzero"`
+	FieldValues boundedList[fieldValue] `json:"issue_field_values,omitzero"`
 	// Association is how the author, not the sender, is related to the repository.
 	Association string `json:"author_association"`
 	// PullRequest is set if it is one.

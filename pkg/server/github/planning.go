@@ -3,6 +3,7 @@ package github
 import (
 	"cmp"
 
+	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 )
 
@@ -20,7 +21,13 @@ type planned struct {
 	Name  string `json:"name,omitempty"`
 }
 
-// planning returns the planning fields that the snapshot reports. Only organizations' issues have a type.
+// fieldValue is the value of one of an organization's issue fields. Only a single-select field has an option.
+type fieldValue struct {
+	Field  string  `json:"issue_field_name"`
+	Option planned `json:"single_select_option"`
+}
+
+// planning returns the planning fields that the snapshot reports. Only organizations' issues have a type and a priority.
 func (i *Issue) planning() provider.Planning {
 	planning := provider.Planning{}
 	if i.Milestone.Present {
@@ -28,6 +35,18 @@ func (i *Issue) planning() provider.Planning {
 	}
 	if i.Type.Present {
 		planning[provider.Type] = i.Type.Value.Name
+	}
+	if i.FieldValues != nil {
+		planning[provider.Priority] = ""
+	}
+	for _, value := range i.FieldValues {
+		if githubapi.IsPriority(value.Field) {
+			planning[provider.Priority] = value.Option.Name
+			break
+		}
+		if value.Field == "" { // the name is optional, so this may be the priority
+			delete(planning, provider.Priority)
+		}
 	}
 	return planning
 }
