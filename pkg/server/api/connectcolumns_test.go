@@ -27,3 +27,11 @@ func TestANewGiteaBoardHasStages(t *testing.T) {
 		require.Equal(t, want, strings.Join(titles, ","))
 	}
 }
+
+func TestANewBoardsColumnCanBeMarkedTerminal(t *testing.T) {
+	t.Parallel()
+	columns := newColumns([]string{"New", "Done:terminal", "Archive:terminal"})
+	require.False(t, columns[0].Terminal)
+	require.True(t, columns[1].Terminal)
+	require.Equal(t, "Done", columns[1].Title())
+}

@@ -356,12 +356,22 @@ func isUnrelated(have *trigger.Hook, follow *connect.Follow) bool {
 		(!follow.SameServer(&have.HookSpec) || !have.HasOwner(follow.Owner()) || have.Project != "" && follow.Project != "")
 }
 
-// newColumns returns columns with these names, or else the usual ones. The last is terminal.
+// newColumns returns columns with these names, or else the usual ones. The last is terminal, and so is one whose name
+// ends with :terminal.
 func newColumns(names []string) []tracker.Column {
 	if len(names) == 0 {
 		names = []string{"Backlog", "Ready", "In progress", "Review", "Done"}
 	}
-	columns := tracker.ColumnsFor(names)
+	var columns []tracker.Column
+	for _, name := range names {
+		title, terminal := strings.CutSuffix(strings.TrimSpace(name), ":terminal")
+		if title == "" {
+			continue
+		}
+		column := tracker.NewColumn(title, columns)
+		column.Terminal = terminal
+		columns = append(columns, column)
+	}
 	if len(columns) > 0 {
 		columns[len(columns)-1].Terminal = true
 	}

@@ -111,7 +111,7 @@ func stoppedAfter(created int, err error) error {
 const linesMax = 100
 
 // listMarker matches the bullet, number or checkbox before an item of a list.
-var listMarker = lazyregexp.MustCompile(`^([-*•]|\d{1,3}[.)]) (\[[ xX]\] )?`)
+var listMarker = lazyregexp.MustCompile(`^([-*+•–☐]( |$)|\d{1,3}[.)] )(\[[ xX]\]( |$))?`)
 
 // titlesInLines returns a title for each line that isn't blank.
 func titlesInLines(text string) (titles []string, err error) {

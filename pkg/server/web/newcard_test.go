@@ -85,3 +85,10 @@ func TestAConnectedBoardSaysThatACardStaysLocal(t *testing.T) {
 	}
 	require.Contains(t, v.post(t, "/w/acme/boards/issues/new-card", "column", "todo", "title", "Invoice").Body, "No issue was created on GitHub.")
 }
+
+func TestAPastedListLosesItsBullets(t *testing.T) {
+	t.Parallel()
+	titles, err := titlesInLines("+ one\n– two\n☐ three\n- \n- [ ]\n+1 button")
+	require.NoError(t, err)
+	require.Equal(t, []string{"one", "two", "three", "+1 button"}, titles)
+}
