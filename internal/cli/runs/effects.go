@@ -193,6 +193,7 @@ func (c *effectsStopCmd) Run(ctx context.Context, std output.Streams) error {
 		if out.Told {
 			return a.Say("%s was asked to stop", out.Bot)
 		}
+		a.Note("If the bot has crashed, `triggerd launches discard` ends the run now, and frees its slot.")
 		return a.Say("%s will be asked to stop when the run next reports", out.Bot)
 	})
 }
