@@ -33,8 +33,12 @@ func (c *client) issueInput(ctx context.Context, draft *trigger.NewIssue) (vars,
 	if err != nil {
 		return nil, err
 	}
+	body, err := c.withMentions(ctx, draft.Body)
+	if err != nil {
+		return nil, err
+	}
 	empty := &issue{Team: *team}
-	input := vars{"id": draft.Key, "team": team.ID, "title": draft.Title, "body": draft.Body}
+	input := vars{"id": draft.Key, "team": team.ID, "title": draft.Title, "body": body}
 	for _, login := range draft.Assignees { // there is at most one
 		_, person, err := c.changeAssignee(ctx, empty, provider.Write{Value: login})
 		if err != nil {

@@ -162,7 +162,11 @@ func textOf(p provider.Post) string {
 // CreateComment implements provider.Writer.
 func (c *client) CreateComment(ctx context.Context, x *tracker.External, p provider.Post) (string, error) {
 	id := c.commentID(x, p)
-	_, err := c.call(ctx, createComment, vars{"id": id, "issue": x.ID, "body": textOf(p)})
+	body, err := c.withMentions(ctx, textOf(p))
+	if err != nil {
+		return "", err
+	}
+	_, err = c.call(ctx, createComment, vars{"id": id, "issue": x.ID, "body": body})
 	if hasStatus(err, http.StatusBadRequest) { // perhaps an earlier request has used the id
 		if found, findErr := c.findComment(ctx, id); found != "" || findErr != nil {
 			return found, findErr
@@ -176,7 +180,11 @@ func (c *client) CreateComment(ctx context.Context, x *tracker.External, p provi
 
 // EditComment implements provider.Writer.
 func (c *client) EditComment(ctx context.Context, _ *tracker.External, id string, p provider.Post) error {
-	_, err := c.call(ctx, updateComment, vars{"id": id, "body": textOf(p)})
+	body, err := c.withMentions(ctx, textOf(p))
+	if err != nil {
+		return err
+	}
+	_, err = c.call(ctx, updateComment, vars{"id": id, "body": body})
 	if !hasStatus(err, http.StatusBadRequest) {
 		return err
 	}
