@@ -73,6 +73,8 @@ type StatusCreator interface {
 	// ConnectStatuses checks that the columns with these names have statuses. If create is set, it creates
 	// those that are missing.
 	ConnectStatuses(ctx context.Context, columns []string, create bool) []Step
+	// CreateStatus creates the status for the column with a name in one repository, unless it exists.
+	CreateStatus(ctx context.Context, repo, column string) error
 }
 
 // Rejected returns the Step for a request that has failed. text, do and link apply if the tracker has

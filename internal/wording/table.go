@@ -104,6 +104,9 @@ var outcomes = map[trigger.Outcome]Entry{
 	trigger.OutcomeCardExists:      {Skipped, "not_launched", "an unfinished card already has the event's link", "", ""},
 	trigger.OutcomeAlreadyPromoted: {Skipped, "not_launched", "the card already had the bot, so it was not moved", "To move the card each time, use do or then.", ""},
 
+	trigger.OutcomeBoardOnly:     {Done, "not_launched", "the change is only on the board", "The card's history says why.", ""},
+	trigger.OutcomePartlyWritten: {Done, "fired", "a part of the change is only on the board", "The card's history says why.", ""},
+
 	trigger.OutcomeHookChanged: {Done, "not_launched", "the connection no longer writes to the tracker", "", ""},
 	trigger.OutcomeNoComments:  {Done, "not_launched", "the tracker accepts no comments on this issue", "The issue is locked, or its author has blocked triggerd's account.", ""},
 

@@ -106,6 +106,9 @@ const (
 	// nothing to write.
 	OutcomeWritten  Outcome = "written"
 	OutcomeUpToDate Outcome = "up_to_date"
+	// OutcomeBoardOnly: the connection does not write the change. OutcomePartlyWritten: it has written only a part.
+	OutcomeBoardOnly     Outcome = "board_only"
+	OutcomePartlyWritten Outcome = "partly_written"
 	// OutcomeHookChanged: the hook was deleted, or no longer writes there.
 	OutcomeHookChanged Outcome = "hook_changed"
 	// OutcomeNoComments: GitHub takes no comments there, because the issue is locked or its author has
@@ -139,7 +142,7 @@ func Outcomes() []Outcome {
 		OutcomeLaunched, OutcomeSucceeded, OutcomeStopped, OutcomePromoted, OutcomeProjected, OutcomeWritten, OutcomeUpToDate, OutcomeHookChanged, OutcomeNoComments, OutcomeMatched, OutcomeOneShotSpent, OutcomeLabelTakenOff,
 		OutcomeSubscriptionGone, OutcomeSubscriptionDisabled, OutcomeNoLongerMatches, OutcomeCardGone, OutcomeBotGone, OutcomeLoopCut, OutcomeOutsiderIgnored, OutcomeAnswered,
 		OutcomeAlreadyPromoted, OutcomeApplied, OutcomeMoveSkipped, OutcomeUnchanged, OutcomeSuperseded, OutcomeCardLeft, OutcomeLaunchedSince, OutcomeLookedUp, OutcomeCardExists,
-		OutcomeOutdated, OutcomePullEnded, OutcomeReceived, OutcomeOtherPull,
+		OutcomeOutdated, OutcomePullEnded, OutcomeReceived, OutcomeOtherPull, OutcomeBoardOnly, OutcomePartlyWritten,
 	}
 }
 

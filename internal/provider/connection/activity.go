@@ -116,7 +116,7 @@ func (k *Check) addWrites(ctx context.Context) error {
 		if c.Hook != k.Hook.Name() || c.State != trigger.StateFailed {
 			continue
 		}
-		what := wording.Plural(c.Count, "change") + " not written to " + k.Hook.Title()
+		what := wording.Plural(c.Count, "change") + " not written to " + k.Hook.Title() + wording.OfTriggers(c.Triggers)
 		do := "To retry the failed writes: triggerd launches retry "
 		if c.Webhooks {
 			what = wording.Plural(c.Count, "webhook") + " not applied"
@@ -130,6 +130,7 @@ func (k *Check) addWrites(ctx context.Context) error {
 		} else {
 			do += trigger.ShortID(c.Effects[0].ID)
 		}
+		do += " --tenant " + k.Hook.TenantID
 		why := trigger.AttemptError{Message: c.Error, Said: c.Said, Status: c.Status}
 		k.Add("writes", provider.Failed, what+": "+why.Text(), do, "")
 	}

@@ -57,7 +57,7 @@ func (c *Cards) SetColumns(ctx context.Context, hook *trigger.Hook, have []trigg
 func (c *Cards) learn(ctx context.Context, hook *trigger.Hook, follow *trigger.HookFollow, reports []provider.Report) (bool, error) {
 	var all []provider.Status
 	for _, s := range follow.Statuses {
-		all = append(all, provider.Status{Named: provider.Named{ID: s.ID, Name: s.Name}})
+		all = append(all, provider.Status{Named: provider.Named{ID: s.ID, Name: s.Name}, Abandoned: s.Abandoned})
 	}
 	lacks := func(id string) bool {
 		return id != "" && !slices.ContainsFunc(all, func(s provider.Status) bool { return s.ID == id })
@@ -122,9 +122,6 @@ func (h *Handler) RefreshStatuses(ctx context.Context, hook *trigger.Hook) error
 	_, err := h.editFollow(ctx, hook, func(follow *trigger.HookFollow) (bool, error) {
 		client, err := h.Client(hook)
 		if err != nil {
-			return false, err
-		}
-		if err := h.createNotPlannedStatus(ctx, client, hook, follow); err != nil {
 			return false, err
 		}
 		before := follow.Statuses
@@ -192,7 +189,7 @@ func columnsFor(have []trigger.HookStatus, statuses []provider.Status, columns [
 		return slices.IndexFunc(columns, func(c tracker.Column) bool { return c.ID == id })
 	}
 	for i, s := range statuses { // first those that have one, so that no other takes it
-		out[i] = trigger.HookStatus{ID: s.ID, Name: s.Name}
+		out[i] = trigger.HookStatus{ID: s.ID, Name: s.Name, Abandoned: s.Abandoned}
 		was := slices.IndexFunc(have, func(h trigger.HookStatus) bool { return h.ID == s.ID })
 		if was < 0 || free().Column(have[was].Column) == nil {
 			continue

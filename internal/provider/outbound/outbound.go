@@ -46,6 +46,8 @@ type Attempt struct {
 
 	// blocked is set if the tracker has refused to close the issue because of an open dependency.
 	blocked bool
+	// columnNotShown is set if nothing is left to write, and the issue does not show the column to which the event moved the card.
+	columnNotShown bool
 }
 
 // Begin reads the hook and the card of the row. It returns an outcome if there is nothing to write.
@@ -137,7 +139,7 @@ func (a *Attempt) CarryOut(ctx context.Context, launch *trigger.Effect) (trigger
 	if err == nil && a.blocked && a.Hook.Writes.Comments != trigger.Off {
 		_, err = a.postOnce(ctx, &a.Row.Posted.Refusal, bold(ownName)+" "+wording.CloseBlocked, "refusal")
 	}
-	return outcome, 0, cmp.Or(err, refused)
+	return a.withBoardOnly(outcome), 0, cmp.Or(err, refused)
 }
 
 // card returns the row's card as it is now; nil if it is gone.
@@ -166,16 +168,16 @@ var ErrMoved = errors.New("the issue was moved on its tracker")
 // change writes what the row's event changed, as the card is now: one change after the other, until
 // the tracker lacks nothing of it. A change that the tracker refuses does not hold up the others.
 func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
-	m, known, err := a.currentMapping(ctx)
-	if err != nil {
-		return "", err
+	m, known, refused := a.currentMapping(ctx)
+	if refused != nil && !IsPermanent(refused) {
+		return "", refused
 	}
 	outcome := trigger.OutcomeUpToDate
 	if a.Row.Attempts > 1 {
 		outcome = trigger.OutcomeWritten // an earlier attempt may have written it
 	}
-	var refused error
-	if !known && a.moved() && a.Hook.Writes.Moves != trigger.Off {
+	writesMove := a.moved() && a.Hook.Writes.Moves != trigger.Off
+	if !known && writesMove && refused == nil {
 		refused = &trigger.LaunchError{Message: "the statuses of the connection's project are not known; can its token read the project?", Definite: true}
 	}
 	left, written := make(map[provider.Write]bool), make(map[provider.Write]int)
@@ -189,6 +191,8 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 		}
 		next := a.next(m, known, card, left)
 		if next == nil {
+			stillThere := writesMove && card != nil && card.ColumnID == a.Row.Event.After.ColumnID
+			a.columnNotShown = stillThere && len(left) == 0 && !mirror.ShowsColumn(m, card)
 			return outcome, refused
 		}
 		le := (*trigger.LaunchError)(nil)
@@ -215,7 +219,7 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 }
 
 // currentMapping is Mapping, but asks the tracker before a move is left unwritten because its column has no status.
-// The status may be newer than the last poll, as it is right after `triggerd connect` has created it.
+// The status may be newer than the last poll. A missing status label is created: if that fails, known is false.
 func (a *Attempt) currentMapping(ctx context.Context) (m mirror.Mapping, known bool, err error) {
 	m, known, err = a.Mapping(ctx)
 	if err != nil || !known || a.RefreshStatuses == nil {
@@ -224,6 +228,9 @@ func (a *Attempt) currentMapping(ctx context.Context) (m mirror.Mapping, known b
 	writesMove := a.Card != nil && a.moved() && a.Hook.Writes.Moves != trigger.Off
 	if !writesMove || !m.LacksStatusFor(a.Card) {
 		return m, known, nil
+	}
+	if err := a.createStatus(ctx); err != nil {
+		return m, false, err
 	}
 	if err := a.RefreshStatuses(ctx, a.Hook); err != nil && !IsPermanent(err) { // a poll reports a permanent error
 		return m, known, err

@@ -80,6 +80,7 @@ type Client struct {
 	tries int
 
 	deprecatedFields bool
+	boardOnly        func(note string)
 }
 
 // New makes a client. It refuses a URL that is none, or that holds a user, a
@@ -229,6 +230,9 @@ func (c *Client) once(ctx context.Context, r Request, key string, body []byte, o
 	if !c.deprecatedFields {
 		req.Header.Set(DeprecatedFieldsHeader, OmitDeprecatedFields)
 	}
+	if c.boardOnly != nil {
+		req.Header.Set(BoardOnlyHeader, ReportBoardOnly)
+	}
 	if r.IfMatch != "" {
 		req.Header.Set("If-Match", r.IfMatch)
 	}
@@ -245,6 +249,11 @@ func (c *Client) once(ctx context.Context, r Request, key string, body []byte, o
 		return nil, lost(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
+	if c.boardOnly != nil {
+		for _, note := range resp.Header.Values(BoardOnlyHeader) {
+			c.boardOnly(note)
+		}
+	}
 	text, err := io.ReadAll(io.LimitReader(resp.Body, answerMaxBytes+1))
 	switch {
 	case err != nil:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // withUnlistedColumn returns a polled issue, whose board has the column qa. No poll has found a status for qa.
@@ -39,19 +40,24 @@ func TestAMoveFindsAStatusThatIsNewerThanThePoll(t *testing.T) {
 	require.Equal(t, kinds, w.Kinds(t), "the echo changes nothing")
 }
 
-func TestAMoveToAColumnWithoutAStatusStaysOnTheBoard(t *testing.T) {
+func TestAMoveToAColumnWithoutAStatusCreatesItsLabel(t *testing.T) {
 	t.Parallel()
-	for name, denied := range map[string]bool{"the statuses are listed": false, "the list is denied": true} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			w, issue := withUnlistedColumn(t)
-			if denied {
-				w.fail("/labels", http.StatusForbidden)
-			}
-			w.edit("one", tracker.Edit{Column: "qa"})
-			w.fired() // no row fails
-			require.Equal(t, []string{"status/Review"}, issue.State(t).Labels)
-			require.Equal(t, "qa", w.card("one").ColumnID)
-		})
-	}
+	w, issue := withUnlistedColumn(t)
+	w.edit("one", tracker.Edit{Column: "qa"})
+	w.fired()
+	require.Equal(t, []string{"status/QA"}, issue.State(t).Labels)
+}
+
+func TestAMoveFailsIfItsStatusLabelIsDenied(t *testing.T) {
+	t.Parallel()
+	w, issue := withUnlistedColumn(t)
+	w.fail("/labels", http.StatusForbidden)
+	w.edit("one", tracker.Edit{Column: "qa"})
+	w.await(func() bool {
+		failed, err := w.Mem.EffectList(t.Context(), trigger.EffectQuery{TenantID: tenantID, EffectFilter: trigger.EffectFilter{State: trigger.StateFailed}, Limit: 1})
+		require.NoError(t, err)
+		return len(failed) > 0
+	})
+	require.Equal(t, []string{"status/Review"}, issue.State(t).Labels)
+	require.Equal(t, "qa", w.card("one").ColumnID)
 }

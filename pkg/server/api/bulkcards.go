@@ -82,7 +82,7 @@ func (a *API) registerBulkCards(api *routeTable) {
 			}
 			return tracker.Edit{Column: b.Column, Position: positions[card.ID].chosen(card.Position)}.Apply(card)
 		})
-	}, named("bulk-move-cards", "Move up to 500 cards of a board to one of its columns. Each card succeeds or fails on its own."), bulkCards, few.apply)
+	}, named("bulk-move-cards", "Move up to 500 cards of a board to one of its columns. Each card succeeds or fails on its own."), bulkCards, few.apply, reportsBoardOnly)
 
 	onPost(api, "/v1/tenants/{tenant}/bulk/cards/label", func(ctx context.Context, in *struct {
 		TenantInput
@@ -99,7 +99,7 @@ func (a *API) registerBulkCards(api *routeTable) {
 			return nil, a.fail(inBody(err))
 		}
 		return a.changeCards(ctx, wctx, in.Tenant, ids, a.labeling(&in.Body.NamesBody))
-	}, named("bulk-label-cards", "Add labels to up to 500 cards, and remove others. Each card succeeds or fails on its own."), bulkCards, few.apply)
+	}, named("bulk-label-cards", "Add labels to up to 500 cards, and remove others. Each card succeeds or fails on its own."), bulkCards, few.apply, reportsBoardOnly)
 }
 
 // ids returns the cards' ids.
@@ -203,6 +203,7 @@ func (a *API) changeCards(ctx, wctx context.Context, tenantID string, ids []stri
 			out.Items = append(out.Items, a.cardResult(r))
 			if r.Err == nil && r.Written {
 				noteCard(ctx, before[r.CardID], r.Card)
+				a.noteBoardOnly(ctx, r.Event)
 			}
 		}
 	}

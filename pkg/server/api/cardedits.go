@@ -81,6 +81,7 @@ func (a *API) cardChange(ctx context.Context, in *CardInput, from *tracker.Card,
 		return changed, err
 	}
 	noteCard(ctx, before, changed.Card)
+	a.noteBoardOnly(ctx, changed.Event)
 	return changed, nil
 }
 
@@ -202,7 +203,7 @@ func (a *API) registerCardChanges(api *routeTable) {
 		}
 		change := tracker.Edit{Title: in.Body.Title, Body: in.Body.Body, Due: in.Body.Due, Links: in.Body.Links}
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, a.linking(in.Tenant, a.blocking(in.Tenant, change, in.Body.BlockedBy)))
-	}, named("edit-card", "Change a card's title, body, due date, blockers or links."), cardBody)
+	}, named("edit-card", "Change a card's title, body, due date, blockers or links."), cardBody, reportsBoardOnly)
 
 	onPost(api, "/v1/tenants/{tenant}/cards/{card}/move", func(ctx context.Context, in *struct {
 		CardInput
@@ -228,7 +229,7 @@ func (a *API) registerCardChanges(api *routeTable) {
 			}
 			return a.moveTo(ctx, card, columnID, place, now)
 		})
-	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody)
+	}, named("move-card", "Move a card to a column of its board, by default to the bottom."), smallBody, reportsBoardOnly)
 
 	onPost(api, "/v1/tenants/{tenant}/cards/{card}/reorder", func(ctx context.Context, in *struct {
 		CardInput
@@ -263,7 +264,7 @@ func (a *API) registerCardChanges(api *routeTable) {
 			}
 		}
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, a.labeling(&in.Body))
-	}, named("label-card", "Add labels to a card and remove others, in one change."), labelsBody)
+	}, named("label-card", "Add labels to a card and remove others, in one change."), labelsBody, reportsBoardOnly)
 
 	onPost(api, "/v1/tenants/{tenant}/cards/{card}/assignees", func(ctx context.Context, in *struct {
 		CardInput
@@ -275,7 +276,7 @@ func (a *API) registerCardChanges(api *routeTable) {
 			return nil, a.fail(inBody(err))
 		}
 		return a.changeCard(ctx, &in.CardInput, &in.MatchInput, editing(tracker.Edit{Assign: texts[string](in.Body.Add), Unassign: texts[string](in.Body.Remove)}))
-	}, named("assign-card", "Add assignees to a card and remove others, in one change."), labelsBody)
+	}, named("assign-card", "Add assignees to a card and remove others, in one change."), labelsBody, reportsBoardOnly)
 
 	onDelete(api, "/v1/tenants/{tenant}/cards/{card}", func(ctx context.Context, in *struct {
 		CardInput
@@ -290,7 +291,7 @@ func (a *API) registerCardChanges(api *routeTable) {
 			return nil, a.fail(err)
 		}
 		return nil, nil
-	}, named("delete-card", "Delete a card. Its remaining launches end with the outcome card_gone."))
+	}, named("delete-card", "Delete a card. Its remaining launches end with the outcome card_gone."), reportsBoardOnly)
 }
 
 // labelsBody allows a body with two lists of 100 names.

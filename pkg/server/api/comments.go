@@ -98,7 +98,7 @@ func (a *API) registerComments(api *routeTable) {
 	},
 	) (*madeComment, error) {
 		return a.commentCreate(ctx, &in.CardInput, &in.MatchInput, in.Body.Body)
-	}, named("create-comment", "Comment on a card."), creates, commentBody)
+	}, named("create-comment", "Comment on a card."), creates, commentBody, reportsBoardOnly)
 }
 
 // commentBody allows a body with the longest comment, even if it is escaped.
@@ -164,5 +164,6 @@ func (a *API) addComment(ctx context.Context, in *CardInput, match *MatchInput, 
 	}
 	comment := tracker.Comment{ID: id, Actor: changed.Event.Actor, At: changed.Event.At, Body: changed.Event.Comment.Text}
 	noteChange(ctx, "comment", changed.Card.Name(), nil, newComment(comment))
+	a.noteBoardOnly(ctx, changed.Event)
 	return &comment, nil
 }

@@ -184,7 +184,7 @@ func (p *Pages) do(c *call, show func(*call) (*page, error), do func(*call) (str
 	if !p.readForm(c) {
 		return
 	}
-	next, err := do(c)
+	next, err := c.sayingBoardOnly(do)
 	if err != nil {
 		c.said = said{} // do may have said before that it is done
 	}

@@ -181,6 +181,7 @@ func (t *told) entry(e *api.TimelineEntry) logEntry {
 	for i := range e.Effects {
 		out.Came = append(out.Came, t.launch(&e.Effects[i])...)
 	}
+	out.Came = append(out.Came, boardOnlyLines(e.Write)...)
 	if len(e.Missing) > 0 {
 		out.Came = append(out.Came, came{Class: "waits", Icon: "waits", What: append(phrase{"Nothing started: "}, t.missing(e.Missing)...).html()})
 	}
@@ -399,6 +400,8 @@ func wrote(e *api.Effect, source string) []came {
 		line = came{Class: "now failed", Icon: "failed", What: phrase{strong("Not written to " + source + ": "), latestWords(e)}.html(), Effect: e}
 	case e.State == trigger.StatePending && len(e.Errors) > 0 && e.Attempts > 0:
 		line.What = phrase{"Not written to " + source + " yet: ", timed(wording.LastError(e.Errors).Text())}.html()
+	case e.Outcome == trigger.OutcomePartlyWritten:
+		line.What = phrase{"Wrote a part to " + source}.html()
 	case e.Job() == trigger.JobProgress || e.Outcome != trigger.OutcomeWritten:
 		return nil
 	}

@@ -34,6 +34,12 @@ func (c *call) triggerLog(name string) (deeds []triggerDeed, _ error) {
 		if e.Changed != "" {
 			deed.Link = c.to("cards", e.CardID)
 		}
+		if e.Write != nil {
+			deed.What += "; " + e.Write.Text
+			if e.Write.State == ops.WriteFailed {
+				deed.state = state{wording.Failed.Class, wording.Failed.Word}
+			}
+		}
 		deeds = append(deeds, deed)
 	}
 	return deeds, err

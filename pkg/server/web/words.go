@@ -58,7 +58,7 @@ func causeTitle(c *ops.EffectCause) string {
 	case c.Webhooks:
 		return wording.Plural(c.Count, "webhook") + " not applied: " + cmp.Or(c.Said, c.Error)
 	case c.Hook != "":
-		return wording.Plural(c.Count, "change") + " not written back: " + cmp.Or(c.Said, c.Error)
+		return wording.Plural(c.Count, "change") + " not written back" + wording.OfTriggers(c.Triggers) + ": " + cmp.Or(c.Said, c.Error)
 	case c.Action:
 		return "An action of " + c.Subscription + " could not be applied" + detail
 	case c.Projection != "":

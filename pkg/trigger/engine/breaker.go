@@ -35,7 +35,7 @@ func (w *EffectWorker) recordResponse(run *workerRun, lane rows.Lane, ev Evaluat
 	botID, isBot := trigger.BotOf(lane.Name) // only bots are paused for all replicas
 	switch errors.As(ev.Err, &le); {
 	case ev.Outcome == trigger.OutcomeLaunched && w.recordRun(lane, ev.runStart()): // acceptance proves nothing while the runs fail
-	case ev.Outcome == trigger.OutcomeLaunched, ev.Outcome == trigger.OutcomeWritten, ev.Again > 0:
+	case ev.Outcome == trigger.OutcomeLaunched, ev.Outcome == trigger.OutcomeWritten, ev.Outcome == trigger.OutcomePartlyWritten, ev.Again > 0:
 		w.pool.RecordSuccess(lane)
 		if pauses := run.pauses.Load(); pauses != nil && pauses.Automatic(lane) != nil {
 			w.inflight.Go(func() { rows.EndAutomaticPause(run.attempts, w.Pauses, lane.TenantID, botID) })

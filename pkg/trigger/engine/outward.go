@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
 	"github.com/triggerd/triggerd/internal/service/pace"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -22,21 +23,11 @@ func comesFromOutside(e trigger.Event) bool { return e.After != nil && e.After.E
 
 // hookFor returns the hook that writes to where the event's card comes from; nil if none does. Of
 // several, it is always the same one, so that nothing is written twice.
-func hookFor(hooks []trigger.Hook, e *trigger.Event) (found *trigger.Hook) {
+func hookFor(hooks []trigger.Hook, e *trigger.Event) *trigger.Hook {
 	if !comesFromOutside(*e) {
 		return nil
 	}
-	for i := range hooks {
-		h := &hooks[i]
-		switch {
-		case h.BoardID != e.After.BoardID || !h.Serving(e) || !h.Hosts(e.After.External):
-		case h.Follows(e.After.External.Repo):
-			return h
-		case found == nil: // the issue may be on its project, or the repository has another name now
-			found = h
-		}
-	}
-	return found
+	return writestate.HookFor(hooks, e.After, func(h *trigger.Hook) bool { return h.Serving(e) })
 }
 
 // WritesBack reports whether the event gets a row of the hook, one of the tenant's hooks, that writes

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/text/lazyregexp"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -45,6 +46,7 @@ type EffectCause struct {
 	Projection   string         `json:"projection,omitempty"`
 	Hook         string         `json:"hook,omitempty" doc:"the hook that can't write to GitHub"`
 	Webhooks     bool           `json:"webhooks,omitempty" doc:"the effects apply webhooks of the hook after a look-up"`
+	Triggers     string         `json:"triggers,omitempty" doc:"with hook: the triggers whose changes are among the failed writes, separated by commas"`
 	// Error, Said and Status are those of the latest effect.
 	Error  string `json:"error,omitempty" doc:"the latest error, or what the bot asks"`
 	Said   string `json:"said,omitempty" doc:"the reason that the bot gave"`
@@ -187,6 +189,7 @@ func causes(ctx context.Context, store trigger.Store, p *CausesParams, limit int
 // add counts an effect, and lists it if there is room.
 func (c *EffectCause) add(row *trigger.Effect, most int) {
 	c.Count++
+	c.Triggers = mergeNames(c.Triggers, tracker.NameOf(writestate.TriggerOf(row)))
 	at := waitsSince(row)
 	if c.Oldest.IsZero() || at.Before(c.Oldest) {
 		c.Oldest = at

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -136,7 +137,10 @@ func (x *Explainer) DryRun(ctx context.Context, tenantID string, s *trigger.Subs
 	if out.CanFire, err = x.canFire(ctx, &draft, sim.boards); err != nil {
 		return nil, wrap(err)
 	}
-	out.Forecast = canFireLine(out.CanFire)
+	if out.Forecast, err = writestate.NewReader(x.store, tenantID).Forecast(ctx, &draft); err != nil {
+		return nil, wrap(err)
+	}
+	out.Forecast = append(out.Forecast, canFireLine(out.CanFire)...)
 	leadWith := func(line string) {
 		if line != "" && head.Seq > 0 && p.CardID == "" { // a new tenant has nothing to count
 			out.Forecast = slices.Insert(out.Forecast, 0, line)

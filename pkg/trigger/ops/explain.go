@@ -344,6 +344,7 @@ type LogEntry struct {
 	Card     string          `json:"card,omitempty"`
 	Title    string          `json:"title,omitempty" doc:"the card's title at the event"`
 	Changed  string          `json:"changed,omitempty" doc:"in a trigger's log: what its action has changed, while the event is kept"`
+	Write    *WriteResult    `json:"write,omitempty" doc:"with changed: whether that has reached the card's tracker"`
 	Answer   Answer          `json:"answer"`
 	Sentence string          `json:"sentence"`
 	Short    string          `json:"short,omitempty" doc:"the answer in a few words"`

@@ -33,6 +33,7 @@ func (f *FoldedTrouble) accepts(t *Trouble) bool {
 
 func (f *FoldedTrouble) add(t *Trouble) {
 	f.CauseIDs = append(f.CauseIDs, t.CauseID)
+	f.Triggers = mergeNames(f.Triggers, t.Triggers)
 	f.Count += t.Count
 	f.AtLeast = f.AtLeast || t.AtLeast
 	if t.Since != nil && (f.Since == nil || t.Since.Before(*f.Since)) {

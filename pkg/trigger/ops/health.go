@@ -80,6 +80,7 @@ type Trouble struct {
 	Webhooks          bool   `json:"webhooks,omitempty" doc:"the effects apply webhooks of the hook after a look-up"`
 	Socket            bool   `json:"socket,omitempty" doc:"hook_failing: the hook connects to Slack in Socket Mode"`
 	Partial           bool   `json:"partial,omitempty" doc:"hook_failing: only a repository or single issues are affected"`
+	Triggers          string `json:"triggers,omitempty" doc:"with hook: the triggers whose changes are among the failed writes, separated by commas"`
 	// BotKind is set if the bot has rejected launches with 403, whose remedy depends on it.
 	BotKind trigger.BotKind `json:"bot_kind,omitempty"`
 	// Reason is that of failed and held effects.
@@ -431,6 +432,7 @@ func troubleOf(tenantID string, c *EffectCause) Trouble {
 		Count: c.Count, AtLeast: c.AtLeast, Since: &c.Oldest, Effect: c.Effects[0].ID, Card: c.Effects[0].Card,
 	}
 	if c.Hook != "" {
+		t.Triggers = c.Triggers
 		t.Cause = (&trigger.AttemptError{Message: c.Error, Said: c.Said}).Text()
 	}
 	switch c.State {

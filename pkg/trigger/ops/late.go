@@ -45,6 +45,9 @@ func (h *health) late(ctx context.Context, tenantID string) (out []Trouble, err 
 	if err != nil {
 		return nil, err
 	}
+	if out, err = h.refusingTrackers(ctx, tenantID, rows); err != nil {
+		return nil, err
+	}
 	failing := make(map[string]string) // the latest error, by lane
 	for _, row := range slices.Backward(rows) {
 		if last := wording.LastError(row.Errors); h.now.Sub(last.At) < failingFor {

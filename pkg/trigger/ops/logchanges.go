@@ -43,7 +43,13 @@ func (x *Explainer) RecentLog(ctx context.Context, tenantID, subscriptionID stri
 	if err != nil {
 		return nil, wrap(err)
 	}
+	unevaluated, err := x.failedEvaluations(ctx, sub, 0)
+	if err != nil {
+		return nil, wrap(err)
+	}
+	rows = append(rows, unevaluated...)
 	slices.SortFunc(rows, latestFirst)
+	rows = rows[:min(len(rows), limit)]
 	page := &LogPage{Entries: []LogEntry{}}
 	for i := range rows {
 		page.Entries = append(page.Entries, logEntry(&rows[i], sub, nil))
@@ -80,12 +86,16 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 	if err != nil {
 		return err
 	}
+	ofIssues := make(map[*LogEntry]*trigger.Event)
 	for _, entry := range applied {
 		events := byCard[entry.CardID]
 		var parts []string
 		for j := range slices.Backward(events) {
 			if e := &events[j]; e.Action != nil && e.Action.Effect == entry.ID {
 				parts = append(parts, changeWords(&e.BoardEvent, boards[e.BoardID])...)
+				if e.After != nil && e.After.External != nil {
+					ofIssues[entry] = e
+				}
 			}
 		}
 		if last := len(parts) - 1; last > 1 {
@@ -93,7 +103,7 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 		}
 		entry.Changed = strings.Join(parts, " and ")
 	}
-	return nil
+	return x.addWrites(ctx, tenantID, ofIssues)
 }
 
 // changeWords returns each change of an action's event, in the words of the timeline.

@@ -1,8 +1,10 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -92,6 +94,12 @@ func (x *Explainer) log(ctx context.Context, tenantID, subscriptionID string, be
 			page.Next = last.EventSeq
 		}
 	}
+	unevaluated, err := x.failedEvaluations(ctx, sub, before)
+	if err != nil {
+		return nil, wrap(err)
+	}
+	rows = append(rows, slices.DeleteFunc(unevaluated, func(row trigger.Effect) bool { return row.EventSeq < page.Next })...)
+	slices.SortStableFunc(rows, func(a, b trigger.Effect) int { return cmp.Compare(b.EventSeq, a.EventSeq) })
 	listed := make([]*trigger.Effect, len(rows))
 	for i := range rows {
 		listed[i] = &rows[i]

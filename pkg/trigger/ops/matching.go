@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/service/planned"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
@@ -64,7 +65,11 @@ func (x *Explainer) Matching(ctx context.Context, tenantID, subscriptionID strin
 		return nil, err
 	}
 	fires, err := x.canFire(ctx, sub, boards)
-	found.Forecast = slices.Concat([]string{line}, canFireLine(fires), skippedWait(sub))
+	if err != nil {
+		return nil, err
+	}
+	boardOnly, err := writestate.NewReader(x.store, sub.TenantID).Forecast(ctx, sub)
+	found.Forecast = slices.Concat([]string{line}, boardOnly, canFireLine(fires), skippedWait(sub))
 	return found, err
 }
 

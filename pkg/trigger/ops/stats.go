@@ -29,7 +29,7 @@ type SubscriptionStats struct {
 	Days       []int `json:"days" doc:"how often it fired on each of the last seven days, oldest first. The last day is the last 24 hours"`
 	DaysFailed []int `json:"days_failed" doc:"how many of these failed or are unconfirmed"`
 	Waiting    int   `json:"waiting" doc:"how many of these did not start yet"`
-	Failed     int   `json:"failed" doc:"effects that are failed, also older ones"`
+	Failed     int   `json:"failed" doc:"effects that are failed, also older ones, including the writes of its actions and the events for which it could not be evaluated"`
 	Unclear    int   `json:"unclear" doc:"effects that are in the state reconcile, also older ones"`
 	Held       int   `json:"held" doc:"effects that are held, also older ones"`
 	AtLeast    bool  `json:"at_least,omitempty" doc:"there are more than were counted"`
@@ -63,12 +63,16 @@ func (x *Explainer) Stats(ctx context.Context, tenantID string, subs []trigger.S
 		trigger.StateReconcile: func(s *SubscriptionStats) *int { return &s.Unclear },
 		trigger.StateHeld:      func(s *SubscriptionStats) *int { return &s.Held },
 	} {
-		rows, err := newestIn(ctx, x.store, tenantID, state, statsParkedMax, trigger.ViewStatus)
+		view := trigger.ViewStatus
+		if state == trigger.StateFailed {
+			view = trigger.ViewSummary
+		}
+		rows, err := newestIn(ctx, x.store, tenantID, state, statsParkedMax, view)
 		if err != nil {
 			return nil, fmt.Errorf("stats of triggers of %s: %w", tenantID, err)
 		}
 		for i := range rows {
-			if s := byID[rows[i].SubscriptionID]; s != nil {
+			if s := byID[responsibleTrigger(&rows[i])]; s != nil {
 				*count(s)++
 				s.AtLeast = s.AtLeast || len(rows) == statsParkedMax
 			}

@@ -59,6 +59,8 @@ type TimelineEntry struct {
 	// Notices are the reviews, or ended checks or workflows, newest first. Those by the same actor
 	// with no other change in between are one entry, since a commit can have a hundred checks.
 	Notices []tracker.Notice `json:"notices,omitempty" doc:"reviews, ended checks or ended workflows, newest first"`
+	// Write is nil unless the change was made in triggerd, to the card of an issue.
+	Write *WriteResult `json:"write,omitempty" doc:"whether the change has reached the card's tracker"`
 	// Unread changes have not been matched yet.
 	Unread bool `json:"unread,omitempty" doc:"the change has not been processed yet"`
 	// Missing is set if nothing was launched: what one subscription each would have needed besides.
@@ -124,6 +126,7 @@ type timeline struct {
 	comments []tracker.Comment // oldest first
 	subs     []trigger.Subscription
 	pauses   []trigger.Pause
+	writes   map[*trigger.Event]*WriteResult
 	// more says that there are older events.
 	more bool
 	// end is the highest seq that is left to the next page; 0 if none is.
@@ -166,7 +169,10 @@ func (t *timeline) read(ctx context.Context, tenantID, cardID string, after *Tim
 	if after == nil {
 		t.events = append(pendingEvents(card, t.events), t.events...)
 	}
-	return t.normalize(ctx, tenantID, t.events)
+	if err := t.normalize(ctx, tenantID, t.events); err != nil {
+		return err
+	}
+	return t.readWrites(ctx, tenantID)
 }
 
 // readEvents reads the events before a seq.
@@ -290,6 +296,7 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 		Unread: e.Seq == 0 || e.Seq > t.head.Cursor,
 	}
 	out.Action = e.Action
+	out.Write = t.writes[e]
 	for _, other := range e.Also() {
 		out.Also = append(out.Also, TimelineChange{other.Kind, other.Added, other.Removed})
 	}
@@ -321,7 +328,8 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 	// The row that is reported tells it itself, and so does a row that took its label off the card.
 	// A place within a column is no news.
 	dull := e.Source == trigger.SourceVoid || trigger.IsEffectEvent(e.Kind) || e.Kind == tracker.KindReordered || e.Kind == tracker.KindProjected || t.spent(e)
-	if dull && !news {
+	onlyOnBoard := out.Write != nil && out.Write.State == WriteBoardOnly
+	if dull && !news && !onlyOnBoard {
 		return nil
 	}
 	if e.Before != nil && e.After != nil && e.Before.Title != e.After.Title {

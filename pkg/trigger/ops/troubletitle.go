@@ -48,7 +48,7 @@ func (t *Trouble) Title() string {
 		case t.Webhooks:
 			return of("webhook") + " of the connection " + t.Hook + " not applied"
 		case t.Hook != "":
-			return of("change") + " not written back by the connection " + t.Hook
+			return of("change") + " not written back by the connection " + t.Hook + wording.OfTriggers(t.Triggers)
 		}
 		return launches + " failed"
 	case TroubleReconcile:

@@ -22,6 +22,7 @@ import (
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/service/seal"
 	"github.com/triggerd/triggerd/internal/text/spelling"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -192,6 +193,11 @@ func (c *APIFlags) OpenDataFile(std output.Streams) (trigger.Store, trigger.Seal
 	return storage.OpenFile(path, c.SealFlags, "If that is a server, stop it first, or connect to it: set TRIGGERD_SERVER to its URL and TRIGGERD_TOKEN to a token")
 }
 
+// notingBoardOnly returns a client that says on standard error which of its changes stay on the board.
+func notingBoardOnly(c *client.Client, std output.Streams) *client.Client {
+	return c.OnBoardOnly(func(note string) { std.Note("%s.", wording.Capital(note)) })
+}
+
 // InProcess is the API of a store, as an admin of that name calls it.
 func InProcess(store trigger.Store, sealer trigger.Sealer, by string, deprecatedFields bool, std output.Streams) (*APIClient, error) {
 	handler := api.New(api.Params{
@@ -201,7 +207,7 @@ func InProcess(store trigger.Store, sealer trigger.Sealer, by string, deprecated
 	if err != nil {
 		return nil, err
 	}
-	return &APIClient{Client: c, Streams: std}, nil
+	return &APIClient{Client: notingBoardOnly(c, std), Streams: std}, nil
 }
 
 // TenantThere fails if the path is one of a tenant that is not there: a misspelt
@@ -267,7 +273,7 @@ func (c *APIFlags) OpenRemote(std output.Streams) (*APIClient, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--server: %w", err)
 	}
-	return &APIClient{Client: cl, Streams: std, Remote: true}, nil
+	return &APIClient{Client: notingBoardOnly(cl, std), Streams: std, Remote: true}, nil
 }
 
 // Token returns the token for the server.

@@ -16,6 +16,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
 // The columns of the tables.
@@ -172,6 +173,10 @@ func whyEffect(i output.Item) string {
 		return "deferred, resumes " + wording.Ago(row.NotBefore) + wording.Colon(row.Run.Text)
 	case text.Status == wording.NeedsInput:
 		return strings.ToLower(text.Status.Word) + wording.Colon(text.Text)
+	case i.Str("write.state") == string(ops.WriteFailed): // in a trigger's log. It comes first, because a terminal cuts the line
+		return i.Str("write.text") + " (" + i.Str("changed") + ")"
+	case i.Str("write.text") != "":
+		return i.Str("changed") + "; " + i.Str("write.text")
 	}
 	return cmp.Or(i.Str("changed"), text.Text, strings.ToLower(text.Status.Word))
 }

@@ -29,3 +29,11 @@ func TestImportOf(t *testing.T) {
 	require.Equal(t, "3 of 5 issues", ImportOf(output.Item{"status": map[string]any{"github": map[string]any{"import": map[string]any{"began_at": "2026-01-02T03:04:05Z", "done": 3, "total": 5}}}}))
 	require.Empty(t, ImportOf(output.Item{"status": map[string]any{"github": map[string]any{}}}))
 }
+
+func TestATriggersLogSaysHowItsWritesEnded(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[string]string{"failed": "REASON (added old)", "board_only": "added old; REASON"} {
+		entry := output.Item{"state": "done", "outcome": "applied", "changed": "added old", "write": map[string]any{"state": state, "text": "REASON"}}
+		require.Equal(t, want, whyEffect(entry))
+	}
+}

@@ -151,7 +151,7 @@ func TestWhatGitHubDoesNotTake(t *testing.T) {
 			prepare: func(w *world, _ *githubtest.Issue) {
 				w.hook.Writes = trigger.HookWrites{Comments: trigger.Off, Assignees: trigger.Off}
 			},
-			assign: []string{"mona"}, outcome: trigger.OutcomeUpToDate,
+			assign: []string{"mona"}, outcome: trigger.OutcomeBoardOnly,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

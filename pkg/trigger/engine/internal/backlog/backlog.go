@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/bulkwork"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -29,8 +30,8 @@ const (
 // Room returns how many more actions of a lane may be claimed, which is negative if too many are, and when it is worth
 // asking again.
 //
-// A change is first a claimed action, then an event that the tail has yet to match, and then a write. Room reads them
-// in that order, so that it misses none that advances meanwhile.
+// A change is first a claimed action, then an event that the tail has yet to match, then a write, and perhaps a refusal.
+// Room reads them in that order, so that it misses none that advances meanwhile.
 func Room(ctx context.Context, store trigger.Store, tenantID string, lane bulkwork.Lane) (room int, wait time.Duration, err error) {
 	if lane.SubscriptionID != "" {
 		sub, err := store.Subscriptions().Get(ctx, tenantID, lane.SubscriptionID)
@@ -62,7 +63,17 @@ func Room(ctx context.Context, store trigger.Store, tenantID string, lane bulkwo
 	for i := range writes { // the oldest shows how fast the tracker takes them
 		wait = max(wait, store.Now().Sub(writes[i].CreatedAt)/WritesMax)
 	}
-	return WritesMax - len(actions) - events - len(writes), min(wait, waitMax), nil
+	pending := len(actions) + events + len(writes)
+	outage, err := writestate.ReadOutage(ctx, store, tenantID, lane.HookID)
+	switch {
+	case err != nil:
+		return 0, 0, err
+	case outage == nil:
+		return WritesMax - pending, min(wait, waitMax), nil
+	case store.Now().Before(outage.ProbeAt):
+		return -pending, waitMax, nil
+	}
+	return 1 - pending, min(wait, waitMax), nil
 }
 
 // liveRows returns the pending and claimed rows of a connection's lanes, or only those in a state.
