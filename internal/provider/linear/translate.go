@@ -176,6 +176,7 @@ func person(external, member user, b bot) provider.Person {
 // the state's own id lets a column follow a renamed status.
 func (s state) status(hook *trigger.Hook) provider.Status {
 	out := provider.Status{Named: provider.Named{ID: tracker.Fold(s.Name), Name: s.Name}, Terminal: slices.Contains(closedTypes, s.Type)}
+	out.Abandoned = out.Terminal && s.Type != "completed"
 	if len(hook.Repositories) == 1 {
 		out.ID = s.ID
 	}

@@ -19,7 +19,8 @@ const cardsPerRead = 500
 type Blockers struct {
 	cards  map[string]*tracker.Card // nil for a card that does not exist
 	boards []tracker.Board
-	hooks  []trigger.Hook
+	// abandoned has the columns of issues that are not planned.
+	abandoned map[columnKey]bool
 }
 
 // ReadBlockers reads the blockers of the cards, and theirs, up to depth steps away. It reads nothing
@@ -53,7 +54,7 @@ func ReadBlockers(ctx context.Context, store tracker.CardReader, boards trigger.
 		b.boards, err = boards.List(ctx, tenantID)
 	}
 	if err == nil {
-		b.hooks, err = readHooks(ctx, store, tenantID)
+		b.abandoned, err = readAbandoned(ctx, store, tenantID)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read blockers of %s: %w", tenantID, err)

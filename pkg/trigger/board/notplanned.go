@@ -29,9 +29,48 @@ func isNotPlanned(hooks []trigger.Hook, boardID, columnID string) bool {
 	return columnID != "" && slices.ContainsFunc(hooks, func(h trigger.Hook) bool { return h.BoardID == boardID && h.Columns.NotPlanned == columnID })
 }
 
+// readAbandoned returns each columns.not_planned of a tenant, and the columns of those hooks' other statuses for abandoned issues.
+func readAbandoned(ctx context.Context, store tracker.CardReader, tenantID string) (map[columnKey]bool, error) {
+	hooks, err := readHooks(ctx, store, tenantID)
+	if err != nil {
+		return nil, err
+	}
+	columns := make(map[columnKey]bool)
+	for i := range hooks {
+		hook := &hooks[i]
+		if hook.Columns.NotPlanned == "" {
+			continue
+		}
+		columns[columnKey{tenantID, hook.BoardID, hook.Columns.NotPlanned}] = true
+		statuses, err := readStatuses(ctx, store, hook)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range statuses {
+			if s.Abandoned {
+				columns[columnKey{tenantID, hook.BoardID, s.Column}] = true
+			}
+		}
+	}
+	return columns, nil
+}
+
+// readStatuses returns the known statuses of a hook's tracker; none if the store lacks the states of hooks.
+func readStatuses(ctx context.Context, store tracker.CardReader, hook *trigger.Hook) ([]trigger.HookStatus, error) {
+	tables, ok := store.(trigger.Tables)
+	if !ok {
+		return nil, nil
+	}
+	state, err := trigger.HookStateOf(ctx, tables, hook.TenantID, trigger.HookFollowID(hook.ID))
+	if err != nil || state.Follow == nil {
+		return nil, err
+	}
+	return state.Follow.Statuses, nil
+}
+
 // NotPlanned reports whether one of a card's blockers has ended in a column for issues that are not planned.
 func (b *Blockers) NotPlanned(card *tracker.Card) bool {
-	return slices.ContainsFunc(b.Of(card), func(c *tracker.Card) bool { return isNotPlanned(b.hooks, c.BoardID, c.ColumnID) })
+	return slices.ContainsFunc(b.Of(card), func(c *tracker.Card) bool { return b.abandoned[columnKey{c.TenantID, c.BoardID, c.ColumnID}] })
 }
 
 // plainFor is how long a relay remembers that a column is no columns.not_planned.
