@@ -2729,6 +2729,9 @@ components:
         subscription:
           description: what holds the effects, or has a condition that can't be evaluated
           type: string
+        triggers:
+          description: "with hook: the triggers whose changes are among the failed writes, separated by commas"
+          type: string
         webhooks:
           description: the effects apply webhooks of the hook after a look-up
           type: boolean
@@ -4669,6 +4672,9 @@ components:
         updated_at:
           format: date-time
           type: string
+        write:
+          $ref: "#/components/schemas/WriteResult"
+          description: "with changed: whether that has reached the card's tracker"
       required:
         - id
         - event_seq
@@ -7630,7 +7636,7 @@ components:
             type: integer
           type: array
         failed:
-          description: effects that are failed, also older ones
+          description: effects that are failed, also older ones, including the writes of its actions and the events for which it could not be evaluated
           format: int64
           type: integer
         held:
@@ -8212,6 +8218,9 @@ components:
         unread:
           description: the change has not been processed yet
           type: boolean
+        write:
+          $ref: "#/components/schemas/WriteResult"
+          description: whether the change has reached the card's tracker
       required:
         - effects
         - seq
@@ -8439,6 +8448,9 @@ components:
           type: string
         tenant:
           type: string
+        triggers:
+          description: "with hook: the triggers whose changes are among the failed writes, separated by commas"
+          type: string
         until:
           description: when a pause ends by itself
           format: date-time
@@ -8614,6 +8626,29 @@ components:
         - until
         - bots
         - days
+      type: object
+    WriteResult:
+      additionalProperties: false
+      properties:
+        board_only:
+          description: each part that is only on the board, with the reason
+          items:
+            type: string
+          type: array
+        state:
+          description: if the parts of the change differ, the first of these that applies
+          enum:
+            - failed
+            - pending
+            - board_only
+            - written
+          type: string
+        text:
+          description: the result of all parts, with the reasons
+          type: string
+      required:
+        - state
+        - text
       type: object
   securitySchemes:
     token:
@@ -10537,6 +10572,13 @@ paths:
     post:
       operationId: bulk-label-cards
       parameters:
+        - description: the response then has this header once for each part of the change that does not reach the card's tracker, with the reason
+          in: header
+          name: Triggerd-Board-Only
+          schema:
+            enum:
+              - report
+            type: string
         - in: path
           name: tenant
           required: true
@@ -10573,6 +10615,13 @@ paths:
     post:
       operationId: bulk-move-cards
       parameters:
+        - description: the response then has this header once for each part of the change that does not reach the card's tracker, with the reason
+          in: header
+          name: Triggerd-Board-Only
+          schema:
+            enum:
+              - report
+            type: string
         - in: path
           name: tenant
           required: true
@@ -10760,6 +10809,13 @@ paths:
     delete:
       operationId: delete-card
       parameters:
+        - description: the response then has this header once for each part of the change that does not reach the card's tracker, with the reason
+          in: header
+          name: Triggerd-Board-Only
+          schema:
+            enum:
+              - report
+            type: string
         - in: path
           name: tenant
           required: true
@@ -10844,6 +10900,13 @@ paths:
     patch:
       operationId: edit-card
       parameters:
+        - description: the response then has this header once for each part of the change that does not reach the card's tracker, with the reason
+          in: header
+          name: Triggerd-Board-Only
+          schema:
+            enum:
+              - report
+            type: string
         - in: path
           name: tenant
           required: true
@@ -10900,6 +10963,13 @@ paths:
     post:
       operationId: assign-card
       parameters:
+        - description: the response then has this header once for each part of the change that does not reach the card's tracker, with the reason
+          in: header
+          name: Triggerd-Board-Only
+          schema:
+            enum:
+              - report
+            type: string
         - in: path
           name: tenant
           required: true
@@ -11066,6 +11136,13 @@ paths:
             maxLength: 255
             minLength: 1
             pattern: ^[!-~]+$
+            type: string
+        - description: the response then has this header once for each part of the change that does not reach the card's tracker, with the reason
+          in: header
+          name: Triggerd-Board-Only
+          schema:
+            enum:
+              - report
             type: string
         - in: path
           name: tenant
@@ -11338,6 +11415,13 @@ paths:
     post:
       operationId: label-card
       parameters:
+        - description: the response then has this header once for each part of the change that does not reach the card's tracker, with the reason
+          in: header
+          name: Triggerd-Board-Only
+          schema:
+            enum:
+              - report
+            type: string
         - in: path
           name: tenant
           required: true
@@ -11394,6 +11478,13 @@ paths:
     post:
       operationId: move-card
       parameters:
+        - description: the response then has this header once for each part of the change that does not reach the card's tracker, with the reason
+          in: header
+          name: Triggerd-Board-Only
+          schema:
+            enum:
+              - report
+            type: string
         - in: path
           name: tenant
           required: true
