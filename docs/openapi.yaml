@@ -2569,6 +2569,11 @@ components:
         idle:
           description: the trigger's idle, if activity on the card postpones the launch
           type: string
+        ignored_blockers:
+          description: the tracker's blockers that the launch did not wait for, because they had no card
+          items:
+            type: string
+          type: array
         key:
           description: the idempotency key; every call that takes the id accepts it too
           type: string
@@ -2819,6 +2824,11 @@ components:
         idle:
           description: the trigger's idle, if activity on the card postpones the launch
           type: string
+        ignored_blockers:
+          description: the tracker's blockers that the launch did not wait for, because they had no card
+          items:
+            type: string
+          type: array
         key:
           description: the idempotency key; every call that takes the id accepts it too
           type: string
@@ -7240,6 +7250,11 @@ components:
         idle:
           description: the trigger's idle, if activity on the card postpones the launch
           type: string
+        ignored_blockers:
+          description: the tracker's blockers that the launch did not wait for, because they had no card
+          items:
+            type: string
+          type: array
         key:
           description: the idempotency key; every call that takes the id accepts it too
           type: string
@@ -8067,6 +8082,11 @@ components:
         idle:
           description: the trigger's idle, if activity on the card postpones the launch
           type: string
+        ignored_blockers:
+          description: the tracker's blockers that the launch did not wait for, because they had no card
+          items:
+            type: string
+          type: array
         key:
           description: the idempotency key; every call that takes the id accepts it too
           type: string
@@ -10578,6 +10598,7 @@ paths:
           schema:
             enum:
               - report
+            maxLength: 6
             type: string
         - in: path
           name: tenant
@@ -10621,6 +10642,7 @@ paths:
           schema:
             enum:
               - report
+            maxLength: 6
             type: string
         - in: path
           name: tenant
@@ -10815,6 +10837,7 @@ paths:
           schema:
             enum:
               - report
+            maxLength: 6
             type: string
         - in: path
           name: tenant
@@ -10906,6 +10929,7 @@ paths:
           schema:
             enum:
               - report
+            maxLength: 6
             type: string
         - in: path
           name: tenant
@@ -10969,6 +10993,7 @@ paths:
           schema:
             enum:
               - report
+            maxLength: 6
             type: string
         - in: path
           name: tenant
@@ -11143,6 +11168,7 @@ paths:
           schema:
             enum:
               - report
+            maxLength: 6
             type: string
         - in: path
           name: tenant
@@ -11421,6 +11447,7 @@ paths:
           schema:
             enum:
               - report
+            maxLength: 6
             type: string
         - in: path
           name: tenant
@@ -11484,6 +11511,7 @@ paths:
           schema:
             enum:
               - report
+            maxLength: 6
             type: string
         - in: path
           name: tenant

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -24,6 +25,9 @@ const (
 	Blockers  Part = "the change of blockers"
 	Deletion  Part = "the deletion"
 )
+
+// options has the option of a connection's writes for each part that can be written.
+var options = map[Part]string{Move: "moves", Labels: "labels", Assignees: "assignees", Comment: "comments"}
 
 // Change is a change that is made to an issue's card in triggerd.
 type Change struct {
@@ -86,18 +90,11 @@ func (n Connection) WhyOnlyOnBoard(c *Change, part Part) string {
 	if hook == nil {
 		return "the board has no connection to the issue's tracker"
 	}
-	off := func(option string) string { return "the connection " + hook.Name() + " has writes." + option + ": off" }
 	switch {
 	case !hook.HasToken():
 		return "the connection " + hook.Name() + " only receives webhooks"
-	case part == Labels && hook.Writes.Labels == trigger.Off:
-		return off("labels")
-	case part == Assignees && hook.Writes.Assignees == trigger.Off:
-		return off("assignees")
-	case part == Comment && hook.Writes.Comments == trigger.Off:
-		return off("comments")
-	case part == Move && hook.Writes.Moves == trigger.Off:
-		return off("moves")
+	case actionfield.IsOff(hook.Writes, options[part]):
+		return "the connection " + hook.Name() + " has writes." + options[part] + ": off"
 	case part == Move:
 		return n.whyColumnIsNotShown(c)
 	}

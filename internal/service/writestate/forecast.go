@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -33,10 +34,11 @@ func (r *Reader) Forecast(ctx context.Context, s *trigger.Subscription) (lines [
 // changeBy returns the change that an action can make to the issues of a hook.
 func changeBy(s *trigger.Subscription, a *trigger.CardAction, hook *trigger.Hook) Change {
 	c := Change{From: s.On.To, To: a.Move, ByAction: true}
-	c.add(Move, a.Move != "")
-	c.add(Labels, len(a.AddLabels)+len(a.RemoveLabels) > 0)
-	c.add(Assignees, len(a.Assign)+len(a.Unassign) > 0)
-	c.add(Comment, a.Comment != "")
+	for _, field := range actionfield.Of(a) {
+		for part, option := range options {
+			c.add(part, field.Writes == option && len(field.Values()) > 0)
+		}
+	}
 	c.add(Due, a.Due != "" && hook.IsGitHub()) // elsewhere, the card keeps the issue's date
 	return c
 }
