@@ -20,6 +20,10 @@ type Upstream struct {
 	Facts map[string]Fact `json:"facts,omitempty"`
 	// Sent has the latest changes that triggerd has written to GitHub, oldest first.
 	Sent []Sent `json:"sent,omitempty"`
+	// Confirmed is also updated by each write of the card.
+	Confirmed Confirmed `json:"confirmed,omitempty,omitzero"`
+	// EarlyEdits are the latest edits of comments that the card lacks so far. Their Account is the editor's.
+	EarlyEdits []Comment `json:"early_edits,omitempty"`
 }
 
 // Sent is a change that triggerd writes to the issue on GitHub. It began on the card, so what GitHub
