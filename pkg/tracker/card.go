@@ -120,7 +120,7 @@ type Card struct {
 	CommentBytes int `json:"comment_bytes,omitempty"`
 	// Overflow has excerpts of comments that did not fit. Only earlier releases write it.
 	Overflow []Comment `json:"overflow,omitempty"`
-	// Dropped records the comments that made room for others (MakeRoom).
+	// Dropped records the comments that made room for others (MakeRoom), or were deleted on their tracker.
 	Dropped DroppedComments `json:"dropped_comments,omitempty,omitzero"`
 
 	// Pending are the events of this card that are not in the log yet, in order (E2,
@@ -282,6 +282,8 @@ func (c *Card) Clone() *Card {
 	out.Labels, out.Assignees = slices.Clone(c.Labels), slices.Clone(c.Assignees)
 	out.Labelings = slices.Clone(c.Labelings)
 	out.Upstream.Facts, out.Upstream.Sent = maps.Clone(c.Upstream.Facts), slices.Clone(c.Upstream.Sent)
+	out.Upstream.Confirmed.Entries = slices.Clone(c.Upstream.Confirmed.Entries)
+	out.Upstream.EarlyEdits = slices.Clone(c.Upstream.EarlyEdits)
 	out.Pending = slices.Clone(c.Pending)
 	out.ActionMarks = slices.Clone(c.ActionMarks)
 	out.FormerBoards = slices.Clone(c.FormerBoards)

@@ -22,7 +22,7 @@ const (
 	overflowMax = 50
 )
 
-// Comment is a comment on a card. It never changes.
+// Comment is a comment on a card. Only its tracker can edit or delete it.
 type Comment struct {
 	ID    string    `json:"id"`
 	Actor Actor     `json:"actor"`
@@ -32,8 +32,10 @@ type Comment struct {
 	URL string `json:"url,omitempty"`
 	// ReceivedAt is the database time at which it arrived from there.
 	ReceivedAt time.Time `json:"received_at,omitempty,omitzero"`
+	// EditedAt is the tracker's time of the edit that Body is from; zero if none is known.
+	EditedAt time.Time `json:"edited_at,omitempty,omitzero"`
 	// Account is set if the author may be an outsider. Its Presumed is the trust that the author had
-	// when the comment was added.
+	// when the comment was added. After an outsider's edit, it is the editor's account.
 	Account Account `json:"account,omitempty,omitzero"`
 	// KnownOutsider is set if a look-up has confirmed that the author was an outsider.
 	KnownOutsider bool `json:"known_outsider,omitempty"`

@@ -187,6 +187,8 @@ type BoardEvent struct {
 	// NewComment is a comment that the board stores with the change. It then sets CommentID in its place.
 	// If the event has no Kind, only the comment is stored.
 	NewComment *Comment `json:"-"`
+	// KeepComments replaces the card's stored comments. An event that has it has nothing else, and is not logged.
+	KeepComments *[]Comment `json:"-"`
 	// ByRun is the id of the launch whose run made the change, with its own credential.
 	ByRun string `json:"by_run,omitempty"`
 	// Notice says what happened around the card (NoticeKinds, PullKinds, KindMerged and KindLinksChanged).

@@ -24,7 +24,8 @@ type CardWrite struct {
 	// no other comments, also if it replaces a deleted card.
 	Comment *Comment
 	// KeepComments, if set, replaces the card's earlier comments in the same write. It is
-	// set when some of them are dropped to make room for Comment.
+	// set when some of them are dropped to make room for Comment, and without Comment
+	// when a tracker has edited or deleted some.
 	KeepComments *[]Comment
 }
 

@@ -105,6 +105,9 @@ func NewStory(row *Effect, card *tracker.Card, comments []tracker.Comment, launc
 		launch := &launches[i]
 		for _, answer := range launch.Answers() {
 			e := answer.entry()
+			if launch.ID != row.ID && !e.followComment(card, comments) {
+				continue
+			}
 			if launch.BotID != row.BotID {
 				e.Bot = tracker.NameOf(launch.BotID)
 			}
@@ -117,6 +120,16 @@ func NewStory(row *Effect, card *tracker.Card, comments []tracker.Comment, launc
 	}
 	s.keepLatest(inOrder(written, answers, ends))
 	return s
+}
+
+// followComment gives an earlier answer the current text of its comment. It returns false if the card has dropped the
+// comment, or if an outsider has edited it.
+func (e *StoryEntry) followComment(card *tracker.Card, comments []tracker.Comment) bool {
+	if i := slices.IndexFunc(comments, func(c tracker.Comment) bool { return c.ID == e.ID && !c.EditedAt.IsZero() }); i >= 0 {
+		e.Text = comments[i].Body
+		return !comments[i].ByOutsider()
+	}
+	return !slices.ContainsFunc(card.Dropped.Trusted.Latest, func(c tracker.DroppedComment) bool { return c.ID == e.ID })
 }
 
 // trustsPull reports whether a URL is on no pull request, or on one that a run reported, that a trusted person

@@ -118,3 +118,15 @@ func TestReplies_StayBounded(t *testing.T) {
 	add(repliesKept, Reply{Question: strings.Repeat("q", DetailMaxBytes), Text: strings.Repeat("a", tracker.CommentTextMaxBytes)})
 	require.Len(t, replies, repliesKept+repliesMaxBytes/(DetailMaxBytes+tracker.CommentTextMaxBytes))
 }
+
+func TestStory_AnEarlierAnswerFollowsItsComment(t *testing.T) {
+	t.Parallel()
+	comment, card := monaWrote("1", 1000, "The new one"), &tracker.Card{}
+	comment.URL = "https://tracker.example/1"
+	comment.EditedAt = storyAt(2000)
+	earlier := []Effect{{ID: "earlier", Run: &Run{Replies: []Reply{{ID: comment.ID, Question: "Which?", Text: "The old one"}}}}}
+	require.Equal(t, "The new one", NewStory(&Effect{}, card, []tracker.Comment{comment}, earlier).Entries[0].Text)
+
+	card.RemoveComment(nil, &comment)
+	require.Empty(t, NewStory(&Effect{}, card, nil, earlier).Entries)
+}

@@ -214,6 +214,11 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 		return nil, err
 	}
 	w := &tracker.CardWrite{Prev: card, Next: next, Event: event}
+	if event != nil && event.KeepComments != nil {
+		w.KeepComments = event.KeepComments
+		w.Event = nil
+		event = nil
+	}
 	next.TenantID, next.ID, next.UpdatedAt = tenantID, cardID, now
 	next.LastWrite = uuid.NewString()
 	if card != nil {
@@ -233,6 +238,7 @@ func (b *Board) compute(ctx context.Context, tenantID, cardID string, card *trac
 		next.Incarnation, next.Rev, next.CreatedAt = card.Incarnation, card.Rev+1, card.CreatedAt
 		next.TrackBoard(live)
 	}
+	next.Upstream.Confirmed = stillConfirmed(live, next)
 	next.TrackLabels(now)
 	next.TrackActivity(live, event)
 	if event != nil && next.External != nil && bulkwork.Is(event.Bulk) {

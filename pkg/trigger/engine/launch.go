@@ -253,10 +253,15 @@ func (v *Evaluator) completeBody(
 func (v *Evaluator) comments(ctx context.Context, row *trigger.Effect, bot *trigger.Bot, card *tracker.Card) ([]tracker.Comment, error) {
 	replied := len(row.Answers()) > 0 || bot.Kind == trigger.BotPull && len(row.LatestRun().Replies) > 0
 	takesPart := bot.Allows(trigger.RightRead) || replied || row.ResumesDeferred() || row.Event.Comment != nil
-	if card == nil || card.CommentCount == 0 || !takesPart {
+	if card == nil || !takesPart {
 		return nil, nil
 	}
-	comments, err := v.Board.Comments(ctx, card)
+	var comments []tracker.Comment
+	var err error
+	if card.CommentCount > 0 {
+		comments, err = v.Board.Comments(ctx, card)
+	}
+	comments = withFiringComment(comments, &row.Event)
 	if err == nil && bot.Kind != trigger.BotSlack {
 		err = v.verifyAuthors(ctx, row.TenantID, comments)
 	}
