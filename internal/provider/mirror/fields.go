@@ -164,6 +164,7 @@ func (g *merge) setField(c *tracker.Card, key, from, to string) {
 	default:
 		c.AddAssignees([]string{to})
 	}
+	keepConfirmed(c, key, change{from, to})
 }
 
 // hasValue reports whether the card has this state, due date, planning value, label or assignee.

@@ -23,12 +23,17 @@ func Repair(m Mapping, snapshot *Change, polledUntil time.Time) tracker.Changer 
 		d.Issue.Author.Presumed = was.Author.Presumed
 		d.Issue.Attachments = nil
 		card, _, err := Merge(m, &d)(was.Clone(), now)
-		if card == nil {
+		if err != nil {
 			return nil, nil, err
+		}
+		if card == nil {
+			card = was.Clone()
 		}
 		if len(m.unsentMove(was)) > 0 {
 			card.ColumnID = was.ColumnID
+			card.Upstream.Confirmed.Move = was.Upstream.Confirmed.Move
 		}
+		(&merge{Mapping: m, d: &d, card: card, now: now}).converge(polledUntil)
 		if reflect.DeepEqual(withoutTimes(was), withoutTimes(card)) {
 			return nil, nil, nil
 		}
@@ -70,10 +75,15 @@ func markAdditions(was, card *tracker.Card) {
 		if !isListed(key) || f.Value == "" || was.Upstream.Facts[key].Value != "" || new(merge).hasValue(was, key, f.Value) {
 			continue
 		}
-		f.Quiet = true
-		card.Upstream.Facts[key] = f
-		card.Setters = append(card.Setters, tracker.Setter{Setting: settingOf(key, f.Value), Account: unknownSetter})
+		markAddition(card, key)
 	}
+}
+
+func markAddition(card *tracker.Card, key string) {
+	f := card.Upstream.Facts[key]
+	f.Quiet = true
+	card.Upstream.Facts[key] = f
+	card.Setters = append(card.Setters, tracker.Setter{Setting: settingOf(key, f.Value), Account: unknownSetter})
 }
 
 // keepPlanningSetters keeps the setter of a milestone, type or priority. Its issue was not updated, so it was renamed.
