@@ -93,7 +93,7 @@ func (r *repair) lookUpNext(ctx context.Context, c *Comparison) error {
 	id := r.missing[0]
 	cards, err := c.liveCards(ctx, []string{id})
 	card := cards[id]
-	if card != nil && mirror.IsOpen(card) {
+	if card != nil && (mirror.IsOpen(card) || mirror.LacksClosing(card)) {
 		err = r.apply(ctx, c, func() ([]Snapshot, error) {
 			snapshot, err := c.Source.Locate(ctx, card)
 			return []Snapshot{snapshot}, err

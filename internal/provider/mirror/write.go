@@ -262,6 +262,7 @@ func Sent(m Mapping, w provider.Write, result provider.Written) tracker.Changer 
 		if key != "" && !up.Facts[key].At.After(at) {
 			noteFact(up, key, tracker.Fact{Value: value, At: at, Delivery: tracker.OwnWrite})
 		}
+		m.confirm(card, w)
 		return card, m.dropReplaced(card, up.Sent[i], result.Replaced), nil
 	}
 }
