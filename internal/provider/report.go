@@ -38,6 +38,8 @@ type Report struct {
 	Actions []Action
 	// Comments may include triggerd's own, which are recognized by their Marker.
 	Comments []Comment
+	// Revisions is nil if nothing is known of edits and deletions. A Partial webhook with it reports nothing else.
+	Revisions *Revisions `json:",omitempty"`
 	// Blockers has the id of the card of each issue that blocks this one; nil if they are unknown.
 	Blockers []string
 	// LookUp lists pull requests that only this issue leads to. A poll reads them after Client.Read.
@@ -225,8 +227,10 @@ type Comment struct {
 	At            time.Time
 	// Seq is as in Action, if comments are entries of the same history.
 	Seq int64
-	// Edited comments count only as activity. Don't report the webhook of an edit.
+	// Edited comments count only as activity. The webhook of an edit belongs in Report.Revisions.
 	Edited bool
+	// EditedAt orders the texts of a comment. It is zero for the first one.
+	EditedAt time.Time
 }
 
 // OnCard returns the comment as a card stores it. The issue's URL replaces an unusable one.
@@ -237,6 +241,7 @@ func (c Comment) OnCard(hookID string, issue *tracker.External) tracker.Comment 
 	}
 	return tracker.Comment{
 		ID: issue.Provider + "-" + c.ID, At: c.At, Body: c.Body, URL: c.URL, Actor: c.By.Actor(hookID), Account: c.By.Account(hookID, issue.Repo),
+		EditedAt: c.EditedAt.Truncate(time.Millisecond),
 	}
 }
 

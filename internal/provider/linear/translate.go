@@ -101,6 +101,7 @@ type issue struct {
 	// Only responses have these.
 	History          list[entry]
 	Comments         list[comment]
+	Latest           *list[comment]
 	Attachments      list[attachment]
 	InverseRelations list[relation]
 }
@@ -316,7 +317,7 @@ func byID(ids ...string) (all []provider.Named) {
 }
 
 func (c *comment) translate() provider.Comment {
-	return provider.Comment{ID: c.ID, Body: c.Body, URL: c.URL, By: person(c.ExternalUser, c.User, c.BotActor), At: c.CreatedAt, Edited: !c.EditedAt.IsZero()}
+	return provider.Comment{ID: c.ID, Body: c.Body, URL: c.URL, By: person(c.ExternalUser, c.User, c.BotActor), At: c.CreatedAt, Edited: !c.EditedAt.IsZero(), EditedAt: c.EditedAt}
 }
 
 // pull returns the pull request of an attachment; nil if it has none. Linear does not say who merged it.
