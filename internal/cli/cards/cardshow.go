@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/view"
 	"github.com/triggerd/triggerd/internal/listing"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -54,8 +55,24 @@ func (c *CardsShowCmd) Run(ctx context.Context, std output.Streams) error {
 		if err := printWaits(ctx, a, c.Tenant, detail.Effects); err != nil {
 			return err
 		}
+		noteFiringComments(ctx, a, c.Tenant, detail.Effects)
 		return view.PrintCardRuns(a.Out, detail)
 	})
+}
+
+// noteFiringComments shows the comments that fired holds. A launch keeps that text, even if the card has another by now.
+func noteFiringComments(ctx context.Context, a *call.APIClient, tenant string, effects []api.Effect) {
+	for i := range effects {
+		e := &effects[i]
+		if e.State != trigger.StateHeld || e.EventKind != tracker.KindCommented {
+			continue
+		}
+		var detail api.EffectDetail
+		_, _ = a.Get(ctx, call.TenantPath(tenant, "effects", e.ID), nil, &detail) // a run's credential may read only the card
+		if comment := detail.Event.Comment; comment != nil {
+			a.Note("%s was fired by the comment: %s", trigger.ShortID(e.ID), comment.Text)
+		}
+	}
 }
 
 // printWaits says what the first pending launches wait for.

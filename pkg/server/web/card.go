@@ -63,6 +63,8 @@ type cardPage struct {
 	launches []*api.Effect
 	// replaced has the ids of the holds that a later launch has replaced.
 	replaced []string
+	// firedBy has the text of the comment that fired each hold, by the hold's id.
+	firedBy map[string]string
 }
 
 // Column returns the name of the card's column.

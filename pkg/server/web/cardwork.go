@@ -18,6 +18,8 @@ type work struct {
 	Line came
 	// Approves says that its release approves an outsider's text, which is then shown as the bot receives it.
 	Approves bool
+	// FiredBy is the comment that fired a hold. The launch keeps that text, even if the card has another by now.
+	FiredBy string
 }
 
 // readWork reads the card's pull requests and its launches. A running one may be older than the latest hundred.
@@ -38,11 +40,32 @@ func (d *cardPage) readWork(c *call) error {
 	if err := d.findReplaced(c); err != nil {
 		return err
 	}
+	if err := d.readFiringComments(c); err != nil {
+		return err
+	}
 	var pulls api.Page[ops.PullStatus]
 	_, err := c.api.Get(c.Context(), c.cardPath("pull-requests"), nil, &pulls)
 	d.Pulls = pulls.Items
 	slices.Reverse(d.Pulls)
 	return err
+}
+
+// readFiringComments reads the comments that fired the card's holds.
+func (d *cardPage) readFiringComments(c *call) error {
+	d.firedBy = make(map[string]string)
+	for _, e := range d.launches {
+		if e.State != trigger.StateHeld || e.EventKind != tracker.KindCommented {
+			continue
+		}
+		var detail api.EffectDetail
+		if _, err := c.api.Get(c.Context(), c.path("effects", e.ID), nil, &detail); err != nil {
+			return err
+		}
+		if comment := detail.Event.Comment; comment != nil {
+			d.firedBy[e.ID] = comment.Text
+		}
+	}
+	return nil
 }
 
 // holdsOutsider reports whether a launch waits for the approval of an outsider's text.
@@ -100,6 +123,7 @@ func (t *told) currentWork() (out []work) {
 	}
 	for i := range out {
 		out[i].Approves = holdsOutsider(out[i].Effect)
+		out[i].FiredBy = t.firedBy[out[i].ID]
 	}
 	return out
 }
