@@ -26,6 +26,8 @@ type IssueComment struct {
 	Association string
 	At          time.Time
 	Edited      bool
+	// EditedAt is only set by Details.
+	EditedAt time.Time
 }
 
 // IssueRef identifies an issue on the client's server.
@@ -39,6 +41,9 @@ type IssueRef struct {
 type Details struct {
 	// Comments are the latest comments, oldest first.
 	Comments []IssueComment
+	// Complete is set if Comments has each comment that was created after CompleteAfter.
+	Complete      bool
+	CompleteAfter time.Time
 	// Blockers are the issues that block it and that the token can see. It is nil if that is unknown.
 	Blockers []IssueRef
 }
@@ -63,7 +68,7 @@ const detailsQuery = `query($ids: [ID!]!, $comments: Boolean!, $last: Int!, $bef
   }
 }
 fragment comments on IssueCommentConnection {
-  pageInfo { hasPreviousPage startCursor }
+  totalCount pageInfo { hasPreviousPage startCursor }
   nodes { fullDatabaseId body url createdAt lastEditedAt authorAssociation author { ...who } }
 }` + actorFragment
 
@@ -72,7 +77,9 @@ var aboutBlockers = lazyregexp.MustCompile(`(?m)^.*# blockers\n`)
 func withoutBlockers(text string) string { return aboutBlockers.ReplaceAllString(text, "") }
 
 type commentList struct {
-	PageInfo struct {
+	// TotalCount is nil if the response has no list.
+	TotalCount *int
+	PageInfo   struct {
 		HasPreviousPage bool
 		StartCursor     string
 	}
@@ -89,7 +96,7 @@ func (l *commentList) comments() (out []IssueComment) {
 		if n != nil && n.FullDatabaseID != "" {
 			out = append(out, IssueComment{
 				ID: n.FullDatabaseID.String(), Body: n.Body, URL: n.URL, By: n.Author.account(), Association: n.AuthorAssociation,
-				At: n.CreatedAt, Edited: !n.LastEditedAt.IsZero(),
+				At: n.CreatedAt, Edited: !n.LastEditedAt.IsZero(), EditedAt: n.LastEditedAt,
 			})
 		}
 	}
@@ -162,6 +169,13 @@ func (c *Client) Details(ctx context.Context, nodeIDs []string, q DetailsQuery) 
 			comments = slices.Concat(more, comments)
 		}
 		all[i] = Details{Comments: comments, Blockers: got.Nodes[i].BlockedBy.refs()}
+		fullPages := len(comments) > 0 && len(comments)%commentsPage == 0 // GitHub returns null for an entry that fails
+		if total := got.Nodes[i].Comments.TotalCount; total != nil && *total == len(comments) {
+			all[i].Complete = true
+		} else if fullPages && page.PageInfo.HasPreviousPage {
+			all[i].Complete = true
+			all[i].CompleteAfter = comments[0].At
+		}
 	}
 	return all, nil
 }

@@ -413,7 +413,10 @@ func testWebhooks(t *testing.T, f *fixture) {
 	r = next()
 	require.Equal(t, tracker.Outsider, r.Comments[0].By.Presumed)
 	f.Do(t, mona, http.MethodPatch, f.Path("issues/comments/"+r.Comments[0].ID), object{"body": "/fix it"}, nil)
-	require.NotEmpty(t, f.next(t).Ignored)
+	r = next()
+	require.Empty(t, r.Comments)
+	edit := r.Revisions.Texts[0]
+	require.Equal(t, []string{"No", "/fix it", outsider, mona}, []string{edit.From, edit.Body, edit.By.Login, edit.Editor.Login})
 	i.Edit(t, outsider, object{"title": "Uno"})
 	next("outsider renamed One>Uno")
 	i.Edit(t, mona, object{"state": "closed"})

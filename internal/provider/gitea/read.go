@@ -174,12 +174,13 @@ func (c *client) readReport(ctx context.Context, repo string, i *issue, since ti
 		since = time.Time{}
 	}
 	var timeline, comments []entry
+	var complete bool
 	if !i.UpdatedAt.Before(since.Truncate(time.Second)) {
 		if timeline, err = c.timeline(ctx, t.external(i), since); err != nil {
 			return nil, err
 		}
-		if c.Hook.Comments && i.Comments > 0 && i.Pull == nil { // for their files, which must not hold up the rest
-			_ = c.shortening().get(ctx, issuePath(new(t.external(i)))+"/comments", &comments)
+		if c.Hook.ReadsComments() {
+			comments, complete = c.allComments(ctx, t.external(i), i)
 		}
 	}
 	people := []string{i.User.Login}
@@ -196,6 +197,7 @@ func (c *client) readReport(ctx context.Context, repo string, i *issue, since ti
 	r := t.report(i)
 	t.addTimeline(&r, timeline)
 	t.addAttachments(&r, comments...)
+	r.Revisions = t.revisions(&r, comments, complete)
 	if several {
 		r.Issue.Status.Named = cmp.Or(t.latestStatus(i, timeline), r.Issue.Status.Named)
 	}

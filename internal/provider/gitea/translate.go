@@ -208,10 +208,14 @@ func (t translator) pull(i *issue) *tracker.PullRequest {
 }
 
 func (t translator) comment(e *entry) provider.Comment {
-	return provider.Comment{
+	c := provider.Comment{
 		ID: decimal(e.ID), Body: e.Body, URL: e.URL, By: t.person(e.User), At: e.CreatedAt.UTC(), Seq: e.ID,
 		Edited: e.UpdatedAt.After(e.CreatedAt.Add(window.GiteaUpdate)),
 	}
+	if e.UpdatedAt.After(e.CreatedAt) {
+		c.EditedAt = e.UpdatedAt.UTC()
+	}
+	return c
 }
 
 // addTimeline adds an issue's history and comments to its report.

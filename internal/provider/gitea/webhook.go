@@ -73,6 +73,8 @@ func (g Provider) Parse(hook *trigger.Hook, header http.Header, body []byte, _ t
 	switch {
 	case !hook.IsOn(p.Repository.URL):
 		d.Ignored = otherServer(hook)
+	case event == eventComment && p.Action != "created":
+		p.parseRevision(t, d)
 	case event == eventComment:
 		p.parseComment(t, d)
 	case p.Issue.Pull != nil:
@@ -109,12 +111,6 @@ func (p *payload) parseComment(t translator, d *provider.Delivery) {
 	r := p.report(t)
 	t.addAttachments(&r, *p.Comment)
 	switch {
-	case p.Action == "edited" && r.Pull == nil && len(p.Comment.Assets) > 0 && t.hook.HasToken(): // the API attaches files afterwards
-		d.LookUp = []tracker.External{r.Issue.External}
-		return
-	case p.Action != "created":
-		d.Ignored = "only new comments are used"
-		return
 	case r.Pull != nil:
 		r.Pull = &tracker.PullRequest{URL: r.Pull.URL}
 	case t.hook.HasToken(): // the timeline has the comment in order with the other changes

@@ -33,7 +33,7 @@ func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments 
 	if !a.Hook.ReadsComments() || len(comments) == 0 {
 		return nil
 	}
-	stored, err := a.Store.CardComments(ctx, card.TenantID, card.ID)
+	stored, err := a.storedComments(ctx, card)
 	for i := 0; err == nil && i < len(comments); i++ {
 		comment := a.comment(&comments[i])
 		if !a.takes(comments[i]) || card.HasComment(stored, &comment.Comment) {
@@ -42,6 +42,7 @@ func (a *applier) addComments(ctx context.Context, card *tracker.Card, comments 
 		if a.Defers && !comment.Account.IsZero() {
 			return ErrLookUp
 		}
+		comment.Edited = comment.Edited || (a.news != nil && mirror.IsEarlyEdit(card, &comment.Comment))
 		var changed tracker.Changed
 		changed, err = comment.AddTo(ctx, &a.Cards, card)
 		a.Commented = a.Commented || changed.Written
@@ -108,6 +109,7 @@ func (comment Comment) AddTo(ctx context.Context, c *Cards, card *tracker.Card) 
 			event.Account = event.NewComment.Account
 			event.OccurredAt = comment.At
 		}
+		mirror.ApplyEarlyEdit(card, event.NewComment)
 		return c.rewind(ctx, card, event, &comment)
 	}
 	return c.Board.AddTrackerComment(ctx, card.TenantID, card.ID, comment.TrackerComment)

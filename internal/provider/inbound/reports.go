@@ -87,6 +87,8 @@ type applier struct {
 	otherText bool
 	// read is the report's pull request with its feedback, if that was read.
 	read *tracker.PullRequest
+	// stored has the comments that were read last, by their card's incarnation.
+	stored map[string][]tracker.Comment
 }
 
 // feed returns the Feed of a hook. follow and reader may be nil.
@@ -139,6 +141,9 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 	case r.Issue.URL != "" && !a.Hook.IsOn(r.Issue.URL): // a server tells nothing about others
 		return nil
 	case r.Pull != nil:
+		if err := a.reviseLinked(ctx); err != nil || a.onlyRevises() {
+			return err
+		}
 		return a.applyPull(ctx)
 	case r.Issue.ID == "" && r.Card == nil:
 		return tracker.Fieldf("id", "is missing")
@@ -159,6 +164,9 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 	before := cmp.Or(card, &tracker.Card{}).AuthorEdit
 	if card != nil {
 		a.CardID = card.ID
+	}
+	if err := a.revise(ctx, card); err != nil || a.onlyRevises() {
+		return err
 	}
 	if a.news == nil && a.Reader != nil {
 		if card, err = a.resolveDoubt(ctx, now, card, deleted); err != nil {

@@ -25,6 +25,9 @@ const (
 	eventUpdated = "jira:issue_updated"
 	eventDeleted = "jira:issue_deleted"
 	eventComment = "comment_created"
+
+	eventCommentUpdated = "comment_updated"
+	eventCommentDeleted = "comment_deleted"
 )
 
 var (
@@ -52,7 +55,7 @@ func (Provider) Guide() provider.Guide {
 	return provider.Guide{
 		Follow:  "The URLs of projects",
 		Example: "https://acme.atlassian.net/browse/ENG",
-		Webhook: "the events Issue created, updated and deleted, and Comment created. Don't select Exclude body",
+		Webhook: "the events Issue created, updated and deleted, and Comment created, updated and deleted. Don't select Exclude body",
 		Columns: []string{"To Do", "In Progress", "Done"},
 	}
 }
@@ -98,6 +101,7 @@ type payload struct {
 		ID               string
 		Body             text
 		Author           user
+		UpdateAuthor     provider.Field[user]
 		Created, Updated timestamp
 		Visibility       *struct{}
 	}
@@ -144,13 +148,14 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, _ time.Tim
 		return nil, errors.New("the body is not the JSON of a Jira webhook: clear Exclude body in the webhook's settings")
 	}
 	d := &provider.Delivery{Event: head.WebhookEvent}
-	if !slices.Contains([]string{eventCreated, eventUpdated, eventDeleted, eventComment}, d.Event) {
+	ofComment := slices.Contains([]string{eventComment, eventCommentUpdated, eventCommentDeleted}, d.Event)
+	if !ofComment && !slices.Contains([]string{eventCreated, eventUpdated, eventDeleted}, d.Event) {
 		d.Ignored = "triggerd does not use this event"
 		return d, nil
 	}
 	var p payload
 	err := json.Unmarshal(body, &p)
-	if err == nil && d.Event == eventComment && p.Comment.ID != "" && p.Issue.ID == "" {
+	if err == nil && ofComment && p.Comment.ID != "" && p.Issue.ID == "" {
 		d.Ignored = "the webhook names no issue. Jira Data Center also sends the comment with the event Issue updated, which is used"
 		return d, nil
 	}
@@ -164,13 +169,15 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, _ time.Tim
 	switch c, fields := &p.Comment, &p.Issue.Fields; {
 	case d.Event == eventDeleted:
 		r.Actions = []provider.Action{{Kind: provider.Deleted, By: p.User.person()}}
-	case d.Event == eventComment && (c.ID == "" || c.Created.at.IsZero()):
+	case ofComment && (c.ID == "" || c.Created.at.IsZero()):
 		return nil, errors.New("the body lacks the comment's id or time")
 	case d.Event == eventComment && c.Visibility != nil:
 		d.Ignored = "the comment is restricted to a role or group"
 		return d, nil
 	case d.Event == eventComment:
 		r.Comments = p.comments(x)
+	case ofComment:
+		r.Revisions = p.revisions(x, d.Event)
 	case fields.Updated.at.IsZero() || fields.Status.Name == "":
 		return nil, errors.New("the body lacks the issue's fields updated or status")
 	default:
@@ -183,6 +190,20 @@ func (Provider) Parse(hook *trigger.Hook, _ http.Header, body []byte, _ time.Tim
 func (p *payload) comments(x tracker.External) []provider.Comment {
 	c := &p.Comment
 	return []provider.Comment{{ID: c.ID, Body: string(c.Body), URL: x.URL + "?focusedCommentId=" + c.ID, By: c.Author.person(), At: c.Created.at}}
+}
+
+// revisions translates the edit or the deletion of a comment. One that was restricted leaves the card too.
+func (p *payload) revisions(x tracker.External, event string) *provider.Revisions {
+	c := p.comments(x)[0]
+	if event == eventCommentDeleted || p.Comment.Visibility != nil {
+		return provider.DeletedComment(c)
+	}
+	c.EditedAt = p.Comment.Updated.at
+	editor := c.By
+	if p.Comment.UpdateAuthor.Present {
+		editor = p.Comment.UpdateAuthor.Value.person()
+	}
+	return provider.EditedComment(c, editor, "")
 }
 
 // author returns who wrote the issue. An app or an agent may have entered a customer's text.
@@ -264,8 +285,12 @@ func (p *payload) report(x tracker.External, event string) provider.Report {
 		actions[n].By = p.User.person()
 	}
 	r := provider.Report{Issue: i, Actions: actions}
-	if c := &p.Comment; c.ID != "" && !c.Created.at.IsZero() && c.Visibility == nil && !c.Updated.at.After(c.Created.at) {
-		r.Comments = p.comments(x) // Data Center has a new or edited comment here
+	switch c := &p.Comment; { // Data Center has a new or edited comment here
+	case c.ID == "" || c.Created.at.IsZero():
+	case c.Updated.at.After(c.Created.at):
+		r.Revisions = p.revisions(x, event)
+	case c.Visibility == nil:
+		r.Comments = p.comments(x)
 	}
 	return r
 }

@@ -87,6 +87,7 @@ const (
       ...snapshot
       ...history
       comments(first: 10, filter: {createdAt: {gte: $since}}) { ...comments }
+      latest: comments(first: 20) { nodes { id body createdAt editedAt } pageInfo { hasNextPage } }
       attachments(first: 50, filter: {updatedAt: {gte: $since}}) { nodes { url } }
       inverseRelations(first: 10) { ...relations }
     }

@@ -181,6 +181,7 @@ func (c *client) report(ctx context.Context, i *issue, since time.Time) (_ *prov
 		more = next.Issue.Comments.PageInfo
 	}
 	report := i.report(c.Hook)
+	report.Revisions = i.revisions()
 	for _, a := range i.Attachments.Nodes {
 		if _, link := tracker.ParsePullURL(a.URL); link != "" && c.Hook.LinkPullRequests {
 			report.LookUp = append(report.LookUp, pullOf(c.Hook, a.URL))

@@ -199,8 +199,8 @@ func (p *payload) parseComment(d *provider.Delivery) error {
 	data.User = p.member(data.User, data.UserID)
 	data.ExternalUser = p.externalUser(data.ExternalUser, data.ExternalUserID)
 	switch {
-	case p.Action != actionCreate:
-		d.Ignored = "only new comments are used"
+	case p.Action != actionCreate && p.Action != actionRemove && data.EditedAt.IsZero():
+		d.Ignored = "the comment's text has not changed"
 	case data.Issue.ID == "":
 		d.Ignored = "the comment is not on an issue"
 	case isOwnComment(data.ID):
@@ -210,7 +210,16 @@ func (p *payload) parseComment(d *provider.Delivery) error {
 		if data.User.ID == "" && c.By.Presumed == "" && p.Actor.Type != "" {
 			c.By = p.sender()
 		}
-		d.Reports = []provider.Report{{Issue: provider.Issue{External: data.Issue.external()}, Partial: true, Comments: []provider.Comment{c}}}
+		r := provider.Report{Issue: provider.Issue{External: data.Issue.external()}, Partial: true}
+		switch p.Action {
+		case actionCreate:
+			r.Comments = []provider.Comment{c}
+		case actionRemove:
+			r.Revisions = provider.DeletedComment(c)
+		default:
+			r.Revisions = provider.EditedComment(c, p.sender(), "")
+		}
+		d.Reports = []provider.Report{r}
 	}
 	return nil
 }

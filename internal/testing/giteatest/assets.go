@@ -82,7 +82,7 @@ func (s *standIn) assetRoutes() {
 				a, e := upload(c), c.issue.timeline[at]
 				e.Assets = append(e.Assets, a)
 				e.UpdatedAt = c.now
-				c.send("issue_comment", "edited", Object{"comment": e})
+				c.send("issue_comment", "edited", Object{"comment": e, "changes": Object{"body": Object{"from": e.Body}}})
 				return a
 			}
 		}

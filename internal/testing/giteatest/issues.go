@@ -287,13 +287,15 @@ func (s *standIn) commentRoutes() {
 		c.send("issue_comment", "created", Object{"comment": e})
 		return e
 	})
+	s.route("DELETE", "issues/{kind}/{id}", "issue", writers, deleteComment) // "comments/{id}" would conflict with "{index}/labels"
 	s.route("PATCH", "issues/comments/{id}", "issue", writers, func(c *call) any {
 		for _, c.issue = range c.repo.issues {
 			for _, e := range c.issue.timeline {
 				if e.ID == c.number("id") {
+					changes := Object{"body": Object{"from": e.Body}}
 					e.Body = *c.in.Body
 					e.UpdatedAt = c.now
-					c.send("issue_comment", "edited", Object{"comment": e})
+					c.send("issue_comment", "edited", Object{"comment": e, "changes": changes})
 					return e
 				}
 			}

@@ -169,7 +169,7 @@ func (q request) project(value any, f *ast.Field) any {
 	out := Object{}
 	for _, field := range q.fields(f.SelectionSet) {
 		*q.broken = *q.broken || o["broken"] == field.Name
-		out[field.Name] = q.project(o[field.Name], field)
+		out[field.Alias] = q.project(o[field.Name], field)
 	}
 	return out
 }

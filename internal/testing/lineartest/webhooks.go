@@ -43,7 +43,7 @@ func issueData(issue Object) Object {
 }
 
 func commentData(issue, comment Object) Object {
-	data := pick(comment, "id", "body", "url", "createdAt", "botActor")
+	data := pick(comment, "id", "body", "url", "createdAt", "editedAt", "botActor")
 	maps.Copy(data, Object{
 		"issueId": issue["id"], "issue": pick(issueData(issue), "id", "identifier", "teamId", "team", "title", "url"),
 		"userId": idOf(comment["user"]), "user": userData(comment["user"]), "externalUserId": nil,

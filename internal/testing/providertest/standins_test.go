@@ -20,6 +20,8 @@ type standIn struct {
 	transport  http.RoundTripper
 	addWebhook func()
 	open       func(title string) *standInIssue
+	// openPull, if set, opens a pull request, which has only the functions for comments.
+	openPull func(body string) *standInIssue
 }
 
 // standInIssue is an issue that a trusted person changes. A change returns once the courier has its webhooks.
@@ -31,6 +33,9 @@ type standInIssue struct {
 	blockBy        func(blocker *standInIssue)
 	finish         func()
 	labels         func() []string
+	// editComment and deleteComment find a comment by its text.
+	editComment   func(from, to string)
+	deleteComment func(text string)
 	// fail fails triggerd's requests for a part of the issue. Only one issue can fail at a time.
 	fail func(issuePart)
 }
@@ -68,6 +73,14 @@ func giteaStandIn(t *testing.T, c *courier) standIn {
 			return repo.RoundTrip(r)
 		}),
 		addWebhook: func() { repo.Hook(t, webhookURL, Secret) },
+		openPull: func(body string) *standInIssue {
+			i := repo.OpenPull(t, writer, "A fix", body)
+			return &standInIssue{
+				comment:       func(text string) { i.Comment(t, writer, text) },
+				editComment:   func(from, to string) { i.EditComment(t, writer, from, to) },
+				deleteComment: func(text string) { i.DeleteComment(t, writer, text) },
+			}
+		},
 		open: func(title string) *standInIssue {
 			i := repo.Open(t, writer, title)
 			issues[i.Name()] = i
@@ -80,6 +93,9 @@ func giteaStandIn(t *testing.T, c *courier) standIn {
 				finish:  func() { i.Edit(t, writer, giteatest.Object{"state": "closed"}) },
 				labels:  func() []string { return i.State(t).Labels },
 				fail:    func(part issuePart) { failing.Store(new(fmt.Sprintf("/issues/%d/%s", i.Number, paths[part]))) },
+
+				editComment:   func(from, to string) { i.EditComment(t, writer, from, to) },
+				deleteComment: func(text string) { i.DeleteComment(t, writer, text) },
 			}
 		},
 	}
@@ -100,6 +116,14 @@ func gitHubStandIn(t *testing.T, c *courier) standIn {
 		token:      githubtest.Token,
 		transport:  gh,
 		addWebhook: func() { gh.Hook("octo", webhookURL, Secret) },
+		openPull: func(body string) *standInIssue {
+			i := repo.OpenPull(writer, githubtest.IssueSpec{Body: body})
+			return &standInIssue{
+				comment:       func(text string) { sent(func() { i.Comment(writer, text) }) },
+				editComment:   func(from, to string) { sent(func() { i.EditComment(writer, i.CommentWith(from), to) }) },
+				deleteComment: func(text string) { sent(func() { i.DeleteComment(writer, i.CommentWith(text)) }) },
+			}
+		},
 		open: func(title string) *standInIssue {
 			defer gh.Wait()
 			i := repo.Open(writer, githubtest.IssueSpec{Title: title})
@@ -114,6 +138,9 @@ func gitHubStandIn(t *testing.T, c *courier) standIn {
 				finish:  func() { sent(func() { i.Close(writer) }) },
 				labels:  i.Labels,
 				fail:    func(part issuePart) { failQueries(gh, i, part) },
+
+				editComment:   func(from, to string) { sent(func() { i.EditComment(writer, i.CommentWith(from), to) }) },
+				deleteComment: func(text string) { sent(func() { i.DeleteComment(writer, i.CommentWith(text)) }) },
 			}
 		},
 	}
@@ -177,6 +204,14 @@ func linearStandIn(t *testing.T, c *courier) standIn {
 					return labels
 				},
 				fail: func(part issuePart) { i.Break(fields[part]) },
+				editComment: func(from, to string) {
+					i.EditComment(writer, from, to)
+					flush()
+				},
+				deleteComment: func(text string) {
+					i.DeleteComment(writer, text)
+					flush()
+				},
 			}
 		},
 	}

@@ -68,6 +68,8 @@ type IssueDelivery struct {
 	partial bool
 	// status is the issue's status on the hook's project; nil if it is not reported.
 	status *mirror.Status
+	// revisions is set if the delivery is about the edit or the deletion of a comment.
+	revisions *provider.Revisions
 	// comment or dependency is set if the delivery is about that, and not about the issue itself.
 	comment    *provider.Comment
 	dependency *DependencyDelivery

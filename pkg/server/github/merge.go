@@ -71,6 +71,11 @@ func (d *IssueDelivery) Report(tenantID, deliveryID string) *provider.Report {
 		},
 		Card: &provider.CardScope{ID: d.CardID(tenantID)}, Single: true, Partial: d.partial, NoStatus: true, Project: d.status,
 	}
+	if d.revisions != nil {
+		r.Partial = true
+		r.Revisions = d.revisions
+		return r
+	}
 	if d.comment != nil {
 		r.Comments = []provider.Comment{*d.comment}
 	}

@@ -68,7 +68,7 @@ func TestPollingFindsEachCommentOnce(t *testing.T) {
 	fresh.Comment("ci[bot]", "built")
 	r.run(20 * time.Second)
 	require.Equal(t, []string{"card.activity by mona", "card.commented by " + githubtest.Me, "card.created by mona", "card.commented by ci[bot]"}, w.changes(&last))
-	require.Equal(t, []string{"mona: /fix long ago", "lisa: /fix now", "mona: /fix edited", githubtest.Me + ": by the token's owner"}, w.commentsOf(issue))
+	require.Equal(t, []string{"mona: /fix again", "lisa: /fix now", "mona: /fix edited", githubtest.Me + ": by the token's owner"}, w.commentsOf(issue))
 	r.run(time.Minute)
 	require.Empty(t, w.changes(&last))
 	require.Empty(t, w.follow().Problem)

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider/inbound"
@@ -10,18 +11,27 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// comment adds the comment of an `issue_comment` delivery to its issue's card, and to linked ones.
+// comment applies an `issue_comment` delivery to its issue's card, and to linked ones.
 func (h *Handler) comment(ctx context.Context, d *delivery) (*inbound.Answer, error) {
 	if !d.Hook.ReadsComments() {
 		return inbound.Ignored("the connection does not use issue_comment: set its field comments, or deselect the event on GitHub")
 	}
 	comment, issue, err := github.ParseComment(d.Hook.ID, d.Body)
+	if errors.Is(err, github.ErrUnused) {
+		if revised, err := github.ParseCommentRevision(d.Body); err == nil {
+			return h.deliverComment(ctx, d, revised)
+		}
+	}
 	if err != nil {
 		return unusable(err)
 	}
 	if !d.Hook.TakesComment(comment.Body) {
 		return inbound.Ignored("the connection takes only commands to triggerd: set its field comments")
 	}
+	return h.deliverComment(ctx, d, issue)
+}
+
+func (h *Handler) deliverComment(ctx context.Context, d *delivery, issue *github.IssueDelivery) (*inbound.Answer, error) {
 	linked, err := h.commentOnLinked(ctx, d, issue)
 	if err != nil || linked.Effect != "" {
 		return linked, err
