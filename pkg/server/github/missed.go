@@ -75,6 +75,7 @@ func (f *Found) Report(tenantID string, m Mapping, details githubapi.Details) *p
 	for i := range details.Comments {
 		r.Comments = append(r.Comments, newComment(d.Repository, &details.Comments[i]))
 	}
+	r.Revisions = revisionsOf(r.Comments, details)
 	if m.Project != nil {
 		if r.Project = statusOf(f.Item); f.Item == nil && !f.ItemAt.IsZero() {
 			r.Project.At = f.ItemAt.Add(-window.Skew)
