@@ -70,7 +70,7 @@ func onEachTracker(t *testing.T, issues int, test func(t *testing.T, w *world, t
 	}
 }
 
-func TestWrites_TheHistorySaysHowEachChangeEnded(t *testing.T) {
+func TestW32_TheHistorySaysHowEachChangeEnded(t *testing.T) {
 	onEachTracker(t, 1, func(t *testing.T, w *world, title string) {
 		card := w.firstCard()
 		require.Empty(t, w.latestWrite(card), "the import")
@@ -100,7 +100,7 @@ func TestWrites_TheHistorySaysHowEachChangeEnded(t *testing.T) {
 	})
 }
 
-func TestWrites_ARejectedWriteIsItsTriggersFailure(t *testing.T) {
+func TestW32_ARejectedWriteIsItsTriggersFailure(t *testing.T) {
 	onEachTracker(t, 1, func(t *testing.T, w *world, title string) {
 		w.apply(strings.Replace(sweepRule, "add_labels: [stale]", "assign: [nobody]", 1))
 		w.call(http.MethodPost, "subscriptions/stale/run", api.RunBody{All: true})
@@ -115,7 +115,7 @@ func TestWrites_ARejectedWriteIsItsTriggersFailure(t *testing.T) {
 	})
 }
 
-func TestWrites_ClosingAPullRequestStaysOnTheBoard(t *testing.T) {
+func TestW32_ClosingAPullRequestStaysOnTheBoard(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		s := gitHub(t, 0)
 		s.connection += ", pull_requests: true"
@@ -130,7 +130,7 @@ func TestWrites_ClosingAPullRequestStaysOnTheBoard(t *testing.T) {
 	})
 }
 
-func TestWrites_AMissingStatusLabelIsCreatedOnce(t *testing.T) {
+func TestW32_AMissingStatusLabelIsCreatedOnce(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		s, repo := gitea(t, 14)
 		w := newWorld(t, boardmem.New(), s)
