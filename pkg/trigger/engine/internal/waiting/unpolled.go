@@ -21,14 +21,33 @@ type latePoll struct {
 	follow *trigger.HookFollow
 }
 
-// readAt returns when a poll last read all changes of a repository. Only GitHub has no cursors.
-func (p latePoll) readAt(repository string) time.Time {
+// readAt returns when a poll last read all changes of an issue. Only GitHub has no cursors.
+func (p latePoll) readAt(issue *tracker.External) time.Time {
+	if p.leftOut(issue) {
+		return time.Time{}
+	}
 	for _, c := range p.follow.Cursors {
-		if strings.EqualFold(c.Repository, repository) {
+		if strings.EqualFold(c.Repository, issue.Repo) {
 			return c.ReadAt
 		}
 	}
 	return p.follow.AskedAt
+}
+
+// leftOut reports whether the polls have continued without an issue or its repository. GitHub's polls record ids,
+// which are known only for the repositories that the connection names one by one.
+func (p latePoll) leftOut(issue *tracker.External) bool {
+	f := p.follow
+	var id int64
+	for _, named := range f.Named {
+		if strings.EqualFold(named.Name, issue.Repo) {
+			id = named.ID
+		}
+	}
+	unread := func(x tracker.External) bool { return x.ID == issue.ID }
+	skipped := func(x trigger.HookIssue) bool { return x.Repository == id && x.Number == issue.Number }
+	behind := func(x trigger.HookPlace) bool { return x.Repository == id && x.Since.Before(f.SeenAt) }
+	return slices.ContainsFunc(f.Unread, unread) || slices.ContainsFunc(f.Skipped, skipped) || slices.ContainsFunc(f.Places, behind)
 }
 
 // readNothingSince reports whether the polls since a time have failed for all repositories.
@@ -94,7 +113,7 @@ func (v *waitView) awaitsPoll(row *trigger.Effect, card *tracker.Card) (until ti
 	}
 	idleAt := duration.Later(row.DueAt, trigger.IdleAt(card, row.Idle))
 	for _, p := range v.latePolls {
-		if p.hook.BoardID == card.BoardID && p.hook.Serves(card.External) && p.readAt(card.External.Repo).Before(idleAt) {
+		if p.hook.BoardID == card.BoardID && p.hook.Serves(card.External) && p.readAt(card.External).Before(idleAt) {
 			pause := min(max(v.now.Sub(idleAt)/10, time.Second), window.PollWait)
 			return duration.Later(v.now, p.follow.NextAt).Add(pause), true
 		}
