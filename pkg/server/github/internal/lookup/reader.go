@@ -57,6 +57,9 @@ func (r Reader) Read(ctx context.Context, issue *tracker.External, since time.Ti
 	followed := f.Item != nil || follow.Lists(&hook.HookSpec, f.Repository.ID, f.Repository.FullName)
 	unwanted := f.Issue.PullRequest != nil && !hook.PullRequests
 	m.OnlyExisting = !followed || unwanted || IsTakenOver(follow, f.Repository.ID, f.Repository.FullName)
+	if f.Issue.UpdatedAt.Before(from) { // a new comment would have updated the issue
+		return f.Report(hook.TenantID, m, githubapi.Details{}), nil
+	}
 	details, err := client.Details(ctx, ids, githubapi.DetailsQuery{Comments: hook.ReadsComments(), Since: from})
 	if err != nil {
 		return f.Report(hook.TenantID, m, githubapi.Details{}), err
