@@ -18,8 +18,10 @@ type Mapping struct {
 	OpenColumn, ClosedColumn string
 	// NotPlannedColumn is empty if all closed issues are in ClosedColumn.
 	NotPlannedColumn string
-	// Terminals has the ids of the board's terminal columns. Only write-back sets it, for a closed issue.
+	// Terminals has the ids of the board's terminal columns. Only write-back sets it.
 	Terminals []string
+	// ClosingColumn is where the move that is being written has led, if that closes the issue and the card has moved on.
+	ClosingColumn string
 	// Project has the statuses of the project that the board follows, with their columns; nil if
 	// it follows none.
 	Project *trigger.HookFollow

@@ -133,6 +133,10 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 	switch {
 	case card.BoardID != m.BoardID:
 		return nil
+	case state == stateOpen && m.hidesClosing(card.ColumnID):
+		closing := *card
+		closing.ColumnID = m.ClosingColumn
+		return m.unsentMove(&closing)
 	case m.isNotPlanned(card.ColumnID):
 		return m.unsentNotPlanned(card, status, state)
 	case closed && labelOutdated:
@@ -162,6 +166,19 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 		return nil
 	}
 	return setState
+}
+
+// hidesClosing reports whether a card has moved on from ClosingColumn to a terminal column that closes no issue.
+func (m *Mapping) hidesClosing(columnID string) bool {
+	if m.ClosingColumn == "" || m.Closes(columnID) {
+		return false
+	}
+	return slices.Contains(m.Terminals, columnID) && (m.StatusIsLabel || m.statusFor(columnID) == nil)
+}
+
+// Closes reports whether a column is that of completed or not planned issues.
+func (m *Mapping) Closes(columnID string) bool {
+	return columnID == m.ClosedColumn || m.isNotPlanned(columnID)
 }
 
 // statusFor returns the write of the status that stands for a column; nil if there is none.

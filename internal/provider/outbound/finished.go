@@ -7,14 +7,21 @@ import (
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
-// readTerminals gives a mapping the board's terminal columns, if writing the card's column could reopen its issue.
-// card may be nil.
+// readTerminals gives a mapping the board's terminal columns, if writing the card's column could reopen its issue, or
+// lose the row's closing. card may be nil.
 func (a *Attempt) readTerminals(ctx context.Context, m *mirror.Mapping, card *tracker.Card) error {
-	if card == nil || mirror.IsOpen(card) || m.Terminals != nil {
+	if card == nil || m.Terminals != nil {
 		return nil
 	}
-	if card.BoardID != m.BoardID || card.ColumnID == m.ClosedColumn || card.ColumnID == m.NotPlannedColumn {
+	if card.BoardID != m.BoardID || m.Closes(card.ColumnID) {
 		return nil
+	}
+	if mirror.IsOpen(card) {
+		e := &a.Row.Event
+		if !e.Moved() || e.Actor.Via != "" || !m.Closes(e.After.ColumnID) {
+			return nil
+		}
+		m.ClosingColumn = e.After.ColumnID
 	}
 	board, err := a.Store.Boards().Get(ctx, card.TenantID, card.BoardID)
 	if err != nil {
