@@ -177,6 +177,9 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 		return err
 	}
 	a.CardID = card.ID
+	if err := a.noteReopening(ctx, card); err != nil {
+		return err
+	}
 	a.otherText = card.AuthorEdit != before
 	if a.news == nil && !r.Partial { // a webhook has the text of its moment
 		a.otherText = a.otherText || card.Title != now.Issue.Title || card.Body != now.Issue.Body

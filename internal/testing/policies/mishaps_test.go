@@ -107,6 +107,11 @@ var knownDrills = map[string]drill{
 		plots:     []plot{{label: "needs info", acts: []act{{20 * time.Second, comments}, {32 * time.Second, "-needs info, +waiting"}}}},
 		incidents: []incident{{kind: serverDown, at: 10 * time.Second, lasts: 45 * time.Second}},
 	},
+	"an unseen reopening is activity": {
+		tracker: gitea, feed: polls, rules: twoSweeps,
+		plots:     []plot{{acts: []act{{190 * time.Second, "+closed"}, {270 * time.Second, "-closed"}}}},
+		incidents: []incident{{kind: serverDown, at: 100 * time.Second, lasts: 5 * time.Minute}},
+	},
 	"an unlisted reply keeps its issue open": {
 		tracker: github, feed: polls, rules: twoTimers,
 		plots:     []plot{{acts: []act{{150 * time.Second, comments}}}},
