@@ -1285,6 +1285,7 @@ components:
             - not_due
             - blocked
             - order
+            - unwarned
             - exhausted
             - permanent
             - lease_exhausted
@@ -8424,6 +8425,7 @@ components:
             - subscription_failing
             - subscription_paused
             - blocker_cycle
+            - unwarned
             - budget_uncounted
             - red_base
             - stranded
@@ -11853,6 +11855,7 @@ paths:
               - not_due
               - blocked
               - order
+              - unwarned
               - exhausted
               - permanent
               - lease_exhausted

@@ -50,7 +50,7 @@ func isTroubled(e *trigger.Effect) bool {
 	case trigger.StatePending, trigger.StateClaimed, trigger.StateRunning, trigger.StateReconcile:
 		return true
 	case trigger.StateWaiting:
-		return e.Reason == trigger.ReasonBlocked
+		return e.Reason == trigger.ReasonBlocked || e.Reason == trigger.ReasonUnwarned
 	}
 	return e.NeedsRetry()
 }

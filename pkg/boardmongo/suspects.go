@@ -25,6 +25,7 @@ var (
 		bson.D{{Key: "state", Value: trigger.StateFailed}, {Key: "made_good_by", Value: nil}},
 		bson.D{{Key: "state", Value: trigger.StateWaiting}, {Key: "reason", Value: trigger.ReasonBlocked}},
 	}}}
+	unwarnedRows         = bson.D{{Key: "state", Value: trigger.StateWaiting}, {Key: "reason", Value: trigger.ReasonUnwarned}}
 	doneRuns             = bson.D{{Key: "run", Value: exists}, {Key: "state", Value: trigger.StateDone}}
 	failingSubscriptions = bson.D{{Key: "failing", Value: exists}}
 	ledgersWithProblems  = bson.D{{Key: "problems.problems", Value: exists}}
@@ -40,6 +41,7 @@ var (
 func suspectIndexes() []index {
 	return []index{
 		{coll: collEffects, name: indexTroubled, keys: asc("tenant_id"), partial: troubledRows},
+		{coll: collEffects, name: "unwarned", keys: asc("reason", "tenant_id"), partial: unwarnedRows},
 		{coll: collEffects, name: "done_runs", keys: asc("updated_at", "tenant_id"), partial: doneRuns},
 		{coll: collSubscriptions, name: "failing", keys: asc("failing", "tenant_id"), partial: failingSubscriptions},
 		{coll: collReceipts, name: "with_problems", keys: asc("tenant_id"), partial: ledgersWithProblems},
@@ -68,6 +70,7 @@ func suspectBranches(q trigger.SuspectQuery) []suspectBranch {
 		{collSubscriptions, bson.D{{Key: "paused", Value: bson.D{{Key: "$exists", Value: true}, {Key: "$eq", Value: true}}}, {Key: "paused_by", Value: guards}}, true},
 		{collReceipts, with(ledgersWithProblems, anyTenant), true},
 		{collAudit, bson.D{{Key: "expire_at", Value: recentAudit}}, false},
+		{collEffects, unwarnedRows, true},
 		{collEffects, with(doneRuns, bson.E{Key: "updated_at", Value: recent}), false},
 		{collHookStates, with(failedPolls, anyTenant), false},
 		{collHookStates, bson.D{{Key: "follow.next_at", Value: upTo(q.OverdueBefore)}}, false},

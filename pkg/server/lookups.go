@@ -13,6 +13,8 @@ import (
 
 // The engine calls these methods before an attempt that needs more than the card.
 
+var errNoTrackers = errors.New("this replica is not configured to call trackers")
+
 // readerOf returns the hook that can read a card's issue; nil if none has a token.
 func (o *outward) readerOf(ctx context.Context, card *tracker.Card) (*trigger.Hook, error) {
 	hooks, err := o.p.Store.Hooks().List(ctx, card.TenantID)
@@ -26,7 +28,7 @@ func (o *outward) readerOf(ctx context.Context, card *tracker.Card) (*trigger.Ho
 	case err != nil || at < 0:
 		return nil, err
 	case o.access == nil:
-		return nil, errors.New("this replica is not configured to call trackers")
+		return nil, errNoTrackers
 	}
 	return &hooks[at], nil
 }
@@ -38,6 +40,14 @@ func (o *outward) ReadRestOfEdit(ctx context.Context, card *tracker.Card) error 
 		return err
 	}
 	return o.webhooks.CatchUp(ctx, hook, card.External)
+}
+
+// ReadWhole applies what the card lacks of its issue and the issue's comments, or fails.
+func (o *outward) ReadWhole(ctx context.Context, hook *trigger.Hook, card *tracker.Card) error {
+	if o.access == nil {
+		return errNoTrackers
+	}
+	return o.webhooks.ReadWhole(ctx, hook, card)
 }
 
 // ReadBlockers stores the blockers that the card's issue has now, and returns the names of the open ones without a card.

@@ -73,7 +73,7 @@ func (o *outward) Write(ctx context.Context, row, launch *trigger.Effect) (trigg
 			return outcome, 0, err
 		}
 	}
-	switch after := row.Event.After; {
+	switch {
 	case row.Job() == trigger.JobLookUp:
 		outcome, err := o.webhooks.Resume(ctx, row)
 		return outcome, 0, err
@@ -82,7 +82,15 @@ func (o *outward) Write(ctx context.Context, row, launch *trigger.Effect) (trigg
 	case row.Job().IsAction():
 		outcome, err := o.openIssue(ctx, row)
 		return outcome, 0, err
-	case after == nil || after.External == nil || tracker.IsGitHub(after.External.Provider):
+	case row.Job() == trigger.JobWriteBack && row.Event.Action != nil:
+		return o.writeAction(ctx, row)
+	}
+	return o.writeToIssue(ctx, row, launch)
+}
+
+// writeToIssue makes one attempt at a change, a reply or a launch's progress.
+func (o *outward) writeToIssue(ctx context.Context, row, launch *trigger.Effect) (trigger.Outcome, time.Duration, error) {
+	if after := row.Event.After; after == nil || after.External == nil || tracker.IsGitHub(after.External.Provider) {
 		return (&writeback.Writer{Store: o.p.Store, Board: o.board, Access: o.access, Base: o.base}).Write(ctx, row, launch)
 	}
 	attempt := &outbound.Attempt{

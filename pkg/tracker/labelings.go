@@ -28,6 +28,10 @@ type Labeling struct {
 	// TakenOff says that the label was removed more than a minute after it was set, and
 	// not by an effect. This cancels a launch that still waits.
 	TakenOff bool `json:"taken_off,omitempty"`
+	// CommentMissing says that the action that added the label has a comment that the card's issue lacks. CommentAt
+	// is when a retry posted that comment.
+	CommentMissing bool      `json:"comment_missing,omitempty"`
+	CommentAt      time.Time `json:"comment_at,omitempty,omitzero"`
 }
 
 func (s Labeling) over() bool { return s.UsedBy != "" || s.TakenOff }

@@ -8,7 +8,7 @@ const factsMax = 512
 // Upstream mirrors the issue on GitHub that a card stands for, as far as deliveries
 // have reported it. The card itself can differ, because people and triggers change it
 // here. Only a change of the mirror changes the card (ADR 20). Only package mirror
-// reads and writes it.
+// writes it.
 type Upstream struct {
 	// Seen is the time of the newest snapshot.
 	Seen time.Time `json:"seen,omitempty,omitzero"`

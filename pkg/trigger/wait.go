@@ -23,6 +23,8 @@ const (
 	ReasonNotDue Reason = "not_due"
 	// ReasonBlocked rows wait until their card's blockers are finished.
 	ReasonBlocked Reason = "blocked"
+	// ReasonUnwarned rows would close an issue, and wait until it has their trigger's required label, with its comment.
+	ReasonUnwarned Reason = "unwarned"
 )
 
 // ReasonNotPlanned rows are held, because a blocker of their card has ended in HookColumns.NotPlanned.

@@ -239,6 +239,8 @@ func advise(t *ops.Trouble, groups ...string) (commands []string) {
 		return []string{"triggers log " + t.Subscription, resume, resume + " --discard"}
 	case ops.TroubleHeld:
 		return append([]string{show}, forGroups("launches release --all --state held")...)
+	case ops.TroubleUnwarned:
+		return []string{"launches ls --state waiting --reason unwarned", "launches ls --state failed"}
 	case ops.TroubleBlockerCycle:
 		return []string{"launches ls --state waiting", "cards edit CARD --blocked-by ''"}
 	case ops.TroubleWaiting:

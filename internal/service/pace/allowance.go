@@ -37,11 +37,14 @@ type allowance struct {
 	cost [Create + 1]time.Duration
 	// usual has the requests for one value of an action, by the name of its field. It is for estimates.
 	usual map[string]requests
+	// look is how many requests read an issue before it is closed.
+	look int
 }
 
 var (
 	// Bulk work gets 3,600 of GitHub's 5,000 requests an hour, and 300 of its 500 creations.
 	gitHub = allowance{
+		look: 3,
 		cost: [...]time.Duration{Read: time.Second, Change: writeGap * 3 / 2, Create: createGap * 4 / 3},
 		usual: map[string]requests{
 			"add_labels": {Create: 1}, "remove_labels": {Change: 1}, "assign": {Create: 1}, "unassign": {Change: 1}, "move": {Read: 2, Change: 1}, "comment": {Create: 1},
@@ -49,6 +52,7 @@ var (
 	}
 	// It gets 1,600 of Linear's 2,500 requests an hour, because polls need up to 800 meanwhile.
 	linear = allowance{
+		look:  1,
 		cost:  [Create + 1]time.Duration{Read: time.Hour / 1600},
 		usual: map[string]requests{"add_labels": {3}, "remove_labels": {2}, "assign": {3}, "unassign": {2}, "move": {3}, "comment": {1}},
 	}
@@ -112,6 +116,10 @@ func actionCost(hook *trigger.Hook, action *trigger.CardAction) (pause, quickest
 			pause += time.Duration(changes*n) * a.cost[use]
 		}
 		quickest += time.Duration(changes*(each[Change]+each[Create])) * writeGap
+	}
+	closes := action.Move != "" && (action.Move == hook.Columns.Closed || action.Move == hook.Columns.NotPlanned)
+	if closes && hook.Writes.Moves != trigger.Off {
+		pause += time.Duration(a.look) * a.cost[Read]
 	}
 	return pause, quickest
 }

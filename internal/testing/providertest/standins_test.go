@@ -32,6 +32,7 @@ type standInIssue struct {
 	comment        func(text string)
 	blockBy        func(blocker *standInIssue)
 	finish         func()
+	closed         func() bool
 	labels         func() []string
 	// editComment and deleteComment find a comment by its text.
 	editComment   func(from, to string)
@@ -91,6 +92,7 @@ func giteaStandIn(t *testing.T, c *courier) standIn {
 				comment: func(text string) { i.Comment(t, writer, text) },
 				blockBy: func(blocker *standInIssue) { i.BlockBy(t, writer, issues[blocker.name]) },
 				finish:  func() { i.Edit(t, writer, giteatest.Object{"state": "closed"}) },
+				closed:  func() bool { return i.State(t).Closed },
 				labels:  func() []string { return i.State(t).Labels },
 				fail:    func(part issuePart) { failing.Store(new(fmt.Sprintf("/issues/%d/%s", i.Number, paths[part]))) },
 
@@ -136,6 +138,7 @@ func gitHubStandIn(t *testing.T, c *courier) standIn {
 				comment: func(text string) { sent(func() { i.Comment(writer, text) }) },
 				blockBy: func(blocker *standInIssue) { sent(func() { i.BlockBy(writer, issues[blocker.name]) }) },
 				finish:  func() { sent(func() { i.Close(writer) }) },
+				closed:  i.Closed,
 				labels:  i.Labels,
 				fail:    func(part issuePart) { failQueries(gh, i, part) },
 
@@ -199,6 +202,10 @@ func linearStandIn(t *testing.T, c *courier) standIn {
 				},
 				blockBy: func(blocker *standInIssue) { i.Relate("blocks", issues[blocker.name]) },
 				finish:  func() { update(lineartest.Object{"stateId": "ENG/Done"}) },
+				closed: func() bool {
+					status, _, _, _ := i.Fields()
+					return strings.HasSuffix(status, "Done")
+				},
 				labels: func() []string {
 					_, _, labels, _ := i.Fields()
 					return labels

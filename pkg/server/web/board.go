@@ -277,6 +277,8 @@ func (f cardFace) About() template.HTML {
 		words = idleWords(f.Run)
 	case f.Run.State == trigger.StateWaiting && f.Run.NotBefore != nil:
 		words = phrase{f.Run.Subscription, ": due ", at(f.Run.NotBefore)}
+	case f.Run.State == trigger.StateWaiting && f.Run.Reason == trigger.ReasonUnwarned:
+		words = phrase{"for its warning to reach the issue"}
 	case f.Run.Row().AwaitsTurn():
 		words = phrase{"for an earlier launch"}
 	case f.Run.State == trigger.StateWaiting:

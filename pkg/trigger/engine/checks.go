@@ -78,6 +78,8 @@ var checks = []check{
 	{run: (*candidate).checkBudget},
 	// The tracker lists no unfinished blocker either. This comes last, so that no other wait repeats the request.
 	{run: (*candidate).confirmBlockers},
+	// For a timer or a sweep that closes an issue: the issue has had its warning, and still matches when it is read.
+	{run: (*candidate).checkClosing},
 }
 
 type check struct {

@@ -16,6 +16,8 @@ import (
 // response on the cards.
 type issueReader interface {
 	ReadRestOfEdit(ctx context.Context, card *tracker.Card) error
+	// ReadWhole fails unless it has applied the issue and its new comments.
+	ReadWhole(ctx context.Context, hook *trigger.Hook, card *tracker.Card) error
 	// ReadBlockers returns the names of the open blockers that have no card.
 	ReadBlockers(ctx context.Context, card *tracker.Card) (cardless []string, _ error)
 }

@@ -47,6 +47,7 @@ const (
 	TroubleSubscriptionFails  TroubleKind = "subscription_failing"
 	TroubleSubscriptionPaused TroubleKind = "subscription_paused"
 	TroubleBlockerCycle       TroubleKind = "blocker_cycle"
+	TroubleUnwarned           TroubleKind = "unwarned"
 	TroubleBudget             TroubleKind = "budget_uncounted"
 	TroubleRedBase            TroubleKind = "red_base"
 	TroubleStranded           TroubleKind = "stranded"
@@ -60,13 +61,13 @@ const (
 func troubleKinds() []TroubleKind {
 	return []TroubleKind{
 		TroubleNoReplica, TroubleSecret, TroubleLog, TroubleUnlogged, TroubleFailed, TroubleReconcile, TroubleNeedsInput, TroubleHook, TroubleWebhook, TroublePayload, TroubleOutbox,
-		TroubleReference, TroubleLabel, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleHeld, TroubleRetrying, TroubleWaiting, TroublePaused,
+		TroubleReference, TroubleLabel, TroubleSubscriptionFails, TroubleSubscriptionPaused, TroubleBlockerCycle, TroubleUnwarned, TroubleBudget, TroubleRedBase, TroubleStranded, TroubleHeld, TroubleRetrying, TroubleWaiting, TroublePaused,
 	}
 }
 
 // Trouble is something that is not all right. It stands for all effects with the same cause.
 type Trouble struct {
-	Kind     TroubleKind `json:"kind" enum:"no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,label_vanished,subscription_failing,subscription_paused,blocker_cycle,budget_uncounted,red_base,stranded,held,retrying,waiting,paused"`
+	Kind     TroubleKind `json:"kind" enum:"no_replica,secret_sealed,log_not_read,events_not_logged,failed,reconcile,needs_input,hook_failing,webhook_refused,payload_omitted,outbox_rejected,reference_broken,label_vanished,subscription_failing,subscription_paused,blocker_cycle,unwarned,budget_uncounted,red_base,stranded,held,retrying,waiting,paused"`
 	Severity Severity    `json:"severity,omitempty" enum:"critical,warning,info" doc:"critical: triggerd is not doing its work. warning: something failed. info: it waits for a person or a limit, as configured"`
 	// Tenant is empty if no replica runs, if the launches of all tenants are paused, or if documents of the outbox have none.
 	Tenant       string `json:"tenant,omitempty"`
@@ -387,6 +388,9 @@ func (h *health) tenant(ctx context.Context, id string) error {
 		if t.Kind != TroubleSubscriptionPaused { // or it was resumed, and they launch soon
 			h.out.Troubles = append(h.out.Troubles, t)
 		}
+	}
+	if err := h.unwarned(ctx, id, subs); err != nil {
+		return err
 	}
 	h.addTitles(id, subs)
 	return h.cycles(ctx, id, subs)

@@ -53,6 +53,7 @@ func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
 		"unconfirmed": {State: trigger.StateReconcile},
 		"failed":      {State: trigger.StateFailed},
 		"blocked":     {State: trigger.StateWaiting, Reason: trigger.ReasonBlocked},
+		"unwarned":    {State: trigger.StateWaiting, Reason: trigger.ReasonUnwarned},
 		"new-run":     {State: trigger.StateDone, Run: run, UpdatedAt: now},
 		"old-run":     {State: trigger.StateDone, Run: run, UpdatedAt: old},
 		"done":        {State: trigger.StateDone, UpdatedAt: now},
@@ -107,7 +108,7 @@ func (b *suite) TestW30_TenantsSuspect(t *testing.T) {
 	}
 	got, err := index.TenantsSuspect(ctx, trigger.SuspectQuery{Since: now.Add(-time.Minute), OverdueBefore: now.Add(-time.Minute)})
 	require.NoError(t, err)
-	require.ElementsMatch(t, []string{"pending", "claimed", "running", "unconfirmed", "failed", "blocked", "failing", "storm", "unprotected", "announced"}, got.Troubled)
+	require.ElementsMatch(t, []string{"pending", "claimed", "running", "unconfirmed", "failed", "blocked", "unwarned", "failing", "storm", "unprotected", "announced"}, got.Troubled)
 	require.ElementsMatch(t, []string{"new-run", "new-call", noTenant, "failed-poll", "overdue", "refused", "omitted", "vanished"}, got.Changed)
 }
 

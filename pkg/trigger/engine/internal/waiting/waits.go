@@ -97,6 +97,8 @@ type waitView struct {
 	rows   map[string][]trigger.Effect
 	// latePolls is read before the cards.
 	latePolls []latePoll
+	// hooks is read for rows that await a warning, as are boards and rows.
+	hooks []trigger.Hook
 }
 
 func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, error) {
@@ -132,6 +134,11 @@ func (w *Waits) read(ctx context.Context, due []trigger.Effect) (*waitView, erro
 	}
 	if view.head, err = w.Store.HeadGet(ctx, tenantID); err != nil {
 		return nil, err
+	}
+	if slices.ContainsFunc(due, func(row trigger.Effect) bool { return awaitsWarning(&row) }) {
+		if view.hooks, err = w.Store.Hooks().List(ctx, tenantID); err != nil {
+			return nil, err
+		}
 	}
 	return view, w.readIdle(ctx, due, view)
 }
@@ -169,7 +176,7 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 	case awaitsRetiming(row, sub):
 		return w.retime(row, sub, card, view), nil
 	case row.DueAt.After(view.now):
-		return trigger.WaitResult{Fate: notDue, CheckAt: row.DueAt}, nil
+		return trigger.WaitResult{Fate: notDue, CheckAt: row.DueAt, Postponed: true}, nil
 	case row.Timer != "":
 		if seen, err := w.tailHasSeen(ctx, card, view.head); !seen {
 			return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(tailWait)}, err
@@ -187,6 +194,9 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 	}
 	if row.Timer != "" && retired.Is(card) { // the timer is kept, because the repository may return
 		return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(time.Hour)}, nil
+	}
+	if result, decided := w.checkWarning(row, sub, card, view); decided {
+		return result, nil
 	}
 	if at, waits := view.awaitsPoll(row, card); waits {
 		return trigger.WaitResult{Fate: notDue, CheckAt: at}, nil

@@ -1,0 +1,53 @@
+package undo
+
+import (
+	"context"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// Action returns the change that undoes the event of one `do`, in the name of its trigger. Values that were changed
+// since stay, unless a rule has merely archived the card. It may be repeated.
+func Action(ctx context.Context, log trigger.EventLog, on *tracker.Board, action *trigger.Event) tracker.Changer {
+	u := new(Undo)
+	u.Trigger = action.Actor.Name
+	u.Since = action.At
+	return func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		if card == nil {
+			return nil, nil, nil
+		}
+		changes, err := history.Read(ctx, log, card)
+		if err != nil {
+			return nil, nil, err
+		}
+		_, later := changes.Split(action.CardRev) // the log may no longer have the action's own event
+		next, result := u.reverted(card, newLedger(withArchiving(*action, later, on)), on)
+		if result.Cards == 0 {
+			return nil, nil, nil
+		}
+		event := tracker.EventOfChange(tracker.KindOfChange(card, next), card, next)
+		event.Actor = action.Actor
+		event.MarkUndo(tracker.ActionRef{Effect: "undo:" + action.EID, Undoes: u.Trigger, Since: u.Since})
+		return next, event, nil
+	}
+}
+
+// withArchiving returns an action's event and the later ones. Rules' moves between terminal columns count as its own.
+func withArchiving(action trigger.Event, later []trigger.Event, on *tracker.Board) []trigger.Event {
+	finished := func(s *tracker.Snapshot) bool {
+		column := on.Column(s.ColumnID)
+		return column != nil && column.Terminal
+	}
+	events := []trigger.Event{action}
+	for _, e := range later {
+		movedByRule := e.Action != nil && e.Moved()
+		if movedByRule && finished(e.Before) && finished(e.After) {
+			e.Actor = action.Actor
+		}
+		events = append(events, e)
+	}
+	return events
+}
