@@ -228,6 +228,7 @@ var updates = map[string]trigger.Step{
 	"PostedStep":             trigger.PostedStep(trigger.Posted{Head: "abc"}),
 	"ReceiveStep":            trigger.ReceiveStep([]string{"review"}, "{}"),
 	"RecheckStep":            trigger.RecheckStep(at, "claim"),
+	"IgnoreBlockersStep":     trigger.IgnoreBlockersStep([]string{"octo/hello#1"}),
 	"RenderStep":             trigger.RenderStep("{}"),
 	"RepositoryStep":         trigger.RepositoryStep("octo/hello"),
 	"RescreenStep":           trigger.RescreenStep(),

@@ -192,7 +192,8 @@ func (g *merge) create() *tracker.BoardEvent {
 // isNew reports whether the creation of an issue without a card is news.
 func (g *merge) isNew() bool {
 	d, i := g.d, g.d.Issue
-	return g.DeletedSince.IsZero() && !i.Transferred && (d.Action == provider.Opened || d.Asked.IsZero() && i.UpdatedAt.Sub(i.CreatedAt) <= window.NewFor)
+	young := d.Asked.IsZero() && i.UpdatedAt.Sub(i.CreatedAt) <= window.NewFor
+	return g.DeletedSince.IsZero() && !i.Transferred && (d.Action == provider.Opened || young)
 }
 
 // update applies the delivery to the card, and returns the event, if anything changed.

@@ -261,7 +261,7 @@ func (s *story) write(mayFail bool) (more bool) {
 		require.NoError(s.t, err)
 		s.writing, s.wrote, s.began = &list[0], false, s.now
 		s.say("  write: sending %+v", list[0])
-	case !s.wrote && (mayFail && s.r.IntN(8) == 0 || s.now.Sub(s.began) > window.Request-time.Second):
+	case !s.wrote && ((mayFail && s.r.IntN(8) == 0) || s.now.Sub(s.began) > window.Request-time.Second):
 		s.say("  write: the request did not arrive")
 		if s.r.IntN(2) == 0 { // otherwise it is unknown
 			require.NoError(s.t, s.apply("write", NotSent(*s.writing)))
@@ -285,7 +285,7 @@ func (s *story) write(mayFail bool) (more bool) {
 				s.labels = append(s.labels, githubapi.Label{ID: l.ID, Name: l.Name})
 			}
 		}
-	case mayFail && s.r.IntN(8) == 0 || s.now.Sub(s.began) > window.Request:
+	case (mayFail && s.r.IntN(8) == 0) || s.now.Sub(s.began) > window.Request:
 		s.say("  write: the answer is lost")
 		s.writing = nil
 	default:

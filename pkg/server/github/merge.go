@@ -207,7 +207,8 @@ func Written(w Write, at time.Time, labels []githubapi.Label) provider.Written {
 func MovedThere(m Mapping, card *tracker.Card, item *githubapi.Item) bool {
 	at := cmp.Or(item.StatusAt, item.UpdatedAt)
 	known, _ := mirror.StatusFact(mirror.Mapping(m), card)
-	if item.StatusID == known.Value || known.At.IsZero() && at.Before(card.ColumnBy.At.Add(-window.Late)) {
+	mayPredate := known.At.IsZero() && at.Before(card.ColumnBy.At.Add(-window.Late))
+	if item.StatusID == known.Value || mayPredate {
 		return false
 	}
 	return !mirror.WasSent(card, provider.Write{Field: WriteStatus, Value: item.StatusID}, at) // triggerd may have moved it, and the answer was lost
