@@ -159,6 +159,7 @@ linters:
             - $gostd
             - github.com/triggerd/triggerd/internal/rule/actionfield
             - github.com/triggerd/triggerd/internal/rule/ruletype
+            - github.com/triggerd/triggerd/internal/service/closing
             - github.com/triggerd/triggerd/internal/service/history
             - github.com/triggerd/triggerd/internal/service/pace
             - github.com/triggerd/triggerd/internal/service/writestate

@@ -227,7 +227,7 @@ func (a *applier) merge(ctx context.Context, card *tracker.Card, changes []*mirr
 			continue
 		case errors.Is(err, ErrGone), errors.Is(err, mirror.ErrDeleted), errors.Is(err, mirror.ErrNoCard):
 			a.Refusal = err
-			return nil, nil //nolint:nilnil,nilerr // as documented
+			return nil, nil //nolint:nilnil // as documented
 		case err != nil:
 			return nil, err
 		}

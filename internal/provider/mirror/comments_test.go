@@ -1,7 +1,7 @@
 package mirror
 
 import (
-	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -109,7 +109,7 @@ func TestE6_AnEditMakesRoom(t *testing.T) {
 	r := newRevising(t)
 	long := strings.Repeat("x", tracker.CommentMaxBytes)
 	for n := range tracker.CommentsMaxBytes / tracker.CommentMaxBytes {
-		r.stored = append(r.stored, tracker.Comment{ID: fmt.Sprint(n), Body: long[1:], At: r.second(n)})
+		r.stored = append(r.stored, tracker.Comment{ID: strconv.Itoa(n), Body: long[1:], At: r.second(n)})
 	}
 	r.edit("a", long+long, 1, r.comment.By)
 	require.True(t, r.stored[0].Excerpt)

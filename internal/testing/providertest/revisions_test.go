@@ -2,6 +2,7 @@ package providertest
 
 import (
 	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
@@ -70,7 +71,7 @@ func TestAPartialListDeletesNoComment(t *testing.T) {
 		issue := w.open("one")
 		var want []string
 		for n := range 25 {
-			issue.comment(fmt.Sprint(n))
+			issue.comment(strconv.Itoa(n))
 			want = append(want, fmt.Sprint(writer, ": ", n))
 			time.Sleep(time.Second)
 		}
