@@ -24,6 +24,10 @@ func (a *applier) applyPull(ctx context.Context) error {
 	if !a.Hook.LinkPullRequests || a.m.OnlyExisting {
 		return nil
 	}
+	comments := slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot || provider.IsReviewBot(a.Hook, c.By.Login) })
+	if a.report.Single && len(comments) == 0 { // a bot's comment stays with the pull request
+		return nil
+	}
 	var unread error
 	err := RereadOnOverlap(func() error {
 		asked := a.Store.Now()
@@ -41,7 +45,7 @@ func (a *applier) applyPull(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	comments := slices.DeleteFunc(slices.Clone(a.report.Comments), func(c provider.Comment) bool { return c.By.Bot || provider.IsReviewBot(a.Hook, c.By.Login) })
+	a.otherText = a.news == nil // a webhook has the pull request's text, which no approval of a card covers
 	cards, err := a.links().Cards(ctx, a.Hook.TenantID, a.report.Pull.URL)
 	for i := 0; err == nil && i < len(cards); i++ {
 		a.CardID = cards[i].ID
