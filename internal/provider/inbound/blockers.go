@@ -61,7 +61,7 @@ func (h *Handler) ReadBlockers(ctx context.Context, hook *trigger.Hook, card *tr
 	missing, unread := h.withoutCards(ctx, card.TenantID, provider.CardIDsOf(blockers))
 	for _, b := range blockers {
 		if slices.Contains(missing, b.CardID) {
-			unread = cmp.Or(h.readBlocker(ctx, hook, b.Open), unread)
+			unread = cmp.Or(h.readBlocker(ctx, hook, card.External.Repo, b.Open), unread)
 		}
 	}
 	missing, err = h.withoutCards(context.WithoutCancel(ctx), card.TenantID, missing)
@@ -74,12 +74,12 @@ func (h *Handler) ReadBlockers(ctx context.Context, hook *trigger.Hook, card *tr
 }
 
 // readBlocker applies a blocker through each hook on the same server that may give it a card.
-func (h *Handler) readBlocker(ctx context.Context, blocked *trigger.Hook, issue *tracker.External) error {
+func (h *Handler) readBlocker(ctx context.Context, blocked *trigger.Hook, blockedRepo string, issue *tracker.External) error {
 	hooks, err := h.Store.Hooks().List(ctx, blocked.TenantID)
 	for i := 0; err == nil && i < len(hooks); i++ {
 		hook := &hooks[i]
 		sameServer := hook.Title() == blocked.Title() && hook.ServerURL() == blocked.ServerURL()
-		mayFollow := hook.Follows(issue.Repo) || (hook.Project != "" && hook.Owns(issue.Repo))
+		mayFollow := followsReference(hook, blockedRepo, issue.Repo) || (hook.Project != "" && hook.Owns(issue.Repo))
 		if sameServer && mayFollow && hook.HasToken() {
 			err = h.CatchUp(ctx, hook, issue)
 		}

@@ -5,9 +5,11 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/text/address"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -95,10 +97,11 @@ func (f Feed) AddClosedIssues(ctx context.Context, r *provider.Report) error {
 	if err != nil {
 		return err
 	}
+	repo, _ := provider.ParsePull(r.Pull.URL)
 	for _, name := range missing[:min(len(missing), closedLookUpsMax)] {
 		issue := cmp.Or(r.ClosedIssues[name], issueAt(name))
 		switch {
-		case !f.Hook.Follows(issue.Repo):
+		case !followsReference(f.Hook, repo, issue.Repo):
 		case f.Defers:
 			return ErrLookUp
 		default:
@@ -108,6 +111,15 @@ func (f Feed) AddClosedIssues(ctx context.Context, r *provider.Report) error {
 		}
 	}
 	return nil
+}
+
+// followsReference reports whether an issue in the repository to gets a card because something in from refers to it.
+// A hook without a list follows whichever repository sends it webhooks. On a forge, a reference can name a stranger's
+// repository, whose owner would count as trusted there (W15, outsiders).
+func followsReference(hook *trigger.Hook, from, to string) bool {
+	oneWorkspace := providers.Of(&hook.HookSpec).Info().Keys
+	chosen := len(hook.Repositories) > 0 || oneWorkspace || strings.EqualFold(from, to)
+	return chosen && hook.Follows(to)
 }
 
 // issueAt returns the issue at a URL on a forge.

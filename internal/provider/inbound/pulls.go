@@ -28,6 +28,9 @@ func (a *applier) applyPull(ctx context.Context) error {
 	if a.report.Single && len(comments) == 0 { // a bot's comment stays with the pull request
 		return nil
 	}
+	if _, readsPulls := a.Reader.(provider.PullReader); readsPulls && a.Defers && slices.ContainsFunc(comments, a.needsTrust) {
+		return ErrLookUp // even without a linked card: the comment may have overtaken the webhook that links one
+	}
 	var unread error
 	err := RereadOnOverlap(func() error {
 		asked := a.Store.Now()
@@ -56,6 +59,9 @@ func (a *applier) applyPull(ctx context.Context) error {
 	}
 	return cmp.Or(err, unread)
 }
+
+// needsTrust reports whether a comment has to wait for a look-up of its author's access.
+func (a *applier) needsTrust(c provider.Comment) bool { return c.By.Presumed != "" && a.takes(c) }
 
 // readPull reads the report's pull request with its feedback; nil if it can't. A poll leaves out those that no
 // card links, because it reads them once one does.

@@ -22,8 +22,11 @@ func (h *Handler) FollowOpened(ctx context.Context, hook *trigger.Hook, draft *t
 	if err := h.addToProject(ctx, hook, m, draft.Opened); err != nil {
 		return "", err
 	}
+	withoutComments := *hook // they would cost a request, and webhooks and polls report them
+	withoutComments.Comments = false
+	withoutComments.Commands = false
 	asked := h.Store.Now()
-	report, err := h.reader(hook, draft.Began).Read(ctx, &tracker.External{Repo: draft.Repository, Number: draft.Opened.Number}, draft.Began)
+	report, err := h.reader(&withoutComments, draft.Began).Read(ctx, &tracker.External{Repo: draft.Repository, Number: draft.Opened.Number}, draft.Began)
 	if report == nil {
 		return "", cmp.Or(err, error(&trigger.LaunchError{Message: "the issue was opened, but GitHub does not show it yet"}))
 	}
