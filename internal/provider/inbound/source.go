@@ -17,7 +17,7 @@ import (
 func (h *Handler) compare(ctx context.Context, t *Turn) error {
 	c := Comparison{
 		Cards: h.Cards, Hook: t.Hook, Mapping: mirror.NewMapping(t.Hook, providers.Of(&t.Hook.HookSpec).Info(), t.Follow),
-		Source: trackerSource{t, h}, Progress: &t.Memory.comparison, Began: t.began, Interval: t.Interval, Note: t.Note,
+		Source: trackerSource{t.client, t, h}, Progress: &t.Memory.comparison, Began: t.began, Interval: t.Interval, Note: t.Note,
 		ImportBegan: t.Follow.Import.BeganAt,
 	}
 	again, err := c.Run(ctx)
@@ -27,6 +27,7 @@ func (h *Handler) compare(ctx context.Context, t *Turn) error {
 
 // trackerSource is the Source of a provider.Tracker.
 type trackerSource struct {
+	provider.Inventory
 	*Turn
 	handler *Handler
 }
@@ -90,25 +91,14 @@ func (s trackerSource) importIssue(ctx context.Context, issue *tracker.External)
 	})
 }
 
-func (s trackerSource) Archived(ctx context.Context, repo string) (bool, error) {
-	return s.client.Archived(ctx, repo)
-}
-
-func (s trackerSource) Labels(ctx context.Context, repo string) ([]string, error) {
-	return s.client.Labels(ctx, repo)
-}
-
 func (s trackerSource) snapshot(r *provider.Report, asked time.Time) Snapshot {
 	out := Snapshot{CardID: provider.CardID(s.Hook, r.Issue.ID)}
 	r.Issue.Provider = s.Hook.Provider
-	change, err := mirror.NewSnapshot(r.Issue)
+	change, err := mirror.SnapshotOf(r)
 	if err != nil || !s.Hook.IsOn(r.Issue.URL) {
 		return out
 	}
 	change.Asked = asked
-	if r.NoStatus {
-		change.Status = nil
-	}
 	out.Change = change
 	if !isUnread(s.Follow, &r.Issue.External) {
 		out.PolledUntil = s.client.PolledUntil(s.cursorOf(r.Issue.Repo).Cursor)

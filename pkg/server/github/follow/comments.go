@@ -2,18 +2,15 @@ package follow
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
-	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 func (f *Poller) shared() *inbound.Cards {
@@ -25,63 +22,49 @@ func (t *turn) details(ctx context.Context, c *githubapi.Client, nodeIDs []strin
 	return c.Details(ctx, nodeIDs, githubapi.DetailsQuery{Comments: t.Hook.ReadsComments(), Blockers: t.Hook.Blockers, Since: since})
 }
 
-// importDetails gives imported cards their blockers and latest comments, which fire nothing.
-func (t *turn) importDetails(ctx context.Context, found []*github.Found) error {
+// importDetails gives up to githubapi.RecentMax imported cards their blockers and latest comments, which fire nothing.
+func (t *turn) importDetails(ctx context.Context, some []*github.Found) error {
 	if !t.Hook.ReadsComments() && !t.Hook.Blockers {
 		return nil
 	}
-	for some := range slices.Chunk(found, githubapi.RecentMax) {
-		c, err := t.client(ctx, some[0].Repository.FullName)
-		if err != nil {
-			return err
+	c, err := t.client(ctx, some[0].Repository.FullName)
+	if err != nil {
+		return err
+	}
+	details, err := t.details(ctx, c, idsOf(some), t.Store.Now())
+	if err != nil {
+		return err
+	}
+	for i := range details {
+		if len(details[i].Comments)+len(details[i].Blockers) == 0 {
+			continue
 		}
-		details, err := t.details(ctx, c, idsOf(some), t.Store.Now())
-		if err != nil {
+		since := t.place(some[i].Repository.ID).Since // later comments are left to the comparison
+		if err := t.apply(ctx, some[i], details[i], since, since.Add(-time.Second), onlyDetails); err != nil {
 			return err
-		}
-		for i := range details {
-			if len(details[i].Comments)+len(details[i].Blockers) == 0 {
-				continue
-			}
-			since := t.place(some[i].Repository.ID).Since // later comments are left to the comparison
-			if err := t.apply(ctx, some[i], details[i], since, since.Add(-time.Second), onlyDetails); err != nil {
-				return err
-			}
 		}
 	}
 	return nil
 }
 
-// linkComments adds people's comments on changed pull requests to the cards that those are linked to.
-func (t *turn) linkComments(ctx context.Context, c *githubapi.Client, r *repository, found []*github.Found) error {
-	if !t.Hook.ReadsComments() || !t.Hook.LinkPullRequests || r.PullsDenied {
+// linkComments adds people's comments on a changed pull request to the cards that it is linked to.
+func (t *turn) linkComments(ctx context.Context, c *githubapi.Client, r *repository, f *github.Found) error {
+	if !t.Hook.ReadsComments() {
 		return nil
 	}
-	for _, f := range found {
-		if f.Issue.PullRequest == nil {
-			continue
-		}
-		url := github.PullURL(r.HTMLURL, f.Issue.Number)
-		cards, err := engine.Links{Store: t.Store}.Cards(ctx, t.Hook.TenantID, url)
-		if err != nil {
-			return &poll.StoreError{Err: err}
-		}
-		if len(cards) == 0 {
-			continue
-		}
-		since := f.Since.Add(-window.GitHubOverlap)
-		details, err := c.Details(ctx, []string{f.Issue.NodeID}, githubapi.DetailsQuery{Comments: true, Since: since})
-		if err != nil {
-			return err
-		}
-		toLinkedCards := func(report *provider.Report) {
-			onlyDetails(report)
-			report.Card.OnlyExisting = false
-			report.Pull = &tracker.PullRequest{URL: url}
-		}
-		if err := t.apply(ctx, f, details[0], since, f.Until, toLinkedCards); err != nil {
-			return err
-		}
+	url, err := t.linkedURL(ctx, r, f)
+	if url == "" {
+		return err
 	}
-	return nil
+	since := f.Since.Add(-window.GitHubOverlap)
+	details, err := c.Details(ctx, []string{f.Issue.NodeID}, githubapi.DetailsQuery{Comments: true, Since: since})
+	if err != nil {
+		return err
+	}
+	toLinkedCards := func(report *provider.Report) {
+		onlyDetails(report)
+		report.Card.OnlyExisting = false
+		report.Pull = &tracker.PullRequest{URL: url}
+	}
+	return t.apply(ctx, f, details[0], since, f.Until, toLinkedCards)
 }

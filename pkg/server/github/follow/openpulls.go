@@ -14,7 +14,6 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/feedback"
 	"github.com/triggerd/triggerd/pkg/tracker"
-	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
 // mergeWait is how long GitHub gets to find out whether a pull request can be merged.
@@ -82,15 +81,11 @@ func (t *turn) compareOpenPulls(ctx context.Context) error {
 // readChanged reads the linked pull requests among some changed issues, unless that was done since their change.
 func (t *turn) readChanged(ctx context.Context, r *repository, found []*github.Found) error {
 	for _, f := range found {
-		if f.Issue.PullRequest == nil || !t.Hook.LinkPullRequests || r.PullsDenied {
-			continue
-		}
-		url := github.PullURL(r.HTMLURL, f.Issue.Number)
-		cards, err := engine.Links{Store: t.Store}.Cards(ctx, t.Hook.TenantID, url)
+		url, err := t.linkedURL(ctx, r, f)
 		if err != nil {
-			return &poll.StoreError{Err: err}
+			return err
 		}
-		if len(cards) == 0 {
+		if url == "" {
 			continue
 		}
 		w := t.watcher(*r)

@@ -31,13 +31,25 @@ func (t *turn) comparePulls(ctx context.Context, c *githubapi.Client, r *reposit
 		if t.hurried() && f.Issue.PullRequest != nil {
 			err = errHurried
 		} else {
-			err = t.linkComments(ctx, c, r, []*github.Found{f})
+			err = t.linkComments(ctx, c, r, f)
 		}
 		if err := t.skip(ctx, "comments", err, f); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// linkedURL returns the URL of a changed issue if that is a pull request with a linked card; otherwise "".
+func (t *turn) linkedURL(ctx context.Context, r *repository, f *github.Found) (string, error) {
+	if f.Issue.PullRequest == nil || !t.Hook.LinkPullRequests || r.PullsDenied {
+		return "", nil
+	}
+	url := github.PullURL(r.HTMLURL, f.Issue.Number)
+	if cards, err := (engine.Links{Store: t.Store}).Cards(ctx, t.Hook.TenantID, url); err != nil || len(cards) == 0 {
+		return "", poll.Classify(err)
+	}
+	return url, nil
 }
 
 // errHidden is the error for a pull request that is in the list of issues, but null in GraphQL.
@@ -50,11 +62,7 @@ func (t *turn) linkPulls(ctx context.Context, c *githubapi.Client, r *repository
 	if !t.Hook.LinkPullRequests || r.PullsDenied || len(found) == 0 {
 		return nil
 	}
-	ids := make([]string, len(found))
-	for i, f := range found {
-		ids[i] = f.Issue.NodeID
-	}
-	pulls, err := c.Pulls(ctx, r.FullName, ids)
+	pulls, err := c.Pulls(ctx, r.FullName, idsOf(found))
 	if err != nil {
 		return t.skip(ctx, "links", err, found...)
 	}

@@ -141,13 +141,10 @@ func (s source) Labels(ctx context.Context, repo string) ([]string, error) {
 func (s source) snapshot(f *github.Found, asked time.Time) inbound.Snapshot {
 	r := &f.Repository
 	out := inbound.Snapshot{CardID: f.CardID(s.Hook.TenantID)}
-	f.Issue.Body = tracker.ClipWithin(f.Issue.Body, tracker.BodyMaxBytes)
-	delivery := github.IssueDelivery{Issue: f.Issue, Repository: &github.Repository{ID: r.ID, FullName: r.FullName, HTMLURL: r.HTMLURL}}
-	change, err := mirror.NewSnapshot(delivery.Change("").Issue)
+	change, err := mirror.SnapshotOf(f.Report(s.Hook.TenantID, github.Mapping{}, githubapi.Details{}))
 	if err != nil {
 		return out
 	}
-	change.Status = nil
 	change.Asked = asked
 	out.Change = change
 	out.PolledUntil = s.since(r.ID, f.Number(), s.place(r.ID).Since).Add(-window.GitHubOverlap)
