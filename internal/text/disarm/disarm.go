@@ -36,6 +36,8 @@ var (
 	skipsCI = lazyregexp.MustCompile(`(?i)\[(?:(?:skip|no) (?:ci|actions)|(?:ci|actions) skip)\]|skip-checks:`)
 	mention = lazyregexp.MustCompile(`(^|[^a-zA-Z0-9])@+([^\s@\x{2060}])`)
 	webURL  = lazyregexp.MustCompile(`https?://[^\s<>()\[\]]+`)
+	// profile matches the URL of a member's profile, which Linear turns into a mention.
+	profile = lazyregexp.MustCompile(`(?i)(linear\\?\.app\\?/[^\s/]+/)p(rofiles\\?/)`)
 	// markup matches an image, Gitea's [[image]], an entity, an autolink, or the start of other HTML.
 	markup = lazyregexp.MustCompile(`!*\[(?:\\?\[)+|!+\[|&(?:#|\w+;)|<https?://[^\s<>]+>|<[a-zA-Z/!?]`)
 	// extended matches a footnote, a definition or a formula. Behind one, forges disagree with parser on what is code.
@@ -80,6 +82,7 @@ func directivesFor(s string, namesIssue func(string) bool) string {
 
 // mentions disarms mentions. URLs and e-mail addresses keep working.
 func mentions(s string) string {
+	s = profile.ReplaceAllString(s, "${1}%70${2}")
 	s = webURL.ReplaceAllStringFunc(s, func(url string) string { return mention.ReplaceAllString(url, "${1}%40${2}") })
 	for mention.MatchString(s) { // matches can overlap
 		s = mention.ReplaceAllString(s, "${1}@"+joiner+"${2}")

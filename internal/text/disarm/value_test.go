@@ -29,3 +29,11 @@ func TestAfter(t *testing.T) {
 		require.NotContains(t, After(before, text), "@mona", before)
 	}
 }
+
+func TestAProfileOnLinearMentionsNobody(t *testing.T) {
+	t.Parallel()
+	const others = " https://linear.app/acme/issue/ENG-1 https://example.com/acme/profiles/ana"
+	for _, disarm := range []func(string) string{Literal, Markdown} {
+		require.Equal(t, "https://linear.app/acme/%70rofiles/ana"+others, disarm("https://linear.app/acme/profiles/ana"+others))
+	}
+}
