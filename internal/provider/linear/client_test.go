@@ -230,3 +230,17 @@ func TestConnect(t *testing.T) {
 	c.Token = "wrong"
 	require.Equal(t, "token failed;", problems(fix))
 }
+
+func TestArchivingAnIssueDeletesNoComment(t *testing.T) {
+	s, c := newClient(t, "ENG")
+	issue := s.Open("ENG", "Old")
+	issue.Comment("Hello")
+	listsAll := func() bool {
+		report, err := c.Read(t.Context(), &tracker.External{ID: issue.ID}, time.Now())
+		require.NoError(t, err)
+		return report.Revisions.Complete
+	}
+	require.True(t, listsAll())
+	issue.Archive()
+	require.False(t, listsAll())
+}

@@ -86,6 +86,7 @@ const (
     nodes {
       ...snapshot
       ...history
+      archivedAt
       comments(first: 10, filter: {createdAt: {gte: $since}}) { ...comments }
       latest: comments(first: 20) { nodes { id body createdAt editedAt } pageInfo { hasNextPage } }
       attachments(first: 50, filter: {updatedAt: {gte: $since}}) { nodes { url } }

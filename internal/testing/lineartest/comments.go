@@ -26,3 +26,13 @@ func (i *Issue) DeleteComment(member, text string) {
 		i.s.notify("Comment", "remove", commentData(i.o, comment), nil)
 	})
 }
+
+// Archive archives the issue with its comments.
+func (i *Issue) Archive() {
+	i.locked(func() {
+		i.o["archivedAt"] = i.s.now()
+		for _, comment := range i.o["comments"].([]Object) {
+			comment["archivedAt"] = i.o["archivedAt"]
+		}
+	})
+}
