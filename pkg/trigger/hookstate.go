@@ -156,6 +156,8 @@ type HookPlace struct {
 	At time.Time `json:"at"`
 	// Since is from when on changes may be missing on the cards.
 	Since time.Time `json:"since,omitempty,omitzero"`
+	// RepositoryName is set if a poll has left the repository out.
+	RepositoryName string `json:"repository_name,omitempty"`
 }
 
 // HookIssue is an issue that has to be compared with its card.
@@ -164,6 +166,8 @@ type HookIssue struct {
 	Number     int64 `json:"number"`
 	// Since is from when on changes may be missing on the card.
 	Since time.Time `json:"since"`
+	// RepositoryName is empty if an earlier version has recorded the issue.
+	RepositoryName string `json:"repository_name,omitempty"`
 }
 
 // HookStatus is a status of a GitHub project, with the column that stands for it. GitHub's id stays
@@ -174,6 +178,8 @@ type HookStatus struct {
 	Column string `json:"column"`
 	// Abandoned is set if the tracker says that issues with this status were given up, such as duplicates.
 	Abandoned bool `json:"abandoned,omitempty"`
+	// Reopens is set if a closed issue that gets this status is open again.
+	Reopens bool `json:"reopens,omitempty"`
 }
 
 // HookComparisonID returns the id of the state that has the Comparison of a hook.
