@@ -142,6 +142,8 @@ type Status struct {
 	Terminal bool
 	// Abandoned is set if they were given up, and not completed.
 	Abandoned bool
+	// Reopens is set if writing this status reopens a closed issue.
+	Reopens bool
 }
 
 // Person is an account on a tracker. Without a Login, it is an unknown person.

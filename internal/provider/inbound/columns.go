@@ -57,7 +57,7 @@ func (c *Cards) SetColumns(ctx context.Context, hook *trigger.Hook, have []trigg
 func (c *Cards) learn(ctx context.Context, hook *trigger.Hook, follow *trigger.HookFollow, reports []provider.Report) (bool, error) {
 	var all []provider.Status
 	for _, s := range follow.Statuses {
-		all = append(all, provider.Status{Named: provider.Named{ID: s.ID, Name: s.Name}, Abandoned: s.Abandoned})
+		all = append(all, provider.Status{Named: provider.Named{ID: s.ID, Name: s.Name}, Abandoned: s.Abandoned, Reopens: s.Reopens})
 	}
 	lacks := func(id string) bool {
 		return id != "" && !slices.ContainsFunc(all, func(s provider.Status) bool { return s.ID == id })
@@ -189,7 +189,7 @@ func columnsFor(have []trigger.HookStatus, statuses []provider.Status, columns [
 		return slices.IndexFunc(columns, func(c tracker.Column) bool { return c.ID == id })
 	}
 	for i, s := range statuses { // first those that have one, so that no other takes it
-		out[i] = trigger.HookStatus{ID: s.ID, Name: s.Name, Abandoned: s.Abandoned}
+		out[i] = trigger.HookStatus{ID: s.ID, Name: s.Name, Abandoned: s.Abandoned, Reopens: s.Reopens}
 		was := slices.IndexFunc(have, func(h trigger.HookStatus) bool { return h.ID == s.ID })
 		if was < 0 || free().Column(have[was].Column) == nil {
 			continue

@@ -178,6 +178,7 @@ func person(external, member user, b bot) provider.Person {
 func (s state) status(hook *trigger.Hook) provider.Status {
 	out := provider.Status{Named: provider.Named{ID: tracker.Fold(s.Name), Name: s.Name}, Terminal: slices.Contains(closedTypes, s.Type)}
 	out.Abandoned = out.Terminal && s.Type != "completed"
+	out.Reopens = slices.Contains(openTypes, s.Type)
 	if len(hook.Repositories) == 1 {
 		out.ID = s.ID
 	}

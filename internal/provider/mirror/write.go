@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 var (
@@ -145,6 +146,8 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 		return nil
 	case archived && (m.StatusIsLabel || m.statusColumn(status) == card.ColumnID): // a status label tells the reason
 		return nil
+	case archived && m.statusReopens(card.ColumnID):
+		return nil
 	case archived:
 		return m.statusFor(card.ColumnID)
 	}
@@ -173,7 +176,13 @@ func (m *Mapping) hidesClosing(columnID string) bool {
 	if m.ClosingColumn == "" || m.Closes(columnID) {
 		return false
 	}
-	return slices.Contains(m.Terminals, columnID) && (m.StatusIsLabel || m.statusFor(columnID) == nil)
+	statusCloses := !m.StatusIsLabel && m.statusFor(columnID) != nil && !m.statusReopens(columnID)
+	return slices.Contains(m.Terminals, columnID) && !statusCloses
+}
+
+// statusReopens reports whether writing the status of a column would reopen a closed issue.
+func (m *Mapping) statusReopens(columnID string) bool {
+	return m.Project != nil && slices.ContainsFunc(m.Project.Statuses, func(s trigger.HookStatus) bool { return s.Column == columnID && s.Reopens })
 }
 
 // Closes reports whether a column is that of completed or not planned issues.

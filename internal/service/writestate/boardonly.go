@@ -132,8 +132,12 @@ func (n Connection) whyColumnIsNotShown(c *Change) string {
 	staysFinished := from != nil && from.Terminal && to.Terminal
 	byLabel := n.Hook.StatusLabels != ""
 	hasStatus := slices.ContainsFunc(n.Statuses, func(s trigger.HookStatus) bool { return s.Column == c.To })
+	reopens := func(id string) bool {
+		return slices.ContainsFunc(n.Statuses, func(s trigger.HookStatus) bool { return s.Column == id && s.Reopens })
+	}
+	wouldReopen := staysFinished && reopens(c.To) && !reopens(c.From)
 	switch {
-	case hasStatus && !byLabel:
+	case hasStatus && !byLabel && !wouldReopen:
 		return ""
 	case c.PullRequest && (closes(c.To) || closes(c.From)):
 		return "triggerd neither closes nor reopens pull requests"

@@ -63,3 +63,29 @@ func TestLinear_ADuplicateBlockerIsAbandoned(t *testing.T) {
 		require.Equal(t, trigger.ReasonNotPlanned, held[0].Reason)
 	})
 }
+
+func TestLinear_AMoveBetweenTerminalColumnsReopensNothing(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		s := linear(t, 0)
+		standIn := s.transport.(*lineartest.Server)
+		standIn.AddStatus("Dropped", "canceled")
+		standIn.AddStatus("Parked", "backlog")
+		issue := standIn.Open("ENG", "Old")
+		w := newWorld(t, boardmem.New(), s)
+		w.apply(strings.Replace(withParked, "name: Parked", "name: Parked, terminal: true", 1))
+		card := w.firstCard()
+		for _, step := range []struct{ column, status, write string }{
+			{"parked", "Parked", "written"},
+			{"done", "Done", "written"},
+			{"parked", "Done", "can't show this column for a closed issue"},
+			{"dropped", "Dropped", "written"},
+			{"todo", "Backlog", "written"},
+		} {
+			w.call(http.MethodPost, card+"/move", api.MoveBody{Column: step.column})
+			time.Sleep(time.Minute)
+			status, _, _, _ := issue.Fields()
+			require.Contains(t, status, step.status)
+			require.Contains(t, w.latestWrite(card), step.write)
+		}
+	})
+}
