@@ -1,6 +1,9 @@
 package githubapi_test
 
 import (
+	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,4 +41,39 @@ func TestWhatHappenedToIssuesLately(t *testing.T) {
 	require.Len(t, recent[2].History, 120)
 	require.Nil(t, recent[2].Item)
 	require.Empty(t, recent[3].History)
+}
+
+func TestAHistoryIsReadWithoutIssueFields(t *testing.T) {
+	t.Parallel()
+	type object = map[string]any
+	unknown := object{"message": "No such type", "extensions": object{"code": "undefinedType"}}
+	denied := object{"message": "Not accessible", "type": "FORBIDDEN", "path": []any{"nodes", 0, "history", "nodes", 0, "issueField"}}
+	for name, c := range map[string]struct {
+		rejected []string
+		failure  object
+		entries  int
+	}{
+		"a server with fields":    {nil, nil, 3},
+		"a server without fields": {[]string{"IssueField", "ISSUE_FIELD"}, unknown, 2},
+		"a server without types":  {[]string{"IssueField", "ISSUE_FIELD", "IssueType", "ISSUE_TYPE"}, unknown, 1},
+		"a missing permission":    {[]string{"issueField"}, denied, 2},
+		"a missing scope":         {[]string{"issueField"}, object{"message": "Not granted", "type": "INSUFFICIENT_SCOPES"}, 2},
+	} {
+		gh := githubtest.New(t)
+		issue := gh.Repo("octo/hello").Open("mona", githubtest.IssueSpec{Title: "One"})
+		issue.SetPriority("mona", "High")
+		issue.SetType("mona", "Bug")
+		issue.Label("mona", "agent")
+		gh.Intercept(func(r githubtest.Request) *githubtest.Answer {
+			for _, text := range c.rejected {
+				if strings.Contains(fmt.Sprint(r.Body), text) {
+					return &githubtest.Answer{Status: http.StatusOK, Body: object{"errors": []object{c.failure}}}
+				}
+			}
+			return nil
+		})
+		recent, err := client(t, gh, githubtest.Token).Recent(t.Context(), []string{issue.NodeID}, "", time.Now().Add(-time.Hour))
+		require.NoError(t, err, name)
+		require.Len(t, recent[0].History, c.entries, name)
+	}
 }
