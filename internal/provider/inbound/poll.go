@@ -412,6 +412,9 @@ func (h *Handler) readIssue(ctx context.Context, t *Turn, issue tracker.External
 	defer cancel()
 	asked := h.Store.Now()
 	report, err := t.client.Read(part, &issue, connectedAt(t.Hook, t.Follow, issue.Repo).Truncate(time.Second))
+	if report == nil && err == nil {
+		err = h.checkGone(ctx, t.Hook, &issue)
+	}
 	if report != nil && (err == nil || importing || isUnread(t.Follow, &issue)) {
 		if _, err := h.learn(ctx, t.Hook, t.Follow, []provider.Report{*report}); err != nil {
 			return err

@@ -84,7 +84,7 @@ func (c *client) page(ctx context.Context, listed []issue, since time.Time) (out
 	if provider.EndsPoll(ctx, err) {
 		return out, err
 	}
-	if err != nil {
+	if err != nil || len(r.Issues.Nodes) < len(listed) {
 		for _, i := range slices.Backward(listed) {
 			out.LookUp = append(out.LookUp, i.external())
 		}

@@ -49,7 +49,8 @@ func (i *Issue) SetType(by, name string) {
 	})
 }
 
-// SetPriority sets the issue field Priority. "" removes its value. GitHub's description has no webhook for that.
+// SetPriority sets the issue field Priority. "" removes its value. It omits the webhooks field_added and
+// field_removed, which the stand-in's description of GitHub lacks.
 func (i *Issue) SetPriority(by, name string) {
 	i.locked(by, func(by *account) {
 		was := i.priority

@@ -197,6 +197,8 @@ func TestRulesSkipAnArchivedRepository(t *testing.T) {
 		event := sweep.SweepEvent(&trigger.Sweep{At: w.Mem.Now()}, card)
 		require.Equal(t, want, sweep.SweepVerdict(&event, card).Fires, title)
 	}
+	const file = `{"dry_run": true, "file": "triggers: [{name: later, on: {board: ` + boardID + `, to: backlog}, for: 1h, do: {comment: Hi}}]"}`
+	require.Contains(t, w.call(http.MethodPost, "apply", file), "timers: 1 card waits")
 	w.subscribe("timer", timer)
 	require.Equal(t, w.card("active").ID, w.awaitRow("timer", trigger.StateDone).CardID)
 	w.await(func() bool { return time.Until(w.awaitRow("timer", trigger.StateWaiting).AnnounceAt) > time.Minute })

@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -66,8 +67,18 @@ func (t *turn) setPlace(to trigger.HookPlace) {
 
 // keepPlace notes that GitHub does not show a repository, so that the comparison goes on there when it does.
 func (t *turn) keepPlace(id int64) {
-	t.setPlace(t.place(id))
+	place := t.place(id)
+	place.RepositoryName = cmp.Or(t.repositoryName(id), place.RepositoryName)
+	t.setPlace(place)
 	t.failed[id] = true
+}
+
+// repositoryName returns the name of a repository; "" if GitHub has not listed it.
+func (t *turn) repositoryName(id int64) string {
+	if r := t.repository(id); r != nil {
+		return r.FullName
+	}
+	return ""
 }
 
 // compareIssues looks for issues that were changed since the last time, and whose cards don't show
@@ -371,8 +382,11 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []*github.Found) er
 		return err
 	}
 	for i, g := range gaps {
-		if recent[i] == nil {
-			continue // it was deleted or transferred
+		if recent[i] == nil { // the retry finds out whether it was deleted or transferred
+			if err := t.skip(ctx, "history", inbound.ErrNotShown, g); err != nil {
+				return err
+			}
+			continue
 		}
 		g.History = recent[i].History
 		if item := recent[i].Item; item != nil { // a GitHub App may not see the project from here

@@ -11,6 +11,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
@@ -83,7 +84,7 @@ func (t *turn) record(repository, number int64, since time.Time) {
 		t.Skipped[i].Since = earlier(t.Skipped[i].Since, since)
 		return
 	}
-	t.Skipped = append(t.Skipped, trigger.HookIssue{Repository: repository, Number: number, Since: since})
+	t.Skipped = append(t.Skipped, trigger.HookIssue{Repository: repository, Number: number, Since: since, RepositoryName: t.repositoryName(repository)})
 }
 
 func earlier(a, b time.Time) time.Time {
@@ -206,7 +207,9 @@ func (t *turn) compareOne(ctx context.Context, r *repository, is trigger.HookIss
 	}
 	switch {
 	case c != nil && gone(err):
-		return true, nil
+		f.Issue.Number = is.Number
+		awaited, err := t.mayReturn(ctx, f, is.Since, err)
+		return !awaited, err
 	case err != nil:
 		f.Issue.Number = is.Number
 		return false, t.skip(ctx, "the issue", err, f)
@@ -223,6 +226,17 @@ func (t *turn) compareOne(ctx context.Context, r *repository, is trigger.HookIss
 	}
 	statusKnown := t.Hook.Project == "" || t.items != nil
 	return t.failures == failures && statusKnown, err
+}
+
+// mayReturn reports whether an issue that seems gone stays skipped. 404 proves no deletion, so the issue of an open
+// card is retried for as long as its changes can fire.
+func (t *turn) mayReturn(ctx context.Context, f *github.Found, skippedAt time.Time, failure error) (bool, error) {
+	if !githubapi.Denied(failure) || t.recent(skippedAt).After(skippedAt) {
+		return false, nil
+	}
+	cards, err := t.cardsOf(ctx, []*github.Found{f})
+	card := live(cards[f.CardID(t.Hook.TenantID)])
+	return card != nil && mirror.IsOpen(card), err
 }
 
 // errHurried is why the details of issues are not requested.

@@ -34,8 +34,8 @@ func (p latePoll) readAt(issue *tracker.External) time.Time {
 	return p.follow.AskedAt
 }
 
-// leftOut reports whether the polls have continued without an issue or its repository. GitHub's polls record ids,
-// which are known only for the repositories that the connection names one by one.
+// leftOut reports whether the polls have continued without an issue or its repository. GitHub's polls record only
+// the id of a repository that GitHub no longer lists.
 func (p latePoll) leftOut(issue *tracker.External) bool {
 	f := p.follow
 	var id int64
@@ -44,9 +44,16 @@ func (p latePoll) leftOut(issue *tracker.External) bool {
 			id = named.ID
 		}
 	}
+	isOwn := func(repository int64, name string) bool {
+		return repository == id || strings.EqualFold(name, issue.Repo)
+	}
 	unread := func(x tracker.External) bool { return x.ID == issue.ID }
-	skipped := func(x trigger.HookIssue) bool { return x.Repository == id && x.Number == issue.Number }
-	behind := func(x trigger.HookPlace) bool { return x.Repository == id && x.Since.Before(f.SeenAt) }
+	skipped := func(x trigger.HookIssue) bool {
+		return isOwn(x.Repository, x.RepositoryName) && x.Number == issue.Number
+	}
+	behind := func(x trigger.HookPlace) bool {
+		return isOwn(x.Repository, x.RepositoryName) && x.Since.Before(f.SeenAt)
+	}
 	return slices.ContainsFunc(f.Unread, unread) || slices.ContainsFunc(f.Skipped, skipped) || slices.ContainsFunc(f.Places, behind)
 }
 
