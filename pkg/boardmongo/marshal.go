@@ -104,6 +104,9 @@ func fieldPaths(t reflect.Type) (paths []string) {
 	for i := range t.NumField() {
 		f := t.Field(i)
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		if stored := f.Tag.Get("bson"); name == "-" && stored != "" {
+			name, _, _ = strings.Cut(stored, ",")
+		}
 		if f.Type.Kind() != reflect.Struct || f.Type == reflect.TypeFor[time.Time]() {
 			paths = append(paths, name)
 			continue
