@@ -229,6 +229,7 @@ var updates = map[string]trigger.Step{
 	"ReceiveStep":            trigger.ReceiveStep([]string{"review"}, "{}"),
 	"RecheckStep":            trigger.RecheckStep(at, "claim"),
 	"IgnoreBlockersStep":     trigger.IgnoreBlockersStep([]string{"octo/hello#1"}),
+	"PostponeTimerStep":      trigger.PostponeTimerStep(time.Unix(1, 0)),
 	"RenderStep":             trigger.RenderStep("{}"),
 	"RepositoryStep":         trigger.RepositoryStep("octo/hello"),
 	"RescreenStep":           trigger.RescreenStep(),

@@ -103,6 +103,9 @@ func IgnoreBlockersStep(names []string) Step {
 	return SetField("ignored_blockers", names, StateClaimed)
 }
 
+// PostponeTimerStep stores a later time at which a claimed timer is due (W33, a mishap closes nothing).
+func PostponeTimerStep(due time.Time) Step { return SetField("due_at", due, StateClaimed) }
+
 // RenderStep stores a claimed row's request body (W12, same key, same bytes).
 func RenderStep(body string) Step { return SetField("rendered", body, StateClaimed) }
 

@@ -91,7 +91,7 @@ func (c *candidate) checkWarning(ctx context.Context, hook *trigger.Hook) (*Obst
 	if row.Event.Swept() || !due.After(c.v.Board.Clock.Now()) {
 		return nil, nil
 	}
-	if err := c.v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.SetField("due_at", due, trigger.StateClaimed)); err != nil {
+	if err := c.v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PostponeTimerStep(due)); err != nil {
 		return nil, rows.Lookup(err)
 	}
 	return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil
