@@ -37,6 +37,7 @@ type polled struct {
 	t             *testing.T
 	store         *boardmem.Store
 	hook          *trigger.Hook
+	handler       *inbound.Handler
 	checker       *connection.Checker
 	params        poll.Params
 	scheduler     *poll.Scheduler
@@ -81,8 +82,8 @@ func (p *polled) connect() {
 	require.NoError(t, err)
 	p.hook.Secret = p.hook.Credential
 	require.NoError(t, p.store.Hooks().Save(t.Context(), p.hook))
-	handler := inbound.New(inbound.Params{Cards: inbound.Cards{Store: p.store, Board: engine.NewBoard(p.store, zerolog.Nop())}, Sealer: sealer, Transport: p})
-	p.params = poll.Params{Store: p.store, Name: "replica", Fast: poll.FastDefault, Unmetered: poll.UnmeteredDefault, Trackers: handler.Poll}
+	p.handler = inbound.New(inbound.Params{Cards: inbound.Cards{Store: p.store, Board: engine.NewBoard(p.store, zerolog.Nop())}, Sealer: sealer, Transport: p})
+	p.params = poll.Params{Store: p.store, Name: "replica", Fast: poll.FastDefault, Unmetered: poll.UnmeteredDefault, Trackers: p.handler.Poll}
 	p.checker = &connection.Checker{
 		Store: p.store, Sealer: sealer, Transport: p.Server, Cache: new(connection.Cache), PollEvery: poll.FastDefault, UnmeteredPoll: poll.UnmeteredDefault,
 	}
@@ -176,7 +177,7 @@ func TestIssuesDontWaitForSlowPullRequests(t *testing.T) {
 }
 
 // A busy poll reads only the newest issues ahead, and an issue without a card does not block.
-func TestABusyPollGivesABlockerItsCardFirst(t *testing.T) {
+func TestABlockerGetsItsCardBeforeALaunchDuringABusyPoll(t *testing.T) {
 	t.Parallel()
 	const moreThanAPage = 30
 	withPulls(t, 1, func(t *testing.T, p *polled) {
@@ -195,6 +196,9 @@ func TestABusyPollGivesABlockerItsCardFirst(t *testing.T) {
 		card, err := tracker.CardGet(t.Context(), p.store, "acme", provider.CardID(p.hook, strconv.FormatInt(blocked.ID, 10)))
 		require.NoError(t, err)
 		require.Len(t, card.BlockerIDs(), 1)
+		cardless, err := p.handler.ReadBlockers(t.Context(), p.hook, card)
+		require.NoError(t, err)
+		require.Empty(t, cardless)
 		_, err = tracker.CardGet(t.Context(), p.store, "acme", card.BlockerIDs()[0])
 		require.NoError(t, err, "the blocker's card")
 	})
