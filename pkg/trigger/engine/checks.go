@@ -49,7 +49,7 @@ var checks = []check{
 	{run: (*candidate).checkClosed},
 	// With card.activity: the conditions held before the whole edit.
 	{run: (*candidate).checkActivity},
-	// With a timer: no edit of the trigger has changed when the row is due.
+	// With a timer: no edit of the trigger has changed when the row is due, and the card's repository is active.
 	{run: (*candidate).checkTimer},
 	// With idle: the card has had no activity since its timer was due.
 	{run: (*candidate).checkIdle},
@@ -106,6 +106,8 @@ type Obstacle struct {
 	departure *trigger.Departure
 	// screened is set if the row has to move into its bot's lane.
 	screened bool
+	// lane, if set, is the lane in which an action is checked again.
+	lane string
 	// restartsRetries resets the row's failed attempts and deferrals, so that retry_for starts again after the wait.
 	restartsRetries bool
 }

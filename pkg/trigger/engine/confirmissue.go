@@ -13,9 +13,21 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
+const (
+	// closingLanePrefix begins the name of a connection's lane for closing actions that are no bulk work. There, a
+	// tracker that hangs delays no other action (W9, fair shares).
+	closingLanePrefix = "closing:"
+	// The pause between two failing reads of an issue doubles from rereadMin to rereadMax.
+	rereadMin = 30 * time.Second
+	rereadMax = 15 * time.Minute
+)
+
 // confirmIssue reads the issue of a timer or a sweep, and tests the trigger again. The row waits for as long as the
 // issue can't be read.
 func (c *candidate) confirmIssue(ctx context.Context, reader issueReader, store trigger.Store, hook *trigger.Hook) (*Obstacle, error) {
+	if c.row.Lane == trigger.LaneActions {
+		return &Obstacle{Fate: trigger.Fate{State: trigger.StatePending}, lane: closingLanePrefix + hook.ID}, nil
+	}
 	if obstacle, err := c.paceRereading(ctx, store, hook); obstacle != nil || err != nil {
 		return obstacle, err
 	}
@@ -42,10 +54,19 @@ func (c *candidate) confirmIssue(ctx context.Context, reader issueReader, store 
 	return nil, nil
 }
 
-// paceRereading makes a failed bulk action take turns with the bulk writes. It causes no write, so the bound of the
-// backlog does not slow its requests.
+// paceRereading delays the read after a failure. A bulk action then also takes turns with the bulk writes: it causes
+// no write, so the bound of the backlog does not slow its requests.
 func (c *candidate) paceRereading(ctx context.Context, store trigger.Store, hook *trigger.Hook) (*Obstacle, error) {
-	if !c.row.Bulk || c.row.FailingSince.IsZero() {
+	row := c.row
+	if row.FailingSince.IsZero() || len(row.Errors) == 0 {
+		return nil, nil
+	}
+	failedAt := row.Errors[len(row.Errors)-1].At
+	pause := min(max(failedAt.Sub(row.FailingSince), rereadMin), rereadMax)
+	if wait := failedAt.Add(pause).Sub(store.Now()); wait > 0 {
+		return postpone(wait), nil
+	}
+	if !row.Bulk {
 		return nil, nil
 	}
 	admitted, again, err := pace.AdmitWrites(ctx, store, hook, 1)
@@ -56,9 +77,7 @@ func (c *candidate) paceRereading(ctx context.Context, store trigger.Store, hook
 }
 
 func (c *candidate) readWhole(ctx context.Context, reader issueReader, hook *trigger.Hook) error {
-	if l, ok := c.v.Outward.(*lender); ok {
-		defer l.pool.Lend(l.lane, 0, l.onWait)()
-	}
+	defer c.lendSlot()()
 	if c.row.Bulk {
 		ctx = pace.WithBulk(ctx)
 	}

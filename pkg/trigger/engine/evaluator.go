@@ -290,6 +290,9 @@ func (v *Evaluator) followPlan(ctx context.Context, row *trigger.Effect, sub *tr
 // applyObstacle postpones, holds or ends a row that has failed a check.
 func (v *Evaluator) applyObstacle(ctx context.Context, c *candidate, o *Obstacle) Evaluation {
 	row := c.row
+	if o.lane != "" {
+		return v.moveToLane(ctx, row, o.lane)
+	}
 	if o.screened {
 		if err := v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.BotLaneStep(c.bot.ID)); err != nil {
 			return Evaluation{Err: rows.Lookup(err)}

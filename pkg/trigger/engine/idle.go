@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/base/retired"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
@@ -84,10 +85,12 @@ func yetToBegin(row *trigger.Effect) bool {
 }
 
 // checkTimer lets a due timer wait again if an edit has replaced it since, as during a pause. The announcer then
-// computes its time again.
+// computes its time again. A timer also waits if its card's repository was archived or deleted since.
 func (c *candidate) checkTimer(context.Context) (*Obstacle, error) {
 	replaced := c.sub != nil && c.sub.Timed() && c.row.Timer != "" && c.row.Timer != c.sub.Timer.ID
-	if !replaced || !yetToBegin(c.row) || writtenBy(c.row, c.card) != "" {
+	skipped := c.row.Timer != "" && c.card != nil && retired.Is(c.card)
+	waitsAgain := replaced || skipped
+	if !waitsAgain || !yetToBegin(c.row) || writtenBy(c.row, c.card) != "" {
 		return nil, nil
 	}
 	return suspend(trigger.StateWaiting, trigger.ReasonNotDue), nil

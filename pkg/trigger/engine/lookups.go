@@ -29,6 +29,14 @@ func (c *candidate) issueReader() (issueReader, bool) {
 	return reader, ok && isIssue
 }
 
+// lendSlot lets others use the attempt's slot while a tracker is slow (W9, fair shares). Call done after the read.
+func (c *candidate) lendSlot() (done func()) {
+	if l, ok := c.v.Outward.(*lender); ok {
+		return l.pool.Lend(l.lane, 0, l.onWait)
+	}
+	return func() {}
+}
+
 // completeEdit reads an issue again if a poll has read it so soon after a change that the edit may have continued.
 // The action then tests its state within its write (A4, while the state holds).
 func (c *candidate) completeEdit(ctx context.Context) (*Obstacle, error) {
@@ -40,6 +48,7 @@ func (c *candidate) completeEdit(ctx context.Context) (*Obstacle, error) {
 	if !event.Entry.Polled || !mayBeMidEdit(event, c.card.Upstream.Seen) {
 		return nil, nil
 	}
+	defer c.lendSlot()()
 	if err := reader.ReadRestOfEdit(ctx, c.card); err != nil {
 		return c.retryReading("the issue", err)
 	}
@@ -53,6 +62,7 @@ func (c *candidate) confirmBlockers(ctx context.Context) (*Obstacle, error) {
 	if !ok || !c.row.AwaitsBlockers(c.sub) {
 		return nil, nil
 	}
+	defer c.lendSlot()()
 	ignored, unread := reader.ReadBlockers(ctx, c.card)
 	current := *c // the launch keeps the text that has passed checkOutsiders
 	obstacle, err := current.reloadCard(ctx)

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
@@ -73,7 +74,8 @@ func waitFor(row *trigger.Effect, now time.Time) time.Duration {
 
 // isOrdinaryDo reports whether the row applies a `do` that is no bulk work.
 func isOrdinaryDo(row *trigger.Effect) bool {
-	return row.Job() == trigger.JobDo && row.Lane == trigger.LaneActions && !rows.IsBulk(&row.Event)
+	ordinaryLane := row.Lane == trigger.LaneActions || strings.HasPrefix(row.Lane, closingLanePrefix)
+	return row.Job() == trigger.JobDo && ordinaryLane && !rows.IsBulk(&row.Event)
 }
 
 // isAboutToAct reports whether a row is being executed or soon will be, and has not failed.
