@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -228,9 +229,13 @@ func (c *candidate) checkConditions(ctx context.Context) (*Obstacle, error) {
 	}
 	matches, err := rows.EventMatches(c.m, row)
 	old := row.Timer != "" || c.v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter || c.eventLacksDue()
-	old = old || c.wasBlocked()
-	if err == nil && matches && c.card != nil && !byPerson(row) && row.Retries == 0 && old {
+	exempt := c.card == nil || byPerson(row) || row.Retries > 0
+	switch {
+	case err != nil, !matches, exempt:
+	case old:
 		matches, err = c.stillHolds(ctx)
+	case c.wasBlocked():
+		matches, err = c.holdsAfterBlockers(ctx)
 	}
 	switch {
 	case err != nil:
@@ -250,6 +255,20 @@ func (c *candidate) wasBlocked() bool {
 	}
 	then := c.row.Event.After
 	return len(c.card.BlockedBy) > 0 || (then != nil && len(then.BlockedBy) > 0)
+}
+
+// holdsAfterBlockers tests the current card without what the event's other triggers have changed. Those changes would
+// cancel no launch of a card without blockers either.
+func (c *candidate) holdsAfterBlockers(ctx context.Context) (bool, error) {
+	if holds, _, err := c.m.StillHolds(c.row, c.card); holds {
+		return true, err
+	}
+	all, err := history.Read(ctx, c.v.Board.Log, c.card)
+	if err != nil {
+		return false, rows.Lookup(err)
+	}
+	_, since := all.Split(c.row.CardRev)
+	return holdsUnaffected(c.m, c.row, c.card, since)
 }
 
 func (c *candidate) stillHolds(ctx context.Context) (bool, error) {

@@ -76,12 +76,7 @@ func (v *Evaluator) stateEnded(ctx context.Context, row *trigger.Effect, sub *tr
 	if mayBePiece && endedAndResumed(m, since) {
 		return true, nil
 	}
-	holds, now, err := m.StillHolds(row, card)
-	if !holds {
-		caused := consequences(row, card, since)
-		unaffected, _ := since.Rewind(now, func(e *trigger.Event) bool { return caused[e.EID] })
-		holds, err = m.HoldsFor(&row.Event, unaffected)
-	}
+	holds, err := holdsUnaffected(m, row, card, since)
 	if err != nil {
 		return false, rows.Permanent("evaluate trigger %s: %v", sub.Name(), err)
 	}
@@ -109,6 +104,19 @@ func endedAndResumed(m *match.Matcher, changes history.Changes) bool {
 		ended = ended || (was && !is)
 	}
 	return false
+}
+
+// holdsUnaffected reports whether the conditions hold for the card, or would without the consequences of the row's event.
+func holdsUnaffected(m *match.Matcher, row *trigger.Effect, card *tracker.Card, since history.Changes) (bool, error) {
+	holds, now, err := m.StillHolds(row, card)
+	if holds {
+		return true, err
+	}
+	caused := consequences(row, card, since)
+	unaffected, _ := since.Rewind(now, func(e *trigger.Event) bool { return caused[e.EID] })
+	event := row.Event
+	event.Body = card.BodyForEvent()
+	return m.HoldsFor(&event, unaffected)
 }
 
 // consequences returns the EIDs of the changes that the row's event has caused, directly or through other triggers.
