@@ -7665,6 +7665,10 @@ components:
           description: effects that wait for a time or a blocker
           format: int64
           type: integer
+        moves_skipped:
+          description: how many of those in days are actions that skipped their move
+          format: int64
+          type: integer
         name:
           type: string
         unclear:

@@ -93,3 +93,22 @@ func TestActionsInTheWebUI(t *testing.T) {
 	require.NotContains(t, api(http.MethodGet, "subscriptions/work/log", ""), "started-0-0")
 	require.Contains(t, api(http.MethodGet, "subscriptions/work/log?limit=1", ""), "the bot accepted")
 }
+
+func TestATriggerShowsItsSkippedMove(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	token := s.token(t, trigger.RoleEditor)
+	post := func(path, body string) {
+		got := s.Send(t, token, http.MethodPost, "/v1/tenants/acme/"+path, "", body)
+		require.Less(t, got.Status, http.StatusMultipleChoices, got.Body)
+	}
+	post("subscriptions", `{"name":"greet","on":{"board":"issues","kinds":["card.created"]},"do":{"move":"todo","comment":"Hello"}}`)
+	s.createCard(t, token, "todo", "Card", "")
+	post("cards/issues-1/move", `{"column":"done"}`)
+	s.run(t)
+	servertest.Recv(t, s.Settled)
+
+	page := s.as(t, trigger.RoleEditor)
+	require.Contains(t, page.get(t, "/w/acme/triggers").Body, "1 of 1 not moved")
+	require.Regexp(t, "Commented, but the move to .* was skipped because mona", page.get(t, "/w/acme/triggers/greet").Body)
+}

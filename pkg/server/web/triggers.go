@@ -185,6 +185,8 @@ func statusOf(s *api.Subscription, stats *ops.SubscriptionStats, week int) trigg
 		return is("waits", "Not fired yet")
 	case stats.Unsent > 0:
 		return is("stopped", strconv.Itoa(stats.Unsent)+" of "+atLeast(week, stats.AtLeast)+" skipped")
+	case stats.MovesSkipped > 0:
+		return is("stopped", strconv.Itoa(stats.MovesSkipped)+" of "+atLeast(week, stats.AtLeast)+" not moved")
 	case s.Do != nil:
 		return is("done", "All applied")
 	}

@@ -369,6 +369,8 @@ func (q *question) byRow(ctx context.Context, row *trigger.Effect) error {
 		q.out.Next = w.More
 	case row.RunnerAbsent(q.store.Now()):
 		entry.Sentence += " " + wording.Capital(wording.AbsentWait(row.Worker).String()) + "."
+	case row.Outcome.Applied():
+		err = q.addWrite(ctx, &entry)
 	case entry.Answer == AnswerOneShotSpent:
 		q.out.Taker, err = q.taker(ctx, row)
 		if q.out.Taker == nil {

@@ -102,6 +102,9 @@ func (x *Explainer) addChanges(ctx context.Context, tenantID string, entries []L
 			parts = []string{strings.Join(parts[:last], ", "), parts[last]}
 		}
 		entry.Changed = strings.Join(parts, " and ")
+		if entry.Changed != "" && entry.Outcome == trigger.OutcomeMoveSkipped {
+			entry.Changed += ", but " + entry.Short
+		}
 	}
 	return x.addWrites(ctx, tenantID, ofIssues)
 }

@@ -36,6 +36,8 @@ type SubscriptionStats struct {
 
 	Later  int `json:"later,omitempty" doc:"effects that wait for a time or a blocker"`
 	Unsent int `json:"unsent,omitempty" doc:"how many of those in days ended without a launch or an action"`
+
+	MovesSkipped int `json:"moves_skipped,omitempty" doc:"how many of those in days are actions that skipped their move"`
 }
 
 // FiredBrief says when and for which card a subscription fired.
@@ -126,6 +128,8 @@ func (x *Explainer) countDays(ctx context.Context, s *trigger.Subscription, now 
 			out.Later++
 		case endedUnsent(row):
 			out.Unsent++
+		case row.Outcome == trigger.OutcomeMoveSkipped:
+			out.MovesSkipped++
 		}
 		return true
 	})

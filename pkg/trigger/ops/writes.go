@@ -111,3 +111,19 @@ func (x *Explainer) addWrites(ctx context.Context, tenantID string, events map[*
 	}
 	return nil
 }
+
+// addWrite adds to the texts of an applied action what the card's tracker lacks of its change.
+func (q *question) addWrite(ctx context.Context, entry *LogEntry) error {
+	at := slices.IndexFunc(q.h.events, func(e trigger.Event) bool { return e.Action != nil && e.Action.Effect == entry.ID })
+	if at < 0 || q.h.card == nil || q.h.card.External == nil {
+		return nil
+	}
+	if err := q.addWrites(ctx, q.sub.TenantID, map[*LogEntry]*trigger.Event{entry: &q.h.events[at]}); err != nil {
+		return err
+	}
+	if write := entry.Write; write != nil && write.State != WriteDone {
+		entry.Short += "; " + write.Text
+		entry.Sentence += " " + wording.Capital(write.Text) + "."
+	}
+	return nil
+}

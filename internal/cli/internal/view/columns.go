@@ -163,8 +163,8 @@ func whyEffect(i output.Item) string {
 		row.Errors = []trigger.AttemptError{{Message: last}}
 	}
 	text := wording.Of(row)
-	if row.State == trigger.StateWaiting || row.Deferred() {
-		text.Text = output.LocalTimes(cmp.Or(i.Str("short"), text.Text)) // an entry of a trigger's log has its time only there
+	if row.State == trigger.StateWaiting || row.State == trigger.StateDone || row.Deferred() {
+		text.Text = output.LocalTimes(cmp.Or(i.Str("short"), text.Text)) // an entry of a trigger's log has its details only there
 	}
 	switch {
 	case row.AwaitsBase():

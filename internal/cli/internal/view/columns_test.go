@@ -37,3 +37,13 @@ func TestATriggersLogSaysHowItsWritesEnded(t *testing.T) {
 		require.Equal(t, want, whyEffect(entry))
 	}
 }
+
+func TestATriggersLogHasTheDetailsOfAnOutcome(t *testing.T) {
+	t.Parallel()
+	for outcome, short := range map[string]string{
+		"launched":     "the bot accepted the launch (ignored blockers without a card: octo/api#7)",
+		"move_skipped": "the move to Ready was skipped because mona moved the card to Done",
+	} {
+		require.Equal(t, short, whyEffect(output.Item{"state": "done", "outcome": outcome, "short": short}))
+	}
+}
