@@ -8477,6 +8477,9 @@ components:
         triggers:
           description: "with hook: the triggers whose changes are among the failed writes, separated by commas"
           type: string
+        unprotected:
+          description: "subscription_paused: a label in the trigger's labels_none was renamed or deleted"
+          type: boolean
         until:
           description: when a pause ends by itself
           format: date-time

@@ -233,10 +233,13 @@ func advise(t *ops.Trouble, groups ...string) (commands []string) {
 		return []string{"triggers show " + t.Subscription}
 	case ops.TroubleSubscriptionPaused:
 		resume := "triggers resume " + t.Subscription
-		if t.Count == 0 {
-			return []string{resume}
+		if t.Unprotected { // otherwise the resumed trigger acts on the cards that the label protected
+			commands = []string{"triggers edit " + t.Subscription + " --no-label ALL_PROTECTING_LABELS"}
 		}
-		return []string{"triggers log " + t.Subscription, resume, resume + " --discard"}
+		if t.Count == 0 {
+			return append(commands, resume)
+		}
+		return append(commands, "triggers log "+t.Subscription, resume, resume+" --discard")
 	case ops.TroubleHeld:
 		return append([]string{show}, forGroups("launches release --all --state held")...)
 	case ops.TroubleUnwarned:

@@ -76,4 +76,6 @@ func TestStatusOffersToDiscardWhatAPauseHolds(t *testing.T) {
 	require.Equal(t, []string{"triggers resume sweep"}, advise(paused))
 	paused.Count = 65
 	require.Equal(t, []string{"triggers log sweep", "triggers resume sweep", "triggers resume sweep --discard"}, advise(paused))
+	paused.Unprotected = true
+	require.Contains(t, advise(paused)[0], "triggers edit sweep --no-label")
 }

@@ -82,6 +82,7 @@ type Trouble struct {
 	Socket            bool   `json:"socket,omitempty" doc:"hook_failing: the hook connects to Slack in Socket Mode"`
 	Partial           bool   `json:"partial,omitempty" doc:"hook_failing: only a repository or single issues are affected"`
 	Triggers          string `json:"triggers,omitempty" doc:"with hook: the triggers whose changes are among the failed writes, separated by commas"`
+	Unprotected       bool   `json:"unprotected,omitempty" doc:"subscription_paused: a label in the trigger's labels_none was renamed or deleted"`
 	// BotKind is set if the bot has rejected launches with 403, whose remedy depends on it.
 	BotKind trigger.BotKind `json:"bot_kind,omitempty"`
 	// Reason is that of failed and held effects.
@@ -379,6 +380,7 @@ func (h *health) tenant(ctx context.Context, id string) error {
 			}
 		}
 		t.Cause = "by " + wording.Who(s.PausedBy) + wording.Colon(s.PausedWhy)
+		t.Unprotected = s.PausedBy == trigger.PausedByTriggerd
 		if s.PausedBy == trigger.StormGuard || s.PausedBy == trigger.PausedByTriggerd {
 			t.Severity = SeverityWarning
 		}
