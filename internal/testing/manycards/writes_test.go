@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/triggerd/triggerd/internal/testing/giteatest"
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
 	"github.com/triggerd/triggerd/pkg/boardmem"
 	"github.com/triggerd/triggerd/pkg/server/api"
@@ -91,6 +92,7 @@ func TestW32_TheHistorySaysHowEachChangeEnded(t *testing.T) {
 		w.sweep()
 		require.Equal(t, "board_only: "+off, w.latestWrite(card))
 		require.Equal(t, off, items[ops.LogEntry](w, "subscriptions/stale/log")[0].Write.Text)
+		require.Contains(t, items[ops.Explanation](w, card+"/explain")[0].Short, off)
 		require.Equal(t, 1, w.writes(), "the comment")
 		w.reconnect(usualColumns)
 		require.Contains(t, w.latestWrite(card), "only on the board: the connection did not write it at that time")
@@ -107,6 +109,7 @@ func TestW32_ARejectedWriteIsItsTriggersFailure(t *testing.T) {
 		require.Regexp(t, "^failed: the write to "+title+" failed: .*nobody", w.latestWrite(w.firstCard()))
 		require.Equal(t, ops.WriteFailed, items[ops.LogEntry](w, "subscriptions/stale/log")[0].Write.State)
 		require.Equal(t, 1, items[ops.SubscriptionStats](w, "stats/subscriptions")[0].Failed)
+		require.Contains(t, items[ops.Explanation](w, w.firstCard()+"/explain")[0].Sentence, "The write to "+title+" failed")
 		problem := w.status().Troubles[0]
 		require.Equal(t, "1 change not written back by the connection tracker (trigger stale)", problem.Title())
 
@@ -149,5 +152,24 @@ func TestW32_AMissingStatusLabelIsCreatedOnce(t *testing.T) {
 			require.Equal(t, "written: written to Gitea", w.latestWrite(w.firstCard()))
 			require.Len(t, repo.Labels(t), before+1)
 		}
+	})
+}
+
+func TestAReopenedIssueLosesItsReasonAfterArchiving(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		s, repo := gitea(t, 0)
+		issue := repo.Open(t, giteatest.Writer, "Old")
+		w := newWorld(t, boardmem.New(), s)
+		w.apply(strings.Replace(withParked, "name: Parked", "name: Parked, terminal: true", 1))
+		w.reconnect("status_labels: status, columns: {open: todo, closed: done, not_planned: dropped}")
+		for _, move := range []api.MoveBody{{Column: "dropped"}, {Column: "parked"}} {
+			w.call(http.MethodPost, w.firstCard()+"/move", move)
+			time.Sleep(settle)
+		}
+		require.Equal(t, []string{"status/Dropped"}, issue.State(t).Labels)
+
+		issue.Edit(t, giteatest.Writer, giteatest.Object{"state": "open"})
+		time.Sleep(2 * settle)
+		require.Empty(t, issue.State(t).Labels, "the next closing would count as not planned")
 	})
 }

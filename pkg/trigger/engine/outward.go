@@ -56,7 +56,8 @@ func leavesStatusLabel(hook *trigger.Hook, e *trigger.Event) bool {
 	if !e.Moved() {
 		return false
 	}
-	revived := hook.Columns.NotPlanned != "" && e.Before.ColumnID == hook.Columns.NotPlanned
+	// The issue of an archived card keeps the label of NotPlanned, so a reopening can begin in any column.
+	revived := hook.Columns.NotPlanned != "" && (e.Before.ColumnID == hook.Columns.NotPlanned || e.After.ColumnID == hook.Columns.Open)
 	return revived || e.After.ColumnID == hook.Columns.Closed
 }
 
