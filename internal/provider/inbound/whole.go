@@ -25,5 +25,8 @@ func (h *Handler) ReadWhole(ctx context.Context, hook *trigger.Hook, card *track
 		return &trigger.LaunchError{Message: hook.Title() + " does not show the issue", Status: http.StatusNotFound, Definite: true}
 	}
 	a.polled = true
-	return a.apply(ctx, a.found(a.asked))
+	if err := a.apply(ctx, a.found(a.asked)); err != nil {
+		return err
+	}
+	return f.checkNewLabels(ctx, hook, &a.report.Issue)
 }

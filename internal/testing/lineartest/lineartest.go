@@ -308,7 +308,7 @@ func (i *Issue) update(input Object) {
 
 // Label adds a label.
 func (i *Issue) Label(name string) {
-	i.locked(func() { i.update(Object{"addedLabelIds": []any{"label-" + name}}) })
+	i.locked(func() { i.update(Object{"addedLabelIds": []any{find(i.s.labels, "name", name)["id"]}}) })
 }
 
 // Assign sets the assignee, alice or bob.
