@@ -2,6 +2,7 @@ package outbound
 
 import (
 	"context"
+	"errors"
 
 	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/pkg/tracker"
@@ -24,6 +25,9 @@ func (a *Attempt) readTerminals(ctx context.Context, m *mirror.Mapping, card *tr
 		m.ClosingColumn = e.After.ColumnID
 	}
 	board, err := a.Store.Boards().Get(ctx, card.TenantID, card.BoardID)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil
+	}
 	if err != nil {
 		return err
 	}
