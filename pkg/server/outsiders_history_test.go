@@ -2,10 +2,12 @@ package server
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/internal/testing/githubtest"
+	"github.com/triggerd/triggerd/internal/testing/wait"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -61,10 +63,22 @@ func TestW15_NobodyIsKnownToHaveReopened(t *testing.T) {
 	c := newCommunity(t, communityParams{spec: spec, polling: true, noToken: true})
 	c.gh.OmitFromHistory("ReopenedEvent")
 	issue := c.open("eve", "agent")
-	for _, change := range []func(by string){issue.Close, issue.Reopen} {
-		change("eve")
-		c.tick()
-		c.poll(issue)
-	}
-	c.is("outsider")
+	issue.Close("eve")
+	c.tick()
+	c.poll(issue)
+	creation := c.is("no_longer_matches")
+
+	issue.Reopen("eve")
+	c.tick()
+	c.poll(issue)
+
+	var reopening trigger.Effect
+	require.Eventually(t, func() bool {
+		rows, err := c.Mem.EffectList(t.Context(), trigger.EffectQuery{TenantID: "acme", Newest: true, Limit: 1})
+		if err == nil {
+			reopening = rows[0]
+		}
+		return reopening.EventSeq > creation.EventSeq && !reopening.State.Live()
+	}, wait.Deadline, 5*time.Millisecond)
+	require.Equal(t, trigger.ReasonOutsider, reopening.Reason)
 }
