@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -45,13 +46,29 @@ func (i Issue) WarnedAt(m *match.Matcher, row *trigger.Effect) (at time.Time, wa
 	return time.Time{}, !holds // then no label is the reason
 }
 
+// Lateness returns how long the warning took from the card to the issue, given the result of WarnedAt. A prompt
+// write is not late.
+func (i Issue) Lateness(warnedAt time.Time) time.Duration {
+	for _, label := range i.Card.Labels {
+		labeledAt := i.labeling(label).At
+		if at, _ := i.arrival(label); at.Equal(warnedAt) && !labeledAt.IsZero() && at.Sub(labeledAt) > window.Pieces {
+			return at.Sub(labeledAt)
+		}
+	}
+	return 0
+}
+
+func (i Issue) labeling(label string) tracker.Labeling {
+	return i.Card.Labeling(label, i.Card.Snapshot().LabelRev(label))
+}
+
 // arrival returns when a label and its action's comment had reached the issue, as far as the connection writes them.
 func (i Issue) arrival(label string) (at time.Time, arrived bool) {
 	writtenAt, onIssue := i.labelWrittenAt(label)
 	if !onIssue && i.Hook.Writes.Labels != trigger.Off {
 		return at, false
 	}
-	labeling := i.Card.Labeling(label, i.Card.Snapshot().LabelRev(label))
+	labeling := i.labeling(label)
 	postedAt, missing := i.comment(labeling)
 	if missing && i.Hook.Writes.Comments != trigger.Off {
 		return at, false

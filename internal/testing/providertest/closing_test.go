@@ -304,3 +304,20 @@ func TestW33_ALabelThatStayedOnTheBoardClosesNothing(t *testing.T) {
 		w.expectClosedAfter(quietWait + soon)
 	})
 }
+
+// The first sweep comes half a minute after the card has got its warning.
+func TestW33_ALateWarningDelaysASweepsClosing(t *testing.T) {
+	t.Parallel()
+	onEachClosing(t, []string{"sweep"}, func(t *testing.T, w *closingWorld) {
+		w.rejected.Store(&rejectedWrites{status: http.StatusUnprocessableEntity})
+		w.warn()
+		w.rejected.Store(nil)
+		w.expectOpenAfter(2 * quietWait)
+		require.Len(t, w.unwarned(), 1)
+
+		w.decideFailed(trigger.ActionReplay)
+
+		w.expectOpenAfter(quietWait/2 - 5*time.Second)
+		w.expectClosedAfter(soon)
+	})
+}

@@ -75,6 +75,7 @@ func (c *candidate) closingHook(ctx context.Context, tables trigger.Tables) (*tr
 }
 
 // checkWarning lets the row wait until its issue has the warning, and a timer for its whole duration after that.
+// A sweep has no such duration, so it closes the issue as much later as the warning was late.
 func (c *candidate) checkWarning(ctx context.Context, hook *trigger.Hook) (*Obstacle, error) {
 	row := c.row
 	q := trigger.EffectQuery{TenantID: row.TenantID, CardIDs: []string{row.CardID}}
@@ -82,13 +83,17 @@ func (c *candidate) checkWarning(ctx context.Context, hook *trigger.Hook) (*Obst
 	if err != nil {
 		return nil, rows.Lookup(err)
 	}
-	warnedAt, warned := closing.Issue{Hook: hook, Card: c.card, Rows: byCard[row.CardID]}.WarnedAt(c.m, row)
+	issue := closing.Issue{Hook: hook, Card: c.card, Rows: byCard[row.CardID]}
+	warnedAt, warned := issue.WarnedAt(c.m, row)
 	if !warned {
 		return suspend(trigger.StateWaiting, trigger.ReasonUnwarned), nil
 	}
 	delay, _ := c.sub.Delay() // it was validated when it was saved
 	due := warnedAt.Add(delay)
-	if row.Event.Swept() || !due.After(c.v.Board.Clock.Now()) {
+	if row.Event.Swept() {
+		due = row.Event.At.Add(issue.Lateness(warnedAt))
+	}
+	if !due.After(c.v.Board.Clock.Now()) {
 		return nil, nil
 	}
 	if err := c.v.Outbox.EffectUpdate(ctx, row.Fence(), trigger.PostponeTimerStep(due)); err != nil {
