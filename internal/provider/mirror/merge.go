@@ -184,6 +184,10 @@ func (g *merge) create() *tracker.BoardEvent {
 	}
 	g.card.Upstream.Floor = i.UpdatedAt
 	if event == nil { // projections need an event to learn of the card
+		returnsOpen := !g.DeletedSince.IsZero() && !i.Closed
+		if returnsOpen && g.StatusIsLabel && g.isNotPlanned(g.card.ColumnID) { // the label is left over from a closing
+			g.card.ColumnID = g.OpenColumn
+		}
 		event = g.imported()
 	}
 	return event

@@ -98,10 +98,22 @@ func (i Issue) comment(labeling tracker.Labeling) (postedAt time.Time, missing b
 		row := &i.Rows[n]
 		ofLabeling := row.CardRev == labeling.Rev && !row.CreatedAt.Before(i.Card.CreatedAt)
 		if ofLabeling && writesComment(row) {
-			return row.Posted.At, row.Posted.Comment.Digest == ""
+			return duration.Later(row.Posted.At, i.lastWarningOf(row.Event.Actor)), row.Posted.Comment.Digest == ""
 		}
 	}
 	return labeling.CommentAt, labeling.CommentMissing
+}
+
+// lastWarningOf returns when a trigger last posted a comment with a label. The retry of an earlier warning can follow the
+// current one, and looks as new to people.
+func (i Issue) lastWarningOf(actor tracker.Actor) (at time.Time) {
+	for n := range i.Rows {
+		row := &i.Rows[n]
+		if writesComment(row) && row.Event.Actor.ID == actor.ID && len(row.Event.Added) > 0 {
+			at = duration.Later(at, row.Posted.At)
+		}
+	}
+	return at
 }
 
 func writesComment(row *trigger.Effect) bool {

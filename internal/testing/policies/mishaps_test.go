@@ -112,6 +112,29 @@ var knownDrills = map[string]drill{
 		plots:     []plot{{acts: []act{{190 * time.Second, "+closed"}, {270 * time.Second, "-closed"}}}},
 		incidents: []incident{{kind: serverDown, at: 100 * time.Second, lasts: 5 * time.Minute}},
 	},
+	"the wait counts from a retried, earlier warning": {
+		tracker: github, feed: webhooks, rules: twoTimers,
+		plots:     []plot{{acts: []act{{131 * time.Second, comments}}}},
+		incidents: []incident{{kind: tokenRejected, at: 16 * time.Second, lasts: 150 * time.Second}},
+	},
+	"a 404 hides no reopening": {
+		tracker: gitea, feed: webhooks, rules: sweepAndTimer,
+		plots:     []plot{{acts: []act{{45 * time.Second, "+closed"}, {57 * time.Second, archivesCard}, {137 * time.Second, "-closed"}}}},
+		incidents: []incident{{kind: issueNotFound, at: 97 * time.Second, lasts: 5 * time.Minute}},
+	},
+	"a reopened issue's card returns to an open column": {
+		tracker: gitea, feed: polls, rules: twoSweeps,
+		plots:     []plot{{acts: []act{{237 * time.Second, archivesCard}, {240 * time.Second, "-closed"}}}},
+		incidents: []incident{{kind: issueNotFound, at: 150 * time.Second, lasts: 150 * time.Second}},
+	},
+	"timers continue after a repository's 404": {
+		tracker: gitea, feed: polls, rules: sweepAndTimer,
+		plots: []plot{{label: "bug"}},
+		incidents: []incident{
+			{kind: allNotFound, at: 113 * time.Second, lasts: 5 * time.Minute},
+			{kind: bugRenamed, at: 114 * time.Second, lasts: 70 * time.Second},
+		},
+	},
 	"an unlisted reply keeps its issue open": {
 		tracker: github, feed: polls, rules: twoTimers,
 		plots:     []plot{{acts: []act{{150 * time.Second, comments}}}},

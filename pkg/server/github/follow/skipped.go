@@ -11,7 +11,6 @@ import (
 
 	"github.com/triggerd/triggerd/internal/githubapi"
 	"github.com/triggerd/triggerd/internal/provider/inbound"
-	"github.com/triggerd/triggerd/internal/provider/mirror"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
 	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
@@ -228,7 +227,7 @@ func (t *turn) compareOne(ctx context.Context, r *repository, is trigger.HookIss
 	return t.failures == failures && statusKnown, err
 }
 
-// mayReturn reports whether an issue that seems gone stays skipped. 404 proves no deletion, so the issue of an open
+// mayReturn reports whether an issue that seems gone stays skipped. 404 proves no deletion, so an issue with a
 // card is retried for as long as its changes can fire.
 func (t *turn) mayReturn(ctx context.Context, f *github.Found, skippedAt time.Time, failure error) (bool, error) {
 	if !githubapi.Denied(failure) || t.recent(skippedAt).After(skippedAt) {
@@ -236,7 +235,7 @@ func (t *turn) mayReturn(ctx context.Context, f *github.Found, skippedAt time.Ti
 	}
 	cards, err := t.cardsOf(ctx, []*github.Found{f})
 	card := live(cards[f.CardID(t.Hook.TenantID)])
-	return card != nil && mirror.IsOpen(card), err
+	return card != nil, err
 }
 
 // errHurried is why the details of issues are not requested.

@@ -193,7 +193,8 @@ func (w *Waits) check(ctx context.Context, row *trigger.Effect, view *waitView) 
 		return trigger.WaitResult{Fate: notDue, CheckAt: at, Postponed: true}, nil
 	}
 	if row.Timer != "" && retired.Is(card) { // the timer is kept, because the repository may return
-		return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(time.Hour)}, nil
+		pause := min(max(view.now.Sub(row.DueAt)/10, time.Minute), time.Hour)
+		return trigger.WaitResult{Fate: notDue, CheckAt: view.now.Add(pause.Truncate(time.Minute))}, nil
 	}
 	if result, decided := w.checkWarning(row, sub, card, view); decided {
 		return result, nil
