@@ -48,6 +48,8 @@ type Attempt struct {
 	blocked bool
 	// columnNotShown is set if nothing is left to write, and the issue does not show the column to which the event moved the card.
 	columnNotShown bool
+	// kept counts the changes that the tracker has accepted and kept.
+	kept int
 }
 
 // Begin reads the hook and the card of the row. It returns an outcome if there is nothing to write.
@@ -139,7 +141,19 @@ func (a *Attempt) CarryOut(ctx context.Context, launch *trigger.Effect) (trigger
 	if err == nil && a.blocked && a.Hook.Writes.Comments != trigger.Off {
 		_, err = a.postOnce(ctx, &a.Row.Posted.Refusal, bold(ownName)+" "+wording.CloseBlocked, "refusal")
 	}
-	return a.withBoardOnly(outcome), 0, cmp.Or(err, refused)
+	return a.withBoardOnly(outcome), 0, a.withWrittenParts(cmp.Or(err, refused))
+}
+
+// withWrittenParts adds to a rejection that the tracker has other parts of the row's change, if it has.
+func (a *Attempt) withWrittenParts(err error) error {
+	rejection, ok := errors.AsType[*trigger.LaunchError](err)
+	arrived := a.kept > 0 || a.Row.Posted.Comment.Digest != ""
+	if !ok || !rejection.Permanent || !arrived {
+		return err
+	}
+	partial := *rejection
+	partial.Message += " (other parts of the change were written)"
+	return &partial
 }
 
 // card returns the row's card as it is now; nil if it is gone.
@@ -199,7 +213,9 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 		switch err := a.send(ctx, m, card, *next); {
 		case err == nil:
 			outcome = trigger.OutcomeWritten
+			a.kept++
 			if written[*next]++; written[*next] == sameMax {
+				a.kept -= sameMax
 				left[*next] = true
 				refused = cmp.Or(refused, error(&trigger.LaunchError{Message: a.Hook.Title() + " accepted the change, but did not keep it", Permanent: true, Definite: true}))
 			}

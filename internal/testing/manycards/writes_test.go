@@ -118,6 +118,18 @@ func TestW32_ARejectedWriteIsItsTriggersFailure(t *testing.T) {
 	})
 }
 
+func TestW32_APartlyRejectedWriteSaysSo(t *testing.T) {
+	onEachTracker(t, 1, func(t *testing.T, w *world, _ string) {
+		for i, other := range []string{"", ", add_labels: [stale]", ", comment: Hello"} {
+			w.apply(strings.Replace(sweepRule, "add_labels: [stale], comment: Inactive.", fmt.Sprintf("assign: [nobody%d]%s", i, other), 1))
+			w.call(http.MethodPost, "subscriptions/stale/run", api.RunBody{Card: api.CardText(items[api.ListedCard](w, "cards")[0].ID)})
+			result := w.latestWrite(w.firstCard())
+			require.Regexp(t, fmt.Sprintf("^failed: .*nobody%d", i), result)
+			require.Equal(t, other != "", strings.Contains(result, "other parts of the change were written"), result)
+		}
+	})
+}
+
 func TestW32_ClosingAPullRequestStaysOnTheBoard(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		s := gitHub(t, 0)

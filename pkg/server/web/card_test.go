@@ -184,7 +184,7 @@ func TestWhatWasWrittenToGitHub(t *testing.T) {
 		{api.Effect{State: trigger.StatePending}, ""},
 		{api.Effect{State: trigger.StateDone, Outcome: trigger.OutcomeWritten, Launch: "x"}, ""},
 		{api.Effect{State: trigger.StatePending, Attempts: 1, Errors: refused}, "Not written to GitHub yet: GitHub at github.com answered 403 Forbidden: Resource not accessible"},
-		{api.Effect{State: trigger.StateFailed, Errors: refused, Launch: "x"}, "<b>Not written to GitHub: </b>GitHub at github.com answered 403 Forbidden: Resource not accessible"},
+		{api.Effect{State: trigger.StateFailed, Errors: refused, Launch: "x"}, "<b>A write to GitHub failed: </b>GitHub at github.com answered 403 Forbidden: Resource not accessible"},
 	} {
 		c.effect.Kind = trigger.KindProjection
 		c.effect.Hook = "issues"

@@ -397,7 +397,7 @@ func wrote(e *api.Effect, source string) []came {
 	line := came{Icon: "arrow", What: phrase{"Wrote to " + source}.html()}
 	switch {
 	case e.State == trigger.StateFailed:
-		line = came{Class: "now failed", Icon: "failed", What: phrase{strong("Not written to " + source + ": "), latestWords(e)}.html(), Effect: e}
+		line = came{Class: "now failed", Icon: "failed", What: phrase{strong("A write to " + source + " failed: "), latestWords(e)}.html(), Effect: e}
 	case e.State == trigger.StatePending && len(e.Errors) > 0 && e.Attempts > 0:
 		line.What = phrase{"Not written to " + source + " yet: ", timed(wording.LastError(e.Errors).Text())}.html()
 	case e.Outcome == trigger.OutcomePartlyWritten:
