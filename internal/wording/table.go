@@ -181,6 +181,7 @@ const (
 	WaitWorkerBusy   WaitCode = "worker_busy"
 	WaitNoWorker     WaitCode = "no_worker"
 	WaitBulk         WaitCode = "bulk"
+	WaitRejected     WaitCode = "writes_rejected"
 	WaitDailyLimit   WaitCode = "daily_limit"
 	WaitBudget       WaitCode = "daily_budget"
 	WaitLabel        WaitCode = "label"
@@ -209,6 +210,7 @@ var waits = map[WaitCode]Entry{
 	WaitNoPerson:     {Queued, "waits", "no person caused it, and the bot's runners are all for people", "Start one without --for: `triggerd bots run --bot {bot}`.", ""},
 	WaitOrder:        reasons[trigger.ReasonOrder],
 	WaitBulk:         {Queued, "waits", "it is one of many cards", "Bulk work comes after other work, at the pace that the tracker or bot allows.", ""},
+	WaitRejected:     {Queued, "waits", "the tracker rejects the writes of the card's connection", "Bulk actions wait until a write succeeds. One more issue is tried every {every}. The latest error: {error}.", ""},
 	WaitDailyLimit:   {Queued, "waits", "the tenant reached its daily launch limit", "launches_per_day allows {limit}. It starts after midnight UTC, or when an admin raises the limit.", ""},
 	WaitBudget:       {Queued, "waits", "the bot reached its daily budget", "That is {budget}, and today its runs reported {used}. The launch starts after midnight UTC, or when an editor raises the budget.", ""},
 	WaitBlockerCycle: {Waiting, "blocked", "the card is blocked by {blockers}, and the blockers form a cycle: {cycle}", "Remove one of these blockers, or release the launch to start it anyway.", ""},

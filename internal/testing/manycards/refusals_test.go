@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/triggerd/triggerd/pkg/boardmem"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -42,6 +43,8 @@ func TestW31_ATrackerThatRefusesEverythingIsAnOutage(t *testing.T) {
 		require.GreaterOrEqual(t, applied, 10)
 		require.Less(t, applied, 20, "nine refusals leave room for ten more")
 		require.True(t, w.reportsRefusals())
+		waiting := w.rows(trigger.JobDo, trigger.StatePending)[0]
+		require.Regexp(t, "the tracker rejects the writes.*403", items[ops.Explanation](w, "cards/"+waiting.CardID+"/explain")[0].Sentence)
 		time.Sleep(5 * time.Minute)
 		require.Equal(t, applied+1, w.applied())
 

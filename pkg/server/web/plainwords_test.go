@@ -137,7 +137,7 @@ func TestNoWaitSpeaksToMachines(t *testing.T) {
 	t.Parallel()
 	now := wording.Time(time.Now())
 	args := []string{"due", now, "until", now, "seen", now, "launch", "12/ship", "behind", "the launch 12/ship"}
-	for _, name := range []string{"by", "note", "limit", "bot", "person", "blockers", "cycle", "trigger", "label", "text", "repository", "served", "budget", "used"} {
+	for _, name := range []string{"by", "note", "limit", "bot", "person", "blockers", "cycle", "trigger", "label", "text", "repository", "served", "budget", "used", "every", "error"} {
 		args = append(args, name, "some")
 	}
 	for _, code := range codes[wording.WaitCode](t, "../../../internal/wording", "WaitCode") {

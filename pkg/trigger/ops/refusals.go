@@ -35,3 +35,16 @@ func (h *health) refusingTrackers(ctx context.Context, tenantID string, pending 
 	}
 	return out, nil
 }
+
+// outageWait returns the wait of a bulk action whose tracker rejects every write. It is zero for any other row.
+func outageWait(ctx context.Context, store trigger.Store, row *trigger.Effect) (wording.Wait, error) {
+	lane := bulkwork.ParseLane(row.Lane)
+	if lane.Kind != bulkwork.Actions || lane.HookID == "" {
+		return wording.Wait{}, nil
+	}
+	outage, err := writestate.ReadOutage(ctx, store, row.TenantID, lane.HookID)
+	if outage == nil {
+		return wording.Wait{}, err
+	}
+	return wording.NewWait(wording.WaitRejected, "every", wording.Span(writestate.ProbeEvery), "error", outage.Latest.Text()), nil
+}

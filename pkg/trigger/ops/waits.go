@@ -73,6 +73,8 @@ type capacity struct {
 	usedToday int
 	// spent is what the bot's runs have reported today, if it has a budget.
 	spent *trigger.RunUsage
+	// outage is set for a bulk action whose tracker rejects every write.
+	outage wording.Wait
 }
 
 // queue describes the rows that come before a launch and that a capacity does not include.
@@ -90,7 +92,9 @@ type queue struct {
 func readCapacity(ctx context.Context, store trigger.Store, pauses []trigger.Pause, row *trigger.Effect) (*capacity, error) {
 	c := &capacity{now: store.Now(), pauses: pauses}
 	if !row.Job().ForBot() {
-		return c, nil
+		var err error
+		c.outage, err = outageWait(ctx, store, row)
+		return c, err
 	}
 	bot, err := store.Bots().Get(ctx, row.TenantID, row.BotID)
 	if err != nil {
@@ -146,6 +150,8 @@ func (c *capacity) wait(row *trigger.Effect, q queue) wording.Wait {
 		return wording.NewWait(wording.WaitLabel, "trigger", q.first.Subscription, "label", q.first.Label)
 	case c.perDay > 0 && row.Lane != trigger.LanePromotions && !row.ResumesDeferred() && row.CountedOn != c.now.Format(time.DateOnly) && c.usedToday+q.ofTenant >= c.perDay:
 		return wording.NewWait(wording.WaitDailyLimit, "limit", strconv.Itoa(c.perDay))
+	case c.outage.Code != "":
+		return c.outage
 	case row.Bulk && row.FailingSince.IsZero():
 		return wording.NewWait(wording.WaitBulk)
 	}
