@@ -31,13 +31,14 @@ type Reader struct {
 	tenantID string
 	hooks    []trigger.Hook
 	listed   bool
-	// forMoves has the connections with their boards and statuses, by the hook's id.
-	forMoves map[string]Connection
+	boards   map[string]*tracker.Board
+	// statuses are by the hook's id.
+	statuses map[string][]trigger.HookStatus
 }
 
 // NewReader returns a Reader that has read nothing yet.
 func NewReader(store trigger.Tables, tenantID string) *Reader {
-	return &Reader{store: store, tenantID: tenantID, forMoves: make(map[string]Connection)}
+	return &Reader{store: store, tenantID: tenantID, boards: make(map[string]*tracker.Board), statuses: make(map[string][]trigger.HookStatus)}
 }
 
 // Notes returns a clause for each part of a new event that stays on the board.
@@ -75,23 +76,49 @@ func (r *Reader) connectionOf(ctx context.Context, card *tracker.Snapshot, c *Ch
 	return r.connection(ctx, hook, c)
 }
 
+// UseBoard saves the read of a board that the request has read already.
+func (r *Reader) UseBoard(board *tracker.Board) { r.boards[board.ID] = board }
+
 // connection returns a hook's Connection, with what a change needs of it.
-func (r *Reader) connection(ctx context.Context, hook *trigger.Hook, c *Change) (Connection, error) {
-	n, found := r.forMoves[hook.ID]
+func (r *Reader) connection(ctx context.Context, hook *trigger.Hook, c *Change) (n Connection, err error) {
 	n.Hook = hook
-	if found || !slices.Contains(c.Parts, Move) {
+	if !slices.Contains(c.Parts, Move) || n.WhyOnlyOnBoard(c, Move) != "" {
 		return n, nil
+	}
+	if n.Board, err = r.boardOf(ctx, hook); err != nil {
+		return n, err
+	}
+	if n.WhyOnlyOnBoard(c, Move) != "" { // a status can make a move visible, but never hides one
+		n.Statuses, err = r.statusesOf(ctx, hook)
+	}
+	return n, err
+}
+
+// boardOf returns nil if the hook's board is not stored.
+func (r *Reader) boardOf(ctx context.Context, hook *trigger.Hook) (*tracker.Board, error) {
+	if board, found := r.boards[hook.BoardID]; found {
+		return board, nil
+	}
+	board, err := r.store.Boards().Get(ctx, r.tenantID, hook.BoardID)
+	if err != nil && !errors.Is(err, tracker.ErrNotFound) {
+		return nil, fmt.Errorf("read the board of connection %s: %w", hook.Name(), err)
+	}
+	r.boards[hook.BoardID] = board
+	return board, nil
+}
+
+func (r *Reader) statusesOf(ctx context.Context, hook *trigger.Hook) ([]trigger.HookStatus, error) {
+	statuses, found := r.statuses[hook.ID]
+	if found {
+		return statuses, nil
 	}
 	state, err := trigger.HookStateOf(ctx, r.store, r.tenantID, trigger.HookFollowID(hook.ID))
 	if err != nil {
-		return n, fmt.Errorf("read the statuses of connection %s: %w", hook.Name(), err)
+		return nil, fmt.Errorf("read the statuses of connection %s: %w", hook.Name(), err)
 	}
 	if state.Follow != nil {
-		n.Statuses = state.Follow.Statuses
+		statuses = state.Follow.Statuses
 	}
-	if n.Board, err = r.store.Boards().Get(ctx, r.tenantID, hook.BoardID); err != nil && !errors.Is(err, tracker.ErrNotFound) {
-		return n, fmt.Errorf("read the board of connection %s: %w", hook.Name(), err)
-	}
-	r.forMoves[hook.ID] = n
-	return n, nil
+	r.statuses[hook.ID] = statuses
+	return statuses, nil
 }

@@ -21,7 +21,9 @@ func (r *Reader) Forecast(ctx context.Context, s *trigger.Subscription) (lines [
 				continue
 			}
 			change := changeBy(s, action, hook)
-			n, err := r.connection(ctx, hook, &change)
+			widest := change // more of a pull request's moves depend on statuses
+			widest.PullRequest = hook.PullRequests
+			n, err := r.connection(ctx, hook, &widest)
 			if err != nil {
 				return nil, err
 			}

@@ -45,6 +45,13 @@ func (a *API) withBoardOnlyReport(api huma.API) func(huma.Context, func(huma.Con
 	}
 }
 
+// shareBoard gives the request's report, if it has one, a board that the request has read.
+func shareBoard(ctx context.Context, board *tracker.Board) {
+	if report, asked := ctx.Value(boardOnlyKey{}).(*boardOnlyReport); asked {
+		report.reader.UseBoard(board)
+	}
+}
+
 // noteBoardOnly adds a stored change to the request's report, if it has one.
 func (a *API) noteBoardOnly(ctx context.Context, e *tracker.BoardEvent) {
 	report, asked := ctx.Value(boardOnlyKey{}).(*boardOnlyReport)

@@ -158,9 +158,12 @@ func (a *API) moveColumn(ctx context.Context, card *tracker.Card, read *tracker.
 	const tenantsMax = 10_000
 	if read == nil || read.ID != card.BoardID {
 		a.lastBoards.Put(card.TenantID, card.BoardID, tenantsMax)
-		_, id, err := a.column(ctx, card.TenantID, card.BoardID, text)
-		return id, err
+		var err error
+		if read, err = a.namedBoard(ctx, card.TenantID, card.BoardID); err != nil {
+			return "", err
+		}
 	}
+	shareBoard(ctx, read)
 	column, err := read.FindColumn("column", text)
 	if err != nil {
 		return "", err

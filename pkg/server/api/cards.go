@@ -276,13 +276,19 @@ func (a *API) columnsGone(ctx context.Context, tenantID string) (func(*tracker.C
 	}, nil
 }
 
+// namedBoard returns a board, or a *tracker.FieldError if it does not exist.
+func (a *API) namedBoard(ctx context.Context, tenantID, name string) (*tracker.Board, error) {
+	found, err := a.Store.Boards().Get(ctx, tenantID, name)
+	if errors.Is(err, tracker.ErrNotFound) {
+		return nil, tracker.FieldNotFound("board", "board")
+	}
+	return found, err
+}
+
 // column returns the ids of a board and of the column that a text names. The error is a
 // *tracker.FieldError if either does not exist.
 func (a *API) column(ctx context.Context, tenantID, name, text string) (boardID, columnID string, err error) {
-	board, err := a.Store.Boards().Get(ctx, tenantID, name)
-	if errors.Is(err, tracker.ErrNotFound) {
-		return "", "", tracker.FieldNotFound("board", "board")
-	}
+	board, err := a.namedBoard(ctx, tenantID, name)
 	if err != nil {
 		return "", "", err
 	}
