@@ -153,13 +153,22 @@ func (c *client) assign(ctx context.Context, x *tracker.External, w provider.Wri
 	}
 	out := provider.Written{At: resp.At}
 	at := slices.IndexFunc(i.Assignees, meant)
-	if err == nil && (at >= 0) == w.Off { // an author without write access gets a success, and no change
-		err = rejected("the token may not change assignees in %s on %s", x.Repo, c.Hook.Title())
+	if err == nil && (at >= 0) == w.Off {
+		err = c.whyAssigneesUnchanged(ctx, x)
 	}
 	if at >= 0 {
 		out.Added = i.Assignees[at].named()
 	}
 	return out, err
+}
+
+// whyAssigneesUnchanged returns the error for a successful response that lacks the change. An author without write
+// access gets one, and so does a request during which the issue is deleted.
+func (c *client) whyAssigneesUnchanged(ctx context.Context, x *tracker.External) error {
+	if err := c.get(ctx, issuePath(x), &issue{}); err != nil {
+		return err
+	}
+	return rejected("the token may not change assignees in %s on %s", x.Repo, c.Hook.Title())
 }
 
 // CreateComment implements provider.Writer.
