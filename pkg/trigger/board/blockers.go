@@ -19,7 +19,7 @@ const cardsPerRead = 500
 type Blockers struct {
 	cards  map[string]*tracker.Card // nil for a card that does not exist
 	boards []tracker.Board
-	// abandoned has the columns of issues that are not planned.
+	// abandoned is true for the columns of issues that are not planned, and false for those of completed ones.
 	abandoned map[columnKey]bool
 }
 

@@ -30,6 +30,7 @@ func isNotPlanned(hooks []trigger.Hook, boardID, columnID string) bool {
 }
 
 // readAbandoned returns each columns.not_planned of a tenant, and the columns of those hooks' other statuses for abandoned issues.
+// Their columns.closed have the value false.
 func readAbandoned(ctx context.Context, store tracker.CardReader, tenantID string) (map[columnKey]bool, error) {
 	hooks, err := readHooks(ctx, store, tenantID)
 	if err != nil {
@@ -40,6 +41,9 @@ func readAbandoned(ctx context.Context, store tracker.CardReader, tenantID strin
 		hook := &hooks[i]
 		if hook.Columns.NotPlanned == "" {
 			continue
+		}
+		if closed := (columnKey{tenantID, hook.BoardID, hook.Columns.Closed}); !columns[closed] {
+			columns[closed] = false
 		}
 		columns[columnKey{tenantID, hook.BoardID, hook.Columns.NotPlanned}] = true
 		statuses, err := readStatuses(ctx, store, hook)
@@ -70,7 +74,22 @@ func readStatuses(ctx context.Context, store tracker.CardReader, hook *trigger.H
 
 // NotPlanned reports whether one of a card's blockers has ended in a column for issues that are not planned.
 func (b *Blockers) NotPlanned(card *tracker.Card) bool {
-	return slices.ContainsFunc(b.Of(card), func(c *tracker.Card) bool { return b.abandoned[columnKey{c.TenantID, c.BoardID, c.ColumnID}] })
+	return slices.ContainsFunc(b.Of(card), b.isAbandoned)
+}
+
+// isAbandoned follows a card's moves back through the terminal columns that keep its reason, such as an archive.
+func (b *Blockers) isAbandoned(c *tracker.Card) bool {
+	columns := []string{c.ColumnID}
+	for i := range slices.Backward(c.Moves) {
+		columns = append(columns, c.Moves[i].Column)
+	}
+	for _, id := range columns {
+		abandoned, givesReason := b.abandoned[columnKey{c.TenantID, c.BoardID, id}]
+		if givesReason || !Terminal(b.boards, c.BoardID, id) {
+			return abandoned
+		}
+	}
+	return false
 }
 
 // plainFor is how long a relay remembers that a column is no columns.not_planned.
