@@ -7629,6 +7629,9 @@ components:
           description: the number of launches released so far; more can follow within seconds
           format: int64
           type: integer
+        warning:
+          description: "after a resume: the trigger was paused because a label in its labels_none had vanished"
+          type: string
       required:
         - name
         - paused
@@ -14003,6 +14006,15 @@ paths:
             maximum: 100
             minimum: 1
             type: integer
+        - description: leave out the page's other triggers
+          explode: false
+          in: query
+          name: name
+          schema:
+            description: leave out the page's other triggers
+            maxLength: 63
+            pattern: ^[a-z0-9-]*$
+            type: string
       responses:
         "200":
           content:

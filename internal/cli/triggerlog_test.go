@@ -27,3 +27,15 @@ func TestTriggersLog_TheTableLeavesOutTimers(t *testing.T) {
 	require.Contains(t, table.err, "--all lists them")
 	require.Contains(t, s.ok(t, "triggers", "log", "later", "-o", "json"), "work-3")
 }
+
+func TestTriggersLog_FindsADeletedTrigger(t *testing.T) {
+	t.Parallel()
+	s := newPullServer(t)
+	s.ok(t, "triggers", "create", "mark", "--board", "work", "--to", "ready", "--do", "add_labels=old")
+	s.ok(t, "cards", "create", "--board", "work", "--title", "Changed")
+	s.ok(t, "triggers", "run", "mark", "--card", "work-1")
+	await.Until(t, "the change", func() bool { return strings.Contains(s.ok(t, "triggers", "log", "mark"), " old") })
+	s.ok(t, "triggers", "delete", "mark")
+	require.Regexp(t, `work-1 .* old`, s.ok(t, "triggers", "log", "mark"))
+	require.Contains(t, s.run(t, "triggers", "log", "mar").err, "there is no trigger mar")
+}

@@ -3,6 +3,8 @@ package triggers
 import (
 	"cmp"
 	"context"
+	"math"
+	"net/http"
 	"net/url"
 	"slices"
 
@@ -20,7 +22,7 @@ import (
 // TriggersCmd is `triggerd triggers`.
 type TriggersCmd struct {
 	Ls      subsLsCmd                                                                                  `cmd:"" help:"List triggers: whether each is enabled, and when it last fired."`
-	Show    resource.ShowCmd[resource.SubscriptionKind]                                                `cmd:"" help:"Show one trigger."`
+	Show    subsShowCmd                                                                                `cmd:"" help:"Show one trigger."`
 	Create  resource.CreateCmd[resource.SubscriptionKind, newSubscriptionFlags, *newSubscriptionFlags] `cmd:"" help:"Create a trigger: when a card does this, launch that bot."`
 	Edit    resource.EditCmd[resource.SubscriptionKind, subscriptionFlags, *subscriptionFlags]         `cmd:"" help:"Edit a trigger."`
 	Replace resource.ReplaceCmd[resource.SubscriptionKind]                                             `cmd:"" help:"Replace a trigger with the contents of a file."`
@@ -63,7 +65,31 @@ func (c *subsLsCmd) Run(ctx context.Context, std output.Streams) error {
 				return err
 			}
 		}
-		return call.NoTenant(c.Tenant, c.List(ctx, a, c.Path("subscriptions"), nil, cols))
+		query := url.Values{} // List adds the cursor
+		if err := c.List(ctx, a, c.Path("subscriptions"), query, cols); err != nil {
+			return call.NoTenant(c.Tenant, err)
+		}
+		if c.ForPeople() {
+			noteFailures(ctx, a, c.Tenant, query, c.Limit)
+		}
+		return nil
+	})
+}
+
+type subsShowCmd struct {
+	resource.ShowCmd[resource.SubscriptionKind]
+}
+
+// Run shows a subscription.
+func (c *subsShowCmd) Run(ctx context.Context, std output.Streams) error {
+	return resource.WithResource[resource.SubscriptionKind](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
+		if err := c.Print(ctx, a, path); err != nil {
+			return err
+		}
+		if c.ForPeople() {
+			noteFailures(ctx, a, c.Tenant, url.Values{"name": {c.Name}}, math.MaxInt)
+		}
+		return nil
 	})
 }
 
@@ -159,6 +185,9 @@ func (c *subsResumeCmd) Run(ctx context.Context, std output.Streams) error {
 		if err := a.Say("trigger %s is resumed; %d held launches were %s, others follow within seconds", p.Name, p.Released+p.Discarded, became); err != nil {
 			return err
 		}
+		if p.Warning != "" {
+			a.Note("warning: %s", p.Warning)
+		}
 		if c.Discard {
 			a.Note("Timers that are not due keep waiting, except those of a storm that caused the pause. The number includes those.")
 		}
@@ -181,7 +210,8 @@ func (c *subsLogCmd) Run(ctx context.Context, std output.Streams) error {
 	return resource.WithResource[resource.SubscriptionKind](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
 		var sub api.Subscription
 		if c.ForPeople() && !c.All {
-			if _, err := a.Get(ctx, path, nil, &sub); err != nil {
+			// A deleted trigger can still have a log.
+			if _, err := a.Get(ctx, path, nil, &sub); err != nil && !call.IsStatus(err, http.StatusNotFound) {
 				return err
 			}
 		}

@@ -46,6 +46,7 @@ type SubscriptionPause struct {
 	Note      string `json:"note,omitempty"`
 	Released  int    `json:"released,omitempty" doc:"the number of launches released so far; more can follow within seconds"`
 	Discarded int    `json:"discarded,omitempty" doc:"the number of launches discarded so far; more can follow within seconds"`
+	Warning   string `json:"warning,omitempty" doc:"after a resume: the trigger was paused because a label in its labels_none had vanished"`
 }
 
 func newSubscriptionPause(s *trigger.Subscription) SubscriptionPause {
@@ -167,6 +168,9 @@ func (a *API) registerPauses(api *routeTable) {
 			out.Discarded = n
 		} else {
 			out.Released = n
+		}
+		if before.PausedBy == trigger.PausedByTriggerd {
+			out.Warning = "Unless you have updated labels_none, the trigger now acts on cards that were protected: pause it again. It was paused because " + before.PausedWhy + "."
 		}
 		noteChange(ctx, "subscription", sub.ID, newSubscriptionPause(before), out)
 		return &one[SubscriptionPause]{out}, nil

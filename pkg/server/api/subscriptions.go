@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/triggerd/triggerd/pkg/server/config"
@@ -62,12 +63,17 @@ func newSubscription(refs *config.References, s *trigger.Subscription) Subscript
 // registerStats registers the stats of subscriptions. Their path does not begin with that of
 // subscriptions, because one can have the name stats.
 func (a *API) registerStats(api *routeTable) {
-	onGet(api, "/v1/tenants/{tenant}/stats/subscriptions", func(ctx context.Context, in *ListInput) (*one[Page[ops.SubscriptionStats]], error) {
+	onGet(api, "/v1/tenants/{tenant}/stats/subscriptions", func(ctx context.Context, in *struct {
+		ListInput
+		Name string `query:"name" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"leave out the page's other triggers"`
+	},
+	) (*one[Page[ops.SubscriptionStats]], error) {
 		subs, err := pageOf(ctx, a, config.Subscriptions.Path, a.Store.Subscriptions(), in.Tenant, in.After, in.Limit, func(s *trigger.Subscription) trigger.Subscription { return *s })
 		if err != nil {
 			return nil, err
 		}
-		stats, err := a.explainer.Stats(ctx, in.Tenant, subs.Body.Items)
+		asked := slices.DeleteFunc(subs.Body.Items, func(s trigger.Subscription) bool { return in.Name != "" && s.Name() != in.Name })
+		stats, err := a.explainer.Stats(ctx, in.Tenant, asked)
 		if err != nil {
 			return nil, a.fail(err)
 		}

@@ -255,6 +255,7 @@ func badParameters() []badParameter {
 		{"explain-card", "after", "/v1/tenants/acme/cards/x/explain?after=" + in, "query.after"},
 		{"list-subscription-stats", "tenant", "/v1/tenants/" + at + "/stats/subscriptions", "path.tenant"},
 		{"list-subscription-stats", "after", "/v1/tenants/acme/stats/subscriptions?after=" + in, "query.after"},
+		{"list-subscription-stats", "name", "/v1/tenants/acme/stats/subscriptions?name=" + in, "query.name"},
 		{"list-subscription-stats", "limit", "/v1/tenants/acme/stats/subscriptions?limit=" + in, "query.limit"},
 		{"get-subscription-cards", "tenant", "/v1/tenants/" + at + "/subscriptions/x/cards", "path.tenant"},
 		{"get-subscription-progress", "tenant", "/v1/tenants/" + at + "/subscriptions/x/progress", "path.tenant"},

@@ -64,6 +64,9 @@ var itemSections = map[ops.InboxKind]string{
 
 // troubleSection returns the manual's section for a problem.
 func troubleSection(t ops.Trouble) string {
+	if t.Unprotected {
+		return troubleSections[ops.TroubleLabel]
+	}
 	if t.Socket {
 		return "docs/events.md#socket-mode"
 	}

@@ -82,7 +82,10 @@ func (p *Pages) resume(c *call) (string, error) {
 	case bot != "":
 		return c.to("overview"), c.send(http.MethodDelete, c.path("bots", bot, "pause"), nil, bot+" was resumed.")
 	case sub != "":
-		return c.to("overview"), c.send(http.MethodPost, c.path("subscriptions", sub, "resume"), nil, c.titleOf(sub)+" was resumed, and its held launches were released.")
+		var done api.SubscriptionPause
+		err := c.api.Post(c.Context(), c.path("subscriptions", sub, "resume"), nil, &done)
+		c.say(strings.TrimSpace(c.titleOf(sub) + " was resumed, and its held launches were released. " + done.Warning))
+		return c.to("overview"), err
 	}
 	return c.to("overview"), c.send(http.MethodDelete, c.path("pause"), nil, "Launches were resumed.")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/server/api"
 	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -163,6 +164,8 @@ func statusOf(s *api.Subscription, stats *ops.SubscriptionStats, week int) trigg
 		return is("failed", "Refers to something deleted")
 	case s.Failing != "":
 		return is("failed", "Can’t be evaluated")
+	case s.PausedBy == trigger.PausedByTriggerd:
+		return triggerStatus{state: state{"held", "Paused: a protecting label is gone"}, Attention: true}
 	case s.Paused && stats.Held > 0:
 		return triggerStatus{state: state{"held", "Paused, " + atLeast(stats.Held, stats.AtLeast) + " held"}, Attention: true}
 	case s.Paused:
@@ -225,6 +228,7 @@ func (p *Pages) triggerChange(c *call) (string, error) {
 		if done.Released > 0 {
 			c.say("Resumed " + shown + " and released " + wording.Plural(done.Released, "launch") + ".")
 		}
+		c.say(strings.TrimSpace(c.said.Text + " " + done.Warning))
 	case "run":
 		var started api.RunStarted
 		if err := c.api.Create(c.Context(), at("run"), api.RunBody{Card: api.CardText(c.PostForm.Get("card"))}, &started); err != nil {

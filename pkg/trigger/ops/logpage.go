@@ -3,6 +3,7 @@ package ops
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -28,7 +29,7 @@ type LogPage struct {
 
 // SubscriptionLog returns a page of the subscription's rows whose events have
 // seq < before; 0 begins with the newest. It returns tracker.ErrNotFound if there is
-// no such subscription.
+// no such subscription, and no recent row of a deleted one.
 func (x *Explainer) SubscriptionLog(ctx context.Context, tenantID, subscriptionID string, before int64, limit int) (*LogPage, error) {
 	return x.log(ctx, tenantID, subscriptionID, before, limit, func(*trigger.Effect) bool { return false })
 }
@@ -47,6 +48,29 @@ func isUnfiredTimer(row *trigger.Effect) bool {
 	}
 }
 
+// deletedSearchRows is how many of a tenant's newest rows are searched for the id of a deleted trigger.
+const deletedSearchRows = 5000
+
+// loggedSubscription returns a trigger. Of a deleted one, it returns only the id, which its rows have.
+func (x *Explainer) loggedSubscription(ctx context.Context, tenantID, name string) (*trigger.Subscription, error) {
+	sub, missing := x.store.Subscriptions().Get(ctx, tenantID, name)
+	if !errors.Is(missing, tracker.ErrNotFound) {
+		return sub, missing
+	}
+	id := ""
+	q := trigger.EffectQuery{TenantID: tenantID, Limit: logSkipPage}.Select(trigger.ViewStatus)
+	_, err := visitNewest(ctx, x.store, q, deletedSearchRows/logSkipPage, func(row *trigger.Effect) bool {
+		if tracker.NameOf(row.SubscriptionID) == name {
+			id = row.SubscriptionID
+		}
+		return id == ""
+	})
+	if id == "" {
+		return nil, cmp.Or(err, missing)
+	}
+	return &trigger.Subscription{TenantID: tenantID, ID: id}, nil
+}
+
 // log is SubscriptionLog without the omitted rows.
 func (x *Explainer) log(ctx context.Context, tenantID, subscriptionID string, before int64, limit int, omits func(*trigger.Effect) bool) (*LogPage, error) {
 	if limit < 1 || limit > LogMax {
@@ -55,7 +79,7 @@ func (x *Explainer) log(ctx context.Context, tenantID, subscriptionID string, be
 	wrap := func(err error) error {
 		return fmt.Errorf("log of trigger %s/%s: %w", tenantID, subscriptionID, err)
 	}
-	sub, err := x.store.Subscriptions().Get(ctx, tenantID, subscriptionID)
+	sub, err := x.loggedSubscription(ctx, tenantID, subscriptionID)
 	if err != nil {
 		return nil, wrap(err)
 	}

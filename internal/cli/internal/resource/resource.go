@@ -104,20 +104,25 @@ type ShowCmd[K Kind] struct {
 // Run shows one.
 func (c *ShowCmd[K]) Run(ctx context.Context, std output.Streams) error {
 	return WithResource[K](ctx, std, &c.APIFlags, c.TenantFlag, c.Name, func(a *call.APIClient, path string) error {
-		var text json.RawMessage
-		if _, err := a.Get(ctx, path, nil, &text); err != nil {
-			return err
-		}
-		text = c.NameColumns(ctx, a, path)(text)
-		i, err := output.DecodeItem(text)
-		if err != nil {
-			return err
-		}
-		var k K
-		cols := slices.Concat(k.resource().cols, k.resource().more)
-		call.Warn(a, i)
-		return c.Show(a.Out, text, append(cols, view.OtherFields(i, cols)...)...)
+		return c.Print(ctx, a, path)
 	})
+}
+
+// Print shows the resource at a path.
+func (c *ShowCmd[K]) Print(ctx context.Context, a *call.APIClient, path string) error {
+	var text json.RawMessage
+	if _, err := a.Get(ctx, path, nil, &text); err != nil {
+		return err
+	}
+	text = c.NameColumns(ctx, a, path)(text)
+	i, err := output.DecodeItem(text)
+	if err != nil {
+		return err
+	}
+	var k K
+	cols := slices.Concat(k.resource().cols, k.resource().more)
+	call.Warn(a, i)
+	return c.Show(a.Out, text, append(cols, view.OtherFields(i, cols)...)...)
 }
 
 // DeleteCmd deletes a resource.
