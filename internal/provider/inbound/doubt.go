@@ -65,14 +65,18 @@ func (a *applier) doubtWithoutCard(changes []*mirror.Change, commented bool, del
 
 func (a *applier) mayHaveNeighbours(now *mirror.Change, card *tracker.Card, commented bool) bool {
 	r := a.report
-	if !r.Single { // such a comment has no snapshot, and the removal of a blocker has no webhook
-		return (commented && r.Partial) || (a.Hook.Blockers && len(mirror.TrackerBlockers(card)) > 0)
-	}
-	if a.Hook.Payload || changesBlocker(r) { // the other changes would lose the payloads of their own webhooks
+	switch {
+	case r.Partial: // without a snapshot, nothing tells what came before a comment
+		return commented
+	case !r.Single && a.Hook.Blockers && len(mirror.TrackerBlockers(card)) > 0: // the removal of a blocker has no webhook
+		return true
+	case a.Hook.Payload, changesBlocker(r): // the other changes would lose their payloads
 		return false
+	case commented && card.Upstream.Seen.Truncate(time.Second).After(r.Comments[0].At):
+		return true
 	}
-	overtaken := commented && card.Upstream.Seen.Truncate(time.Second).After(r.Comments[0].At)
-	return overtaken || mirror.Overtakes(a.m, card, mirror.Single(a.deliveryID, now, r.Actions))
+	isCreation := r.Issue.UpdatedAt.Sub(r.Issue.CreatedAt) <= window.Skew && !commented // a form sets several values
+	return !isCreation && mirror.ShowsOthers(a.m, card, now, r.Actions)
 }
 
 var errDoubt = errors.New("the webhook is in doubt")

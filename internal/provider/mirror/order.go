@@ -68,19 +68,29 @@ func Unordered(m Mapping, card *tracker.Card, d *Change) bool {
 	return false
 }
 
-// Overtakes reports whether a webhook's snapshot shows a change that the card would still lack afterwards, because
-// that is left to its own webhook.
-func Overtakes(m Mapping, card *tracker.Card, d *Change) bool {
-	g := &merge{Mapping: m, d: d, card: card}
-	at := d.Issue.UpdatedAt
-	fields, own := g.fields()
+// ShowsOthers reports whether a webhook's snapshot shows a change besides its own actions, whose time and author only
+// the history has. A comment's snapshot may also lack a change that the card has.
+func ShowsOthers(m Mapping, card *tracker.Card, snapshot *Change, actions []provider.Action) bool {
+	g := &merge{Mapping: m, d: snapshot, card: card}
+	fields, _ := g.fields()
+	for i := range actions {
+		_, own := (&merge{Mapping: m, d: Single("", snapshot, actions[i:i+1]), card: card}).fields()
+		for key := range own {
+			delete(fields, key)
+		}
+	}
+	at := snapshot.Issue.UpdatedAt
+	commented := len(actions) > 0 && actions[0].Kind == provider.Commented
 	for key, value := range fields {
 		f := g.fact(key)
-		if _, isOwn := own[key]; isOwn || !isInHistory(key) || !differs(key, f.Value, value) {
+		listed := isInHistory(key) || isStatus(key)
+		followsStatus := key == fieldState && snapshot.Status != nil && !m.StatusIsLabel
+		if !listed || followsStatus || !differs(key, f.Value, value) {
 			continue
 		}
-		isNews := at.After(f.At) && !at.Before(g.seen(key)) && g.echoOf(key, change{f.Value, value}, at, true) == nil
-		if isNews && (d.Action == provider.Commented || g.mayBeFromForm(key, value)) {
+		isNews := at.After(f.At) && !at.Before(g.seen(key))
+		inDoubt := isNews || (commented && f.Delivery != tracker.OwnWrite)
+		if inDoubt && g.echoOf(key, change{f.Value, value}, at, true) == nil {
 			return true
 		}
 	}

@@ -45,6 +45,27 @@ var misorderedScenes = map[string]scene{
 		{{after: 6 * time.Second, by: writer, does: opens}, {after: whenClosed, by: writer, does: comments}},
 		{{after: later, by: outsider, does: opens, mishap: reversed}, {after: 1100 * time.Millisecond, by: writer, does: "+pull"}, {after: later, by: outsider, does: comments}},
 	}},
+	// A close reveals an earlier label, which a comment between the two does not see.
+	"930026": {policy: waitingForAuthor, tracker: github, stories: []story{{
+		{by: writer, does: opens},
+		{after: later, by: mona, does: "+waiting", late: latest},
+		{after: 2 * time.Second, by: writer, does: "comment, +closed", mishap: reversed},
+	}}},
+	// A comment overtakes a reopening, and is overtaken by the close of its own second.
+	"930038": {policy: waitingForAuthor, tracker: github, stories: staggered(time.Second, 400*time.Millisecond, story{
+		{by: outsider, does: opens},
+		{after: later, by: mona, does: "+closed"},
+		{after: later, by: mona, does: "-closed", late: latest},
+		{after: 3 * time.Second, by: outsider, does: "comment, +closed", mishap: reversed},
+	})},
+	// An assignment reveals an earlier reopening, so a question between the two sees a closed card.
+	"930302": {policy: waitingForAuthor, tracker: linear, stories: []story{{
+		{by: writer, does: opens},
+		{after: 4 * time.Minute, by: mona, does: "+closed"},
+		{after: later, by: mona, does: "-closed", late: latest},
+		{after: 3 * time.Second, by: mona, does: asks, late: 2 * time.Second},
+		{after: atOnce, by: mona, does: "+@mona"},
+	}}},
 	// An assignment of an outsider's new issue is late, so the issue is asked for an owner.
 	"7053822797361254830": {policy: families, tracker: github, stories: []story{{
 		{after: 2900 * time.Millisecond, by: outsider, does: opens},
