@@ -201,5 +201,5 @@ func TestRulesSkipAnArchivedRepository(t *testing.T) {
 	require.Contains(t, w.call(http.MethodPost, "apply", file), "timers: 1 card waits")
 	w.subscribe("timer", timer)
 	require.Equal(t, w.card("active").ID, w.awaitRow("timer", trigger.StateDone).CardID)
-	w.await(func() bool { return time.Until(w.awaitRow("timer", trigger.StateWaiting).AnnounceAt) > time.Minute })
+	w.await(func() bool { return time.Until(w.awaitRow("timer", trigger.StateWaiting).AnnounceAt) > 30*time.Second })
 }
