@@ -215,6 +215,9 @@ func (g *merge) changeEvent() *tracker.BoardEvent {
 		cause = g.Cause
 	}
 	e := tracker.EventOfChange(kind, b, c)
+	if shown := tracker.KindOfChange(b, c); shown != kind && e.Contains == nil { // the action itself has changed nothing
+		e.Contains = []tracker.Kind{shown}
+	}
 	e.Actor = actor
 	e.Cause = cause
 	e.Before = b.Snapshot()

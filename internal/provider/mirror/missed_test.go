@@ -79,3 +79,18 @@ func TestAPollReportsALabelBeforeTheCloseThatFollowsIt(t *testing.T) {
 		require.Equal(t, "done", events[1].ToColumn, name)
 	}
 }
+
+// The addition of the removed label is still on its way, so only the revealed label changes the card.
+func TestAnActionWithoutEffectHidesNoRevealedChange(t *testing.T) {
+	t.Parallel()
+	m := Mapping{BoardID: "work", OpenColumn: "todo", ClosedColumn: "done"}
+	opened := labeledIssue(t, maintainer, "text", 0)
+	opened.Issue.Labels = nil
+	card, _ := mergeAll(t, m, nil, []*Change{opened})
+	removal := provider.Action{Kind: provider.Unlabeled, Value: provider.Named{ID: "99", Name: "approved"}, By: maintainer}
+
+	_, events := mergeAll(t, m, card, []*Change{Single("id", labeledIssue(t, maintainer, "text", time.Minute), []provider.Action{removal})})
+
+	require.Len(t, events, 1)
+	require.Contains(t, events[0].Contains, tracker.KindLabeled)
+}
