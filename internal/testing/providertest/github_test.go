@@ -2,8 +2,8 @@ package providertest
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
+	"strconv"
 	"testing"
 	"time"
 
@@ -40,12 +40,12 @@ func TestW33_LockedIssuesStayOpenAndAreNoOutage(t *testing.T) {
 	t.Parallel()
 	runOnGitHub(t, "idle", func(t *testing.T, v *virtualWorld, gh *githubtest.GitHub) {
 		for n := range writestate.RefusalsMax {
-			v.open(fmt.Sprint(n))
+			v.open(strconv.Itoa(n))
 		}
 		w := newClosingWorld(v, closingRules["idle"])
 		failOperation(gh, "issues/create-comment", http.StatusForbidden, "Unable to create comment because issue is locked.")
 		for n := range writestate.RefusalsMax {
-			w.edit(fmt.Sprint(n), tracker.Edit{AddLabels: []string{"agent"}})
+			w.edit(strconv.Itoa(n), tracker.Edit{AddLabels: []string{"agent"}})
 		}
 		w.warn()
 		w.expectOpenAfter(5 * quietWait)
