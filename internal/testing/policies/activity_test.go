@@ -45,7 +45,7 @@ func (o *oracle) checkActivity(name string) {
 	firings := o.firingsOf(name)
 	for _, m := range o.activity(o.learned[0].at, o.end) {
 		fired := slices.ContainsFunc(firings, func(f firing) bool { return f.storedAt >= m.at && f.storedAt <= m.at+o.lag })
-		o.expect(fired, name+" missed an activity", "at %s", m.at)
+		o.expect(fired || o.retitledAgain(&m), name+" missed an activity", "at %s", m.at)
 	}
 	for _, f := range firings {
 		o.expect(len(o.requests(f.storedAt-o.lag, f.storedAt)) > 0, name+" fired without activity", "at %s", f.at)

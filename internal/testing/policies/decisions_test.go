@@ -28,7 +28,11 @@ func (o *oracle) expected(f firing, d deed, before, got facts) facts {
 // guardEnded reports whether a part of a deed was done after a comment and before its action could be, and that part
 // makes the trigger's condition false.
 func (o *oracle) guardEnded(comment *moment, d deed, fires func(*moment, facts) bool) bool {
-	return slices.ContainsFunc(o.between(comment.at, comment.arrived+time.Second), func(m moment) bool {
+	return slices.ContainsFunc(o.between(comment.at, comment.arrived+o.work), func(m moment) bool {
+		queuedAhead := m.action && m.cause.text != "" && m.cause.storedAt <= comment.arrived // it may await an opposing action
+		if m.at > comment.arrived+time.Second && !queuedAhead {
+			return false
+		}
 		guarded := comment.before.taking(m.after, slices.Concat(d.add, d.remove))
 		return m.cause.text != comment.text && !fires(comment, guarded)
 	})

@@ -130,3 +130,11 @@ func (h *history) editedBeforeCard(m *moment) bool {
 func (h *history) deliveredAfter(at, deadline time.Duration) bool {
 	return slices.ContainsFunc(h.between(at, at), func(m moment) bool { return m.delivered > deadline })
 }
+
+// retitledAgain reports whether a title was replaced before a poll of GitHub had to report it. The poll reports only
+// the latest title, and leaves that to the next poll if it is very new.
+func (h *history) retitledAgain(m *moment) bool {
+	polled := h.tracker == github && h.feed != webhooks
+	again := slices.ContainsFunc(h.between(m.at+1, m.at+h.lag), func(next moment) bool { return next.verb == retitles })
+	return polled && m.verb == retitles && again
+}
