@@ -62,6 +62,13 @@ type Card struct {
 	// Planning follows the card's issue, and OpenedAt is when that was created. See LacksPlanning.
 	Planning Planning  `json:"planning,omitempty,omitzero"`
 	OpenedAt time.Time `json:"opened_at,omitempty,omitzero"`
+	// PullRequest and Files are only set if the card is a pull request. Files is nil until the paths of the current head
+	// have been read, which happens only while a trigger needs them.
+	PullRequest PullFields `json:"pull_request,omitempty,omitzero"`
+	Files       *PullFiles `json:"files,omitempty"`
+	// Locked is set if the conversation is locked. LockReason is optional.
+	Locked     bool   `json:"locked,omitempty"`
+	LockReason string `json:"lock_reason,omitempty"`
 	// Labels and Assignees keep the spelling in which they were added. No two entries
 	// are equal under Fold.
 	Labels    []string `json:"labels,omitempty"`
@@ -190,6 +197,7 @@ func (c *Card) Snapshot() *Snapshot {
 		External: c.External, BlockedBy: c.BlockerIDs(), OpenPulls: c.OpenPulls(), Due: c.Due,
 		Number: c.Number, Author: c.authorLogin(),
 		Planning: c.Planning, CreatedAt: cmp.Or(c.OpenedAt, c.CreatedAt), PlanningUnknown: c.LacksPlanning(),
+		PullRequest: c.PullRequest, Locked: c.Locked, LockReason: c.LockReason,
 	}
 	since := make(map[string]int64, len(c.Labels))
 	for _, set := range c.Labelings {
@@ -225,9 +233,12 @@ type Snapshot struct {
 	Number int64  `json:"-" bson:"number,omitempty"`
 	Author string `json:"-" bson:"author,omitempty"`
 	// These are not sent either. CreatedAt is Card.OpenedAt, or else Card.CreatedAt. Read PlanningUnknown through LacksPlanning.
-	Planning        Planning  `json:"-" bson:"planning,omitempty"`
-	CreatedAt       time.Time `json:"-" bson:"created_at,omitempty"`
-	PlanningUnknown bool      `json:"-" bson:"planning_unknown,omitempty"`
+	Planning        Planning   `json:"-" bson:"planning,omitempty"`
+	CreatedAt       time.Time  `json:"-" bson:"created_at,omitempty"`
+	PlanningUnknown bool       `json:"-" bson:"planning_unknown,omitempty"`
+	PullRequest     PullFields `json:"-" bson:"pull_request,omitempty"`
+	Locked          bool       `json:"-" bson:"locked,omitempty"`
+	LockReason      string     `json:"-" bson:"lock_reason,omitempty"`
 	// Due is Card.Due.
 	Due string `json:"due,omitempty"`
 }

@@ -16,6 +16,9 @@ type Edit struct {
 	Title, Body *string
 	// Due, if set, replaces the due date. "" and "none" remove it.
 	Due *string
+	// Lock, if set, locks or unlocks the conversation. A card that is locked already keeps its LockReason.
+	Lock       *bool
+	LockReason string
 
 	AddLabels, RemoveLabels []string
 	Assign, Unassign        []string
@@ -36,6 +39,7 @@ func (e Edit) Apply(card *Card) (*BoardEvent, error) {
 	card.Position = cmp.Or(e.Position, card.Position)
 	card.Title = *cmp.Or(e.Title, &card.Title)
 	card.Body = *cmp.Or(e.Body, &card.Body)
+	card.setLock(e.Lock, e.LockReason)
 
 	card.RemoveLabels(e.RemoveLabels)
 	for _, label := range UniqueFold(e.AddLabels) {
@@ -83,7 +87,7 @@ func KindOfChange(before, after *Card) Kind {
 		return KindBlockersChanged
 	case !slices.Equal(before.Links, after.Links):
 		return KindLinksChanged
-	case before.Planning != after.Planning:
+	case before.Planning != after.Planning, before.PullRequest != after.PullRequest, before.Locked != after.Locked:
 		return KindPlanningChanged
 	case before.Position != after.Position:
 		return KindReordered

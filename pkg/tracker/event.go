@@ -168,6 +168,8 @@ type BoardEvent struct {
 	// Body is the beginning of the card's body for `when`, if the event creates or edits the card (TakeBody). It is stored
 	// but never sent, because it may be an outsider's text that nobody has approved (W15, outsiders).
 	Body *string `json:"-" bson:"body,omitempty"`
+	// Files is Card.Files for `when`. In the log, only a KindPushed has it.
+	Files *PullFiles `json:"-" bson:"files,omitempty"`
 
 	// Contains lists the kinds of changes that one edit has made, if there are several (Also).
 	Contains []Kind `json:"contains,omitempty" doc:"the kinds of changes that the edit has made, if there are several"`
@@ -195,6 +197,9 @@ type BoardEvent struct {
 	Notice *Notice `json:"notice,omitempty"`
 	// NewPull is set if a pull request has just been linked to the card by its text.
 	NewPull bool `json:"-" bson:"new_pull,omitempty"`
+	// OwnPull is set if the Notice is about the pull request that the card itself is, and not about a linked one. Except
+	// for a KindPushed, such an event fires only triggers whose on.cards includes pull requests.
+	OwnPull bool `json:"-" bson:"own_pull,omitempty"`
 	// Webhook is set if a webhook of a connection with `payload` caused the event.
 	Webhook *Webhook `json:"webhook,omitempty"`
 

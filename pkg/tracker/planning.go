@@ -1,6 +1,7 @@
 package tracker
 
-// KindPlanningChanged events report a change of Card.Planning alone. Triggers can't name the kind, and it approves no text.
+// KindPlanningChanged events report a change of Card.Planning, Card.PullRequest or Card.Locked alone. Triggers can't
+// name the kind, and it approves no text.
 const KindPlanningChanged Kind = "card.planning_changed"
 
 // Planning has the fields of an issue that only its tracker changes. Each is the tracker's name for the value, or empty.

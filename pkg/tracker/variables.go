@@ -11,11 +11,15 @@ const eventBodyMaxBytes = 64 << 10
 // BodyForEvent returns the value of BoardEvent.Body: the beginning of the card's body.
 func (c *Card) BodyForEvent() *string { return new(ClipWithin(c.Body, eventBodyMaxBytes)) }
 
-// TakeBody gives the event its card's body if the change creates or edits the card. before is nil for a new card.
+// TakeBody gives the event its card's body if the change creates or edits the card, and the changed paths if it
+// is a KindPushed. before is nil for a new card.
 func (e *BoardEvent) TakeBody(before, after *Card) {
 	edited := before != nil && (before.Title != after.Title || before.Body != after.Body || before.Due != after.Due)
 	if edited || e.Kind == KindCreated || e.Kind == KindEdited {
 		e.Body = after.BodyForEvent()
+	}
+	if e.Kind == KindPushed {
+		e.Files = after.Files
 	}
 }
 

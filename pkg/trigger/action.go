@@ -22,6 +22,8 @@ type CardAction struct {
 	Comment      string   `json:"comment,omitempty" maxLength:"4096" format:"multiline" doc:"a comment to add"`
 	Create       *NewCard `json:"create,omitempty" doc:"a new card; the trigger needs no card of its own for it"`
 	Due          string   `json:"due,omitempty" maxLength:"4096" doc:"the card's due date: a time from the event such as 3d, a date such as 2027-03-31, or none"`
+	Lock         *bool    `json:"lock,omitempty" doc:"true locks the conversation, after the action's other changes; false unlocks it"`
+	LockReason   string   `json:"lock_reason,omitempty" maxLength:"63" doc:"with lock: resolved, off-topic, too heated or spam"`
 }
 
 // NewCard is the card that an action creates.
@@ -41,7 +43,12 @@ type NewCard struct {
 
 // EditsCard reports whether the action changes the trigger's card. a may be nil.
 func (a *CardAction) EditsCard() bool {
-	return a != nil && (a.Move != "" || a.Comment != "" || a.Due != "" || len(a.AddLabels)+len(a.RemoveLabels)+len(a.Assign)+len(a.Unassign) > 0)
+	if a == nil {
+		return false
+	}
+	setsValue := a.Move != "" || a.Due != "" || a.Lock != nil
+	editsList := len(a.AddLabels)+len(a.RemoveLabels)+len(a.Assign)+len(a.Unassign) > 0
+	return setsValue || editsList || a.Comment != ""
 }
 
 // Clone returns a deep copy, or nil for nil.
@@ -52,6 +59,9 @@ func (a *CardAction) Clone() *CardAction {
 	out := *a
 	for _, list := range []*[]string{&out.AddLabels, &out.RemoveLabels, &out.Assign, &out.Unassign} {
 		*list = slices.Clone(*list)
+	}
+	if a.Lock != nil {
+		out.Lock = new(*a.Lock)
 	}
 	if a.Create != nil {
 		out.Create = new(*a.Create)

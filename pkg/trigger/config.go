@@ -232,6 +232,8 @@ type HookSpec struct {
 
 	LinkPullRequests bool `json:"link_pull_requests,omitempty" doc:"link a pull request to the card of each issue that it closes, and to the card of a run that reports it. Its reviews, checks and merge are then events of those cards"`
 
+	Attribution *bool `json:"attribution,omitempty" zero:"true" doc:"an action's comment begins with a line that names its trigger"`
+
 	ReviewBots   []string `json:"review_bots,omitempty" maxItems:"100" doc:"logins whose reviews reach the prompt as machine text, and start nothing"`
 	IgnoreChecks []string `json:"ignore_checks,omitempty" maxItems:"100" doc:"names of checks or workflows that don't count; * matches any text"`
 
@@ -304,6 +306,8 @@ type HookWrites struct {
 	Comments  string `json:"comments,omitempty" zero:"on" enum:"on,off" doc:"one comment for each launch, updated with its progress, and the comments of actions and runs"`
 	Assignees string `json:"assignees,omitempty" zero:"on" enum:"on,off" doc:"assignees that an action adds or removes"`
 	Checks    string `json:"checks,omitempty" zero:"off" enum:"on,off" doc:"a check run for each launch on the latest commit of a pull request. It needs a GitHub App"`
+
+	ClosePullRequests string `json:"close_pull_requests,omitempty" zero:"off" enum:"on,off" doc:"moving a pull request's card closes or reopens the pull request. A trigger also needs on.cards: pull_requests or all"`
 }
 
 // On and Off are the values of HookWrites.

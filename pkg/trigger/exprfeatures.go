@@ -30,6 +30,8 @@ var pathFeatures = []struct {
 	{featureEffects, inWhen | inArgs, []exprtext.Path{"event.effect"}},
 	{featurePulls, anywhere, []exprtext.Path{"card.open_pull_requests", "event.before.open_pull_requests"}},
 	{featurePlanning, anywhere, exprtext.PlanningPaths},
+	{FeatureOwnPulls, anywhere, exprtext.PullPaths},
+	{FeatureLocks, anywhere, exprtext.LockPaths},
 	{FeatureEvents, anywhere, []exprtext.Path{"event.data", "event.card"}},
 	{FeatureProblems, anywhere, []exprtext.Path{"event.problem"}},
 	{featureFinished, inWhen, []exprtext.Path{"card.finished"}},
@@ -48,6 +50,9 @@ func (s *SubscriptionSpec) expressionFeatures() (list []string) {
 			if row.in&sectionOf(field) != 0 && reads.Any(row.paths...) {
 				list = append(list, row.feature)
 			}
+		}
+		if slices.Contains(reads.Functions, "glob") {
+			list = append(list, featureGlob)
 		}
 		if isRich(reads) {
 			list = append(list, featureRichExpressions)

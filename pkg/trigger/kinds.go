@@ -71,6 +71,10 @@ var eventKinds = []struct {
 		[]tracker.Kind{tracker.KindPullLinked},
 		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureGitHub, TriggerFeature: featurePullLinked},
 	},
+	{
+		[]tracker.Kind{tracker.KindPushed},
+		KindInfo{Source: SourceBoard, HasCard: true, Selectable: true, OptIn: true, EventFeature: FeatureOwnPulls, TriggerFeature: FeatureOwnPulls},
+	},
 	{[]tracker.Kind{tracker.KindCommand}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true, EventFeature: featureCommands}},
 	{[]tracker.Kind{tracker.KindLinksChanged}, KindInfo{Source: SourceBoard, HasCard: true, OptIn: true}},
 	{

@@ -130,6 +130,7 @@ const (
 type EventFilter struct {
 	Kinds   []tracker.Kind `json:"kinds,omitempty" maxItems:"100" doc:"the event is of one of these kinds, which may be custom ones such as ci.failed"`
 	BoardID string         `json:"board,omitempty" ref:"board" doc:"the board that the card is on, and whose columns the trigger names, by name or id"`
+	Cards   Cards          `json:"cards,omitempty" enum:"issues,pull_requests,all" doc:"which cards the trigger sees; a local card counts as an issue. By default it sees all, but closes no pull request, and gets only the reviews, closes and merges of linked ones"`
 	From    string         `json:"from,omitempty" doc:"the column that the card leaves"`
 	To      string         `json:"to,omitempty" doc:"the column that the card enters"`
 	Sources []Source       `json:"sources,omitempty" maxItems:"100" doc:"the event is from one of these sources"`
