@@ -57,6 +57,11 @@ func (c *Change) size() int {
 	if e.Body != nil {
 		n += len(*e.Body)
 	}
+	if e.Files != nil {
+		for _, path := range e.Files.Paths {
+			n += len(path)
+		}
+	}
 	for _, s := range []*tracker.Snapshot{e.Before, e.After} {
 		if s != nil {
 			n += len(s.Title)

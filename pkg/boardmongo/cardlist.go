@@ -59,7 +59,7 @@ func (s *Store) cardsAfter(ctx context.Context, p tracker.CardListParams, limit 
 	spans, order := cardSpans(p)
 	// tracker.Card.Listed leaves out the same fields.
 	bare := bson.D{}
-	for _, field := range []string{"body", "comments", "pending", "pending_at", "settings", "upstream"} {
+	for _, field := range []string{"body", "comments", "files", "pending", "pending_at", "settings", "upstream"} {
 		bare = append(bare, bson.E{Key: field, Value: 0})
 	}
 	for _, span := range spans {

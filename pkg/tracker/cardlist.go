@@ -105,6 +105,7 @@ func (c *Card) Key() *CardKey { return &CardKey{c.BoardID, c.ColumnID, c.Positio
 func (c *Card) Listed() Card {
 	out := *c.Clone()
 	out.Body, out.Pending, out.Labelings, out.Upstream = "", nil, nil, Upstream{}
+	out.Files = nil
 	return out
 }
 

@@ -29,7 +29,7 @@ type textCheck struct {
 }
 
 func (v *Evaluator) newTextCheck(row *trigger.Effect, m *match.Matcher, card *tracker.Card) *textCheck {
-	c := &textCheck{Evaluator: v, row: row, m: m, text: new(*card)}
+	c := &textCheck{Evaluator: v, row: row, m: m.WithFiles(card), text: new(*card)}
 	c.add(card.Approvals...)
 	if own, ok := row.TextApproval(); ok {
 		c.add(own)

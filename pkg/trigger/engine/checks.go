@@ -227,7 +227,7 @@ func (c *candidate) checkConditions(ctx context.Context) (*Obstacle, error) {
 	if row.LaunchAnyway {
 		return nil, nil
 	}
-	matches, err := rows.EventMatches(c.m, row)
+	matches, err := rows.EventMatches(c.m.WithFiles(c.card), row)
 	old := row.Timer != "" || c.v.Board.Clock.Now().Sub(row.Event.At) > recheckCardAfter || c.eventLacksDue()
 	exempt := c.card == nil || byPerson(row) || row.Retries > 0
 	switch {

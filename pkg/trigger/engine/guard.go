@@ -43,7 +43,7 @@ func (v *Evaluator) guardEnded(ctx context.Context, row *trigger.Effect, sub *tr
 	if err != nil {
 		return false, err
 	}
-	g := guard{m: m, event: &row.Event, seen: seen, applied: card.Clone()}
+	g := guard{m: m.WithFiles(card), event: &row.Event, seen: seen, applied: card.Clone()}
 	g.applied.Labels = slices.Clone(seen.Labels)
 	g.applied.Assignees = slices.Clone(seen.Assignees)
 	action, err := v.render(row, sub, sub.Do, g.applied)

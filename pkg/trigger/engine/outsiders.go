@@ -61,7 +61,7 @@ func (c *candidate) outsiderFate(ctx context.Context, text *textCheck) (trigger.
 	if text != nil && (!row.Job().ForBot() || len(text.approvals) == 0) {
 		event.Account = rows.AccountOf(row, text.text)
 	}
-	required := func(s tracker.Setting) bool { return c.sub != nil && c.m.Requires(&row.Event, s) }
+	required := func(s tracker.Setting) bool { return c.sub != nil && c.m.WithFiles(c.card).Requires(&row.Event, s) }
 	if setter, found := rows.OutsiderBehindTimer(row, c.card, required); found {
 		event.Account = setter
 	}

@@ -256,6 +256,9 @@ type failing struct {
 // countFailedEvaluation counts a failed evaluation. If there were too many in a row, it
 // adds the subscription to the batch's list of failing ones.
 func (t *Tail) countFailedEvaluation(out *matchedBatch, m *activeSubscription, e *trigger.Event, why error) {
+	if errors.Is(why, match.ErrTooManyFiles) { // otherwise anybody could pause the subscription
+		return
+	}
 	n := m.health.failed(e.Seq)
 	f := failing{m, why, n >= FailingPauses && perMinute(m.Subscription()) > 0}
 	if !f.pause && (n < FailingAfter || m.Subscription().Failing != "") {

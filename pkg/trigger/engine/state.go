@@ -116,7 +116,7 @@ func holdsUnaffected(m *match.Matcher, row *trigger.Effect, card *tracker.Card, 
 	unaffected, _ := since.Rewind(now, func(e *trigger.Event) bool { return caused[e.EID] })
 	event := row.Event
 	event.Body = card.BodyForEvent()
-	return m.HoldsFor(&event, unaffected)
+	return m.WithFiles(card).HoldsFor(&event, unaffected)
 }
 
 // consequences returns the EIDs of the changes that the row's event has caused, directly or through other triggers.

@@ -34,7 +34,7 @@ var (
 	// linearFunctions copy their text about once.
 	linearFunctions = []string{"charAt", "lowerAscii", "upperAscii", "split", "substring", "trim", "reverse", "strings.quote"}
 	// meteredFunctions are those whose use makes an expression metered.
-	meteredFunctions = slices.Concat(quadraticFunctions, linearFunctions, timeFunctions, []string{"matches", "date"})
+	meteredFunctions = slices.Concat(quadraticFunctions, linearFunctions, timeFunctions, []string{"matches", "date", globName})
 )
 
 // meteredField reports whether reading a field makes an expression metered. CEL can't estimate a text that
@@ -124,6 +124,8 @@ func textUnits(function string, args []ref.Val) (units uint64, ok bool) {
 		return printedBytes(args[0], size(1)) / copiedPerUnit, true
 	case "format":
 		return (size(0) + printedBytes(args[len(args)-1], precisionMax)) / copiedPerUnit, true
+	case globName:
+		return globUnits(texts[0], texts[1]), true
 	case "date":
 		return zoneCost + size(1), true
 	}

@@ -55,8 +55,12 @@ var exprFields = map[string]map[string]*types.FieldType{
 	},
 	conditionCard: { // and the fields of Card
 		"body":     {Type: cel.StringType, GetFrom: conditionBody, IsSet: hasConditionBody},
-		"finished": field(cel.BoolType, func(c *cardFacts) any { return types.Bool(c.finished) }, func(c *cardFacts) bool { return c.finished }),
+		"finished": boolField(func(c *cardFacts) bool { return c.finished }),
+
+		"pull_request": pullField(conditionPull),
 	},
+	pullRequest:   pullFields,
+	conditionPull: conditionPullFields,
 	"Card": {
 		"title":     textField(func(c *cardFacts) string { return c.s.Title }),
 		"labels":    listField(func(c *cardFacts) ref.Val { return c.labelsList.of(c.s.Labels, c.foldedLabels) }, func(c *cardFacts) bool { return len(c.s.Labels) > 0 }),
@@ -78,6 +82,9 @@ var exprFields = map[string]map[string]*types.FieldType{
 		"type":       planningField("type"),
 		"priority":   planningField("priority"),
 		"created_at": createdAtField(),
+
+		"pull_request": pullField(pullRequest),
+		"locked":       boolField(func(c *cardFacts) bool { return c.s.Locked }),
 	},
 	"External": {
 		"repo":   textField(func(x *tracker.External) string { return x.Repo }),
@@ -185,6 +192,14 @@ func textField[T any](get func(T) string) *types.FieldType {
 	return field(cel.StringType, func(v T) any { return types.String(get(v)) }, func(v T) bool { return get(v) != "" })
 }
 
+func boolField[T any](get func(T) bool) *types.FieldType {
+	return field(cel.BoolType, func(v T) any { return types.Bool(get(v)) }, get)
+}
+
+func intField[T any](get func(T) int64) *types.FieldType {
+	return field(cel.IntType, func(v T) any { return types.Int(get(v)) }, func(v T) bool { return get(v) != 0 })
+}
+
 func listField[T any](get func(T) ref.Val, set func(T) bool) *types.FieldType {
 	return field(cel.ListType(cel.StringType), func(v T) any { return get(v) }, set)
 }
@@ -211,6 +226,9 @@ func (exprTypes) FindStructFieldType(name, fieldName string) (*types.FieldType, 
 	f, ok := exprFields[name][fieldName]
 	if !ok && (name == launchedCard || name == conditionCard) {
 		f, ok = exprFields["Card"][fieldName]
+	}
+	if !ok && name == conditionPull {
+		f, ok = pullFields[fieldName]
 	}
 	return f, ok
 }
@@ -289,6 +307,7 @@ func newExprEnv(variables map[string]*cel.Type) (*cel.Env, error) {
 				return types.String(tracker.Fold(string(s)))
 			}))),
 		dateFunction(),
+		globFunction(),
 		cel.HomogeneousAggregateLiterals(),
 		cel.ASTValidators(cel.ValidateComprehensionNestingLimit(whenLoopsMax)),
 		cel.ParserRecursionLimit(whenDepthMax), cel.ParserErrorRecoveryLimit(5),

@@ -50,10 +50,11 @@ type Facts struct {
 // cardFacts is the card before or after the event. s is never nil.
 type cardFacts struct {
 	s *tracker.Snapshot
-	// event, seesCR and finished are those of the current evaluation.
+	// event, seesCR, finished and files are those of the current evaluation.
 	event    *trigger.Event
 	seesCR   bool
 	finished bool
+	files    *tracker.PullFiles
 	// now is the card at the launch, for args and a bot's request body.
 	now                      *tracker.Card
 	labels, assignees        lazyTexts

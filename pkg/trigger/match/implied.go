@@ -19,7 +19,7 @@ func (m *Matcher) leavesState(kind tracker.Kind) bool {
 	if kind == tracker.KindMoved {
 		return m.sub.On.To != "" || len(m.sub.If.Columns) > 0
 	}
-	return kind == tracker.KindCreated || kind == tracker.KindLabeled || kind == tracker.KindAssigned
+	return slices.Contains([]tracker.Kind{tracker.KindCreated, tracker.KindLabeled, tracker.KindAssigned, tracker.KindPushed}, kind)
 }
 
 // inImpliedState reports whether the card is as one of the subscription's events leaves it, if any of them shows.
@@ -33,6 +33,8 @@ func (m *Matcher) inImpliedState(card *tracker.Card) bool {
 			return len(card.Labels) > 0
 		case tracker.KindAssigned:
 			return len(card.Assignees) > 0
+		case tracker.KindPushed:
+			return card.External.IsPullRequest()
 		default:
 			return m.leavesState(kind) // on.to and if.columns are tested anyway
 		}

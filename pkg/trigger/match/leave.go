@@ -28,7 +28,8 @@ func (m *Matcher) MayLeave(e *tracker.BoardEvent) bool {
 	case m.sub.On.BoardID != "" && m.sub.On.BoardID != b.BoardID:
 		return false
 	}
-	mayBreakWhen := m.sub.When != "" && (e.Kind == tracker.KindEdited || b.Due != a.Due || b.Planning != a.Planning)
+	trackerFieldsDiffer := b.Planning != a.Planning || b.PullRequest != a.PullRequest || b.Locked != a.Locked
+	mayBreakWhen := m.sub.When != "" && (e.Kind == tracker.KindEdited || b.Due != a.Due || trackerFieldsDiffer)
 	return e.Kind == tracker.KindDeleted || e.Moved() || mayBreakWhen ||
 		(m.hasConditions() && (!slices.Equal(b.Labels, a.Labels) || !slices.Equal(b.Assignees, a.Assignees)))
 }

@@ -27,6 +27,8 @@ type Matcher struct {
 	when                                                *expression
 	// boards is set by WithBoards.
 	boards map[string]*tracker.Board
+	// files is set by WithFiles.
+	files *tracker.PullFiles
 	// broken is the error if this version can't compile the stored `when`.
 	broken error
 	// args compiles the args when they are first needed. Only a launch needs them.
@@ -63,7 +65,9 @@ func Stored(s *trigger.Subscription) *Matcher {
 	if s.When != "" {
 		m.when, m.broken = compileWhen(s.When, s.On.Zone, m.onEvent)
 	}
-	m.needsCard = !m.onEvent || !noConditions(&s.If) || s.Mode == trigger.ModePromote || s.EditsCard() || m.when != nil && m.when.card
+	testsCard := !noConditions(&s.If) || s.On.Cards != "" || (m.when != nil && m.when.card)
+	changesCard := s.Mode == trigger.ModePromote || s.EditsCard()
+	m.needsCard = !m.onEvent || testsCard || changesCard
 	return m
 }
 
@@ -152,7 +156,7 @@ func (m *Matcher) StillHolds(row *trigger.Effect, card *tracker.Card) (bool, *tr
 	if m.needsBody() {
 		event.Body = card.BodyForEvent()
 	}
-	holds, err := m.HoldsFor(&event, now)
+	holds, err := m.WithFiles(card).HoldsFor(&event, now)
 	return holds, now, err
 }
 
@@ -169,7 +173,7 @@ func (m *Matcher) acceptsCard(e *trigger.Event) bool {
 // accepts reports whether the event passes the event filters.
 func (m *Matcher) accepts(f *Facts) bool {
 	return m.acceptsKind(f.e) && m.acceptsFrom(f.e) && m.acceptsTo(f.e) && m.acceptsBoard(f.e) &&
-		m.acceptsSource(f.e) && m.acceptsCommand(f) && m.acceptsActor(f) && m.acceptsUndo(f.e)
+		m.acceptsSource(f.e) && m.acceptsCommand(f) && m.acceptsActor(f) && m.acceptsUndo(f.e) && m.acceptsOwnPull(f.e)
 }
 
 func (m *Matcher) acceptsCommand(f *Facts) bool {
@@ -184,7 +188,7 @@ func (m *Matcher) acceptsKind(e *trigger.Event) bool {
 	}
 	if len(m.Kinds) == 0 {
 		plain := e.Notice == nil && e.Source != trigger.SourceExternal && !trigger.InfoOf(e.Kind).OptIn
-		return plain || e.ChangesOpenPulls()
+		return plain || e.ChangesOpenPulls() || noticeChangesPull(e)
 	}
 	return slices.Contains(m.Kinds, e.Kind)
 }
@@ -256,7 +260,8 @@ func (m *Matcher) addedAsked(f *Facts) bool {
 
 // holds reports whether all conditions except `when` hold.
 func (m *Matcher) holds(c *cardFacts) bool {
-	return m.holdsPlace(c.s) && m.holdsColumns(c) && m.holdsAll(c) && m.holdsNone(c) && m.holdsAny(c) && m.holdsAssignees(c)
+	inScope := m.holdsCards(c.s) && m.holdsPlace(c.s) && m.holdsColumns(c)
+	return inScope && m.holdsAll(c) && m.holdsNone(c) && m.holdsAny(c) && m.holdsAssignees(c)
 }
 
 func (m *Matcher) holdsColumns(c *cardFacts) bool {
@@ -302,12 +307,18 @@ func (m *Matcher) whenHolds(f *Facts, card *cardFacts) (bool, error) {
 		return true, nil
 	case m.broken != nil:
 		return false, m.broken
+	case m.whyUnknown(f.e, card.s) != "":
+		return false, nil
 	}
 	f.Whens++
+	card.files = m.filesOf(f.e)
 	card.finished = m.when.finished && m.isTerminal(card.s)
 	held, err := m.when.holds(f, card)
 	if errors.As(err, new(noDataError)) {
 		return false, nil
+	}
+	if err != nil && m.needsFiles() && card.files.TooMany {
+		return false, ErrTooManyFiles
 	}
 	return held, err
 }

@@ -30,7 +30,7 @@ func (m *Matcher) OutsidersFor(e *trigger.Event, bot trigger.BotKind) trigger.Ou
 	case m.sub.Outsiders != "", bot == trigger.BotSlack && m.sub.Type() != ruletype.Command:
 	case e.Kind == tracker.KindActivity && e.ByRun == "":
 		return trigger.OutsidersIgnore
-	case e.Action != nil && !e.IsUndo(), e.ByRun != "", e.Notice != nil && e.Notice.PullRequest != "":
+	case e.Action != nil && !e.IsUndo(), e.ByRun != "", isAboutLinkedPull(e):
 		return trigger.OutsidersHold
 	case e.Kind == tracker.KindCommented:
 		return trigger.OutsidersIgnore

@@ -24,7 +24,7 @@ func (m *Matcher) SweepEvent(sweep *trigger.Sweep, card *tracker.Card) trigger.E
 	if m.needsBody() {
 		e.Body = card.BodyForEvent()
 	}
-	e.Account = card.SetterOf(func(s tracker.Setting) bool { return m.Requires(&e, s) })
+	e.Account = card.SetterOf(func(s tracker.Setting) bool { return m.WithFiles(card).Requires(&e, s) })
 	return e
 }
 
@@ -66,7 +66,7 @@ func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
 	f := NewFacts(e)
 	m.describeFinished(&v, e.After)
 	m.describeState(&v, f, m.boards)
-	m.describeWhen(&v, f)
+	m.WithFiles(card).describeWhen(&v, f)
 	if idle := m.sub.Idle; idle != "" {
 		active := "activity at " + card.LastActive().UTC().Format(time.RFC3339)
 		v.add("idle", !trigger.IdleAt(card, idle).After(e.At), "no activity for "+idle, active, "it has had activity within "+idle+" of that time")
@@ -79,7 +79,9 @@ func (m *Matcher) SweepVerdict(e *trigger.Event, card *tracker.Card) Verdict {
 // applied to all cards; "" if there is none.
 func (m *Matcher) EventField() string {
 	on := &m.sub.On
-	changesState := func(k tracker.Kind) bool { return k == tracker.KindEdited || slices.Contains(stateKinds, k) }
+	changesState := func(k tracker.Kind) bool {
+		return k == tracker.KindEdited || k == tracker.KindPushed || slices.Contains(stateKinds, k)
+	}
 	switch {
 	case m.sub.Sweeps():
 		return ""

@@ -64,6 +64,7 @@ func Faults(s *trigger.Subscription) []tracker.FieldError {
 		f.add("outsiders", "must be %s, %s or %s", trigger.OutsidersHold, trigger.OutsidersAllow, trigger.OutsidersIgnore)
 	}
 	f.checkFilters(s)
+	f.checkCards(s)
 	f.checkCommand(&s.On)
 	f.checkSchedule(s)
 	f.checkDue(s)
@@ -189,6 +190,7 @@ func (f *faults) checkExpressions(s *trigger.Subscription) {
 	if s.When != "" {
 		when, err := compileWhen(s.When, s.On.Zone, FiresOnEvent(s))
 		f.checkBody(s, when)
+		f.checkFiles(s, when)
 		if fault, ok := errors.AsType[*tracker.FieldError](err); ok {
 			*f = append(*f, *fault)
 		}

@@ -212,6 +212,7 @@ func (m *Matcher) describeFilters(v *Verdict, f *Facts, boards map[string]*track
 
 // describeState adds the conditions on the card, except `when`.
 func (m *Matcher) describeState(v *Verdict, f *Facts, boards map[string]*tracker.Board) {
+	m.describeCards(v, f)
 	is, cond := &f.after, &m.sub.If
 	known := f.e.After != nil
 	add := func(name string, set []string, held bool, wanted, found, short string) *Condition {
@@ -268,6 +269,10 @@ func (m *Matcher) describeWhen(v *Verdict, f *Facts) {
 	wanted := m.sub.When + " to be true"
 	if !m.acceptsCard(f.e) || f.e.Source == trigger.SourceVoid {
 		v.add("when", false, wanted, "unknown: the event does not show the card", cardUnknown)
+		return
+	}
+	if why := m.whyUnknown(f.e, f.after.s); why != "" {
+		v.add("when", false, wanted, "false: "+why, why)
 		return
 	}
 	held, err := m.whenHolds(f, &f.after)

@@ -51,12 +51,14 @@ type expression struct {
 	// constant is set if the expression does not use the card or the event. card is set if
 	// it uses the card, after the event or before it.
 	constant, card bool
-	// triage is set if the expression reads labels, assignees, a planning field or the body, and column if it reads the card's column.
+	// triage is set if the expression reads labels, assignees, a field of the tracker or the body, and column if it reads the card's column.
 	triage, column bool
 	// columnTexts are the strings that the expression tests that column against.
 	columnTexts []string
 	// body is set if the expression reads card.body.
 	body bool
+	// pull is set if the expression reads a field of a pull request, and files if that field is the changed paths.
+	pull, files bool
 	// finished is set if the expression reads card.finished.
 	finished bool
 	// message is set if the expression reads the variable message.
@@ -174,6 +176,9 @@ func compileExpression(env func() (*cel.Env, error), source string, maxBytes int
 		limit = textCostMax
 		charges = textCost{}
 	}
+	if x.files {
+		limit = filesCostMax
+	}
 	opts := []cel.ProgramOption{cel.EvalOptions(cel.OptOptimize), cel.CostLimit(limit)}
 	if x.loops {
 		charges = workCost{usual: charges, perUnit: workMax / limit}
@@ -218,6 +223,11 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 				break
 			}
 			x.metered = true
+			if call.FunctionName() == globName {
+				if message := globFault(call.Args()[1]); message != "" {
+					refuse(call.Args()[1], message)
+				}
+			}
 			for i, arg := range call.Args() {
 				x.computedKey = x.computedKey || arg.Kind() != ast.LiteralKind
 				if message := timeArgumentFault(call.FunctionName(), i, arg); message != "" && fault == nil {
@@ -235,6 +245,7 @@ func (x *expression) look(a *ast.AST) (fault *exprError) {
 			x.card = x.card || e.AsSelect().FieldName() == "before"
 			x.triage = x.triage || slices.Contains([]string{"labels", "assignees", "added", "removed", "body"}, e.AsSelect().FieldName())
 			x.triage = x.triage || isPlanningField(e.AsSelect().FieldName())
+			x.notePullField(a.GetType(e.AsSelect().Operand().ID()), e.AsSelect().FieldName())
 			x.column = x.column || slices.Contains([]string{"column", "to"}, e.AsSelect().FieldName())
 			if e.AsSelect().FieldName() == "finished" {
 				x.finished = true
@@ -283,6 +294,9 @@ func firstIssue(issues *cel.Issues, source string) *exprError {
 	}
 	if strings.HasPrefix(first.Message, "undefined field 'finished'") {
 		x.message = "finished can be used only in when, as card.finished"
+	}
+	if strings.HasPrefix(first.Message, "undefined field 'files'") {
+		x.message = "files can be used only in when, as card.pull_request.files"
 	}
 	if strings.HasPrefix(first.Message, "undeclared reference to 'total'") {
 		x.message = "total can be used only in a bot's body, and in the args of a trigger with digest"

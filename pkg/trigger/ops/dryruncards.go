@@ -101,7 +101,7 @@ func (sim simulator) approach(cards map[string]*nearest, e *trigger.Event) {
 	is := &nearest{DryRunVerdict: verdictOn(sim, e)}
 	is.missing = countMissing(&is.Verdict)
 	if slices.ContainsFunc(is.Conditions, func(c match.Condition) bool {
-		return !c.Held && slices.Contains([]string{"on.board", "on.kinds", "on.from", "on.to", "snapshot"}, c.Name)
+		return !c.Held && slices.Contains([]string{"on.board", "on.cards", "on.kinds", "on.from", "on.to", "snapshot"}, c.Name)
 	}) {
 		is.missing += farOff
 	}

@@ -220,7 +220,9 @@ func (x *Explainer) explain(ctx context.Context, tenantID, cardID string, subs [
 		if err := q.answer(ctx); err != nil {
 			return nil, fmt.Errorf("explain card %s/%s for trigger %s: %w", tenantID, cardID, s.ID, err)
 		}
-		out[i].Unrelated = out[i].Row == nil && h.card != nil && !Concerns(s, h.card.BoardID)
+		if out[i].Row == nil && h.card != nil {
+			out[i].Unrelated = !Concerns(s, h.card.BoardID) || !s.On.Cards.Sees(h.card.External)
+		}
 		out[i].Distance = out[i].distance(s, h.card)
 		if i > 0 && time.Now().After(until) {
 			return out[:i], nil // the next page begins with this one, and has more time for it

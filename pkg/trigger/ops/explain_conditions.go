@@ -69,7 +69,7 @@ func (q *question) needs(said *words.Rule) (needs []string) {
 		case "on.command", "on.from", "on.to":
 			needed = true
 		default:
-			needed = !c.Held && (c.OfCard() || c.Name == "on.board")
+			needed = !c.Held && (c.OfCard() || c.Name == "on.board" || c.Name == "on.cards")
 		}
 		if text := said.Condition(c.Name); needed && text != "" {
 			needs = append(needs, text)

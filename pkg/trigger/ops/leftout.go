@@ -177,7 +177,7 @@ func (c *launchCheck) refuses(row *trigger.Effect, m *match.Matcher, card *track
 	e.Before, e.After = nil, now
 	e.Earlier = nil
 	e.Body = card.BodyForEvent()
-	v := m.VerdictOn(c.boards, &e)
+	v := m.WithFiles(card).VerdictOn(c.boards, &e)
 	if i := slices.IndexFunc(v.Unmet(), match.Condition.OfCard); i >= 0 {
 		why.Why = v.Unmet()[i].Short
 	}

@@ -57,6 +57,7 @@ func (x *Explainer) Sample(ctx context.Context, s *trigger.Subscription, dry *Dr
 	if card != nil {
 		out.Card = card.Name()
 		event.Body = cmp.Or(event.Body, card.BodyForEvent())
+		event.Files = cmp.Or(event.Files, card.Files)
 		if event.CurrentBoard, err = x.store.Boards().Get(ctx, s.TenantID, card.BoardID); ignoreNotFound(err) != nil {
 			return nil, fmt.Errorf("sample of trigger %q of %s: %w", s.ID, s.TenantID, err)
 		}

@@ -25,6 +25,7 @@ func New(s *trigger.Subscription, e *trigger.Event, clock trigger.Clock) trigger
 		EventSeq: e.Seq, CardID: e.CardID, CardRev: e.CardRev, Event: *e,
 		CreatedAt: now, UpdatedAt: now, HasThen: !s.Then.IsZero(), LaunchAnyway: e.Kind == trigger.KindSubscriptionRun,
 	}
+	row.Event.Files = nil // an attempt tests the card's current paths
 	if s.Mode == trigger.ModePromote {
 		row.Lane = trigger.LanePromotions
 	}

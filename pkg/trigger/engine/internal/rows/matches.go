@@ -13,6 +13,9 @@ func EventMatches(m *match.Matcher, row *trigger.Effect) (bool, error) {
 	if row.Timer != "" && m.Subscription().Timed() {
 		return true, nil
 	}
+	if m.LacksFiles(&row.Event) { // the attempt decides, once it has read the card
+		return true, nil
+	}
 	return m.Match(&row.Event)
 }
 
