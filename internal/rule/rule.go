@@ -30,6 +30,7 @@ const (
 	To         Field = "on.to"
 	Columns    Field = "if.columns"
 	Board      Field = "on.board"
+	Cards      Field = "on.cards"
 	LabelsAll  Field = "if.labels_all"
 	LabelsAny  Field = "if.labels_any"
 	LabelsNone Field = "if.labels_none"
@@ -74,6 +75,7 @@ func Of(s *trigger.SubscriptionSpec) Rule {
 		{Actors, s.On.Actors},
 		{Sources, texts(s.On.Sources...)},
 		{Board, texts(s.On.BoardID)},
+		{Cards, texts(s.On.Cards)},
 		{When, texts(s.When)},
 		{For, texts(s.For)},
 		{Idle, texts(s.Idle)},

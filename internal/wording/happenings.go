@@ -26,6 +26,7 @@ var Happenings = []struct {
 	{ACard, []tracker.Kind{tracker.KindDeleted}, "is deleted"},
 	{ACard, []tracker.Kind{tracker.KindReview}, "gets a review"},
 	{ACard, []tracker.Kind{tracker.KindPullLinked}, "gets a pull request"},
+	{ACard, []tracker.Kind{tracker.KindPushed}, "is a pull request that is opened or gets a push or another base"},
 	{ACard, []tracker.Kind{tracker.KindMerged}, "has its pull request merged"},
 	{ACard, []tracker.Kind{tracker.KindChangesRequested}, "gets a request for changes"},
 	{ACard, []tracker.Kind{tracker.KindReviewed}, "gets review comments"},

@@ -23,6 +23,7 @@ type subscriptionFlags struct {
 	Bot       *string           `field:"bot" env:"-" help:"The bot. Empty to replace it with --do." placeholder:"BOT"`
 	Kind      input.Names       `field:"on.kinds" env:"-" help:"It fires on events of this kind: card.created, card.moved, …" placeholder:"KIND"`
 	Board     string            `field:"on.board" env:"-" help:"Only on this board. The columns of the other flags are its columns, by name or id." placeholder:"BOARD"`
+	Cards     *string           `field:"on.cards" env:"-" help:"Which cards it sees: issues, pull_requests or all. Empty to remove the choice." placeholder:"WHICH"`
 	From      string            `field:"on.from" env:"-" help:"It fires when a card leaves this column." placeholder:"COLUMN"`
 	To        string            `field:"on.to" env:"-" help:"It fires when a card enters this column." placeholder:"COLUMN"`
 	Command   string            `field:"on.command" env:"-" help:"It fires when a new comment has this command, such as /fix." placeholder:"NAME"`
@@ -62,6 +63,9 @@ func (f *subscriptionFlags) Set(body output.Item) error {
 	resource.SetFields(body, f)
 	if f.Order != nil && *f.Order == "" {
 		body["order"] = nil
+	}
+	if f.Cards != nil && *f.Cards == "" {
+		output.Mapping(body["on"])["cards"] = nil
 	}
 	return errors.Join(setActions(body, "do", f.Do), setActions(body, "then", f.Then))
 }

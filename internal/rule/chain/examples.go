@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // variation changes one thing about an example card.
@@ -49,7 +50,17 @@ func (p pair) likeliest() *tracker.Card {
 		ColumnID:  cmp.Or(cmp.Or(columnsBeforeAction(a.Of)...), unnamed),
 		Labels:    slices.DeleteFunc(labels, tracker.InFold(a.Of.If.LabelsNone)),
 		Assignees: a.Unassign,
+		External:  p.external(),
+		Locked:    a.Lock != nil && !*a.Lock,
 	}
+}
+
+// external makes the examples pull requests if one of the triggers sees nothing else.
+func (p pair) external() *tracker.External {
+	if p.action.Of.On.Cards == trigger.CardsPullRequests || p.target.On.Cards == trigger.CardsPullRequests {
+		return &tracker.External{PullRequest: true}
+	}
+	return nil
 }
 
 func (p pair) variations(likeliest *tracker.Card, whens []exprtext.Tokens) (all []variation) {

@@ -61,6 +61,9 @@ func (p pair) knownOfEdit() knowledge {
 	if a.Move != "" && !match.HasExpression(a.Move) {
 		k.varied = append(k.varied, "card.finished")
 	}
+	if a.Lock != nil {
+		k.varied = append(k.varied, "card.locked")
+	}
 	k.computed(a.AddLabels, "card.labels", "event.added")
 	k.computed(a.RemoveLabels, "event.removed")
 	k.computed(a.Assign, "card.assignees", "event.added")
@@ -165,6 +168,6 @@ func (p pair) syncsLabel() bool {
 		return exprtext.ReadsAny(own, field) && exprtext.ReadsAny(p.target.When, field)
 	}
 	unchanging := paths{"card.title", "card.author", "card.number", "card.external", "card.open_pull_requests"}
-	unchanging = append(unchanging, exprtext.PlanningPaths...)
+	unchanging = slices.Concat(unchanging, exprtext.PlanningPaths, exprtext.PullPaths)
 	return slices.ContainsFunc(unchanging, bothRead) && slices.ContainsFunc(p.action.RemoveLabels, tracker.InFold(p.target.If.LabelsNone))
 }

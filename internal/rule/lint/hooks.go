@@ -22,6 +22,12 @@ func (r *Tenant) warnOfHooks(w *warnings, s *trigger.Subscription) {
 		if !known || early || slices.ContainsFunc(hooks, emits) {
 			continue
 		}
+		if withCards, _ := r.pullTrackers(s); len(withCards) > 0 && slices.Contains(ownPullKinds, kind) {
+			if s.On.Cards.NamesPulls() {
+				continue
+			}
+			needs += ", or on.cards: pull_requests"
+		}
 		w.add(fmt.Sprintf("on.kinds[%d]", i), "no connection of %s can fire %s: it needs %s", scopeOf(s), kind, needs)
 	}
 }

@@ -54,7 +54,7 @@ func awaitsOtherLabel(s *trigger.Subscription, labels []string) bool {
 	if !exprtext.ReadsAny(when, "event.added") || len(labels) > triesMax {
 		return false
 	}
-	m := match.Stored(&trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{On: s.On, When: when}})
+	m := match.Stored(&trigger.Subscription{SubscriptionSpec: trigger.SubscriptionSpec{On: trigger.EventFilter{Kinds: s.On.Kinds}, When: when}})
 	return !slices.ContainsFunc(labels, func(label string) bool {
 		added := &trigger.Event{BoardEvent: tracker.BoardEvent{Kind: tracker.KindLabeled, Added: []string{label}}}
 		holds, err := m.HoldsFor(added, &tracker.Snapshot{})

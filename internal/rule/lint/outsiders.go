@@ -67,6 +67,7 @@ func outsiderEvent(kind tracker.Kind, rights provider.OutsiderRights) *trigger.E
 	e := &trigger.Event{BoardEvent: tracker.BoardEvent{Kind: kind, Account: tracker.Account{ChoosesColumn: rights.ChooseColumn}}}
 	switch kind {
 	case tracker.KindCreated, tracker.KindMoved, tracker.KindLabeled, tracker.KindAssigned, tracker.KindEdited, tracker.KindCommented, tracker.KindActivity:
+	case tracker.KindPushed:
 	case tracker.KindPullLinked, tracker.KindReview, tracker.KindCheckRun, tracker.KindWorkflowRun:
 		e.Notice = &tracker.Notice{PullRequest: "linked"}
 	case tracker.KindUnlabeled, tracker.KindUnassigned:

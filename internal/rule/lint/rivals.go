@@ -29,6 +29,10 @@ func mayShareCard(a, b *trigger.Subscription) bool {
 	if a.On.BoardID != "" && b.On.BoardID != "" && a.On.BoardID != b.On.BoardID {
 		return false
 	}
+	cards := []trigger.Cards{a.On.Cards, b.On.Cards}
+	if slices.Contains(cards, trigger.CardsIssues) && slices.Contains(cards, trigger.CardsPullRequests) {
+		return false
+	}
 	if slices.ContainsFunc(a.If.LabelsAll, tracker.InFold(b.If.LabelsNone)) || slices.ContainsFunc(b.If.LabelsAll, tracker.InFold(a.If.LabelsNone)) {
 		return false
 	}

@@ -139,6 +139,8 @@ func supportOfKinds() (cases []supportCase) {
 			cases = append(cases, supportCase{"on: {kinds: [" + kind + "]}, bot: agent", "on.kinds", row.where})
 		}
 	}
+	// No set-up gives pull requests cards.
+	cases = append(cases, supportCase{"on: {cards: pull_requests, kinds: [pull_request.pushed]}, bot: agent", "on.cards", everywhere})
 	return append(cases, supportCase{spec: `on: {kinds: [card.promoted], actors: ["bot:agent"]}, bot: agent`})
 }
 

@@ -128,6 +128,13 @@ func (r *Tenant) emptyForBoard(s *trigger.Subscription) (empty []emptyVariable) 
 	if !linked && !asksForNone && !slices.ContainsFunc(s.On.Kinds, hasNotice) { // warnOfHooks covers those kinds
 		add("card.open_pull_requests", "without a connection that links pull requests (link_pull_requests)")
 	}
+	switch withCards, _ := r.pullTrackers(s); {
+	case s.On.Cards == trigger.CardsIssues:
+		add("card.pull_request", "with on.cards: issues")
+	case s.On.Cards == trigger.CardsPullRequests, s.ReadsFiles(): // warnOfPulls covers those
+	case len(withCards) == 0:
+		add("card.pull_request", "for all cards: pull requests get cards only from "+needsPullCards)
+	}
 	if len(trackers) == 0 {
 		add("card.external", "for local cards, and "+scopeOf(s)+" has no tracker: use card.number or card.url")
 		if !linked {
@@ -136,7 +143,7 @@ func (r *Tenant) emptyForBoard(s *trigger.Subscription) (empty []emptyVariable) 
 		return empty
 	}
 	if !slices.ContainsFunc(trackers, func(t BoardTracker) bool { return t.PullRequests }) {
-		add("card.external.pull_request", "for all cards: only a connection to GitHub with pull_requests: true gives pull requests cards")
+		add("card.external.pull_request", "for all cards: pull requests get cards only from "+needsPullCards)
 	}
 	if kinds := match.KindsOf(s); len(kinds) == 0 || slices.ContainsFunc(kinds, trigger.HasCard) {
 		add("actor.name", "for people on "+trackers[0].Title()+": use actor.login")

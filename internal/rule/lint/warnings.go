@@ -79,6 +79,8 @@ func (r *Tenant) check(s *trigger.Subscription) warnings {
 	r.warnOfSlackArgs(&w, s)
 	r.warnOfRepetition(&w, s)
 	r.warnOfHooks(&w, s)
+	r.warnOfPulls(&w, s)
+	warnOfGlobs(&w, s)
 	r.warnOfPayload(&w, s)
 	r.warnOfPeople(&w, s)
 	r.warnOfWhen(&w, s)

@@ -83,9 +83,11 @@ func readTerm(e exprsource.Expr, scope Scope) (Term, bool) {
 	if not {
 		e = e.Slice(1, len(e.Tokens)).Unwrapped()
 	}
-	alternatives := e.Split("||")
+	macro, test := cutLoop(e)
+	alternatives := test.Split("||")
 	for _, p := range patterns() {
-		if !scope.Allows(p.Phrase) || (len(alternatives) > 1 && !p.TakesList()) {
+		fitsCount := len(alternatives) == 1 || p.TakesList()
+		if !scope.Allows(p.Phrase) || p.overFiles != macro || !fitsCount {
 			continue
 		}
 		t := Term{ID: p.ID, Not: not != p.not}
@@ -94,6 +96,20 @@ func readTerm(e exprsource.Expr, scope Scope) (Term, bool) {
 		}
 	}
 	return Term{}, false
+}
+
+// cutLoop returns the macro and the test of a loop over the changed paths. Any other expression is its own test.
+func cutLoop(e exprsource.Expr) (macro string, test exprsource.Expr) {
+	const macroAt = 6          // it follows the three names of the list, each with a dot
+	const testAt = macroAt + 4 // it follows the macro, a parenthesis, the variable and a comma
+	last := len(e.Tokens) - 1
+	if last <= testAt || e.Tokens[:macroAt].String() != string(exprtext.PullFiles)+"." {
+		return "", e
+	}
+	if e.Tokens[macroAt+1:testAt].String() != "(f," || e.Closing(macroAt+1) != last {
+		return "", e
+	}
+	return e.Tokens[macroAt].Text, e.Slice(testAt, last)
 }
 
 // fill reports whether an expression has the tokens of a pattern, and gives the term what stands in its holes.
@@ -117,6 +133,10 @@ func (t *Term) fill(pattern exprtext.Tokens, e exprsource.Expr) bool {
 			days, err := ParseDays(value)
 			fits = err == nil && strings.HasSuffix(value, "h")
 			t.Days = days
+		case "LINES":
+			lines, err := ParseLines(e.Slice(i, len(e.Tokens)).String())
+			fits = err == nil
+			t.Lines = lines
 		case "ZONE":
 			fits = value != "" && (t.Zone == "" || t.Zone == value)
 			t.Zone = value

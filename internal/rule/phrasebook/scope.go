@@ -17,6 +17,7 @@ const (
 	card Scope = 1 << iota
 	clock
 	body
+	files
 	comment
 	actor
 	pull
@@ -49,7 +50,7 @@ func ScopeAs(t ruletype.Type, s *trigger.SubscriptionSpec) Scope {
 	case t.OnEdge():
 		return card
 	case t.SelectsCards():
-		return card | clock | body
+		return card | clock | body | files
 	}
 	kinds := match.KindsOf(&trigger.Subscription{SubscriptionSpec: *s})
 	scope := card | clock
@@ -68,9 +69,10 @@ func ScopeAs(t ruletype.Type, s *trigger.SubscriptionSpec) Scope {
 		}
 	}
 	grant(body, every(func(k tracker.Kind) bool { return k == tracker.KindCreated || k == tracker.KindEdited }))
+	grant(files, every(func(k tracker.Kind) bool { return k == tracker.KindPushed }))
 	grant(comment, some(tracker.KindCommented))
 	grant(actor, every(func(k tracker.Kind) bool { return trigger.SourceOf(k) == trigger.SourceBoard }))
-	grant(pull, every(func(k tracker.Kind) bool { return strings.HasPrefix(string(k), "pull_request.") }))
+	grant(pull, every(func(k tracker.Kind) bool { return strings.HasPrefix(string(k), "pull_request.") }) && !some(tracker.KindPushed))
 	// event.added and event.removed have either labels or people, so only the kinds say which.
 	labels := some(tracker.KindLabeled, tracker.KindUnlabeled)
 	people := some(tracker.KindAssigned, tracker.KindUnassigned)

@@ -28,6 +28,13 @@ const (
 	Finished     ID = "finished"
 	OpenPull     ID = "open-pull"
 	FromRun      ID = "from-run"
+	Locked       ID = "locked"
+	Draft        ID = "draft"
+	Merged       ID = "merged"
+	Base         ID = "base"
+	Larger       ID = "larger"
+	AnyFile      ID = "any-file"
+	AllFiles     ID = "all-files"
 	Milestone    ID = "milestone"
 	AnyMilestone ID = "any-milestone"
 	Type         ID = "type"
@@ -39,16 +46,21 @@ const (
 	Outsider     ID = "outsider"
 )
 
+// OwnPullTopic is the topic of the phrases about a card that is a pull request.
+const OwnPullTopic = "pull request"
+
 // Takes says what a phrase asks for.
 type Takes int
 
-// What phrases ask for. The first three are lists, of which one entry has to match.
+// What phrases ask for. All but Days and Lines are lists, of which one entry has to match.
 const (
 	Nothing Takes = iota
 	Texts
 	Labels
 	People
+	Patterns
 	Days
+	Lines
 )
 
 // Words has a text for a phrase, and one for its negation. {} stands for the value.
@@ -77,14 +89,17 @@ type Phrase struct {
 	// source is the expression, with these holes:
 	//
 	//	TEXT   a value as fold returns it
-	//	NAME   a value as it was typed, because `in` folds it
+	//	NAME   a value as it was typed, because `in` folds it or its case counts
 	//	HOURS  the days, as a duration
+	//	LINES  the number of lines
 	//	ZONE   the time zone
 	source string
 	// negation replaces the source with a ! before it.
 	negation string
 	// simpler is read like source. It is how people and earlier versions write the phrase.
 	simpler string
+	// overFiles is the macro that applies the source to each changed path, which the source calls f.
+	overFiles string
 }
 
 const (
@@ -174,6 +189,34 @@ var table = []Phrase{
 		ID: FromRun, Topic: "pulls", Listed: true, needs: pull, source: `event.notice.from_run`,
 		Clause:    Words{"a bot’s run opened the pull request", "no bot’s run opened the pull request"},
 		Attribute: Words{"from a bot’s run", "not from a bot’s run"},
+	},
+	{
+		ID: Locked, Topic: "state", ListedNot: true, needs: card, source: `card.locked`,
+		Clause: Words{"it is locked", "it is not locked"}, Attribute: Words{"that is locked", "that is not locked"},
+	},
+	{
+		ID: Draft, Topic: OwnPullTopic, ListedNot: true, needs: card, source: `card.pull_request.draft`,
+		Clause: Words{"it is a draft", "it is not a draft"}, Attribute: Words{"that is a draft", "that is not a draft"},
+	},
+	{
+		ID: Merged, Topic: OwnPullTopic, Listed: true, needs: card, source: `card.pull_request.merged`,
+		Clause: Words{"it is merged", "it is not merged"}, Attribute: Words{"that is merged", "that is not merged"},
+	},
+	{
+		ID: Base, Topic: OwnPullTopic, Takes: Texts, Listed: true, needs: card, source: `card.pull_request.base == NAME`,
+		Clause: Words{"its base branch is {}", "its base branch is not {}"}, Attribute: Words{"for {}", "not for {}"},
+	},
+	{
+		ID: Larger, Topic: OwnPullTopic, Takes: Lines, Listed: true, needs: card, source: `card.pull_request.additions + card.pull_request.deletions > LINES`,
+		Clause: Words{"it changes more than {}", "it changes at most {}"}, Attribute: Words{"of more than {}", "of at most {}"},
+	},
+	{
+		ID: AnyFile, Topic: OwnPullTopic, Takes: Patterns, Listed: true, needs: files, source: `glob(f, NAME)`, overFiles: "exists",
+		Clause: Words{"a changed file matches {}", "no changed file matches {}"}, Attribute: Words{"that changes {}", "that does not change {}"},
+	},
+	{
+		ID: AllFiles, Topic: OwnPullTopic, Takes: Patterns, Listed: true, needs: files, source: `glob(f, NAME)`, overFiles: "all",
+		Clause: Words{"all changed files match {}", "not all changed files match {}"}, Attribute: Words{"that only changes {}", "that changes more than {}"},
 	},
 	planning(Milestone), planned(AnyMilestone, Milestone),
 	planning(Type), planned(AnyType, Type),

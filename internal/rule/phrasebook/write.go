@@ -10,6 +10,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/text/duration"
 	"github.com/triggerd/triggerd/internal/text/exprsource"
+	"github.com/triggerd/triggerd/internal/text/exprtext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -20,6 +21,7 @@ type Term struct {
 	// Values are the alternatives of a phrase that takes a list.
 	Values []string
 	Days   int
+	Lines  int
 	// Zone is the time zone of a phrase that has one.
 	Zone string
 }
@@ -61,10 +63,14 @@ func (t Term) String() string {
 		}
 		// A replacer never searches what it has inserted, so a value can't fill another hole.
 		holes := strings.NewReplacer(
-			"TEXT", text, "NAME", exprsource.Quote(value), "HOURS", fmt.Sprintf(`"%dh"`, 24*t.Days), "ZONE", exprsource.Quote(cmp.Or(t.Zone, "UTC")))
+			"TEXT", text, "NAME", exprsource.Quote(value), "LINES", strconv.Itoa(t.Lines),
+			"HOURS", fmt.Sprintf(`"%dh"`, 24*t.Days), "ZONE", exprsource.Quote(cmp.Or(t.Zone, "UTC")))
 		alternatives = append(alternatives, holes.Replace(p.source))
 	}
 	source := strings.Join(alternatives, " || ")
+	if p.overFiles != "" && source != "" {
+		source = p.loopStart() + source + ")"
+	}
 	switch {
 	case !t.Not || source == "":
 		return source
@@ -78,7 +84,38 @@ func (t Term) String() string {
 var binaryOperators = []string{"?", "||", "&&", "==", "!=", "<", "<=", ">", ">=", "in"}
 
 // TakesList reports whether the phrase asks for a list.
-func (p *Phrase) TakesList() bool { return p.Takes != Nothing && p.Takes != Days }
+func (p *Phrase) TakesList() bool { return p.Takes != Nothing && p.Takes != Days && p.Takes != Lines }
+
+// loopStart returns what precedes the alternatives of a phrase about the changed paths.
+func (p *Phrase) loopStart() string { return string(exprtext.PullFiles) + "." + p.overFiles + "(f, " }
+
+// SplitPatterns reads a list of patterns with commas. A comma within braces belongs to its pattern.
+func SplitPatterns(typed string) (patterns []string) {
+	for typed != "" {
+		end := PatternEnd(typed)
+		if pattern := Clean(typed[:end]); pattern != "" {
+			patterns = append(patterns, pattern)
+		}
+		typed = strings.TrimPrefix(typed[end:], ",")
+	}
+	return patterns
+}
+
+// PatternEnd returns the length of the first pattern in such a list.
+func PatternEnd(list string) int {
+	depth := 0
+	for i, c := range list {
+		switch {
+		case c == '{':
+			depth++
+		case c == '}':
+			depth--
+		case c == ',' && depth <= 0:
+			return i
+		}
+	}
+	return len(list)
+}
 
 // Clean returns a typed value as a term holds it: on one line, and without surrounding spaces.
 func Clean(value string) string {
@@ -108,4 +145,15 @@ func ParseDays(typed string) (int, error) {
 		return 0, errDays
 	}
 	return days, nil
+}
+
+var errLines = errors.New("must be a whole number of lines, such as 500")
+
+// ParseLines reads a number of lines as people type it: 1000 or 1,000.
+func ParseLines(typed string) (int, error) {
+	lines, err := strconv.Atoi(strings.ReplaceAll(strings.TrimSpace(typed), ",", ""))
+	if err != nil || lines < 0 {
+		return 0, errLines
+	}
+	return lines, nil
 }

@@ -49,6 +49,7 @@ func (r *Rule) Caption(name string) Phrase {
 func (r *Rule) subject() Phrase {
 	// The caption's position says where the card is, and the zone only concerns the action. `when` follows the occasion.
 	cs := r.Clauses.Without(rule.Board, rule.To, rule.Columns, rule.Zone, rule.When)
+	cs = cs.Without(rule.Cards) // the noun says it
 	if !r.Type.Timed() {
 		cs = cs.Without(rule.Kinds, rule.Command) // occasion says them
 	}
@@ -68,10 +69,10 @@ func (r *Rule) subject() Phrase {
 // occasion names the event and the card that the clauses describe. It is nil for events without a short name.
 func (r *Rule) occasion(cs rule.Clauses) Phrase {
 	onCard := func(event Phrase, cs rule.Clauses) Phrase {
-		if len(cs) == 0 {
+		if len(cs) == 0 && !r.Clauses.Has(rule.Cards) {
 			return event
 		}
-		return say("{} on a card{}", event, r.described(cs))
+		return say("{} on {}{}", event, r.aCard(), r.described(cs))
 	}
 	enters := r.firesOnlyOn(tracker.KindCreated, tracker.KindMoved)
 	switch labels, rest := r.added(cs); {
@@ -84,11 +85,11 @@ func (r *Rule) occasion(cs rule.Clauses) Phrase {
 	case labels != nil:
 		return onCard(say("adding {}", labels), rest)
 	case r.firesOnlyOn(tracker.KindCreated):
-		return say("a new card{}", r.described(cs))
+		return say("a new {}{}", r.card(), r.described(cs))
 	case r.firesOnlyOn(tracker.KindMoved) && cs.Has(rule.From):
-		return say("a card{}", r.described(cs))
+		return say("{}{}", r.aCard(), r.described(cs))
 	case r.firesOnlyOn(tracker.KindMoved):
-		return say("a moved card{}", r.described(cs))
+		return say("a moved {}{}", r.card(), r.described(cs))
 	case r.Type.OnEdge(), enters && r.namesColumn():
 		return r.matchingCard(cs)
 	}
@@ -99,15 +100,16 @@ func (r *Rule) occasion(cs rule.Clauses) Phrase {
 func (r *Rule) matchingCard(cs rule.Clauses) Phrase {
 	switch {
 	case r.Type == ruletype.Idle && !r.namesColumn(): // it skips terminal columns
-		return say("an open card{}", r.described(cs))
+		return say("an open {}{}", r.card(), r.described(cs))
 	case len(cs) == 0 && r.Type != ruletype.Idle:
-		return plain("any card")
+		return say("any {}", r.card())
+	case r.Clauses.Has(rule.Cards): // it needs the noun
 	case len(cs) == 1 && cs.Has(rule.LabelsAll):
 		return join(r.required(cs), "and")
 	case len(cs) == 1 && cs.Has(rule.LabelsAny):
 		return join(r.required(cs), "or")
 	}
-	return say("a card{}", r.described(cs))
+	return say("{}{}", r.aCard(), r.described(cs))
 }
 
 func (r *Rule) namesColumn() bool { return r.Clauses.Has(rule.To) || r.Clauses.Has(rule.Columns) }

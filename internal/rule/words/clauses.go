@@ -65,6 +65,10 @@ var clauses = map[rule.Field]entry{
 		outline:   "on {}",
 		condition: listing("the card is on the board {}", (*Rule).resource, "or"),
 	},
+	rule.Cards: { // see Noun
+		outline:   "cards: {}",
+		condition: func(r *Rule, _ []string) Phrase { return say("the card is {}", r.aCard()) },
+	},
 	rule.LabelsAll: {
 		outline:   "with {}",
 		attribute: listing("with {}", (*Rule).label, "and"),

@@ -33,7 +33,7 @@ var shapes = map[ruletype.Type][]string{
 
 // samples are tried for every field. Decoding and validation reject those that don't fit.
 var samples = []string{
-	`"review"`, `"Asia/Tokyo"`, `"0 8 * * 1"`, `"2d"`, `"card.number > 2"`, `true`, `2`,
+	`"review"`, `"issues"`, `"pull_requests"`, `"all"`, `"Asia/Tokyo"`, `"0 8 * * 1"`, `"2d"`, `"card.number > 2"`, `true`, `2`,
 	`["review"]`, `["board"]`, `["custom"]`, `["external"]`, `["card.created"]`, `["card.labeled"]`, `["card.moved","card.deleted"]`,
 }
 

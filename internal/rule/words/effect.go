@@ -46,7 +46,7 @@ func (r *Rule) deed() Phrase {
 	case s.Do != nil:
 		return plain(r.Does(s.Do))
 	case r.Type == ruletype.Digest:
-		return say("send {} a digest of the cards{}", strong(cmp.Or(s.BotID, "a bot")), r.swept())
+		return say("send {} a digest of the {}{}", strong(cmp.Or(s.BotID, "a bot")), plain(NounFor(s.On.Cards).Many), r.swept())
 	case s.BotID == "":
 		return plain("launch a bot")
 	case s.Mode == trigger.ModePromote && s.ToColumn != "":

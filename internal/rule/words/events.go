@@ -1,6 +1,7 @@
 package words
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -20,7 +21,7 @@ func (r *Rule) events(cs rule.Clauses) Phrase {
 	cs = cs.Without(rule.From, rule.To) // the verbs name them
 	kinds := r.kinds()
 	if labels, rest := r.added(cs); labels != nil {
-		return say("{} is added to a card{}", labels, r.described(rest))
+		return say("{} is added to {}{}", labels, r.aCard(), r.described(rest))
 	}
 	verbs := r.verbs(cs)
 	switch {
@@ -28,12 +29,12 @@ func (r *Rule) events(cs rule.Clauses) Phrase {
 		verbs[tracker.KindCreated] = say("is created{}", r.place(cs.Without(rule.Board)))
 		cs = cs.Without(rule.Columns)
 	case r.Clauses.Has(rule.To) && r.firesOnlyOn(tracker.KindCreated, tracker.KindMoved):
-		return say("a card{} enters {}", r.described(cs), r.column(r.spec.On.To))
+		return say("{}{} enters {}", r.aCard(), r.described(cs), r.column(r.spec.On.To))
 	}
 	described := r.described(cs)
 	var forCard Phrase
-	if len(described) > 0 {
-		forCard = say(" for a card{}", described)
+	if len(described) > 0 || cs.Has(rule.Cards) {
+		forCard = say(" for {}{}", r.aCard(), described)
 	}
 	var all []Phrase
 	for _, subject := range []string{wording.ACard, "something", "a launch", "a run", "a bot", "a problem"} {
@@ -52,7 +53,7 @@ func (r *Rule) events(cs rule.Clauses) Phrase {
 		switch {
 		case len(does) == 0:
 		case subject == wording.ACard:
-			all = append(all, say("a card{} {}", described, join(does, "or")))
+			all = append(all, say("{}{} {}", r.aCard(), described, join(does, "or")))
 		default:
 			all = append(all, say("{} {}{}", plain(subject), join(does, "or"), forCard))
 		}
@@ -68,6 +69,9 @@ func (r *Rule) events(cs rule.Clauses) Phrase {
 func (r *Rule) verbs(cs rule.Clauses) map[tracker.Kind]Phrase {
 	on := &r.spec.On
 	verbs := make(map[tracker.Kind]Phrase)
+	if on.Cards == trigger.CardsPullRequests {
+		maps.Copy(verbs, ownPullVerbs)
+	}
 	if labels := r.required(cs); len(labels) > 0 {
 		verbs[tracker.KindLabeled] = say("gets {}", join(labels, "or"))
 	}

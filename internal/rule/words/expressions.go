@@ -71,6 +71,10 @@ func termWords(t phrasebook.Term, words phrasebook.Words) Phrase {
 		return plain(pattern)
 	case phrasebook.Days:
 		return plain(nearDays.Replace(say(pattern, plain(wording.Plural(t.Days, "day"))).String()))
+	case phrasebook.Lines:
+		return say(pattern, plain(wording.Plural(t.Lines, "line")))
+	case phrasebook.Patterns:
+		value = code
 	case phrasebook.Labels:
 		value = func(text string) Phrase { return Phrase{{Label, text}} }
 	case phrasebook.People:

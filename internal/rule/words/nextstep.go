@@ -40,6 +40,9 @@ func (is *Issue) StartsAgent(s *trigger.Subscription) bool {
 	if !is.launchesAgent(s) || !r.Type.HasCard() || !slices.ContainsFunc(is.Board.Columns, isOpen) {
 		return false
 	}
+	if !s.On.Cards.Sees(is.Card.External) {
+		return false
+	}
 	isChange := func(k tracker.Kind) bool { return k != tracker.KindDeleted && slices.Contains(tracker.Kinds(), k) }
 	return !r.Clauses.Has(rule.Kinds) || slices.ContainsFunc(s.On.Kinds, isChange)
 }
@@ -191,5 +194,6 @@ func (is *Issue) event(change *tracker.BoardEvent, actor tracker.Actor, before *
 	e.Before = before
 	e.After = card.Snapshot()
 	e.Body = card.BodyForEvent()
+	e.Files = card.Files
 	return e
 }

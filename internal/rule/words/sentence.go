@@ -27,9 +27,9 @@ func (r *Rule) cause() Phrase {
 	case ruletype.Schedule, ruletype.Digest: // a digest's effect names the cards
 		return scheduleWords(on.Schedule, on.Zone)
 	case ruletype.Sweep:
-		return say("{}, for each card{}", scheduleWords(on.Schedule, on.Zone), r.swept())
+		return say("{}, for each {}{}", scheduleWords(on.Schedule, on.Zone), r.card(), r.swept())
 	case ruletype.Idle:
-		return say("When a card{} has had no activity for {}{}{}", r.described(cs), span(r.spec.Idle), r.timerStart(), r.asides(cs))
+		return say("When {}{} has had no activity for {}{}{}", r.aCard(), r.described(cs), span(r.spec.Idle), r.timerStart(), r.asides(cs))
 	case ruletype.Timer:
 		state, rest := r.state(cs)
 		return say("When {} for {}{}{}", state, span(r.spec.For), r.timerStart(), r.asides(rest))
@@ -94,13 +94,13 @@ func (r *Rule) state(cs rule.Clauses) (Phrase, rule.Clauses) {
 	besidesWhen, _ := r.inPosition(cs.Without(rule.When), asPredicate)
 	switch {
 	case len(besidesWhen) > 0:
-		return say("a card{} {}", r.place(cs), join(predicates, "and")), rest
+		return say("{}{} {}", r.aCard(), r.place(cs), join(predicates, "and")), rest
 	case cs.Has(rule.To) || cs.Has(rule.Columns):
-		return say("a card is{}", join(append([]Phrase{r.place(cs)}, predicates...), "and")), rest
+		return say("{} is{}", r.aCard(), join(append([]Phrase{r.place(cs)}, predicates...), "and")), rest
 	case len(r.when().Terms) > 0:
-		return say("a card{} is new or changes so that {}", r.place(cs), r.expression(r.spec.When)), rest
+		return say("{}{} is new or changes so that {}", r.aCard(), r.place(cs), r.expression(r.spec.When)), rest
 	}
-	return say("{} becomes true for a card{}", code(r.spec.When), r.place(cs)), rest
+	return say("{} becomes true for {}{}", code(r.spec.When), r.aCard(), r.place(cs)), rest
 }
 
 // described follows "a card": " in Ready with bug". It is empty if any card will do.

@@ -11,6 +11,7 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/connection"
 	"github.com/triggerd/triggerd/pkg/server/config"
 	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
 	"github.com/triggerd/triggerd/pkg/trigger/ops"
 )
 
@@ -31,6 +32,8 @@ type HookStatus struct {
 	HasToken      bool      `json:"has_token,omitempty" doc:"triggerd has a token for the tracker, or the private key of a GitHub App"`
 	// GitHub is read with a single hook only.
 	GitHub *HookGitHub `json:"github,omitempty" doc:"the state of the sync with the tracker, whichever it is, if there is a token. Omitted in lists"`
+
+	Warnings []match.Warning `json:"warnings,omitempty" doc:"with pull_requests: the triggers that lack on.cards"`
 }
 
 // HookGitHub says how far the cards of a hook follow GitHub (docs/github.md).
@@ -100,7 +103,7 @@ func newHook(refs *config.References, h *trigger.Hook) Hook {
 		path = ""
 	}
 	return Hook{Named: config.Named{Name: h.Name()}, HookSpec: config.Shown(h.HookSpec), HookStatus: HookStatus{
-		Status{h.Revision, h.UpdatedAt, config.Dangling(refs, &config.Hooks, h)}, path, h.RotatingSince, h.HasToken(), nil,
+		Status{h.Revision, h.UpdatedAt, config.Dangling(refs, &config.Hooks, h)}, path, h.RotatingSince, h.HasToken(), nil, refs.HookWarnings(h),
 	}}
 }
 

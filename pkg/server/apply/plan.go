@@ -119,6 +119,8 @@ type tenantPlan struct {
 	// last are the steps that remove columns. They follow those of the resources that still
 	// refer to the columns.
 	last []step
+	// gainsPulls has the hooks whose changes turn on pull_requests. Their warnings depend on the planned triggers.
+	gainsPulls map[*Change]*trigger.Hook
 }
 
 func (t *tenantPlan) planAll(ctx context.Context) error {
@@ -143,10 +145,14 @@ func (t *tenantPlan) planAll(ctx context.Context) error {
 		return slices.ContainsFunc(t.spec.Projections, func(s Projection) bool { return s.Name == p.Name() })
 	})
 	items := t.spec.items(t.path)
+	t.gainsPulls = make(map[*Change]*trigger.Hook)
 	err = errors.Join(
 		planKind(ctx, t, &config.Boards, items), planKind(ctx, t, &config.Bots, items), planKind(ctx, t, &config.Hooks, items),
 		planKind(ctx, t, &config.Subscriptions, items), planKind(ctx, t, &config.Projections, items),
 	)
+	for c, hook := range t.gainsPulls {
+		c.Warnings = append(c.Warnings, t.refs.HookWarnings(hook)...)
+	}
 	t.steps = append(t.steps, t.last...)
 	return err
 }
@@ -296,6 +302,9 @@ func planKind[T any](ctx context.Context, t *tenantPlan, k *config.Kind[T], all 
 			t.refs.Planned = append(t.refs.Planned, *v)
 		case *trigger.Hook:
 			t.refs.PlannedHooks = append(t.refs.PlannedHooks, *v)
+			if v.PullRequests && (was == nil || !any(was).(*trigger.Hook).PullRequests) {
+				t.gainsPulls[c] = v
+			}
 		case *trigger.Projection:
 			t.refs.Projections = append(t.refs.Projections, *v)
 		}

@@ -252,7 +252,7 @@ func (q *whyNot) wants(v *match.Verdict) (out []want) {
 	for i := range v.Conditions {
 		c := &v.Conditions[i]
 		text := said.Condition(c.Name)
-		obvious := slices.Contains([]string{"actor", "edge", "on.board"}, c.Name)
+		obvious := slices.Contains([]string{"actor", "edge", "on.board", "on.cards"}, c.Name)
 		if text == "" || (c.Held && obvious) {
 			continue
 		}

@@ -10,7 +10,9 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/providers"
 	"github.com/triggerd/triggerd/internal/service/client"
 	"github.com/triggerd/triggerd/internal/text/checktext"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/server/api"
+	"github.com/triggerd/triggerd/pkg/server/web/internal/editor"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -185,11 +187,16 @@ func (p *Pages) connectOptionsSave(c *call) (string, error) {
 		c.PostForm = url.Values{} // the other person's values are shown, rather than overwritten unseen
 		return "", formConflict("nothing was saved, because someone else changed this connection in the meantime. These are its options now")
 	}
+	hadPullCards := hook.PullRequests
 	for _, o := range hookOptions(&hook) {
 		o.set(c.PostForm.Get(o.Name))
 	}
-	_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: hook, IfMatch: etag}, nil)
+	var saved api.Hook
+	_, err = c.api.Do(c.Context(), client.Request{Method: http.MethodPut, Path: path, Body: hook, IfMatch: etag}, &saved)
 	c.say("Saved the options.")
+	if !hadPullCards && len(saved.Warnings) > 0 {
+		c.said.Text += " " + wording.Sentence(editor.FormWords("", saved.Warnings[0].Message))
+	}
 	return c.to("connect", hook.Name), err
 }
 

@@ -78,10 +78,7 @@ func (c *call) fillTemplate(name string) (d *templatePage, err error) {
 	d.Board = board.Name
 	d.People = c.knownPeople(d.Board)
 	d.Answers = make(map[string]string)
-	if d.hooks, err = all[api.Hook](c, "hooks"); err != nil {
-		return nil, err
-	}
-	d.hooks = slices.DeleteFunc(d.hooks, func(h api.Hook) bool { return h.BoardID != d.Board })
+	d.hooks = slices.DeleteFunc(slices.Clone(d.words.Hooks), func(h api.Hook) bool { return h.BoardID != d.Board })
 	for _, ask := range d.Asks {
 		if ask.Example == droppedColumn {
 			d.Answers[ask.Field()] = d.chooseNotPlanned(ask, board)

@@ -129,6 +129,9 @@ func (c *call) wholeVocabulary() (words *editor.Vocabulary, err error) {
 	if words, err = c.vocabulary(); err == nil {
 		words.Triggers, err = all[api.Subscription](c, "subscriptions")
 	}
+	if err == nil {
+		words.Hooks, err = all[api.Hook](c, "hooks")
+	}
 	return words, err
 }
 

@@ -47,6 +47,9 @@ func (c Progress) Report(ctx context.Context, a *call.APIClient, made *api.Conne
 	if err := a.SayAll(lines); err != nil {
 		return err
 	}
+	for _, warning := range made.Hook.Warnings {
+		a.Note("warning: %s", warning)
+	}
 	return c.follow(ctx, a, made.Hook.Name, made.Steps)
 }
 

@@ -53,6 +53,7 @@ var starts = []struct {
 	{eventIdle, "nothing happens to a card", nil},
 	{"commented", "someone comments", []tracker.Kind{tracker.KindCommented}},
 	{eventCommand, "someone gives the command", nil},
+	{eventPushed, "a pull request is opened or gets a push", []tracker.Kind{tracker.KindPushed}},
 	{"linked", "a pull request is linked", []tracker.Kind{tracker.KindPullLinked}},
 	{"merged", "a pull request is merged", []tracker.Kind{tracker.KindMerged}},
 	{"revise", "a pull request needs another round", []tracker.Kind{tracker.KindChangesRequested, tracker.KindReviewed, tracker.KindChecksFailed, tracker.KindConflicted}},
@@ -89,6 +90,7 @@ const (
 	eventLabeled   = "labeled"
 	eventRelabeled = "relabeled"
 	eventActivity  = "activity"
+	eventPushed    = "pushed"
 	eventIdle      = "idle"
 	eventSweep     = "sweep"
 	eventProblem   = "problem"

@@ -165,6 +165,7 @@ func (b *Builder) apply() {
 	}
 	s.When = d.when()
 	b.applyEvent()
+	b.applyCards()
 	b.applyType()
 	b.applyBot()
 	b.applyActions()

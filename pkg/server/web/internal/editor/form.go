@@ -223,6 +223,9 @@ func (b *Builder) reshape(edited url.Values) {
 		*d.board() = edited.Get("on.board")
 		d.Reshaped = true
 	}
+	if edited.Has(cardsField) {
+		d.Chosen.Cards = trigger.Cards(edited.Get(cardsField))
+	}
 	if edited.Has("bot") {
 		d.Bot = edited.Get("bot")
 	}

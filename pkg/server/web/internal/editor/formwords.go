@@ -17,7 +17,7 @@ var fieldLabels = map[string]string{
 	"if.labels_all": "Has the label", "if.labels_any": "Has one of the labels", "if.labels_none": "But not", "if.assignees": "Assigned to",
 	"when": "Extra condition", "for": "Duration", "consume": "The label", "args": "What the bot receives", "to_column": "Column of the assigned card",
 	"on_leave": "If the card is taken back", "max_per_card": "Launches per card per day", "max_per_minute": "Firings per minute",
-	"idle": "Time without activity", "args.text": "Message", "outsiders": "If an outsider starts it",
+	cardsField: "Which cards", "idle": "Time without activity", "args.text": "Message", "outsiders": "If an outsider starts it",
 
 	"do": "Action", "do.move": "Move to", "do.add_labels": "Add labels", "do.remove_labels": "Remove labels", "do.assign": "Assign",
 	"do.unassign": "Unassign", "do.comment": "Comment", "do.create.title": "Title", "do.create.board": "On the board",

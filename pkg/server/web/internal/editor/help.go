@@ -8,6 +8,7 @@ var fieldSections = map[string]string{
 	"disabled": "docs/triggers.md#pause-disable-or-delete",
 
 	"on":          "docs/triggers.md#event-triggers",
+	"on.cards":    "docs/pull-request-rules.md#choose-issues-or-pull-requests",
 	"on.command":  "docs/triggers.md#commands",
 	"on.actors":   "docs/triggers.md#actors",
 	"on.schedule": "docs/time.md#schedules",

@@ -77,6 +77,11 @@ func (b *Builder) Lines() []line {
 	excludes := board != "" && (cardless(b.Event) || !Offers(b.boardMenu(""), board))
 	if len(b.Boards) > 1 || excludes {
 		out = append(out, line{Word: "On", Parts: []Control{{Name: "on.board", Label: "Board", Value: board, Options: withValue(b.boardMenu("any board"), board), Wrong: b.wrong("on.board", 0)}}})
+		out = append(out, b.cardsLines("for")...)
+	} else {
+		out = b.cardsLines("For")
+	}
+	if len(out) > 0 {
 		when.Word = "when"
 	}
 	out = append(out, when)
@@ -123,11 +128,11 @@ func (b *Builder) sweptLine() line {
 		columns = []Control{b.column("on.to", "in", "Column", b.Spec.On.To, 0)}
 	}
 	if b.Draft.acts() {
-		columns[0].Before = "each card in"
+		columns[0].Before = b.withNoun("each card in")
 		return line{Word: "for", Parts: columns}
 	}
 	digest := Control{Name: "digest", Label: "One by one, or a digest", Value: flagText(b.Spec.Digest), Wrong: b.wrong("digest", 0)}
-	digest.Options = []Option{{"", "each card"}, {flagText(true), "a digest of the cards"}}
+	digest.Options = []Option{{"", b.withNoun("each card")}, {flagText(true), b.withNoun("a digest of the cards")}}
 	return line{Word: "for", Parts: append([]Control{digest}, columns...)}
 }
 
@@ -233,7 +238,7 @@ func (b *Builder) startMenu() []Option {
 	var out []Option
 	for _, s := range starts {
 		if s.value == b.Draft.Opened || !slices.Contains(formerStarts, s.value) {
-			out = append(out, Option{s.value, s.words})
+			out = append(out, Option{s.value, b.withNoun(s.words)})
 		}
 	}
 	if on := &b.Draft.On; b.Draft.Opened == eventOther {

@@ -20,7 +20,7 @@ import (
 type phrase struct {
 	ID  phrasebook.ID `json:"id"`
 	Not bool          `json:"not"`
-	// Typed is the list or the number of days, as the input has it.
+	// Typed is the list or the number, as the input has it.
 	Typed string `json:"typed"`
 	// Zone is empty if the phrase follows the trigger's time zone.
 	Zone string `json:"zone"`
@@ -63,8 +63,11 @@ func (d *Draft) openWhen() {
 	d.Code = when.Code
 	for _, t := range when.Terms {
 		p := phrase{ID: t.ID, Not: t.Not, Typed: strings.Join(t.Values, ", "), Zone: t.Zone}
-		if t.Phrase().Takes == phrasebook.Days {
+		switch t.Phrase().Takes {
+		case phrasebook.Days:
 			p.Typed = strconv.Itoa(t.Days)
+		case phrasebook.Lines:
+			p.Typed = strconv.Itoa(t.Lines)
 		}
 		if d.Type().Scheduled() && t.Zone == cmp.Or(d.On.Zone, "UTC") {
 			p.Zone = ""
@@ -89,11 +92,15 @@ func (d *Draft) term(p phrase) (t phrasebook.Term, fault *client.Field) {
 	if row.TakesList() {
 		t.Values = splitValues(phrasebook.Clean(p.Typed), d.Whole)
 	}
-	if row.Takes == phrasebook.People {
-		t.Values = tracker.ParsePeople(t.Values)
-	}
 	var err error
-	if row.Takes == phrasebook.Days {
+	switch row.Takes {
+	case phrasebook.People:
+		t.Values = tracker.ParsePeople(t.Values)
+	case phrasebook.Patterns:
+		t.Values = split(phrasebook.Clean(p.Typed), d.Whole, phrasebook.PatternEnd)
+	case phrasebook.Lines:
+		t.Lines, err = phrasebook.ParseLines(p.Typed)
+	case phrasebook.Days:
 		t.Days, err = phrasebook.ParseDays(p.Typed)
 	}
 	switch blank := strings.TrimSpace(p.Typed) == ""; {
@@ -140,7 +147,12 @@ func (b *Builder) needsSweep(row *phrasebook.Phrase) bool {
 	return row.NeedsClock() && b.Type() == ruletype.State
 }
 
-func (b *Builder) offers(row *phrasebook.Phrase) bool { return b.allows(row) || b.needsSweep(row) }
+func (b *Builder) offers(row *phrasebook.Phrase) bool {
+	if row.Topic == phrasebook.OwnPullTopic && !b.seesPulls() {
+		return false
+	}
+	return b.allows(row) || b.needsSweep(row)
+}
 
 // phraseMenu returns the phrases of the menu "and…".
 func (b *Builder) phraseMenu() (menu []Option) {
@@ -183,6 +195,11 @@ func (b *Builder) phraseLines(first string) (out []line) {
 		case phrasebook.People:
 			value.Hint = "who?"
 			value.List = "people"
+		case phrasebook.Patterns:
+			value.Hint = "such as docs/**"
+		case phrasebook.Lines:
+			value.Hint = "how many?"
+			value.After = "lines"
 		case phrasebook.Days:
 			value.Name = name + ".days"
 			value.Hint = "how many?"

@@ -3,6 +3,7 @@ package editor
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -52,11 +53,15 @@ var typedValues = rapid.Custom(func(t *rapid.T) string {
 	return strings.TrimSpace(strings.Join(rapid.SliceOfN(pieces, 1, 4).Draw(t, "pieces"), ""))
 }).Filter(func(value string) bool { return value != "" })
 
+// pathsOf has the paths that each pattern matches.
+var pathsOf = map[string][]string{"docs/**": {"docs/a.md", "docs/.b/c.png"}, "**/*.{md,go}": {"docs/a.md", "main.go"}, "*.go": {"main.go"}}
+
 // chosen is what a visitor has entered on a phrase's line.
 type chosen struct {
 	phrase
 	values []string
 	days   int
+	lines  int64
 }
 
 // meaning says whether a phrase holds for an event. It restates the phrase's words without CEL.
@@ -73,6 +78,10 @@ func (c chosen) meaning(e *trigger.Event, zone *time.Location) bool {
 	dated := err == nil
 	daysLeft := int(due.Sub(time.Date(year, month, day, 0, 0, 0, 0, time.UTC)).Hours() / 24)
 	person := e.Actor.Kind == tracker.ActorHuman
+	pull := card.PullRequest
+	fits := func(path string) bool {
+		return slices.ContainsFunc(c.values, func(pattern string) bool { return slices.Contains(pathsOf[pattern], path) })
+	}
 	holds, known := map[phrasebook.ID]bool{
 		"title": some(strings.Contains, card.Title), "body": some(strings.Contains, *e.Body), "comment": some(strings.Contains, e.Comment.Text),
 		"added-label": some(equal, e.Added...), "removed-label": some(equal, e.Removed...), "assigned": some(equal, e.Added...), "unassigned": some(equal, e.Removed...),
@@ -82,6 +91,8 @@ func (c chosen) meaning(e *trigger.Event, zone *time.Location) bool {
 		"older":     e.At.Sub(card.CreatedAt) > time.Duration(c.days)*24*time.Hour,
 		"milestone": some(equal, card.Planning.Milestone), "type": some(equal, card.Planning.Type), "priority": some(equal, card.Planning.Priority),
 		"any-milestone": card.Planning.Milestone != "", "any-type": card.Planning.Type != "", "any-priority": card.Planning.Priority != "",
+		"locked": card.Locked, "draft": pull.Draft, "merged": pull.Merged, "base": slices.Contains(c.values, pull.Base), "larger": pull.Additions+pull.Deletions > c.lines,
+		"any-file": slices.ContainsFunc(e.Files.Paths, fits), "all-files": !slices.ContainsFunc(e.Files.Paths, func(path string) bool { return !fits(path) }),
 		"person": person, "author": person && e.Actor.ID == card.Author, "outsider": e.Account.Presumed == tracker.Outsider,
 	}[c.ID]
 	if !known {
@@ -116,6 +127,12 @@ func someEvent(t *rapid.T, values []string) *trigger.Event {
 		Planning: tracker.Planning{Milestone: text.Draw(t, "milestone"), Type: text.Draw(t, "type"), Priority: text.Draw(t, "priority")},
 		Due:      rapid.SampledFrom([]string{"", "2027-03-26", "2027-03-27", "2027-03-28", "2027-03-29", "2027-03-30", "2027-03-31"}).Draw(t, "due"),
 	}
+	e.After.Locked = rapid.Bool().Draw(t, "locked")
+	e.After.PullRequest = tracker.PullFields{
+		Draft: rapid.Bool().Draw(t, "draft"), Merged: rapid.Bool().Draw(t, "merged"), Base: text.Draw(t, "base"),
+		Additions: rapid.Int64Range(0, 2).Draw(t, "additions"), Deletions: rapid.Int64Range(0, 2).Draw(t, "deletions"),
+	}
+	e.Files = &tracker.PullFiles{Paths: rapid.SliceOfN(rapid.SampledFrom([]string{"docs/a.md", "docs/.b/c.png", "main.go", "LICENSE"}), 1, 3).Draw(t, "paths")}
 	return e
 }
 
@@ -127,6 +144,12 @@ func addPhrase(t *rapid.T, b *Builder) chosen {
 	b.send(t, name, rapid.SampledFrom(b.variants(line())).Draw(t, "variant").Value)
 	c := chosen{phrase: line()}
 	switch row := c.row(); {
+	case row.Takes == phrasebook.Patterns:
+		c.values = rapid.SliceOfN(rapid.SampledFrom(slices.Sorted(maps.Keys(pathsOf))), 1, 2).Draw(t, "patterns")
+		b.send(t, name+".text", strings.Join(c.values, ", "))
+	case row.Takes == phrasebook.Lines:
+		c.lines = rapid.Int64Range(0, 3).Draw(t, "lines")
+		b.send(t, name+".text", strconv.FormatInt(c.lines, 10))
 	case row.TakesList():
 		c.values = rapid.SliceOfN(typedValues, 1, 2).Draw(t, "values")
 		b.send(t, name+".text", strings.Join(c.values, ", "))
@@ -141,12 +164,12 @@ func addPhrase(t *rapid.T, b *Builder) chosen {
 func TestPhrases_ReadBackAndMeanWhatTheySay(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	events := []string{"is", "created", eventLabeled, "unlabeled", "assigned", "commented", eventCommand, eventIdle, eventSweep, "merged", "failed"}
+	events := []string{"is", "created", eventLabeled, "unlabeled", "assigned", "commented", eventCommand, eventIdle, eventSweep, "merged", "failed", eventPushed}
 	rapid.Check(t, func(t *rapid.T) {
 		zoneName := rapid.SampledFrom([]string{"UTC", "Europe/Berlin", "Pacific/Kiritimati"}).Draw(t, "zone")
 		zone, err := cron.Zone(zoneName)
 		require.NoError(t, err)
-		b := opened(testWords(), trigger.SubscriptionSpec{BotID: "fixer", On: onEvents{BoardID: "plan"}})
+		b := opened(testWords(), trigger.SubscriptionSpec{BotID: "fixer", On: onEvents{BoardID: "plan", Cards: trigger.CardsAll}})
 		b.send(t, "event", rapid.SampledFrom(events).Draw(t, "event"), "here", zoneName, "idle", "1d")
 		var lines []chosen
 		var values []string

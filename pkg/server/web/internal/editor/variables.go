@@ -65,6 +65,10 @@ func (b *Builder) cardVariables() (out []variable) {
 	offer("Milestone", "card.milestone", inText, inList, inWhen)
 	offer("Type", "card.type", inText, inList, inWhen)
 	offer("Priority", "card.priority", inText, inList, inWhen)
+	if b.seesPulls() {
+		offer("Base branch", "card.pull_request.base", inText, inList, inWhen)
+		offer("Head branch", "card.pull_request.head", inText, inWhen)
+	}
 	offer("Time of creation", "card.created_at", inWhen)
 	offer("Labels", "card.labels", inList, inWhen)
 	offer("Labels", `card.labels.join(", ")`, inText)

@@ -19,6 +19,8 @@ type Vocabulary struct {
 	Bots []api.Bot
 	// Triggers are only needed to say how the others affect a trigger.
 	Triggers []api.Subscription
+	// Hooks say on which boards pull requests have cards.
+	Hooks []api.Hook
 }
 
 // boardsByName returns the boards with their names as ids, because that is how the API's triggers refer to them.

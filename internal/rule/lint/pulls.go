@@ -1,0 +1,101 @@
+package lint
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/text/exprsource"
+	"github.com/triggerd/triggerd/internal/wording"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/match"
+)
+
+const needsPullCards = "a connection to GitHub, Gitea or Forgejo with pull_requests: true"
+
+// ownPullKinds are the kinds of a linked pull request's events that its own card gets too.
+var ownPullKinds = []tracker.Kind{tracker.KindApproved, tracker.KindChangesRequested, tracker.KindReviewed, tracker.KindPullClosed, tracker.KindMerged}
+
+// pullTrackers returns the connections that give pull requests cards on the subscription's board.
+func (r *Tenant) pullTrackers(s *trigger.Subscription) (trackers []BoardTracker, known bool) {
+	trackers, known = r.TrackersOf(s.On.BoardID)
+	return slices.DeleteFunc(trackers, func(t BoardTracker) bool { return !t.PullRequests }), known
+}
+
+// warnOfPulls warns of a subscription for pull requests that can't get their cards, their paths or its events.
+func (r *Tenant) warnOfPulls(w *warnings, s *trigger.Subscription) {
+	onlyPulls := s.On.Cards == trigger.CardsPullRequests
+	onPushes := slices.Contains(s.On.Kinds, tracker.KindPushed)
+	if !onlyPulls && !onPushes && !s.ReadsFiles() {
+		return
+	}
+	trackers, known := r.pullTrackers(s)
+	if known && len(trackers) == 0 {
+		w.add("on.cards", "pull requests have no cards on %s: they need %s", scopeOf(s), needsPullCards)
+	}
+	for _, t := range trackers {
+		if why := t.withoutAPI(); why != "" && s.ReadsFiles() {
+			w.add("when", "never holds: the changed paths can't be read, because %s", why)
+		}
+	}
+	onlyOfLinks := oneOf(tracker.KindChecksFailed, tracker.KindConflicted, tracker.KindPullLinked)
+	if i := slices.IndexFunc(s.On.Kinds, onlyOfLinks); i >= 0 && onlyPulls {
+		w.add("on.kinds", "%s fires only on a card that links the pull request, such as its issue's", s.On.Kinds[i])
+	}
+}
+
+// warnOfGlobs warns of patterns in the syntax of .gitignore or of a shell, which match no changed path.
+func warnOfGlobs(w *warnings, s *trigger.Subscription) {
+	if !s.ReadsFiles() {
+		return
+	}
+	when := exprsource.Of(s.When)
+	for i := range when.Tokens {
+		if !when.Is(i, "glob") || !when.Is(i+1, "(") {
+			continue
+		}
+		switch pattern, _ := when.Literal(when.Closing(i+1) - 1); {
+		case strings.HasPrefix(pattern, "/"), strings.HasPrefix(pattern, "./"):
+			w.add("when", "the pattern %q never matches: a path begins with its first name, as in docs/guide.md", pattern)
+		case strings.HasSuffix(pattern, "/"):
+			w.add("when", "the pattern %q names a directory: for the files in it, write %q", pattern, pattern+"**")
+		case strings.HasPrefix(pattern, "!"):
+			w.add("when", "the pattern %q matches only names that begin with !: to exclude paths, write !glob(f, %q)", pattern, pattern[1:])
+		}
+	}
+}
+
+// unscopedNamesMax limits the triggers that a warning names.
+const unscopedNamesMax = 50
+
+// HookWarnings names the triggers that act on a connection's pull requests only because they lack on.cards.
+func (r *Tenant) HookWarnings(h *trigger.Hook) []match.Warning {
+	if !h.PullRequests {
+		return nil
+	}
+	var names []string
+	for _, s := range r.Triggers() {
+		onBoard := s.On.BoardID == "" || s.On.BoardID == h.BoardID
+		if onBoard && !s.Disabled && seesPullsUnasked(s) {
+			names = append(names, s.Name())
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	if more := len(names) - unscopedNamesMax; more > 0 {
+		names = append(names[:unscopedNamesMax], "and "+wording.Plural(more, "other"))
+	}
+	var w warnings
+	w.add("pull_requests", "these triggers also fire for pull requests, because they lack on.cards: %s. To prevent that, set it to issues", strings.Join(names, ", "))
+	return w.list
+}
+
+// seesPullsUnasked reports whether a subscription without on.cards can fire for a pull request's card.
+func seesPullsUnasked(s *trigger.Subscription) bool {
+	if s.On.Cards != "" {
+		return false
+	}
+	kinds := match.KindsOf(s)
+	return s.Sweeps() || len(kinds) == 0 || slices.ContainsFunc(kinds, trigger.HasCard)
+}
