@@ -26,7 +26,7 @@ type Ask struct {
 // Kind says what an Ask is for.
 type Kind string
 
-// The kinds of values. Person, People, Label and Words are lists with commas.
+// The kinds of values. Person, People, Label, Words and Patterns are lists with commas.
 const (
 	Column Kind = "column"
 	Text   Kind = "text"
@@ -36,6 +36,8 @@ const (
 	Label  Kind = "label"
 	// Words are the values of the phrase in `when`.
 	Words Kind = "words"
+	// Patterns are likewise those of the phrase about changed paths.
+	Patterns Kind = "patterns"
 	// Idle is a number of days without activity.
 	Idle Kind = "idle"
 	// Ahead is the number of days of the phrase in `when`.
@@ -50,7 +52,7 @@ func (a Ask) Default() string {
 	switch a.Kind {
 	case Idle, Ahead:
 		return strings.TrimSuffix(a.Example, "d")
-	case Text, Label, Words:
+	case Text, Label, Words, Patterns:
 		return a.Example
 	}
 	return ""
@@ -102,6 +104,8 @@ func (a Ask) fill(s, example *trigger.SubscriptionSpec, answer string) {
 		s.Do.Assign = tracker.ParsePeople(entries(literal(answer)))
 	case Words:
 		editPhrase(s, func(t *phrasebook.Term) { t.Values = list })
+	case Patterns:
+		editPhrase(s, func(t *phrasebook.Term) { t.Values = phrasebook.SplitPatterns(answer) })
 	case Label:
 		a.fillLabels(s, answer)
 	}

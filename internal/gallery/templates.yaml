@@ -12,7 +12,7 @@
       - {name: slack, kind: slack, url: "https://hooks.slack.com/services/${secret}", secret: {env: SLACK_WEBHOOK}}
     triggers:
       - name: urgent
-        on: {board: team, kinds: [card.created, card.labeled]}
+        on: {board: team, cards: issues, kinds: [card.created, card.labeled]}
         if: {labels_all: [urgent]}
         outsiders: allow
         bot: slack
@@ -26,7 +26,7 @@
   file: |
     triggers:
       - name: approved
-        on: {board: team}
+        on: {board: team, cards: issues}
         if: {labels_all: [approved]}
         when: "!card.finished"
         outsiders: hold
@@ -40,7 +40,7 @@
   file: |
     triggers:
       - name: crashes
-        on: {board: team, kinds: [card.created]}
+        on: {board: team, cards: issues, kinds: [card.created]}
         when: fold(card.title).contains("crash")
         outsiders: allow
         do: {add_labels: [bug]}
@@ -52,7 +52,7 @@
   file: |
     triggers:
       - name: take-turns
-        on: {board: team, kinds: [card.created]}
+        on: {board: team, cards: issues, kinds: [card.created]}
         when: "!has(card.assignees)"
         outsiders: allow
         do: {assign: ["${['ana', 'bo'][card.number * 618 % 1000 * 2 / 1000]}"]}
@@ -65,7 +65,7 @@
   file: |
     triggers:
       - name: review
-        on: {board: team, to: review}
+        on: {board: team, cards: issues, to: review}
         outsiders: allow
         do: {assign: [octocat], comment: "Does ${card.name} have tests and docs?"}
 - name: needs-info
@@ -76,7 +76,7 @@
   file: |
     triggers:
       - name: needs-info
-        on: {board: team, kinds: [card.commented]}
+        on: {board: team, cards: issues, kinds: [card.commented]}
         if: {labels_all: [needs info]}
         when: actor.kind == "human" && actor.login == card.author
         outsiders: allow
@@ -92,24 +92,85 @@
   file: |
     triggers:
       - name: stale
-        on: {board: team}
+        on: {board: team, cards: issues}
         if: {labels_none: [stale, pinned]}
-        when: card.open_pull_requests == 0 && !has(card.milestone)
+        when: card.open_pull_requests == 0 && !has(card.milestone) && !card.locked
         idle: 60d
         outsiders: allow
         do: {add_labels: [stale], comment: Inactive for 60 days. Reply within a week to keep it open.}
       - name: stale-clear
-        on: {board: team, kinds: [card.activity]}
+        on: {board: team, cards: issues, kinds: [card.activity]}
         if: {labels_all: [stale]}
         outsiders: allow
         do: {remove_labels: [stale]}
       - name: stale-close
-        on: {board: team}
+        on: {board: team, cards: issues}
         if: {labels_all: [stale], labels_none: [pinned]}
-        when: card.open_pull_requests == 0 && !has(card.milestone)
+        when: card.open_pull_requests == 0 && !has(card.milestone) && !card.locked
         idle: 7d
         outsiders: allow
         do: {move: dropped}
+- name: label-paths
+  title: Label pull requests by path
+  about: Keep a label on the pull requests that change certain files.
+  asks:
+    - {kind: patterns, label: Paths, example: "docs/**"}
+    - {kind: label, label: Label, example: docs}
+  file: |
+    triggers:
+      - name: label-paths
+        on: {board: team, cards: pull_requests, kinds: [pull_request.pushed]}
+        when: card.pull_request.files.exists(f, glob(f, "docs/**"))
+        outsiders: allow
+        do: {add_labels: [docs]}
+      - name: label-paths-clear
+        on: {board: team, cards: pull_requests, kinds: [pull_request.pushed]}
+        if: {labels_all: [docs]}
+        when: '!card.pull_request.files.exists(f, glob(f, "docs/**"))'
+        outsiders: allow
+        do: {remove_labels: [docs]}
+- name: stale-pulls
+  title: Close stale pull requests
+  about: Warn after 30 days without activity, except on drafts. Close a week later, unless someone pushes or replies.
+  asks:
+    - {kind: column, label: Column for abandoned pull requests, example: dropped}
+    - {kind: idle, name: warn, label: Days without activity before the warning, example: 30d, says: 30 days}
+    - {kind: idle, name: close, label: Days between the warning and closing, example: 7d, says: a week}
+    - {kind: label, label: Label that keeps a pull request open, example: pinned}
+  file: |
+    triggers:
+      - name: stale-pulls
+        on: {board: team, cards: pull_requests}
+        if: {labels_none: [stale, pinned]}
+        when: "!card.pull_request.draft && !card.locked"
+        idle: 30d
+        outsiders: allow
+        do: {add_labels: [stale], comment: Inactive for 30 days. Push or reply within a week to keep it open.}
+      - name: stale-pulls-clear
+        on: {board: team, cards: pull_requests, kinds: [card.activity]}
+        if: {labels_all: [stale]}
+        outsiders: allow
+        do: {remove_labels: [stale]}
+      - name: stale-pulls-close
+        on: {board: team, cards: pull_requests}
+        if: {labels_all: [stale], labels_none: [pinned]}
+        when: "!card.pull_request.draft && !card.locked"
+        idle: 7d
+        outsiders: allow
+        do: {move: dropped}
+- name: lock
+  title: Lock old issues
+  about: Lock the conversation of a closed issue after 30 days without activity.
+  asks:
+    - {kind: idle, label: Days without activity, example: 30d, says: 30 days}
+  file: |
+    triggers:
+      - name: lock
+        on: {board: team, cards: issues}
+        when: card.finished && !card.locked
+        idle: 30d
+        outsiders: allow
+        do: {lock: true, lock_reason: resolved}
 - name: due-tomorrow
   title: Remind of due dates
   about: Comment on the day before a card is due.
@@ -118,7 +179,7 @@
   file: |
     triggers:
       - name: due-tomorrow
-        on: {board: team, schedule: "0 9 * * *", zone: Europe/Berlin}
+        on: {board: team, cards: issues, schedule: "0 9 * * *", zone: Europe/Berlin}
         when: card.due == date(event.at + duration("24h"), "%F", "Europe/Berlin")
         outsiders: allow
         do: {comment: This is due tomorrow.}
@@ -132,7 +193,7 @@
       - {name: slack, kind: slack, url: "https://hooks.slack.com/services/${secret}", secret: {env: SLACK_WEBHOOK}}
     triggers:
       - name: digest
-        on: {board: team, schedule: "0 9 * * 1-5", zone: Europe/Berlin}
+        on: {board: team, cards: issues, schedule: "0 9 * * 1-5", zone: Europe/Berlin}
         if: {columns: [review]}
         digest: true
         outsiders: allow
@@ -158,7 +219,7 @@
       - {name: deploy, url: "https://ci.example.com/deploy", secret: {env: DEPLOY_SECRET}}
     triggers:
       - name: deploy
-        on: {board: team, to: done}
+        on: {board: team, cards: issues, to: done}
         outsiders: hold
         bot: deploy
 - name: notify

@@ -1,6 +1,7 @@
 package policies
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -66,12 +67,14 @@ var unassigned = is("no @mona", "no @writer")
 func templateFiles() (files []string) {
 	people := strings.NewReplacer("'ana'", "'mona'", "'bo'", "'writer'", "octocat", writer)
 	for _, template := range gallery.All() {
-		files = append(files, people.Replace(template.File))
+		if !slices.Contains([]string{"label-paths", "stale-pulls", "lock"}, template.Name) {
+			files = append(files, people.Replace(template.File))
+		}
 	}
 	return files
 }
 
-// templates has the whole gallery. Its schedules are not due during a scene.
+// templates has the gallery's rules for open issues. Its schedules are not due during a scene.
 var templates = &policy{
 	name:  "all templates",
 	files: templateFiles(),

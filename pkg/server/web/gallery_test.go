@@ -48,7 +48,11 @@ func TestEveryTemplateIsSaved(t *testing.T) {
 					e.set(name, answers[name])
 				}
 			}
-			require.NotContains(t, textOf(e.all("id", "says")[0]), "Warning")
+			if template.Parse().Triggers[0].On.Cards == trigger.CardsPullRequests {
+				require.Contains(t, textOf(e.all("id", "says")[0]), "have no cards on the board plan")
+			} else {
+				require.NotContains(t, textOf(e.all("id", "says")[0]), "Warning")
+			}
 			require.NotRegexp(t, `is true|\$\{`, textOf(e.all("id", "says")[0]), "its expressions have words")
 			require.True(t, e.save(), textOf(e.form))
 			for _, example := range template.Parse().Triggers {
