@@ -234,6 +234,8 @@ type Query struct {
 	Cursor string
 	// Since is when the repository was connected. Earlier history is not needed, and fires nothing.
 	Since time.Time
+	// OnlyPulls leaves out the issues.
+	OnlyPulls bool
 }
 
 // Page is a part of what has changed. Reports may repeat, so let polls overlap by a few seconds.

@@ -87,6 +87,8 @@ type HookFollow struct {
 
 	// Cursors replaces the fields above for other trackers, except Statuses, Import and CommentsSince.
 	Cursors []HookCursor `json:"cursors,omitempty"`
+	// PullImports has the import of each repository's pull requests, if those get cards.
+	PullImports []HookCursor `json:"pull_imports,omitempty"`
 	// Unread has the issues of other trackers whose changes could not be read or applied. Polls retry them
 	// in this order.
 	Unread []tracker.External `json:"unread,omitempty"`

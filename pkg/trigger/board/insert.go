@@ -202,6 +202,9 @@ func (r *Relay) relayWritten(ctx context.Context, card *tracker.Card, readAt tim
 
 func logEvent(tenantID string, e *tracker.BoardEvent) trigger.Event {
 	requires := trigger.InfoOf(e.Kind).Requires()
+	if e.OwnPull {
+		requires = []string{trigger.FeatureOwnPulls} // older replicas would take it for a linked pull request's
+	}
 	if a := e.After; a != nil && a.External != nil && !tracker.IsGitHub(a.External.Provider) {
 		requires = append(requires, trigger.FeatureTrackers) // older replicas would not write it back
 	}
