@@ -44,9 +44,10 @@ type Report struct {
 	Blockers []string
 	// LookUp lists pull requests that only this issue leads to. A poll reads them after Client.Read.
 	LookUp []tracker.External
-	// Pull is set for a pull request, which gets no card. It is linked to the cards in Pull.Closes (see
+	// Pull is set for a pull request that gets no card, unless OwnCard is set too. It is linked to the cards in Pull.Closes (see
 	// CardID), and those get its Comments. If its State is empty, only the comments are applied.
-	Pull *tracker.PullRequest
+	Pull    *tracker.PullRequest
+	OwnCard bool `json:",omitempty"`
 	// ClosedIssues has the issue for each entry of Pull.Closes that is no URL.
 	ClosedIssues map[string]tracker.External `json:"-"`
 }
@@ -114,6 +115,8 @@ type Issue struct {
 	Author               Person
 	CreatedAt, UpdatedAt time.Time
 	Omitted              Omitted
+	// Pull is only for a pull request. If a report that was asked for lacks it, an OwnPullReader is asked.
+	Pull *OwnPull `json:",omitempty"`
 	// Transferred is set if the issue has just come from another repository.
 	Transferred bool `json:"-"`
 	// Stranger is set if the author may be no member of the repository, even if the author is trusted.
@@ -201,6 +204,8 @@ const (
 	Commented Kind = "commented"
 	Blocked   Kind = "blocked"   // Value.ID is the id of the blocker's card
 	Unblocked Kind = "unblocked" // likewise
+	// PullChanged is a change that only Issue.Pull shows.
+	PullChanged Kind = "pull_changed"
 )
 
 // Action is one change of one field.

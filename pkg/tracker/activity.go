@@ -10,13 +10,19 @@ import (
 const KindActivity Kind = "card.activity"
 
 // IsActivity reports whether the event postpones a trigger with idle: a change or comment by a person or a run, or
-// the linking of a pull request, and a push or review on it.
+// the linking of a pull request, and a push or review on it. On a pull request's own card, so is a new draft state or base.
 func (e *BoardEvent) IsActivity() bool {
 	switch e.Kind {
 	case "", KindReordered, KindProjected, KindImported, KindDeleted:
 		return false
 	}
-	if e.Notice != nil && (e.NewPull || e.Notice.Review != "" || e.Notice.Result == pullUpdated) {
+	if e.OwnPull {
+		return false // another event reports the activity, whether or not a trigger wants this one
+	}
+	if e.Kind == KindPlanningChanged && e.Notice != nil {
+		return e.Notice.Result == PullUpdated
+	}
+	if e.Notice != nil && (e.NewPull || e.Notice.Review != "" || e.Notice.Result == PullUpdated) {
 		return true
 	}
 	return e.Action == nil && (e.ByPerson() || e.ByRun != "")
@@ -60,14 +66,12 @@ func (c *Card) noteActivity(at, now time.Time) {
 	}
 }
 
-// pullUpdated is the Notice.Result of a push or review that has no event of its own.
-const pullUpdated = "updated"
-
 // TrackPullActivity records the pushes and reviews of a linked pull request, whoever opened it. Call it after
 // TrackFeedback. If there was new activity, it returns an event that reports it.
 func (c *Card) TrackPullActivity(pr *PullRequest, now time.Time) (event *BoardEvent, changed bool) {
 	mark := c.pullMark(LinkKey(pr.URL))
-	if mark == nil || c.Link(pr.URL) == nil {
+	tracksOwn := c.PullRequest.Known() && c.External.IsPull(pr.URL)
+	if mark == nil || c.Link(pr.URL) == nil || tracksOwn {
 		return nil, false
 	}
 	f := pr.Feedback
@@ -92,7 +96,7 @@ func (c *Card) TrackPullActivity(pr *PullRequest, now time.Time) (event *BoardEv
 	if c.ActiveAt.Before(c.CreatedAt) { // it is part of an import
 		return nil, true
 	}
-	notice := &Notice{Name: pr.Title, Result: pullUpdated, URL: pr.URL, PullRequest: pr.URL}
+	notice := &Notice{Name: pr.Title, Result: PullUpdated, URL: pr.URL, PullRequest: pr.URL}
 	event = &BoardEvent{Kind: KindLinksChanged, Actor: byLinks, Notice: notice}
 	if pushed := changed; pushed && !c.Counts(c.Link(pr.URL)) {
 		event.Account = pr.Author

@@ -66,6 +66,8 @@ type Card struct {
 	// have been read, which happens only while a trigger needs them.
 	PullRequest PullFields `json:"pull_request,omitempty,omitzero"`
 	Files       *PullFiles `json:"files,omitempty"`
+	// OwnPull records which events that pull request has had.
+	OwnPull OwnPullMark `json:"own_pull,omitempty,omitzero"`
 	// Locked is set if the conversation is locked. LockReason is optional.
 	Locked     bool   `json:"locked,omitempty"`
 	LockReason string `json:"lock_reason,omitempty"`
@@ -304,6 +306,7 @@ func (c *Card) Clone() *Card {
 	out.BlockedBy = slices.Clone(c.BlockedBy)
 	out.Links = slices.Clone(c.Links)
 	out.Pulls = slices.Clone(c.Pulls)
+	out.OwnPull.Seen = slices.Clone(c.OwnPull.Seen)
 	out.Attachments = slices.Clone(c.Attachments)
 	out.BotArgs = maps.Clone(c.BotArgs)
 	if c.MirrorOf != nil {

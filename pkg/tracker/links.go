@@ -217,9 +217,9 @@ func (c *Card) TrackPull(pr *PullRequest, closes bool) *BoardEvent {
 		return nil
 	case c.Link(pr.URL) == nil:
 		notice.Result = "unlinked"
+	case c.emittedOwn(pr, mergeKey):
 	case pr.State == PullMerged && (!pr.Old || was.State != ""):
-		// It has no Account: merging requires write access.
-		return &BoardEvent{Kind: KindMerged, Actor: pr.MergedBy, TrackerAt: pr.MergedAt, OccurredAt: pr.MergedAt, Notice: notice}
+		return pr.mergeEvent(notice)
 	}
 	event := &BoardEvent{Kind: KindLinksChanged, Actor: byLinks, Notice: notice}
 	event.NewPull = was.Value == "" && pr.State == PullOpen && !pr.Old

@@ -95,7 +95,7 @@ func (c *Card) TrackFeedback(pr *PullRequest) (event *BoardEvent, changed bool) 
 	if c.Counts(link) {
 		all := pr.news(link, mark, since)
 		for _, news := range all {
-			if !slices.Contains(mark.Fired, news.key) {
+			if !slices.Contains(mark.Fired, news.key) && !c.emittedOwn(pr, news.key) {
 				mark.record(news, all)
 				event = news.event
 				break

@@ -15,7 +15,8 @@ import (
 // readAhead keeps issues on schedule while a poll is busy with pull requests: until stop is called, it applies the
 // changed issues at each interval. It stores no cursor, so the next poll reads them again, and reports any error.
 func (h *Handler) readAhead(ctx context.Context, t *Turn) (stop func()) {
-	if _, ok := t.client.(provider.IssueLister); !ok || !t.Hook.LinkPullRequests || t.Interval == 0 {
+	readsPulls := t.Hook.LinkPullRequests || t.Hook.PullRequests
+	if _, ok := t.client.(provider.IssueLister); !ok || !readsPulls || t.Interval == 0 {
 		return func() {}
 	}
 	ahead := &Turn{Hook: t.Hook, Follow: &trigger.HookFollow{}, applying: t.applying}

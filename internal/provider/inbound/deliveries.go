@@ -143,6 +143,7 @@ func whyNoCard(hook *trigger.Hook, r *provider.Report) string {
 	switch {
 	case !hook.Follows(x.Repo) || x.URL != "" && !hook.IsOn(x.URL):
 		return notFollowed
+	case r.OwnCard:
 	case r.Pull != nil && !hook.LinkPullRequests:
 		return "the connection does not link pull requests"
 	case r.Pull != nil:

@@ -133,6 +133,7 @@ func (a *applier) resolveDoubt(ctx context.Context, now *mirror.Change, card *tr
 		return card, nil
 	}
 	sender, at := a.origin()
+	issue.report = ownPart(issue.report)
 	read := issue.report
 	read.Comments = slices.DeleteFunc(read.Comments, func(c provider.Comment) bool { return !c.At.Before(at) })
 	if card != nil { // an entry can be late, and only the webhook names its sender then

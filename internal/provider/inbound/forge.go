@@ -42,12 +42,14 @@ func (h *Handler) readOpenPulls(ctx context.Context, t *Turn) error {
 	}
 	w := Watcher{
 		PullMemory: &t.Memory.PullMemory, Store: h.Store, Hook: t.Hook, Follow: t.Follow, Forge: trackerForge{reader, t, h},
+		Feed: h.feed(t.Hook, t.Follow, t.client),
 		Pace: t.pullPace(), Began: t.began, Interval: t.Interval, Pause: t.Pause, Note: t.Note,
 	}
 	err := w.Run(ctx)
 	if slices.ContainsFunc(w.Open, func(p *WatchedPull) bool { return p.notBefore.After(t.began) }) {
 		t.Again = tracker.MergeDoubtFor
 	}
+	t.Again = Sooner(t.Again, w.Again())
 	return err
 }
 

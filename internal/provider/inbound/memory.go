@@ -30,6 +30,8 @@ type PullMemory struct {
 	listedAt, stampedAt, rereadAt time.Time
 	probedAt                      []time.Time // for each ProbeRate
 	stampsAfter                   string
+
+	incomplete incomplete
 }
 
 // Len returns the number of pull requests.

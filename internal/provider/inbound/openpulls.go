@@ -62,6 +62,8 @@ type Watcher struct {
 	Follow *trigger.HookFollow
 	Forge  Forge
 	Pace   PullPace
+	// Feed completes the cards of pull requests, if its Reader is a provider.OwnPullReader.
+	Feed Feed
 	// Began is when the turn began. Interval, Pause and Note are as in Turn.
 	Began    time.Time
 	Interval time.Duration
@@ -71,7 +73,7 @@ type Watcher struct {
 
 // Run reads the pull requests that have changed, and notes those that can't be read.
 func (w *Watcher) Run(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{w.list, w.probeStamps, w.probeChecks, w.readStale} {
+	for _, step := range []func(context.Context) error{w.list, w.probeStamps, w.probeChecks, w.readStale, w.completeCards} {
 		if err := step(ctx); err != nil {
 			return err
 		}

@@ -33,9 +33,12 @@ func deletion(r *provider.Report) []*mirror.Change {
 	return nil
 }
 
-// ChangesIssue reports whether a webhook is about the issue itself, and not about a comment or a blocker.
+// ChangesIssue reports whether a webhook is about the issue itself, and not about a comment, a blocker or a push.
 func ChangesIssue(r *provider.Report) bool {
-	return len(r.Actions) > 0 && r.Actions[0].Kind != provider.Commented && !changesBlocker(r)
+	if len(r.Actions) == 0 || changesBlocker(r) {
+		return false
+	}
+	return r.Actions[0].Kind != provider.Commented && r.Actions[0].Kind != provider.PullChanged
 }
 
 // delivered is the plan for a webhook.
@@ -58,6 +61,9 @@ func (a *applier) delivered(now *mirror.Change, card *tracker.Card, deleted time
 func (a *applier) found(asked time.Time) plan {
 	r := a.report
 	connected := connectedAt(a.Hook, a.Follow, r.Issue.Repo)
+	if r.Issue.PullRequest && r.Pull == nil {
+		connected = a.pullCardsSince(r.Issue.Repo)
+	}
 	if r.Issue.UpdatedAt.Nanosecond() == 0 {
 		connected = connected.Truncate(time.Second) // the tracker's times have no fractions
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -65,6 +64,7 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 	if err := t.alignCursors(ctx); err != nil {
 		return err
 	}
+	t.alignPullImports()
 	follow, began := t.Follow, h.Store.Now()
 	t.begin(began)
 	defer h.readAhead(ctx, t)()
@@ -83,7 +83,7 @@ func (h *Handler) Poll(ctx context.Context, t *Turn) (err error) {
 		if cursor.ReadAt.After(follow.AskedAt) {
 			continue // an earlier turn of this round has read it
 		}
-		err := h.readChanges(ctx, t, cursor)
+		err := h.readRepository(ctx, t, cursor)
 		if failure, ok := errors.AsType[*trigger.LaunchError](err); ok && !failure.Permanent && !endsPoll(ctx, err) {
 			failed = err
 		} else if endsPoll(ctx, err) {
@@ -132,19 +132,16 @@ func (t *Turn) alignCursors(ctx context.Context) error {
 	for i, name := range t.Hook.Repositories {
 		cursors[i] = trigger.HookCursor{Repository: name, Since: t.Hook.UpdatedAt}
 	}
-	index := func(name string) int {
-		return slices.IndexFunc(cursors, func(c trigger.HookCursor) bool { return strings.EqualFold(c.Repository, name) })
-	}
 	renamer, renames := t.client.(provider.Renamer)
 	for _, old := range t.Follow.Cursors {
-		if at := index(old.Repository); at >= 0 {
+		if at := indexOfCursor(cursors, old.Repository); at >= 0 {
 			cursors[at] = old
 		} else if renames {
 			name, err := renamer.Renamed(ctx, old.Repository)
 			if endsPoll(ctx, err) {
 				return err
 			}
-			if at := index(name); at >= 0 && cursors[at].Cursor == "" {
+			if at := indexOfCursor(cursors, name); at >= 0 && cursors[at].Cursor == "" {
 				cursors[at].Since = old.Since
 			}
 		}
@@ -180,10 +177,11 @@ func (h *Handler) readStatuses(ctx context.Context, t *Turn) error {
 }
 
 // readChanges applies the pages after a cursor. The cursor moves only after its page is applied.
-func (h *Handler) readChanges(ctx context.Context, t *Turn, cursor *trigger.HookCursor) error {
+func (h *Handler) readChanges(ctx context.Context, t *Turn, cursor *trigger.HookCursor, onlyPulls bool) error {
 	for {
 		asked := h.Store.Now()
-		page, err := t.client.Changed(ctx, provider.Query{Repository: cursor.Repository, Cursor: cursor.Cursor, Since: cursor.Since.Truncate(time.Second)})
+		q := provider.Query{Repository: cursor.Repository, Cursor: cursor.Cursor, Since: cursor.Since.Truncate(time.Second), OnlyPulls: onlyPulls}
+		page, err := t.client.Changed(ctx, q)
 		if err == nil {
 			err = h.applyPage(ctx, t, &page, asked, !cursor.Imported)
 		}

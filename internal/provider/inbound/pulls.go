@@ -18,6 +18,40 @@ func (a *applier) links() engine.Links {
 	return engine.Links{Store: a.Store, Board: a.Board, Hook: a.Hook}
 }
 
+// applyOwnAndLinked applies a pull request to its own card, and then to the linked ones. Neither holds up the other.
+func (a *applier) applyOwnAndLinked(ctx context.Context) error {
+	own := a.applier(ownPart(a.report))
+	own.deliveryID = a.deliveryID
+	own.polled = a.polled
+	changes := own.delivered
+	if a.news != nil {
+		changes = own.found(a.asked)
+	}
+	err := own.apply(ctx, changes)
+	a.Result = own.Result
+	a.created = own.created
+	a.imported = own.imported
+	return cmp.Or(err, a.applyLinked(ctx))
+}
+
+// ownPart returns a report without what is only for linked cards.
+func ownPart(r *provider.Report) *provider.Report {
+	if !r.OwnCard {
+		return r
+	}
+	own := *r
+	own.Pull = nil
+	own.OwnCard = false
+	return &own
+}
+
+func (a *applier) applyLinked(ctx context.Context) error {
+	if err := a.reviseLinked(ctx); err != nil || a.onlyRevises() {
+		return err
+	}
+	return a.applyPull(ctx)
+}
+
 // applyPull applies a pull request and people's comments on it to the cards that it is linked to. Its feedback
 // comes first, so that a command finds the reviews before it. If that can't be read, the rest is still applied.
 func (a *applier) applyPull(ctx context.Context) error {

@@ -140,14 +140,21 @@ func (a *applier) apply(ctx context.Context, changes plan) error {
 	switch {
 	case r.Issue.URL != "" && !a.Hook.IsOn(r.Issue.URL): // a server tells nothing about others
 		return nil
+	case r.OwnCard:
+		return a.applyOwnAndLinked(ctx)
 	case r.Pull != nil:
-		if err := a.reviseLinked(ctx); err != nil || a.onlyRevises() {
-			return err
-		}
-		return a.applyPull(ctx)
+		return a.applyLinked(ctx)
 	case r.Issue.ID == "" && r.Card == nil:
 		return tracker.Fieldf("id", "is missing")
+	case r.Issue.PullRequest && !r.Partial:
+		return a.applyOwnPull(ctx, changes)
 	}
+	return a.applyIssue(ctx, changes)
+}
+
+// applyIssue applies the report to the card of its issue.
+func (a *applier) applyIssue(ctx context.Context, changes plan) error {
+	r := a.report
 	now, err := mirror.SnapshotOf(r)
 	if err != nil {
 		return err

@@ -35,6 +35,9 @@ type trackerSource struct {
 func (s trackerSource) Repositories() []string { return s.Hook.Repositories }
 
 func (s trackerSource) RepositoryOf(card *tracker.Card) string {
+	if card.External.PullRequest && !s.Hook.PullRequests {
+		return ""
+	}
 	return s.cursorOf(card.External.Repo).Repository
 }
 
@@ -80,7 +83,7 @@ func (s trackerSource) importIssue(ctx context.Context, issue *tracker.External)
 	}
 	s.applying.Lock()
 	defer s.applying.Unlock()
-	a := s.handler.polledApplier(s.Turn, report)
+	a := s.handler.polledApplier(s.Turn, ownPart(report))
 	a.news = &provider.Period{Since: asked, CommentsSince: asked}
 	return a.apply(ctx, func(now *mirror.Change, card *tracker.Card, _ time.Time) []*mirror.Change {
 		if card != nil {

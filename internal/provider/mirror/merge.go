@@ -145,6 +145,7 @@ func (g *merge) create() *tracker.BoardEvent {
 		OpenedAt: creationTime(&i),
 		Upstream: tracker.Upstream{Since: g.DeletedSince, Facts: make(map[string]tracker.Fact)},
 	}
+	g.beginPull()
 	if from := g.d.OldTitle; from != nil {
 		g.card.Title = *from
 	}

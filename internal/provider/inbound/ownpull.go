@@ -1,0 +1,233 @@
+package inbound
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/base/window"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/internal/provider/mirror"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+	"github.com/triggerd/triggerd/pkg/trigger/engine"
+)
+
+// ownPull applies a pull request to the card that it is.
+type ownPull struct {
+	*applier
+	// reader is nil if the tracker can't be asked.
+	reader provider.OwnPullReader
+	// change has no OwnPull while nothing is known.
+	change mirror.PullChange
+	// unread is the error of a request, or ErrLookUp in its place. All that does not need the response is still applied.
+	unread error
+}
+
+// ownPullReader returns nil if the tracker can't be asked.
+func (f Feed) ownPullReader() provider.OwnPullReader {
+	reader, _ := f.Reader.(provider.OwnPullReader)
+	return reader
+}
+
+// applyOwnPull is applyIssue for the card of a pull request.
+func (a *applier) applyOwnPull(ctx context.Context, changes plan) error {
+	card, _, err := a.card(ctx)
+	if err != nil {
+		return err
+	}
+	o := &ownPull{applier: a, reader: a.ownPullReader()}
+	if err := o.prepare(ctx, card); err != nil {
+		return err
+	}
+	if err := o.track(ctx, card, o.change.BeforeIssue); err != nil {
+		return err
+	}
+	if err := a.applyIssue(ctx, changes); err != nil {
+		return err
+	}
+	if card, _, err = a.card(ctx); card == nil {
+		return err
+	}
+	err = o.track(ctx, card, o.change.AfterIssue)
+	return cmp.Or(err, o.unread)
+}
+
+// prepare completes the change, apart from its files. card may be nil.
+func (o *ownPull) prepare(ctx context.Context, card *tracker.Card) error {
+	issue := &o.report.Issue
+	o.change = mirror.PullChange{
+		OwnPull: issue.Pull, HookID: o.Hook.ID, Links: o.Hook.LinkPullRequests, Author: issue.Author.Actor(o.Hook.ID),
+		Asked: o.asked, Since: issue.UpdatedAt.Add(-window.Skew),
+	}
+	if o.news != nil {
+		o.change.Since = o.news.Since
+	}
+	if o.needsReading(card) {
+		o.readWhole(ctx, card)
+	}
+	failure, failed := errors.AsType[*trigger.LaunchError](o.unread)
+	if card == nil && failed && !failure.Permanent {
+		return o.unread // conditions on the creation need the fields
+	}
+	if o.change.OwnPull == nil {
+		return nil
+	}
+	subs, err := pullTriggersOf(ctx, o.Store, o.Hook)
+	if err != nil {
+		return err
+	}
+	o.change.Wanted = subs.want
+	o.change.AwaitsFiles = o.reader != nil && len(subs.readingFiles()) > 0
+	return o.clean(ctx)
+}
+
+// needsReading reports whether the tracker has to be asked for the pull request.
+func (o *ownPull) needsReading(card *tracker.Card) bool {
+	pull := o.change.OwnPull
+	switch {
+	case o.reader == nil, card == nil && o.m.OnlyExisting:
+		return false
+	case pull == nil:
+		return o.news != nil
+	case o.news != nil:
+		return false
+	}
+	// The webhook of a review lacks its inline comments.
+	return len(pull.Feedback.Reviews) > 0 || (card != nil && o.change.IsUnordered(card))
+}
+
+// readWhole replaces the report's pull request. If the token can't see that, a webhook's own stays.
+func (o *ownPull) readWhole(ctx context.Context, card *tracker.Card) {
+	var pull *provider.OwnPull
+	asked := o.Store.Now()
+	o.request(ctx, func(ctx context.Context) (err error) {
+		pull, err = o.reader.ReadOwnPull(ctx, &o.report.Issue.External)
+		return err
+	})
+	switch {
+	case o.unread != nil:
+		o.change.OwnPull = nil
+	case pull != nil:
+		o.change.OwnPull = pull
+		o.change.Asked = asked
+		if card == nil {
+			o.report.Issue.Pull = pull
+		}
+	}
+}
+
+// request calls the tracker, unless a webhook awaits its response.
+func (o *ownPull) request(ctx context.Context, call func(context.Context) error) {
+	if o.Defers {
+		o.unread = ErrLookUp
+		return
+	}
+	part, cancel := provider.Share(ctx)
+	defer cancel()
+	o.unread = call(part)
+}
+
+// clean replaces the pull request by a copy that has only the latest reviews of trusted people.
+func (o *ownPull) clean(ctx context.Context) error {
+	from := PullSource{Hook: o.Hook, Trust: o.Trust}
+	pull, f := *o.change.OwnPull, *o.change.Feedback
+	reviews, err := from.trustedReviews(ctx, f.Reviews)
+	slices.SortStableFunc(reviews, func(a, b tracker.Review) int { return a.At.Compare(b.At) })
+	f.Reviews = reviews[max(0, len(reviews)-tracker.ReviewsMax):]
+	f.ClosedBy = from.actor(f.ClosedBy)
+	pull.Feedback = &f
+	pull.Title = oneLine(pull.Title)
+	pull.MergedBy = from.actor(pull.MergedBy)
+	o.change.OwnPull = &pull
+	return err
+}
+
+// track applies a part of the change to a card, which may be nil. It first reads the files that the card lacks.
+func (o *ownPull) track(ctx context.Context, card *tracker.Card, part func() tracker.Changer) error {
+	if card == nil || o.change.OwnPull == nil {
+		return nil
+	}
+	o.readFiles(ctx, card)
+	if !o.change.Asked.IsZero() {
+		ctx = InLookUp(ctx)
+	}
+	next := part()
+	step := func(card *tracker.Card, now time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+		card, event, err := next(card, now)
+		if event != nil && event.Actor.Kind == tracker.ActorBot { // the change may have followed from a launch
+			event.Cause, err = engine.InheritedCause(ctx, o.Store, card.TenantID, card.BoardID, card.ID, now)
+		}
+		return card, event, err
+	}
+	changed, err := o.Board.EditFrom(ctx, card, step)
+	for err == nil && changed.Event != nil {
+		if changed.Event.Kind != tracker.KindImported {
+			o.Events++
+			o.Kind = cmp.Or(o.Kind, changed.Event.Kind)
+		}
+		changed, err = o.Board.Edit(ctx, card.TenantID, card.ID, step)
+	}
+	return err
+}
+
+func (o *ownPull) readFiles(ctx context.Context, card *tracker.Card) {
+	tried := o.change.Files != nil || o.unread != nil
+	if tried || !o.change.AwaitsFiles || !o.change.LacksFiles(card) {
+		return
+	}
+	o.request(ctx, func(ctx context.Context) error {
+		files, err := o.reader.PullFiles(ctx, &o.report.Issue.External, o.change.OwnPull)
+		if err != nil {
+			return fmt.Errorf("read the changed files: %w", err)
+		}
+		o.change.Files = withinLimits(files)
+		return nil
+	})
+}
+
+// withinLimits returns the files as a card can store them.
+func withinLimits(files *tracker.PullFiles) *tracker.PullFiles {
+	out, size := &tracker.PullFiles{}, 0
+	for _, path := range files.Paths {
+		out.Paths = append(out.Paths, strings.ToValidUTF8(path, "\ufffd"))
+		size += len(path)
+	}
+	if files.TooMany || len(out.Paths) > tracker.PullFilesMax || size > tracker.PullFilesMaxBytes {
+		return &tracker.PullFiles{TooMany: true}
+	}
+	return out
+}
+
+// pullTriggers are the enabled triggers that can see the pull requests of a hook.
+type pullTriggers []trigger.Subscription
+
+func pullTriggersOf(ctx context.Context, store trigger.Tables, hook *trigger.Hook) (pullTriggers, error) {
+	subs, err := store.Subscriptions().List(ctx, hook.TenantID)
+	return slices.DeleteFunc(subs, func(s trigger.Subscription) bool {
+		otherBoard := s.On.BoardID != "" && s.On.BoardID != hook.BoardID
+		return s.Disabled || otherBoard || s.On.Cards == trigger.CardsIssues
+	}), err
+}
+
+// want reports whether a trigger asks for a kind of event on a pull request's own card.
+func (subs pullTriggers) want(kind tracker.Kind) bool {
+	return slices.ContainsFunc(subs, func(s trigger.Subscription) bool {
+		return slices.Contains(s.On.Kinds, kind) && (kind == tracker.KindPushed || s.On.Cards.NamesPulls())
+	})
+}
+
+// readingFiles returns the revisions of the triggers that read the changed paths, by their ids.
+func (subs pullTriggers) readingFiles() map[string]int64 {
+	revisions := make(map[string]int64)
+	for i := range subs {
+		if subs[i].ReadsFiles() {
+			revisions[subs[i].ID] = subs[i].Revision
+		}
+	}
+	return revisions
+}
