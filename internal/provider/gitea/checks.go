@@ -143,14 +143,22 @@ func (c *client) checkPulls(ctx context.Context, repo string) []provider.Step {
 		Empty   bool   `json:"empty"`
 		Actions bool   `json:"has_actions"`
 	}
-	if !c.Hook.LinkPullRequests || c.get(ctx, "/repos/"+repo, &r) != nil || r.Empty {
+	readsPulls := c.Hook.LinkPullRequests || c.Hook.PullRequests
+	if !readsPulls || c.get(ctx, "/repos/"+repo, &r) != nil || r.Empty {
 		return nil
 	}
 	step := provider.Step{Name: "permissions", State: provider.Waits}
 	switch {
-	case isDenied(c.shortening().get(ctx, "/repos/"+repo+"/pulls?limit=1&page=1", nil)):
+	case isDenied(c.shortening().get(ctx, firstPullPath(repo), nil)):
 		step.Text = "Reviews, failed checks and conflicts of " + repo + " don't arrive: the token may not read its pull requests"
 		step.Do = "Give the token the scope read:repository, and its account read access to Pull Requests"
+		if c.Hook.PullRequests {
+			step.State = provider.Failed
+			step.Text = "Rules don't see the pushes, files and reviews of " + repo + ": the token may not read its pull requests"
+			step.Do = "Give the token the scope read:repository, and its account write access to Pull Requests"
+		}
+	case !c.Hook.LinkPullRequests:
+		return nil
 	case isDenied(c.get(ctx, "/repos/"+repo+"/commits/"+url.PathEscape(r.Branch)+"/status?limit=1&page=1", nil)):
 		step.Text = "Failed checks of " + repo + " don't arrive: the token may not read the statuses of its commits"
 		step.Do = "Give the token the scope read:repository, and its account read access to Code"
@@ -163,3 +171,5 @@ func (c *client) checkPulls(ctx context.Context, repo string) []provider.Step {
 	}
 	return []provider.Step{step}
 }
+
+func firstPullPath(repo string) string { return "/repos/" + repo + "/pulls?limit=1&page=1" }

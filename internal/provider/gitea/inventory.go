@@ -17,7 +17,10 @@ func (c *client) OpenIssues(ctx context.Context, repo, page string) (reports []p
 	number, count := 1, 0
 	_, _ = fmt.Sscan(page, &number, &count) // the first page is empty
 	var issues []issue
-	path := fmt.Sprintf("/repos/%s/issues?state=open&type=issues&limit=%d&page=%d", repo, pageMax, number)
+	path := fmt.Sprintf("/repos/%s/issues?state=open&limit=%d&page=%d", repo, pageMax, number)
+	if !c.Hook.PullRequests {
+		path += "&type=issues"
+	}
 	resp, err := c.shortening().call(ctx, http.MethodGet, path, nil, &issues)
 	if err != nil {
 		return nil, "", err
@@ -43,7 +46,7 @@ func (c *client) snapshot(ctx context.Context, repo string, i *issue) (*provider
 		return nil, err
 	}
 	t := translator{hook: c.Hook, repo: cmp.Or(i.Repository.FullName, repo), statuses: s}
-	r := t.report(i)
+	r := t.cardReport(i)
 	r.NoStatus = c.Hook.StatusLabels == "" || t.hasSeveralStatuses(i)
 	return &r, nil
 }
@@ -57,7 +60,7 @@ func (c *client) Locate(ctx context.Context, card *tracker.Card) (*provider.Repo
 		return nil, c.whyMissing(ctx, card)
 	case err != nil:
 		return nil, err
-	case decimal(i.ID) != x.ID: // another repository has taken the name
+	case i.id() != x.ID: // another repository has taken the name
 		return nil, provider.ErrIssueHidden
 	}
 	return c.snapshot(ctx, x.Repo, &i)
@@ -67,6 +70,11 @@ func (c *client) Locate(ctx context.Context, card *tracker.Card) (*provider.Repo
 func (c *client) whyMissing(ctx context.Context, card *tracker.Card) error {
 	if err := c.checkIssuesReadable(ctx, card.External.Repo); err != nil {
 		return err
+	}
+	if card.External.PullRequest { // they have a permission of their own, and can be turned off
+		if err := c.shortening().get(ctx, firstPullPath(card.External.Repo), nil); err != nil {
+			return err
+		}
 	}
 	var repo struct {
 		CreatedAt time.Time `json:"created_at"`

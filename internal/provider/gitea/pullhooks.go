@@ -63,17 +63,23 @@ func (p *payload) addFeedback(t translator, d *provider.Delivery, verdict tracke
 		d.LookUp = []tracker.External{t.external(p.Issue)}
 		return
 	}
-	r, f := t.report(p.Issue), p.Pull.feedback()
-	r.Pull.Feedback = f
+	r := t.linkReport(p.Issue)
+	r.Pull.Feedback = p.feedback(t, verdict)
 	d.Reports = []provider.Report{r}
+}
+
+// feedback returns what the webhook itself says about its pull request.
+func (p *payload) feedback(t translator, verdict tracker.Verdict) *tracker.PullFeedback {
+	f, url := p.Pull.feedback(), t.external(p.Issue).URL
 	if p.Action == "closed" {
 		f.ClosedBy = t.person(p.Sender).Actor(t.hook.ID)
 	}
 	if verdict != "" {
-		remark := t.remark(&entry{User: p.Sender, Body: p.Review.Content, URL: r.Pull.URL, CreatedAt: p.Issue.UpdatedAt})
+		remark := t.remark(&entry{User: p.Sender, Body: p.Review.Content, URL: url, CreatedAt: p.Issue.UpdatedAt})
 		// The webhook lacks the review's id, and a redelivery has a new id of its own.
-		sum := sha256.Sum256(fmt.Append(nil, r.Pull.URL, p.Sender.ID, remark.At.Unix(), verdict, remark.Text))
+		sum := sha256.Sum256(fmt.Append(nil, url, p.Sender.ID, remark.At.Unix(), verdict, remark.Text))
 		remark.ID = hex.EncodeToString(sum[:8])
 		f.Reviews = []tracker.Review{{Remark: remark, Verdict: verdict, ByAuthor: p.Sender == p.Issue.User, Commit: f.Head}}
 	}
+	return f
 }

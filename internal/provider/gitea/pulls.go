@@ -28,6 +28,9 @@ type pullRequest struct {
 	Mergeable bool      `json:"mergeable"`
 	Draft     bool      `json:"draft"`
 	ClosedAt  time.Time `json:"closed_at"`
+	// Additions is nil if the server does not count lines.
+	Additions *int64 `json:"additions"`
+	Deletions int64  `json:"deletions"`
 }
 
 type branch struct {
@@ -96,7 +99,7 @@ func (p *pullRequest) mergeability() tracker.Mergeability {
 	switch {
 	case p.Mergeable:
 		return tracker.MergeClean
-	case p.Draft, draftTitle.MatchString(p.Title), p.State == stateClosed:
+	case p.isDraft(), p.State == stateClosed:
 		return ""
 	case p.MergeBase != "" && p.MergeBase == p.Base.SHA: // the head contains the base
 		return ""
@@ -104,16 +107,24 @@ func (p *pullRequest) mergeability() tracker.Mergeability {
 	return tracker.MergeDoubtful
 }
 
-// ReadPull implements provider.PullReader.
-func (c *client) ReadPull(ctx context.Context, repo string, number int64, known *tracker.PullFeedback) (*tracker.PullRequest, error) {
+// pullRequest reads a pull request and its author's access. It returns nil if the token can't see the pull request.
+func (c *client) pullRequest(ctx context.Context, repo string, number int64) (_ *pullRequest, t translator, err error) {
 	var p pullRequest
 	if err := c.shortening().get(ctx, fmt.Sprintf("/repos/%s/pulls/%d", repo, number), &p); err != nil {
-		return nil, unlessDenied(err)
+		return nil, t, unlessDenied(err)
 	}
 	p.Pull = &p.merge
-	t := translator{hook: c.Hook, repo: cmp.Or(p.Base.Repo.FullName, repo)}
-	var err error
+	t = translator{hook: c.Hook, repo: cmp.Or(p.Base.Repo.FullName, repo)}
 	if t.trusted, err = c.trusted(ctx, repo, []string{p.User.Login}); err != nil {
+		return nil, t, err
+	}
+	return &p, t, nil
+}
+
+// ReadPull implements provider.PullReader.
+func (c *client) ReadPull(ctx context.Context, repo string, number int64, known *tracker.PullFeedback) (*tracker.PullRequest, error) {
+	p, t, err := c.pullRequest(ctx, repo, number)
+	if p == nil {
 		return nil, err
 	}
 	pr, f := t.pull(&p.issue), p.feedback()
@@ -125,7 +136,7 @@ func (c *client) ReadPull(ctx context.Context, repo string, number int64, known 
 	if pr.State == tracker.PullOpen {
 		err = c.readChecks(ctx, repo, f, known)
 	}
-	return pr, cmp.Or(unlessDenied(c.readReviews(ctx, t, &p, f)), unlessDenied(err))
+	return pr, cmp.Or(unlessDenied(c.readReviews(ctx, t, p, f)), unlessDenied(err))
 }
 
 // readReviews sets the reviews and threads of f, and who has closed the pull request and pushed to it.

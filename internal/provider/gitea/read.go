@@ -38,7 +38,7 @@ type cursor struct {
 
 // Changed implements provider.Client.
 func (c *client) Changed(ctx context.Context, q provider.Query) (provider.Page, error) {
-	return c.changed(ctx, q, cursorOf(q), c.Hook.LinkPullRequests)
+	return c.changed(ctx, q, cursorOf(q), c.Hook.LinkPullRequests || c.Hook.PullRequests)
 }
 
 // ChangedIssues implements provider.IssueLister.
@@ -60,6 +60,8 @@ func (c *client) changed(ctx context.Context, q provider.Query, at cursor, pulls
 	}
 	if !pulls {
 		filter += "&type=issues"
+	} else if q.OnlyPulls {
+		filter += "&type=pulls"
 	}
 	var issues []issue
 	asked := time.Now()
@@ -201,7 +203,7 @@ func (c *client) readReport(ctx context.Context, repo string, i *issue, since ti
 	if several {
 		r.Issue.Status.Named = cmp.Or(t.latestStatus(i, timeline), r.Issue.Status.Named)
 	}
-	if c.Hook.Blockers && r.Pull == nil { // so that a launch never starts before its blockers are known
+	if c.Hook.Blockers && !r.Partial { // so that a launch never starts before its blockers are known
 		r.Blockers, err = c.blockers(ctx, &r.Issue.External)
 	}
 	return &r, cmp.Or(accessErr, err)
@@ -244,7 +246,7 @@ func (c *client) BlockersOf(ctx context.Context, x *tracker.External) ([]provide
 	return blockers, nil
 }
 
-// dependencies returns the issues that an issue depends on. It leaves out pull requests, which have no cards.
+// dependencies returns the issues that an issue depends on. It leaves out pull requests.
 func (c *client) dependencies(ctx context.Context, x *tracker.External) (issues []issue, err error) {
 	err = c.shortening().get(ctx, fmt.Sprintf("%s/dependencies?limit=%d&page=1", issuePath(x), tracker.BlockersMax), &issues)
 	return slices.DeleteFunc(issues, func(i issue) bool { return i.Pull != nil || i.ID <= 0 }), err

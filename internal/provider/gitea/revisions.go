@@ -41,10 +41,8 @@ func (t translator) revisions(report *provider.Report, listed []entry, complete 
 // parseRevision translates the edit or the deletion of a comment.
 func (p *payload) parseRevision(t translator, d *provider.Delivery) {
 	r := provider.Report{Issue: provider.Issue{External: t.external(p.Issue)}, Partial: true}
-	if p.Issue.Pull != nil {
-		r.Pull = &tracker.PullRequest{URL: r.Issue.URL}
-	}
-	hasFiles := r.Pull == nil && len(p.Comment.Assets) > 0
+	t.addressLinks(&r)
+	hasFiles := t.getsCard(p.Issue) && len(p.Comment.Assets) > 0
 	if p.Action == "edited" && hasFiles && t.hook.HasToken() { // the API attaches files afterwards
 		d.LookUp = []tracker.External{r.Issue.External}
 	}

@@ -56,6 +56,7 @@ type issue struct {
 	// OriginalAuthor is set if the issue was migrated from another site. User is then whoever migrated it.
 	OriginalAuthor string `json:"original_author"`
 	Repository     struct {
+		ID       int64  `json:"id"`
 		FullName string `json:"full_name"`
 	} `json:"repository"`
 	// Pull is set if an endpoint for issues has returned a pull request.
@@ -129,22 +130,48 @@ func (t translator) author(i *issue) provider.Person {
 	return t.person(i.User)
 }
 
+// id returns the External.ID. The webhooks of a pull request lack the id that it has as an issue.
+func (i *issue) id() string {
+	if i.Pull != nil {
+		return fmt.Sprintf("pull-%d-%d", i.Repository.ID, i.Number)
+	}
+	return decimal(i.ID)
+}
+
+// getsCard reports whether the hook creates cards of the issue's kind.
+func (t translator) getsCard(i *issue) bool { return i.Pull == nil || t.hook.PullRequests }
+
 func (t translator) external(i *issue) tracker.External {
 	list := "issues"
 	if i.Pull != nil {
 		list = "pulls"
 	}
 	return tracker.External{
-		ID: decimal(i.ID), Repo: t.repo, Number: i.Number, PullRequest: i.Pull != nil,
+		ID: i.id(), Repo: t.repo, Number: i.Number, PullRequest: i.Pull != nil,
 		URL: fmt.Sprintf("%s/%s/%s/%d", t.hook.ServerURL(), t.repo, list, i.Number),
 	}
 }
 
-// report returns the snapshot of an issue, or the state of a pull request.
+// report returns all that the hook needs of an issue or a pull request.
 func (t translator) report(i *issue) provider.Report {
-	if i.Pull != nil {
-		return provider.Report{Issue: provider.Issue{External: t.external(i)}, Partial: true, Pull: t.pull(i)}
+	if !t.getsCard(i) {
+		return t.linkReport(i)
 	}
+	r := t.cardReport(i)
+	if i.Pull != nil {
+		r.Pull = t.pull(i)
+		r.OwnCard = true
+	}
+	return r
+}
+
+// linkReport returns the state of a pull request, for the cards that link it.
+func (t translator) linkReport(i *issue) provider.Report {
+	return provider.Report{Issue: provider.Issue{External: t.external(i)}, Partial: true, Pull: t.pull(i)}
+}
+
+// cardReport returns the snapshot of an issue or a pull request, for its own card.
+func (t translator) cardReport(i *issue) provider.Report {
 	out := provider.Issue{
 		External: t.external(i), Title: i.Title, Body: tracker.ClipWithin(i.Body, tracker.BodyMaxBytes), Closed: i.State == stateClosed,
 		Author: t.author(i), CreatedAt: i.CreatedAt.UTC(), UpdatedAt: i.UpdatedAt.UTC(),
@@ -176,7 +203,7 @@ func (t translator) attachments(assets []asset) (files []tracker.Attachment) {
 // addAttachments adds the files of trusted people's comments to the report of an issue.
 func (t translator) addAttachments(r *provider.Report, comments ...entry) {
 	for _, e := range comments {
-		if r.Pull == nil && t.hook.Comments && (len(e.Assets) == 0 || t.person(e.User).Presumed == tracker.Trusted) {
+		if !r.Partial && t.hook.Comments && (len(e.Assets) == 0 || t.person(e.User).Presumed == tracker.Trusted) {
 			r.Issue.Attachments[t.hook.Provider+"-"+decimal(e.ID)] = t.attachments(e.Assets)
 		}
 	}
@@ -225,7 +252,7 @@ func (t translator) addTimeline(r *provider.Report, timeline []entry) {
 			r.Comments = append(r.Comments, t.comment(&e))
 		}
 		a := t.action(&e)
-		if a.Kind == "" || r.Pull != nil {
+		if a.Kind == "" || r.Partial {
 			continue
 		}
 		// An exclusive label removes the previous one, in the entry before its own. That is one move.
@@ -257,7 +284,7 @@ func (t translator) latestStatus(i *issue, timeline []entry) (status provider.Na
 func (t translator) action(e *entry) provider.Action {
 	a := provider.Action{By: t.person(e.User), At: e.CreatedAt.UTC(), Seq: e.ID}
 	switch {
-	case e.Type == "close":
+	case e.Type == "close", e.Type == "merge_pull":
 		a.Kind = provider.Closed
 	case e.Type == "reopen":
 		a.Kind = provider.Reopened

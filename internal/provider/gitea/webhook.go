@@ -32,6 +32,7 @@ type payload struct {
 		Title, Body *struct{ From string }
 	} `json:"changes"`
 	Repository struct {
+		ID       int64  `json:"id"`
 		FullName string `json:"full_name"`
 		URL      string `json:"html_url"`
 		Private  bool   `json:"private"`
@@ -65,9 +66,10 @@ func (g Provider) Parse(hook *trigger.Hook, header http.Header, body []byte, _ t
 	if event == eventComment && p.Comment == nil {
 		return nil, errors.New("the body lacks the comment")
 	}
+	p.Issue.Repository.ID = p.Repository.ID
 	t := p.translator(hook)
 	d := &provider.Delivery{Event: event + "." + p.Action, Sender: p.Sender.Login}
-	if p.Issue.Pull == nil {
+	if t.getsCard(p.Issue) {
 		d.Issue = new(t.report(p.Issue).Issue)
 	}
 	switch {
@@ -80,6 +82,7 @@ func (g Provider) Parse(hook *trigger.Hook, header http.Header, body []byte, _ t
 	case p.Issue.Pull != nil:
 		p.parsePull(t, d)
 		p.addFeedback(t, d, verdict)
+		p.parseOwnPull(t, d, verdict)
 	default:
 		p.parseIssue(t, d)
 	}
@@ -102,7 +105,7 @@ func (p *payload) translator(hook *trigger.Hook) translator {
 
 // report returns the issue's snapshot. Another person's webhook does not tell that its author may write.
 func (p *payload) report(t translator) provider.Report {
-	r := t.report(p.Issue)
+	r := t.cardReport(p.Issue)
 	r.Issue.Omitted.Author = p.Sender.ID != p.Issue.User.ID && r.Issue.Author.Presumed == tracker.Outsider
 	return r
 }
@@ -111,14 +114,23 @@ func (p *payload) parseComment(t translator, d *provider.Delivery) {
 	r := p.report(t)
 	t.addAttachments(&r, *p.Comment)
 	switch {
-	case r.Pull != nil:
-		r.Pull = &tracker.PullRequest{URL: r.Pull.URL}
+	case !t.getsCard(p.Issue):
+		r = t.linkReport(p.Issue)
 	case t.hook.HasToken(): // the timeline has the comment in order with the other changes
 		d.LookUp = []tracker.External{r.Issue.External}
 		return
 	}
+	t.addressLinks(&r)
 	r.Comments = []provider.Comment{t.comment(p.Comment)}
 	d.Reports = []provider.Report{r}
+}
+
+// addressLinks lets the report of a comment on a pull request reach the linked cards, without changing their links.
+func (t translator) addressLinks(r *provider.Report) {
+	if r.Issue.PullRequest {
+		r.Pull = &tracker.PullRequest{URL: r.Issue.URL}
+		r.OwnCard = t.hook.PullRequests
+	}
 }
 
 func (p *payload) parsePull(t translator, d *provider.Delivery) {
@@ -133,7 +145,7 @@ func (p *payload) parsePull(t translator, d *provider.Delivery) {
 		merged.MergedAt = cmp.Or(merged.MergedAt, p.Issue.UpdatedAt)
 		p.Issue.UpdatedAt = merged.MergedAt
 	}
-	d.Reports = []provider.Report{t.report(p.Issue)}
+	d.Reports = []provider.Report{t.linkReport(p.Issue)}
 }
 
 // parseIssue translates a change of an issue. The webhook does not say which label or assignee has

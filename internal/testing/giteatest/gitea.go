@@ -98,6 +98,8 @@ type Repo struct {
 	*Server
 	// Name includes the owner.
 	Name string
+
+	fork *Repo
 }
 
 // Repo creates a repository with a name of its own.
@@ -271,7 +273,7 @@ func (i *Issue) Merge(tb testing.TB, by string) {
 	tb.Helper()
 	await(tb, "the merge", func() bool {
 		url := i.Repo.URL + "/api/v1" + i.Repo.Path(fmt.Sprintf("pulls/%d/merge", i.Number))
-		status, text := request(tb, "token "+i.Repo.all[by], http.MethodPost, url, Object{"Do": "merge"})
+		status, text := requestWith(tb, i.Repo.client, "token "+i.Repo.all[by], http.MethodPost, url, Object{"Do": "merge"})
 		require.Contains(tb, []int{http.StatusOK, http.StatusMethodNotAllowed}, status, "%s", text)
 		return status == http.StatusOK
 	})

@@ -34,6 +34,7 @@ type issue struct {
 	timeline []*entry
 	blockers []*issue
 	head     string
+	base     string
 	checking bool
 	reviews  []*review
 }
@@ -46,6 +47,8 @@ type merge struct {
 func (i *issue) asPull() any {
 	plain := *i
 	plain.Pull = nil
+	plain.ID = i.Number // pull requests have ids of their own
+	plain.Repository = nil
 	return struct {
 		*issue
 		*merge
@@ -103,7 +106,7 @@ func (s *standIn) issueRoutes() {
 	s.route("POST", "pulls", "repository", nil, func(c *call) any { return s.open(c, "pulls", &merge{}) })
 	s.route("GET", "issues", "issue", nil, func(c *call) any {
 		return page(c, slices.DeleteFunc(slices.Clone(c.repo.issues), func(i *issue) bool {
-			if i.Pull == nil && !c.repo.HasIssues {
+			if i.Pull == nil && (!c.repo.HasIssues || c.FormValue("type") == "pulls") {
 				return true
 			}
 			return !c.isSince(i.UpdatedAt) || c.FormValue("state") != "all" && i.State == stateClosed || c.FormValue("type") == "issues" && i.Pull != nil
@@ -119,7 +122,7 @@ func (s *standIn) issueRoutes() {
 		c.send("issues", "deleted", nil)
 		return nil
 	})
-	s.route("PATCH", "pulls/{index}", "repository", nil, s.edit)
+	s.route("PATCH", "pulls/{index}", "repository", nil, s.editPull)
 	s.route("POST", "pulls/{index}/requested_reviewers", "repository", writers, func(*call) any { return []Object{} })
 	s.route("POST", "pulls/{index}/merge", "repository", writers, func(c *call) any {
 		c.issue.State = stateClosed
@@ -145,6 +148,7 @@ func (s *standIn) open(c *call, list string, pull *merge) any {
 	c.issue = &issue{
 		ID: s.nextID(), Number: c.repo.number, URL: fmt.Sprint(c.repo.URL, "/", list, "/", c.repo.number), Title: *c.in.Title, Body: *cmp.Or(c.in.Body, new("")),
 		Labels: []Label{}, State: "open", User: c.by, CreatedAt: c.now, UpdatedAt: c.now, Repository: c.repo, Pull: pull, head: c.in.Head,
+		base: cmp.Or(c.in.Base, mainBranch),
 	}
 	c.repo.issues = slices.Insert(c.repo.issues, 0, c.issue)
 	triages := pull == nil && slices.Contains(writers, c.by.Login)

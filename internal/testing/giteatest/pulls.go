@@ -105,6 +105,8 @@ type commitStatus struct {
 // pullInput has the fields of requests about pull requests.
 type pullInput struct {
 	Head, Branch, Event, Context, Description string
+	Base                                      string
+	Files                                     []fileChange
 	NewBranch                                 string `json:"new_branch"`
 	TargetURL                                 string `json:"target_url"`
 	Comments                                  []struct {
@@ -121,6 +123,8 @@ type pullFields struct {
 	Mergeable bool       `json:"mergeable"`
 	Draft     bool       `json:"draft"`
 	ClosedAt  *time.Time `json:"closed_at"`
+	Additions int        `json:"additions"`
+	Deletions int        `json:"deletions"`
 }
 
 func (r *repository) branch(name string) *branch {
@@ -135,10 +139,10 @@ func (r *repository) branch(name string) *branch {
 
 // pullFields says, as Gitea does, that a draft is not mergeable, and neither is a pull request that is being checked.
 func (i *issue) pullFields() pullFields {
-	head, base := i.Repository.branch(i.head), i.Repository.branch(mainBranch)
+	head, base := i.Repository.branch(i.head), i.Repository.branch(i.base)
 	f := pullFields{
-		Head: ref{i.head, head.commit, i.Repository}, Base: ref{mainBranch, base.commit, i.Repository},
-		MergeBase: head.fork, Draft: strings.HasPrefix(i.Title, "WIP:"),
+		Head: ref{withoutOwner(i.head), head.commit, i.Repository}, Base: ref{i.base, base.commit, i.Repository},
+		MergeBase: head.fork, Draft: strings.HasPrefix(i.Title, "WIP:"), Additions: len(head.files),
 	}
 	f.Mergeable = !f.Draft && !i.checking && !slices.ContainsFunc(head.files, func(file string) bool { return slices.Contains(base.files, file) })
 	for _, e := range i.timeline {
@@ -150,7 +154,9 @@ func (i *issue) pullFields() pullFields {
 }
 
 func (s *standIn) pullRoutes() {
-	s.route("POST", "contents/{file}", "repository", writers, s.commit)
+	s.route("POST", "contents/{file}", "repository", writers, func(c *call) any {
+		return s.commit(c, cmp.Or(c.in.NewBranch, c.in.Branch, mainBranch), fileChange{Path: c.PathValue("file")})
+	})
 	s.route("GET", "pulls/{index}", "repository", nil, func(c *call) any {
 		defer func() { c.issue.checking = false }() // the check ends after it was seen once
 		return c.issue.asPull()
@@ -190,13 +196,18 @@ func (c *call) review() *review {
 	return c.issue.reviews[slices.IndexFunc(c.issue.reviews, func(r *review) bool { return r.ID == c.number("id") })]
 }
 
-// commit adds a file. A push to the base sends no webhook, and updates no pull request.
-func (s *standIn) commit(c *call) any {
-	name := cmp.Or(c.in.NewBranch, c.in.Branch, mainBranch)
+// commit adds and deletes files. A push to the base sends no webhook, and updates no pull request.
+func (s *standIn) commit(c *call, name string, changes ...fileChange) any {
 	b := c.repo.branch(name)
 	b.fork = cmp.Or(b.fork, c.repo.branch(mainBranch).commit)
 	b.commit = fmt.Sprintf("%040x", s.nextID())
-	b.files = append(b.files, c.PathValue("file"))
+	for _, change := range changes {
+		if change.Operation == "delete" {
+			b.files = slices.DeleteFunc(b.files, func(path string) bool { return path == change.Path })
+		} else {
+			b.files = append(b.files, change.Path)
+		}
+	}
 	for _, c.issue = range c.repo.issues {
 		if c.issue.Pull == nil || c.issue.State == stateClosed {
 			continue
@@ -233,7 +244,7 @@ func (s *standIn) review(c *call) any {
 	if name := map[string]string{Approved: "approved", RequestChanges: "rejected", Commented: "comment"}[r.State]; name != "" {
 		c.queue("pull_request_"+name, Object{
 			"action": "reviewed", "pull_request": i.asPull(), "sender": c.by, "review": Object{"type": "pull_request_review_" + name, "content": r.Body},
-			"repository": Object{"full_name": c.repo.FullName, "html_url": c.repo.URL, "private": c.repo.Private, "permissions": Object{"push": false}},
+			"repository": Object{"id": c.repo.ID, "full_name": c.repo.FullName, "html_url": c.repo.URL, "private": c.repo.Private, "permissions": Object{"push": false}},
 		})
 	}
 	return r

@@ -33,6 +33,7 @@ type account struct {
 func accountOf(login string) account { return account{slices.Index(accounts, login) + 1, login} }
 
 type repository struct {
+	ID        int64     `json:"id"`
 	FullName  string    `json:"full_name"`
 	URL       string    `json:"html_url"`
 	HasIssues bool      `json:"has_issues"`
@@ -41,6 +42,7 @@ type repository struct {
 	CreatedAt time.Time `json:"created_at"`
 
 	collaborators map[string]string // their permissions
+	parent        *repository       // of a fork
 	teams         []*Team
 	labels        []Label
 	hooks         []webhook
@@ -128,6 +130,7 @@ func (s *standIn) server(tb testing.TB, url string) *Server {
 	s.repositoryRoutes()
 	s.issueRoutes()
 	s.pullRoutes()
+	s.branchRoutes()
 	s.teamRoutes()
 	s.silentRoutes()
 	out := newServer(tb, s.url, func(_ testing.TB, login string, scopes []string) string {
@@ -235,7 +238,7 @@ var (
 func (s *standIn) repositoryRoutes() {
 	s.route("POST", "/orgs/{org}/repos", "organization", admins, func(c *call) any {
 		name := Org + "/" + *c.in.Name
-		s.repos[name] = &repository{FullName: name, URL: s.url + "/" + name, HasIssues: true, CreatedAt: c.now, collaborators: make(map[string]string)}
+		s.repos[name] = &repository{ID: s.nextID(), FullName: name, URL: s.url + "/" + name, HasIssues: true, CreatedAt: c.now, collaborators: make(map[string]string)}
 		return nil
 	})
 	s.route("GET", "/orgs/{org}/labels", "organization", nil, func(c *call) any { return page(c, []Label{}) })
@@ -318,7 +321,7 @@ func (c *call) send(event, action string, more Object) {
 		whose = c.by
 	}
 	payload := Object{"action": action, "issue": c.issue, "sender": c.by, "repository": Object{
-		"full_name": c.repo.FullName, "html_url": c.repo.URL, "private": c.repo.Private, "permissions": Object{"push": slices.Contains(writers, whose.Login)},
+		"id": c.repo.ID, "full_name": c.repo.FullName, "html_url": c.repo.URL, "private": c.repo.Private, "permissions": Object{"push": slices.Contains(writers, whose.Login)},
 	}}
 	if c.issue.Pull != nil && event == "issues" {
 		event = "pull_request"

@@ -145,10 +145,13 @@ func normalizeOtherHook(s *trigger.HookSpec) []tracker.FieldError {
 	for _, f := range []struct {
 		name string
 		set  bool
-	}{{"project", s.Project != ""}, {"app_id", s.AppID != 0}, {"pull_requests", s.PullRequests}, {"writes.checks", s.Writes.Checks == trigger.On}} {
+	}{{"project", s.Project != ""}, {"app_id", s.AppID != 0}, {"writes.checks", s.Writes.Checks == trigger.On}} {
 		if f.set {
 			errs = append(errs, tracker.Fieldf(f.name, "is only for GitHub"))
 		}
+	}
+	if s.PullRequests && !p.Info().Pulls {
+		errs = append(errs, tracker.Fieldf("pull_requests", "is only for GitHub, Gitea and Forgejo"))
 	}
 	s.Server = strings.TrimRight(cmp.Or(s.Server, p.Info().Server), "/")
 	s.Repositories = slices.Clone(s.Repositories) // other copies of the spec share the list
