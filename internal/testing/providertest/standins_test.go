@@ -22,6 +22,8 @@ type standIn struct {
 	open       func(title string) *standInIssue
 	// openPull, if set, opens a pull request, which has only the functions for comments.
 	openPull func(body string) *standInIssue
+	// propose is set for the pullForges.
+	propose func(proposal) *proposedPull
 }
 
 // standInIssue is an issue that a trusted person changes. A change returns once the courier has its webhooks.
@@ -74,6 +76,7 @@ func giteaStandIn(t *testing.T, c *courier) standIn {
 			return repo.RoundTrip(r)
 		}),
 		addWebhook: func() { repo.Hook(t, webhookURL, Secret) },
+		propose:    giteaProposer(t, repo),
 		openPull: func(body string) *standInIssue {
 			i := repo.OpenPull(t, writer, "A fix", body)
 			return &standInIssue{

@@ -1,0 +1,43 @@
+//go:build soak
+
+package providertest
+
+import (
+	"testing"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/testing/giteatest"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestSoakGiteaOwnPulls(t *testing.T) {
+	server := giteatest.StartGitea(t)
+	for name, test := range map[string]func(*pullWorld){"events": firesEachEventOnce, "paths": labelsFollowPaths, "activity": neverGoesStale} {
+		for _, f := range []feed{byPolls, byWebhooks} {
+			t.Run(name+" by "+string(f), func(t *testing.T) {
+				t.Parallel()
+				test(realPullWorld(t, server.Repo(t), f))
+			})
+		}
+	}
+}
+
+// realPullWorld follows a repository of a real Gitea. With webhooks, it polls only at its start.
+func realPullWorld(t *testing.T, repo *giteatest.Repo, f feed) *pullWorld {
+	t.Helper()
+	w := &pullWorld{virtualWorld: &virtualWorld{standIn: standIn{propose: giteaProposer(t, repo)}}, pause: 6 * time.Second}
+	spec := trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, PullRequests: true}
+	w.world = newWorld(t, Subject{Spec: spec, Token: repo.Token(t, giteatest.Robot, giteatest.Scopes...)}, false)
+	w.replica.Stop()
+	w.api.Next = w.counting(w.api.Next)
+	w.begin = func() {
+		w.makeDoneTerminal()
+		if f == byPolls {
+			w.start(3 * time.Second)
+			return
+		}
+		w.start(time.Hour)
+		repo.Hook(t, "http://"+w.replica.Addr()+"/v1/tenants/"+tenantID+"/hooks/"+hookID, Secret)
+	}
+	return w
+}
