@@ -144,6 +144,7 @@ var Changes = map[tracker.Kind]Change{
 	tracker.KindChecksFailed:     {Card: "has a pull request whose checks failed: {notice}"},
 	tracker.KindConflicted:       {Card: "has a pull request with a merge conflict"},
 	tracker.KindPullClosed:       {"had its pull request closed without a merge", "closed its pull request without a merge"},
+	tracker.KindPushed:           {Card: "is a pull request that was {result}"},
 
 	tracker.KindReview:      {Card: "was reviewed: {result}"},
 	tracker.KindCheckRun:    {Card: "got a result of {notice}: {result}"},

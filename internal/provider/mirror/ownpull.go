@@ -221,7 +221,7 @@ func (p *PullChange) trackMerged(card *tracker.Card) *tracker.BoardEvent {
 		return nil
 	}
 	card.PullRequest.Merged = true
-	return p.event(tracker.KindPlanningChanged, p.MergedBy, pullChanged)
+	return p.event(tracker.KindPlanningChanged, p.MergedBy, string(tracker.PullMerged))
 }
 
 // ownLink returns the card's link to itself, if the hook gives that the pull request's events.

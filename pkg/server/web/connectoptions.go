@@ -97,9 +97,10 @@ func hookOptions(h *api.Hook) []hookOption {
 	if p := providers.Of(&h.HookSpec); p != nil && p.Info().StatusIsLabel {
 		options = append(options, textOption("text", "status_labels", "Status labels", "The scope of the labels that stand for the columns: status for status/Ready", &h.StatusLabels))
 	}
-	if h.IsGitHub() {
+	if p := providers.Of(&h.HookSpec); p != nil && p.Info().Pulls {
 		options = append(options, tickOption("pull_requests", "Pull requests become cards, too", &h.PullRequests))
-	} else {
+	}
+	if !h.IsGitHub() {
 		options = append(options, listOption("bot_accounts", "Bot accounts", "Logins whose changes and comments count as a bot’s, with commas between them", &h.BotAccounts, columnNames))
 	}
 	options = append(options,

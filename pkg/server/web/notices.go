@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"html/template"
 	"strconv"
 	"strings"
@@ -26,18 +27,28 @@ var pullWords = map[tracker.Kind]string{
 
 // pullNotice names the pull request of a notice, with a link to its review or check.
 func pullNotice(kind tracker.Kind, n *tracker.Notice) phrase {
-	name := resultName(n.PullRequest)
+	_, pull := tracker.ParsePullURL(n.URL)
+	name := resultName(cmp.Or(n.PullRequest, pull))
 	if kind == tracker.KindChecksFailed {
 		return phrase{name + " (", noticeLink(n, n.Name), ")"}
 	}
 	return phrase{noticeLink(n, name)}
 }
 
+// pullChanges names each kind of change of a card's own pull request once.
+func pullChanges(list []tracker.Notice) phrase {
+	var changes []string
+	for i := range list {
+		changes = append(changes, wording.PullChange(&list[i]))
+	}
+	return join(each(tracker.UniqueFold(changes), func(change string) string { return change }), "and")
+}
+
 // namesHost reports whether an entry with notices is shown as the tracker's, and not as its actor's. The actor of
 // a check is whoever has pushed the commit.
 func namesHost(e *api.TimelineEntry) bool {
 	switch e.Kind {
-	case tracker.KindCheckRun, tracker.KindWorkflowRun, tracker.KindLinksChanged:
+	case tracker.KindCheckRun, tracker.KindWorkflowRun, tracker.KindLinksChanged, tracker.KindPushed, tracker.KindPlanningChanged:
 		return true
 	}
 	return e.Actor.Kind == tracker.ActorSystem && e.Kind != tracker.KindMerged
@@ -49,7 +60,10 @@ func noticeWords(kind tracker.Kind, list []tracker.Notice) phrase {
 	if kind == tracker.KindMerged {
 		return phrase{"merged ", join(each(list, func(n tracker.Notice) template.HTML { return noticeLink(&n, resultName(n.URL)) }), "and")}
 	}
-	if kind == tracker.KindLinksChanged {
+	if kind == tracker.KindPlanningChanged {
+		return phrase{"reported ", pullChanges(list)}
+	}
+	if kind == tracker.KindLinksChanged || kind == tracker.KindPushed {
 		return phrase{"reported ", join(each(list, func(n tracker.Notice) phrase { return phrase{noticeLink(&n, resultName(n.URL)), " as " + n.Result} }), "and")}
 	}
 	if before, ok := pullWords[kind]; ok {
