@@ -27,6 +27,7 @@ type ConnectCmd struct {
 	Column        input.Names   `env:"-" help:"A column of a new board; by default the tracker's statuses." placeholder:"NAME"`
 	TrackerServer string        `env:"-" help:"The URL of the tracker, unless it has a default or the repositories' URLs have it." placeholder:"URL"`
 	StatusLabels  string        `env:"-" help:"Gitea and Forgejo: the scope of the exclusive labels that stand for the columns; status by default." placeholder:"SCOPE"`
+	PullRequests  bool          `env:"-" help:"Gitea and Forgejo: pull requests become cards, too."`
 	Payload       bool          `env:"-" help:"Events that a webhook caused have its JSON as event.data."`
 	Wait          time.Duration `env:"-" help:"How long to wait for the import." default:"2m"`
 	call.TenantFlag
@@ -64,7 +65,7 @@ func (c *ConnectCmd) Run(ctx context.Context, std output.Streams) error {
 		var made api.Connected
 		err := a.Post(ctx, c.Path("connect"), api.TrackerBody{
 			Provider: name, Follow: c.Follow, Server: c.TrackerServer, Token: token, Board: c.Board, Columns: c.Column, StatusLabels: c.StatusLabels, Address: c.Server,
-			Payload: c.Payload,
+			Payload: c.Payload, PullRequests: c.PullRequests,
 		}, &made)
 		if err != nil {
 			return call.NoTenant(c.Tenant, err)

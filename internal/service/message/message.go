@@ -163,6 +163,9 @@ func happened(body *trigger.LaunchBody) string {
 	e := &body.Event.Event
 	column := func(id string) string { return cmp.Or(body.Event.ColumnNames[id], id) }
 	notice := cmp.Or(e.Notice, &tracker.Notice{})
+	if e.Kind == tracker.KindPlanningChanged && e.Notice != nil {
+		return "had " + wording.PullChange(notice)
+	}
 	return strings.NewReplacer(
 		"{from}", column(e.FromColumn), "{to}", column(e.ToColumn),
 		"{added}", strings.Join(e.Added, ", "), "{removed}", strings.Join(e.Removed, ", "),

@@ -25,6 +25,7 @@ type TrackerBody struct {
 	Board        string   `json:"board,omitempty" maxLength:"63" pattern:"^[a-z0-9][a-z0-9-]{0,62}$" doc:"the board that receives the cards; by default one named after what is connected. It is created if it does not exist"`
 	Columns      []string `json:"columns,omitempty" maxItems:"100" doc:"names of the columns of a new board; by default the tracker's statuses"`
 	StatusLabels string   `json:"status_labels,omitempty" maxLength:"63" doc:"as in a hook; for a new one, status by default"`
+	PullRequests bool     `json:"pull_requests,omitempty" doc:"Gitea and Forgejo: pull requests become cards, too"`
 	Payload      bool     `json:"payload,omitempty" doc:"events that a webhook caused have its JSON as event.data"`
 	Address      string   `json:"address,omitempty" maxLength:"2048" doc:"the URL at which the tracker reaches this server, if that was started without --public-url"`
 }
@@ -49,6 +50,10 @@ func (a *API) connectTracker(ctx context.Context, tenant string, in *TrackerBody
 	if err != nil {
 		return nil, a.refuse(err)
 	}
+	if in.PullRequests && !p.Info().Pulls {
+		return nil, a.refuse(tracker.Fieldf("pull_requests", "is of no use: %s hosts no pull requests", p.Info().Title))
+	}
+	spec.PullRequests = spec.PullRequests || in.PullRequests
 	statuses, err := a.tryTracker(ctx, p, &spec, in.Token)
 	if err != nil {
 		return nil, a.refuse(err)

@@ -15,12 +15,14 @@ type trackerChoice struct {
 	Name, Title string
 	// HasClient is set if it can have a token, and HasServer if it has a default server.
 	HasClient, HasServer bool
+	// HasPulls is set if it hosts pull requests.
+	HasPulls bool
 }
 
 func choiceOf(p provider.Provider) trackerChoice {
 	info := p.Info()
 	_, hasClient := p.(provider.Tracker)
-	return trackerChoice{Guide: provider.GuideOf(p), Name: info.Name, Title: info.Title, HasClient: hasClient, HasServer: info.Server != ""}
+	return trackerChoice{Guide: provider.GuideOf(p), Name: info.Name, Title: info.Title, HasClient: hasClient, HasServer: info.Server != "", HasPulls: info.Pulls}
 }
 
 // Trackers returns the other trackers than GitHub.
@@ -45,7 +47,7 @@ func (p *Pages) connectTrackerSave(c *call) (string, error) {
 	f := c.PostForm
 	body := api.TrackerBody{
 		Provider: c.PathValue("provider"), Follow: list(f.Get("follow")), Server: strings.TrimSpace(f.Get("server")), Token: f.Get("token"),
-		Board: typedName(f.Get("board")), Columns: columnNames(f.Get("columns")), Address: p.server(c),
+		Board: typedName(f.Get("board")), Columns: columnNames(f.Get("columns")), Address: p.server(c), PullRequests: f.Has("pull_requests"),
 	}
 	var made api.Connected
 	if err := c.api.Post(c.Context(), c.path("connect"), body, &made); err != nil {

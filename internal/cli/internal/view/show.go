@@ -29,6 +29,7 @@ func ShowCard(w io.Writer, card output.Item, wide bool) error {
 		{"priority", card.Str("priority")},
 		{"blocked by", blockersOf(output.ItemAs[api.CardDetail](card))},
 		{"links", linksOf(output.ItemAs[api.CardDetail](card))},
+		{"changes", wording.PullFields(output.ItemAs[api.CardDetail](card).PullRequest)},
 		{"bot", card.Str("bot")},
 		{"url", card.Str("external.url")},
 		{"result", card.Str("run_url")},
