@@ -16,6 +16,14 @@ type OwnPull struct {
 	// Push is tracker.PushNewHead or tracker.PushRetargeted in the webhook of such a change. It matters for a card that
 	// has no earlier head to compare.
 	Push string
+	// Pages is where PullFiles may note its progress. After an error, the next call for the same head may get it back.
+	Pages FilePages `json:"-"`
+}
+
+// FilePages are the first pages of a pull request's changed files.
+type FilePages struct {
+	Count int
+	Paths []string
 }
 
 // OwnPullReader is an optional interface of an IssueReader whose pull requests can have cards.

@@ -32,11 +32,27 @@ func (c *client) ReadOwnPull(ctx context.Context, x *tracker.External) (*provide
 	if p == nil {
 		return nil, err
 	}
+	if p.Additions == nil && p.State != stateClosed {
+		if p.Head.SHA, err = c.fetchedHead(ctx, x, p.Head.SHA); err != nil {
+			return nil, err
+		}
+	}
 	f := p.feedback()
 	if err := unlessDenied(c.readReviews(ctx, t, p, f)); err != nil {
 		return nil, err
 	}
 	return p.own(t, f), nil
+}
+
+// fetchedHead returns the head that the pull request's own repository has, or else the branch's. Until the server has
+// fetched a fork's new commit, it counts no lines. Rules for a push need them, and the fetch updates the pull request.
+func (c *client) fetchedHead(ctx context.Context, x *tracker.External, ofBranch string) (string, error) {
+	var refs []struct{ Object struct{ SHA string } }
+	err := c.get(ctx, fmt.Sprintf("/repos/%s/git/refs/pull/%d/head", x.Repo, x.Number), &refs)
+	if len(refs) == 0 {
+		return ofBranch, unlessDenied(err)
+	}
+	return refs[0].Object.SHA, nil
 }
 
 type changedFile struct {
@@ -53,24 +69,26 @@ func (f changedFile) isOutdated(pull *provider.OwnPull) bool {
 
 // PullFiles implements provider.OwnPullReader.
 func (c *client) PullFiles(ctx context.Context, x *tracker.External, pull *provider.OwnPull) (*tracker.PullFiles, error) {
-	var paths []string
-	for n := 1; ; n++ {
+	read := &pull.Pages // the server computes the whole difference for each page
+	for {
 		var page []changedFile
-		resp, err := c.call(ctx, http.MethodGet, fmt.Sprintf("/repos/%s/pulls/%d/files?limit=%d&page=%d", x.Repo, x.Number, pageMax, n), nil, &page)
+		path := fmt.Sprintf("/repos/%s/pulls/%d/files?limit=%d&page=%d", x.Repo, x.Number, pageMax, read.Count+1)
+		resp, err := c.call(ctx, http.MethodGet, path, nil, &page)
 		if err != nil {
 			return nil, err
 		}
+		if len(page) > 0 && page[0].isOutdated(pull) {
+			return nil, &trigger.LaunchError{Message: c.Hook.Title() + " lists those of another commit so far", Definite: true}
+		}
+		read.Count++
 		for _, file := range page {
-			if file.isOutdated(pull) {
-				return nil, &trigger.LaunchError{Message: c.Hook.Title() + " lists those of another commit so far", Definite: true}
-			}
-			paths = append(paths, file.Path)
+			read.Paths = append(read.Paths, file.Path)
 		}
 		switch total, known := totalOf(resp); {
-		case max(total, len(paths)) > tracker.PullFilesMax:
+		case max(total, len(read.Paths)) > tracker.PullFilesMax:
 			return &tracker.PullFiles{TooMany: true}, nil
-		case len(page) == 0, known && len(paths) >= total:
-			return &tracker.PullFiles{Paths: paths}, nil
+		case len(page) == 0, known && len(read.Paths) >= total:
+			return &tracker.PullFiles{Paths: read.Paths}, nil
 		}
 	}
 }

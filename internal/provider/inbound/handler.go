@@ -75,7 +75,8 @@ type Handler struct {
 	// No place is held while a body is read, so slow senders can't keep signed deliveries out.
 	lookups, signed admit.Gate
 
-	pacers cache.Map[trigger.Key, *pace.Pacer] // by hook and revision
+	pacers      cache.Map[trigger.Key, *pace.Pacer] // by hook and revision
+	interrupted interruptedFiles
 
 	arriving sync.Mutex
 	arrived  time.Time // the latest result of arrival

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
@@ -173,34 +171,6 @@ func (o *ownPull) track(ctx context.Context, card *tracker.Card, part func() tra
 		changed, err = o.Board.Edit(ctx, card.TenantID, card.ID, step)
 	}
 	return err
-}
-
-func (o *ownPull) readFiles(ctx context.Context, card *tracker.Card) {
-	tried := o.change.Files != nil || o.unread != nil
-	if tried || !o.change.AwaitsFiles || !o.change.LacksFiles(card) {
-		return
-	}
-	o.request(ctx, func(ctx context.Context) error {
-		files, err := o.reader.PullFiles(ctx, &o.report.Issue.External, o.change.OwnPull)
-		if err != nil {
-			return fmt.Errorf("read the changed files: %w", err)
-		}
-		o.change.Files = withinLimits(files)
-		return nil
-	})
-}
-
-// withinLimits returns the files as a card can store them.
-func withinLimits(files *tracker.PullFiles) *tracker.PullFiles {
-	out, size := &tracker.PullFiles{}, 0
-	for _, path := range files.Paths {
-		out.Paths = append(out.Paths, strings.ToValidUTF8(path, "\ufffd"))
-		size += len(path)
-	}
-	if files.TooMany || len(out.Paths) > tracker.PullFilesMax || size > tracker.PullFilesMaxBytes {
-		return &tracker.PullFiles{TooMany: true}
-	}
-	return out
 }
 
 // pullTriggers are the enabled triggers that can see the pull requests of a hook.

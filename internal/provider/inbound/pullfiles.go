@@ -1,0 +1,67 @@
+package inbound
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/triggerd/triggerd/internal/base/cache"
+	"github.com/triggerd/triggerd/internal/provider"
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
+
+// interruptedFiles has the readings of changed files that have failed halfway. A long list can take more time than a
+// poll or an attempt has, so the next one continues it.
+type interruptedFiles = cache.Map[filesKey, provider.FilePages]
+
+type filesKey struct{ cardID, head, base string }
+
+// interruptedMax is how many of those readings a replica remembers.
+const interruptedMax = 50
+
+// readFiles gives the change the files that a card lacks, if a trigger reads them.
+func (o *ownPull) readFiles(ctx context.Context, card *tracker.Card) {
+	tried := o.change.Files != nil || o.unread != nil
+	if tried || !o.change.AwaitsFiles || !o.change.LacksFiles(card) {
+		return
+	}
+	o.request(ctx, func(ctx context.Context) error {
+		files, err := o.continueFiles(ctx, card.ID)
+		if err != nil {
+			return fmt.Errorf("read the changed files: %w", err)
+		}
+		o.change.Files = withinLimits(files)
+		return nil
+	})
+}
+
+func (o *ownPull) continueFiles(ctx context.Context, cardID string) (*tracker.PullFiles, error) {
+	x, pull := &o.report.Issue.External, o.change.OwnPull
+	if o.interrupted == nil {
+		return o.reader.PullFiles(ctx, x, pull)
+	}
+	key := filesKey{cardID, pull.Feedback.Head, pull.Fields.Base}
+	pull.Pages, _ = o.interrupted.Get(key)
+	files, err := o.reader.PullFiles(ctx, x, pull)
+	if err != nil && pull.Pages.Count > 0 {
+		pull.Pages.Paths = slices.Clip(pull.Pages.Paths) // concurrent readings append to copies
+		o.interrupted.Put(key, pull.Pages, interruptedMax)
+	} else {
+		o.interrupted.Delete(key)
+	}
+	return files, err
+}
+
+// withinLimits returns the files as a card can store them.
+func withinLimits(files *tracker.PullFiles) *tracker.PullFiles {
+	out, size := &tracker.PullFiles{}, 0
+	for _, path := range files.Paths {
+		out.Paths = append(out.Paths, strings.ToValidUTF8(path, "\ufffd"))
+		size += len(path)
+	}
+	if files.TooMany || len(out.Paths) > tracker.PullFilesMax || size > tracker.PullFilesMaxBytes {
+		return &tracker.PullFiles{TooMany: true}
+	}
+	return out
+}
