@@ -24,8 +24,8 @@ type Pull struct {
 	*Issue
 	// Branch is its head.
 	Branch string
+	Author string
 
-	author string
 	source *Repo
 	paths  []string
 }
@@ -39,7 +39,7 @@ type Proposal struct {
 // Propose opens a pull request that adds files. That of Outsider comes from a fork.
 func (r *Repo) Propose(tb testing.TB, in Proposal) *Pull {
 	tb.Helper()
-	p := &Pull{Issue: &Issue{Repo: r}, Branch: cmp.Or(in.Branch, uuid.NewString()), author: in.By, source: r}
+	p := &Pull{Issue: &Issue{Repo: r}, Branch: cmp.Or(in.Branch, uuid.NewString()), Author: in.By, source: r}
 	head := p.Branch
 	if in.By == Outsider {
 		if r.fork == nil {
@@ -74,14 +74,14 @@ func (p *Pull) commit(tb testing.TB, branchField string, paths []string) {
 		}
 	}
 	p.paths = paths
-	p.source.Do(tb, p.author, http.MethodPost, p.source.Path("contents"), Object{branchField: p.Branch, "message": "Change", "files": files}, nil)
+	p.source.Do(tb, p.Author, http.MethodPost, p.source.Path("contents"), Object{branchField: p.Branch, "message": "Change", "files": files}, nil)
 }
 
 // Retarget gives the pull request a new branch as its base.
 func (p *Pull) Retarget(tb testing.TB, base string) {
 	tb.Helper()
 	p.Repo.Do(tb, Owner, http.MethodPost, p.Repo.Path("contents/"+uuid.NewString()), Object{"content": fileContent, "new_branch": base}, nil)
-	p.Repo.Do(tb, p.author, http.MethodPatch, p.pullPath(""), Object{"base": base}, nil)
+	p.Repo.Do(tb, p.Author, http.MethodPatch, p.pullPath(""), Object{"base": base}, nil)
 }
 
 type fileChange struct{ Operation, Path string }

@@ -12,20 +12,25 @@ import (
 
 func TestSoakGiteaOwnPulls(t *testing.T) {
 	server := giteatest.StartGitea(t)
-	for name, test := range map[string]func(*pullWorld){"events": firesEachEventOnce, "paths": labelsFollowPaths, "activity": neverGoesStale} {
-		for _, f := range []feed{byPolls, byWebhooks} {
-			t.Run(name+" by "+string(f), func(t *testing.T) {
-				t.Parallel()
-				test(realPullWorld(t, server.Repo(t), f))
-			})
-		}
+	run := func(name string, pause time.Duration, test func(*pullWorld)) {
+		t.Run(name, func(t *testing.T) {
+			for _, f := range []feed{byPolls, byWebhooks} {
+				t.Run(string(f), func(t *testing.T) {
+					t.Parallel()
+					test(realPullWorld(t, server.Repo(t), f, pause))
+				})
+			}
+		})
 	}
+	run("events", 6*time.Second, firesEachEventOnce)
+	run("paths", 6*time.Second, labelsFollowPaths)
+	run("activity", 15*time.Second, neverGoesStale) // a push must take less than two pauses
 }
 
 // realPullWorld follows a repository of a real Gitea. With webhooks, it polls only at its start.
-func realPullWorld(t *testing.T, repo *giteatest.Repo, f feed) *pullWorld {
+func realPullWorld(t *testing.T, repo *giteatest.Repo, f feed, pause time.Duration) *pullWorld {
 	t.Helper()
-	w := &pullWorld{virtualWorld: &virtualWorld{standIn: standIn{propose: giteaProposer(t, repo)}}, pause: 6 * time.Second}
+	w := &pullWorld{virtualWorld: &virtualWorld{standIn: standIn{propose: giteaProposer(t, repo)}}, pause: pause}
 	spec := trigger.HookSpec{Provider: "gitea", Server: repo.URL, Repositories: []string{repo.Name}, PullRequests: true}
 	w.world = newWorld(t, Subject{Spec: spec, Token: repo.Token(t, giteatest.Robot, giteatest.Scopes...)}, false)
 	w.replica.Stop()

@@ -166,7 +166,7 @@ func neverGoesStale(w *pullWorld) {
 		func() {},
 	} {
 		time.Sleep(3 * w.pause)
-		require.Empty(w.t, p.labels())
+		require.Empty(w.t, p.labels(), "%v\n%s", w.Kinds(w.t), w.Logs)
 		activity()
 	}
 	time.Sleep(2 * w.pause)

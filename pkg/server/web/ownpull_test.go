@@ -1,0 +1,44 @@
+package web
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+func TestACardsPageShowsItsOwnPullRequest(t *testing.T) {
+	t.Parallel()
+	const pull = "https://git.example.com/octo/hello/pulls/7"
+	s := setup(t)
+	s.work(t)
+	id := s.newCard(t, "ready", "A change").ID
+	for kind, notice := range map[tracker.Kind]tracker.Notice{
+		tracker.KindPlanningChanged: {URL: pull, Result: tracker.PullUpdated, Commit: "abc"},
+		tracker.KindPushed:          {URL: pull, Result: tracker.PushRetargeted},
+		tracker.KindApproved:        {URL: pull + "#issuecomment-9", Review: "9"},
+	} {
+		_, err := s.engine.Board.Edit(t.Context(), "acme", id, func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
+			card.PullRequest = tracker.PullFields{Draft: true, Head: "<b>fix</b>", Base: "main", Additions: 10, Deletions: 2}
+			return card, &tracker.BoardEvent{Kind: kind, Actor: tracker.Actor{Kind: tracker.ActorHuman, ID: "mona"}, Notice: &notice}, nil
+		})
+		require.NoError(t, err)
+	}
+	s.as(t, trigger.RoleEditor).get(t, "/w/acme/cards/"+id).shows(t,
+		"Draft: &lt;b&gt;fix&lt;/b&gt; into main, +10 −2", "reported a new commit", resultName(pull)+" as retargeted", "mona approved "+resultName(pull))
+}
+
+func TestConnectingGiteaOffersItsOwnPullRequests(t *testing.T) {
+	t.Parallel()
+	s := setup(t)
+	editor := s.as(t, trigger.RoleEditor)
+	require.NotContains(t, editor.get(t, "/w/acme/trackers/linear").Body, `name="pull_requests"`)
+	require.Contains(t, editor.get(t, "/w/acme/trackers/gitea").Body, `name="pull_requests"`)
+	editor.post(t, "/w/acme/trackers/gitea", "follow", "https://git.example.com/octo/hello", "pull_requests", "on")
+	hook, err := s.Mem.Hooks().Get(t.Context(), "acme", "gitea")
+	require.NoError(t, err)
+	require.True(t, hook.PullRequests)
+}
