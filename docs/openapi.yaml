@@ -456,6 +456,9 @@ components:
         priority:
           description: the issue's priority; read-only
           type: string
+        pull_request:
+          $ref: "#/components/schemas/PullFields"
+          description: set if the card is a pull request; read-only
         pull_request_states:
           additionalProperties:
             type: string
@@ -1490,6 +1493,9 @@ components:
         priority:
           description: the issue's priority; read-only
           type: string
+        pull_request:
+          $ref: "#/components/schemas/PullFields"
+          description: set if the card is a pull request; read-only
         pull_request_states:
           additionalProperties:
             type: string
@@ -1548,6 +1554,13 @@ components:
         due:
           description: "the card's due date: a time from the event such as 3d, a date such as 2027-03-31, or none"
           maxLength: 4096
+          type: string
+        lock:
+          description: true locks the conversation, after the action's other changes; false unlocks it
+          type: boolean
+        lock_reason:
+          description: "with lock: resolved, off-topic, too heated or spam"
+          maxLength: 63
           type: string
         move:
           description: the column to move the card to, by name or id. Skipped if a person has moved the card since
@@ -1734,6 +1747,9 @@ components:
         priority:
           description: the issue's priority; read-only
           type: string
+        pull_request:
+          $ref: "#/components/schemas/PullFields"
+          description: set if the card is a pull request; read-only
         pull_request_states:
           additionalProperties:
             type: string
@@ -3138,6 +3154,13 @@ components:
           description: "deprecated: use board"
           maxLength: 1000
           type: string
+        cards:
+          description: which cards the trigger sees; a local card counts as an issue. By default it sees all, but closes no pull request, and gets only the reviews, closes and merges of linked ones
+          enum:
+            - issues
+            - pull_requests
+            - all
+          type: string
         command:
           description: a new comment has this command, such as /fix
           maxLength: 64
@@ -3633,6 +3656,9 @@ components:
           format: int64
           minimum: 1
           type: integer
+        attribution:
+          description: an action's comment begins with a line that names its trigger
+          type: boolean
         auth:
           description: "provider webhook: how requests are authenticated. standard: Standard Webhooks; hmac: an HMAC-SHA256 of the body; bearer: the secret itself; slack: Slack's signature"
           enum:
@@ -3967,6 +3993,12 @@ components:
           format: date-time
           maxLength: 1000
           type: string
+        warnings:
+          description: "with pull_requests: the triggers that lack on.cards"
+          items:
+            $ref: "#/components/schemas/Warning"
+          maxItems: 1000
+          type: array
       required:
         - path
         - revision
@@ -3983,6 +4015,12 @@ components:
           type: string
         checks:
           description: a check run for each launch on the latest commit of a pull request. It needs a GitHub App
+          enum:
+            - "on"
+            - "off"
+          type: string
+        close_pull_requests:
+          description: "moving a pull request's card closes or reopens the pull request. A trigger also needs on.cards: pull_requests or all"
           enum:
             - "on"
             - "off"
@@ -4606,6 +4644,9 @@ components:
         priority:
           description: the issue's priority; read-only
           type: string
+        pull_request:
+          $ref: "#/components/schemas/PullFields"
+          description: set if the card is a pull request; read-only
         pull_request_states:
           additionalProperties:
             type: string
@@ -6453,6 +6494,30 @@ components:
             - secret
             - outdated
           type: string
+      type: object
+    PullFields:
+      additionalProperties: false
+      properties:
+        additions:
+          description: the number of added lines
+          format: int64
+          type: integer
+        base:
+          description: the branch that receives the changes
+          type: string
+        deletions:
+          description: the number of deleted lines
+          format: int64
+          type: integer
+        draft:
+          description: the pull request is a draft
+          type: boolean
+        head:
+          description: the branch that has the changes
+          type: string
+        merged:
+          description: the pull request is merged
+          type: boolean
       type: object
     PullStatus:
       additionalProperties: false
@@ -8359,6 +8424,9 @@ components:
           maxLength: 63
           minLength: 1
           type: string
+        pull_requests:
+          description: "Gitea and Forgejo: pull requests become cards, too"
+          type: boolean
         server:
           description: the URL of the tracker, unless it has a default or follow has it
           maxLength: 2048
