@@ -53,7 +53,7 @@ var operationNeeds = byName(map[string][]string{
 	permIssues: {"issues/create"},
 	permIssuesOrPulls: within("issues/", `list-for-repo get update list-labels-on-issue add-labels set-labels remove-label
 		add-assignees remove-assignees list-comments get-comment create-comment update-comment`),
-	permPullRequests: {"pulls/get"},
+	permPullRequests: {"pulls/get", "pulls/list-files"},
 	permChecks:       within("checks/", "create get update list-for-ref list-annotations"),
 	permActions: within("actions/", `create-workflow-dispatch get-workflow-run cancel-workflow-run list-workflow-runs list-workflow-runs-for-repo
 		list-jobs-for-workflow-run download-job-logs-for-workflow-run`),
@@ -86,7 +86,7 @@ var fieldNeeds = byName(map[string][]string{
 	permPullRequests: slices.Concat(
 		within("Repository.", "pullRequests pullRequest"),
 		within("PullRequest.", issueFields+` baseRefName mergedAt mergedBy state title body createdAt closedAt author authorAssociation
-			headRefName headRefOid baseRefOid mergeable reviews reviewThreads`),
+			headRefName headRefOid baseRefOid mergeable reviews reviewThreads isDraft additions deletions`),
 		within("PullRequestReview.", remarkFields+" state submittedAt"),
 		within("PullRequestReviewThread.", "isResolved path line originalLine startLine originalStartLine diffSide comments"),
 		within("PullRequestReviewComment.", remarkFields+" createdAt pullRequestReview"),

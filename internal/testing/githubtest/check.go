@@ -8,13 +8,16 @@ import (
 	"time"
 )
 
-func (c *call) getPull() Answer {
+func (c *call) getPull() Answer { return ok(c.pull().pullObject()) }
+
+// pull returns the pull request that the path names.
+func (c *call) pull() *Issue {
 	c.Path["issue_number"] = c.Path["pull_number"]
 	i := c.issue()
 	if i.pull == nil {
-		return problem(http.StatusNotFound, "Not Found")
+		panic(problem(http.StatusNotFound, "Not Found"))
 	}
-	return ok(i.pullObject())
+	return i
 }
 
 func (c *call) createCheck() Answer {

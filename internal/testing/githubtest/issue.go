@@ -13,8 +13,10 @@ type IssueSpec struct {
 	Title, Body string
 	Labels      []string
 	Assignees   []string
-	// Branch and Head are for a pull request alone, and optional.
+	// These are for a pull request alone, and optional. The branch is in a fork unless the author may write.
 	Branch, Head string
+	Files        []string // app.txt by default
+	Draft        bool
 	// These are for Repo.Fill alone.
 	By                   string // Me by default
 	Closed               bool
@@ -436,7 +438,7 @@ func (i *Issue) object() object {
 		o["issue_field_values"] = fieldValues(i.priority)
 	}
 	if i.pull != nil {
-		o["draft"] = false
+		o["draft"] = i.pull.draft
 		o["pull_request"] = object{
 			"url": i.Repo.api(fmt.Sprintf("pulls/%d", i.Number)), "html_url": i.webURL(),
 			"diff_url": i.webURL() + ".diff", "patch_url": i.webURL() + ".patch", "merged_at": orNull(i.pull.mergedAt),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -11,6 +12,8 @@ import (
 type pull struct {
 	head         string // the latest commit
 	branch, base string
+	draft        bool
+	files        []string // the changed paths, in order
 	pusher       *account
 	reviews      []*Review
 	threads      []*Thread
@@ -42,7 +45,11 @@ type Check struct {
 }
 
 func newPull(gh *GitHub, spec *IssueSpec) *pull {
-	return &pull{head: cmp.Or(spec.Head, sha(gh.newID())), branch: cmp.Or(spec.Branch, "mend"), base: "main"}
+	p := &pull{head: cmp.Or(spec.Head, sha(gh.newID())), branch: cmp.Or(spec.Branch, "mend"), base: "main", draft: spec.Draft, files: []string{"app.txt"}}
+	if spec.Files != nil {
+		p.setFiles(spec.Files)
+	}
+	return p
 }
 
 // OpenPull opens a pull request.
@@ -53,23 +60,45 @@ func (i *Issue) Push(by string) { i.PushCommit(by, "") }
 
 // PushCommit is Push for a commit with a given id.
 func (i *Issue) PushCommit(by, commit string) {
+	i.locked(by, func(by *account) { i.push(by, commit) })
+}
+
+func (i *Issue) push(by *account, commit string) {
+	before := i.pull.head
+	i.pull.head = cmp.Or(commit, sha(i.Repo.gh.newID()))
+	i.pull.conflict = false
+	i.pull.tried = false
+	i.addUsualChecks(by)
+	i.touch()
+	i.emit(by, "synchronize", object{"before": before, "after": i.pull.head})
+}
+
+// SetDraft converts the pull request to a draft, or marks it as ready for review.
+func (i *Issue) SetDraft(by string, draft bool) {
 	i.locked(by, func(by *account) {
-		before := i.pull.head
-		i.pull.head = cmp.Or(commit, sha(i.Repo.gh.newID()))
-		i.pull.conflict = false
-		i.pull.tried = false
-		i.addUsualChecks(by)
+		if i.pull.draft == draft {
+			return
+		}
+		i.pull.draft = draft
 		i.touch()
-		i.emit(by, "synchronize", object{"before": before, "after": i.pull.head})
+		if draft {
+			i.emit(by, "converted_to_draft", nil)
+		} else {
+			i.emit(by, "ready_for_review", nil)
+		}
 	})
 }
 
 // URL returns the address of the page of the issue or pull request.
 func (i *Issue) URL() string { return get(i, i.webURL) }
 
-// Retarget changes the branch that the pull request is merged into. The default branch is main.
-func (i *Issue) Retarget(by, branch string) {
+// Retarget changes the branch that the pull request is merged into. The default branch is main. paths, if there are
+// any, are the files that differ from the new branch.
+func (i *Issue) Retarget(by, branch string, paths ...string) {
 	i.locked(by, func(by *account) {
+		if paths != nil {
+			i.pull.setFiles(paths)
+		}
 		from := object{"ref": object{"from": i.pull.base}, "sha": object{"from": sha(i.Repo.ID)}}
 		i.pull.base = branch
 		i.touch()
@@ -132,9 +161,6 @@ func (i *Issue) pullObject() object {
 		delete(o, name)
 	}
 	at, p := i.Repo.api(fmt.Sprintf("pulls/%d", i.Number)), i.pull
-	branch := func(ref, commit string) object {
-		return object{"label": i.Repo.owner.login + ":" + ref, "ref": ref, "sha": commit, "user": i.Repo.owner.json(), "repo": i.Repo.object()}
-	}
 	links := object{}
 	for name, to := range map[string]string{
 		"self": at, "html": i.webURL(), "issue": i.Repo.api(fmt.Sprintf("issues/%d", i.Number)),
@@ -149,15 +175,40 @@ func (i *Issue) pullObject() object {
 	}
 	for name, v := range (object{
 		"url": at, "diff_url": i.webURL() + ".diff", "patch_url": i.webURL() + ".patch", "_links": links,
-		"head": branch(p.branch, p.head), "base": branch(p.base, sha(i.Repo.ID)), "requested_reviewers": []any{}, "requested_teams": []any{},
-		"draft": false, "auto_merge": nil, "merged": !p.mergedAt.IsZero(), "merged_at": orNull(p.mergedAt), "merged_by": nil,
+		"head": i.headObject(), "base": i.Repo.branchObject(p.base, sha(i.Repo.ID)), "requested_reviewers": []any{}, "requested_teams": []any{},
+		"auto_merge": nil, "merged": !p.mergedAt.IsZero(), "merged_at": orNull(p.mergedAt), "merged_by": nil,
 		"merge_commit_sha": nil, "mergeable": nil, "rebaseable": nil, "mergeable_state": "unknown", "maintainer_can_modify": false,
-		"review_comments": 0, "commits": 1, "additions": 1, "deletions": 1, "changed_files": 1,
+		"review_comments": 0, "commits": 1, "additions": len(p.files), "deletions": len(p.files), "changed_files": len(p.files),
 	}) {
 		o[name] = v
 	}
 	if !p.mergedAt.IsZero() {
 		o["merged_by"], o["merge_commit_sha"] = i.closedBy.json(), sha(i.ID)
 	}
+	return o
+}
+
+// briefPullObject returns a pull request as the webhooks of reviews have it.
+func (i *Issue) briefPullObject() object {
+	o := i.pullObject()
+	for name := range strings.FieldsSeq(`merged merged_by mergeable rebaseable mergeable_state maintainer_can_modify
+		comments review_comments commits additions deletions changed_files`) {
+		delete(o, name)
+	}
+	return o
+}
+
+func (r *Repo) branchObject(ref, commit string) object {
+	return object{"label": r.owner.login + ":" + ref, "ref": ref, "sha": commit, "user": r.owner.json(), "repo": r.object()}
+}
+
+// headObject returns the pull request's branch. The API does not show its fork.
+func (i *Issue) headObject() object {
+	if i.Repo.is(i.author, "write") {
+		return i.Repo.branchObject(i.pull.branch, i.pull.head)
+	}
+	fork := &Repo{gh: i.Repo.gh, ID: i.author.id, NodeID: "R_fork", Name: i.author.login + "/" + i.Repo.short(), owner: i.author, createdAt: i.createdAt}
+	o := fork.branchObject(i.pull.branch, i.pull.head)
+	o["repo"].(object)["fork"] = true
 	return o
 }

@@ -119,7 +119,7 @@ func (r *Review) emit(by *account, action string, changes object) {
 	i.touch()
 	i.Repo.emit("pull_request_review", action, by, func() object {
 		at := i.Repo.api(fmt.Sprintf("pulls/%d", i.Number))
-		o := object{"pull_request": i.pullObject(), "review": object{
+		o := object{"pull_request": i.briefPullObject(), "review": object{
 			"id": r.id, "node_id": fmt.Sprint("PRR_", r.id), "user": r.by.json(), "body": orNull(r.text), "state": r.state,
 			"commit_id": r.commit, "html_url": r.webURL(), "pull_request_url": at, "author_association": i.Repo.association(r.by), "submitted_at": r.at,
 			"_links": object{"html": object{"href": r.webURL()}, "pull_request": object{"href": at}},
@@ -136,7 +136,7 @@ func (t *Thread) Resolve(by string) {
 	t.issue.locked(by, func(by *account) {
 		t.resolved = true
 		t.issue.Repo.emit("pull_request_review_thread", "resolved", by, func() object {
-			return object{"pull_request": t.issue.pullObject(), "thread": object{"node_id": fmt.Sprint("PRRT_", t.id), "comments": []any{}}}
+			return object{"pull_request": t.issue.briefPullObject(), "thread": object{"node_id": fmt.Sprint("PRRT_", t.id), "comments": []any{}}}
 		})
 	})
 }
