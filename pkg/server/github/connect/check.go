@@ -19,6 +19,17 @@ func (k *check) storeToken(what string) string {
 	return fmt.Sprintf("Create %s, and store it: triggerd connections edit %s --github-token-file FILE", what, k.Hook.Name())
 }
 
+// permissions returns what the hook and its triggers need.
+func (k *check) permissions(ctx context.Context) map[string]string {
+	need := permissionsFor(&k.Hook.HookSpec)
+	subs, err := k.Store.Subscriptions().List(ctx, k.Hook.TenantID)
+	if err != nil {
+		k.Add("permissions", provider.Waits, "The triggers could not be read, so the permissions for their locks were not checked", "Check again", "")
+	}
+	addLocks(need, &k.Hook.HookSpec, subs)
+	return need
+}
+
 // signIn checks the token or the App, and what it may do. It returns false if there is no use in asking
 // for more.
 func (k *check) signIn(ctx context.Context) bool {
@@ -41,10 +52,11 @@ func (k *check) signIn(ctx context.Context) bool {
 	}
 	k.Add("token", provider.OK, "The token belongs to "+who.Login, "", "")
 	if who.Scopes == nil { // a fine-grained one
-		need := permissionsFor(&k.Hook.HookSpec)
+		need := k.permissions(ctx)
 		delete(need, "checks") // only Apps can have it
 		k.fineGrained = true
 		k.Add("permissions", provider.Waits, "GitHub does not report the permissions of a fine-grained token. This one needs "+strings.Join(lacking(need, nil), ", ")+
+			". "+purposes(&k.Hook.HookSpec)+
 			". If a runner shares it, it also needs Contents: write and Pull requests: write. Without the latter, rounds are reported on the issue", "", "")
 		return true
 	}
@@ -80,7 +92,7 @@ func (k *check) app(ctx context.Context) bool {
 		k.refused("app", err, "GitHub does not accept the key of the App", k.storeToken("a new private key in the App’s settings"), "")
 		return false
 	}
-	need, events := permissionsFor(&k.Hook.HookSpec), eventsFor(&k.Hook.HookSpec, true)
+	need, events := k.permissions(ctx), eventsFor(&k.Hook.HookSpec, true)
 	delete(need, "statuses") // optional
 	if info.Webhook == "" {
 		events = nil // only an App with a webhook can have them
@@ -120,6 +132,10 @@ func (k *check) app(ctx context.Context) bool {
 		}
 		k.late("The App", late, "add them "+add)
 		events = slices.DeleteFunc(events, func(e string) bool { return slices.Contains(late, e) })
+		forCards := map[string]string{"issues": need["issues"], "pull_requests": need["pull_requests"]}
+		if len(lacking(forCards, installed[at].Permissions)) > 0 {
+			add += ". " + purposes(&k.Hook.HookSpec)
+		}
 		if len(missing) > 0 {
 			k.Add("permissions", provider.Failed, "The App lacks "+strings.Join(missing, ", "), "Add them "+add, "")
 		} else {
@@ -165,17 +181,24 @@ func (k *check) late(sender string, events []string, do string) {
 // probe tries what a fine-grained token may read of pull requests, once. Only a private repository tells.
 func (k *check) probe(ctx context.Context, c *githubapi.Client, repos []githubapi.Repository) {
 	i := slices.IndexFunc(repos, func(r githubapi.Repository) bool { return r.Private })
-	if i < 0 || !k.fineGrained || !k.Hook.LinkPullRequests || k.probed {
+	readsPulls := k.Hook.LinkPullRequests || k.Hook.PullRequests
+	if i < 0 || !k.fineGrained || !readsPulls || k.probed {
 		return
 	}
+	const add = "Add it to the token"
 	k.probed = true
 	k.Requests += 3
-	denied := c.DeniedChecks(ctx, repos[i].FullName)
-	if changed, _ := c.Changed(ctx, repos[i:i+1], true, time.Time{}); len(changed) > 0 && changed[0].PullsDenied {
-		denied = append(denied, "pull_requests")
+	if k.Hook.LinkPullRequests {
+		for _, permission := range c.DeniedChecks(ctx, repos[i].FullName) {
+			k.denied(permission, add)
+		}
 	}
-	for _, permission := range denied {
-		k.denied(permission, "Add it to the token")
+	switch changed, _ := c.Changed(ctx, repos[i:i+1], true, time.Time{}); {
+	case len(changed) == 0 || !changed[0].PullsDenied:
+	case k.Hook.PullRequests:
+		k.Add("permissions", provider.Waits, "Pull requests get no cards without the permission Pull requests: read", add, "")
+	default:
+		k.denied("pull_requests", add)
 	}
 }
 

@@ -87,9 +87,11 @@ func named(events []string) string {
 // EventNames returns what a person chooses in GitHub's form for a hook's webhook.
 func EventNames(s *trigger.HookSpec) string { return named(eventsFor(s, ofOrganization(s))) }
 
+// These are the levels of a permission.
+const read, write = "read", "write"
+
 // permissionsFor returns what a GitHub App must be allowed for a hook, and nothing more.
 func permissionsFor(s *trigger.HookSpec) map[string]string {
-	const read, write = "read", "write"
 	may := func(writes bool) string {
 		if writes {
 			return write
@@ -111,6 +113,45 @@ func permissionsFor(s *trigger.HookSpec) map[string]string {
 		out["organization_projects"] = may(w.Moves != trigger.Off)
 	}
 	return out
+}
+
+// addLocks adds what the triggers need that lock a hook's issues or pull requests. No option of the hook turns that off.
+func addLocks(need map[string]string, s *trigger.HookSpec, subs []trigger.Subscription) {
+	for i := range subs {
+		sub := &subs[i]
+		otherBoard := sub.On.BoardID != "" && sub.On.BoardID != s.BoardID
+		if sub.Disabled || otherBoard || !setsLock(sub) {
+			continue
+		}
+		if sub.On.Cards != trigger.CardsPullRequests {
+			need["issues"] = write
+		}
+		if s.PullRequests && sub.On.Cards != trigger.CardsIssues {
+			need["pull_requests"] = write
+		}
+	}
+}
+
+func setsLock(sub *trigger.Subscription) bool {
+	for _, action := range sub.Actions() {
+		if action.Lock != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// purposes returns the sentences that say what locks and the cards of pull requests need.
+func purposes(s *trigger.HookSpec) string {
+	const locks = "Locking an issue needs Issues: write"
+	if !s.PullRequests {
+		return locks
+	}
+	writes := "labels, comments and locks"
+	if s.Writes.ClosePullRequests == trigger.On {
+		writes = "labels, comments, locks and writes.close_pull_requests"
+	}
+	return locks + ". Cards of pull requests need Pull requests: read, and Pull requests: write for " + writes
 }
 
 // permissionNames are the names on GitHub's pages.
