@@ -62,15 +62,15 @@ type PullDetails struct {
 	Branch, BaseCommit       string
 	By, ClosedBy             Account
 	CreatedAt, ClosedAt      time.Time
+	Draft                    bool
+	Additions, Deletions     int64
+	// ReviewedAt is when the latest review was submitted.
+	ReviewedAt time.Time
 }
 
 const pullQuery = `query($owner: String!, $name: String!, $number: Int!) { repository(owner: $owner, name: $name) {
-  pullRequest(number: $number) {
-    ...stamp title body createdAt closedAt mergedAt lastEditedAt headRefName baseRefName baseRefOid
-    authorAssociation author { ...who } mergedBy { ...who }
-    timelineItems(last: 1, itemTypes: [CLOSED_EVENT]) { nodes { ... on ClosedEvent { actor { ...who } } } }
-  }
-} }` + stampFragment + actorFragment
+  pullRequest(number: $number) { ...stamp ...summary body }
+} }` + stampFragment + summaryFragment
 
 func pullVariables(repo string, number int64) map[string]any {
 	owner, name, _ := strings.Cut(repo, "/")
@@ -79,29 +79,18 @@ func pullVariables(repo string, number int64) map[string]any {
 
 // PullDetails returns a pull request, with two requests.
 func (c *Client) PullDetails(ctx context.Context, repo string, number int64) (*PullDetails, error) {
-	type pull struct {
-		PullStamp
-		Title, Body, AuthorAssociation              string
-		HeadRefName, BaseRefName, BaseRefOid        string
-		CreatedAt, ClosedAt, MergedAt, LastEditedAt time.Time
-		Author, MergedBy                            *actor
-		TimelineItems                               struct{ Nodes [1]struct{ Actor *actor } }
-	}
-	got, err := query[struct{ Repository struct{ PullRequest pull } }](ctx, c, pullQuery, pullVariables(repo, number))
+	got, err := query[struct {
+		Repository struct{ PullRequest pullNode }
+	}](ctx, c, pullQuery, pullVariables(repo, number))
 	if err != nil {
 		return nil, err
 	}
 	p := &got.Repository.PullRequest
-	if !fits(p.ID, p.HeadRefOid, p.BaseRefOid, p.Author.account().Login, p.MergedBy.account().Login) {
+	if !p.fits() {
 		return nil, errTooLong
 	}
 	r, err := c.withDefaultBranch(ctx, repo)
-	return &PullDetails{
-		PullStamp: p.PullStamp, Pull: Pull{p.BaseRefName, r.DefaultBranch, p.MergedAt, p.LastEditedAt, p.MergedBy.account()},
-		Repository: c.at(r.Repository, cmp.Or(r.FullName, repo)), Number: number, Title: p.Title, Body: p.Body, Association: p.AuthorAssociation,
-		Branch: p.HeadRefName, BaseCommit: p.BaseRefOid, By: p.Author.account(), ClosedBy: p.TimelineItems.Nodes[0].Actor.account(),
-		CreatedAt: p.CreatedAt, ClosedAt: p.ClosedAt,
-	}, err
+	return p.details(c.at(r.Repository, cmp.Or(r.FullName, repo)), r.DefaultBranch), err
 }
 
 // Review is a submitted review that is not dismissed. Its At is the time of the submission.

@@ -62,6 +62,8 @@ type HookFollow struct {
 	Imported      []int64    `json:"imported,omitempty"`
 	ItemsOf       []int64    `json:"items_of,omitempty"`
 	ItemsImported bool       `json:"items_imported,omitempty"`
+	// WithoutPulls has those of Imported that were followed while pull requests got no cards.
+	WithoutPulls []int64 `json:"without_pulls,omitempty"`
 
 	// Named has the repositories that the hook's list names one by one.
 	Named []HookRepository `json:"named,omitempty"`

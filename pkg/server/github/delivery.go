@@ -116,6 +116,9 @@ type Issue struct {
 	Association string `json:"author_association"`
 	// PullRequest is set if it is one.
 	PullRequest *struct{} `json:"pull_request"`
+
+	// pull has the rest of a pull request, if that is known.
+	pull *provider.OwnPull
 }
 
 // boundedList is a list of which only the first entries are read: as many as a card can

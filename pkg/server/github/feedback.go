@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/githubapi"
+	"github.com/triggerd/triggerd/internal/provider"
 	"github.com/triggerd/triggerd/internal/text/checktext"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -78,40 +79,51 @@ type FeedbackDelivery struct {
 	Report *tracker.PullRequest
 }
 
+// pullBody is the body of a delivery about a pull request or a review.
+type pullBody struct {
+	Action       string
+	Sender       User
+	Installation *struct{}
+	Changes      struct{ Base *struct{} }
+	Repository   struct {
+		Repository
+		DefaultBranch string `json:"default_branch"`
+	}
+	Pull struct {
+		Issue
+		Head, Base struct{ Ref, SHA string }
+		Draft      bool
+		MergedAt   time.Time `json:"merged_at"`
+		// The delivery of a review lacks these.
+		MergedBy  User `json:"merged_by"`
+		Additions provider.Field[int64]
+		Deletions int64
+	} `json:"pull_request"`
+	Review struct {
+		ID          int64
+		Body, State string
+		User        User
+		URL         string    `json:"html_url"`
+		Commit      string    `json:"commit_id"`
+		Association string    `json:"author_association"`
+		At          time.Time `json:"submitted_at"`
+	}
+}
+
 // ParseFeedback decodes the body of a delivery about a pull request, a review or a check. It returns nil if that
 // changes no feedback, or is invalid.
 func ParseFeedback(hook *trigger.Hook, body []byte) *FeedbackDelivery {
-	type branch struct{ Ref, SHA string }
 	type check struct {
 		Head       string `json:"head_sha"`
 		Conclusion string
 	}
 	var b struct {
-		Action     string
-		Sender     User
-		Repository struct {
-			Repository
-			DefaultBranch string `json:"default_branch"`
-		}
+		pullBody
 		SHA, State, Context, Description string // of a status
 		Check                            check  `json:"check_run"`
 		Run                              check  `json:"workflow_run"`
-		Pull                             struct {
-			Issue
-			Head, Base branch
-			MergedAt   time.Time `json:"merged_at"`
-		} `json:"pull_request"`
-		Review struct {
-			ID          int64
-			Body, State string
-			User        User
-			URL         string    `json:"html_url"`
-			Commit      string    `json:"commit_id"`
-			Association string    `json:"author_association"`
-			At          time.Time `json:"submitted_at"`
-		}
 	}
-	p, r := &b.Pull, &b.Review
+	p := &b.Pull
 	switch {
 	case decode(body, &b) != nil, !p.MergedAt.IsZero():
 		return nil
@@ -123,23 +135,32 @@ func ParseFeedback(hook *trigger.Hook, body []byte) *FeedbackDelivery {
 	case p.Number <= 0 || !slices.Contains(feedbackActions, b.Action):
 		return nil
 	}
-	pull := &Pull{Issue: &p.Issue, Repository: &b.Repository.Repository, Base: p.Base.Ref, DefaultBranch: b.Repository.DefaultBranch}
+	return &FeedbackDelivery{Number: p.Number, Report: b.report(hook)}
+}
+
+// report translates the pull request, with the feedback that the delivery itself has.
+func (b *pullBody) report(hook *trigger.Hook) *tracker.PullRequest {
+	p, r := &b.Pull, &b.Review
+	pull := &Pull{
+		Issue: &p.Issue, Repository: &b.Repository.Repository, Base: p.Base.Ref, DefaultBranch: b.Repository.DefaultBranch,
+		MergedAt: p.MergedAt, MergedBy: p.MergedBy,
+	}
 	f := &tracker.PullFeedback{Head: tracker.Clip(p.Head.SHA, tracker.LabelMaxBytes), Branch: p.Head.Ref, Base: p.Base.Ref, OpenedAt: p.CreatedAt, ClosedAt: p.ClosedAt}
 	if b.Action == actionClosed {
 		f.ClosedBy = b.Sender.person().Actor(hook.ID)
 	}
-	if b.Action == "synchronize" {
+	if b.Action == actionSynchronize {
 		f.PushedBy = tracker.Clip(b.Sender.Login, tracker.AssigneeMaxBytes)
 	}
-	if b.Action == "submitted" {
+	if b.Action == actionSubmitted {
 		by := githubapi.Account{Login: r.User.Login, Bot: r.User.isBot()}
 		remark := githubapi.IssueComment{ID: strconv.FormatInt(r.ID, 10), Body: r.Body, URL: r.URL, By: by, Association: r.Association, At: r.At}
 		f.Reviews = []tracker.Review{pull.review(hook.ID, &githubapi.Review{IssueComment: remark, State: r.State, Commit: r.Commit})}
 	}
-	d := &FeedbackDelivery{Number: p.Number, Report: pull.Report(hook)}
-	d.Report.Feedback = f
-	return d
+	report := pull.Report(hook)
+	report.Feedback = f
+	return report
 }
 
 // feedbackActions are the actions of pull requests, reviews and their threads that change the feedback.
-var feedbackActions = []string{actionOpened, actionEdited, actionReopened, actionClosed, "synchronize", "submitted", "dismissed", "resolved", "unresolved"}
+var feedbackActions = []string{actionOpened, actionEdited, actionReopened, actionClosed, actionSynchronize, actionSubmitted, "dismissed", "resolved", "unresolved"}

@@ -67,7 +67,7 @@ func (d *IssueDelivery) Report(tenantID, deliveryID string) *provider.Report {
 			Labels: named(i.Labels, (*Label).named), Assignees: named(i.Assignees, (*User).named),
 			Author: author(i.User, i.Association, d.Repository), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
 			Omitted:     provider.Omitted{State: i.State == "", Labels: i.Labels == nil, Assignees: i.Assignees == nil},
-			Transferred: d.Changes.OldIssue != nil, Stranger: !associated(i.Association),
+			Transferred: d.Changes.OldIssue != nil, Stranger: !associated(i.Association), Pull: i.pull,
 		},
 		Card: &provider.CardScope{ID: d.CardID(tenantID)}, Single: true, Partial: d.partial, NoStatus: true, Project: d.status,
 	}

@@ -325,6 +325,7 @@ func (t *turn) behind(ctx context.Context, found []*github.Found) (gaps []*githu
 		r, card := t.repository(f.Repository.ID), cards[f.CardID(t.Hook.TenantID)]
 		// A poll leaves GitHub's list little time to show a comment, so issues in the overlap are read again.
 		again := t.Fast && t.Hook.ReadsComments() || t.skips(r.ID, f.Number())
+		again = again || isPull(f) // its issue shows no push and no review
 		if again && live(card) != nil || github.Behind(t.mapping(r, f), live(card), f) {
 			gaps = append(gaps, f)
 		}
@@ -381,6 +382,9 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []*github.Found) er
 	if err != nil {
 		return err
 	}
+	if err := t.readOwnPulls(ctx, gaps); err != nil {
+		return err
+	}
 	for i, g := range gaps {
 		if recent[i] == nil { // the retry finds out whether it was deleted or transferred
 			if err := t.skip(ctx, "history", inbound.ErrNotShown, g); err != nil {
@@ -393,7 +397,11 @@ func (t *turn) tell(ctx context.Context, r *repository, gaps []*github.Found) er
 			g.Item, g.At = item, at
 		}
 		err := t.apply(ctx, g, details[i], since, cmp.Or(g.Until, t.SeenAt), nil)
-		if err := t.skip(ctx, "the access of a comment's author", err, g); err != nil {
+		part := "the access of a comment's author"
+		if isPull(g) {
+			part = "files, reviews or people's access"
+		}
+		if err := t.skip(ctx, part, err, g); err != nil {
 			return err
 		}
 	}

@@ -27,7 +27,7 @@ func (t *turn) importIssues(ctx context.Context) error {
 			t.Imported = with(t.Imported, r.ID)
 			continue
 		}
-		if err := t.importRepository(ctx, r); err != nil && !t.leave(ctx, r, err) {
+		if err := t.importRepository(ctx, r, t.getsCard); err != nil && !t.leave(ctx, r, err) {
 			return err
 		} else if err != nil {
 			continue
@@ -42,6 +42,9 @@ func (t *turn) importIssues(ctx context.Context) error {
 		if err := t.Pause(ctx); err != nil {
 			return err
 		}
+	}
+	if err := t.importPulls(ctx); err != nil {
+		return err
 	}
 	// Without access to any repository, it is unknown whether there is something to import.
 	if unknown := len(t.repos) == 0 && len(t.Problems) > 0; t.Import.EndedAt.IsZero() && !unknown {
@@ -60,9 +63,11 @@ func (t *turn) imported(r *repository) bool {
 	return has(t.ItemsOf, r.ID)
 }
 
-// importRepository makes cards of a repository's issues, from where an earlier turn or another replica
+func (t *turn) getsCard(f *github.Found) bool { return !isPull(f) || t.Hook.PullRequests }
+
+// importRepository makes cards of a repository's wanted issues, from where an earlier turn or another replica
 // got to.
-func (t *turn) importRepository(ctx context.Context, r *repository) error {
+func (t *turn) importRepository(ctx context.Context, r *repository, wanted func(*github.Found) bool) error {
 	c, err := t.client(ctx, r.FullName)
 	if err != nil {
 		return err
@@ -100,7 +105,7 @@ func (t *turn) importRepository(ctx context.Context, r *repository) error {
 			if !again || issue.UpdatedAt.After(place.At) {
 				t.Import.Done++
 			}
-			if issue.PullRequest == nil || t.Hook.PullRequests {
+			if wanted(f) {
 				found = append(found, f)
 			}
 		}
@@ -171,7 +176,7 @@ func (t *turn) beginImport() {
 	if im := &t.Import; im.BeganAt.IsZero() || !im.EndedAt.IsZero() {
 		*im = trigger.HookImport{BeganAt: t.Began}
 		for i := range t.repos {
-			if r := &t.repos[i]; t.imported(r) {
+			if r := &t.repos[i]; t.imported(r) && !t.awaitsPulls(r) {
 				continue
 			} else if r.listed {
 				im.Total += r.OpenIssues
@@ -185,6 +190,9 @@ func (t *turn) beginImport() {
 // create makes the cards that do not exist yet.
 func (t *turn) create(ctx context.Context, found []*github.Found) error {
 	if _, err := t.cardIDs(ctx, found...); err != nil {
+		return err
+	}
+	if err := t.readOwnPulls(ctx, found); err != nil {
 		return err
 	}
 	mapping := github.NewMapping(t.Hook, t.HookFollow)

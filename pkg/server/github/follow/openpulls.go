@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/triggerd/triggerd/internal/base/window"
@@ -53,7 +54,7 @@ func (t *turn) watcher(repos ...repository) *inbound.Watcher {
 		f.byName[name] = &repos[i]
 	}
 	return &inbound.Watcher{
-		PullMemory: &t.pulls, Store: t.Store, Hook: t.Hook, Follow: t.HookFollow, Forge: f,
+		PullMemory: &t.pulls, Store: t.Store, Hook: t.Hook, Follow: t.HookFollow, Forge: f, Feed: t.feed(),
 		Pace: pace, Began: t.Began, Interval: t.Interval(), Pause: t.Pause, Note: t.Note,
 	}
 }
@@ -75,7 +76,9 @@ func (t *turn) compareOpenPulls(ctx context.Context) error {
 	}
 	t.merging = false
 	t.stampRequests = 0
-	return poll.Classify(w.Run(ctx))
+	err := w.Run(ctx)
+	t.Again = inbound.Sooner(t.Again, w.Again())
+	return poll.Classify(err)
 }
 
 // readChanged reads the linked pull requests among some changed issues, unless that was done since their change.
@@ -115,7 +118,7 @@ type forge struct {
 }
 
 func (f forge) Batch(repo string) string {
-	switch r := f.byName[repo]; {
+	switch r := f.byName[strings.ToLower(repo)]; {
 	case r == nil, r.PullsDenied, f.failed[r.ID]:
 		return ""
 	case f.Hook.AppID != 0: // an App has a token for each owner

@@ -11,9 +11,15 @@ import (
 	"github.com/triggerd/triggerd/internal/provider/inbound"
 	"github.com/triggerd/triggerd/internal/provider/poll"
 	"github.com/triggerd/triggerd/pkg/server/github"
+	"github.com/triggerd/triggerd/pkg/server/github/internal/lookup"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
+
+func (t *turn) feed() inbound.Feed {
+	reader := lookup.Reader{Store: t.Store, Hook: t.Hook, Client: t.Client}
+	return inbound.Feed{Cards: *t.shared(), Hook: t.Hook, Follow: t.HookFollow, Trust: t.Trust, Reader: reader}
+}
 
 // apply hands an issue to package inbound. Comments before since fire nothing, and those after until are left to
 // their webhooks. narrow, if set, edits the report. The error is nil if the turn continues.
@@ -27,7 +33,8 @@ func (t *turn) apply(ctx context.Context, f *github.Found, details githubapi.Det
 	if narrow != nil {
 		narrow(report)
 	}
-	feed := inbound.Feed{Cards: *t.shared(), Hook: t.Hook, Follow: t.HookFollow, Trust: t.Trust, Merge: t.releasedMerge(f)}
+	feed := t.feed()
+	feed.Merge = t.releasedMerge(f)
 	result, err := feed.Found(ctx, report, f.At)
 	for range result.Events {
 		t.CountMissed()
@@ -36,7 +43,7 @@ func (t *turn) apply(ctx context.Context, f *github.Found, details githubapi.Det
 		t.Note(nameOf(f), field)
 		return nil
 	}
-	if err == nil || errors.As(err, new(*trigger.LaunchError)) { // of the look-up of an author
+	if err == nil || errors.As(err, new(*trigger.LaunchError)) { // of the look-up of an author or a pull request
 		return err
 	}
 	return &poll.StoreError{Err: err}

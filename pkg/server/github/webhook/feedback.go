@@ -167,7 +167,11 @@ func (h *Handler) readFeedback(ctx context.Context, d *delivery) (*inbound.Answe
 	}
 	leftToPolls := d.Retry && !ref.Due && errors.As(err, new(*trigger.LaunchError))
 	if githubapi.Denied(err) || leftToPolls {
-		return inbound.Ignored("the pull request can't be read, and is left to the next poll: " + err.Error())
+		return leaveToPolls(err)
 	}
 	return &inbound.Answer{Status: trigger.DeliveryAccepted}, err
+}
+
+func leaveToPolls(unread error) (*inbound.Answer, error) {
+	return inbound.Ignored("the pull request can't be read, and is left to the next poll: " + unread.Error())
 }

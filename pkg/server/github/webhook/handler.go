@@ -84,11 +84,12 @@ var events = map[string]handleFunc{
 	"projects_v2_item":           (*Handler).item,
 	"check_run":                  withFeedback((*Handler).notice),
 	"workflow_run":               withFeedback((*Handler).notice),
-	"pull_request_review":        withFeedback((*Handler).notice),
+	"pull_request_review":        withFeedback((*Handler).review),
 	"pull_request_review_thread": withFeedback((*Handler).unlinked),
 	"status":                     withFeedback((*Handler).unlinked),
 	eventFeedback:                (*Handler).readFeedback,
 	eventClosedIssues:            (*Handler).pull,
+	eventOwnReview:               (*Handler).ownPull,
 	"installation":               (*Handler).installation,
 	"installation_repositories":  (*Handler).installation,
 }
@@ -139,6 +140,9 @@ func (h *Handler) ping(_ context.Context, d *delivery) (*inbound.Answer, error) 
 	needed := []string{"issues"}
 	if d.Hook.PullRequests || d.Hook.LinkPullRequests {
 		needed = append(needed, "pull_request")
+	}
+	if d.Hook.PullRequests {
+		needed = append(needed, "pull_request_review")
 	}
 	if d.Hook.ReadsComments() {
 		needed = append(needed, "issue_comment")

@@ -18,7 +18,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine"
 )
 
-// issue applies an `issues` or `pull_request` delivery to its card.
+// issue applies an `issues` delivery to its card.
 func (h *Handler) issue(ctx context.Context, d *delivery) (*inbound.Answer, error) {
 	change, err := github.ParseIssue(d.Body)
 	if err != nil {
@@ -108,7 +108,7 @@ func (h *Handler) deliver(ctx context.Context, d *delivery, follow *trigger.Hook
 	report := issue.Report(tenantID, d.ID)
 	report.Card.OnlyExisting = noCard != ""
 	feed := h.feed(d, follow, issue.Issue.UpdatedAt)
-	if !inbound.ChangesIssue(report) { // the card itself recognizes the repetition of a comment or a dependency
+	if !inbound.ChangesIssue(report) { // the card itself recognizes the repetition of a comment, a dependency or a push
 		return h.respond(ctx, d, feed, report, cmp.Or(noCard, "the issue has no card"))
 	}
 	seen, err := h.Received(ctx, tenantID, receiptID)
@@ -144,6 +144,8 @@ func (h *Handler) respond(ctx context.Context, d *delivery, feed inbound.Feed, r
 		return h.Defer(ctx, d.Request, result.CardID)
 	case errors.As(err, new(*tracker.FieldError)):
 		return unusable(err)
+	case errors.As(err, new(*trigger.LaunchError)) && d.leavesPullToPolls(report, result):
+		return leaveToPolls(err)
 	case errors.As(err, new(*trigger.LaunchError)), errors.Is(err, access.ErrNone):
 		return nil, unanswered(err)
 	case err != nil:

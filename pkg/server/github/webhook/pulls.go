@@ -16,9 +16,9 @@ import (
 // pull applies a `pull_request` delivery to the cards that it is linked to, and then to its own.
 func (h *Handler) pull(ctx context.Context, d *delivery) (*inbound.Answer, error) {
 	if !d.Hook.LinkPullRequests {
-		return h.issue(ctx, d)
+		return h.ownPull(ctx, d)
 	}
-	change, err := github.ParseIssue(d.Body)
+	change, err := github.ParseOwnPull(d.Hook, d.Body)
 	if err != nil {
 		return unusable(err)
 	}
@@ -34,7 +34,7 @@ func (h *Handler) pull(ctx context.Context, d *delivery) (*inbound.Answer, error
 	if err != nil {
 		return nil, d.NotStored(err)
 	}
-	answer, err := h.issue(ctx, d)
+	answer, err := h.deliverListed(ctx, d, change)
 	if err != nil || answer.CardID != "" || len(changes) == 0 {
 		return answer, err
 	}

@@ -1,0 +1,134 @@
+package githubapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/text/duration"
+	"github.com/triggerd/triggerd/pkg/tracker"
+	"github.com/triggerd/triggerd/pkg/trigger"
+)
+
+// A review keeps its place from when it was pending, so the last one need not be the latest.
+const summaryFragment = `
+fragment summary on PullRequest {
+  number state title createdAt updatedAt closedAt mergedAt lastEditedAt isDraft additions deletions
+  headRefName headRefOid baseRefName baseRefOid authorAssociation author { ...who } mergedBy { ...who }
+  timelineItems(last: 1, itemTypes: [CLOSED_EVENT]) { nodes { ... on ClosedEvent { actor { ...who } } } }
+  submissions: reviews(last: 100, ` + submitted + `) { nodes { submittedAt } }
+}` + actorFragment
+
+// pullNode is a pull request in GraphQL.
+type pullNode struct {
+	PullStamp
+	Number, Additions, Deletions                int64
+	IsDraft                                     bool
+	Title, Body, AuthorAssociation              string
+	HeadRefName, BaseRefName, BaseRefOid        string
+	CreatedAt, ClosedAt, MergedAt, LastEditedAt time.Time
+	Author, MergedBy                            *actor
+	TimelineItems                               struct{ Nodes [1]struct{ Actor *actor } }
+	Submissions                                 struct {
+		Nodes [100]struct{ SubmittedAt time.Time }
+	}
+}
+
+func (p *pullNode) fits() bool {
+	return fits(p.ID, p.HeadRefOid, p.BaseRefOid, p.Author.account().Login, p.MergedBy.account().Login)
+}
+
+func (p *pullNode) details(r Repository, defaultBranch string) *PullDetails {
+	d := &PullDetails{
+		PullStamp: p.PullStamp, Pull: Pull{p.BaseRefName, defaultBranch, p.MergedAt, p.LastEditedAt, p.MergedBy.account()},
+		Repository: r, Number: p.Number, Title: p.Title, Body: p.Body, Association: p.AuthorAssociation,
+		Branch: p.HeadRefName, BaseCommit: p.BaseRefOid, By: p.Author.account(), ClosedBy: p.TimelineItems.Nodes[0].Actor.account(),
+		CreatedAt: p.CreatedAt, ClosedAt: p.ClosedAt, Draft: p.IsDraft, Additions: p.Additions, Deletions: p.Deletions,
+	}
+	for _, review := range p.Submissions.Nodes {
+		d.ReviewedAt = duration.Later(d.ReviewedAt, review.SubmittedAt)
+	}
+	return d
+}
+
+// PullSummaries returns up to PullsMax pull requests of a repository in the order of their ids, with one request. They
+// lack the body, the default branch and most of the stamp. An entry is nil if the token can't see it.
+func (c *Client) PullSummaries(ctx context.Context, r Repository, nodeIDs []string) ([]*PullDetails, error) {
+	const text = `query($ids: [ID!]!) { nodes(ids: $ids) { ...summary } }` + summaryFragment
+	got, err := query[struct{ Nodes [PullsMax]*pullNode }](ctx, c, text, map[string]any{"ids": nodeIDs})
+	if err != nil {
+		return nil, err
+	}
+	all := make([]*PullDetails, len(nodeIDs))
+	for i, p := range got.Nodes[:len(all)] {
+		if p != nil && p.fits() {
+			all[i] = p.details(r, "")
+		}
+	}
+	return all, nil
+}
+
+// Diff names the changes of a pull request by its head commit and its base branch.
+type Diff struct {
+	Repo       string
+	Number     int64
+	Head, Base string
+}
+
+func (d Diff) path() string { return fmt.Sprintf("repos/%s/pulls/%d", d.Repo, d.Number) }
+
+var errOtherDiff = &trigger.LaunchError{Message: "the pull request has a newer commit or another base", Definite: true}
+
+// filesPerPage is the size of the pages that each requests.
+const filesPerPage = 100
+
+// PullFiles returns the paths of a diff. It fails if the pull request has another diff by now. A diff that is too large
+// for GitHub to list counts as having too many paths.
+func (c *Client) PullFiles(ctx context.Context, d Diff) (*tracker.PullFiles, error) {
+	count, err := c.countFiles(ctx, d)
+	if err != nil {
+		return nil, err
+	}
+	if count > tracker.PullFilesMax { // the list would end there without notice
+		return &tracker.PullFiles{TooMany: true}, nil
+	}
+	var paths []string
+	tooMany := false
+	err = each(ctx, c, textsMaxBytes, d.path()+"/files", url.Values{}, func(page *[filesPerPage]struct{ Filename string }) bool {
+		for _, file := range page {
+			if file.Filename != "" {
+				paths = append(paths, file.Filename)
+			}
+		}
+		tooMany = len(paths) > tracker.PullFilesMax || length(paths...) > tracker.PullFilesMaxBytes
+		return !tooMany
+	})
+	if tooMany || hasStatus(err, http.StatusUnprocessableEntity) || errors.Is(err, errTooLarge) {
+		return &tracker.PullFiles{TooMany: true}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if _, err := c.countFiles(ctx, d); err != nil { // no page says which commit it belongs to
+		return nil, err
+	}
+	return &tracker.PullFiles{Paths: paths}, nil
+}
+
+// countFiles returns the number of paths in a diff, or errOtherDiff.
+func (c *Client) countFiles(ctx context.Context, d Diff) (int, error) {
+	pull, err := get[struct {
+		Head, Base struct{ Ref, SHA string }
+		Files      int `json:"changed_files"`
+	}](ctx, c, d.path())
+	if err != nil {
+		return 0, err
+	}
+	if pull.Head.SHA != d.Head || pull.Base.Ref != d.Base {
+		return 0, errOtherDiff
+	}
+	return pull.Files, nil
+}
