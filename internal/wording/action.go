@@ -2,6 +2,7 @@ package wording
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
@@ -43,6 +44,10 @@ func Does(a *trigger.CardAction, board *tracker.Board) string {
 			add(f.Does, board.ColumnTitle(a.Move))
 		case f.Text == &a.Due:
 			steps = append(steps, setsDue(a.Due))
+		case f.Sets == history.Lock && *a.Lock:
+			steps = append(steps, SetsLock(values[0]))
+		case f.Sets == history.Lock:
+			steps = slices.Insert(steps, 0, SetsLock(values[0]))
 		case f.Text == &a.Comment:
 			add(f.Does, quote(a.Comment))
 		case f.Sets == history.Label && len(values) > 1:

@@ -11,3 +11,8 @@ func (c *Card) setLock(lock *bool, reason string) {
 		c.LockReason = reason
 	}
 }
+
+// ChangesLock reports whether the event locked or unlocked the card, whatever its kind is.
+func (e *BoardEvent) ChangesLock() bool {
+	return e.Before != nil && e.After != nil && e.Before.Locked != e.After.Locked
+}

@@ -299,6 +299,12 @@ func (s *HookSpec) HasOwner(owner string) bool {
 	return slices.ContainsFunc(s.Owners(), func(have string) bool { return strings.EqualFold(have, owner) })
 }
 
+// OmitsAttribution reports whether the event's comment is posted without the line that names its author.
+func (s *HookSpec) OmitsAttribution(e *Event) bool {
+	off := s.Attribution != nil && !*s.Attribution
+	return off && e.Action != nil && s.Writes.PostsComment(e)
+}
+
 // HookWrites says what triggerd writes to GitHub.
 type HookWrites struct {
 	Moves     string `json:"moves,omitempty" zero:"on" enum:"on,off" doc:"moving a card here changes its status on the project, or closes or reopens the issue"`

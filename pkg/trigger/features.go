@@ -36,6 +36,9 @@ const FeatureGitHub = "github"
 // reopen an issue whose card moves there, and take a blocker there for finished.
 const FeatureNotPlanned = "not_planned"
 
+// FeatureAttribution is required by the rows that post a comment without the line that names its trigger.
+const FeatureAttribution = "attribution"
+
 // featurePlanning is exprtext.PlanningPaths.
 const featurePlanning = "planning"
 
@@ -53,6 +56,7 @@ var knownFeatures = map[string]bool{
 	featureActionLists:     true,
 	featureActions:         true,
 	featureActivity:        true,
+	FeatureAttribution:     true,
 	featureCardInArgs:      true,
 	featureColumnName:      true,
 	featureCommands:        true,

@@ -35,10 +35,10 @@ func setActions(body output.Item, flag string, values []string) error {
 		switch key := keys[len(keys)-1]; {
 		case typed == "":
 			parent[key] = nil
-		case key == "issue":
+		case key == "issue", key == "lock":
 			on, err := strconv.ParseBool(strings.TrimSpace(typed))
 			if err != nil {
-				return fmt.Errorf("--%s: create.issue must be true or false", flag)
+				return fmt.Errorf("--%s: %s must be true or false", flag, strings.Join(keys[1:], "."))
 			}
 			parent[key] = on
 		case slices.Contains(actionLists, key):

@@ -91,6 +91,9 @@ func (p pair) variations(likeliest *tracker.Card, whens []exprtext.Tokens) (all 
 	if a.Due != "" || valuesFor(duePaths, whens) != nil {
 		all = append(all, func(c *tracker.Card) { c.Due = oldDue })
 	}
+	if a.Lock != nil || valuesFor(exprtext.LockPaths, whens) != nil {
+		all = append(all, func(c *tracker.Card) { c.Locked = true })
+	}
 	return all
 }
 

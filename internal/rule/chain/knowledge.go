@@ -41,7 +41,7 @@ type knowledge struct {
 
 // knownBefore is the knowledge about the card that has fired the action's trigger. Its event is unknown.
 func (a Action) knownBefore() knowledge {
-	k := knowledge{varied: paths{"card.labels", "card.assignees"}, opaque: paths{"card.due"}}
+	k := knowledge{varied: paths{"card.labels", "card.assignees", "card.locked"}, opaque: paths{"card.due"}}
 	if a.Of.Do != nil {
 		k.varied = append(k.varied, "card.column")
 	}
@@ -51,7 +51,7 @@ func (a Action) knownBefore() knowledge {
 func (p pair) knownOfEdit() knowledge {
 	k := knowledge{
 		exact:  eventPaths,
-		varied: slices.Concat(labelPaths, assigneePaths, columnPaths),
+		varied: slices.Concat(labelPaths, assigneePaths, columnPaths, exprtext.LockPaths),
 		opaque: slices.Concat(duePaths, paths{"card.author"}),
 	}
 	if p.boardID() != "" {

@@ -161,6 +161,9 @@ func (s *style) report(kind tracker.Kind, r *trigger.EffectReport, card, title s
 // happened says what an event did to its card.
 func happened(body *trigger.LaunchBody) string {
 	e := &body.Event.Event
+	if e.Kind == tracker.KindPlanningChanged && e.ChangesLock() {
+		return "was " + wording.NewLock(&e.BoardEvent)
+	}
 	column := func(id string) string { return cmp.Or(body.Event.ColumnNames[id], id) }
 	notice := cmp.Or(e.Notice, &tracker.Notice{})
 	if e.Kind == tracker.KindPlanningChanged && e.Notice != nil {

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/triggerd/triggerd/internal/text/lockstate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
 
-// normalizeActions rewrites the people of a spec's actions. It copies the actions, because other copies
+// normalizeActions rewrites the people and lock reasons of a spec's actions. It copies the actions, because other copies
 // of the spec share them.
 func normalizeActions(s *trigger.SubscriptionSpec) {
 	s.Do = s.Do.Clone()
@@ -19,6 +20,7 @@ func normalizeActions(s *trigger.SubscriptionSpec) {
 	for _, a := range s.Actions() {
 		a.Assign = tracker.ParsePeople(a.Assign)
 		a.Unassign = tracker.ParsePeople(a.Unassign)
+		a.LockReason = cmp.Or(lockstate.ParseReason(a.LockReason), a.LockReason)
 		if a.Create != nil {
 			a.Create.Assignees = tracker.ParsePeople(a.Create.Assignees)
 		}

@@ -216,7 +216,7 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 	switch {
 	case e.Action != nil && e.Action.Undoes != "":
 		return undid(e, column)
-	case e.Action != nil, len(e.Also) > 0:
+	case e.Action != nil, len(e.Also) > 0, e.Lock != "" && e.Kind == tracker.KindPlanningChanged:
 		return acted(e, column)
 	case e.Ran != "" && e.Kind != trigger.KindTimerStarted:
 		return phrase{"started ", strong(e.Ran), " manually"}
@@ -255,6 +255,9 @@ func did(e *ops.TimelineEntry, column func(id string) strong) phrase {
 func acted(e *ops.TimelineEntry, column func(id string) strong) phrase {
 	var parts []phrase
 	for _, c := range append([]ops.TimelineChange{{Kind: e.Kind, Added: e.Added, Removed: e.Removed}}, e.Also...) {
+		if c.Kind == tracker.KindPlanningChanged && e.Lock != "" {
+			continue
+		}
 		one := ops.TimelineEntry{EventBrief: ops.EventBrief{Kind: c.Kind}, FromColumn: e.FromColumn, ToColumn: e.ToColumn, Added: c.Added, Removed: c.Removed}
 		one.Actor = e.Actor
 		one.Title = e.Title
@@ -267,6 +270,9 @@ func acted(e *ops.TimelineEntry, column func(id string) strong) phrase {
 			one.Removed = nil // they are a change of their own
 		}
 		parts = append(parts, did(&one, column))
+	}
+	if e.Lock != "" {
+		parts = append(parts, phrase{wording.ChangedLock(e.Lock)})
 	}
 	return join(parts, "and")
 }

@@ -49,7 +49,7 @@ func madeAfter(row *trigger.Effect, change *trigger.Event) bool {
 	return arrivedAfter(row, change)
 }
 
-// withoutDecided returns an evaluated `do` without the labels, assignees and due date that a trusted person has
+// withoutDecided returns an evaluated `do` without the labels, assignees, due date and lock that a trusted person has
 // changed since the row's event. planMove decides about the column.
 func (v *Evaluator) withoutDecided(ctx context.Context, row *trigger.Effect, sub *trigger.Subscription, action *trigger.CardAction, card *tracker.Card) (*trigger.CardAction, error) {
 	if row.Job() != trigger.JobDo || !mayBeDecided(row, action, card) {
@@ -107,7 +107,7 @@ func withoutValues(action *trigger.CardAction, values []history.Difference) (res
 			switch {
 			case f.Sets != d.Field || !isSkippable(f):
 			case f.List == nil:
-				*f.Text = ""
+				f.Set("")
 			case d.Field == history.Assignee:
 				*f.List = history.With(tracker.ParsePeople(*f.List), d.Name, false)
 			default:

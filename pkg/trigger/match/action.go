@@ -19,6 +19,8 @@ var envOfActions = exprEnv(map[string]*cel.Type{"card": launchedCardType, "event
 // stay below it.
 const actionTextMax = 1 << 20
 
+const needsCard = "needs a card, and this trigger has none: it can only create one"
+
 // HasExpression reports whether a text is a template.
 func HasExpression(text string) bool { return strings.Contains(text, "${") }
 
@@ -80,13 +82,14 @@ func (f *faults) checkActions(s *trigger.Subscription) {
 	cardless := s.ScheduledOnce() || slices.Equal(KindsOf(s), []tracker.Kind{trigger.KindBotPaused})
 	deleted := slices.Equal(KindsOf(s), []tracker.Kind{tracker.KindDeleted})
 	for path, a := range s.Actions() {
-		if !a.EditsCard() && a.Create == nil {
-			f.add(path, "is empty: give move, add_labels, remove_labels, assign, unassign, comment, due or create")
+		if !a.EditsCard() && a.Create == nil && a.LockReason == "" {
+			f.add(path, "is empty: give move, add_labels, remove_labels, assign, unassign, comment, due, lock or create")
 		}
+		f.checkLock(path, a, cardless || deleted)
 		for field, text := range a.Texts() {
 			switch {
 			case (cardless || deleted) && !strings.HasPrefix(field, "create."):
-				f.add(path+"."+field, "needs a card, and this trigger has none: it can only create one")
+				f.add(path+"."+field, needsCard)
 			case strings.HasSuffix(field, "]") && len(*text) > tracker.LabelMaxBytes:
 				f.add(path+"."+field, "at most %d bytes", tracker.LabelMaxBytes)
 			}

@@ -60,6 +60,7 @@ func (f *forecast) foreseeActions(r *fired) {
 	card.Labels = after.Labels
 	card.Assignees = after.Assignees
 	card.Due = after.Due
+	card.Locked = after.Locked
 	action, changes, err := tryDo(r.Matcher, r.row, card, board, nil)
 	if err != nil {
 		action = r.sub.Do

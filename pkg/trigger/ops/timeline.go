@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/text/duedate"
+	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
@@ -53,6 +54,7 @@ type TimelineEntry struct {
 	Title   string            `json:"title,omitempty"`
 	Due     string            `json:"due,omitempty" doc:"the new due date, or none if the change removed it"`
 	DueOnly bool              `json:"due_only,omitempty" doc:"with due: the title and the body have not changed"`
+	Lock    string            `json:"lock,omitempty" doc:"if the change locked or unlocked the conversation: unlocked, locked, or with a reason such as locked as spam"`
 	Comment *TimelineComment  `json:"comment,omitempty"`
 	Ran     string            `json:"ran,omitempty" doc:"the trigger that a person ran manually"`
 	Report  *TimelineReported `json:"report,omitempty" doc:"the launch that the event reports"`
@@ -296,6 +298,7 @@ func (t *timeline) entry(e *trigger.Event) *TimelineEntry {
 		Unread: e.Seq == 0 || e.Seq > t.head.Cursor,
 	}
 	out.Action = e.Action
+	out.Lock = wording.NewLock(&e.BoardEvent)
 	out.Write = t.writes[e]
 	for _, other := range e.Also() {
 		out.Also = append(out.Also, TimelineChange{other.Kind, other.Added, other.Removed})

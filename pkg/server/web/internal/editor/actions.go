@@ -8,6 +8,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
 	"github.com/triggerd/triggerd/internal/service/history"
+	"github.com/triggerd/triggerd/internal/text/lockstate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
@@ -23,13 +24,14 @@ type actionForm struct {
 	Creates bool
 }
 
-// actionField is a field of an action in the builder. It edits a text, a list or a flag.
+// actionField is a field of an action in the builder. It edits a text, a list, a flag or the lock.
 type actionField struct {
 	Control
 
 	text *string
 	list *[]string
 	flag *bool
+	lock *actionfield.Field
 }
 
 // set gives the field what was typed into its input.
@@ -39,6 +41,8 @@ func (f *actionField) set(typed string) {
 		*f.list = splitEntries(typed, *f.list)
 	case f.flag != nil:
 		*f.flag = typed != ""
+	case f.lock != nil:
+		f.lock.Set(typed)
 	default:
 		*f.text = strings.TrimSpace(typed)
 	}
@@ -90,6 +94,8 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 			f.scope = inList
 		case f.flag != nil:
 			f.Value = flagText(*f.flag)
+		case f.lock != nil:
+			f.Value = strings.Join(f.lock.Values(), "")
 		default:
 			f.Value = *f.text
 		}
@@ -108,6 +114,10 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		input := actionField{text: f.Text, list: f.List, Control: Control{List: lists[f.Sets], Multiline: f.Text == &a.Comment}}
 		if f.Sets == history.Column {
 			input.Options = b.columnMenu("don’t move it")
+		}
+		if f.Sets == history.Lock {
+			input.lock = &f
+			input.Options = lockMenu()
 		}
 		edits = append(edits, field(f.Name, hints[f.Name], input))
 	}
@@ -130,6 +140,16 @@ func (b *Builder) actionFields(path string, a *trigger.CardAction) (edits, creat
 		}
 	}
 	return edits, creates
+}
+
+// lockMenu returns the states that an action can give a conversation.
+func lockMenu() []Option {
+	menu := []Option{{"", "leave it as it is"}}
+	for _, reason := range append([]string{""}, lockstate.Reasons()...) {
+		state := lockstate.Text(true, reason)
+		menu = append(menu, Option{state, state})
+	}
+	return append(menu, Option{lockstate.Unlocked, lockstate.Unlocked})
 }
 
 // editable returns a copy of an action for actionFields. a may be nil.

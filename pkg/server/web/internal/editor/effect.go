@@ -28,7 +28,7 @@ type actionStep struct {
 const stepCreate = "create.title"
 
 var actionSteps = []actionStep{
-	{"move", "move it", "to", ""},
+	{"move", "move it", "to", "which column?"},
 	{"add_labels", "label it", "", "which labels?"},
 	{"remove_labels", "remove the label", "", "which?"},
 	{"assign", "assign", "", "whom?"},
@@ -36,6 +36,7 @@ var actionSteps = []actionStep{
 	{"unassign", "unassign", "", "whom?"},
 	{"due", "set its due date", "to", "3d, a date, or none"},
 	{"comment", "comment", "", "such as: Please have a look"},
+	{"lock", "lock or unlock it", "so that it is", "which?"},
 	{stepCreate, "create a card", "titled", "what?"},
 }
 
@@ -50,7 +51,7 @@ func stepOf(field string) string {
 
 // stepsOf returns the steps that an action has, in the order of the menu.
 func stepsOf(a *trigger.CardAction, takesTurns bool) (steps []string) {
-	has := map[string]bool{stepCreate: a.Create != nil, stepTurns: takesTurns}
+	has := map[string]bool{stepCreate: a.Create != nil, stepTurns: takesTurns, "lock": a.Lock != nil}
 	for field := range a.Texts() {
 		has[stepOf(field)] = true
 	}
@@ -208,7 +209,8 @@ func (b *Builder) stepLines() (out []line) {
 			c.Before = step.words + " " + step.before
 		}
 		if c.Options != nil {
-			c.Options[0].Text = "which column?"
+			c.Options[0].Text = step.hint
+			c.Hint = ""
 		}
 		out = append(out, line{Word: "and", Parts: []Control{c}})
 	}

@@ -22,7 +22,7 @@ var fieldLabels = map[string]string{
 	"do": "Action", "do.move": "Move to", "do.add_labels": "Add labels", "do.remove_labels": "Remove labels", "do.assign": "Assign",
 	"do.unassign": "Unassign", "do.comment": "Comment", "do.create.title": "Title", "do.create.board": "On the board",
 	"do.create.column": "In the column", "do.create.labels": "With the labels", "do.create.links": "With the links", "do.create.body": "Its description",
-	"do.due": "Due date", "do.create.due": "With the due date",
+	"do.due": "Due date", "do.create.due": "With the due date", "do.lock": "Conversation",
 	"do.create.assignees": "With the assignees", "do.create.issue": "Create it as", "do.create.repository": "Repository or team",
 
 	"url": "Address", "stop_url": "Address for stops", "max_running": "Concurrent runs", "silent_after": "Run is lost after no report for",

@@ -26,6 +26,7 @@ var fieldSections = map[string]string{
 
 	"do":              "docs/actions.md",
 	"do.due":          "docs/actions.md#set-a-due-date",
+	"do.lock":         "docs/actions.md#lock-a-conversation",
 	"do.create.due":   "docs/actions.md#set-a-due-date",
 	"do.create.links": "docs/actions.md#create-recurring-cards",
 	"then":            "docs/actions.md#update-the-card-as-a-bot-works",
