@@ -10,6 +10,7 @@ import (
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/internal/text/duedate"
+	"github.com/triggerd/triggerd/internal/text/lockstate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/board"
@@ -159,6 +160,8 @@ func (k key) reversal(c change) tracker.Edit {
 		case !f.Makes(history.Key(k), c.was):
 		case f.List != nil:
 			*f.List = []string{cmp.Or(c.was, c.is)}
+		case f.Sets == history.Lock:
+			f.Set(cmp.Or(c.was, lockstate.Unlocked))
 		default:
 			*f.Text = cmp.Or(c.was, duedate.None)
 		}

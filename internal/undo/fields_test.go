@@ -17,13 +17,16 @@ func TestA5_EachFieldOfAnActionIsWordedForecastAndUndone(t *testing.T) {
 	t.Parallel()
 	example := reflect.ValueOf(trigger.CardAction{
 		Move: "done", AddLabels: []string{"stale"}, RemoveLabels: []string{"bug"}, Assign: []string{"bob"}, Unassign: []string{"ann"},
-		Comment: "Closing.", Create: &trigger.NewCard{Title: "Follow up"}, Due: "2032-03-04",
+		Comment: "Closing.", Create: &trigger.NewCard{Title: "Follow up"}, Due: "2032-03-04", Lock: new(true), LockReason: "spam",
 	})
 	for i := range example.NumField() {
 		t.Run(example.Type().Field(i).Name, func(t *testing.T) {
 			require.False(t, example.Field(i).IsZero(), "give the example a value for this field")
 			var do trigger.CardAction
 			reflect.ValueOf(&do).Elem().Field(i).Set(example.Field(i))
+			if do.LockReason != "" { // it is not valid alone
+				do.Lock = new(true)
+			}
 			assert.NotEqual(t, wording.Does(&trigger.CardAction{}, nil), wording.Does(&do, nil), "the sentence")
 
 			onBothStores(t, func(t *testing.T, w *world) {
@@ -39,6 +42,7 @@ func TestA5_EachFieldOfAnActionIsWordedForecastAndUndone(t *testing.T) {
 				done := w.undo("sweep")
 				assert.Equal(t, 1, len(done.Restored)+len(done.limits()), "undo restores the change, or says that it stays")
 				assert.Equal(t, before, w.state("c1"))
+				assert.False(t, w.card("c1").Locked)
 			})
 		})
 	}

@@ -15,7 +15,7 @@ var unknownSetter = tracker.Account{Login: "unknown", Presumed: tracker.Outsider
 func restoreSetter(card *tracker.Card, k key, c change) {
 	var setting tracker.Setting
 	switch {
-	case k.Field == history.Due, c.was == "":
+	case k.Field == history.Due, k.Field == history.Lock, c.was == "":
 		return
 	case k.Field == history.Column:
 		setting.Column = c.was

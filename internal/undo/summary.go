@@ -35,7 +35,7 @@ type Summary struct {
 // CardValue is a value of a card that the trigger has changed.
 type CardValue struct {
 	Card   string `json:"card"`
-	Field  string `json:"field" enum:"column,label,assignee,due"`
+	Field  string `json:"field" enum:"column,label,assignee,due,lock"`
 	Before string `json:"before,omitempty" doc:"the value before the trigger's change, if there was one"`
 	After  string `json:"after,omitempty" doc:"the value after the trigger's change, if there was one"`
 	Why    string `json:"why,omitempty" doc:"why the value is left"`
@@ -164,6 +164,8 @@ func (v CardValue) Reversal() string {
 	switch {
 	case v.Field == history.Column:
 		return "move from " + v.After + " back to " + v.Before
+	case v.Field == history.Lock:
+		return wording.SetsLock(v.Before)
 	case v.Before == "":
 		return "remove the " + noun + " " + v.After
 	}

@@ -200,6 +200,9 @@ type BoardEvent struct {
 	// OwnPull is set if the Notice is about the pull request that the card itself is, and not about a linked one. Except
 	// for a KindPushed, such an event fires only triggers whose on.cards includes pull requests.
 	OwnPull bool `json:"-" bson:"own_pull,omitempty"`
+	// NamesPulls is set if a pull request's card was moved by the action of a trigger whose on.cards includes pull
+	// requests, or by its undo.
+	NamesPulls bool `json:"-" bson:"names_pulls,omitempty"`
 	// Webhook is set if a webhook of a connection with `payload` caused the event.
 	Webhook *Webhook `json:"webhook,omitempty"`
 

@@ -201,6 +201,16 @@ type HookComparison struct {
 	Vanished []string `json:"vanished,omitempty"`
 	// Retired has the repositories with unfinished cards that are archived or deleted.
 	Retired []HookNote `json:"retired,omitempty"`
+	// Locks is nil until the tracker has been asked. Only Gitea and Forgejo are.
+	Locks *HookLocks `json:"locks,omitempty"`
+}
+
+// HookLocks says where a hook's token can't lock conversations.
+type HookLocks struct {
+	// Unsupported is set if the server has no API for it.
+	Unsupported bool `json:"unsupported,omitempty"`
+	// Denied has the repositories in which the token's account is no admin.
+	Denied []string `json:"denied,omitempty"`
 }
 
 // HookQuotaID returns the id of the state that has the HookQuota of a hook's token. Each installation of

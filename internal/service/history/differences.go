@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/text/lockstate"
 	"github.com/triggerd/triggerd/pkg/tracker"
 )
 
@@ -12,12 +13,13 @@ const (
 	Label    = "label"
 	Assignee = "assignee"
 	Due      = "due"
+	Lock     = "lock"
 )
 
 // Key names one value of a card. Each label and each assignee is a value of its own, and has a folded name.
 type Key struct{ Field, Name string }
 
-// Difference is the change of one value. A label or an assignee that the card lacks is "".
+// Difference is the change of one value. A label or an assignee that the card lacks is "", and so is a missing lock.
 type Difference struct {
 	Key
 	Was, Is string
@@ -51,7 +53,20 @@ func Differences(before, after *tracker.Snapshot) (all []Difference) {
 	}
 	list(Label, func(s *tracker.Snapshot) *[]string { return &s.Labels })
 	list(Assignee, func(s *tracker.Snapshot) *[]string { return &s.Assignees })
+	if before.Locked != after.Locked {
+		all = append(all, Difference{Key{Field: Lock}, lockOf(before), lockOf(after), func(s *tracker.Snapshot) {
+			s.Locked = before.Locked
+			s.LockReason = before.LockReason
+		}})
+	}
 	return all
+}
+
+func lockOf(s *tracker.Snapshot) string {
+	if !s.Locked {
+		return ""
+	}
+	return lockstate.Text(true, s.LockReason)
 }
 
 // With returns a list of labels or assignees that has a name, or lacks it. The given list stays as it is.

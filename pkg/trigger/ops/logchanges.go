@@ -115,6 +115,7 @@ func changeWords(e *tracker.BoardEvent, board *tracker.Board) (parts []string) {
 		fill := strings.NewReplacer("{from}", board.ColumnTitle(c.FromColumn), "{to}", board.ColumnTitle(c.ToColumn),
 			"{added}", strings.Join(c.Added, ", "), "{removed}", strings.Join(c.Removed, ", "))
 		switch {
+		case c.Kind == tracker.KindPlanningChanged: // of those fields, an action changes only the lock
 		case c.Kind != tracker.KindEdited:
 			parts = append(parts, fill.Replace(wording.ChangeOf(c.Kind, c.FromColumn).Actor))
 		case c.After.Due == "":
@@ -122,6 +123,9 @@ func changeWords(e *tracker.BoardEvent, board *tracker.Board) (parts []string) {
 		default:
 			parts = append(parts, "set the due date to "+c.After.Due)
 		}
+	}
+	if lock := wording.NewLock(e); lock != "" {
+		parts = append(parts, wording.ChangedLock(lock))
 	}
 	return parts
 }
