@@ -69,7 +69,7 @@ func issuePath(repo string, number int64) string {
 
 // Past is a change of an issue.
 type Past struct {
-	// Action is as in webhooks: labeled, unlabeled, closed, reopened, assigned, unassigned; or renamed,
+	// Action is as in webhooks: labeled, unlabeled, closed, reopened, assigned, unassigned, locked, unlocked; or renamed,
 	// status or planned.
 	Action string
 	// Field is what was planned: milestone or type. Value and Was are a milestone's titles. A type's name is
@@ -108,6 +108,8 @@ fragment past on Node {
   ... on UnlabeledEvent { createdAt actor { ...who } label { name } }
   ... on ClosedEvent { createdAt actor { ...who } }
   ... on ReopenedEvent { createdAt actor { ...who } }
+  ... on LockedEvent { createdAt actor { ...who } }
+  ... on UnlockedEvent { createdAt actor { ...who } }
   ... on AssignedEvent { createdAt actor { ...who } assignee { ...who } }
   ... on UnassignedEvent { createdAt actor { ...who } assignee { ...who } }
   ... on RenamedTitleEvent { createdAt actor { ...who } currentTitle previousTitle }
@@ -124,7 +126,7 @@ fragment past on Node {
 
 const historyTypes = `
   LABELED_EVENT, UNLABELED_EVENT, CLOSED_EVENT, REOPENED_EVENT, ASSIGNED_EVENT, UNASSIGNED_EVENT, RENAMED_TITLE_EVENT
-  MILESTONED_EVENT, DEMILESTONED_EVENT
+  MILESTONED_EVENT, DEMILESTONED_EVENT, LOCKED_EVENT, UNLOCKED_EVENT
   ISSUE_TYPE_ADDED_EVENT, ISSUE_TYPE_CHANGED_EVENT, ISSUE_TYPE_REMOVED_EVENT # recent schema
   ISSUE_FIELD_ADDED_EVENT, ISSUE_FIELD_CHANGED_EVENT, ISSUE_FIELD_REMOVED_EVENT # issue fields
   PROJECT_V2_ITEM_STATUS_CHANGED_EVENT # status event # project
@@ -160,7 +162,7 @@ func (e *pastEvent) past() *Past {
 	case "AssignedEvent", "UnassignedEvent":
 		who := e.Assignee.account()
 		p.Value, p.ValueID = who.Login, who.ID
-	case "ClosedEvent", "ReopenedEvent":
+	case "ClosedEvent", "ReopenedEvent", "LockedEvent", "UnlockedEvent":
 	case "MilestonedEvent":
 		return p.planned("milestone", "", e.MilestoneTitle)
 	case "DemilestonedEvent":

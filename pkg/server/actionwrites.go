@@ -9,6 +9,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/base/window"
 	"github.com/triggerd/triggerd/internal/service/closing"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/undo"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -60,14 +61,14 @@ func (o *outward) noteComment(ctx context.Context, row *trigger.Effect) error {
 	return err
 }
 
-// withdrawClosing undoes the action of an idle rule on the card, if its delayed write would close an issue on which
+// withdrawClosing undoes the action of an idle rule on the card, if its delayed write would close or lock an issue on which
 // somebody has been active since.
 func (o *outward) withdrawClosing(ctx context.Context, row *trigger.Effect) (withdrawn bool, _ error) {
 	store := o.p.Store
 	e := &row.Event
-	movedByDo := e.Moved() && e.Action.Launch == ""
+	mayEnd := (e.Moved() || locks(e)) && e.Action.Launch == ""
 	delayed := isRetried(row) || store.Now().Sub(e.At) > window.Pieces
-	if !movedByDo || !delayed {
+	if !mayEnd || !delayed {
 		return false, nil
 	}
 	sub, err := store.Subscriptions().Get(ctx, row.TenantID, e.Actor.ID)
@@ -79,28 +80,53 @@ func (o *outward) withdrawClosing(ctx context.Context, row *trigger.Effect) (wit
 		return false, err
 	}
 	card, err := o.cardToClose(ctx, row, board.Column(e.After.ColumnID))
-	if err != nil || !closing.IsOpenIssue(card) || !card.LastActive().After(e.At) {
+	if card == nil || !card.LastActive().After(e.At) {
 		return false, err
 	}
 	_, err = o.board.Edit(ctx, row.TenantID, row.CardID, undo.Action(ctx, store, board, e))
 	return err == nil, err
 }
 
-// cardToClose reads the row's issue and returns its card, if the move to a column closes the issue. Otherwise it returns nil.
+func locks(e *trigger.Event) bool { return e.ChangesLock() && e.After.Locked }
+
+// cardToClose reads the row's issue and returns its card, if the row has yet to close or lock the issue. Otherwise it
+// returns nil. to is the card's column after the row's event.
 func (o *outward) cardToClose(ctx context.Context, row *trigger.Effect, to *tracker.Column) (*tracker.Card, error) {
 	card, err := o.board.CardGet(ctx, row.TenantID, row.CardID)
 	if err != nil {
 		return nil, err
 	}
 	hooks, err := o.p.Store.Hooks().List(ctx, row.TenantID)
-	hook := closing.Hook(hooks, card)
-	if hook == nil || !closing.Closes(hook, to) {
+	hook := endingHook(hooks, &row.Event, card, to)
+	if hook == nil {
 		return nil, err
 	}
 	if err := o.ReadWhole(ctx, hook, card); err != nil {
 		return nil, retryable(err)
 	}
-	return o.board.CardGet(ctx, row.TenantID, row.CardID)
+	card, err = o.board.CardGet(ctx, row.TenantID, row.CardID)
+	if err != nil || endingHook(hooks, &row.Event, card, to) == nil {
+		return nil, err
+	}
+	return card, nil
+}
+
+// endingHook returns the connection that has yet to write an action's close or lock, or nil. If an action has both, its
+// lock follows once the issue is closed: withdrawing it would reopen what a person may have closed.
+func endingHook(hooks []trigger.Hook, e *trigger.Event, card *tracker.Card, to *tracker.Column) *trigger.Hook {
+	if e.Moved() {
+		if hook := closing.ByMove(hooks, card, to, e.NamesPulls); hook != nil {
+			return hook
+		}
+	}
+	hook := closing.ByLock(hooks, card)
+	if hook == nil || !locks(e) {
+		return nil
+	}
+	if e.Moved() && writestate.IsClosingColumn(hook, e.After.ColumnID) {
+		return nil
+	}
+	return hook
 }
 
 // retryable returns an error of a read as one after which the write is retried.

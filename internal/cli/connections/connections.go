@@ -5,6 +5,7 @@ import (
 	"github.com/triggerd/triggerd/internal/cli/internal/input"
 	"github.com/triggerd/triggerd/internal/cli/internal/output"
 	"github.com/triggerd/triggerd/internal/cli/internal/resource"
+	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
 // ConnectionsCmd is `triggerd connections`.
@@ -41,6 +42,9 @@ type hookFlags struct {
 
 	LinkPullRequests *bool `field:"link_pull_requests" negatable:"" env:"-" help:"Link pull requests to the cards of the issues that they close, and of the runs that report them."`
 
+	ClosePullRequests *bool `negatable:"" env:"-" help:"Moving a pull request's card closes or reopens the pull request."`
+	Attribution       *bool `field:"attribution" negatable:"" env:"-" help:"An action's comment begins with a line that names its trigger, as it does by default."`
+
 	ReviewBot   input.Names `field:"review_bots" env:"-" help:"A login whose reviews reach the prompt, and start nothing." placeholder:"LOGIN"`
 	IgnoreCheck checkNames  `field:"ignore_checks" env:"-" help:"A check or workflow that doesn't count; * matches any text." placeholder:"PATTERN"`
 
@@ -53,6 +57,13 @@ type hookFlags struct {
 func (f *hookFlags) Set(body output.Item) error {
 	resource.SetFields(body, f)
 	resource.SetFields(body, &f.webhookFlags)
+	if f.ClosePullRequests != nil {
+		value := trigger.Off
+		if *f.ClosePullRequests {
+			value = trigger.On
+		}
+		body.Merge(output.Item{"writes": output.Item{"close_pull_requests": value}})
+	}
 	return resource.SecretFrom(f.GitHubToken, body, "token")
 }
 

@@ -20,8 +20,13 @@ func (c *client) Write(ctx context.Context, x *tracker.External, w provider.Writ
 	}
 	switch {
 	case w.Field == provider.WriteState:
+		if w.Value == provider.StateNotPlanned {
+			w.Value = stateClosed
+		}
 		resp, err := c.shortening().call(ctx, http.MethodPatch, issuePath(x), map[string]string{"state": w.Value}, nil)
 		return provider.Written{At: resp.At}, err
+	case w.Field == provider.WriteLock:
+		return c.setLock(ctx, x, w)
 	case w.Field == provider.WriteAssignee:
 		return c.shortening().assign(ctx, x, w)
 	case w.Field == provider.WriteStatus && c.Hook.StatusLabels == "":

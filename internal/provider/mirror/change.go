@@ -189,6 +189,7 @@ var kinds = map[provider.Kind]tracker.Kind{
 	provider.Assigned: tracker.KindAssigned, provider.Unassigned: tracker.KindUnassigned,
 	provider.Closed: tracker.KindMoved, provider.Reopened: tracker.KindMoved, provider.Edited: tracker.KindEdited,
 	provider.Moved: tracker.KindMoved, provider.Rescheduled: tracker.KindEdited, provider.Planned: tracker.KindPlanningChanged,
+	provider.Locked: tracker.KindPlanningChanged, provider.Unlocked: tracker.KindPlanningChanged,
 }
 
 // changeEvent returns the event for the difference between before and card, or nil if

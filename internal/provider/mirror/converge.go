@@ -14,6 +14,9 @@ import (
 
 // confirm records the field of a write that the tracker has confirmed, unless the tracker still lacks some of it.
 func (m *Mapping) confirm(card *tracker.Card, w provider.Write) {
+	if w.Field == provider.WriteLock {
+		return
+	}
 	confirmed := &card.Upstream.Confirmed
 	if confirmed.Rev != card.Rev {
 		*confirmed = tracker.Confirmed{Rev: card.Rev}
@@ -101,7 +104,7 @@ func (g *merge) converge(polledUntil time.Time) {
 			g.convergeEntry(e)
 		}
 	}
-	moving := slices.ContainsFunc(recent, func(s tracker.Sent) bool { return !isList(s.Field) })
+	moving := slices.ContainsFunc(recent, func(s tracker.Sent) bool { return isMove(s.Field) })
 	if !moving && g.fact(g.statusKey()).At.Before(polledUntil) {
 		g.convergeMove(confirmed.Move)
 	}

@@ -76,11 +76,14 @@ func (g *merge) snapshotFields() map[string]string {
 	if i.Due != nil {
 		fields[fieldDue] = dueValue(*i.Due)
 	}
+	if i.Locked != nil {
+		fields[fieldLock] = lockValue(*i.Locked)
+	}
 	for field, name := range i.Planning {
 		fields[fieldPlanning+field] = planningValue(name)
 	}
 	if i.Closed {
-		fields[fieldState] = g.closedState(&i)
+		fields[fieldState] = g.closedState(g.card, g.d)
 	} else if !i.Omitted.State {
 		fields[fieldState] = ""
 	}
@@ -121,8 +124,12 @@ func (g *merge) actionFields() map[string]change {
 		own[fieldDue] = change{dueValue(d.OldDue), dueValue(d.Value.Name)}
 	case d.Action == provider.Planned:
 		own[fieldPlanning+d.Value.ID] = change{planningValue(d.OldPlanning), planningValue(d.Value.Name)}
+	case d.Action == provider.Locked:
+		own[fieldLock] = change{to: valueLocked}
+	case d.Action == provider.Unlocked:
+		own[fieldLock] = change{from: valueLocked}
 	case d.Action == provider.Closed:
-		own[fieldState] = change{to: g.closedState(&d.Issue)}
+		own[fieldState] = change{to: g.closedState(g.card, d)}
 	case d.Action == provider.Reopened:
 		own[fieldState] = change{from: stateClosed}
 	case d.Action == provider.Moved && d.Status != nil && g.follows(g.card):
@@ -150,6 +157,8 @@ func (g *merge) setField(c *tracker.Card, key, from, to string) {
 		*c.Planning.Field(strings.TrimPrefix(key, fieldPlanning)) = to
 	case key == fieldDue:
 		c.Due = dueOf(to)
+	case key == fieldLock:
+		g.setLock(c, to)
 	case key == fieldTitle:
 		c.Title = g.d.Issue.Title
 	case key == fieldBody:
@@ -167,7 +176,7 @@ func (g *merge) setField(c *tracker.Card, key, from, to string) {
 	keepConfirmed(c, key, change{from, to})
 }
 
-// hasValue reports whether the card has this state, due date, planning value, label or assignee.
+// hasValue reports whether the card has this state, due date, lock, planning value, label or assignee.
 func (g *merge) hasValue(c *tracker.Card, key, value string) bool {
 	switch {
 	case key == fieldState:
@@ -176,6 +185,8 @@ func (g *merge) hasValue(c *tracker.Card, key, value string) bool {
 		return c.ColumnID == g.column(value, g.fact(fieldState).Value)
 	case key == fieldDue:
 		return c.Due == dueOf(value)
+	case key == fieldLock:
+		return lockValue(c.Locked) == value
 	case isPlanning(key):
 		return *c.Planning.Field(strings.TrimPrefix(key, fieldPlanning)) == value
 	case isLabel(key):

@@ -18,7 +18,7 @@ import (
 func (g *merge) isLateWebhook(key string, f tracker.Fact, at time.Time) bool {
 	opened := f.Delivery == "" && !f.At.After(g.d.Issue.CreatedAt.Add(window.Skew))
 	awaited := opened || f.Delivery == tracker.OwnWrite
-	return g.d.ID != "" && awaited && (isListed(key) || key == fieldState) && !at.After(f.At.Add(window.Late))
+	return g.d.ID != "" && awaited && isInHistory(key) && !at.After(f.At.Add(window.Late))
 }
 
 // isRemovedSince reports whether a `labeled` webhook is about a label that triggerd has just removed, and
@@ -36,6 +36,7 @@ func (g *merge) isRemovedSince(key, value string, at time.Time) bool {
 // undoneBy has the action that must come between two equal ones.
 var undoneBy = map[provider.Kind]provider.Kind{
 	provider.Labeled: provider.Unlabeled, provider.Assigned: provider.Unassigned, provider.Closed: provider.Reopened, provider.Reopened: provider.Closed,
+	provider.Locked: provider.Unlocked,
 }
 
 // isLateEntry reports whether a history entry is about a change that an event has already reported: it is
@@ -48,7 +49,7 @@ func (f *Found) isLateEntry(m *Mapping, card *tracker.Card, key string, p *provi
 	known := cmp.Or(fact.At, card.Upstream.Seen).Truncate(time.Second)
 	mirrored := (fact.Value == "") == (p.Kind == provider.Reopened)
 	if p.Kind == provider.Closed { // an issue can be closed again, for another reason
-		mirrored = m.stateOf(card) == m.closedState(&f.Now.Issue)
+		mirrored = m.stateOf(card) == m.closedState(card, f.Now)
 	}
 	if !mirrored || fact.Quiet || p.At.After(known.Add(window.Late)) {
 		return false

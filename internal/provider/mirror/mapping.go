@@ -18,6 +18,8 @@ type Mapping struct {
 	OpenColumn, ClosedColumn string
 	// NotPlannedColumn is empty if all closed issues are in ClosedColumn.
 	NotPlannedColumn string
+	// ClosesPulls is the hook's writes.close_pull_requests. Write-back clears it for a move that may not use it.
+	ClosesPulls bool
 	// Terminals has the ids of the board's terminal columns. Only write-back sets it.
 	Terminals []string
 	// ClosingColumn is where the move that is being written has led, if that closes the issue and the card has moved on.
@@ -43,6 +45,7 @@ func NewMapping(hook *trigger.Hook, info provider.Info, follow *trigger.HookFoll
 	m := Mapping{
 		HookID: hook.ID, BoardID: hook.BoardID, OpenColumn: hook.Columns.Open, ClosedColumn: hook.Columns.Closed, NotPlannedColumn: hook.Columns.NotPlanned,
 		Project: cmp.Or(follow, &trigger.HookFollow{}), StatusIsLabel: info.StatusIsLabel, Trash: info.Trash, Outsiders: info.Outsiders,
+		ClosesPulls: hook.Writes.ClosePullRequests == trigger.On,
 	}
 	knowsProject := hook.Project != "" && m.Project.Project == hook.Project && m.Project.ProjectID != ""
 	if info.Forge.Projects && !knowsProject { // only a project has statuses there

@@ -109,6 +109,7 @@ func Missed(m Mapping, card *tracker.Card, f *Found) (out []*Change) {
 func (d *Change) opened(moved bool) *Change {
 	first := &Change{Action: provider.Opened, Issue: d.Issue, Sender: d.Issue.Author, edits: d.edits, snapshot: new(*d)}
 	first.Issue.Closed = false
+	first.Issue.Locked = nil
 	first.Issue.Labels = []provider.Named{}
 	first.Issue.Assignees = []provider.Named{}
 	first.Issue.UpdatedAt = d.Issue.CreatedAt
@@ -245,6 +246,10 @@ func (d *Change) take(m *Mapping, card *tracker.Card, labels []provider.Named, p
 	case provider.Closed, provider.Reopened:
 		if i.Closed == (p.Kind == provider.Closed) {
 			return fieldState
+		}
+	case provider.Locked, provider.Unlocked:
+		if i.Locked != nil && *i.Locked == (p.Kind == provider.Locked) {
+			return fieldLock
 		}
 	case provider.Rescheduled:
 		if i.Due != nil && p.Value.Name == *i.Due {

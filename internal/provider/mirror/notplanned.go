@@ -17,8 +17,12 @@ const (
 )
 
 // closedState returns the state of a closed issue.
-func (m *Mapping) closedState(i *provider.Issue) string {
-	if i.NotPlanned && m.NotPlannedColumn != "" {
+func (m *Mapping) closedState(card *tracker.Card, d *Change) string {
+	switch {
+	case m.NotPlannedColumn == "":
+	case card.External.IsPullRequest():
+		return m.closedPullState(card, d)
+	case d.Issue.NotPlanned:
 		return stateNotPlanned
 	}
 	return stateClosed
@@ -50,6 +54,9 @@ func storeFact(up *tracker.Upstream, key string, f tracker.Fact) {
 func sentOf(w provider.Write) tracker.Sent {
 	if w.Field == provider.WriteState && w.Value == stateNotPlanned {
 		return tracker.Sent{Field: w.Field, Value: stateClosed, NotPlanned: true}
+	}
+	if w.Field == provider.WriteLock { // its echo may lack the reason
+		return tracker.Sent{Field: w.Field, Off: w.Off}
 	}
 	return tracker.Sent{Field: w.Field, Value: w.Value, Off: w.Off}
 }
@@ -102,8 +109,11 @@ func (g *merge) columnAfterStatus(c *tracker.Card, status string) string {
 func (m *Mapping) unsentNotPlanned(card *tracker.Card, status, state string) []provider.Write {
 	statuses := cmp.Or(m.Project, &trigger.HookFollow{}).Statuses
 	own := slices.IndexFunc(statuses, func(s trigger.HookStatus) bool { return s.Column == card.ColumnID })
-	hasReason := tracker.IsGitHub(card.External.Provider) && !card.External.PullRequest
+	keepsState := KeepsState(*m, card)
+	hasReason := tracker.IsGitHub(card.External.Provider) && !keepsState
 	switch {
+	case keepsState && m.StatusIsLabel && state != stateNotPlanned: // the label would claim a closing
+		return nil
 	case hasReason && state != stateNotPlanned:
 		return []provider.Write{{Field: provider.WriteState, Value: stateNotPlanned}}
 	case own >= 0 && statuses[own].ID != status:

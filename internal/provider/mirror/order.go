@@ -98,7 +98,7 @@ func ShowsOthers(m Mapping, card *tracker.Card, snapshot *Change, actions []prov
 }
 
 // isInHistory reports whether every tracker's history lists the changes of a field.
-func isInHistory(key string) bool { return isListed(key) || key == fieldState }
+func isInHistory(key string) bool { return isListed(key) || key == fieldState || key == fieldLock }
 
 // WithActions returns a history with those actions of a webhook from a time that it does not list yet. It adds no
 // edit, which would name the last editor.

@@ -145,6 +145,8 @@ func writeOfAction(card *tracker.Card, a *provider.Action) (key string, w provid
 		return fieldState, writeOf(fieldState, "", stateClosed)
 	case provider.Reopened:
 		return fieldState, writeOf(fieldState, stateClosed, "")
+	case provider.Locked, provider.Unlocked:
+		return fieldLock, provider.Write{Field: provider.WriteLock, Off: a.Kind == provider.Unlocked}
 	case provider.Moved:
 		return fieldState, writeOf(fieldStatus, a.From, a.Value.ID)
 	default:
@@ -163,6 +165,8 @@ func (m *Moment) revert(s *tracker.Snapshot, card *tracker.Card, a *provider.Act
 		s.Labels = history.With(s.Labels, w.Value, w.Off)
 	case w.Field == provider.WriteAssignee:
 		s.Assignees = history.With(s.Assignees, w.Value, w.Off)
+	case w.Field == provider.WriteLock:
+		s.Locked = w.Off
 	case card.BoardID != columns.BoardID:
 	case a.Kind == provider.Moved && !columns.lacksColumn(a.From) && s.ColumnID == columns.column(a.Value.ID, ""):
 		s.ColumnID = columns.column(a.From, "")

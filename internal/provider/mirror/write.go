@@ -47,7 +47,7 @@ func Unsent(m Mapping, card *tracker.Card) (out []provider.Write) {
 	out = append(out, unsentList(card, provider.WriteLabel, card.Labels)...)
 	for i := range card.Upstream.Sent {
 		s := &card.Upstream.Sent[i]
-		if !s.Until.IsZero() || isList(s.Field) || slices.ContainsFunc(out, func(w provider.Write) bool { return sameField(w, s) }) {
+		if !s.Until.IsZero() || !isMove(s.Field) || slices.ContainsFunc(out, func(w provider.Write) bool { return sameField(w, s) }) {
 			continue
 		}
 		w := provider.Write{Field: s.Field, Value: s.Value}
@@ -94,6 +94,8 @@ func isList(field string) bool {
 	return field == provider.WriteLabel || field == provider.WriteAssignee
 }
 
+func isMove(field string) bool { return field == provider.WriteState || field == provider.WriteStatus }
+
 // unsentList returns what the tracker may lack of the card's labels or assignees.
 func unsentList(card *tracker.Card, field string, values []string) (out []provider.Write) {
 	var have []string
@@ -131,6 +133,11 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 	closed := state == stateClosed && card.ColumnID == m.ClosedColumn
 	labelOutdated := m.StatusIsLabel && status != "" && m.statusColumn(status) != m.ClosedColumn
 	archived := state != stateOpen && card.ColumnID != m.ClosedColumn && slices.Contains(m.Terminals, card.ColumnID)
+	want := stateOpen
+	if card.ColumnID == m.ClosedColumn {
+		want = stateClosed
+	}
+	setState := []provider.Write{{Field: provider.WriteState, Value: want}}
 	switch {
 	case card.BoardID != m.BoardID:
 		return nil
@@ -140,6 +147,8 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 		return m.unsentMove(&closing)
 	case m.isNotPlanned(card.ColumnID):
 		return m.unsentNotPlanned(card, status, state)
+	case m.writesPullState(card) && want != state && !archived: // no status closes or reopens a pull request
+		return setState
 	case closed && labelOutdated:
 		return []provider.Write{{Field: provider.WriteStatus}}
 	case card.ColumnID == m.column(status, state):
@@ -151,11 +160,6 @@ func (m *Mapping) unsentMove(card *tracker.Card) []provider.Write {
 	case archived:
 		return m.statusFor(card.ColumnID)
 	}
-	want := stateOpen
-	if card.ColumnID == m.ClosedColumn {
-		want = stateClosed
-	}
-	setState := []provider.Write{{Field: provider.WriteState, Value: want}}
 	if state == stateNotPlanned || (m.StatusIsLabel && want != state) {
 		return setState
 	}
@@ -207,7 +211,7 @@ func (m *Mapping) statusFor(columnID string) []provider.Write {
 // now is the time on the tracker's clock, because the tracker's reports have that.
 func Sending(m Mapping, w provider.Write, row string, now time.Time) tracker.Changer {
 	return func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
-		if !slices.Contains(Unsent(m, card), w) && !slices.Contains(UnsentAssignees(card), w) {
+		if !slices.Contains(slices.Concat(Unsent(m, card), UnsentAssignees(card), UnsentLock(card)), w) {
 			return nil, nil, ErrSent
 		}
 		up := &card.Upstream
@@ -326,6 +330,8 @@ func factOf(w provider.Write, m *Mapping, up *tracker.Upstream, added provider.N
 		return m.statusKey(), w.Value
 	case w.Field == provider.WriteState:
 		return w.Field, strings.TrimPrefix(w.Value, stateOpen)
+	case w.Field == provider.WriteLock:
+		return fieldLock, lockValue(!w.Off)
 	case w.Off:
 		for key, f := range up.Facts {
 			if strings.HasPrefix(key, w.Field+"/") && tracker.Fold(f.Value) == tracker.Fold(w.Value) {
@@ -348,6 +354,8 @@ func writeOf(key, from, to string) provider.Write {
 		return provider.Write{Field: provider.WriteAssignee, Value: cmp.Or(to, from), Off: to == ""}
 	case key == fieldState:
 		return provider.Write{Field: provider.WriteState, Value: cmp.Or(to, stateOpen)}
+	case key == fieldLock:
+		return provider.Write{Field: provider.WriteLock, Off: to == ""}
 	case isStatus(key):
 		return provider.Write{Field: provider.WriteStatus, Value: to}
 	}

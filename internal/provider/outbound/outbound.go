@@ -48,6 +48,8 @@ type Attempt struct {
 	blocked bool
 	// columnNotShown is set if nothing is left to write, and the issue does not show the column to which the event moved the card.
 	columnNotShown bool
+	// lockNotShown is set if the server has no API for the event's change of the lock.
+	lockNotShown bool
 	// kept counts the changes that the tracker has accepted and kept.
 	kept int
 }
@@ -133,6 +135,10 @@ func (a *Attempt) CarryOut(ctx context.Context, launch *trigger.Effect) (trigger
 		outcome, err := a.postOnce(ctx, &a.Row.Posted.Comment, reply)
 		return outcome, 0, err
 	}
+	unlockErr := a.writeLock(ctx, false)
+	if unlockErr != nil && !IsPermanent(unlockErr) {
+		return "", 0, unlockErr
+	}
 	outcome, refused := a.change(ctx)
 	if refused != nil && !IsPermanent(refused) {
 		return outcome, 0, refused
@@ -141,7 +147,13 @@ func (a *Attempt) CarryOut(ctx context.Context, launch *trigger.Effect) (trigger
 	if err == nil && a.blocked && a.Hook.Writes.Comments != trigger.Off {
 		_, err = a.postOnce(ctx, &a.Row.Posted.Refusal, bold(ownName)+" "+wording.CloseBlocked, "refusal")
 	}
-	return a.withBoardOnly(outcome), 0, a.withWrittenParts(cmp.Or(err, refused))
+	if err == nil && refused == nil { // a retry may be unable to comment on a locked issue
+		err = a.writeLock(ctx, true)
+	}
+	if outcome == trigger.OutcomeUpToDate && a.kept > 0 {
+		outcome = trigger.OutcomeWritten
+	}
+	return a.withBoardOnly(outcome), 0, a.withWrittenParts(cmp.Or(err, refused, unlockErr))
 }
 
 // withWrittenParts adds to a rejection that the tracker has other parts of the row's change, if it has.
@@ -198,7 +210,7 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 	for range writesMax {
 		card, err := a.card(ctx)
 		if err == nil {
-			err = a.readTerminals(ctx, &m, card)
+			err = a.completeMapping(ctx, &m, card)
 		}
 		if err != nil {
 			return "", err
@@ -221,7 +233,7 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 			}
 		case errors.Is(err, mirror.ErrSent): // the card has changed: look again
 		case errors.Is(err, mirror.ErrWriting):
-			return "", &trigger.LaunchError{Message: err.Error(), Definite: true, Busy: true, RetryAfter: writingWait}
+			return "", awaitOtherWrite(err)
 		case errors.Is(err, ErrMoved):
 			left[*next] = true
 		case errors.As(err, &le) && le.Permanent:
@@ -232,6 +244,11 @@ func (a *Attempt) change(ctx context.Context) (trigger.Outcome, error) {
 		}
 	}
 	return "", &trigger.LaunchError{Message: "the card is still changing", Definite: true, Busy: true, RetryAfter: time.Minute}
+}
+
+// awaitOtherWrite returns the row's error for mirror.ErrWriting.
+func awaitOtherWrite(err error) error {
+	return &trigger.LaunchError{Message: err.Error(), Definite: true, Busy: true, RetryAfter: writingWait}
 }
 
 // currentMapping is Mapping, but asks the tracker before a move is left unwritten because its column has no status.
@@ -290,7 +307,7 @@ func (a *Attempt) next(m mirror.Mapping, known bool, card *tracker.Card, left ma
 		case left[w], !a.concerns(card, w):
 		case label && a.Hook.Writes.Labels == trigger.Off:
 		case !label && (!known || a.Hook.Writes.Moves == trigger.Off):
-		case w.Field == provider.WriteState && card.External.PullRequest: // closing it would give it up
+		case w.Field == provider.WriteState && mirror.KeepsState(m, card):
 		default:
 			return &w
 		}
@@ -351,7 +368,7 @@ func (a *Attempt) write(ctx context.Context, w provider.Write) (provider.Written
 		}
 		card, err := a.card(ctx)
 		if err == nil {
-			err = a.readTerminals(ctx, &m, card)
+			err = a.completeMapping(ctx, &m, card)
 		}
 		if err != nil || !slices.Contains(mirror.Unsent(m, card), w) {
 			return provider.Written{}, cmp.Or(err, ErrMoved)
@@ -369,6 +386,9 @@ func (a *Attempt) postComment(ctx context.Context, outcome trigger.Outcome) (tri
 	text := redact.Secrets(e.Comment.Markdown)
 	if text == "" { // a run wrote it, or an earlier release did not tell a trigger's text from its values
 		text = render(e.Comment.Text)
+	}
+	if a.Hook.OmitsAttribution(e) {
+		return a.postOnce(ctx, &a.Row.Posted.Comment, text+"\n\n"+provider.Unattributed)
 	}
 	return a.postOnce(ctx, &a.Row.Posted.Comment, bold(cmp.Or(e.Actor.Name, tracker.NameOf(e.Actor.ID)))+" commented:\n\n"+text)
 }

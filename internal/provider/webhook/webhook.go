@@ -61,6 +61,7 @@ func (Provider) Check(s *trigger.HookSpec) []tracker.FieldError {
 		{"payload", s.Payload, "is only for trackers: with provider webhook, the request's body is always the event's data"},
 		{"blockers", s.Blockers, ofTrackers},
 		{"link_pull_requests", s.LinkPullRequests, ofTrackers},
+		{"attribution", s.Attribution != nil && !*s.Attribution, ofTrackers},
 		{"status_labels", s.StatusLabels != "", ofTrackers},
 		{"bot_accounts", len(s.BotAccounts) > 0, ofTrackers},
 	} {

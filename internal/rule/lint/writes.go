@@ -8,6 +8,7 @@ import (
 
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
 	"github.com/triggerd/triggerd/internal/rule/ruletype"
+	"github.com/triggerd/triggerd/internal/service/history"
 	"github.com/triggerd/triggerd/pkg/trigger"
 	"github.com/triggerd/triggerd/pkg/trigger/match"
 )
@@ -27,7 +28,7 @@ func cardChanges(s *trigger.Subscription, t BoardTracker) (changes []cardChange)
 	}
 	for path, a := range s.Actions() {
 		for _, f := range actionfield.Of(a) {
-			add(path+"."+f.Name, len(f.Values()) > 0 && f.Writes != "", f.Writes)
+			add(path+"."+f.Name, len(f.Values()) > 0 && (f.Writes != "" || f.Sets == history.Lock), f.Writes)
 		}
 	}
 	add("to_column", s.ToColumn != "", "moves")
@@ -46,11 +47,14 @@ func (r *Tenant) warnOfWrites(w *warnings, s *trigger.Subscription, t BoardTrack
 		}
 		if t.HasToken() {
 			r.warnOfMove(w, s, path+".move", a.Move, t)
+			r.warnOfLock(w, path+".lock", a, t)
+			warnOfPullMove(w, s, path+".move", a.Move, t)
 			warnOfAssignees(w, path+".assign", a.Assign, t)
 		}
 	}
 	if t.HasToken() {
 		r.warnOfMove(w, s, "to_column", s.ToColumn, t)
+		warnOfPullMove(w, s, "to_column", s.ToColumn, t)
 	}
 }
 

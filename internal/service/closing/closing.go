@@ -1,4 +1,4 @@
-// Package closing says whether a move closes an issue, and whether the issue has had its warning. It does no I/O.
+// Package closing says whether an action closes or locks an issue, and whether the issue has had its warning. It does no I/O.
 package closing
 
 import (
@@ -7,15 +7,16 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
-// The stored names of two fields in tracker.Upstream.
+// The stored names of some fields in tracker.Upstream.
 const (
 	stateField = "state"
 	labelField = "label"
+	lockField  = "lock"
 )
 
-// IsOpenIssue reports whether a card follows an issue that was open when triggerd last heard of it. card may be nil.
-func IsOpenIssue(card *tracker.Card) bool {
-	if card == nil || card.External == nil || card.External.PullRequest {
+// IsOpen reports whether a card follows an issue or a pull request that was open when triggerd last heard of it. card may be nil.
+func IsOpen(card *tracker.Card) bool {
+	if card == nil || card.External == nil {
 		return false
 	}
 	return card.Upstream.Facts[stateField].Value == ""
@@ -23,7 +24,7 @@ func IsOpenIssue(card *tracker.Card) bool {
 
 // Hook returns the connection that would close a card's issue; nil if none would, or the issue is closed.
 func Hook(hooks []trigger.Hook, card *tracker.Card) *trigger.Hook {
-	if !IsOpenIssue(card) {
+	if !IsOpen(card) {
 		return nil
 	}
 	found := writestate.HookFor(hooks, card.Snapshot(), (*trigger.Hook).HasToken)
@@ -33,12 +34,29 @@ func Hook(hooks []trigger.Hook, card *tracker.Card) *trigger.Hook {
 	return found
 }
 
-// Closes reports whether a move to a column closes an open issue. column may be nil. Each terminal status does so on
-// Linear, and may do so through the workflow of a GitHub project.
-func Closes(hook *trigger.Hook, column *tracker.Column) bool {
-	if column == nil {
-		return false
+// ByMove returns the connection through which an action's move may close a card's issue, or nil. namesPulls is that of
+// the trigger's on.cards, and to may be nil. On a GitHub project, a workflow may close an issue in any terminal status.
+func ByMove(hooks []trigger.Hook, card *tracker.Card, to *tracker.Column, namesPulls bool) *trigger.Hook {
+	hook := Hook(hooks, card)
+	if hook == nil || to == nil {
+		return nil
 	}
-	statusCloses := hook.Provider == "linear" || hook.Project != ""
-	return column.ID == hook.Columns.Closed || column.ID == hook.Columns.NotPlanned || (statusCloses && column.Terminal)
+	pull := writestate.PullOf(card.Snapshot(), namesPulls)
+	byWorkflow := pull == nil && hook.Project != "" && to.Terminal
+	if byWorkflow || writestate.Closes(hook, pull, to) {
+		return hook
+	}
+	return nil
+}
+
+// ByLock returns the connection that would lock a card's issue; nil if none would, or the issue is locked. card may be nil.
+func ByLock(hooks []trigger.Hook, card *tracker.Card) *trigger.Hook {
+	if card == nil || card.External == nil || card.Upstream.Facts[lockField].Value != "" {
+		return nil
+	}
+	found := writestate.HookFor(hooks, card.Snapshot(), (*trigger.Hook).HasToken)
+	if found == nil || !writestate.HasLocks(found) {
+		return nil
+	}
+	return found
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/triggerd/triggerd/internal/rule/actionfield"
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/pkg/trigger"
 )
 
@@ -37,7 +38,7 @@ type allowance struct {
 	cost [Create + 1]time.Duration
 	// usual has the requests for one value of an action, by the name of its field. It is for estimates.
 	usual map[string]requests
-	// look is how many requests read an issue before it is closed.
+	// look is how many requests read an issue before it is closed or locked.
 	look int
 }
 
@@ -48,6 +49,7 @@ var (
 		cost: [...]time.Duration{Read: time.Second, Change: writeGap * 3 / 2, Create: createGap * 4 / 3},
 		usual: map[string]requests{
 			"add_labels": {Create: 1}, "remove_labels": {Change: 1}, "assign": {Create: 1}, "unassign": {Change: 1}, "move": {Read: 2, Change: 1}, "comment": {Create: 1},
+			"lock": {Change: 1},
 		},
 	}
 	// It gets 1,600 of Linear's 2,500 requests an hour, because polls need up to 800 meanwhile.
@@ -117,8 +119,9 @@ func actionCost(hook *trigger.Hook, action *trigger.CardAction) (pause, quickest
 		}
 		quickest += time.Duration(changes*(each[Change]+each[Create])) * writeGap
 	}
-	closes := action.Move != "" && (action.Move == hook.Columns.Closed || action.Move == hook.Columns.NotPlanned)
-	if closes && hook.Writes.Moves != trigger.Off {
+	closes := writestate.IsClosingColumn(hook, action.Move) && hook.Writes.Moves != trigger.Off
+	locks := actionfield.Locks(action) && writestate.HasLocks(hook)
+	if closes || locks {
 		pause += time.Duration(a.look) * a.cost[Read]
 	}
 	return pause, quickest

@@ -22,6 +22,7 @@ const (
 	Comment   Part = "the comment"
 	Text      Part = "the new text"
 	Due       Part = "the due date"
+	Lock      Part = "the change of the lock"
 	Blockers  Part = "the change of blockers"
 	Deletion  Part = "the deletion"
 )
@@ -33,8 +34,10 @@ var options = map[Part]string{Move: "moves", Labels: "labels", Assignees: "assig
 type Change struct {
 	Parts []Part
 	// From and To are the columns of a Move. In a forecast, either may be unknown.
-	From, To                     string
-	PullRequest, ByAction, ByRun bool
+	From, To        string
+	ByAction, ByRun bool
+	// Pull is nil for an issue.
+	Pull *Pull
 }
 
 // ChangeOf returns an event's change. It has no parts for a local card, or if the tracker has reported the event.
@@ -46,7 +49,7 @@ func ChangeOf(e *tracker.BoardEvent) (c Change) {
 	if after.External == nil || e.Actor.Via != "" {
 		return c
 	}
-	c = Change{From: before.ColumnID, To: after.ColumnID, PullRequest: after.External.PullRequest, ByAction: e.Action != nil, ByRun: e.ByRun != ""}
+	c = Change{From: before.ColumnID, To: after.ColumnID, Pull: PullOf(after, meansPull(e)), ByAction: e.Action != nil, ByRun: e.ByRun != ""}
 	if e.Kind == tracker.KindDeleted {
 		c.Parts = []Part{Deletion}
 		return c
@@ -58,6 +61,7 @@ func ChangeOf(e *tracker.BoardEvent) (c Change) {
 	c.add(Comment, e.CommentID != "")
 	c.add(Text, edited && !e.DueOnly)
 	c.add(Due, before.Due != after.Due)
+	c.add(Lock, e.ChangesLock())
 	c.add(Blockers, !sameNames(before.BlockedBy, after.BlockedBy))
 	return c
 }
@@ -79,6 +83,8 @@ type Connection struct {
 	// Board and Statuses are needed only for a Move.
 	Board    *tracker.Board
 	Statuses []trigger.HookStatus
+	// Locks is needed only for a Lock. It is nil if it is unknown.
+	Locks *trigger.HookLocks
 }
 
 // WhyOnlyOnBoard returns why a part of a change stays on the board, or "" if the connection writes it.
@@ -95,6 +101,8 @@ func (n Connection) WhyOnlyOnBoard(c *Change, part Part) string {
 		return "the connection " + hook.Name() + " only receives webhooks"
 	case actionfield.IsOff(hook.Writes, options[part]):
 		return "the connection " + hook.Name() + " has writes." + options[part] + ": off"
+	case part == Lock:
+		return n.whyLockIsNotWritten()
 	case part == Move:
 		return n.whyColumnIsNotShown(c)
 	}
@@ -125,8 +133,7 @@ func (n Connection) whyColumnIsNotShown(c *Change) string {
 	if n.Board == nil || n.Board.Column(c.To) == nil {
 		return ""
 	}
-	columns := n.Hook.Columns
-	closes := func(id string) bool { return id != "" && (id == columns.Closed || id == columns.NotPlanned) }
+	closes := IsClosingColumn(n.Hook, c.To)
 	to := n.Board.Column(c.To)
 	from := n.Board.Column(c.From)
 	staysFinished := from != nil && from.Terminal && to.Terminal
@@ -136,12 +143,14 @@ func (n Connection) whyColumnIsNotShown(c *Change) string {
 		return slices.ContainsFunc(n.Statuses, func(s trigger.HookStatus) bool { return s.Column == id && s.Reopens })
 	}
 	wouldReopen := staysFinished && reopens(c.To) && !reopens(c.From)
+	wasFinished := IsClosingColumn(n.Hook, c.From) || (from != nil && from.Terminal)
+	whyStateStays := c.Pull.WhyStateStays(n.Hook)
 	switch {
 	case hasStatus && !byLabel && !wouldReopen:
 		return ""
-	case c.PullRequest && (closes(c.To) || closes(c.From)):
-		return "triggerd neither closes nor reopens pull requests"
-	case closes(c.To), c.To == columns.Open:
+	case whyStateStays != "" && (closes || (wasFinished && !staysFinished)):
+		return whyStateStays
+	case closes, c.To == n.Hook.Columns.Open:
 		return ""
 	case staysFinished:
 		return n.Hook.Title() + " can't show this column for a closed issue"

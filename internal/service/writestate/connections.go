@@ -32,13 +32,17 @@ type Reader struct {
 	hooks    []trigger.Hook
 	listed   bool
 	boards   map[string]*tracker.Board
-	// statuses are by the hook's id.
+	// statuses and locks are by the hook's id.
 	statuses map[string][]trigger.HookStatus
+	locks    map[string]*trigger.HookLocks
 }
 
 // NewReader returns a Reader that has read nothing yet.
 func NewReader(store trigger.Tables, tenantID string) *Reader {
-	return &Reader{store: store, tenantID: tenantID, boards: make(map[string]*tracker.Board), statuses: make(map[string][]trigger.HookStatus)}
+	return &Reader{
+		store: store, tenantID: tenantID, boards: make(map[string]*tracker.Board),
+		statuses: make(map[string][]trigger.HookStatus), locks: make(map[string]*trigger.HookLocks),
+	}
 }
 
 // Notes returns a clause for each part of a new event that stays on the board.
@@ -82,6 +86,11 @@ func (r *Reader) UseBoard(board *tracker.Board) { r.boards[board.ID] = board }
 // connection returns a hook's Connection, with what a change needs of it.
 func (r *Reader) connection(ctx context.Context, hook *trigger.Hook, c *Change) (n Connection, err error) {
 	n.Hook = hook
+	if slices.Contains(c.Parts, Lock) {
+		if n.Locks, err = r.locksOf(ctx, hook); err != nil {
+			return n, err
+		}
+	}
 	if !slices.Contains(c.Parts, Move) || n.WhyOnlyOnBoard(c, Move) != "" {
 		return n, nil
 	}

@@ -21,9 +21,7 @@ func (r *Reader) Forecast(ctx context.Context, s *trigger.Subscription) (lines [
 				continue
 			}
 			change := changeBy(s, action, hook)
-			widest := change // more of a pull request's moves depend on statuses
-			widest.PullRequest = hook.PullRequests
-			n, err := r.connection(ctx, hook, &widest)
+			n, err := r.connection(ctx, hook, &change)
 			if err != nil {
 				return nil, err
 			}
@@ -33,7 +31,8 @@ func (r *Reader) Forecast(ctx context.Context, s *trigger.Subscription) (lines [
 	return tracker.UniqueFold(lines), nil
 }
 
-// changeBy returns the change that an action can make to the issues of a hook.
+// changeBy returns the change that an action can make to the cards of a hook. It has a Pull if those include
+// pull requests.
 func changeBy(s *trigger.Subscription, a *trigger.CardAction, hook *trigger.Hook) Change {
 	c := Change{From: s.On.To, To: a.Move, ByAction: true}
 	for _, field := range actionfield.Of(a) {
@@ -42,13 +41,18 @@ func changeBy(s *trigger.Subscription, a *trigger.CardAction, hook *trigger.Hook
 		}
 	}
 	c.add(Due, a.Due != "" && hook.IsGitHub()) // elsewhere, the card keeps the issue's date
+	c.add(Lock, a.Lock != nil)
+	if hook.PullRequests && s.On.Cards != trigger.CardsIssues {
+		c.Pull = &Pull{Meant: s.On.Cards.NamesPulls()}
+	}
 	return c
 }
 
 // forecast is Notes for the connection's issues and pull requests.
 func (n Connection) forecast(c Change) []string {
-	lines := n.Notes(&c)
-	c.PullRequest = n.Hook.PullRequests
+	ofIssue := c
+	ofIssue.Pull = nil
+	lines := n.Notes(&ofIssue)
 	for _, line := range n.Notes(&c) {
 		if !slices.Contains(lines, line) {
 			lines = append(lines, "for a pull request, "+line)

@@ -51,7 +51,7 @@ var operationNeeds = byName(map[string][]string{
 		[]string{"apps/list-repos-accessible-to-installation", "rate-limit/get"},
 	),
 	permIssues: {"issues/create"},
-	permIssuesOrPulls: within("issues/", `list-for-repo get update list-labels-on-issue add-labels set-labels remove-label
+	permIssuesOrPulls: within("issues/", `list-for-repo get update lock unlock list-labels-on-issue add-labels set-labels remove-label
 		add-assignees remove-assignees list-comments get-comment create-comment update-comment`),
 	permPullRequests: {"pulls/get", "pulls/list-files"},
 	permChecks:       within("checks/", "create get update list-for-ref list-annotations"),
@@ -108,6 +108,8 @@ var fieldNeeds = byName(map[string][]string{
 		within("IssueFieldChangedEvent.", "createdAt actor issueField newValue previousValue"),
 		within("IssueFieldRemovedEvent.", "createdAt actor issueField"),
 		within("IssueFieldSingleSelect.", "name"),
+		within("LockedEvent.", "createdAt actor"),
+		within("UnlockedEvent.", "createdAt actor"),
 		within("ClosedEvent.", "createdAt actor"),
 		within("ReopenedEvent.", "createdAt actor"),
 		within("RenamedTitleEvent.", "createdAt actor currentTitle previousTitle"),

@@ -21,6 +21,3 @@ func (i *Issue) DeleteComment(by string, c *Comment) {
 		i.Repo.emit("issue_comment", "deleted", by, func() object { return object{"issue": i.object(), "comment": c.object()} })
 	})
 }
-
-// Lock locks the conversation: the API rejects comments of accounts without write access.
-func (i *Issue) Lock() { i.locked(Me, func(*account) { i.isLocked = true }) }

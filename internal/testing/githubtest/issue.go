@@ -44,6 +44,7 @@ type Issue struct {
 	comments    []*Comment
 	blockers    []*Issue
 	isLocked    bool
+	lockReason  string
 	history     []*past
 	gone        bool
 	moved       *Issue // where it was transferred to
@@ -424,7 +425,7 @@ func (i *Issue) object() object {
 		"url": at, "repository_url": i.Repo.api(""), "html_url": i.webURL(), "labels_url": at + "/labels{/name}",
 		"comments_url": at + "/comments", "events_url": at + "/events", "timeline_url": at + "/timeline",
 		"labels": forms(i.labels), "assignee": nil, "assignees": forms(i.assignees), "milestone": i.Repo.milestoneObject(i.milestone),
-		"locked": false, "active_lock_reason": nil, "comments": len(i.comments), "performed_via_github_app": nil,
+		"locked": i.isLocked, "active_lock_reason": orNull(i.lockReason), "comments": len(i.comments), "performed_via_github_app": nil,
 		"created_at": i.createdAt, "updated_at": i.updatedAt, "closed_at": orNull(i.closedAt), "reactions": reactions(at),
 	}
 	if len(i.assignees) > 0 {

@@ -19,6 +19,8 @@ func init() {
 		"issues/get":           func(c *call) Answer { return ok(c.issue().object()) },
 		"issues/create":        (*call).createIssue,
 		"issues/update":        (*call).updateIssue,
+		"issues/lock":          (*call).changeLock,
+		"issues/unlock":        (*call).changeLock,
 
 		"issues/list-labels-on-issue": func(c *call) Answer { return ok(forms(paged(c, c.issue().labels))) },
 		"issues/add-labels":           (*call).addLabels,
@@ -184,6 +186,10 @@ func (c *call) createIssue() Answer {
 func (c *call) updateIssue() Answer {
 	i, by := c.issue(), c.by.account
 	c.needs(i.Repo, "triage")
+	merged := i.pull != nil && !i.pull.mergedAt.IsZero()
+	if merged && c.text("state", "") == "open" {
+		return problem(http.StatusUnprocessableEntity, "Validation Failed")
+	}
 	i.edit(by, c.text("title", i.title), c.text("body", i.body))
 	if labels, has := field[[]any](c, "labels"); has {
 		i.setLabels(by, names(labels, "name"))
@@ -264,7 +270,7 @@ func (c *call) comment() *Comment {
 
 func (c *call) createComment() Answer {
 	text, _ := field[string](c, "body")
-	if i := c.issue(); i.isLocked && !i.Repo.is(c.by.account, "write") {
+	if i := c.issue(); i.isLocked && (c.by.installation != nil || !i.Repo.is(c.by.account, "write")) {
 		return problem(http.StatusForbidden, "Unable to create comment because issue is locked.")
 	}
 	return created(c.issue().comment(c.by.account, text).object())

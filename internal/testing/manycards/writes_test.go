@@ -136,7 +136,7 @@ func TestW32_ClosingAPullRequestStaysOnTheBoard(t *testing.T) {
 		s.connection += ", pull_requests: true"
 		s.transport.(*githubtest.GitHub).Repo("octo/hello").OpenPull("bob", githubtest.IssueSpec{Title: "Old"})
 		w := newWorld(t, boardmem.New(), s)
-		const stays = "the move is only on the board: triggerd neither closes nor reopens pull requests"
+		const stays = "the move is only on the board: the connection tracker has writes.close_pull_requests: off"
 		rule := strings.Replace(sweepRule, "add_labels: [stale]", "move: done", 1)
 		require.Contains(t, w.call(http.MethodPost, "apply", api.ApplyBody{File: rule}), "for a pull request, "+stays)
 		w.call(http.MethodPost, "subscriptions/stale/run", api.RunBody{All: true})

@@ -13,13 +13,16 @@ import (
 
 var botLoginForm = lazyregexp.MustCompile(`^[\w.-]{1,100}(\[bot\])?$`)
 
-// checkPullOptions returns what is wrong with a hook's review_bots and ignore_checks.
+// checkPullOptions returns what is wrong with a hook's review_bots, ignore_checks and writes.close_pull_requests.
 func checkPullOptions(s *trigger.HookSpec) []tracker.FieldError {
 	const onlyForges = "is only for a provider that hosts pull requests"
 	var errs []error
 	if p := providers.Of(s); p != nil && !p.Info().Pulls {
 		if len(s.ReviewBots) > 0 {
 			errs = append(errs, tracker.Fieldf("review_bots", onlyForges))
+		}
+		if s.Writes.ClosePullRequests == trigger.On {
+			errs = append(errs, tracker.Fieldf("writes.close_pull_requests", onlyForges))
 		}
 		if len(s.IgnoreChecks) > 0 {
 			errs = append(errs, tracker.Fieldf("ignore_checks", onlyForges))

@@ -112,6 +112,8 @@ type Issue struct {
 	Milestone   provider.Field[planned] `json:"milestone,omitzero"`
 	Type        provider.Field[planned] `json:"type,omitzero"`
 	FieldValues boundedList[fieldValue] `json:"issue_field_values,omitzero"`
+	Locked      *bool                   `json:"locked,omitempty"`
+	LockReason  string                  `json:"active_lock_reason,omitempty"`
 	// Association is how the author, not the sender, is related to the repository.
 	Association string `json:"author_association"`
 	// PullRequest is set if it is one.

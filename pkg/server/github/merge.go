@@ -29,6 +29,8 @@ const (
 	actionEdited     = "edited"
 	actionAssigned   = "assigned"
 	actionUnassigned = "unassigned"
+	actionLocked     = "locked"
+	actionUnlocked   = "unlocked"
 
 	actionDeleted     = "deleted"
 	actionTransferred = "transferred" // to another repository
@@ -40,7 +42,7 @@ const (
 func used(action string) bool {
 	return slices.Contains([]string{
 		actionOpened, actionLabeled, actionUnlabeled, actionClosed, actionReopened, actionEdited, actionAssigned, actionUnassigned,
-		actionDeleted, actionTransferred, actionStatus,
+		actionLocked, actionUnlocked, actionDeleted, actionTransferred, actionStatus,
 	}, action)
 }
 
@@ -64,7 +66,7 @@ func (d *IssueDelivery) Report(tenantID, deliveryID string) *provider.Report {
 	r := &provider.Report{
 		Issue: provider.Issue{
 			External: *d.external(), Title: i.Title, Body: i.Body, Closed: i.State == stateClosed, NotPlanned: i.notPlanned(), Planning: i.planning(),
-			Labels: named(i.Labels, (*Label).named), Assignees: named(i.Assignees, (*User).named),
+			Labels: named(i.Labels, (*Label).named), Assignees: named(i.Assignees, (*User).named), Locked: i.Locked, LockReason: i.LockReason,
 			Author: author(i.User, i.Association, d.Repository), CreatedAt: i.CreatedAt, UpdatedAt: i.UpdatedAt,
 			Omitted:     provider.Omitted{State: i.State == "", Labels: i.Labels == nil, Assignees: i.Assignees == nil},
 			Transferred: d.Changes.OldIssue != nil, Stranger: !associated(i.Association), Pull: i.pull,

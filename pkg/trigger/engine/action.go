@@ -131,6 +131,7 @@ func (v *Evaluator) planEdit(ctx context.Context, row *trigger.Effect, sub *trig
 	}
 	if w.event != nil {
 		attributeAction(w.event, row, card)
+		w.event.NamesPulls = edit.Column != "" && card.External.IsPullRequest() && sub.On.Cards.NamesPulls()
 	}
 	if err := v.pruneMarks(ctx, row, card); err != nil {
 		return w, err

@@ -11,7 +11,7 @@ import (
 	"github.com/triggerd/triggerd/pkg/trigger/engine/internal/rows"
 )
 
-// checkClosing guards the action of a timer or a sweep that closes an issue (W33, a mishap closes nothing).
+// checkClosing guards the action of a timer or a sweep that closes or locks an issue (W33, a mishap closes nothing).
 func (c *candidate) checkClosing(ctx context.Context) (*Obstacle, error) {
 	reader, reads := c.issueReader()
 	store, ok := c.v.root().Config.(trigger.Store)
@@ -19,11 +19,15 @@ func (c *candidate) checkClosing(ctx context.Context) (*Obstacle, error) {
 		return nil, nil
 	}
 	hook, err := c.closingHook(ctx, store)
-	if hook == nil {
+	if err != nil {
 		return nil, err
 	}
-	if obstacle, err := c.checkWarning(ctx, hook); obstacle != nil || err != nil {
-		return obstacle, err
+	if hook != nil {
+		if obstacle, err := c.checkWarning(ctx, hook); obstacle != nil || err != nil {
+			return obstacle, err
+		}
+	} else if hook, err = c.lockingHook(ctx, store); hook == nil {
+		return nil, err
 	}
 	if c.row.LaunchAnyway { // an approved action applies whatever its card has become
 		return nil, nil
@@ -45,7 +49,7 @@ func (c *candidate) actsUnasked() bool {
 
 // closingHook returns the connection through which the row's action closes its issue; nil if it closes none.
 func (c *candidate) closingHook(ctx context.Context, tables trigger.Tables) (*trigger.Hook, error) {
-	if c.sub.Do == nil || !closing.IsOpenIssue(c.card) {
+	if c.sub.Do == nil || !closing.IsOpen(c.card) {
 		return nil, nil
 	}
 	action, err := c.v.render(c.row, c.sub, c.sub.Do, c.card)
@@ -68,10 +72,16 @@ func (c *candidate) closingHook(ctx context.Context, tables trigger.Tables) (*tr
 		return nil, failedPlan(err).Err
 	}
 	hooks, err := tables.Hooks().List(ctx, c.row.TenantID)
-	if hook := closing.Hook(hooks, c.card); hook != nil && closing.Closes(hook, board.Column(to)) {
-		return hook, nil
+	return closing.ByMove(hooks, c.card, board.Column(to), c.sub.On.Cards.NamesPulls()), rows.Lookup(err)
+}
+
+// lockingHook is closingHook for a lock.
+func (c *candidate) lockingHook(ctx context.Context, tables trigger.Tables) (*trigger.Hook, error) {
+	if c.sub.Do == nil || !actionfield.Locks(c.sub.Do) {
+		return nil, nil
 	}
-	return nil, rows.Lookup(err)
+	hooks, err := tables.Hooks().List(ctx, c.row.TenantID)
+	return closing.ByLock(hooks, c.card), rows.Lookup(err)
 }
 
 // checkWarning lets the row wait until its issue has the warning, and a timer for its whole duration after that.

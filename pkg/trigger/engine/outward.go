@@ -45,7 +45,7 @@ func writesChange(hook *trigger.Hook, e *trigger.Event) bool {
 		return e.Kind == tracker.KindCommand || leavesStatusLabel(hook, e)
 	}
 	return e.Moved() && hook.Writes.Moves != trigger.Off || !sameLabels(b, a) && hook.Writes.Labels != trigger.Off ||
-		hook.Writes.PostsComment(e) || hook.Writes.PostsAssignees(e)
+		hook.Writes.PostsComment(e) || hook.Writes.PostsAssignees(e) || (e.ChangesLock() && writestate.HasLocks(hook))
 }
 
 // leavesStatusLabel reports whether the event has closed or reopened an issue that may still have the label of its last column.
@@ -58,7 +58,8 @@ func leavesStatusLabel(hook *trigger.Hook, e *trigger.Event) bool {
 	}
 	// The issue of an archived card keeps the label of NotPlanned, so a reopening can begin in any column.
 	revived := hook.Columns.NotPlanned != "" && (e.Before.ColumnID == hook.Columns.NotPlanned || e.After.ColumnID == hook.Columns.Open)
-	return revived || e.After.ColumnID == hook.Columns.Closed
+	abandonedPull := e.After.External.IsPullRequest() && e.After.ColumnID == hook.Columns.NotPlanned
+	return revived || abandonedPull || e.After.ColumnID == hook.Columns.Closed
 }
 
 func sameLabels(b, a *tracker.Snapshot) bool {

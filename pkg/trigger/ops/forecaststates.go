@@ -2,8 +2,10 @@ package ops
 
 import (
 	"context"
+	"maps"
 	"slices"
 
+	"github.com/triggerd/triggerd/internal/service/writestate"
 	"github.com/triggerd/triggerd/internal/wording"
 	"github.com/triggerd/triggerd/pkg/tracker"
 	"github.com/triggerd/triggerd/pkg/trigger"
@@ -15,55 +17,55 @@ type issueMove struct {
 	boardID  string
 	from, to *tracker.Column
 	closed   bool
+	// pull is nil for an issue.
+	pull *writestate.Pull
 }
 
 // noteMove records an evaluated action's move, if it can change the state of the card's issue.
 func (t *changeCount) noteMove(card *tracker.Card, action *trigger.CardAction) {
 	board := t.boards[card.BoardID]
-	isIssue := card.External != nil && !card.External.PullRequest
-	if !isIssue || board == nil || action.Move == "" {
+	if card.External == nil || board == nil || action.Move == "" {
 		return
 	}
 	to, err := board.FindColumn("move", action.Move)
 	if from := board.Column(card.ColumnID); err == nil && from != nil && from.ID != to.ID {
-		t.moves = append(t.moves, issueMove{card.External, board.ID, from, to, card.Upstream.Facts["state"].Value != ""})
+		pull := writestate.PullOf(card.Snapshot(), t.m.Subscription().On.Cards.NamesPulls())
+		t.moves = append(t.moves, issueMove{card.External, board.ID, from, to, card.Upstream.Facts["state"].Value != "", pull})
 	}
 }
 
-// closes and reopens report what a connection makes of the move. With a status for each column, as on Linear, any
-// terminal column closes the issue. On a GitHub project, another status leaves a completed issue closed.
-func (m issueMove) closes(hook *trigger.Hook) bool {
-	byStatus := m.issue.Key != "" && m.to.Terminal
-	return !m.closed && (byStatus || m.to.ID == hook.Columns.Closed || m.to.ID == hook.Columns.NotPlanned)
+func (m issueMove) noun() string {
+	if m.pull != nil {
+		return "pull request"
+	}
+	return "issue"
 }
 
-func (m issueMove) reopens(hook *trigger.Hook) bool {
-	toOpen := !m.to.Terminal && m.to.ID != hook.Columns.Closed
-	return m.closed && toOpen && (hook.Project == "" || m.from.ID == hook.Columns.NotPlanned)
+// countedAs returns a clause such as "closes 2 issues" for each noun that has a count.
+func countedAs(verb string, counts map[string]int) (parts []string) {
+	for _, noun := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, verb+" "+wording.Plural(counts[noun], noun))
+	}
+	return parts
 }
 
-// stateChanges says how many issues the counted moves close, and how many they reopen.
-func (x *Explainer) stateChanges(ctx context.Context, t *changeCount) (parts []string, _ error) {
+// stateChanges says how many issues and pull requests the counted moves close, and how many they reopen.
+func (x *Explainer) stateChanges(ctx context.Context, t *changeCount) ([]string, error) {
 	if len(t.moves) == 0 {
 		return nil, nil
 	}
 	hooks, err := x.store.Hooks().List(ctx, t.m.Subscription().TenantID)
 	hooks = slices.DeleteFunc(hooks, func(h trigger.Hook) bool { return !h.HasToken() || h.Writes.Moves == trigger.Off })
-	var closed, reopened int
+	closed := make(map[string]int)
+	reopened := make(map[string]int)
 	for _, m := range t.moves {
 		switch i := slices.IndexFunc(hooks, func(h trigger.Hook) bool { return h.BoardID == m.boardID && h.Serves(m.issue) }); {
 		case i < 0:
-		case m.closes(&hooks[i]):
-			closed++
-		case m.reopens(&hooks[i]):
-			reopened++
+		case !m.closed && writestate.Closes(&hooks[i], m.pull, m.to):
+			closed[m.noun()]++
+		case m.closed && writestate.Reopens(&hooks[i], m.pull, m.from, m.to):
+			reopened[m.noun()]++
 		}
 	}
-	if closed > 0 {
-		parts = append(parts, "closes "+wording.Plural(closed, "issue"))
-	}
-	if reopened > 0 {
-		parts = append(parts, "reopens "+wording.Plural(reopened, "issue"))
-	}
-	return parts, err
+	return slices.Concat(countedAs("closes", closed), countedAs("reopens", reopened)), err
 }

@@ -24,6 +24,7 @@ func ShowCard(w io.Writer, card output.Item, wide bool) error {
 		{"labels", card.Str("labels")},
 		{"assigned", card.Str("assignees")},
 		{"due", card.Str("due")},
+		{"locked", lockOf(output.ItemAs[api.CardDetail](card))},
 		{"milestone", card.Str("milestone")},
 		{"type", card.Str("type")},
 		{"priority", card.Str("priority")},
@@ -62,6 +63,13 @@ func ShowCard(w io.Writer, card output.Item, wide bool) error {
 		return err
 	}
 	return output.PrintColumns(w, EffectColumns, items, wide)
+}
+
+func lockOf(card *api.CardDetail) string {
+	if !card.Locked {
+		return ""
+	}
+	return cmp.Or(card.LockReason, "yes")
 }
 
 // blockersOf lists a card's blockers by name.

@@ -28,7 +28,7 @@ var operations = strings.Fields(`
 
 	issues/create issues/get issues/list-for-repo issues/update
 	issues/add-labels issues/list-labels-on-issue issues/remove-label issues/set-labels
-	issues/add-assignees issues/remove-assignees
+	issues/add-assignees issues/remove-assignees issues/lock issues/unlock
 	issues/create-comment issues/get-comment issues/list-comments issues/update-comment
 	pulls/get checks/list-annotations
 	checks/create checks/get checks/list-for-ref checks/update repos/get-combined-status-for-ref

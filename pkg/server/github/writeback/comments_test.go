@@ -131,7 +131,7 @@ func TestWhatGitHubDoesNotTake(t *testing.T) {
 		"a locked issue": {
 			prepare: func(w *world, issue *githubtest.Issue) {
 				w.repo.Grant(githubtest.Me, "triage")
-				issue.Lock()
+				issue.SetLock(githubtest.Me, true)
 			},
 			outcome: trigger.OutcomeNoComments,
 		},

@@ -10,7 +10,7 @@ import (
 )
 
 // closeWithReason closes the issue with the reason that a state stands for, unless a person has closed or reopened
-// it and the card has not been told. Their reason counts.
+// it and the card has not been told. Their reason counts, and so does their merge.
 func (a *attempt) closeWithReason(ctx context.Context, state string) (time.Time, error) {
 	client, err := a.client.Turn(ctx)
 	if err != nil {
@@ -18,6 +18,9 @@ func (a *attempt) closeWithReason(ctx context.Context, state string) (time.Time,
 	}
 	if unseen, err := a.unseenState(ctx, client); err != nil || unseen != nil {
 		return time.Time{}, cmp.Or(err, outbound.ErrMoved)
+	}
+	if a.Card.External.PullRequest { // only the card has its reason
+		return client.SetClosed(ctx, a.Card.External.Repo, a.Card.External.Number, true)
 	}
 	reason := "completed"
 	if state == provider.StateNotPlanned {

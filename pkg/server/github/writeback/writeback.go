@@ -153,8 +153,13 @@ func (a issues) Write(ctx context.Context, issue *tracker.External, w provider.W
 	repo, number := issue.Repo, issue.Number
 	var at time.Time
 	var labels []githubapi.Label
+	closes := w.Field == github.WriteState && w.Value != "open"
 	switch {
-	case w.Field == github.WriteState && w.Value != "open" && a.Hook.Columns.NotPlanned != "":
+	case w.Field == provider.WriteLock && w.Off:
+		at, err = a.client.Unlock(ctx, repo, number)
+	case w.Field == provider.WriteLock:
+		at, err = a.client.Lock(ctx, repo, number, w.Value)
+	case closes && (issue.PullRequest || a.Hook.Columns.NotPlanned != ""):
 		at, err = a.closeWithReason(ctx, w.Value)
 	case w.Field == github.WriteState:
 		at, err = a.setClosed(ctx, w.Value == "closed")
