@@ -270,18 +270,19 @@ const (
 	WriteState    = "state"
 	WriteLabel    = "label"
 	WriteAssignee = "assignee"
+	WriteLock     = "lock"
 )
 
-// StateNotPlanned is the state of an issue that is closed as not planned. Only GitHub gets such a Write.
+// StateNotPlanned is the state of an issue that is closed as not planned. Only GitHub records that, and not for a pull request.
 const StateNotPlanned = "not_planned"
 
 // Write is a change of a card that its issue lacks.
 type Write struct {
 	Field string
-	// Value is the id of the status ("" for none), "open", "closed" or StateNotPlanned, the name of the label, or the
-	// assignee's login.
+	// Value is the id of the status ("" for none), "open", "closed" or StateNotPlanned, the name of the label, the
+	// assignee's login, or the lock's reason.
 	Value string
-	// Off says that the label or the assignee is removed.
+	// Off says that the label, the assignee or the lock is removed.
 	Off bool
 }
 

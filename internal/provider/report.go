@@ -108,6 +108,9 @@ type Issue struct {
 	Planning   Planning
 	// Due is the due date, such as 2027-03-31, or "" for none. It is nil if the snapshot does not say.
 	Due *string
+	// Locked is nil if the snapshot does not say. LockReason is optional.
+	Locked     *bool  `json:",omitempty"`
+	LockReason string `json:",omitempty"`
 	// Status is zero if the issue has none. An unknown status gets a column.
 	Status Status
 	// The Name of an assignee is the login. A label that stands for the status is not in Labels.
@@ -252,9 +255,12 @@ func (c Comment) OnCard(hookID string, issue *tracker.External) tracker.Comment 
 	}
 }
 
-// ownComment matches a name in bold first, and the marker last. A reply that quotes or pastes such a
-// comment has its own text before or after it.
-var ownComment = lazyregexp.MustCompile(`(?s)^\*\*[^\n]+\*\* .*\n<!-- triggerd [0-9a-f]{24} -->\s*$`)
+// Unattributed is the hidden line after the text of a comment that does not begin with a name.
+const Unattributed = "<!-- triggerd action -->"
+
+// ownComment matches a name in bold first or else Unattributed, and the marker last. A reply that quotes or pastes
+// such a comment has its own text before or after it.
+var ownComment = lazyregexp.MustCompile(`(?s)(?:^\*\*[^\n]+\*\* .*|\n` + Unattributed + `\s*)\n<!-- triggerd [0-9a-f]{24} -->\s*$`)
 
 // IsOwnComment reports whether triggerd has posted a comment with this body.
 func IsOwnComment(body string) bool { return ownComment.MatchString(body) }

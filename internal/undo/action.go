@@ -30,6 +30,7 @@ func Action(ctx context.Context, log trigger.EventLog, on *tracker.Board, action
 		}
 		event := tracker.EventOfChange(tracker.KindOfChange(card, next), card, next)
 		event.Actor = action.Actor
+		event.NamesPulls = action.NamesPulls
 		event.MarkUndo(tracker.ActionRef{Effect: "undo:" + action.EID, Undoes: u.Trigger, Since: u.Since})
 		return next, event, nil
 	}

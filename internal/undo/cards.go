@@ -51,6 +51,7 @@ func (u *Undo) revertCards(ctx context.Context, cardIDs []string, out *Summary) 
 			}
 			event := tracker.EventOfChange(tracker.KindOfChange(card, next), card, next)
 			event.Actor = u.By
+			event.NamesPulls = undoesPullMove(events)
 			event.MarkUndo(tracker.ActionRef{Effect: "undo:" + u.ID, Undoes: u.Trigger, Since: u.Since})
 			return next, event, nil
 		}

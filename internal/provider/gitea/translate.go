@@ -44,6 +44,7 @@ type issue struct {
 	Title     string    `json:"title"`
 	Body      string    `json:"body"`
 	State     string    `json:"state"`
+	Locked    *bool     `json:"is_locked"`
 	DueDate   string    `json:"due_date"`
 	Milestone milestone `json:"milestone"`
 	User      user      `json:"user"`
@@ -175,6 +176,7 @@ func (t translator) cardReport(i *issue) provider.Report {
 	out := provider.Issue{
 		External: t.external(i), Title: i.Title, Body: tracker.ClipWithin(i.Body, tracker.BodyMaxBytes), Closed: i.State == stateClosed,
 		Author: t.author(i), CreatedAt: i.CreatedAt.UTC(), UpdatedAt: i.UpdatedAt.UTC(),
+		Locked:      i.Locked,
 		Due:         new(duedate.OfTracker(i.DueDate)),
 		Planning:    provider.Planning{provider.Milestone: i.Milestone.Title},
 		Attachments: map[string][]tracker.Attachment{"": t.attachments(i.Assets)},
@@ -288,6 +290,10 @@ func (t translator) action(e *entry) provider.Action {
 		a.Kind = provider.Closed
 	case e.Type == "reopen":
 		a.Kind = provider.Reopened
+	case e.Type == "lock":
+		a.Kind = provider.Locked
+	case e.Type == "unlock":
+		a.Kind = provider.Unlocked
 	case e.Type == "change_title":
 		a.Kind = provider.Renamed
 		a.Value.Name = e.NewTitle

@@ -63,6 +63,8 @@ type Comparison struct {
 	Mapping  mirror.Mapping
 	Source   Source
 	Progress *Progress
+	// Locks is nil if the tracker needs no such check.
+	Locks provider.LockChecker
 	// ImportBegan is when the latest import began.
 	ImportBegan time.Time
 	// Began is when the turn began. Interval and Note are as in Turn.
@@ -87,6 +89,7 @@ type pass struct {
 	stored bool
 	hidden []string
 	labels labelCensus
+	locks  *trigger.HookLocks
 	// retired has a note for each repository that is archived or deleted.
 	retired map[string]string
 	// missing has the ids of the cards of those that count as deleted.
@@ -199,6 +202,7 @@ func (c *Comparison) plan(ctx context.Context) (*pass, error) {
 		}
 	}
 	p.tasks = append(p.tasks, p.labels.begin(c.Source.Repositories())...)
+	c.planLockChecks(p)
 	return p, nil
 }
 
@@ -265,6 +269,7 @@ func (c *Comparison) save(ctx context.Context, p *pass) error {
 	}
 	state.Comparison.Labels, state.Comparison.Vanished = p.labels.result(last)
 	state.Comparison.Retired = p.retiredNotes()
+	state.Comparison.Locks = cmp.Or(p.locks, last.Locks)
 	if err := c.pauseForUnused(ctx, p, state.Comparison.Vanished); err != nil {
 		return err
 	}

@@ -20,6 +20,7 @@ func (h *Handler) compare(ctx context.Context, t *Turn) error {
 		Source: trackerSource{t.client, t, h}, Progress: &t.Memory.comparison, Began: t.began, Interval: t.Interval, Note: t.Note,
 		ImportBegan: t.Follow.Import.BeganAt,
 	}
+	c.Locks, _ = t.client.(provider.LockChecker)
 	again, err := c.Run(ctx)
 	t.Again = Sooner(again, t.Again)
 	return err

@@ -78,7 +78,7 @@ func Merge(m Mapping, d *Change) tracker.Changer {
 		case event == nil && was.ColumnID != card.ColumnID: // projections need an event
 			event = g.imported()
 			event.FromColumn = was.ColumnID
-		case event == nil && len(g.renamed) > 0: // timers need an event
+		case event == nil && len(g.renamed) > 0, event == nil && was.Locked != card.Locked: // timers need an event
 			event = m.repaired(was, card)
 		case event != nil:
 			event.OccurredAt = g.occurredAt(was)
@@ -346,7 +346,7 @@ func (g *merge) applySnapshot(key, value string) {
 	// event reports it until the change's own delivery arrives. Statuses have a history that
 	// says who moved the card on a project; the rest, such as a status that was deleted, is nobody's move.
 	quiet := g.d.ByBot() && g.d.Action != provider.Changed || isStatus(key) && !g.d.Status.Inline
-	quiet = quiet || g.isFirstPriority(key)
+	quiet = quiet || g.isFirstPriority(key) || g.isFirstLock(key)
 	noteFact(up, key, tracker.Fact{Value: value, At: at, Quiet: quiet})
 	g.setField(g.card, key, f.Value, value)
 	// A due date that the mirror learns for the first time, after an upgrade, is no change.

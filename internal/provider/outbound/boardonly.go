@@ -15,7 +15,7 @@ import (
 func (a *Attempt) withBoardOnly(outcome trigger.Outcome) trigger.Outcome {
 	change := writestate.ChangeOf(&a.Row.Event.BoardEvent)
 	moveLeft := a.columnNotShown && slices.Contains(change.Parts, writestate.Move)
-	if !moveLeft && !writestate.Disables(a.Hook, &change) {
+	if !moveLeft && !a.lockNotShown && !writestate.Disables(a.Hook, &change) {
 		return outcome
 	}
 	switch outcome {

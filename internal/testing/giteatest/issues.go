@@ -23,6 +23,7 @@ type issue struct {
 	Assignees  []account   `json:"assignees"`
 	CreatedAt  time.Time   `json:"created_at"`
 	UpdatedAt  time.Time   `json:"updated_at"`
+	Locked     bool        `json:"is_locked"`
 	DueDate    *time.Time  `json:"due_date"`
 	Milestone  *milestone  `json:"milestone"`
 	Repository *repository `json:"repository"`
@@ -139,6 +140,7 @@ func (s *standIn) issueRoutes() {
 	})
 	s.labelRoutes()
 	s.commentRoutes()
+	s.lockRoutes()
 	s.assetRoutes()
 	s.milestoneRoutes()
 }
@@ -191,6 +193,8 @@ func (s *standIn) edit(c *call) any {
 		return failure(http.StatusInternalServerError)
 	}
 	switch state := *cmp.Or(c.in.State, &i.State); {
+	case c.in.State != nil && i.Pull != nil && i.Pull.Merged:
+		return failure(http.StatusPreconditionFailed)
 	case state == i.State:
 	case state != stateClosed:
 		i.State = state
@@ -286,6 +290,9 @@ func (s *standIn) commentRoutes() {
 	s.route("GET", "issues/{index}/timeline", "issue", nil, entries(""))
 	s.route("GET", "issues/{index}/comments", "issue", nil, entries("comment"))
 	s.route("POST", "issues/{index}/comments", "issue", nil, func(c *call) any {
+		if c.issue.Locked && !slices.Contains(writers, c.by.Login) {
+			return failure(http.StatusForbidden)
+		}
 		e := s.record(c, &entry{Type: "comment", Body: *c.in.Body})
 		c.issue.Comments++
 		c.send("issue_comment", "created", Object{"comment": e})

@@ -85,6 +85,7 @@ type call struct {
 		Permission                 string
 		Units                      map[string]string `json:"units_map"`
 		DueDate                    *time.Time        `json:"due_date"`
+		LockReason                 string            `json:"lock_reason"`
 		UnsetDueDate               bool              `json:"unset_due_date"`
 	}
 	// webhooks are sent before the response.

@@ -393,6 +393,7 @@ func (p *past) node() node {
 		o["value"] = p.to
 		o["newValue"] = p.to
 		o["previousValue"] = p.from
+	case "LockedEvent", "UnlockedEvent":
 	case "ClosedEvent":
 		o["closable"], o["stateReason"] = p.issue, "COMPLETED"
 	case "ReopenedEvent":

@@ -28,6 +28,8 @@ type CardHead struct {
 	Labels     []string          `json:"labels"`
 	Assignees  []string          `json:"assignees"`
 	Due        string            `json:"due,omitempty" doc:"the due date, such as 2027-03-31"`
+	Locked     bool              `json:"locked,omitempty" doc:"the conversation is locked, on the tracker or by an action"`
+	LockReason string            `json:"lock_reason,omitempty" doc:"why it is locked, if that is known"`
 	External   *tracker.External `json:"external,omitempty"`
 	BlockedBy  []string          `json:"blocked_by,omitempty" doc:"the ids of the cards that block it, set here or on the external tracker"`
 	Links      []string          `json:"links,omitempty" doc:"short strings that name something elsewhere, such as a pull request's URL"`
@@ -62,6 +64,7 @@ func newCardHead(c *tracker.Card) CardHead {
 		ID: c.ID, Name: c.Name(), Rev: c.Rev, Board: tracker.NameOf(c.BoardID), Column: c.ColumnID, Position: c.Position, Title: c.Title,
 		Labels: append([]string{}, c.Labels...), Assignees: append([]string{}, c.Assignees...), External: c.External, BlockedBy: c.BlockerIDs(),
 		Bot: tracker.NameOf(c.BotID), BotArgs: c.BotArgs, MirrorOf: c.MirrorOf, Comments: c.CommentCount, PullRequest: c.PullRequest,
+		Locked: c.Locked, LockReason: c.LockReason,
 		Links: c.LinkValues(), PullStates: pullStates(c), Due: c.Due, CreatedAt: c.CreatedAt, UpdatedAt: c.UpdatedAt,
 		Milestone: c.Planning.Milestone, Type: c.Planning.Type, Priority: c.Planning.Priority, OpenedAt: c.OpenedAt,
 	}

@@ -45,6 +45,12 @@ func writeOption(name, label string, field *string, usual string) hookOption {
 	return o
 }
 
+func attributionOption(h *api.Hook) hookOption {
+	o := tickOption("attribution", "The trigger’s name above an action’s comment", cmp.Or(h.Attribution, new(true)))
+	o.set = func(value string) { h.Attribution = new(value != "") }
+	return o
+}
+
 func textOption(kind, name, label, hint string, field *string) hookOption {
 	return hookOption{Kind: kind, Name: name, Label: label, Hint: hint, Value: *field, set: func(value string) {
 		if value = strings.ReplaceAll(value, "\r\n", "\n"); value != *field {
@@ -123,7 +129,11 @@ func hookOptions(h *api.Hook) []hookOption {
 		writeOption("moves", "Moves of cards", &h.Writes.Moves, trigger.On),
 		writeOption("labels", "Labels", &h.Writes.Labels, trigger.On),
 		writeOption("comments", "Comments, and the progress of runs", &h.Writes.Comments, trigger.On),
+		attributionOption(h),
 		writeOption("assignees", "Assignees", &h.Writes.Assignees, trigger.On),
+	}
+	if p := providers.Of(&h.HookSpec); p != nil && p.Info().Pulls {
+		writes = append(writes, writeOption("close_pull_requests", "Moves that close or reopen a pull request", &h.Writes.ClosePullRequests, trigger.Off))
 	}
 	if h.AppID != 0 {
 		writes = append(writes, writeOption("checks", "A check run for each launch", &h.Writes.Checks, trigger.Off))

@@ -160,10 +160,9 @@ func (t *Tail) addRows(out *matchedBatch, e *trigger.Event, targets matchTargets
 	}
 	hook := hookFor(targets.Hooks, e)
 	if hook != nil && writesChange(hook, e) {
-		out.rows = append(out.rows, rows.NewWriteBack(hook.ID, e, t.Clock))
-		if e.Moved() { // the row writes the column that the card has by then
-			requireNotPlanned(&out.rows[len(out.rows)-1], *hook)
-		}
+		write := rows.NewWriteBack(hook.ID, e, t.Clock)
+		requireWriteFeatures(&write, hook, targets.subs)
+		out.rows = append(out.rows, write)
 	}
 	f := match.NewFacts(e)
 	targets.forEvent(e, func(m *activeSubscription) {

@@ -28,6 +28,8 @@ type compiledSet struct {
 	anyKind []*activeSubscription // subscriptions that name no kind, or card.activity
 	// createsLinks is set if a subscription creates cards with links.
 	createsLinks bool
+	// usesLocks is set if a subscription requires trigger.FeatureLocks.
+	usesLocks bool
 	// needsBoards is set if a subscription has idle timers, or reads card.finished.
 	needsBoards bool
 	// idle has those with idle timers, by id.
@@ -71,6 +73,7 @@ func compile(subs map[string]*activeSubscription) *compiledSet {
 			c.unknown = err
 		}
 		c.createsLinks = c.createsLinks || m.CreatesLinks()
+		c.usesLocks = c.usesLocks || slices.Contains(s.Requires, trigger.FeatureLocks)
 		c.needsBoards = c.needsBoards || s.IdleTimed() || m.ReadsFinished()
 		if s.IdleTimed() {
 			c.idle = append(c.idle, m)
