@@ -52,4 +52,15 @@ func TestActionsOnTheCommandLine(t *testing.T) {
 	require.NotContains(t, do("triggers", "show", "back"), "add the label")
 	do("triggers", "edit", "back", "--bot", "", "--do", "comment=Thanks")
 	require.NotContains(t, do("triggers", "show", "back"), "coder")
+
+	do("triggers", "edit", "back", "--do", "lock=true", "--do", "lock-reason=Off topic")
+	require.Contains(t, do("triggers", "show", "back"), "and lock the conversation as off-topic")
+	do("triggers", "edit", "back", "--do", "lock=false", "--do", "lock-reason=")
+	require.Contains(t, do("triggers", "show", "back"), "unlock the conversation and comment")
+	require.Contains(t, do("export"), "lock: false")
+
+	do("connections", "create", "hub", "--board", "work", "--open", "Ready", "--closed", "Review", "--close-pull-requests", "--no-attribution")
+	require.Regexp(t, `(?s)close_pull_requests: "?on.*attribution: false`, do("export"))
+	do("connections", "edit", "hub", "--no-close-pull-requests", "--attribution")
+	require.NotRegexp(t, "close_pull_requests|attribution", do("export"))
 }

@@ -285,7 +285,7 @@ func (p *PullChange) emitEnd(card *tracker.Card) *tracker.BoardEvent {
 	if IsOpen(card) {
 		return nil // it was reopened, or the report of its issue is still to come
 	}
-	return p.emit(card, p.State, nil)
+	return attributeOwnClose(card, p.emit(card, p.State, nil), p.HookID)
 }
 
 func (p *PullChange) emit(card *tracker.Card, state tracker.PullState, reviews []tracker.Review) *tracker.BoardEvent {

@@ -1,6 +1,10 @@
 package mirror
 
-import "github.com/triggerd/triggerd/pkg/tracker"
+import (
+	"slices"
+
+	"github.com/triggerd/triggerd/pkg/tracker"
+)
 
 // writesPullState reports whether a card is a pull request that its column closes and reopens.
 func (m *Mapping) writesPullState(card *tracker.Card) bool {
@@ -26,9 +30,25 @@ func (m *Mapping) closedPullState(card *tracker.Card, d *Change) string {
 			return state
 		}
 	}
-	unmerged := card.PullRequest.Known()
-	if m.ClosesPulls && unmerged {
+	if m.ClosesPulls && card.OwnPull.Ended { // otherwise no report has said yet whether it was merged
 		return stateNotPlanned
 	}
 	return stateClosed
+}
+
+// attributeOwnClose gives the event of a close that triggerd has written to whoever moved the card. The tracker
+// names the token's account, which would look like a person. e may be nil.
+func attributeOwnClose(card *tracker.Card, e *tracker.BoardEvent, hookID string) *tracker.BoardEvent {
+	if e == nil || e.Kind != tracker.KindPullClosed || !WasSent(card, writeOf(fieldState, "", stateClosed), e.OccurredAt) {
+		return e
+	}
+	for _, move := range slices.Backward(card.Moves) {
+		if move.Actor.Via == "" {
+			e.Actor = move.Actor
+			e.Actor.Via = Importer(hookID).Via
+			e.Account = card.SetterOf(func(s tracker.Setting) bool { return s.Column == move.Column })
+			break
+		}
+	}
+	return e
 }

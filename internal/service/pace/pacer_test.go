@@ -107,5 +107,6 @@ func TestEstimate(t *testing.T) {
 	require.Equal(t, 20*time.Minute, Estimate(Work{Hook: hook, Action: stale, Cards: 100, Begun: true}))
 	require.Equal(t, 11*time.Minute, Estimate(Work{Hook: linearHook(), Action: stale, Cards: 100}))
 	require.Equal(t, time.Minute, Estimate(Work{Bot: &trigger.Bot{BotSpec: trigger.BotSpec{Kind: trigger.BotSlack}}, Cards: 60}))
+	require.Equal(t, 450*time.Second, Estimate(Work{Hook: hook, Action: &trigger.CardAction{Lock: new(true)}, Cards: 100, Begun: true}))
 	require.Zero(t, Estimate(Work{Action: stale, Cards: 100}))
 }

@@ -35,7 +35,8 @@ func TestConnectionOptionsStoreWhatTheyShow(t *testing.T) {
 	require.Equal(t, http.StatusUnprocessableEntity, page.Status)
 	require.Contains(t, page.Body, `id="wrong-repositories"`)
 	require.Equal(t, was.HookSpec, s.storedHook(t, "git").HookSpec)
-	v.submit(t, page, "etag", "repositories", "octo/a", "review_bots", "critic", "ignore_checks", "size (web, min), cov/*")
+	v.submit(t, page, "etag", "repositories", "octo/a", "review_bots", "critic", "ignore_checks", "size (web, min), cov/*",
+		"attribution", "", "writes.close_pull_requests", "on")
 	want := was.HookSpec
 	want.ReviewBots = []string{"critic"}
 	want.IgnoreChecks = []string{"size (web, min)", "cov/*"}
@@ -43,7 +44,8 @@ func TestConnectionOptionsStoreWhatTheyShow(t *testing.T) {
 	want.Commands = true
 	want.Blockers = false
 	want.BotAccounts = nil
-	want.Writes = trigger.HookWrites{Moves: trigger.Off}
+	want.Writes = trigger.HookWrites{Moves: trigger.Off, ClosePullRequests: trigger.On}
+	want.Attribution = new(false)
 	now := s.storedHook(t, "git")
 	require.Equal(t, want, now.HookSpec)
 	require.Equal(t, was.Secret, now.Secret)

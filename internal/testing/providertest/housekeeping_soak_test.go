@@ -1,0 +1,39 @@
+//go:build soak
+
+package providertest
+
+import (
+	"testing"
+	"time"
+
+	"github.com/triggerd/triggerd/internal/testing/giteatest"
+)
+
+func TestSoakGiteaClosesAndLocks(t *testing.T) {
+	t.Parallel()
+	server := giteatest.StartGitea(t)
+	run := func(name string, story housekeepingStory, feeds ...feed) {
+		for _, f := range feeds {
+			t.Run(name+" by "+string(f), func(t *testing.T) {
+				t.Parallel()
+				h := &housekeeping{echoes: 8 * time.Second}
+				h.world = newWorld(t, h.useGitea(t, server.Repo(t)), true)
+				if f == byPolls {
+					h.replica.Stop()
+					h.start(2 * time.Second)
+				}
+				url := "http://" + h.replica.Addr()
+				if f == byWebhooks {
+					h.gitea.Hook(t, url+"/v1/tenants/"+tenantID+"/hooks/"+hookID, Secret)
+				}
+				h.prepare(url)
+				story(t, h)
+			})
+		}
+	}
+	run("a quiet pull request", closesQuietPull, byPolls, byWebhooks)
+	run("a merged pull request", sparesMergedPull, byPolls, byWebhooks)
+	run("a closed issue", locksClosedIssue, byPolls, byWebhooks)
+	run("a person's lock", followsLock, byPolls)
+	run("no admin", needsAdminToLock, byPolls)
+}
