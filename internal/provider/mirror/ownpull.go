@@ -157,6 +157,15 @@ func (p *PullChange) untilEnd() []pullStep {
 	return []pullStep{p.trackFields, p.trackReviewed, p.emitReviews(p.Feedback.Outdates), p.emitPush, p.emitReviews(all)}
 }
 
+// newsSince returns when the news begins for a card's first report. An import in batches reads the fields without a
+// report, and the webhook of a review may have been lost since.
+func (p *PullChange) newsSince(card *tracker.Card) time.Time {
+	if card.PullRequest.Known() && card.CreatedAt.Before(p.Since) {
+		return card.CreatedAt
+	}
+	return p.Since
+}
+
 // changer runs steps up to the first that has an event.
 func (p *PullChange) changer(steps ...pullStep) tracker.Changer {
 	return func(card *tracker.Card, _ time.Time) (*tracker.Card, *tracker.BoardEvent, error) {
@@ -165,7 +174,7 @@ func (p *PullChange) changer(steps ...pullStep) tracker.Changer {
 		}
 		was := card.Clone()
 		if card.OwnPull.Since.IsZero() {
-			card.OwnPull.Since = duration.Later(p.Since, card.Upstream.Since).UTC().Truncate(time.Second)
+			card.OwnPull.Since = duration.Later(p.newsSince(card), card.Upstream.Since).UTC().Truncate(time.Second)
 		}
 		for _, step := range steps {
 			if event := step(card); event != nil {
