@@ -19,7 +19,12 @@ func (r *References) Warnings(s *trigger.Subscription) []match.Warning {
 }
 
 // HookWarnings names the triggers that see a hook's pull requests without asking for them.
-func (r *References) HookWarnings(h *trigger.Hook) []match.Warning { return r.tenant().HookWarnings(h) }
+func (r *References) HookWarnings(h *trigger.Hook) []match.Warning {
+	if r == nil {
+		return nil
+	}
+	return r.tenant().HookWarnings(h)
+}
 
 // tenant returns the configuration as it will be after the planned changes.
 func (r *References) tenant() *lint.Tenant {
